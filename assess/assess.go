@@ -27,6 +27,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -189,10 +191,12 @@ func Job(ctx context.Context, req Request) (*Result, error) {
 	switch {
 	case len(r.Positions) == 0:
 	case len(req.Source) == 0:
-		for topic, positions := range byTopic(r.Positions) {
-			r.Topics = append(r.Topics, Topic{Source: topic, SourcePartitions: len(positions)})
+		positions := r.positionsByTopic()
+		for _, topic := range slices.Sorted(maps.Keys(positions)) {
+			r.Topics = append(r.Topics, Topic{Source: topic, SourcePartitions: len(positions[topic])})
 		}
-		r.decide("", "No records were compared, because no brokers were given. The target topics are unknown.", "Assess the job with the brokers of the source and the target.")
+		r.decide("", "Assess the job with the brokers of the source and the target.",
+			"No records were compared, because no brokers were given. The target topics are unknown.")
 	default:
 		if err := r.compareTopics(ctx, req, job); err != nil {
 			return nil, fmt.Errorf("assess job %q: %w", r.JobName, err)

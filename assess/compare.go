@@ -2,34 +2,11 @@ package assess
 
 import (
 	"math"
+	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-// index maps each value to the records that have it.
-func index(records []record) map[uint64][]*record {
-	values := make(map[uint64][]*record, len(records))
-	for i := range records {
-		values[records[i].value] = append(values[records[i].value], &records[i])
-	}
-	return values
-}
-
-// A tally counts the records that have some property, and those whose copy differs in it.
-type tally struct{ of, changed int }
-
-func (t *tally) add(has, changed bool) {
-	if has {
-		t.of++
-		if changed {
-			t.changed++
-		}
-	}
-}
-
-// differs tolerates a few changes, because a record can be paired with the copy of an older
-// record that has the same value.
-func (t *tally) differs() bool { return t.changed*20 > t.of }
 
 // A comparison is the result of looking for a source sample in a target sample.
 type comparison struct {
@@ -51,101 +28,105 @@ type comparison struct {
 	partial bool
 
 	oldestCopy, newestCopy int64
-
-	keys, headers, timestamps, partitions, keyedPartitions tally
-	reencoded, transactional                               bool
-	isolation                                              offsetmap.Isolation
+	differences            sample.Differences
+	transactional          bool
+	// copiesAborted and skipsAborted mean that an aborted record has a copy, and that one between two
+	// copied records has none.
+	copiesAborted, skipsAborted bool
 }
 
 // lagging reports whether too many of the records that the job has read have no copy yet.
 func (c *comparison) lagging() bool { return c.overdue > c.found }
 
-func (s *topicStudy) compare(copies sample) comparison {
-	c := comparison{partial: copies.partial, oldestCopy: math.MaxInt64, newestCopy: s.sampleStart}
-	originals, targets := index(s.originals.records), index(copies.records)
-	distinct := 0
-	for _, same := range originals {
-		if len(same) == 1 {
-			distinct++
-		}
+// isolation returns the job's isolation level, or "" if the sample does not show it.
+func (c *comparison) isolation() offsetmap.Isolation {
+	switch {
+	case c.copiesAborted:
+		return offsetmap.ReadUncommitted
+	case c.skipsAborted && c.missing == 0 && !c.partial:
+		return offsetmap.ReadCommitted
 	}
-	var gap []record // the originals without a copy since the partition's last copy
-	copied, skipsAborted := false, false
-	for i, r := range s.originals.records {
-		same := targets[r.value]
-		// A producer that retries an aborted transaction writes the same values again.
-		unique := len(originals[r.value]) == 1
+	return ""
+}
+
+// compare replaces the study's comparison.
+func (s *topicStudy) compare(copies sample.Sample) {
+	s.comparison = comparison{partial: copies.Partial, oldestCopy: math.MaxInt64, newestCopy: s.sampleStart}
+	matches := sample.Matches(s.originals.Records, copies.Records, sample.ValueOnly)
+	allRepeat := !slices.ContainsFunc(matches, func(m sample.Match) bool { return m.Unique })
+	var pairs []sample.Pair
+	var gap []*sample.Record // the originals without a copy since the partition's last copy
+	copied := false
+	for i, m := range matches {
+		r := m.Original
 		switch {
-		case len(same) == 0:
+		case len(m.Candidates) == 0:
 			gap = append(gap, r)
-		case r.aborted && unique:
-			c.isolation = offsetmap.ReadUncommitted
-		case !r.aborted:
+		case r.Aborted: // a producer that retries an aborted transaction writes the same values again
+			s.copiesAborted = s.copiesAborted || m.Unique
+		default:
 			// Only a unique value proves that the job has reached this very record.
-			if unique && r.value != 0 {
-				skipsAborted = s.countGap(&c, gap, copied, true) || skipsAborted
-				gap, copied = gap[:0], true
+			if m.Unique && r.Value != 0 {
+				s.countGap(gap, copied, true)
+				gap = nil
+				copied = true
 			}
-			c.found++
-			if unique || distinct == 0 && r.offset < s.next[r.partition] {
-				c.pair(r, same)
+			s.found++
+			if canPair := allRepeat && s.hasRead(r); m.Unique || canPair {
+				pairs = append(pairs, s.pair(m))
 			}
 		}
-		if i+1 == len(s.originals.records) || s.originals.records[i+1].partition != r.partition {
-			s.countGap(&c, gap, copied, false)
-			gap, copied = gap[:0], false
+		if i+1 == len(matches) || matches[i+1].Original.Partition != r.Partition {
+			s.countGap(gap, copied, false)
+			gap = nil
+			copied = false
 		}
 	}
-	if c.isolation == "" && skipsAborted && c.missing == 0 && !c.partial {
-		c.isolation = offsetmap.ReadCommitted
-	}
-	for _, r := range copies.records {
-		if len(originals[r.value]) == 0 && r.timestamp >= s.sampleStart+(c.newestCopy-s.sampleStart)/2 && (c.found == 0 || r.timestamp < c.newestCopy) {
-			c.unmatched++
+	s.differences = sample.Compare(pairs)
+	for _, r := range s.notSampledSince(copies, s.sampleStart) {
+		if s.found == 0 || r.Time < s.newestCopy {
+			s.unmatched++
 		}
 	}
-	return c
+}
+
+func (s *topicStudy) hasRead(r *sample.Record) bool { return r.Offset < s.next[r.Partition] }
+
+// pair returns an original's pair, and notes when and how its copies were written.
+func (c *comparison) pair(m sample.Match) sample.Pair {
+	newest := slices.MaxFunc(m.Candidates, sample.ByTime)
+	c.oldestCopy = min(c.oldestCopy, newest.Time)
+	c.newestCopy = max(c.newestCopy, newest.Time)
+	c.transactional = c.transactional || slices.ContainsFunc(m.Candidates, sample.IsTransactional)
+	return m.Pair()
 }
 
 // countGap counts consecutive originals without a copy. before and after say whether a copied
-// record precedes and follows them. It reports whether the job has skipped an aborted record.
-func (s *topicStudy) countGap(c *comparison, gap []record, before, after bool) (skipsAborted bool) {
+// record precedes and follows them.
+func (s *topicStudy) countGap(gap []*sample.Record, before, after bool) {
+	between := before && after
 	for _, r := range gap {
 		switch {
-		case r.aborted:
-			skipsAborted = skipsAborted || before && after
-		case before && after && r.value == 0:
-			c.missingTombstones++
-		case before && after:
-			c.missing++
-		case !before && r.timestamp < s.jobStart && r.offset < s.next[r.partition]:
-			c.early++
+		case r.Aborted:
+			s.skipsAborted = s.skipsAborted || between
+		case between && r.Value == 0:
+			s.missingTombstones++
+		case between:
+			s.missing++
+		case !s.hasRead(r):
+			s.pending++
+		case !before && r.Time < s.jobStart:
+			s.early++
 		default:
-			c.pending++
-			if r.offset < s.next[r.partition] {
-				c.overdue++
-			}
+			s.pending++
+			s.overdue++
 		}
 	}
-	return skipsAborted
 }
 
-// pair compares an original with the target records that have its value. A property counts as
-// kept if any of them has kept it.
-func (c *comparison) pair(r record, same []*record) {
-	var bytes, key, headers, timestamp, partition, keyed bool
-	newest := int64(math.MinInt64)
-	for _, t := range same[:min(len(same), 2*sampleSize)] {
-		bytes, key, headers = bytes || t.bytes == r.bytes, key || t.key == r.key, headers || t.headers == r.headers
-		timestamp, partition = timestamp || t.timestamp == r.timestamp, partition || t.partition == r.partition
-		keyed, c.transactional = keyed || t.key != 0, c.transactional || t.transactional
-		newest = max(newest, t.timestamp)
-	}
-	c.oldestCopy, c.newestCopy = min(c.oldestCopy, newest), max(c.newestCopy, newest)
-	c.reencoded = c.reencoded || !bytes
-	c.keys.add(r.key != 0 || keyed, !key)
-	c.headers.add(r.headers != 0 || !headers, !headers)
-	c.timestamps.add(true, !timestamp)
-	c.partitions.add(true, !partition)
-	c.keyedPartitions.add(keyed, !partition)
+// notSampledSince returns the target records since a time whose values are not in the source's sample.
+// It leaves out the older half of the period with copies, whose originals can precede that sample.
+func (s *topicStudy) notSampledSince(copies sample.Sample, since int64) []*sample.Record {
+	since = max(since, (s.sampleStart+s.newestCopy)/2)
+	return slices.DeleteFunc(s.originals.Lacks(copies.Records), func(r *sample.Record) bool { return r.Time < since })
 }

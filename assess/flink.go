@@ -3,7 +3,6 @@ package assess
 import (
 	"context"
 	"fmt"
-	"iter"
 	"maps"
 	"regexp"
 	"slices"
@@ -186,7 +185,6 @@ func (r *Result) readMetrics(ctx context.Context, job *flinkJob) error {
 	}
 	positions, err := job.readPositions(ctx)
 	r.Positions = slices.AppendSeq(r.Positions[:0], maps.Values(positions))
-	sortPositions(r.Positions)
 	return err
 }
 
@@ -308,22 +306,3 @@ func (j *flinkJob) count(kind func(flinkrest.Vertex) []string) (n int) {
 // inMetrics returns the name of a topic in Flink's metrics. Kafka refuses two topics whose names
 // differ only in dots and underscores.
 func inMetrics(topic string) string { return strings.ReplaceAll(topic, ".", "_") }
-
-func sortPositions(positions []offsetmap.Position) {
-	slices.SortFunc(positions, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) })
-}
-
-// byTopic splits sorted positions.
-func byTopic(positions []offsetmap.Position) iter.Seq2[string, []offsetmap.Position] {
-	return func(yield func(string, []offsetmap.Position) bool) {
-		for from, to := 0, 1; to <= len(positions); to++ {
-			if to < len(positions) && positions[to].Topic == positions[from].Topic {
-				continue
-			}
-			if !yield(positions[from].Topic, positions[from:to]) {
-				return
-			}
-			from = to
-		}
-	}
-}

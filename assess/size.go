@@ -2,6 +2,7 @@ package assess
 
 import (
 	"bytes"
+	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,7 +20,11 @@ var codecs = []struct {
 	name  string
 	codec kgo.CompressionCodec
 }{
-	{"none", kgo.NoCompression()}, {"gzip", kgo.GzipCompression()}, {"snappy", kgo.SnappyCompression()}, {"lz4", kgo.Lz4Compression()}, {"zstd", kgo.ZstdCompression()},
+	{"none", kgo.NoCompression()},
+	{"gzip", kgo.GzipCompression()},
+	{"snappy", kgo.SnappyCompression()},
+	{"lz4", kgo.Lz4Compression()},
+	{"zstd", kgo.ZstdCompression()},
 }
 
 // sizes collects the largest record and the compression of a sample.
@@ -30,20 +35,19 @@ type sizes struct {
 }
 
 func (s *sizes) add(r *kgo.Record) {
-	size := len(r.Key) + len(r.Value)
+	content := slices.Concat(r.Key, r.Value)
 	for _, h := range r.Headers {
-		size += len(h.Key) + len(h.Value)
+		content = append(append(content, h.Key...), h.Value...)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c := int(r.Attrs.CompressionType()); c > 0 && c < len(codecs) && (s.codec == "" || size > len(s.largest)) {
-		s.codec = codecs[c].name
+	isLargest := len(content) > len(s.largest)
+	if isLargest {
+		s.largest = content
 	}
-	if size > len(s.largest) {
-		s.largest = append(append(s.largest[:0], r.Key...), r.Value...)
-		for _, h := range r.Headers {
-			s.largest = append(append(s.largest, h.Key...), h.Value...)
-		}
+	codec := int(r.Attrs.CompressionType())
+	if prefer := isLargest || s.codec == ""; prefer && codec > 0 && codec < len(codecs) {
+		s.codec = codecs[codec].name
 	}
 }
 
@@ -66,7 +70,8 @@ func (s *sizes) byCodec() map[string]int {
 // noteSize names a record that a producer with Kafka's defaults would reject.
 func (r *Result) noteSize(t Topic) {
 	if size := t.LargestRecord["none"]; size > usualRequest {
-		r.note("The largest record in the sample of topic %s has %d bytes, and %d with gzip. The connector needs a max.request.size above that, and may need compression. The config from init has what it needs.",
+		r.note("The largest record in the sample of topic %s has %d bytes, and %d with gzip. "+
+			"The connector needs a max.request.size above that, and may need compression. The config from init has what it needs.",
 			t.Source, size, t.LargestRecord["gzip"])
 	}
 }

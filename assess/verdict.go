@@ -40,8 +40,9 @@ type Reason struct {
 	Fix string `json:"fix,omitempty"`
 }
 
-func (r *Result) decide(topic, text, fix string) {
-	if reason := (Reason{NeedsDecision, topic, text, fix}); !slices.Contains(r.Reasons, reason) {
+// decide adds a reason why the job needs a decision. The topic is empty for the whole job.
+func (r *Result) decide(topic, fix, format string, args ...any) {
+	if reason := (Reason{NeedsDecision, topic, fmt.Sprintf(format, args...), fix}); !slices.Contains(r.Reasons, reason) {
 		r.Reasons = append(r.Reasons, reason)
 	}
 	if r.Verdict == Ready {
@@ -49,70 +50,85 @@ func (r *Result) decide(topic, text, fix string) {
 	}
 }
 
-func (r *Result) refuse(topic, text string) {
-	r.Reasons, r.Verdict = append(r.Reasons, Reason{Verdict: CannotBeReplaced, Topic: topic, Text: text}), CannotBeReplaced
+// refuse adds a reason why the job cannot be replaced.
+func (r *Result) refuse(topic, format string, args ...any) {
+	r.Reasons = append(r.Reasons, Reason{CannotBeReplaced, topic, fmt.Sprintf(format, args...), ""})
+	r.Verdict = CannotBeReplaced
 }
 
 func (r *Result) note(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
+// An effect is something that a job may do to a topic's records.
+type effect struct {
+	applies bool
+	name    string
+	// change says what consumers will see when MirrorMaker 2 no longer does it. It may be empty.
+	change string
+}
+
+// effects returns the effects that apply.
+func (t Topic) effects() []effect {
+	return slices.DeleteFunc([]effect{
+		{t.Exact, "copies exactly", ""},
+		{t.Filters, "filters records", ""},
+		{t.Transforms, "transforms values", ""},
+		{t.Renames, "renames the topic", ""},
+		{t.DropsKeys, "drops keys", "Records will have the source's keys."},
+		{t.DropsHeaders, "drops headers", "Records will have the source's headers."},
+		{t.DropsTimestamps, "drops timestamps", "Records will have the source's timestamps, unless the target topic uses LogAppendTime. " +
+			"Retention counts from these timestamps."},
+		{t.DropsTombstones, "drops tombstones", "Records with a null value will arrive."},
+		{t.ChangesPartitions, "changes partitions", "Each record will be in the partition with the same number as on the source."},
+		{t.Reencodes, "re-encodes JSON values", "Values will have the source's bytes. " +
+			"They are equal as JSON, but spacing, field order and number format can differ."},
+	}, func(e effect) bool { return !e.applies })
+}
+
 // Effects lists what the job does to the topic's records, in a few words each, such as "drops
 // keys". It is empty if nothing is known.
-func (t Topic) Effects() []string {
-	var effects []string
-	for _, e := range []struct {
-		applies bool
-		text    string
-	}{
-		{t.Exact, "copies exactly"},
-		{t.Filters, "filters records"},
-		{t.Transforms, "transforms values"},
-		{t.Renames, "renames the topic"},
-		{t.DropsKeys, "drops keys"},
-		{t.DropsHeaders, "drops headers"},
-		{t.DropsTimestamps, "drops timestamps"},
-		{t.DropsTombstones, "drops tombstones"},
-		{t.ChangesPartitions, "changes partitions"},
-		{t.Reencodes, "re-encodes JSON values"},
-	} {
-		if e.applies {
-			effects = append(effects, e.text)
-		}
+func (t Topic) Effects() (names []string) {
+	for _, e := range t.effects() {
+		names = append(names, e.name)
 	}
-	return effects
+	return names
 }
 
 // describe turns the comparison into the fields of the topic.
 func (s *topicStudy) describe() {
+	// A few changes are tolerated, because a record can be paired with the copy of an older record
+	// that has the same value.
+	const toleratedPercent = 5
+	d := s.differences
 	s.Compared = s.found
-	s.DropsKeys, s.DropsHeaders, s.DropsTimestamps = s.keys.differs(), s.headers.differs(), s.timestamps.differs()
-	s.MovesKeys, s.Reencodes = s.keyedPartitions.differs(), s.reencoded
-	s.ChangesPartitions = s.partitions.differs() || s.MovesKeys
+	s.DropsKeys = d.Keys.Exceeds(toleratedPercent)
+	s.DropsHeaders = d.Headers.Exceeds(toleratedPercent)
+	s.DropsTimestamps = d.Timestamps.Exceeds(toleratedPercent)
+	s.MovesKeys = d.KeyedPartitions.Exceeds(toleratedPercent)
+	s.ChangesPartitions = d.Partitions.Exceeds(toleratedPercent) || s.MovesKeys
+	s.Reencodes = d.Encodings.Count > 0
 	if !s.partial {
-		s.DropsTombstones = s.missingTombstones > 0
 		read := s.overdue + s.early
-		s.Transforms = s.missing > 0 && s.unmatched*4 >= s.missing || s.found == 0 && read > 0 && s.unmatched*2 >= read
+		replacesSome := s.missing > 0 && s.unmatched*4 >= s.missing
+		replacesAll := s.found == 0 && read > 0 && s.unmatched*2 >= read
+		s.Transforms = replacesSome || replacesAll
 		s.Filters = s.missing > 0 && !s.Transforms
+		s.DropsTombstones = s.missingTombstones > 0
 	}
-	for _, change := range []struct {
-		applies bool
-		text    string
-	}{
-		{s.DropsKeys, "Records will have the source's keys."},
-		{s.DropsHeaders, "Records will have the source's headers."},
-		{s.DropsTimestamps, "Records will have the source's timestamps, unless the target topic uses LogAppendTime. Retention counts from these timestamps."},
-		{s.DropsTombstones, "Records with a null value will arrive."},
-		{s.ChangesPartitions, "Each record will be in the partition with the same number as on the source."},
-		{s.Reencodes, "Values will have the source's bytes. They are equal as JSON, but spacing, field order and number format can differ."},
-		{s.found > 0 && s.TargetPartitions > s.SourcePartitions, fmt.Sprintf("Partitions %d and above will get no records.", s.SourcePartitions)},
-		{s.transactional, "Records will arrive without waiting for a checkpoint. They can be duplicated after a failure, unless the workers have exactly-once support enabled."},
-	} {
-		if change.applies {
-			s.Changes = append(s.Changes, change.text)
+	for _, e := range s.effects() {
+		if e.change != "" {
+			s.Changes = append(s.Changes, e.change)
 		}
 	}
-	s.Exact = s.found > 0 && s.missing == 0 && !s.DropsKeys && !s.DropsHeaders && !s.DropsTimestamps && !s.DropsTombstones && !s.ChangesPartitions && !s.Reencodes
+	s.Exact = s.found > 0 && s.missing == 0 && len(s.Changes) == 0
+	if s.found > 0 && s.TargetPartitions > s.SourcePartitions {
+		s.Changes = append(s.Changes, fmt.Sprintf("Partitions %d and above will get no records.", s.SourcePartitions))
+	}
+	if s.transactional {
+		s.Changes = append(s.Changes, "Records will arrive without waiting for a checkpoint. "+
+			"They can be duplicated after a failure, unless the workers have exactly-once support enabled.")
+	}
 }
 
 func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
@@ -122,40 +138,46 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 	levels := map[offsetmap.Isolation]bool{}
 	var fitting []string
 	for _, s := range studies {
-		explained = explained && s.err == nil && (len(s.originals.records) == 0 || s.found > 0 && s.missing == 0)
+		unmatched := len(s.originals.Records) > 0 && s.found == 0
+		explained = explained && s.err == nil && !unmatched && s.missing == 0
 		if s.found > 0 {
 			sources[s.Target] = append(sources[s.Target], s.Source)
 		}
 		if s.logs != nil {
 			fitting = append(fitting, s.Source)
 		}
-		if s.isolation != "" {
-			levels[s.isolation], r.Isolation = true, s.isolation
+		if level := s.isolation(); level != "" {
+			levels[level] = true
+			r.Isolation = level
 		}
 	}
 	if len(levels) > 1 {
 		r.Isolation = ""
-		r.decide("", "The job copies aborted records of some topics, but not of others. A connector has one isolation level.", "Choose the connector's isolation level.")
+		r.decide("", "Choose the connector's isolation level.",
+			"The job copies aborted records of some topics, but not of others. A connector has one isolation level.")
 	}
 	for _, s := range studies {
-		merged := sources[s.Target]
-		if len(merged) > 1 && merged[0] == s.Source {
-			r.refuse(s.Source, fmt.Sprintf("The job merges topics %s into topic %s. Each source topic needs a target topic of its own.", english.Few(merged), s.Target))
-		}
-		if len(merged) > 1 {
-			s.Foreign, s.unexplained = 0, 0
-		} else if !explained {
-			s.Foreign, s.unexplained = 0, s.unexplained+int(s.Foreign)
+		switch merged := sources[s.Target]; {
+		case len(merged) > 1:
+			if merged[0] == s.Source {
+				r.refuse(s.Source, "The job merges topics %s into topic %s. Each source topic needs a target topic of its own.",
+					english.Few(merged), s.Target)
+			}
+			s.Foreign = 0
+			s.unexplained = 0
+		case !explained:
+			s.unexplained += int(s.Foreign)
+			s.Foreign = 0
 		}
 		s.describe()
-		if misfit, is := errors.AsType[misfitError](s.err); is {
-			r.judgeMisfit(s.Source, misfit, fitting)
-		} else {
-			r.judgeTopic(s)
+		r.judgeComparison(s, fitting)
+		if !s.Filters && !s.Transforms && s.err == nil {
+			r.judgeCutover(s)
 		}
 		r.noteSize(s.Topic)
 		r.judgeUnread(s.Topic, job)
-		r.ExactlyOnce, r.ExactlyOnceUnknown = r.ExactlyOnce || s.transactional, r.ExactlyOnceUnknown && s.found == 0
+		r.ExactlyOnce = r.ExactlyOnce || s.transactional
+		r.ExactlyOnceUnknown = r.ExactlyOnceUnknown && s.found == 0
 		r.Backlog += s.Backlog
 		r.Topics = append(r.Topics, s.Topic)
 	}
@@ -163,16 +185,6 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 
 // splitJob is the fix for a job that reads several clusters.
 const splitJob = "A migration has one source cluster, and the cutover stops the whole job. First split the job into one job for each source cluster."
-
-// judgeMisfit reports a topic that the job does not read from the given source. The job's offsets
-// of the fitting topics do fit that source.
-func (r *Result) judgeMisfit(topic string, why misfitError, fitting []string) {
-	if r.Sources > 1 && len(fitting) > 0 {
-		r.decide(topic, fmt.Sprintf("The job's sources seem to read different clusters. Its offsets of %s fit the given source, but not those of topic %s: %v.", english.Few(fitting), topic, why), splitJob)
-		return
-	}
-	r.decide(topic, fmt.Sprintf("Topic %s was not compared: %v. The job reads another cluster, or source and target are swapped.", topic, why), "Check the addresses of both clusters.")
-}
 
 // judgeUnread reports the partitions for which a savepoint may have no offset yet.
 func (r *Result) judgeUnread(t Topic, job *flinkJob) {
@@ -186,103 +198,126 @@ func (r *Result) judgeUnread(t Topic, job *flinkJob) {
 		r.note("%s %s", text, wait)
 		return
 	}
-	r.decide(t.Source, text, wait)
+	r.decide(t.Source, wait, "%s", text)
 }
 
-func (r *Result) judgeTopic(s *topicStudy) {
-	decide := func(fix, format string, args ...any) { r.decide(s.Source, fmt.Sprintf(format, args...), fix) }
-	refuse := func(format string, args ...any) { r.refuse(s.Source, fmt.Sprintf(format, args...)) }
-	const readCode = "Check in the job's code that the job copies every record unchanged."
-	const grantACLs = "Have an administrator grant the ACLs that the acls command prints."
-	nameTarget := fmt.Sprintf("Name the job's target topic: --rename %s=TARGET, or rename in the migration file.", s.Source)
+// judgeComparison reports why a topic was not compared, or which of its records have no copy. The job's
+// offsets of the fitting topics fit the given source.
+func (r *Result) judgeComparison(s *topicStudy, fitting []string) {
+	const (
+		readCode    = "Check in the job's code that the job copies every record unchanged."
+		grantACLs   = "Have an administrator grant the ACLs that the acls command prints."
+		notCompared = "Topic %s was not compared: %v."
+	)
+	topic := s.Source
+	nameTarget := fmt.Sprintf("Name the job's target topic: --rename %s=TARGET, or rename in the migration file.", topic)
+	missing := fmt.Sprintf("%d of %s of topic %s", s.missing, english.Count(s.missing+s.found, "record"), topic)
+	has := english.Agree(s.missing, "has", "have")
+	_, misfit := errors.AsType[misfitError](s.err)
+	denied, empty := errors.Is(s.err, kerr.TopicAuthorizationFailed), len(s.originals.Records) == 0
 	switch {
+	case misfit && r.Sources > 1 && len(fitting) > 0:
+		r.decide(topic, splitJob, "The job's sources seem to read different clusters. Its offsets of %s fit the given source, but not those of topic %s: %v.",
+			english.Few(fitting), topic, s.err)
+	case misfit:
+		r.decide(topic, "Check the addresses of both clusters.",
+			"Topic %s was not compared: %v. The job reads another cluster, or source and target are swapped.", topic, s.err)
 	case errors.Is(s.err, context.DeadlineExceeded):
-		decide(readCode, "Topic %s was not compared within the time limit.", s.Source)
-	case errors.Is(s.err, kerr.TopicAuthorizationFailed) && s.SourcePartitions == 0 && strings.Contains(s.Source, "_"):
-		decide(grantACLs+" Give it the topic's real name: Flink's metrics show a dot as an underscore.", "Topic %s was not compared: %v.", s.Source, s.err)
-	case errors.Is(s.err, kerr.TopicAuthorizationFailed):
-		decide(grantACLs, "Topic %s was not compared: %v.", s.Source, s.err)
+		r.decide(topic, readCode, "Topic %s was not compared within the time limit.", topic)
+	case denied && s.SourcePartitions == 0 && strings.Contains(topic, "_"):
+		r.decide(topic, grantACLs+" Give it the topic's real name: Flink's metrics show a dot as an underscore.", notCompared, topic, s.err)
+	case denied:
+		r.decide(topic, grantACLs, notCompared, topic, s.err)
 	case s.targetHidden:
-		decide(grantACLs+" "+nameTarget, "No copy of topic %s was found among the target's topics that this user may describe.", s.Source)
+		r.decide(topic, grantACLs+" "+nameTarget, "No copy of topic %s was found among the target's topics that this user may describe.", topic)
 	case s.err != nil:
-		decide("Check the addresses and the ACLs of both clusters.", "Topic %s was not compared: %v.", s.Source, s.err)
-	case len(s.originals.records) == 0 && s.Target == "":
-		decide(nameTarget, "Topic %s has no records that the job has read, and the target has no topic with that name.", s.Source)
-	case len(s.originals.records) == 0:
-		decide(readCode+" Check that it writes to topic "+s.Target+".", "Topic %s has no records that the job has read, so nothing was compared.", s.Source)
-	case len(s.candidates) > 0:
-		decide(nameTarget, "The job may write the records of topic %s to any of these topics: %s.", s.Source, english.Few(s.candidates))
+		r.decide(topic, "Check the addresses and the ACLs of both clusters.", notCompared, topic, s.err)
+	case empty && s.Target == "":
+		r.decide(topic, nameTarget, "Topic %s has no records that the job has read, and the target has no topic with that name.", topic)
+	case empty:
+		r.decide(topic, readCode+" Check that it writes to topic "+s.Target+".",
+			"Topic %s has no records that the job has read, so nothing was compared.", topic)
+	case len(s.candidates) > 1:
+		r.decide(topic, nameTarget, "The job may write the records of topic %s to any of these topics: %s.", topic, english.Few(s.candidates))
 	case s.Transforms && s.found == 0:
-		refuse("The job transforms values: topic %s on the target has %s, and none has the value of a record that the job read from topic %s.",
-			s.Target, english.Count(s.unmatched, "recent record"), s.Source)
+		r.refuse(topic, "The job transforms values: topic %s on the target has %s, and none has the value of a record that the job read from topic %s.",
+			s.Target, english.Count(s.unmatched, "recent record"), topic)
 	case s.Transforms:
-		refuse("The job transforms values: %d of %s of topic %s %s no copy, and topic %s on the target has other values instead.",
-			s.missing, english.Count(s.missing+s.found, "record"), s.Source, english.Agree(s.missing, "has", "have"), s.Target)
+		r.refuse(topic, "The job transforms values: %s %s no copy, and topic %s on the target has other values instead.", missing, has, s.Target)
 	case s.Filters:
-		refuse("The job filters records: %d of %s of topic %s %s no copy, although earlier and later records do.",
-			s.missing, english.Count(s.missing+s.found, "record"), s.Source, english.Agree(s.missing, "has", "have"))
+		r.refuse(topic, "The job filters records: %s %s no copy, although earlier and later records do.", missing, has)
 	case s.found == 0 && s.unsearched > 0:
-		decide(nameTarget, "No copy of a record of topic %s was found, but %s not searched.", s.Source, english.Phrase(s.unsearched, "target topic was", "target topics were"))
+		r.decide(topic, nameTarget, "No copy of a record of topic %s was found, but %s not searched.",
+			topic, english.Phrase(s.unsearched, "target topic was", "target topics were"))
 	case s.found == 0:
-		decide("Check that the job writes to this target. "+nameTarget, "No copy of a record of topic %s was found on the target. The job transforms the values, writes elsewhere, or is stalled.", s.Source)
+		r.decide(topic, "Check that the job writes to this target. "+nameTarget,
+			"No copy of a record of topic %s was found on the target. The job transforms the values, writes elsewhere, or is stalled.", topic)
 	case s.missing > 0:
-		decide(readCode, "No copy was found for %d of %s of topic %s. The target topic is compacted, has expired records, or is too busy to be read completely.",
-			s.missing, english.Count(s.missing+s.found, "record"), s.Source)
+		r.decide(topic, readCode,
+			"No copy was found for %s. The target topic is compacted, has expired records, or is too busy to be read completely.", missing)
 	case s.lagging():
-		decide("Check that the job is not stalled, and assess it again.", "No copy was found yet for %d of %s that the job has read from topic %s.", s.overdue, english.Count(s.overdue+s.found, "record"), s.Source)
+		r.decide(topic, "Check that the job is not stalled, and assess it again.",
+			"No copy was found yet for %d of %s that the job has read from topic %s.", s.overdue, english.Count(s.overdue+s.found, "record"), topic)
 	}
-	if s.Filters || s.Transforms || s.err != nil {
-		return
-	}
+}
+
+// judgeCutover reports what must be decided before the cutover of a topic that the job may copy.
+func (r *Result) judgeCutover(s *topicStudy) {
+	topic := s.Source
 	if s.Foreign > 0 {
-		decide("Find that producer. Stop it before the cutover, or its records will fail the proof.", "Another producer writes to topic %s on the target: %s not on the source.",
+		r.decide(topic, "Find that producer. Stop it before the cutover, or its records will fail the proof.",
+			"Another producer writes to topic %s on the target: %s not on the source.",
 			s.Target, english.Phrase(s.Foreign, "recent record is", "recent records are"))
 	} else if s.unexplained > 0 {
 		r.note("%s of topic %s on the target %s not found in the sample of the source. Check that no other producer writes to that topic.",
 			english.Count(s.unexplained, "recent record"), s.Target, english.Agree(s.unexplained, "was", "were"))
 	}
 	if s.Target != "" && s.TargetPartitions < s.SourcePartitions {
-		decide(fmt.Sprintf("Add partitions: kafka-topics.sh --bootstrap-server <TARGET> --alter --topic %s --partitions %d", s.Target, s.SourcePartitions),
-			"Topic %s has %s on the target, but MirrorMaker 2 needs the source's %d.", s.Target, english.Count(s.TargetPartitions, "partition"), s.SourcePartitions)
+		fix := fmt.Sprintf("Add partitions: kafka-topics.sh --bootstrap-server <TARGET> --alter --topic %s --partitions %d", s.Target, s.SourcePartitions)
+		r.decide(topic, fix, "Topic %s has %s on the target, but MirrorMaker 2 needs the source's %d.",
+			s.Target, english.Count(s.TargetPartitions, "partition"), s.SourcePartitions)
 	}
 	if s.MovesKeys {
-		decide("If consumers depend on the order within a key, let them reach the end of the topic before MirrorMaker 2 starts. Then waive boundary/key-order.",
+		r.decide(topic, "If consumers depend on the order within a key, let them reach the end of the topic before MirrorMaker 2 starts. Then waive boundary/key-order.",
 			"Keys of topic %s will move to other partitions at the cutover, so a consumer can see a key's later record before an earlier one.", s.Target)
 	}
 	if s.DropsTombstones {
-		decide("Check that the consumers can handle a null value.", "The job drops the tombstones of topic %s, and MirrorMaker 2 will copy them.", s.Source)
+		r.decide(topic, "Check that the consumers can handle a null value.",
+			"The job drops the tombstones of topic %s, and MirrorMaker 2 will copy them.", topic)
 	}
 	if unread := s.SourcePartitions - len(s.positions); unread > 0 {
-		decide("Enable partition discovery in the job, or check that these partitions need no copy.", "Flink's metrics do not show %d of the %s of topic %s, so the job may not read them.", unread, english.Count(s.SourcePartitions, "partition"), s.Source)
+		r.decide(topic, "Enable partition discovery in the job, or check that these partitions need no copy.",
+			"Flink's metrics do not show %d of the %s of topic %s, so the job may not read them.", unread, english.Count(s.SourcePartitions, "partition"), topic)
 	}
 }
 
 // judgeJob adds what the job's operators show.
 func (r *Result) judgeJob(job *flinkJob) {
 	for _, clause := range job.where {
-		r.refuse("", "The job filters records: its SQL has the condition "+clause+".")
+		r.refuse("", "The job filters records: its SQL has the condition %s.", clause)
 	}
 	for _, op := range r.Operators {
 		// The two counters are not read at the same instant, and an operator may buffer records.
 		switch tolerance := 2 + min(op.RecordsIn/20, 100) + op.RecordsIn/1000; {
 		case r.Verdict == CannotBeReplaced: // one cause is enough
 		case op.RecordsIn-op.RecordsOut > tolerance:
-			r.refuse("", fmt.Sprintf("The job filters records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
+			r.refuse("", "The job filters records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut)
 		case op.RecordsOut-op.RecordsIn > tolerance:
-			r.refuse("", fmt.Sprintf("The job adds records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
+			r.refuse("", "The job adds records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut)
 		case !op.Passive:
-			text := fmt.Sprintf("Operator %q may filter or change records in a way that a sample does not show.", op.Name)
 			vertex := job.Vertices[slices.IndexFunc(job.Vertices, func(v flinkrest.Vertex) bool { return v.ID == op.Vertex })]
-			if calc := vertex.ExplainCalc(op.Name); calc != "" {
-				text += " " + calc + "."
+			calc := vertex.ExplainCalc(op.Name)
+			if calc != "" {
+				calc = " " + calc + "."
 			}
-			r.decide("", text, "Check in the job's code or SQL that every record is passed on unchanged. If so, waive flink/vertices-beyond-copying.")
+			r.decide("", "Check in the job's code or SQL that every record is passed on unchanged. If so, waive flink/vertices-beyond-copying.",
+				"Operator %q may filter or change records in a way that a sample does not show.%s", op.Name, calc)
 		}
 	}
 	r.judgeSources(job)
 	if sinks := job.count(flinkrest.Vertex.Sinks); sinks > r.Sources && len(r.Topics) > 0 && len(job.shared) == 0 {
-		r.decide("", fmt.Sprintf("The job has more sinks (%d) than sources (%d).", sinks, r.Sources),
-			"Check that nothing depends on the other sinks, because the cutover stops the whole job. Then waive flink/not-replaced.")
+		r.decide("", "Check that nothing depends on the other sinks, because the cutover stops the whole job. Then waive flink/not-replaced.",
+			"The job has more sinks (%d) than sources (%d).", sinks, r.Sources)
 	}
 }
 
@@ -291,23 +326,25 @@ func (r *Result) judgeSources(job *flinkJob) {
 	other, clusters := job.otherSources(), slices.Sorted(maps.Keys(job.clusters))
 	switch {
 	case len(clusters) > 1:
-		r.decide("", fmt.Sprintf("The job reads %d Kafka clusters: %s.", len(clusters), english.List(clusters, 10)), splitJob)
-	case len(r.Positions) == 0 && len(clusters) == 1:
-		r.decide("", fmt.Sprintf("The job reads cluster %s, and not cluster %s.", clusters[0], job.cluster), "Check the cluster's name.")
-	case len(r.Positions) == 0 && len(other) > 0 && r.hasMetrics(job):
-		r.decide("", fmt.Sprintf("Flink's metrics do not show which Kafka partitions the job reads: %s has no Kafka metrics.", english.Few(other)),
-			"Check in the job's code that it only copies Kafka topics. Then run init --savepoint with any savepoint of the job, which shows the topics. "+
-				"SeaTunnel's savepoints cannot be read: for such a job, run init --group with its consumer group, and without --flink.")
-	case len(r.Positions) == 0:
-		r.decide("", "Flink's metrics show no Kafka partition of the job.", "Check that the job's tasks are running, and assess the job again.")
+		r.decide("", splitJob, "The job reads %d Kafka clusters: %s.", len(clusters), english.List(clusters, 10))
+	case len(r.Positions) > 0:
+	case len(clusters) == 1:
+		r.decide("", "Check the cluster's name.", "The job reads cluster %s, and not cluster %s.", clusters[0], job.cluster)
+	case len(other) > 0 && r.hasMetrics(job):
+		r.decide("", "Check in the job's code that it only copies Kafka topics. Then run init --savepoint with any savepoint of the job, which shows the topics. "+
+			"SeaTunnel's savepoints cannot be read: for such a job, run init --group with its consumer group, and without --flink.",
+			"Flink's metrics do not show which Kafka partitions the job reads: %s has no Kafka metrics.", english.Few(other))
+	default:
+		r.decide("", "Check that the job's tasks are running, and assess the job again.", "Flink's metrics show no Kafka partition of the job.")
 	}
 	if len(r.Positions) > 0 && len(other) > 0 {
-		r.decide("", fmt.Sprintf("The job also has a source without Kafka metrics: %s.", english.Few(other)), "Check that nothing depends on that source, because the cutover stops the whole job.")
+		r.decide("", "Check that nothing depends on that source, because the cutover stops the whole job.",
+			"The job also has a source without Kafka metrics: %s.", english.Few(other))
 	}
 	for _, t := range r.Topics {
 		if job.shared[inMetrics(t.Source)] && len(clusters) < 2 {
-			r.decide(t.Source, fmt.Sprintf("Two sources of the job read a topic named %s, each with its own offsets. A connector copies a topic once, from one cluster.", t.Source),
-				"First move one of the two sources to another job, or remove it.")
+			r.decide(t.Source, "First move one of the two sources to another job, or remove it.",
+				"Two sources of the job read a topic named %s, each with its own offsets. A connector copies a topic once, from one cluster.", t.Source)
 		}
 	}
 }

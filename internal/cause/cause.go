@@ -84,7 +84,8 @@ func (c Cause) String() string {
 	case ChangedHeader:
 		return "the copies have another value in the header " + header
 	case Base64Headers:
-		return "the copies' header values are damaged by base64 encoding; set the connector's header.converter to org.apache.kafka.connect.converters.ByteArrayConverter, and copy the records again"
+		return "the copies' header values are damaged by base64 encoding; " +
+			"set the connector's header.converter to org.apache.kafka.connect.converters.ByteArrayConverter, and copy the records again"
 	case NewTimestamps:
 		return "the copies have new timestamps"
 	case ReencodedJSON:
@@ -125,14 +126,17 @@ func Describe(causes []Cause) (lines []string) {
 		rest = slices.DeleteFunc(rest, func(c Cause) bool {
 			same := c.String() == first.String()
 			if same {
-				topics, records, sampled = append(topics, c.Topic), records+c.Records, sampled+c.Sampled
+				topics = append(topics, c.Topic)
+				records += c.Records
+				sampled += c.Sampled
 				if !c.Since.IsZero() || c.NoSince != "" {
 					first = c
 				}
 			}
 			return same
 		})
-		line, example := english.Few(topics)+": "+first.String(), fmt.Sprintf("offset %d of %s-%d", first.Offset, first.Topic, first.Partition)
+		line := english.Few(topics) + ": " + first.String()
+		example := fmt.Sprintf("offset %d of %s-%d", first.Offset, first.Topic, first.Partition)
 		switch {
 		case first.isLate():
 			line += fmt.Sprintf(" (the first copied record is at %s)", example)

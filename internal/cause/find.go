@@ -5,13 +5,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -50,12 +50,14 @@ type Finder struct {
 func (f Finder) Find(ctx context.Context, partitions []proof.PartitionReport) []Cause {
 	ctx, cancel := context.WithTimeout(ctx, timeLimit)
 	defer cancel()
-	r, err := newReader(f)
-	if err != nil {
+	s := search{Finder: f, began: time.Now()}
+	metered := []kgo.Opt{kgo.WithHooks(&s)}
+	options := sample.Options{AnyEncoding: true, Detailed: true, SpanBytes: rangeBytes, Inspect: f.dropIgnored}
+	var err error
+	if s.clusters, err = sample.Connect(slices.Concat(f.Source, metered), slices.Concat(f.Target, metered), options); err != nil {
 		return nil
 	}
-	defer r.close()
-	s := search{Finder: f, reader: r}
+	defer s.clusters.Close()
 	byTopic := map[string][]proof.PartitionReport{}
 	for _, p := range partitions {
 		byTopic[p.Source.Topic] = append(byTopic[p.Source.Topic], p)
@@ -81,12 +83,27 @@ func isSuspect(p proof.PartitionReport) bool {
 	return !slices.Contains([]proof.PartitionOutcome{proof.PartitionProven, proof.PartitionNothingToCopy, proof.PartitionUnread, proof.PartitionWaiting}, p.Outcome)
 }
 
+// dropIgnored removes the parts of a record that the comparison has ignored.
+func (f Finder) dropIgnored(r *kgo.Record) {
+	if f.Ignore.Key {
+		r.Key = nil
+	}
+	r.Headers = slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool {
+		return f.Ignore.Headers || slices.Contains(f.Ignore.NamedHeaders, h.Key)
+	})
+}
+
 // search is one call of Find.
 type search struct {
 	Finder
-	*reader
-	// targets lists the target's topics, once a copy has been looked for under another name.
-	targets *kafkaread.Cluster
+	clusters  sample.Clusters
+	began     time.Time
+	bytesRead atomic.Int64
+}
+
+// OnBrokerRead implements [kgo.HookBrokerRead].
+func (s *search) OnBrokerRead(_ kgo.BrokerMetadata, _ int16, bytes int, _, _ time.Duration, _ error) {
+	s.bytesRead.Add(int64(bytes))
 }
 
 // study explains one topic. If its target has no copy at all, it tries the topics with similar names.
@@ -102,7 +119,7 @@ func (s *search) study(ctx context.Context, partitions []proof.PartitionReport) 
 	}
 	for _, name := range s.similarNames(ctx, t) {
 		if other := s.newStudy(ctx, uncompared, name); other.hasCopies() {
-			other.causes = []Cause{{Kind: OtherTopic, Topic: t.source.topic, TargetTopic: name}}
+			other.causes = []Cause{other.cause(OtherTopic)}
 			other.explain()
 			return other
 		}
@@ -112,18 +129,19 @@ func (s *search) study(ctx context.Context, partitions []proof.PartitionReport) 
 
 // similarNames returns the other target topics whose name is the source topic's, with or without a prefix.
 func (s *search) similarNames(ctx context.Context, t *study) (names []string) {
-	if s.targets == nil {
-		listed, _ := kafkaread.Topics(ctx, kadm.NewClient(s.targetClient)) // a failed listing has no topics
-		s.targets = &listed
+	source, target := s.clusters.Source, s.clusters.Target
+	if target.Metadata.Topics == nil { // a failed listing has no topics
+		_ = target.Describe(ctx)
+		_ = source.Describe(ctx, t.source.Name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.targets.Topics)) {
-		prefix, similar := strings.CutSuffix(name, t.source.topic)
+	for _, name := range slices.Sorted(maps.Keys(target.Metadata.Topics)) {
+		prefix, similar := strings.CutSuffix(name, t.source.Name)
 		if prefix == "" {
-			similar = similar && s.targets.ClusterID != t.source.clusterID
+			similar = similar && target.Metadata.ClusterID != source.Metadata.ClusterID
 		} else {
 			similar = similar && strings.ContainsAny(prefix[len(prefix)-1:], "._-")
 		}
-		if similar && name != t.target.topic {
+		if similar && name != t.target.Name {
 			names = append(names, name)
 		}
 	}
@@ -138,7 +156,7 @@ func (s *search) renamedAlike(found []Cause, p proof.PartitionReport) []Cause {
 		return nil
 	}
 	name := strings.TrimSuffix(found[i].TargetTopic, found[i].Topic) + p.Source.Topic
-	if len(s.targets.Topics[p.Target.Topic].Partitions) > 0 || len(s.targets.Topics[name].Partitions) == 0 {
+	if s.clusters.Target.Partitions(p.Target.Topic) > 0 || s.clusters.Target.Partitions(name) == 0 {
 		return nil
 	}
 	return []Cause{{Kind: OtherTopic, Topic: p.Source.Topic, TargetTopic: name}}

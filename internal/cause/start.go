@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -9,34 +10,32 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // explainStart notes whether the target begins with the copy of a record that is not the source's first.
-func (t *study) explainStart() {
+// moved counts the copies that are in another partition.
+func (t *study) explainStart(moved sample.Tally) {
 	if t.target.compacted && !t.source.compacted {
-		if t.Cleaned[t.source.topic] && t.trustsComparison() {
-			t.causes = append(t.causes, Cause{Kind: CompactedTarget, Topic: t.source.topic, TargetTopic: t.target.topic})
+		if t.Cleaned[t.source.Name] && t.trustsComparison() {
+			t.causes = append(t.causes, t.cause(CompactedTarget))
 		}
 		return // the cleaner may have removed the first copies, which is a loss
 	}
 	// If records change partitions, a copy can be anywhere outside the sample. If one partition's first record
 	// has a copy, only a comparison that ignores partitions can tell whether records are missing.
-	var moved tally
-	hasFirst := false
-	for _, p := range t.pairs {
-		moved.add(p.from, p.from.partition != p.to.partition)
-		hasFirst = hasFirst || p.from == t.source.head(p.from.partition)
-	}
-	if moved.isCommon() && hasFirst && !t.IgnorePartition {
+	isFirst := func(p sample.Pair) bool { return p.Original == t.source.head(p.Original.Partition) }
+	if moved.Reaches(common) && !t.IgnorePartition && slices.ContainsFunc(t.pairs, isFirst) {
 		return
 	}
 	t.firsts = map[int32]int64{}
-	start := Cause{Kind: LateStart, Topic: t.source.topic, TargetTopic: t.target.topic}
+	start := t.cause(LateStart)
 	for _, p := range slices.Backward(t.partitions) {
 		if first, late := t.firstCopied(p); late {
 			t.firsts[p.Source.Partition] = first
-			start.Partition, start.Offset = p.Source.Partition, first
+			start.Partition = p.Source.Partition
+			start.Offset = first
 		}
 	}
 	if len(t.firsts) == 0 {
@@ -66,25 +65,29 @@ func (t *study) firstCopied(p proof.PartitionReport) (offset int64, late bool) {
 	if first := offsetOf(p.First.Source); t.trustsComparison() && first >= 0 {
 		head := t.target.start(number)
 		if r := t.target.head(number); r != nil {
-			head = r.offset
+			head = r.Offset
 		}
 		return first, lacksBefore(first) && offsetOf(p.First.Target) == head
 	}
-	i := slices.IndexFunc(t.pairs, func(one pair) bool { return one.from.partition == number })
+	i := slices.IndexFunc(t.pairs, func(one sample.Pair) bool { return one.Original.Partition == number })
 	if i < 0 {
 		return 0, false
 	}
-	first, head := t.pairs[i], t.target.head(t.pairs[i].to.partition)
+	first, head := t.pairs[i], t.target.head(t.pairs[i].Copy.Partition)
+	offset = first.Original.Offset
 	lacking := false
-	for at, r := range t.source.records {
-		if at.partition == number && at.offset < first.from.offset && !r.aborted && r.value != 0 {
-			if lacking = t.absent[at]; !lacking {
+	for _, r := range t.source.records {
+		if r.Partition == number && r.Offset < offset && !r.Aborted && r.Value != 0 {
+			if lacking = t.absent[r]; !lacking {
 				return 0, false
 			}
 		}
 	}
-	begins := head != nil && first.to.offset < head.offset+rangeOffsets && slices.ContainsFunc(t.pairs, func(one pair) bool { return one.to == head })
-	return first.from.offset, lacking && begins && (lacksBefore(first.from.offset) || !t.trustsComparison() && !t.source.compacted)
+	headIsCopy := slices.ContainsFunc(t.pairs, func(one sample.Pair) bool { return one.Copy == head })
+	begins := headIsCopy && first.Copy.Offset < head.Offset+rangeOffsets
+	onlySampleTells := !t.trustsComparison() && !t.source.compacted
+	confirmed := lacksBefore(offset) || onlySampleTells
+	return offset, lacking && begins && confirmed
 }
 
 // mostAttempts bounds the search for a time that no record without a copy has reached.
@@ -110,7 +113,8 @@ func (s *search) suggestSince(ctx context.Context, causes []Cause, studies map[s
 	since, setBy, starts := s.commonStart(ctx, late, all)
 	c := &causes[max(0, slices.IndexFunc(causes, func(c Cause) bool { return c.Topic == setBy.Topic }))]
 	if first, known := studies[c.Topic].firsts[setBy.Partition]; known {
-		c.Partition, c.Offset = setBy.Partition, first
+		c.Partition = setBy.Partition
+		c.Offset = first
 	}
 	if starts == nil {
 		c.NoSince = "no time was found from which the copy is complete"
@@ -123,19 +127,23 @@ func (s *search) suggestSince(ctx context.Context, causes []Cause, studies map[s
 			c.NoSince = fmt.Sprintf("it would hide %s-%d offset %d", p.Source.Topic, p.Source.Partition, fault)
 			return
 		}
-		leftOut, kept = leftOut+start-offsetOf(p.Next), kept+offsetOf(p.End)-start
+		leftOut += start - offsetOf(p.Next)
+		kept += offsetOf(p.End) - start
 	}
 	if kept == 0 {
 		c.NoSince = "it would leave no record to compare"
 		return
 	}
-	c.Since, c.LeftOut = time.UnixMilli(since).UTC(), leftOut
+	c.Since = time.UnixMilli(since).UTC()
+	c.LeftOut = leftOut
 }
 
 // commonStart returns a time that is after every record before a late start, the partition that
 // needs this time, and the offsets at which a comparison would then start. They are nil if the
 // search fails.
-func (s *search) commonStart(ctx context.Context, late []*study, all []proof.PartitionReport) (since int64, setBy offsetmap.TopicPartition, starts map[offsetmap.TopicPartition]int64) {
+func (s *search) commonStart(ctx context.Context, late []*study, all []proof.PartitionReport) (
+	since int64, setBy offsetmap.TopicPartition, starts map[offsetmap.TopicPartition]int64,
+) {
 	var partitions []offsetmap.TopicPartition
 	for _, p := range all {
 		partitions = append(partitions, p.Source)
@@ -143,19 +151,17 @@ func (s *search) commonStart(ctx context.Context, late []*study, all []proof.Par
 	for range mostAttempts {
 		for _, t := range late {
 			if needed, partition := t.earliestStart(); needed > since {
-				since, setBy = needed, offsetmap.TopicPartition{Topic: t.source.topic, Partition: partition}
+				since = needed
+				setBy = offsetmap.TopicPartition{Topic: t.source.Name, Partition: partition}
 			}
 		}
-		listed, err := kafkaread.Since(ctx, s.sourceClient, since, partitions...)
+		listed, err := kafkaread.Since(ctx, s.clusters.Source.Client, since, partitions...)
 		if err != nil {
 			break
 		}
 		starts = map[offsetmap.TopicPartition]int64{}
 		for _, p := range all {
-			starts[p.Source] = offsetOf(p.End)
-			if offset, some := listed[p.Source].Offset.Value(); some {
-				starts[p.Source] = min(offset, offsetOf(p.End))
-			}
+			starts[p.Source] = min(offsetOf(cmp.Or(listed[p.Source].Offset, p.End)), offsetOf(p.End))
 		}
 		again := false
 		for _, t := range late {
@@ -171,29 +177,31 @@ func (s *search) commonStart(ctx context.Context, late []*study, all []proof.Par
 // earliestStart returns the time of the oldest first copy, or a later one if a sampled record
 // without a copy needs it. It also returns the partition of the record that sets the time.
 func (t *study) earliestStart() (since int64, partition int32) {
-	need := func(moment int64, r *record) {
+	need := func(moment int64, r *sample.Record) {
 		if moment > since {
-			since, partition = moment, r.partition
+			since = moment
+			partition = r.Partition
 		}
 	}
-	var oldest *record
-	for _, r := range t.source.sorted() {
-		switch first, late := t.firsts[r.partition]; {
-		case late && r.offset < first:
-			need(r.time+1, r)
-		case late && r.offset == first && (oldest == nil || r.time < oldest.time):
-			oldest = r
+	var firstCopied []*sample.Record
+	for _, r := range t.source.records {
+		switch first, late := t.firsts[r.Partition]; {
+		case late && r.Offset < first:
+			need(r.Time+1, r)
+		case late && r.Offset == first:
+			firstCopied = append(firstCopied, r)
 		}
 	}
 	// Retention cuts each target partition at another time. With another partitioner, every source
 	// partition has gaps until the last of them.
 	for _, p := range t.pairs {
-		if t.IgnorePartition && t.target.start(p.to.partition) > 0 && p.to == t.target.head(p.to.partition) {
-			need(p.from.time, p.from)
+		if t.IgnorePartition && t.target.start(p.Copy.Partition) > 0 && p.Copy == t.target.head(p.Copy.Partition) {
+			need(p.Original.Time, p.Original)
 		}
 	}
-	if oldest != nil {
-		need(oldest.time, oldest)
+	if len(firstCopied) > 0 {
+		oldest := slices.MinFunc(firstCopied, sample.ByTime)
+		need(oldest.Time, oldest)
 	}
 	return since, partition
 }
@@ -201,14 +209,15 @@ func (t *study) earliestStart() (since int64, partition int32) {
 // readUncopied samples the records without a copy that a comparison from starts would still
 // require, and reports whether there are any.
 func (t *study) readUncopied(ctx context.Context, starts map[offsetmap.TopicPartition]int64) bool {
-	var ranges []position
+	var middles []sample.Position
 	for _, p := range t.partitions {
-		if first, late := t.firsts[p.Source.Partition]; late && starts[p.Source] < first && len(ranges) < 2*mostPartitions {
-			ranges = append(ranges, position{p.Source.Partition, starts[p.Source]}, around(p.Source.Partition, first))
+		number := p.Source.Partition
+		if first, late := t.firsts[number]; late && starts[p.Source] < first && len(middles) < 2*mostPartitions {
+			middles = append(middles, at(number, starts[p.Source]+rangeOffsets/2), at(number, first))
 		}
 	}
-	t.source.read(ctx, ranges)
-	return len(ranges) > 0
+	t.source.readAround(ctx, middles)
+	return len(middles) > 0
 }
 
 // firstFault returns the lowest offset of a partition that is damaged, pending or unread, apart from

@@ -7,54 +7,60 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/sample"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // mostMoments is how many of one side's differences are looked up on the other side, by their time.
 const mostMoments = 2
 
+// The percentages of the records that make a difference usual and common. The rest of a usual one
+// allows for coincidences.
+const usual, common = 90, 10
+
 // A study is the samples of a topic and its copy, and what they show.
 type study struct {
 	Finder
 	partitions     []proof.PartitionReport
-	source, target *sample
-	pairs          []pair
+	source, target *side
+	pairs          []sample.Pair // in the source's order
 	// absent holds the source records that no sampled target record can be the copy of.
-	absent map[position]bool
+	absent map[*sample.Record]bool
 	causes []Cause
 	// firsts holds the offset of the first copied record of each source partition whose copy begins late.
 	firsts map[int32]int64
 }
 
-// A pair is a source record and its copy.
-type pair struct{ from, to *record }
-
 // newStudy samples both topics, and pairs their records.
 func (s *search) newStudy(ctx context.Context, partitions []proof.PartitionReport, target string) *study {
 	t := &study{Finder: s.Finder, partitions: partitions}
 	parallel.Do(
-		func() { t.source = s.open(ctx, s.sourceClient, partitions[0].Source.Topic) },
-		func() { t.target = s.open(ctx, s.targetClient, target) },
+		func() { t.source = s.open(ctx, s.clusters.Source, partitions[0].Source.Topic) },
+		func() { t.target = s.open(ctx, s.clusters.Target, target) },
 	)
-	if len(t.target.logs.Logs) == 0 {
+	if len(t.target.Logs) == 0 {
 		return t
 	}
-	t.source.withAborted = true
-	t.source.compacted, t.target.compacted = t.SourceTopics[t.source.topic].Compacted, t.TargetTopics[target].Compacted
+	t.source.Uncommitted = true
+	t.source.MarkAborted = true
+	t.source.compacted = t.SourceTopics[t.source.Name].Compacted
+	t.target.compacted = t.TargetTopics[target].Compacted
 	inSource, inTarget := t.choose()
-	sourceRanges, targetRanges := t.source.ends(), t.target.ends()
-	for _, p := range inSource {
-		sourceRanges = append(sourceRanges, around(p.partition, p.offset))
-	}
-	for _, p := range inTarget {
-		targetRanges = append(targetRanges, around(p.partition, p.offset))
-	}
-	t.source.read(ctx, sourceRanges)
-	t.target.read(ctx, targetRanges)
+	t.source.readEnds(ctx)
+	t.source.readAround(ctx, inSource)
+	t.target.readEnds(ctx)
+	t.target.readAround(ctx, inTarget)
 
 	// The counterpart of a record can be in any partition, but it has a similar timestamp.
 	inTarget = inTarget[:min(len(inTarget), mostMoments)]
-	if heads := t.targetHeads(); len(heads) > 0 {
-		inTarget = append(inTarget, heads[0].position(), heads[len(heads)-1].position())
+	var heads []*sample.Record
+	for _, p := range t.target.partitions {
+		if r := t.target.head(p); r != nil {
+			heads = append(heads, r)
+		}
+	}
+	if len(heads) > 0 {
+		inTarget = append(inTarget, slices.MinFunc(heads, sample.ByTime).Position, slices.MaxFunc(heads, sample.ByTime).Position)
 	}
 	t.target.readAtTimesOf(ctx, t.source, inSource[:min(len(inSource), mostMoments)])
 	t.source.readAtTimesOf(ctx, t.target, inTarget)
@@ -63,7 +69,7 @@ func (s *search) newStudy(ctx context.Context, partitions []proof.PartitionRepor
 }
 
 // choose selects the partitions to sample, and returns where the comparison found differences in them.
-func (t *study) choose() (inSource, inTarget []position) {
+func (t *study) choose() (inSource, inTarget []sample.Position) {
 	for _, p := range t.partitions {
 		number := p.Source.Partition
 		t.source.from[number] = offsetOf(p.Next)
@@ -74,117 +80,60 @@ func (t *study) choose() (inSource, inTarget []position) {
 			continue
 		}
 		t.source.include(number)
-		source, target := int64(-1), int64(-1)
-		for _, e := range slices.Backward(p.Examples) { // the gravest is first
-			if !e.Source.IsNone() && e.Fault != proof.Repeated {
-				source = offsetOf(e.Source)
-			}
-			if !e.Target.IsNone() && e.Fault != proof.Repeated {
-				target = offsetOf(e.Target)
+		var source, target offsetmap.NextOffset
+		for _, e := range p.Examples { // the gravest is first
+			if e.Fault != proof.Repeated {
+				source = cmp.Or(source, e.Source)
+				target = cmp.Or(target, e.Target)
 			}
 		}
-		if source < 0 {
-			source = offsetOf(p.Waits)
-		}
-		inSource = append(inSource, position{number, max(source, t.source.start(number))})
-		if p.Target.Topic == t.target.topic && target >= 0 {
-			inTarget = append(inTarget, position{p.Target.Partition, target})
+		inSource = append(inSource, at(number, max(offsetOf(cmp.Or(source, p.Waits)), t.source.start(number))))
+		if p.Target.Topic == t.target.Name && !target.IsNone() {
+			inTarget = append(inTarget, at(p.Target.Partition, offsetOf(target)))
 		}
 	}
 	for _, number := range t.source.partitions {
-		if int(number) < len(t.target.logs.Logs) {
+		if int(number) < len(t.target.Logs) {
 			t.target.include(number)
 		}
 	}
-	for _, l := range t.target.logs.Logs {
+	for _, l := range t.target.Logs {
 		t.target.include(l.Partition)
 	}
 	return inSource, inTarget
 }
 
-// targetHeads returns the first record of each sampled target partition, the oldest first.
-func (t *study) targetHeads() (heads []*record) {
-	for _, p := range t.target.partitions {
-		if r := t.target.head(p); r != nil {
-			heads = append(heads, r)
-		}
-	}
-	slices.SortFunc(heads, func(a, b *record) int { return cmp.Compare(a.time, b.time) })
-	return heads
-}
-
-// readAtTimesOf adds the records that are about as old as some records of the other sample.
-func (s *sample) readAtTimesOf(ctx context.Context, other *sample, positions []position) {
-	var ranges []position
-	for _, p := range positions {
-		if r := other.first(p.partition, p.offset); r != nil {
-			ranges = append(ranges, s.at(ctx, r.time)...)
-		}
-	}
-	s.read(ctx, ranges)
-}
-
-// An identity is the parts by which a record's copy is recognized.
-type identity struct {
-	value, key uint64
-	time       int64
-}
-
-func byValue(r *record) identity        { return identity{value: r.value} }
-func byValueAndTime(r *record) identity { return identity{value: r.value, time: r.time} }
-func byValueAndKey(r *record) identity  { return identity{value: r.value, key: r.key} }
-
-func index(records []*record, by func(*record) identity) map[identity][]*record {
-	same := make(map[identity][]*record, len(records))
-	for _, r := range records {
-		same[by(r)] = append(same[by(r)], r)
-	}
-	return same
-}
-
-// pair finds the copies by the identity that recognizes most of them. An identity that often
-// repeats in the sample also repeats outside of it, so it would pair unrelated records.
+// pair finds the copies by the parts that recognize most of them. Parts that often repeat in the
+// sample also repeat outside of it, so they would pair unrelated records.
 func (t *study) pair() {
-	sources, targets := t.source.sorted(), t.target.sorted()
-	for _, by := range []func(*record) identity{byValue, byValueAndTime, byValueAndKey} {
-		originals, copies := index(sources, by), index(targets, by)
-		var pairs []pair
-		var unique tally
-		absent := map[position]bool{}
-		for _, r := range sources {
-			id := by(r)
-			if id == (identity{}) { // a tombstone
+	for _, by := range []sample.Parts{sample.ValueOnly, sample.Timestamp, sample.Key} {
+		var pairs []sample.Pair
+		var unique sample.Tally
+		absent := map[*sample.Record]bool{}
+		for _, m := range sample.Matches(t.source.records, t.target.records, by) {
+			r := m.Original
+			if r.Value == 0 && !r.Has(by) { // a tombstone with nothing to recognize it by
 				continue
 			}
-			unique.add(r, len(originals[id]) == 1)
-			if len(copies[id]) == 0 {
-				absent[r.position()] = true
-			} else if len(originals[id]) == 1 {
-				pairs = append(pairs, pair{r, slices.MinFunc(copies[id], func(a, b *record) int { return r.distance(a) - r.distance(b) })})
+			unique.Add(r, m.Unique)
+			absent[r] = len(m.Candidates) == 0
+			if m.Unique && !absent[r] {
+				pairs = append(pairs, m.Pair())
 			}
 		}
-		if unique.isUsual() && len(pairs) > len(t.pairs) {
-			t.pairs, t.absent = pairs, absent
+		if unique.Reaches(usual) && len(pairs) > len(t.pairs) {
+			t.pairs = pairs
+			t.absent = absent
 		}
 	}
 }
 
 // hasCopies reports whether the target seems to be a copy. Records with few values have no pairs.
 func (t *study) hasCopies() bool {
-	var equal tally
-	originals := index(t.source.sorted(), byValueAndTime)
+	var equal sample.Tally
+	originals := sample.NewIndex(t.source.records, sample.Timestamp)
 	for _, r := range t.target.records {
-		equal.add(r, len(originals[byValueAndTime(r)]) > 0)
+		equal.Add(r, originals.Has(r))
 	}
-	return len(t.pairs) > 0 || equal.isCommon()
-}
-
-// distance counts the parts in which two records differ.
-func (r *record) distance(o *record) (n int) {
-	for _, same := range []bool{r.partition == o.partition, r.time == o.time, r.key == o.key, r.bytes == o.bytes, slices.Equal(r.headers, o.headers)} {
-		if !same {
-			n++
-		}
-	}
-	return n
+	return len(t.pairs) > 0 || equal.Reaches(common)
 }

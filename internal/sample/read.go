@@ -229,6 +229,11 @@ type Sample struct {
 	Partial bool
 }
 
+// Lacks returns those of the records whose values are not in the sample.
+func (s Sample) Lacks(records []*Record) []*Record {
+	return slices.DeleteFunc(slices.Clone(records), NewIndex(s.Records, ValueOnly).Has)
+}
+
 // Read reads the spans, up to 100,000 records and 256 MiB. After an error, the sample still has the
 // records that could be read.
 func (t *Topic) Read(ctx context.Context, spans ...Span) (Sample, error) {
@@ -271,7 +276,7 @@ func (t *Topic) Read(ctx context.Context, spans ...Span) (Sample, error) {
 
 // markAborted reads the records of one span again, as a read_committed consumer does.
 func (t *Topic) markAborted(ctx context.Context, records []*Record, fetchBytes int32) error {
-	if !t.MarkAborted || !slices.ContainsFunc(records, func(r *Record) bool { return r.Transactional }) {
+	if !t.MarkAborted || !slices.ContainsFunc(records, IsTransactional) {
 		return nil
 	}
 	first, last := records[0], records[len(records)-1]

@@ -185,3 +185,6 @@ func (p Position) Compare(o Position) int {
 
 // ByTime orders records by their timestamps.
 func ByTime(a, b *Record) int { return cmp.Compare(a.Time, b.Time) }
+
+// IsTransactional reports whether a record was written in a transaction.
+func IsTransactional(r *Record) bool { return r.Transactional }
