@@ -97,10 +97,10 @@ func TestImportsPointOneWay(t *testing.T) {
 	}
 }
 
-func TestOnlyTheCompatibilityTestImportsTheRoot(t *testing.T) {
+func TestNoPackageImportsTheRoot(t *testing.T) {
 	const format = `{{.ImportPath}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}`
 	for _, line := range goList(t, "-f", format, "./...") {
-		if paths := strings.Fields(line); slices.Contains(paths[1:], module) && paths[0] != module+"/internal/compat" {
+		if paths := strings.Fields(line); slices.Contains(paths[1:], module) {
 			t.Errorf("%s imports the deprecated root package: import migration instead", paths[0])
 		}
 	}

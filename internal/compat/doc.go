@@ -1,16 +1,17 @@
-// Package compat tests the promises of docs/library.md against the released commits 544b173 and
-// 55ed8d94: their Go API, their commands and flags, and the files that they stored.
+// Package compat tests the promises of docs/library.md against the released commits 544b173,
+// 55ed8d94 and 9153ab63: their Go API, their commands and flags, and the files that they stored.
 //
 // The tests do the following, all of them with "go test -tags slow,e2e ./internal/compat":
 //
-//   - They compile one use of every released function, type, field, method and interface, and
-//     compare every constant's value.
+//   - They compare the exported Go API with that of the last release.
 //   - They ask both programs for every released command and flag.
 //   - They open one file of every kind, and write it back byte for byte. Kinds without an exported
 //     type are opened by the tests of the packages that read them.
-//   - They audit stored evidence, replay a stored journal and resume a stored comparison.
+//   - They audit stored evidence, replay a stored journal, resume a stored comparison, and continue
+//     from the files on the chart's volume.
 //   - They build 544b173 and start a migration with it. The current program then watches, rolls
 //     back and audits that migration.
 //
 // The files in each directory of testdata were written by that commit. Never regenerate them.
+// After a release, add its directory and its commit to the variable releases.
 package compat

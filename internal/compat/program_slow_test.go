@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// build compiles the program in a directory.
-func build(t *testing.T, dir string) string {
+// buildProgram compiles the program in a directory.
+func buildProgram(t *testing.T, dir string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), filepath.Base(dir))
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".")
@@ -29,7 +29,7 @@ func TestReleasedCommandsAndFlagsAreStillKnown(t *testing.T) {
 		commands = append(commands, read(t, "testdata/"+release+"/commands.txt")...)
 	}
 	for _, dir := range []string{"../../cmd/flinkmm2", "../../examples/runbook"} {
-		program := build(t, dir)
+		program := buildProgram(t, dir)
 		for line := range strings.Lines(string(commands)) {
 			command, flags, _ := strings.Cut(line, "|")
 			words := strings.Fields(command)

@@ -16,12 +16,8 @@ import (
 
 func TestAMigrationStartedByTheReleaseIsFinishedByThisProgram(t *testing.T) {
 	t.Parallel()
-	tree := t.TempDir()
-	export := exec.CommandContext(t.Context(), "sh", "-c", `git -C ../.. archive 544b173 | tar -x -C "$0"`, tree)
-	if out, err := export.CombinedOutput(); err != nil {
-		t.Fatalf("export commit 544b173 (a shallow clone needs git fetch --unshallow): %v\n%s", err, out)
-	}
-	old, current := build(t, filepath.Join(tree, "examples", "runbook")), build(t, "../../cmd/flinkmm2")
+	tree := export(t, "544b173")
+	old, current := buildProgram(t, filepath.Join(tree, "examples", "runbook")), buildProgram(t, "../../cmd/flinkmm2")
 
 	// The savepoint's job has read orders-0 up to 20 and orders-1 up to 32.
 	stamp := time.Now()
