@@ -246,7 +246,7 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	sampledAt := m.now()
 	f.connector = factOf(m.cfg.Connect.Connector(ctx, m.cfg.Connector))
 	f.others = factOf(m.cfg.Connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
-	f.current = m.readBaselineValues(ctx, plan)
+	f.current = m.readBaselineValues(ctx, plan, priorReads{})
 	sources := map[string]bool{}
 	for _, row := range plan.Body.Rows {
 		sources[row.Topic] = true

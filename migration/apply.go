@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -26,17 +27,24 @@ type Applied struct {
 // since planning. It also refuses a plan that was started or rolled back, so an old plan
 // can never rewind the connector.
 func (m *Migration) Apply(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
-	return lockedStep(ctx, m, "apply", plan, func(ctx context.Context) (*Applied, error) { return m.applyLocked(ctx, plan) })
+	return m.apply(ctx, goalInput{plan: plan, saveBackup: m.saveBackup}, m.windows.rebalance)
 }
 
-func (m *Migration) applyLocked(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
-	if err := m.checkPlanDigest(plan); err != nil {
-		return nil, fmt.Errorf("%s: %w", engine.Apply, err)
-	}
-	if err := m.checkNoRebalance(ctx, plan); err != nil {
-		return nil, fmt.Errorf("%s: %w", engine.Apply, err)
-	}
-	r, err := m.reachGoal(ctx, engine.Apply, plan, "")
+func (m *Migration) apply(ctx context.Context, in goalInput, rebalanceWindow time.Duration) (*Applied, error) {
+	return lockedStep(ctx, m, "apply", in.plan, func(ctx context.Context) (*Applied, error) {
+		if err := m.validate(engine.Apply, in); err != nil {
+			return nil, err
+		}
+		if err := m.checkNoRebalance(ctx, in.plan, rebalanceWindow); err != nil {
+			return nil, fmt.Errorf("apply: %w", err)
+		}
+		r, err := m.reachGoal(ctx, engine.Apply, in)
+		return applied(in.plan, r, err)
+	})
+}
+
+// applied returns the result of a step that has ended with err.
+func applied(plan *offsetmap.Plan, r goalResult, err error) (*Applied, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -52,18 +60,17 @@ func (m *Migration) applyLocked(ctx context.Context, plan *offsetmap.Plan) (*App
 // the cutover offset onward. It changes nothing on the clusters, and records the result
 // in the journal. A mismatch is a [*RefusedError].
 func (m *Migration) Verify(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
-	return observedStep(ctx, m, "verify", plan, func(ctx context.Context) (*Applied, error) { return m.verify(ctx, plan) })
+	return m.verify(ctx, goalInput{plan: plan})
 }
 
-func (m *Migration) verify(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
-	_, err := m.reachGoal(ctx, engine.Verify, plan, "")
-	if m.checkPlan(plan) == nil {
-		err = m.record(ctx, journal.Entry{Act: journal.OpVerify, Plan: plan.Digest}, err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &Applied{Digest: plan.Digest, Partitions: len(plan.Body.Rows), Written: []offsetmap.TopicPartition{}}, nil
+func (m *Migration) verify(ctx context.Context, in goalInput) (*Applied, error) {
+	return observedStep(ctx, m, "verify", in.plan, func(ctx context.Context) (*Applied, error) {
+		if err := m.validate(engine.Verify, in); err != nil {
+			return nil, err
+		}
+		r, err := m.reachGoal(ctx, engine.Verify, in)
+		return applied(in.plan, r, m.record(ctx, journal.Entry{Act: journal.OpVerify, Plan: in.plan.Digest}, err))
+	})
 }
 
 // An Approval authorizes a start or a restore. Digest identifies the plan or backup, and By
@@ -115,18 +122,10 @@ func (m *Migration) CheckApplicable(ctx context.Context, plan *offsetmap.Plan) e
 
 // checkPlan checks that the plan is unmodified and is for this connector.
 func (m *Migration) checkPlan(plan *offsetmap.Plan) error {
-	if err := m.checkPlanDigest(plan); err != nil {
+	if err := plan.Check(); err != nil {
 		return err
 	}
 	return m.checkPlanConnector(plan)
-}
-
-// checkPlanDigest checks the plan against its digest, unless the running cutover has just sealed it.
-func (m *Migration) checkPlanDigest(plan *offsetmap.Plan) error {
-	if plan != nil && plan == m.sealed {
-		return nil
-	}
-	return plan.Check()
 }
 
 // checkPlanConnector checks that the plan is for the migration's connector.

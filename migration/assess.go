@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -17,7 +18,7 @@ import (
 // assessRunningJob compares the input and the output of the running job, and returns the findings that
 // only this comparison can give before the stop. It needs a Flink server that reports metrics.
 // It also returns [preflight.Question.LargestRecords].
-func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, config connectrest.Config, topics []string) ([]offsetmap.Finding, map[string]map[string]int) {
+func (m *Migration) assessRunningJob(ctx context.Context, job flinkrest.Job, req PlanRequest, config connectrest.Config, topics []string) ([]offsetmap.Finding, map[string]map[string]int) {
 	result := req.Assessment
 	if server, ok := m.flink.(assess.Flink); result == nil && ok {
 		names := map[string]string{}
@@ -27,7 +28,7 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, confi
 			}
 		}
 		var err error
-		result, err = assess.Job(ctx, assess.Request{Flink: server, Job: m.selectedJob(ctx), Source: m.cfg.Source.Options, Target: m.cfg.Target.Options, Topics: names})
+		result, err = assess.Job(ctx, assess.Request{Flink: server, Job: job, Source: m.cfg.Source.Options, Target: m.cfg.Target.Options, Topics: names})
 		if err != nil {
 			return []offsetmap.Finding{{
 				Check: preflight.CheckNotACopy, Severity: offsetmap.Warn, Acceptable: offsetmap.Never,

@@ -63,13 +63,13 @@ func WithBackup(keep func(context.Context, *OffsetsBackup) error) Option {
 
 // backUp passes the observed offsets to saveBackup and returns the backup's digest. It returns
 // "" if no backup is configured, or if the plan has already written offsets.
-func (m *Migration) backUp(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, seen engine.Observed, f preflight.Facts) (string, error) {
-	if h, _ := seen.History.Get(); goal != engine.Apply || m.saveBackup == nil || h.Written {
+func (m *Migration) backUp(ctx context.Context, saveBackup func(context.Context, *OffsetsBackup) error, goal engine.Goal, plan *offsetmap.Plan, seen engine.Observed, f preflight.Facts) (string, error) {
+	if h, _ := seen.History.Get(); goal != engine.Apply || saveBackup == nil || h.Written {
 		return "", nil
 	}
 	b, err := m.backupOf(plan, f)
 	if err == nil {
-		err = m.saveBackup(ctx, b)
+		err = saveBackup(ctx, b)
 	}
 	if err != nil {
 		return "", fmt.Errorf("nothing was written, because the current offsets could not be backed up: %w", err)
@@ -294,7 +294,7 @@ func (m *Migration) restoreLocked(ctx context.Context, b *OffsetsBackup, o Resto
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Restore, err)
 	}
-	r, err := m.walk(ctx, engine.Restore, plan, o.Approval.By, wave{})
+	r, err := m.reachGoal(ctx, engine.Restore, goalInput{plan: plan, approvedBy: o.Approval.By})
 	if err != nil {
 		return nil, err
 	}

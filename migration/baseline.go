@@ -50,9 +50,9 @@ func baselineParts(b *journal.Baseline, s baselineValues) []baselinePart {
 
 // baseline captures the baseline of a plan. It never fails: a part that cannot be read
 // records the reason.
-func (m *Migration) baseline(ctx context.Context, plan *offsetmap.Plan) *journal.Baseline {
+func (m *Migration) baseline(ctx context.Context, plan *offsetmap.Plan, prior priorReads) *journal.Baseline {
 	b := &journal.Baseline{}
-	for _, p := range baselineParts(b, m.readBaselineValues(ctx, plan)) {
+	for _, p := range baselineParts(b, m.readBaselineValues(ctx, plan, prior)) {
 		contents, ok := p.current.Get()
 		if !ok {
 			*p.recorded = journal.Fingerprints{Of: map[string]string{}, Unknown: offsetmap.RedactSetting("text", p.current.Err().Error())}
@@ -63,13 +63,13 @@ func (m *Migration) baseline(ctx context.Context, plan *offsetmap.Plan) *journal
 	return b
 }
 
-func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan) baselineValues {
+func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan, prior priorReads) baselineValues {
 	ctx, cancel := context.WithTimeout(ctx, baselineTimeout)
 	defer cancel()
 	topics := targetTopics(plan)
 	source, target := m.cfg.Source.Admin, m.cfg.Target.Admin
 	var v baselineValues
-	m.readAll(
+	prior.readAll(
 		func() { v.topicConfigs = factOf(topicConfigs(ctx, target, topics)) },
 		func() { v.acls = factOf(topicACLs(ctx, target, topics)) },
 		func() { v.groups = factOf(idleGroups(ctx, target)) },

@@ -120,45 +120,62 @@ func (r *CutoverResult) NotReplaced() []string {
 // and [ErrOutcomeUnknown] if the job may have stopped. It wraps [ErrNoProgress] if a task does not
 // run, or if a partition with waiting records gets no copy. Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
-	own := *m
-	own.inCutover, own.recent = true, &recentFacts{}
-	own.cfg.Connect = &rememberingConnect{Connect: m.cfg.Connect}
-	c := &cutover{m: &own, req: req}
-	c.req.Observe, c.req.Running = true, false
-	if c.req.Read == nil {
-		c.req.Read = func(_ context.Context, location string) (*flinkstate.Snapshot, error) {
+	req.Observe = true
+	if req.Read == nil {
+		req.Read = func(_ context.Context, location string) (*flinkstate.Snapshot, error) {
 			return flinkstate.ReadDir(location, flinkstate.WithSinkFiles())
 		}
 	}
-	own.saveBackup = c.alsoSavingInDir(m.saveBackup)
-	c.req.Judged = c.alsoSavingResults(ctx, req.Judged)
+	c := &cutover{
+		m: m, req: req, delivery: m.delivery, closeDelivery: func() {},
+		prior: priorReads{connect: &rememberingConnect{Connect: m.cfg.Connect}, recent: &recentFacts{}},
+	}
 	err := c.run(ctx)
-	if err == nil && c.Stage == StageStarted && req.Until != StageStarted {
-		err = c.prove(ctx, m)
-	}
-	if err != nil && c.Savepoint != "" && req.Until != StageDrafted && !c.mayCopy(context.WithoutCancel(ctx), err) {
-		err = &StoppedError{Savepoint: c.asFlinkNamedIt(context.WithoutCancel(ctx), c.Savepoint), Err: err}
-	}
-	if stopped, ok := errors.AsType[*StoppedError](err); ok && m.operator != nil {
-		stopped.Resume = m.ResumeCommand(context.WithoutCancel(ctx), stopped.Savepoint)
-	}
-	if err == nil && c.Stage == StageApplied && c.Savepoint != "" {
+	switch {
+	case err != nil:
+		err = c.explainFailure(ctx, err)
+	case c.Stage == StageApplied && c.Savepoint != "":
 		c.Resume = m.ResumeCommand(ctx, c.Savepoint)
+	case c.Stage == StageStarted && req.Until != StageStarted:
+		err = c.prove(ctx)
 	}
 	return &c.CutoverResult, err
 }
 
-// cutover is one call of [Migration.Cutover].
+// cutover is one call of [Migration.Cutover]. It never changes the Migration: it passes to each step
+// what that step needs.
 type cutover struct {
 	CutoverResult
-	m   *Migration // a copy, whose job and windows the cutover changes
+	m   *Migration
 	req CutoverRequest
 
-	checked       *Draft // read before the stop, so that the pause does not include the read
-	held          heldLocks
-	release       func()         // nil until the locks are held
-	closeDelivery func()         // nil unless the cutover has read ahead
+	trial    *trial // nil unless this call has found the job running
+	approved *Draft // read before the stop, so that the pause does not include the read
+
+	prior         priorReads
+	delivery      preflight.DeliveryReader // may hold the records that were read ahead
+	closeDelivery func()
 	saving        sync.WaitGroup // the results of the checks are being saved
+}
+
+// planInput returns the input of the checks after the stop.
+func (c *cutover) planInput() planInput {
+	in := c.m.planInput(c.req.PlanRequest)
+	in.Running = false
+	in.delivery = c.delivery
+	in.prior = c.prior
+	in.wholeJob = !c.m.partOfJob
+	in.stoppedByOthers = c.trial != nil && c.req.Stopper != nil
+	return in
+}
+
+// goalInput returns the input of the steps that carry out the plan.
+func (c *cutover) goalInput() goalInput {
+	return goalInput{
+		plan: c.Plan, prior: c.prior, saveBackup: c.saveBackup,
+		validated:         true,                               // the cutover has sealed the plan, or has read it and found it in the journal
+		offsetsPerRequest: 5 * connectrest.DefaultPartEntries, // each request has a fixed cost on the worker
+	}
 }
 
 // check validates the request.
@@ -181,39 +198,34 @@ func (c *cutover) run(ctx context.Context) error {
 	if err := c.req.check(); err != nil {
 		return err
 	}
-	defer func() {
-		if c.closeDelivery != nil {
-			c.closeDelivery()
-		}
-		if c.release != nil {
-			c.release()
-		}
-	}()
 	stored, err := ReadPlan(c.path(statedir.Plan))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	resumed := c.wasResumed(ctx, stored)
 	if resumed {
-		c.Plan, c.Savepoint = stored, c.finalSavepoint(ctx, stored)
-	} else {
-		err := c.stopJob(ctx)
-		if err != nil || c.Stage == StageDrafted {
-			return err
+		c.Plan = stored
+		if s := stored.Body.Savepoint; s != nil {
+			c.Savepoint = c.asFlinkNamedIt(ctx, s.Location)
 		}
-	}
-	if c.req.Until == StageDrafted && c.req.Origin == offsetmap.FromGroup {
-		return hint.Usagef("there is no draft to make, because a consumer group shows the final offsets only after the stop: rehearse while the job runs, stop the job yourself, and then run the cutover")
-	}
-	if c.req.Until == StageDrafted && resumed {
-		return errors.New("there is no draft to make, because the connector has already been started: run the cutover to compare both clusters again")
+	} else if err := c.prepare(ctx); err != nil {
+		return err
 	}
 	if c.req.Until == StageDrafted {
-		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to finish it")
+		return c.endAtDraft(resumed)
 	}
-	ctx, err = c.lock(ctx)
+
+	// The locks are kept from before the stop until the start, so that the pause includes no wait for one.
+	ctx, release, err := c.m.lock(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("cutover: %w", err)
+	}
+	defer release()
+	defer func() { c.closeDelivery() }()
+	if c.trial != nil {
+		if err := c.stopJob(ctx); err != nil {
+			return err
+		}
 	}
 	if !resumed {
 		if err := c.apply(ctx, stored); err != nil {
@@ -226,6 +238,33 @@ func (c *cutover) run(ctx context.Context) error {
 	return c.start(ctx)
 }
 
+// endAtDraft ends a cutover that was asked only for a draft, or says why there is none.
+func (c *cutover) endAtDraft(resumed bool) error {
+	switch {
+	case c.Draft != nil:
+		c.Stage = StageDrafted
+		return nil
+	case c.req.Origin == offsetmap.FromGroup:
+		return hint.Usagef("there is no draft to make, because a consumer group shows the final offsets only after the stop: " +
+			"rehearse while the job runs, stop the job yourself, and then run the cutover")
+	case resumed:
+		return errors.New("there is no draft to make, because the connector has already been started: run the cutover to compare both clusters again")
+	}
+	return errors.New("there is no draft to make, because the job has already stopped: run the cutover to finish it")
+}
+
+// explainFailure adds to the error of a cutover that nothing is being copied, if that is so.
+func (c *cutover) explainFailure(ctx context.Context, err error) error {
+	ctx = context.WithoutCancel(ctx)
+	if c.Savepoint != "" && c.req.Until != StageDrafted && !c.mayCopy(ctx, err) {
+		err = &StoppedError{Savepoint: c.asFlinkNamedIt(ctx, c.Savepoint), Err: err}
+	}
+	if stopped, ok := errors.AsType[*StoppedError](err); ok && c.m.operator != nil {
+		stopped.Resume = c.m.ResumeCommand(ctx, stopped.Savepoint)
+	}
+	return err
+}
+
 // wasResumed reports whether the connector was resumed for a plan, which may be nil, and was not
 // rolled back since.
 func (c *cutover) wasResumed(ctx context.Context, plan *offsetmap.Plan) bool {
@@ -236,15 +275,6 @@ func (c *cutover) wasResumed(ctx context.Context, plan *offsetmap.Plan) bool {
 	return h.Resumed && !h.RolledBack
 }
 
-// finalSavepoint returns the location of a plan's savepoint, in the form in which the stop reported it.
-func (c *cutover) finalSavepoint(ctx context.Context, plan *offsetmap.Plan) string {
-	s := plan.Body.Savepoint
-	if s == nil {
-		return ""
-	}
-	return c.asFlinkNamedIt(ctx, s.Location)
-}
-
 // asFlinkNamedIt returns the location that the stop reported for a savepoint, which may be a copy.
 func (c *cutover) asFlinkNamedIt(ctx context.Context, location string) string {
 	entries, _ := c.m.cfg.Journal.Read(ctx) // the start reports a journal that cannot be read
@@ -252,20 +282,6 @@ func (c *cutover) asFlinkNamedIt(ctx context.Context, location string) string {
 		return stop.Stop.Savepoint
 	}
 	return location
-}
-
-// lock takes the locks, unless the cutover has them. They are kept from before the stop until
-// the start, so that the pause includes no wait for a lock.
-func (c *cutover) lock(ctx context.Context) (_ context.Context, err error) {
-	if c.release != nil {
-		return context.WithValue(ctx, heldKey{c.m}, c.held), nil
-	}
-	ctx, c.release, err = c.m.lock(ctx)
-	if err != nil {
-		return ctx, fmt.Errorf("cutover: %w", err)
-	}
-	c.held, _ = ctx.Value(heldKey{c.m}).(heldLocks)
-	return ctx, nil
 }
 
 // mayCopy reports whether anything may have copied records since the stop, or may be about to.
@@ -304,33 +320,28 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	if err != nil {
 		return err
 	}
-	if m.factsBeforeStop != nil && m.now().Sub(m.factsBeforeStop.At) >= freshFor { // the stop has taken long
-		m.factsBeforeStop = nil
-	}
-	stop := m.stopOf(entries, c.Savepoint)
-	justStopped := stop != nil && stop.Draft != "" && m.now().Sub(stop.At) < freshFor
-	if justStopped { // the windows have passed before the stop
-		m.window, m.groupWindow, m.rebalanceWindow = min(m.window, time.Millisecond), 0, min(m.rebalanceWindow, time.Millisecond)
+	if before := c.prior.beforeStop; before != nil && !c.isFresh(before.At) { // the stop has taken long
+		c.prior.beforeStop = nil
 	}
 	c.Plan = stored
 	switch {
 	case !c.isPlanReusable(ctx, stored):
-		if err := c.replacePlan(ctx, stop, justStopped); err != nil {
+		if err := c.replacePlan(ctx, m.stopOf(entries, c.Savepoint)); err != nil {
 			return err
 		}
 	case history.Replay(entries, m.cfg.Connector, stored.Digest, false).StartEnds != nil:
 		return nil // the start has begun, and checks the offsets itself
 	}
-	m.rebalanceWindow = min(m.rebalanceWindow, time.Millisecond) // the plan has waited for it
-	if _, err := m.Apply(ctx, c.Plan); err != nil {
+	// The plan has waited for the whole rebalance window.
+	if _, err := m.apply(ctx, c.goalInput(), min(m.windows.rebalance, briefWindow)); err != nil {
 		return err
 	}
-	_, err = m.Verify(ctx, c.Plan)
+	_, err = m.verify(ctx, c.goalInput())
 	return err
 }
 
 // replacePlan sets c.Plan to a new plan. stop is the journal's entry about the stop, or nil.
-func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry, justStopped bool) (err error) {
+func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry) (err error) {
 	m := c.m
 	// A plan from the same second could have the digest of the one that it replaces.
 	if now := m.now(); c.Plan != nil && c.Plan.Body.CreatedAt.Equal(offsetmap.At(now).Time) {
@@ -338,14 +349,18 @@ func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry, justStop
 			return err
 		}
 	}
-	if stop != nil && m.flink == nil && m.now().Sub(stop.At) >= freshFor && c.req.StoppedAt == "" {
+	if stop != nil && m.flink == nil && !c.isFresh(stop.At) && c.req.StoppedAt == "" {
 		c.Savepoint = "" // the job may be copying
 		return hint.Fix(fmt.Errorf("the job was stopped at %s, and without Flink's REST API the cutover cannot see whether it was restarted since. "+
 			"If it is still stopped, pass %s as its final savepoint. Otherwise stop it, and pass its new savepoint", offsetmap.At(stop.At), stop.Stop.Savepoint), passSavepoint)
 	}
+	justStopped := stop != nil && stop.Draft != "" && c.isFresh(stop.At)
 	c.Plan, err = c.plan(ctx, justStopped, stop != nil && stop.Stop.CancelAt != "")
 	return err
 }
+
+// briefWindow replaces a window that has already passed. A window of zero would skip its check.
+const briefWindow = time.Millisecond
 
 const passSavepoint = "pass the final savepoint with --savepoint"
 
@@ -368,9 +383,13 @@ var transientAfterStop = []string{
 
 // plan makes and stores the plan. Just after the stop, it waits for the settling findings to end.
 func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *offsetmap.Plan, err error) {
-	m, req := c.m, c.req.PlanRequest
-	if m.factsBeforeStop == nil && m.canCreate() { // somebody else has stopped the job, or a rollback has deleted the connector
-		if _, err := m.Create(ctx); err != nil {
+	m, req := c.m, c.planInput()
+	req.Judged = func(r preflight.Report) { c.saveResults(ctx, r) }
+	if justStopped { // the windows have passed before the stop
+		req.windows = windows{observation: min(m.windows.observation, briefWindow), rebalance: min(m.windows.rebalance, briefWindow)}
+	}
+	if c.prior.beforeStop == nil { // another process has stopped the job, or a rollback has deleted the connector
+		if err := c.createConnector(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -394,7 +413,7 @@ func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *o
 			err = offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: req.Snapshot.Sinks}.SinksCommitted(ctx))
 		}
 		if err == nil {
-			plan, err = m.MakePlan(ctx, req)
+			plan, err = m.makePlan(ctx, req)
 			c.saving.Wait()
 		}
 		blocked, _ := errors.AsType[*offsetmap.BlockedError](err)
@@ -409,7 +428,6 @@ func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *o
 	if err != nil {
 		return nil, err
 	}
-	m.sealed = plan
 	return plan, ReplacePlan(c.path(statedir.Plan), plan)
 }
 
@@ -420,7 +438,7 @@ func (c *cutover) connectorRuns(ctx context.Context) bool {
 
 // start resumes the connector if the approval covers the plan.
 func (c *cutover) start(ctx context.Context) error {
-	m, approval := c.m, c.req.Approval
+	m, approval, in := c.m, c.req.Approval, c.goalInput()
 	entries, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
 		return err
@@ -430,14 +448,14 @@ func (c *cutover) start(ctx context.Context) error {
 	})
 	c.Stage = StageApplied
 	if approval.Digest != "" && approval.Digest != c.Plan.Digest {
-		draft, err := c.approvedDraft(entries, approval.Digest, c.Savepoint)
-		if err != nil {
+		if err := c.readApprovedDraft(entries); err != nil {
 			c.Unapproved = err.Error()
 		} else {
-			c.Unapproved = draft.Difference(c.Plan.Body)
+			c.Unapproved = c.approved.Difference(c.Plan.Body)
 		}
 		if c.Unapproved == "" {
-			m.approvedDraft, approval.Digest = draft.Digest, c.Plan.Digest
+			in.approvedDraft = approval.Digest
+			approval.Digest = c.Plan.Digest
 		}
 	}
 	sent := history.Replay(entries, m.cfg.Connector, c.Plan.Digest, false).Resumed
@@ -457,9 +475,9 @@ func (c *cutover) start(ctx context.Context) error {
 	first := &firstCopies{m: m, plan: c.Plan}
 	defer first.stop()
 	if !sent {
-		m.onResume = func(measured measuredByPartition) { first.begin(ctx, measured) }
+		in.onResume = func(measured measuredByPartition) { first.begin(ctx, measured) }
 	}
-	started, err := m.Start(ctx, c.Plan, approval)
+	started, err := m.start(ctx, in, approval)
 	if err != nil {
 		return err
 	}
@@ -475,9 +493,9 @@ func (c *cutover) start(ctx context.Context) error {
 	return errors.Join(stall, m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause}, nil))
 }
 
-// prove compares both clusters, and saves the proof whatever its outcome. It uses the caller's
-// Migration, which shares no observation with the steps in the pause.
-func (c *cutover) prove(ctx context.Context, m *Migration) (err error) {
+// prove compares both clusters, and saves the proof whatever its outcome.
+func (c *cutover) prove(ctx context.Context) (err error) {
+	m := c.m
 	c.Proof, err = m.Watch(ctx, c.Plan, c.req.Watch)
 	if c.Proof == nil {
 		return err

@@ -23,46 +23,42 @@ import (
 
 func (c *cutover) path(name string) string { return filepath.Join(c.req.Dir, name) }
 
-// alsoSavingInDir returns a function that passes a backup to save, which may be nil, and writes it
-// to the directory unless save has done so.
-func (c *cutover) alsoSavingInDir(save func(context.Context, *OffsetsBackup) error) func(context.Context, *OffsetsBackup) error {
-	return func(ctx context.Context, b *OffsetsBackup) error {
-		if save != nil {
-			if err := save(ctx, b); err != nil {
-				return err
-			}
-		}
-		path := c.path(statedir.Backup(b.Digest))
-		if _, err := os.Stat(path); err == nil {
-			return nil
-		}
-		text, err := b.Encode()
-		if err != nil {
+// saveBackup passes a backup to the function of [WithBackup], and writes it to the directory unless
+// that function has done so.
+func (c *cutover) saveBackup(ctx context.Context, b *OffsetsBackup) error {
+	if c.m.saveBackup != nil {
+		if err := c.m.saveBackup(ctx, b); err != nil {
 			return err
 		}
-		return WriteFile(path, text)
 	}
+	path := c.path(statedir.Backup(b.Digest))
+	if _, err := os.Stat(path); err == nil {
+		return nil
+	}
+	return writeEncoded(path, b)
 }
 
-// alsoSavingResults returns a function that saves the results of the checks while the plan is
-// sealed, and passes them to judged, which may be nil. The job has stopped by then, so a failure
-// is only logged.
-func (c *cutover) alsoSavingResults(ctx context.Context, judged func(preflight.Report)) func(preflight.Report) {
-	return func(r preflight.Report) {
-		document := r.Document(c.m.now(), c.req.Names)
-		c.saving.Go(func() {
-			text, err := document.Encode()
-			if err == nil {
-				err = WriteFile(c.path(statedir.Preflight), text)
-			}
-			if err != nil {
-				c.m.log.WarnContext(ctx, "the results of the checks could not be saved", "reason", err)
-			}
-		})
-		if judged != nil {
-			c.saving.Wait() // judged may read the file, or change the report
-			judged(r)
+// writeEncoded writes a document atomically.
+func writeEncoded(path string, document interface{ Encode() ([]byte, error) }) error {
+	text, err := document.Encode()
+	if err != nil {
+		return err
+	}
+	return WriteFile(path, text)
+}
+
+// saveResults saves the results of the checks while the plan is sealed, and passes them to
+// [PlanRequest.Judged]. The job has stopped by then, so a failure is only logged.
+func (c *cutover) saveResults(ctx context.Context, r preflight.Report) {
+	document := r.Document(c.m.now(), c.req.Names)
+	c.saving.Go(func() {
+		if err := writeEncoded(c.path(statedir.Preflight), document); err != nil {
+			c.m.log.WarnContext(ctx, "the results of the checks could not be saved", "reason", err)
 		}
+	})
+	if c.req.Judged != nil {
+		c.saving.Wait() // Judged may read the file, or change the report
+		c.req.Judged(r)
 	}
 }
 

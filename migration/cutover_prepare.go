@@ -15,13 +15,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file holds the part of a cutover that ends with the stop of the job.
 
-// stopJob returns when the job has stopped, or when there is a draft and only that was wanted.
-func (c *cutover) stopJob(ctx context.Context) error {
+// prepare finds out whether the job runs. If it does, prepare sets c.trial and c.Draft. Otherwise it
+// completes a stop that was begun earlier, and sets c.Savepoint.
+func (c *cutover) prepare(ctx context.Context) error {
 	m, req := c.m, c.req
 	if m.predecessor != nil || req.Origin != "" && req.Origin != offsetmap.FromSavepoint {
 		return nil // the plan's checks require that it has stopped
@@ -36,10 +36,9 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		return c.adopt(ctx, last, pending)
 	}
 	var id string
-	if pending && !last.Stop.IsOwn() && req.Stopper != nil && m.now().Sub(last.At) >= freshFor {
+	if pending && !last.Stop.IsOwn() && req.Stopper != nil && !c.isFresh(last.At) {
 		if state, _ := m.JobState(ctx); state.Running { // check again before anybody is asked to stop it
-			m.flinkJob = state.Job
-			return c.prepareAndStop(ctx, entries, last.Stop.ID)
+			return c.prepareStop(ctx, state.Job, entries, last.Stop.ID)
 		}
 	}
 	if pending && (last.Stop.IsOwn() || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
@@ -50,14 +49,13 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		}
 		id = stop.ID // the earlier request may still arrive
 	}
-	attested := req.Attestations.FlinkStopped != nil && req.Attestations.FlinkStopped.By != ""
+	attested := attestsStop(req.Attestations)
 	if err := m.stillFailed(ctx, last); err != nil && !attested {
 		return err
 	}
 	state, err := m.JobState(ctx)
 	switch returned := m.stopOf(entries, state.Savepoint) != nil && m.lastStop(afterLastFailback(entries)) == nil; {
 	case state.Running:
-		m.flinkJob = state.Job
 	case req.Snapshot != nil && attested:
 		c.Savepoint = req.Snapshot.Location
 		return nil // the plan's checks compare the attestation with Flink's answer
@@ -77,7 +75,7 @@ func (c *cutover) stopJob(ctx context.Context) error {
 	case req.Stopper == nil:
 		return errors.New("the cutover cannot stop the job: configure Flink's REST API, or give it another way to stop the job")
 	}
-	return c.prepareAndStop(ctx, entries, id)
+	return c.prepareStop(ctx, state.Job, entries, id)
 }
 
 // endStop records the result of a stop that an earlier cutover began. If the job has been
@@ -104,7 +102,7 @@ func (c *cutover) endStop(ctx context.Context, e journal.Entry, result error) er
 			return err
 		}
 	}
-	return c.stopJob(ctx)
+	return c.prepare(ctx)
 }
 
 // adopt records a stop that the user made.
@@ -136,66 +134,73 @@ func (c *cutover) adopt(ctx context.Context, last *journal.Entry, pending bool) 
 // freshFor is how long the checks of a draft stand in for those that are skipped after the stop.
 const freshFor = 5 * time.Minute
 
-// prepareAndStop does everything that can be done while the job runs, and then stops it. The journal
-// had the entries before when the job was found running. If id is not empty, it identifies a stop
-// that was begun earlier.
-func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id string) error {
-	approved, err := c.draftOfApproval(before)
-	if err != nil {
+// isFresh reports whether less than freshFor has passed since the given time.
+func (c *cutover) isFresh(at time.Time) bool { return c.m.now().Sub(at) < freshFor }
+
+// prepareStop checks the running job, makes the draft and asks for its approval. The journal had the
+// given entries when the job was found running. If id is not empty, it identifies a stop that was begun earlier.
+func (c *cutover) prepareStop(ctx context.Context, job flinkrest.Job, entries []journal.Entry, id string) error {
+	c.prior.job = job
+	c.trial = &trial{entries: len(entries), earlierID: id}
+	if err := c.checkApproval(entries); err != nil {
 		return err
 	}
-	if err := c.prepareConnector(ctx, before); err != nil {
+	if err := c.prepareConnector(ctx, entries); err != nil {
 		return err
 	}
 	if err := c.checkSuspend(ctx); err != nil {
 		return err
 	}
-	trial, err := c.runTrial(ctx)
-	if err != nil {
+	if err := c.runTrial(ctx); err != nil {
 		return err
 	}
-	stop, err := c.newStop(ctx, trial.facts, id)
-	if err != nil {
+	if err := c.newStop(ctx); err != nil {
 		return err
 	}
-	if err := c.chooseDraft(ctx, approved, trial.body); err != nil {
+	if c.Draft = c.approved; c.Draft != nil {
+		return c.checkMatchesDraft(c.trial.body)
+	}
+	if err := c.saveDraft(ctx); err != nil {
 		return err
 	}
-	if c.req.Until == StageDrafted {
-		c.Stage = StageDrafted
-		return nil
-	}
-	if err := c.confirm(ctx); err != nil {
-		return err
-	}
-	ctx, err = c.lock(ctx)
-	if err != nil {
-		return err
-	}
-	recheckErr := c.createAndRecheck(ctx, trial)
+	return c.confirm(ctx)
+}
+
+// stopJob creates the connector, repeats the checks, and stops the job. The caller holds the locks.
+func (c *cutover) stopJob(ctx context.Context) error {
+	recheckErr := c.createAndRecheck(ctx)
 	if recheckErr == nil {
 		c.readAhead(ctx) // first, because the job duplicates what it copies after the next savepoint
-		recheckErr = c.saveLegacyOffsets(ctx, trial, stop)
+		recheckErr = c.saveLegacyOffsets(ctx)
 	}
 	entries, err := c.m.cfg.Journal.Read(ctx)
-	if c.m.lastStop(entriesAfter(entries, len(before))) != nil { // this wins, because recheckErr says that the job keeps running
+	if c.m.lastStop(entriesAfter(entries, c.trial.entries)) != nil { // this wins, because recheckErr says that the job keeps running
 		return fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
 	}
 	if err := cmp.Or(recheckErr, err); err != nil {
 		return err
 	}
-	return c.performStop(ctx, len(entries), stop, id != "" && !stop.IsOwn())
+	stop := c.trial.stop
+	repeated := c.trial.earlierID != "" && !stop.IsOwn()
+	c.trial = &trial{} // its facts are large with 100,000 partitions
+	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
+	return c.m.performAfter(ctx, len(entries), intent, func(ctx context.Context) error {
+		err := c.m.sendStop(ctx, stop, c.req.Stopper, repeated)
+		c.Savepoint = stop.Savepoint
+		return err
+	})
 }
 
-// draftOfApproval returns the draft that the request approves, or nil if it has no approval.
-func (c *cutover) draftOfApproval(entries []journal.Entry) (*Draft, error) {
-	if c.req.Approval.Digest == "" {
-		return nil, nil //nolint:nilnil // the draft is still to be made
+// checkApproval reads the draft that the request approves, if it has an approval.
+func (c *cutover) checkApproval(entries []journal.Entry) error {
+	digest := c.req.Approval.Digest
+	if digest == "" {
+		return nil
 	}
-	if slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpPlan && e.Plan == c.req.Approval.Digest }) {
-		return nil, fmt.Errorf("%w: plan %s belongs to an earlier stop, and the job runs again", ErrApproval, c.req.Approval.Digest)
+	if slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpPlan && e.Plan == digest }) {
+		return fmt.Errorf("%w: plan %s belongs to an earlier stop, and the job runs again", ErrApproval, digest)
 	}
-	return c.approvedDraft(entries, c.req.Approval.Digest, "")
+	return c.readApprovedDraft(entries)
 }
 
 // prepareConnector completes a create that was interrupted, after which the connector may have no
@@ -204,8 +209,8 @@ func (c *cutover) prepareConnector(ctx context.Context, entries []journal.Entry)
 	m := c.m
 	isCreate := func(e journal.Entry) bool { return e.Act == journal.OpCreate && e.Connector == m.cfg.Connector }
 	endsWithCreate := len(entries) > 0 && isCreate(entries[len(entries)-1])
-	if endsWithCreate && m.canCreate() && c.req.Until != StageDrafted {
-		if _, err := m.Create(ctx); err != nil {
+	if endsWithCreate && c.req.Until != StageDrafted {
+		if err := c.createConnector(ctx); err != nil {
 			return fmt.Errorf("the job keeps running: %w", err)
 		}
 	}
@@ -215,11 +220,21 @@ func (c *cutover) prepareConnector(ctx context.Context, entries []journal.Entry)
 	return nil
 }
 
-// A trial is the result of checking the running job, as if it had stopped at a recent savepoint.
+// A trial is the check of the running job, as if it had stopped at a recent savepoint.
 type trial struct {
-	request PlanRequest
-	body    offsetmap.Body
-	facts   preflight.Facts
+	entries   int    // the length of the journal when the job was found running
+	earlierID string // of a stop that was begun earlier, or ""
+	snapshot  *flinkstate.Snapshot
+	checked
+	stop *journal.JobStop // the stop to send
+}
+
+// trialInput returns the input of the checks while the job runs.
+func (c *cutover) trialInput() planInput {
+	in := c.planInput()
+	in.Running = true
+	in.Snapshot = c.trial.snapshot
+	return in
 }
 
 // LogTrialSavepoint is the message of the log record whose attribute "location" names a trial savepoint
@@ -228,48 +243,44 @@ const LogTrialSavepoint = "trial savepoint"
 
 // runTrial runs every check. A stop through the REST API always takes a trial savepoint, which also
 // tests the directory for the final one.
-func (c *cutover) runTrial(ctx context.Context) (t trial, err error) {
-	c.m.groupWindow = 0 // a running job always commits
-	c.m.stoppedByOthers = c.req.Stopper != nil
-	t.request = c.req.PlanRequest
-	t.request.Running, t.request.Judged = true, nil
-	given := t.request.Snapshot != nil && c.req.Stopper != nil
+func (c *cutover) runTrial(ctx context.Context) (err error) {
+	t := c.trial
+	t.snapshot = c.req.Snapshot
+	given := t.snapshot != nil && c.req.Stopper != nil
 	if !given {
-		location, err := c.m.TakeSavepoint(ctx, c.m.flinkJob, c.req.SavepointDir)
+		location, err := c.m.TakeSavepoint(ctx, c.prior.job, c.req.SavepointDir)
 		if err != nil {
-			return t, err
+			return err
 		}
 		c.m.log.InfoContext(ctx, LogTrialSavepoint, "location", withoutUser(location))
-		t.request.Snapshot, err = c.req.Read(ctx, location)
-		if err != nil {
-			return t, unreadable("its trial savepoint "+withoutUser(location), err)
+		if t.snapshot, err = c.req.Read(ctx, location); err != nil {
+			return unreadable("its trial savepoint", location, err)
 		}
 	}
-	if err := checkRecordable(t.request.Snapshot.Location); err != nil {
-		return t, err
+	if err := checkRecordable(t.snapshot.Location); err != nil {
+		return err
 	}
-	t.body, t.facts, err = c.m.draft(ctx, t.request)
-	if err == nil && given {
-		err = c.checkFinalIsReadable(ctx, t)
+	if t.checked, err = c.checkRunningJob(ctx); err != nil || !given {
+		return err
 	}
-	return t, err
+	return c.checkFinalIsReadable(ctx)
 }
 
 // checkFinalIsReadable refuses a Stopper whose savepoint this program could not read. The given
 // savepoint does not show that, because it may be a local copy.
-func (c *cutover) checkFinalIsReadable(ctx context.Context, t trial) error {
-	evidence, _ := t.facts.Flink.Get()
+func (c *cutover) checkFinalIsReadable(ctx context.Context) error {
+	evidence, _ := c.trial.facts.Flink.Get()
 	checkpoints, _ := evidence.Checkpoints.Get()
 	latest, _ := checkpoints.Savepoint.Get()
 	original, _ := latest.Path.Get()
 	dir := c.req.SavepointDir
-	switch match := flinkrest.MatchLocation(original, t.request.Snapshot.Location); {
+	switch match := flinkrest.MatchLocation(original, c.trial.snapshot.Location); {
 	case dir != "":
 	case match == flinkrest.MatchPath:
 		return nil
 	case match == flinkrest.MatchName:
 		if _, err := c.req.Read(ctx, original); err != nil {
-			return unreadable("its latest savepoint "+withoutUser(original), err)
+			return unreadable("its latest savepoint", original, err)
 		}
 		return nil
 	default:
@@ -279,47 +290,39 @@ func (c *cutover) checkFinalIsReadable(ctx context.Context, t trial) error {
 	}
 	// The directory is not a savepoint, so other errors are expected.
 	if _, err := c.req.Read(ctx, dir); errors.Is(err, flinkstate.ErrUnsupported) || errors.Is(err, fs.ErrPermission) {
-		return unreadable("the savepoint directory "+withoutUser(dir), err)
+		return unreadable("the savepoint directory", dir, err)
 	}
 	return nil
 }
 
-func unreadable(what string, err error) error {
-	return hint.Fix(fmt.Errorf("the job keeps running, because %s cannot be read from here, and the final savepoint would not be readable either: %w", what, err),
+func unreadable(what, location string, err error) error {
+	return hint.Fix(fmt.Errorf("the job keeps running, because %s %s cannot be read from here, "+
+		"and the final savepoint would not be readable either: %w", what, withoutUser(location), err),
 		"set flink.savepointDir to a directory that this program can read; if there is a stop command, give it the same directory")
 }
 
 // newStop describes the stop for the journal. A stop through the REST API gets its own directory.
-func (c *cutover) newStop(ctx context.Context, facts preflight.Facts, id string) (*journal.JobStop, error) {
-	evidence, _ := facts.Flink.Get()
+func (c *cutover) newStop(ctx context.Context) error {
+	evidence, _ := c.trial.facts.Flink.Get()
 	stop := c.m.describeStop(ctx, evidence)
-	own := c.req.Stopper == nil
-	stop.ID, stop.REST, stop.Suspend = cmp.Or(id, stop.ID), own && c.m.operator == nil, own && c.m.operator != nil
-	if !stop.REST {
-		return stop, nil
-	}
-	_, dir, err := c.m.savepointsIn(ctx, c.req.SavepointDir)
-	if err != nil {
-		return nil, err
-	}
-	stop.Directory = strings.TrimSuffix(dir, "/") + "/flinkmm2-" + stop.ID[:8]
-	return stop, nil
-}
-
-// chooseDraft sets c.Draft to the approved draft, which must still match. If there is none, it
-// saves a new one.
-func (c *cutover) chooseDraft(ctx context.Context, approved *Draft, now offsetmap.Body) (err error) {
-	if approved == nil {
-		c.Draft, err = c.saveDraft(ctx, now)
+	c.trial.stop = stop
+	stop.ID = cmp.Or(c.trial.earlierID, stop.ID)
+	switch {
+	case c.req.Stopper != nil:
+	case c.m.operator != nil:
+		stop.Suspend = true
+	default:
+		_, dir, err := c.m.savepointsIn(ctx, c.req.SavepointDir)
+		stop.REST = true
+		stop.Directory = strings.TrimSuffix(dir, "/") + "/flinkmm2-" + stop.ID[:8]
 		return err
 	}
-	c.Draft = approved
-	return c.checkMatchesDraft(now)
+	return nil
 }
 
-// confirm asks for an approval of the draft, unless the request has one.
+// confirm asks for an approval of the new draft, unless the cutover ends with the draft.
 func (c *cutover) confirm(ctx context.Context) error {
-	if c.req.Approval.Digest != "" || c.req.Confirm == nil {
+	if c.req.Until == StageDrafted || c.req.Confirm == nil {
 		return nil
 	}
 	approval, err := c.req.Confirm(ctx, c.Draft)
@@ -330,53 +333,41 @@ func (c *cutover) confirm(ctx context.Context) error {
 	return approval.checkDigest("draft", c.Draft.Digest)
 }
 
-// performStop journals and sends the stop, unless the journal has grown beyond the given number of entries.
-func (c *cutover) performStop(ctx context.Context, entries int, stop *journal.JobStop, repeated bool) error {
-	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
-	return c.m.performAfter(ctx, entries, intent, func(ctx context.Context) error {
-		if err := c.m.sendStop(ctx, stop, c.req.Stopper, repeated); err != nil {
-			return err
-		}
-		c.Savepoint = stop.Savepoint
-		return nil
+// checkRunningJob runs the checks before the stop, and returns the plan that they allow.
+func (c *cutover) checkRunningJob(ctx context.Context) (checked, error) {
+	result, err := observedStep(ctx, c.m, "preflight", nil, func(ctx context.Context) (checked, error) {
+		return c.m.checkAndPlan(ctx, c.trialInput())
 	})
-}
-
-// draft runs the checks for a running job, and returns the body of the plan that they allow.
-func (m *Migration) draft(ctx context.Context, req PlanRequest) (offsetmap.Body, preflight.Facts, error) {
-	ctx, end := m.beginStep(ctx, "preflight", nil)
-	from, facts, report, err := m.preflight(ctx, req)
-	err = cmp.Or(err, report.Err())
-	if err != nil {
-		end(err)
-		return offsetmap.Body{}, facts, fmt.Errorf("the job keeps running, because the cutover would fail: %w", err)
-	}
-	body, err := m.planBody(req, from, facts, report)
-	end(err)
-	return body, facts, err
+	return result, prefixed("the job keeps running, because the cutover would fail", err)
 }
 
 // createAndRecheck creates the connector and repeats the checks. Only now does the worker show
 // the offsets that a deleted connector of the same name has left.
-func (c *cutover) createAndRecheck(ctx context.Context, t trial) error {
-	m := c.m
-	if m.canCreate() {
-		if _, err := m.Create(ctx); err != nil {
-			return fmt.Errorf("the job keeps running: %w", err)
-		}
+func (c *cutover) createAndRecheck(ctx context.Context) error {
+	err := c.createConnector(ctx)
+	if err == nil {
+		err = c.m.settleBeforeStop(ctx, c.Draft.Body)
 	}
-	if err := m.settleBeforeStop(ctx, c.Draft.Body); err != nil {
+	if err != nil {
 		return fmt.Errorf("the job keeps running: %w", err)
 	}
-	if m.now().Sub(t.facts.At) < freshFor {
-		m.factsBeforeStop = &t.facts
+	if c.isFresh(c.trial.facts.At) {
+		c.prior.beforeStop = &c.trial.facts
 	}
-	body, facts, err := m.draft(ctx, t.request)
+	now, err := c.checkRunningJob(ctx)
 	if err != nil {
 		return err
 	}
-	m.factsBeforeStop = &facts
-	return c.checkMatchesDraft(body)
+	c.prior.beforeStop = new(now.facts)
+	return c.checkMatchesDraft(now.body)
+}
+
+// createConnector creates the connector, if its config is known.
+func (c *cutover) createConnector(ctx context.Context) (err error) {
+	if c.m.connectorConfig != nil || c.m.resource != nil {
+		_, err = c.m.Create(ctx)
+	}
+	return err
 }
 
 // checkMatchesDraft refuses before the stop if the approval would not cover the final plan.
@@ -387,24 +378,23 @@ func (c *cutover) checkMatchesDraft(now offsetmap.Body) error {
 	return nil
 }
 
-func (c *cutover) saveDraft(ctx context.Context, body offsetmap.Body) (*Draft, error) {
-	draft, err := sealDraft(body)
+// saveDraft sets c.Draft to a new draft of the trial's plan.
+func (c *cutover) saveDraft(ctx context.Context) error {
+	draft, err := sealDraft(c.trial.body)
+	if err == nil {
+		err = writeEncoded(c.path(DraftFile(draft.Digest)), draft)
+	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	text, err := draft.Encode()
-	if err != nil {
-		return nil, err
-	}
-	if err := WriteFile(c.path(DraftFile(draft.Digest)), text); err != nil {
-		return nil, err
-	}
-	return draft, c.m.record(ctx, journal.Entry{Act: journal.OpDraft, Draft: draft.Digest, Detail: fmt.Sprintf("%d partitions", len(body.Rows))}, nil)
+	c.Draft = draft
+	return c.m.record(ctx, journal.Entry{Act: journal.OpDraft, Draft: draft.Digest, Detail: fmt.Sprintf("%d partitions", len(draft.Body.Rows))}, nil)
 }
 
-// approvedDraft reads the draft with the digest, if it can still be approved. An approval is good
-// for one stop, which may be the one that wrote the savepoint, and ends with a rollback.
-func (c *cutover) approvedDraft(entries []journal.Entry, digest, savepoint string) (*Draft, error) {
+// readApprovedDraft sets c.approved to the draft of the approval, and fails unless it can still be approved.
+// An approval is good for one stop, which may be the one that wrote c.Savepoint, and ends with a rollback.
+func (c *cutover) readApprovedDraft(entries []journal.Entry) (err error) {
+	digest, savepoint := c.req.Approval.Digest, c.Savepoint
 	made := -1
 	for i, e := range entries {
 		if e.Act == journal.OpDraft && e.Draft == digest && e.Connector == c.m.cfg.Connector {
@@ -412,25 +402,21 @@ func (c *cutover) approvedDraft(entries []journal.Entry, digest, savepoint strin
 		}
 	}
 	if made < 0 {
-		return nil, fmt.Errorf("%w: %s is not the digest of a draft in the journal, or of the current plan", ErrApproval, digest)
+		return fmt.Errorf("%w: %s is not the digest of a draft in the journal, or of the current plan", ErrApproval, digest)
 	}
 	for _, e := range entries[made:] {
 		otherStop := e.Act == journal.OpStopJob && e.Phase == journal.PhaseDone && e.Stop != nil && flinkrest.MatchLocation(e.Stop.Savepoint, savepoint) == flinkrest.MatchNone
 		if e.Connector == c.m.cfg.Connector && (otherStop || e.Act == journal.OpRollback) {
-			return nil, fmt.Errorf("%w: draft %s belongs to an earlier cutover", ErrApproval, digest)
+			return fmt.Errorf("%w: draft %s belongs to an earlier cutover", ErrApproval, digest)
 		}
 	}
-	var err error
-	draft := c.checked
-	if draft == nil || draft.Digest != digest {
-		draft, err = ReadDraft(c.path(DraftFile(digest)))
-		c.checked = draft
+	if c.approved == nil {
+		if c.approved, err = ReadDraft(c.path(DraftFile(digest))); err != nil {
+			return fmt.Errorf("%w: %w", ErrApproval, err)
+		}
 	}
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", ErrApproval, err)
-	case !c.m.now().Before(draft.Body.ExpiresAt.Time):
-		return nil, fmt.Errorf("%w: draft %s expired at %s", ErrApproval, digest, draft.Body.ExpiresAt)
+	if expiry := c.approved.Body.ExpiresAt; !c.m.now().Before(expiry.Time) {
+		return fmt.Errorf("%w: draft %s expired at %s", ErrApproval, digest, expiry)
 	}
-	return draft, c.req.Approval.checkDigest("draft", draft.Digest)
+	return c.req.Approval.checkDigest("draft", c.approved.Digest)
 }

@@ -23,18 +23,20 @@ func (m *Migration) probe(topics []string) preflight.Probe {
 	return preflight.Probe{
 		Source: m.cfg.Source.Admin, Target: m.cfg.Target.Admin, Connect: m.cfg.Connect,
 		SourceOptions: m.cfg.Source.Options, TargetOptions: m.cfg.Target.Options,
-		Connector: m.cfg.Connector, Topics: topics, Concurrent: m.readsConcurrently(),
-		ResolveProducer: m.producer, ResolveSource: m.source, Now: m.now, Calm: m.rebalanceWindow, Principals: m.principals, ConnectTopics: m.connectTopics,
+		Connector: m.cfg.Connector, Topics: topics,
+		ResolveProducer: m.producer, ResolveSource: m.source, Now: m.now,
+		Principals: m.principals, ConnectTopics: m.connectTopics,
 	}
 }
 
 // observer reads the live state for the engine. Between observations it tracks how long
 // that state has been stable.
 type observer struct {
-	m    *Migration
-	plan *offsetmap.Plan
-	goal engine.Goal
-	wave wave
+	m     *Migration
+	plan  *offsetmap.Plan
+	goal  engine.Goal
+	wave  wave
+	prior priorReads
 	// replaced says that the connector has replaced the job. Flink may then be gone, and blocks no step.
 	replaced bool
 
@@ -90,31 +92,26 @@ func (o *observer) measured(ctx context.Context) offsetmap.Fact[measuredByPartit
 
 // readClusterState reads the clusters, the worker and Flink. It does not fill in History.
 func (o *observer) readClusterState(ctx context.Context) engine.Observed {
-	targetOf := map[string]string{}
+	targetOf := targetsOf(o.plan.Body.Rows)
 	o.targets = targetOf
-	for _, r := range o.plan.Body.Rows {
-		targetOf[r.Topic] = r.TargetTopic
-	}
 	if o.goal == engine.Rollback || o.goal.IsFailback() {
 		maps.Copy(targetOf, o.addedTopics(ctx))
 	}
-	probe := o.m.probe(slices.Sorted(maps.Keys(targetOf)))
+	starts := o.goal == engine.Start || o.prior.recent != nil               // the start may use this observation
+	askOldJob := starts || o.goal == engine.Continue || o.goal.IsFailback() // a rollback must not wait for Flink
+	probe := o.m.probeAfter(o.prior, slices.Sorted(maps.Keys(targetOf)), askOldJob)
 	if o.needsEarlierWaves() {
 		probe.Earlier = slices.Sorted(maps.Keys(engine.EarlierResumePoints(o.plan).Topics))
 	}
 	// Only a start depends on the group. A rollback must not wait for a transaction that
 	// blocks the group's offsets.
-	starts := o.goal == engine.Start || o.m.recent != nil // a cutover shares its observations with the start
 	if g := o.plan.Body.Group; g != nil && starts {
 		probe.Group, probe.GroupLook.Sleep = g.ID, o.m.sleep
-	}
-	if starts || o.goal == engine.Continue || o.goal.IsFailback() { // a rollback must not wait for Flink
-		probe.Flink, probe.FlinkJob, probe.Predecessor = o.m.flinkServer(), o.m.flinkJob, o.m.predecessor
 	}
 	if o.replaced && probe.Flink != nil {
 		probe.Flink = impatientFlink{probe.Flink}
 	}
-	facts := o.m.gatherFacts(ctx, probe)
+	facts := o.m.gatherFacts(ctx, probe, o.prior.recent)
 	o.facts, o.waveFindings = facts, facts.AgainstWave(o.plan)
 	clusterID := func(c preflight.Cluster) (string, error) { return c.ClusterID, nil }
 	return engine.Observed{
@@ -146,6 +143,15 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 		}),
 		MeasuredEarlier: facts.Earlier,
 	}
+}
+
+// targetsOf returns the name of each source topic on the target.
+func targetsOf(rows []offsetmap.Row) map[string]string {
+	targets := map[string]string{}
+	for _, r := range rows {
+		targets[r.Topic] = r.TargetTopic
+	}
+	return targets
 }
 
 // addedTopics returns the target names of the topics with added partitions, once the plan

@@ -109,34 +109,32 @@ type Migration struct {
 
 	resource *connectorResource // nil unless Strimzi owns the connector
 
-	log             *slog.Logger
-	now             func() time.Time
-	sleep           func(context.Context, time.Duration) error
-	actor           string
-	host            string
-	job             *journal.JobIdentity
-	locks           []lock.Locker
-	observers       []Observer
-	toolName        string
-	toolVersion     string
-	lifetime        time.Duration
-	flushTimeout    time.Duration
-	readBack        time.Duration
-	stopWait        time.Duration
-	startWait       time.Duration
-	groupWindow     time.Duration
-	window          time.Duration
-	rebalanceWindow time.Duration
-	principals      preflight.Principals
-	connectTopics   preflight.ConnectTopics
-	producer        preflight.Resolver
-	source          preflight.Resolver
-	flink           preflight.Flink
-	flinkJob        flinkrest.Job
-	operator        *flinkoperator.Job
-	predecessor     predecessor.Reader
-	checks          []preflight.Check
-	saveBackup      func(context.Context, *OffsetsBackup) error
+	log           *slog.Logger
+	now           func() time.Time
+	sleep         func(context.Context, time.Duration) error
+	actor         string
+	host          string
+	job           *journal.JobIdentity
+	locks         []lock.Locker
+	observers     []Observer
+	toolName      string
+	toolVersion   string
+	lifetime      time.Duration
+	flushTimeout  time.Duration
+	readBack      time.Duration
+	stopWait      time.Duration
+	startWait     time.Duration
+	windows       windows
+	principals    preflight.Principals
+	connectTopics preflight.ConnectTopics
+	producer      preflight.Resolver
+	source        preflight.Resolver
+	flink         preflight.Flink
+	flinkJob      flinkrest.Job
+	operator      *flinkoperator.Job
+	predecessor   predecessor.Reader
+	checks        []preflight.Check
+	saveBackup    func(context.Context, *OffsetsBackup) error
 
 	readState    func(context.Context, *observer) engine.Observed // reads the live state
 	configDigest func(map[string]string) (string, error)
@@ -146,15 +144,6 @@ type Migration struct {
 	deliveryBounds preflight.DeliveryBounds
 
 	partOfJob bool
-
-	// These are set only in the copy that a cutover works with.
-	inCutover       bool
-	recent          *recentFacts
-	sealed          *offsetmap.Plan           // made by the cutover, whose caller cannot have changed it yet
-	factsBeforeStop *preflight.Facts          // from just before the stop
-	stoppedByOthers bool                      // a Stopper stops the job
-	approvedDraft   string                    // the digest whose approval covers the start
-	onResume        func(measuredByPartition) // receives the last measurement when the worker has accepted the resume
 }
 
 const defaultStartWait = time.Minute
@@ -201,12 +190,11 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 		host:            hostname(),
 		toolName:        "flinkmm2",
 		toolVersion:     "devel",
-		lifetime:        0,
 		flushTimeout:    30 * time.Second,
 		readBack:        time.Minute,
 		stopWait:        2 * time.Minute,
 		startWait:       defaultStartWait,
-		window:          defaultWindow,
+		windows:         windows{observation: defaultWindow},
 		readState:       func(ctx context.Context, o *observer) engine.Observed { return o.readClusterState(ctx) },
 		configDigest:    offsetmap.ConfigDigest,
 		producer:        preflight.ReachedBy("producer.override.bootstrap.servers", cfg.Target.Options...),
@@ -243,7 +231,7 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 			return nil, fmt.Errorf("new migration: the job passed to WithFlink: %w", err)
 		}
 	}
-	if err := errors.Join(m.checkGroupWindow(), m.checkWindow(), m.checkRebalanceWindow(), m.principals.Check(), m.connectTopics.Check()); err != nil {
+	if err := errors.Join(m.windows.check(m.planLifetime()), m.principals.Check(), m.connectTopics.Check()); err != nil {
 		return nil, fmt.Errorf("new migration: %w", err)
 	}
 	return m, nil

@@ -86,7 +86,7 @@ func (c *cutover) checkSuspend(ctx context.Context) error {
 	if c.m.operator == nil {
 		return nil
 	}
-	if err := c.m.operator.CheckSuspend(ctx, c.m.flinkJob.ID, c.m.clusterConfig(ctx)); err != nil {
+	if err := c.m.operator.CheckSuspend(ctx, c.prior.job.ID, c.m.clusterConfig(ctx)); err != nil {
 		return hint.Blockedf("the job keeps running, because it cannot be suspended: %w", err)
 	}
 	return nil

@@ -3,6 +3,7 @@ package migration
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -118,6 +119,12 @@ func WithDeliveryReader(r preflight.DeliveryReader) Option {
 // as a change freeze, test it yourself before you call Apply or Start. A custom check can
 // be waived only if its Acceptable is [offsetmap.Exact] or [offsetmap.ByScope]. That
 // also applies if the check could not run.
+//
+// [Migration.Cutover] runs the checks while the job runs, and again after the job has stopped.
+// Nothing is copied during that second run, so keep the checks fast. A finding that first appears then
+// halts the cutover in the pause. A [Draft] records the ids of the checks, and a caller that lacks
+// one of them cannot stop the job with an approval of that draft.
+//
 // By default, there are none.
 func WithChecks(checks ...preflight.Check) Option {
 	return func(m *Migration) { m.checks = append(m.checks, checks...) }
@@ -141,25 +148,15 @@ func WithClock(now func() time.Time, sleep func(context.Context, time.Duration) 
 // as worker/rebalancing. The migration file spells this setting connect.calm.
 // By default, planning watches the group during the window of [WithObservationWindow], which a
 // cutover does while the job runs, and Apply takes no sample.
-func WithRebalanceWindow(d time.Duration) Option { return func(m *Migration) { m.rebalanceWindow = d } }
-
-func (m *Migration) checkRebalanceWindow() error {
-	switch {
-	case m.rebalanceWindow < 0:
-		return fmt.Errorf("the duration passed to WithRebalanceWindow is negative: %s", m.rebalanceWindow)
-	case m.rebalanceWindow > 0 && m.rebalanceWindow >= m.planLifetime():
-		return fmt.Errorf("the rebalance window (%s) must be shorter than the plan lifetime (%s), or the plan expires before it can be applied", m.rebalanceWindow, m.planLifetime())
-	default:
-		return nil
-	}
+func WithRebalanceWindow(d time.Duration) Option {
+	return func(m *Migration) { m.windows.rebalance = d }
 }
 
-// checkNoRebalance returns an error if the workers are rebalancing, unless the plan waives that.
-func (m *Migration) checkNoRebalance(ctx context.Context, plan *offsetmap.Plan) error {
-	if m.rebalanceWindow == 0 {
-		return nil
-	}
+// checkNoRebalance returns an error if the workers rebalance within the window, unless the plan waives that.
+// With a window of zero, it takes no sample.
+func (m *Migration) checkNoRebalance(ctx context.Context, plan *offsetmap.Plan, window time.Duration) error {
 	probe := m.probe(nil)
+	probe.Calm = window
 	probe.Sleep = func(ctx context.Context, d time.Duration) error {
 		m.log.InfoContext(ctx, LogWait, "for", "a second sample of the worker group", "duration", d)
 		return m.sleep(ctx, d)
@@ -183,18 +180,34 @@ const defaultWindow = 5 * time.Second
 // only for the longest. The window must be shorter than the plan lifetime ([WithLifetime]).
 // With zero, one sample is taken, and the plan warns that one sample proves nothing.
 // By default, 5 seconds.
-func WithObservationWindow(d time.Duration) Option { return func(m *Migration) { m.window = d } }
+func WithObservationWindow(d time.Duration) Option {
+	return func(m *Migration) { m.windows.observation = d }
+}
 
-// checkWindow rejects a window during which the plan would expire.
-func (m *Migration) checkWindow() error {
-	switch {
-	case m.window < 0:
-		return fmt.Errorf("the duration passed to WithObservationWindow is negative: %s", m.window)
-	case m.window >= m.planLifetime():
-		return fmt.Errorf("the observation window (%s) must be shorter than the plan lifetime (%s), or the plan expires before it can be applied", m.window, m.planLifetime())
-	default:
+// windows are the times between the two samples that the checks take.
+type windows struct {
+	observation time.Duration // of the end offsets, the source's partitions and the connector
+	group       time.Duration // of the job's consumer group
+	rebalance   time.Duration // of the workers' group
+}
+
+// check rejects a window during which the plan would expire. A plan's age counts from its first sample.
+func (w windows) check(lifetime time.Duration) error {
+	check := func(option, name string, window time.Duration) error {
+		switch {
+		case window < 0:
+			return fmt.Errorf("the duration passed to %s is negative: %s", option, window)
+		case window >= lifetime:
+			return fmt.Errorf("the %s window (%s) must be shorter than the plan lifetime (%s), or the plan expires before it can be applied",
+				name, window, lifetime)
+		}
 		return nil
 	}
+	return errors.Join(
+		check("WithGroupWindow", "group", w.group),
+		check("WithObservationWindow", "observation", w.observation),
+		check("WithRebalanceWindow", "rebalance", w.rebalance),
+	)
 }
 
 // awaitSecondSample waits until the second sample of the clusters and the workers is due.

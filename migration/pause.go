@@ -1,12 +1,13 @@
 package migration
 
 import (
+	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -16,6 +17,49 @@ import (
 )
 
 // This file keeps the pause of a cutover short.
+
+// priorReads holds what a cutover has already read, so that its steps need not read it again in the
+// pause. With the zero value, a step reads everything itself.
+type priorReads struct {
+	job        flinkrest.Job    // the job that was found running, with its id and name
+	beforeStop *preflight.Facts // from just before the stop
+	connect    Connect          // a client that remembers the last offsets
+	recent     *recentFacts
+}
+
+// probeAfter returns a probe that leaves out what was read before. With askOldJob, the probe also
+// asks Flink or the predecessor.
+func (m *Migration) probeAfter(prior priorReads, topics []string, askOldJob bool) preflight.Probe {
+	probe := m.probe(topics)
+	probe.Connect = m.connectAfter(prior)
+	probe.Concurrent = prior.allowConcurrency()
+	if askOldJob {
+		probe.Flink = m.flinkServer()
+		probe.FlinkJob = cmp.Or(prior.job, m.flinkJob)
+		probe.Predecessor = m.predecessor
+	}
+	return probe
+}
+
+func (m *Migration) connectAfter(prior priorReads) Connect {
+	return cmp.Or(prior.connect, m.cfg.Connect)
+}
+
+// allowConcurrency reports whether independent requests are sent at the same time. That shortens
+// the pause, but holds both clusters' responses in memory, so a very large migration does without.
+func (p priorReads) allowConcurrency() bool {
+	const mostPartitions = 20_000
+	return p.beforeStop != nil && len(p.beforeStop.Ranges) <= mostPartitions
+}
+
+// readAll runs independent reads.
+func (p priorReads) readAll(reads ...func()) {
+	atOnce := 1
+	if p.allowConcurrency() {
+		atOnce = len(reads)
+	}
+	parallel.Each(len(reads), atOnce, func(i int) { reads[i]() })
+}
 
 // recentFacts lets consecutive steps of a cutover share one observation. Planning and the check
 // before the write share one. The read-back and the final check before the resume share another.
@@ -42,8 +86,7 @@ func (r *recentFacts) forget() {
 }
 
 // gatherFacts returns the recent facts if the journal shows no change since, and otherwise new ones.
-func (m *Migration) gatherFacts(ctx context.Context, probe preflight.Probe) preflight.Facts {
-	r := m.recent
+func (m *Migration) gatherFacts(ctx context.Context, probe preflight.Probe, r *recentFacts) preflight.Facts {
 	if r == nil {
 		return probe.Observe(ctx)
 	}
@@ -90,8 +133,7 @@ func (c *rememberingConnect) AwaitStableOffsets(ctx context.Context, name string
 // readAhead reads the last records of both clusters while the job runs, so that the search for
 // delivered records after the stop fetches only those that are written from now on.
 func (c *cutover) readAhead(ctx context.Context) {
-	m := c.m
-	reader, builtIn := m.delivery.(*delivery.Reader)
+	reader, builtIn := c.m.delivery.(*delivery.Reader)
 	if !builtIn {
 		return
 	}
@@ -99,47 +141,14 @@ func (c *cutover) readAhead(ctx context.Context) {
 	if err != nil {
 		return // the search reports it
 	}
-	m.delivery = session
-	c.closeDelivery = func() {
-		m.delivery = reader
-		session.Close()
-	}
-	request, targets := preflight.DeliveryRequest{Isolation: c.Draft.Body.Isolation}, map[string]string{}
-	for _, row := range c.Draft.Body.Rows {
+	c.delivery = session
+	c.closeDelivery = session.Close
+	rows := c.Draft.Body.Rows
+	request := c.m.deliveryRequest(ctx, targetsOf(rows), c.Draft.Body.Isolation)
+	for _, row := range rows {
 		request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: row.TopicPartition})
-		targets[row.Topic] = row.TargetTopic
 	}
-	request.TargetTopic = func(topic string) string { return targets[topic] }
-	request.SourceMayBeCompacted = compacted(ctx, m.cfg.Source.Admin, slices.Sorted(maps.Keys(targets)))
-	request.MayBeCompacted = compacted(ctx, m.cfg.Target.Admin, slices.Compact(slices.Sorted(maps.Values(targets))))
 	for range delivery.ReadsAhead {
 		session.ReadAhead(ctx, request)
-	}
-}
-
-// offsetsPerRequest limits one write of offsets. A cutover sends fewer and larger requests,
-// because each has a fixed cost on the worker.
-func (m *Migration) offsetsPerRequest() int {
-	if m.recent != nil {
-		return 5 * connectrest.DefaultPartEntries
-	}
-	return connectrest.DefaultPartEntries
-}
-
-// readsConcurrently reports whether independent requests are sent at the same time. That shortens
-// the pause, but holds both clusters' responses in memory, so a very large migration does without.
-func (m *Migration) readsConcurrently() bool {
-	const mostPartitions = 20_000
-	return m.factsBeforeStop != nil && len(m.factsBeforeStop.Ranges) <= mostPartitions
-}
-
-// readAll runs independent reads.
-func (m *Migration) readAll(reads ...func()) {
-	if m.readsConcurrently() {
-		parallel.Do(reads...)
-		return
-	}
-	for _, read := range reads {
-		read()
 	}
 }

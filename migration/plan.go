@@ -69,6 +69,31 @@ type PlanRequest struct {
 	Sample func(preflight.DeliverySample)
 }
 
+// planInput is the input of the checks. [Migration.Cutover] sets more of it than its caller can.
+type planInput struct {
+	PlanRequest
+	windows  windows
+	delivery preflight.DeliveryReader
+	prior    priorReads
+	// wholeJob requires that the plan replaces every source of the job.
+	wholeJob bool
+	// stoppedByOthers says that a [Stopper] stops the job.
+	stoppedByOthers bool
+}
+
+// planInput returns the input of a step that runs outside a cutover.
+func (m *Migration) planInput(req PlanRequest) planInput {
+	return planInput{PlanRequest: req, windows: m.windows, delivery: m.delivery}
+}
+
+// checked is the result of the checks.
+type checked struct {
+	oldOffsets
+	facts  preflight.Facts
+	report preflight.Report
+	body   offsetmap.Body // set only by checkAndPlan
+}
+
 // Preflight runs every check and computes the offset of every partition. It writes
 // nothing. Blocking findings are returned in the report, not as an error.
 //
@@ -76,13 +101,9 @@ type PlanRequest struct {
 // is a blocking finding.
 func (m *Migration) Preflight(ctx context.Context, req PlanRequest) (preflight.Report, error) {
 	ctx, end := m.beginStep(ctx, "preflight", nil)
-	_, _, report, err := m.preflight(ctx, req)
-	if err != nil {
-		end(err)
-	} else {
-		end(report.Err())
-	}
-	return report, err
+	result, err := m.runChecks(ctx, m.planInput(req))
+	end(cmp.Or(err, result.report.Err()))
+	return result.report, err
 }
 
 // MakePlan runs every check, computes the offset of every partition, and returns a plan
@@ -92,79 +113,143 @@ func (m *Migration) Preflight(ctx context.Context, req PlanRequest) (preflight.R
 // MakePlan records the plan in the journal, and writes nothing to Connect or Kafka. If any
 // finding blocks, the error is an [*offsetmap.BlockedError] that lists all of them.
 func (m *Migration) MakePlan(ctx context.Context, req PlanRequest) (*offsetmap.Plan, error) {
-	return observedStep(ctx, m, "plan", nil, func(ctx context.Context) (*offsetmap.Plan, error) { return m.makePlan(ctx, req) })
+	return m.makePlan(ctx, m.planInput(req))
 }
 
-func (m *Migration) makePlan(ctx context.Context, req PlanRequest) (*offsetmap.Plan, error) {
-	if req.Running {
-		return nil, errors.New("plan: the job must have stopped; only a preflight can be run while it is running")
-	}
-	from, facts, report, err := m.preflight(ctx, req)
-	if err != nil {
-		return nil, fmt.Errorf("plan: %w", err)
-	}
-	if err := report.Err(); err != nil {
-		return nil, fmt.Errorf("plan: %w", err)
-	}
-	if req.Judged != nil {
-		req.Judged(report)
-	}
-	body, err := m.planBody(req, from, facts, report)
-	if err != nil {
-		return nil, fmt.Errorf("plan: %w", err)
-	}
-	plan, err := offsetmap.Seal(body)
-	if err != nil {
-		return nil, fmt.Errorf("plan: %w", err)
-	}
-	if err := m.journal(ctx, planEntry(plan)); err != nil {
-		return nil, fmt.Errorf("plan: %w", err)
-	}
-	return plan, nil
+func (m *Migration) makePlan(ctx context.Context, req planInput) (*offsetmap.Plan, error) {
+	return observedStep(ctx, m, "plan", nil, func(ctx context.Context) (_ *offsetmap.Plan, err error) {
+		defer addPrefix(&err, "plan")
+		if req.Running {
+			return nil, errors.New("the job must have stopped; only a preflight can be run while it is running")
+		}
+		result, err := m.checkAndPlan(ctx, req)
+		if err != nil {
+			return nil, err
+		}
+		if req.Judged != nil {
+			req.Judged(result.report)
+		}
+		plan, err := offsetmap.Seal(result.body)
+		if err != nil {
+			return nil, err
+		}
+		if err := m.journal(ctx, planEntry(plan)); err != nil {
+			return nil, err
+		}
+		return plan, nil
+	})
 }
 
-func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets, preflight.Facts, preflight.Report, error) {
-	var none preflight.Report
+// checkAndPlan runs the checks, and builds the body of the plan. It fails if a finding blocks.
+func (m *Migration) checkAndPlan(ctx context.Context, req planInput) (checked, error) {
+	result, err := m.runChecks(ctx, req)
+	if err := cmp.Or(err, result.report.Err()); err != nil {
+		return result, err
+	}
+	result.body, err = m.planBody(result)
+	return result, err
+}
+
+// runChecks reads the old job's offsets and the facts, and runs every check on them.
+func (m *Migration) runChecks(ctx context.Context, req planInput) (none checked, _ error) {
 	if req.Group != "" {
 		if err := CheckGroup(req.Group); err != nil {
-			return oldOffsets{}, preflight.Facts{}, none, err
+			return none, err
 		}
 	}
 	for _, p := range req.Earlier {
 		if err := m.checkPlan(p); err != nil {
-			return oldOffsets{}, preflight.Facts{}, none, fmt.Errorf("an earlier plan: %w", err)
+			return none, fmt.Errorf("an earlier plan: %w", err)
 		}
 	}
 	from, err := m.readOldOffsets(ctx, req)
 	if err != nil {
-		return from, preflight.Facts{}, none, err
+		return none, err
 	}
+	if req.Observe {
+		req.Attestations = req.Attestations.WithChecklist() // the rollback window decides what is measured
+	}
+	question := &from.question
+	if question.Config, err = m.intendedConfig(ctx); err != nil {
+		return none, err
+	}
+	probe := m.surveyProbe(req, from)
+	otherActions := m.trackOtherOperators(ctx)
+	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
+	before := cmp.Or(req.prior.beforeStop, &preflight.Facts{})
+	if req.Running && req.prior.beforeStop == nil {
+		job := cmp.Or(req.prior.job, m.selectedJob(ctx))
+		question.Assessed, question.LargestRecords = m.assessRunningJob(ctx, job, req.PlanRequest, probe.Config, probe.Topics)
+	}
+	facts := m.withResource(ctx, probe.Resurvey(ctx, *before)) // without earlier facts, this is a full survey
+	if !req.Running {
+		req.prior.recent.keep(facts, m.now(), len(entries))
+	}
+	if err := cmp.Or(m.checkSameClusters(ctx, facts, *before), ctx.Err()); err != nil {
+		return none, err
+	}
+
+	question.Attestations = req.Attestations
+	question.Acceptances = req.Acceptances
+	question.Earlier = earlierWaves(req.Earlier, facts)
+	question.OwnRuns = m.ownRuns(ctx, facts)
+	question.EarlierFindings = m.earlierFindings(ctx, question.Earlier, req.Earlier, facts)
+	question.OtherActs = otherActions(ctx)
+	question.Running = req.Running
+	question.Stop = m.stopMethod(req, facts, entries)
+	question.Job.Whole = req.wholeJob && question.Origin == offsetmap.FromSavepoint
+	if req.Observe {
+		question.Attestations = facts.Attest(*question)
+		if !req.Running && !attestsStop(question.Attestations) && m.stopOf(entries, question.Location) != nil {
+			const reason = "the journal records the stop with this savepoint"
+			question.Attestations.FlinkStopped = offsetmap.Attest(offsetmap.StoppedWithSavepoint, offsetmap.ByObservation, reason)
+		}
+	}
+	report := preflight.Judge(facts, *question, m.checks...)
+	report.Findings = slices.Concat(report.Findings, m.checkNoLaterFailback(ctx, from.savepoint), m.shortLifetimeFindings(facts.At, report))
+	slices.SortStableFunc(report.Findings, offsetmap.Finding.Compare)
+	if report.Err() != nil {
+		report.Rows = nil
+	}
+	return checked{oldOffsets: from, facts: facts, report: report}, nil
+}
+
+// attestsStop reports whether the attestations say how the job has ended.
+func attestsStop(a offsetmap.Attestations) bool {
+	return a.FlinkStopped != nil && a.FlinkStopped.By != ""
+}
+
+// surveyProbe returns the probe that reads every fact that the checks need.
+func (m *Migration) surveyProbe(req planInput, from oldOffsets) preflight.Probe {
 	topics := m.cfg.Topics
 	if len(topics) == 0 {
 		for _, p := range from.question.Positions {
 			topics = append(topics, p.Topic)
 		}
 	}
-	if req.Observe {
-		req.Attestations = req.Attestations.WithChecklist() // the rollback window decides what is measured
-	}
-	probe := m.probe(topics)
-	probe.Running = req.Running
+	probe := m.probeAfter(req.prior, topics, true)
 	for topic := range offsetmap.EarlierTopics(earlierWaves(req.Earlier, preflight.Facts{})) {
 		if !slices.Contains(topics, topic) {
 			probe.Earlier = append(probe.Earlier, topic)
 		}
 	}
-	probe.Group, probe.GroupLook = req.Group, m.groupSampling(req, from)
-	probe.Window, probe.Sleep = max(m.window, from.stableFor), m.awaitSecondSample
-	if req.Running && req.Origin != offsetmap.FromGroup { // the old job's offsets are expected to move
-		probe.Window, probe.GroupLook.Window = m.window, 0
-	}
-	probe.Predecessor = m.predecessor
-	probe.Flink, probe.FlinkJob = m.flinkServer(), m.flinkJob
+	probe.Running = req.Running
+	probe.Config = from.question.Config
 	probe.Sinks = from.question.Sinks
-	if probe.Config, err = m.intendedConfig(ctx); err != nil {
-		return from, preflight.Facts{}, none, err
+	probe.Positions = from.question.Positions
+	probe.Delivery = req.delivery
+	probe.Sample = req.Sample
+	if a := req.Attestations.Isolation; a != nil {
+		probe.Isolation = a.Value
+	}
+	probe.Group = req.Group
+	probe.GroupLook = m.groupSampling(req, probe)
+	probe.Sleep = m.awaitSecondSample
+	probe.Calm = req.windows.rebalance
+	probe.Window = max(req.windows.observation, from.stableFor)
+	if req.Running && req.Origin != offsetmap.FromGroup { // the old job's offsets are expected to move
+		probe.Window = req.windows.observation
+		probe.GroupLook.Window = 0
 	}
 	probe.Spans = []time.Duration{m.planLifetime()}
 	if a := req.Attestations.RollbackWindow; a != nil {
@@ -172,49 +257,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 			probe.Spans = append(probe.Spans, window)
 		}
 	}
-	probe.Delivery, probe.Positions, probe.Sample = m.delivery, from.question.Positions, req.Sample
-	if a := req.Attestations.Isolation; a != nil {
-		probe.Isolation = a.Value
-	}
-	otherActions := m.trackOtherOperators(ctx)
-	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
-	var assessed []offsetmap.Finding
-	if req.Running && m.factsBeforeStop == nil {
-		assessed, from.question.LargestRecords = m.assessRunningJob(ctx, req, probe.Config, topics)
-	}
-	var facts preflight.Facts
-	if m.factsBeforeStop != nil {
-		facts = probe.Resurvey(ctx, *m.factsBeforeStop)
-	} else {
-		facts = probe.Survey(ctx)
-	}
-	facts = m.withResource(ctx, facts)
-	if !req.Running {
-		m.recent.keep(facts, m.now(), len(entries))
-	}
-	if err := m.checkSameClusters(ctx, facts); err != nil {
-		return from, facts, none, err
-	}
-	if err := ctx.Err(); err != nil {
-		return from, facts, none, err
-	}
-	question := from.question
-	question.Config, question.Attestations, question.Acceptances, question.Earlier = probe.Config, req.Attestations, req.Acceptances, earlierWaves(req.Earlier, facts)
-	question.OwnRuns = m.ownRuns(ctx, facts)
-	question.EarlierFindings = m.earlierFindings(ctx, req.Earlier, facts)
-	question.OtherActs = otherActions(ctx)
-	question.Running, question.Assessed, question.Stop = req.Running, assessed, m.stopMethod(req, facts, entries)
-	question.Job.Whole = m.inCutover && !m.partOfJob && question.Origin == offsetmap.FromSavepoint
-	if req.Observe {
-		question.Attestations = facts.Attest(question)
-		if a := question.Attestations.FlinkStopped; (a == nil || a.By == "") && !req.Running && m.stopOf(entries, question.Location) != nil {
-			question.Attestations.FlinkStopped = offsetmap.Attest(offsetmap.StoppedWithSavepoint, offsetmap.ByObservation, "the journal records the stop with this savepoint")
-		}
-	}
-	from.question = question
-	report := preflight.Judge(facts, question, m.checks...)
-	more := append(m.checkNoLaterFailback(ctx, from.savepoint), m.shortLifetimeFindings(facts.At, report)...)
-	return from, facts, withFindings(report, more), nil
+	return probe
 }
 
 // planEntry returns the journal entry for a new plan.
@@ -234,7 +277,7 @@ func earlierDigests(plan *offsetmap.Plan) []string {
 }
 
 // earlierFindings checks the plans of earlier waves against the journal.
-func (m *Migration) earlierFindings(ctx context.Context, plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.Finding {
+func (m *Migration) earlierFindings(ctx context.Context, waves []offsetmap.EarlierPlan, plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.Finding {
 	if len(plans) == 0 {
 		return nil
 	}
@@ -242,7 +285,6 @@ func (m *Migration) earlierFindings(ctx context.Context, plans []*offsetmap.Plan
 	if past.Err != nil {
 		return nil // checkNoLaterFailback reports the error
 	}
-	waves := earlierWaves(plans, f)
 	histories := past.EarlierHistories(waves)
 	found := engine.CheckEarlierHistories(waves, histories)
 	if measured, ok := f.Earlier.Get(); ok { // else source/range-unknown
@@ -307,22 +349,23 @@ func earlierWaves(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.Earlie
 
 // planBody builds the plan from the observed facts. A missing fact is an error here, because
 // the report should already have blocked on it.
-func (m *Migration) planBody(req PlanRequest, at oldOffsets, f preflight.Facts, report preflight.Report) (offsetmap.Body, error) {
+func (m *Migration) planBody(c checked) (none offsetmap.Body, _ error) {
+	f, report, question := c.facts, c.report, c.question
 	from, known := f.Source.Get()
 	to, known2 := f.Target.Get()
 	worker, known3 := f.Worker.Get()
 	connector, known4 := f.Connector.Get()
 	reached, known5 := f.ProducerReached.Get()
 	if !known || !known2 || !known3 || !known4 || !known5 {
-		return offsetmap.Body{}, fmt.Errorf("some facts that the plan needs %w", ErrNotKnown)
+		return none, fmt.Errorf("some facts that the plan needs %w", ErrNotKnown)
 	}
 	digest, err := offsetmap.ConfigDigest(connector.Config)
 	if err != nil {
-		return offsetmap.Body{}, err
+		return none, err
 	}
 	plugin, err := f.PluginVersion()
 	if err != nil {
-		return offsetmap.Body{}, err
+		return none, err
 	}
 	var topics []string // null in the plan when the worker does not track them
 	active, tracked := f.Active.Get()
@@ -330,7 +373,7 @@ func (m *Migration) planBody(req PlanRequest, at oldOffsets, f preflight.Facts, 
 		topics = append([]string{}, slices.Sorted(slices.Values(active))...)
 	}
 	if !tracked && !f.Active.IsAbsent() {
-		return offsetmap.Body{}, fmt.Errorf("%w: the topics that the connector has written: %w", ErrNotKnown, f.Active.Err())
+		return none, fmt.Errorf("%w: the topics that the connector has written: %w", ErrNotKnown, f.Active.Err())
 	}
 	return offsetmap.Body{
 		Tool:      offsetmap.Tool{Name: m.toolName, Version: m.toolVersion},
@@ -341,14 +384,14 @@ func (m *Migration) planBody(req PlanRequest, at oldOffsets, f preflight.Facts, 
 			Version: worker.Version.String(), Commit: worker.Commit, ClusterID: worker.KafkaClusterID,
 			PluginVersion: plugin, ProducerClusterID: reached,
 		},
-		Savepoint:    at.savepoint,
-		Predecessor:  at.predecessor,
+		Savepoint:    c.savepoint,
+		Predecessor:  c.predecessor,
 		Group:        report.Group,
-		Isolation:    req.Attestations.Isolation.Value,
-		Attestations: at.question.Attestations,
-		Acceptances:  req.Acceptances,
+		Isolation:    question.Attestations.Isolation.Value,
+		Attestations: question.Attestations,
+		Acceptances:  question.Acceptances,
 		Findings:     report.Findings,
-		Earlier:      earlierWaves(req.Earlier, f),
+		Earlier:      question.Earlier,
 		Rows:         report.Rows,
 	}, nil
 }
@@ -384,16 +427,6 @@ func unreadableJournalFinding(err error) offsetmap.Finding {
 	}
 }
 
-// withFindings adds findings to a report, which has no rows when one blocks.
-func withFindings(r preflight.Report, more []offsetmap.Finding) preflight.Report {
-	r.Findings = slices.Concat(r.Findings, more)
-	slices.SortStableFunc(r.Findings, offsetmap.Finding.Compare)
-	if r.Err() != nil {
-		r.Rows = nil
-	}
-	return r
-}
-
 // DiffPlan describes the first difference between plan and a plan made now from req. It
 // returns "" if there is none. It ignores what is expected to change: end offsets, the
 // time, and the backup after Apply. It writes nothing.
@@ -401,24 +434,14 @@ func withFindings(r preflight.Report, more []offsetmap.Finding) preflight.Report
 // The error is an [*offsetmap.BlockedError] if no plan can be made now. It wraps
 // [ErrDrift] if plan is for another connector.
 func (m *Migration) DiffPlan(ctx context.Context, plan *offsetmap.Plan, req PlanRequest) (string, error) {
-	if err := plan.Check(); err != nil {
+	if err := m.checkPlan(plan); err != nil {
 		return "", err
 	}
-	if err := m.checkPlanConnector(plan); err != nil {
-		return "", err
-	}
-	from, facts, report, err := m.preflight(ctx, req)
-	if err == nil {
-		err = report.Err()
-	}
+	now, err := m.checkAndPlan(ctx, m.planInput(req))
 	if err != nil {
 		return "", fmt.Errorf("plan: %w", err)
 	}
-	now, err := m.planBody(req, from, facts, report)
-	if err != nil {
-		return "", fmt.Errorf("plan: %w", err)
-	}
-	return difference(plan.Body, now), nil
+	return difference(plan.Body, now.body), nil
 }
 
 // difference describes the first difference between two plans.

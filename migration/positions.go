@@ -61,15 +61,15 @@ type oldOffsets struct {
 }
 
 // readOldOffsets reads the old job's offsets.
-func (m *Migration) readOldOffsets(ctx context.Context, req PlanRequest) (oldOffsets, error) {
+func (m *Migration) readOldOffsets(ctx context.Context, req planInput) (oldOffsets, error) {
 	if m.predecessor != nil || req.Origin == offsetmap.FromPredecessor {
 		return m.offsetsFromPredecessor(ctx, req)
 	}
 	switch req.Origin {
 	case "", offsetmap.FromSavepoint:
-		return offsetsFromSavepoint(req)
+		return offsetsFromSavepoint(req.PlanRequest)
 	case offsetmap.FromGroup:
-		return m.offsetsFromGroup(ctx, req)
+		return m.offsetsFromGroup(ctx, req.PlanRequest)
 	default:
 		return oldOffsets{}, fmt.Errorf("unknown origin of positions %q, want %q or %q", req.Origin, offsetmap.FromSavepoint, offsetmap.FromGroup)
 	}
@@ -171,20 +171,7 @@ func checkHashed(s *flinkstate.Snapshot) error {
 //
 // By default, one sample is taken, and the plan notes that one sample proves nothing. Start
 // always compares the group with the plan again.
-func WithGroupWindow(d time.Duration) Option { return func(m *Migration) { m.groupWindow = d } }
-
-// checkGroupWindow rejects a window during which the plan would expire. A plan's age counts
-// from its first sample.
-func (m *Migration) checkGroupWindow() error {
-	switch {
-	case m.groupWindow < 0:
-		return fmt.Errorf("the duration passed to WithGroupWindow is negative: %s", m.groupWindow)
-	case m.groupWindow > 0 && m.groupWindow >= m.planLifetime():
-		return fmt.Errorf("the group window (%s) must be shorter than the plan lifetime (%s), or the plan expires before it can be applied", m.groupWindow, m.planLifetime())
-	default:
-		return nil
-	}
-}
+func WithGroupWindow(d time.Duration) Option { return func(m *Migration) { m.windows.group = d } }
 
 // groups reads consumer groups of the source.
 func (m *Migration) groups(opts ...flinkstate.GroupOption) *flinkstate.GroupReader {
@@ -192,22 +179,17 @@ func (m *Migration) groups(opts ...flinkstate.GroupOption) *flinkstate.GroupRead
 }
 
 // groupSampling configures how the group is sampled before planning.
-func (m *Migration) groupSampling(req PlanRequest, from oldOffsets) preflight.GroupLook {
-	sampling := preflight.GroupLook{
-		Window: m.groupWindow, Options: m.cfg.Source.Options, Positions: from.question.Positions,
+func (m *Migration) groupSampling(req planInput, probe preflight.Probe) preflight.GroupLook {
+	return preflight.GroupLook{
+		Window: req.windows.group, Options: probe.SourceOptions, Positions: probe.Positions, Isolation: probe.Isolation,
 		Sleep: func(ctx context.Context, d time.Duration) error {
-			if d != m.groupWindow {
-				return m.sleep(ctx, d)
+			if d == req.windows.group {
+				// Omit the connector attribute: the connector is not known to be STOPPED here.
+				m.log.InfoContext(ctx, LogWait, "for", "a second sample of group "+req.Group, "duration", d)
 			}
-			// Omit the connector attribute: the connector is not known to be STOPPED here.
-			m.log.InfoContext(ctx, LogWait, "for", "a second sample of group "+req.Group, "duration", d)
 			return m.sleep(ctx, d)
 		},
 	}
-	if isolation := req.Attestations.Isolation; isolation != nil {
-		sampling.Isolation = isolation.Value
-	}
-	return sampling
 }
 
 // maxGroupName limits a group name, in bytes. Brokers accept up to 32,767, but such a name
@@ -264,7 +246,7 @@ func WithPredecessor(read predecessor.Reader) Option {
 }
 
 // offsetsFromPredecessor takes the first sample. The checks compare it with one after the window.
-func (m *Migration) offsetsFromPredecessor(ctx context.Context, req PlanRequest) (oldOffsets, error) {
+func (m *Migration) offsetsFromPredecessor(ctx context.Context, req planInput) (oldOffsets, error) {
 	switch {
 	case m.predecessor == nil:
 		return oldOffsets{}, errors.New("no predecessor was given: see WithPredecessor")
@@ -283,19 +265,14 @@ func (m *Migration) offsetsFromPredecessor(ctx context.Context, req PlanRequest)
 	if len(at) == 0 {
 		return oldOffsets{}, fmt.Errorf("%s has %w in the migration's topics, and %d in others", first.Of, predecessor.ErrNoPosition, len(first.Positions))
 	}
+	stableFor := req.windows.group
+	if kind := first.Of.Kind; kind == offsetmap.PredecessorConnector || kind == offsetmap.PredecessorReplicator {
+		stableFor = max(stableFor, m.flushTimeout) // a stopped task may commit until then
+	}
 	return oldOffsets{
 		question:    preflight.Question{Origin: offsetmap.FromPredecessor, Predecessor: first.Of, PredecessorRan: ran, Positions: at},
-		predecessor: &first.Of, stableFor: m.predecessorWindow(first.Of.Kind),
+		predecessor: &first.Of, stableFor: stableFor,
 	}, nil
-}
-
-// predecessorWindow returns how long a predecessor's offsets must be stable. A stopped task may
-// commit until the flush timeout has passed.
-func (m *Migration) predecessorWindow(kind offsetmap.PredecessorKind) time.Duration {
-	if kind == offsetmap.PredecessorConnector || kind == offsetmap.PredecessorReplicator {
-		return max(m.groupWindow, m.flushTimeout)
-	}
-	return m.groupWindow
 }
 
 // checkFlinkPlan checks that the plan is valid and took over from a Flink job.

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,32 +66,51 @@ func changesState(a engine.Action) bool {
 // isFinal reports whether an action means that the goal is reached.
 func isFinal(a engine.Action) bool { return a == engine.Done || a == engine.Reverse }
 
-// reachGoal repeatedly observes the live state, asks the engine for the next operation and
-// performs it, until the goal is reached or refused.
-func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, approvedBy string) (goalResult, error) {
-	if err := m.checkPlan(plan); err != nil {
-		return goalResult{}, fmt.Errorf("%s: %w", goal, err)
-	}
-	return m.walk(ctx, goal, plan, approvedBy, wave{})
+// goalInput is the input of a step that works towards a goal. Only the plan is required.
+type goalInput struct {
+	plan *offsetmap.Plan
+	// validated says that the plan is known to match its digest and the connector. Checking a large plan takes long.
+	validated  bool
+	approvedBy string
+	// approvedDraft is the digest of the draft whose approval covers the plan.
+	approvedDraft string
+	wave          wave
+	prior         priorReads
+	// offsetsPerRequest limits one write of offsets. By default, it is [connectrest.DefaultPartEntries].
+	offsetsPerRequest int
+	// saveBackup receives Connect's offsets before the plan's first write.
+	saveBackup func(context.Context, *OffsetsBackup) error
+	// onResume receives the last measurement when the worker has accepted the resume.
+	onResume func(measuredByPartition)
 }
 
-// reachRollbackGoal is reachGoal for a rollback or a failback, which have waivers of their own.
+// validate checks the plan of a step, unless that has been done.
+func (m *Migration) validate(goal engine.Goal, in goalInput) error {
+	if in.validated {
+		return nil
+	}
+	return prefixed(string(goal), m.checkPlan(in.plan))
+}
+
+// reachRollbackGoal validates the plan, and works towards a rollback or a failback, which have waivers of their own.
 func (m *Migration) reachRollbackGoal(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, waivers []offsetmap.Acceptance) (goalResult, error) {
 	if err := m.checkPlan(plan); err != nil {
 		return goalResult{}, fmt.Errorf("%s: %w", goal, err)
 	}
-	return m.walk(ctx, goal, plan, "", wave{rollbackWaivers: waivers})
+	return m.reachGoal(ctx, goal, goalInput{plan: plan, wave: wave{rollbackWaivers: waivers}})
 }
 
-// walk is like reachGoal, but does not validate the plan, which may represent a backup.
-func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, approvedBy string, w wave) (goalResult, error) {
-	r := &reconciler{m: m, goal: goal, plan: plan, approvedBy: approvedBy, observer: &observer{m: m, plan: plan, goal: goal, wave: w}}
+// reachGoal repeatedly observes the live state, asks the engine for the next operation and
+// performs it, until the goal is reached or refused. It does not validate the plan, which may represent a backup.
+func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, in goalInput) (goalResult, error) {
+	r := &reconciler{goalInput: in, m: m, goal: goal}
+	r.observer = &observer{m: m, plan: in.plan, goal: goal, wave: in.wave, prior: in.prior}
 	for range maxSteps {
 		r.observe(ctx)
 		if err := ctx.Err(); err != nil {
 			return r.goalResult, fmt.Errorf("%s: %w", goal, err)
 		}
-		decision := engine.Next(goal, plan, r.seen)
+		decision := engine.Next(goal, in.plan, r.seen)
 		if decision.Refusal != nil {
 			return r.goalResult, r.refusedError(decision.Refusal)
 		}
@@ -105,14 +125,13 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 	return r.goalResult, r.unfinishedError()
 }
 
-// reconciler is the state of one walk towards a goal.
+// reconciler is the state of one call of reachGoal.
 type reconciler struct {
+	goalInput
 	goalResult
-	m          *Migration
-	goal       engine.Goal
-	plan       *offsetmap.Plan
-	approvedBy string
-	observer   *observer
+	m        *Migration
+	goal     engine.Goal
+	observer *observer
 
 	settles, stops int                    // how often the engine has asked for each
 	producers      map[producerState]bool // before the last wait for stable offsets
@@ -179,7 +198,7 @@ func (r *reconciler) step(ctx context.Context, d engine.Decision) (done bool, er
 		return true, nil
 	}
 	if d.Action != engine.RecordStart {
-		r.m.recent.forget()
+		r.prior.recent.forget()
 	}
 	if errors.Is(err, ErrConflict) {
 		// Another process wrote to the journal first, so nothing was sent. Decide again.
@@ -191,7 +210,7 @@ func (r *reconciler) step(ctx context.Context, d engine.Decision) (done bool, er
 
 // checkOperator blocks if an operator might resume the connector, unless that is waived.
 func (r *reconciler) checkOperator(ctx context.Context, stopped bool) error {
-	found := offsetmap.Accept(r.m.operatorFindings(ctx, r.plan, r.observer.facts, stopped), r.observer.wave.rollbackWaivers)
+	found := offsetmap.Accept(r.m.operatorFindings(ctx, r.plan, r.observer.facts, stopped), r.wave.rollbackWaivers)
 	r.operator = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return f.Check != checkid.RollbackOperator })
 	return preflight.Blocked(r.operator)
 }
@@ -218,9 +237,9 @@ func (r *reconciler) perform(ctx context.Context, d engine.Decision) error {
 	case engine.Write:
 		return r.write(ctx, d.Writes)
 	case engine.RecordStart:
-		return m.recordStart(ctx, r.plan, r.seen, r.approvedBy)
+		return r.recordStart(ctx)
 	case engine.Resume:
-		return m.resume(ctx, r.plan, r.observer, r.seen, r.approvedBy, d.Accepted)
+		return r.resume(ctx, d.Accepted)
 	case engine.Stop:
 		return r.stop(ctx)
 	case engine.PutConfig:
@@ -248,19 +267,19 @@ func (r *reconciler) settle(ctx context.Context) error {
 // write backs up the stored offsets, and then changes them.
 func (r *reconciler) write(ctx context.Context, changes []engine.Change) error {
 	stored, _ := r.seen.Stored.Get()
-	backup, err := r.m.backUp(ctx, r.goal, r.plan, r.seen, r.observer.facts)
+	backup, err := r.m.backUp(ctx, r.saveBackup, r.goal, r.plan, r.seen, r.observer.facts)
 	if err != nil {
 		return err
 	}
 	want := applyChanges(stored.Offsets, changes)
-	intent := writeIntent(r.goal, r.plan, backup, r.approvedBy)
+	intent := r.writeIntent(backup)
 	if r.goal != engine.Rollback { // other goals write only to a connector that has settled or never ran
 		intent.Settled = settledAt(want, r.seen.Active)
 	}
 	r.freeObservation()
 	r.before = stored.Offsets
 	r.written = append(r.written, changes...)
-	return r.m.writeOffsets(ctx, intent, r.plan, r.observer, want, changes)
+	return r.writeOffsets(ctx, intent, want, changes)
 }
 
 // stop sends a stop request.
@@ -272,7 +291,7 @@ func (r *reconciler) stop(ctx context.Context) error {
 			return err
 		}
 	}
-	err := m.performAfter(ctx, r.entries, m.stopIntent(r.goal, r.plan, r.seen), m.stopConnector)
+	err := m.performAfter(ctx, r.entries, r.stopIntent(), m.stopConnector)
 	r.observer.stopAccepted = err == nil
 	r.observer.stored = nil // stability before the stop does not count
 	return err
@@ -360,9 +379,9 @@ func applyChanges(before history.Offsets, changes []engine.Change) history.Offse
 // writeOffsets alters the stored offsets in batches and reads all of them back. A failed batch
 // ends it with a *connectrest.PartsError. A partial write is safe: Start requires every
 // offset of the plan, and the next call writes the remaining ones.
-func (m *Migration) writeOffsets(ctx context.Context, intent journal.Entry, plan *offsetmap.Plan, o *observer, want history.Offsets, changes []engine.Change) error {
+func (r *reconciler) writeOffsets(ctx context.Context, intent journal.Entry, want history.Offsets, changes []engine.Change) error {
+	m, alias := r.m, r.plan.Body.Connector.SourceAlias
 	intent.Detail = english.Count(len(changes), "partition")
-	alias := plan.Body.Connector.SourceAlias
 	all := make(map[offsetmap.TopicPartition]offsetmap.Write, len(changes))
 	for _, c := range changes {
 		all[c.TopicPartition] = c.Write
@@ -371,38 +390,31 @@ func (m *Migration) writeOffsets(ctx context.Context, intent journal.Entry, plan
 	if err != nil {
 		return err
 	}
-	request, err := history.WithBody(m.request(http.MethodPatch, "/offsets"), connectrest.OffsetsBody{Offsets: entries}, len(entries))
+	intent.Request, err = history.WithBody(m.request(http.MethodPatch, "/offsets"), connectrest.OffsetsBody{Offsets: entries}, len(entries))
 	if err != nil {
 		return err
 	}
-	intent.Request = request
-	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error {
-		err := m.cfg.Connect.AlterOffsetsInParts(ctx, m.cfg.Connector, entries, connectrest.WithPartSize(m.offsetsPerRequest(), connectrest.DefaultPartBytes),
-			connectrest.WithoutPartsReadBack(), connectrest.WithPartsProgress(m.writeProgressLogger(ctx)))
+	return m.performAfter(ctx, r.entries, intent, func(ctx context.Context) error {
+		err := m.cfg.Connect.AlterOffsetsInParts(ctx, m.cfg.Connector, entries,
+			connectrest.WithPartSize(cmp.Or(r.offsetsPerRequest, connectrest.DefaultPartEntries), connectrest.DefaultPartBytes),
+			connectrest.WithoutPartsReadBack(),
+			connectrest.WithPartsProgress(func(p connectrest.PartsProgress) {
+				if p.Part.Of > 1 {
+					m.log.InfoContext(ctx, LogProgress, "what", "offsets written", "done", p.Written, "total", p.Total, "connector", m.cfg.Connector)
+				}
+			}))
 		if err != nil {
 			return err
 		}
-		_, err = m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func(all []connectrest.Offset) error {
+		_, err = m.connectAfter(r.prior).AwaitOffsets(ctx, m.cfg.Connector, func(all []connectrest.Offset) error {
 			s, err := mirrorOffsets(alias, all)
-			switch {
-			case err != nil:
-				return err
-			case !maps.Equal(s.Offsets, want):
+			if err == nil && !maps.Equal(s.Offsets, want) {
 				return fmt.Errorf("only %d of %d offsets match what was written", countEqual(s.Offsets, want), len(want))
 			}
-			return nil
+			return err
 		}, m.readBack)
 		return err
 	})
-}
-
-// writeProgressLogger returns a function that logs the progress of a write with several batches.
-func (m *Migration) writeProgressLogger(ctx context.Context) func(connectrest.PartsProgress) {
-	return func(p connectrest.PartsProgress) {
-		if p.Part.Of > 1 {
-			m.log.InfoContext(ctx, LogProgress, "what", "offsets written", "done", p.Written, "total", p.Total, "connector", m.cfg.Connector)
-		}
-	}
 }
 
 func countEqual(a, b history.Offsets) (n int) {
@@ -414,19 +426,25 @@ func countEqual(a, b history.Offsets) (n int) {
 	return n
 }
 
-func (m *Migration) recordStart(ctx context.Context, plan *offsetmap.Plan, seen engine.Observed, approvedBy string) error {
-	if _, ok := seen.Measured.Get(); !ok {
+func (r *reconciler) recordStart(ctx context.Context) error {
+	measured, ok := r.seen.Measured.Get()
+	if !ok {
 		return errors.New("the target end offsets could not be read")
 	}
-	e := journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Draft: m.approvedDraft, Ends: targetEnds(plan, seen), Lag: lagBeforeStart(plan, seen)}
-	m.readAll(func() { e.Baseline = m.baseline(ctx, plan) }, func() { e.OtherTopics = m.otherTopics(ctx, plan) })
-	return m.journal(ctx, e)
+	e := journal.Entry{
+		Act: journal.OpStart, Phase: journal.PhaseDone, Plan: r.plan.Digest, Approved: r.approvedBy, Draft: r.approvedDraft,
+		Ends: targetEnds(r.plan, r.seen), Lag: lagBeforeStart(r.plan, measured),
+	}
+	r.prior.readAll(
+		func() { e.Baseline = r.m.baseline(ctx, r.plan, r.prior) },
+		func() { e.OtherTopics = r.m.otherTopics(ctx, r.plan) },
+	)
+	return r.m.journal(ctx, e)
 }
 
 // lagBeforeStart counts the source offsets that the connector has to copy. It returns nil if an
 // end offset is not known.
-func lagBeforeStart(plan *offsetmap.Plan, seen engine.Observed) *int64 {
-	measured, _ := seen.Measured.Get()
+func lagBeforeStart(plan *offsetmap.Plan, measured measuredByPartition) *int64 {
 	var total int64
 	for _, r := range plan.Body.Rows {
 		end := readableEnd(plan, measured[r.TopicPartition].Range)
@@ -449,47 +467,54 @@ func targetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionE
 	return ends
 }
 
-func (m *Migration) resume(ctx context.Context, plan *offsetmap.Plan, o *observer, seen engine.Observed, approvedBy string, accepted []offsetmap.Finding) error {
-	intent := journal.Entry{Accepted: accepted, Act: journal.OpResume, Plan: plan.Digest, Approved: approvedBy, Request: m.changeRequest("/resume")}
-	if o.goal == engine.Continue {
-		stored, _ := seen.Stored.Get()
-		for _, tp := range slices.SortedFunc(maps.Keys(stored.Offsets), offsetmap.TopicPartition.Compare) {
+func (r *reconciler) resume(ctx context.Context, waived []offsetmap.Finding) error {
+	intent := journal.Entry{Act: journal.OpResume, Plan: r.plan.Digest, Approved: r.approvedBy, Accepted: waived, Request: r.m.changeRequest("/resume")}
+	if r.goal == engine.Continue {
+		stored, _ := r.seen.Stored.Get()
+		for _, tp := range sortedPartitions(stored.Offsets) {
 			intent.From = append(intent.From, journal.PartitionOffset{TopicPartition: tp, Offset: stored.Offsets[tp]})
 		}
 	}
-	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error {
-		err := m.resumeConnector(ctx)
-		if measured, ok := seen.Measured.Get(); ok && err == nil && m.onResume != nil {
-			m.onResume(measured)
+	return r.m.performAfter(ctx, r.entries, intent, func(ctx context.Context) error {
+		err := r.m.resumeConnector(ctx)
+		if measured, ok := r.seen.Measured.Get(); ok && err == nil && r.onResume != nil {
+			r.onResume(measured)
 		}
 		return err
 	})
 }
 
+// sortedPartitions returns the keys of a map in order.
+func sortedPartitions[V any](all map[offsetmap.TopicPartition]V) []offsetmap.TopicPartition {
+	return slices.SortedFunc(maps.Keys(all), offsetmap.TopicPartition.Compare)
+}
+
 // stopIntent returns the journal entry for a stop. A stop for another wave is recorded as
 // halting the running wave, and not as a rollback.
-func (m *Migration) stopIntent(goal engine.Goal, plan *offsetmap.Plan, seen engine.Observed) journal.Entry {
-	e := journal.Entry{Act: journal.OpStop, Plan: plan.Digest, Request: m.changeRequest("/stop")}
-	switch h, _ := seen.History.Get(); {
-	case goal == engine.Widen:
+func (r *reconciler) stopIntent() journal.Entry {
+	e := journal.Entry{Act: journal.OpStop, Plan: r.plan.Digest, Request: r.m.changeRequest("/stop")}
+	switch h, _ := r.seen.History.Get(); {
+	case r.goal == engine.Widen:
 		e.Act = journal.OpReconfigureStop
-	case engine.EarlierResumed(plan, h):
-		e.Act, e.Plan, e.Detail = journal.OpReconfigureStop, h.OtherStarted, "for the rollback of plan "+plan.Digest
+	case engine.EarlierResumed(r.plan, h):
+		e.Act = journal.OpReconfigureStop
+		e.Plan = h.OtherStarted
+		e.Detail = "for the rollback of plan " + r.plan.Digest
 	}
 	return e
 }
 
 // writeIntent returns the journal entry for a write of offsets.
-func writeIntent(goal engine.Goal, plan *offsetmap.Plan, backup, approvedBy string) journal.Entry {
-	switch goal {
+func (r *reconciler) writeIntent(backup string) journal.Entry {
+	switch plan := r.plan; r.goal {
 	case engine.Rollback:
 		return journal.Entry{Act: journal.OpRestore, Plan: plan.Digest}
 	case engine.Restore: // belongs to no plan
 		held := make(history.Offsets, len(plan.Body.Rows))
-		for _, r := range plan.Body.Rows {
-			held[r.TopicPartition] = r.Write.Result()
+		for _, row := range plan.Body.Rows {
+			held[row.TopicPartition] = row.Write.Result()
 		}
-		return journal.Entry{Act: journal.OpRestoreBackup, Backup: plan.Digest, Approved: approvedBy, Stood: engine.DigestByTopic(held)}
+		return journal.Entry{Act: journal.OpRestoreBackup, Backup: plan.Digest, Approved: r.approvedBy, Stood: engine.DigestByTopic(held)}
 	default:
 		return journal.Entry{Act: journal.OpApply, Plan: plan.Digest, Backup: backup}
 	}

@@ -25,7 +25,6 @@ func (m *Migration) awaitLateCommits(ctx context.Context) error {
 // does not show that it has settled. Otherwise that wait would be part of the pause. If the
 // connector does not settle, nothing is recorded, and the checks or the apply step deal with it.
 func (m *Migration) settleBeforeStop(ctx context.Context, draft offsetmap.Body) error {
-	defer m.recent.forget()
 	o := &observer{m: m, plan: &offsetmap.Plan{Body: draft}, goal: engine.Apply}
 	idle := func(seen engine.Observed) (history.Offsets, bool) {
 		_, exists := seen.Connector.Get()

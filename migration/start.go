@@ -1,9 +1,11 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -48,18 +50,21 @@ type Started struct {
 // If the offsets or config changed between the final check and the resume, the refusal
 // is start/overtaken and wraps [ErrDrift]. The connector is running in that case: roll back.
 func (m *Migration) Start(ctx context.Context, plan *offsetmap.Plan, approval Approval) (*Started, error) {
-	return lockedStep(ctx, m, "start", plan, func(ctx context.Context) (*Started, error) { return m.startLocked(ctx, plan, approval) })
+	return m.start(ctx, goalInput{plan: plan}, approval)
 }
 
-func (m *Migration) startLocked(ctx context.Context, plan *offsetmap.Plan, approval Approval) (*Started, error) {
-	if err := approval.check(plan); err != nil {
-		return nil, fmt.Errorf("start: %w", err)
-	}
-	r, err := m.reachGoal(ctx, engine.Start, plan, approval.By)
-	if err != nil {
-		return nil, err
-	}
-	return m.confirmRunning(ctx, resumeCheck{goal: engine.Start, plan: plan, sentByThisCall: r.did(engine.Resume)})
+func (m *Migration) start(ctx context.Context, in goalInput, approval Approval) (*Started, error) {
+	return lockedStep(ctx, m, "start", in.plan, func(ctx context.Context) (*Started, error) {
+		if err := cmp.Or(prefixed("start", approval.check(in.plan)), m.validate(engine.Start, in)); err != nil {
+			return nil, err
+		}
+		in.approvedBy = approval.By
+		r, err := m.reachGoal(ctx, engine.Start, in)
+		if err != nil {
+			return nil, err
+		}
+		return m.confirmRunning(ctx, resumeCheck{goal: engine.Start, plan: in.plan, sentByThisCall: r.did(engine.Resume)})
+	})
 }
 
 // confirmRunning waits until the connector is running, and checks the offsets that it resumed from.
@@ -337,34 +342,39 @@ func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, confi
 // copiedRequest builds a request for the records that the connector copied since the
 // resume. Earlier records came from another producer and may have another format.
 func (m *Migration) copiedRequest(ctx context.Context, r resumeCheck, config connectrest.Config) (preflight.DeliveryRequest, error) {
-	targetOf, sources := map[string]string{}, map[string]bool{}
+	targets := targetsOf(r.plan.Body.Rows)
 	for topic := range engine.WaveTopics(r.plan) {
-		if name, err := preflight.TargetTopic(config, topic); err == nil {
-			targetOf[topic], sources[topic] = name, true
+		if name, err := preflight.TargetTopic(config, topic); err == nil && targets[topic] == "" {
+			targets[topic] = name
 		}
-	}
-	for _, row := range r.plan.Body.Rows {
-		targetOf[row.Topic], sources[row.Topic] = row.TargetTopic, true
 	}
 	measured, ok := (&observer{m: m, plan: r.plan, goal: r.goal}).measured(ctx).Get()
 	if !ok {
 		return preflight.DeliveryRequest{}, errors.New("the source's offsets could not be read")
 	}
-	ranges := make(map[offsetmap.TopicPartition]offsetmap.Range, len(measured))
+	request := m.deliveryRequest(ctx, targets, r.plan.Body.Isolation)
+	request.From = r.startOffsets()
+	request.Ranges = map[offsetmap.TopicPartition]offsetmap.Range{}
 	for tp, p := range measured {
-		ranges[tp] = p.Range
+		request.Ranges[tp] = p.Range
 	}
+	return request, nil
+}
+
+// deliveryRequest returns a request, without positions, for the topics with the given target names.
+func (m *Migration) deliveryRequest(ctx context.Context, targets map[string]string, isolation offsetmap.Isolation) preflight.DeliveryRequest {
 	return preflight.DeliveryRequest{
-		Ranges: ranges, From: r.startOffsets(), TargetTopic: func(topic string) string { return targetOf[topic] }, Isolation: r.plan.Body.Isolation,
-		MayBeCompacted:       compacted(ctx, m.cfg.Target.Admin, slices.Sorted(maps.Values(targetOf))),
-		SourceMayBeCompacted: compacted(ctx, m.cfg.Source.Admin, slices.Sorted(maps.Keys(sources))),
-	}, nil
+		Isolation:            isolation,
+		TargetTopic:          func(topic string) string { return targets[topic] },
+		SourceMayBeCompacted: compacted(ctx, m.cfg.Source.Admin, maps.Keys(targets)),
+		MayBeCompacted:       compacted(ctx, m.cfg.Target.Admin, maps.Values(targets)),
+	}
 }
 
 // compacted returns a function that reports whether a topic may be compacted.
-func compacted(ctx context.Context, admin Admin, topics []string) func(string) bool {
+func compacted(ctx context.Context, admin Admin, topics iter.Seq[string]) func(string) bool {
 	keeps := map[string]bool{}
-	described, _ := admin.DescribeTopicConfigs(ctx, topics...) // an undescribed topic may be compacted
+	described, _ := admin.DescribeTopicConfigs(ctx, slices.Compact(slices.Sorted(topics))...) // an undescribed topic may be compacted
 	for _, d := range described {
 		i := slices.IndexFunc(d.Configs, func(c kadm.Config) bool { return c.Key == "cleanup.policy" })
 		keeps[d.Name] = d.Err == nil && i >= 0 && !strings.Contains(d.Configs[i].MaybeValue(), "compact")

@@ -28,7 +28,7 @@ func hasLegacySource(s *flinkstate.Snapshot) bool {
 }
 
 // stopMethod returns how a cutover will end the running job of a request, or how it has ended it.
-func (m *Migration) stopMethod(req PlanRequest, facts preflight.Facts, entries []journal.Entry) preflight.StopMethod {
+func (m *Migration) stopMethod(req planInput, facts preflight.Facts, entries []journal.Entry) preflight.StopMethod {
 	if req.Snapshot != nil {
 		if stop := m.stopOf(entries, req.Snapshot.Location); stop != nil && stop.Stop.CancelAt != "" {
 			return preflight.StopByCancel
@@ -38,7 +38,7 @@ func (m *Migration) stopMethod(req PlanRequest, facts preflight.Facts, entries [
 	server, _ := e.Server.Get()
 	job, _ := e.Job.Get()
 	switch _, cancels := m.flink.(canceler); {
-	case m.stoppedByOthers || m.flink == nil:
+	case req.stoppedByOthers || m.flink == nil:
 		return preflight.StopByOthers
 	case !req.Running || !job.State.Alive() || !cancels || !hasLegacySource(req.Snapshot) || !preflight.StopFails(server):
 		return preflight.StopByREST
@@ -50,13 +50,13 @@ func (m *Migration) stopMethod(req PlanRequest, facts preflight.Facts, entries [
 
 // saveLegacyOffsets takes the savepoint that holds the last offsets of a FlinkKafkaConsumer, if the
 // job needs one. If the job is to be canceled, it sets stop.CancelAt.
-func (c *cutover) saveLegacyOffsets(ctx context.Context, t trial, stop *journal.JobStop) error {
-	m := c.m
-	if !hasLegacySource(t.request.Snapshot) || (flinkrest.Server{FlinkVersion: stop.FlinkVersion}).Before(1, 15) {
+func (c *cutover) saveLegacyOffsets(ctx context.Context) error {
+	m, t, stop := c.m, c.trial, c.trial.stop
+	if !hasLegacySource(t.snapshot) || (flinkrest.Server{FlinkVersion: stop.FlinkVersion}).Before(1, 15) {
 		return nil
 	}
-	location, err := m.TakeSavepoint(ctx, m.flinkJob, c.req.SavepointDir)
-	switch method := m.stopMethod(t.request, t.facts, nil); {
+	location, err := m.TakeSavepoint(ctx, c.prior.job, c.req.SavepointDir)
+	switch method := m.stopMethod(c.trialInput(), t.facts, nil); {
 	case method == preflight.StopByOthers: // the draft has allowed for the offsets of the last checkpoint
 		return nil
 	case err != nil, method == preflight.StopByREST:

@@ -160,7 +160,7 @@ func (s *story) oldSavepoint(args []string) {
 
 func (s *story) failback(goal engine.Goal, p *offsetmap.Plan, e journal.Entry) {
 	m := s.migration()
-	result, err := m.reachGoal(s.t.Context(), goal, p, "")
+	result, err := m.reachRollbackGoal(s.t.Context(), goal, p, nil)
 	if err == nil {
 		e.Act, e.Plan, e.Savepoint = journal.OpFailback, p.Digest, history.SavepointID(p.Body.Savepoint)
 		err = m.performAfter(s.t.Context(), result.entries, e, func(context.Context) error {
@@ -172,7 +172,7 @@ func (s *story) failback(goal engine.Goal, p *offsetmap.Plan, e journal.Entry) {
 
 // launch is not an engine goal.
 func (s *story) launch(args []string) {
-	_, err := s.migration().reachGoal(s.t.Context(), "launch", s.named(args), "")
+	_, err := s.migration().reachRollbackGoal(s.t.Context(), "launch", s.named(args), nil)
 	s.outcome(err, "")
 }
 

@@ -96,9 +96,6 @@ func (m *Migration) intendedFor(has connectrest.Config) connectrest.Config {
 	return config
 }
 
-// canCreate reports whether the connector's config is known without the connector.
-func (m *Migration) canCreate() bool { return m.connectorConfig != nil || m.resource != nil }
-
 // resourceFindings returns what the resource has against a goal that needs a stopped connector.
 func (o *observer) resourceFindings(ctx context.Context, f preflight.Facts) []offsetmap.Finding {
 	status, _ := f.Status.Get()

@@ -540,6 +540,9 @@ func (m *Migration) verdict(ctx context.Context, plan *offsetmap.Plan, p *Proof,
 	return fmt.Errorf("%w%s", err, strings.Join(append([]string{""}, stalls...), "\n  "))
 }
 
+// addPrefix puts the name of an operation before an error, unless that is nil. It is meant to be deferred.
+func addPrefix(err *error, operation string) { *err = prefixed(operation, *err) }
+
 func prefixed(operation string, err error) error {
 	if err == nil {
 		return nil
@@ -549,25 +552,17 @@ func prefixed(operation string, err error) error {
 
 // checkSameClusters checks that Cluster.Options and Cluster.Admin connect to the same cluster.
 // If the target's options led to the source, the proof would compare the source with itself.
-func (m *Migration) checkSameClusters(ctx context.Context, f preflight.Facts) error {
-	before := cmp.Or(m.factsBeforeStop, &preflight.Facts{})
-	for _, side := range []struct {
-		name           string
-		cluster        Cluster
-		admin, checked offsetmap.Fact[preflight.Cluster]
-	}{{"source", m.cfg.Source, f.Source, before.Source}, {"target", m.cfg.Target, f.Target, before.Target}} {
-		admin, ok := side.admin.Get()
-		if !ok {
-			continue // a separate finding reports this
+// It does not repeat the check for a cluster id that the facts from before have too.
+func (m *Migration) checkSameClusters(ctx context.Context, now, before preflight.Facts) error {
+	check := func(side string, cluster Cluster, now, before offsetmap.Fact[preflight.Cluster]) error {
+		admin, known := now.Get() // otherwise a finding reports it
+		earlier, _ := before.Get()
+		if !known || earlier.ClusterID == admin.ClusterID {
+			return nil
 		}
-		if checked, ok := side.checked.Get(); ok && checked.ClusterID == admin.ClusterID {
-			continue // the same options were checked against the same id just before the stop
-		}
-		if err := m.checkClusterID(ctx, side.name, side.cluster, admin.ClusterID); err != nil {
-			return err
-		}
+		return m.checkClusterID(ctx, side, cluster, admin.ClusterID)
 	}
-	return nil
+	return cmp.Or(check("source", m.cfg.Source, now.Source, before.Source), check("target", m.cfg.Target, now.Target, before.Target))
 }
 
 // checkClusterID checks that a cluster's client options connect to the cluster ID want.

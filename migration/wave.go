@@ -111,7 +111,7 @@ func (m *Migration) widen(ctx context.Context, plan *offsetmap.Plan, o Reconfigu
 }
 
 func (m *Migration) widenTo(ctx context.Context, plan *offsetmap.Plan, w wave, added []string) (*ReconfigureResult, error) {
-	r, err := m.walk(ctx, engine.Widen, plan, "", w)
+	r, err := m.reachGoal(ctx, engine.Widen, goalInput{plan: plan, wave: w})
 	if err != nil {
 		return nil, err
 	}
@@ -345,7 +345,9 @@ func (m *Migration) continueWave(ctx context.Context, plan *offsetmap.Plan, appr
 }
 
 func (m *Migration) continueLocked(ctx context.Context, plan *offsetmap.Plan, approval Approval, o ReconfigureOptions) (*Started, error) {
-	r, err := m.walk(ctx, engine.Continue, plan, approval.By, wave{aborted: o.abortedWaves(), acceptances: o.Acceptances})
+	r, err := m.reachGoal(ctx, engine.Continue, goalInput{
+		plan: plan, approvedBy: approval.By, wave: wave{aborted: o.abortedWaves(), acceptances: o.Acceptances},
+	})
 	if err != nil {
 		return nil, err
 	}
