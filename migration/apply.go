@@ -113,8 +113,7 @@ func (m *Migration) CheckApplicable(ctx context.Context, plan *offsetmap.Plan) e
 	if err := m.checkPlan(plan); err != nil {
 		return err
 	}
-	history := m.history(ctx, plan.Digest)
-	if r := engine.JournalRefusal(history); r != nil {
+	if r := engine.JournalRefusal(m.readJournal(ctx).History(plan.Digest)); r != nil {
 		return newRefusedError(engine.Apply, r, nil)
 	}
 	return nil

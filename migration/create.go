@@ -12,7 +12,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -158,20 +157,18 @@ func (m *Migration) confirmStopped(ctx context.Context, config connectrest.Confi
 
 // checkNotStarted returns a finding if the journal shows that a plan started the connector.
 func (m *Migration) checkNotStarted(ctx context.Context) []offsetmap.Finding {
-	entries, _ := m.cfg.Journal.Read(ctx) // connector/state blocks even if the journal is unreadable
-	for _, e := range slices.Backward(entries) {
-		if e.Act != journal.OpResume || e.Connector != m.cfg.Connector {
-			continue
-		}
-		if h := history.Replay(entries, m.cfg.Connector, e.Plan, false); !h.ResumedSinceStop || h.RolledBack || h.StartConflict || h.OtherReturned != "" {
-			return nil
-		}
-		return []offsetmap.Finding{{
-			Check: checkid.JournalStarted, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-			Detail: fmt.Sprintf("plan %s was already started at %s", e.Plan, offsetmap.At(e.At)),
-		}}
+	past := m.readJournal(ctx) // connector/state blocks even if the journal is unreadable
+	resume := past.LastResume
+	if resume == nil {
+		return nil
 	}
-	return nil
+	if h := past.Plan(resume.Plan); !h.ResumedSinceStop || h.RolledBack || h.StartConflict || h.OtherReturned != "" {
+		return nil
+	}
+	return []offsetmap.Finding{{
+		Check: checkid.JournalStarted, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+		Detail: fmt.Sprintf("plan %s was already started at %s", resume.Plan, offsetmap.At(resume.At)),
+	}}
 }
 
 // awaitFirstStatus waits for the status of a connector that was just created or reconfigured.

@@ -202,11 +202,12 @@ func (c *cutover) run(ctx context.Context) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	resumed := c.wasResumed(ctx, stored)
+	past := c.m.readJournal(ctx)
+	resumed := wasResumed(past, stored)
 	if resumed {
 		c.Plan = stored
 		if s := stored.Body.Savepoint; s != nil {
-			c.Savepoint = c.asFlinkNamedIt(ctx, s.Location)
+			c.Savepoint = asFlinkNamedIt(past, s.Location)
 		}
 	} else if err := c.prepare(ctx); err != nil {
 		return err
@@ -256,8 +257,9 @@ func (c *cutover) endAtDraft(resumed bool) error {
 // explainFailure adds to the error of a cutover that nothing is being copied, if that is so.
 func (c *cutover) explainFailure(ctx context.Context, err error) error {
 	ctx = context.WithoutCancel(ctx)
-	if c.Savepoint != "" && c.req.Until != StageDrafted && !c.mayCopy(ctx, err) {
-		err = &StoppedError{Savepoint: c.asFlinkNamedIt(ctx, c.Savepoint), Err: err}
+	past := c.m.readJournal(ctx)
+	if c.Savepoint != "" && c.req.Until != StageDrafted && !c.mayCopy(past, err) {
+		err = &StoppedError{Savepoint: asFlinkNamedIt(past, c.Savepoint), Err: err}
 	}
 	if stopped, ok := errors.AsType[*StoppedError](err); ok && c.m.operator != nil {
 		stopped.Resume = c.m.ResumeCommand(ctx, stopped.Savepoint)
@@ -267,18 +269,17 @@ func (c *cutover) explainFailure(ctx context.Context, err error) error {
 
 // wasResumed reports whether the connector was resumed for a plan, which may be nil, and was not
 // rolled back since.
-func (c *cutover) wasResumed(ctx context.Context, plan *offsetmap.Plan) bool {
+func wasResumed(past *history.View, plan *offsetmap.Plan) bool {
 	if plan == nil {
 		return false
 	}
-	h, _ := c.m.history(ctx, plan.Digest).Get()
+	h := past.Plan(plan.Digest)
 	return h.Resumed && !h.RolledBack
 }
 
 // asFlinkNamedIt returns the location that the stop reported for a savepoint, which may be a copy.
-func (c *cutover) asFlinkNamedIt(ctx context.Context, location string) string {
-	entries, _ := c.m.cfg.Journal.Read(ctx) // the start reports a journal that cannot be read
-	if stop := c.m.stopOf(entries, location); stop != nil {
+func asFlinkNamedIt(past *history.View, location string) string {
+	if stop := past.StopOf(location); stop != nil {
 		return stop.Stop.Savepoint
 	}
 	return location
@@ -286,39 +287,32 @@ func (c *cutover) asFlinkNamedIt(ctx context.Context, location string) string {
 
 // mayCopy reports whether anything may have copied records since the stop, or may be about to.
 // A job that is restarted from the savepoint would then duplicate them.
-func (c *cutover) mayCopy(ctx context.Context, failure error) bool {
+func (c *cutover) mayCopy(past *history.View, failure error) bool {
 	var found []offsetmap.Finding
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](failure); ok {
 		found = blocked.Findings
 	} else if refusal, ok := errors.AsType[*RefusedError](failure); ok {
 		found = refusal.Findings
 	}
-	copies := func(f offsetmap.Finding) bool {
-		ranOn := f.Check == checkid.FlinkStopContradicted && c.m.operator == nil // otherwise the resource shows whether the job runs
-		return preflight.JobRuns(f) || !f.Unmade && (ranOn || f.Check == checkid.ConnectorState || f.Check == checkid.JournalHandedBack)
-	}
-	entries, err := c.m.cfg.Journal.Read(ctx)
-	if err != nil || slices.ContainsFunc(found, copies) || errors.Is(failure, lock.ErrLocked) || errors.Is(failure, lock.ErrLost) || errors.Is(failure, ErrConflict) {
-		return true
-	}
-	for _, e := range slices.Backward(entries) {
-		switch {
-		case e.Connector != c.m.cfg.Connector:
-		case e.Act == journal.OpResume && history.Replay(entries, e.Connector, e.Plan, false).Resumed:
-			return true
-		case e.Act == journal.OpStopJob && e.Phase == journal.PhaseBegin:
-			return false
+	showsWriter := func(f offsetmap.Finding) bool {
+		switch f.Check {
+		case checkid.FlinkStopContradicted: // with an operator, the resource shows whether the job runs
+			return !f.Unmade && c.m.operator == nil
+		case checkid.ConnectorState, checkid.JournalHandedBack:
+			return !f.Unmade
 		}
+		return preflight.JobRuns(f)
 	}
-	return false
+	otherProcess := errors.Is(failure, lock.ErrLocked) || errors.Is(failure, lock.ErrLost) || errors.Is(failure, ErrConflict)
+	return past.Err != nil || past.ResumedSinceStop() || otherProcess || slices.ContainsFunc(found, showsWriter)
 }
 
 // apply makes the plan unless the stored one is still good, writes its offsets and reads them back.
 func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	m := c.m
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return err
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return past.Err
 	}
 	if before := c.prior.beforeStop; before != nil && !c.isFresh(before.At) { // the stop has taken long
 		c.prior.beforeStop = nil
@@ -326,17 +320,17 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	c.Plan = stored
 	switch {
 	case !c.isPlanReusable(ctx, stored):
-		if err := c.replacePlan(ctx, m.stopOf(entries, c.Savepoint)); err != nil {
+		if err := c.replacePlan(ctx, past.StopOf(c.Savepoint)); err != nil {
 			return err
 		}
-	case history.Replay(entries, m.cfg.Connector, stored.Digest, false).StartEnds != nil:
+	case past.Plan(stored.Digest).StartEnds != nil:
 		return nil // the start has begun, and checks the offsets itself
 	}
 	// The plan has waited for the whole rebalance window.
 	if _, err := m.apply(ctx, c.goalInput(), min(m.windows.rebalance, briefWindow)); err != nil {
 		return err
 	}
-	_, err = m.verify(ctx, c.goalInput())
+	_, err := m.verify(ctx, c.goalInput())
 	return err
 }
 
@@ -439,16 +433,13 @@ func (c *cutover) connectorRuns(ctx context.Context) bool {
 // start resumes the connector if the approval covers the plan.
 func (c *cutover) start(ctx context.Context) error {
 	m, approval, in := c.m, c.req.Approval, c.goalInput()
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return err
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return past.Err
 	}
-	resumed := slices.ContainsFunc(entries, func(e journal.Entry) bool {
-		return e.Act == journal.OpResume && e.Phase == journal.PhaseDone && e.Plan == c.Plan.Digest
-	})
 	c.Stage = StageApplied
 	if approval.Digest != "" && approval.Digest != c.Plan.Digest {
-		if err := c.readApprovedDraft(entries); err != nil {
+		if err := c.readApprovedDraft(past); err != nil {
 			c.Unapproved = err.Error()
 		} else {
 			c.Unapproved = c.approved.Difference(c.Plan.Body)
@@ -458,15 +449,16 @@ func (c *cutover) start(ctx context.Context) error {
 			approval.Digest = c.Plan.Digest
 		}
 	}
-	sent := history.Replay(entries, m.cfg.Connector, c.Plan.Digest, false).Resumed
+	recorded := past.Plan(c.Plan.Digest)
+	sent := recorded.Resumed
 	switch {
 	case approval.Digest == c.Plan.Digest:
-	case resumed:
+	case recorded.ResumeConfirmed:
 		c.Stage, c.Unapproved = StageStarted, ""
 		return m.ConfirmCopying(ctx, c.Plan)
 	case sent && c.connectorRuns(ctx): // only the checks after the resume are left of the approved start
-		i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpResume && e.Plan == c.Plan.Digest })
-		approval, c.Unapproved = Approval{Digest: c.Plan.Digest, By: entries[i].Approved}, ""
+		approval = Approval{Digest: c.Plan.Digest, By: recorded.FirstResume.Approved}
+		c.Unapproved = ""
 	case sent && m.resource != nil:
 		return fmt.Errorf("%w: an approved start was sent to %s, and the operator may still carry it out: keep the job stopped, and approve plan %s again, or roll back", ErrOutcomeUnknown, m.resource.ref, c.Plan.Digest)
 	default:
@@ -486,7 +478,7 @@ func (c *cutover) start(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	c.Pause = first.pause(entries, m.stopOf(entries, c.Savepoint))
+	c.Pause = first.pause(past, c.Savepoint)
 	if c.Pause == nil {
 		return stall
 	}

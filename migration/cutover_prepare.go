@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -26,19 +26,18 @@ func (c *cutover) prepare(ctx context.Context) error {
 	if m.predecessor != nil || req.Origin != "" && req.Origin != offsetmap.FromSavepoint {
 		return nil // the plan's checks require that it has stopped
 	}
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return err
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return past.Err
 	}
-	last := m.lastStop(entries)
-	pending := last != nil && (last.Phase == journal.PhaseBegin || last.Phase == journal.PhaseUnknown)
+	last, pending := past.Stop, past.StopState == history.StopPending
 	if req.StoppedAt != "" {
-		return c.adopt(ctx, last, pending)
+		return c.adopt(ctx, past)
 	}
 	var id string
 	if pending && !last.Stop.IsOwn() && req.Stopper != nil && !c.isFresh(last.At) {
 		if state, _ := m.JobState(ctx); state.Running { // check again before anybody is asked to stop it
-			return c.prepareStop(ctx, state.Job, entries, last.Stop.ID)
+			return c.prepareStop(ctx, state.Job, past, last.Stop.ID)
 		}
 	}
 	if pending && (last.Stop.IsOwn() || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
@@ -54,7 +53,7 @@ func (c *cutover) prepare(ctx context.Context) error {
 		return err
 	}
 	state, err := m.JobState(ctx)
-	switch returned := m.stopOf(entries, state.Savepoint) != nil && m.lastStop(afterLastFailback(entries)) == nil; {
+	switch returned := past.StopOf(state.Savepoint) != nil && past.ReturnedSinceStop(); {
 	case state.Running:
 	case req.Snapshot != nil && attested:
 		c.Savepoint = req.Snapshot.Location
@@ -68,14 +67,14 @@ func (c *cutover) prepare(ctx context.Context) error {
 			"after the restart, set flink.job, and flink.rest if it has changed")
 	case state.Savepoint != "":
 		c.Savepoint = state.Savepoint
-		return c.adoptSuspend(ctx, entries)
+		return c.adoptSuspend(ctx, past)
 	case m.flink != nil:
 		return hint.Fix(fmt.Errorf("job %s has ended without a savepoint: restart it, or plan from its last checkpoint", m.flinkJob),
 			"set positions.savepoint to that checkpoint, and attest flinkStopped")
 	case req.Stopper == nil:
 		return errors.New("the cutover cannot stop the job: configure Flink's REST API, or give it another way to stop the job")
 	}
-	return c.prepareStop(ctx, state.Job, entries, id)
+	return c.prepareStop(ctx, state.Job, past, id)
 }
 
 // endStop records the result of a stop that an earlier cutover began. If the job has been
@@ -106,9 +105,10 @@ func (c *cutover) endStop(ctx context.Context, e journal.Entry, result error) er
 }
 
 // adopt records a stop that the user made.
-func (c *cutover) adopt(ctx context.Context, last *journal.Entry, pending bool) error {
+func (c *cutover) adopt(ctx context.Context, past *history.View) error {
+	last, pending := past.Stop, past.StopState == history.StopPending
 	location := withoutUser(c.req.StoppedAt)
-	if last != nil && last.Phase == journal.PhaseDone && flinkrest.MatchLocation(last.Stop.Savepoint, location) != flinkrest.MatchNone { // it may be a copy
+	if past.StopOf(location) != nil { // it may be a copy
 		c.Savepoint = location
 		return nil
 	}
@@ -137,15 +137,15 @@ const freshFor = 5 * time.Minute
 // isFresh reports whether less than freshFor has passed since the given time.
 func (c *cutover) isFresh(at time.Time) bool { return c.m.now().Sub(at) < freshFor }
 
-// prepareStop checks the running job, makes the draft and asks for its approval. The journal had the
-// given entries when the job was found running. If id is not empty, it identifies a stop that was begun earlier.
-func (c *cutover) prepareStop(ctx context.Context, job flinkrest.Job, entries []journal.Entry, id string) error {
+// prepareStop checks the running job, makes the draft and asks for its approval. past is the
+// journal from when the job was found running. If id is not empty, it identifies a stop that was begun earlier.
+func (c *cutover) prepareStop(ctx context.Context, job flinkrest.Job, past *history.View, id string) error {
 	c.prior.job = job
-	c.trial = &trial{entries: len(entries), earlierID: id}
-	if err := c.checkApproval(entries); err != nil {
+	c.trial = &trial{entries: len(past.Entries), earlierID: id}
+	if err := c.checkApproval(past); err != nil {
 		return err
 	}
-	if err := c.prepareConnector(ctx, entries); err != nil {
+	if err := c.prepareConnector(ctx, past); err != nil {
 		return err
 	}
 	if err := c.checkSuspend(ctx); err != nil {
@@ -173,18 +173,18 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		c.readAhead(ctx) // first, because the job duplicates what it copies after the next savepoint
 		recheckErr = c.saveLegacyOffsets(ctx)
 	}
-	entries, err := c.m.cfg.Journal.Read(ctx)
-	if c.m.lastStop(entriesAfter(entries, c.trial.entries)) != nil { // this wins, because recheckErr says that the job keeps running
+	past := c.m.readJournal(ctx)
+	if past.Since(c.trial.entries).Stop != nil { // this wins, because recheckErr says that the job keeps running
 		return fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
 	}
-	if err := cmp.Or(recheckErr, err); err != nil {
+	if err := cmp.Or(recheckErr, past.Err); err != nil {
 		return err
 	}
 	stop := c.trial.stop
 	repeated := c.trial.earlierID != "" && !stop.IsOwn()
 	c.trial = &trial{} // its facts are large with 100,000 partitions
 	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
-	return c.m.performAfter(ctx, len(entries), intent, func(ctx context.Context) error {
+	return c.m.performAfter(ctx, len(past.Entries), intent, func(ctx context.Context) error {
 		err := c.m.sendStop(ctx, stop, c.req.Stopper, repeated)
 		c.Savepoint = stop.Savepoint
 		return err
@@ -192,29 +192,27 @@ func (c *cutover) stopJob(ctx context.Context) error {
 }
 
 // checkApproval reads the draft that the request approves, if it has an approval.
-func (c *cutover) checkApproval(entries []journal.Entry) error {
+func (c *cutover) checkApproval(past *history.View) error {
 	digest := c.req.Approval.Digest
 	if digest == "" {
 		return nil
 	}
-	if slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpPlan && e.Plan == digest }) {
+	if past.Plan(digest).Planned {
 		return fmt.Errorf("%w: plan %s belongs to an earlier stop, and the job runs again", ErrApproval, digest)
 	}
-	return c.readApprovedDraft(entries)
+	return c.readApprovedDraft(past)
 }
 
 // prepareConnector completes a create that was interrupted, after which the connector may have no
 // status yet, or a temporary config. It refuses a running connector that this migration did not create.
-func (c *cutover) prepareConnector(ctx context.Context, entries []journal.Entry) error {
+func (c *cutover) prepareConnector(ctx context.Context, past *history.View) error {
 	m := c.m
-	isCreate := func(e journal.Entry) bool { return e.Act == journal.OpCreate && e.Connector == m.cfg.Connector }
-	endsWithCreate := len(entries) > 0 && isCreate(entries[len(entries)-1])
-	if endsWithCreate && c.req.Until != StageDrafted {
+	if past.EndsWithCreate() && c.req.Until != StageDrafted {
 		if err := c.createConnector(ctx); err != nil {
 			return fmt.Errorf("the job keeps running: %w", err)
 		}
 	}
-	if m.resource == nil && c.connectorRuns(ctx) && !slices.ContainsFunc(entries, isCreate) {
+	if m.resource == nil && c.connectorRuns(ctx) && past.Create == nil {
 		return hint.Fix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector), "change connector.name")
 	}
 	return nil
@@ -392,23 +390,13 @@ func (c *cutover) saveDraft(ctx context.Context) error {
 }
 
 // readApprovedDraft sets c.approved to the draft of the approval, and fails unless it can still be approved.
-// An approval is good for one stop, which may be the one that wrote c.Savepoint, and ends with a rollback.
-func (c *cutover) readApprovedDraft(entries []journal.Entry) (err error) {
-	digest, savepoint := c.req.Approval.Digest, c.Savepoint
-	made := -1
-	for i, e := range entries {
-		if e.Act == journal.OpDraft && e.Draft == digest && e.Connector == c.m.cfg.Connector {
-			made = i
-		}
-	}
-	if made < 0 {
+func (c *cutover) readApprovedDraft(past *history.View) (err error) {
+	digest := c.req.Approval.Digest
+	switch made, spent := past.DraftState(digest, c.Savepoint); {
+	case !made:
 		return fmt.Errorf("%w: %s is not the digest of a draft in the journal, or of the current plan", ErrApproval, digest)
-	}
-	for _, e := range entries[made:] {
-		otherStop := e.Act == journal.OpStopJob && e.Phase == journal.PhaseDone && e.Stop != nil && flinkrest.MatchLocation(e.Stop.Savepoint, savepoint) == flinkrest.MatchNone
-		if e.Connector == c.m.cfg.Connector && (otherStop || e.Act == journal.OpRollback) {
-			return fmt.Errorf("%w: draft %s belongs to an earlier cutover", ErrApproval, digest)
-		}
+	case spent:
+		return fmt.Errorf("%w: draft %s belongs to an earlier cutover", ErrApproval, digest)
 	}
 	if c.approved == nil {
 		if c.approved, err = ReadDraft(c.path(DraftFile(digest))); err != nil {

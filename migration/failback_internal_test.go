@@ -73,7 +73,7 @@ func TestTheJournalKnowsWhetherARollbackStillApplies(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := &Migration{cfg: Config{Connector: "mm2", Journal: journalOf(c.performed...)}}
-			fact := m.history(t.Context(), "a")
+			fact := m.readJournal(t.Context()).History("a")
 			h, known := fact.Get()
 			if want := (engine.History{RollbackDone: c.done, OtherReturned: c.returned}); !known || h.RollbackDone != want.RollbackDone || h.OtherReturned != want.OtherReturned {
 				t.Errorf("%+v, want done %v, returned %q", h, c.done, c.returned)

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -235,7 +236,7 @@ func (f *firstCopies) describeStall(ctx context.Context) string {
 
 // pause returns the time from the stop to the first copy of the slowest busy partition. If none is busy,
 // the first copy of any partition ends the pause. It returns nil if the stop or the end is not known.
-func (f *firstCopies) pause(entries []journal.Entry, stop *journal.Entry) *journal.Pause {
+func (f *firstCopies) pause(past *history.View, savepoint string) *journal.Pause {
 	f.stop()
 	end := f.last
 	switch {
@@ -244,16 +245,11 @@ func (f *firstCopies) pause(entries []journal.Entry, stop *journal.Entry) *journ
 	case end.IsZero():
 		end = f.first
 	}
-	if stop == nil || end.IsZero() {
+	if past.StopOf(savepoint) == nil || end.IsZero() {
 		return nil
 	}
-	p := &journal.Pause{From: stop.At, To: end.UTC().Truncate(time.Microsecond), AtLeast: true, Stalled: f.busy}
-	for _, e := range entries {
-		if stop.Stop.IsOwn() && e.Phase == journal.PhaseBegin && e.Stop != nil && e.Stop.ID == stop.Stop.ID {
-			p.From, p.AtLeast = e.At, f.busy > 0
-		}
-	}
-	return p
+	from, exact := past.StoppedAt()
+	return &journal.Pause{From: from, To: end.UTC().Truncate(time.Microsecond), AtLeast: !exact || f.busy > 0, Stalled: f.busy}
 }
 
 // readableEnd returns the end of a source partition at the plan's isolation level.

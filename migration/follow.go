@@ -10,7 +10,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -71,7 +70,7 @@ func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	if w.marks == nil {
 		w.marks = m.newMarks(plan, nil)
 	}
-	length, err := m.followDuration(ctx, plan, o.For)
+	length, err := w.followDuration(o.For)
 	if err != nil {
 		return nil, fmt.Errorf("follow: %w", err)
 	}
@@ -175,14 +174,14 @@ var errAdded = errors.New("partitions were added")
 var errFault = errors.New("a round found a fault")
 
 // followDuration is how long to follow from now on.
-func (m *Migration) followDuration(ctx context.Context, plan *offsetmap.Plan, given time.Duration) (time.Duration, error) {
+func (w *watcher) followDuration(given time.Duration) (time.Duration, error) {
 	switch {
 	case given < 0:
 		return 0, fmt.Errorf("for %s: want a duration above 0", given)
 	case given > 0:
 		return given, nil
 	}
-	attested := plan.Body.Attestations.RollbackWindow
+	attested := w.plan.Body.Attestations.RollbackWindow
 	if attested == nil {
 		return 0, errors.New("the plan has no rollbackWindow attestation: specify how long to keep comparing")
 	}
@@ -190,18 +189,10 @@ func (m *Migration) followDuration(ctx context.Context, plan *offsetmap.Plan, gi
 	if err != nil {
 		return 0, fmt.Errorf("the attested rollbackWindow: %w", err)
 	}
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return 0, fmt.Errorf("the journal: %w", err)
+	started := w.past.Plan(w.plan.Digest).Start.At // begin has found the start record
+	left := started.Add(window).Sub(w.m.now())
+	if left <= 0 {
+		return 0, fmt.Errorf("the rollback window of %s has passed since the start at %s: specify how long to keep comparing", window, started)
 	}
-	for _, e := range entries {
-		if e.Connector == m.cfg.Connector && e.Plan == plan.Digest && e.Act == journal.OpStart {
-			left := e.At.Add(window).Sub(m.now())
-			if left <= 0 {
-				return 0, fmt.Errorf("the rollback window of %s has passed since the start at %s: specify how long to keep comparing", window, e.At)
-			}
-			return left, nil
-		}
-	}
-	return 0, errors.New("the journal has no start record") // watcher.begin found one
+	return left, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -94,9 +95,9 @@ func (c *cutover) checkSuspend(ctx context.Context) error {
 
 // adoptSuspend records a suspend that somebody else has made, if Flink confirms it. The journal then
 // knows the job after its JobManager has been removed.
-func (c *cutover) adoptSuspend(ctx context.Context, entries []journal.Entry) error {
+func (c *cutover) adoptSuspend(ctx context.Context, past *history.View) error {
 	m := c.m
-	if m.operator == nil || m.stopOf(entries, c.Savepoint) != nil {
+	if m.operator == nil || past.StopOf(c.Savepoint) != nil {
 		return nil
 	}
 	e, _ := m.flinkServer().Evidence(ctx, m.flinkJob) // the plan's checks report whatever is unknown

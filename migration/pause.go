@@ -3,15 +3,12 @@ package migration
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
-	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -90,16 +87,15 @@ func (m *Migration) gatherFacts(ctx context.Context, probe preflight.Probe, r *r
 	if r == nil {
 		return probe.Observe(ctx)
 	}
-	entries, err := m.cfg.Journal.Read(ctx)
-	changed := slices.ContainsFunc(entriesAfter(entries, r.entries), func(e journal.Entry) bool { return !history.IsReadOnly(e.Act) && e.Act != journal.OpStart })
-	if err == nil && !changed && r.facts != nil && !m.now().After(r.until) {
+	past := m.readJournal(ctx)
+	if r.facts != nil && !m.now().After(r.until) && past.Err == nil && !past.Since(r.entries).HasWrites() {
 		return *r.facts
 	}
 	facts := probe.Observe(ctx)
 	r.forget()
 	// The offsets of a running connector soon exceed the end offsets of an earlier observation.
 	if status, _ := facts.Status.Get(); status.Connector.State == connectrest.StateStopped {
-		r.keep(facts, m.now(), len(entries))
+		r.keep(facts, m.now(), len(past.Entries))
 	}
 	return facts
 }

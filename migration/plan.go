@@ -175,7 +175,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checked,
 	}
 	probe := m.surveyProbe(req, from)
 	otherActions := m.trackOtherOperators(ctx)
-	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
+	past := m.readJournal(ctx) // checkNoLaterFailback reports an error
 	before := cmp.Or(req.prior.beforeStop, &preflight.Facts{})
 	if req.Running && req.prior.beforeStop == nil {
 		job := cmp.Or(req.prior.job, m.selectedJob(ctx))
@@ -183,7 +183,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checked,
 	}
 	facts := m.withResource(ctx, probe.Resurvey(ctx, *before)) // without earlier facts, this is a full survey
 	if !req.Running {
-		req.prior.recent.keep(facts, m.now(), len(entries))
+		req.prior.recent.keep(facts, m.now(), len(past.Entries))
 	}
 	if err := cmp.Or(m.checkSameClusters(ctx, facts, *before), ctx.Err()); err != nil {
 		return none, err
@@ -196,11 +196,15 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checked,
 	question.EarlierFindings = m.earlierFindings(ctx, question.Earlier, req.Earlier, facts)
 	question.OtherActs = otherActions(ctx)
 	question.Running = req.Running
-	question.Stop = m.stopMethod(req, facts, entries)
+	question.Stop = m.stopMethod(req, facts)
+	stop := past.StopOf(question.Location)
+	if stop != nil && stop.Stop.CancelAt != "" {
+		question.Stop = preflight.StopByCancel
+	}
 	question.Job.Whole = req.wholeJob && question.Origin == offsetmap.FromSavepoint
 	if req.Observe {
 		question.Attestations = facts.Attest(*question)
-		if !req.Running && !attestsStop(question.Attestations) && m.stopOf(entries, question.Location) != nil {
+		if !req.Running && !attestsStop(question.Attestations) && stop != nil {
 			const reason = "the journal records the stop with this savepoint"
 			question.Attestations.FlinkStopped = offsetmap.Attest(offsetmap.StoppedWithSavepoint, offsetmap.ByObservation, reason)
 		}

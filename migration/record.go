@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -66,11 +65,6 @@ func (m *Migration) request(method, below string) *journal.Request {
 // readJournal returns the view of the journal for the connector. See [history.View.Err] for a failure.
 func (m *Migration) readJournal(ctx context.Context) *history.View {
 	return history.Read(ctx, m.cfg.Journal, m.cfg.Connector)
-}
-
-// history summarizes the journal entries of a plan.
-func (m *Migration) history(ctx context.Context, digest string) offsetmap.Fact[engine.History] {
-	return m.readJournal(ctx).History(digest)
 }
 
 // proofEntry is the journal entry of a proof. The proof may supersede the given earlier

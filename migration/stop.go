@@ -81,33 +81,6 @@ type jobManager interface {
 	Jobs(context.Context) ([]flinkrest.JobSummary, error)
 }
 
-// lastStop returns the journal's last entry about a stop of the job, or nil.
-func (m *Migration) lastStop(entries []journal.Entry) *journal.Entry {
-	for _, e := range slices.Backward(entries) {
-		if e.Act == journal.OpStopJob && e.Connector == m.cfg.Connector && e.Stop != nil {
-			return &e
-		}
-	}
-	return nil
-}
-
-// stopOf returns the journal's last stop if it is done and wrote the savepoint, or nil.
-func (m *Migration) stopOf(entries []journal.Entry, savepoint string) *journal.Entry {
-	e := m.lastStop(entries)
-	if e == nil || e.Phase != journal.PhaseDone || flinkrest.MatchLocation(e.Stop.Savepoint, savepoint) == flinkrest.MatchNone {
-		return nil
-	}
-	return e
-}
-
-// afterLastFailback returns the entries since the topics were last returned to Flink.
-func afterLastFailback(entries []journal.Entry) []journal.Entry {
-	if sent := history.SentFailbacks(entries); len(sent) > 0 {
-		return entries[sent[len(sent)-1]:]
-	}
-	return entries
-}
-
 // flinkServer returns what the checks ask about the job, or nil without [WithFlink].
 func (m *Migration) flinkServer() preflight.Flink {
 	if m.flink == nil {
@@ -122,10 +95,9 @@ type journaledFlink struct{ m *Migration }
 
 func (f journaledFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkrest.Evidence, error) {
 	m := f.m
-	entries, _ := m.cfg.Journal.Read(ctx) // journal/unreadable blocks
-	stop := m.lastStop(entries)
-	if stop != nil && stop.Phase != journal.PhaseDone {
-		stop = nil
+	var stop *journal.Entry
+	if past := m.readJournal(ctx); past.StopState == history.StopDone { // otherwise journal/unreadable may block
+		stop = past.Stop
 	}
 	if m.operator != nil {
 		return m.ownedEvidence(ctx, job, stop)
@@ -194,11 +166,11 @@ type JobState struct {
 // with another id than the configured one.
 func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 	if m.flink == nil {
-		entries, err := m.cfg.Journal.Read(ctx)
-		if e := m.lastStop(afterLastFailback(entries)); e != nil && e.Phase == journal.PhaseDone {
-			return JobState{Savepoint: e.Stop.Savepoint}, err
+		past := m.readJournal(ctx)
+		if past.StopState == history.StopDone && !past.ReturnedSinceStop() {
+			return JobState{Savepoint: past.Stop.Stop.Savepoint}, nil
 		}
-		return JobState{}, err
+		return JobState{}, past.Err
 	}
 	if m.operator != nil {
 		if state, _ := m.operator.State(ctx); state.Savepoint != "" { // the evidence reports a failure
@@ -228,8 +200,9 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 	case !found:
 		return JobState{}, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
 	}
-	entries, _ := m.cfg.Journal.Read(ctx) // journal/unreadable blocks
-	if last := m.lastStop(entries); last != nil && job.State == flinkrest.Canceled && last.Stop.CancelAt != "" && last.Stop.Job == string(job.ID) && last.Stop.Submitted.Equal(job.Start) {
+	last := m.readJournal(ctx).Stop // an unreadable journal blocks the plan
+	canceledByCutover := last != nil && last.Stop.CancelAt != "" && last.Stop.Job == string(job.ID) && last.Stop.Submitted.Equal(job.Start)
+	if canceledByCutover && job.State == flinkrest.Canceled {
 		return JobState{Savepoint: last.Stop.Savepoint}, nil
 	}
 	stopped := e.StoppedWithSavepoint()

@@ -8,7 +8,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -27,13 +26,8 @@ func hasLegacySource(s *flinkstate.Snapshot) bool {
 	return s != nil && slices.ContainsFunc(s.Sources, func(source flinkstate.Source) bool { return source.Kind == flinkstate.FlinkKafkaConsumer })
 }
 
-// stopMethod returns how a cutover will end the running job of a request, or how it has ended it.
-func (m *Migration) stopMethod(req planInput, facts preflight.Facts, entries []journal.Entry) preflight.StopMethod {
-	if req.Snapshot != nil {
-		if stop := m.stopOf(entries, req.Snapshot.Location); stop != nil && stop.Stop.CancelAt != "" {
-			return preflight.StopByCancel
-		}
-	}
+// stopMethod returns how a cutover will end the running job of a request.
+func (m *Migration) stopMethod(req planInput, facts preflight.Facts) preflight.StopMethod {
 	e, _ := facts.Flink.Get()
 	server, _ := e.Server.Get()
 	job, _ := e.Job.Get()
@@ -56,7 +50,7 @@ func (c *cutover) saveLegacyOffsets(ctx context.Context) error {
 		return nil
 	}
 	location, err := m.TakeSavepoint(ctx, c.prior.job, c.req.SavepointDir)
-	switch method := m.stopMethod(c.trialInput(), t.facts, nil); {
+	switch method := m.stopMethod(c.trialInput(), t.facts); {
 	case method == preflight.StopByOthers: // the draft has allowed for the offsets of the last checkpoint
 		return nil
 	case err != nil, method == preflight.StopByREST:
