@@ -59,6 +59,9 @@ type CutoverRequest struct {
 	// Watch configures the proof. If it selects a shard or only the first records, the cutover
 	// ends at [StageStarted].
 	Watch WatchOptions
+	// Prove, if not nil, makes and saves the proof of the started plan, and Watch is ignored. It returns
+	// what [Migration.Watch] does. The cutover still calls [Migration.ConfirmCopying] afterwards.
+	Prove func(context.Context, *CutoverResult) (*Proof, error)
 }
 
 // WithPartOfJob says that the migration replaces only the selected source of a job, and that
@@ -485,21 +488,25 @@ func (c *cutover) start(ctx context.Context) error {
 	return errors.Join(stall, m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause}, nil))
 }
 
-// prove compares both clusters, and saves the proof whatever its outcome.
+// prove compares both clusters, and then confirms that the connector is still copying.
 func (c *cutover) prove(ctx context.Context) (err error) {
-	m := c.m
-	c.Proof, err = m.Watch(ctx, c.Plan, c.req.Watch)
-	if c.Proof == nil {
-		return err
+	if c.req.Prove != nil {
+		c.Proof, err = c.req.Prove(ctx, &c.CutoverResult)
+	} else if c.Proof, err = c.m.Watch(ctx, c.Plan, c.req.Watch); c.Proof != nil {
+		_, unsaved := ReplaceProof(c.path(statedir.Proof), c.Proof)
+		err = errors.Join(err, unsaved)
 	}
-	if len(c.Proof.Disruptions) == 0 && (err == nil || ExitStatus(err) == ExitNotProven) {
-		if stopped := m.ConfirmCopying(ctx, c.Plan); stopped != nil {
-			err = errors.Join(stopped, err)
-		}
+	incomplete := ExitStatus(err) == ExitNotProven && !errors.Is(err, ErrDisrupted)
+	if err == nil || incomplete {
+		err = errors.Join(c.m.ConfirmCopying(ctx, c.Plan), err)
 	}
-	_, saveErr := ReplaceProof(c.path(statedir.Proof), c.Proof)
-	if err == nil && saveErr == nil && c.Proof.ReachesEnd() && c.Proof.Shard == nil {
+	if err == nil && c.Proof.provesWhole(c.Plan) {
 		c.Stage = StageProven
 	}
-	return errors.Join(err, saveErr)
+	return err
+}
+
+// provesWhole reports whether a proof, which may be nil, has found every record of every partition of the plan.
+func (p *Proof) provesWhole(plan *offsetmap.Plan) bool {
+	return p != nil && p.Plan == plan.Digest && p.Shard == nil && p.ReachesEnd() && p.Err() == nil
 }

@@ -97,69 +97,76 @@ func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
 //
 // A waiver can leave a part of the job out. Check [migration.CutoverResult.NotReplaced] even if the error is nil.
 func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (*CutoverResult, error) {
-	done, err := w.start(ctx, o)
-	result := &CutoverResult{CutoverResult: *done}
-	switch {
-	case err != nil, done.Stage == o.Until:
+	s, result := w.session(), &CutoverResult{}
+	if err := o.check(); err != nil {
 		return result, err
-	case done.Stage == migration.StageApplied:
-		return result, unapproved(done)
-	}
-	return result, w.prove(ctx, o, result)
-}
-
-// start takes the cutover as far as the options allow, up to the start of the connector.
-func (w *Workspace) start(ctx context.Context, o CutoverOptions) (*migration.CutoverResult, error) {
-	s, none := w.session(), &migration.CutoverResult{}
-	switch {
-	case o.Until != "" && o.Until != migration.StageApplied && o.Until != migration.StageStarted:
-		return none, hint.Usagef("CutoverOptions.Until: a cutover cannot end at the stage %q", o.Until)
-	case o.Until == migration.StageApplied && o.Approval != migration.Approval{}:
-		return none, hint.Usagef("CutoverOptions.Approval would start the connector, but Until ends the cutover before the start")
-	case o.Within < 0:
-		return none, hint.Usagef("CutoverOptions.Within is negative: %s", o.Within)
 	}
 	req, err := w.cutoverRequest(ctx, o)
-	if err != nil {
-		return none, err
+	if err == nil && s.Positions.From != "savepoint" && !hasLivePlan(ctx, s) {
+		err = s.ExportPositions(ctx)
 	}
-	if s.Positions.From != "savepoint" && !hasLivePlan(ctx, s) {
-		if err := s.ExportPositions(ctx); err != nil {
-			return none, err
-		}
+	if err != nil {
+		return result, err
 	}
 	if o.Until == migration.StageApplied {
 		o.ConfirmPlan = nil
+	} else {
+		req.Until = o.Until
 	}
-	return advance(ctx, s, req, o.ConfirmPlan)
+	compared := false
+	req.Prove = func(ctx context.Context, started *migration.CutoverResult) (*migration.Proof, error) {
+		compared = true
+		noteDoubts(s, started)
+		s.Notef("note: connector %s has been started; comparing both clusters", s.Connector.Name)
+		return w.Watch(ctx, WatchOptions{Within: o.Within, VisibleOnly: true, Progress: o.Progress})
+	}
+	done, err := advance(ctx, s, req, o.ConfirmPlan)
+	result.CutoverResult = *done
+	if compared {
+		return result, w.writeResults(ctx, result, err)
+	}
+	noteDoubts(s, done)
+	if err == nil && done.Stage != o.Until {
+		err = unapproved(done)
+	}
+	return result, err
 }
 
-// advance runs the steps of a cutover up to the start. A rehearsal runs them too.
-func advance(ctx context.Context, s *session.Session, req migration.CutoverRequest, confirmPlan planConfirmer) (*migration.CutoverResult, error) {
-	req.Until = migration.StageStarted
-	done, err := s.Steps.Cutover(ctx, req)
-	if err == nil && done.Stage == migration.StageApplied && confirmPlan != nil {
-		done, err = continueHalted(ctx, s, req, done, confirmPlan)
+// check rejects options that contradict each other.
+func (o CutoverOptions) check() error {
+	switch {
+	case o.Until != "" && o.Until != migration.StageApplied && o.Until != migration.StageStarted:
+		return hint.Usagef("CutoverOptions.Until: a cutover cannot end at the stage %q", o.Until)
+	case o.Until == migration.StageApplied && o.Approval != migration.Approval{}:
+		return hint.Usagef("CutoverOptions.Approval would start the connector, but Until ends the cutover before the start")
+	case o.Within < 0:
+		return hint.Usagef("CutoverOptions.Within is negative: %s", o.Within)
 	}
+	return nil
+}
+
+func noteDoubts(s *session.Session, done *migration.CutoverResult) {
 	for _, doubt := range done.Doubts {
 		s.Notef("%s", doubt)
 	}
-	return done, err
 }
 
-type planConfirmer = func(context.Context, *migration.CutoverResult) (migration.Approval, error)
-
-// continueHalted asks for an approval of the plan, and starts the connector with it. If the approval
-// is not valid, the cutover is still at the halt.
-func continueHalted(ctx context.Context, s *session.Session, req migration.CutoverRequest, halted *migration.CutoverResult, confirm planConfirmer) (*migration.CutoverResult, error) {
-	approval, err := confirm(ctx, halted)
-	if err != nil {
+// advance runs a cutover. If that halts for an approval of the plan, advance asks for one and continues.
+// If that approval is not valid, the cutover is still at the halt. A rehearsal runs advance too.
+func advance(
+	ctx context.Context, s *session.Session, req migration.CutoverRequest,
+	confirmPlan func(context.Context, *migration.CutoverResult) (migration.Approval, error),
+) (*migration.CutoverResult, error) {
+	halted, err := s.Steps.Cutover(ctx, req)
+	if err != nil || halted.Stage != migration.StageApplied || confirmPlan == nil {
+		return halted, err
+	}
+	if req.Approval, err = confirmPlan(ctx, halted); err != nil {
 		return halted, errors.Join(unapproved(halted), err)
 	}
-	if approval.Digest != halted.Plan.Digest {
+	if req.Approval.Digest != halted.Plan.Digest {
 		return halted, nil
 	}
-	req.Approval = approval
 	done, err := s.Steps.Cutover(ctx, req)
 	if errors.Is(err, migration.ErrApproval) && done.Savepoint == "" && done.Plan == nil {
 		return halted, errors.Join(unapproved(halted), err)
@@ -216,7 +223,10 @@ func (o CutoverOptions) confirmDraft(ctx context.Context, d *migration.Draft) (a
 // hasLivePlan reports whether there is a plan that was started, or that can still be started.
 func hasLivePlan(ctx context.Context, s *session.Session) bool {
 	plan, err := session.ReadPlan(s.Dir)
-	return err == nil && s.Steps.CheckApplicable(ctx, plan) == nil && (plan.CheckExpiry(time.Now()) == nil || session.History(s.Dir).Plan(plan.Digest).Start != nil)
+	if err != nil || s.Steps.CheckApplicable(ctx, plan) != nil {
+		return false
+	}
+	return plan.CheckExpiry(time.Now()) == nil || session.History(s.Dir).Plan(plan.Digest).Start != nil
 }
 
 // unapproved describes the halt for an approval.
@@ -231,23 +241,12 @@ func unapproved(done *migration.CutoverResult) error {
 	return hint.Blockedf("%w. The job is stopped, and nothing is copied until the plan is approved.%s", ErrUnapproved, more)
 }
 
-// prove compares both clusters, and writes the report and the evidence. It completes the result.
-func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *CutoverResult) error {
-	s := w.session()
-	s.Notef("note: connector %s has been started; comparing both clusters", s.Connector.Name)
-	var verdict, reportErr, evidenceErr error
-	result.Proof, verdict = w.Watch(ctx, WatchOptions{Within: o.Within, VisibleOnly: true, Progress: o.Progress})
-	if verdict == nil || migration.ExitStatus(verdict) == migration.ExitNotProven && !errors.Is(verdict, migration.ErrDisrupted) {
-		if err := s.Steps.ConfirmCopying(ctx, result.Plan); err != nil {
-			verdict = errors.Join(err, verdict)
-		}
-	}
-	if verdict == nil {
-		result.Stage = migration.StageProven
-	}
+// writeResults adds the report and the evidence to the result of a cutover whose proof has ended with the verdict.
+func (w *Workspace) writeResults(ctx context.Context, result *CutoverResult, verdict error) error {
 	if ctx.Err() != nil {
 		return cmp.Or(verdict, ctx.Err())
 	}
+	var reportErr, evidenceErr error
 	result.Report, reportErr = w.Report("")
 	result.Evidence, evidenceErr = w.Evidence("")
 	if migration.ExitStatus(verdict) == migration.ExitNotProven {
@@ -255,7 +254,7 @@ func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *Cutover
 	}
 	unwritten := errors.Join(reportErr, evidenceErr)
 	if verdict != nil && unwritten != nil { // the verdict alone decides the exit status
-		s.Warnf("%v", unwritten)
+		w.session().Warnf("%v", unwritten)
 	}
 	return cmp.Or(verdict, unwritten)
 }

@@ -170,12 +170,13 @@ func (t *twin) cutover(ctx context.Context) (*migration.CutoverResult, error) {
 		return migration.Approval{Digest: digest, By: session.StandInName}, nil
 	}
 	done, err := advance(ctx, t.Session, migration.CutoverRequest{
-		PlanRequest: t.request, Dir: t.Dir, Stopper: t,
+		PlanRequest: t.request, Dir: t.Dir, Stopper: t, Until: migration.StageStarted,
 		Read:    func(context.Context, string) (*flinkstate.Snapshot, error) { return t.request.Snapshot, nil },
 		Confirm: func(_ context.Context, d *migration.Draft) (migration.Approval, error) { return approve(d.Digest) },
 	}, func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
 		return approve(halted.Plan.Digest)
 	})
+	noteDoubts(t.Session, done)
 	if stopped, ok := errors.AsType[*migration.StoppedError](err); ok { // the real job was not stopped
 		err = stopped.Err
 	}
