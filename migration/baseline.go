@@ -81,9 +81,14 @@ func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan
 
 // targetTopics are the target's topics of a plan, sorted.
 func targetTopics(plan *offsetmap.Plan) []string {
+	return distinct(plan.Body.Rows, func(r offsetmap.Row) string { return r.TargetTopic })
+}
+
+// distinct returns the names of the items, sorted and each once.
+func distinct[T any](items []T, name func(T) string) []string {
 	names := map[string]bool{}
-	for _, r := range plan.Body.Rows {
-		names[r.TargetTopic] = true
+	for _, item := range items {
+		names[name(item)] = true
 	}
 	return slices.Sorted(maps.Keys(names))
 }

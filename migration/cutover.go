@@ -110,7 +110,8 @@ func (r *CutoverResult) NotReplaced() []string {
 // proves that no record was lost. It saves every file in [CutoverRequest.Dir]. Without an
 // approval, it returns [StageApplied] and no error: call it again with the plan's digest.
 //
-// The approval of a draft starts the connector only if [Draft.Difference] finds no difference.
+// The approval of a draft starts the connector only if [Draft.Difference] finds no difference. It does
+// not stop the job if the migration lacks one of [Draft.Checks]; the error then wraps [ErrApproval].
 //
 // A job with a FlinkKafkaConsumer, and any job before Flink 1.15, copies some records after its last
 // stored offsets. The draft announces these duplicates, and the attestation MaxDuplicates must allow them.
@@ -448,6 +449,9 @@ func (c *cutover) start(ctx context.Context) error {
 			c.Unapproved = c.approved.Difference(c.Plan.Body)
 		}
 		if c.Unapproved == "" {
+			if lacking := c.lackingChecks(); len(lacking) > 0 { // another program has stopped the job, and a refusal would prolong the pause
+				m.log.WarnContext(ctx, "custom checks of the draft are not available to this caller", "checks", lacking)
+			}
 			in.approvedDraft = approval.Digest
 			approval.Digest = c.Plan.Digest
 		}

@@ -70,8 +70,11 @@ func (c *cutover) savePositions(ctx context.Context, s *flinkstate.Snapshot) err
 	if err := WriteFile(c.path(statedir.Positions), text); err != nil {
 		return err
 	}
-	return c.m.record(ctx, journal.Entry{Act: journal.OpPositions, File: jsonfile.SumText(sha256.Sum256(text))}, nil)
+	return c.m.record(ctx, journal.Entry{Act: journal.OpPositions, File: fileDigest(text)}, nil)
 }
+
+// fileDigest returns the SHA-256 of a text, as the journal and the files write it.
+func fileDigest(text []byte) string { return jsonfile.SumText(sha256.Sum256(text)) }
 
 // ReplacePlan is like [WritePlan], but keeps the plan that it replaces in the same directory, as
 // plan-HASH.json. That plan holds the backup of the offsets that it overwrote in Connect.

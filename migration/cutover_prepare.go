@@ -6,15 +6,19 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file holds the part of a cutover that ends with the stop of the job.
@@ -200,7 +204,26 @@ func (c *cutover) checkApproval(past *history.View) error {
 	if past.Plan(digest).Planned {
 		return fmt.Errorf("%w: plan %s belongs to an earlier stop, and the job runs again", ErrApproval, digest)
 	}
-	return c.readApprovedDraft(past)
+	if err := c.readApprovedDraft(past); err != nil {
+		return err
+	}
+	if lacking := c.lackingChecks(); len(lacking) > 0 {
+		return hint.Errorf("%w: the job keeps running, because draft %s was made with custom checks that [[this caller||this program]] lacks: %s. "+
+			"Run the cutover from the program that made the draft, or make and approve a new draft without those checks",
+			ErrApproval, digest, english.Few(escape.Names(lacking)))
+	}
+	return nil
+}
+
+// customCheckIDs returns the sorted ids of the checks of [WithChecks].
+func (m *Migration) customCheckIDs() []string {
+	return distinct(m.checks, func(check preflight.Check) string { return check.ID })
+}
+
+// lackingChecks returns the custom checks of the approved draft that the migration does not have.
+func (c *cutover) lackingChecks() []string {
+	has := c.m.customCheckIDs()
+	return slices.DeleteFunc(slices.Clone(c.approved.Checks), func(id string) bool { return slices.Contains(has, id) })
 }
 
 // prepareConnector completes a create that was interrupted, after which the connector may have no
@@ -378,7 +401,7 @@ func (c *cutover) checkMatchesDraft(now offsetmap.Body) error {
 
 // saveDraft sets c.Draft to a new draft of the trial's plan.
 func (c *cutover) saveDraft(ctx context.Context) error {
-	draft, err := sealDraft(c.trial.body)
+	draft, err := sealDraft(c.trial.body, c.m.customCheckIDs())
 	if err == nil {
 		err = writeEncoded(c.path(DraftFile(draft.Digest)), draft)
 	}

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -255,6 +257,47 @@ func TestCutoverHaltsAtAFindingThatTheDraftLacks(t *testing.T) {
 	j.source.produce(t, 0, 1)
 	j.process().reach(migration.StageProven, halted.Plan.Digest)
 	j.wantExactCopy(1)
+}
+
+func TestCutoverRefusesACallerThatLacksACheckOfTheDraft(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	check := j.onceStopped(offsetmap.Block, new(atomic.Bool))
+	draft := j.process(check).reach(migration.StageDrafted, "", until(migration.StageDrafted)).Draft
+	if !slices.Equal(draft.Checks, []string{"acme/freeze"}) {
+		t.Fatalf("the draft has the checks %q, want acme/freeze", draft.Checks)
+	}
+	_, err := j.process().cutover(draft.Digest)
+	j.wantError(err, migration.ErrApproval, "the job keeps running", "acme/freeze")
+	j.wantUntouched(0)
+
+	edited := *draft
+	edited.Checks = nil
+	text, err := edited.Encode()
+	j.must(err)
+	_, err = migration.DecodeDraft(text)
+	j.wantError(err, offsetmap.ErrEdited)
+
+	// After the stop, a refusal would be an outage.
+	_, _ = j.process(check).killedAt("after journal stop-job done #1").cutover(draft.Digest)
+	var log bytes.Buffer
+	j.process(migration.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))).reach(migration.StageProven, draft.Digest)
+	if !strings.Contains(log.String(), "acme/freeze") {
+		t.Errorf("want a warning that names the missing check:\n%s", &log)
+	}
+	j.wantExactCopy(1)
+}
+
+func TestCutoverIsNotProvenByAProveThatLacksAProofOfThePlan(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	digest := j.draft()
+	for _, proof := range []*migration.Proof{nil, {Outcome: "proven", Plan: "another"}} {
+		j.request.Prove = func(context.Context, *migration.CutoverResult) (*migration.Proof, error) { return proof, nil }
+		j.process().reach(migration.StageStarted, digest)
+	}
 }
 
 func TestARefusalAfterTheStopSaysFirstHowToRestartFlink(t *testing.T) {

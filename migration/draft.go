@@ -25,14 +25,21 @@ const DraftKind = "Draft"
 type Draft struct {
 	APIVersion string         `json:"apiVersion"`
 	Kind       string         `json:"kind"`
-	Digest     string         `json:"digest"` // of the canonical body
+	Digest     string         `json:"digest"` // of the canonical body, and of Checks if there are any
 	Body       offsetmap.Body `json:"body"`
+	// Checks are the sorted ids of the checks that [WithChecks] had added when the draft was made.
+	Checks []string `json:"checks,omitempty"`
 }
 
-func sealDraft(body offsetmap.Body) (*Draft, error) {
-	body.Acceptances, body.Findings, body.Earlier = nonNilCopy(body.Acceptances), nonNilCopy(body.Findings), nonNilCopy(body.Earlier)
+func sealDraft(body offsetmap.Body, checks []string) (*Draft, error) {
+	body.Acceptances = nonNilCopy(body.Acceptances)
+	body.Findings = nonNilCopy(body.Findings)
+	body.Earlier = nonNilCopy(body.Earlier)
 	digest, err := body.Digest()
-	return &Draft{APIVersion: offsetmap.APIVersion, Kind: DraftKind, Digest: digest, Body: body}, err
+	if len(checks) > 0 {
+		digest = fileDigest([]byte(digest + "\n" + strings.Join(checks, "\n")))
+	}
+	return &Draft{APIVersion: offsetmap.APIVersion, Kind: DraftKind, Digest: digest, Body: body, Checks: checks}, err
 }
 
 // nonNilCopy returns a copy that is never nil, so that it is never null in JSON.
@@ -69,7 +76,7 @@ func DecodeDraft(text []byte) (*Draft, error) {
 	if err := json.Unmarshal(text, &d); err != nil || d.APIVersion != offsetmap.APIVersion || d.Kind != DraftKind {
 		return nil, fmt.Errorf("%w: the file is not the draft of a cutover", offsetmap.ErrPlan)
 	}
-	if sealed, err := sealDraft(d.Body); err != nil || sealed.Digest != d.Digest {
+	if sealed, err := sealDraft(d.Body, d.Checks); err != nil || sealed.Digest != d.Digest {
 		return nil, fmt.Errorf("%w: the content of the draft does not match its digest", offsetmap.ErrEdited)
 	}
 	return &d, nil
