@@ -119,6 +119,10 @@ func (r *CutoverResult) NotReplaced() []string {
 // Cutover can be interrupted at any point and called again. It continues from the journal, and
 // never sends a second, different stop. It does not migrate later waves.
 //
+// Canceling ctx between the stop and the start abandons the pause: the job stays stopped, the connector
+// is not resumed, and nothing is copied until Cutover is called again. The error says so, and wraps the
+// error of ctx. To let a cutover finish when your service shuts down, use [context.WithoutCancel].
+//
 // The error is a [*StoppedError] if the job has stopped and nothing has copied records since. It
 // wraps [ErrJobFailed] if the job failed during its stop, [ErrNotStopped] if only the stop failed,
 // and [ErrOutcomeUnknown] if the job may have stopped. It wraps [ErrNoProgress] if a task does not
@@ -258,15 +262,30 @@ func (c *cutover) endAtDraft(resumed bool) error {
 	return errors.New("there is no draft to make, because the job has already stopped: run the cutover to finish it")
 }
 
-// explainFailure adds to the error of a cutover that nothing is being copied, if that is so.
+// explainFailure adds to the error of a cutover that nothing is being copied, if that is or may be so.
 func (c *cutover) explainFailure(ctx context.Context, err error) error {
+	canceled := ctx.Err()
 	ctx = context.WithoutCancel(ctx)
 	past := c.m.readJournal(ctx)
-	if c.Savepoint != "" && c.req.Until != StageDrafted && !c.mayCopy(past, err) {
+	stopped := c.Savepoint != "" && c.req.Until != StageDrafted && !c.mayCopy(past, err)
+	// The resume request may have been sent, or the old job has no savepoint to restart from.
+	unconfirmed := c.Plan != nil && !past.IdleSince.IsZero()
+	if canceled != nil && (stopped || unconfirmed) {
+		if !errors.Is(err, canceled) { // a check reports a canceled request as a finding
+			err = errors.Join(canceled, err)
+		}
+		what := "it was canceled in the pause. To finish it instead, run the cutover again"
+		if !stopped {
+			what = "the cutover was canceled in the pause, before the connector was known to run. " +
+				"Assume that nothing is being copied: keep the old job stopped, and run the cutover again"
+		}
+		err = hint.Next(prefixed(what, err), "{again}, which continues where this run ended")
+	}
+	if stopped {
 		err = &StoppedError{Savepoint: asFlinkNamedIt(past, c.Savepoint), Err: err}
 	}
-	if stopped, ok := errors.AsType[*StoppedError](err); ok && c.m.operator != nil {
-		stopped.Resume = c.m.ResumeCommand(ctx, stopped.Savepoint)
+	if stoppedErr, ok := errors.AsType[*StoppedError](err); ok && c.m.operator != nil {
+		stoppedErr.Resume = c.m.ResumeCommand(ctx, stoppedErr.Savepoint)
 	}
 	return err
 }

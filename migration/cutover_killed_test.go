@@ -74,6 +74,29 @@ func TestCutoverIsKilledAndRunAgain(t *testing.T) {
 	}
 }
 
+func TestCutoverThatIsCanceledInThePauseSaysThatNothingIsCopied(t *testing.T) {
+	t.Parallel()
+	for point, mayRestartFlink := range map[string]bool{
+		"after journal stop-job done #1":               true,
+		"after journal positions done #1":              true,
+		"after journal resume begin #1":                true,
+		"before Connect PUT /connectors/mm2/resume #1": false,
+	} {
+		t.Run(point, func(t *testing.T) {
+			t.Parallel()
+			j, draft := approvedUnderLoad(t, "session")
+			first := j.process()
+			_, err := first.on(point, first.cancel).cutover(draft)
+			j.wantError(err, context.Canceled, "nothing is being copied", "run the cutover again")
+			if _, stopped := errors.AsType[*migration.StoppedError](err); stopped != mayRestartFlink {
+				t.Errorf("the error advises to restart Flink: %t, want %t:\n%v", stopped, mayRestartFlink, err)
+			}
+			j.process().reach(migration.StageProven, draft)
+			j.wantExactCopy(1)
+		})
+	}
+}
+
 // Kafka 3.6 creates a connector in three requests, of which the first has a temporary config.
 func TestCutoverFinishesAnInterruptedCreate(t *testing.T) {
 	t.Parallel()

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -170,6 +171,11 @@ func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Ent
 	if err == nil {
 		err = m.checkLocksHeld(ctx)
 	}
+	// A resume that was never sent has failed, even if it was canceled. The old job may then be restarted.
+	unsent := e.Act == journal.OpResume && (err != nil || ctx.Err() != nil)
+	if unsent {
+		err = cmp.Or(err, ctx.Err())
+	}
 	if err == nil {
 		m.log.InfoContext(ctx, LogAct, "name", e.Act, "connector", m.cfg.Connector, "plan", e.Plan, "detail", e.Detail)
 		err = do(ctx)
@@ -177,7 +183,7 @@ func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Ent
 	e.Phase, e.Request, e.From, e.Settled = journal.PhaseDone, nil, nil, nil
 	if err != nil {
 		e.Phase, e.Detail = journal.PhaseFailed, err.Error()
-		if isOutcomeUnknown(err) {
+		if !unsent && isOutcomeUnknown(err) {
 			e.Phase = journal.PhaseUnknown
 		}
 	}

@@ -89,6 +89,9 @@ func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
 // Cutover can be interrupted at any point and called again, also by another process. It never sends
 // a second, different stop. Once the connector has started, it only repeats the proof.
 //
+// Canceling ctx between the stop and the start abandons the pause: nothing is copied until Cutover is
+// called again. The error says so, and wraps the error of ctx.
+//
 // Nothing is being copied if the error wraps [ErrUnapproved] or is a [*migration.StoppedError]. If it
 // wraps [migration.ErrOutcomeUnknown], call Cutover again. If it wraps [migration.ErrNotProven], the
 // connector is copying, but the proof is incomplete, for example because the source is idle. If it wraps

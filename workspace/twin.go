@@ -177,9 +177,11 @@ func (t *twin) cutover(ctx context.Context) (*migration.CutoverResult, error) {
 		return approve(halted.Plan.Digest)
 	})
 	noteDoubts(t.Session, done)
-	if stopped, ok := errors.AsType[*migration.StoppedError](err); ok { // the real job was not stopped
+	// The real job was not stopped, so the error must not say that nothing is being copied.
+	if stopped, ok := errors.AsType[*migration.StoppedError](err); ok {
 		err = stopped.Err
 	}
+	err = cmp.Or(ctx.Err(), err)
 	if err == nil && done.Stage != migration.StageStarted {
 		err = fmt.Errorf("%w: the plan changed before the start", migration.ErrDrift)
 	}
