@@ -142,10 +142,7 @@ func misspelled(key string, candidates []string) string {
 // clientKeys are the keys of all Java clients, in every release that was examined.
 var clientKeys = sync.OnceValue(func() map[string]bool {
 	all := map[string]bool{}
-	names, err := mm2config.Names()
-	if err != nil {
-		panic(err) // the table is embedded, and a test reads it
-	}
+	names := mm2config.Names()
 	for _, of := range []mm2config.Definition{mm2config.Consumer, mm2config.Producer, mm2config.Admin} {
 		for key := range names[of] {
 			all[key] = true

@@ -7,6 +7,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
 )
 
 // judges holds the functions of built-in checks by id. Package catalog has the rest of each check.
@@ -18,13 +19,13 @@ var builtIn = join(
 	targetChecks, targetSurveyChecks, targetConfigChecks,
 	workerChecks, workersProbeChecks, workerStateChecks,
 	connectorChecks, intendedConfigChecks, otherConnectorChecks, controllerChecks, resourceChecks,
-	clientConfigChecks, topicConfigChecks, valueConfigChecks, keyConfigChecks,
+	configChecks, lintJudges(lint.Checks...),
 	flinkStateChecks, flinkJobChecks, sinkChecks, wholeJobChecks,
 	standstillChecks, predecessorChecks, offsetChecks, boundaryChecks, confirmChecks,
 )
 
 // allJudges also holds the checks that only [Lint] and [LintDriver] run.
-var allJudges = join(builtIn, lintOnlyChecks, driverChecks)
+var allJudges = join(builtIn, lintJudges(lint.OfflineChecks), driverJudges())
 
 func join(groups ...judges) judges {
 	all := judges{}

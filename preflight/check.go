@@ -9,6 +9,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
 )
 
 // A Check is one test that runs before a migration, with its documentation. The texts
@@ -39,24 +40,20 @@ type Case struct {
 	// Rows holds the decision for each partition. It is nil if a rule blocks any partition.
 	Rows []offsetmap.Row
 
-	plannedJob plannedJob // zero while there is no plan
-	beforeStop *Case      // the facts as they were read, if Facts are those that the stop will produce
-	driver     *driver    // set only by LintDriver
-	own        int        // the number of custom checks
-	offline    bool       // only the config is checked: clusters and positions are unknown
-
-	// Set only by Lint: see LintOptions.
-	mirror, checkpointsByDefault bool
-	checkpoints, workerConfig    connectrest.Config
+	plannedJob plannedJob   // zero while there is no plan
+	beforeStop *Case        // the facts as they were read, if Facts are those that the stop will produce
+	driver     *lint.Driver // set only by LintDriver
+	own        int          // the number of custom checks
+	lint       lint.Options // set only by Lint
 
 	// Values that several checks need, computed once.
 	policy     offsetmap.Fact[mm2config.Policy]
-	defined    offsetmap.Fact[mm2config.DefinedKeys]
 	selection  offsetmap.Fact[*mm2config.Selector]
 	stored     offsetmap.Fact[connectrest.MirrorOffsets]
 	measured   map[offsetmap.TopicPartition]offsetmap.Measured // each source partition
 	leftOut    map[string]bool                                 // topics of the positions that no plan has
 	storedDiff offsetmap.Diff                                  // stored offsets compared with the migration's
+	connector  *lint.Connector                                 // see linted
 	byTopic    map[string][]startPosition                      // see startPositions
 }
 

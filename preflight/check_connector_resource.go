@@ -146,15 +146,6 @@ func (c *Case) reportReconciliation(res ConnectorResource, r *Reporter) {
 	}
 }
 
-// isGenerated reports whether Strimzi's operator has added a key to the connector's config.
-func (f Facts) isGenerated(key string) bool {
-	if f.Resource == nil {
-		return false
-	}
-	res, _ := f.Resource.Get()
-	return slices.Contains(res.Generated, key)
-}
-
 // otherWorkers returns an address which shows that the workers are not those of the cluster, or "".
 func (f Facts) otherWorkers(want StrimziCluster) string {
 	is := func(c StrimziCluster) bool { return c.mayBe(want) }

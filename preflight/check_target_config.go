@@ -135,15 +135,11 @@ func (s Settings) usesLogAppendTime() (bool, error) {
 const (
 	keyMaxMessage      = "max.message.bytes"
 	keyMaxRequest      = mm2config.ProducerPrefix + "max.request.size"
-	keyBufferMemory    = mm2config.ProducerPrefix + "buffer.memory"
-	keyProducerCodec   = mm2config.ProducerPrefix + "compression.type"
 	keyCompression     = "compression.type"
 	compressionAsGiven = "producer"
 
 	// defaultMaxRequest is ProducerConfig's default of max.request.size.
 	defaultMaxRequest = 1 << 20
-	// defaultBufferMemory is ProducerConfig's default of buffer.memory.
-	defaultBufferMemory = 32 << 20
 	// recordOverhead is about what a producer adds to a record that has a batch of its own.
 	recordOverhead = 100
 	// logOverhead is the part of a batch that a broker counts and a producer does not. Kafka's
@@ -214,7 +210,7 @@ func (c *Case) oversized(p pair, limit int64) string {
 	}
 	s, size := mm2config.Settings{Config: info.Config}, sizes["none"]
 	var fixes []string
-	for key, usual := range map[string]int{keyMaxRequest: defaultMaxRequest, keyBufferMemory: defaultBufferMemory} {
+	for key, usual := range map[string]int{keyMaxRequest: defaultMaxRequest, mm2config.KeyBufferMemory: mm2config.DefaultBufferMemory} {
 		text, _ := s.GetOr(key, strconv.Itoa(usual)) // only the worker knows the value of a reference
 		if most, err := strconv.Atoi(text); err == nil && size+recordOverhead > most {
 			fixes = append(fixes, fmt.Sprintf("%s is %d: set it to %d or more", key, most, 2*size))
@@ -222,7 +218,7 @@ func (c *Case) oversized(p pair, limit int64) string {
 	}
 	slices.Sort(fixes)
 	tooLarge := func(codec string) bool { return sizes[codec] > 0 && int64(sizes[codec]+recordOverhead) > limit }
-	sent, _ := s.GetOr(keyProducerCodec, "none")
+	sent, _ := s.GetOr(mm2config.KeyProducerCodec, "none")
 	// The brokers check the size again if they recompress the batch.
 	stored := strings.Replace(p.to[keyCompression], "uncompressed", "none", 1)
 	best := slices.MinFunc([]string{"gzip", "zstd"}, func(a, b string) int { return cmp.Compare(sizes[a], sizes[b]) })
@@ -232,7 +228,7 @@ func (c *Case) oversized(p pair, limit int64) string {
 	case tooLarge(sent) && tooLarge(best):
 		fixes = append(fixes, fmt.Sprintf("it has %d bytes even with %s, but %s is %d: raise that limit", sizes[best], best, keyMaxMessage, limit))
 	case tooLarge(sent):
-		fixes = append(fixes, fmt.Sprintf("%s is %d, so it fits only compressed: set %s to %s", keyMaxMessage, limit, keyProducerCodec, best))
+		fixes = append(fixes, fmt.Sprintf("%s is %d, so it fits only compressed: set %s to %s", keyMaxMessage, limit, mm2config.KeyProducerCodec, best))
 	}
 	if len(fixes) == 0 {
 		return ""
@@ -265,7 +261,7 @@ func compression(c *Case, _ *Surroundings, p pair, r *Reporter) error {
 		r.NotAsked()
 		return nil
 	}
-	producer, err := mm2config.Settings{Config: info.Config}.GetOr(keyProducerCodec, "none")
+	producer, err := mm2config.Settings{Config: info.Config}.GetOr(mm2config.KeyProducerCodec, "none")
 	if err != nil {
 		producer = "set by a config provider"
 	}

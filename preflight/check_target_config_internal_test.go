@@ -244,7 +244,7 @@ func TestARecordFromTheFutureIsReportedByItsOffset(t *testing.T) {
 
 func TestCompressionIsComparedWhereItIsKnown(t *testing.T) {
 	codec := func(of string) [][3]string { return [][3]string{{keyCompression, "x", of}} }
-	set := func(of string) connectrest.Config { return connectrest.Config{keyProducerCodec: of} }
+	set := func(of string) connectrest.Config { return connectrest.Config{mm2config.KeyProducerCodec: of} }
 	for name, c := range map[string]struct {
 		config connectrest.Config
 		a      [][3]string

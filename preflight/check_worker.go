@@ -65,7 +65,7 @@ var workerStateChecks = judges{
 }
 
 // mirrorSource is the class of the connector.
-const mirrorSource = "org.apache.kafka.connect.mirror.MirrorSourceConnector"
+const mirrorSource = mm2config.SourceClass
 
 func workerVersion(c *Case, r *Reporter) {
 	c.Facts.reportWorkerVersion(r)

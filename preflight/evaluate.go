@@ -150,7 +150,6 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	}
 	c.leftOut = c.leaveOutUnplanned()
 	c.policy = c.namingPolicy()
-	c.defined = fact(c.definedKeys())
 	c.selection = c.selector()
 	c.stored = c.mirrorOffsets()
 	c.measured = c.measure()

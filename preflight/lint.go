@@ -4,10 +4,13 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
 )
 
 // LintOptions configure [Lint].
@@ -51,16 +54,17 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 	if o.Keys != nil {
 		f.Surroundings.KnownKeys = offsetmap.Known(o.Keys)
 	}
-	c := &Case{Facts: f, offline: true, mirror: o.Mirror, checkpoints: o.Checkpoints, checkpointsByDefault: o.checkpointsByDefault, workerConfig: o.workerConfig}
+	c := &Case{Facts: f, lint: lint.Options{
+		Offline: true, Mirror: o.Mirror, Checkpoints: o.Checkpoints, CheckpointsByDefault: o.checkpointsByDefault, WorkerConfig: o.workerConfig,
+	}}
 	c.policy = c.namingPolicy()
-	c.defined = fact(c.definedKeys())
 	c.selection = c.selector()
-	checks := join(builtIn, lintOnlyChecks)
+	checks := join(builtIn, lintJudges(lint.OfflineChecks))
 	maps.DeleteFunc(checks, func(id string, _ func(*Case, *Reporter)) bool { return !o.applies(id, config) })
 	findings := checks.run(c)
 	for i, f := range findings {
 		if o.Mirror {
-			findings[i] = forMirror(f)
+			findings[i] = lint.ForMirror(f)
 		}
 	}
 	slices.SortStableFunc(findings, offsetmap.Finding.Compare)
@@ -75,4 +79,15 @@ func (p Probe) lintSurvey(ctx context.Context, f Facts, s *Surroundings) {
 	if info, _ := f.Connector.Get(); connectrest.IsMirrorSource(userfile.Trim(info.Config["connector.class"])) {
 		s.KnownKeys = fact(p.Connect.PluginConfig(ctx, mirrorSource))
 	}
+}
+
+// applies reports whether [Lint] runs a check.
+func (o LintOptions) applies(id string, config connectrest.Config) bool {
+	if _, companion := Companion(config); companion && o.Mirror {
+		return id == checkid.ConfigMalformedValue || id == checkid.ConfigCheckpoints // the others are about copying records
+	}
+	if id == checkid.ConfigOffsetSyncs || id == checkid.ConfigOffsetSyncsUnavoidable {
+		return !o.Mirror || !lint.RunsCheckpoints(o.Checkpoints)
+	}
+	return strings.HasPrefix(id, "config/") || id == checkid.ConnectorClass || id == checkid.WorkerVersion
 }

@@ -75,14 +75,14 @@ func TestWhatTheWorkerDoesNotTellOfAConnectorIsNotCalledAbsent(t *testing.T) {
 func TestWhatOnlyResemblesAFaultOfAConfigIsNone(t *testing.T) {
 	old := &Case{Facts: Facts{Plugins: offsetmap.Known([]connectrest.PluginInfo{{Class: mirrorSource, Version: "3.8.1"}})}}
 	for name, c := range map[string]struct {
-		judge      func(*Case, mm2config.Settings, *Reporter)
-		key, value string
+		id, key, value string
 	}{
-		"two odd names are not all": {topicsWide, "topics", "Y,3_._-P"},
-		"a whole quantifier":        {topicsComma, "topics", "a,b{2}"},
-		"a key of a later release":  {invalidValues, "emit.offset-syncs.enabled", "perhaps"},
+		"two odd names are not all": {"config/topics-wide", "topics", "Y,3_._-P"},
+		"a whole quantifier":        {"config/topics-comma", "topics", "a,b{2}"},
+		"a key of a later release":  {"config/invalid-value", "emit.offset-syncs.enabled", "perhaps"},
 	} {
-		got, _ := findings(func(r *Reporter) { c.judge(old, mm2config.Settings{Config: connectrest.Config{c.key: c.value}}, r) })
+		old.Facts.Connector = offsetmap.Known(connectrest.ConnectorInfo{Config: connectrest.Config{c.key: c.value}})
+		got, _ := findings(func(r *Reporter) { builtIn[c.id](old, r) })
 		agree(t, name, got, nil)
 	}
 }

@@ -251,3 +251,20 @@ func TestTargetACLsAreCheckedForExistingTopics(t *testing.T) {
 		}
 	}
 }
+
+func TestConnectorsTasksAreAtLeastOneAndAtMostThePartitions(t *testing.T) {
+	c := &Case{measured: measuredPartitions(3)}
+	for value, want := range map[string]int{
+		"1": 1, "2": 2, "3": 3, "4": 3, "0": 1, "-5": 1, "many": 1, "99999999999999999999": 1, "${env:TASKS}": 1,
+	} {
+		if got := c.tasks(mm2config.Settings{Config: connectrest.Config{"tasks.max": value}}); got != want {
+			t.Errorf("tasks.max %s: %d, want %d", value, got, want)
+		}
+	}
+	if got := c.tasks(mm2config.Settings{}); got != 1 {
+		t.Errorf("tasks.max not set: %d, want 1", got)
+	}
+	if got := (&Case{}).tasks(mm2config.Settings{Config: connectrest.Config{"tasks.max": "5"}}); got != 1 {
+		t.Errorf("no partition: %d, want 1", got)
+	}
+}

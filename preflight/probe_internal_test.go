@@ -240,12 +240,11 @@ func TestOwnersAreRequestedWhereATransactionIsOpen(t *testing.T) {
 func TestWhatWouldBeCreatedNeedsTheNames(t *testing.T) {
 	kase := pairCase(nil, nil, nil)
 	delete(must(kase.Facts.Target).Topics, "a")
-	s := mm2config.Settings{Config: connectrest.Config{"topics": "a,b"}}
-	if got := kase.topicsToCreate(s); len(got) != 1 || got[0] != "the topic a" {
+	if got := kase.describeConnector().Uncreated; len(got) != 1 || got[0] != "a" {
 		t.Errorf("created: %q", got)
 	}
 	kase.policy = offsetmap.NotKnown[mm2config.Policy](errNoAge)
-	if got := kase.topicsToCreate(s); len(got) != 0 {
+	if got := kase.describeConnector().Uncreated; len(got) != 0 {
 		t.Errorf("created without names: %q", got)
 	}
 }

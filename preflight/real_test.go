@@ -510,14 +510,8 @@ func driverFiles(t *testing.T) map[string]map[string]string {
 			"ssl.trustore.location", "x", "A.sasl.mechanisms", "PLAIN", "replication.policy.ours", "x"),
 		"every key": validDriver(),
 	}
-	source, err := mm2config.Source()
-	if err != nil {
-		t.Fatal(err)
-	}
-	names, err := mm2config.Names()
-	if err != nil {
-		t.Fatal(err)
-	}
+	source := mm2config.Source()
+	names := mm2config.Names()
 	add := func(key string) {
 		if _, parsed := names[mm2config.Driver][key]; !parsed && key != "plugin.path" { // what the driver parses needs a value of its type
 			files["every key"][key] = "1"

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
 )
 
 // If many transactions are open, only some are described. If one is not reported, all are
@@ -150,7 +151,11 @@ func TestOneTaskIsTooFewForMoreThanAHundredPartitions(t *testing.T) {
 			kase.measured[partition("a", int32(p))] = offsetmap.Measured{}
 		}
 		got, saw := findings(func(r *Reporter) {
-			tasksMax(kase, mm2config.Settings{Config: connectrest.Config{"tasks.max": c.tasks}}, r)
+			for _, table := range lint.Checks {
+				if check := table["config/tasks-max"]; check != nil {
+					check(kase.linted(mm2config.Settings{Config: connectrest.Config{"tasks.max": c.tasks}}, r))
+				}
+			}
 		})
 		agree(t, c.tasks, got, c.want)
 		if strings.Join(saw, "; ") != c.observations {
@@ -189,24 +194,6 @@ func TestAShortSampleSaysWhatItCannotShow(t *testing.T) {
 		found, saw := findings(func(r *Reporter) { c.judge(c.sample, r) })
 		if strings.Join(saw, "; ") != c.saw || strings.Join(found, "; ") != c.found {
 			t.Errorf("saw %q and found %q, want %q and %q", saw, found, c.saw, c.found)
-		}
-	}
-}
-
-// A dot in quoted text or in a character class is not a wildcard.
-func TestWhatIsQuotedInARegexIsLeftOut(t *testing.T) {
-	for entry, want := range map[string]string{
-		"a.b": "a.b", `a\.b`: "ab", `\Qa.b\Ec.`: "c.", `\Qa.b`: "", `x\Qa.b`: "x", `a\Q\Eb`: "ab", "[a.]b": "b", `[\]]b`: "b", `a\\Qb`: "aQb", `a\`: "a", "[a": "",
-	} {
-		var got strings.Builder
-		eachByte(entry, func(c byte, rest string) {
-			got.WriteByte(c)
-			if !strings.HasSuffix(entry, rest) {
-				t.Errorf("%q: the rest behind %q is %q", entry, c, rest)
-			}
-		})
-		if got.String() != want {
-			t.Errorf("%q: %q, want %q", entry, got.String(), want)
 		}
 	}
 }

@@ -70,8 +70,8 @@ type configKey struct {
 
 // configKeys returns the keys that a version knows, in the order of its
 // ConfigDef.
-func (v version) configKeys() ([]configKey, error) {
-	defined, err := mm2config.SourceAt(mm2config.Version{v.major, v.minor, v.patch})
+func (v version) configKeys() []configKey {
+	defined := mm2config.SourceAt(mm2config.Version{v.major, v.minor, v.patch})
 	keys := make([]configKey, len(defined))
 	for i, k := range defined {
 		keys[i] = configKey{
@@ -79,7 +79,7 @@ func (v version) configKeys() ([]configKey, error) {
 			required: k.Required, order: k.Order, fallback: k.Default,
 		}
 	}
-	return keys, err
+	return keys
 }
 
 // value returns what key is set to, or its default in this version, or "".

@@ -18,10 +18,7 @@ func TestConfigDefTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		names := make(map[string]bool)
-		keys, err := version.configKeys()
-		if err != nil {
-			t.Fatal(err)
-		}
+		keys := version.configKeys()
 		for _, k := range keys {
 			if names[k.name] {
 				t.Errorf("%s: key %s stands twice", v, k.name)

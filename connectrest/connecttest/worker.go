@@ -95,11 +95,7 @@ func NewWorker(ctx context.Context, bootstrap []string, opts ...Option) (*Worker
 	if o.shownVersion == "" {
 		o.shownVersion = o.version.String()
 	}
-	keys, err := o.version.configKeys()
-	if err != nil {
-		return nil, fmt.Errorf("start a connect worker: %w", err)
-	}
-	o.keys = keys
+	o.keys = o.version.configKeys()
 	w := &Worker{
 		opts:       o,
 		bootstrap:  strings.Join(bootstrap, ","),

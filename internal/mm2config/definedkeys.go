@@ -14,6 +14,15 @@ type DefinedKeys struct {
 	Clients   map[Definition]map[string]Span
 }
 
+// KeysOf returns the keys of the built-in tables. An unknown version has the keys of all versions.
+func KeysOf(v Release) DefinedKeys {
+	d := DefinedKeys{Version: v, Source: map[string][]Span{}, Clients: Names()}
+	for _, k := range Source() {
+		d.Source[k.Name] = append(d.Source[k.Name], k.Span)
+	}
+	return d
+}
+
 // ClientPrefix is a key prefix under which settings are passed to a client
 // (MirrorConnectorConfig, ConnectorConfig.CONNECTOR_CLIENT_PRODUCER_OVERRIDES_PREFIX).
 type ClientPrefix struct {

@@ -28,10 +28,7 @@ func TestNamesAreReadStrictly(t *testing.T) {
 }
 
 func TestAKeyIsThereFromItsFirstVersionToBeforeTheOneThatRemovedIt(t *testing.T) {
-	all, err := Names()
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := Names()
 	for _, c := range []struct {
 		of   Definition
 		name string
@@ -58,10 +55,7 @@ func TestAKeyIsThereFromItsFirstVersionToBeforeTheOneThatRemovedIt(t *testing.T)
 
 func TestAKeyOfTheSourceHasOneDefinitionInAVersion(t *testing.T) {
 	for _, v := range []Version{{3, 4, 1}, {3, 9, 2}, {4, 0, 0}, {4, 3, 1}} {
-		keys, err := SourceAt(v)
-		if err != nil {
-			t.Fatal(err)
-		}
+		keys := SourceAt(v)
 		seen := map[string]bool{}
 		for _, k := range keys {
 			if seen[k.Name] {
@@ -76,10 +70,7 @@ func TestAKeyOfTheSourceHasOneDefinitionInAVersion(t *testing.T) {
 }
 
 func TestAValueIsValidatedAgainstItsType(t *testing.T) {
-	keys, err := SourceAt(Newest())
-	if err != nil {
-		t.Fatal(err)
-	}
+	keys := SourceAt(Newest())
 	byName := map[string]Key{}
 	for _, k := range keys {
 		byName[k.Name] = k

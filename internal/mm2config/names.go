@@ -29,9 +29,7 @@ var namesTable string
 // Names returns the names of the keys of each definition, with the versions that
 // have them.
 // The maps are shared by all callers, who must not change them.
-func Names() (map[Definition]map[string]Span, error) { return parsedNames() }
-
-var parsedNames = sync.OnceValues(func() (map[Definition]map[string]Span, error) { return parseNames(namesTable) })
+var Names = sync.OnceValue(func() map[Definition]map[string]Span { return mustParse(parseNames(namesTable)) })
 
 func parseNames(table string) (map[Definition]map[string]Span, error) {
 	all := map[Definition]map[string]Span{}

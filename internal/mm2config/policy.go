@@ -29,6 +29,7 @@ type Policy struct {
 const (
 	PolicyPackage = "org.apache.kafka.connect.mirror."
 	PolicyDefault = PolicyPackage + "DefaultReplicationPolicy"
+	SourceClass   = PolicyPackage + "MirrorSourceConnector"
 	heartbeats    = "heartbeats"
 )
 

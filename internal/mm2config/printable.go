@@ -124,14 +124,12 @@ type vocabulary struct {
 var kafkaVocabulary = sync.OnceValue(func() vocabulary {
 	v := vocabulary{names: map[string]bool{}, words: map[string]bool{}}
 	v.names["use.defaults.from"] = true // read by DefaultConfigPropertyFilter, so no connector defines it
-	definitions, _ := Names()           // without a table, less is printed
-	for _, names := range definitions {
+	for _, names := range Names() {
 		for name := range names {
 			v.names[name] = true
 		}
 	}
-	source, _ := Source()
-	for _, k := range source {
+	for _, k := range Source() {
 		v.names[k.Name] = true
 		if k.Kind == "PASSWORD" {
 			v.secrets = append(v.secrets, k.Name)

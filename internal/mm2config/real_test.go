@@ -23,10 +23,7 @@ func TestNamesAreThoseOfTheClasses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	names, err := mm2config.Names()
-	if err != nil {
-		t.Fatal(err)
-	}
+	names := mm2config.Names()
 	for _, v := range []mm2config.Version{{3, 9, 2}, {4, 3, 1}} {
 		cmd := exec.CommandContext(t.Context(), java, "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", filepath.Join(lab.Jars(t, v.String()), "*"), "testdata/Keys.java")
 		var stderr bytes.Buffer

@@ -25,7 +25,12 @@ const (
 	KeyGroup             = "group.id"
 	KeyExactlyOnce       = "exactly.once.support"
 	KeyIdempotence       = ProducerPrefix + "enable.idempotence"
+	KeyBufferMemory      = ProducerPrefix + "buffer.memory"
+	KeyProducerCodec     = ProducerPrefix + "compression.type"
 )
+
+// DefaultBufferMemory is ProducerConfig's default of buffer.memory.
+const DefaultBufferMemory = 32 << 20
 
 // Settings reads a connector's config as Kafka's ConfigDef does.
 type Settings struct {

@@ -30,20 +30,19 @@ var sourceTable string
 // Source returns the keys of MirrorSourceConnector, in the order of its
 // ConfigDef. A key whose definition changed is listed once for each version range ([Span]).
 // The slice is shared by all callers, who must not change it.
-func Source() ([]Key, error) { return parsedSource() }
+var Source = sync.OnceValue(func() []Key { return mustParse(parseSource(sourceTable)) })
 
-var parsedSource = sync.OnceValues(func() ([]Key, error) { return parseSource(sourceTable) })
+// mustParse panics if an embedded table is malformed, which this package's tests rule out.
+func mustParse[T any](table T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return table
+}
 
 // SourceAt returns the keys that a version has.
-func SourceAt(v Version) ([]Key, error) {
-	all, err := Source()
-	var keys []Key
-	for _, k := range all {
-		if k.Holds(v) {
-			keys = append(keys, k)
-		}
-	}
-	return keys, err
+func SourceAt(v Version) []Key {
+	return slices.DeleteFunc(slices.Clone(Source()), func(k Key) bool { return !k.Holds(v) })
 }
 
 // parseSource reads the table: a header line, then one line for each definition of each

@@ -1,14 +1,11 @@
-package preflight
+package lint
 
 import (
-	"strings"
-
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// mirrorSeverities lowers the severity of checks for [LintOptions.Mirror]. A migration must
+// mirrorSeverities lowers the severity of checks for [Options.Mirror]. A migration must
 // copy what the old job copied and nothing else. An ordinary mirror may want these settings,
 // and the remedies of the checks would change what it does.
 var mirrorSeverities = map[string]offsetmap.Severity{
@@ -27,8 +24,8 @@ var mirrorSeverities = map[string]offsetmap.Severity{
 	checkid.ConfigConsumerGroup:          offsetmap.Warn,
 }
 
-// forMirror lowers a finding to its severity for an ordinary mirror.
-func forMirror(f offsetmap.Finding) offsetmap.Finding {
+// ForMirror lowers a finding to its severity for an ordinary mirror.
+func ForMirror(f offsetmap.Finding) offsetmap.Finding {
 	severity, lowered := mirrorSeverities[f.Check]
 	if !lowered || f.Severity == severity || f.Severity == offsetmap.Info {
 		return f
@@ -38,15 +35,4 @@ func forMirror(f offsetmap.Finding) offsetmap.Finding {
 	}
 	f.Severity, f.Acceptable, f.Unmade = severity, offsetmap.Never, false
 	return f
-}
-
-// applies reports whether [Lint] runs a check.
-func (o LintOptions) applies(id string, config connectrest.Config) bool {
-	if _, companion := Companion(config); companion && o.Mirror {
-		return id == checkid.ConfigMalformedValue || id == checkid.ConfigCheckpoints // the others are about copying records
-	}
-	if id == checkid.ConfigOffsetSyncs || id == checkid.ConfigOffsetSyncsUnavoidable {
-		return !o.Mirror || !runsCheckpoints(o.Checkpoints)
-	}
-	return strings.HasPrefix(id, "config/") || id == checkid.ConnectorClass || id == checkid.WorkerVersion
 }

@@ -1,4 +1,4 @@
-package preflight
+package lint
 
 import (
 	"fmt"
@@ -12,20 +12,20 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-func malformedValues(c *Case, s mm2config.Settings, r *Reporter) {
-	defined, _ := c.defined.Get() // config/unknown-key reports an error
-	table, _ := mm2config.Source()
-	for _, key := range s.SortedKeys() {
-		value := userfile.Trim(s.Config[key])
+func malformedValues(c *Connector) {
+	defined := c.Defined
+	table := mm2config.Source()
+	for _, key := range c.Settings.SortedKeys() {
+		value := userfile.Trim(c.Settings.Config[key])
 		_, _, ofClient := mm2config.ClientSetting(key)
 		_, ofCheckpoints := defined.Clients[mm2config.Checkpoint][key]
 		switch {
 		case key == "name", strings.HasSuffix(key, "client.id"): // any text is valid
-		case !ofClient && !ofCheckpoints && !defined.Has(key), repeatsCluster(s.Config, key):
+		case !ofClient && !ofCheckpoints && !defined.Has(key), repeatsCluster(c.Settings.Config, key):
 		case slices.ContainsFunc(table, func(k mm2config.Key) bool { return k.Name == key && k.Wants(value) != "" }): // config/invalid-value
 		default:
 			if why := malformed(key, value); why != "" {
-				r.Block(key, "%s", why)
+				c.Block(key, "%s", why)
 			}
 		}
 	}

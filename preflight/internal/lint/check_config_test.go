@@ -1,6 +1,7 @@
-package preflight
+package lint
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -9,17 +10,11 @@ import (
 
 func keysOf(t *testing.T, version string) mm2config.DefinedKeys {
 	t.Helper()
-	c := &Case{}
-	d, err := c.definedKeys()
-	if err != nil {
+	v, err := connectrest.ParseVersion(version)
+	if err != nil && version != "" {
 		t.Fatal(err)
 	}
-	if version != "" {
-		if d.Version, err = connectrest.ParseVersion(version); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return d
+	return mm2config.KeysOf(v)
 }
 
 // A suggested key must be one that a client reads in that version.
@@ -61,19 +56,20 @@ func TestAKeyThatItsVersionHasIsNotReportedMissing(t *testing.T) {
 	}
 }
 
-func TestConnectorsTasksAreAtLeastOneAndAtMostThePartitions(t *testing.T) {
-	c := &Case{measured: measuredPartitions(3)}
-	for value, want := range map[string]int{
-		"1": 1, "2": 2, "3": 3, "4": 3, "0": 1, "-5": 1, "many": 1, "99999999999999999999": 1, "${env:TASKS}": 1,
+// A dot in quoted text or in a character class is not a wildcard.
+func TestWhatIsQuotedInARegexIsLeftOut(t *testing.T) {
+	for entry, want := range map[string]string{
+		"a.b": "a.b", `a\.b`: "ab", `\Qa.b\Ec.`: "c.", `\Qa.b`: "", `x\Qa.b`: "x", `a\Q\Eb`: "ab", "[a.]b": "b", `[\]]b`: "b", `a\\Qb`: "aQb", `a\`: "a", "[a": "",
 	} {
-		if got := c.tasks(mm2config.Settings{Config: connectrest.Config{"tasks.max": value}}); got != want {
-			t.Errorf("tasks.max %s: %d, want %d", value, got, want)
+		var got strings.Builder
+		eachByte(entry, func(c byte, rest string) {
+			got.WriteByte(c)
+			if !strings.HasSuffix(entry, rest) {
+				t.Errorf("%q: the rest behind %q is %q", entry, c, rest)
+			}
+		})
+		if got.String() != want {
+			t.Errorf("%q: %q, want %q", entry, got.String(), want)
 		}
-	}
-	if got := c.tasks(mm2config.Settings{}); got != 1 {
-		t.Errorf("tasks.max not set: %d, want 1", got)
-	}
-	if got := (&Case{}).tasks(mm2config.Settings{Config: connectrest.Config{"tasks.max": "5"}}); got != 1 {
-		t.Errorf("no partition: %d, want 1", got)
 	}
 }

@@ -1,4 +1,4 @@
-package preflight
+package lint
 
 import (
 	"regexp"
@@ -10,29 +10,29 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
-// runsCheckpoints reports whether a config makes a MirrorCheckpointConnector translate offsets.
+// RunsCheckpoints reports whether a config makes a MirrorCheckpointConnector translate offsets.
 // A flag that cannot be read counts as true.
-func runsCheckpoints(config connectrest.Config) bool {
+func RunsCheckpoints(config connectrest.Config) bool {
 	s := mm2config.Settings{Config: config}
 	emits, errEmits := s.Flag("emit.checkpoints.enabled", "true")
 	syncs, errSyncs := s.Flag("sync.group.offsets.enabled", "false")
 	return config != nil && (emits || syncs || errEmits != nil || errSyncs != nil)
 }
 
-func checkpointsNeedSyncs(c *Case, s mm2config.Settings, r *Reporter) {
+func checkpointsNeedSyncs(c *Connector) {
 	const key = "emit.offset-syncs.enabled"
-	if v, err := c.Facts.MirrorVersion(); err != nil || !v.AtLeast(3, 9) || !runsCheckpoints(c.checkpoints) {
+	if v, err := c.Version, c.VersionErr; err != nil || !v.AtLeast(3, 9) || !RunsCheckpoints(c.Checkpoints) {
 		return
 	}
-	if emits, err := s.Flag(key, "true"); err != nil || emits {
+	if emits, err := c.Settings.Flag(key, "true"); err != nil || emits {
 		return
 	}
 	const text = "%s is false, so the offsets of consumer groups cannot be translated"
-	if c.checkpointsByDefault {
-		r.Warn(key, text+"; emit.checkpoints.enabled is true by default", key)
+	if c.CheckpointsByDefault {
+		c.Warn(key, text+"; emit.checkpoints.enabled is true by default", key)
 		return
 	}
-	r.Block(key, text+", and a MirrorCheckpointConnector cannot run", key)
+	c.Block(key, text+", and a MirrorCheckpointConnector cannot run", key)
 }
 
 // The keys that name and place the topics of a flow.
@@ -43,16 +43,16 @@ const (
 	keySyncsLocation     = "offset-syncs.topic.location"
 )
 
-func sharedSettings(c *Case, s mm2config.Settings, r *Reporter) {
-	if !runsCheckpoints(c.checkpoints) {
+func sharedSettings(c *Connector) {
+	if !RunsCheckpoints(c.Checkpoints) {
 		return
 	}
-	p, errP := mm2config.PolicyOf(s)
-	q, errQ := mm2config.PolicyOf(mm2config.Settings{Config: c.checkpoints})
+	p, errP := mm2config.PolicyOf(c.Settings)
+	q, errQ := mm2config.PolicyOf(mm2config.Settings{Config: c.Checkpoints})
 	bothKnown := errP == nil && errQ == nil
 	sameSyncsTopic := bothKnown && p.InternalSeparator == q.InternalSeparator
 	// A custom policy or a transform may arrive at the same names in another way.
-	namesKnown := bothKnown && userfile.Trim(s.Config["transforms"]) == ""
+	namesKnown := bothKnown && userfile.Trim(c.Settings.Config["transforms"]) == ""
 	for _, setting := range []struct {
 		key, def          string
 		harmless, certain bool // what a difference is
@@ -62,13 +62,13 @@ func sharedSettings(c *Case, s mm2config.Settings, r *Reporter) {
 		{keyInternalSeparator, "true", sameSyncsTopic, bothKnown},
 		{keySyncsLocation, "source", false, true},
 	} {
-		own, other := sharedValue(s.Config, setting.key, setting.def), sharedValue(c.checkpoints, setting.key, setting.def)
+		own, other := sharedValue(c.Settings.Config, setting.key, setting.def), sharedValue(c.Checkpoints, setting.key, setting.def)
 		if own == other || setting.harmless {
 			continue
 		}
-		report, effect := r.Block, "no consumer group is synced"
+		report, effect := c.Block, "no consumer group is synced"
 		if !setting.certain || mm2config.Reference(own+other) != "" {
-			report, effect = r.Warn, "consumer groups may not be synced"
+			report, effect = c.Warn, "consumer groups may not be synced"
 		}
 		report(setting.key, "%s differs, so %s: MirrorSourceConnector has %s, and MirrorCheckpointConnector has %s",
 			setting.key, effect, describeShared(own, setting.def), describeShared(other, setting.def))
@@ -108,7 +108,7 @@ func describeShared(value, def string) string {
 // of a MirrorSourceConnector.
 func MentionsGroups(config connectrest.Config) bool {
 	s := mm2config.Settings{Config: config}
-	return runsCheckpoints(config) && slices.ContainsFunc([]string{"groups", "emit.checkpoints.enabled", "sync.group.offsets.enabled"}, func(key string) bool {
+	return RunsCheckpoints(config) && slices.ContainsFunc([]string{"groups", "emit.checkpoints.enabled", "sync.group.offsets.enabled"}, func(key string) bool {
 		v, _, err := s.Get(key)
 		return err != nil || v != "" && !strings.EqualFold(v, "false")
 	})

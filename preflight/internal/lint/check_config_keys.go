@@ -1,4 +1,4 @@
-package preflight
+package lint
 
 import (
 	"fmt"
@@ -6,39 +6,41 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // keyConfigChecks cover keys that have no effect, which a worker accepts silently, and the classes
 // that the config names.
-var keyConfigChecks = judges{
-	checkid.ConfigUnreadPrefix:      withConfig(unreadPrefix),
-	checkid.ConfigKeyWithoutEffect:  withConfig(keysWithoutEffect),
-	checkid.ConfigUnknownKey:        withConfig(unknownKeys),
-	checkid.ConfigKeyOfOtherVersion: withConfig(keysOfOtherVersions),
-	checkid.ConfigWorkerKey:         withConfig(workerKeys),
-	checkid.ConfigOffsetSyncsKeys:   withConfig(offsetSyncsKeys),
-	checkid.ConfigForeignClass: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
-		for _, class := range foreignClassesOf(s) {
-			r.Warn(class.key, "%s is %s", class.key, class.name)
+var keyConfigChecks = checks{
+	checkid.ConfigUnreadPrefix:      unreadPrefix,
+	checkid.ConfigKeyWithoutEffect:  keysWithoutEffect,
+	checkid.ConfigUnknownKey:        unknownKeys,
+	checkid.ConfigKeyOfOtherVersion: keysOfOtherVersions,
+	checkid.ConfigWorkerKey:         workerKeys,
+	checkid.ConfigOffsetSyncsKeys:   offsetSyncsKeys,
+	checkid.ConfigForeignClass: func(c *Connector) {
+		for _, class := range foreignClassesOf(c.Settings) {
+			c.Warn(class.key, "%s is %s", class.key, class.name)
 		}
-	}),
-	checkid.ConfigPluginVersion: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
-		for _, key := range s.SortedKeys() {
+	},
+	checkid.ConfigPluginVersion: func(c *Connector) {
+		for _, key := range c.Settings.SortedKeys() {
 			if key == "connector.plugin.version" || strings.HasSuffix(key, ".converter.plugin.version") {
-				r.Warn(key, "%s is %q", key, s.Config[key])
+				c.Warn(key, "%s is %q", key, c.Settings.Config[key])
 			}
 		}
-	}),
+	},
 }
 
-func unreadPrefix(c *Case, s mm2config.Settings, r *Reporter) {
-	for _, key := range s.SortedKeys() {
-		if why := whyIgnored(key); why != "" && !c.Facts.isGenerated(key) {
-			r.Warn(key, "MirrorMaker 2 does not read %s: %s", key, why)
+func unreadPrefix(c *Connector) {
+	for _, key := range c.Settings.SortedKeys() {
+		if why := whyIgnored(key); why != "" && !slices.Contains(c.Generated, key) {
+			c.Warn(key, "MirrorMaker 2 does not read %s: %s", key, why)
 		}
 	}
 }
@@ -67,14 +69,11 @@ func whyIgnored(key string) string {
 	return ""
 }
 
-func keysWithoutEffect(c *Case, s mm2config.Settings, r *Reporter) {
-	d, ok := needs(r, "", c.defined)
-	if !ok {
-		return
-	}
-	for _, key := range s.SortedKeys() {
+func keysWithoutEffect(c *Connector) {
+	d := c.Defined
+	for _, key := range c.Settings.SortedKeys() {
 		if instead := withoutEffect(d, key); instead != "" {
-			r.Warn(key, "no version of MirrorSourceConnector reads %s; %s", key, instead)
+			c.Warn(key, "no version of MirrorSourceConnector reads %s; %s", key, instead)
 		}
 	}
 }
@@ -151,16 +150,13 @@ func isKnownOrCovered(d mm2config.DefinedKeys, key string) bool {
 		strings.HasPrefix(key, "offset-syncs.topic.") || strings.HasPrefix(key, "offset-syncs-") // config/offset-syncs-keys
 }
 
-func unknownKeys(c *Case, s mm2config.Settings, r *Reporter) {
-	d, ok := needs(r, "", c.defined)
-	if !ok {
-		return
-	}
-	r.Saw("", "%s, %s", english.Count(len(s.Config), "key"), d.Origin())
+func unknownKeys(c *Connector) {
+	d := c.Defined
+	c.Saw("", "%s, %s", english.Count(len(c.Settings.Config), "key"), d.Origin())
 	if d.WorkerErr != nil { // the built-in table is used instead, and is less precise
-		r.Unmade("", d.WorkerErr)
+		c.Unmade("", d.WorkerErr)
 	}
-	for _, key := range s.SortedKeys() {
+	for _, key := range c.Settings.SortedKeys() {
 		if isKnownOrCovered(d, key) {
 			continue
 		}
@@ -176,17 +172,17 @@ func unknownKeys(c *Case, s mm2config.Settings, r *Reporter) {
 			}
 		}
 		what += describeLookalike(key)
-		if own := foreignClasses(s); len(own) > 0 {
+		if own := foreignClasses(c.Settings); len(own) > 0 {
 			what += ", unless " + strings.Join(own, " or ") + " reads it"
 		}
 		near := nearest(d, key)
 		switch {
 		case len(near) == 0:
-			r.Warn(key, "%s", what)
-		case near[0].Typos <= mm2config.MostTypos && slices.ContainsFunc(near, func(n mm2config.Suggestion) bool { return affectsRecords(n.Key) && !s.IsSet(n.Key) }):
-			r.Block(key, "%s; %s", what, didYouMean(near))
+			c.Warn(key, "%s", what)
+		case near[0].Typos <= mm2config.MostTypos && slices.ContainsFunc(near, func(n mm2config.Suggestion) bool { return affectsRecords(n.Key) && !c.Settings.IsSet(n.Key) }):
+			c.Block(key, "%s; %s", what, didYouMean(near))
 		default:
-			r.Warn(key, "%s; %s", what, didYouMean(near))
+			c.Warn(key, "%s; %s", what, didYouMean(near))
 		}
 	}
 }
@@ -268,27 +264,24 @@ func affectsRecords(key string) bool {
 	}, key)
 }
 
-func keysOfOtherVersions(c *Case, s mm2config.Settings, r *Reporter) {
-	d, ok := needs(r, "", c.defined)
-	if !ok {
-		return
-	}
-	for _, key := range s.SortedKeys() {
+func keysOfOtherVersions(c *Connector) {
+	d := c.Defined
+	for _, key := range c.Settings.SortedKeys() {
 		if d.Has(key) || !d.EverHad(key) {
 			continue
 		}
 		switch since, until := d.Bounds(key); {
 		case d.MissingInVersion(key) && !d.Version.AtLeast(since[0], since[1]):
-			r.Warn(key, "%s was added in %d.%d, so MirrorMaker 2 %s does not read it%s", key, since[0], since[1], d.Version, insteadOfNew(key))
+			c.Warn(key, "%s was added in %d.%d, so MirrorMaker 2 %s does not read it%s", key, since[0], since[1], d.Version, insteadOfNew(key))
 		case d.MissingInVersion(key):
 			text := fmt.Sprintf("%s was removed in %d.%d, so MirrorMaker 2 %s does not read it%s", key, until[0], until[1], d.Version, insteadOfOld(key))
-			if key == "topics.blacklist" && !s.IsSet("topics.exclude") {
-				r.Block(key, "%s; the topics that it should exclude are copied", text)
+			if key == "topics.blacklist" && !c.Settings.IsSet("topics.exclude") {
+				c.Block(key, "%s; the topics that it should exclude are copied", text)
 				continue
 			}
-			r.Warn(key, "%s", text)
+			c.Warn(key, "%s", text)
 		default:
-			r.Warn(key, "the worker's plugin does not define %s, which MirrorMaker 2 has in other versions", key)
+			c.Warn(key, "the worker's plugin does not define %s, which MirrorMaker 2 has in other versions", key)
 		}
 	}
 }
@@ -323,34 +316,31 @@ func isWorkerOnlyKey(d mm2config.DefinedKeys, key string) bool {
 	return known && mm2config.Holds(span, d.Version) && !d.Has(key) && !d.EverHad(key) && withoutEffect(d, key) == ""
 }
 
-func workerKeys(c *Case, s mm2config.Settings, r *Reporter) {
-	d, ok := needs(r, "", c.defined)
-	if !ok {
-		return
-	}
-	for _, key := range s.SortedKeys() {
+func workerKeys(c *Connector) {
+	d := c.Defined
+	for _, key := range c.Settings.SortedKeys() {
 		if !isWorkerOnlyKey(d, key) {
 			continue
 		}
 		if instead := bare(d, key); len(instead) > 0 {
-			r.Warn(key, "%s is a worker setting; for the connector's clients, use %s", key, strings.Join(instead, ", or "))
+			c.Warn(key, "%s is a worker setting; for the connector's clients, use %s", key, strings.Join(instead, ", or "))
 			continue
 		}
-		r.Warn(key, "%s is a worker setting and has no effect in a connector's config", key)
+		c.Warn(key, "%s is a worker setting and has no effect in a connector's config", key)
 	}
 }
 
-func offsetSyncsKeys(c *Case, s mm2config.Settings, r *Reporter) {
-	v, err := c.Facts.MirrorVersion()
+func offsetSyncsKeys(c *Connector) {
+	v, err := c.Version, c.VersionErr
 	if err != nil || !v.AtLeast(3, 9) {
 		return // reported by config/offset-syncs, which needs the version
 	}
-	if emit, err := s.Flag("emit.offset-syncs.enabled", "true"); err != nil || emit {
+	if emit, err := c.Settings.Flag("emit.offset-syncs.enabled", "true"); err != nil || emit {
 		return // config/offset-syncs
 	}
-	for _, key := range s.SortedKeys() {
+	for _, key := range c.Settings.SortedKeys() {
 		if strings.HasPrefix(key, "offset-syncs.topic.") || strings.HasPrefix(key, "offset-syncs-") {
-			r.Block(key, "%s is set together with emit.offset-syncs.enabled=false, which MirrorMaker 2 %s rejects", key, v)
+			c.Block(key, "%s is set together with emit.offset-syncs.enabled=false, which MirrorMaker 2 %s rejects", key, v)
 		}
 	}
 }
@@ -394,33 +384,20 @@ func foreignClasses(s mm2config.Settings) []string {
 	return out
 }
 
-// definedKeys returns the connector's keys as the worker reports them. It uses the built-in
-// table if the worker was not asked or did not answer.
-func (c *Case) definedKeys() (mm2config.DefinedKeys, error) {
-	d := mm2config.DefinedKeys{Source: map[string][]mm2config.Span{}}
-	d.Version, _ = c.Facts.MirrorVersion() // an unknown version has the keys of all versions
-	table, err := mm2config.Source()
-	if err != nil {
-		return mm2config.DefinedKeys{}, err
+// SetWorkerKeys gives the keys that the worker's plugin defines precedence over the built-in table.
+func (c *Connector) SetWorkerKeys(described offsetmap.Fact[[]connectrest.ConfigKey]) {
+	keys, known := described.Get()
+	names := map[string]bool{}
+	for _, k := range keys {
+		names[k.Name] = true
 	}
-	for _, k := range table {
-		d.Source[k.Name] = append(d.Source[k.Name], k.Span)
+	c.Validated = keys
+	switch {
+	case !known:
+		c.Defined.WorkerErr = described.Err()
+	case names[mm2config.KeySourceAlias]: // every version defines this key
+		c.Defined.Worker = names
+	default:
+		c.Defined.WorkerErr = fmt.Errorf("the worker lists %s of the plugin, without %s", english.Count(len(keys), "key"), mm2config.KeySourceAlias)
 	}
-	if d.Clients, err = mm2config.Names(); err != nil {
-		return mm2config.DefinedKeys{}, err
-	}
-	if s := c.Facts.Surroundings; s != nil {
-		keys, ok := s.KnownKeys.Get()
-		d.WorkerErr = s.KnownKeys.Err()
-		if ok {
-			d.Worker = map[string]bool{}
-			for _, k := range keys {
-				d.Worker[k.Name] = true
-			}
-			if !d.Worker[mm2config.KeySourceAlias] { // every version defines this key
-				d.Worker, d.WorkerErr = nil, fmt.Errorf("the worker lists %s of the plugin, without %s", english.Count(len(keys), "key"), mm2config.KeySourceAlias)
-			}
-		}
-	}
-	return d, nil
 }

@@ -1,4 +1,4 @@
-package preflight
+package lint
 
 import (
 	"maps"
@@ -11,31 +11,21 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
-// driverChecks are run only by [LintDriver].
-var driverChecks = judges{
-	checkid.DriverClusters:   needsDriver(driverClusters),
-	checkid.DriverFlow:       needsDriver(driverFlowKeys),
-	checkid.DriverLoop:       needsDriver(driverLoop),
-	checkid.DriverUnknownKey: needsDriver(driverUnknownKeys),
-	checkid.DriverDefaultOn:  needsDriver(driverDefaults),
-	checkid.DriverNoREST: needsDriver(func(d *driver, _ *Case, r *Reporter) {
-		if slices.ContainsFunc(d.running, func(f DriverFlow) bool { return f.Enabled }) {
+// DriverChecks holds the checks of the properties of dedicated mode, by id.
+var DriverChecks = map[string]func(*Driver, Reporter){
+	checkid.DriverClusters:   driverClusters,
+	checkid.DriverFlow:       driverFlowKeys,
+	checkid.DriverLoop:       driverLoop,
+	checkid.DriverUnknownKey: driverUnknownKeys,
+	checkid.DriverDefaultOn:  driverDefaults,
+	checkid.DriverNoREST: func(d *Driver, r Reporter) {
+		if slices.ContainsFunc(d.Flows, func(f DriverFlow) bool { return f.Enabled }) {
 			r.Info("", "dedicated mode has no API for setting offsets; this matters only in a migration")
 		}
-	}),
+	},
 }
 
-func needsDriver(judge func(*driver, *Case, *Reporter)) func(*Case, *Reporter) {
-	return func(c *Case, r *Reporter) {
-		if c.driver == nil {
-			r.NotAsked()
-			return
-		}
-		judge(c.driver, c, r)
-	}
-}
-
-func driverClusters(d *driver, _ *Case, r *Reporter) {
+func driverClusters(d *Driver, r Reporter) {
 	const key = "clusters"
 	switch {
 	case len(d.clusters) == 0:
@@ -63,7 +53,7 @@ func flowKey(key string) (source, target, name string, ok bool) {
 }
 
 // keyWithArrow returns the corrected key if a key joins two aliases with something other than "->".
-func (d *driver) keyWithArrow(key string) (meant string, ok bool) {
+func (d *Driver) keyWithArrow(key string) (meant string, ok bool) {
 	for _, source := range d.clusters {
 		for _, target := range d.clusters {
 			rest, begins := strings.CutPrefix(key, source)
@@ -80,11 +70,11 @@ func (d *driver) keyWithArrow(key string) (meant string, ok bool) {
 }
 
 // spacedArrow reports whether a key is what Java reads from a line such as "A -> B.topics = t".
-func (d *driver) spacedArrow(key string) bool {
+func (d *Driver) spacedArrow(key string) bool {
 	return slices.Contains(d.clusters, key) && strings.HasPrefix(d.properties[key], "->")
 }
 
-func driverFlowKeys(d *driver, _ *Case, r *Reporter) {
+func driverFlowKeys(d *Driver, r Reporter) {
 	for _, key := range slices.Sorted(maps.Keys(d.properties)) {
 		if meant, ok := d.keyWithArrow(key); ok {
 			r.Block(key, "nothing reads %s; did you mean %s?", key, meant)
@@ -107,14 +97,14 @@ func driverFlowKeys(d *driver, _ *Case, r *Reporter) {
 			}
 		}
 	}
-	if len(d.clusters) > 1 && !slices.ContainsFunc(d.running, func(f DriverFlow) bool { return f.Enabled }) {
+	if len(d.clusters) > 1 && !slices.ContainsFunc(d.Flows, func(f DriverFlow) bool { return f.Enabled }) {
 		r.Block("", "no flow is enabled: nothing is copied")
 	}
 }
 
-func driverLoop(d *driver, _ *Case, r *Reporter) {
-	for i, there := range d.running {
-		for _, back := range d.running[i+1:] {
+func driverLoop(d *Driver, r Reporter) {
+	for i, there := range d.Flows {
+		for _, back := range d.Flows[i+1:] {
 			if there.Source != back.Target || there.Target != back.Source || !there.Enabled || !back.Enabled {
 				continue
 			}
@@ -138,7 +128,7 @@ func driverLoop(d *driver, _ *Case, r *Reporter) {
 
 // commonTopic returns a topic that both flows copy: a topic that one of them lists, or an arbitrary
 // name.
-func (d *driver) commonTopic(there, back DriverFlow, p, q mm2config.Policy) (string, bool, error) {
+func (d *Driver) commonTopic(there, back DriverFlow, p, q mm2config.Policy) (string, bool, error) {
 	one, err := mm2config.NewSelector(mm2config.Settings{Config: there.Copying}, p, d.version)
 	if err != nil {
 		return "", false, err
@@ -173,22 +163,18 @@ func example(entry string) string {
 	return entry
 }
 
-func driverDefaults(d *driver, _ *Case, r *Reporter) {
+func driverDefaults(d *Driver, r Reporter) {
 	for _, key := range []string{"emit.heartbeats.enabled", "emit.checkpoints.enabled"} {
-		if _, set := d.properties[key]; !set && len(d.running) > 0 {
+		if _, set := d.properties[key]; !set && len(d.Flows) > 0 {
 			r.Info(key, "%s is not set, and is true by default", key)
 		}
 	}
 }
 
 // driverUnknownKeys reports the properties that no component reads.
-func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
-	defined, ok := needs(r, "", c.defined)
-	if !ok {
-		return
-	}
+func driverUnknownKeys(d *Driver, r Reporter) {
 	for _, key := range slices.Sorted(maps.Keys(d.properties)) {
-		if _, lost := d.keyWithArrow(key); lost || d.spacedArrow(key) || d.reads(defined, key) {
+		if _, lost := d.keyWithArrow(key); lost || d.spacedArrow(key) || d.reads(key) {
 			continue
 		}
 		_, _, name, isFlow := flowKey(key)
@@ -208,7 +194,7 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 		case name == key && isClient(key):
 			r.Warn(key, "dedicated mode reads client settings only with an alias prefix: ALIAS.%s", key)
 		default:
-			if advice := d.suggest(defined, strings.TrimSuffix(key, name), name); advice != "" {
+			if advice := d.suggest(strings.TrimSuffix(key, name), name); advice != "" {
 				r.Warn(key, "nothing reads %s; %s", key, advice)
 				continue
 			}
@@ -219,14 +205,14 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 
 // suggest says what to write instead of an unread property, or returns "". It names only keys
 // that are read. A key keeps the prefix, which is an alias or a flow, if it is read there.
-func (d *driver) suggest(defined mm2config.DefinedKeys, prefix, name string) string {
+func (d *Driver) suggest(prefix, name string) string {
 	var read []mm2config.Suggestion
-	for _, near := range mm2config.Suggest(name, d.known(defined)) {
-		if d.reads(defined, prefix+near.Key) {
+	for _, near := range mm2config.Suggest(name, d.known()) {
+		if d.reads(prefix + near.Key) {
 			read = append(read, mm2config.Suggestion{Key: prefix + near.Key})
 			continue
 		}
-		if d.reads(defined, near.Key) {
+		if d.reads(near.Key) {
 			read = append(read, near)
 		}
 		if d.keys[near.Key] {
@@ -236,15 +222,15 @@ func (d *driver) suggest(defined mm2config.DefinedKeys, prefix, name string) str
 	if len(read) > 0 {
 		return didYouMean(read)
 	}
-	if _, exists := defined.Source[name]; exists {
+	if _, exists := d.defined.Source[name]; exists {
 		return "this version of MirrorMaker 2 does not have the key"
 	}
 	return ""
 }
 
 // reads reports whether dedicated mode, or a component that it starts, reads a property.
-func (d *driver) reads(defined mm2config.DefinedKeys, key string) bool {
-	if d.keys[key] && !isAddedBySourceConfig(key) || defined.ClientHas(mm2config.Driver, key) || d.ofEveryClient(key) {
+func (d *Driver) reads(key string) bool {
+	if d.keys[key] && !isAddedBySourceConfig(key) || d.defined.ClientHas(mm2config.Driver, key) || d.ofEveryClient(key) {
 		return true
 	}
 	// MirrorMakerConfig.workerConfig reads these from the top-level properties.
@@ -253,7 +239,7 @@ func (d *driver) reads(defined mm2config.DefinedKeys, key string) bool {
 			return true
 		}
 	}
-	if (strings.HasPrefix(key, "task") || strings.HasPrefix(key, "worker")) && defined.ClientHas(mm2config.Worker, key) {
+	if (strings.HasPrefix(key, "task") || strings.HasPrefix(key, "worker")) && d.defined.ClientHas(mm2config.Worker, key) {
 		return true
 	}
 	if source, target, name, ok := flowKey(key); ok {
@@ -261,7 +247,7 @@ func (d *driver) reads(defined mm2config.DefinedKeys, key string) bool {
 			return true // driver/flow
 		}
 		p, setting, prefixed := mm2config.ClientSetting(name)
-		return d.keys[name] || mm2config.OwnKey(name) || prefixed && defined.ClientHas(p.Of, setting) || whyIgnored(name) != ""
+		return d.keys[name] || mm2config.OwnKey(name) || prefixed && d.defined.ClientHas(p.Of, setting) || whyIgnored(name) != ""
 	}
 	for _, alias := range d.clusters {
 		name, ok := strings.CutPrefix(key, alias+".")
@@ -269,7 +255,7 @@ func (d *driver) reads(defined mm2config.DefinedKeys, key string) bool {
 			continue
 		}
 		for _, p := range []mm2config.ClientPrefix{{Prefix: "producer.", Of: mm2config.Producer}, {Prefix: "consumer.", Of: mm2config.Consumer}, {Prefix: "admin.", Of: mm2config.Admin}, {Prefix: "", Of: mm2config.Worker}, {Prefix: "", Of: mm2config.Admin}} {
-			if setting, ok := strings.CutPrefix(name, p.Prefix); ok && defined.ClientHas(p.Of, setting) {
+			if setting, ok := strings.CutPrefix(name, p.Prefix); ok && d.defined.ClientHas(p.Of, setting) {
 				return true
 			}
 		}
@@ -278,11 +264,11 @@ func (d *driver) reads(defined mm2config.DefinedKeys, key string) bool {
 }
 
 // known returns the names that the user may have meant by an unknown property.
-func (d *driver) known(defined mm2config.DefinedKeys) []string {
-	out := slices.Collect(maps.Keys(defined.Source))
+func (d *Driver) known() []string {
+	out := slices.Collect(maps.Keys(d.defined.Source))
 	for _, of := range []mm2config.Definition{mm2config.Checkpoint, mm2config.Heartbeat, mm2config.Driver} {
-		for name := range defined.Clients[of] {
-			if defined.ClientHas(of, name) {
+		for name := range d.defined.Clients[of] {
+			if d.defined.ClientHas(of, name) {
 				out = append(out, name)
 			}
 		}

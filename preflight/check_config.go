@@ -1,0 +1,170 @@
+package preflight
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
+)
+
+// configChecks compare the connector's config with the source and with the attestations. Package lint has
+// the other checks of the config.
+var configChecks = judges{
+	checkid.ConfigSourceCluster:   withConfig(sourceCluster),
+	checkid.ConfigTopicsUnplanned: withConfig(topicsUnplanned),
+	checkid.ConfigIsolation:       withConfig(isolation),
+}
+
+// lintJudges adapts checks of package lint.
+func lintJudges(tables ...map[string]func(*lint.Connector)) judges {
+	js := judges{}
+	for _, table := range tables {
+		for id, check := range table {
+			js[id] = withConfig(func(c *Case, s mm2config.Settings, r *Reporter) { check(c.linted(s, r)) })
+		}
+	}
+	return js
+}
+
+// linted returns the input of a check of package lint.
+func (c *Case) linted(s mm2config.Settings, r *Reporter) *lint.Connector {
+	if c.connector == nil {
+		c.connector = c.describeConnector()
+	}
+	c.connector.Settings, c.connector.Reporter = s, r
+	return c.connector
+}
+
+func (c *Case) describeConnector() *lint.Connector {
+	f := c.Facts
+	worker, _ := f.Worker.Get()
+	out := &lint.Connector{
+		Options: c.lint, Policy: c.policy, Selection: c.selection, Topics: f.Topics, Earlier: slices.Sorted(maps.Keys(c.earlierTopics())),
+		WorkerVersion: worker.Version, Partitions: len(c.measured), Cleared: c.clearedPartitions,
+	}
+	out.Version, out.VersionErr = f.MirrorVersion()
+	out.Defined = mm2config.KeysOf(out.Version)
+	if f.Surroundings != nil {
+		out.SetWorkerKeys(f.Surroundings.KnownKeys)
+	}
+	if f.Resource != nil {
+		resource, _ := f.Resource.Get()
+		out.Generated = resource.Generated
+	}
+	if target, known := f.Target.Get(); known {
+		out.TargetBrokers = offsetmap.Known(len(target.Brokers))
+		policy, named := c.policy.Get()
+		for _, topic := range f.Topics {
+			if _, exists := target.Topics[policy.Target(topic)]; named && !exists && !policy.Routed(topic) {
+				out.Uncreated = append(out.Uncreated, policy.Target(topic))
+			}
+		}
+	}
+	return out
+}
+
+func sourceCluster(c *Case, s mm2config.Settings, r *Reporter) {
+	source, ok := c.Facts.Source.Get()
+	if !ok {
+		return // source/unknown
+	}
+	compare := func(client mm2config.Client, reached offsetmap.Fact[string]) {
+		addresses, key := s.Bootstrap(client)
+		if userfile.Trim(addresses) == "" {
+			return // config/source-bootstrap
+		}
+		if id, known := needs(r, key, reached); known && id != source.ClusterID {
+			r.Block(key, "%s points to cluster %s, but the source is %s", key, id, source.ClusterID)
+		}
+	}
+	compare(mm2config.SourceConsumer, c.Facts.SourceReached)
+	if s.SeparateSourceAdmin() {
+		compare(mm2config.SourceAdmin, c.Facts.adminReached)
+	}
+}
+
+// otherSource reports source clients that are known to reach another cluster. Addresses that
+// cannot be resolved now are left out, because the plan has already checked or waived them.
+func (f Facts) otherSource() []offsetmap.Finding {
+	r := reporterOf(checkid.ConfigSourceCluster)
+	withConfig(sourceCluster)(&Case{Facts: f}, r)
+	return slices.DeleteFunc(r.findings, func(found offsetmap.Finding) bool { return found.Unmade })
+}
+
+func isolation(c *Case, s mm2config.Settings, r *Reporter) {
+	attested := c.Question.isolation()
+	if attested == "" {
+		return // attest/isolation
+	}
+	v, key, err := s.Consumer(mm2config.KeyIsolation)
+	from := key
+	if key == "" {
+		v, from, key = string(offsetmap.ReadUncommitted), "Kafka's default", "source.consumer."+mm2config.KeyIsolation
+	}
+	switch {
+	case err != nil:
+		r.Unmade(key, err)
+	case v != string(attested):
+		r.Block(key, "the connector uses %s (%s), but the old job's attested level is %s", v, from, attested)
+	}
+}
+
+// clearedPartitions lists the partitions whose stored offset the plan clears, sorted.
+// If the rules block and there are no rows, it lists every partition that might be cleared.
+func (c *Case) clearedPartitions() []offsetmap.TopicPartition {
+	var out []offsetmap.TopicPartition
+	if c.Rows != nil {
+		for _, row := range c.Rows {
+			if row.Write.IsClear() {
+				out = append(out, row.TopicPartition)
+			}
+		}
+		return out
+	}
+	at := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	for _, p := range c.Question.Positions {
+		at[p.TopicPartition] = p.Next
+	}
+	for tp, rg := range c.Facts.Ranges {
+		if next := at[tp]; next == offset0 || next.IsNone() && rg.Start == offset0 {
+			out = append(out, tp)
+		}
+	}
+	slices.SortFunc(out, offsetmap.TopicPartition.Compare)
+	return out
+}
+
+func topicsUnplanned(c *Case, s mm2config.Settings, r *Reporter) {
+	source, ok := c.Facts.Source.Get()
+	if !ok {
+		return // source/unknown
+	}
+	selection, ok := c.linted(s, r).Selected()
+	if !ok {
+		return
+	}
+	planned := c.plannedTopics()
+	for name, t := range source.Topics {
+		if planned[name] || t.Internal { // Admin.listTopics leaves internal ones out
+			continue
+		}
+		if v := selection.Select(name); v.Copied {
+			r.Block(name, "the connector would copy the topic %s, which is not in the migration: %s", name, v.Reason)
+		}
+	}
+}
+
+// earlierTopics returns the topics of the earlier plans.
+func (c *Case) earlierTopics() map[string]bool {
+	out := map[string]bool{}
+	for _, e := range c.Question.Earlier {
+		for _, p := range e.Partitions {
+			out[p.Topic] = true
+		}
+	}
+	return out
+}

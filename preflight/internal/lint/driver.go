@@ -1,0 +1,245 @@
+package lint
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/predecessor"
+)
+
+// DriverFlow has the fields of preflight.DriverFlow, which documents them.
+type DriverFlow struct {
+	Source, Target                   string
+	Enabled                          bool
+	Copying, Checkpoints, Heartbeats connectrest.Config
+}
+
+// Prefix returns what the flow's own properties begin with, such as "A->B.".
+func (f DriverFlow) Prefix() string { return f.Source + "->" + f.Target + "." }
+
+// NewDriver parses the properties as the version does.
+func NewDriver(properties map[string]string, v connectrest.Version) *Driver {
+	d := &Driver{properties: properties, version: v, defined: mm2config.KeysOf(v)}
+	d.clusters = slices.DeleteFunc(mm2config.SplitList(properties["clusters"]), func(a string) bool { return a == "" })
+	d.keys = connectorKeys(d.defined)
+	d.Flows = d.flows()
+	return d
+}
+
+// A Driver is the parsed properties file of dedicated mode.
+type Driver struct {
+	properties map[string]string
+	version    connectrest.Version
+	clusters   []string
+	defined    mm2config.DefinedKeys
+	keys       map[string]bool // of its connectors, in this version
+
+	// Flows lists the flows that would run, sorted.
+	Flows []DriverFlow
+}
+
+// isOn behaves like Java's Boolean.parseBoolean.
+func (d *Driver) isOn(key, def string) bool {
+	v, set := d.properties[key]
+	if !set {
+		v = def
+	}
+	return strings.EqualFold(v, "true")
+}
+
+// flows follows MirrorMakerConfig.clusterPairs, and adds the configs of connectorBaseConfig.
+func (d *Driver) flows() []DriverFlow {
+	const heartbeats = "emit.heartbeats.enabled"
+	everywhere := "false"
+	if d.isOn(heartbeats, "true") {
+		everywhere = "true"
+	}
+	var out []DriverFlow
+	aliases := slices.Compact(slices.Sorted(slices.Values(d.clusters)))
+	for _, source := range aliases {
+		for _, target := range aliases {
+			flow := source + "->" + target + "."
+			f := DriverFlow{Source: source, Target: target, Enabled: d.isOn(flow+"enabled", "false")}
+			if source == target || !f.Enabled && !d.isOn(flow+heartbeats, everywhere) {
+				continue
+			}
+			f.Copying = d.connector(f, "MirrorSourceConnector")
+			f.Checkpoints = d.connector(f, "MirrorCheckpointConnector")
+			f.Heartbeats = d.connector(f, "MirrorHeartbeatConnector")
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+// connector follows MirrorMakerConfig.connectorBaseConfig. It takes the top-level connector
+// keys, then the keys of both clusters with prefixes added, then the keys of the flow.
+func (d *Driver) connector(f DriverFlow, class string) connectrest.Config {
+	config := connectrest.Config{}
+	for key, value := range d.properties {
+		if d.keys[key] && !isAddedBySourceConfig(key) || strings.HasPrefix(key, "config.providers") || strings.HasPrefix(key, "replication.policy") {
+			config[key] = value
+		}
+	}
+	for side, alias := range map[string]string{"source.": f.Source, "target.": f.Target} {
+		for key, value := range d.Cluster(alias) {
+			if isClient(key) {
+				config[side+key] = value
+			} else {
+				config[side+"cluster."+key] = value
+			}
+		}
+	}
+	for key, value := range map[string]string{
+		"name": class, "connector.class": mm2config.PolicyPackage + class, mm2config.KeySourceAlias: f.Source, mm2config.KeyTargetAlias: f.Target,
+	} {
+		if _, set := config[key]; !set {
+			config[key] = value
+		}
+	}
+	flow := f.Prefix()
+	for key, value := range d.properties {
+		if name, ok := strings.CutPrefix(key, flow); ok {
+			config[name] = value
+		}
+	}
+	if _, set := config["enabled"]; !set {
+		config["enabled"] = "false"
+	}
+	return config
+}
+
+// Cluster follows MirrorMakerConfig.clusterProps. It returns the properties prefixed with the
+// alias, and copies the common client settings to each kind of client.
+func (d *Driver) Cluster(alias string) map[string]string {
+	out := map[string]string{}
+	for key, value := range d.properties {
+		if name, ok := strings.CutPrefix(key, alias+"."); ok {
+			out[name] = value
+		}
+	}
+	missing := func(key, value string) {
+		if _, set := out[key]; !set {
+			out[key] = value
+		}
+	}
+	own := maps.Clone(out)
+	for _, from := range []map[string]string{own, d.properties} {
+		for key, value := range from {
+			if !d.ofEveryClient(key) {
+				continue
+			}
+			for _, kind := range []string{"producer.", "consumer.", "admin."} {
+				missing(kind+key, value)
+			}
+			missing(key, value)
+		}
+	}
+	return out
+}
+
+// isClient is the pattern that tells a client's properties from a cluster's.
+func isClient(key string) bool {
+	return strings.HasPrefix(key, "consumer") || strings.HasPrefix(key, "producer") || strings.HasPrefix(key, "admin")
+}
+
+// ofEveryClient is MirrorClientConfig.CLIENT_CONFIG_DEF.
+func (d *Driver) ofEveryClient(key string) bool {
+	if strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl.") {
+		return d.defined.ClientHas(mm2config.Admin, key)
+	}
+	return key == "bootstrap.servers" || key == "security.protocol"
+}
+
+// isAddedBySourceConfig reports whether SourceConnectorConfig adds the key. MirrorMakerConfig.allConfigNames
+// lacks those keys, so they reach a connector only with a flow prefix.
+func isAddedBySourceConfig(key string) bool {
+	return slices.Contains([]string{mm2config.KeyExactlyOnce, "offsets.storage.topic", "topic.creation.groups", "transaction.boundary", "transaction.boundary.interval.ms"}, key)
+}
+
+// connectorKeys returns the keys that any of the three connectors defines.
+func connectorKeys(defined mm2config.DefinedKeys) map[string]bool {
+	out := map[string]bool{}
+	for key := range defined.Source {
+		out[key] = defined.Has(key)
+	}
+	for _, of := range []mm2config.Definition{mm2config.Checkpoint, mm2config.Heartbeat} {
+		for key := range defined.Clients[of] {
+			out[key] = out[key] || defined.ClientHas(of, key)
+		}
+	}
+	return out
+}
+
+// WithWorkerConverters returns a flow's config with the converters that dedicated mode's workers add. These
+// are byte array converters, unless the properties set others
+// (MirrorMakerConfig.workerConfig).
+func WithWorkerConverters(config connectrest.Config) connectrest.Config {
+	out := maps.Clone(config)
+	for _, key := range []string{"key.converter", "value.converter", "header.converter"} {
+		if _, set := out[key]; !set {
+			out[key] = "org.apache.kafka.connect.converters.ByteArrayConverter"
+		}
+	}
+	return out
+}
+
+// OfConnect reports whether a finding about an unread key applies only to a Connect cluster.
+// In dedicated mode the key is either read, or reported by driver/unknown-key.
+func (d *Driver) OfConnect(flow DriverFlow, f offsetmap.Finding) bool {
+	switch f.Check {
+	case checkid.ConfigUnknownKey, checkid.ConfigKeyWithoutEffect, checkid.ConfigWorkerKey:
+		return true
+	case checkid.ConfigUnreadPrefix:
+		_, ofFlow := d.properties[flow.Prefix()+f.Scope]
+		return !ofFlow
+	}
+	return false
+}
+
+// Predecessor returns where dedicated mode stores the offsets of a flow (MirrorMakerConfig.workerConfig).
+func (d *Driver) Predecessor(flow string) (predecessor.Flow, error) {
+	const topicKey, ownTopicKey = "offset.storage.topic", "offsets.storage.topic"
+	f, err := d.flow(flow)
+	if err != nil {
+		return predecessor.Flow{}, err
+	}
+	worker := d.Cluster(f.Target)
+	out := predecessor.Flow{
+		Source: f.Source, Target: f.Target, Config: f.Copying,
+		OffsetsTopic: userfile.Trim(cmp.Or(d.properties[topicKey], worker[topicKey], "mm2-offsets."+f.Source+".internal")),
+		Group:        userfile.Trim(cmp.Or(worker[mm2config.KeyGroup], f.Source+"-mm2")),
+	}
+	switch ref := mm2config.Reference(out.OffsetsTopic + out.Group); {
+	case ref != "":
+		return predecessor.Flow{}, fmt.Errorf("%s or %s refers to a config provider (%s): put the value into a copy of the file", topicKey, mm2config.KeyGroup, ref)
+	case f.Copying[ownTopicKey] != "":
+		return predecessor.Flow{}, fmt.Errorf("%s.%s spreads the flow's offsets over two topics, which is not supported", flow, ownTopicKey)
+	case f.Copying[mm2config.KeySourceAlias] != f.Source:
+		return predecessor.Flow{}, fmt.Errorf("%s differs from the source alias of flow %s, which is not supported", mm2config.KeySourceAlias, flow)
+	}
+	return out, offsetmap.ValidateTopic(out.OffsetsTopic)
+}
+
+func (d *Driver) flow(name string) (DriverFlow, error) {
+	var names []string
+	for _, f := range d.Flows {
+		is := f.Source + "->" + f.Target
+		if is == name {
+			return f, nil
+		}
+		names = append(names, is)
+	}
+	if clusters := d.properties["clusters"]; describeStrayText(clusters) != "" {
+		return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q, because clusters is %q%s", name, clusters, describeStrayText(clusters))
+	}
+	return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q; the flows are %q", name, names)
+}

@@ -1,0 +1,306 @@
+package lint
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// The values of preflight.Naming.
+const (
+	KeepNames    = "keep"
+	AliasInFront = "alias"
+)
+
+// Template has the fields of preflight.Template, which documents them. Convert a value of that type with
+// Template[preflight.Naming](t).
+type Template[Naming ~string] struct {
+	Version                                          connectrest.Version
+	SourceAlias                                      string
+	TargetAlias                                      string
+	SourceBootstrap, TargetBootstrap                 []string
+	Topics                                           []string
+	TopicPattern                                     string
+	Naming                                           Naming
+	Isolation                                        offsetmap.Isolation
+	Tasks                                            int
+	TargetBrokers                                    int
+	MaxRequestSize                                   int
+	Compression                                      string
+	ProducerBootstrap                                []string
+	SourceSecurity, TargetSecurity, ProducerSecurity connectrest.Config
+}
+
+// GeneratedConfig has the fields of preflight.GeneratedConfig, which documents them.
+type GeneratedConfig struct {
+	Config   connectrest.Config
+	Reasons  map[string]string
+	Left     map[string]string
+	LeftFrom map[string][]string
+}
+
+// Generate returns the config of a template that has passed [Template.Check].
+func (t Template[_]) Generate() GeneratedConfig {
+	g := GeneratedConfig{Config: connectrest.Config{}, Reasons: map[string]string{}, Left: map[string]string{}}
+	t.setCopyKeys(g)
+	t.byVersion(g)
+	t.producer(g)
+	for side, settings := range map[string]connectrest.Config{"source.cluster.": t.SourceSecurity, "target.cluster.": t.TargetSecurity, mm2config.ProducerPrefix: t.ProducerSecurity} {
+		for key, value := range settings {
+			g.set(side+key, value, "a security setting for the cluster; secrets stay in the worker's config provider")
+		}
+	}
+	return g
+}
+
+func (g GeneratedConfig) set(key, value, why string) {
+	g.Config[key], g.Reasons[key] = value, why
+}
+
+// Check returns everything that is wrong with a template.
+func (t Template[_]) Check() error {
+	var found []error
+	bad := func(field, format string, args ...any) {
+		found = append(found, fmt.Errorf("%s: %w", field, fmt.Errorf(format, args...)))
+	}
+	switch {
+	case !t.Version.Known():
+		bad("version", "%s is not a version of Kafka", t.Version)
+	case !t.Version.AtLeast(3, 6):
+		bad("version", "%s is older than 3.6, the first version that can alter offsets", t.Version)
+	}
+	if err := checkAlias(t.SourceAlias); err != nil {
+		bad("source alias", "%w", err)
+	}
+	if t.TargetAlias != "" {
+		if err := checkAlias(t.TargetAlias); err != nil {
+			bad("target alias", "%w", err)
+		}
+	}
+	if t.SourceAlias == t.targetAlias() {
+		bad("target alias", "%q is also the source alias: every topic would count as a replication cycle", t.SourceAlias)
+	}
+	if t.Naming == AliasInFront && strings.Contains(t.SourceAlias+t.targetAlias(), ".") {
+		bad("source alias", "an alias must not contain a dot, because the dot separates the alias from the topic name")
+	}
+	for _, list := range []struct {
+		field   string
+		servers []string
+		needed  bool
+	}{{"source bootstrap", t.SourceBootstrap, true}, {"target bootstrap", t.TargetBootstrap, true}, {"producer bootstrap", t.ProducerBootstrap, false}} {
+		if list.needed && len(list.servers) == 0 {
+			bad(list.field, "missing")
+		}
+		for _, s := range list.servers {
+			if !isHostPort(s) {
+				bad(list.field, "%q is not HOST:PORT", s)
+			}
+		}
+	}
+	t.checkTopics(bad)
+	if t.Naming != KeepNames && t.Naming != AliasInFront {
+		bad("naming", "%q, want %s or %s: it must match the topic names that the old job wrote to", t.Naming, KeepNames, AliasInFront)
+	}
+	if t.Isolation != offsetmap.ReadCommitted && t.Isolation != offsetmap.ReadUncommitted {
+		bad("isolation", "%q, want %s or %s: it must match the old job's isolation level", t.Isolation, offsetmap.ReadCommitted, offsetmap.ReadUncommitted)
+	}
+	if t.Tasks < 1 {
+		bad("tasks", "%d, want at least 1", t.Tasks)
+	}
+	switch {
+	case t.TargetBrokers < 0:
+		bad("target brokers", "%d", t.TargetBrokers)
+	case t.TargetBrokers == 0 && t.Version.Known() && !t.Version.AtLeast(3, 9):
+		bad("target brokers", "missing: versions before 3.9 always create an offset-syncs topic, and replication stalls if there are too few brokers for it")
+	}
+	if t.MaxRequestSize < 0 {
+		bad("max request size", "%d", t.MaxRequestSize)
+	}
+	if !slices.Contains([]string{"", "gzip", "snappy", "lz4", "zstd"}, t.Compression) {
+		bad("compression", "%q, want gzip, snappy, lz4 or zstd", t.Compression)
+	}
+	if len(t.ProducerBootstrap) == 0 && len(t.ProducerSecurity) > 0 {
+		bad("producer security", "security settings for the producer are set, but its bootstrap servers are not")
+	}
+	for field, settings := range map[string]connectrest.Config{"source security": t.SourceSecurity, "target security": t.TargetSecurity, "producer security": t.ProducerSecurity} {
+		checkSecurity(field, settings, bad)
+	}
+	slices.SortFunc(found, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return errors.Join(found...)
+}
+
+func (t Template[_]) checkTopics(bad func(field, format string, args ...any)) {
+	if len(t.Topics) == 0 {
+		bad("topics", "missing")
+	}
+	if _, err := mm2config.CompileJavaList(t.TopicPattern); err != nil {
+		bad("topic pattern", "%w", err)
+	}
+	p := mm2config.Policy{SourceAlias: t.SourceAlias, TargetAlias: t.targetAlias(), Separator: ".", InternalSeparator: ".", Identity: t.Naming == KeepNames}
+	for i, topic := range t.Topics {
+		switch err := offsetmap.ValidateTopic(topic); {
+		case err != nil:
+			bad("topics", "%w", err)
+			continue
+		case slices.Contains(t.Topics[:i], topic):
+			bad("topics", "%s is listed twice", topic)
+		case p.IsInternal(topic, !t.Version.AtLeast(4, 0)):
+			bad("topics", "%s counts as an internal topic, and is never copied", topic)
+		case p.Identity && p.LooksLikeHeartbeat(topic):
+			bad("topics", "%s would be written to %s, since its name ends in heartbeats", topic, p.Target(topic))
+		case p.IsCycle(topic) && t.SourceAlias != t.targetAlias():
+			bad("topics", "%s begins with the target's alias, which counts as a replication cycle", topic)
+		}
+		if err := offsetmap.ValidateTopic(p.Target(topic)); err != nil {
+			bad("topics", "%s would be written to %w", topic, err)
+		}
+	}
+}
+
+func (t Template[_]) targetAlias() string {
+	if t.TargetAlias == "" {
+		return "target"
+	}
+	return t.TargetAlias
+}
+
+// checkAlias allows only the characters of a topic name, because an alias is used in topic
+// names, metrics and client ids.
+func checkAlias(alias string) error {
+	switch {
+	case alias == "":
+		return errors.New("missing")
+	case !topicText.MatchString(alias):
+		return fmt.Errorf("%q has characters that are not allowed in a topic name", alias)
+	}
+	return nil
+}
+
+func isHostPort(s string) bool {
+	host, port, err := net.SplitHostPort(s)
+	if err != nil || host == "" || strings.ContainsAny(s, " ,") {
+		return false
+	}
+	n, err := strconv.ParseUint(port, 10, 16)
+	return err == nil && n > 0
+}
+
+// checkSecurity allows only the security settings that are read under a cluster prefix
+// (MirrorClientConfig.CLIENT_CONFIG_DEF), and rejects plaintext secrets.
+func checkSecurity(field string, settings connectrest.Config, bad func(field, format string, args ...any)) {
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		switch value := settings[key]; {
+		case key != "security.protocol" && !strings.HasPrefix(key, "ssl.") && !strings.HasPrefix(key, "sasl."):
+			bad(field, "%s is not a security setting: use only security.protocol, ssl.* and sasl.*", key)
+		case hasSecret(key, value):
+			bad(field, "%s contains a secret: store it where a config provider on the worker can read it, and refer to it as ${file:/path:key}", key)
+		}
+	}
+}
+
+// usualReplicas is the replication factor if there are enough brokers.
+const usualReplicas = 3
+
+func (t Template[_]) replicas() int {
+	if t.TargetBrokers == 0 {
+		return usualReplicas
+	}
+	return min(usualReplicas, t.TargetBrokers)
+}
+
+// setCopyKeys sets the keys that control what is copied, from where and how.
+func (t Template[_]) setCopyKeys(g GeneratedConfig) {
+	const bytesOf = "org.apache.kafka.connect.converters.ByteArrayConverter"
+	g.set("connector.class", mm2config.SourceClass, "only this connector: MirrorCheckpointConnector and MirrorHeartbeatConnector are not deployed")
+	g.set("tasks.max", strconv.Itoa(t.Tasks), "how many tasks share the partitions")
+	g.set(mm2config.KeySourceAlias, t.SourceAlias, "part of every stored offset: never change this alias afterwards")
+	g.set(mm2config.KeyTargetAlias, t.targetAlias(), "must differ from the source alias, or every topic counts as a replication cycle")
+	g.set(mm2config.KeySourceBootstrap, strings.Join(t.SourceBootstrap, ","), "the cluster that records are read from")
+	g.set(mm2config.KeyTargetBootstrap, strings.Join(t.TargetBootstrap, ","), "used only by the admin client; the worker's producer writes the records")
+	t.setTopics(g)
+	if t.Naming == KeepNames {
+		g.set("replication.policy.class", mm2config.PolicyPackage+"IdentityReplicationPolicy", "keeps the names that the old job wrote to; no mirror may copy these topics in the opposite direction")
+	} else {
+		g.set("replication.policy.class", mm2config.PolicyDefault, "prefixes each topic name with the source alias")
+	}
+	g.set("refresh.topics.enabled", "true", "discovers partitions that are added to the source")
+	g.set("refresh.topics.interval.seconds", "60", "discovers new partitions within a minute; the default is ten minutes")
+	g.set("source.consumer.auto.offset.reset", "earliest", "a partition without a stored offset (cutover offset 0, or a new partition) starts at its first record")
+	g.set("source.consumer.isolation.level", string(t.Isolation), "the old job's isolation level; a different level copies more or fewer records")
+	g.set("key.converter", bytesOf, "keys are copied byte for byte")
+	g.set("value.converter", bytesOf, "values are copied byte for byte")
+	g.set("header.converter", bytesOf, "headers are copied byte for byte; the worker's default writes binary headers as base64")
+	g.set("errors.tolerance", "none", "a record that cannot be written fails the task and is not skipped")
+	g.set("replication.factor", strconv.Itoa(t.replicas()), "applies to topics that MirrorMaker 2 creates; create the target topics in advance")
+	g.set("sync.topic.configs.enabled", "false", "the target topics keep their own configs; the sync is enabled by default")
+	g.set("sync.topic.acls.enabled", "false", "ACLs are managed separately; the sync is enabled by default")
+	g.Left["offset.consistency.enabled"] = "no version of MirrorMaker 2 has this key; it exists only in forks"
+	g.Left["transforms"] = "a transform may drop or change records"
+	g.Left["topic.creation.*"] = "the Connect framework would create topics with its own settings"
+	g.Left["source.consumer.group.id"] = "the group's committed offsets would determine where a partition without a stored offset starts"
+}
+
+// setTopics selects the pattern, and each topic that it does not match.
+func (t Template[_]) setTopics(g GeneratedConfig) {
+	var entries []string
+	why := "only the migration's topics"
+	pattern, _ := mm2config.CompileJavaList(t.TopicPattern) // Check has compiled it
+	if t.TopicPattern != "" {
+		entries, why = []string{t.TopicPattern}, "the job's topic pattern, and its other topics"
+	}
+	for _, topic := range t.Topics {
+		if t.TopicPattern == "" || !pattern.Matches(topic) {
+			entries = append(entries, strings.ReplaceAll(topic, ".", `\.`))
+		}
+	}
+	g.set("topics", strings.Join(entries, ","), why+"; each entry is a regex, so dots are escaped")
+}
+
+// byVersion sets the keys that not every version has.
+func (t Template[_]) byVersion(g GeneratedConfig) {
+	const (
+		emit       = "emit.offset-syncs.enabled"
+		heartbeats = "heartbeats.replication.enabled"
+	)
+	if t.Version.AtLeast(3, 9) {
+		g.set(emit, "false", "no offset syncs are written (KIP-1031); do not set any other offset-syncs key")
+	} else {
+		g.set("offset-syncs.topic.location", "target", "versions before 3.9 always write offset syncs; on the source, a missing ACL could stall replication")
+		g.set("offset-syncs.topic.replication.factor", strconv.Itoa(t.replicas()), "at most the number of target brokers; replication stalls if the topic cannot be created")
+		g.Left[emit] = "added in 3.9; older versions silently ignore this key"
+	}
+	if t.Version.AtLeast(4, 0) {
+		g.set(heartbeats, "false", "otherwise heartbeats topics are copied even if they are not selected (KAFKA-17534)")
+	} else {
+		g.Left[heartbeats] = "added in 4.0; older versions always copy heartbeats topics"
+	}
+}
+
+// producer sets the data producer's overrides.
+func (t Template[_]) producer(g GeneratedConfig) {
+	if len(t.ProducerBootstrap) > 0 {
+		g.set(mm2config.KeyProducerBootstrap, strings.Join(t.ProducerBootstrap, ","), "the cluster that records are written to; the worker belongs to another cluster and must allow overrides (connector.client.config.override.policy)")
+	} else {
+		g.Left[mm2config.KeyProducerBootstrap] = "the worker's own cluster is the target"
+	}
+	const size = mm2config.ProducerPrefix + "max.request.size"
+	if t.MaxRequestSize > 0 {
+		g.set(size, strconv.Itoa(t.MaxRequestSize), "must fit the largest source record; a larger record fails the task")
+	} else {
+		g.Left[size] = "Kafka's default of 1 MiB is enough unless the source has larger records"
+	}
+	if t.MaxRequestSize > mm2config.DefaultBufferMemory {
+		g.set(mm2config.KeyBufferMemory, strconv.Itoa(t.MaxRequestSize), "must also fit the largest source record")
+	}
+	if t.Compression != "" {
+		g.set(mm2config.KeyProducerCodec, t.Compression, "MirrorMaker 2 does not keep the source's compression, and the target's max.message.bytes applies to the compressed size")
+	}
+}
