@@ -39,13 +39,7 @@ var sourceSurveyChecks = judges{
 	checkid.SourceStillWritten:       needsMovement(stillWritten),
 	checkid.SourcePartitionsMoved:    needsMovement(partitionsMoved),
 	checkid.SourceHangingTransaction: needsSurroundings(sourceHanging),
-	checkid.SourceRights: needsSurroundingsAndConfig(func(c *Case, s mm2config.Settings, sur *Surroundings, source, _ Cluster, r *Reporter) {
-		side := clusterACLCheck{name: "source", acls: sur.SourceACLs, brokers: sur.SourceBrokers, open: sur.sourceUnreported[keyOpen], statedPrincipal: sur.Principals.Source}
-		side.servers, _ = s.Bootstrap(mm2config.SourceAdmin)
-		side.needed = c.sourcePermissions(s, source)
-		side.needed = append(side.needed, c.workerPermissions(sur, c.Facts.Source)...)
-		side.judge(s, r)
-	}),
+	checkid.SourceRights:             needsSurroundingsAndConfig(sourceRights),
 }
 
 func topicMissing(c *Case, r *Reporter) {

@@ -53,16 +53,7 @@ var targetSurveyChecks = judges{
 	checkid.TargetMinInSyncReplicas:  eachPair(minInSync),
 	checkid.TargetOtherWriters:       otherWriters,
 	checkid.TargetHangingTransaction: needsSurroundings(targetHanging),
-	checkid.TargetRights: needsSurroundingsAndConfig(func(c *Case, s mm2config.Settings, sur *Surroundings, _, target Cluster, r *Reporter) {
-		side := clusterACLCheck{name: "target", acls: sur.TargetACLs, brokers: sur.TargetBrokers, open: sur.targetUnreported[keyOpen], statedPrincipal: sur.Principals.Target}
-		side.servers, _ = s.Bootstrap(mm2config.TargetAdmin)
-		side.needed, side.incomplete = c.targetPermissions(s, sur, target)
-		side.needed = append(side.needed, c.workerPermissions(sur, c.Facts.Target)...)
-		creating := c.leftToCreate()
-		side.needed = append(side.needed, creating...)
-		side.judge(s, r)
-		requireProof(creating, r)
-	}),
+	checkid.TargetRights:             needsSurroundingsAndConfig(targetRights),
 }
 
 // clusters returns both clusters. It returns false if either is unknown, which another check
@@ -116,38 +107,6 @@ func partitionCount(c *Case, r *Reporter) {
 			r.Info(name, "%s has %s, %s on the source has %d: nothing would be copied to the last %d", name, english.Count(t, "partition"), source.Name, s, t-s)
 		}
 	})
-}
-
-// leftToCreate returns the permissions with which MirrorMaker 2 creates the topics and partitions
-// whose absence is waived.
-func (c *Case) leftToCreate() (needed []permission) {
-	waived := func(check, name string) bool {
-		found := offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: name, Acceptable: offsetmap.ByScope}
-		return offsetmap.Blocked(offsetmap.Accept([]offsetmap.Finding{found}, slices.DeleteFunc(slices.Clone(c.Question.Acceptances), func(a offsetmap.Acceptance) bool { return a.Check != check }))) == nil
-	}
-	c.eachTarget(func(source, target Topic, name string) {
-		switch {
-		case absent(target) && waived(checkid.TargetTopicMissing, name):
-			needed = append(needed, onTopic(name, kmsg.ACLOperationCreate, targetAdmin), onTopic(name, kmsg.ACLOperationDescribe, targetAdmin), onTopic(name, kmsg.ACLOperationWrite, dataProducer))
-		case !absent(target) && target.Err == nil && len(target.Partitions) < len(source.Partitions) && waived(checkid.TargetPartitionCount, name):
-			needed = append(needed, onTopic(name, kmsg.ACLOperationAlter, targetAdmin))
-		}
-	})
-	return needed
-}
-
-// requireProof blocks if the ACLs could not be checked at all, although MirrorMaker 2 has to create
-// topics or partitions. Without the ACL, it would stall after the job has stopped.
-func requireProof(creating []permission, r *Reporter) {
-	if !slices.ContainsFunc(r.findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Warn && f.Scope == "" }) {
-		return
-	}
-	for _, need := range creating {
-		reported := slices.ContainsFunc(r.findings, func(f offsetmap.Finding) bool { return f.Scope == need.scope() })
-		if !reported {
-			r.Block(need.scope(), "MirrorMaker 2 needs %s on topic %s to create its missing partitions, and that ACL could not be checked: create the partitions with kafka-topics.sh before the cutover", operations[need.op], need.name)
-		}
-	}
 }
 
 func nameCollision(c *Case, r *Reporter) {

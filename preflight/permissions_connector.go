@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
 )
 
 // An ACL allows one principal some operations on one resource.
@@ -107,11 +110,11 @@ func ConnectRights(n ConnectNeeds) []ACL {
 // principals returns the connector's principals on the source and on the target. If the config does
 // not name the producer's, it is taken to be that of the target admin client.
 func (n ConnectNeeds) principals() (source, target string) {
-	of := func(client clientOf) string {
-		principal, _, _ := client.identify(mm2config.Settings{Config: n.Config}) // empty if it is unknown
+	of := func(client acl.Client) string {
+		principal, _, _ := client.Identify(mm2config.Settings{Config: n.Config}) // empty if it is unknown
 		return principal
 	}
-	return cmp.Or(n.Principals.Source, of(sourceConsumer), UnknownConnectPrincipal), cmp.Or(n.Principals.Target, of(dataProducer), of(targetAdmin), UnknownConnectPrincipal)
+	return cmp.Or(n.Principals.Source, of(acl.SourceConsumer), UnknownConnectPrincipal), cmp.Or(n.Principals.Target, of(acl.DataProducer), of(acl.TargetAdmin), UnknownConnectPrincipal)
 }
 
 // LackingACLs compares the wanted ACLs of one cluster with those that it lists. Each
@@ -128,15 +131,34 @@ func LackingACLs(ctx context.Context, admin Admin, wanted []ACL) ([]ACL, error) 
 	case !known:
 		return nil, err
 	}
-	granted := newACLs(list)
+	granted := acl.New(list)
 	var lacking []ACL
-	for _, acl := range wanted {
-		acl.Operations = slices.DeleteFunc(slices.Clone(acl.Operations), func(op kmsg.ACLOperation) bool {
-			return !granted.permitsPermission(acl.Principal, action{acl.Resource, acl.example(), op}).refusedFromAllHosts()
+	for _, want := range wanted {
+		want.Operations = slices.DeleteFunc(slices.Clone(want.Operations), func(op kmsg.ACLOperation) bool {
+			return !granted.Refuses(want.Principal, acl.Action{Kind: want.Resource, Name: want.example(), Op: op})
 		})
-		if len(acl.Operations) > 0 {
-			lacking = append(lacking, acl)
+		if len(want.Operations) > 0 {
+			lacking = append(lacking, want)
 		}
 	}
 	return lacking, nil
+}
+
+// Principals holds the configured principals of the connector's and the worker's clients,
+// in the form TYPE:NAME, such as User:mm2 (KafkaPrincipal). If a field is empty, the
+// principal is derived from the connector's config, if possible.
+type Principals struct {
+	Source, Target string
+}
+
+// Check returns an error for a principal that has no type or no name.
+func (p Principals) Check() error {
+	var errs []error
+	for _, one := range []struct{ side, name string }{{"source", p.Source}, {"target", p.Target}} {
+		kind, name, found := strings.Cut(one.name, ":")
+		if one.name != "" && (!found || kind == "" || name == "") {
+			errs = append(errs, fmt.Errorf("the principal on the %s is %q, which is not TYPE:NAME, such as User:mm2", one.side, one.name))
+		}
+	}
+	return errors.Join(errs...)
 }

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
 )
 
 func measuredPartitions(n int) map[offsetmap.TopicPartition]offsetmap.Measured {
@@ -24,7 +24,7 @@ func measuredPartitions(n int) map[offsetmap.TopicPartition]offsetmap.Measured {
 // Offset syncs need ACLs only on the cluster where they are written. They need none if they
 // are disabled, which is possible since 3.9.
 func TestOffsetSyncsACLsAreCheckedOnTheClusterOfTheTopic(t *testing.T) {
-	admin, producer := clientOf{what: "admin"}, clientOf{what: "producer"}
+	admin, producer := acl.SourceAdmin, acl.SourceProducer
 	with := func(version string, config connectrest.Config) *Case {
 		return &Case{
 			policy: offsetmap.Known(mm2config.Policy{SourceAlias: "source", TargetAlias: "target", Separator: ".", InternalSeparator: "."}),
@@ -55,87 +55,10 @@ func TestOffsetSyncsACLsAreCheckedOnTheClusterOfTheTopic(t *testing.T) {
 	} {
 		var topics []string
 		for _, right := range c.of.offsetSyncPermissions(mm2config.Settings{Config: c.set}, c.side, Cluster{}, admin, producer) {
-			topics = append(topics, right.name)
+			topics = append(topics, right.Name)
 		}
 		if c.want == "" && topics != nil || c.want != "" && (len(topics) == 0 || topics[0] != c.want) {
 			t.Errorf("%s: rights on %q, want %q", name, topics, c.want)
-		}
-	}
-}
-
-func TestAClusterACLOnlyAllowsCreatingTopics(t *testing.T) {
-	allow := func(op kmsg.ACLOperation) *acls {
-		return newACLs([]kadm.DescribedACL{{
-			Principal: "User:me", Host: "*", Type: kmsg.ACLResourceTypeCluster, Name: "kafka-cluster", Pattern: kadm.ACLPatternLiteral,
-			Operation: op, Permission: kmsg.ACLPermissionTypeAllow,
-		}})
-	}
-	topic := func(op kmsg.ACLOperation) action { return action{kmsg.ACLResourceTypeTopic, "orders", op} }
-	if p := allow(kmsg.ACLOperationCreate).permitsPermission("User:me", topic(kmsg.ACLOperationCreate)); !p.allowedFromAllHosts() {
-		t.Errorf("create: %+v", p)
-	}
-	if p := allow(kmsg.ACLOperationDescribe).permitsPermission("User:me", topic(kmsg.ACLOperationDescribe)); !p.refusedFromAllHosts() {
-		t.Errorf("describe: %+v", p)
-	}
-	group := action{kmsg.ACLResourceTypeGroup, "g", kmsg.ACLOperationCreate}
-	if p := allow(kmsg.ACLOperationCreate).permitsPermission("User:me", group); !p.refusedFromAllHosts() {
-		t.Errorf("create of a group: %+v", p)
-	}
-}
-
-func TestThreeMissingACLsAreListed(t *testing.T) {
-	on := clusterACLCheck{name: "source"}
-	lacking := func(n int, p permit) (all []missingPermissions) {
-		for range n {
-			all = append(all, missingPermissions{permission: onTopic("orders", kmsg.ACLOperationRead, clientOf{}), principal: "User:me", permit: p, ops: []kmsg.ACLOperation{kmsg.ACLOperationRead}, clients: []string{"consumer"}})
-		}
-		return all
-	}
-	text := func(n int, p permit, open bool) string {
-		r := Reporter{check: Check{ID: "a/b", Acceptable: offsetmap.Exact}}
-		on.open = open
-		on.report("User:me", false, lacking(n, p), &r)
-		return r.findings[0].Detail
-	}
-	refusedAll := permit{refused: []string{aclAny}}
-	for n, more := range map[int]string{1: "", 3: "", 4: "and the same for 1 more resource", 5: "and the same for 2 more resources"} {
-		got := text(n, refusedAll, false)
-		if strings.Count(got, "is not granted by any ACL") != min(n, 3) || strings.Contains(got, "more resource") != (more != "") || !strings.HasSuffix(got, more) {
-			t.Errorf("%d: %s", n, got)
-		}
-	}
-	// allow.everyone.if.no.acl.found applies only to resources without any ACL.
-	if got := text(1, refusedAll, true); strings.Contains(got, "the resource has no ACL") {
-		t.Errorf("an ACL of somebody else is on it: %s", got)
-	}
-	if got := text(1, permit{refused: []string{aclAny}, bare: true}, true); !strings.Contains(got, "the resource has no ACL") {
-		t.Errorf("the resource has no ACL: %s", got)
-	}
-}
-
-func TestACommandNamesTheServersWhereTheyAreKnown(t *testing.T) {
-	for servers, want := range map[string]string{"": "<SOURCE>", "${env:SERVERS}": "<SOURCE>", "kafka:9092": "kafka:9092"} {
-		on := clusterACLCheck{name: "source", servers: servers}
-		if got := on.line("--add", nil, nil, kmsg.ACLResourceTypeTopic, "t", kadm.ACLPatternLiteral); !strings.Contains(got, "--bootstrap-server "+want+" ") {
-			t.Errorf("%q: %s", servers, got)
-		}
-	}
-}
-
-func TestACLsAreReadIfAPermissionMayBeNeeded(t *testing.T) {
-	known := offsetmap.Known([]kadm.DescribedACL{})
-	for name, c := range map[string]struct {
-		on    clusterACLCheck
-		asked bool
-	}{
-		"nothing":                     {clusterACLCheck{name: "source", acls: known}, false},
-		"nothing that would be known": {clusterACLCheck{name: "source", acls: known, incomplete: errors.New("not read")}, true},
-		"something":                   {clusterACLCheck{name: "source", acls: known, needed: []permission{onTopic("orders", kmsg.ACLOperationRead, clientOf{})}}, true},
-	} {
-		r := Reporter{check: Check{ID: "a/b", Acceptable: offsetmap.Exact}}
-		c.on.judge(mm2config.Settings{}, &r)
-		if r.skipped == c.asked {
-			t.Errorf("%s: asked %v, want %v", name, !r.skipped, c.asked)
 		}
 	}
 }
@@ -155,64 +78,6 @@ func TestWhatIsAroundTheConfigNeedsTheConnectorAndBothClusters(t *testing.T) {
 		})(c, &r)
 		if !r.skipped {
 			t.Errorf("%s: it was asked", name)
-		}
-	}
-}
-
-func TestAStatedPrincipalWinsOverWhatTheConfigSays(t *testing.T) {
-	plain := connectrest.Config{}
-	tls := connectrest.Config{"source.cluster.security.protocol": "SSL"}
-	for name, c := range map[string]struct {
-		stated     string
-		config     connectrest.Config
-		user, from string
-		failed     bool
-	}{
-		"nothing stated":         {"", plain, aclAnonymous, "security.protocol PLAINTEXT", false},
-		"nothing stated or read": {"", tls, "", "", true},
-		"stated as it is read":   {aclAnonymous, plain, aclAnonymous, "as configured", false},
-		"stated otherwise":       {"User:you", plain, "User:you", "as configured; security.protocol PLAINTEXT says " + aclAnonymous, false},
-		"stated, and not read":   {"User:you", tls, "User:you", "as configured", false},
-	} {
-		user, from, err := clusterACLCheck{statedPrincipal: c.stated}.principal(sourceConsumer, mm2config.Settings{Config: c.config})
-		if user != c.user || from != c.from || (err != nil) != c.failed {
-			t.Errorf("%s: %q, %q, %v; want %q, %q", name, user, from, err, c.user, c.from)
-		}
-	}
-}
-
-// Problems that one kafka-acls.sh command fixes are reported once.
-func TestACLsThatOneCommandGrantsAreReportedTogether(t *testing.T) {
-	read, write := onTopic("orders", kmsg.ACLOperationRead, clientOf{what: "consumer"}), onTopic("orders", kmsg.ACLOperationWrite, clientOf{what: "producer"})
-	deny := func(host string) permit {
-		return permit{refused: []string{aclAny}, deny: &kadm.DescribedACL{Principal: "User:me", Host: host}}
-	}
-	refusedAll := permit{refused: []string{aclAny}}
-	type one struct {
-		need              permission
-		describeProducers string
-		p                 permit
-	}
-	for name, c := range map[string]struct {
-		all  []one
-		want int
-	}{
-		"two operations":              {[]one{{read, "User:me", refusedAll}, {write, "User:me", refusedAll}}, 1},
-		"by the same denial":          {[]one{{read, "User:me", deny("*")}, {write, "User:me", deny("*")}}, 1},
-		"by two denials":              {[]one{{read, "User:me", deny("*")}, {write, "User:me", deny("h")}}, 2},
-		"one is denied":               {[]one{{read, "User:me", deny("*")}, {write, "User:me", refusedAll}}, 2},
-		"the other one is denied":     {[]one{{read, "User:me", refusedAll}, {write, "User:me", deny("*")}}, 2},
-		"of two principals":           {[]one{{read, "User:me", refusedAll}, {write, "User:you", refusedAll}}, 2},
-		"on two topics":               {[]one{{read, "User:me", refusedAll}, {onTopic("payments", kmsg.ACLOperationRead, clientOf{}), "User:me", refusedAll}}, 2},
-		"one depends on the host":     {[]one{{read, "User:me", refusedAll}, {write, "User:me", permit{allowed: []string{"h"}, refused: []string{aclAny}}}}, 2},
-		"the same operation, by both": {[]one{{read, "User:me", refusedAll}, {read, "User:me", refusedAll}}, 1},
-	} {
-		var all []missingPermissions
-		for _, one := range c.all {
-			all = clusterACLCheck{}.add(all, one.need, one.describeProducers, one.p)
-		}
-		if len(all) != c.want {
-			t.Errorf("%s: %d lines, want %d: %+v", name, len(all), c.want, all)
 		}
 	}
 }
@@ -244,7 +109,7 @@ func TestTargetACLsAreCheckedForExistingTopics(t *testing.T) {
 		}
 		var names []string
 		for _, r := range permissions {
-			names = append(names, r.name)
+			names = append(names, r.Name)
 		}
 		if got := strings.Join(names, "+"); got != c.want {
 			t.Errorf("%s: rights on %s, want %s", name, got, c.want)
@@ -266,5 +131,24 @@ func TestConnectorsTasksAreAtLeastOneAndAtMostThePartitions(t *testing.T) {
 	}
 	if got := (&Case{}).tasks(mm2config.Settings{Config: connectrest.Config{"tasks.max": "5"}}); got != 1 {
 		t.Errorf("no partition: %d, want 1", got)
+	}
+}
+
+func TestAStatedPrincipalHasTypeAndName(t *testing.T) {
+	t.Parallel()
+	for p, want := range map[Principals]string{
+		{}: "", {Source: "User:mm2", Target: "User:CN=mm2,O=x"}: "",
+		{Source: "mm2"}:     `the principal on the source is "mm2", which is not TYPE:NAME, such as User:mm2`,
+		{Target: ":mm2"}:    `the principal on the target is ":mm2", which is not TYPE:NAME, such as User:mm2`,
+		{Target: "User:"}:   `the principal on the target is "User:", which is not TYPE:NAME, such as User:mm2`,
+		{Target: "User:\n"}: "",
+	} {
+		got := ""
+		if err := p.Check(); err != nil {
+			got = err.Error()
+		}
+		if d := cmp.Diff(want, got); d != "" {
+			t.Errorf("%+v: %s", p, d)
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
 )
 
 // ToolNeeds lists the resources that flinkmm2's own Kafka clients access. [ConnectNeeds] is
@@ -52,7 +53,7 @@ func ToolRights(n ToolNeeds) (source, target []ToolRight) {
 	const read, describe, configs = kmsg.ACLOperationRead, kmsg.ACLOperationDescribe, kmsg.ACLOperationDescribeConfigs
 	everywhere := []ToolRight{
 		{Resource: kmsg.ACLResourceTypeCluster, Name: "kafka-cluster", Operations: []kmsg.ACLOperation{describe, configs}, For: "ACLs, log dirs, groups and broker configs"},
-		{Resource: kmsg.ACLResourceTypeTransactionalId, Name: aclAny, Operations: []kmsg.ACLOperation{describe}, For: "open transactions"},
+		{Resource: kmsg.ACLResourceTypeTransactionalId, Name: acl.Any, Operations: []kmsg.ACLOperation{describe}, For: "open transactions"},
 	}
 	topic := func(name string) ToolRight {
 		return ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: name, Operations: []kmsg.ACLOperation{describe, read, configs}, For: "offsets, retention, and records for the delivery check and the proof"}
@@ -76,7 +77,7 @@ func ToolRights(n ToolNeeds) (source, target []ToolRight) {
 			ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: n.Group, Operations: []kmsg.ACLOperation{describe}, For: "the Flink job's committed offsets"},
 			ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: n.Group, Operations: []kmsg.ACLOperation{read}, For: "committing the rollback offsets", Only: "a rollback to the group"})
 	}
-	target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: aclAny, Operations: []kmsg.ACLOperation{describe}, For: "the workers' group, and the check that no group's offsets were synchronized"})
+	target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: acl.Any, Operations: []kmsg.ACLOperation{describe}, For: "the workers' group, and the check that no group's offsets were synchronized"})
 	for _, name := range sortedUnique(n.ConnectTopics) {
 		target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: name, Operations: []kmsg.ACLOperation{describe, configs}, For: "the configs of the workers' internal topics"},
 			ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: name, Operations: []kmsg.ACLOperation{kmsg.ACLOperationCreate}, For: "creating the topic if it is missing", Only: "flinkmm2 topics --create"})
@@ -89,14 +90,14 @@ func ToolRights(n ToolNeeds) (source, target []ToolRight) {
 
 // topicsWith returns a right on all topics with the prefix, without operations.
 func topicsWith(prefix, purpose string) ToolRight {
-	return ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: cmp.Or(prefix, aclAny), Prefixed: prefix != "", For: purpose}
+	return ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: cmp.Or(prefix, acl.Any), Prefixed: prefix != "", For: purpose}
 }
 
 // example returns a name that the right applies to. For a prefix or all topics, no literal ACL is
 // likely to have it.
 func (r ToolRight) example() string {
-	if r.Prefixed || r.Name == aclAny && r.Resource == kmsg.ACLResourceTypeTopic {
-		return strings.TrimPrefix(r.Name, aclAny) + "any-later-name"
+	if r.Prefixed || r.Name == acl.Any && r.Resource == kmsg.ACLResourceTypeTopic {
+		return strings.TrimPrefix(r.Name, acl.Any) + "any-later-name"
 	}
 	return r.Name
 }
@@ -108,9 +109,9 @@ const unknownConnectGroup = "<CONNECT-GROUP>"
 func (r ToolRight) String() string {
 	ops := make([]string, len(r.Operations))
 	for i, op := range r.Operations {
-		ops[i] = operations[op]
+		ops[i] = acl.Operations[op]
 	}
-	text := strings.Join(ops, " and ") + " on " + permission{action: action{kind: r.Resource, name: r.Name}}.scope()
+	text := strings.Join(ops, " and ") + " on " + acl.Scope(r.Resource, r.Name)
 	if r.Prefixed {
 		text += "*"
 	}
@@ -125,7 +126,7 @@ func (r ToolRight) Allow(side, principal string) string {
 	if r.Prefixed {
 		pattern = kadm.ACLPatternPrefixed
 	}
-	line := clusterACLCheck{name: side}.line("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, pattern)
+	line := acl.Audit{Side: side}.Command("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, pattern)
 	for _, word := range []string{principal, r.Name} { // a placeholder is not quoted, so that a shell does not run the command
 		if rest := remedy.Placeholder.ReplaceAllString(word, "x"); rest != word && escape.Argument(rest) == rest {
 			line = strings.ReplaceAll(line, escape.Argument(word), word)
@@ -140,7 +141,13 @@ func (r ToolRight) Allow(side, principal string) string {
 // on placeholder names, and on transactional ids, unless the brokers refuse to describe
 // the id.
 func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions []ToolRight) (lacking, unseen []ToolRight, err error) {
-	topics, err := topicOperations(ctx, brokers, permissions)
+	var names []string
+	for _, r := range permissions {
+		if r.Resource == kmsg.ACLResourceTypeTopic {
+			names = append(names, r.example())
+		}
+	}
+	topics, err := acl.OnTopics(ctx, brokers, names)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -151,11 +158,11 @@ func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions 
 		case r.Resource == kmsg.ACLResourceTypeTopic:
 			has, known = topics[r.example()]
 		case r.Resource == kmsg.ACLResourceTypeCluster:
-			has, known, err = clusterOperations(ctx, brokers)
+			has, known, err = acl.OnCluster(ctx, brokers)
 		case r.Resource == kmsg.ACLResourceTypeGroup && !remedy.Placeholder.MatchString(r.Name):
-			has, known, err = groupOperations(ctx, brokers, r.Name)
-		case r.Resource == kmsg.ACLResourceTypeTransactionalId && r.Name != aclAny:
-			known, err = refusesTransactional(ctx, brokers, r.Name)
+			has, known, err = acl.OnGroup(ctx, brokers, r.Name)
+		case r.Resource == kmsg.ACLResourceTypeTransactionalId && r.Name != acl.Any:
+			known, err = acl.RefusesTransactional(ctx, brokers, r.Name)
 		default:
 			known = false
 		}
@@ -172,97 +179,6 @@ func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions 
 		}
 	}
 	return lacking, unseen, nil
-}
-
-// operationsOmitted is the value of authorized operations that were not requested, or from brokers before 2.3.
-const operationsOmitted = -1 << 31
-
-func topicOperations(ctx context.Context, brokers kmsg.Requestor, permissions []ToolRight) (map[string]int32, error) {
-	req := kmsg.NewPtrMetadataRequest()
-	req.IncludeTopicAuthorizedOperations = true
-	for _, r := range permissions {
-		if r.Resource == kmsg.ACLResourceTypeTopic {
-			one := kmsg.NewMetadataRequestTopic()
-			one.Topic = new(r.example())
-			req.Topics = append(req.Topics, one)
-		}
-	}
-	out := map[string]int32{}
-	if len(req.Topics) == 0 { // without topics, brokers would return all of them
-		return out, nil
-	}
-	resp, err := req.RequestWith(ctx, brokers)
-	if err != nil {
-		return nil, err
-	}
-	for _, t := range resp.Topics {
-		switch {
-		case t.Topic == nil:
-		case t.ErrorCode == kerr.TopicAuthorizationFailed.Code:
-			out[*t.Topic] = 0
-		case t.ErrorCode == 0 && t.AuthorizedOperations != operationsOmitted:
-			out[*t.Topic] = t.AuthorizedOperations
-		}
-	}
-	return out, nil
-}
-
-func clusterOperations(ctx context.Context, brokers kmsg.Requestor) (has int32, known bool, err error) {
-	req := kmsg.NewPtrDescribeClusterRequest()
-	req.IncludeClusterAuthorizedOperations = true
-	resp, err := req.RequestWith(ctx, brokers)
-	if err != nil {
-		return 0, false, err
-	}
-	if resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code {
-		return 0, true, nil
-	}
-	return resp.ClusterAuthorizedOperations, resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations != operationsOmitted, nil
-}
-
-// refusesTransactional reports whether brokers refuse to describe a transactional id.
-func refusesTransactional(ctx context.Context, brokers kmsg.Requestor, id string) (bool, error) {
-	req := kmsg.NewPtrDescribeTransactionsRequest()
-	req.TransactionalIDs = []string{id}
-	resp, err := req.RequestWith(ctx, brokers)
-	switch {
-	case errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
-		return true, nil
-	case errors.Is(err, kerr.CoordinatorNotAvailable):
-		// A cluster that never had a transaction returns this, after it has checked the ACL.
-		return false, nil
-	case err != nil:
-		return false, err
-	}
-	for _, t := range resp.TransactionStates {
-		if t.ErrorCode == kerr.TransactionalIDAuthorizationFailed.Code {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-func groupOperations(ctx context.Context, brokers kmsg.Requestor, group string) (has int32, known bool, err error) {
-	req := kmsg.NewPtrDescribeGroupsRequest()
-	req.Groups, req.IncludeAuthorizedOperations = []string{group}, true
-	resp, err := req.RequestWith(ctx, brokers)
-	switch {
-	case errors.Is(err, kerr.GroupAuthorizationFailed): // from the search for the coordinator
-		return 0, true, nil
-	case errors.Is(err, kerr.CoordinatorNotAvailable): // a cluster that never had a group
-		return 0, false, nil
-	case err != nil:
-		return 0, false, err
-	}
-	for _, g := range resp.Groups {
-		switch {
-		case g.ErrorCode == kerr.GroupAuthorizationFailed.Code:
-			return 0, true, nil
-		case g.ErrorCode == 0 && g.AuthorizedOperations != operationsOmitted:
-			return g.AuthorizedOperations, true, nil
-		}
-	}
-	return 0, false, nil
 }
 
 // deniedOperations holds the operations that the proof needs and this client is denied, by topic.
@@ -300,7 +216,7 @@ func deniedForProof(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster],
 // records and configs, so a waiver would start a migration that can never be proven.
 func reportUnprovable(side string, denied deniedOperations, r *Reporter) {
 	for _, topic := range slices.Sorted(maps.Keys(denied)) {
-		acl := ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: topic, Operations: denied[topic]}
-		r.Block(topic, "this client is denied access (TOPIC_AUTHORIZATION_FAILED), and the copy cannot be proven without %s; grant the ACL with %s", acl, acl.Allow(side, ""))
+		right := ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: topic, Operations: denied[topic]}
+		r.Block(topic, "this client is denied access (TOPIC_AUTHORIZATION_FAILED), and the copy cannot be proven without %s; grant the ACL with %s", right, right.Allow(side, ""))
 	}
 }

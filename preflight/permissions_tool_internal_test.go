@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
 )
 
 // authorizing simulates brokers that answer one kind of request with an error code and the
@@ -69,7 +72,7 @@ func TestARightIsLackingOnlyWhereBrokersSaySo(t *testing.T) {
 	} {
 		ask(authorizing{key: c.key, code: c.refusal.Code}, kind, "a", "[READ DESCRIBE]")
 		ask(authorizing{key: c.key, code: kerr.UnknownServerError.Code}, kind, "a", "unseen")
-		ask(authorizing{key: c.key, allowed: operationsOmitted}, kind, "a", "unseen")
+		ask(authorizing{key: c.key, allowed: math.MinInt32}, kind, "a", "unseen")
 		ask(authorizing{key: c.key, err: errors.New("down")}, kind, "a", "down")
 		if kind != kmsg.ACLResourceTypeTransactionalId { // brokers report no authorized operations for transactional ids
 			ask(authorizing{key: c.key, allowed: 1 << describe}, kind, "a", "[READ]")
@@ -78,5 +81,5 @@ func TestARightIsLackingOnlyWhereBrokersSaySo(t *testing.T) {
 	}
 	ask(authorizing{key: kmsg.DescribeTransactions, err: kerr.CoordinatorNotAvailable}, kmsg.ACLResourceTypeTransactionalId, "a", "unseen")
 	ask(authorizing{}, kmsg.ACLResourceTypeGroup, "<GROUP>", "unseen")
-	ask(authorizing{}, kmsg.ACLResourceTypeTransactionalId, aclAny, "unseen")
+	ask(authorizing{}, kmsg.ACLResourceTypeTransactionalId, acl.Any, "unseen")
 }

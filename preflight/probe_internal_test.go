@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
 )
 
 // restrictedAdmin simulates brokers that hide some settings and groups.
@@ -121,7 +122,7 @@ func TestOnlyTimestampsThatASettingNeedsAreQueried(t *testing.T) {
 func TestAGroupIsNeededWhereTheConsumerHasOne(t *testing.T) {
 	for group, want := range map[string]bool{"": false, "${env:G}": false, "g": true} {
 		permissions := (&Case{}).sourcePermissions(mm2config.Settings{Config: connectrest.Config{"consumer.group.id": group}}, Cluster{})
-		if got := slices.ContainsFunc(permissions, func(r permission) bool { return r.by.what == sourceConsumer.what }); got != want {
+		if got := slices.ContainsFunc(permissions, func(r acl.Permission) bool { return r.By == acl.SourceConsumer }); got != want {
 			t.Errorf("%q: %v", group, permissions)
 		}
 	}

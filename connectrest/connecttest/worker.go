@@ -105,6 +105,7 @@ func NewWorker(ctx context.Context, bootstrap []string, opts ...Option) (*Worker
 		connectors: make(map[string]*connector),
 		changed:    make(chan struct{}),
 	}
+	var err error
 	if w.clusterID, err = o.clusterID(ctx, w.bootstrap); err != nil {
 		return nil, fmt.Errorf("start a connect worker: read the cluster id from %s: %w", w.bootstrap, err)
 	}

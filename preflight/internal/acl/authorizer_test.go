@@ -1,11 +1,10 @@
-package preflight
+package acl
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
@@ -28,10 +27,10 @@ func one(permission kmsg.ACLPermissionType, principal, host string, op kmsg.ACLO
 func TestACLsPermitWhatKafkasAuthorizersPermit(t *testing.T) {
 	t.Parallel()
 	const me, read, describe, write = "User:mm2", kadm.OpRead, kadm.OpDescribe, kadm.OpWrite
-	orders := func(op kmsg.ACLOperation) action { return action{topicACL, "orders", op} }
+	orders := func(op kmsg.ACLOperation) Action { return Action{topicACL, "orders", op} }
 	for name, c := range map[string]struct {
 		acls             []kadm.DescribedACL
-		do               action
+		do               Action
 		allowed, refused string
 		bare             bool
 	}{
@@ -62,11 +61,11 @@ func TestACLsPermitWhatKafkasAuthorizersPermit(t *testing.T) {
 		"from one host, denied from another":          {[]kadm.DescribedACL{one(allow, me, "10.0.0.1", read, literal, "orders"), one(deny, me, "10.0.0.2", read, literal, "orders")}, orders(read), "10.0.0.1", "* 10.0.0.2", false},
 		"from one host, for which another one denies": {[]kadm.DescribedACL{one(allow, me, "10.0.0.1", read, literal, "orders"), one(deny, me, "10.0.0.1", read, prefixed, "")}, orders(read), "", "* 10.0.0.1", false},
 	} {
-		p := newACLs(c.acls).permits(me, c.do)
-		if got := strings.Join(p.allowed, " "); got != c.allowed {
+		p := New(c.acls).Permits(me, c.do)
+		if got := strings.Join(p.Allowed, " "); got != c.allowed {
 			t.Errorf("%s: allowed from %q, want %q", name, got, c.allowed)
 		}
-		if got := strings.Join(p.refused, " "); got != c.refused {
+		if got := strings.Join(p.Refused, " "); got != c.refused {
 			t.Errorf("%s: refused from %q, want %q", name, got, c.refused)
 		}
 		if p.bare != c.bare {
@@ -76,23 +75,23 @@ func TestACLsPermitWhatKafkasAuthorizersPermit(t *testing.T) {
 }
 
 // authorize is StandardAuthorizer's decision, ACL by ACL, for one host.
-func authorize(all []kadm.DescribedACL, principal, host string, do action) bool {
+func authorize(all []kadm.DescribedACL, principal, host string, do Action) bool {
 	implied := map[kmsg.ACLOperation][]kmsg.ACLOperation{
 		kadm.OpDescribe:        {kadm.OpDescribe, kadm.OpRead, kadm.OpWrite, kadm.OpDelete, kadm.OpAlter},
 		kadm.OpDescribeConfigs: {kadm.OpDescribeConfigs, kadm.OpAlterConfigs},
 	}
 	allowed := false
 	for _, a := range all {
-		onName := a.Pattern == literal && (a.Name == do.name || a.Name == "*") || a.Pattern == prefixed && len(a.Name) <= len(do.name) && do.name[:len(a.Name)] == a.Name
-		if a.Type != do.kind || !onName || a.Principal != principal && a.Principal != "User:*" || a.Host != "*" && a.Host != host {
+		onName := a.Pattern == literal && (a.Name == do.Name || a.Name == "*") || a.Pattern == prefixed && len(a.Name) <= len(do.Name) && do.Name[:len(a.Name)] == a.Name
+		if a.Type != do.Kind || !onName || a.Principal != principal && a.Principal != "User:*" || a.Host != "*" && a.Host != host {
 			continue
 		}
 		switch {
 		case a.Permission == deny:
-			if a.Operation == do.op || a.Operation == kadm.OpAll {
+			if a.Operation == do.Op || a.Operation == kadm.OpAll {
 				return false
 			}
-		case a.Operation == do.op || a.Operation == kadm.OpAll || slices.Contains(implied[do.op], a.Operation):
+		case a.Operation == do.Op || a.Operation == kadm.OpAll || slices.Contains(implied[do.Op], a.Operation):
 			allowed = true
 		}
 	}
@@ -114,15 +113,15 @@ func TestACLsPermitAsOneByOneForEveryHost(t *testing.T) {
 				Operation: ops.Draw(t, "operation"), Permission: rapid.SampledFrom([]kmsg.ACLPermissionType{allow, deny}).Draw(t, "permission"),
 			})
 		}
-		do := action{kinds.Draw(t, "of kind"), rapid.SampledFrom([]string{"a", "ab", "abc", "abcd", "b", "c"}).Draw(t, "of name"), ops.Filter(func(op kmsg.ACLOperation) bool { return op != kadm.OpAll }).Draw(t, "do")}
-		p := newACLs(all).permits("User:me", do)
+		do := Action{kinds.Draw(t, "of kind"), rapid.SampledFrom([]string{"a", "ab", "abc", "abcd", "b", "c"}).Draw(t, "of name"), ops.Filter(func(op kmsg.ACLOperation) bool { return op != kadm.OpAll }).Draw(t, "do")}
+		p := New(all).Permits("User:me", do)
 		for _, host := range []string{"1", "2", "3"} { // no ACL names the last
 			at := host
-			if !slices.Contains(p.allowed, host) && !slices.Contains(p.refused, host) {
-				at = aclAny
+			if !slices.Contains(p.Allowed, host) && !slices.Contains(p.Refused, host) {
+				at = Any
 			}
 			want := authorize(all, "User:me", host, do)
-			if got := slices.Contains(p.allowed, at); got != want || slices.Contains(p.refused, at) == got {
+			if got := slices.Contains(p.Allowed, at); got != want || slices.Contains(p.Refused, at) == got {
 				t.Fatalf("from %s it is %t, want %t: %+v", host, got, want, p)
 			}
 		}
@@ -136,39 +135,39 @@ func TestAClientsPrincipalComesFromItsConfig(t *testing.T) {
 	t.Parallel()
 	const jaas, plain = "org.apache.kafka.common.security.plain.PlainLoginModule required ", `username="mm2" password="secret";`
 	for name, c := range map[string]struct {
-		of     clientOf
+		of     Client
 		config map[string]string
 		want   string // the principal, or what the error says
 	}{
-		"no login":                       {sourceConsumer, nil, "User:ANONYMOUS"},
-		"plaintext by name":              {targetAdmin, map[string]string{"target.cluster.security.protocol": "plaintext"}, "User:ANONYMOUS"},
-		"a line that is not used":        {sourceConsumer, map[string]string{"source.cluster.sasl.jaas.config": jaas + plain}, "User:ANONYMOUS"},
-		"a certificate":                  {sourceConsumer, map[string]string{"source.cluster.security.protocol": "SSL"}, "source.cluster.security.protocol is SSL, so the principal comes from the client certificate"},
-		"PLAIN":                          {sourceConsumer, map[string]string{"source.cluster.security.protocol": "SASL_SSL", "source.cluster.sasl.mechanism": "PLAIN", "source.cluster.sasl.jaas.config": jaas + plain}, "User:mm2"},
-		"the consumer's own":             {sourceConsumer, map[string]string{"source.cluster.security.protocol": "SASL_SSL", "source.cluster.sasl.mechanism": "PLAIN", "source.cluster.sasl.jaas.config": jaas + plain, "source.consumer.sasl.jaas.config": jaas + `username=reader password=x;`}, "User:reader"},
-		"not the consumer's":             {sourceAdmin, map[string]string{"source.cluster.security.protocol": "SASL_SSL", "source.cluster.sasl.mechanism": "PLAIN", "source.cluster.sasl.jaas.config": jaas + plain, "source.consumer.sasl.jaas.config": jaas + `username=reader password=x;`}, "User:mm2"},
-		"SCRAM":                          {targetAdmin, map[string]string{"admin.security.protocol": "SASL_PLAINTEXT", "admin.sasl.mechanism": "scram-sha-512", "admin.sasl.jaas.config": "ScramLoginModule required password=\"a=b;\" username='m\\'m 2';"}, "User:m'm 2"},
-		"a token":                        {targetAdmin, map[string]string{"admin.security.protocol": "SASL_PLAINTEXT", "admin.sasl.mechanism": "SCRAM-SHA-512", "admin.sasl.jaas.config": `ScramLoginModule required username="id" password="x" tokenauth="true";`}, "delegation token"},
-		"Kerberos by default":            {targetAdmin, map[string]string{"admin.security.protocol": "SASL_PLAINTEXT", "admin.sasl.jaas.config": jaas + plain}, "GSSAPI"},
-		"another mechanism":              {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "OAUTHBEARER", "admin.sasl.jaas.config": jaas + plain}, "admin.sasl.mechanism is OAUTHBEARER"},
-		"no line":                        {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN"}, "sasl.jaas.config is not set"},
-		"a password by reference":        {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="mm2" password="${file:/run/s:p}";`}, "User:mm2"},
-		"a user by reference":            {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="${env:U}" password="x";`}, "refers to a config provider"},
-		"the whole line by reference":    {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": "${file:/run/s:jaas}"}, `does not end with ";"`},
-		"the protocol by reference":      {targetAdmin, map[string]string{"admin.security.protocol": "${env:P}"}, "refers to a config provider"},
-		"a redacted line":                {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": "<secret>"}, "redacted"},
-		"another module":                 {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": `com.example.Login required username="mm2";`}, "neither PlainLoginModule"},
-		"no username":                    {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `password="x";`}, "no username"},
-		"an open quote":                  {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="mm2`}, "a quote is not closed"},
-		"no key and value":               {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username "mm2" "x";`}, `KEY="VALUE"`},
-		"the worker's producer":          {dataProducer, map[string]string{"target.cluster.security.protocol": "PLAINTEXT"}, "no API shows"},
-		"a producer with a line":         {dataProducer, map[string]string{"producer.override.sasl.jaas.config": jaas + plain}, "User:mm2"},
-		"a producer with a protocol":     {dataProducer, map[string]string{"producer.override.security.protocol": "SASL_SSL"}, "no API shows"},
-		"a producer without a login":     {dataProducer, map[string]string{"producer.override.security.protocol": "PLAINTEXT"}, "User:ANONYMOUS"},
-		"the worker":                     {workerClient, map[string]string{"security.protocol": "PLAINTEXT"}, "no API shows"},
-		"a name with what a shell takes": {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="$(id)";`}, "User:$(id)"},
+		"no login":                       {SourceConsumer, nil, "User:ANONYMOUS"},
+		"plaintext by name":              {TargetAdmin, map[string]string{"target.cluster.security.protocol": "plaintext"}, "User:ANONYMOUS"},
+		"a line that is not used":        {SourceConsumer, map[string]string{"source.cluster.sasl.jaas.config": jaas + plain}, "User:ANONYMOUS"},
+		"a certificate":                  {SourceConsumer, map[string]string{"source.cluster.security.protocol": "SSL"}, "source.cluster.security.protocol is SSL, so the principal comes from the client certificate"},
+		"PLAIN":                          {SourceConsumer, map[string]string{"source.cluster.security.protocol": "SASL_SSL", "source.cluster.sasl.mechanism": "PLAIN", "source.cluster.sasl.jaas.config": jaas + plain}, "User:mm2"},
+		"the consumer's own":             {SourceConsumer, map[string]string{"source.cluster.security.protocol": "SASL_SSL", "source.cluster.sasl.mechanism": "PLAIN", "source.cluster.sasl.jaas.config": jaas + plain, "source.consumer.sasl.jaas.config": jaas + `username=reader password=x;`}, "User:reader"},
+		"not the consumer's":             {SourceAdmin, map[string]string{"source.cluster.security.protocol": "SASL_SSL", "source.cluster.sasl.mechanism": "PLAIN", "source.cluster.sasl.jaas.config": jaas + plain, "source.consumer.sasl.jaas.config": jaas + `username=reader password=x;`}, "User:mm2"},
+		"SCRAM":                          {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_PLAINTEXT", "admin.sasl.mechanism": "scram-sha-512", "admin.sasl.jaas.config": "ScramLoginModule required password=\"a=b;\" username='m\\'m 2';"}, "User:m'm 2"},
+		"a token":                        {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_PLAINTEXT", "admin.sasl.mechanism": "SCRAM-SHA-512", "admin.sasl.jaas.config": `ScramLoginModule required username="id" password="x" tokenauth="true";`}, "delegation token"},
+		"Kerberos by default":            {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_PLAINTEXT", "admin.sasl.jaas.config": jaas + plain}, "GSSAPI"},
+		"another mechanism":              {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "OAUTHBEARER", "admin.sasl.jaas.config": jaas + plain}, "admin.sasl.mechanism is OAUTHBEARER"},
+		"no line":                        {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN"}, "sasl.jaas.config is not set"},
+		"a password by reference":        {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="mm2" password="${file:/run/s:p}";`}, "User:mm2"},
+		"a user by reference":            {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="${env:U}" password="x";`}, "refers to a config provider"},
+		"the whole line by reference":    {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": "${file:/run/s:jaas}"}, `does not end with ";"`},
+		"the protocol by reference":      {TargetAdmin, map[string]string{"admin.security.protocol": "${env:P}"}, "refers to a config provider"},
+		"a redacted line":                {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": "<secret>"}, "redacted"},
+		"another module":                 {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": `com.example.Login required username="mm2";`}, "neither PlainLoginModule"},
+		"no username":                    {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `password="x";`}, "no username"},
+		"an open quote":                  {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="mm2`}, "a quote is not closed"},
+		"no key and value":               {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username "mm2" "x";`}, `KEY="VALUE"`},
+		"the worker's producer":          {DataProducer, map[string]string{"target.cluster.security.protocol": "PLAINTEXT"}, "no API shows"},
+		"a producer with a line":         {DataProducer, map[string]string{"producer.override.sasl.jaas.config": jaas + plain}, "User:mm2"},
+		"a producer with a protocol":     {DataProducer, map[string]string{"producer.override.security.protocol": "SASL_SSL"}, "no API shows"},
+		"a producer without a login":     {DataProducer, map[string]string{"producer.override.security.protocol": "PLAINTEXT"}, "User:ANONYMOUS"},
+		"the worker":                     {Worker, map[string]string{"security.protocol": "PLAINTEXT"}, "no API shows"},
+		"a name with what a shell takes": {TargetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="$(id)";`}, "User:$(id)"},
 	} {
-		principal, _, err := c.of.identify(mm2config.Settings{Config: c.config})
+		principal, _, err := c.of.Identify(mm2config.Settings{Config: c.config})
 		if err != nil {
 			principal = err.Error()
 			if strings.Contains(principal, "secret\"") || strings.Contains(principal, "mm2") {
@@ -177,25 +176,6 @@ func TestAClientsPrincipalComesFromItsConfig(t *testing.T) {
 		}
 		if !strings.Contains(principal, c.want) || err == nil && principal != c.want {
 			t.Errorf("%s: %q, want %q", name, principal, c.want)
-		}
-	}
-}
-
-func TestAStatedPrincipalHasTypeAndName(t *testing.T) {
-	t.Parallel()
-	for p, want := range map[Principals]string{
-		{}: "", {Source: "User:mm2", Target: "User:CN=mm2,O=x"}: "",
-		{Source: "mm2"}:     `the principal on the source is "mm2", which is not TYPE:NAME, such as User:mm2`,
-		{Target: ":mm2"}:    `the principal on the target is ":mm2", which is not TYPE:NAME, such as User:mm2`,
-		{Target: "User:"}:   `the principal on the target is "User:", which is not TYPE:NAME, such as User:mm2`,
-		{Target: "User:\n"}: "",
-	} {
-		got := ""
-		if err := p.Check(); err != nil {
-			got = err.Error()
-		}
-		if d := cmp.Diff(want, got); d != "" {
-			t.Errorf("%+v: %s", p, d)
 		}
 	}
 }
