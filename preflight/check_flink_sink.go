@@ -10,13 +10,13 @@ import (
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // sinkChecks cover the transactions and the guarantee of the job's sinks.
@@ -40,15 +40,10 @@ type SinkTransactions struct {
 // States of a transaction as brokers write them (TransactionState).
 const (
 	transactionEmpty     = "Empty"
-	transactionOngoing   = "Ongoing"
 	transactionCommitted = "CompleteCommit"
 	transactionAborted   = "CompleteAbort"
 	transactionDead      = "Dead"
 )
-
-// unfinishedStates lists the states of an unfinished transaction. Since Kafka 4.0, a coordinator
-// can briefly report PrepareEpochFence.
-var unfinishedStates = []string{transactionOngoing, "PrepareCommit", "PrepareAbort", "PrepareEpochFence"}
 
 func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
 	prepared, own := sinkIDs(p.Sinks)
@@ -56,36 +51,11 @@ func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
 		s.SinkTransactions = offsetmap.Absent[SinkTransactions]()
 		return
 	}
-	s.SinkTransactions = fact(kafkaread.Coordinated(ctx, func() (SinkTransactions, error) { return p.sinkTransactions(ctx, prepared, own) }))
-}
-
-func (p Probe) sinkTransactions(ctx context.Context, prepared []string, own func(id string) bool) (SinkTransactions, error) {
-	out := SinkTransactions{Prepared: map[string]kadm.DescribedTransaction{}}
-	var errs error
-	if len(prepared) > 0 { // without ids, kadm would describe all transactions
-		described, err := p.Target.DescribeTransactions(ctx, prepared...)
-		errs = err
-		for id, d := range described {
-			switch {
-			case errors.Is(d.Err, kerr.TransactionalIDNotFound):
-			case d.Err != nil:
-				errs = errors.Join(errs, fmt.Errorf("transactional id %s: %w", id, d.Err))
-			default:
-				out.Prepared[id] = d
-			}
-		}
-	}
-	if own != nil {
-		listed, err := p.Target.ListTransactions(ctx, nil, unfinishedStates)
-		errs = errors.Join(errs, err)
-		for _, l := range listed.Sorted() {
-			_, known := slices.BinarySearch(prepared, l.TxnID)
-			if !known && own(l.TxnID) && slices.Contains(unfinishedStates, l.State) { // brokers may ignore the filter
-				out.Open = append(out.Open, l)
-			}
-		}
-	}
-	return out, errs
+	s.SinkTransactions = fact(kafkaread.Coordinated(ctx, func() (SinkTransactions, error) {
+		described, errPrepared := probe.Transactions(ctx, p.Target, prepared)
+		open, errOpen := probe.OpenOfSinks(ctx, p.Target, own, prepared)
+		return SinkTransactions{Prepared: described, Open: open}, errors.Join(errPrepared, errOpen)
+	}))
 }
 
 // sinkIDs returns the sorted ids of the prepared transactions, and a function that matches
@@ -181,7 +151,7 @@ func judgePrepared(t flinkstate.Transaction, d kadm.DescribedTransaction, r *Rep
 	r.Saw(id, "producer %d, epoch %d in the state; now %s, producer %d, epoch %d", t.ProducerID, t.Epoch, d.State, d.ProducerID, d.ProducerEpoch)
 	same := t.ProducerID < 0 || d.ProducerID == t.ProducerID // the state may hold only the transactional id
 	switch {
-	case slices.Contains(unfinishedStates, d.State):
+	case slices.Contains(probe.UnfinishedStates, d.State):
 		r.Block(id, "the transaction of producer %d, epoch %d is %s", d.ProducerID, d.ProducerEpoch, d.State)
 	case d.State == transactionAborted && same:
 		// The epoch is ignored, because a coordinator bumps it when it aborts on a timeout.

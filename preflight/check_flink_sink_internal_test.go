@@ -28,7 +28,7 @@ func TestAPreparedTransactionIsJudgedByProducerAndEpoch(t *testing.T) {
 		"another's was committed":              {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, transactionCommitted, 8, 3, "warn"},
 		"without records":                      {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, transactionEmpty, 7, 3, ""},
 		"empty in a later epoch":               {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, transactionEmpty, 7, 4, "warn"},
-		"open":                                 {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, transactionOngoing, 7, 3, "block"},
+		"open":                                 {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, "Ongoing", 7, 3, "block"},
 	} {
 		c.t.TransactionalID = "sink-1"
 		got, _ := findings(func(r *Reporter) {

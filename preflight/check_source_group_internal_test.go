@@ -28,7 +28,7 @@ func TestAReportNamesTheGroupThatWasRead(t *testing.T) {
 		want  bool
 	}{
 		"read":      {Facts{GroupID: "g", Group: offsetmap.Known(commits{})}, true},
-		"not read":  {Facts{GroupID: "g", Group: offsetmap.NotKnown[commits](errNoAge)}, false},
+		"not read":  {Facts{GroupID: "g", Group: offsetmap.NotKnown[commits](errUnread)}, false},
 		"not named": {Facts{Group: offsetmap.Absent[commits]()}, false},
 	} {
 		if got := Judge(c.facts, Question{}).Group; (got != nil) != c.want {

@@ -10,6 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // retentionChecks cover what the source deletes before it is copied, or before a rollback.
@@ -121,7 +122,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 // record expires within planMargin.
 func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporter) (left, soon string) {
 	retention := rule.ms
-	if _, ends := before(c.Facts.surveyedAt(), retention); !ends {
+	if _, ends := probe.Before(c.Facts.surveyedAt(), retention); !ends {
 		return "", ""
 	}
 	least := len(margins)
@@ -130,7 +131,7 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 		if !at.unread() {
 			continue
 		}
-		step, until, err := s.ages.expiry(c.Facts.surveyedAt(), retention, at)
+		step, until, err := expiry(s.ages, c.Facts.surveyedAt(), retention, at)
 		if err != nil {
 			r.Unmade(at.String(), err)
 			continue
@@ -157,13 +158,13 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 
 // expiry returns the index of the first margin within which a record from C onward expires,
 // or len(margins) if none does, and the offset at which the expiring records end.
-func (a recordAges) expiry(now time.Time, retention int64, at startPosition) (step int, until offsetmap.NextOffset, err error) {
+func expiry(a probe.Ages, now time.Time, retention int64, at startPosition) (step int, until offsetmap.NextOffset, err error) {
 	for step, margin := range margins {
-		moment, ok := before(now.Add(margin), retention)
+		moment, ok := probe.Before(now.Add(margin), retention)
 		if !ok {
 			continue
 		}
-		until, old, err := a.older(at.TopicPartition, at.next, moment)
+		until, old, err := a.Older(at.TopicPartition, at.next, moment)
 		if old || err != nil {
 			return step, until, err
 		}
@@ -172,37 +173,37 @@ func (a recordAges) expiry(now time.Time, retention int64, at startPosition) (st
 }
 
 // retentionTimestamps adds the timestamps that expiry looks up.
-func retentionTimestamps(now time.Time, topic string, config Settings, wanted timestampQueries) {
+func retentionTimestamps(now time.Time, topic string, config Settings, wanted probe.Queries) {
 	rule, err := config.cleanup()
 	if err != nil {
 		return
 	}
-	if _, ends := before(now, rule.ms); !ends {
+	if _, ends := probe.Before(now, rule.ms); !ends {
 		return
 	}
 	for _, margin := range margins {
-		if moment, ok := before(now.Add(margin), rule.ms); ok {
-			wanted.add(moment, topic)
+		if moment, ok := probe.Before(now.Add(margin), rule.ms); ok {
+			wanted.Add(moment, topic)
 		}
 	}
 }
 
 // limitTimestamps adds the timestamps that the checks of the target topic's settings look up.
-func limitTimestamps(now time.Time, topic string, target Settings, wanted timestampQueries) {
+func limitTimestamps(now time.Time, topic string, target Settings, wanted probe.Queries) {
 	if rule, err := target.cleanup(); err == nil {
-		if moment, ends := before(now, rule.ms); ends {
-			wanted.add(moment, topic)
+		if moment, ends := probe.Before(now, rule.ms); ends {
+			wanted.Add(moment, topic)
 		}
 	}
 	past, future, err := target.limits()
 	if err != nil {
 		return
 	}
-	if moment, ends := before(now, past); ends {
-		wanted.add(moment, topic)
+	if moment, ends := probe.Before(now, past); ends {
+		wanted.Add(moment, topic)
 	}
-	if moment, ends := after(now, future); ends {
-		wanted.add(moment, topic)
+	if moment, ends := probe.After(now, future); ends {
+		wanted.Add(moment, topic)
 	}
 }
 
@@ -287,7 +288,7 @@ func compacted(c *Case, s *Surroundings, r *Reporter) {
 
 // tombstones reports the partitions in which a tombstone may already have been deleted.
 func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporter) error {
-	moment, ends := before(c.Facts.surveyedAt(), keeps)
+	moment, ends := probe.Before(c.Facts.surveyedAt(), keeps)
 	if !ends {
 		return nil
 	}
@@ -296,7 +297,7 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 		if !at.unread() {
 			continue
 		}
-		first, err := s.ages[firstRecordTimestamp].of(at.TopicPartition)
+		first, err := s.ages[firstRecordTimestamp].Of(at.TopicPartition)
 		if err != nil {
 			errs = errors.Join(errs, err)
 			continue
@@ -305,7 +306,7 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 		if first.Offset.Compare(from) > 0 { // compaction left a gap at C, and a gap has no old records
 			from = first.Offset
 		}
-		until, old, err := s.ages.older(at.TopicPartition, from, moment)
+		until, old, err := s.ages.Older(at.TopicPartition, from, moment)
 		switch {
 		case err != nil:
 			errs = errors.Join(errs, err)
@@ -317,15 +318,15 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 }
 
 // compactionTimestamps adds the timestamps that tombstones looks up.
-func compactionTimestamps(now time.Time, topic string, config Settings, wanted timestampQueries) {
+func compactionTimestamps(now time.Time, topic string, config Settings, wanted probe.Queries) {
 	rule, err := config.cleanup()
 	if err != nil || !rule.compact {
 		return
 	}
 	if keeps, err := config.Int(keyDeleteRetention); err == nil {
-		if moment, ends := before(now, keeps); ends {
-			wanted.add(moment, topic)
-			wanted.add(firstRecordTimestamp, topic)
+		if moment, ends := probe.Before(now, keeps); ends {
+			wanted.Add(moment, topic)
+			wanted.Add(firstRecordTimestamp, topic)
 		}
 	}
 }
@@ -409,7 +410,7 @@ func (c *Case) addTransactionalIDs(d *deadlines) {
 		d.unknown(fmt.Errorf("how long the target keeps the sink's transactional ids: %w", err))
 		return
 	}
-	moment, ends := after(end, ms)
+	moment, ends := probe.After(end, ms)
 	at := time.UnixMilli(moment)
 	if !ends || at.Year() > 9999 { // effectively never, and RFC 3339 cannot represent it
 		return

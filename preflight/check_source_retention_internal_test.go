@@ -7,6 +7,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // Compaction leaves gaps. The old records begin at the first record if that is after C, and
@@ -21,8 +22,8 @@ func TestOldRecordsBeginAtTheCutoverOffsetOrAfterAGap(t *testing.T) {
 		}
 		return o
 	}
-	listed := func(v int64) firstRecords {
-		return firstRecords{byTopic: map[string][]kafkaread.Listed{"orders": {{Offset: offset(v)}}}}
+	listed := func(v int64) probe.FirstRecords {
+		return probe.FirstRecords{ByTopic: map[string][]kafkaread.Listed{"orders": {{Offset: offset(v)}}}}
 	}
 	for _, c := range []struct {
 		c, first, young int64
@@ -35,13 +36,13 @@ func TestOldRecordsBeginAtTheCutoverOffsetOrAfterAGap(t *testing.T) {
 		{c: 3, first: 0, young: 3},
 	} {
 		keeps := time.Hour.Milliseconds()
-		moment, _ := before(now, keeps)
+		moment, _ := probe.Before(now, keeps)
 		asked := &Case{
 			Facts:   Facts{At: offsetmap.At(now).Time},
 			byTopic: map[string][]startPosition{"orders": {{TopicPartition: tp, next: offset(c.c), rng: offsetmap.Range{End: offset(20)}}}},
 		}
 		r := Reporter{check: Check{ID: "a/b", Acceptable: offsetmap.Exact}}
-		if err := asked.tombstones(&Surroundings{ages: recordAges{firstRecordTimestamp: listed(c.first), moment: listed(c.young)}}, "orders", keeps, &r); err != nil {
+		if err := asked.tombstones(&Surroundings{ages: probe.Ages{firstRecordTimestamp: listed(c.first), moment: listed(c.young)}}, "orders", keeps, &r); err != nil {
 			t.Fatal(err)
 		}
 		switch {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // targetConfigChecks cover the target topic settings that would reject, drop or rewrite copies, which
@@ -25,16 +25,6 @@ var targetConfigChecks = judges{
 	checkid.TargetTimestampType:   eachPair(timestampType),
 	checkid.TargetTimestampLimits: eachPair(timestampLimits),
 }
-
-// The settings of topics that more than one check reads (TopicConfig).
-const (
-	keyCleanup        = "cleanup.policy"
-	keyRetention      = "retention.ms"
-	keyRetentionBytes = "retention.bytes"
-	keyTimestampType  = "message.timestamp.type"
-
-	logAppendTime = "LogAppendTime"
-)
 
 // pair is a source topic and the topic that it is copied to, with their settings.
 type pair struct {
@@ -85,38 +75,6 @@ func eachPair(judge func(*Case, *Surroundings, pair, *Reporter) error) func(*Cas
 	})
 }
 
-// text returns a string setting.
-func (s Settings) text(key string) (string, error) {
-	v, ok := s[key]
-	if !ok {
-		return "", noSetting(key)
-	}
-	return v, nil
-}
-
-// cleanup describes how a topic removes records.
-type cleanup struct {
-	policy          string
-	compact, delete bool
-	ms, bytes       int64 // retention of the delete policy; negative means unlimited
-}
-
-func (s Settings) cleanup() (cleanup, error) {
-	policy, err := s.text(keyCleanup)
-	if err != nil {
-		return cleanup{}, err
-	}
-	list := mm2config.SplitList(policy)
-	c := cleanup{policy: policy, compact: slices.Contains(list, "compact"), delete: slices.Contains(list, "delete"), ms: -1, bytes: -1}
-	if !c.delete {
-		return c, nil
-	}
-	ms, errMS := s.Int(keyRetention)
-	bytes, errBytes := s.Int(keyRetentionBytes)
-	c.ms, c.bytes = ms, bytes
-	return c, errors.Join(errMS, errBytes)
-}
-
 // cleanups returns the cleanup settings of the source and target topics.
 func (p pair) cleanups() (from, to cleanup, err error) {
 	if from, err = p.from.cleanup(); err != nil {
@@ -124,12 +82,6 @@ func (p pair) cleanups() (from, to cleanup, err error) {
 	}
 	to, err = p.to.cleanup()
 	return from, to, err
-}
-
-// usesLogAppendTime reports whether the broker replaces the producer's timestamps with its own.
-func (s Settings) usesLogAppendTime() (bool, error) {
-	v, err := s.text(keyTimestampType)
-	return strings.EqualFold(v, logAppendTime), err
 }
 
 const (
@@ -275,12 +227,6 @@ func compression(c *Case, _ *Surroundings, p pair, r *Reporter) error {
 	return nil
 }
 
-const (
-	keyTimestampBefore     = "message.timestamp.before.max.ms"     // since 3.6 (KIP-937)
-	keyTimestampAfter      = "message.timestamp.after.max.ms"      // since 3.6; by default an hour from 4.0 on
-	keyTimestampDifference = "message.timestamp.difference.max.ms" // until 3.9
-)
-
 // onTarget is the partition of the same number on the target.
 func (p pair) onTarget(at startPosition) string {
 	return offsetmap.TopicPartition{Topic: p.target.Name, Partition: at.Partition}.String()
@@ -306,7 +252,7 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	if err != nil || stamped {
 		return err
 	}
-	limit, ends := before(c.Facts.surveyedAt(), to.ms)
+	limit, ends := probe.Before(c.Facts.surveyedAt(), to.ms)
 	if !ends {
 		return nil
 	}
@@ -314,7 +260,7 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		if !at.unread() {
 			continue
 		}
-		until, old, err := s.ages.older(at.TopicPartition, at.next, limit)
+		until, old, err := s.ages.Older(at.TopicPartition, at.next, limit)
 		switch {
 		case err != nil:
 			r.Unmade(p.onTarget(at), err)
@@ -337,30 +283,6 @@ func timestampType(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
 	return nil
 }
 
-// limit returns how many milliseconds a timestamp may differ from the broker's clock in one
-// direction, or a negative number if there is no limit. If a release has both the old and
-// the new setting, the new one applies unless it has its default value, which is unlimited
-// (LogConfig.getMessageTimestampBeforeMaxMs). A broker with neither does not check timestamps.
-func (s Settings) limit(key string) (int64, error) {
-	for _, key := range []string{key, keyTimestampDifference} {
-		v, err := s.Int(key)
-		switch {
-		case errors.Is(err, ErrNoSetting):
-		case err != nil:
-			return 0, err
-		case v != math.MaxInt64:
-			return v, nil
-		}
-	}
-	return -1, nil
-}
-
-func (s Settings) limits() (before, after int64, err error) {
-	before, errBefore := s.limit(keyTimestampBefore)
-	after, errAfter := s.limit(keyTimestampAfter)
-	return before, after, errors.Join(errBefore, errAfter)
-}
-
 func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	past, future, err := p.to.limits()
 	stamped, errType := p.to.usesLogAppendTime()
@@ -372,15 +294,15 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		return nil
 	}
 	r.Saw(p.scope(), "accepts timestamps from %s before to %s after the broker's clock", orAny(past), orAny(future))
-	earliest, early := before(c.Facts.surveyedAt(), past)
-	latest, late := after(c.Facts.surveyedAt(), future)
+	earliest, early := probe.Before(c.Facts.surveyedAt(), past)
+	latest, late := probe.After(c.Facts.surveyedAt(), future)
 	for _, at := range c.startPositions(p.source.Name) {
 		if !at.unread() {
 			continue
 		}
 		scope := p.onTarget(at)
 		if early {
-			until, old, err := s.ages.older(at.TopicPartition, at.next, earliest)
+			until, old, err := s.ages.Older(at.TopicPartition, at.next, earliest)
 			switch {
 			case err != nil:
 				r.Unmade(scope, err)
@@ -398,8 +320,8 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 }
 
 // reportFuture reports a record from C onward whose timestamp is later than the given time.
-func reportFuture(ages recordAges, at startPosition, moment, limit int64, scope string, r *Reporter) {
-	first, err := ages[moment].of(at.TopicPartition)
+func reportFuture(ages probe.Ages, at startPosition, moment, limit int64, scope string, r *Reporter) {
+	first, err := ages[moment].Of(at.TopicPartition)
 	switch {
 	case err != nil:
 		r.Unmade(scope, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // pairCase is a migration of topics a and b with the given settings. Each topic has one
@@ -236,7 +237,7 @@ func TestARecordFromTheFutureIsReportedByItsOffset(t *testing.T) {
 		"before C":        {kafkaread.Listed{Offset: offset(t, 4), Timestamp: 1}, []string{"the source's record 4, before the cutover offset 5, has the timestamp"}},
 		"it was not told": {kafkaread.Listed{}, []string{"could not be checked: the age of the partition's records was not measured"}},
 	} {
-		ages := recordAges{7: {byTopic: map[string][]kafkaread.Listed{"a": {c.first}}}}
+		ages := probe.Ages{7: {ByTopic: map[string][]kafkaread.Listed{"a": {c.first}}}}
 		got, _ := findings(func(r *Reporter) { reportFuture(ages, at, 7, 3600_000, "a-0", r) })
 		agree(t, name, got, c.want)
 	}
@@ -260,7 +261,7 @@ func TestCompressionIsComparedWhereItIsKnown(t *testing.T) {
 		agree(t, name, judged(eachPair(compression), c.config, c.a, codec("producer")), c.want)
 	}
 	kase := pairCase(map[string]Settings{"a": {keyMaxMessage: "2000000"}, "b": {keyMaxMessage: "1"}}, map[string]Settings{"a": {keyMaxMessage: "2000000"}, "b": {keyMaxMessage: "1"}}, nil)
-	kase.Facts.Connector = offsetmap.NotKnown[connectrest.ConnectorInfo](errNoAge)
+	kase.Facts.Connector = offsetmap.NotKnown[connectrest.ConnectorInfo](errUnread)
 	if got, _ := findings(func(r *Reporter) { maxCheck(t)(kase, r) }); len(got) != 0 {
 		t.Errorf("a producer of which nothing is known is too small: %q", got)
 	}
@@ -278,19 +279,19 @@ func TestMomentsAreThoseThatTheSettingsAskAbout(t *testing.T) {
 	}{
 		"deletes": {source("delete", "1000"), len(margins)}, "compacts": {source("compact", "1000"), 0}, "keeps for ever": {source("delete", "-1"), 0}, "not told": {Settings{}, 0},
 	} {
-		wanted := timestampQueries{}
+		wanted := probe.Queries{}
 		if retentionTimestamps(now, "a", c.settings, wanted); len(wanted) != c.want {
 			t.Errorf("%s: %d moments, want %d", name, len(wanted), c.want)
 		}
 	}
 	limits := source("delete", "1000")
 	limits[keyTimestampBefore], limits[keyTimestampAfter] = "2000", "3000"
-	wanted := timestampQueries{}
+	wanted := probe.Queries{}
 	if limitTimestamps(now, "a", limits, wanted); len(wanted) != 3 {
 		t.Errorf("%d moments of limits, want 3: %v", len(wanted), wanted)
 	}
 	limits[keyTimestampAfter] = "x"
-	wanted = timestampQueries{}
+	wanted = probe.Queries{}
 	if limitTimestamps(now, "a", limits, wanted); len(wanted) != 1 {
 		t.Errorf("%d moments where the limits cannot be read, want that of the retention: %v", len(wanted), wanted)
 	}

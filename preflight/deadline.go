@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // A Deadline is the time until which a start or a rollback is possible, with the reason.
@@ -71,7 +72,7 @@ const bisections = 4
 
 // countDown looks up more timestamps to narrow down when the first record from C onward
 // expires. It adds the probe's spans, and then bisects the step that contains the expiry.
-func (p Probe) countDown(ctx context.Context, reader *ageReader, f Facts, s *Surroundings, configs map[string]Settings) {
+func (p Probe) countDown(ctx context.Context, reader *probe.AgeReader, f Facts, s *Surroundings, configs map[string]Settings) {
 	retention := map[string]int64{}
 	for topic, config := range configs {
 		rule, err := config.cleanup()
@@ -84,16 +85,16 @@ func (p Probe) countDown(ctx context.Context, reader *ageReader, f Facts, s *Sur
 		if span <= 0 || slices.Contains(s.spans, span) {
 			return
 		}
-		wanted := timestampQueries{}
+		wanted := probe.Queries{}
 		for topic, ms := range retention {
-			if moment, ok := before(f.At.Add(span), ms); ok {
-				wanted.add(moment, topic)
-				for asked := range s.ages[moment].byTopic {
-					wanted.add(moment, asked)
+			if moment, ok := probe.Before(f.At.Add(span), ms); ok {
+				wanted.Add(moment, topic)
+				for asked := range s.ages[moment].ByTopic {
+					wanted.Add(moment, asked)
 				}
 			}
 		}
-		maps.Copy(s.ages, reader.read(ctx, wanted))
+		maps.Copy(s.ages, reader.Read(ctx, wanted))
 		s.spans = append(s.spans, span)
 		slices.Sort(s.spans)
 	}
@@ -114,14 +115,14 @@ func (p Probe) countDown(ctx context.Context, reader *ageReader, f Facts, s *Sur
 
 // expiresWithin reports whether any record from C onward reaches its topic's retention time within the
 // span.
-func (c *Case) expiresWithin(ages recordAges, retention map[string]int64, span time.Duration) bool {
+func (c *Case) expiresWithin(ages probe.Ages, retention map[string]int64, span time.Duration) bool {
 	for topic, ms := range retention {
-		moment, ok := before(c.Facts.surveyedAt().Add(span), ms)
+		moment, ok := probe.Before(c.Facts.surveyedAt().Add(span), ms)
 		if !ok {
 			continue
 		}
 		for _, at := range c.startPositions(topic) {
-			if _, old, _ := ages.older(at.TopicPartition, at.next, moment); old {
+			if _, old, _ := ages.Older(at.TopicPartition, at.next, moment); old {
 				return true
 			}
 		}
@@ -164,7 +165,7 @@ func (c *Case) addRecords(d *deadlines, topics []string) {
 
 func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanup) {
 	now := c.Facts.surveyedAt()
-	_, ends := before(now, rule.ms)
+	_, ends := probe.Before(now, rule.ms)
 	if ends && rule.delete {
 		d.add(now.Add(time.Duration(rule.ms)*time.Millisecond), topic, fmt.Sprintf("%s is %s, also for records that are written from now on", keyRetention, formatMillis(rule.ms)), false)
 	}
@@ -196,11 +197,11 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 func (s *Surroundings) atLeast(now time.Time, retention int64, at startPosition) (time.Duration, error) {
 	var least time.Duration
 	for _, span := range s.spans {
-		moment, ok := before(now.Add(span), retention)
+		moment, ok := probe.Before(now.Add(span), retention)
 		if !ok {
 			continue
 		}
-		_, old, err := s.ages.older(at.TopicPartition, at.next, moment)
+		_, old, err := s.ages.Older(at.TopicPartition, at.next, moment)
 		if old || err != nil {
 			return least, err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // Movement holds the differences between two samples of the end offsets.
@@ -177,15 +178,14 @@ func writers(ctx context.Context, admin Admin, partitions []offsetmap.TopicParti
 	for _, tp := range partitions {
 		asked.Add(tp.Topic, tp.Partition)
 	}
-	described, err := admin.DescribeProducers(ctx, asked)
+	producers, err := probe.Producers(ctx, admin, asked)
 	var out []Writer
-	described.EachPartition(func(p kadm.DescribedProducersPartition) { err = errors.Join(err, p.Err) })
-	described.EachProducer(func(p kadm.DescribedProducer) {
+	for _, p := range producers {
 		out = append(out, Writer{
 			TopicPartition: offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition},
 			ProducerID:     p.ProducerID, Epoch: p.ProducerEpoch, LastTimestamp: time.UnixMilli(p.LastTimestamp),
 		})
-	})
+	}
 	return fact(out, err)
 }
 

@@ -65,7 +65,7 @@ func TestKnownVersionsAreListedWithConfirmedOnes(t *testing.T) {
 }
 
 func TestWhatTheWorkerDoesNotTellOfAConnectorIsNotCalledAbsent(t *testing.T) {
-	c := &Case{Facts: Facts{Status: offsetmap.NotKnown[connectrest.Status](errNoAge), Active: offsetmap.NotKnown[[]string](errNoAge)}}
+	c := &Case{Facts: Facts{Status: offsetmap.NotKnown[connectrest.Status](errUnread), Active: offsetmap.NotKnown[[]string](errUnread)}}
 	for name, judge := range map[string]func(*Case, mm2config.Settings, *Reporter){"state": connectorState, "topics": activeTopics} {
 		got, _ := findings(func(r *Reporter) { judge(c, mm2config.Settings{}, r) })
 		agree(t, name, got, []string{"could not be checked"})

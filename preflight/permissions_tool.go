@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // ToolNeeds lists the resources that flinkmm2's own Kafka clients access. [ConnectNeeds] is
@@ -204,8 +205,8 @@ func deniedForProof(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster],
 			}
 		}
 	}
-	if e, ok := errors.AsType[*deniedError](configs.Err()); ok {
-		for _, name := range e.topics {
+	if e, ok := errors.AsType[*probe.DeniedError](configs.Err()); ok {
+		for _, name := range e.Topics {
 			denied[name] = append(denied[name], kmsg.ACLOperationDescribeConfigs)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // Admin is the Kafka admin API that preflight uses. [*kadm.Client] implements it. If an implementation
@@ -383,7 +384,7 @@ type Surroundings struct {
 	Delivery offsetmap.Fact[map[offsetmap.TopicPartition]Delivery]
 
 	at               time.Time // when the survey began
-	ages             recordAges
+	ages             probe.Ages
 	spans            []time.Duration // the future times for which record ages are known, ascending
 	growthSince      int64           // the moment from which growth is measured
 	sizes            offsetmap.Fact[map[offsetmap.TopicPartition]int64]

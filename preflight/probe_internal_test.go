@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // restrictedAdmin simulates brokers that hide some settings and groups.
@@ -41,7 +42,7 @@ func (restrictedAdmin) DescribeGroups(_ context.Context, ids ...string) (kadm.De
 }
 
 func TestASettingIsUntoldWhereItIsSetAndSecret(t *testing.T) {
-	_, untold, err := describeBrokers(t.Context(), restrictedAdmin{}, []int32{1})
+	_, untold, err := probe.BrokerSettings[Settings](t.Context(), restrictedAdmin{}, []int32{1})
 	if err != nil || !maps.Equal(untold, map[string]bool{"secret": true}) {
 		t.Errorf("%v, %v", untold, err)
 	}
@@ -95,14 +96,6 @@ func TestAddressesArePartedByCommasAndBlanks(t *testing.T) {
 	}
 }
 
-func TestAnUnknownAgeHasItsReason(t *testing.T) {
-	a := offsetmap.TopicPartition{Topic: "a"}
-	_, failed := (&ageReader{}).since(t.Context(), -1, []offsetmap.TopicPartition{a})
-	if err := failed.Reason(a); err == nil || !strings.Contains(err.Error(), "invalid timestamp -1") {
-		t.Error(err)
-	}
-}
-
 func TestWithoutEarlierTopicsNoneIsMeasured(t *testing.T) {
 	if got := (Probe{}).observeEarlier(t.Context(), Facts{}); !got.IsAbsent() {
 		t.Errorf("%+v", got)
@@ -111,7 +104,7 @@ func TestWithoutEarlierTopicsNoneIsMeasured(t *testing.T) {
 
 // Each timestamp costs a request to every broker.
 func TestOnlyTimestampsThatASettingNeedsAreQueried(t *testing.T) {
-	wanted, config := timestampQueries{}, Settings{keyCleanup: "delete", keyRetention: "1000", keyRetentionBytes: "-1", keyDeleteRetention: "1000"}
+	wanted, config := probe.Queries{}, Settings{keyCleanup: "delete", keyRetention: "1000", keyRetentionBytes: "-1", keyDeleteRetention: "1000"}
 	growthTimestamps(time.Now(), "a", config, wanted)
 	compactionTimestamps(time.Now(), "a", config, wanted)
 	if len(wanted) != 0 {
@@ -125,17 +118,6 @@ func TestAGroupIsNeededWhereTheConsumerHasOne(t *testing.T) {
 		if got := slices.ContainsFunc(permissions, func(r acl.Permission) bool { return r.By == acl.SourceConsumer }); got != want {
 			t.Errorf("%q: %v", group, permissions)
 		}
-	}
-}
-
-// A broker either omits a secret's value or marks it as sensitive. In both cases the facts
-// omit it.
-func TestSecretSettingsAreNotKept(t *testing.T) {
-	got := settingsOf(kadm.ResourceConfig{Configs: []kadm.Config{
-		{Key: "a", Value: new("1")}, {Key: "b", Value: new("secret"), Sensitive: true}, {Key: "c", Sensitive: true}, {Key: "d"},
-	}})
-	if len(got) != 1 || got["a"] != "1" {
-		t.Errorf("kept %v", got)
 	}
 }
 
@@ -205,7 +187,7 @@ func TestThatNoJobRunsIsReportedWhereItIsKnown(t *testing.T) {
 	}{
 		"none":      {offsetmap.Known([]flinkrest.JobSummary{}), true},
 		"one runs":  {offsetmap.Known([]flinkrest.JobSummary{other}), false},
-		"not known": {offsetmap.NotKnown[[]flinkrest.JobSummary](errNoAge), false},
+		"not known": {offsetmap.NotKnown[[]flinkrest.JobSummary](errUnread), false},
 	} {
 		kase := &Case{Facts: Facts{Flink: offsetmap.Known(flinkrest.Evidence{From: "flink", Server: offsetmap.Known(flinkrest.Server{Kind: flinkrest.JobManager}), Job: offsetmap.Known(old), Namesakes: c.namesakes})}}
 		got, _ := findings(func(r *Reporter) { jobEvidence(kase, r) })
@@ -231,8 +213,8 @@ func TestOwnersAreRequestedWhereATransactionIsOpen(t *testing.T) {
 	if !none.IsAbsent() {
 		t.Errorf("of no transaction: %v", none)
 	}
-	unknown := describeOwners(t.Context(), nil, offsetmap.NotKnown[[]OpenTransaction](errNoAge), time.Now())
-	if _, ok := unknown.Get(); ok || unknown.IsAbsent() || !errors.Is(unknown.Err(), errNoAge) {
+	unknown := describeOwners(t.Context(), nil, offsetmap.NotKnown[[]OpenTransaction](errUnread), time.Now())
+	if _, ok := unknown.Get(); ok || unknown.IsAbsent() || !errors.Is(unknown.Err(), errUnread) {
 		t.Errorf("of transactions that are not known: %v", unknown)
 	}
 }
@@ -244,7 +226,7 @@ func TestWhatWouldBeCreatedNeedsTheNames(t *testing.T) {
 	if got := kase.describeConnector().Uncreated; len(got) != 1 || got[0] != "a" {
 		t.Errorf("created: %q", got)
 	}
-	kase.policy = offsetmap.NotKnown[mm2config.Policy](errNoAge)
+	kase.policy = offsetmap.NotKnown[mm2config.Policy](errUnread)
 	if got := kase.describeConnector().Uncreated; len(got) != 0 {
 		t.Errorf("created without names: %q", got)
 	}
@@ -323,3 +305,5 @@ func TestOnlyARunningConnectorsOffsetsMayKeepChanging(t *testing.T) {
 		t.Errorf("stopped: got %v, want ErrReadBack", err)
 	}
 }
+
+var errUnread = errors.New("not read")

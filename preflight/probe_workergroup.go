@@ -10,15 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kbin"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // ConnectGroup is the group by which the workers of a Connect cluster share their work,
@@ -352,39 +351,13 @@ func (h workersHome) withAssignments(ctx context.Context, g ConnectGroup) (Conne
 			if i < 0 || g.State != groupStable {
 				continue
 			}
-			if err := g.Members[i].readAssignment(m.MemberAssignment); err != nil {
+			member := &g.Members[i]
+			if member.Assigned, member.Delay, err = probe.Assignment(m.MemberAssignment); err != nil {
 				return g, fmt.Errorf("group %s: member %s: the assignment is not in Kafka Connect's format: %w", g.ID, m.MemberID, err)
 			}
 		}
 	}
 	return g, nil
-}
-
-// readAssignment decodes an assignment of ConnectProtocol or IncrementalCooperativeConnectProtocol.
-func (m *ConnectMember) readAssignment(raw []byte) error {
-	b := kbin.Reader{Src: raw}
-	work := func() (names []string) {
-		for range b.ArrayLen() {
-			connector := b.String()
-			for range b.ArrayLen() {
-				if task := b.Int32(); task < 0 { // ConnectProtocol.CONNECTOR_TASK: the connector itself
-					names = append(names, connector)
-				} else {
-					names = append(names, fmt.Sprintf("%s-%d", connector, task))
-				}
-			}
-		}
-		slices.Sort(names)
-		return names
-	}
-	version := b.Int16()
-	_, _, _, _ = b.Int16(), b.String(), b.String(), b.Int64() // the error, the leader, its URL and the config offset
-	m.Assigned = work()
-	if version >= 1 {
-		work() // what is revoked
-		m.Delay = time.Duration(b.Int32()) * time.Millisecond
-	}
-	return b.Complete()
 }
 
 // hostPort returns the worker_id for an advertised URL (ConnectRestServer.workerId).

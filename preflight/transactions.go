@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // An OpenTransaction is a transaction that holds back the last stable offset of a
@@ -48,27 +48,19 @@ func describeHeld(ctx context.Context, admin Admin, held kadm.TopicsSet) offsetm
 	if len(held) == 0 {
 		return offsetmap.Absent[[]OpenTransaction]()
 	}
-	return openTransactions(admin.DescribeProducers(ctx, held))
-}
-
-func openTransactions(described kadm.DescribedProducersTopics, err error) offsetmap.Fact[[]OpenTransaction] {
+	producers, err := probe.Producers(ctx, admin, held)
 	var open []OpenTransaction
-	described.EachPartition(func(p kadm.DescribedProducersPartition) {
-		if p.Err != nil {
-			err = errors.Join(err, p.Err)
-		}
-	})
-	described.EachProducer(func(p kadm.DescribedProducer) {
+	for _, p := range producers {
 		start, none := offsetmap.Next(p.CurrentTxnStartOffset)
 		if none != nil { // -1: no transaction is open
-			return
+			continue
 		}
 		open = append(open, OpenTransaction{
 			TopicPartition: offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition},
 			ProducerID:     p.ProducerID, Epoch: p.ProducerEpoch, CoordinatorEpoch: p.CoordinatorEpoch,
 			Start: start, LastTimestamp: time.UnixMilli(p.LastTimestamp),
 		})
-	})
+	}
 	slices.SortFunc(open, func(a, b OpenTransaction) int {
 		return cmp.Or(a.Compare(b.TopicPartition), a.Start.Compare(b.Start), cmp.Compare(a.ProducerID, b.ProducerID))
 	})
@@ -255,11 +247,18 @@ func describeOwners(ctx context.Context, admin Admin, open offsetmap.Fact[[]Open
 		producers = append(producers, o.ProducerID)
 	}
 	slices.Sort(producers)
-	owners, err := ownersOf(ctx, admin, slices.Compact(producers))
+	described, err := probe.TransactionsOf(ctx, admin, slices.Compact(producers))
 	if err != nil {
 		return offsetmap.NotKnown[TransactionOwners](err)
 	}
-	out := TransactionOwners{ByProducer: owners}
+	out := TransactionOwners{ByProducer: map[int64]TransactionOwner{}}
+	for id, d := range described {
+		owner := TransactionOwner{TransactionalID: id, State: d.State, Timeout: time.Duration(d.TimeoutMillis) * time.Millisecond, Partitions: d.Topics}
+		if d.StartTimestamp >= 0 {
+			owner.Start = time.UnixMilli(d.StartTimestamp)
+		}
+		out.ByProducer[d.ProducerID] = owner
+	}
 	doubtful := kadm.TopicsSet{}
 	for _, o := range first {
 		if why, _ := out.neverEnds(o, now); why != "" {
@@ -276,38 +275,6 @@ func describeOwners(ctx context.Context, admin Admin, open offsetmap.Fact[[]Open
 		out.stillOpen[o.key()] = true
 	}
 	return offsetmap.Known(out)
-}
-
-func ownersOf(ctx context.Context, admin Admin, producers []int64) (map[int64]TransactionOwner, error) {
-	listed, err := admin.ListTransactions(ctx, producers, nil)
-	if err != nil { // even if only one coordinator failed: its producers would appear to have no owner
-		return nil, fmt.Errorf("transactions of the producers: %w", err)
-	}
-	var ids []string
-	for _, l := range listed.Sorted() {
-		if _, asked := slices.BinarySearch(producers, l.ProducerID); asked { // brokers may ignore the filter
-			ids = append(ids, l.TxnID)
-		}
-	}
-	owners := map[int64]TransactionOwner{}
-	if len(ids) == 0 { // without ids, kadm would describe all transactions
-		return owners, nil
-	}
-	described, err := admin.DescribeTransactions(ctx, ids...)
-	for id, d := range described {
-		switch {
-		case errors.Is(d.Err, kerr.TransactionalIDNotFound): // it has expired since
-		case d.Err != nil:
-			err = errors.Join(err, fmt.Errorf("transactional id %s: %w", escape.Name(id), d.Err))
-		default:
-			o := TransactionOwner{TransactionalID: id, State: d.State, Timeout: time.Duration(d.TimeoutMillis) * time.Millisecond, Partitions: d.Topics}
-			if d.StartTimestamp >= 0 {
-				o.Start = time.UnixMilli(d.StartTimestamp)
-			}
-			owners[d.ProducerID] = o
-		}
-	}
-	return owners, err
 }
 
 // TransactionStarts asks the coordinators for the start times of the transactions that are
@@ -380,7 +347,7 @@ func (all TransactionOwners) neverEnds(o OpenTransaction, now time.Time) (why st
 		return "no coordinator lists a transactional id for that producer, among the ids that this client may Describe", nil
 	case slices.Contains([]string{transactionEmpty, transactionCommitted, transactionAborted, transactionDead}, owner.State):
 		return "its coordinator has no open transaction: " + owner.describe(now), nil
-	case !slices.Contains(unfinishedStates, owner.State):
+	case !slices.Contains(probe.UnfinishedStates, owner.State):
 		return "", fmt.Errorf("%s-%d: the coordinator of transactional id %s reports the unrecognized transaction state %q", o.Topic, o.Partition, escape.Name(owner.TransactionalID), owner.State)
 	}
 	if _, in := owner.Partitions[o.Topic][o.Partition]; !in {

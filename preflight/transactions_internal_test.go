@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // If many transactions are open, only some are described. If one is not reported, all are
@@ -45,11 +47,11 @@ func TestOpenTransactionsAreDescribed(t *testing.T) {
 		}
 	}
 	told := kadm.DescribedProducersTopics{"a": {Topic: "a", Partitions: kadm.DescribedProducersPartitions{0: {Topic: "a"}, 1: {Topic: "a", Partition: 1, Err: kerr.TopicAuthorizationFailed}}}}
-	if _, ok := openTransactions(told, nil).Get(); ok {
+	if _, ok := describeHeld(t.Context(), producersAdmin{told: told}, kadm.TopicsSet{"a": nil}).Get(); ok {
 		t.Error("a partition that was not told has no transaction")
 	}
 	delete(told["a"].Partitions, 1)
-	if all, ok := openTransactions(told, nil).Get(); !ok || len(all) != 0 {
+	if all, ok := describeHeld(t.Context(), producersAdmin{told: told}, kadm.TopicsSet{"a": nil}).Get(); !ok || len(all) != 0 {
 		t.Errorf("%v, %t", all, ok)
 	}
 }
@@ -60,7 +62,7 @@ func TestAnOverdueTransactionNeverEnds(t *testing.T) {
 	start := time.UnixMilli(1_000_000)
 	o := OpenTransaction{TopicPartition: partition("a", 0), ProducerID: 7}
 	for late, want := range map[time.Duration]bool{-time.Minute: false, 0: false, overdueAfter: false, overdueAfter + time.Millisecond: true} {
-		owner := TransactionOwner{TransactionalID: "sink", State: transactionOngoing, Timeout: time.Minute, Start: start}
+		owner := TransactionOwner{TransactionalID: "sink", State: "Ongoing", Timeout: time.Minute, Start: start}
 		owner.Partitions.Add("a", 0)
 		all := TransactionOwners{ByProducer: map[int64]TransactionOwner{7: owner}}
 		why, err := all.neverEnds(o, start.Add(time.Minute+late))
@@ -86,11 +88,11 @@ func TestPluginAndWorkerAreComparedWhereBothAreKnown(t *testing.T) {
 	}{
 		"equal":             {worker("4.3.1"), plugins("4.3.1"), nil},
 		"different":         {worker("4.3.1"), plugins("3.9.2"), []string{"warn  the plugin is 3.9.2, but the worker is 4.3.1"}},
-		"no worker":         {offsetmap.NotKnown[connectrest.WorkerInfo](errNoAge), plugins("3.9.2"), nil},
+		"no worker":         {offsetmap.NotKnown[connectrest.WorkerInfo](errUnread), plugins("3.9.2"), nil},
 		"no worker version": {worker("x"), plugins("3.9.2"), nil},
 		"no plugin version": {worker("4.3.1"), plugins("x"), nil},
 		"another plugin":    {worker("4.3.1"), offsetmap.Known([]connectrest.PluginInfo{{Class: "x.Other", Version: "1"}}), []string{"block  the worker has no plugin"}},
-		"plugins not known": {worker("4.3.1"), offsetmap.NotKnown[[]connectrest.PluginInfo](errNoAge), []string{"block "}},
+		"plugins not known": {worker("4.3.1"), offsetmap.NotKnown[[]connectrest.PluginInfo](errUnread), []string{"block "}},
 	} {
 		kase := &Case{Facts: Facts{Worker: c.worker, Plugins: c.plugins}}
 		got, _ := findings(func(r *Reporter) { workerPlugin(kase, r) })
@@ -120,7 +122,7 @@ func TestTheEndOfATargetPartitionThatIsNotThereIsZero(t *testing.T) {
 		"no such topic":                {cluster(map[string]Topic{"a": {Name: "a", Err: kerr.UnknownTopicOrPartition}}), -2, 0},
 		"a topic that was not told":    {cluster(map[string]Topic{"a": {Name: "a", Err: kerr.TopicAuthorizationFailed}}), -2, -1},
 		"a topic that nobody asked of": {cluster(map[string]Topic{}), -2, -1},
-		"no target":                    {offsetmap.NotKnown[Cluster](errNoAge), -2, -1},
+		"no target":                    {offsetmap.NotKnown[Cluster](errUnread), -2, -1},
 	} {
 		f := Facts{Target: c.target, TargetTails: map[offsetmap.TopicPartition]Tail{}}
 		if c.tail > -2 {
@@ -223,11 +225,10 @@ func TestAGroupThatWaitsForAWorkerIsNotStable(t *testing.T) {
 func TestReadAssignmentOfARealWorker(t *testing.T) {
 	raw := []byte("\x00\x02\x00\x00\x00<connect-127.0.0.1:31083-fe8089c4-7fe4-48ae-b821-feccd0869d7c\x00\x17http://127.0.0.1:31083/\x00\x00\x00\x00\x00\x00\x00g" +
 		"\x00\x00\x00\x01\x00\x06p-copy\x00\x00\x00\x03\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00")
-	var m ConnectMember
-	if err := m.readAssignment(raw); err != nil || m.Delay != 0 || !slices.Equal(m.Assigned, []string{"p-copy", "p-copy-0", "p-copy-1"}) {
-		t.Errorf("got %+v, %v, want a connector with two tasks and no delay", m, err)
+	if assigned, delay, err := probe.Assignment(raw); err != nil || delay != 0 || !slices.Equal(assigned, []string{"p-copy", "p-copy-0", "p-copy-1"}) {
+		t.Errorf("got %+v, %v, want a connector with two tasks and no delay", assigned, err)
 	}
-	if err := m.readAssignment(raw[:len(raw)-1]); err == nil {
+	if _, _, err := probe.Assignment(raw[:len(raw)-1]); err == nil {
 		t.Error("a truncated assignment was accepted")
 	}
 }
@@ -261,4 +262,14 @@ func TestACommandHasTheBrokersThatTheConfigNames(t *testing.T) {
 			t.Errorf("%q: %q, want %q", value, got, want)
 		}
 	}
+}
+
+// producersAdmin lists the same producers for every request.
+type producersAdmin struct {
+	Admin
+	told kadm.DescribedProducersTopics
+}
+
+func (a producersAdmin) DescribeProducers(context.Context, kadm.TopicsSet) (kadm.DescribedProducersTopics, error) {
+	return a.told, nil
 }

@@ -29,7 +29,7 @@ var layers = []string{
 	"kube internal/stage",
 	"migration/lock internal/history flow",
 	"assess migration/journal preflight",
-	"preflight/internal/acl preflight/internal/lint",
+	"preflight/internal/acl preflight/internal/lint preflight/internal/probe",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
 	"internal/cause internal/delivery",
 	"internal/sample",
