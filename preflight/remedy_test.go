@@ -205,8 +205,8 @@ func TestAScopeIsTakenForNothingThatItMayNotBe(t *testing.T) {
 		{"source/retention", "orders`id`", "--entity-name <TOPIC>"},
 		{"offsets/foreign", "no JSON", `"partition":<SCOPE>`},
 		{"offsets/unplanned", "no partition", `"topic":"<TOPIC>","partition":<N>`},
-		{"source/offset-expired", "orders-0:12", "accepts orders-0:12."},
-		{"source/offset-expired", "orders-0", "accepts orders-0."},
+		{"source/offset-expired", "orders-0:12", "waives orders-0:12."},
+		{"source/offset-expired", "orders-0", "waives orders-0."},
 		{"source/offset-expired", "", "waives <PARTITION>:<COUNT>."},
 	} {
 		if got := preflight.RemedyFor(offsetmap.Finding{Check: c.check, Scope: c.scope}, shownNames); !strings.Contains(got, c.want) {
