@@ -197,12 +197,12 @@ func (r *run) copyReversed(ctx context.Context) (string, error) {
 }
 
 func (r *run) start(ctx context.Context, m *migration.Migration) (string, error) {
-	plan, err := migration.ReadPlan(r.planPath(r.leg.Pending))
+	plan, err := migration.ReadPlan(r.pendingFile())
 	if err != nil {
 		return "", err
 	}
 	if plan.Digest != r.leg.Pending {
-		return "", fmt.Errorf("%s: %w", r.planPath(r.leg.Pending), offsetmap.ErrEdited)
+		return "", fmt.Errorf("%s: %w", r.pendingFile(), offsetmap.ErrEdited)
 	}
 	if r.leg.AppliedBy == "" {
 		if _, err := m.Apply(ctx, plan); err != nil {

@@ -15,10 +15,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
-	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/translate"
 )
@@ -209,13 +208,11 @@ func (d *Drill) locked(ctx context.Context, way Way, c Consent, do func(*run) er
 	if err := os.MkdirAll(d.cfg.Dir, 0o700); err != nil {
 		return nil, err
 	}
-	if localfs.Locks {
-		held, err := lock.NewFile(r.path("lock")).Acquire(ctx, lock.Owner{Connector: r.from.Connector, By: c.By, Since: offsetmap.At(time.Now())})
-		if err != nil {
-			return nil, err
-		}
-		defer func() { _ = held.Release() }() // it ends with the process anyway
+	release, err := statedir.TakeLock(ctx, d.cfg.Dir, r.from.Connector, c.By)
+	if err != nil {
+		return nil, err
 	}
+	defer release()
 	if err := r.load(ctx, way); err != nil {
 		return nil, err
 	}

@@ -87,19 +87,19 @@ func (r *run) allFlows(ctx context.Context) (all flow.Set, err error) {
 			return all, err
 		}
 	}
-	for _, pair := range [][2]*side{{r.from, r.to}, {r.to, r.from}} {
-		s, other := pair[0], pair[1]
+	sides := []*side{r.from, r.to}
+	for i, s := range sides {
+		other := sides[1-i]
 		c, err := flow.NewCluster(ctx, s.name, s.client)
 		if err != nil {
 			return all, err
 		}
 		// Add the addresses that the workers use for the cluster. Preflight validates them.
-		for _, list := range []string{s.Config["source.cluster.bootstrap.servers"], other.Config["target.cluster.bootstrap.servers"], other.Config["producer.override.bootstrap.servers"]} {
-			c.Addresses = append(c.Addresses, mm2config.SplitList(list)...)
-		}
+		c.Addresses = slices.Concat(c.Addresses, mm2config.SplitList(s.Config[mm2config.KeySourceBootstrap]),
+			mm2config.SplitList(other.Config[mm2config.KeyTargetBootstrap]), mm2config.SplitList(other.Config["producer.override.bootstrap.servers"]))
 		all.Clusters = append(all.Clusters, c)
 	}
-	for _, s := range []*side{r.from, r.to} {
+	for _, s := range sides {
 		if err := all.AddConnect(ctx, s.Connect); err != nil {
 			return all, err
 		}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/translate"
 )
@@ -43,24 +43,20 @@ func (r *run) translation(ctx context.Context, prefix string) (*translate.Plan, 
 func (r *run) groupsTranslated(ctx context.Context) (string, error) {
 	if !r.approved() {
 		plan, err := r.translation(ctx, "")
-		if err != nil {
-			return "", err
+		if err == nil {
+			err = r.expectGroupsInactive(ctx, plan.Body.Rows)
 		}
-		if err := r.expectGroupsInactive(ctx, plan.Body.Rows); err != nil {
+		if err != nil {
 			return "", err
 		}
 		return "", r.requestApproval(&ApprovalError{Digest: plan.Digest, Groups: plan}, plan)
 	}
-	raw, err := userfile.ReadStored(r.planPath(r.leg.Pending))
-	if err != nil {
-		return "", err
-	}
-	plan, err := translate.ReadPlan(raw)
+	plan, err := statedir.Load(r.pendingFile(), translate.ReadPlan)
 	if err != nil {
 		return "", err
 	}
 	if plan.Digest != r.leg.Pending {
-		return "", fmt.Errorf("%s: %w", r.planPath(r.leg.Pending), offsetmap.ErrEdited)
+		return "", fmt.Errorf("%s: %w", r.pendingFile(), offsetmap.ErrEdited)
 	}
 	if err := r.expectGroupsInactive(ctx, plan.Body.Rows); err != nil {
 		return "", err

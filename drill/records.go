@@ -138,9 +138,13 @@ func (r *run) copied(ctx context.Context) (string, error) {
 
 // prove compares both sides up to the recorded end offsets, and records how far the target was read.
 func (r *run) prove(ctx context.Context) (string, error) {
-	parts, err := r.toProve()
-	if err != nil {
-		return "", err
+	if len(r.leg.From) != len(r.leg.Ends) {
+		return "", fmt.Errorf("%s was edited: its start offsets and end offsets list different numbers of partitions", r.path(reportFile))
+	}
+	var parts []proof.Partition
+	for i, from := range r.leg.From {
+		tp := from.TopicPartition
+		parts = append(parts, proof.Partition{Source: tp, Next: from.Source, End: r.leg.Ends[i].Source, Target: tp, TargetEnd: from.Target})
 	}
 	report, err := proof.Run(ctx, proof.Options{
 		Source:     proof.Cluster{Options: r.from.Client, Admin: r.from.admin, Isolation: r.from.flow.Isolation},
@@ -180,18 +184,6 @@ func (r *run) prove(ctx context.Context) (string, error) {
 	t := report.Total
 	return fmt.Sprintf("%d of %s %s on the %s: %d missing, %s",
 		t.Copied, english.Count(t.Source, "record"), english.Agree(t.Copied, "is", "are"), r.to.name, t.Missing, english.Count(t.Repeated, "duplicate")), nil
-}
-
-func (r *run) toProve() ([]proof.Partition, error) {
-	if len(r.leg.From) != len(r.leg.Ends) {
-		return nil, fmt.Errorf("%s was edited: its start offsets and end offsets list different numbers of partitions", r.path(reportFile))
-	}
-	var parts []proof.Partition
-	for i, from := range r.leg.From {
-		tp := from.TopicPartition
-		parts = append(parts, proof.Partition{Source: tp, Next: from.Source, End: r.leg.Ends[i].Source, Target: tp, TargetEnd: from.Target})
-	}
-	return parts, nil
 }
 
 // proofStart returns offsets before every record that a group has not read. For a failback,

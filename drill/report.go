@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,9 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -93,19 +93,16 @@ func (l *Leg) Has(g Gate) bool {
 // ReadReport reads the report in a drill's directory. The error wraps [fs.ErrNotExist] if
 // there is no report.
 func ReadReport(dir string) (*Report, error) {
-	path := filepath.Join(dir, reportFile)
-	raw, err := userfile.ReadStored(path)
-	if err != nil {
-		return nil, err
-	}
-	var r Report
-	if err := offsetmap.DecodeKind(raw, reportKind, &r); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	if !slices.EqualFunc(r.Legs, []Way{There, Back}, func(l *Leg, w Way) bool { return l != nil && l.Way == w }) {
-		return nil, fmt.Errorf("%s: the report must list the failover (%s) and then the failback (%s)", path, There, Back)
-	}
-	return &r, nil
+	return statedir.Load(filepath.Join(dir, reportFile), func(raw []byte) (*Report, error) {
+		var r Report
+		if err := offsetmap.DecodeKind(raw, reportKind, &r); err != nil {
+			return nil, err
+		}
+		if !slices.EqualFunc(r.Legs, []Way{There, Back}, func(l *Leg, w Way) bool { return l != nil && l.Way == w }) {
+			return nil, fmt.Errorf("the report must list the failover (%s) and then the failback (%s)", There, Back)
+		}
+		return &r, nil
+	})
 }
 
 // load selects the leg. It refuses a stored report about other clusters, topics or groups.
@@ -154,19 +151,14 @@ func (r *run) load(ctx context.Context, way Way) error {
 
 func (r *run) path(name string) string { return filepath.Join(r.cfg.Dir, name) }
 
-func (r *run) planPath(digest string) string {
-	return r.path(fmt.Sprintf("plan-%.12s.json", strings.TrimPrefix(digest, "sha256:")))
-}
+// pendingFile returns the path of the plan that needs approval.
+func (r *run) pendingFile() string { return r.path(statedir.Named("plan", r.leg.Pending)) }
 
 func (r *run) save() error {
 	if r.leg.Way == Rehearsal {
 		return nil
 	}
-	raw, err := jsonfile.Encode(r.report)
-	if err != nil {
-		return err
-	}
-	return migration.WriteFile(r.path(reportFile), raw)
+	return statedir.Write(r.path(reportFile), r.report)
 }
 
 // journal writes even if ctx is canceled, because the entry describes something that happened.
@@ -187,12 +179,10 @@ func (r *run) requestApproval(e *ApprovalError, plan interface{ Encode() ([]byte
 	if err != nil {
 		return err
 	}
-	e.File, r.leg.Pending = r.planPath(e.Digest), e.Digest
+	r.leg.Pending = e.Digest
+	e.File = r.pendingFile()
 	if err := migration.WriteFile(e.File, raw); err != nil {
 		return err
 	}
-	if err := r.save(); err != nil {
-		return err
-	}
-	return e
+	return cmp.Or[error](r.save(), e)
 }

@@ -41,6 +41,8 @@ type Unread struct {
 	Reason string `json:"reason"`
 }
 
+func (s *Set) unread(name, reason string) { s.Unread = append(s.Unread, Unread{name, reason}) }
+
 // AddConnect adds the connectors of a Connect cluster. It fails if the workers cannot be read.
 // An unsupported connector is listed in [Set.Unread]. A Replicator, or another class with
 // MirrorMaker 2 settings, is also listed there unless [Set.Copiers] has an entry with its name.
@@ -66,7 +68,7 @@ func (s *Set) AddConnect(ctx context.Context, connect *connectrest.Client) error
 	}
 	for _, name := range names {
 		if _, ok := listed[name]; !ok {
-			s.Unread = append(s.Unread, Unread{name, "the connector has no status yet, or is being deleted: try again"})
+			s.unread(name, "the connector has no status yet, or is being deleted: try again")
 		}
 	}
 	// Workers without the plugin may run other connectors. New refuses the unknown version.
@@ -85,7 +87,7 @@ func (s *Set) AddDriver(properties map[string]string, version connectrest.Versio
 	for _, f := range findings {
 		// A driver/flow finding whose scope is not a key means only that no flow is enabled.
 		if f.Check == checkid.DriverClusters || f.Check == checkid.DriverFlow && f.Scope != "" {
-			s.Unread = append(s.Unread, Unread{cmp.Or(f.Scope, "mm2.properties"), f.Detail})
+			s.unread(cmp.Or(f.Scope, "mm2.properties"), f.Detail)
 		}
 	}
 	for _, f := range flows {
@@ -113,10 +115,10 @@ func (s *Set) add(c Connector, workerCluster string) {
 	case slices.ContainsFunc(s.Copiers, func(o Copier) bool { return o.Name == c.Name }):
 		return
 	case strings.Contains(class, "ReplicatorSource"):
-		s.Unread = append(s.Unread, Unread{c.Name, "the connector is a Confluent Replicator: list it with its topics under copiers"})
+		s.unread(c.Name, "the connector is a Confluent Replicator: list it with its topics under copiers")
 		return
 	case c.Config["source.cluster.alias"] != "":
-		s.Unread = append(s.Unread, Unread{c.Name, "the connector has MirrorMaker 2 settings, but an unknown class: list it with its topics under copiers"})
+		s.unread(c.Name, "the connector has MirrorMaker 2 settings, but an unknown class: list it with its topics under copiers")
 		return
 	default:
 		return
@@ -124,7 +126,7 @@ func (s *Set) add(c Connector, workerCluster string) {
 	s.Connectors = append(s.Connectors, c)
 	f, err := s.place(c, workerCluster)
 	if err != nil {
-		s.Unread = append(s.Unread, Unread{c.Name, c.Config.Scrub(err.Error())})
+		s.unread(c.Name, c.Config.Scrub(err.Error()))
 		return
 	}
 	*into = append(*into, f)

@@ -44,37 +44,29 @@ type decoder func(*Reading, connectrest.Config, []connectrest.Offset) error
 
 func connector(workers Connect, of offsetmap.Predecessor, decode decoder) Reader {
 	of.Location = offsetmap.RedactSetting("location", of.Location)
-	return func(ctx context.Context) (Reading, error) {
-		r := Reading{Of: of}
-		if err := readConnector(ctx, &r, workers, decode); err != nil {
-			return Reading{}, fmt.Errorf("%s: %w", of, err)
+	return readerOf(of, func(ctx context.Context, r *Reading) error {
+		info, err := workers.Connector(ctx, r.Of.Name)
+		if err != nil {
+			return err
 		}
-		return r, nil
-	}
-}
-
-func readConnector(ctx context.Context, r *Reading, workers Connect, decode decoder) error {
-	info, err := workers.Connector(ctx, r.Of.Name)
-	if err != nil {
-		return err
-	}
-	var stored []connectrest.Offset
-	if len(info.Tasks) > 0 { // its offsets may never become stable
-		stored, err = workers.Offsets(ctx, r.Of.Name)
-	} else {
-		stored, err = workers.AwaitStableOffsets(ctx, r.Of.Name, stableQuiet, stableWithin)
-	}
-	if err != nil {
-		return err
-	}
-	status, err := workers.Status(ctx, r.Of.Name) // read last, to detect a resume during the other reads
-	if err != nil {
-		return err
-	}
-	tasks := max(len(info.Tasks), len(status.Tasks))
-	r.Running = offsetmap.Known(status.Connector.State != connectrest.StateStopped || tasks > 0)
-	r.State = fmt.Sprintf("it is %s with %s", status.Connector.State, english.Count(tasks, "task"))
-	return decode(r, info.Config, stored)
+		var stored []connectrest.Offset
+		if len(info.Tasks) > 0 { // its offsets may never become stable
+			stored, err = workers.Offsets(ctx, r.Of.Name)
+		} else {
+			stored, err = workers.AwaitStableOffsets(ctx, r.Of.Name, stableQuiet, stableWithin)
+		}
+		if err != nil {
+			return err
+		}
+		status, err := workers.Status(ctx, r.Of.Name) // read last, to detect a resume during the other reads
+		if err != nil {
+			return err
+		}
+		tasks := max(len(info.Tasks), len(status.Tasks))
+		r.Running = offsetmap.Known(status.Connector.State != connectrest.StateStopped || tasks > 0)
+		r.State = fmt.Sprintf("it is %s with %s", status.Connector.State, english.Count(tasks, "task"))
+		return decode(r, info.Config, stored)
+	})
 }
 
 // isClass accepts the same class aliases as a worker: the name without the package, and the name

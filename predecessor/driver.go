@@ -35,32 +35,29 @@ const driverConnector = "MirrorSourceConnector"
 // counts as running while its worker group has a member. Brokers soon delete an empty group,
 // and [Reading.Running] is then absent.
 func Driver(target *kgo.Client, flow Flow) Reader {
-	of := offsetmap.Predecessor{Kind: offsetmap.PredecessorDriver, Name: flow.Source + "->" + flow.Target, Location: flow.OffsetsTopic, SourceAlias: flow.Source}
-	return func(ctx context.Context) (Reading, error) {
-		r := Reading{Of: of, Config: flow.Config}
-		if err := readDriver(ctx, &r, target, flow); err != nil {
-			return Reading{}, fmt.Errorf("%s: %w", of, err)
+	of := offsetmap.Predecessor{
+		Kind: offsetmap.PredecessorDriver, Name: flow.Source + "->" + flow.Target, Location: flow.OffsetsTopic, SourceAlias: flow.Source,
+	}
+	return readerOf(of, func(ctx context.Context, r *Reading) error {
+		log := offsetLog{}
+		if err := log.read(ctx, target, flow.OffsetsTopic); err != nil {
+			return err
 		}
-		return r, nil
-	}
-}
-
-func readDriver(ctx context.Context, r *Reading, target *kgo.Client, flow Flow) error {
-	log := offsetLog{}
-	if err := log.read(ctx, target, flow.OffsetsTopic); err != nil {
+		group, err := flinkstate.NewGroupReader(kadm.NewClient(target)).Describe(ctx, flow.Group)
+		switch {
+		case errors.Is(err, flinkstate.ErrNoGroup):
+			r.Running = offsetmap.Absent[bool]()
+			r.State = fmt.Sprintf("the target has no group %s: the workers stopped some time ago, or use another group.id", flow.Group)
+		case err != nil:
+			return err
+		default:
+			r.Running = offsetmap.Known(group.Active())
+			r.State = group.String()
+		}
+		r.Config = flow.Config
+		r.Positions, err = log.positions(flow.Source)
 		return err
-	}
-	group, err := flinkstate.NewGroupReader(kadm.NewClient(target)).Describe(ctx, flow.Group)
-	switch {
-	case errors.Is(err, flinkstate.ErrNoGroup):
-		r.Running, r.State = offsetmap.Absent[bool](), fmt.Sprintf("the target has no group %s: the workers stopped some time ago, or use another group.id", flow.Group)
-	case err != nil:
-		return err
-	default:
-		r.Running, r.State = offsetmap.Known(group.Active()), group.String()
-	}
-	r.Positions, err = log.positions(flow.Source)
-	return err
+	})
 }
 
 // offsetLog holds the last record of each key of an offsets topic, as

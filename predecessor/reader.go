@@ -3,6 +3,7 @@ package predecessor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -16,6 +17,17 @@ var ErrNoPosition = errors.New("no position")
 // A Reader reads the previous replicator's current state on each call. After an error the state
 // is unknown.
 type Reader func(context.Context) (Reading, error)
+
+// readerOf returns a Reader that lets read fill in each Reading, and names the replicator in its errors.
+func readerOf(of offsetmap.Predecessor, read func(context.Context, *Reading) error) Reader {
+	return func(ctx context.Context) (Reading, error) {
+		r := Reading{Of: of}
+		if err := read(ctx, &r); err != nil {
+			return Reading{}, fmt.Errorf("%s: %w", of, err)
+		}
+		return r, nil
+	}
+}
 
 // A Reading is the state of the previous replicator at one time.
 type Reading struct {

@@ -1,12 +1,13 @@
 package translate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -64,44 +65,33 @@ func Verify(ctx context.Context, target *kgo.Client, plan *Plan) error {
 func (p *Plan) move(ctx context.Context, client *kgo.Client, from, to func(Row) commit) (int, error) {
 	groups, err := p.checkAndReadGroups(ctx, client, to)
 	if err == nil {
-		err = blocked(activeAmong(groups))
-	}
-	if err == nil {
-		err = listed(ErrMoved, differences(groups, from, to))
+		err = cmp.Or(blocked(activeAmong(groups)), listed(ErrMoved, differences(groups, from, to)))
 	}
 	if err != nil {
 		return 0, fmt.Errorf("nothing was written: %w", err)
 	}
 	// One group's failure does not cancel the others, because that would leave commits in flight.
-	counts, failures := make([]int, len(groups)), make([]error, len(groups))
-	err = parallel.Try(ctx, len(groups), maxConcurrent, func(ctx context.Context, i int) error {
-		counts[i], failures[i] = groups[i].write(ctx, kadm.NewClient(client), to)
-		return nil
-	})
+	var written atomic.Int64
+	failures := make([]error, len(groups))
+	parallel.Each(len(groups), maxConcurrent, func(i int) { failures[i] = groups[i].write(ctx, kadm.NewClient(client), to, &written) })
+	failed := errors.Join(failures...)
 	// Trust only the offsets that are read back, not the commit responses.
-	if err == nil {
-		groups, err = readTargetGroups(ctx, client, p.Body.Rows)
-	}
-	if err != nil {
-		return 0, fmt.Errorf("%w: %w", ErrIncomplete, errors.Join(err, errors.Join(failures...)))
+	if groups, err = readTargetGroups(ctx, client, p.Body.Rows); err != nil {
+		return 0, fmt.Errorf("%w: %w", ErrIncomplete, errors.Join(err, failed))
 	}
 	if err := listed(ErrIncomplete, differences(groups, to, to)); err != nil {
-		return 0, errors.Join(err, errors.Join(failures...))
+		return 0, errors.Join(err, failed)
 	}
-	written := 0
-	for _, n := range counts {
-		written += n
-	}
-	return written, nil
+	return int(written.Load()), nil
 }
 
 // checkAndReadGroups checks that the target matches the plan, and then reads the groups.
 func (p *Plan) checkAndReadGroups(ctx context.Context, client *kgo.Client, want func(Row) commit) ([]*group, error) {
-	topics := map[string]bool{}
+	var topics []string
 	for _, row := range p.Body.Rows {
-		topics[row.Target.Topic] = true
+		topics = append(topics, row.Target.Topic)
 	}
-	s, err := measure(ctx, client, offsetmap.ReadUncommitted, slices.Collect(maps.Keys(topics))...)
+	s, err := measure(ctx, client, offsetmap.ReadUncommitted, topics...)
 	if err != nil {
 		return nil, fmt.Errorf("target: %w", err)
 	}

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -85,18 +86,17 @@ func (r *Recording) Encode() ([]byte, error) {
 	return append(raw, '\n'), err
 }
 
+// errUnusable reports a recording that cannot be decoded, or that was changed.
+var errUnusable = errors.New("not a usable recording")
+
 // ReadRecording reads a recording strictly, and refuses one that was changed.
 func ReadRecording(raw []byte) (*Recording, error) {
 	var f file[recorded]
-	err := offsetmap.DecodeKind(raw, RecordingKind, &f)
-	if err == nil {
-		err = f.Body.Flow.check()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("not a usable recording: %w", err)
+	if err := cmp.Or(offsetmap.DecodeKind(raw, RecordingKind, &f), f.Body.Flow.check()); err != nil {
+		return nil, fmt.Errorf("%w: %w", errUnusable, err)
 	}
 	if digest, err := digestOf(f.Body); err != nil || digest != f.Digest {
-		return nil, errors.Join(errors.New("not a usable recording: its content does not match its digest"), err)
+		return nil, fmt.Errorf("%w: its content does not match its digest", errUnusable)
 	}
 	return &Recording{f.Body}, nil
 }

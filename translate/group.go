@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -41,7 +42,9 @@ func readTargetGroups(ctx context.Context, client *kgo.Client, rows []Row) ([]*g
 		}
 		groups, rows = append(groups, &group{name: rows[0].TargetGroup, rows: rows[:n]}), rows[n:]
 	}
-	return groups, parallel.Try(ctx, len(groups), maxConcurrent, func(ctx context.Context, i int) error { return groups[i].readOffsets(ctx, kadm.NewClient(client)) })
+	return groups, parallel.Try(ctx, len(groups), maxConcurrent, func(ctx context.Context, i int) error {
+		return groups[i].readOffsets(ctx, kadm.NewClient(client))
+	})
 }
 
 func (g *group) readOffsets(ctx context.Context, admin *kadm.Client) error {
@@ -80,7 +83,7 @@ func activeAmong(groups []*group) (findings []offsetmap.Finding) {
 
 // write commits the offsets that the group does not have yet, and counts them. Brokers refuse
 // such a commit if a member has joined since the group was read.
-func (g *group) write(ctx context.Context, admin *kadm.Client, want func(Row) commit) (n int, _ error) {
+func (g *group) write(ctx context.Context, admin *kadm.Client, want func(Row) commit, written *atomic.Int64) error {
 	var set kadm.Offsets
 	var unset kadm.TopicsSet
 	for _, row := range g.rows {
@@ -92,18 +95,18 @@ func (g *group) write(ctx context.Context, admin *kadm.Client, want func(Row) co
 		default:
 			set.Add(kadm.Offset{Topic: row.Target.Topic, Partition: row.Target.Partition, At: number(c.at), LeaderEpoch: -1, Metadata: c.metadata})
 		}
-		n++
+		written.Add(1)
 	}
 	if len(set) > 0 {
 		if err := admin.CommitAllOffsets(ctx, g.name, set); err != nil {
-			return n, fmt.Errorf("commit to group %s: %w", g.name, err)
+			return fmt.Errorf("commit to group %s: %w", g.name, err)
 		}
 	}
 	if len(unset) > 0 {
 		answer, err := admin.DeleteOffsets(ctx, g.name, unset)
 		if err := errors.Join(err, answer.Error()); err != nil {
-			return n, fmt.Errorf("delete offsets of group %s: %w", g.name, err)
+			return fmt.Errorf("delete offsets of group %s: %w", g.name, err)
 		}
 	}
-	return n, nil
+	return nil
 }

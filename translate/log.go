@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -66,7 +68,7 @@ func measure(ctx context.Context, client *kgo.Client, isolation offsetmap.Isolat
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range topics {
+	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		if err := logs[name].Err; err != nil {
 			return nil, fmt.Errorf("topic %s: %w", name, err)
 		}

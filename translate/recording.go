@@ -175,24 +175,21 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 		}
 		began[l.TopicPartition] = &pair{number(l.Source), number(l.Target)}
 	}
-	var all []offsetmap.TopicPartition
 	for _, topic := range flow.sources() {
 		for _, l := range from.logs[topic].Logs {
-			all = append(all, l.TopicPartition)
+			tp := l.TopicPartition
+			part := partition{TopicPartition: tp, SourceID: from.Topics[topic].ID, TargetID: to.Topics[flow.Topics[topic]].ID}
+			if old := known[tp]; old.SourceID == part.SourceID && old.TargetID == part.TargetID {
+				part.Syncs, part.Ends, part.Uncopied = slices.Clone(old.Syncs), old.Ends, old.Uncopied
+			}
+			for _, p := range syncs[tp] {
+				part.Syncs = part.Syncs.add(p)
+			}
+			if part.Began = began[tp]; part.Began != nil {
+				part.Syncs = slices.DeleteFunc(part.Syncs, func(p pair) bool { return p.Down < part.Began.Down })
+			}
+			r.Partitions = append(r.Partitions, part)
 		}
-	}
-	for _, tp := range all {
-		part := partition{TopicPartition: tp, SourceID: from.Topics[tp.Topic].ID, TargetID: to.Topics[flow.Topics[tp.Topic]].ID}
-		if old := known[tp]; old.SourceID == part.SourceID && old.TargetID == part.TargetID {
-			part.Syncs, part.Ends, part.Uncopied = slices.Clone(old.Syncs), old.Ends, old.Uncopied
-		}
-		for _, p := range syncs[tp] {
-			part.Syncs = part.Syncs.add(p)
-		}
-		if part.Began = began[tp]; part.Began != nil {
-			part.Syncs = slices.DeleteFunc(part.Syncs, func(p pair) bool { return p.Down < part.Began.Down })
-		}
-		r.Partitions = append(r.Partitions, part)
 	}
 	if err := r.survey(ctx, from, to, committed); err != nil {
 		return nil, err

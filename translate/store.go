@@ -14,9 +14,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
-	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -37,29 +36,18 @@ type Store struct {
 	Tool      *offsetmap.Tool
 }
 
-const (
-	recordingFile = "recording.json"
-	lastPlanFile  = "plan.json"
-)
-
-func planFile(digest string) string {
-	return fmt.Sprintf("plan-%.12s.json", strings.TrimPrefix(digest, "sha256:"))
-}
+const recordingFile = "recording.json"
 
 // Recording returns the last recording, or nil if there is none.
 func (s Store) Recording() (*Recording, error) {
-	path := filepath.Join(s.Dir, recordingFile)
-	raw, err := userfile.ReadStored(path)
-	if errors.Is(err, fs.ErrNotExist) {
+	r, err := statedir.Load(filepath.Join(s.Dir, recordingFile), ReadRecording)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
-	} else if err != nil {
-		return nil, err
+	case errors.Is(err, errUnusable):
+		return nil, fmt.Errorf("%w; move the file away to start a new recording", err)
 	}
-	r, err := ReadRecording(raw)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w; move the file away to start a new recording", path, err)
-	}
-	return r, nil
+	return r, err
 }
 
 // SaveRecording replaces the last recording atomically. It can fail with [ErrNothingRecorded].
@@ -71,14 +59,14 @@ func (s Store) SaveRecording(r *Recording) error {
 }
 
 // Plan returns the plan that was saved last. It fails with [ErrNoPlan], or as [ReadPlan] does.
-func (s Store) Plan() (*Plan, error) { return s.readPlan(lastPlanFile) }
+func (s Store) Plan() (*Plan, error) { return s.readPlan(statedir.Plan) }
 
 // SavePlan saves a plan. Earlier plans are kept, since each holds a backup.
 func (s Store) SavePlan(ctx context.Context, p *Plan) error {
 	if err := p.check(); err != nil {
 		return err
 	}
-	if err := s.write(p, planFile(p.Digest), lastPlanFile); err != nil {
+	if err := s.write(p, statedir.Named("plan", p.Digest), statedir.Plan); err != nil {
 		return err
 	}
 	return s.journal(ctx, journal.Entry{Act: "translate", Phase: journal.PhaseDone, Plan: p.Digest})
@@ -100,49 +88,41 @@ func (s Store) commit(ctx context.Context, action, digest, by string, write func
 	if strings.TrimSpace(by) == "" || strings.ContainsAny(digest, `/\`) {
 		return nil, 0, errors.New("an approval needs the plan's digest and the name of a person")
 	}
-	plan, err := s.readPlan(planFile(digest))
+	plan, err := s.readPlan(statedir.Named("plan", digest))
 	if err != nil {
 		return nil, 0, err
 	}
 	if plan.Digest != digest {
 		return nil, 0, fmt.Errorf("not approved: %w: its digest is %s", offsetmap.ErrPlan, plan.Digest)
 	}
-	if localfs.Locks {
-		held, err := lock.NewFile(filepath.Join(s.Dir, "lock")).Acquire(ctx, lock.Owner{Connector: s.Connector, By: osuser.Name(), Since: offsetmap.At(time.Now())})
-		if err != nil {
-			return nil, 0, err
-		}
-		defer func() { _ = held.Release() }() // the lock is released at exit anyway
+	release, err := statedir.TakeLock(ctx, s.Dir, s.Connector, osuser.Name())
+	if err != nil {
+		return nil, 0, err
 	}
+	defer release()
 	entry := journal.Entry{Act: action, Phase: journal.PhaseBegin, Plan: digest, Approved: by}
 	if err := s.journal(ctx, entry); err != nil {
 		return nil, 0, err
 	}
 	written, err := write(plan)
-	switch {
-	case errors.Is(err, ErrIncomplete):
-		entry.Phase, entry.Detail = journal.PhaseUnknown, err.Error()
-	case err != nil:
-		entry.Phase, entry.Detail = journal.PhaseFailed, err.Error()
-	default:
-		entry.Phase = journal.PhaseDone
+	entry.Phase = journal.PhaseDone
+	if err != nil {
+		entry.Phase = journal.PhaseFailed
+		entry.Detail = err.Error()
+	}
+	if errors.Is(err, ErrIncomplete) {
+		entry.Phase = journal.PhaseUnknown
 	}
 	return plan, written, errors.Join(err, s.journal(context.WithoutCancel(ctx), entry))
 }
 
 func (s Store) readPlan(name string) (*Plan, error) {
 	path := filepath.Join(s.Dir, name)
-	raw, err := userfile.ReadStored(path)
+	plan, err := statedir.Load(path, ReadPlan)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w %s", ErrNoPlan, path)
-	} else if err != nil {
-		return nil, err
 	}
-	plan, err := ReadPlan(raw)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return plan, nil
+	return plan, err
 }
 
 func (s Store) write(document interface{ Encode() ([]byte, error) }, names ...string) error {
@@ -160,5 +140,5 @@ func (s Store) write(document interface{ Encode() ([]byte, error) }, names ...st
 
 func (s Store) journal(ctx context.Context, e journal.Entry) error {
 	e.At, e.Connector, e.By, e.Tool = time.Now().UTC(), s.Connector, osuser.Name(), s.Tool
-	return journal.NewFile(filepath.Join(s.Dir, "journal.jsonl")).Append(ctx, e)
+	return journal.NewFile(filepath.Join(s.Dir, statedir.Journal)).Append(ctx, e)
 }

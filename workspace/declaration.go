@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
@@ -153,7 +154,7 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	}
 	// Runs with different declarations may overlap, so each file has a name of its own.
 	path = filepath.Join(d.Dir(), statedir.Jobs, "migration-"+statedir.Hash(text)+".yaml")
-	if err := writeRecord(path, file); err != nil {
+	if err := statedir.Write(path, file); err != nil {
 		return "", found, err
 	}
 	if fresh && progress.Created != "" && !stopped && !progress.Planned {
@@ -240,7 +241,7 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 	if setup.ConnectorResource != "" {
 		now.Connector.Config = map[string]string{} // the resource holds it
 	}
-	return now, found, writeRecord(filepath.Join(d.Dir(), statedir.Discovered), now)
+	return now, found, statedir.Write(filepath.Join(d.Dir(), statedir.Discovered), now)
 }
 
 // connector returns the discovered connector with the declared changes, or the pinned one if there is a plan.
@@ -252,7 +253,7 @@ func (d *Declaration) connector(known discovered, planned, pin bool) (copier, er
 		c.Topics = d.file.Topics
 	}
 	if !planned && pin {
-		return c, writeRecord(path, c)
+		return c, statedir.Write(path, c)
 	} else if !planned {
 		return c, nil
 	}
@@ -307,7 +308,7 @@ func (d *Declaration) reconfigure(ctx context.Context, path string, seen history
 	if err != nil || m.Connector.Name != created || m.Connector.Resource != "" {
 		return err
 	}
-	release, err := session.LockDir(ctx, d.Dir(), created)
+	release, err := statedir.TakeLock(ctx, d.Dir(), created, osuser.Name())
 	if err != nil {
 		return err
 	}

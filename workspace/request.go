@@ -7,18 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -108,11 +105,7 @@ func (r Request) owns(c claim) bool {
 
 // String says what became of the request.
 func (c claim) String() string {
-	outcome := c.Outcome
-	if outcome == "" {
-		outcome = "has not ended"
-	}
-	return fmt.Sprintf("%s began attempt %d at %s, and %s", c.Name, c.Attempt, c.At, outcome)
+	return fmt.Sprintf("%s began attempt %d at %s, and %s", c.Name, c.Attempt, c.At, cmp.Or(c.Outcome, "has not ended"))
 }
 
 // End records the result of a claimed request. Do not call it after an interruption that the same
@@ -152,9 +145,9 @@ func (r Request) claims() (all []claim, err error) {
 // update changes the stored claims, under a lock of their own.
 func (r Request) update(ctx context.Context, change func([]claim) ([]claim, error)) error {
 	dir := filepath.Dir(r.path())
-	release, err := session.LockDir(ctx, dir, "")
+	release, err := statedir.TakeLock(ctx, dir, "", osuser.Name())
 	for errors.Is(err, lock.ErrLocked) && ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
-		release, err = session.LockDir(ctx, dir, "")
+		release, err = statedir.TakeLock(ctx, dir, "", osuser.Name())
 	}
 	if err != nil {
 		return err
@@ -167,31 +160,14 @@ func (r Request) update(ctx context.Context, change func([]claim) ([]claim, erro
 	if all, err = change(all); err != nil {
 		return err
 	}
-	return writeRecord(r.path(), all)
+	return statedir.Write(r.path(), all)
 }
 
 // readRecord decodes a JSON file into v, and reports whether the file exists.
 func readRecord[T any](path string, v *T) (bool, error) {
-	text, err := userfile.ReadStored(path)
+	found, err := statedir.Load(path, func(text []byte) (bool, error) { return true, json.Unmarshal(text, v) })
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
-	} else if err != nil {
-		return false, err
 	}
-	if err := json.Unmarshal(text, v); err != nil {
-		return false, fmt.Errorf("%s: %w", path, err)
-	}
-	return true, nil
-}
-
-// writeRecord replaces a JSON file atomically.
-func writeRecord[T any](path string, v T) error {
-	text, err := jsonfile.Encode(v)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	return migration.WriteFile(path, text)
+	return found && err == nil, err
 }

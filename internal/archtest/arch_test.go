@@ -35,7 +35,7 @@ var layers = []string{
 	"internal/sample",
 	"internal/remedy internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
-	"internal/catalog internal/kafkaread internal/statedir internal/restapi internal/mm2config",
+	"internal/catalog internal/kafkaread internal/restapi internal/mm2config",
 	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
 	"advice",
 	"internal/hint",

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -302,19 +301,6 @@ func TestTablesReportThatTheyCouldNotBeWritten(t *testing.T) {
 type fullDisk struct{}
 
 func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space") }
-
-func TestDigitsAreThoseOfTheNumber(t *testing.T) {
-	for v := int64(1); v > 0 && v < 1<<62; v *= 10 {
-		for _, n := range []int64{v - 1, v, v + 1} {
-			if got, want := digits(n), len(strconv.FormatInt(n, 10)); got != want {
-				t.Errorf("%d has %d digits, got %d", n, want, got)
-			}
-		}
-	}
-	if got := digits(math.MaxInt64); got != 19 {
-		t.Errorf("the largest number has 19 digits, got %d", got)
-	}
-}
 
 // Text that counts as plain is not checked again. Every byte value must therefore be detected at
 // each of the eight positions that are checked together.

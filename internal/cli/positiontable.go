@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"fmt"
 	"io"
 	"strconv"
 	"unicode/utf8"
@@ -15,105 +17,46 @@ var positionHeads = []any{"PARTITION", "NEXT (C)", "COMMENT", "STOPS AT"}
 // positionRows writes positions in columns. It avoids tabwriter, which holds every cell in memory.
 // With hundreds of thousands of partitions, tabwriter takes longer than reading the savepoint.
 func positionRows(w io.Writer, rows []offsetmap.Position) {
-	var t positionTable
-	for i, head := range positionHeads[:len(t.widths)] {
-		t.widths[i] = len(head.(string))
-	}
-	for i := range rows {
-		t.fit(&rows[i])
-	}
-	for i, head := range positionHeads {
-		t.line = append(t.line, head.(string)...)
-		t.end(i, len(head.(string)))
-	}
-	for i := range rows {
-		if t.row(&rows[i]); len(t.line) > 1<<15 {
-			_, _ = w.Write(t.line) // w keeps the error
-			t.line = t.line[:0]
+	var line []byte
+	var widths [3]int // in characters, with the gap; the last column is not padded
+	for column := range widths {
+		head := fmt.Sprint(positionHeads[column])
+		width := len(head)
+		for i := range rows {
+			line = appendCell(line[:0], &rows[i], column)
+			width = max(width, utf8.RuneCount(line))
 		}
+		widths[column] = width + 2
+		fmt.Fprintf(w, "%-*s", widths[column], head)
 	}
-	_, _ = w.Write(t.line)
-}
-
-// positionTable formats lines of positions. All columns but the last are padded with spaces.
-type positionTable struct {
-	widths [3]int // in characters
-	line   []byte // what is to be written
-}
-
-// fit makes the columns width enough for a row.
-func (t *positionTable) fit(r *offsetmap.Position) {
-	partition := len(r.Topic) + len("-") + digits(int64(r.Partition))
-	if r.Cluster != "" {
-		partition = utf8.RuneCount(appendPartition(nil, r))
-	}
-	t.widths[0] = max(t.widths[0], partition)
-	if v, ok := r.Next.Value(); ok {
-		t.widths[1] = max(t.widths[1], digits(v))
-	}
-	if !r.Unread.IsNone() || !r.State.IsNone() {
-		t.widths[2] = max(t.widths[2], len(positionComment(r)))
+	fmt.Fprintln(w, positionHeads[len(widths)])
+	for i := range rows {
+		line = line[:0]
+		for column, width := range widths {
+			from := len(line)
+			line = appendCell(line, &rows[i], column)
+			for range width - utf8.RuneCount(line[from:]) {
+				line = append(line, ' ')
+			}
+		}
+		line = append(appendOffset(line, rows[i].Stop), '\n')
+		_, _ = w.Write(line) // w keeps the error
 	}
 }
 
-// digits returns the number of decimal digits in a non-negative number.
-func digits(v int64) int {
-	n := 1
-	for ; v >= 1000; v /= 1000 {
-		n += 3
+// appendCell appends one of the padded columns. It does not escape the topic: every source of positions
+// gives legal topic names.
+func appendCell(b []byte, r *offsetmap.Position, column int) []byte {
+	switch column {
+	case 1:
+		return appendOffset(b, r.Next)
+	case 2:
+		return append(b, cmp.Or(positionComment(r), "-")...)
 	}
-	switch {
-	case v >= 100:
-		return n + 2
-	case v >= 10:
-		return n + 1
-	default:
-		return n
-	}
-}
-
-func (t *positionTable) row(r *offsetmap.Position) {
-	from := len(t.line)
-	t.line = appendPartition(t.line, r)
-	width := len(t.line) - from
-	if r.Cluster != "" {
-		width = utf8.RuneCount(t.line[from:])
-	}
-	t.end(0, width)
-	from = len(t.line)
-	t.line = appendOffset(t.line, r.Next)
-	t.end(1, len(t.line)-from)
-	from = len(t.line)
-	if r.Unread.IsNone() && r.State.IsNone() {
-		t.line = append(t.line, '-')
-	} else {
-		t.line = append(t.line, positionComment(r)...)
-	}
-	t.end(2, len(t.line)-from)
-	t.line = appendOffset(t.line, r.Stop)
-	t.end(3, 0)
-}
-
-// end pads a cell of the given length to the width of its column.
-func (t *positionTable) end(column, width int) {
-	const spaces = "                                                                "
-	if column == len(t.widths) {
-		t.line = append(t.line, '\n')
-		return
-	}
-	for fill := t.widths[column] + 2 - width; fill > 0; fill -= len(spaces) {
-		t.line = append(t.line, spaces[:min(fill, len(spaces))]...)
-	}
-}
-
-// appendPartition does not escape the topic: every source of positions gives legal topic names.
-func appendPartition(b []byte, r *offsetmap.Position) []byte {
-	b = append(b, r.Topic...)
-	b = append(b, '-')
+	b = append(append(b, r.Topic...), '-')
 	b = strconv.AppendInt(b, int64(r.Partition), 10)
 	if r.Cluster != "" {
-		b = append(b, " of "...)
-		b = append(b, escape.Name(r.Cluster)...)
+		b = append(b, " of "+escape.Name(r.Cluster)...)
 	}
 	return b
 }
@@ -158,7 +101,7 @@ func unassignedText(s offsetmap.AssignmentState) string {
 
 // positionCells returns the cells of one position, for a table that has further columns.
 func positionCells(r offsetmap.Position) []any {
-	return []any{string(appendPartition(nil, &r)), orDash(r.Next), tables.Dash(positionComment(&r)), orDash(r.Stop)}
+	return []any{string(appendCell(nil, &r, 0)), orDash(r.Next), tables.Dash(positionComment(&r)), orDash(r.Stop)}
 }
 
 func orDash(c offsetmap.NextOffset) any {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 )
 
 // onWrite is a log destination that calls a function.
@@ -18,13 +20,13 @@ func (f onWrite) Write(p []byte) (int, error) {
 func TestSession_AwaitLocks_WaitsForTheHolderAndKeepsNoLock(t *testing.T) {
 	t.Parallel()
 	m := &config.Migration{File: config.File{State: config.StateSection{Dir: t.TempDir()}}}
-	release, err := LockDir(t.Context(), m.State.Dir, "copy")
+	release, err := statedir.TakeLock(t.Context(), m.State.Dir, "copy", osuser.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
 	// The lock is released only once the session has said that it waits.
 	New(m, Options{Logger: slog.New(slog.NewTextHandler(onWrite(release), nil))}).AwaitLocks(t.Context())
-	if release, err = LockDir(t.Context(), m.State.Dir, "copy"); err != nil {
+	if release, err = statedir.TakeLock(t.Context(), m.State.Dir, "copy", osuser.Name()); err != nil {
 		t.Fatalf("the lock is still taken: %v", err)
 	}
 	release()

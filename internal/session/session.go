@@ -8,9 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,14 +17,12 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -218,16 +214,4 @@ func KafkaLock(m *config.Migration) (*lock.Kafka, error) {
 		return nil, fmt.Errorf("lock.kafka: %w", err)
 	}
 	return l, nil
-}
-
-// LockDir takes the lock of a directory, where the operating system has file locks.
-func LockDir(ctx context.Context, dir, connector string) (release func(), _ error) {
-	if !localfs.Locks {
-		return func() {}, nil
-	}
-	held, err := lock.NewFile(filepath.Join(dir, statedir.Lock)).Acquire(ctx, lock.Owner{Connector: connector, By: osuser.Name(), Since: offsetmap.At(time.Now())})
-	if err != nil {
-		return nil, err
-	}
-	return func() { _ = held.Release() }, nil // the lock is released at exit anyway
 }

@@ -1,8 +1,10 @@
-// Package statedir names the files in a migration's state directory. Operators, retried Jobs and
+// Package statedir names, reads and locks the files in a state directory. Operators, retried Jobs and
 // later releases all rely on these names.
 package statedir
 
 import (
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -10,9 +12,14 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
+	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -47,9 +54,11 @@ const (
 
 // Backup returns the name of the offset backup with the digest: offsets-0123456789ab.json.
 // There may be one for each plan that was applied, and none replaces another.
-func Backup(digest string) string {
-	digits := strings.TrimPrefix(digest, "sha256:")
-	return "offsets-" + digits[:min(len(digits), 12)] + ".json"
+func Backup(digest string) string { return Named("offsets", digest) }
+
+// Named returns the name of a file by its digest or [Hash], such as plan-0123456789ab.json.
+func Named(prefix, digest string) string {
+	return fmt.Sprintf("%s-%.12s.json", prefix, strings.TrimPrefix(digest, "sha256:"))
 }
 
 // Hash returns the short hash of a file's content, which names a copy of that file.
@@ -84,4 +93,34 @@ func Read[T any](path, kind string) (*T, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return v, nil
+}
+
+// Load reads a stored file, and decodes it. The error wraps [fs.ErrNotExist] if there is no such file.
+func Load[T any](path string, decode func([]byte) (T, error)) (v T, _ error) {
+	raw, err := userfile.ReadStored(path)
+	if err != nil {
+		return v, err
+	}
+	if v, err = decode(raw); err != nil {
+		return v, fmt.Errorf("%s: %w", path, err)
+	}
+	return v, nil
+}
+
+// Write replaces a JSON file atomically, and creates its directory if needed.
+func Write(path string, v any) error {
+	text, err := jsonfile.Encode(v)
+	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+		return err
+	}
+	return localfs.WriteFile(path, text)
+}
+
+// TakeLock takes the lock of a directory, where the operating system has file locks.
+func TakeLock(ctx context.Context, dir, connector, by string) (release func(), _ error) {
+	if !localfs.Locks {
+		return func() {}, nil
+	}
+	held, err := lock.NewFile(filepath.Join(dir, Lock)).Acquire(ctx, lock.Owner{Connector: connector, By: by, Since: offsetmap.At(time.Now())})
+	return func() { _ = held.Release() }, err // the lock is released at exit anyway
 }

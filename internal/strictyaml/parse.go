@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -184,16 +183,17 @@ func (p *parser) pair(n *node) error {
 	for pair := range slices.Chunk(n.items, 2) {
 		key, value := pair[0], pair[1]
 		value.keyLine = key.line
+		merges := key.plain && key.text == "<<"
 		switch before := n.members[key.text]; {
 		case key.kind == mapping || key.kind == list:
 			return fmt.Errorf("line %d: a key is %s: fill in a placeholder such as {{name}}, or put it in quotes", key.line, key.kind)
-		case key.plain && key.text == "<<" && value.kind == list:
+		case merges && value.kind == list:
 			merged = append(merged, value.items...)
 			continue
-		case key.plain && key.text == "<<":
+		case merges:
 			merged = append(merged, value)
 			continue
-		case before != nil && len(p.repeated) < maxProblems && !bytes.Equal(before.appendJSON(nil), value.appendJSON(nil)):
+		case before != nil && len(p.repeated) < maxProblems && !bytes.Equal(before.json(), value.json()):
 			p.repeated = append(p.repeated, userfile.Warning{
 				Kind: userfile.Repeated, Line: key.line, Key: key.text,
 				Text: fmt.Sprintf("the key has another value in line %d; the last value counts, as on a Connect worker", before.keyLine),
@@ -213,36 +213,36 @@ func (p *parser) pair(n *node) error {
 	return nil
 }
 
-// appendJSON writes a number that JSON does not have, such as 010, as a text.
-func (n *node) appendJSON(out []byte) []byte {
-	switch {
-	case n.kind == null:
-		return append(out, "null"...)
-	case n.kind == list:
-		out = append(out, '[')
-		for _, item := range n.items {
-			out = append(item.appendJSON(out), ',')
-		}
-		return append(bytes.TrimSuffix(out, []byte(",")), ']')
-	case n.kind == mapping:
-		out = append(out, '{')
-		for _, key := range slices.Sorted(maps.Keys(n.members)) {
-			out = append(n.members[key].appendJSON(append(appendString(out, key), ':')), ',')
-		}
-		return append(bytes.TrimSuffix(out, []byte(",")), '}')
-	case n.kind != text && json.Valid([]byte(n.text)):
-		return append(out, n.text...)
-	}
-	return appendString(out, n.text)
+// json does not escape HTML, which would make a text up to six times as long.
+func (n *node) json() []byte {
+	var out bytes.Buffer
+	e := json.NewEncoder(&out)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(n.value()) //nolint:errchkjson // every value of a node encodes
+	return bytes.TrimSpace(out.Bytes())
 }
 
-// appendString does not escape HTML, which would make a text up to six times as long.
-func appendString(out []byte, s string) []byte {
-	b := bytes.NewBuffer(out)
-	e := json.NewEncoder(b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(s) //nolint:errchkjson // a string always encodes
-	return b.Bytes()[:b.Len()-1]
+// value returns a number that JSON does not have, such as 010, as a text.
+func (n *node) value() any {
+	switch {
+	case n.kind == null:
+		return nil
+	case n.kind == list:
+		items := []any{}
+		for _, item := range n.items {
+			items = append(items, item.value())
+		}
+		return items
+	case n.kind == mapping:
+		members := map[string]any{}
+		for key, member := range n.members {
+			members[key] = member.value()
+		}
+		return members
+	case n.kind != text && json.Valid([]byte(n.text)):
+		return json.RawMessage(n.text)
+	}
+	return n.text
 }
 
 // A jsonReader reads valid JSON into the tree of YAML's library.

@@ -4,6 +4,7 @@
 package strictyaml
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -54,7 +55,7 @@ func Documents(data []byte) ([]json.RawMessage, []userfile.Warning, error) {
 	}
 	documents := make([]json.RawMessage, len(root.items))
 	for i, item := range root.items {
-		documents[i] = item.appendJSON(nil)
+		documents[i] = item.json()
 	}
 	return documents, repeated, nil
 }
@@ -66,29 +67,35 @@ const (
 
 type decoder struct{ problems []error }
 
+func (d *decoder) addf(format string, args ...any) {
+	d.problems = append(d.problems, fmt.Errorf(format, args...))
+}
+
 func (d *decoder) mismatch(path, want string, n *node) {
-	problem := fmt.Errorf("%s: want %s, found %s", orTop(path), want, n.kind)
-	if odd := userfile.Lookalike(n.text); odd != "" {
-		problem = fmt.Errorf("%w: line %d has %s", problem, n.line, odd)
-	} else if n.plain && tightColon.MatchString(n.text) {
-		problem = fmt.Errorf("%w: line %d needs a space after the colon", problem, n.line)
-	} else if n.kind == text && !n.plain && (want == string(boolean) || want == wholeNumber) {
-		problem = fmt.Errorf("%w: write it without quotes", problem)
-	} else if n.kind == text && want == string(list) {
-		problem = fmt.Errorf("%w: put the entries in brackets, as in [a, b]", problem)
-	} else if n.kind == list && want == string(text) && strings.HasSuffix(path, `"]`) {
-		problem = fmt.Errorf(`%w: Kafka takes a list as one text, as in "a,b"`, problem)
+	cause := ""
+	unquoted := want == string(boolean) || want == wholeNumber
+	switch odd := userfile.Lookalike(n.text); {
+	case odd != "":
+		cause = fmt.Sprintf(": line %d has %s", n.line, odd)
+	case n.plain && tightColon.MatchString(n.text):
+		cause = fmt.Sprintf(": line %d needs a space after the colon", n.line)
+	case n.kind == text && !n.plain && unquoted:
+		cause = ": write it without quotes"
+	case n.kind == text && want == string(list):
+		cause = ": put the entries in brackets, as in [a, b]"
+	case n.kind == list && want == string(text) && strings.HasSuffix(path, `"]`):
+		cause = `: Kafka takes a list as one text, as in "a,b"`
 	}
-	d.problems = append(d.problems, problem)
+	d.addf("%s: want %s, found %s%s", orTop(path), want, n.kind, cause)
 }
 
 func (d *decoder) decode(path string, n *node, v reflect.Value) {
 	switch k := v.Kind(); {
 	case len(d.problems) >= maxProblems:
 	case v.Type() == reflect.TypeFor[json.RawMessage]():
-		v.SetBytes(n.appendJSON(nil))
+		v.SetBytes(n.json())
 	case k == reflect.Interface:
-		if err := json.Unmarshal(n.appendJSON(nil), v.Addr().Interface()); err != nil {
+		if err := json.Unmarshal(n.json(), v.Addr().Interface()); err != nil {
 			d.mismatch(path, "a smaller number", n)
 		}
 	case n.kind == null && (k == reflect.Pointer || k == reflect.Struct): // an empty section
@@ -137,26 +144,27 @@ func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
 			known, fields[name] = append(known, name), f
 		}
 	}
+	has := fmt.Sprintf("; %s has: %s", orTop(path), strings.Join(known, ", "))
 	for _, key := range slices.Sorted(maps.Keys(n.members)) {
 		at, member := strings.TrimPrefix(path+"."+userfile.KeyName(key), "."), n.members[key]
 		switch f, ok := fields[key]; {
 		case len(d.problems) >= maxProblems:
 		case !ok && member.implied: // the key may be a secret that follows a stray comma
-			d.problems = append(d.problems, fmt.Errorf("line %d: unknown field without a value; %s has: %s", member.keyLine, orTop(path), strings.Join(known, ", ")))
+			d.addf("line %d: unknown field without a value%s", member.keyLine, has)
 		case !ok:
-			problem := fmt.Errorf("%.300s: unknown field; %s has: %s", at, orTop(path), strings.Join(known, ", "))
+			cause := has
 			if odd := userfile.Lookalike(key); odd != "" {
-				problem = fmt.Errorf("%.300s: unknown field: line %d has %s", at, member.keyLine, odd)
+				cause = fmt.Sprintf(": line %d has %s", member.keyLine, odd)
 			} else if section, field, dotted := strings.Cut(userfile.KeyName(key), "."); dotted && path == "" && slices.Contains(known, section) {
-				problem = fmt.Errorf("%.300s: unknown field: write %.300s on an indented line below \"%s:\"", at, field, section)
+				cause = fmt.Sprintf(`: write %.300s on an indented line below "%s:"`, field, section)
 			} else if noted, ok := reflect.TypeAssert[interface{ Note() string }](v); ok {
-				problem = fmt.Errorf("%w (%s)", problem, noted.Note())
+				cause += " (" + noted.Note() + ")"
 			}
-			d.problems = append(d.problems, problem)
+			d.addf("%.300s: unknown field%s", at, cause)
 		case member.kind == text && f.Tag.Get("commas") != "":
 			v.FieldByIndex(f.Index).Set(reflect.ValueOf(strings.Split(member.text, ",")))
 		case member.plain && answer.MatchString(member.text) && isText(f.Type):
-			d.problems = append(d.problems, fmt.Errorf("%s: want a text, found true or false: put it in quotes", at))
+			d.addf("%s: want a text, found true or false: put it in quotes", at)
 		default:
 			d.decode(at, member, v.FieldByIndex(f.Index))
 		}
@@ -195,9 +203,4 @@ func (d *decoder) decodeScalar(path string, n *node, v reflect.Value) {
 	}
 }
 
-func orTop(path string) string {
-	if path == "" {
-		return "the file"
-	}
-	return path
-}
+func orTop(path string) string { return cmp.Or(path, "the file") }
