@@ -12,7 +12,7 @@ import (
 )
 
 // checkRecreated returns an error if the flow has skipped the first records of a recreated
-// source topic and that is not accepted. Connect stores offsets by topic name, so the
+// source topic and that is not waived. Connect stores offsets by topic name, so the
 // flow resumes in the new topic at the offset that it had reached in the old one.
 func (l sampler) checkRecreated(ctx context.Context, p *Partition, topic peek.Topic, target peek.Log, reached int64) error {
 	if l.transforms { // a copy cannot be recognized
@@ -31,7 +31,7 @@ func (l sampler) checkRecreated(ctx context.Context, p *Partition, topic peek.To
 	if s.resumed {
 		finding = fmt.Sprintf("the target lacks source offsets %s: was the source topic recreated? The copy continues at offset %d, after records that are older than the topic", offsets, s.end)
 	}
-	if l.accepts(p, CheckSkipped, offsets, finding, "if these records are not needed or were copied later") {
+	if l.waived(p, CheckSkipped, offsets, finding, "if these records are not needed or were copied later") {
 		return nil
 	}
 	p.Skipped = s.end - s.start

@@ -66,9 +66,9 @@ func TestSkippedOffsetsAreAcceptedExactly(t *testing.T) {
 	env.write(0, 10)
 	env.mirror(4, 10)
 	env.accept(delay.CheckSkipped, "*")
-	env.want(env.sample(), "unknown", "accept delay/skipped for a/b/orders-0:0-3)")
+	env.want(env.sample(), "unknown", "waive delay/skipped for a/b/orders-0:0-3)")
 	env.accept(delay.CheckSkipped, "a/b/orders-0:0-3")
-	env.want(env.sample(), "caught-up", "zero true", "accepted by li: checked")
+	env.want(env.sample(), "caught-up", "zero true", "waived by li: checked")
 }
 
 func TestAHealthyFlowHasSkippedNothing(t *testing.T) {

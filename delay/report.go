@@ -80,7 +80,7 @@ type Partition struct {
 	// It is zero if [CheckExpired] is waived.
 	Expired int64 `json:"expired"`
 	// Skipped counts the first offsets of a recreated source topic that the target lacks,
-	// unless accepted. The state is then Unknown.
+	// unless that is waived. The state is then Unknown.
 	Skipped int64 `json:"skipped,omitempty"`
 	// SkippedUnknown says that the check for Skipped could not run. Notes say why.
 	SkippedUnknown bool `json:"skippedUnknown,omitempty"`

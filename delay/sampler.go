@@ -24,7 +24,7 @@ type Options struct {
 	// [Partition.Notes] names the scope to use.
 	Acceptances []offsetmap.Acceptance
 	// HowToAccept returns the text with which a note explains how to waive a finding, so
-	// that a program can name its own flag. The default is "accept CHECK for SCOPE".
+	// that a program can name its own flag. The default is "waive CHECK for SCOPE".
 	HowToAccept func(check, scope string) string
 }
 
@@ -36,7 +36,7 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 		o.Now = time.Now
 	}
 	if o.HowToAccept == nil {
-		o.HowToAccept = acceptInWords
+		o.HowToAccept = func(check, scope string) string { return "waive " + check + " for " + scope }
 	}
 	if err := offsetmap.Blocked(offsetmap.Accept(nil, o.Acceptances)); err != nil {
 		return Report{}, err
@@ -45,7 +45,7 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	l := sampler{transforms: f.Transforms() != "", clusters: f.Source.Name + "/" + f.Target.Name, acceptances: o.Acceptances, howToAccept: o.HowToAccept}
+	l := sampler{Options: o, transforms: f.Transforms() != "", clusters: f.Source.Name + "/" + f.Target.Name}
 	if f.Stored != nil {
 		l.stored, err = f.Stored(ctx)
 		if err != nil && !errors.Is(err, connectrest.ErrUnsupported) {
@@ -101,13 +101,12 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 }
 
 type sampler struct {
+	Options
 	at          time.Time
 	stored      flow.Offsets
 	storedKnown bool
 	transforms  bool
 	clusters    string
-	acceptances []offsetmap.Acceptance
-	howToAccept func(check, scope string) string
 }
 
 func (p *Partition) note(format string, args ...any) {
@@ -147,7 +146,7 @@ func (l sampler) measure(ctx context.Context, p *Partition, topic peek.Topic, ta
 	if stored && reached < source.Start {
 		gone := fmt.Sprintf("%s after the connector's stored offset %s deleted from the source, and may never have been copied",
 			english.Count(source.Start-reached, "offset"), english.Agree(source.Start-reached, "was", "were"))
-		if !l.accepts(p, CheckExpired, fmt.Sprintf("%d-%d", reached, source.Start-1), gone, "if no record is missing on the target") {
+		if !l.waived(p, CheckExpired, fmt.Sprintf("%d-%d", reached, source.Start-1), gone, "if no record is missing on the target") {
 			p.Expired = source.Start - reached
 		}
 	}
@@ -162,7 +161,10 @@ func (l sampler) measure(ctx context.Context, p *Partition, topic peek.Topic, ta
 	case doubt != nil:
 		p.note("the connector may be up to one offset.flush.interval.ms ahead of this position: %v", doubt)
 	}
-	p.State, p.Next, p.Backlog, p.NextBytes = Behind, offsetOf(first.Offset), source.End-first.Offset, len(first.Key)+len(first.Value)
+	p.State = Behind
+	p.Next = offsetOf(first.Offset)
+	p.Backlog = source.End - first.Offset
+	p.NextBytes = len(first.Key) + len(first.Value)
 	p.waitsSince(l.at, first)
 	return nil
 }
@@ -185,7 +187,7 @@ func (l sampler) caughtUp(ctx context.Context, p *Partition, source, target peek
 			p.note("only the stored offset shows that the records were copied: transforms may have renamed the topic")
 		case target.Topic == "":
 			return errors.New("the stored offset is at the end of the log, but the target's partition is missing")
-		case !l.accepts(p, CheckTargetEmpty, p.End.String(), "the target's partition has never had a record", "if the connector was set to start at this offset"):
+		case !l.waived(p, CheckTargetEmpty, p.End.String(), "the target's partition has never had a record", "if the connector was set to start at this offset"):
 			return errors.New("only the stored offset shows that the records were copied")
 		}
 	}

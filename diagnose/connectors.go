@@ -19,7 +19,7 @@ import (
 func path(c flow.Connector) string { return "/connectors/" + url.PathEscape(c.Name) }
 
 // setting formats a setting as KEY=VALUE.
-func setting(c flow.Connector, key, def string) string {
+func setting(c *flow.Flow, key, def string) string {
 	if value, set := c.Config[key]; set {
 		return key + "=" + value
 	}
@@ -62,7 +62,7 @@ func (r *run) failed() {
 		if s := c.Status.Connector; s.State == connectrest.StateFailed {
 			row.add(Found, c.Name, remedy, "the connector is FAILED on %s: %s", s.WorkerID, rootCause(c.Config.Scrub(s.Trace)))
 		} else if s.State != connectrest.StateRunning && !c.Held() {
-			row.add(Unknown, c.Name, "Run flinkmm2 diagnose again after the rebalance or restart.", "the connector is %s", s.State)
+			row.add(Unknown, c.Name, "Diagnose again after the rebalance or restart.", "the connector is %s", s.State)
 		}
 		for _, t := range c.Status.Tasks {
 			if t.State == connectrest.StateFailed {
@@ -84,52 +84,50 @@ func rootCause(trace string) string {
 
 // copying finds reasons why a flow copies nothing. It returns the partitions whose lack of
 // progress those reasons explain.
-func (r *run) copying(ctx context.Context, f *flow.Flow, d delay.Report) map[offsetmap.TopicPartition]bool {
-	row := r.rows[NoNewData]
+func (f measured) copying(ctx context.Context) map[offsetmap.TopicPartition]bool {
+	row := f.rows[NoNewData]
 	before := len(row.Evidence)
-	if flow.OnlyHeartbeats(d.TopicNames()) {
-		row.add(Found, f.Name, "Correct the topics setting: each entry is a regular expression that must match a whole name. Pass --topic NAME to see why a topic is excluded.",
-			"the flow copies no topic of %s (%s)", f.Source.Name, setting(f.Connector, "topics", ".*"))
+	if flow.OnlyHeartbeats(f.delay.TopicNames()) {
+		f.add(NoNewData, Found, "Correct the topics setting: each entry is a regular expression that must match a whole name. Pass --topic NAME to see why a topic is excluded.",
+			"the flow copies no topic of %s (%s)", f.Source.Name, setting(f.Flow, "topics", ".*"))
 	}
-	if meant, err := r.set.ClusterAt(f.Config, "target.cluster.bootstrap.servers"); err != nil {
-		row.unknown(f.Name, err)
+	if meant, err := f.set.ClusterAt(f.Config, "target.cluster.bootstrap.servers"); err != nil {
+		f.unknown(NoNewData, err)
 	} else if meant.ID != f.Target.ID {
-		row.add(Found, f.Name, "Run the connector on the target cluster's workers, or set producer.override.bootstrap.servers.", "the connector's target is %s, but its producer writes to %s", meant.Name, f.Target.Name)
+		f.add(NoNewData, Found, "Run the connector on the target cluster's workers, or set producer.override.bootstrap.servers.", "the connector's target is %s, but its producer writes to %s", meant.Name, f.Target.Name)
 	}
-	idle, err := r.withoutTask(ctx, f, d)
+	idle, err := f.withoutTask(ctx)
 	if err != nil {
-		row.unknown(f.Name, f.Config.Scrub(err.Error()))
+		f.unknown(NoNewData, f.Config.Scrub(err.Error()))
 	}
-	var doubtful []string
-	for _, t := range d.Topics {
-		if len(t.Partitions) == 0 || f.Connect == nil && (t.State == delay.Stalled || t.State == delay.Unknown) {
+	var doubtful, quiet []string
+	for _, t := range f.delay.Topics {
+		noProgress := t.State == delay.Stalled || t.State == delay.Unknown
+		switch {
+		case len(t.Partitions) == 0, f.Connect == nil && noProgress:
 			doubtful = append(doubtful, t.Topic)
+		case t.State == delay.Idle:
+			quiet = append(quiet, t.Topic)
 		}
 	}
 	if len(doubtful) > 0 {
-		row.unknown(f.Name, "it is not known whether a task copies "+english.Few(doubtful))
+		f.unknown(NoNewData, "it is not known whether a task copies "+english.Few(doubtful))
 	}
 	if tolerance, err := preflight.ConfigValue(f.Config, "errors.tolerance", "none"); err != nil || !strings.EqualFold(tolerance, "none") {
-		row.add(Noted, f.Name, "Set errors.tolerance=none.", "with %s, records that the target rejects may be dropped, and this report cannot detect that", setting(f.Connector, "errors.tolerance", ""))
+		f.add(NoNewData, Noted, "Set errors.tolerance=none.", "with %s, records that the target rejects may be dropped, and this report cannot detect that", setting(f.Flow, "errors.tolerance", ""))
 	}
 	if len(row.Evidence) == before {
-		var quiet []string
-		for _, t := range d.Topics {
-			if t.State == delay.Idle {
-				quiet = append(quiet, t.Topic)
-			}
-		}
-		detail := fmt.Sprintf("topics selected: %d", len(d.Topics))
+		detail := fmt.Sprintf("topics selected: %d", len(f.delay.Topics))
 		if len(quiet) > 0 {
 			detail += "; the source has nothing new in " + english.Few(quiet)
 		}
-		row.add(Clear, f.Name, "", "%s", detail)
+		f.add(NoNewData, Clear, "", "%s", detail)
 	}
 	return idle
 }
 
 // withoutTask reports and returns the partitions that no running task copies.
-func (r *run) withoutTask(ctx context.Context, f *flow.Flow, d delay.Report) (map[offsetmap.TopicPartition]bool, error) {
+func (f measured) withoutTask(ctx context.Context) (map[offsetmap.TopicPartition]bool, error) {
 	out := map[offsetmap.TopicPartition]bool{}
 	if f.Connect == nil {
 		return out, nil
@@ -143,7 +141,7 @@ func (r *run) withoutTask(ctx context.Context, f *flow.Flow, d delay.Report) (ma
 		return nil, err
 	}
 	var unassigned, down []string
-	for _, t := range d.Topics {
+	for _, t := range f.delay.Topics {
 		for _, p := range t.Partitions {
 			switch id, ok := assigned[p.TopicPartition]; {
 			case !ok:
@@ -156,17 +154,16 @@ func (r *run) withoutTask(ctx context.Context, f *flow.Flow, d delay.Report) (ma
 			out[p.TopicPartition] = true
 		}
 	}
-	row := r.rows[NoNewData]
 	if f.Held() {
-		row.add(Found, f.Name, "If the connector should run, check for loops, then PUT "+path(f.Connector)+"/resume.", "the connector is %s", f.Status.Connector.State)
+		f.add(NoNewData, Found, "If the connector should run, check for loops, then PUT "+path(f.Connector)+"/resume.", "the connector is %s", f.Status.Connector.State)
 		return out, nil
 	}
 	if len(down) > 0 {
-		row.add(Found, f.Name, "See GET "+path(f.Connector)+"/status. An UNASSIGNED task waits for scheduled.rebalance.max.delay.ms.", "the task of %s is not RUNNING", english.Few(down))
+		f.add(NoNewData, Found, "See GET "+path(f.Connector)+"/status. An UNASSIGNED task waits for scheduled.rebalance.max.delay.ms.", "the task of %s is not RUNNING", english.Few(down))
 	}
 	if len(unassigned) > 0 {
-		row.add(Found, f.Name, "Wait for the next topic refresh, or POST "+path(f.Connector)+"/restart. If that does not help, the worker's log says why it cannot list or create the topics.",
-			"selected, but not assigned to any task: %s (%s, %s)", english.Few(unassigned), setting(f.Connector, "refresh.topics.enabled", "true"), setting(f.Connector, "refresh.topics.interval.seconds", "600"))
+		f.add(NoNewData, Found, "Wait for the next topic refresh, or POST "+path(f.Connector)+"/restart. If that does not help, the worker's log says why it cannot list or create the topics.",
+			"selected, but not assigned to any task: %s (%s, %s)", english.Few(unassigned), setting(f.Flow, "refresh.topics.enabled", "true"), setting(f.Flow, "refresh.topics.interval.seconds", "600"))
 	}
 	return out, nil
 }
@@ -192,7 +189,7 @@ func (r *run) expectedTopics(ctx context.Context) {
 				copied, why = false, f.Source.Name+" has no such topic"
 			}
 			if !copied {
-				reasons[topic] = append(reasons[topic], fmt.Sprintf("%s (%s): %s", f.Name, setting(f.Connector, "topics", ".*"), why))
+				reasons[topic] = append(reasons[topic], fmt.Sprintf("%s (%s): %s", f.Name, setting(f, "topics", ".*"), why))
 			}
 		}
 	}

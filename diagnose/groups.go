@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
@@ -20,41 +20,33 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// groupsUnknown prevents reporting a named group as absent when a flow could not be read.
-func (r *run) groupsUnknown() {
-	for _, g := range r.Groups {
-		r.groupSeen[g] = true
-	}
-}
-
 func (r *run) expectedGroups() {
 	for _, g := range r.Groups {
-		if !r.groupSeen[g] && len(r.set.Unread) == 0 {
+		if !r.groupSeen[g] && !r.incomplete {
 			r.rows[GroupsNotSynced].add(Found, g, "Check the group's name, that it commits offsets, and that its topics are copied.", "the group has no offset on any copied source topic")
 		}
 	}
 }
 
-func (r *run) groups(ctx context.Context, f *flow.Flow, d delay.Report) {
-	row := r.rows[GroupsNotSynced]
-	names, err := r.groupNames(ctx, f)
+func (f measured) groups(ctx context.Context) {
+	names, err := f.groupNames(ctx)
 	var checkpoints mm2record.Checkpoints
 	if err == nil && len(names) > 0 {
-		checkpoints, err = readCheckpoints(ctx, f)
+		checkpoints, err = f.readCheckpoints(ctx)
 	}
 	if err != nil {
-		row.unknown(f.Name, err)
-		r.groupsUnknown()
+		f.unknown(GroupsNotSynced, err)
+		f.incomplete = true
 		return
 	}
 	targets := map[string]string{}
-	for _, t := range d.Topics {
+	for _, t := range f.delay.Topics {
 		targets[t.Topic] = t.Target
 	}
 	each := make([]Evidence, len(names))
 	peek.Each(len(names), func(i int) {
 		var err error
-		if each[i], err = r.group(ctx, f, names[i], targets, checkpoints); err != nil {
+		if each[i], err = f.group(ctx, names[i], targets, checkpoints); err != nil {
 			each[i] = Evidence{Verdict: Unknown, Detail: err.Error()}
 		}
 	})
@@ -67,19 +59,19 @@ func (r *run) groups(ctx context.Context, f *flow.Flow, d delay.Report) {
 		if groups[e] == nil {
 			kinds = append(kinds, e)
 		}
-		groups[e], r.groupSeen[names[i]] = append(groups[e], names[i]), true
+		groups[e], f.groupSeen[names[i]] = append(groups[e], names[i]), true
 	}
 	for _, e := range kinds {
-		row.add(e.Verdict, f.Name, e.Remedy, "group %s: %s", english.Few(groups[e]), e.Detail)
+		f.add(GroupsNotSynced, e.Verdict, e.Remedy, "group %s: %s", english.Few(groups[e]), e.Detail)
 	}
 	if len(kinds) == 0 {
-		row.add(Clear, f.Name, "", "no group to sync")
+		f.add(GroupsNotSynced, Clear, "", "no group to sync")
 	}
 }
 
-func (r *run) groupNames(ctx context.Context, f *flow.Flow) ([]string, error) {
-	if len(r.Groups) > 0 {
-		return r.Groups, nil
+func (f measured) groupNames(ctx context.Context) ([]string, error) {
+	if len(f.Groups) > 0 {
+		return f.Groups, nil
 	}
 	listed, err := kadm.NewClient(f.Source.Client).ListGroups(ctx)
 	if err != nil {
@@ -88,7 +80,7 @@ func (r *run) groupNames(ctx context.Context, f *flow.Flow) ([]string, error) {
 	return listed.Groups(), nil
 }
 
-func readCheckpoints(ctx context.Context, f *flow.Flow) (mm2record.Checkpoints, error) {
+func (f measured) readCheckpoints(ctx context.Context) (mm2record.Checkpoints, error) {
 	names, err := preflight.FlowTopicsOf(f.Config)
 	if err != nil {
 		return nil, err
@@ -109,10 +101,7 @@ func readCheckpoints(ctx context.Context, f *flow.Flow) (mm2record.Checkpoints, 
 
 func committed(ctx context.Context, c *flow.Cluster, group string) (kadm.OffsetResponses, error) {
 	offsets, err := kadm.NewClient(c.Client).FetchOffsets(ctx, group)
-	if err == nil {
-		err = offsets.Error()
-	}
-	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+	if err := cmp.Or(err, offsets.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return nil, fmt.Errorf("read the group's offsets on %s: %w", c.Name, err)
 	}
 	return offsets, nil
@@ -120,21 +109,21 @@ func committed(ctx context.Context, c *flow.Cluster, group string) (kadm.OffsetR
 
 // group follows a group's offsets to the target and says where they get stuck. The
 // verdict is empty for a group that reads nothing of the flow.
-func (r *run) group(ctx context.Context, f *flow.Flow, name string, targets map[string]string, checkpoints mm2record.Checkpoints) (Evidence, error) {
+func (f measured) group(ctx context.Context, name string, targets map[string]string, checkpoints mm2record.Checkpoints) (Evidence, error) {
 	source, err := committed(ctx, f.Source, name)
 	offsets := slices.DeleteFunc(source.Sorted(), func(o kadm.OffsetResponse) bool { return o.At < 0 || targets[o.Topic] == "" })
 	if len(offsets) == 0 {
 		return Evidence{}, err
 	}
 	unasked, doubtful := Noted, Noted
-	if len(r.Groups) > 0 {
+	if len(f.Groups) > 0 {
 		unasked, doubtful = Found, Unknown
 	}
-	c, why, err := r.checkpointer(f, name)
+	c, why, err := f.checkpointer(name)
 	if c == nil {
 		return evidence(unasked, "Run a MirrorCheckpointConnector with the flow's aliases and replication policy, and add the group to its groups setting.", "%s", why), err
 	}
-	if why, err := cannotTranslate(f, c); why != "" || err != nil {
+	if why, err := f.cannotTranslate(c); why != "" || err != nil {
 		return evidence(Found, "The source and checkpoint connectors must both run, emit their records, and have the same aliases, replication policy and offset-syncs.topic.location.", "%s", why), err
 	}
 	target, err := committed(ctx, f.Target, name)
@@ -163,18 +152,18 @@ func (r *run) group(ctx context.Context, f *flow.Flow, name string, targets map[
 	}
 	syncs, err := c.On("sync.group.offsets.enabled", "false")
 	const members = "MirrorMaker 2 commits offsets only while the group has no members on the target. Check for members, and check MirrorMaker 2's ACLs for the group on the target."
-	interval := setting(c.Connector, "sync.group.offsets.interval.seconds", "60")
+	interval := setting(c, "sync.group.offsets.interval.seconds", "60")
 	switch {
 	case len(untranslated) > 0:
-		return evidence(Found, "Wait for the group refresh interval and the checkpoint interval. A group never gets a checkpoint if its offset is before the oldest offset sync, or the partition is empty: use flinkmm2 translate for such a group.",
-			"no checkpoint for %s (%s: %s, %s, %s)", english.Few(untranslated), c.Name, setting(c.Connector, "topics", ".*"),
-			setting(c.Connector, "refresh.groups.interval.seconds", "600"), setting(c.Connector, "emit.checkpoints.interval.seconds", "60")), nil
+		return evidence(Found, "Wait for the group refresh interval and the checkpoint interval. A group never gets a checkpoint if its offset is before the oldest offset sync, or the partition is empty: use the command translate for such a group.",
+			"no checkpoint for %s (%s: %s, %s, %s)", english.Few(untranslated), c.Name, setting(c, "topics", ".*"),
+			setting(c, "refresh.groups.interval.seconds", "600"), setting(c, "emit.checkpoints.interval.seconds", "60")), nil
 	case !syncs:
 		return evidence(unasked, "Set sync.group.offsets.enabled=true, or commit the translated offsets during failover.", "the group has checkpoints, but %s does not commit them: sync.group.offsets.enabled is false", c.Name), err
 	case len(absent) > 0:
 		return evidence(Found, members, "the group has checkpoints, but no offset on %s for %s (%s)", f.Target.Name, english.Few(absent), interval), nil
 	case len(ahead) > 0:
-		return evidence(doubtful, "MirrorMaker 2 never rewinds a group, so offsets from a failover test or from before a reset remain on the target. Unless the group has already failed over, use flinkmm2 translate.",
+		return evidence(doubtful, "MirrorMaker 2 never rewinds a group, so offsets from a failover test or from before a reset remain on the target. Unless the group has already failed over, use the command translate.",
 			"the group's offsets on %s are not backed by a checkpoint, so the group may skip records there: %s", f.Target.Name, english.Few(ahead)), nil
 	case len(behind) > 0:
 		return evidence(Noted, members, "behind its checkpoints on %s: %s (%s)", f.Target.Name, english.Few(behind), interval), nil
@@ -189,10 +178,10 @@ func evidence(v Verdict, remedy, format string, args ...any) Evidence {
 }
 
 // checkpointer returns the connector that translates a group for a flow, or why none does.
-func (r *run) checkpointer(f *flow.Flow, group string) (*flow.Flow, string, error) {
+func (f measured) checkpointer(group string) (*flow.Flow, string, error) {
 	why := fmt.Sprintf("there is no MirrorCheckpointConnector from %s (alias %s) to %s", f.Source.Name, f.SourceAlias, f.Target.Name)
 	var found *flow.Flow
-	for _, c := range r.set.Checkpoints {
+	for _, c := range f.set.Checkpoints {
 		if c.Source.ID != f.Source.ID || c.Target.ID != f.Target.ID || c.SourceAlias != f.SourceAlias {
 			continue
 		}
@@ -210,7 +199,7 @@ func (r *run) checkpointer(f *flow.Flow, group string) (*flow.Flow, string, erro
 }
 
 // cannotTranslate says why the checkpoint connector c cannot serve the flow f.
-func cannotTranslate(f, c *flow.Flow) (string, error) {
+func (f measured) cannotTranslate(c *flow.Flow) (string, error) {
 	written, writtenTopic, writtenErr := f.OffsetSyncs()
 	read, readTopic, readErr := c.OffsetSyncs()
 	emits, err := c.On("emit.checkpoints.enabled", "true")

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -25,12 +26,11 @@ const (
 )
 
 // movement evaluates the progress of the partitions that have a running task.
-func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window time.Duration, explained map[offsetmap.TopicPartition]bool) {
-	stalled, growing := r.rows[Stalled], r.rows[GrowingDelay]
+func (f measured) movement(ctx context.Context, window time.Duration, explained map[offsetmap.TopicPartition]bool) {
 	window = window.Round(100 * time.Millisecond)
 	fine := 0
-	short := r.missingPartitions(ctx, f, d)
-	for _, t := range d.Topics {
+	short := f.missingPartitions(ctx)
+	for _, t := range f.delay.Topics {
 		var still, held, losing, gaining []delay.Partition
 		var unknown []string
 		if t.Note != "" {
@@ -38,10 +38,10 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 		}
 		for _, p := range t.Partitions {
 			if p.Accepted {
-				growing.add(Noted, f.Name, "", "%s: %s", p.TopicPartition, strings.Join(p.Notes, "; "))
+				f.add(GrowingDelay, Noted, "", "%s: %s", p.TopicPartition, strings.Join(p.Notes, "; "))
 			}
 			if p.Expired > 0 {
-				growing.add(Unknown, f.Name, "Raise the source's retention, and check the target for a gap.", "%s: the source has deleted %s that %s not known to be copied",
+				f.add(GrowingDelay, Unknown, "Raise the source's retention, and check the target for a gap.", "%s: the source has deleted %s that %s not known to be copied",
 					p.TopicPartition, english.Count(p.Expired, "offset"), english.Agree(p.Expired, "is", "are"))
 			}
 			switch {
@@ -58,18 +58,18 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 				losing = append(losing, p)
 			case p.State == delay.KeepingUp && p.Backlog > p.Copied:
 				// A short backlog hides that the flow is falling behind, and a single burst looks the same.
-				growing.add(Noted, f.Name, "Run flinkmm2 diagnose again.", "%s", rates([]delay.Partition{p}, window))
+				f.add(GrowingDelay, Noted, "Diagnose again.", "%s", rates([]delay.Partition{p}, window))
 			case p.State == delay.Slow:
 				gaining = append(gaining, p)
 			case p.State == delay.Behind:
-				stalled.add(Noted, f.Name, "Run flinkmm2 diagnose again.", "%s has a backlog that began during the observation window, at offset %s", p.TopicPartition, p.Next)
+				f.add(Stalled, Noted, "Diagnose again.", "%s has a backlog that began during the observation window, at offset %s", p.TopicPartition, p.Next)
 			default:
 				fine++
 			}
 		}
 		if len(unknown) > 0 {
-			stalled.unknown(f.Name, english.Few(unknown))
-			growing.unknown(f.Name, english.Few(unknown))
+			f.unknown(Stalled, english.Few(unknown))
+			f.unknown(GrowingDelay, english.Few(unknown))
 		}
 		if len(still) > 0 && !short[t.Topic] {
 			facts := []string{rates(still, window), fmt.Sprintf("%s is stuck at offset %s", still[0].TopicPartition, still[0].Next)}
@@ -77,82 +77,81 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 				facts = append(facts, "the partition's task has not failed, and the connector is "+string(f.Status.Connector.State))
 			}
 			facts = append(facts, targetHealth(ctx, f.Target, t.Target))
-			if s := d.Heartbeat.Seconds; s != nil {
+			if s := f.delay.Heartbeat.Seconds; s != nil {
 				facts = append(facts, fmt.Sprintf("the last copied heartbeat is %.0f s old", *s))
 			}
-			stalled.add(Found, f.Name, stalledRemedy, "%s", strings.Join(append(facts, still[0].Notes...), "; "))
+			f.add(Stalled, Found, stalledRemedy, "%s", strings.Join(append(facts, still[0].Notes...), "; "))
 		}
-		r.held(ctx, f, held, d.At)
+		f.held(ctx, held)
 		if len(losing) > 0 {
-			growing.add(Found, f.Name, slowRemedy, "%s; the next record has %s; %s; %s",
-				rates(losing, window), english.Count(losing[0].NextBytes, "byte"), setting(f.Connector, "tasks.max", "1"), targetHealth(ctx, f.Target, t.Target))
+			f.add(GrowingDelay, Found, slowRemedy, "%s; the next record has %s; %s; %s",
+				rates(losing, window), english.Count(losing[0].NextBytes, "byte"), setting(f.Flow, "tasks.max", "1"), targetHealth(ctx, f.Target, t.Target))
 		}
 		if len(gaining) > 0 {
-			growing.add(Noted, f.Name, "", "lagging, but the lag is not growing: %s", rates(gaining, window))
+			f.add(GrowingDelay, Noted, "", "lagging, but the lag is not growing: %s", rates(gaining, window))
 		}
 	}
-	for _, row := range []*Row{stalled, growing} {
-		row.add(Clear, f.Name, "", "partitions idle or keeping up over %s: %d", window, fine)
+	for _, s := range []Symptom{Stalled, GrowingDelay} {
+		f.add(s, Clear, "", "partitions idle or keeping up over %s: %d", window, fine)
 	}
 }
 
 // missingPartitions reports and returns the topics whose target lacks partitions that the flow
 // does not add itself.
-func (r *run) missingPartitions(ctx context.Context, f *flow.Flow, d delay.Report) map[string]bool {
+func (f measured) missingPartitions(ctx context.Context) map[string]bool {
 	if f.Config["transforms"] == "" {
 		return nil
 	}
 	target, err := kafkaread.Topics(ctx, kadm.NewClient(f.Target.Client))
 	if err != nil {
-		r.rows[Stalled].unknown(f.Name, err)
+		f.unknown(Stalled, err)
 		return nil
 	}
 	short := map[string]bool{}
-	for _, t := range d.Topics {
+	for _, t := range f.delay.Topics {
 		copied := target.Topics[t.Target]
 		if copied.Err != nil && !copied.Missing() {
 			continue // the partitions' notes have the error
 		}
 		if text := preflight.MissingPartitions(f.Config, t.Topic, len(t.Partitions), len(copied.Partitions)); text != "" {
 			short[t.Topic] = true
-			r.rows[Stalled].add(Found, f.Name, "Add the partitions to the target. The task then continues by itself, and no record is lost.", "%s", text)
+			f.add(Stalled, Found, "Add the partitions to the target. The task then continues by itself, and no record is lost.", "%s", text)
 		}
 	}
 	return short
 }
 
 // recreated reports the partitions whose first records the flow skips.
-func (r *run) recreated(f *flow.Flow, d delay.Report) {
-	row := r.rows[SourceRecreated]
+func (f measured) recreated() {
 	remedy := "Stop the connector, clear the stored offset of each of these partitions, and resume. Records that were copied after the gap will be duplicated."
 	if f.Connect != nil {
 		remedy += fmt.Sprintf(` PUT %[1]s/stop, then PATCH %[1]s/offsets with {"offsets":[{"partition":{"cluster":%[2]q,"topic":"TOPIC","partition":NUMBER},"offset":null}]}, then PUT %[1]s/resume.`, path(f.Connector), f.SourceAlias)
 	}
 	if f.Transforms() != "" {
-		row.add(Noted, f.Name, "", "not checked, because transforms may change the records")
+		f.add(SourceRecreated, Noted, "", "not checked, because transforms may change the records")
 	}
 	var unknown []string
-	for _, t := range d.Topics {
+	for _, t := range f.delay.Topics {
 		if t.Note != "" {
 			unknown = append(unknown, t.Topic+": "+t.Note)
 		}
 		for _, p := range t.Partitions {
 			switch detail := p.String() + ": " + strings.Join(p.Notes, "; "); {
 			case p.Skipped > 0:
-				row.add(Found, f.Name, remedy, "%s", detail)
+				f.add(SourceRecreated, Found, remedy, "%s", detail)
 			case p.SkippedUnknown:
 				unknown = append(unknown, detail)
 			}
 		}
 	}
 	if len(unknown) > 0 {
-		row.unknown(f.Name, english.Few(unknown))
+		f.unknown(SourceRecreated, english.Few(unknown))
 	}
 }
 
 // held reports the partitions that one open transaction has blocked for the whole window. An old
 // first record may just have an old event time, so held then asks the coordinator.
-func (r *run) held(ctx context.Context, f *flow.Flow, partitions []delay.Partition, now time.Time) {
+func (f measured) held(ctx context.Context, partitions []delay.Partition) {
 	const longest = 15 * time.Minute // the default of transaction.max.timeout.ms
 	doubtful := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	for _, p := range partitions {
@@ -170,14 +169,16 @@ func (r *run) held(ctx context.Context, f *flow.Flow, partitions []delay.Partiti
 		case err != nil:
 			since = fmt.Sprintf("for an unknown time (%v)", err)
 		case told:
-			if verdict, since = Noted, fmt.Sprintf("for %.0f s", now.Sub(start).Seconds()); now.Sub(start) > longest {
+			open := f.delay.At.Sub(start)
+			verdict, since = Noted, fmt.Sprintf("for %.0f s", open.Seconds())
+			if open > longest {
 				verdict = Found
 			}
 		}
 		by[verdict] = append(by[verdict], fmt.Sprintf("%s at offset %s %s", p.TopicPartition, p.End, since))
 	}
 	for _, verdict := range slices.Sorted(maps.Keys(by)) {
-		r.rows[Stalled].add(verdict, f.Name, "If the transaction does not end, find its producer with kafka-transactions.sh describe-producers and find-hanging.",
+		f.add(Stalled, verdict, "If the transaction does not end, find its producer with kafka-transactions.sh describe-producers and find-hanging.",
 			"an open transaction on %s has held up %s", f.Source.Name, english.Few(by[verdict]))
 	}
 }
@@ -187,7 +188,10 @@ func rates(partitions []delay.Partition, window time.Duration) string {
 	var ages []float64
 	var written, copied, backlog int64
 	for _, p := range partitions {
-		names, written, copied, backlog = append(names, p.String()), written+p.Written, copied+p.Copied, backlog+p.Backlog
+		names = append(names, p.String())
+		written += p.Written
+		copied += p.Copied
+		backlog += p.Backlog
 		if p.Seconds != nil {
 			ages = append(ages, *p.Seconds)
 		}
@@ -204,10 +208,7 @@ func targetHealth(ctx context.Context, c *flow.Cluster, name string) string {
 	admin := kadm.NewClient(c.Client)
 	cluster, err := kafkaread.Topics(ctx, admin, name)
 	topic := cluster.Topics[name]
-	if err == nil {
-		err = topic.Err
-	}
-	if err != nil {
+	if err := cmp.Or(err, topic.Err); err != nil {
 		return fmt.Sprintf("%s/%s: %v", c.Name, name, err)
 	}
 	configured, capped := minInSync(ctx, admin, name), preflight.CapsMinISR(ctx, admin)

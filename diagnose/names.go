@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/loops"
@@ -14,25 +13,25 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-func (r *run) prefixes(f *flow.Flow, d delay.Report) {
+func (f measured) prefixes() {
 	if f.Transforms() != "" {
-		r.rows[PrefixedNames].unknown(f.Name, "its transforms ("+f.Transforms()+") may rename topics")
+		f.unknown(PrefixedNames, "its transforms ("+f.Transforms()+") may rename topics")
 		return
 	}
 	var renamed []string
-	for _, t := range d.Topics {
+	for _, t := range f.delay.Topics {
 		names, _ := preflight.TargetNamesOf(f.Config, []string{t.Topic}) // t.Target is empty after an error
 		if t.Target != "" && t.Target != t.Topic && names != offsetmap.RenamedNames && !flow.IsHeartbeats(t.Topic) {
 			renamed = append(renamed, t.Topic+" as "+t.Target)
 		}
 	}
 	if len(renamed) == 0 {
-		r.rows[PrefixedNames].add(Clear, f.Name, "", "no copy has a prefix")
+		f.add(PrefixedNames, Clear, "", "no copy has a prefix")
 		return
 	}
-	r.rows[PrefixedNames].add(Noted, f.Name,
+	f.add(PrefixedNames, Noted,
 		"Subscribe to the prefixed names, or use IdentityReplicationPolicy after checking for loops. Stored offsets survive that change, so the new topics get only new records unless the offsets are reset.",
-		"it writes %s (%s)", english.Few(renamed), setting(f.Connector, "replication.policy.class", "DefaultReplicationPolicy"))
+		"it writes %s (%s)", english.Few(renamed), setting(f.Flow, "replication.policy.class", "DefaultReplicationPolicy"))
 }
 
 func (r *run) loops(findings []offsetmap.Finding) {

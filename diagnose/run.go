@@ -33,9 +33,24 @@ type run struct {
 	Options
 	set  flow.Set
 	rows map[Symptom]*Row
-	// groupSeen holds the groups that have offsets on a copied topic, or may have.
+	// groupSeen holds the groups that have offsets on a copied topic.
 	groupSeen map[string]bool
+	// incomplete means that a flow could not be read, so a group that was not seen may still exist.
+	incomplete bool
 }
+
+// A measured is one flow of a run, with its delay at the end of the window.
+type measured struct {
+	*run
+	*flow.Flow
+	delay delay.Report
+}
+
+func (f measured) add(s Symptom, v Verdict, remedy, format string, args ...any) {
+	f.rows[s].add(v, f.Name, remedy, format, args...)
+}
+
+func (f measured) unknown(s Symptom, why any) { f.rows[s].unknown(f.Name, why) }
 
 // Run diagnoses all replication flows of a [flow.Set]. It observes them for [Options.Window],
 // and uses the connector states at the end of that window. Run fails if [Options.Window] is
@@ -49,7 +64,7 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	}
 	symptoms := []Symptom{Failed, NoNewData, Stalled, GrowingDelay, TopicsExploding, GroupsNotSynced, PrefixedNames, SourceRecreated}
 	report := Report{Rows: make([]Row, len(symptoms)), Delays: []delay.Report{}}
-	r := run{Options: o, set: set, rows: map[Symptom]*Row{}, groupSeen: map[string]bool{}}
+	r := run{Options: o, set: set, rows: map[Symptom]*Row{}, groupSeen: map[string]bool{}, incomplete: len(set.Unread) > 0}
 	for i, s := range symptoms {
 		report.Rows[i] = Row{s, Clear, []Evidence{}}
 		r.rows[s] = &report.Rows[i]
@@ -74,15 +89,15 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 			for _, s := range []Symptom{NoNewData, Stalled, GrowingDelay, GroupsNotSynced, PrefixedNames, SourceRecreated} {
 				r.rows[s].unknown(f.Name, f.Config.Scrub(err.Error()))
 			}
-			r.groupsUnknown()
+			r.incomplete = true
 			continue
 		}
-		d := second.Since(first[i])
-		report.Delays = append(report.Delays, d)
-		r.movement(ctx, f, d, d.At.Sub(first[i].At), r.copying(ctx, f, d))
-		r.recreated(f, d)
-		r.prefixes(f, d)
-		r.groups(ctx, f, d)
+		m := measured{&r, f, second.Since(first[i])}
+		report.Delays = append(report.Delays, m.delay)
+		m.movement(ctx, second.At.Sub(first[i].At), m.copying(ctx))
+		m.recreated()
+		m.prefixes()
+		m.groups(ctx)
 	}
 	r.expectedTopics(ctx)
 	r.expectedGroups()

@@ -72,13 +72,13 @@ func (r *run) request(s *side) migration.PlanRequest {
 	a := s.Attestations
 	a.FlinkStopped, a.SinkGuarantee, a.Checkpointing, a.Confirm.FlinkVersions, a.Confirm.SinkEvidence = nil, nil, nil, nil, nil
 	a.PredecessorStopped = offsetmap.Attest(true, "drill", "the opposite connector is seen STOPPED before this one starts")
-	accepted := slices.DeleteFunc(slices.Concat(s.Acceptances, r.consent.Acceptances), func(a offsetmap.Acceptance) bool {
+	waivers := slices.DeleteFunc(slices.Concat(s.Acceptances, r.consent.Acceptances), func(a offsetmap.Acceptance) bool {
 		return hasPrefix(a.Check, "drill/", "translate/") || isLoopCheck(a.Check)
 	})
 	if s.flow.SyncsTopic != "" {
-		accepted = append(accepted, offsetmap.Acceptance{Check: checkid.ConfigOffsetSyncs, Scope: "emit.offset-syncs.enabled", By: "drill", Reason: "groups are translated by offset syncs"})
+		waivers = append(waivers, offsetmap.Acceptance{Check: checkid.ConfigOffsetSyncs, Scope: "emit.offset-syncs.enabled", By: "drill", Reason: "groups are translated by offset syncs"})
 	}
-	return migration.PlanRequest{Attestations: a, Acceptances: accepted}
+	return migration.PlanRequest{Attestations: a, Acceptances: waivers}
 }
 
 // runningConnector lets preflight inspect a running connector, whose offsets never become stable.
@@ -217,7 +217,7 @@ func (r *run) start(ctx context.Context, m *migration.Migration) (string, error)
 	if _, err := m.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: r.leg.AppliedBy}); err != nil {
 		return "", err
 	}
-	r.keepAccepted(plan.Body.Findings)
+	r.keepWaived(plan.Body.Findings)
 	r.leg.Pending = ""
 	return fmt.Sprintf("%s started at the end offsets that the %s had when the applications switched; plan %s", r.to.Connector, r.to.name, plan.Digest), nil
 }

@@ -153,7 +153,7 @@ type run struct {
 	from, to *side
 	report   *Report
 	leg      *Leg
-	accepted []offsetmap.Finding // at the present gate
+	waived   []offsetmap.Finding // at the present gate
 }
 
 // gate checks or performs one step, and describes the result.
@@ -227,7 +227,7 @@ func (r *run) runGates(ctx context.Context, gates []gate) error {
 		if r.cfg.Progress != nil {
 			r.cfg.Progress(g.name)
 		}
-		r.accepted = nil
+		r.waived = nil
 		if err := r.journal(ctx, string(g.name), journal.PhaseBegin, ""); err != nil {
 			return err
 		}
@@ -239,7 +239,7 @@ func (r *run) runGates(ctx context.Context, gates []gate) error {
 			}
 			return errors.Join(fmt.Errorf("gate %s: %w", g.name, err), r.journal(ctx, string(g.name), phase, err.Error()))
 		}
-		r.leg.Passed = append(r.leg.Passed, Passed{Gate: g.name, At: offsetmap.At(time.Now()), Seen: seen, Accepted: r.accepted})
+		r.leg.Passed = append(r.leg.Passed, Passed{Gate: g.name, At: offsetmap.At(time.Now()), Seen: seen, Accepted: r.waived})
 		if err := errors.Join(r.save(), r.journal(ctx, string(g.name), journal.PhaseDone, seen)); err != nil {
 			return err
 		}

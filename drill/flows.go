@@ -32,18 +32,18 @@ func (r *run) expectNoLoop(ctx context.Context, sides ...*side) error {
 		findings = append(findings, loops.Check(ctx, set)...)
 	}
 	// Waivers from earlier gates still apply, or the finding would block again during the outage.
-	accepted := slices.Concat(r.consent.Acceptances, r.from.Acceptances, r.to.Acceptances)
+	waivers := slices.Concat(r.consent.Acceptances, r.from.Acceptances, r.to.Acceptances)
 	for _, leg := range r.report.Legs {
 		for _, p := range leg.Passed {
 			for _, f := range p.Accepted {
 				if f.Accepted != nil {
-					accepted = append(accepted, *f.Accepted)
+					waivers = append(waivers, *f.Accepted)
 				}
 			}
 		}
 	}
 	slices.SortFunc(findings, offsetmap.Finding.Compare)
-	return r.judgeBy(accepted, slices.Compact(findings))
+	return r.judgeBy(waivers, slices.Compact(findings))
 }
 
 // flowsWith returns the flows that run once a side's connector runs and the reverse one does not.

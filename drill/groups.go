@@ -36,8 +36,8 @@ func (r *run) translation(ctx context.Context, prefix string) (*translate.Plan, 
 	if err != nil {
 		return nil, err
 	}
-	accepted := slices.DeleteFunc(slices.Clone(r.consent.Acceptances), func(a offsetmap.Acceptance) bool { return !hasPrefix(a.Check, "translate/") })
-	return translate.MakePlan(ctx, r.to.client, recording, translate.PlanOptions{Prefix: prefix, Acceptances: accepted})
+	waivers := slices.DeleteFunc(slices.Clone(r.consent.Acceptances), func(a offsetmap.Acceptance) bool { return !hasPrefix(a.Check, "translate/") })
+	return translate.MakePlan(ctx, r.to.client, recording, translate.PlanOptions{Prefix: prefix, Acceptances: waivers})
 }
 
 func (r *run) groupsTranslated(ctx context.Context) (string, error) {
@@ -68,7 +68,7 @@ func (r *run) apply(ctx context.Context, plan *translate.Plan) (string, error) {
 	if _, err := translate.Apply(ctx, r.to.client, plan, time.Now()); err != nil {
 		return "", err
 	}
-	r.keepAccepted(plan.Body.Findings)
+	r.keepWaived(plan.Body.Findings)
 	r.leg.Groups, r.leg.Pending = plan.Body.Rows, ""
 	offsets, repeats := map[translate.Method]int{}, map[translate.Method]int64{}
 	for _, row := range plan.Body.Rows {
@@ -132,7 +132,7 @@ func (r *run) expectGroupsInactive(ctx context.Context, rows []translate.Row) er
 		case u.members:
 			findings = append(findings, block(checkReading, offsetmap.Never, group, "the group has members on the %s", r.from.name))
 		case u.committed && r.leg.Has(GroupsTranslated):
-			findings = append(findings, block(checkReading, offsetmap.ByScope, group, "the group has committed on the %s since the applications switched; if you accept this finding, the group reads those records again", r.from.name))
+			findings = append(findings, block(checkReading, offsetmap.ByScope, group, "the group has committed on the %s since the applications switched; if you waive this finding, the group reads those records again", r.from.name))
 		case u.committed:
 			findings = append(findings, block(checkReading, offsetmap.Never, group, "the group has committed on the %s since its offsets were translated; run again without a digest to make a new plan", r.from.name))
 		}

@@ -96,9 +96,9 @@ func (r *run) settleLateWrites(ctx context.Context) error {
 	for i, e := range r.leg.Ends {
 		r.leg.Ends[i].Source = source[e.TopicPartition].End
 	}
-	// The current gate may need more calls, and the acceptance must not be lost.
+	// The current gate may need more calls, and the waiver must not be lost.
 	last := &r.leg.Passed[len(r.leg.Passed)-1]
-	last.Accepted, r.accepted = append(last.Accepted, r.accepted...), nil
+	last.Accepted, r.waived = append(last.Accepted, r.waived...), nil
 	return r.save()
 }
 

@@ -165,7 +165,7 @@ func (r *run) save() error {
 func (r *run) journal(ctx context.Context, action string, phase journal.Phase, detail string) error {
 	return journal.NewFile(r.path("journal.jsonl")).Append(context.WithoutCancel(ctx), journal.Entry{
 		At: time.Now().UTC(), Act: string(r.leg.Way) + "/" + action, Phase: phase, Plan: r.leg.Pending,
-		Connector: r.from.Connector, By: r.consent.By, Accepted: r.accepted, Detail: detail,
+		Connector: r.from.Connector, By: r.consent.By, Accepted: r.waived, Detail: detail,
 	})
 }
 

@@ -34,7 +34,7 @@ type Body struct {
 	RecordedAt offsetmap.Time      `json:"recordedAt"` // when the groups' offsets were read
 	Source     string              `json:"sourceClusterId"`
 	Target     string              `json:"targetClusterId"`
-	Findings   []offsetmap.Finding `json:"findings"` // warnings, and what was accepted
+	Findings   []offsetmap.Finding `json:"findings"` // warnings, and what was waived
 	Rows       []Row               `json:"rows"`     // by group, topic and partition
 }
 
@@ -160,7 +160,7 @@ func (b *Body) translate(ctx context.Context, client *kgo.Client, r recorded, o 
 }
 
 // addRows adds a row for each group at a position. A row with a blocking finding shows what
-// happens if the finding is accepted.
+// happens if the finding is waived.
 func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition, target log, o PlanOptions) error {
 	a, err := part.translate(p, target)
 	if err != nil {

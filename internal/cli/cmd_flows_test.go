@@ -115,7 +115,7 @@ func TestFlowsDelayAndDiagnosis(t *testing.T) {
 	const accept = "--accept delay/expired=east/west/orders-0:1-3 --reason"
 	for _, command := range []string{"delay --window 1ms ", "diagnose --window 1ms "} {
 		s.want(command, 3, accept)
-		s.want(command+accept+" checked --by li", 0, "accepted by li: checked")
+		s.want(command+accept+" checked --by li", 0, "waived by li: checked")
 		s.want(command+accept+"= --by li", 2, "reason is empty")
 	}
 	s.file = strings.Replace(s.file, "  east:", "  #", 1)
@@ -134,7 +134,7 @@ func TestFlowsRecreatedSourceBlocksUntilAccepted(t *testing.T) {
 	s.want("delay --window 1ms", 3, "orders may have lost records", accept)
 	s.want("diagnose --window 1ms", 3, "found source-recreated", accept, "PATCH /connectors/east-to-west/offsets")
 	s.want("diagnose --window 1ms -o json", 3, `"skipped": 1`)
-	s.want("delay --window 1ms "+accept+" checked --by li", 0, "orders idle", "accepted by li: checked")
+	s.want("delay --window 1ms "+accept+" checked --by li", 0, "orders idle", "waived by li: checked")
 }
 
 func TestFlowsDelayAsMetrics(t *testing.T) {

@@ -22,19 +22,15 @@ const (
 
 // accepts reports whether a finding about exactly these offsets is waived. It adds a note
 // with the finding, and with who waived it or how to waive it.
-func (l sampler) accepts(p *Partition, check, offsets, doubt, when string) bool {
+func (l sampler) waived(p *Partition, check, offsets, doubt, when string) bool {
 	scope := fmt.Sprintf("%s/%s:%s", l.clusters, p.TopicPartition, offsets)
-	for _, f := range offsetmap.Accept([]offsetmap.Finding{{Check: check, Scope: scope, Severity: offsetmap.Block, Acceptable: offsetmap.Exact}}, l.acceptances) {
+	for _, f := range offsetmap.Accept([]offsetmap.Finding{{Check: check, Scope: scope, Severity: offsetmap.Block, Acceptable: offsetmap.Exact}}, l.Acceptances) {
 		if f.Accepted != nil {
 			p.Accepted = true
-			p.note("%s (accepted by %s: %s)", doubt, f.Accepted.By, f.Accepted.Reason)
+			p.note("%s (waived by %s: %s)", doubt, f.Accepted.By, f.Accepted.Reason)
 			return true
 		}
 	}
-	p.note("%s (%s: %s)", doubt, when, l.howToAccept(check, scope))
+	p.note("%s (%s: %s)", doubt, when, l.HowToAccept(check, scope))
 	return false
-}
-
-func acceptInWords(check, scope string) string {
-	return fmt.Sprintf("accept %s for %s", check, scope)
 }
