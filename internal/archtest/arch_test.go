@@ -26,7 +26,7 @@ var layers = []string{
 	"internal/tables",
 	"compare migration delay loops schemaids translate",
 	"kube/flinkoperator kube/strimzi",
-	"kube internal/stage",
+	"kube internal/stage internal/statedir",
 	"migration/lock internal/history flow",
 	"assess migration/journal preflight",
 	"preflight/internal/acl preflight/internal/lint preflight/internal/probe",
