@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,14 +38,8 @@ func (r GroupFailback) Check() error {
 	if err := CheckGroup(r.Group); err != nil {
 		return err
 	}
-	return preflight.Blocked(r.findings())
+	return preflight.Blocked(checkFlinkEnded(r.FlinkStopped))
 }
-
-func (r GroupFailback) form() history.Destination {
-	return history.Destination{Form: journal.FormGroup, Group: r.Group}
-}
-
-func (r GroupFailback) findings() []offsetmap.Finding { return checkFlinkEnded(r.FlinkStopped) }
 
 // checkFlinkEnded validates the attestation that the Flink job has stopped.
 func checkFlinkEnded(attestation *offsetmap.Attestation[offsetmap.FlinkEnd]) []offsetmap.Finding {
@@ -117,91 +112,40 @@ type CommittedOffset struct {
 // The journal records a commit as failed only if every partition was permanently refused.
 // After any other outcome, later steps assume that Flink may be running.
 func (m *Migration) CommitBoundary(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (*CommittedBoundary, error) {
+	f := &failback{
+		m: m, plan: plan, goal: engine.CommitToGroup, to: history.Destination{Form: journal.FormGroup, Group: r.Group},
+		offsets: b, flinkStopped: r.FlinkStopped, waivers: r.Acceptances,
+	}
 	return lockedStep(ctx, m, "commit-boundary", plan, func(ctx context.Context) (*CommittedBoundary, error) {
-		return m.commitRollbackOffsetsLocked(ctx, plan, b, r)
+		out, err := f.toGroup(ctx)
+		return out, inOperation(f.goal, err)
 	})
 }
 
-func (m *Migration) commitRollbackOffsetsLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (*CommittedBoundary, error) {
-	first, err := m.checkBeforeCommit(ctx, plan, b, r)
-	if err != nil {
-		return nil, inOperation(engine.CommitToGroup, err)
-	}
-	result, err := m.reachRollbackGoal(ctx, engine.CommitToGroup, plan, r.Acceptances)
-	if err != nil {
+func (f *failback) toGroup(ctx context.Context) (*CommittedBoundary, error) {
+	if err := cmp.Or(CheckGroup(f.to.Group), checkRollbackOffsets(f.plan, f.offsets)); err != nil {
 		return nil, err
 	}
-	out, err := m.recheckAndCommit(ctx, plan, b, r, result, first)
-	if err != nil {
-		return nil, inOperation(engine.CommitToGroup, err)
-	}
-	return out, nil
-}
-
-// checkBeforeCommit runs the checks that need no wait, and returns the first sample of the groups.
-func (m *Migration) checkBeforeCommit(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (groupSamples, error) {
-	if err := CheckGroup(r.Group); err != nil {
-		return groupSamples{}, err
-	}
-	if err := checkRollbackOffsets(plan, b); err != nil {
-		return groupSamples{}, err
-	}
-	earlier, err := m.failbackDestination(ctx, plan.Digest, r.form())
-	if err != nil {
-		return groupSamples{}, &RefusedError{Act: string(engine.CommitToGroup), Findings: []offsetmap.Finding{unreadableJournalFinding(err)}, kind: ErrNotKnown}
-	}
-	sample := m.sampleGroups(ctx, r.Group, plan, b)
-	if err := ctx.Err(); err != nil { // report the cancellation, not the reads that it broke
-		return sample, err
-	}
-	findings := slices.Concat(r.findings(), sample.findings(plan, b.flinkOffsets(), earlier), earlier.Findings(r.form()))
-	return sample, preflight.Blocked(offsetmap.Accept(findings, r.Acceptances))
-}
-
-// recheckAndCommit samples the groups again after the offsets were stable, and commits.
-func (m *Migration) recheckAndCommit(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback, result goalResult, first groupSamples) (*CommittedBoundary, error) {
-	earlier, err := m.failbackDestination(ctx, plan.Digest, r.form())
-	if err != nil {
+	if err := f.check(ctx, checkFlinkEnded(f.flinkStopped)); err != nil {
 		return nil, err
 	}
-	second := m.sampleGroups(ctx, r.Group, plan, b)
-	if err := ctx.Err(); err != nil {
-		return nil, err
+	out := &CommittedBoundary{Digest: f.plan.Digest, Group: f.to.Group, FlinkStopped: *f.flinkStopped, Findings: f.findings, ResumePending: f.resumePending()}
+	since := f.last.earlier.Since
+	out.Written = since.IsZero()
+	for _, p := range f.offsets.flinkOffsets() {
+		before := f.last.destination.committed[p.TopicPartition]
+		out.Partitions = append(out.Partitions, CommittedOffset{p.TopicPartition, p.Next, before})
+		out.Written = out.Written || before != p.Next
 	}
-	rows, blockers := reverseOffsets(plan, result.seen, r.Acceptances)
-	var moved []offsetmap.Finding
-	if rows != nil {
-		moved = m.checkOffsetsCurrent(ctx, plan, b, rows, result.seen)
-	}
-	findings := slices.Concat(r.findings(), second.findings(plan, b.flinkOffsets(), earlier), earlier.Findings(r.form()), first.changesUntil(second), result.operator, blockers, moved)
-	findings = offsetmap.Accept(findings, r.Acceptances)
-	if err := preflight.Blocked(findings); err != nil {
-		if len(moved) > 0 {
-			return nil, &RefusedError{Act: string(engine.CommitToGroup), Findings: blocking(findings), kind: ErrDrift}
-		}
-		return nil, err
-	}
-	out := &CommittedBoundary{Digest: plan.Digest, Group: r.Group, FlinkStopped: *r.FlinkStopped, Findings: findings, Partitions: make([]CommittedOffset, 0, len(rows))}
-	want := make(history.Ends, len(rows))
-	for _, row := range b.flinkOffsets() {
-		want[row.TopicPartition] = row.Next
-		out.Partitions = append(out.Partitions, CommittedOffset{row.TopicPartition, row.Next, second.destination.committed[row.TopicPartition]})
-	}
-	out.ResumePending = result.resumePending()
-	settings := m.offsetSettings(ctx)
-	since := earlier.Since
-	if since.IsZero() || !hasCommitted(second.destination.committed, want) {
-		since, out.Written = m.now(), true
-		if err := m.commit(ctx, plan, r, result.entries, settings.commitMetadata(plan.Digest), second.destination.committed, want); err != nil {
+	settings := f.m.offsetSettings(ctx)
+	if out.Written {
+		since = f.m.now()
+		if err := f.commit(ctx, out.Partitions, settings.commitMetadata(f.plan.Digest)); err != nil {
 			return nil, err
 		}
 	}
 	out.Expiry = settings.expiry(since)
-	var done []string
-	if out.Written {
-		done = []string{"commit"}
-	}
-	if err := m.checkStillStopped(ctx, plan, result.seen, groupFailbackWording, done); err != nil {
+	if err := f.checkStillStopped(ctx, "the rollback offsets are committed to the group", "commit"); err != nil {
 		return nil, err
 	}
 	return out, nil
@@ -218,20 +162,13 @@ func checkRollbackOffsets(plan *offsetmap.Plan, b *FailbackOffsets) error {
 	if err := b.check(); err != nil {
 		return fmt.Errorf("boundary: %w", err)
 	}
-	return b.checkPlan(plan)
-}
-
-// checkPlan checks that the rollback offsets belong to the plan.
-func (b *FailbackOffsets) checkPlan(plan *offsetmap.Plan) error {
 	for _, c := range []struct{ what, have, want string }{
 		{"plan", b.Plan, plan.Digest},
 		{"source cluster", b.SourceID, plan.Body.Source.ID},
 		{"connector", b.Connector, plan.Body.Connector.Name},
 	} {
 		if c.have != c.want {
-			return &RefusedError{Act: string(engine.CommitToGroup), kind: ErrDrift, Findings: []offsetmap.Finding{
-				offsetsChangedFinding("", "the rollback offsets are for %s %q, but this plan has %q", c.what, c.have, c.want),
-			}}
+			return refused(engine.CommitToGroup, ErrDrift, offsetsChangedFinding("", "the rollback offsets are for %s %q, but this plan has %q", c.what, c.have, c.want))
 		}
 	}
 	return nil
@@ -251,7 +188,8 @@ func (b *FailbackOffsets) compareWith(rows []offsetmap.Reverse) []offsetmap.Find
 		case !found:
 			out = append(out, offsetsChangedFinding(row.String(), "the partition is missing from the rollback offsets; its rollback offset is %s", row.Next))
 		case p != row:
-			out = append(out, offsetsChangedFinding(row.String(), "the given rollback offset is %s (Connect offset %s, lost %d), but it is now %s (Connect offset %s, lost %d): the connector has run since, another process wrote its offsets, or the file was edited",
+			out = append(out, offsetsChangedFinding(row.String(), "the given rollback offset is %s (Connect offset %s, lost %d), but it is now %s (Connect offset %s, lost %d): "+
+				"the connector has run since, another process wrote its offsets, or the file was edited",
 				p.Next, p.Stored, p.Lost, row.Next, row.Stored, row.Lost))
 		}
 	}
@@ -262,24 +200,7 @@ func (b *FailbackOffsets) compareWith(rows []offsetmap.Reverse) []offsetmap.Find
 }
 
 func offsetsChangedFinding(scope, format string, args ...any) offsetmap.Finding {
-	return offsetmap.Finding{
-		Check: checkid.RollbackBoundaryChanged, Severity: offsetmap.Block, Scope: scope,
-		Detail: fmt.Sprintf(format, args...), Acceptable: offsetmap.Never,
-	}
-}
-
-func blocking(findings []offsetmap.Finding) []offsetmap.Finding {
-	return slices.DeleteFunc(slices.Clone(findings), func(f offsetmap.Finding) bool { return f.Severity != offsetmap.Block })
-}
-
-// hasCommitted reports whether all wanted offsets are committed.
-func hasCommitted(committed, want history.Ends) bool {
-	for tp, next := range want {
-		if committed[tp] != next {
-			return false
-		}
-	}
-	return true
+	return blocking(checkid.RollbackBoundaryChanged, scope, format, args...)
 }
 
 // topicsOf lists the topics of a plan.
@@ -314,21 +235,17 @@ type offsetSettings struct {
 func (m *Migration) offsetSettings(ctx context.Context) offsetSettings {
 	brokers, err := preflight.ReadBrokerSettings(ctx, m.cfg.Source.Admin)
 	if err != nil {
-		err = fmt.Errorf("the source: %w", err)
-		return offsetSettings{retention: offsetmap.NotKnown[int64](err), maxMetadata: offsetmap.NotKnown[int64](err)}
+		unknown := offsetmap.NotKnown[int64](prefixed("the source", err))
+		return offsetSettings{unknown, unknown}
 	}
 	return parseOffsetSettings(brokers)
 }
 
 func parseOffsetSettings(brokers map[int32]preflight.Settings) offsetSettings {
-	least := func(key string) offsetmap.Fact[int64] {
-		v, err := preflight.SmallestSetting(brokers, key)
-		if err != nil {
-			return offsetmap.NotKnown[int64](err)
-		}
-		return offsetmap.Known(v)
+	return offsetSettings{
+		retention:   factOf(preflight.SmallestSetting(brokers, preflight.KeyOffsetsRetention)),
+		maxMetadata: factOf(preflight.SmallestSetting(brokers, "offset.metadata.max.bytes")),
 	}
-	return offsetSettings{retention: least(preflight.KeyOffsetsRetention), maxMetadata: least("offset.metadata.max.bytes")}
 }
 
 // commitMetadata returns the commit metadata that identifies the plan, or "" if the brokers might

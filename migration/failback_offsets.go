@@ -2,6 +2,7 @@ package migration
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
-	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -58,11 +58,7 @@ func (b TailBounds) check() error {
 // Errors are reported as doubts, because they must not block a rollback.
 func (m *Migration) readDelivered(ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, seen engine.Observed, bounds TailBounds) []DeliveredPartition {
 	measured, _ := seen.Measured.Get()
-	ends := startEnds(plan, seen)
-	begin := history.Ends{}
-	for _, row := range plan.Body.Rows {
-		begin[row.TopicPartition] = row.Next
-	}
+	begin, ends := cutoverOffsets(plan), startEnds(plan, seen)
 	options := proof.DeliveredOptions{
 		Source:  proof.Cluster{Options: m.cfg.Source.Options, Isolation: plan.Body.Isolation, Admin: m.cfg.Source.Admin},
 		Target:  proof.Cluster{Options: m.cfg.Target.Options, Isolation: offsetmap.ReadCommitted, Admin: m.cfg.Target.Admin},
@@ -85,14 +81,12 @@ func (m *Migration) readDelivered(ctx context.Context, plan *offsetmap.Plan, row
 		out = append(out, DeliveredPartition{TopicPartition: row.TopicPartition, Next: row.Next, TargetEnd: p.TargetEnd})
 	}
 	found, err := proof.Delivered(ctx, options)
-	if err == nil {
-		for i, d := range found { // both are sorted
-			out[i].Next, out[i].Beyond, out[i].Doubt = d.Next, d.Beyond, d.Doubt
+	for i := range out { // both are sorted
+		if err != nil {
+			out[i].Doubt = err.Error()
+		} else {
+			out[i].Next, out[i].Beyond, out[i].Doubt = found[i].Next, found[i].Beyond, found[i].Doubt
 		}
-		return out
-	}
-	for i := range out {
-		out[i].Doubt = err.Error()
 	}
 	return out
 }
@@ -112,18 +106,17 @@ func (m *Migration) checkOffsetsCurrent(ctx context.Context, plan *offsetmap.Pla
 	}
 	measured, _ := seen.Measured.Get()
 	var claimed []offsetmap.Reverse
-	beyond := history.Ends{}
-	for i, had := range b.Delivered { // check and b.against have verified that these match rows
+	for i, had := range b.Delivered { // check and compareWith have verified that these match rows
 		if end := measured[had.TopicPartition].TargetEnd; had.TargetEnd != end && !engine.MayMove(plan, had.String()) {
 			out = append(out, offsetsChangedFinding(had.String(), "the target end offset was %s and is now %s: a producer is writing to the target", had.TargetEnd, end))
 		}
 		if had.Next != rows[i].Next {
-			claimed, beyond[had.TopicPartition] = append(claimed, rows[i]), had.Next
+			claimed = append(claimed, rows[i])
 		}
 	}
 	// Read without limits, to cover whatever the rollback read.
 	for _, now := range m.readDelivered(ctx, plan, claimed, seen, TailBounds{Records: math.MaxInt64, Bytes: math.MaxInt64, Within: math.MaxInt64}) {
-		switch had := beyond[now.TopicPartition]; {
+		switch had := b.Next(now.TopicPartition); {
 		case had.Compare(now.Next) > 0 && now.Doubt != "":
 			out = append(out, offsetsChangedFinding(now.String(), "the rollback offsets say that the target has all records before %s, but that cannot be confirmed now: %s", had, now.Doubt))
 		case had.Compare(now.Next) > 0:
@@ -170,15 +163,12 @@ func (b *FailbackOffsets) Next(tp offsetmap.TopicPartition) offsetmap.NextOffset
 	}
 }
 
-// errTailNotRead is the doubt of rollback offsets for which the target was not read.
-var errTailNotRead = errors.New("the end of the target was not compared: records copied after Connect's last offset flush may be duplicated")
-
 // Repeated counts the records from the rollback offsets onward that were found on the
 // target, which Flink will duplicate. It also returns each reason why there may be more.
 // With no doubts, the count is exact.
 func (b *FailbackOffsets) Repeated() (records int64, doubts []string) {
 	if b.Delivered == nil {
-		return 0, []string{errTailNotRead.Error()}
+		return 0, []string{"the end of the target was not compared: records copied after Connect's last offset flush may be duplicated"}
 	}
 	for _, d := range b.Delivered {
 		records += d.Beyond
@@ -189,11 +179,13 @@ func (b *FailbackOffsets) Repeated() (records int64, doubts []string) {
 	return records, doubts
 }
 
-// flinkOffsets returns the offsets to give to Flink.
-func (b *FailbackOffsets) flinkOffsets() []offsetmap.Reverse {
-	out := slices.Clone(b.Partitions)
-	for i := range out {
-		out[i].Next = b.Next(out[i].TopicPartition)
+// flinkOffsets returns the offsets to give to Flink. It returns none if b is nil.
+func (b *FailbackOffsets) flinkOffsets() (out []StartingOffset) {
+	if b == nil {
+		return nil
+	}
+	for _, p := range b.Partitions {
+		out = append(out, StartingOffset{p.TopicPartition, b.Next(p.TopicPartition)})
 	}
 	return out
 }
@@ -292,6 +284,7 @@ func (b *FailbackOffsets) OffsetsInitializer(w io.Writer) error {
 		method: `    public static OffsetsInitializer offsets() {
         return OffsetsInitializer.offsets(next(), OffsetResetStrategy.NONE);
     }
+
 `,
 	})
 }
@@ -352,13 +345,12 @@ type javaForm struct {
 }
 
 func (b *FailbackOffsets) java(w io.Writer, f javaForm) error {
-	if err := b.check(); err != nil {
-		return fmt.Errorf("boundary: %w", err)
-	}
+	err := b.check()
 	for _, p := range b.Partitions {
-		if err := p.TopicPartition.Validate(); err != nil { // the name becomes a Java string literal
-			return fmt.Errorf("boundary: %w", err)
-		}
+		err = cmp.Or(err, p.Validate()) // the name becomes a Java string literal
+	}
+	if err != nil {
+		return fmt.Errorf("boundary: %w", err)
 	}
 	var out bytes.Buffer
 	for _, name := range append([]string{"java.util.HashMap", "java.util.Map"}, f.imports...) {
@@ -373,9 +365,6 @@ public final class FlinkMM2Boundary {
     private FlinkMM2Boundary() {}
 
 %s`, javaCommentText(b.SourceID), javaCommentText(b.Plan), f.method)
-	if f.method != "" {
-		fmt.Fprintln(&out)
-	}
 	chunks := slices.Collect(slices.Chunk(b.Partitions, partitionsPerClass))
 	fmt.Fprintf(&out, "    public static Map<%[1]s, Long> next() {\n        Map<%[1]s, Long> next = new HashMap<>();\n", f.key)
 	for i := range chunks {
@@ -390,7 +379,7 @@ public final class FlinkMM2Boundary {
 		fmt.Fprint(&out, "        }\n    }\n")
 	}
 	fmt.Fprint(&out, "}\n")
-	_, err := out.WriteTo(w)
+	_, err = out.WriteTo(w)
 	return err
 }
 

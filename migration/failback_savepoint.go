@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,94 +105,63 @@ type RewrittenSavepoint struct {
 // the clusters or the connector changed since the rollback, and [flinkstate.ErrRewrite] if
 // the savepoint cannot be rewritten.
 func (m *Migration) RewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback) (*RewrittenSavepoint, error) {
+	f := &failback{m: m, plan: plan, goal: engine.RewriteSavepoint, offsets: b, flinkStopped: r.FlinkStopped, waivers: r.Acceptances}
 	return lockedStep(ctx, m, "rewrite-savepoint", plan, func(ctx context.Context) (*RewrittenSavepoint, error) {
-		return m.rewriteSavepointLocked(ctx, plan, b, r)
+		out, err := f.toSavepoint(ctx, r)
+		return out, inOperation(f.goal, err)
 	})
 }
 
-func (m *Migration) rewriteSavepointLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback) (*RewrittenSavepoint, error) {
-	out, err := m.rewriteSavepoint(ctx, plan, b, r)
-	return out, inOperation(engine.RewriteSavepoint, err)
-}
-
-func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback) (*RewrittenSavepoint, error) {
-	if err := errors.Join(r.Check(), checkRollbackOffsets(plan, b)); err != nil {
+func (f *failback) toSavepoint(ctx context.Context, r SavepointFailback) (*RewrittenSavepoint, error) {
+	if err := errors.Join(r.Check(), checkRollbackOffsets(f.plan, f.offsets)); err != nil {
 		return nil, err
 	}
-	r.To = absoluteDirectory(r.To)
-	// Run the checks that need no wait first.
-	config, err := m.intendedConfig(ctx)
+	config, err := f.m.intendedConfig(ctx)
 	if err != nil {
 		return nil, err
 	}
-	p, kept, err := prepareSavepoint(plan, b, r, config)
+	p, kept, err := prepareSavepoint(f.plan, f.offsets, r, config)
 	if err != nil {
 		return nil, err
 	}
-	to := history.Destination{Form: journal.FormSavepoint, Savepoint: "sha256:" + p.SHA256(), Content: "sha256:" + p.Digest()}
-	first, err := m.sampleJob(ctx, engine.RewriteSavepoint, plan, b.flinkOffsets(), to)
-	if err != nil {
-		return nil, err
-	}
+	f.to = history.Destination{Form: journal.FormSavepoint, Savepoint: "sha256:" + p.SHA256(), Content: "sha256:" + p.Digest()}
 	if r.WithoutCommittables {
-		probe := m.probe(nil)
+		probe := f.m.probe(nil)
 		probe.Sinks = p.Snapshot().Sinks
 		kept = append(kept, probe.SinksCommitted(ctx)...)
 	}
-	if err := preflight.Blocked(offsetmap.Accept(slices.Concat(first.findings, kept), r.Acceptances)); err != nil {
+	if err := f.check(ctx, kept); err != nil {
 		return nil, err
 	}
-	result, err := m.reachRollbackGoal(ctx, engine.RewriteSavepoint, plan, r.Acceptances)
+	dir := absoluteDirectory(r.To)
+	if !f.last.earlier.Sent || p.Check(ctx, dir) != nil {
+		err = f.perform(ctx, journal.Entry{Detail: "into " + dir + "; "}, "nothing was written", func(ctx context.Context) error {
+			_, err := p.WriteDir(ctx, dir)
+			f.reached = err == nil
+			return err
+		})
+	}
+	if f.reached {
+		err = prefixed(dir, err)
+	}
 	if err != nil {
 		return nil, err
 	}
-	second, err := m.sampleJob(ctx, engine.RewriteSavepoint, plan, b.flinkOffsets(), to)
-	if err != nil {
-		return nil, err
-	}
-	rows, blockers := reverseOffsets(plan, result.seen, r.Acceptances)
-	var moved []offsetmap.Finding
-	if rows != nil {
-		moved = m.checkOffsetsCurrent(ctx, plan, b, rows, result.seen)
-	}
-	findings := offsetmap.Accept(slices.Concat(second.findings, kept, result.operator, first.changesUntil(second), blockers, moved), r.Acceptances)
-	if err := preflight.Blocked(findings); err != nil {
-		if len(moved) > 0 {
-			return nil, &RefusedError{Act: string(engine.RewriteSavepoint), Findings: blocking(findings), kind: ErrDrift}
-		}
-		return nil, err
-	}
-	out := &RewrittenSavepoint{
-		SourceID: b.SourceID, ResumePending: result.resumePending(),
-		Digest: plan.Digest, Location: r.To, Savepoint: to.Savepoint, FlinkStopped: *r.FlinkStopped,
-		Splits: p.Changes(), Findings: findings, Committables: append([]flinkstate.Transaction{}, p.Committables()...),
-	}
-	if !second.earlier.Sent || p.Check(ctx, r.To) != nil {
-		out.Written = true
-		if err := m.writeSavepoint(ctx, plan, r, result.entries, to, p); err != nil {
-			return nil, err
-		}
-	}
-	var done []string
-	if out.Written {
-		done = []string{"write"}
-	}
-	return out, m.checkStillStopped(ctx, plan, result.seen, savepointFailbackWording, done)
+	return &RewrittenSavepoint{
+		Digest: f.plan.Digest, Location: dir, Savepoint: f.to.Savepoint, FlinkStopped: *r.FlinkStopped, Written: f.reached,
+		Splits: p.Changes(), Committables: append([]flinkstate.Transaction{}, p.Committables()...), Findings: f.findings,
+		SourceID: f.offsets.SourceID, ResumePending: f.resumePending(),
+	}, f.checkStillStopped(ctx, "the savepoint with the rollback offsets is written", "write")
 }
 
 // prepareSavepoint computes the new savepoint. It returns a finding for each partition that
 // keeps its old offset.
 func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback, config connectrest.Config) (*flinkstate.PreparedRewrite, []offsetmap.Finding, error) {
 	if plan.Body.Savepoint == nil {
-		return nil, nil, preflight.Blocked([]offsetmap.Finding{{
-			Check: checkid.RollbackSavepointChanged, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-			Detail: "the plan was made from a consumer group, so there is no savepoint to rewrite: return the rollback offsets to Flink in another form",
-		}})
+		return nil, nil, blockedBy(blocking(checkid.RollbackSavepointChanged, "",
+			"the plan was made from a consumer group, so there is no savepoint to rewrite: return the rollback offsets to Flink in another form"))
 	}
-	from := r.From
-	if from == "" {
-		from = plan.Body.Savepoint.Location
-	}
+	from := cmp.Or(r.From, plan.Body.Savepoint.Location)
 	// Read the savepoint first, to find which partitions must be added.
 	snap, err := flinkstate.ReadDir(from, r.Read...)
 	if err != nil {
@@ -201,21 +171,22 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 	if err != nil {
 		return nil, nil, err
 	}
-	rewrite := flinkstate.Rewrite{Cluster: r.Cluster, WithoutCommittables: r.WithoutCommittables, Next: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
+	rewrite := flinkstate.Rewrite{Cluster: r.Cluster, WithoutCommittables: r.WithoutCommittables, Next: history.Ends{}}
 	if len(sources) == 1 {
 		rewrite.Source = sources[0].OperatorID
 	}
-	missing, uncopied := map[offsetmap.TopicPartition]bool{}, notReplaced(plan)
 	for _, p := range b.flinkOffsets() {
-		rewrite.Next[p.TopicPartition], missing[p.TopicPartition] = p.Next, true
+		rewrite.Next[p.TopicPartition] = p.Next
 	}
+	missing, uncopied := maps.Clone(rewrite.Next), notReplaced(plan)
 	for _, p := range sources.Positions() {
 		_, named := rewrite.Next[p.TopicPartition]
 		if !named {
 			rewrite.Kept = append(rewrite.Kept, p.TopicPartition)
 		}
 		if !named && !uncopied[p.Topic] {
-			kept = append(kept, partitionKept(p.String(), "the partition is in the savepoint but not in the rollback offsets: the restored job reads it from the savepoint's offset, and duplicates any records that were copied since"))
+			kept = append(kept, partitionKept(p.String(), "the partition is in the savepoint but not in the rollback offsets: "+
+				"the restored job reads it from the savepoint's offset, and duplicates any records that were copied since"))
 		}
 		if p.State != offsetmap.FinishedOrUnassigned {
 			delete(missing, p.TopicPartition)
@@ -271,43 +242,13 @@ func sameSavepoint(goal engine.Goal, plan *offsetmap.Plan, files []flinkstate.Fi
 	}
 	var out []offsetmap.Finding
 	for _, f := range plan.Body.Savepoint.Files {
-		if sum, found := have[f.Name]; sum != f.SHA256 {
-			detail := fmt.Sprintf("file %s had SHA-256 %s when the plan was made, and now has %s", f.Name, f.SHA256, sum)
-			if !found {
-				detail = fmt.Sprintf("the plan was made from file %s, which is not part of this savepoint", f.Name)
-			}
-			out = append(out, offsetmap.Finding{Check: checkid.RollbackSavepointChanged, Severity: offsetmap.Block, Scope: f.Name, Detail: detail, Acceptable: offsetmap.Never})
+		if sum, found := have[f.Name]; !found {
+			out = append(out, blocking(checkid.RollbackSavepointChanged, f.Name, "the plan was made from file %s, which is not part of this savepoint", f.Name))
+		} else if sum != f.SHA256 {
+			out = append(out, blocking(checkid.RollbackSavepointChanged, f.Name, "file %s had SHA-256 %s when the plan was made, and now has %s", f.Name, f.SHA256, sum))
 		}
 	}
-	if len(out) == 0 {
-		return nil
-	}
-	return &RefusedError{Act: string(goal), Findings: out, kind: ErrDrift}
-}
-
-// writeSavepoint writes the savepoint, with a journal entry before and after. It writes
-// nothing if another process wrote to the journal after validation.
-func (m *Migration) writeSavepoint(ctx context.Context, plan *offsetmap.Plan, r SavepointFailback, entries int, to history.Destination, p *flinkstate.PreparedRewrite) error {
-	intent := journal.Entry{
-		Act: journal.OpFailback, Form: journal.FormSavepoint, Plan: plan.Digest, Savepoint: history.SavepointID(plan.Body.Savepoint), Rewritten: to.Savepoint, Content: to.Content, Approved: r.FlinkStopped.By,
-		Detail: fmt.Sprintf("into %s; Flink attested %s: %s", r.To, r.FlinkStopped.Value, r.FlinkStopped.Reason),
-	}
-	written := false
-	err := m.performAfter(ctx, entries, intent, func(ctx context.Context) error {
-		_, err := p.WriteDir(ctx, r.To)
-		written = err == nil
-		return err
-	})
-	switch {
-	case errors.Is(err, ErrConflict):
-		return fmt.Errorf("%w, nothing was written: %w", ErrDrift, err)
-	case err != nil && written:
-		return fmt.Errorf("%s: %w", r.To, err)
-	case err != nil:
-		return fmt.Errorf("nothing was written: %w", err)
-	default:
-		return nil
-	}
+	return drifted(goal, out)
 }
 
 // absoluteDirectory converts a local path or file: URI to an absolute path, because the journal's
@@ -359,7 +300,8 @@ func plannedSources(goal engine.Goal, plan *offsetmap.Plan, snap *flinkstate.Sna
 	}
 	var kept []offsetmap.Finding
 	for _, other := range slices.Sorted(maps.Keys(others)) {
-		kept = append(kept, partitionKept(other, fmt.Sprintf("the savepoint also has %s of cluster %q: the restored job reads them from the savepoint's offsets, and duplicates any records that were copied since", english.Count(others[other], "partition"), other)))
+		kept = append(kept, waivable(checkid.RollbackPartitionKept, other, "the savepoint also has %s of cluster %q: the restored job reads them "+
+			"from the savepoint's offsets, and duplicates any records that were copied since", english.Count(others[other], "partition"), other))
 	}
 	return sources, kept, nil
 }
@@ -378,16 +320,10 @@ func samePositions(goal engine.Goal, plan *offsetmap.Plan, positions []offsetmap
 	}
 	var out []offsetmap.Finding
 	for _, row := range plan.Body.Rows {
-		if row.Found == nil || at[row.TopicPartition] == *row.Found {
-			continue
+		if row.Found != nil && at[row.TopicPartition] != *row.Found {
+			out = append(out, blocking(checkid.RollbackSavepointChanged, row.String(),
+				"the savepoint's offset differs from the plan's: the selected cluster is not the one that the plan was made from"))
 		}
-		out = append(out, offsetmap.Finding{
-			Check: checkid.RollbackSavepointChanged, Severity: offsetmap.Block, Scope: row.String(), Acceptable: offsetmap.Never,
-			Detail: "the savepoint's offset differs from the plan's: the selected cluster is not the one that the plan was made from",
-		})
 	}
-	if len(out) == 0 {
-		return nil
-	}
-	return &RefusedError{Act: string(goal), Findings: out, kind: ErrDrift}
+	return drifted(goal, out)
 }

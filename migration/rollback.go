@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -143,16 +142,16 @@ type RollbackOptions struct {
 }
 
 func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, o RollbackOptions) (*RolledBack, error) {
-	out := &RolledBack{Digest: plan.Digest, Restored: []offsetmap.TopicPartition{}, Halted: append([]string{}, slices.Sorted(maps.Keys(engine.EarlierTopics(plan)))...)}
+	past, _ := r.seen.History.Get()
+	out := &RolledBack{Digest: plan.Digest, Restored: []offsetmap.TopicPartition{}, Halted: []string{}}
+	out.Deleted = past.Deleted && r.lastAction != engine.Reverse
+	if !out.Deleted {
+		out.Halted = append(out.Halted, slices.Sorted(maps.Keys(engine.EarlierTopics(plan)))...)
+	}
 	for _, c := range r.written {
 		out.Restored = append(out.Restored, c.TopicPartition)
 	}
-	past, _ := r.seen.History.Get()
 	if r.lastAction != engine.Reverse {
-		out.Deleted = past.Deleted
-		if out.Deleted {
-			out.Halted = []string{}
-		}
 		out.Untouched = append([]journal.PartitionEnd{}, r.untouched...)
 		return out, nil
 	}
@@ -286,20 +285,11 @@ type ChoicesOptions struct {
 // or the journal cannot be read.
 func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o ChoicesOptions) (*RollbackChoices, error) {
 	out, err := m.rollbackChoices(ctx, plan, o)
-	if err != nil {
-		return nil, fmt.Errorf("rollback choices: %w", err)
-	}
-	return out, nil
+	return out, prefixed("rollback choices", err)
 }
 
 func (m *Migration) rollbackChoices(ctx context.Context, plan *offsetmap.Plan, o ChoicesOptions) (*RollbackChoices, error) {
-	if err := plan.Check(); err != nil {
-		return nil, err
-	}
-	if err := m.checkPlanConnector(plan); err != nil {
-		return nil, err
-	}
-	if err := o.Tail.check(); err != nil {
+	if err := cmp.Or(m.checkPlan(plan), o.Tail.check()); err != nil {
 		return nil, err
 	}
 	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).observe(ctx)
@@ -319,11 +309,11 @@ func (m *Migration) rollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	rows, findings := reverseOffsets(plan, seen, nil)
 	out.Findings = append([]offsetmap.Finding{}, findings...)
 	if rows == nil { // the counts help to decide whether to waive the findings
-		rows, _ = reverseOffsets(plan, seen, acceptanceOf(findings))
+		rows, _ = reverseOffsets(plan, seen, waiversOf(findings))
 	}
 	if rows != nil {
 		var tail []DeliveredPartition
-		if c.State == string(connectrest.StateStopped) && c.Tasks == 0 {
+		if c.IsIdle() {
 			tail = m.readDelivered(ctx, plan, rows, seen, o.Tail)
 		}
 		var err error
@@ -337,11 +327,14 @@ func (m *Migration) rollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 		return nil, fmt.Errorf("%w: the journal: %w", ErrNotKnown, err)
 	}
 	out.Forms = formChoices(plan, out.Partitions, measured, earlier)
-	return out, ctx.Err()
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return out, nil
 }
 
-// acceptanceOf waives every finding that can be waived, to preview the result.
-func acceptanceOf(findings []offsetmap.Finding) []offsetmap.Acceptance {
+// waiversOf waives every finding that can be waived, to preview the result.
+func waiversOf(findings []offsetmap.Finding) []offsetmap.Acceptance {
 	var out []offsetmap.Acceptance
 	for _, f := range findings {
 		if f.Acceptable != offsetmap.Never {
@@ -353,10 +346,7 @@ func acceptanceOf(findings []offsetmap.Finding) []offsetmap.Acceptance {
 
 // countChoices counts the source's records between C, M + 1 and C'.
 func (m *Migration) countChoices(ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, tail []DeliveredPartition, measured measuredByPartition, o ChoicesOptions) ([]PartitionChoice, error) {
-	begin := history.Ends{}
-	for _, row := range plan.Body.Rows {
-		begin[row.TopicPartition] = row.Next
-	}
+	begin := cutoverOffsets(plan)
 	out := make([]PartitionChoice, 0, len(rows))
 	var spans []proof.Span
 	for i, row := range rows {
@@ -391,40 +381,41 @@ func (m *Migration) countChoices(ctx context.Context, plan *offsetmap.Plan, rows
 
 // formChoices computes whether each failback mode is possible, and its cost.
 func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured measuredByPartition, earlier history.Failbacks) []FormChoice {
-	forms := []journal.FailbackMode{journal.FormSavepoint, journal.FormGroup, journal.FormInitializer, journal.FormLegacy, journal.FormSQL, journal.FormOldSavepoint}
-	out := make([]FormChoice, 0, len(forms))
+	// All modes but the old savepoint resume at the rollback offsets, and so have the same cost.
+	atRollbackOffsets, old := FormChoice{Certain: true}, FormChoice{Certain: true}
 	var topics []string
 	for _, p := range partitions {
 		topics = append(topics, p.Topic)
+		atRollbackOffsets.Repeated += p.Beyond
+		atRollbackOffsets.Lost += p.Lost
+		atRollbackOffsets.Certain = atRollbackOffsets.Certain && p.Doubt == ""
+		old.Repeated += p.Beyond + p.SinceC
+		old.Certain = old.Certain && p.Doubt == "" && p.Uncounted == 0
+		if p.C.IsNone() {
+			old.Lost += p.Expired // a partition that was added since counts from its first record
+		}
+	}
+	for _, row := range plan.Body.Rows {
+		expired, truncated, _ := countUnreadable(row, measured[row.TopicPartition].Range)
+		old.Lost += expired + truncated
 	}
 	topics = slices.Compact(topics)
-	for _, form := range forms {
-		c := FormChoice{Form: form, Possible: true, Certain: true}
-		for _, p := range partitions {
-			c.Repeated += p.Beyond
-			c.Certain = c.Certain && p.Doubt == ""
-			if form == journal.FormOldSavepoint {
-				c.Repeated += p.SinceC
-				c.Certain = c.Certain && p.Uncounted == 0
-				if p.C.IsNone() {
-					c.Lost += p.Expired // a partition that was added since counts from its first record
-				}
-			} else {
-				c.Lost += p.Lost
-			}
-		}
+	var out []FormChoice
+	for _, form := range []journal.FailbackMode{
+		journal.FormSavepoint, journal.FormGroup, journal.FormInitializer, journal.FormLegacy, journal.FormSQL, journal.FormOldSavepoint,
+	} {
+		c := atRollbackOffsets
 		if form == journal.FormOldSavepoint {
-			for _, row := range plan.Body.Rows {
-				expired, truncated, _ := countUnreadable(row, measured[row.TopicPartition].Range)
-				c.Lost += expired + truncated
-			}
+			c = old
 		}
+		c.Form, c.Possible = form, true
+		needsSavepoint := form == journal.FormSavepoint || form == journal.FormOldSavepoint
 		switch {
 		case plan.Body.Predecessor != nil:
 			c.Possible, c.Why = false, "the plan took over from "+history.Predecessor(plan.Body)+", not from Flink"
 		case len(partitions) == 0 && form != journal.FormOldSavepoint:
 			c.Possible, c.Certain, c.Why = false, false, "a rollback would be refused, so there are no rollback offsets"
-		case plan.Body.Savepoint == nil && (form == journal.FormSavepoint || form == journal.FormOldSavepoint):
+		case plan.Body.Savepoint == nil && needsSavepoint:
 			c.Possible, c.Why = false, "the plan was made from a consumer group, so no savepoint of the job is known"
 		case len(partitions) == 0:
 			c.Certain, c.Why = false, "the number of duplicates is unknown, because a rollback would be refused"

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -70,7 +69,7 @@ func stillSettled(past *history.View, offsets history.Offsets, active offsetmap.
 // settledEarlier reports whether the journal makes the wait for late commits unnecessary.
 func (o *observer) settledEarlier(past *history.View, seen engine.Observed) bool {
 	c, exists := seen.Connector.Get()
-	if exists && (c.State != string(connectrest.StateStopped) || c.Tasks > 0) {
+	if exists && !c.IsIdle() {
 		o.sawTasks = true
 	}
 	stored, read := seen.Stored.Get()

@@ -106,6 +106,9 @@ type Connector struct {
 	Tasks int    // tasks that still exist
 }
 
+// IsIdle reports whether the connector is STOPPED, with no task left.
+func (c Connector) IsIdle() bool { return c.State == stateStopped && c.Tasks == 0 }
+
 // Stored is the set of offsets that Connect stores under the connector's name.
 type Stored struct {
 	Offsets map[offsetmap.TopicPartition]offsetmap.SourceOffset
