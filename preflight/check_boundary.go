@@ -25,8 +25,8 @@ var boundaryChecks = judges{
 	checkid.BoundaryNotDelivered:      boundary(byTopic(notDelivered)),
 	checkid.BoundaryDeliveredBeyond:   boundary(byTopic(deliveredBeyond)),
 	checkid.BoundaryUnproven:          boundary(byTopic(unproven)),
-	checkid.BoundaryCannotTell:        boundary(byTopic(cannotTell)),
-	checkid.BoundaryContentChanged:    boundary(byTopic(contentChanged)),
+	checkid.BoundaryCannotTell:        boundary(byTopic(blockOutcome(CannotTell))),
+	checkid.BoundaryContentChanged:    boundary(byTopic(blockOutcome(ContentChanged))),
 	checkid.BoundaryReEncoded:         boundary(reencoded),
 	checkid.BoundaryNotCarried:        boundary(notPreserved),
 	checkid.BoundaryKeyOrder:          boundary(keyOrder),
@@ -42,33 +42,26 @@ func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings, tai
 	if p.Delivery == nil {
 		return
 	}
-	unknown := func(err error) { s.Delivery = offsetmap.NotKnown[map[offsetmap.TopicPartition]Delivery](err) }
-	info, ok := f.Connector.Get()
-	if !ok {
-		unknown(cmp.Or(f.Connector.Err(), errNoNames))
-		return
+	info, exists := f.Connector.Get()
+	err := cmp.Or(f.Source.Err(), f.Target.Err())
+	if !exists {
+		err = cmp.Or(f.Connector.Err(), errNoNames)
 	}
-	for _, known := range []error{f.Source.Err(), f.Target.Err()} {
-		if known != nil {
-			unknown(known)
-			return
+	positions, names := f.searchPositions(p.Positions, p.Isolation), map[string]string{}
+	for _, at := range positions {
+		if err == nil {
+			names[at.Topic], err = TargetTopic(info.Config, at.Topic)
 		}
 	}
-	names := map[string]string{}
-	var there []offsetmap.Position
-	for _, at := range f.searchPositions(p.Positions, p.Isolation) {
-		name, err := TargetTopic(info.Config, at.Topic)
-		if err != nil {
-			unknown(err)
-			return
-		}
-		names[at.Topic] = name
-		there = append(there, at)
+	var found map[offsetmap.TopicPartition]Delivery
+	if err == nil {
+		found, err = p.Delivery.Deliveries(ctx, DeliveryRequest{
+			Positions: positions, Ranges: f.Ranges, Isolation: p.Isolation, Sample: p.Sample, Running: p.Running,
+			TargetTails: tails, TargetTopic: func(topic string) string { return names[topic] },
+			MayBeCompacted: mayBeCompacted(s.TargetConfigs), SourceMayBeCompacted: mayBeCompacted(s.SourceConfigs),
+		})
 	}
-	s.Delivery = fact(p.Delivery.Deliveries(ctx, DeliveryRequest{
-		Positions: there, Ranges: f.Ranges, TargetTails: tails, TargetTopic: func(topic string) string { return names[topic] }, Isolation: p.Isolation, Sample: p.Sample, Running: p.Running,
-		MayBeCompacted: mayBeCompacted(s.TargetConfigs), SourceMayBeCompacted: mayBeCompacted(s.SourceConfigs),
-	}))
+	s.Delivery = fact(found, err)
 }
 
 // searchPositions returns the positions that can be searched for, plus a position without C for
@@ -99,9 +92,7 @@ func (f Facts) canSearch(p offsetmap.Position, level offsetmap.Isolation) bool {
 	if level == offsetmap.ReadCommitted {
 		readable = r.Stable
 	}
-	c, read := p.Next.Value()
-	end, measured := readable.Value()
-	return exists && (!read || measured && c <= end)
+	return exists && p.Next.Compare(readable) <= 0 // no offset is before every offset
 }
 
 // mayBeCompacted treats a topic whose cleanup.policy is unknown as compacted.
@@ -132,7 +123,7 @@ func boundary(judge func(*Case, []delivery, *Reporter)) func(*Case, *Reporter) {
 			return
 		}
 		found, _ := s.Delivery.Get()
-		all := make([]delivery, 0, len(found))
+		var all []delivery
 		for _, tp := range slices.SortedFunc(maps.Keys(found), offsetmap.TopicPartition.Compare) {
 			all = append(all, delivery{tp, found[tp]})
 		}
@@ -140,21 +131,37 @@ func boundary(judge func(*Case, []delivery, *Reporter)) func(*Case, *Reporter) {
 	})
 }
 
+// perTopic merges the sorted results into one for each topic, for the fields that describe a whole topic.
+func perTopic(all []delivery) (topics []delivery) {
+	for i, d := range all {
+		if i == 0 || d.Topic != all[i-1].Topic {
+			d.Moved = slices.Clone(d.Moved)
+			topics = append(topics, d)
+			continue
+		}
+		topic := &topics[len(topics)-1]
+		topic.Keyed += d.Keyed
+		topic.Moved = append(topic.Moved, d.Moved...)
+		topic.Reencoded = topic.Reencoded || d.Reencoded
+		if len(d.NotCarried) > 0 {
+			topic.NotCarried = d.NotCarried
+		}
+	}
+	return topics
+}
+
 func deliveredEvidence(_ *Case, all []delivery, r *Reporter) {
+	for _, d := range perTopic(all) {
+		r.Saw(d.Topic, "read %s (%s) around the cutover offset from the source and the target",
+			english.Count(d.ReadRecords, "record"), english.Count(d.ReadBytes, "byte"))
+	}
 	n := map[DeliveryOutcome]int{}
 	var looked int64
-	type read struct{ records, bytes int64 }
-	topics := map[string]read{}
 	for _, d := range all {
 		n[d.Outcome]++
 		if d.Outcome == Delivered {
 			looked += d.Looked
 		}
-		topics[d.Topic] = read{d.ReadRecords, d.ReadBytes}
-	}
-	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		r.Saw(topic, "read %s (%s) around the cutover offset from the source and the target",
-			english.Count(topics[topic].records, "record"), english.Count(topics[topic].bytes, "byte"))
 	}
 	if n[Delivered] > 0 {
 		r.Info("", "in %d of %s, the last records before the cutover offset (%d in total) were found on the target; %s no record before that offset",
@@ -192,34 +199,30 @@ func deliveredBeyond(c *Case, all []delivery, r *Reporter) {
 		if d.Beyond == 0 {
 			continue
 		}
-		many := fmt.Sprintf("%d of the first %s from the cutover offset onward (%s)", d.Beyond, english.Count(d.Ahead, "record"), english.Count(d.BeyondBytes, "byte"))
+		many, total, bound := fmt.Sprint(d.Beyond, " of"), sum, ""
 		if d.BeyondAtLeast {
-			many = fmt.Sprintf("at least the first %s from the cutover offset onward (%s)", english.Count(d.Ahead, "record"), english.Count(d.BeyondBytes, "byte"))
+			many = "at least"
+			total = most
+			bound = "at most "
 		}
-		text := many + " of " + d.String() + " are already on the target and would be duplicated"
-		scope := withCount(d, d.Beyond)
-		switch {
-		case allowed == nil:
+		text := fmt.Sprintf("%s the first %s from the cutover offset onward (%s) of %s are already on the target and would be duplicated",
+			many, english.Count(d.Ahead, "record"), english.Count(d.BeyondBytes, "byte"), d.TopicPartition)
+		if scope := withCount(d, d.Beyond); allowed == nil {
 			r.Block(scope, "%s; maxDuplicates is not attested", text)
-		case d.BeyondAtLeast && most > allowed.Value:
-			r.Block(scope, "%s; the total for all partitions is at most %d, and maxDuplicates allows %d", text, most, allowed.Value)
-		case d.BeyondAtLeast:
-			r.Warn(scope, "%s; the total for all partitions is at most %d, and maxDuplicates allows %d", text, most, allowed.Value)
-		case sum > allowed.Value:
-			r.Block(scope, "%s; the total for all partitions is %d, and maxDuplicates allows %d", text, sum, allowed.Value)
-		default:
-			r.Warn(scope, "%s; the total for all partitions is %d, and maxDuplicates allows %d", text, sum, allowed.Value)
+		} else {
+			r.blockIf(total > allowed.Value)(scope, "%s; the total for all partitions is %s%d, and maxDuplicates allows %d", text, bound, total, allowed.Value)
 		}
 	}
 }
 
 func unproven(c *Case, all []delivery, r *Reporter) {
-	if err := c.Facts.Surroundings.Delivery.Err(); err != nil {
-		r.Unmade("", err)
+	search := c.Facts.Surroundings.Delivery
+	found, known := search.Get()
+	if !known {
+		r.Unmade("", search.Err())
+		return
 	}
-	found := map[offsetmap.TopicPartition]bool{}
 	for _, d := range all {
-		found[d.TopicPartition] = true
 		switch d.Outcome {
 		case Delivered, NothingBefore, NotDelivered, ContentChanged, CannotTell:
 		case Unproven:
@@ -228,70 +231,48 @@ func unproven(c *Case, all []delivery, r *Reporter) {
 			r.Unmade(d.String(), fmt.Errorf("the search returned the unknown outcome %q", d.Outcome))
 		}
 	}
-	if c.Facts.Surroundings.Delivery.Err() != nil {
-		return
-	}
 	for _, p := range c.Facts.searchPositions(c.Question.Positions, c.Question.isolation()) {
-		if !found[p.TopicPartition] {
+		if _, searched := found[p.TopicPartition]; !searched {
 			r.Unmade(p.String(), errors.New("the search for copies on the target returned no result for this partition"))
 		}
 	}
 }
 
-func cannotTell(_ *Case, all []delivery, r *Reporter) { blockOutcome(all, CannotTell, r) }
-
-func contentChanged(_ *Case, all []delivery, r *Reporter) { blockOutcome(all, ContentChanged, r) }
-
-// blockOutcome reports each partition with the outcome.
-func blockOutcome(all []delivery, outcome DeliveryOutcome, r *Reporter) {
-	for _, d := range all {
-		if d.Outcome == outcome {
-			r.Block(d.String(), "%s", d.Reason)
+// blockOutcome returns a check that reports each partition with the outcome.
+func blockOutcome(outcome DeliveryOutcome) func(*Case, []delivery, *Reporter) {
+	return func(_ *Case, all []delivery, r *Reporter) {
+		for _, d := range all {
+			if d.Outcome == outcome {
+				r.Block(d.String(), "%s", d.Reason)
+			}
 		}
 	}
 }
 
 func reencoded(_ *Case, all []delivery, r *Reporter) {
-	warned := map[string]bool{}
-	for _, d := range all {
-		if d.Reencoded && !warned[d.Topic] {
-			warned[d.Topic] = true
-			r.Warn(d.Topic, "the Flink job re-encodes the values of %s: its copies are equal as JSON, but not as bytes; under MirrorMaker 2, consumers will see the source's bytes", d.Topic)
+	for _, d := range perTopic(all) {
+		if d.Reencoded {
+			r.Warn(d.Topic, "the Flink job re-encodes the values of %s: its copies are equal as JSON, but not as bytes; "+
+				"under MirrorMaker 2, consumers will see the source's bytes", d.Topic)
 		}
 	}
 }
 
 func notPreserved(_ *Case, all []delivery, r *Reporter) {
-	parts := map[string][]string{}
-	for _, d := range all {
+	for _, d := range perTopic(all) {
 		if len(d.NotCarried) > 0 {
-			parts[d.Topic] = d.NotCarried
+			r.Warn(d.Topic, "the Flink job's copies of %s do not preserve the original %s; MirrorMaker 2's copies will",
+				d.Topic, strings.Join(d.NotCarried, ", "))
 		}
-	}
-	for _, topic := range slices.Sorted(maps.Keys(parts)) {
-		r.Warn(topic, "the Flink job's copies of %s do not preserve the original %s; MirrorMaker 2's copies will", topic, strings.Join(parts[topic], ", "))
 	}
 }
 
 func keyOrder(_ *Case, all []delivery, r *Reporter) {
-	type moved struct {
-		keyed int64
-		keys  []string
-	}
-	topics := map[string]moved{}
-	for _, d := range all {
-		m := topics[d.Topic]
-		m.keyed += d.Keyed
-		m.keys = append(m.keys, d.Moved...)
-		topics[d.Topic] = m
-	}
-	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		m := topics[topic]
-		keys := sortedUnique(m.keys)
-		r.Saw(topic, "%s with a key", english.Count(m.keyed, "record"))
-		if len(keys) > 0 {
-			r.Block(topic, "among %s with a key, %s in a different target partition than MirrorMaker 2 will use: %s",
-				english.Count(m.keyed, "sampled record"), english.Phrase(len(keys), "key is", "keys are"), english.List(keys, maxListed))
+	for _, d := range perTopic(all) {
+		r.Saw(d.Topic, "%s with a key", english.Count(d.Keyed, "record"))
+		if keys := sortedUnique(d.Moved); len(keys) > 0 {
+			r.Block(d.Topic, "among %s with a key, %s in a different target partition than MirrorMaker 2 will use: %s",
+				english.Count(d.Keyed, "sampled record"), english.Phrase(len(keys), "key is", "keys are"), english.List(keys, maxListed))
 		}
 	}
 }
@@ -304,7 +285,8 @@ func (c *Case) downgradeSinkNone(findings []offsetmap.Finding) {
 	case i < 0 || s == nil || s.Delivery.IsAbsent():
 	case c.Question.Attestations.SinkGuarantee.By == offsetmap.ByObservation:
 		// The guarantee is unknown, not none. The search blocks for each partition in doubt.
-		findings[i].Severity, findings[i].Detail = offsetmap.Info, "Flink does not show the sink's delivery guarantee, so the boundary/ checks decide whether the job delivered its last records"
+		findings[i].Severity = offsetmap.Info
+		findings[i].Detail = "Flink does not show the sink's delivery guarantee, so the boundary/ checks decide whether the job delivered its last records"
 	case c.allDelivered():
 		findings[i].Severity = offsetmap.Warn
 		findings[i].Detail = "the sink has no delivery guarantee, but the last records before each cutover offset were found on the target"
@@ -317,10 +299,7 @@ func (c *Case) allDelivered() bool {
 	if c.Facts.Surroundings == nil {
 		return false
 	}
-	found, known := c.Facts.Surroundings.Delivery.Get()
-	if !known {
-		return false
-	}
+	found, _ := c.Facts.Surroundings.Delivery.Get() // empty if the search has failed
 	for tp := range c.measured {
 		if d := found[tp]; d.Outcome != Delivered && d.Outcome != NothingBefore {
 			return false
