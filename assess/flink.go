@@ -34,8 +34,6 @@ type deployed interface {
 	Deployment(context.Context) (flinkrest.Deployment, error)
 }
 
-var _ Flink = (*flinkrest.Client)(nil)
-
 const (
 	// metricsWait covers Flink's default metrics.fetcher.update-interval of 10 seconds.
 	metricsWait = 12 * time.Second
@@ -48,13 +46,17 @@ const (
 // FlinkKafkaConsumer. Its groups are the cluster, the topic and the partition.
 var offsetMetric = regexp.MustCompile(`(?:\.kafkaCluster\.([^.]+))?\.(?:KafkaSourceReader|KafkaConsumer)\.topic\.([\w-]+)\.partition\.(\d{1,9})\.currentOffsets?$`)
 
+// transactionMetric matches the time that a producer has spent to begin its transactions.
+var transactionMetric = regexp.MustCompile(`\.KafkaProducer\.txn-init-time-ns-total$`)
+
 // flinkJob holds the facts about a job that are not part of the result.
 type flinkJob struct {
 	*flinkrest.JobDetails
 	flink   Flink
 	cluster string // see [Request.Cluster]
 	where   []string
-	// metrics holds the sorted metric names of each vertex.
+	sinks   int
+	// metrics holds the metric names of each vertex.
 	metrics map[string][]string
 	// clusters holds the cluster names of the job's DynamicKafkaSources.
 	clusters map[string]bool
@@ -78,8 +80,13 @@ func (r *Result) readJob(ctx context.Context, req Request) (*flinkJob, error) {
 	if job.JobDetails, err = flink.Job(ctx, id); err != nil {
 		return nil, err
 	}
-	r.JobID, r.JobName, r.FlinkVersion = id, job.Name, server.FlinkVersion
-	r.Sources = job.count(flinkrest.Vertex.Sources)
+	r.JobID = id
+	r.JobName = job.Name
+	r.FlinkVersion = server.FlinkVersion
+	for _, v := range job.Vertices {
+		r.Sources += len(v.Sources())
+		job.sinks += len(v.Sinks())
+	}
 	if job.where, err = flink.WhereClauses(ctx, id); err != nil {
 		return nil, err
 	}
@@ -117,7 +124,9 @@ func runningJob(ctx context.Context, flink Flink, which flinkrest.Job) (flinkres
 		return "", err
 	}
 	jobs := slices.DeleteFunc(slices.Clone(all), func(j flinkrest.JobSummary) bool {
-		return which.ID != "" && !strings.EqualFold(string(j.ID), string(which.ID)) || which.Name != "" && j.Name != which.Name
+		otherID := which.ID != "" && !strings.EqualFold(string(j.ID), string(which.ID))
+		otherName := which.Name != "" && j.Name != which.Name
+		return otherID || otherName
 	})
 	if len(jobs) == 0 {
 		return "", fmt.Errorf("%w: %s; %s", flinkrest.ErrJobNotFound, which, listRunning(all))
@@ -159,76 +168,75 @@ func (r *Result) hasMetrics(job *flinkJob) bool {
 }
 
 func (r *Result) readMetrics(ctx context.Context, job *flinkJob) error {
-	job.metrics, r.Operators, r.ExactlyOnceUnknown = map[string][]string{}, nil, true
+	job.metrics = map[string][]string{}
+	r.Operators = nil
+	r.ExactlyOnceUnknown = true
 	for _, v := range job.Vertices {
 		names, err := job.flink.MetricNames(ctx, job.ID, v.ID)
 		if err != nil {
 			return err
 		}
-		slices.Sort(names)
 		job.metrics[v.ID] = names
 		if slices.ContainsFunc(names, offsetMetric.MatchString) {
 			r.Parallelism = max(r.Parallelism, v.Parallelism)
 		}
-		transactions, err := job.read(ctx, v, matching(names, func(name string) bool { return strings.HasSuffix(name, ".KafkaProducer.txn-init-time-ns-total") })...)
+		transactions, err := job.read(ctx, v, transactionMetric.MatchString)
 		if err != nil {
 			return err
 		}
 		for _, spent := range transactions {
-			r.ExactlyOnce, r.ExactlyOnceUnknown = r.ExactlyOnce || spent.Max > 0, false
+			r.ExactlyOnce = r.ExactlyOnce || spent.Max > 0
+			r.ExactlyOnceUnknown = false
 		}
-		operators, err := job.readOperators(ctx, v)
-		if err != nil {
+		if err := r.readOperators(ctx, job, v); err != nil {
 			return err
 		}
-		r.Operators = append(r.Operators, operators...)
 	}
 	positions, err := job.readPositions(ctx)
 	r.Positions = slices.AppendSeq(r.Positions[:0], maps.Values(positions))
 	return err
 }
 
-// read reads those of the metrics that the vertex has. Flink answers with no values at all if
+// read reads the wanted metrics among those that the vertex has. Flink answers with no values at all if
 // one of the requested names is unknown.
-func (j *flinkJob) read(ctx context.Context, v flinkrest.Vertex, names ...string) (map[string]flinkrest.Metric, error) {
-	return j.flink.Metrics(ctx, j.ID, v.ID, matching(names, func(name string) bool {
-		_, listed := slices.BinarySearch(j.metrics[v.ID], name)
-		return listed
-	})...)
+func (j *flinkJob) read(ctx context.Context, v flinkrest.Vertex, wanted func(name string) bool) (map[string]flinkrest.Metric, error) {
+	return j.flink.Metrics(ctx, j.ID, v.ID, matching(j.metrics[v.ID], wanted)...)
 }
 
-func (j *flinkJob) readOperators(ctx context.Context, v flinkrest.Vertex) ([]Operator, error) {
-	var operators []Operator
+func (r *Result) readOperators(ctx context.Context, job *flinkJob, v flinkrest.Vertex) error {
 	for _, name := range v.Intermediate() {
-		op, prefix := Operator{Name: name, Vertex: v.ID, Passive: !slices.Contains(v.BeyondCopying(), name)}, flinkrest.MetricPrefix(name)
+		op := Operator{Name: name, Vertex: v.ID, Passive: !slices.Contains(v.BeyondCopying(), name)}
+		prefix := flinkrest.MetricPrefix(name)
+		in, out := prefix+"numRecordsIn", prefix+"numRecordsOut"
 		// Operators with the same prefix overwrite each other's metrics.
 		if same := matching(v.Operators(), func(other string) bool { return flinkrest.MetricPrefix(other) == prefix }); len(same) == 1 {
 			// One request, so that both counts come from the same refresh.
-			counts, err := j.read(ctx, v, prefix+"numRecordsIn", prefix+"numRecordsOut")
+			counts, err := job.read(ctx, v, func(metric string) bool { return metric == in || metric == out })
 			if err != nil {
-				return nil, err
+				return err
 			}
 			if len(counts) == 2 {
-				op.RecordsIn, op.RecordsOut = int64(counts[prefix+"numRecordsIn"].Sum), int64(counts[prefix+"numRecordsOut"].Sum)
+				op.RecordsIn = int64(counts[in].Sum)
+				op.RecordsOut = int64(counts[out].Sum)
 			}
 		}
-		operators = append(operators, op)
+		r.Operators = append(r.Operators, op)
 	}
-	return operators, nil
+	return nil
 }
 
 // readPositions returns the positions that the offset metrics show. A partition that is read
 // twice gets the lower of its positions.
 func (j *flinkJob) readPositions(ctx context.Context) (map[offsetmap.TopicPartition]offsetmap.Position, error) {
-	j.clusters, j.shared = map[string]bool{}, map[string]bool{}
+	j.clusters = map[string]bool{}
+	j.shared = map[string]bool{}
 	positions := map[offsetmap.TopicPartition]offsetmap.Position{}
 	for _, v := range j.Vertices {
-		names := matching(j.metrics[v.ID], offsetMetric.MatchString)
-		next, err := j.readOffsets(ctx, v, names)
+		offsets, err := j.readOffsets(ctx, v)
 		if err != nil {
 			return nil, err
 		}
-		for _, name := range names {
+		for name, next := range offsets {
 			match := offsetMetric.FindStringSubmatch(name)
 			if cluster := match[1]; cluster != "" {
 				j.clusters[cluster] = true
@@ -238,7 +246,7 @@ func (j *flinkJob) readPositions(ctx context.Context) (map[offsetmap.TopicPartit
 			}
 			partition, _ := strconv.ParseInt(match[3], 10, 32) // at most nine digits
 			p := offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: match[2], Partition: int32(partition)}}
-			if p.Next, err = offsetmap.Next(next[name]); err != nil {
+			if p.Next, err = offsetmap.Next(next); err != nil {
 				p.Unread = offsetmap.Unknown
 			}
 			other, twice := positions[p.TopicPartition]
@@ -255,21 +263,22 @@ func (j *flinkJob) readPositions(ctx context.Context) (map[offsetmap.TopicPartit
 
 // readOffsets returns the next offset for each offset metric, or a negative number. For a
 // partition from which the job has read nothing since its start, it is the committed offset.
-func (j *flinkJob) readOffsets(ctx context.Context, v flinkrest.Vertex, names []string) (map[string]int64, error) {
-	current, err := j.read(ctx, v, names...)
+func (j *flinkJob) readOffsets(ctx context.Context, v flinkrest.Vertex) (map[string]int64, error) {
+	current, err := j.read(ctx, v, offsetMetric.MatchString)
 	if err != nil {
 		return nil, err
 	}
-	next, idle := map[string]int64{}, map[string]string{}
-	for _, name := range names {
+	next := map[string]int64{}
+	idle := map[string]string{} // the offset metrics, by the name of their committed offset
+	for _, name := range matching(j.metrics[v.ID], offsetMetric.MatchString) {
+		next[name] = -1
 		if last, ok := current[name]; ok && last.Max >= 0 {
 			next[name] = int64(last.Max) + 1
-			continue
+		} else {
+			idle[strings.Replace(name, ".currentOffset", ".committedOffset", 1)] = name
 		}
-		before, after, _ := strings.Cut(name, ".currentOffset")
-		next[name], idle[before+".committedOffset"+after] = -1, name
 	}
-	committed, err := j.read(ctx, v, slices.Sorted(maps.Keys(idle))...)
+	committed, err := j.read(ctx, v, func(name string) bool { return idle[name] != "" })
 	for name, stored := range committed {
 		next[idle[name]] = int64(stored.Max)
 	}
@@ -293,14 +302,6 @@ func (j *flinkJob) otherSources() []string {
 		}
 	}
 	return other
-}
-
-// count returns the number of operators of a kind, such as [flinkrest.Vertex.Sinks].
-func (j *flinkJob) count(kind func(flinkrest.Vertex) []string) (n int) {
-	for _, v := range j.Vertices {
-		n += len(kind(v))
-	}
-	return n
 }
 
 // inMetrics returns the name of a topic in Flink's metrics. Kafka refuses two topics whose names

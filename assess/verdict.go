@@ -315,9 +315,9 @@ func (r *Result) judgeJob(job *flinkJob) {
 		}
 	}
 	r.judgeSources(job)
-	if sinks := job.count(flinkrest.Vertex.Sinks); sinks > r.Sources && len(r.Topics) > 0 && len(job.shared) == 0 {
+	if job.sinks > r.Sources && len(r.Topics) > 0 && len(job.shared) == 0 {
 		r.decide("", "Check that nothing depends on the other sinks, because the cutover stops the whole job. Then waive flink/not-replaced.",
-			"The job has more sinks (%d) than sources (%d).", sinks, r.Sources)
+			"The job has more sinks (%d) than sources (%d).", job.sinks, r.Sources)
 	}
 }
 

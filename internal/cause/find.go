@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -50,13 +49,11 @@ type Finder struct {
 func (f Finder) Find(ctx context.Context, partitions []proof.PartitionReport) []Cause {
 	ctx, cancel := context.WithTimeout(ctx, timeLimit)
 	defer cancel()
-	s := search{Finder: f, began: time.Now()}
-	metered := []kgo.Opt{kgo.WithHooks(&s)}
-	options := sample.Options{AnyEncoding: true, Detailed: true, SpanBytes: rangeBytes, Inspect: f.dropIgnored}
-	var err error
-	if s.clusters, err = sample.Connect(slices.Concat(f.Source, metered), slices.Concat(f.Target, metered), options); err != nil {
+	clusters, err := sample.Connect(f.Source, f.Target, sample.Options{AnyEncoding: true, Detailed: true, SpanBytes: rangeBytes, Inspect: f.dropIgnored})
+	if err != nil {
 		return nil
 	}
+	s := search{f, clusters, time.Now()}
 	defer s.clusters.Close()
 	byTopic := map[string][]proof.PartitionReport{}
 	for _, p := range partitions {
@@ -96,14 +93,9 @@ func (f Finder) dropIgnored(r *kgo.Record) {
 // search is one call of Find.
 type search struct {
 	Finder
-	clusters  sample.Clusters
-	began     time.Time
-	bytesRead atomic.Int64
-}
-
-// OnBrokerRead implements [kgo.HookBrokerRead].
-func (s *search) OnBrokerRead(_ kgo.BrokerMetadata, _ int16, bytes int, _, _ time.Duration, _ error) {
-	s.bytesRead.Add(int64(bytes))
+	clusters sample.Clusters
+	// nextRead is when the reads so far are within the rate limit.
+	nextRead time.Time
 }
 
 // study explains one topic. If its target has no copy at all, it tries the topics with similar names.

@@ -92,16 +92,17 @@ func (s *side) readAround(ctx context.Context, middles []sample.Position) {
 			s.spans = append(s.spans, span)
 		}
 	}
-	rate, concurrent := time.Duration(s.search.BytesPerSecond), readers
+	rate, concurrent := s.search.BytesPerSecond, readers
 	if rate > 0 {
 		concurrent = 1
 	}
 	for spans := range slices.Chunk(s.spans[known:], concurrent) {
-		if rate > 0 { // wait until the earlier reads are within the limit
-			_ = ctxtime.Sleep(ctx, time.Duration(s.search.bytesRead.Load())*time.Second/rate-time.Since(s.search.began))
-		}
+		_ = ctxtime.Sleep(ctx, time.Until(s.search.nextRead)) // the read reports a canceled context
 		got, _ := s.Read(ctx, spans...)
 		s.records = sample.Sorted(s.records, got.Records)
+		if rate > 0 {
+			s.search.nextRead = s.search.nextRead.Add(time.Duration(got.Fetched * int64(time.Second) / rate))
+		}
 	}
 }
 

@@ -113,7 +113,7 @@ func (c *topicCheck) open(in *cluster, name string, compacted bool) (*topic, err
 	case described.Err != nil:
 		return nil, fmt.Errorf("%s topic %s: %w", in.Side, name, described.Err)
 	}
-	t := in.Measured(name, in.Partitions(name), in.ranges)
+	t := in.NewTopic(name, in.Logs(name, in.Partitions(name), in.ranges))
 	t.AnyEncoding = c.anyEncoding
 	return &topic{t, in, c.budget, compacted}, nil
 }

@@ -44,25 +44,30 @@ type Log struct {
 // A Cluster reads logs. The concurrent reads of its logs share requests.
 type Cluster struct {
 	Client  *kgo.Client
+	Admin   *kadm.Client
 	Fetcher *kafkaread.Fetcher
 }
 
 // NewCluster returns a Cluster that knows no leaders and no topic ids yet.
-func NewCluster(client *kgo.Client) Cluster { return Cluster{client, kafkaread.NewFetcher(client)} }
+func NewCluster(client *kgo.Client) Cluster {
+	return Cluster{client, kadm.NewClient(client), kafkaread.NewFetcher(client)}
+}
 
-// NewLog returns a partition with the given bounds. A bound that is not known is -1, and sets [Log.Err].
-func (c Cluster) NewLog(tp offsetmap.TopicPartition, r offsetmap.Range, isolation kgo.IsolationLevel) Log {
-	l := Log{TopicPartition: tp, cluster: c, isolation: isolation}
-	l.Start, _ = r.Start.Value()
-	l.End, _ = r.Stable.Value()
-	l.High, _ = r.End.Value()
-	if min(l.Start, l.End, l.High) < 0 {
-		l.Err = fmt.Errorf("%s: its offsets were not measured", tp)
+// Logs returns the partitions of a measured topic, at read_committed. A bound that is not known is -1,
+// and sets [Log.Err].
+func (c Cluster) Logs(topic string, partitions int, ranges map[offsetmap.TopicPartition]offsetmap.Range) (logs []Log) {
+	for p := range int32(partitions) {
+		tp := offsetmap.TopicPartition{Topic: topic, Partition: p}
+		l, r := Log{TopicPartition: tp, cluster: c, isolation: kgo.ReadCommitted()}, ranges[tp]
+		l.Start, _ = r.Start.Value()
+		l.End, _ = r.Stable.Value()
+		l.High, _ = r.End.Value()
+		if min(l.Start, l.End, l.High) < 0 {
+			l.Err = fmt.Errorf("%s: its offsets were not measured", tp)
+		}
+		logs = append(logs, l)
 	}
-	if isolation != kgo.ReadCommitted() {
-		l.End = l.High
-	}
-	return l
+	return logs
 }
 
 // Topic holds the partitions of a topic in order, or the error from reading them.
@@ -71,19 +76,19 @@ type Topic struct {
 	Err  error
 }
 
-// Missing reports whether the brokers said that the topic does not exist.
-func (t Topic) Missing() bool { return errors.Is(t.Err, kerr.UnknownTopicOrPartition) }
-
 // Log returns a partition. A partition that does not exist is empty.
 func (t Topic) Log(partition int32) Log {
-	if i, ok := slices.BinarySearchFunc(t.Logs, partition, func(l Log, p int32) int { return int(l.Partition - p) }); ok {
-		return t.Logs[i]
-	}
-	if t.Missing() {
+	switch {
+	case partition >= 0 && int(partition) < len(t.Logs):
+		return t.Logs[partition]
+	case t.Missing():
 		return Log{}
 	}
 	return Log{Err: t.Err}
 }
+
+// Missing reports whether the brokers said that the topic does not exist.
+func (t Topic) Missing() bool { return errors.Is(t.Err, kerr.UnknownTopicOrPartition) }
 
 // Open reads the log offsets of the topics. Every topic is in the result, with its error if any.
 func Open(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel, topics ...string) map[string]Topic {
@@ -97,41 +102,32 @@ func Open(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel,
 // OpenCluster is like [Open], but also returns the metadata that it used, with the cluster
 // and topic ids. The error comes from [kafkaread.Topics].
 func OpenCluster(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel, topics ...string) (kafkaread.Cluster, map[string]Topic, error) {
-	out := map[string]Topic{}
+	c, out := NewCluster(client), map[string]Topic{}
 	topics = slices.Compact(slices.Sorted(slices.Values(topics)))
-	admin := kadm.NewClient(client)
-	cluster, err := kafkaread.Topics(ctx, admin, topics...)
-	var there []string
-	for _, name := range topics {
+	cluster, err := kafkaread.Topics(ctx, c.Admin, topics...)
+	there := slices.DeleteFunc(topics, func(name string) bool {
 		out[name] = Topic{Err: errors.Join(err, cluster.Topics[name].Err)}
-		if out[name].Err == nil {
-			there = append(there, name)
-		}
-	}
-	if len(there) == 0 {
-		return cluster, out, err
-	}
-	reader := NewCluster(client)
-	reader.Fetcher.Prepare(ctx, there...)
-	ranges, err := kafkaread.Ranges(ctx, admin, there...)
-	unmeasured, _ := errors.AsType[*kafkaread.UnmeasuredError](err)
+		return out[name].Err != nil
+	})
+	c.Fetcher.Prepare(ctx, there...)
+	ranges, failed := kafkaread.Ranges(ctx, c.Admin, there...)
+	unmeasured, _ := errors.AsType[*kafkaread.UnmeasuredError](failed)
 	for _, name := range there {
-		var t Topic
-		for _, partition := range cluster.Topics[name].Partitions {
-			tp := offsetmap.TopicPartition{Topic: name, Partition: partition}
-			l := reader.NewLog(tp, ranges[tp], isolation)
-			l.Err = cmp.Or(unmeasured.Reason(tp), l.Err)
-			t.Logs = append(t.Logs, l)
+		logs := c.Logs(name, len(cluster.Topics[name].Partitions), ranges)
+		for i, l := range logs {
+			if isolation != kgo.ReadCommitted() {
+				logs[i] = l.Uncommitted()
+			}
+			logs[i].Err = cmp.Or(unmeasured.Reason(l.TopicPartition), l.Err)
 		}
-		out[name] = t
+		out[name] = Topic{Logs: logs}
 	}
-	return cluster, out, nil
+	return cluster, out, err
 }
 
 // Read calls each with the readable records of from..to-1 until it returns false.
 func (l Log) Read(ctx context.Context, from, to int64, each func(*kgo.Record) bool) error {
-	left := readBytes
-	return l.read(ctx, from, to, &left, each)
+	return l.read(ctx, from, to, new(readBytes), each)
 }
 
 // First returns the first readable record from an offset on, or nil.

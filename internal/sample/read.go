@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -55,7 +54,6 @@ type Cluster struct {
 	Options
 	// Side is "source" or "target".
 	Side     string
-	Admin    *kadm.Client
 	Metadata kafkaread.Cluster // from the last call of [Cluster.Describe]
 
 	hash proof.Hasher
@@ -73,7 +71,7 @@ func Connect(source, target []kgo.Opt, o Options) (c Clusters, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s client: %w", side, err)
 		}
-		return &Cluster{Cluster: peek.NewCluster(client), Options: o, Side: side, Admin: kadm.NewClient(client), hash: hash}, nil
+		return &Cluster{Cluster: peek.NewCluster(client), Options: o, Side: side, hash: hash}, nil
 	}
 	if c.Source, err = connect("source", source); err != nil {
 		return c, err
@@ -118,17 +116,12 @@ type Topic struct {
 // Open measures a topic. After an error, the topic still has the partitions that can be read.
 func (c *Cluster) Open(ctx context.Context, name string) (*Topic, error) {
 	ranges, err := kafkaread.Ranges(ctx, c.Admin, name)
-	return c.Measured(name, len(ranges), ranges), c.named(err)
+	return c.NewTopic(name, c.Logs(name, len(ranges), ranges)), c.named(err)
 }
 
-// Measured returns a topic whose partitions the caller has measured. An offset that is not known is -1.
-func (c *Cluster) Measured(name string, partitions int, ranges map[offsetmap.TopicPartition]offsetmap.Range) *Topic {
-	t := &Topic{Cluster: *c, Name: name}
-	for p := range int32(partitions) {
-		tp := offsetmap.TopicPartition{Topic: name, Partition: p}
-		t.Logs = append(t.Logs, c.NewLog(tp, ranges[tp], kgo.ReadCommitted()))
-	}
-	return t
+// NewTopic returns a topic whose partitions the caller has measured.
+func (c *Cluster) NewTopic(name string, logs []peek.Log) *Topic {
+	return &Topic{*c, peek.Topic{Logs: logs}, name}
 }
 
 // Visible returns a partition at the isolation level of the topic's options.
@@ -227,6 +220,8 @@ type Sample struct {
 	// Partial means that records of the spans may be missing: the spans were too large, or compaction
 	// or retention has deleted some.
 	Partial bool
+	// Fetched is the number of bytes that the brokers have sent for it.
+	Fetched int64
 }
 
 // Lacks returns those of the records whose values are not in the sample.
@@ -265,23 +260,24 @@ func (t *Topic) Read(ctx context.Context, spans ...Span) (Sample, error) {
 			errs[i] = err
 		}
 		passed.Add(int64(len(records)))
-		if err := t.markAborted(ctx, records, how.Bytes); err != nil {
+		if err := t.markAborted(ctx, records, how); err != nil {
 			errs[i] = err
 			return
 		}
 		lists[i] = records
 	})
-	return Sample{Sorted(lists...), passed.Load() < wanted}, cmp.Or(errs...)
+	return Sample{Sorted(lists...), passed.Load() < wanted, fetched.Load()}, cmp.Or(errs...)
 }
 
 // markAborted reads the records of one span again, as a read_committed consumer does.
-func (t *Topic) markAborted(ctx context.Context, records []*Record, fetchBytes int32) error {
+func (t *Topic) markAborted(ctx context.Context, records []*Record, how kafkaread.Reading) error {
 	if !t.MarkAborted || !slices.ContainsFunc(records, IsTransactional) {
 		return nil
 	}
 	first, last := records[0], records[len(records)-1]
 	committed, aborted := t.Log(first.Partition), map[int64]bool{}
-	how := kafkaread.Reading{Bytes: fetchBytes, Aborted: func(offset int64) { aborted[offset] = true }}
+	how.Ahead = nil // the first read has kept to the limit
+	how.Skipped = func(offset int64) { aborted[offset] = true }
 	_, err := committed.Fetch(ctx, first.Offset, min(last.Offset+1, committed.End), how, func(*kgo.Record) bool { return true })
 	for _, r := range records {
 		r.Aborted = aborted[r.Offset]
