@@ -1,8 +1,8 @@
 // Package delivery checks, before a start, that the target has the last records before C,
 // and counts the records from C onward that it already has.
 //
-//	reader := delivery.New(sourceOptions, targetOptions, Bounds{})
-//	found, err := reader.Deliveries(ctx, Request{Positions: positions, ...})
+//	reader := delivery.New(sourceOptions, targetOptions, delivery.Bounds{})
+//	found, err := reader.Deliveries(ctx, delivery.Request{Positions: positions, ...})
 //
 // For each topic, it reads a few source records around each C. It searches for them in
 // every partition of the target topic, because the old job's sink may have partitioned
@@ -12,10 +12,10 @@
 //
 // # Equal records
 //
-// Records are compared by key, value, headers and timestamp. If most copies in a topic lack
-// the key, the headers or the timestamp, the sink does not preserve that part. The
-// comparison then ignores the part, and the report names it. This is decided for the whole
-// topic, so that an older, similar record is not mistaken for a lost one.
+// Package sample reads the records and defines a copy. Records are compared by key, value, headers
+// and timestamp. If most copies in a topic lack the key, the headers or the timestamp, the sink does
+// not keep that part. The comparison then ignores the part, and the result names it. This is decided
+// for the whole topic, so that an older, similar record is not mistaken for a lost one.
 //
 // Equal records are counted: the target must have as many as the source has before C. That
 // number is unknown if equal records may precede what was read, or if compaction may have
@@ -26,8 +26,8 @@
 // # Re-encoded values
 //
 // Values are compared as bytes first. If that leaves JSON records unexplained, the topic is
-// searched again, with limits of its own, for values that are equal as JSON. The second result
-// counts only if it finds a copy whose bytes differ from the source's.
+// searched again, with limits of its own, for values that are equal as JSON, with headers in any
+// order. The second result counts only if it finds a copy whose bytes differ from the source's.
 //
 // # Results
 //
