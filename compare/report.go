@@ -8,15 +8,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 var (
 	// ErrFailed means that records are missing, altered or reordered on the target.
-	ErrFailed = errors.New("the copy differs from the source")
+	ErrFailed = hint.Sentinel(hint.ProofFailed, "the copy differs from the source", "")
 	// ErrNotProven means that no fault was found, but not every record could be compared.
-	ErrNotProven = errors.New("not proven")
+	ErrNotProven = hint.Sentinel(hint.NotProven, "not proven", "")
 	// ErrInvalid means that the options are wrong, or do not fit the clusters or the checkpoint.
 	ErrInvalid = errors.New("invalid comparison")
 	// ErrNoTopic accompanies [ErrNotProven] if the target lacks the topic of a copy, and [ErrInvalid]

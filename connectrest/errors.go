@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -35,7 +36,7 @@ var (
 	ErrUnsupported = errors.New("not supported by this worker")
 	// ErrUnauthorized means that the credentials are missing, wrong (401, or 407 from a
 	// proxy) or could not be obtained. Nothing was done.
-	ErrUnauthorized = errors.New("not authorized")
+	ErrUnauthorized = hint.Sentinel(hint.Failure, "not authorized", "check the credentials: {set:connect.user}")
 	// ErrForbidden means that the credentials lack the permission (403). Nothing was
 	// done.
 	ErrForbidden = errors.New("forbidden")
@@ -55,7 +56,7 @@ var (
 	ErrNoAnswer = errors.New("no complete response")
 	// ErrOutcomeUnknown means that a write was sent and may have taken effect, or may
 	// do so later. Read the state back before you send anything else.
-	ErrOutcomeUnknown = errors.New("outcome unknown")
+	ErrOutcomeUnknown = hint.Sentinel(hint.Unknown, "outcome unknown", "{run:verify}")
 	// ErrRejected means that the connector rejected the values. Nothing was done, and
 	// retrying does not help.
 	ErrRejected = errors.New("rejected by the connector")
@@ -345,7 +346,7 @@ func judgeFailure(ctx context.Context, err error, connected bool) answer {
 		return answer{meanings: []error{ErrUnexpected}, hint: hintBase}
 	}
 	if retry, hint, ok := restapi.NotConnected(err, "worker"); ok {
-		return answer{meanings: []error{ErrUnreachable}, effect: notSent, retry: retry, hint: hint, tryOtherWorker: retry != restapi.Never}
+		return answer{meanings: []error{unreachable(err)}, effect: notSent, retry: retry, hint: hint, tryOtherWorker: retry != restapi.Never}
 	}
 	if proxy, ok := errors.AsType[*proxyError](err); ok {
 		if proxy.status == http.StatusProxyAuthRequired {

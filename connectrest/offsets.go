@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 )
 
 // An Offset is one entry of a connector's offsets. Each connector defines its own JSON
@@ -232,7 +233,7 @@ func (c *Client) ResetOffsets(ctx context.Context, name string) error {
 const resetQuiet = 10 * time.Second
 
 // ErrReadBack means that the stored offsets never matched the expected ones.
-var ErrReadBack = errors.New("offsets read back are not as expected")
+var ErrReadBack = hint.Sentinel(hint.Unknown, "offsets read back are not as expected", "{run:verify}")
 
 // A ReadBackError describes how the last read differed from what was expected. It wraps
 // [ErrReadBack]. It matches [context.DeadlineExceeded] or [context.Canceled] only if

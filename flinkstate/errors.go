@@ -3,20 +3,22 @@ package flinkstate
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 )
 
 var (
 	// ErrNoMetadata means that the directory has no metadata file. The error gives the
 	// full path and lists what the directory contains.
-	ErrNoMetadata = errors.New("no savepoint or checkpoint metadata")
+	ErrNoMetadata = hint.Sentinel(hint.Failure, "no savepoint or checkpoint metadata", "{again}, after you set [[the path||{set:positions.savepoint}]] to the directory that contains _metadata")
 
 	// ErrNoPosition means that the state is valid but has no position of a Kafka
 	// source. The error is a [*NoPositionError].
-	ErrNoPosition = errors.New("no position is stored")
+	ErrNoPosition = hint.Sentinel(hint.Finding, "no position is stored", "[[read the Operators of the NoPositionError||{the:inspect}, which shows what is stored]]")
 
 	// ErrUnsupported means that the state uses an unsupported format, so the result
 	// would be incomplete. The error is then an [*UnsupportedError]. ErrUnsupported is
@@ -29,11 +31,11 @@ var (
 
 	// ErrMissingFiles means that required state files do not exist. The error is a
 	// [*MissingFilesError].
-	ErrMissingFiles = errors.New("state files are missing")
+	ErrMissingFiles = hint.Sentinel(hint.Failure, "state files are missing", "{again}, after you put the files at the listed paths, or map their directory in {set:positions.pathMap}")
 
 	// ErrSelector means that a selector matches no source or several sources. The error
 	// is a [*SelectorError].
-	ErrSelector = errors.New("cannot select one source")
+	ErrSelector = hint.Sentinel(hint.Finding, "cannot select one source", "")
 )
 
 // A CorruptError says where and why the state is invalid. It matches [ErrCorrupt].
@@ -122,7 +124,7 @@ func (e *MissingFilesError) Error() string {
 }
 
 // Is reports whether target is ErrMissingFiles.
-func (e *MissingFilesError) Is(target error) bool { return target == ErrMissingFiles }
+func (e *MissingFilesError) Is(target error) bool { return errors.Is(ErrMissingFiles, target) }
 
 // A NoPositionError lists the operators of a state that has no position. It matches
 // [ErrNoPosition].
@@ -157,7 +159,13 @@ func (e *NoPositionError) Error() string {
 }
 
 // Is reports whether target is ErrNoPosition.
-func (e *NoPositionError) Is(target error) bool { return target == ErrNoPosition }
+func (e *NoPositionError) Is(target error) bool {
+	err := ErrNoPosition
+	if slices.ContainsFunc(e.Operators, func(o Operator) bool { return o.Skipped == skippedSeaTunnel }) {
+		err = hint.Usually(err, "[[use ReadGroup||{run:init --group GROUP} without --flink and --savepoint, which writes positions.from: group]]")
+	}
+	return errors.Is(err, target)
+}
 
 // A SelectorError reports that a selector does not match exactly one source. It matches
 // [ErrSelector].
@@ -189,7 +197,16 @@ func (e *SelectorError) Error() string {
 }
 
 // Is reports whether target is ErrSelector.
-func (e *SelectorError) Is(target error) bool { return target == ErrSelector }
+func (e *SelectorError) Is(target error) bool {
+	next := "{again}, after you set {set:positions.operator} to one of these[[||; {the:inspect} shows what each source has read]]"
+	switch {
+	case len(e.Choices) == 0:
+		next = "{again}, after you remove {set:positions.cluster}"
+	case len(e.Clusters) > 0:
+		next = "{again}, after you set {set:positions.cluster} to one of these"
+	}
+	return errors.Is(hint.Usually(ErrSelector, next), target)
+}
 
 // label describes an operator by its id, and by its uid and name if known.
 func label(id, uid, name string) string {

@@ -14,20 +14,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 var (
 	// ErrNoGroup means that the brokers know no group with that name.
-	ErrNoGroup = errors.New("no such consumer group")
+	ErrNoGroup = hint.Sentinel(hint.Finding, "no such consumer group", listGroups)
 	// ErrNoCommit means that the group exists but has no committed offset for the
 	// requested topics.
-	ErrNoCommit = errors.New("no committed offset")
+	ErrNoCommit = hint.Sentinel(hint.Finding, "no committed offset", listGroups)
 	// ErrNotConsumerGroup means that the group exists but cannot hold a Flink job's
 	// offsets. It is a share group (KIP-932), a streams group (KIP-1071), or a group of
 	// another protocol, such as Connect workers.
-	ErrNotConsumerGroup = errors.New("not a consumer group")
+	ErrNotConsumerGroup = hint.Sentinel(hint.Finding, "not a consumer group", "")
 )
 
 // The codes of warnings about a consumer group.
@@ -53,6 +54,8 @@ const (
 // what to use instead. In a group without members, each offset expires relative to its
 // own last commit (KIP-211, ClassicGroup.offsetExpirationCondition).
 const OffsetExpiry = "a broker drops each offset of a group without members offsets.retention.minutes (by default 7 days) after that offset's own last commit; the savepoint, which does not expire, is the better source"
+
+const listGroups = "`kafka-consumer-groups.sh --bootstrap-server {the:source} --list` shows the groups; the offsets may also have expired: " + OffsetExpiry
 
 // GroupAdmin is the part of an admin client that a [GroupReader] needs. [*kadm.Client]
 // implements it.

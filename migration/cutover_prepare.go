@@ -319,7 +319,9 @@ func (c *cutover) checkFinalIsReadable(ctx context.Context) error {
 func unreadable(what, location string, err error) error {
 	return hint.Fix(fmt.Errorf("the job keeps running, because %s %s cannot be read from here, "+
 		"and the final savepoint would not be readable either: %w", what, withoutUser(location), err),
-		"set flink.savepointDir to a directory that this program can read; if there is a stop command, give it the same directory")
+		"[[set the savepoint directory to one that this program can read||"+
+			"set flink.savepointDir to a directory that this program can read; if there is a stop command, give it the same directory||"+
+			"for savepoints on a volume, set savepoints.claim, and set savepoints.mountPath to where Flink mounts it; for an object store, set jobs.envFrom]]")
 }
 
 // newStop describes the stop for the journal. A stop through the REST API gets its own directory.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
@@ -30,8 +31,11 @@ func (e *DuplicatesError) Error() string {
 		ErrTooManyDuplicates, english.Phrase(e.Counted, "duplicate was", "duplicates were"), e.Limit.By, e.Limit.MaxDuplicates, e.where)
 }
 
-// Unwrap returns [ErrTooManyDuplicates].
-func (e *DuplicatesError) Unwrap() error { return ErrTooManyDuplicates }
+// Unwrap returns an error that matches [ErrTooManyDuplicates].
+func (e *DuplicatesError) Unwrap() error {
+	const next = "%s, if the old job does not run again and the consumers tolerate the duplicates; otherwise {run:rollback}"
+	return hint.Usually(ErrTooManyDuplicates, next, hint.Step(e.Command()))
+}
 
 // Command returns the arguments of the flinkmm2 command that acknowledges the duplicates.
 func (e *DuplicatesError) Command() []string { return stage.Acknowledge(e.Counted).Command }

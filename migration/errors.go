@@ -1,33 +1,30 @@
 package migration
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/memory"
-	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/predecessor"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 var (
 	// ErrDrift means that the clusters, the connector or the plan file changed since planning.
-	ErrDrift = errors.New("no longer matches the plan")
+	ErrDrift = hint.Sentinel(hint.Drift, "no longer matches the plan", "")
 	// ErrDisrupted means that the old job runs again, that another producer writes to the target, or
 	// that the connector was deleted, stopped or paused after the start. See [Disruption]. An error
 	// that wraps it also wraps [ErrDrift].
-	ErrDisrupted = errors.New("the cutover is disrupted")
+	ErrDisrupted = hint.Sentinel(hint.Drift, "the cutover is disrupted", "{run:watch}, after you fix what disrupts the cutover; or {run:rollback}")
 	// ErrNotKnown means that a fact that a step needs could not be read.
 	ErrNotKnown = errors.New("could not be determined")
 	// ErrOutcomeUnknown means that a write could not be read back, so it may or may not
 	// have taken effect.
-	ErrOutcomeUnknown = errors.New("outcome unknown")
+	ErrOutcomeUnknown = hint.Sentinel(hint.Unknown, "outcome unknown", "{run:verify}")
 	// ErrPartlyCommitted means that the rollback offsets were committed to the group for
 	// only some partitions. Do not start Flink from the group until all are committed.
 	ErrPartlyCommitted = errors.New("only partly committed")
@@ -39,24 +36,27 @@ var (
 	// [Migration.ResumeWave] the connector may be copying, so keep Flink stopped. Run the
 	// step again: it detects what was done. On its own, this error maps to [ExitFailed],
 	// so that status does not guarantee that nothing was changed.
-	ErrNotJournaled = errors.New("the result is not recorded in the journal")
+	ErrNotJournaled = hint.Sentinel(hint.Failure, "the result is not recorded in the journal", repeatWhenJournaled)
 	// ErrNoProgress means that the connector is running but is not copying the pending
 	// records.
-	ErrNoProgress = errors.New("running without progress")
+	ErrNoProgress = hint.Sentinel(hint.NoProgress, "running without progress", "{run:watch}, after you check the worker's log; or {run:rollback}")
 	// ErrProgressWithoutRecords means that Connect stores the offsets of records that are
 	// not on the target. A transform drops them, errors.tolerance skips them, or the
 	// producer writes elsewhere. Treat the records as lost.
-	ErrProgressWithoutRecords = errors.New("progress without records")
+	ErrProgressWithoutRecords = hint.Sentinel(hint.ProofFailed, "progress without records", "{run:rollback}")
 	// ErrProofFailed means that records are missing, altered or out of order.
-	ErrProofFailed = errors.New("proof failed")
+	ErrProofFailed = hint.Sentinel(hint.ProofFailed, "proof failed", "{run:rollback}")
 	// ErrTooManyDuplicates means that the target has every record, but more duplicates
 	// than the limit allows. See [DuplicatesError].
-	ErrTooManyDuplicates = errors.New("too many duplicates")
+	ErrTooManyDuplicates = hint.Sentinel(hint.ProofFailed, "too many duplicates", "")
 	// ErrNotProven means that the proof is incomplete, for example after a timeout.
-	ErrNotProven = errors.New("not proven")
+	ErrNotProven = hint.Sentinel(hint.NotProven, "not proven", "{run:watch}")
 	// ErrApproval means that an [Approval] has no name, or has the wrong digest.
-	ErrApproval = errors.New("not approved")
+	ErrApproval = hint.Sentinel(hint.Drift, "not approved", "{run:show}, and start with the digest that it [[returns||prints]]")
 )
+
+const repeatWhenJournaled = "{again}, after you make the journal in {set:state.dir} writable; it detects what was already done. " +
+	"If Flink is stopped, leave it stopped"
 
 // A RefusedError explains why an operation was refused. It wraps [ErrDrift] or
 // [ErrNotKnown]. From [Migration.Watch] it wraps [ErrNotProven].
@@ -69,26 +69,31 @@ type RefusedError struct {
 	kind   error
 }
 
-// Error lists each finding on its own line, with the fix.
+// Error lists each finding on its own line, with the fix. If Act is empty, it gives only the reasons.
 func (e *RefusedError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s refused", e.Act)
-	if len(e.Before) == 0 {
-		b.WriteString(", nothing was written")
-	} else {
-		fmt.Fprintf(&b, " after %s", strings.Join(e.Before, ", "))
+	list := offsetmap.BlockedError{Findings: e.Findings, Remedies: preflight.Remedies(e.Findings)}
+	reasons := fmt.Sprint(e.kind) + list.List()
+	switch {
+	case e.Act == "":
+		return reasons
+	case len(e.Before) == 0:
+		return fmt.Sprintf("%s refused, nothing was written: %s", e.Act, reasons)
+	default:
+		return fmt.Sprintf("%s refused after %s: %s", e.Act, strings.Join(e.Before, ", "), reasons)
 	}
-	fmt.Fprintf(&b, ": %v", e.kind)
-	b.WriteString((&offsetmap.BlockedError{Findings: e.Findings, Remedies: preflight.Remedies(e.Findings)}).List())
-	return b.String()
 }
 
-// Unwrap returns the sentinel error that classifies the refusal.
-func (e *RefusedError) Unwrap() error { return e.kind }
+// Unwrap returns an error that matches the sentinel error that classifies the refusal, and that carries its advice.
+func (e *RefusedError) Unwrap() error {
+	return hint.Usually(cmp.Or(e.kind, errRefused), "%s", e.next())
+}
+
+// errRefused classifies a [RefusedError] that another package has made.
+var errRefused = errors.New("refused")
 
 func newRefusedError(goal engine.Goal, r *engine.Refusal, before []string) error {
 	if r.Reason == engine.Blocked {
-		return fmt.Errorf("%s: %w", goal, preflight.Blocked(r.Findings))
+		return inOperation(goal, preflight.Blocked(r.Findings))
 	}
 	kind := ErrDrift
 	if r.Reason == engine.Unknown {
@@ -97,12 +102,25 @@ func newRefusedError(goal engine.Goal, r *engine.Refusal, before []string) error
 	return &RefusedError{Act: string(goal), Findings: r.Findings, Before: before, kind: kind}
 }
 
+// An operationError prefixes an error with the goal that has failed.
+type operationError struct {
+	goal engine.Goal
+	err  error
+}
+
+func (e *operationError) Error() string { return fmt.Sprintf("%s: %v", e.goal, e.err) }
+func (e *operationError) Unwrap() error { return e.err }
+
 // inOperation prefixes an error with the name of the goal, unless it is nil or already has that name.
+// It adds the advice that depends on the goal.
 func inOperation(goal engine.Goal, err error) error {
-	if _, isRefusal := errors.AsType[*RefusedError](err); err == nil || isRefusal || strings.HasPrefix(err.Error(), string(goal)+": ") {
+	_, refused := errors.AsType[*RefusedError](err)
+	inner, named := errors.AsType[*operationError](err)
+	named = named && inner.goal == goal
+	if err == nil || refused || named {
 		return err
 	}
-	return fmt.Errorf("%s: %w", goal, err)
+	return &operationError{goal, adviseFor(goal, err)}
 }
 
 // These are the exit statuses for programs that use this package. A program defines
@@ -117,46 +135,18 @@ const (
 	ExitNotProven  = 8 // the proof is incomplete
 )
 
-const exitUsage = 2
-
-// ExitStatus returns the exit status for err, or 0 if err is nil. It also knows the errors of
-// package workspace, where a wrong setting has status 2.
+// ExitStatus returns the status with which the program exits after err, or 0 if err is nil. It knows
+// the errors of every package of this module. A wrong setting has status 2.
 func ExitStatus(err error) int {
-	var blocked *offsetmap.BlockedError
-	switch {
-	case err == nil:
+	if err == nil {
 		return 0
-	case hint.Of(err).Kind == hint.Misuse:
-		return exitUsage
-	case hint.Of(err).Kind == hint.Waiting:
-		return ExitBlocked
-	case errors.Is(err, ErrProofFailed), errors.Is(err, ErrTooManyDuplicates), errors.Is(err, ErrProgressWithoutRecords):
-		return ExitProof
-	case errors.Is(err, ErrNoProgress):
-		return ExitNoProgress
-	case errors.Is(err, ErrNotProven):
-		return ExitNotProven
-	case errors.Is(err, ErrOutcomeUnknown), errors.Is(err, connectrest.ErrOutcomeUnknown), errors.Is(err, connectrest.ErrReadBack):
-		return ExitUnknown
-	case errors.Is(err, ErrDrift), errors.Is(err, ErrDisrupted), errors.Is(err, offsetmap.ErrPlan), errors.Is(err, offsetmap.ErrEdited), errors.Is(err, offsetmap.ErrExpired), errors.Is(err, ErrApproval), errors.Is(err, ErrShardMismatch), errors.Is(err, ErrEvidence), errors.Is(err, lock.ErrLocked), errors.Is(err, lock.ErrLost):
-		return ExitDrift
-	case errors.As(err, &blocked), noPosition(err):
-		return ExitBlocked
-	default:
-		return ExitFailed
 	}
-}
-
-// noPosition reports whether the job's state was read but has no offsets to resume from,
-// or several sets of them. The operator must then decide.
-func noPosition(err error) bool {
-	return errors.Is(err, flinkstate.ErrNoPosition) || errors.Is(err, flinkstate.ErrSelector) || errors.Is(err, predecessor.ErrNoPosition) ||
-		errors.Is(err, flinkstate.ErrNoGroup) || errors.Is(err, flinkstate.ErrNoCommit) || errors.Is(err, flinkstate.ErrNotConsumerGroup)
+	return hint.Of(err).Kind.Status()
 }
 
 // ErrEvidence means that an evidence bundle was modified after it was packed, or that its
 // files contradict each other.
-var ErrEvidence = errors.New("the evidence is inconsistent")
+var ErrEvidence = hint.Sentinel(hint.Drift, "the evidence is inconsistent", "")
 
 // ErrMemory means that a plan, draft, proof or archive was not read, because it does not fit in the
 // memory that the process may use. The message gives the limit and the memory that is needed.

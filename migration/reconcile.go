@@ -89,13 +89,13 @@ func (m *Migration) validate(goal engine.Goal, in goalInput) error {
 	if in.validated {
 		return nil
 	}
-	return prefixed(string(goal), m.checkPlan(in.plan))
+	return inOperation(goal, m.checkPlan(in.plan))
 }
 
 // reachRollbackGoal validates the plan, and works towards a rollback or a failback, which have waivers of their own.
 func (m *Migration) reachRollbackGoal(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, waivers []offsetmap.Acceptance) (goalResult, error) {
 	if err := m.checkPlan(plan); err != nil {
-		return goalResult{}, fmt.Errorf("%s: %w", goal, err)
+		return goalResult{}, inOperation(goal, err)
 	}
 	return m.reachGoal(ctx, goal, goalInput{plan: plan, wave: wave{rollbackWaivers: waivers}})
 }
@@ -108,7 +108,7 @@ func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, in goalInpu
 	for range maxSteps {
 		r.observe(ctx)
 		if err := ctx.Err(); err != nil {
-			return r.goalResult, fmt.Errorf("%s: %w", goal, err)
+			return r.goalResult, inOperation(goal, err)
 		}
 		decision := engine.Next(goal, in.plan, r.seen)
 		if decision.Refusal != nil {
@@ -116,7 +116,7 @@ func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, in goalInpu
 		}
 		done, err := r.step(ctx, decision)
 		if err != nil {
-			return r.goalResult, fmt.Errorf("%s: %w", goal, err)
+			return r.goalResult, inOperation(goal, err)
 		}
 		if done {
 			return r.goalResult, nil

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -130,7 +131,7 @@ func (p *Proof) Validate() error {
 
 // ErrShardMismatch means that proofs cannot be merged. A shard is missing or given twice,
 // or the proofs differ in plan, connector, number of shards or [Until].
-var ErrShardMismatch = errors.New("the shard proofs do not match")
+var ErrShardMismatch = hint.Sentinel(hint.Drift, "the shard proofs do not match", "")
 
 // MergeProofs merges the proofs of all shards of a plan. The result has the outcome that
 // a comparison of the whole plan would have, and the time of the oldest part. With

@@ -70,11 +70,11 @@ func (m *Migration) start(ctx context.Context, in goalInput, approval Approval) 
 // confirmRunning waits until the connector is running, and checks the offsets that it resumed from.
 func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started, error) {
 	if err := m.awaitResumed(ctx); err != nil {
-		return nil, fmt.Errorf("%s: %w", r.goal, err)
+		return nil, inOperation(r.goal, err)
 	}
 	status, err := m.awaitRunning(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", r.goal, err)
+		return nil, inOperation(r.goal, err)
 	}
 	doubts, err := m.checkAfterResume(ctx, r)
 	if err != nil {

@@ -5,23 +5,23 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 )
 
 var (
 	// ErrPlan is returned for a file that this version cannot use as a plan: invalid JSON, a
 	// wrong version or kind, an unknown or missing field, or a row that breaks a rule.
-	ErrPlan = errors.New("not a usable plan")
+	ErrPlan = hint.Sentinel(hint.Drift, "not a usable plan", "{run:plan --replace}")
 	// ErrEdited is returned when a plan's content does not match its digest.
-	ErrEdited = errors.New("the plan was edited")
+	ErrEdited = hint.Sentinel(hint.Drift, "the plan was edited", "{run:plan --replace}")
 	// ErrExpired is returned when a plan cannot be applied or started at the current time.
-	ErrExpired = errors.New("the plan has expired")
+	ErrExpired = hint.Sentinel(hint.Drift, "the plan has expired", "{run:plan --replace}")
 )
 
 // Seal validates a body and returns it as a plan, with its findings sorted and its times

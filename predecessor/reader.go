@@ -8,11 +8,12 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // ErrNoPosition is returned when the previous replicator has no offset to resume from.
-var ErrNoPosition = errors.New("no position")
+var ErrNoPosition = hint.Sentinel(hint.Finding, "no position", matchReplicator)
 
 // A Reader reads the previous replicator's current state on each call. After an error the state
 // is unknown.
@@ -75,7 +76,9 @@ func Given(name string, next map[offsetmap.TopicPartition]offsetmap.NextOffset) 
 func Group(source flinkstate.GroupAdmin, group string) Reader {
 	return func(ctx context.Context) (Reading, error) {
 		g, err := flinkstate.ReadGroup(ctx, source, group)
-		if err != nil {
+		if errors.Is(err, flinkstate.ErrNoGroup) || errors.Is(err, flinkstate.ErrNoCommit) {
+			return Reading{}, hint.Usually(err, matchReplicator)
+		} else if err != nil {
 			return Reading{}, err
 		}
 		return Reading{
@@ -95,3 +98,5 @@ func positions(next nextByPartition) []offsetmap.Position {
 	slices.SortFunc(out, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) })
 	return out
 }
+
+const matchReplicator = "{run:offsets}, after you change [[the Reader and Config.Topics||positions and topics in {file}]] to match the previous replicator"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -15,7 +16,7 @@ import (
 
 // ErrSources is returned when a report's files do not belong together, or a required source
 // is missing.
-var ErrSources = errors.New("the files do not belong to one migration")
+var ErrSources = hint.Sentinel(hint.Drift, "the files do not belong to one migration", "")
 
 // Sources are the input of [New]. Only Plan and At are required.
 type Sources struct {

@@ -4,15 +4,16 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 var (
 	// ErrMoved is returned when a cluster no longer matches a plan or recording. Nothing was written.
-	ErrMoved = errors.New("the clusters have changed")
+	ErrMoved = hint.Sentinel(hint.Drift, "the clusters have changed", "")
 	// ErrIncomplete is returned when offsets were sent but not all could be read back. Keep
 	// the consumers stopped and call again: only the missing offsets are written.
-	ErrIncomplete = errors.New("not all offsets are confirmed")
+	ErrIncomplete = hint.Sentinel(hint.Unknown, "not all offsets are confirmed", "{again}, which writes the missing offsets; keep the consumers stopped until it succeeds")
 )
 
 // The ids of findings. Their scope is GROUP or GROUP/TOPIC-PARTITION, using source names.

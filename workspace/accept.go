@@ -11,10 +11,12 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // Accept checks a started migration against the acceptance criteria, and saves the list in the state
@@ -47,9 +49,9 @@ func (w *Workspace) Accept(ctx context.Context, req migration.AcceptanceRequest)
 	for _, r := range plan.Body.Rows {
 		topics[r.Topic] = r.TargetTopic
 	}
-	names := s.Names(topics)
+	filler := remedy.Names[preflight.Brokers](s.Names(topics)).Filler()
 	for i, p := range list.Points {
-		list.Points[i].Next = names.Fill(p.Next)
+		list.Points[i].Next = filler.Fill(remedy.WithCommands(p.Next, s.Command))
 	}
 	if err := s.Save(statedir.Acceptance, list); err != nil {
 		return nil, err

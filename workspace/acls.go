@@ -99,7 +99,7 @@ func (s ACLSetup) migration() (*config.Migration, error) {
 	p.Require("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, "the Kafka principal of the workers and the connector, such as User:mm2")
 	p.Principal("ACLSetup.ConnectPrincipal", s.ConnectPrincipal)
 	p.Principal("ACLSetup.ConnectSourcePrincipal", s.ConnectSourcePrincipal)
-	p.Require("ACLSetup.Topics", strings.Join(m.Topics, "")+s.TopicPattern, "the topics that the job reads, or ACLSetup.TopicPattern")
+	p.Require("ACLSetup.Topics", strings.Join(m.Topics, "")+s.TopicPattern, "the topics that the job reads, or {set:ACLSetup.TopicPattern}")
 	p.Check("ACLSetup.ConnectTopics", s.ConnectTopics.Check())
 	if !slices.Contains([]preflight.Naming{"", preflight.KeepNames, preflight.AliasInFront}, s.Naming) {
 		p.Add("ACLSetup.Naming", "%q, want %s or %s", s.Naming, preflight.KeepNames, preflight.AliasInFront)

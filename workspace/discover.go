@@ -41,20 +41,20 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	case r.Verdict == assess.CannotBeReplaced:
 		return hint.Blockedf("MirrorMaker 2 cannot replace job %q%s", r.JobName, firstReason(r))
 	case len(r.Topics) > 0 && (n.Savepoint != "" || n.Naming != ""):
-		return hint.Usagef("Setup.Flink: the running job shows its topics, and cutover takes the savepoint: leave out Setup.Savepoint and Setup.Naming")
+		return hint.Usagef("{set:Setup.Flink}: the running job shows its topics, and cutover takes the savepoint: leave out {set:Setup.Savepoint} and {set:Setup.Naming}")
 	case n.Savepoint != "": // it shows the topics that the metrics do not
 	case len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, lost):
 		return hint.Blockedf("the job's topics are not all known, so no file was written%s", firstReason(r))
 	}
 	if t.Isolation != "" && r.Isolation != "" && t.Isolation != r.Isolation {
-		return hint.Usagef("Setup.Isolation is %s, but aborted records show that the job uses %s: leave it out", t.Isolation, r.Isolation)
+		return hint.Usagef("{set:Setup.Isolation} is %s, but aborted records show that the job uses %s: leave it out", t.Isolation, r.Isolation)
 	}
 	m.Flink.Job, m.Flink.Name = string(r.JobID), r.JobName
 	if err := n.findResource(ctx, r); err != nil {
 		return err
 	}
 	if n.Attest != nil && n.SavepointDir == "" && r.SavepointDirectory == "" && m.Flink.Resource == "" { // otherwise a person fills it in
-		return hint.Usagef("Setup.SavepointDir: missing: the Flink cluster has no default savepoint directory, so give one that Flink can write and this process can read")
+		return hint.Usagef("{set:Setup.SavepointDir}: missing: the Flink cluster has no default savepoint directory, so give one that Flink can write and this process can read")
 	}
 	t.Isolation = cmp.Or(t.Isolation, r.Isolation, offsetmap.ReadUncommitted)
 	t.Tasks = cmp.Or(t.Tasks, min(r.Parallelism, len(r.Positions)))
@@ -79,7 +79,7 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	}
 	for topic := range n.Rename {
 		if !slices.Contains(m.Topics, topic) {
-			return hint.Usagef("Setup.Rename: the job does not read topic %s; it reads %s", topic, english.List(m.Topics, 3))
+			return hint.Usagef("{set:Setup.Rename}: the job does not read topic %s; it reads %s", topic, english.List(m.Topics, 3))
 		}
 	}
 	return nil
@@ -94,12 +94,12 @@ func (n *initializer) checkPattern(ctx context.Context) error {
 	pattern, err := mm2config.CompileJavaList(n.TopicPattern)
 	switch {
 	case err != nil:
-		return hint.Usagef("Setup.TopicPattern: %v", err)
+		return hint.Usagef("{set:Setup.TopicPattern}: %v", err)
 	case !slices.ContainsFunc(m.Topics, pattern.Matches):
-		return hint.Usagef("Setup.TopicPattern: %s matches none of the job's topics, %s: it must match a whole name", n.TopicPattern, english.List(m.Topics, 3))
+		return hint.Usagef("{set:Setup.TopicPattern}: %s matches none of the job's topics, %s: it must match a whole name", n.TopicPattern, english.List(m.Topics, 3))
 	case len(m.Rename) > 0:
-		return hint.Usagef("Setup.TopicPattern: the job renames %s, and a connector that renames topics cannot name or create later ones. "+
-			"Only a common prefix that ends with a dot works: for dc1.TOPIC, give dc1 as Setup.SourceAlias. Otherwise leave out the pattern", english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
+		return hint.Usagef("{set:Setup.TopicPattern}: the job renames %s, and a connector that renames topics cannot name or create later ones. "+
+			"Only a common prefix that ends with a dot works: for dc1.TOPIC, give dc1 as {set:Setup.SourceAlias}. Otherwise leave out the pattern", english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
 	}
 	return m.SourceCluster.Ask(ctx, func(admin *kadm.Client) error {
 		source, err := kafkaread.Topics(ctx, admin)
@@ -107,7 +107,7 @@ func (n *initializer) checkPattern(ctx context.Context) error {
 			return source.Topics[topic].Internal || !pattern.Matches(topic) || slices.Contains(m.Topics, topic)
 		})
 		if err == nil && len(unread) > 0 {
-			err = hint.Usagef("Setup.TopicPattern: %s also matches %s, which the job does not read: give the job's own pattern, or wait until the job has discovered every topic", n.TopicPattern, english.List(unread, 3))
+			err = hint.Usagef("{set:Setup.TopicPattern}: %s also matches %s, which the job does not read: give the job's own pattern, or wait until the job has discovered every topic", n.TopicPattern, english.List(unread, 3))
 		}
 		return err
 	})
@@ -140,7 +140,7 @@ func savedJob(ctx context.Context, m *config.Migration, t *preflight.Template) (
 	}
 	snapshot, err := session.ReadSavepoint(ctx, p.Savepoint, p.PathMap, p.Cluster, flinkstate.WithoutHashes())
 	if err != nil {
-		return nil, fmt.Errorf("Setup.Savepoint: %w", err)
+		return nil, hint.Errorf("{set:Setup.Savepoint}: %w", err)
 	}
 	sources, err := snapshot.Select(p.Operator)
 	if err != nil {
@@ -172,7 +172,7 @@ func committedJob(ctx context.Context, m *config.Migration) ([]offsetmap.Positio
 	case !errors.Is(err, flinkstate.ErrNoGroup) && !errors.Is(err, flinkstate.ErrNoCommit):
 		return nil, err
 	case m.TargetCluster.Ask(ctx, read) == nil:
-		return nil, swapped("group "+m.Positions.Group+" has committed offsets on the target, but not on the source", "; or, if that is not the job's group, without Setup.Group")
+		return nil, swapped("group "+m.Positions.Group+" has committed offsets on the target, but not on the source", "; or, if that is not the job's group, without {set:Setup.Group}")
 	case m.Positions.From == "group":
 		return nil, err
 	default: // a job need not commit offsets; plan explains the consequences
@@ -207,7 +207,7 @@ func checkDirection(ctx context.Context, m *config.Migration, positions []offset
 
 // swapped reports that source and target are swapped.
 func swapped(evidence, otherwise string) error {
-	return hint.Blockedf("source and target look swapped: %s\n  -> run it again with Setup.Source and Setup.Target exchanged%s", evidence, otherwise)
+	return hint.Blockedf("source and target look swapped: %s\n  -> run it again with {set:Setup.Source} and {set:Setup.Target} exchanged"+otherwise, evidence)
 }
 
 // survey completes the template from the savepoint, the clusters and the workers, and
@@ -308,10 +308,10 @@ func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template
 	has := func(prefix string) bool {
 		return !slices.ContainsFunc(t.Topics, func(topic string) bool { return len(c.Topics[prefix+topic].Partitions) == 0 })
 	}
-	const say = "use Setup.Naming keep or Setup.Naming alias to say which names the job writes to"
+	const say = "use {set:Setup.Naming} keep or {set:Setup.Naming} alias to say which names the job writes to"
 	switch same, prefixed := has(""), has(t.SourceAlias+"."); {
 	case same && prefixed:
-		return c, hint.Usagef("the topics exist both with their source names and with the prefix %q: %s", t.SourceAlias+".", say)
+		return c, hint.Usagef("the topics exist both with their source names and with the prefix %q: "+say, t.SourceAlias+".")
 	case same:
 		t.Naming = preflight.KeepNames
 	case prefixed:
@@ -320,7 +320,7 @@ func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template
 		if _, err := kafkaread.Topics(ctx, admin, t.Topics[0]); err != nil { // a listing omits unauthorized topics
 			return c, err
 		}
-		return c, hint.Usagef("not all of %s were found, either with these names or with the prefix %q: %s", english.List(t.Topics, 3), t.SourceAlias+".", say)
+		return c, hint.Usagef("not all of %s were found, either with these names or with the prefix %q: "+say, english.List(t.Topics, 3), t.SourceAlias+".")
 	}
 	return c, nil
 }
@@ -341,7 +341,7 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 		return err
 	}
 	if info.KafkaClusterID == d.SourceID && !n.WorkersOnSource {
-		return swapped("the workers' internal topics are on the source, but they are usually on the target", "; or, if they are right, with Setup.WorkersOnSource")
+		return swapped("the workers' internal topics are on the source, but they are usually on the target", "; or, if they are right, with {set:Setup.WorkersOnSource}")
 	}
 	if info.KafkaClusterID != d.TargetID {
 		n.Warnf("the workers belong to cluster %s, not to the target, so the connector config overrides the producer's brokers", info.KafkaClusterID)
@@ -350,7 +350,7 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 	switch _, err := workers.Connector(ctx, m.Connector.Name); {
 	case err == nil && (m.Connector.Name == n.created || n.existing != nil):
 	case err == nil:
-		return hint.Usagef("connector %s already exists on the workers: choose another Setup.Connector", m.Connector.Name)
+		return hint.Usagef("connector %s already exists on the workers: choose another {set:Setup.Connector}", m.Connector.Name)
 	case !errors.Is(err, connectrest.ErrNotFound):
 		return err
 	}

@@ -268,8 +268,8 @@ func (n *initializer) check() error {
 	m, t := n.m, &n.template
 	var p config.Problems
 	for i, c := range []Cluster{n.Source, n.Target} {
-		if field := fieldOf([]string{"source", "target"}[i]); len(c.Bootstrap) == 0 {
-			p.Require(field+".Bootstrap", c.Properties, "the brokers, or "+field+".Properties")
+		if field := fieldOf([]string{"source", "target"}[i]); len(c.Bootstrap) == 0 && c.Properties == "" {
+			p.Add(field+".Bootstrap", "missing: the brokers, or %s", hint.Field(field+".Properties"))
 		}
 	}
 	m.CheckConnectorResource(&p)
@@ -341,7 +341,7 @@ func (n *initializer) checkJob(p *config.Problems) {
 	s := &m.Positions
 	s.From = "savepoint"
 	if m.Flink.Job+m.Flink.SavepointDir != "" || m.Flink.Access != (config.Access{}) || len(n.Rename) > 0 {
-		p.Add("Setup.Flink", "missing: Setup.Job, Setup.Rename, Setup.SavepointDir and Setup.FlinkLogin need the URL of the JobManager")
+		p.Add("Setup.Flink", "missing: {set:Setup.Job}, {set:Setup.Rename}, {set:Setup.SavepointDir} and {set:Setup.FlinkLogin} need the URL of the JobManager")
 		return
 	}
 	locations := []string{s.Savepoint}
@@ -349,7 +349,7 @@ func (n *initializer) checkJob(p *config.Problems) {
 		locations = append(locations, strings.Replace(from, offsetmap.SecretMark+"@", "", 1), to)
 	}
 	if slices.ContainsFunc(locations, restapi.HoldsCredentials) {
-		p.Add("Setup.Savepoint, Setup.PathMap", "a location contains credentials, which init does not write to a file: put them in the environment, as for the store's own clients")
+		p.Add("Setup.Savepoint", "this or a location in {set:Setup.PathMap} contains credentials, which init does not write to a file: put them in the environment, as for the store's own clients")
 	}
 	switch {
 	case s.Savepoint != "":
@@ -362,7 +362,7 @@ func (n *initializer) checkJob(p *config.Problems) {
 	case len(m.Topics) > 0:
 		m.NoPositions = true
 	default:
-		p.Add("Setup.Savepoint", "missing: give Setup.Flink and Setup.Job, or any savepoint of the job (flink savepoint JOB takes one without stopping it), or Setup.Group, or Setup.Topics")
+		p.Add("Setup.Savepoint", "missing: give {set:Setup.Flink} and {set:Setup.Job}, or any savepoint of the job (flink savepoint JOB takes one without stopping it), or {set:Setup.Group}, or {set:Setup.Topics}")
 		return
 	}
 	m.Topics = slices.Compact(slices.Sorted(slices.Values(m.Topics)))
@@ -388,7 +388,7 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 		p.Add("Setup.Flink", "%w", err)
 	}
 	if m.Positions.Operator != "" || len(m.Topics) > 0 || len(n.PathMap) > 0 {
-		p.Add("Setup.Flink", "the running job shows its topics, and cutover takes the savepoint: leave out Setup.Operator, Setup.PathMap and Setup.Topics")
+		p.Add("Setup.Flink", "the running job shows its topics, and cutover takes the savepoint: leave out {set:Setup.Operator}, {set:Setup.PathMap} and {set:Setup.Topics}")
 	}
 	p.SavepointDir("Setup.SavepointDir", m.Flink.SavepointDir)
 }

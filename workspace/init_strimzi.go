@@ -41,9 +41,9 @@ func (n *initializer) readConnectorResource(ctx context.Context) error {
 	case missing && ref.Kind == kube.KafkaConnector:
 		return nil
 	case missing, errors.Is(err, strimzi.ErrNoConnector) && ref.Kind == kube.KafkaMirrorMaker2:
-		return hint.Usagef("Setup.ConnectorResource: %v\n  -> if it has several mirrors, choose one with Setup.Connector. Otherwise %s", err, newMirror)
+		return hint.Usagef("{set:Setup.ConnectorResource}: %v\n  -> if it has several mirrors, choose one with {set:Setup.Connector}. Otherwise %s", err, newMirror)
 	case err != nil:
-		return fmt.Errorf("Setup.ConnectorResource: %w", err)
+		return hint.Errorf("{set:Setup.ConnectorResource}: %w", err)
 	}
 	n.existing, m.Connector.Name = r, r.Config["name"]
 	if alias := r.Config[mm2config.KeySourceAlias]; alias != "" {
@@ -94,7 +94,7 @@ func (n *initializer) generateManifest(ctx context.Context, found []preflight.St
 	case i >= 0:
 		connect.Name = found[i].Name
 	case len(found) > 0:
-		return hint.Usagef("Setup.ConnectorResource: the workers at %s cannot run %s: name %s", found[0].Address, ref, found[0].Resource(ref.Name))
+		return hint.Usagef("{set:Setup.ConnectorResource}: the workers at %s cannot run %s: name %s", found[0].Address, ref, found[0].Resource(ref.Name))
 	default:
 		n.Warnf("the workers' addresses do not show their KafkaConnect: put its name into the label strimzi.io/cluster before you create the resource")
 	}

@@ -34,7 +34,7 @@ func (n *initializer) findResource(ctx context.Context, r *assess.Result) error 
 	case err == nil:
 		m.Kube.Context, n.found.ObservesRestart = job.API.Context(), state.GitOps == ""
 	case given:
-		return hint.Usagef("Setup.FlinkResource: %w", err)
+		return hint.Usagef("{set:Setup.FlinkResource}: %w", err)
 	case guessed:
 		m.Flink.Resource = ""
 		n.Warnf("the Flink Kubernetes Operator runs this session cluster: if a FlinkSessionJob describes the job, set flink.resource to %s", r.Resource)
@@ -43,7 +43,7 @@ func (n *initializer) findResource(ctx context.Context, r *assess.Result) error 
 		n.Warnf("the cutover suspends the job through %s, so it needs get and patch on that resource, in the cluster of kubernetes.context: %v", resource, err)
 	}
 	if state.GitOps != "" && n.Attest != nil && !n.Attest.AutoRestartOff {
-		return hint.Usagef("Setup.Attest.AutoRestartOff: false: %s owns %s, so first turn off its sync, and then attest that", state.GitOps, resource)
+		return hint.Usagef("{set:Setup.Attest.AutoRestartOff}: false: %s owns %s, so first turn off its sync, and then attest that", state.GitOps, resource)
 	}
 	if m.Flink.SavepointDir != "" {
 		n.Warnf("the savepoint directory was not written, because the operator uses that of its resource")

@@ -340,7 +340,7 @@ func checkDirectories(from, to string) error {
 			err = os.Remove(probe)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the rewrite decides on a missing parent
-			return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)), "give a directory that this program can write"))
+			return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)), "give a directory [[that can be written||that this program can write||below /state, or add savepoints.writable=true]]"))
 		}
 	}
 	if isRemote(from) {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -24,7 +25,7 @@ var (
 	ErrContradiction = errors.New("the server's responses contradict each other")
 	// ErrUnauthorized means that the credentials are missing, wrong or lack the
 	// permission.
-	ErrUnauthorized = errors.New("not authorized")
+	ErrUnauthorized = hint.Sentinel(hint.Failure, "not authorized", "check the credentials [[of the client||next to flink.rest: user and passwordFile, or tokenFile]]")
 	// ErrNotReady means that the JobManager is electing a leader, or that a gateway in
 	// front of it is temporarily unavailable.
 	ErrNotReady = errors.New("server is not ready")

@@ -25,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
@@ -53,7 +54,7 @@ type app struct {
 	chart *chartJob // nil unless the program runs as a Job of the Helm chart
 }
 
-const longHelp = `flinkmm2 performs the cutover from a Flink job that copies Kafka topics to
+const longHelp = `{program} performs the cutover from a Flink job that copies Kafka topics to
 MirrorMaker 2. It transfers the job's offsets, proves that no record was lost, and
 can roll back.
 
@@ -97,7 +98,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) (status int) {
 }
 
 // execute runs the command that was typed.
-func (a *app) execute(ctx context.Context) int { return exitStatus(a.perform(ctx, a.root())) }
+func (a *app) execute(ctx context.Context) int { return migration.ExitStatus(a.perform(ctx, a.root())) }
 
 // perform runs the command that was typed, and prints its error.
 func (a *app) perform(ctx context.Context, root *cobra.Command) error {
@@ -118,6 +119,9 @@ func (a *app) perform(ctx context.Context, root *cobra.Command) error {
 	}
 	if ctx.Err() != nil && hint.Of(err).Next.IsZero() {
 		err = fmt.Errorf("%w: %w", errInterrupted, err)
+		if a.read != nil {
+			err = hint.Next(err, "{run:status}, which shows the current stage and the next step")
+		}
 	}
 	a.report(errs, name, err)
 	if unauthorized(err) && ctx.Err() == nil {
@@ -203,10 +207,11 @@ func (a *app) step(name, short, long, next string, do func(context.Context) erro
 	}
 }
 
-// note prints a message that is not data. --quiet suppresses messages with a routine
+// note prints a message that is not data. Its format may have the references of package hint.
+// --quiet suppresses messages with a routine
 // label. Any other message may be a warning, and is always printed.
 func (a *app) note(format string, args ...any) {
-	message := fmt.Sprintf(format, args...)
+	message := a.findingsReader(a.allFindings).Sprintf(format, args...)
 	switch label, _, _ := strings.Cut(message, ": "); {
 	case a.brief && (label == "written" || label == "left out"):
 	case slices.Contains([]string{"next", "hint", "note", "written"}, label):
@@ -227,7 +232,7 @@ func (a *app) next(args ...string) {
 // finished tree.
 func (a *app) withManners(root *cobra.Command) *cobra.Command {
 	for _, cmd := range commandsOf(root) {
-		cmd.Long, cmd.Example = program.In(cmd.Long), program.In(cmd.Example)
+		cmd.Long, cmd.Example = helpText(cmd.Long), helpText(cmd.Example)
 	}
 	root.SetOut(a.out) // the completion command keeps the writer that it finds
 	root.InitDefaultCompletionCmd()
@@ -250,6 +255,9 @@ func (a *app) withManners(root *cobra.Command) *cobra.Command {
 	}
 	return root
 }
+
+// helpText replaces the references in a text of the help.
+func helpText(text string) string { return hint.Program(program.Name, "migration.yaml").Expand(text) }
 
 // commandsOf returns a command and all below it.
 func commandsOf(cmd *cobra.Command) []*cobra.Command {

@@ -1,22 +1,18 @@
 package cli
 
 import (
-	"bytes"
 	"errors"
-	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"unicode"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
-// This file words the output for a user of the Helm chart, who cannot run the program directly.
-// The chart's values have the names of the migration file's fields, so few fixes need translation.
+// This file turns a step into the helm command for a user of the chart, who cannot run the program directly.
 
 // A chartJob is a Job of the Helm chart.
 type chartJob struct {
@@ -32,7 +28,7 @@ type chartJob struct {
 const namePlaceholder = "NAME"
 
 // command returns the helm command that makes a Job run the program with the arguments.
-func (j *chartJob) command(args []string) string {
+func (j *chartJob) command(args hint.Step) string {
 	c, _ := parseStep(args) // a placeholder need not be a valid value
 	own, _ := parseStep(j.words)
 	attempt := 0 // unchanged
@@ -72,78 +68,7 @@ func (j *chartJob) command(args []string) string {
 	return j.upgrade + " --reuse-values --set " + values
 }
 
-// offered matches a command in a text that does not come from [app.command]: one in quotes, or explain.
-var offered = regexp.MustCompile(`([\x60"])(?:flinkmm2|runbook) (?:-f \S+ )?([a-z][^\x60"\n]*)[\x60"]|\b(?:flinkmm2|runbook) (explain(?: CHECK| [a-z-]+/[a-z0-9-]+)?)`)
-
-// configDigest matches the digest of a connector's config, which must not look like one to approve.
-var configDigest = regexp.MustCompile(`config sha256:([0-9a-f]{12})[0-9a-f]{52}`)
-
-// migrationFile matches the names of the files that the chart and [workspace.Declaration] write.
-var migrationFile = regexp.MustCompile(`the migration file|(/[\w./-]*/)?migration(-[0-9a-f]{12})?\.yaml`)
-
-// volumeFixes adds the values that mount a volume to the fixes for a directory that a Job cannot use.
-var volumeFixes = strings.NewReplacer(
-	"set flink.savepointDir to a directory that this program can read; if there is a stop command, give it the same directory",
-	"for savepoints on a volume, set savepoints.claim, and set savepoints.mountPath to where Flink mounts it; for an object store, set jobs.envFrom",
-	"give a directory that this program can write", "give a directory below /state, or add savepoints.writable=true",
-)
-
 var helmEscapes = strings.NewReplacer(`\`, `\\`, ",", `\,`)
-
-// reword replaces the commands in a text, and its references to the migration file.
-func (j *chartJob) reword(text string) string {
-	text = offered.ReplaceAllStringFunc(text, func(found string) string {
-		m := offered.FindStringSubmatch(found)
-		words, err := splitWords(m[2] + m[3])
-		if _, unknown := parseStep(words); err != nil || unknown != nil {
-			return found
-		}
-		return m[1] + j.command(words) + m[1]
-	})
-	text = volumeFixes.Replace(text)
-	text = configDigest.ReplaceAllString(text, "config $1")
-	return migrationFile.ReplaceAllString(text, "the values file")
-}
-
-// rewording returns a writer that rewords each line, while applies returns true.
-func (j *chartJob) rewording(to io.Writer, applies func() bool) *lineFilter {
-	return &lineFilter{to: to, change: func(text string) string {
-		if !applies() {
-			return text
-		}
-		return j.reword(text)
-	}}
-}
-
-// A lineFilter changes whole lines before it writes them.
-type lineFilter struct {
-	to     io.Writer
-	change func(string) string
-
-	mu   sync.Mutex
-	rest []byte // the beginning of a line
-}
-
-func (f *lineFilter) Write(p []byte) (int, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.rest = append(f.rest, p...)
-	end := bytes.LastIndexByte(f.rest, '\n') + 1
-	if end == 0 {
-		return len(p), nil
-	}
-	lines := string(f.rest[:end])
-	f.rest = f.rest[end:]
-	_, err := io.WriteString(f.to, f.change(lines))
-	return len(p), err
-}
-
-// flush ends an incomplete last line.
-func (f *lineFilter) flush() {
-	if len(f.rest) > 0 {
-		_, _ = f.Write([]byte("\n"))
-	}
-}
 
 // splitWords splits a command line at white space. As in a shell, quotes keep a word together, and
 // a backslash outside single quotes takes the next character literally.

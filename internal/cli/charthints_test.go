@@ -1,26 +1,33 @@
 package cli
 
 import (
+	"errors"
 	"slices"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 )
 
-func TestChartJob_RewordsTheCommandsOfRemedies(t *testing.T) {
+func TestChartJob_WordsTheStepsOfAdvice(t *testing.T) {
 	t.Parallel()
-	j := &chartJob{upgrade: "helm upgrade mm2 .", attempt: 3, words: []string{"accept"}, dir: t.TempDir()}
+	a := &app{chart: &chartJob{upgrade: "helm upgrade mm2 .", attempt: 3, words: []string{"accept"}, dir: t.TempDir()}}
 	const set = "helm upgrade mm2 . --reuse-values --set "
-	for text, want := range map[string]string{
-		"Run `flinkmm2 -f /state/m/jobs/migration-0123456789ab.yaml watch --mark-restart`, then": "Run `" + set + "'step=watch --mark-restart'`, then",
+	stored := remedy.WithCommands("Run `flinkmm2 -f <MIGRATION> watch --mark-restart`, then", a.chart.command)
+	r := a.reader()
+	for got, want := range map[string]string{
+		stored: "Run `" + set + "'step=watch --mark-restart'`, then",
 
-		"run `runbook accept` again":             "run `" + set + "step=accept,attempt=4` again",
-		`then run "flinkmm2 plan --replace"`:     `then run "` + set + `'step=plan --replace,approve='"`,
-		"hint: runbook explain source/retention": "hint: " + set + "'step=explain source/retention'",
-		"`runbook compare --topic a,b`":          "`" + set + `'step=compare --topic a\,b'` + "`",
-		`the topic "runbook notes" is missing`:   `the topic "runbook notes" is missing`,
-		"/work/migration.yaml: attest.by":        "the values file: attest.by",
+		r.Expand("run `{run:accept}` again"):                                      "run `" + set + "step=accept,attempt=4` again",
+		r.Expand(`then run "{run:plan --replace}"`):                               `then run "` + set + `'step=plan --replace,approve='"`,
+		r.Text(hint.Explain("source/retention")):                                  set + "'step=explain source/retention'",
+		a.command("compare", "--topic", "a,b"):                                    set + `'step=compare --topic a\,b'`,
+		r.Sprintf("the topic %q is missing", "runbook status"):                    `the topic "runbook status" is missing`,
+		r.Message(config.InFile("/work/migration.yaml", errors.New("attest.by"))): "the values file: attest.by",
 	} {
-		if got := j.reword(text); got != want {
-			t.Errorf("reword(%q) = %q, want %q", text, got, want)
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

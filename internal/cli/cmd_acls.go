@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -16,7 +15,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
-	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/kube/kubeclient"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -63,9 +61,9 @@ with status 3 if one of them is always needed. No API shows super users, so the 
 ACLs count as missing for one. A step that fails with an authorization error prints this
 program's missing ACLs too.`,
 		"", func(ctx context.Context) error { return a.acls(ctx, f, o) })
-	cmd.Example = "  flinkmm2 acls --source-properties source.properties --target-properties target.properties \\\n" +
+	cmd.Example = "  {program} acls --source-properties source.properties --target-properties target.properties \\\n" +
 		"    --topics orders --rename pay=pay_dr --connect-principal User:mm2\n" +
-		"  flinkmm2 -f migration.yaml acls --missing"
+		"  {program} -f migration.yaml acls --missing"
 	flags := cmd.Flags()
 	flags.BoolVar(&o.Missing, "missing", false, "ask the brokers, and print only the missing ACLs")
 	flags.StringVar(&o.Principal, "principal", "", "this program's Kafka principal (default the user in each properties file)")
@@ -100,19 +98,6 @@ func (f aclFlags) parsed() (workspace.ACLSetup, error) {
 	return s, err
 }
 
-// flagsOfACLSetup replaces the fields that the library's errors name with the flags that set them.
-var flagsOfACLSetup = strings.NewReplacer(
-	"ACLSetup.Source.Bootstrap", "--source-bootstrap",
-	"ACLSetup.Target.Bootstrap", "--target-bootstrap",
-	"ACLSetup.ConnectSourcePrincipal", "--connect-source-principal",
-	"ACLSetup.ConnectPrincipal", "--connect-principal",
-	"ACLSetup.TopicPattern", "--topic-pattern",
-	"ACLSetup.Topics", "--topics",
-	"ACLSetup.ConnectTopics", "--connect-topics",
-	"ACLSetup.Naming", "--naming",
-	"ACLOptions.Principal", "--principal",
-)
-
 // readACLs returns the ACLs of the migration that the file or the flags describe.
 func (a *app) readACLs(ctx context.Context, f aclFlags, o workspace.ACLOptions) ([]preflight.ACL, error) {
 	described := !reflect.ValueOf(f).IsZero()
@@ -142,12 +127,12 @@ func (a *app) readACLs(ctx context.Context, f aclFlags, o workspace.ACLOptions) 
 func (a *app) acls(ctx context.Context, f aclFlags, o workspace.ACLOptions) error {
 	acls, err := a.readACLs(ctx, f, o)
 	if err != nil {
-		return restapi.WithText(err, flagsOfACLSetup.Replace(err.Error()))
+		return err
 	}
 	var rows []aclRow
 	needed := 0
 	for _, acl := range acls {
-		rows = append(rows, aclRow{acl.Cluster, acl.Principal, acl.String(), acl.For, program.In(acl.Only), acl.Command})
+		rows = append(rows, aclRow{acl.Cluster, acl.Principal, acl.String(), acl.For, onlyFor(acl), acl.Command})
 		if acl.Only == "" {
 			needed++
 		}
@@ -159,7 +144,7 @@ func (a *app) acls(ctx context.Context, f aclFlags, o workspace.ACLOptions) erro
 	}
 	for _, unknown := range [][2]string{
 		{preflight.UnknownPrincipal, "the properties do not show this program's principal: give --principal"},
-		{preflight.UnknownConnectPrincipal, "the connector's config does not show its principal: set connect.principal in the migration file"},
+		{preflight.UnknownConnectPrincipal, "the connector's config does not show its principal: set connect.principal"},
 	} {
 		if slices.ContainsFunc(rows, func(r aclRow) bool { return r.Principal == unknown[0] }) {
 			a.note("note: %s", unknown[1])
@@ -169,6 +154,14 @@ func (a *app) acls(ctx context.Context, f aclFlags, o workspace.ACLOptions) erro
 		return hint.Blockedf("acls: %s missing", english.Phrase(needed, "ACL is", "ACLs are"))
 	}
 	return nil
+}
+
+// onlyFor names the one step or case that needs an ACL, under the name by which the program was called.
+func onlyFor(acl preflight.ACL) string {
+	if step, isStep := strings.CutPrefix(acl.Only, program.Default+" "); isStep {
+		return program.Name + " " + step
+	}
+	return acl.Only
 }
 
 // aclScript prints commands and comments that a shell can run.
@@ -193,9 +186,6 @@ func aclScript(w io.Writer, rows []aclRow) {
 // unauthorized reports whether err is an authorization failure from a broker. It matches text,
 // because findings hold the broker's answer as text.
 func unauthorized(err error) bool {
-	if whole, is := errors.AsType[shownError](err); is {
-		err = whole.error
-	}
 	return strings.Contains(err.Error(), "_AUTHORIZATION_FAILED")
 }
 

@@ -39,7 +39,7 @@ nothing. apply refuses a plan that was started or rolled back, so it cannot rewi
 connector.
 
 With --verify it then runs verify, for a Job that does both.`,
-		"flinkmm2 -f migration.yaml verify",
+		"{program} -f migration.yaml verify",
 		func(ctx context.Context) error {
 			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
 				applied, err := s.Steps.Apply(ctx, plan)
@@ -86,7 +86,7 @@ STOPPED with the planned config, and that the source still has every record from
 cutover offsets on. It does not compare records: watch does that after the start.
 
 It writes only one line, to state.dir/journal.jsonl.`,
-		"flinkmm2 -f migration.yaml show, to review the plan; then start --digest DIGEST",
+		"{program} -f migration.yaml show, to review the plan; then start --digest DIGEST",
 		func(ctx context.Context) error {
 			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
 				return a.verify(ctx, s, plan, func(verified *migration.Applied) any { return verified }, func(io.Writer) {})
@@ -139,7 +139,7 @@ func (a *app) startCommand() *cobra.Command {
 	var approval migration.Approval
 	cmd := a.step("start", "Start copying: resume the connector (requires the plan digest)",
 		`start resumes the connector, which then copies from the cutover offsets. It requires your
-approval: review the plan with flinkmm2 show, and pass its full digest with --digest.
+approval: review the plan with {program} show, and pass its full digest with --digest.
 
 Just before the resume, start checks that log ranges, topic ids, partitions, stored
 offsets, config and tasks still match the plan. If the migration file names a Flink
@@ -147,7 +147,7 @@ server, start also checks that the job is not running.
 
 start first records the target's end offsets in state.dir/journal.jsonl, because the
 proof needs them. A RUNNING connector does not prove that records arrive: run watch.`,
-		"flinkmm2 -f migration.yaml watch",
+		"{program} -f migration.yaml watch",
 		func(ctx context.Context) error {
 			if err := checkApproval("plan", approval, program.Name+" show prints it"); err != nil {
 				return err
@@ -184,7 +184,7 @@ is: it succeeds if the connector is STOPPED with the same config, and refuses ot
 A Kafka 3.6 worker cannot create a STOPPED connector. There, create starts the connector
 with a config that copies nothing (enabled=false, and topics that match nothing), stops
 it, and then sets the real config. If that is interrupted, run create again.`,
-		"flinkmm2 -f migration.yaml preflight",
+		"{program} -f migration.yaml preflight",
 		func(ctx context.Context) error {
 			s, err := a.open(ctx)
 			if err != nil {
@@ -200,7 +200,7 @@ it, and then sets the real config. If that is interrupted, run create again.`,
 				how = "already exists with the same config"
 			}
 			if err := a.printValue(created, func(w io.Writer) {
-				fmt.Fprintf(w, "connector %s: %s, STOPPED with no tasks\nconfig %s\n", created.Name, how, created.ConfigDigest)
+				fmt.Fprintf(w, "connector %s: %s, STOPPED with no tasks\nconfig %s\n", created.Name, how, a.configDigest(created.ConfigDigest))
 			}); err != nil {
 				return err
 			}
@@ -232,7 +232,7 @@ state.dir/journal.jsonl. It can be run again, and does not start the connector.
 Afterwards, no earlier plan can be applied, started or rolled back. The exception is a
 wave that is restored to exactly the offsets at which it stopped: it keeps its plan,
 and continue resumes it.`,
-		"flinkmm2 -f migration.yaml plan --replace",
+		"{program} -f migration.yaml plan --replace",
 		func(ctx context.Context) error {
 			if err := checkApproval("backup", approval, "the backup file shows it"); err != nil {
 				return err

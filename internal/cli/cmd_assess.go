@@ -60,10 +60,10 @@ that need a savepoint or a missing attestation, and exits with status 3 if a fin
 
 Flink does not show which topic a job writes, so assess finds it by its records. If it
 finds none or several, name the topic with --rename.`,
-		"flinkmm2 init --flink URL --job NAME ...",
+		"{program} init --flink URL --job NAME ...",
 		func(ctx context.Context) error { return a.assess(ctx, f) })
-	cmd.Example = "  flinkmm2 assess --flink http://flink-a:8081 --flink http://flink-b:8081\n" +
-		"  flinkmm2 assess --flink http://flink-a:8081 --job copy-orders \\\n" +
+	cmd.Example = "  {program} assess --flink http://flink-a:8081 --flink http://flink-b:8081\n" +
+		"  {program} assess --flink http://flink-a:8081 --job copy-orders \\\n" +
 		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.urls, "flink", nil, "the URL of a JobManager's REST API (repeatable)")

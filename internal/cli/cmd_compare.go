@@ -57,8 +57,8 @@ compare names the cause, and prints the command that accepts it unless it is dam
 With --connect and --connector, the brokers, the topics, their target names and the
 isolation level come from a MirrorSourceConnector's config. Other flags override them.
 The connector's Kafka credentials are never used.`, "", nil)
-	cmd.Example = "  flinkmm2 compare --source kafka-a:9092 --target kafka-b:9092 --topic orders=orders_dr\n" +
-		"  flinkmm2 compare --connect http://connect-1:8083 --connector mirror --since 24h"
+	cmd.Example = "  {program} compare --source kafka-a:9092 --target kafka-b:9092 --topic orders=orders_dr\n" +
+		"  {program} compare --connect http://connect-1:8083 --connector mirror --since 24h"
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.source.Bootstrap, "source", nil, "brokers of the source, HOST:PORT (default bootstrap.servers of --source-properties)")
 	flags.StringSliceVar(&f.target.Bootstrap, "target", nil, "brokers of the target, HOST:PORT (default bootstrap.servers of --target-properties)")

@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -225,7 +226,7 @@ func commaSeparated(values []string) string {
 
 // compareHint returns the next step after an error. It does not repeat the command as it was typed,
 // which may hold a password.
-func compareHint(err error) string {
+func (a *app) compareHint(err error) string {
 	_, unreached := errors.AsType[*compare.ClusterError](err)
 	verdict, hinted := errors.AsType[verdictError](err)
 	switch {
@@ -247,8 +248,8 @@ func compareHint(err error) string {
 		return "check that both clusters answer, then run the same command again"
 	case errors.Is(err, compare.ErrNotProven):
 		return "" // the report gives the reason for each partition
-	case accessHint("compare", err) != "":
-		return accessHint("compare", err)
+	case !hint.Of(err).Usual.IsZero(): // about the access to a worker
+		return a.reader().Advice(err).Next
 	case errors.Is(err, connectrest.ErrUnreachable):
 		return "check --connect and the network, then run the same command again"
 	case unreached:

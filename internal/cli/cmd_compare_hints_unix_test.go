@@ -168,7 +168,7 @@ func TestOlderCopiesInOtherPartitionsGetTheSameHint(t *testing.T) {
 		Causes:     []compare.Cause{{Kind: compare.CauseOlderCopies, Topic: "orders"}, {Kind: compare.CauseOtherPartitioner, Topic: "stock"}, {Kind: compare.CauseNewTimestamps, Topic: "stock"}},
 		Partitions: []compare.Partition{{Topic: "orders", Outcome: compare.Failed}, {Topic: "stock", Outcome: compare.Failed}},
 	}
-	if hint := compareHint(new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") || !strings.Contains(hint, "--ignore partition,timestamp,key") {
+	if hint := new(app).compareHint(new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") || !strings.Contains(hint, "--ignore partition,timestamp,key") {
 		t.Errorf("the hint is %q, want --since for the newer copies, and a check of the older ones for loss", hint)
 	}
 }
@@ -185,7 +185,7 @@ func TestOlderCopiesDoNotExplainTheFaultOfAnotherTopic(t *testing.T) {
 
 func TestAnOpenTransactionGetsAHint(t *testing.T) {
 	t.Parallel()
-	if hint := compareHint(errors.Join(compare.ErrNotProven, compare.ErrOpenTransaction)); !strings.Contains(hint, "longer --wait") {
+	if hint := new(app).compareHint(errors.Join(compare.ErrNotProven, compare.ErrOpenTransaction)); !strings.Contains(hint, "longer --wait") {
 		t.Errorf("the hint is %q, want a longer --wait", hint)
 	}
 }
@@ -194,7 +194,7 @@ func TestAFailedReadGetsNoHintAboutLag(t *testing.T) {
 	t.Parallel()
 	r := &compare.Report{Outcome: compare.NotProven, Partitions: []compare.Partition{{Outcome: compare.NotProven, Reason: "connection refused"}}}
 	err := new(compareFlags).withHint(r.Err(), r, compare.Options{})
-	if hint := compareHint(err); hint != "" || !errors.Is(err, compare.ErrNotProven) {
+	if hint := new(app).compareHint(err); hint != "" || !errors.Is(err, compare.ErrNotProven) {
 		t.Errorf("the error %v has the hint %q, want none", err, hint)
 	}
 }

@@ -80,7 +80,7 @@ and the version comes from its workers. The file does not need a connector secti
 Flags override the file. Secrets are only accepted as config provider references.
 
 generate writes no file. -o json and -o yaml print the config and the explanations as data.`,
-		Example: "  flinkmm2 config generate --kafka 4.3 --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092 \\\n" +
+		Example: "  {program} config generate --kafka 4.3 --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092 \\\n" +
 			"    --topics orders,payments --naming keep --isolation read_committed --tasks 4",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -226,7 +226,7 @@ could be a secret is also omitted: add it again yourself.
 
 convert preserves the flow's behavior, including mistakes: check the result with lint. It
 contacts no cluster and writes no file.`,
-		Example: "  flinkmm2 config convert mm2.properties --flow 'A->B' --kafka 4.3",
+		Example: "  {program} config convert mm2.properties --flow 'A->B' --kafka 4.3",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			a.reached = true

@@ -74,7 +74,7 @@ how to restart the job.`,
 			}
 			return a.cutover(ctx, f)
 		})
-	cmd.Example = "  flinkmm2 -f migration.yaml cutover --dry-run\n  flinkmm2 -f migration.yaml cutover --approve sha256:..."
+	cmd.Example = "  {program} -f migration.yaml cutover --dry-run\n  {program} -f migration.yaml cutover --approve sha256:..."
 	flags := cmd.Flags()
 	flags.BoolVar(&f.dryRun, "dry-run", false, "only run the checks and print the draft, with the connector's config under -o wide; the job keeps running")
 	flags.StringVar(&f.approve, "approve", "", "the digest of the draft or the plan that you approve")
@@ -193,7 +193,7 @@ func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 		return a.confirmDraft(ctx, f, d)
 	}
 	o.ConfirmPlan = func(ctx context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
-		if err := a.printPage(func(w io.Writer) { showTable(w, halted.Plan) }); err != nil || f.in == nil {
+		if err := a.printPage(func(w io.Writer) { a.showTable(w, halted.Plan) }); err != nil || f.in == nil {
 			return migration.Approval{}, err
 		}
 		if halted.Unapproved != "" {
@@ -246,7 +246,7 @@ func (a *app) printCutover(s *session.Session, f cutoverFlags, done *workspace.C
 	return a.printValue(document, func(w io.Writer) {
 		switch {
 		case halted && f.noStart:
-			showTable(w, done.Plan)
+			a.showTable(w, done.Plan)
 		case halted:
 		default:
 			if a.wide && done.Proof != nil {
@@ -375,10 +375,10 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 		next, when = []string{"cutover"}, afterDisruption
 	case errors.Is(err, errStopUnseen):
 		err, next, when = errStopUnseen, append(next, "--savepoint", "PATH"), ", with the path that flink stop prints"
-	case done.Stage == migration.StageStarted && exitStatus(err) == migration.ExitNotProven:
+	case done.Stage == migration.StageStarted && migration.ExitStatus(err) == migration.ExitNotProven:
 		next, when = []string{"cutover"}, ", which repeats the proof and updates the report"
-	case done.Plan != nil && !stopped && exitStatus(err) == migration.ExitNoProgress: // the connector keeps running
-	case exitStatus(err) == exitUsage, errors.As(err, new(*config.ConnectError)), asked && ctx.Err() == nil, done.Plan != nil && !stopped && ctx.Err() == nil:
+	case done.Plan != nil && !stopped && migration.ExitStatus(err) == migration.ExitNoProgress: // the connector keeps running
+	case migration.ExitStatus(err) == exitUsage, errors.As(err, new(*config.ConnectError)), asked && ctx.Err() == nil, done.Plan != nil && !stopped && ctx.Err() == nil:
 		return err // these have their own hints
 	case ctx.Err() != nil, errors.Is(err, migration.ErrOutcomeUnknown):
 		when = ", which continues where this run ended"

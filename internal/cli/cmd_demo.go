@@ -23,7 +23,7 @@ func (a *app) demoCommand() *cobra.Command {
 		`demo replaces a running Flink job with MirrorMaker 2, from init to the proof. The job,
 two Kafka clusters and a Connect worker are simulated inside this process. It needs no
 migration file, connects to none of your clusters, and leaves no files.`,
-		"flinkmm2 init --help, to describe your own migration",
+		"{program} init --help, to describe your own migration",
 		func(ctx context.Context) error {
 			if a.output != "table" {
 				return hint.Usagef("demo prints text, and has no -o %s", a.output)

@@ -47,7 +47,7 @@ type drillFlags struct {
 
 func (a *app) drillCommand() *cobra.Command {
 	var o drillFlags
-	cmd := a.step("drill", "Fail over to the standby cluster and back, checking each step", drillHelp, "flinkmm2 -f migration.yaml drill report",
+	cmd := a.step("drill", "Fail over to the standby cluster and back, checking each step", drillHelp, "{program} -f migration.yaml drill report",
 		func(ctx context.Context) error { return a.drill(ctx, &o) })
 	f := cmd.Flags()
 	f.StringVar(&o.reverse, "reverse", "", "the migration `FILE` of the reverse connector (required)")
@@ -62,7 +62,7 @@ func (a *app) drillCommand() *cobra.Command {
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "back")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "digest")
 	cmd.AddCommand(a.step("report", "Show the result of each gate", "report prints state.dir/drill/drill.json. It does not contact any cluster.",
-		"flinkmm2 -f migration.yaml drill --reverse reverse.yaml", func(context.Context) error {
+		"{program} -f migration.yaml drill --reverse reverse.yaml", func(context.Context) error {
 			m, err := config.Read(a.file, withoutPositions)
 			if err != nil {
 				return err
@@ -201,7 +201,7 @@ func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) err
 				translationTable(w, approval.Groups)
 			} else if waits {
 				tables.Line(w)
-				showTable(w, approval.Offsets)
+				a.showTable(w, approval.Offsets)
 			}
 		}); err != nil {
 			return errors.Join(outcome, err)

@@ -47,7 +47,7 @@ journal.
 
 It writes state.dir/acceptance.json and changes nothing on the clusters. It exits with
 status 8 if any criterion is not proven, and its last lines say what to do.`,
-		"flinkmm2 -f migration.yaml report",
+		"{program} -f migration.yaml report",
 		func(ctx context.Context) error { return a.accept(ctx, between, proofPath) })
 	cmd.Flags().DurationVar(&between, "between", between, "the time between the two samples of the connector")
 	cmd.Flags().StringVar(&proofPath, "proof", "", "use this proof instead of state.dir/proof.json; merge shard proofs first with proof merge")
@@ -124,7 +124,7 @@ func remainingSteps(list *migration.AcceptanceList) string {
 		}
 	}
 	if attestations.Len() > 0 {
-		steps.WriteString("\nto attest a criterion, add its line to the migration file and fill it in:\nacceptance:" + attestations.String())
+		steps.WriteString("\nto attest a criterion, add its line under acceptance and fill it in:\nacceptance:" + attestations.String())
 	}
 	return steps.String()
 }
@@ -147,7 +147,7 @@ func acceptanceHint(list *migration.AcceptanceList, err error) error {
 	case len(open) == 1 && open[0] == migration.AcceptRestart:
 		return hint.Next(err, "{run:watch --mark-restart}, then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart")
 	case len(attestable) == len(open):
-		return hint.Next(err, "{run:accept}, after you attest these criteria under acceptance in the migration file: %s", strings.Join(attestable, ", "))
+		return hint.Next(err, "{run:accept}, after you attest these criteria under acceptance in {file}: %s", strings.Join(attestable, ", "))
 	default:
 		return hint.Next(err, "{run:accept}, after you do the next steps listed above")
 	}
@@ -223,7 +223,7 @@ it is kept as evidence-DIGEST.tar.
 
 evidence prints the archive's digest. Record it elsewhere, such as in a ticket, so that
 audit can detect a substituted archive.`,
-		"flinkmm2 audit state/evidence.tar --digest DIGEST",
+		"{program} audit state/evidence.tar --digest DIGEST",
 		func(context.Context) error { return a.packEvidence(out) })
 	cmd.Flags().StringVar(&out, "out", "", "the archive (default state.dir/evidence.tar)")
 	return cmd
@@ -247,7 +247,7 @@ func (a *app) packEvidence(out string) error {
 	}); err != nil {
 		return err
 	}
-	a.note("next: %s", a.commandWithoutFile("audit", cmp.Or(out, s.PathOf(statedir.Evidence)), "--digest", e.Digest))
+	a.note("next: %s", a.command("audit", cmp.Or(out, s.PathOf(statedir.Evidence)), "--digest", e.Digest))
 	return nil
 }
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -35,7 +35,7 @@ slash, if that part is unique. offsets and inspect name their warnings that way.
 A fix may contain placeholders between < and >. preflight and plan fill them in from
 their findings and the migration file. With -f, explain fills in those that the file
 defines. Without -f it reads no file. It never contacts a cluster.`,
-		Example: "  flinkmm2 explain source/offset-expired\n  flinkmm2 -f migration.yaml explain source/retention",
+		Example: "  {program} explain source/offset-expired\n  {program} -f migration.yaml explain source/retention",
 		Args:    cobra.MaximumNArgs(1),
 
 		ValidArgsFunction: completeCheck,
@@ -48,16 +48,16 @@ defines. Without -f it reads no file. It never contacts a cluster.`,
 			if err != nil {
 				return err
 			}
-			names := a.names()
 			a.ignoreUnwrittenFile()
 			if a.file != "" {
 				m, err := config.Read(a.file)
 				if err != nil {
 					return err
 				}
-				a.read, names = m, m.Names(nil)
+				a.read = m
 			}
-			c.Remedy = names.Fill(c.Remedy)
+			entry, _ := catalog.Lookup(c.ID)
+			c.Remedy = a.names().Fill(a.remedyReader().Expand(entry.Remedy))
 			return a.printValue(textOf(c), func(w io.Writer) {
 				for _, part := range [][2]string{
 					{"check", c.ID},
@@ -66,7 +66,7 @@ defines. Without -f it reads no file. It never contacts a cluster.`,
 					{"why", c.Why},
 					{"fix", c.Remedy},
 					{"severity", string(c.Severity)},
-					{"acceptance", acceptanceText(c)},
+					{"waiver", a.reader().Expand(waiverText(c))},
 				} {
 					if part[1] != "" {
 						tables.Line(w, part[0], part[1])
@@ -92,7 +92,7 @@ func checkNamed(name string) (preflight.Check, error) {
 	}
 	switch len(all) {
 	case 0:
-		return preflight.Check{}, hint.Usagef("there is no check %q; %s explain lists them all", name, program.Name)
+		return preflight.Check{}, hint.Usagef("there is no check %q; {run:explain} lists them all", name)
 	case 1:
 		return all[0], nil
 	default:
@@ -117,9 +117,9 @@ func textOf(c preflight.Check) checkText {
 	return checkText{c.ID, c.Title, string(c.Severity), string(c.Acceptable), c.Looks, c.Why, c.Remedy}
 }
 
-// acceptanceText says whether a finding of the check can be waived, and how to write the
+// waiverText says whether a finding of the check can be waived, and how to write the
 // waiver in the migration file.
-func acceptanceText(c preflight.Check) string {
+func waiverText(c preflight.Check) string {
 	scope := "the scope exactly as the finding prints it"
 	switch c.Acceptable {
 	case "exact":
@@ -128,5 +128,5 @@ func acceptanceText(c preflight.Check) string {
 	default:
 		return "cannot be waived"
 	}
-	return "to waive a finding, add {check: " + c.ID + ", scope: SCOPE, reason: WHY, by: WHO} under accept in the migration file, where SCOPE is " + scope
+	return "to waive a finding, add {check: " + c.ID + ", scope: SCOPE, reason: WHY, by: WHO} under accept in {file}, where SCOPE is " + scope
 }

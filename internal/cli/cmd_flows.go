@@ -185,7 +185,7 @@ func (a *app) flowsCommand(name, short, long string, do func(context.Context, *c
 		}
 		return err
 	})
-	cmd.Example = "  flinkmm2 -f flows.yaml " + name
+	cmd.Example = "  {program} -f flows.yaml " + name
 	cmd.Flags().StringArrayVar(&without, "without", nil, "exclude this connector, for example one that will stay stopped (repeatable)")
 	return cmd
 }

@@ -14,15 +14,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 )
 
 // overview is the program's own help. It fits a terminal of 80 columns and 24 lines.
-const overview = `flinkmm2 replaces a Flink job that copies Kafka topics with MirrorMaker 2, and
+const overview = `{program} replaces a Flink job that copies Kafka topics with MirrorMaker 2, and
 proves that no record was lost. A migration needs only init and cutover.
 
 Usage:
-  flinkmm2 [-f migration.yaml] COMMAND [flags]
+  {program} [-f migration.yaml] COMMAND [flags]
 
 Commands, in the order of a migration:
   demo      Run a complete cutover on embedded clusters
@@ -37,8 +36,8 @@ Commands, in the order of a migration:
   rollback  Undo the cutover, and show where Flink resumes
 
 More help:
-  flinkmm2 help COMMAND   the description and the flags of a command
-  flinkmm2 help all       all commands, the global flags and the exit statuses
+  {program} help COMMAND   the description and the flags of a command
+  {program} help all       all commands, the global flags and the exit statuses
 `
 
 // shortenHelp makes the overview the help of root, and moves the list of all commands to "help all".
@@ -46,7 +45,7 @@ func shortenHelp(root *cobra.Command) {
 	full := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		if cmd == root {
-			cmd.Print(program.In(overview))
+			cmd.Print(helpText(overview))
 		} else {
 			full(cmd, args)
 		}
@@ -90,7 +89,7 @@ man page for each command instead. It reads no file and contacts no cluster.`, "
 			a.note("written: %s", dir)
 			return nil
 		})
-	cmd.Example = "  flinkmm2 manual --man ~/.local/share/man/man1"
+	cmd.Example = "  {program} manual --man ~/.local/share/man/man1"
 	cmd.Flags().StringVar(&dir, "man", "", "write man pages into this directory")
 	return cmd
 }

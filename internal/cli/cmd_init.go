@@ -8,7 +8,6 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -16,7 +15,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -68,9 +66,9 @@ brokers. The connector has its own login: set it with --source-security and
 the SASL mechanism and the Kerberos service name are copied from the properties.
 
 init changes nothing on the clusters and overwrites no file.`,
-		"flinkmm2 -f migration.yaml cutover --dry-run",
+		"{program} -f migration.yaml cutover --dry-run",
 		func(ctx context.Context) error { return a.initialize(ctx, f) })
-	cmd.Example = "  flinkmm2 init --flink http://jobmanager:8081 --job copy-orders --connect http://connect-1:8083 \\\n" +
+	cmd.Example = "  {program} init --flink http://jobmanager:8081 --job copy-orders --connect http://connect-1:8083 \\\n" +
 		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
 	flags := cmd.Flags()
 	flags.StringVar(&f.setup.Flink, "flink", "", "the URL of the JobManager's REST API")
@@ -128,37 +126,6 @@ func (f initFlags) parsed() (workspace.Setup, error) {
 	return s, err
 }
 
-// flagsOfSetup replaces the fields that the library's errors name with the flags that set them.
-var flagsOfSetup = strings.NewReplacer(
-	"Setup.Source.ConnectorSecurity", "--source-security",
-	"Setup.Target.ConnectorSecurity", "--target-security",
-	"Setup.Source and Setup.Target", "the --source-* and --target-* flags",
-	"Setup.Source.Properties", "--source-properties",
-	"Setup.Target.Properties", "--target-properties",
-	"Setup.Source.Bootstrap", "--source-bootstrap",
-	"Setup.Target.Bootstrap", "--target-bootstrap",
-	"Setup.ConnectorResource", "--connector-resource",
-	"Setup.WorkersOnSource", "--workers-on-source",
-	"Setup.SavepointDir", "--savepoint-dir",
-	"Setup.TopicPattern", "--topic-pattern",
-	"Setup.SourceAlias", "--source-alias",
-	"Setup.FlinkResource", "--flink-resource",
-	"Setup.FlinkLogin", "the --flink-* flags",
-	"Setup.Connector", "--name",
-	"Setup.Isolation", "--isolation",
-	"Setup.Savepoint", "--savepoint",
-	"Setup.Operator", "--operator",
-	"Setup.Connect", "--connect",
-	"Setup.PathMap", "--path-map",
-	"Setup.Naming", "--naming",
-	"Setup.Rename", "--rename",
-	"Setup.Topics", "--topics",
-	"Setup.Flink", "--flink",
-	"Setup.Group", "--group",
-	"Setup.Tasks", "--tasks",
-	"Setup.Job", "--job",
-)
-
 func (a *app) initialize(ctx context.Context, f initFlags) error {
 	setup, err := f.parsed()
 	if err != nil {
@@ -209,15 +176,15 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 	return nil
 }
 
-// initFailure prints the assessment of a job that was refused, and words the error for the command line.
+// initFailure prints the assessment of a job that was refused.
 func (a *app) initFailure(d *workspace.Discovery, err error) error {
 	a.file = "" // no file was written, so hints must refer to flags
 	if about, ok := errors.AsType[*session.FileError](err); ok {
 		a.read = about.Migration // so that an authorization failure lists the missing ACLs
-	} else if d != nil && d.Assessment != nil && exitStatus(err) == migration.ExitBlocked {
+	} else if d != nil && d.Assessment != nil && migration.ExitStatus(err) == migration.ExitBlocked {
 		err = cmp.Or(a.printValue(d.Assessment, func(w io.Writer) { assessmentPage(w, d.Assessment) }), err)
 	}
-	return restapi.WithText(assessFailure(err), flagsOfSetup.Replace(assessFailure(err).Error()))
+	return assessFailure(err)
 }
 
 // linesToEdit says what is left to do in a file that was written for a running job.

@@ -71,11 +71,11 @@ that the job commits only after the savepoint. preflight checks it on the target
 
 inspect needs no cluster, JVM or migration file, and writes nothing. It also shows a
 savepoint without any Kafka offsets, which the offsets and plan commands refuse.`,
-		"flinkmm2 offsets, with --operator if there are several sources",
+		"{program} offsets, with --operator if there are several sources",
 		func(ctx context.Context) error { return a.inspect(ctx, savepoint, pathMap) })
-	cmd.Example = `  flinkmm2 inspect --savepoint /savepoints/savepoint-1b4098-816b420504c2
-  flinkmm2 inspect --savepoint s3://bucket/flink/savepoint-1b4098-816b420504c2 -o json
-  flinkmm2 -f migration.yaml inspect`
+	cmd.Example = `  {program} inspect --savepoint /savepoints/savepoint-1b4098-816b420504c2
+  {program} inspect --savepoint s3://bucket/flink/savepoint-1b4098-816b420504c2 -o json
+  {program} -f migration.yaml inspect`
 	f := cmd.Flags()
 	f.StringVar(&savepoint, "savepoint", "", "a savepoint or retained checkpoint: a directory, or a URI such as hdfs:// or s3://")
 	f.StringArrayVar(&pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")

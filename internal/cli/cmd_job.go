@@ -19,7 +19,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
-	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -31,9 +30,7 @@ import (
 const jobUIDVariable = "JOB_UID"
 
 // errPodEnded reports that Kubernetes has ended the pod. Its exit status, that of SIGTERM, makes the Job retry.
-var errPodEnded = errors.New("the pod was ended")
-
-const exitPodEnded = 143
+var errPodEnded = hint.Sentinel(hint.Terminated, "the pod was ended", "")
 
 // leaseExpiry is longer than the Lease of a killed pod lasts.
 const leaseExpiry = 2 * time.Minute
@@ -52,29 +49,20 @@ command has succeeded and no other has followed it.
 
 SIGTERM does not end such a command, except a cutover before its stop of the job or during
 its proof. A command that SIGTERM has ended exits with status 143.`, "", nil)
-	cmd.Example = "  flinkmm2 -f /work/migration.yaml job --upgrade 'helm upgrade mm2 ./chart' 'cutover --dry-run'"
+	cmd.Example = "  {program} -f /work/migration.yaml job --upgrade 'helm upgrade mm2 ./chart' 'cutover --dry-run'"
 	cmd.Args = cobra.ExactArgs(1)
 	cmd.Flags().IntVar(&j.attempt, "attempt", 1, "raise it to run a command again that changes something")
 	cmd.Flags().StringVar(&j.claims, "claims", "", "the directory that records which Job has run each command; by default, state.dir")
 	cmd.Flags().StringVar(&j.upgrade, "upgrade", "helm upgrade RELEASE CHART", "how the hints begin")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a.reached = true
-		if err := a.job(cmd.Context(), j, args[0]); err != nil {
+		inner := &app{out: a.out, errs: a.errs, file: a.file, output: "table", chart: j}
+		if err := inner.asJob(cmd.Context(), args[0]); err != nil {
 			return printedError{err}
 		}
 		return nil
 	}
 	return cmd
-}
-
-// job runs a command line with reworded output, and prints its error.
-func (a *app) job(ctx context.Context, j *chartJob, line string) error {
-	inner := &app{file: a.file, output: "table", chart: j}
-	out, errs := j.rewording(a.out, func() bool { return inner.output == "table" }), j.rewording(a.errs, func() bool { return true })
-	defer out.flush()
-	defer errs.flush()
-	inner.out, inner.errs = out, errs
-	return inner.asJob(ctx, line)
 }
 
 // asJob parses and runs the command of a Job.
@@ -212,43 +200,15 @@ func configLines(w io.Writer, config connectrest.Config) {
 	}
 }
 
-// valuesOfSetup replaces the fields that the library's errors name with the chart's values.
-var valuesOfSetup = strings.NewReplacer(
-	"Setup.Source.ConnectorSecurity", "generate.sourceSecurity",
-	"Setup.Target.ConnectorSecurity", "generate.targetSecurity",
-	"Setup.Source.Properties", "source.security",
-	"Setup.Target.Properties", "target.security",
-	"Setup.Source.Bootstrap", "source.bootstrap",
-	"Setup.Target.Bootstrap", "target.bootstrap",
-	"Setup.Source and Setup.Target", "source and target",
-	"; or, if they are right, with Setup.WorkersOnSource", "; or, if they are right, with the connector's config in connector.file",
-	"Setup.SavepointDir", "flink.savepointDir",
-	"Setup.TopicPattern", "generate.topicPattern",
-	"Setup.SourceAlias", "generate.sourceAlias",
-	"Setup.ConnectorResource", "connector.resource",
-	"Setup.FlinkResource", "flink.resource",
-	"Setup.Connector", "connector.name",
-	"Setup.Isolation", "attest.isolation",
-	"Setup.Savepoint", "generate.savepoint",
-	"Setup.Connect", "connect.urls",
-	"Setup.Naming", "generate.naming",
-	"Setup.Rename", "rename",
-	"Setup.Flink", "flink.rest",
-	"Setup.Group", "positions.group",
-	"Setup.Tasks", "generate.tasks",
-	"Setup.Job", "flink.job",
-)
-
-// discoveryFailure prints the assessment of a job that was refused, and words the error for the chart.
+// discoveryFailure prints the assessment of a job that was refused.
 func (a *app) discoveryFailure(d *workspace.Discovery, err error) error {
 	if about, ok := errors.AsType[*session.FileError](err); ok {
 		a.read = about.Migration // so that remedies name the brokers
 	} else if d != nil && d.Manifest != "" {
 		err = cmp.Or(a.printPage(func(w io.Writer) { manifestText(w, d) }), err)
-	} else if d != nil && d.Assessment != nil && exitStatus(err) == migration.ExitBlocked {
+	} else if d != nil && d.Assessment != nil && migration.ExitStatus(err) == migration.ExitBlocked {
 		err = cmp.Or(a.printPage(func(w io.Writer) { assessmentPage(w, d.Assessment) }), err)
 	}
-	err = restapi.WithText(err, valuesOfSetup.Replace(err.Error()))
 	return hint.Next(err, "%s, after you fix the cause", hint.Step(a.chart.words))
 }
 

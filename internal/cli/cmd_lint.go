@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -30,7 +31,7 @@ type lintDocument struct {
 	Flows    []flowText          `json:"flows"`
 	Blocked  bool                `json:"blocked"`
 	Findings []offsetmap.Finding `json:"findings"`
-	Remedies []preflight.Remedy  `json:"remedies"`
+	Remedies []remedy.Remedy     `json:"remedies"`
 }
 
 // flowText is a flow that dedicated mode would run.
@@ -65,9 +66,9 @@ With --kafka it works offline, from a built-in table of that version's keys. Oth
 asks the workers in the migration file to validate the config, using
 PUT /connector-plugins/CLASS/config/validate, which changes nothing.
 
-lint exits with status 3 if a finding blocks. flinkmm2 explain ID describes a check.
+lint exits with status 3 if a finding blocks. {program} explain ID describes a check.
 preflight checks what depends on the clusters, such as which topics exist.`,
-		Example: "  flinkmm2 lint connector.json --kafka 4.3\n  flinkmm2 -f migration.yaml lint",
+		Example: "  {program} lint connector.json --kafka 4.3\n  {program} -f migration.yaml lint",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.reached = true
@@ -96,7 +97,6 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 		return err
 	}
 	req := session.LintRequest{Version: v, Mirror: mirror}
-	var names preflight.Names
 	if a.file != "" {
 		m, err := config.Read(a.file)
 		if err != nil {
@@ -106,7 +106,7 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 			return err
 		}
 		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
-		a.read, req.Migration, names = m, m, m.Names(nil)
+		a.read, req.Migration = m, m
 		req.File.Configs = []connectrest.Config{session.WithName(m.Config, m.Connector.Name)}
 	}
 	if file != "" {
@@ -118,7 +118,7 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	if err != nil {
 		return withVersionHint(err)
 	}
-	d := lintDocument{header: headerOf("Lint"), Of: cmp.Or(file, a.file), Kafka: r.Version.String(), JudgedBy: "table", Findings: r.Findings, Remedies: remedies(r.Findings, names)}
+	d := lintDocument{header: headerOf("Lint"), Of: cmp.Or(file, a.file), Kafka: r.Version.String(), JudgedBy: "table", Findings: r.Findings, Remedies: a.remedies(r.Findings)}
 	if r.ByWorker {
 		d.JudgedBy = "worker"
 	}

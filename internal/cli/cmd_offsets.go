@@ -66,15 +66,15 @@ Its warnings show what would block a plan.
 A savepoint may be at an hdfs:, webhdfs:, s3:, gs:, oss:, cosn: or obs: location.
 Endpoints and credentials come from the environment, as for each store's own clients:
 HADOOP_CONF_DIR, AWS_PROFILE, GOOGLE_APPLICATION_CREDENTIALS, OSS_ENDPOINT and so on.`,
-		"flinkmm2 -f migration.yaml create",
+		"{program} -f migration.yaml create",
 		func(ctx context.Context) error { return a.offsets(ctx, o) })
-	cmd.Example = `  flinkmm2 offsets --savepoint /savepoints/savepoint-1b4098-816b420504c2
-  flinkmm2 offsets --savepoint ./chk-7 --path-map s3://bucket/shared=./shared -o json
-  flinkmm2 offsets --savepoint s3://bucket/flink/savepoint-1b4098-816b420504c2
-  flinkmm2 offsets --group copy-orders --bootstrap kafka-1:9092
-  flinkmm2 offsets --savepoint ./savepoint-1b4098 --group copy-orders --bootstrap kafka-1:9092
-  flinkmm2 offsets --group copy-orders --bootstrap kafka-1:9092 --window 90s
-  flinkmm2 -f migration.yaml offsets`
+	cmd.Example = `  {program} offsets --savepoint /savepoints/savepoint-1b4098-816b420504c2
+  {program} offsets --savepoint ./chk-7 --path-map s3://bucket/shared=./shared -o json
+  {program} offsets --savepoint s3://bucket/flink/savepoint-1b4098-816b420504c2
+  {program} offsets --group copy-orders --bootstrap kafka-1:9092
+  {program} offsets --savepoint ./savepoint-1b4098 --group copy-orders --bootstrap kafka-1:9092
+  {program} offsets --group copy-orders --bootstrap kafka-1:9092 --window 90s
+  {program} -f migration.yaml offsets`
 	f := cmd.Flags()
 	cmd.PreRun = func(cmd *cobra.Command, _ []string) { o.topicsGiven = cmd.Flags().Changed("topic") }
 	f.StringVar(&o.savepoint, "savepoint", "", "a savepoint or retained checkpoint: a directory, or a URI such as hdfs:// or s3://")

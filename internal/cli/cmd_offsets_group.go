@@ -13,10 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -63,7 +64,7 @@ func (a *app) groupOffsets(ctx context.Context, r offsetsRequest) error {
 	defer client.Close()
 	group, movement, err := r.Read(ctx, client, r.topics)
 	if err != nil {
-		return &unreadGroupError{err}
+		return unreadGroup(err)
 	}
 	p := session.PositionsOfGroup(group, movement, r.Bootstrap)
 	printErr := a.printValue(p, func(w io.Writer) {
@@ -96,7 +97,7 @@ func (a *app) comparedOffsets(ctx context.Context, r offsetsRequest) error {
 	p := session.ComparedPositions{Positions: migration.Export(snapshot)}
 	p.Sources = []flinkstate.Source{source}
 	if p.Comparison, err = r.Compare(ctx, client, source); err != nil {
-		return &unreadGroupError{err}
+		return unreadGroup(err)
 	}
 	if err := a.printValue(p, func(w io.Writer) { comparedTable(w, p, snapshot) }); err != nil {
 		return err
@@ -132,30 +133,25 @@ func comparedTable(w io.Writer, p session.ComparedPositions, snapshot *flinkstat
 	warningLines(w, p.Comparison.Warnings)
 }
 
-// unreadGroupError is a group that could not be read.
-type unreadGroupError struct{ err error }
-
-func (e *unreadGroupError) Error() string { return "offsets: " + e.err.Error() }
-func (e *unreadGroupError) Unwrap() error { return e.err }
-
-// hint returns the next step, or "" if the operator canceled the read.
-func (e *unreadGroupError) hint() string {
-	switch {
-	case errors.Is(e.err, context.Canceled):
-		return ""
-	case errors.Is(e.err, kerr.UnknownTopicOrPartition):
-		return "`kafka-topics.sh --bootstrap-server <SOURCE> --list`; if the topic is not listed, it was deleted or these brokers belong to another cluster"
-	case errors.As(e.err, new(*net.OpError)):
-		return "the same command, after you check the brokers' addresses, and security.protocol in the client properties"
-	default:
-		return program.Name + " explain source/group-unknown"
-	}
-}
-
 // groupLines prints the group's type, and whether its offsets changed.
 func groupLines(w io.Writer, d flinkstate.GroupDescription, m flinkstate.Movement) {
 	if d.Type != "" {
 		fmt.Fprintln(w, d)
 	}
 	fmt.Fprintln(w, m)
+}
+
+// unreadGroup adds the next step to the error of a group that could not be read.
+func unreadGroup(err error) error {
+	err = fmt.Errorf("offsets: %w", err)
+	switch {
+	case errors.Is(err, context.Canceled), errors.Is(err, flinkstate.ErrNoGroup), errors.Is(err, flinkstate.ErrNoCommit):
+		return err
+	case errors.Is(err, kerr.UnknownTopicOrPartition):
+		return hint.Usually(err, "`kafka-topics.sh --bootstrap-server {the:source} --list`; if the topic is not listed, it was deleted or these brokers belong to another cluster")
+	case errors.As(err, new(*net.OpError)):
+		return hint.Usually(err, "the same command, after you check the brokers' addresses, and security.protocol in the client properties")
+	default:
+		return hint.Usually(err, "%s", hint.Explain(checkid.SourceGroupUnknown))
+	}
 }

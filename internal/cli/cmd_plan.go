@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,7 +33,7 @@ state.dir/journal.jsonl. It writes nothing to Connect or Kafka.
 If a plan exists and a new one would be the same, plan keeps it, unless it was rolled
 back or superseded. Replacing a plan requires --replace. The replaced plan is kept in
 state.dir, because it holds the backup of the offsets that it overwrote in Connect.`,
-		"flinkmm2 -f migration.yaml show, and have a second person review the plan",
+		"{program} -f migration.yaml show, and have a second person review the plan",
 		func(ctx context.Context) error { return a.plan(ctx, replace) })
 	cmd.Flags().BoolVar(&replace, "replace", false, "replace the existing plan")
 	return cmd
@@ -92,7 +93,7 @@ POSSIBLE AT LEAST UNTIL says how long MirrorMaker 2 can start, or the old job ca
 restored, before the source deletes records that are needed. It is estimated at planning.
 
 show writes nothing and contacts no cluster.`,
-		"flinkmm2 -f migration.yaml apply; once it is applied, start --digest DIGEST",
+		"{program} -f migration.yaml apply; once it is applied, start --digest DIGEST",
 		a.show)
 }
 
@@ -106,7 +107,7 @@ func (a *app) show(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := a.printPlan(s, plan, showTable, ""); err != nil {
+	if err := a.printPlan(s, plan, a.showTable, ""); err != nil {
 		return err
 	}
 	if err := plan.CheckExpiry(time.Now()); err != nil {
@@ -133,7 +134,7 @@ func (a *app) nextOf(plan *offsetmap.Plan, dir string, err error) {
 		a.note("you can still watch or roll back this plan, but not apply or start it: %v", session.ReasonsOf(err))
 		a.next("plan", "--replace")
 	default:
-		a.note("this plan does not match the migration file: %v", err)
+		a.note("this plan does not match {file}: %v", err)
 		a.next("plan", "--replace")
 	}
 }
@@ -179,14 +180,14 @@ func againstGroup(rows []offsetmap.Row) flinkstate.Comparison {
 	return flinkstate.Compare(positions, committed)
 }
 
-func showTable(w io.Writer, plan *offsetmap.Plan) {
+func (a *app) showTable(w io.Writer, plan *offsetmap.Plan) {
 	b := plan.Body
 	tables.Line(w, "plan", plan.Digest)
 	tables.Line(w, "made", fmt.Sprintf("%s by %s %s", b.CreatedAt, program.Shown(b.Tool.Name), b.Tool.Version))
 	tables.Line(w, "expires", b.ExpiresAt)
 	tables.Line(w, "source", "cluster "+b.Source.ID)
 	tables.Line(w, "target", "cluster "+b.Target.ID)
-	tables.Line(w, "connector", fmt.Sprintf("%s, source alias %s, config %s", b.Connector.Name, b.Connector.SourceAlias, b.Connector.Config))
+	tables.Line(w, "connector", fmt.Sprintf("%s, source alias %s, config %s", b.Connector.Name, b.Connector.SourceAlias, a.configDigest(b.Connector.Config)))
 	tables.Line(w, "worker", fmt.Sprintf("Kafka %s, MirrorSourceConnector %s", b.Worker.Version, b.Worker.PluginVersion))
 	if s := b.Savepoint; s != nil {
 		tables.Line(w, "savepoint", fmt.Sprintf("%s, checkpoint %d, operator %s", s.Location, s.CheckpointID, s.OperatorID))
@@ -200,4 +201,12 @@ func showTable(w io.Writer, plan *offsetmap.Plan) {
 	tables.Attestations(w, b.Attestations)
 	fmt.Fprintln(w)
 	planTable(w, plan)
+}
+
+// configDigest shortens the digest of a config in the log of a Job, where it must not look like one to approve.
+func (a *app) configDigest(digest string) string {
+	if a.chart == nil {
+		return digest
+	}
+	return fmt.Sprintf("%.12s", strings.TrimPrefix(digest, "sha256:"))
 }

@@ -31,7 +31,7 @@ migration file names a Flink server, it checks the old job too. It computes the 
 offset (C) of every partition, as plan would.
 
 It prints a summary for each area, every finding with its fix, and the expected number
-of duplicates. -o json also shows what each check observed. flinkmm2 explain ID
+of duplicates. -o json also shows what each check observed. {program} explain ID
 describes a check.
 
 While the job runs, preflight reports what would block the plan after the stop, and the
@@ -44,7 +44,7 @@ finding blocks.
 
 With --show-records it also prints the keys and values of the records around each C, and
 whether the target has them. These records go only to stdout, never to a file.`,
-		"flinkmm2 -f migration.yaml cutover; or plan, if you run the steps one by one",
+		"{program} -f migration.yaml cutover; or plan, if you run the steps one by one",
 		func(ctx context.Context) error {
 			if show && a.output != "table" {
 				return hint.Usagef("--show-records prints a table, and does not support -o %s", a.output)
@@ -69,7 +69,7 @@ whether the target has them. These records go only to stdout, never to a file.`,
 			a.topics = report.Topics
 			d := report.Document(time.Now(), s.Names(nil))
 			if err := a.printValue(d, func(w io.Writer) {
-				preflightTable(w, d, report.Group != nil)
+				a.preflightTable(w, d, report.Group != nil)
 				if show {
 					records.table(w)
 				}
@@ -96,7 +96,7 @@ func exceptChecks(findings []offsetmap.Finding, checks ...string) []offsetmap.Fi
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(checks, f.Check) })
 }
 
-func preflightTable(w io.Writer, d preflight.Document, group bool) {
+func (a *app) preflightTable(w io.Writer, d preflight.Document, group bool) {
 	if len(d.Rows) > 0 {
 		rowsTable(w, d.Rows, group)
 		fmt.Fprintln(w)
@@ -106,7 +106,7 @@ func preflightTable(w io.Writer, d preflight.Document, group bool) {
 	deadlinesTable(w, d.LatestStart, d.LatestRollback)
 	fmt.Fprintln(w)
 	tables.FoldedFindings(w, d.Findings)
-	remediesTable(w, d.Remedies)
+	remediesTable(w, a.remedies(d.Findings))
 	forecastText(w, d.Forecast)
 }
 
@@ -191,7 +191,7 @@ func (s *samples) table(w io.Writer) {
 		tables.Line(w, one.TopicPartition, one.Offset, side, one.Target, content(one.Key, one.KeySize), content(one.Value, one.ValueSize))
 	}
 	if s.left > 0 {
-		fmt.Fprintf(w, "and %d more: list fewer topics in the migration file to see them\n", s.left)
+		fmt.Fprintf(w, "and %d more: list fewer topics to see them\n", s.left)
 	}
 }
 

@@ -22,9 +22,8 @@ func TestPreflightTableFoldsFindingsOfOneCheck(t *testing.T) {
 		d.Findings = append(d.Findings, offsetmap.Finding{Check: "source/offset-expired", Severity: offsetmap.Block, Scope: fmt.Sprintf("orders-%d:1", p), Detail: "expired"})
 	}
 	d.Findings = append(d.Findings, offsetmap.Finding{Check: "flink/state-evidence", Severity: offsetmap.Info, Detail: "checkpoint 1"})
-	d.Remedies = remedies(d.Findings, preflight.Names{Topics: map[string]string{"orders": "orders"}})
 	var b bytes.Buffer
-	preflightTable(&b, d, false)
+	new(app).preflightTable(&b, d, false)
 	text := b.String()
 	for _, want := range []string{
 		"AREA\tBLOCK\tWARN\tINFO\tPASSED\tCOULD NOT RUN\tSKIPPED\nsource\t10000\t0\t0\t0\t0\t1\ntarget\t0\t0\t0\t0\t1\t0\nflink\t0\t0\t1\t0\t0\t0\nown\t0\t0\t0\t1\t0\t0\n",

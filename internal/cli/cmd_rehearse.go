@@ -46,8 +46,8 @@ migration's journal. Its files are in state.dir/rehearsal.
 
 At the end it deletes its connector, offsets and topics, even after a failure or Ctrl-C.
 It never deletes anything that it did not create. If it is killed, the next rehearse
-cleans up first; --cleanup only cleans up. flinkmm2 acls lists the ACLs that it needs.`,
-		"flinkmm2 -f migration.yaml cutover",
+cleans up first; --cleanup only cleans up. {program} acls lists the ACLs that it needs.`,
+		"{program} -f migration.yaml cutover",
 		func(ctx context.Context) error { return a.rehearse(ctx, o) })
 	flags := cmd.Flags()
 	flags.StringVar(&o.Savepoint, "savepoint", "", "rehearse from this savepoint instead of positions.savepoint")

@@ -103,7 +103,7 @@ func (a *app) statusTable(w io.Writer, s *migration.Status) {
 	if len(s.Against) > 0 {
 		fmt.Fprintf(w, "\nWhat blocks the next step:\n\n")
 		tables.FoldedFindings(w, s.Against)
-		remediesTable(w, remedies(s.Against, a.names()))
+		remediesTable(w, a.remedies(s.Against))
 	}
 	if len(s.Unknown) > 0 {
 		fmt.Fprintf(w, "\nWhat could not be checked:\n\n")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -24,7 +25,7 @@ import (
 type topicsDocument struct {
 	Topics   []topicText         `json:"topics"`
 	Findings []offsetmap.Finding `json:"findings"`
-	Remedies []preflight.Remedy  `json:"remedies"`
+	Remedies []remedy.Remedy     `json:"remedies"`
 }
 
 // topicText is a topic of the workers.
@@ -50,7 +51,7 @@ start the workers. Otherwise the workers create the topics, from their own confi
 the broker's defaults.
 
 It can be run again. It writes nothing to state.dir and contacts no worker.`,
-		"start the workers; then flinkmm2 -f migration.yaml offsets",
+		"start the workers; then {program} -f migration.yaml offsets",
 		func(ctx context.Context) error { return a.connectTopics(ctx, create, sizes) })
 	flags := cmd.Flags()
 	flags.BoolVar(&create, "create", false, "create the missing topics")
@@ -96,7 +97,7 @@ func (a *app) connectTopics(ctx context.Context, create bool, sizes migration.Co
 
 // printTopics prints the state of the topics, and fails if one is missing or wrong.
 func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) error {
-	d := topicsDocument{Findings: append([]offsetmap.Finding{}, state.Findings...), Remedies: remedies(state.Findings, a.names())}
+	d := topicsDocument{Findings: append([]offsetmap.Finding{}, state.Findings...), Remedies: a.remedies(state.Findings)}
 	var missing []string
 	for _, t := range state.Topics {
 		text := topicText{Name: t.Name, Setting: t.Key, State: "there", Partitions: len(t.Partitions)}
@@ -119,7 +120,7 @@ func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) e
 	}); err != nil {
 		return err
 	}
-	if blocked := offsetmap.Blocked(state.Findings); blocked != nil {
+	if blocked := preflight.Blocked(state.Findings); blocked != nil {
 		return shownError{fmt.Errorf("topics: %w", blocked)}
 	}
 	if len(missing) > 0 {

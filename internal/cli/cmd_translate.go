@@ -70,7 +70,7 @@ func (a *app) translateCommand() *cobra.Command {
 		o                translate.PlanOptions
 	)
 	cmd := a.step("translate", "Translate consumer group offsets from the source to the target", translateHelp,
-		"flinkmm2 -f migration.yaml translate apply --digest DIGEST",
+		"{program} -f migration.yaml translate apply --digest DIGEST",
 		a.translating(func(ctx context.Context, t *translation) (err error) {
 			if every != 0 && (!record || every < time.Second) {
 				return hint.Usagef("--every %s: want 1s or more, together with --record", every)
@@ -189,7 +189,7 @@ func translationTable(w io.Writer, plan *translate.Plan) {
 func (a *app) translationSteps() []*cobra.Command {
 	return []*cobra.Command{
 		a.step("show", "Print the last translation plan", "show prints state.dir/translate/plan.json for review. It does not contact any cluster.",
-			"flinkmm2 -f migration.yaml translate apply --digest DIGEST",
+			"{program} -f migration.yaml translate apply --digest DIGEST",
 			a.translating(func(_ context.Context, t *translation) error {
 				plan, err := t.store.Plan()
 				if err != nil {
@@ -220,7 +220,7 @@ consumers on the target first. Also stop any MirrorCheckpointConnector that sync
 		a.groupsStep("restore", "Restore the group offsets that the target had before a plan",
 			`restore resets the target's groups to the backup in the plan, and deletes offsets that did not
 exist before. It writes nothing if a group has members or has committed since apply.`,
-			"flinkmm2 -f migration.yaml translate", "the backup", translate.Store.Restore),
+			"{program} -f migration.yaml translate", "the backup", translate.Store.Restore),
 	}
 }
 
@@ -300,27 +300,17 @@ func hintTranslation(err error) error {
 		return hint.Blocked(err)
 	case errors.Is(err, translate.ErrNoPlan):
 		return hint.Next(hint.Blocked(err), "{run:translate}")
-	case errors.Is(err, translate.ErrIncomplete):
-		return &againError{err, ", which writes the missing offsets; keep the consumers stopped until it succeeds"}
 	case errors.Is(err, lock.ErrLocked):
-		return &againError{err, ", after the other process has finished"}
+		return hint.Next(err, "{again}, after the other process has finished")
 	case blocked:
-		return &againError{err, ", after you fix the findings; to waive one when planning, add --accept CHECK=SCOPE --reason TEXT"}
+		return hint.Next(err, "{again}, after you fix the findings; to waive one when planning, add --accept CHECK=SCOPE --reason TEXT")
 	case errors.Is(err, errNotRecorded):
 		return hint.Next(err, "{run:translate --recorded}, if the source is lost")
-	case exitStatus(err) == migration.ExitDrift:
+	case migration.ExitStatus(err) == migration.ExitDrift:
 		return hint.Next(err, "{run:translate}, for a new plan (with --recorded if the source is lost)")
 	}
 	return err
 }
-
-// againError is an error after which the command is run again as it was typed.
-type againError struct {
-	error
-	when string
-}
-
-func (e *againError) Unwrap() error { return e.error }
 
 func translatedFlow(m *config.Migration) (translate.Flow, error) {
 	if len(m.Topics) == 0 {

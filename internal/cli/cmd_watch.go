@@ -92,7 +92,7 @@ It writes state.dir/restart.json. When all tasks are running again, run watch
 --after-restart. It checks that each task runs in a new process, that records arrived,
 that no stored offset was rewound, and that there are no more duplicates than one restart
 can cause.`,
-		"keep proof.json; or flinkmm2 -f migration.yaml rollback",
+		"keep proof.json; or {program} -f migration.yaml rollback",
 		nil)
 	f.add(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -206,7 +206,7 @@ func (a *app) printProof(proof *migration.Proof, verdict error) error {
 
 // afterWatch prints the next step, or adds it to the verdict.
 func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdict error) error {
-	unproven := exitStatus(verdict) == migration.ExitNotProven && hint.Of(verdict).Next.IsZero() && !errors.Is(verdict, migration.ErrDisrupted)
+	unproven := migration.ExitStatus(verdict) == migration.ExitNotProven && hint.Of(verdict).Next.IsZero() && !errors.Is(verdict, migration.ErrDisrupted)
 	switch {
 	case unproven && proof == nil && !errors.As(verdict, new(*migration.RefusedError)): // the journal records no start
 		return notStarted(verdict)
@@ -419,7 +419,7 @@ proofs differ in plan, number of shards or --until.
 
 It writes state.dir/proof.json with the outcome that a comparison without shards would have had, and
 exits with the status of that outcome. It contacts no cluster.`,
-		"keep proof.json; or flinkmm2 -f migration.yaml rollback", nil)
+		"keep proof.json; or {program} -f migration.yaml rollback", nil)
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.RunE = func(_ *cobra.Command, files []string) error {
 		a.reached = true

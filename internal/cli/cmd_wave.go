@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -34,7 +35,7 @@ migration file, and run widen and then continue.
 
 widen writes to Connect and to state.dir/journal.jsonl. It can be run again, and does not
 start the connector.`,
-		"list the previous plan under earlier, then flinkmm2 -f migration.yaml plan --replace",
+		"list the previous plan under earlier, then {program} -f migration.yaml plan --replace",
 		func(ctx context.Context) error {
 			return a.withSession(ctx, func(s *session.Session) error { return a.widen(ctx, s) })
 		})
@@ -48,9 +49,9 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 	if err := a.printValue(done, func(w io.Writer) {
 		how := "already has this config"
 		if done.Put {
-			how = "now has the config from the migration file"
+			how = a.reader().Expand("now has the config from {file}")
 		}
-		fmt.Fprintf(w, "connector %s %s\nconfig %s\n", s.Connector.Name, how, done.ConfigDigest)
+		fmt.Fprintf(w, "connector %s %s\nconfig %s\n", s.Connector.Name, how, a.configDigest(done.ConfigDigest))
 		if len(done.Added) > 0 {
 			fmt.Fprintf(w, "it will also copy these topics when their plan is started: %s\n", strings.Join(done.Added, ", "))
 		}
@@ -69,7 +70,7 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 		if err != nil {
 			return err
 		}
-		a.note("the previous plan is saved as %s: list it in the earlier section of the migration file", saved)
+		a.note("the previous plan is saved as %s: list it in the earlier section of {file}", saved)
 	}
 	a.next("plan", "--replace")
 	return nil
@@ -90,7 +91,7 @@ in state.dir.
 continue writes to state.dir/journal.jsonl and resumes the connector. A RUNNING connector
 does not prove that records arrive. Run watch with that wave's plan as
 state.dir/plan.json: it compares from the start of the wave.`,
-		"flinkmm2 -f migration.yaml watch",
+		"{program} -f migration.yaml watch",
 		func(ctx context.Context) error {
 			if err := checkApproval("plan", approval, program.Name+" show prints it"); err != nil {
 				return err
@@ -117,6 +118,11 @@ func (a *app) haltedText(w io.Writer, halted []string, plan *offsetmap.Plan) {
 		return
 	}
 	last := plan.Body.Earlier[len(plan.Body.Earlier)-1].Digest
-	fmt.Fprintf(w, "\nthese topics of earlier waves are not being copied: %s\nput their wave's config back into the migration file, then run\n    %s\n    %s\n",
-		strings.Join(halted, ", "), a.command("widen"), a.command("continue", "--digest", last))
+	const text = `
+these topics of earlier waves are not being copied: %s
+put their wave's config back into {file}, then run
+    {run:widen}
+    %s
+`
+	fmt.Fprint(w, a.reader().Sprintf(text, strings.Join(halted, ", "), hint.Step{"continue", "--digest", last}))
 }

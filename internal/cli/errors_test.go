@@ -22,36 +22,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// verify checks only a plan's offsets in Connect. It cannot check a config update, a resume, a
-// backup or a rollback. For those, the hint repeats the original command with its flags.
-func TestAnUnknownOutcomeSuggestsTheSameCommand(t *testing.T) {
-	t.Parallel()
-	err := fmt.Errorf("step: %w", migration.ErrOutcomeUnknown)
-	for _, c := range []struct {
-		typed []string
-		want  string
-	}{
-		{[]string{"-f", "migration.yaml", "widen"}, "runbook -f migration.yaml widen, which checks the current state"},
-		{[]string{"-f", "migration.yaml", "continue", "--digest", "sha256:1", "--by", "an na"}, "runbook -f migration.yaml continue --digest sha256:1 --by 'an na', which checks the current state"},
-		{[]string{"-f", "migration.yaml", "restore", "--digest", "sha256:1"}, "runbook -f migration.yaml restore --digest sha256:1, which checks the current state"},
-		{[]string{"-f", "migration.yaml", "rollback"}, "runbook -f migration.yaml rollback, which checks the current state"},
-		{[]string{"-f", "migration.yaml", "apply"}, "runbook -f migration.yaml verify"},
-		{[]string{"-f", "migration.yaml", "start", "--digest", "sha256:1"}, "runbook -f migration.yaml verify"},
-	} {
-		a := &app{file: "migration.yaml", typed: c.typed}
-		if got := a.hintFor(c.typed[2], err); !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: hint %q, want %q", c.typed[2], got, c.want)
-		}
-	}
-}
-
 // The continue command reads its waivers from the file, so no new plan is needed.
 func TestAWaveWithAnUnknownJobResumesWithAWaiver(t *testing.T) {
 	t.Parallel()
 	typed := []string{"-f", "migration.yaml", "continue", "--digest", "sha256:1"}
 	err := &migration.RefusedError{Act: "continue", Findings: []offsetmap.Finding{{Check: "flink/job-unknown", Severity: offsetmap.Block, Unmade: true}}}
-	want := "runbook -f migration.yaml continue --digest sha256:1, when Flink reports the job again; if it never will, accept flink/job-unknown in the migration file"
-	if got := (&app{file: "migration.yaml", typed: typed}).hintFor("continue", err); got != want {
+	want := "runbook -f migration.yaml continue --digest sha256:1, when Flink reports the job again; if it never will, waive flink/job-unknown in the migration file"
+	if got := (&app{file: "migration.yaml", typed: typed}).nextAfter("continue", err); got != want {
 		t.Errorf("hint %q, want %q", got, want)
 	}
 }
@@ -73,7 +50,7 @@ func TestAConnectorThatAResumeMayReachIsDeletedBeforeFlinkRuns(t *testing.T) {
 func TestRefusedCredentialsNameTheKeyOfTheFile(t *testing.T) {
 	t.Parallel()
 	for key, err := range map[string]error{"connect.urls": connectrest.ErrUnauthorized, "flink.rest": flinkrest.ErrUnauthorized} {
-		if got := new(app).hintFor("create", fmt.Errorf("step: %w", err)); !strings.Contains(got, key) {
+		if got := (&app{file: "migration.yaml"}).nextAfter("create", fmt.Errorf("step: %w", err)); !strings.Contains(got, key) {
 			t.Errorf("hint %q, want %s", got, key)
 		}
 	}
@@ -82,8 +59,8 @@ func TestRefusedCredentialsNameTheKeyOfTheFile(t *testing.T) {
 func TestAnEndThatIsNotJournaledRunsTheSameCommand(t *testing.T) {
 	t.Parallel()
 	a := &app{file: "migration.yaml", typed: []string{"-f", "migration.yaml", "start", "--digest", "sha256:1"}}
-	got := a.hintFor("start", fmt.Errorf("%w: %w", migration.ErrNotJournaled, fs.ErrPermission))
-	if !strings.HasPrefix(got, "runbook -f migration.yaml start --digest sha256:1, after you make the journal") || !strings.Contains(got, "Leave Flink stopped") {
+	got := a.nextAfter("start", fmt.Errorf("%w: %w", migration.ErrNotJournaled, fs.ErrPermission))
+	if !strings.HasPrefix(got, "runbook -f migration.yaml start --digest sha256:1, after you make the journal") || !strings.Contains(got, "leave it stopped") {
 		t.Error(got)
 	}
 }
@@ -107,7 +84,7 @@ func TestAnErrorsCommandsHaveTheMigrationsNames(t *testing.T) {
 		{Check: "source/offset-expired", Severity: offsetmap.Block, Scope: "orders-0:1", Detail: "gone"},
 		{Check: "source/offset-expired", Severity: offsetmap.Block, Scope: "orders-1:2", Detail: "gone"},
 	}))
-	got := a.filled(err)
+	got := a.message(err, a.allFindings)
 	for _, want := range []string{
 		"-> Run `curl -X PUT http://connect-1:8083/connectors/shop/stop`, then",
 		"`kafka-configs.sh --bootstrap-server source-1:9092,source-2:9092 --alter --entity-type topics --entity-name orders --add-config retention.ms=<MS>`",
@@ -123,16 +100,16 @@ func TestAnErrorsCommandsHaveTheMigrationsNames(t *testing.T) {
 			t.Errorf("%s in\n%s", not, got)
 		}
 	}
-	if got := (&app{}).filled(err); !strings.Contains(got, "-> Run `curl -X PUT <WORKER>/connectors/<CONNECTOR>/stop`, then") {
+	if got := new(app).fitted(err); !strings.Contains(got, "-> Run `curl -X PUT <WORKER>/connectors/<CONNECTOR>/stop`, then") {
 		t.Errorf("without a migration: %s", got)
 	}
 }
 
-func TestFilledGivesTheProgramsRemedyForEveryCheck(t *testing.T) {
+func TestFittedGivesTheProgramsRemedyForEveryCheck(t *testing.T) {
 	a := &app{}
 	for _, c := range preflight.Checks() {
 		f := offsetmap.Finding{Check: c.ID, Severity: offsetmap.Block, Detail: "found"}
-		got := a.filled(fmt.Errorf("plan: %w", preflight.Blocked([]offsetmap.Finding{f})))
+		got := a.fitted(fmt.Errorf("plan: %w", preflight.Blocked([]offsetmap.Finding{f})))
 		if want := "\n    -> " + preflight.RemedyFor(f, a.names()); !strings.HasSuffix(got, want) {
 			t.Errorf("got %q, want it to end with %q", got, want)
 		}
@@ -150,7 +127,7 @@ func TestTheTableOfRemediesIsBounded(t *testing.T) {
 			findings = append(findings, offsetmap.Finding{Check: "source/retention", Severity: offsetmap.Block, Scope: fmt.Sprintf("%s-%d", topic, p)})
 		}
 	}
-	all := remedies(findings, preflight.Names{Topics: topics})
+	all := (&app{read: shopMigration(), topics: topics}).remedies(findings)
 	if len(all) != 500 {
 		t.Fatalf("%d remedies", len(all))
 	}
@@ -186,7 +163,7 @@ func TestFindingsThatWereShownAreOnlyCounted(t *testing.T) {
 	if want := "runbook: preflight: blocked by 10000 findings\nfull list: " + strings.Join(kept, "") + "\nhint: runbook explain source/offset-expired\n"; b.String() != want {
 		t.Errorf("%q", b.String()[:min(200, b.Len())])
 	}
-	if got := exitStatus(err); got != 3 {
+	if got := migration.ExitStatus(err); got != 3 {
 		t.Errorf("status %d", got)
 	}
 }
@@ -221,8 +198,8 @@ func TestTenThousandBadPartitionsFitOnAScreen(t *testing.T) {
 	}{
 		"findings":       {preflight.Blocked(findings), []string{"blocked by 10001 findings", "and 9999 more of source/offset-expired\n    -> Recover", "the odd one"}},
 		"behind a table": {shownError{preflight.Blocked(findings[9900:])}, []string{"blocked by 101 findings"}},
-		"proof":          {proof.Err(), []string{"orders-0: failed: 0 missing\n    missing: ", "and 9999 more like it"}},
-		"one line":       {fmt.Errorf("%s: the cause", strings.Join(names, ", ")), []string{"orders-2 and 9997 more: the cause"}},
+		"proof":          {proof.Err(), []string{"orders-0: failed: 0 missing\n    missing: ", "and 19991 more lines"}},
+		"one line":       {fmt.Errorf("%s: the cause", strings.Join(names, ", ")), []string{"orders-0, orders-1, ", "characters left out", "orders-9999: the cause"}},
 		"no known form":  {fmt.Errorf("%s: the cause", strings.Join(names, "; ")), []string{"characters left out", ": the cause"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -259,7 +236,7 @@ func TestALongErrorIsNeverLost(t *testing.T) {
 	text := strings.Join(lines, "\n  ")
 	err, dir := errors.New(text), t.TempDir()
 	t.Setenv("TMPDIR", dir)
-	if got := new(app).fitted(err); !strings.Contains(got, "and 92 more of other kinds\nfull list: "+dir) {
+	if got := new(app).fitted(err); !strings.Contains(got, "and 91 more lines\nfull list: "+dir) {
 		t.Errorf("without state.dir: %s", got)
 	}
 	if got := (&app{wide: true}).fitted(err); got != text {
@@ -319,9 +296,10 @@ func TestTheJobOfTheFlinkSection(t *testing.T) {
 // Another rollback of the same plan refuses for the same reason.
 func TestNoHintSuggestsARollbackThatWouldRefuse(t *testing.T) {
 	t.Parallel()
-	a := &app{file: "migration.yaml", read: &config.Migration{File: config.File{State: config.StateSection{Dir: "/var/lib/runbook"}}}}
+	a := &app{file: "migration.yaml", read: shopMigration()}
+	a.read.State.Dir = "/var/lib/runbook"
 	for _, act := range []string{"rollback", "commit-boundary"} {
-		got := a.hintFor("rollback", &migration.RefusedError{Act: act, Findings: []offsetmap.Finding{
+		got := a.nextAfter("rollback", &migration.RefusedError{Act: act, Findings: []offsetmap.Finding{
 			{Check: "journal/other-plan", Severity: offsetmap.Block, Detail: "plan sha256:1 was started since"},
 		}})
 		if want := "runbook -f migration.yaml rollback, after you swap /var/lib/runbook/plan.json with the plan that the finding names; "; !strings.HasPrefix(got, want) {
@@ -334,7 +312,7 @@ func TestNoHintSuggestsARollbackThatWouldRefuse(t *testing.T) {
 func TestAJobThatRunsIsExplainedBesideOtherFindings(t *testing.T) {
 	t.Parallel()
 	a := &app{file: "migration.yaml"}
-	got := a.hintFor("start", &migration.RefusedError{Act: "start", Findings: []offsetmap.Finding{
+	got := a.nextAfter("start", &migration.RefusedError{Act: "start", Findings: []offsetmap.Finding{
 		{Check: "connector/state", Severity: offsetmap.Block}, {Check: "flink/namesake-running", Severity: offsetmap.Block},
 	}})
 	if want := "runbook explain flink/namesake-running"; got != want {

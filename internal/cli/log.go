@@ -220,3 +220,6 @@ func rounded(d time.Duration) time.Duration {
 		return d.Round(time.Millisecond)
 	}
 }
+
+// Enabled accepts all levels, because Handle also needs records that are not printed.
+func (requestErrors) Enabled(context.Context, slog.Level) bool { return true }

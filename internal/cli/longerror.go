@@ -1,19 +1,21 @@
 package cli
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // An error is printed in full up to these limits, and summarized beyond them.
@@ -22,26 +24,111 @@ const (
 	mostErrorBytes = 8000
 )
 
-func overlong(text string) bool {
-	return len(text) > mostErrorBytes || strings.Count(text, "\n") >= mostErrorLines
-}
-
 // fitted shortens an error's text to one screen, and names a file with the full text. If the
 // file cannot be written, fitted returns the full text.
 func (a *app) fitted(err error) string {
-	text := a.filled(err)
-	whole := text
-	if e, ok := errors.AsType[shownError](err); ok { // a table has shown the first of each check
-		whole = a.filled(e.error)
+	whole := a.message(err, a.allFindings)
+	text := whole
+	_, shown := errors.AsType[shownError](err)
+	if shown {
+		text = a.message(err, func(*offsetmap.BlockedError) string { return "" })
 	}
-	if a.wide || !overlong(whole) {
+	fits := len(whole) <= mostErrorBytes && strings.Count(whole, "\n") < mostErrorLines
+	if fits || a.wide {
 		return text
 	}
-	path, err := a.keepError([]byte(escape.Text(whole) + "\n"))
-	if err != nil {
-		return fmt.Sprintf("%s\nthe full list could not be written to a file: %v", whole, err)
+	path, notKept := a.keepError([]byte(escape.Text(whole) + "\n"))
+	if notKept != nil {
+		return fmt.Sprintf("%s\nthe full list could not be written to a file: %v", whole, notKept)
 	}
-	return summedUp(text) + "\nfull list: " + escape.Argument(path)
+	if !shown {
+		text = a.message(err, a.firstFindings)
+	}
+	return firstLines(text) + "\nfull list: " + escape.Argument(path)
+}
+
+// message words an error for this run of the program. list gives the lines for its findings.
+func (a *app) message(err error, list func(*offsetmap.BlockedError) string) string {
+	text := a.findingsReader(list).Message(err)
+	if errors.Is(err, errInterrupted) { // the text already begins with that cause
+		return strings.TrimSuffix(text, ": "+context.Canceled.Error())
+	}
+	return text
+}
+
+// findingsReader is like reader, and words the findings of an error with list.
+func (a *app) findingsReader(list func(*offsetmap.BlockedError) string) hint.Reader {
+	r := a.reader()
+	r.Word = func(err error) (string, bool) {
+		switch e := err.(type) { //nolint:errorlint // the reader calls this for each wrapped error
+		case *offsetmap.BlockedError:
+			return "blocked by " + english.Count(len(e.Findings), "finding") + list(e), true
+		case *migration.RefusedError:
+			head := *e
+			head.Findings = nil
+			return head.Error() + list(&offsetmap.BlockedError{Findings: e.Findings}), true
+		}
+		return "", false
+	}
+	return r
+}
+
+// allFindings lists every finding, with the migration's names in the commands.
+func (a *app) allFindings(e *offsetmap.BlockedError) string {
+	var b strings.Builder
+	b.WriteString(a.worded(e.Findings).List())
+	for _, f := range e.Unused {
+		b.WriteString("\n  " + f.String())
+	}
+	return b.String()
+}
+
+// firstFindings lists the first finding of each check, and counts the others.
+func (a *app) firstFindings(e *offsetmap.BlockedError) string {
+	const withRemedy, mostChecks = 3, 8
+	all := a.worded(e.Findings)
+	var b strings.Builder
+	rest := all.Findings
+	for listed := 0; listed < mostChecks && len(rest) > 0; listed++ {
+		first, before := rest[0], len(rest)
+		rest = slices.DeleteFunc(rest, func(f offsetmap.Finding) bool { return f.Check == first.Check })
+		b.WriteString((&offsetmap.BlockedError{Findings: []offsetmap.Finding{first}}).List())
+		if more := before - len(rest) - 1; more > 0 {
+			fmt.Fprintf(&b, "\n  and %d more of %s", more, first.Check)
+		}
+		if remedy := all.Remedies[first.Check]; remedy != "" && listed < withRemedy {
+			b.WriteString("\n    -> " + remedy)
+		}
+	}
+	if len(rest) > 0 {
+		fmt.Fprintf(&b, "\n  and %d more of other kinds", len(rest))
+	}
+	return b.String()
+}
+
+// worded returns a copy of the findings with the program's remedies. If the findings of one check
+// need different commands, the part that differs stays a placeholder.
+func (a *app) worded(findings []offsetmap.Finding) *offsetmap.BlockedError {
+	out := &offsetmap.BlockedError{Findings: slices.Clone(findings), Remedies: map[string]string{}}
+	generic := map[string]bool{}
+	for _, r := range a.remedies(findings) {
+		if generic[r.Check] {
+			continue
+		}
+		if _, several := out.Remedies[r.Check]; several {
+			r = a.remedies([]offsetmap.Finding{{Check: r.Check}})[0]
+			generic[r.Check] = true
+		}
+		out.Remedies[r.Check] = r.Text
+	}
+	n := a.names()
+	n.Program = "" // a detail offers no command of the program, and may quote a user's text
+	for i, f := range findings {
+		if strings.Contains(f.Detail, "<") { // Fill is slow for thousands of findings
+			out.Findings[i].Detail = n.Fill(f.Detail)
+		}
+	}
+	return out
 }
 
 // keepError prefers state.dir, which outlives a Job's pod. The file is named after its content, so
@@ -62,89 +149,18 @@ func (a *app) keepError(text []byte) (string, error) {
 	return f.Name(), errors.Join(err, f.Close())
 }
 
-// errorGroup holds the lines of an error that report the same problem for different partitions.
-type errorGroup struct {
-	first  string
-	detail string // the remedy, or else the first line below first
-	check  string // empty where the lines are no findings
-	count  int
-}
-
-var (
-	findingLine = regexp.MustCompile(`^  ([a-z-]+/[a-z0-9-]+)[ :]`)
-	particulars = regexp.MustCompile(`[\w.-]*\d[\w.-]*|"[^"]*"`) // partitions, offsets, names
-)
-
-// groupsOf groups the items of an error by their text, so it works for every error that is a list.
-// Each line is an item. A line indented by four spaces belongs to the item above.
-func groupsOf(lines []string) (all []*errorGroup) {
-	byKey := map[string]*errorGroup{}
-	var g *errorGroup
-	for _, l := range lines {
-		if g != nil && strings.HasPrefix(l, "    ") {
-			if strings.HasPrefix(l, "    -> ") || g.count == 1 && g.detail == "" {
-				g.detail = l
-			}
-			continue
-		}
-		var key, check string
-		if m := findingLine.FindStringSubmatch(l); m != nil {
-			key, check = m[1], m[1]
-		} else {
-			key = particulars.ReplaceAllString(l, "#")
-		}
-		g = byKey[key]
-		if g == nil {
-			g = &errorGroup{first: l, check: check}
-			byKey[key], all = g, append(all, g)
-		}
-		g.count++
-	}
-	return all
-}
-
-// summedUp shows the first item of each group and counts the others.
-func summedUp(text string) string {
-	const withDetail, mostGroups = 3, 8
+// firstLines keeps the lines of a text that fit on a screen, and counts the others. It cuts a long
+// line in the middle, because the cause comes last.
+func firstLines(text string) string {
+	const mostLines, linesOfAList, end = 22, 10, 400
 	lines := strings.Split(text, "\n")
-	out := []string{abridged(lines[0])}
-	groups := groupsOf(lines[1:])
-	for i, g := range groups[:min(len(groups), mostGroups)] {
-		out = append(out, abridged(g.first))
-		switch {
-		case g.count > 1 && g.check != "":
-			out = append(out, fmt.Sprintf("  and %d more of %s", g.count-1, g.check))
-		case g.count > 1:
-			out = append(out, fmt.Sprintf("  and %d more like it", g.count-1))
-		}
-		if i < withDetail && g.detail != "" {
-			at := len(out)
-			if g.check == "" && g.count > 1 { // the detail belongs to the first item only
-				at--
-			}
-			out = slices.Insert(out, at, abridged(g.detail))
+	if len(lines) > mostLines {
+		lines = append(lines[:linesOfAList], fmt.Sprintf("  and %d more lines", len(lines)-linesOfAList))
+	}
+	for i, line := range lines {
+		if r := []rune(line); len(r) > 3*end {
+			lines[i] = fmt.Sprintf("%s [%d characters left out] %s", string(r[:end]), len(r)-2*end, string(r[len(r)-end:]))
 		}
 	}
-	if len(groups) > mostGroups {
-		rest := 0
-		for _, g := range groups[mostGroups:] {
-			rest += g.count
-		}
-		out = append(out, fmt.Sprintf("  and %d more of other kinds", rest))
-	}
-	return strings.Join(out, "\n")
-}
-
-var partitionList = regexp.MustCompile(`(?:[\w.-]+-\d+, ){10,}[\w.-]+-\d+`)
-
-// abridged replaces the partitions listed in a line with their count. If the line is still too
-// long, abridged cuts the middle, because the cause comes last.
-func abridged(l string) string {
-	const end = 400
-	l = partitionList.ReplaceAllStringFunc(l, func(list string) string { return english.List(strings.Split(list, ", "), 3) })
-	r := []rune(l)
-	if len(r) <= 3*end {
-		return l
-	}
-	return fmt.Sprintf("%s [%d characters left out] %s", string(r[:end]), len(r)-2*end, string(r[len(r)-end:]))
+	return strings.Join(lines, "\n")
 }

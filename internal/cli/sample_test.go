@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -140,7 +141,7 @@ func TestEveryProblemNamesFileAndField(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), path+": ") || !strings.Contains(err.Error(), c.want) {
 				t.Fatalf("got: %v\nwant: %s: ... %s", err, path, c.want)
 			}
-			if got := exitStatus(err); got != exitUsage {
+			if got := migration.ExitStatus(err); got != exitUsage {
 				t.Errorf("the exit status is %d, want %d", got, exitUsage)
 			}
 		})

@@ -23,9 +23,6 @@ func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) 
 		mapped = mapped && f.Path != ""
 	}
 	again := a.again(command)
-	if a.file == "" {
-		again = "the same command"
-	}
 	switch inFile := a.file != "" || strings.Contains(strings.Join(slices.Concat(slices.Collect(maps.Keys(offers)), slices.Collect(maps.Values(offers))), ""), "="); {
 	case mapped:
 		return again + ", after you put the files at the listed paths"
@@ -75,38 +72,4 @@ func commonDirectory(files []flinkstate.MissingFile) string {
 		return "FROM"
 	}
 	return shared
-}
-
-// selectorHint says how to name one source, or its cluster.
-func (a *app) selectorHint(command string, e *flinkstate.SelectorError) string {
-	switch {
-	case len(e.Choices) == 0 && a.file == "":
-		return "the same command without --cluster"
-	case len(e.Choices) == 0:
-		return a.again(command) + ", after you remove positions.cluster"
-	case len(e.Clusters) > 0 && a.file == "":
-		return "the same command with --cluster and one of these"
-	case len(e.Clusters) > 0:
-		return a.again(command) + ", after you set positions.cluster to one of these"
-	case a.file == "":
-		return "the same command with --operator and one of these"
-	case command == "offsets":
-		return a.again(command) + ", after you set positions.operator to one of these"
-	default:
-		return a.command("offsets") + ", which shows what each source has read; then set positions.operator"
-	}
-}
-
-func (a *app) noMetadataHint(command string) string {
-	if a.file == "" {
-		return "the same command with the directory that contains _metadata"
-	}
-	return a.again(command) + ", after you set positions.savepoint to the directory that contains _metadata"
-}
-
-func (a *app) noPositionHint() string {
-	if a.file == "" {
-		return program.Name + " inspect with the same flags, which shows what is stored"
-	}
-	return a.command("inspect") + ", which shows what is stored"
 }

@@ -271,7 +271,7 @@ func TestARefusedConnectionIsExplained(t *testing.T) {
 	}
 	for _, want := range []string{
 		"runbook: source: ", "certificate signed by unknown authority", "note: source.properties: these keys are ignored: acks",
-		"hint: ssl.truststore.* does not contain the CA that signed the broker's certificate", "source.properties\n",
+		"  -> ssl.truststore.* does not contain the CA that signed the broker's certificate", "source.properties\n",
 	} {
 		if !strings.Contains(errs.String(), want) {
 			t.Errorf("it does not say %q: %s", want, errs.String())
@@ -282,7 +282,7 @@ func TestARefusedConnectionIsExplained(t *testing.T) {
 	}
 	errs.Reset()
 	file := filepath.Join(filepath.Dir(path), "source.properties")
-	if status := run(t.Context(), []string{"offsets", "--group", "g", "--bootstrap", brokers.ListenAddrs()[0], "--command-config", file}, &out, &errs); status != 1 || !strings.Contains(errs.String(), "hint: ssl.truststore.*") {
+	if status := run(t.Context(), []string{"offsets", "--group", "g", "--bootstrap", brokers.ListenAddrs()[0], "--command-config", file}, &out, &errs); status != 1 || !strings.Contains(errs.String(), "  -> ssl.truststore.*") {
 		t.Errorf("offsets: %d, %s", status, errs.String())
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -25,12 +26,12 @@ type fieldError struct {
 	err   error
 }
 
-func (e *fieldError) Error() string { return e.field + ": " + e.err.Error() }
-func (e *fieldError) Unwrap() error { return e.err }
+func (e *fieldError) Error() string { return e.Unwrap().Error() }
+func (e *fieldError) Unwrap() error { return hint.Errorf("%s: %w", hint.Field(e.field), e.err) }
 
 // Add records a problem of a field.
 func (p *Problems) Add(field, format string, args ...any) {
-	*p = append(*p, &fieldError{field, fmt.Errorf(format, args...)})
+	*p = append(*p, &fieldError{field, hint.Errorf(format, args...)})
 }
 
 // Check records err as a problem of the field, and reports whether there was none.
@@ -75,10 +76,10 @@ func each(err error) []error {
 	return []error{err}
 }
 
-// Require records a problem if the value is empty.
+// Require records a problem if the value is empty. what is a format without verbs.
 func (p *Problems) Require(field, value, what string) {
 	if value == "" {
-		p.Add(field, "missing: %s", what)
+		p.Add(field, "missing: %s", hint.Textf(what))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/clientprops"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 )
 
 // ClusterSection says how the brokers of a cluster are reached.
@@ -116,7 +117,7 @@ type ConnectError struct {
 }
 
 func (e *ConnectError) Error() string { return e.Side + ": " + e.Err.Error() }
-func (e *ConnectError) Unwrap() error { return e.Err }
+func (e *ConnectError) Unwrap() error { return hint.Fix(e.Err, "%s; the file is %s", e.Hint, e.File) }
 
 // Reach sends one request to a cluster that has a properties file, so that a wrong setting
 // is named before a step begins. Each step reports other failures itself.
@@ -125,8 +126,8 @@ func (c Cluster) Reach(ctx context.Context, client *kgo.Client) error {
 		return nil
 	}
 	_, err := kadm.NewClient(client).ListBrokers(ctx)
-	if hint := c.Props.Explain(err); hint != "" {
-		return &ConnectError{c, err, hint}
+	if fix := c.Props.Explain(err); fix != "" {
+		return &ConnectError{c, err, fix}
 	}
 	return nil
 }

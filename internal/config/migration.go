@@ -137,7 +137,7 @@ type Migration struct {
 }
 
 // ErrNoMigration is returned when no migration file is given, or the file does not exist.
-var ErrNoMigration = errors.New("no migration file")
+var ErrNoMigration = hint.Sentinel(hint.Misuse, "no migration file", "{run:init --help}, if you have no migration file yet")
 
 // Read reads migration.yaml strictly. The error is a usage error that
 // names the file, and lists every field with a problem.
@@ -187,13 +187,20 @@ func Decode(path string, values ...any) error {
 
 // InFile combines one or more errors into one error that names the file on each line.
 func InFile(path string, err error) error {
-	lines := path + ": " + strings.ReplaceAll(err.Error(), "\n", "\n  "+path+": ")
-	return hint.With(errors.New(lines), hint.Hint{Kind: hint.Misuse, Usual: hint.Textf("{again}, after you fix the file; docs/configuration.md explains each field")})
+	return hint.Usually(onEachLine(hint.File(path), err), "{again}, after you fix the file; docs/configuration.md explains each field")
 }
 
 // NotRead reports a problem in a file other than migration.yaml.
-func NotRead(path string, err error) error {
-	return hint.Usage(InFile(path, err))
+func NotRead(path string, err error) error { return onEachLine(path, err) }
+
+func onEachLine[Path ~string](path Path, err error) error {
+	var lines []error
+	indent := ""
+	for line := range strings.SplitSeq(err.Error(), "\n") {
+		lines = append(lines, hint.Usagef("%s%s: %s", indent, path, line))
+		indent = "  "
+	}
+	return errors.Join(lines...)
 }
 
 // StopAttested reports whether the file attests that the old job has stopped.

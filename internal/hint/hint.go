@@ -7,17 +7,21 @@
 //	{run:plan --replace}   a step, written as the program's arguments
 //	{again}                the command or the call that has failed
 //	{set:flink.rest}       a setting, written as a field of migration.yaml or of workspace.Setup
+//	{the:plan}             something of this migration that only the program knows, such as a path
+//	{program}              the name under which the program was called, for its help
 //	{file}                 the place that holds the settings
 //	[[Go||program||chart]] wording that differs by reader; without the third part, the chart reads the second
 //
 // Only the format has references. Its arguments are never searched, so they may hold a user's text.
-// An argument that is a [Step], a [Text] or an error is worded for the same reader.
+// An argument that is a [Step], a [Field], a [File], a [Text] or an error is worded for the same reader.
 package hint
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
+	"net"
 )
 
 // A Kind classifies an error for its exit status. If an error has several kinds, the greatest counts.
@@ -143,6 +147,29 @@ func Next(err error, format string, args ...any) error {
 	return With(err, Hint{Next: Textf(format, args...)})
 }
 
+// Usually replaces the usual next step of err. Unlike with [Next], the step of a joined error of a greater kind still counts first.
+func Usually(err error, format string, args ...any) error {
+	return With(err, Hint{Kind: Of(err).Kind, Usual: Textf(format, args...)})
+}
+
+// Explain returns the step that describes a check.
+func Explain(check string) Text { return Textf("%s", Step{"explain", check}) }
+
+// MatchConfig is the next step if the connector has another config than the migration.
+const MatchConfig = "correct [[Config.ConnectorConfig||{the:file}||{file}]], or give the connector that config: use {run:widen} if a plan has started the connector; " +
+	"otherwise, while it is STOPPED, use {the:put-config}"
+
+// foreignAdvice returns the usual step after an error of the network or the file system.
+func foreignAdvice(err error) Text {
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
+		return Textf("check that address and the network, then run the same [[call||command]] again")
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		return Textf("check the permissions of [[the journal||state.dir]] and of the savepoint")
+	}
+	return Text{}
+}
+
 // Advice has the fields of advice.Advice, which documents them.
 type Advice struct {
 	Fix     string
@@ -155,6 +182,9 @@ type Advice struct {
 func (r Reader) Advice(err error) Advice {
 	h := Of(err)
 	next := h.Next.or(h.Usual)
+	if h.Kind == Failure {
+		next = next.or(foreignAdvice(err))
+	}
 	setting := cmp.Or(h.Fix.setting(), next.setting(), h.message.setting())
 	return Advice{Fix: r.Text(h.Fix), Next: r.Text(next), Command: next.Step(), Setting: r.setting(setting)}
 }

@@ -34,6 +34,7 @@ var goSteps = map[string]string{
 	"show":                           "Workspace.Plan",
 	"start":                          "Migration.Start",
 	"status":                         "Migration.Status",
+	"unlock":                         "lock.Kafka.Break",
 	"verify":                         "Migration.Verify",
 	"watch":                          "Migration.Watch",
 	"watch --acknowledge-duplicates": "Migration.AcknowledgeDuplicates",
@@ -42,9 +43,9 @@ var goSteps = map[string]string{
 	"widen":                          "Migration.Reconfigure",
 }
 
-// settings gives each setting's name in Go, in the program and in the chart. An empty or missing
+// settings gives each setting's name in Go, in the program, in the chart, and for a command without -f. An empty or missing
 // name is the key itself, so a field that has the same name everywhere needs no row.
-var settings = map[string][3]string{
+var settings = map[string][4]string{
 	// Fields of migration.yaml. The chart's values have the same names.
 	"boundary":              {"migration.WithDeliveryBounds"},
 	"connect.calm":          {"migration.WithRebalanceWindow"},
@@ -60,14 +61,24 @@ var settings = map[string][3]string{
 	"flink.resource":        {"migration.WithFlinkOperator"},
 	"flink.rest":            {"migration.WithFlink"},
 	"positions":             {"migration.WithPredecessor"},
-	"positions.cluster":     {"Snapshot.InCluster"},
+	"positions.cluster":     {"Snapshot.InCluster", 3: "--cluster"},
+	"positions.operator":    {"the selector of the source", 3: "--operator"},
+	"positions.pathMap":     {"flinkstate.WithPathMap", 3: "--path-map"},
 	"positions.group":       {"PlanRequest.Group"},
 	"positions.groupWindow": {"migration.WithGroupWindow"},
-	"positions.savepoint":   {"PlanRequest.Snapshot"},
+	"positions.savepoint":   {"PlanRequest.Snapshot", 3: "--savepoint"},
 	"rename":                {"Config.Rename"},
 	"state.dir":             {"Config.Journal"},
 	"topics":                {"Config.Topics"},
 	"window":                {"migration.WithObservationWindow"},
+
+	// The access to a worker.
+	"connect.caFile":   {"the TLS config of the client", "caFile" + nextToURLs, "connect.caFile", "--connect-ca-file"},
+	"connect.certFile": {"the TLS config of the client", "certFile and keyFile" + nextToURLs, "connect.certFile and connect.keyFile", "--connect-cert-file and --connect-key-file"},
+	"connect.user": {
+		"the options of connectrest.New", "user and passwordFile, or tokenFile" + nextToURLs, "connect.user and connect.passwordFile, or connect.tokenFile",
+		"--connect-user and --connect-password-file, or --connect-token-file",
+	},
 
 	// What init and the chart's first Job start from.
 	"Setup.Connect":                  {"", "--connect", "connect.urls"},
@@ -111,7 +122,30 @@ var settings = map[string][3]string{
 	"ACLSetup.Topics":                 {"", "--topics"},
 }
 
-func (r Reader) setting(key string) string { return cmp.Or(settings[key][r.Audience], key) }
+const nextToURLs = ", next to connect.urls or wherever the migration file names this worker"
+
+// facts gives the words for {the:KEY} if the reader does not know the migration.
+var facts = map[string]string{
+	"file":       "the migration file",
+	"plan":       "the plan",
+	"put-config": "connectrest.Client.ReplaceConfig",
+	"source":     "<SOURCE>",
+}
+
+func (r Reader) setting(key string) string {
+	names := settings[key]
+	if r.NoFile && names[3] != "" {
+		return names[3]
+	}
+	return cmp.Or(names[r.Audience], key)
+}
+
+func (r Reader) field(f Field) string {
+	if r.Audience == ForGo {
+		return string(f)
+	}
+	return cmp.Or(settings[string(f)][r.Audience], string(f))
+}
 
 // step returns the reader's name for a step. A step that Go does not have is named as a command.
 func (r Reader) step(s Step) string {
@@ -132,5 +166,5 @@ func (s Step) readsFile() bool {
 		return true
 	}
 	ownSavepoint := s[0] == "inspect" && len(s) > 1
-	return !ownSavepoint && !slices.Contains(s, "--help") && !slices.Contains([]string{"compare", "config", "explain", "init"}, s[0])
+	return !ownSavepoint && !slices.Contains(s, "--help") && !slices.Contains([]string{"audit", "compare", "config", "explain", "init"}, s[0])
 }

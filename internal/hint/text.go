@@ -39,8 +39,15 @@ type Step []string
 // String returns the step's name in Go.
 func (s Step) String() string { return Go.step(s) }
 
+// A Field is a setting under the name that its user has written: a field of migration.yaml or of
+// workspace.Setup. Unlike with {set:}, a Go caller reads it unchanged.
+type Field string
+
+// A File is the path of the migration file. A user of the chart has written the values file in its place.
+type File string
+
 var (
-	reference = regexp.MustCompile(`\{(run|set):([^{}]+)\}|\{again\}|\{file\}`)
+	reference = regexp.MustCompile(`\{(run|set|the):([^{}]+)\}|\{(again|file|program)\}`)
 	variants  = regexp.MustCompile(`(?s)\[\[.*?\|\|.*?\]\]`)
 	// stepOrVerb matches what may stand for a step in a format.
 	stepOrVerb = regexp.MustCompile(`\{run:([^{}]+)\}|\{again\}|%`)
@@ -81,6 +88,11 @@ func (t Text) setting() string {
 			return m[2]
 		}
 	}
+	for _, arg := range t.args {
+		if field, ok := arg.(Field); ok {
+			return string(field)
+		}
+	}
 	return ""
 }
 
@@ -97,10 +109,15 @@ const (
 // A Reader words texts for one audience. The zero Reader is [Go].
 type Reader struct {
 	Audience Audience
+	Name     string // the program's name
 	// Command returns the command line that runs a step. Go needs none.
 	Command func(Step) string
 	// Again is the command line that repeats what has failed. It may be empty.
 	Again string
+	// NoFile says that the command takes flags in place of a migration file.
+	NoFile bool
+	// Facts replaces entries of the table facts.
+	Facts map[string]string
 	// Word, if not nil, may word an error of another package, such as a list of findings.
 	Word func(error) (text string, done bool)
 }
@@ -110,7 +127,7 @@ var Go Reader
 
 // Program returns the reader for a user who calls the program by name, with file as -f. file may be empty.
 func Program(name, file string) Reader {
-	return Reader{Audience: ForProgram, Command: func(step Step) string {
+	return Reader{Audience: ForProgram, Name: name, Command: func(step Step) string {
 		if file != "" && step.readsFile() {
 			step = slices.Concat(Step{"-f", file}, step)
 		}
@@ -160,6 +177,10 @@ func (r Reader) name(ref string) string {
 		return r.step(strings.Fields(key))
 	case "set":
 		return r.setting(key)
+	case "the":
+		return cmp.Or(r.Facts[key], facts[key])
+	case "program":
+		return cmp.Or(r.Name, "flinkmm2")
 	case "again":
 		return cmp.Or(r.Again, r.choose("the same [[call||command]]"))
 	default:
@@ -174,6 +195,12 @@ func (r Reader) Text(t Text) string {
 		switch arg := arg.(type) {
 		case Step:
 			args[i] = r.step(arg)
+		case Field:
+			args[i] = r.field(arg)
+		case File:
+			if r.Audience == ForChart {
+				args[i] = r.name("file")
+			}
 		case Text:
 			args[i] = r.Text(arg)
 		case error:

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// Default is the program's name, in which its help and the library's remedies are written.
+	// Default is the program's usual name.
 	Default = "flinkmm2"
 	// Earlier is the name of the first release. Stored files still record it as their tool.
 	Earlier = "runbook"
@@ -40,8 +40,3 @@ func Shown(tool string) string {
 	}
 	return tool
 }
-
-// In replaces the program's name with [Name] in the commands that a help text or message shows.
-// The text
-// must hold nothing that a user or a cluster has chosen.
-func In(text string) string { return strings.ReplaceAll(text, Default+" ", Name+" ") }

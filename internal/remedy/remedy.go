@@ -103,6 +103,18 @@ const retryRemedy = `The transactions could not be read, so do not change them o
 	`If a broker or a coordinator is unavailable, wait for it or restore it. ` +
 	"If access is denied, grant the ACLs that `{run:acls}` lists. Then run the step again."
 
+// WithCommands gives another command line to each step in a stored text, which has the form that
+// [Program] writes. It returns the text unchanged if command is nil.
+func WithCommands(text string, command func(hint.Step) string) string {
+	parts := strings.Split(text, "`")
+	for i, part := range parts {
+		if args, isStep := strings.CutPrefix(part, Program.Command(nil)+" "); isStep && command != nil {
+			parts[i] = command(strings.Fields(args))
+		}
+	}
+	return strings.Join(parts, "`")
+}
+
 // commands returns the distinct commands between backticks in a remedy.
 func commands(text string) []string {
 	out := []string{}

@@ -87,7 +87,7 @@ func (q GroupQuery) Compare(ctx context.Context, client *kgo.Client, source flin
 func SourceForGroup(snapshot *flinkstate.Snapshot, operator string) (flinkstate.Source, error) {
 	source, err := snapshot.Source(operator)
 	if all := clustersOf(source); err == nil && len(all) > 1 {
-		err = hint.Usagef("source %s reads %d clusters (%s), but a group belongs to one: choose it with --cluster, or with positions.cluster in the migration file", source.OperatorID, len(all), strings.Join(all, ", "))
+		err = hint.Usagef("source %s reads %d clusters (%s), but a group belongs to one: choose it with --cluster, or with positions.cluster in {file}", source.OperatorID, len(all), strings.Join(all, ", "))
 	}
 	return source, err
 }

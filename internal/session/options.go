@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -23,6 +24,8 @@ type Options struct {
 	Tool           offsetmap.Tool // see Program
 	StepsWith      []migration.Option
 	OpenKubernetes kube.Opener // nil if the program has no client for Kubernetes
+	// Command, if not nil, gives the command line of a step where the program cannot be run directly.
+	Command func(hint.Step) string
 
 	SourceKafka, TargetKafka []kgo.Opt // see ExtendClusters
 }

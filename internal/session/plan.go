@@ -88,20 +88,12 @@ func (s *Session) unchangedPlan(ctx context.Context, path string, request migrat
 // try to apply the plan.
 func ReasonsOf(err error) error {
 	if refused, ok := errors.AsType[*migration.RefusedError](err); ok {
-		return reasonsError{refused}
+		reasons := *refused
+		reasons.Act = ""
+		return &reasons
 	}
 	return err
 }
-
-// A reasonsError is a refusal whose text does not name the refused operation.
-type reasonsError struct{ refused *migration.RefusedError }
-
-func (e reasonsError) Error() string {
-	_, reasons, _ := strings.Cut(e.refused.Error(), ": ")
-	return reasons
-}
-
-func (e reasonsError) Unwrap() error { return e.refused }
 
 // FindBackup reads the backup with the digest. Its error lists the backups that exist.
 func (s *Session) FindBackup(digest string) (*migration.OffsetsBackup, error) {

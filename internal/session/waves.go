@@ -64,7 +64,7 @@ func (s *Session) ResumeWave(ctx context.Context, approval migration.Approval) (
 		}
 		return s.Steps.ResumeWave(ctx, plan, approval, o)
 	}
-	return nil, hint.Blockedf("no plan in %s or in the migration file's earlier section has the digest %s", s.Dir, approval.Digest)
+	return nil, hint.Blockedf("no plan in %s or in the earlier section of {file} has the digest %s", s.Dir, approval.Digest)
 }
 
 // plans reads every plan in the state directory and under earlier, keyed by file.

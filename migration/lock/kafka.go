@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 )
 
 // Kafka is a [Locker] for all processes that can reach the target cluster. It uses a
@@ -97,7 +98,8 @@ func (h *heldKafka) acquire(ctx context.Context) (producerEpoch, error) {
 		return before, err
 	}
 	locked := func(holder string) error {
-		return &LockedError{Lock: fmt.Sprintf("transactional id %s on the target", h.id), Holder: holder}
+		err := &LockedError{Lock: fmt.Sprintf("transactional id %s on the target", h.id), Holder: holder}
+		return hint.Usually(err, "{again}, after the lock holder has finished; if it was killed, first run {run:unlock}")
 	}
 	if before.held() {
 		return before, locked(fmt.Sprintf("another process (%s), which may have been killed: unlock only if no process is working on the connector", before))

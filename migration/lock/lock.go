@@ -3,20 +3,20 @@ package lock
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 var (
 	// ErrLocked is returned when another process holds the lock.
-	ErrLocked = errors.New("locked")
+	ErrLocked = hint.Sentinel(hint.Drift, "locked", "{again}, after the lock holder has finished")
 	// ErrLost is returned when the caller no longer holds a lock that it acquired. No further
 	// requests are sent.
-	ErrLost = errors.New("the lock was lost")
+	ErrLost = hint.Sentinel(hint.Drift, "the lock was lost", "")
 )
 
 // A Locker gives one operator at a time exclusive use of a connector, among the operators

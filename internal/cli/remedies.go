@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/cli/term"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// names returns the names from the migration file and its plan, if the file was read.
+func (a *app) names() preflight.Names {
+	if a.read == nil {
+		return preflight.Names{Program: program.Name}
+	}
+	if a.topics == nil {
+		if plan, err := session.ReadPlan(a.read.State.Dir); err == nil { // otherwise use the migration file's names
+			a.topics = map[string]string{}
+			for _, r := range plan.Body.Rows {
+				a.topics[r.Topic] = r.TargetTopic
+			}
+		}
+	}
+	return a.read.Names(a.topics)
+}
+
+// remedyReader is like reader, but leaves the file as a placeholder if there is none.
+func (a *app) remedyReader() hint.Reader {
+	if a.chart != nil {
+		return a.reader()
+	}
+	return remedy.Program
+}
+
+// remedies returns the fixes of all findings that are not merely informational.
+func (a *app) remedies(findings []offsetmap.Finding) []remedy.Remedy {
+	serious := slices.DeleteFunc(slices.Clone(findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
+	return remedy.Names[preflight.Brokers](a.names()).Filler().For(serious, a.remedyReader())
+}
+
+// mostRemedies limits the fixes that a table shows for one check, since each topic or
+// partition may have its own. Fixes without a command differ only in the scope to waive.
+func mostRemedies(r remedy.Remedy) int {
+	if len(r.Commands) == 0 {
+		return 1
+	}
+	return 3
+}
+
+// remediesTable prints the fixes in the order of the findings.
+func remediesTable(w io.Writer, all []remedy.Remedy) {
+	if len(all) == 0 {
+		return
+	}
+	fmt.Fprintln(w)
+	tables.Line(w, "CHECK", "ABOUT", "FIX")
+	told := map[string]int{}
+	for _, r := range all {
+		if told[r.Check]++; told[r.Check] <= tables.Limit(w, mostRemedies(r)) {
+			scopes := make([]string, len(r.Scopes))
+			for i, scope := range r.Scopes {
+				scopes[i] = cmp.Or(scope, "-")
+			}
+			tables.Line(w, r.Check, english.List(scopes, 3), r.Text)
+		}
+	}
+	for _, r := range all {
+		if more := told[r.Check] - tables.Limit(w, mostRemedies(r)); more > 0 {
+			fmt.Fprintf(w, "and %d more similar fixes for %s: -o json lists all\n", more, r.Check)
+			told[r.Check] = 0
+		}
+	}
+}
+
+// printWaivers prints the YAML that waives an error's findings. Checks outside the catalog are
+// left out, because their commands may take waivers as flags.
+func (a *app) printWaivers(w io.Writer, err error) {
+	findings := slices.DeleteFunc(slices.Clone(blocking(err)), func(f offsetmap.Finding) bool {
+		_, known := preflight.Explain(f.Check)
+		return !known
+	})
+	if a.read == nil || len(findings) == 0 {
+		return
+	}
+	items := preflight.Waivers(findings, a.names())
+	if len(items) == 0 {
+		return
+	}
+	if more := len(items) - tables.MostOfACheck; more > 0 && !a.wide {
+		items = append(items[:tables.MostOfACheck], fmt.Sprintf("# and %d more: -o wide lists all", more))
+	}
+	const how = `to waive a finding instead of fixing it, add its line to {file} and fill in "by" and "reason":` + "\naccept:\n  %s"
+	term.Tell(w, a.reader().Sprintf(how, strings.Join(items, "\n  ")))
+}

@@ -1,0 +1,36 @@
+package offsetmap
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+)
+
+// nextSteps gives the next step after a blocking finding, by check. The first row that applies counts.
+var nextSteps = []struct{ check, next string }{
+	{checkid.ConnectorTopicsWidened, "{run:widen}"},
+	{checkid.ConnectorAbsent, "{run:create}"},
+	{checkid.ConnectorOtherConfig, hint.MatchConfig},
+	{checkid.JournalStarted, "{run:status}: this plan was already started"},
+}
+
+// Unwrap returns an error that carries the exit status and the advice. See package advice.
+func (e *BlockedError) Unwrap() error {
+	return hint.With(errBlocked, hint.Hint{Kind: hint.Finding, Usual: e.next()})
+}
+
+var errBlocked = errors.New("a finding blocks")
+
+func (e *BlockedError) next() hint.Text {
+	for _, row := range nextSteps {
+		if slices.ContainsFunc(e.Findings, func(f Finding) bool { return f.Check == row.check }) {
+			return hint.Textf(row.next)
+		}
+	}
+	if len(e.Findings) > 0 && e.Remedies[e.Findings[0].Check] != "" { // a built-in check
+		return hint.Explain(e.Findings[0].Check)
+	}
+	return hint.Textf("{again}, after you fix the findings")
+}
