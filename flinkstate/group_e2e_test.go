@@ -22,7 +22,7 @@ import (
 // These tests use real brokers, because group descriptions differ by release and an embedded
 // broker describes every group as classic.
 func TestGroupsOfRealBrokers(t *testing.T) {
-	for _, version := range []string{lab.Newest3, lab.DefaultVersion} {
+	for _, version := range lab.Matrix(lab.DefaultVersion, lab.Newest3) {
 		t.Run(version, func(t *testing.T) {
 			l := lab.Start(t, lab.Options{BrokersOnly: true, Version: version, Source: lab.Properties{"group.coordinator.rebalance.protocols": protocols(version)}})
 			s := newSource(t, l.Source.Bootstrap)

@@ -1,6 +1,6 @@
 name: race
 
-# .ci/run has the race detector on the libraries only.
+# .ci/run has the race detector only on the slow and e2e tests of the libraries, and runs most tests on one version.
 on:
   schedule: [{cron: "41 2 * * *"}]
   workflow_dispatch:
@@ -24,3 +24,4 @@ jobs:
       - run: .ci/kubernetes-tools.sh
       - run: sudo apt-get install -y prometheus # for promtool; the runner has Chromium
       - run: make race
+        env: {FLINKMM2_MATRIX: "1"}

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	conformanceVersions = flag.String("conformance.versions", lab.Newest3+","+lab.DefaultVersion, "Kafka versions of the workers of the conformance suite, by commas")
+	conformanceVersions = flag.String("conformance.versions", strings.Join(lab.Matrix(lab.DefaultVersion, lab.Newest3), ","), "Kafka versions of the workers of the conformance suite, by commas")
 	conformanceTable    = flag.String("conformance.table", "", "write the table of cases and versions into this `file` of Markdown")
 	conformanceAtOnce   = flag.Int("conformance.at-once", 2, "how many versions run at a time")
 )

@@ -22,11 +22,11 @@ import (
 
 const monitoring = "../../../examples/monitoring"
 
-// metrics compares the metrics of workers of two releases with examples/monitoring/connect-metrics.txt, and
+// metrics compares the metrics of workers with examples/monitoring/connect-metrics.txt, and
 // runs the queries of the dashboard and the rules on a Prometheus that has scraped the workers.
 func metrics(t *testing.T, s *containers.Environment) {
 	lab.Require(t, lab.Promtool)
-	for _, version := range []string{lab.DefaultVersion, "3.9.2"} {
+	for _, version := range lab.Matrix(lab.DefaultVersion, lab.Newest3) {
 		images := containers.Build(t, version) // before any time limit starts
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()

@@ -8,7 +8,7 @@
 //
 // # Stages and versions
 //
-// TestEmbedded runs all scenarios. TestJVM runs them on Kafka 3.9.2 and 4.3.1, with brokers and
+// TestEmbedded runs all scenarios. TestJVM runs them on Kafka 4.3.1 (see lab.Matrix), with brokers and
 // workers of the same version. Flags select any other version that the lab can start, the seed
 // that decides when workers are killed, and the number of kills:
 //

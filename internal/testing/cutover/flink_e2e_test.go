@@ -20,11 +20,12 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-var flinkVersions = flag.String("cutover.flink", strings.Join(flinklab.Versions(), ","), "releases of Flink that savepoints are restored on, with commas between")
+var flinkVersions = flag.String("cutover.flink", strings.Join(lab.Matrix(flinklab.Flink1, flinklab.Flink2), ","), "releases of Flink that savepoints are restored on, with commas between")
 
 // TestFlink carries the progress of real Flink jobs over to a real worker.
 // Every record has an id, and the ids on the target say what became of it.

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -21,7 +22,7 @@ import (
 func TestFlinkFromStartingOffsets(t *testing.T) {
 	flinklab.Require(t)
 	stage := jvms(t, jvm.Get(t))
-	runAllVersions(t, flinklab.Versions(), func(t *testing.T, version string) {
+	runAllVersions(t, lab.Matrix(flinklab.Flink2, flinklab.Flink1), func(t *testing.T, version string) {
 		ctx := t.Context()
 		env := newTestEnv(t, stage)
 		orders := env.topic("orders")
@@ -55,7 +56,7 @@ func TestFlinkFromStartingOffsets(t *testing.T) {
 func TestFlinkFromTableOptions(t *testing.T) {
 	flinklab.Require(t)
 	stage := jvms(t, jvm.Get(t))
-	runAllVersions(t, flinklab.TableVersions(), func(t *testing.T, version string) {
+	runAllVersions(t, lab.Matrix(flinklab.Flink1Tables, flinklab.Flink2), func(t *testing.T, version string) {
 		ctx := t.Context()
 		env := newTestEnv(t, stage)
 		const all = 100

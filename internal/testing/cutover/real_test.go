@@ -23,7 +23,7 @@ import (
 // jvmVersions are the Kafka releases of brokers and workers:
 //
 //	go test -tags e2e ./internal/testing/cutover -run TestJVM -cutover.versions 3.7.2,4.3.1
-var jvmVersions = flag.String("cutover.versions", lab.Newest3+","+lab.DefaultVersion, "comma-separated Kafka versions that TestJVM runs on")
+var jvmVersions = flag.String("cutover.versions", strings.Join(lab.Matrix(lab.DefaultVersion, lab.Newest3), ","), "comma-separated Kafka versions that TestJVM runs on")
 
 var figuresFile = flag.String("cutover.figures", "", "file that TestJVM appends its tables to")
 

@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
 func TestOrdinaryJobsCopyAndStopByREST(t *testing.T) {
@@ -24,7 +26,7 @@ func TestOrdinaryJobsCopyAndStopByREST(t *testing.T) {
 		SQLJSON:   {`{"id":1,"name":"drop","amount":1.5}`, `{"id":2,"name":"keep","amount":2.5}`},
 		Transform: {strings.ToUpper(dropped), strings.ToUpper(kept)},
 	}
-	for _, version := range TableVersions() {
+	for _, version := range lab.Matrix(Flink1Tables, Flink2) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			topics := []string{"in", "application"}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -31,7 +32,7 @@ func brokers(t *testing.T) *kfake.Cluster {
 func TestEvidenceOfARealJob(t *testing.T) {
 	t.Parallel()
 	Require(t)
-	for _, version := range Versions() {
+	for _, version := range lab.Matrix(Flink2, Flink1) {
 		t.Run(version, func(t *testing.T) {
 			// Most of the time goes into starting JVMs and waiting for caches.
 			t.Parallel()
