@@ -41,6 +41,7 @@ type assessedJob struct {
 
 	client *flinkrest.Client
 	job    flinkrest.JobSummary
+	err    error // for Error
 }
 
 func (a *app) assessCommand() *cobra.Command {
@@ -110,15 +111,18 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 	if len(f.urls) > 0 {
 		a.ignoreExportedFile()
 	}
-	typedBrokers := len(f.file.Source.Bootstrap)+len(f.file.Target.Bootstrap) > 0 || f.file.Source.Properties+f.file.Target.Properties != ""
+	flink, source, target := f.file.Flink, f.file.Source, f.file.Target
+	typedBrokers := len(source.Bootstrap)+len(target.Bootstrap) > 0 || source.Properties+target.Properties != ""
+	typedAnything := len(f.urls)+len(f.rename) > 0 || typedBrokers || flink.Job != "" || flink.Access != config.Access{}
+	canRename := flink.Job != "" && typedBrokers
 	switch {
-	case a.file != "" && (len(f.urls) > 0 || typedBrokers || len(f.rename) > 0 || f.file.Flink.Job != "" || f.file.Flink.Access != config.Access{}):
+	case a.file != "" && typedAnything:
 		return hint.Usagef("-f names the job and the clusters: leave out either -f or the other flags")
 	case a.file != "":
 		return a.assessFile(ctx)
 	case len(f.urls) == 0:
 		return hint.Usagef("--flink: missing: the URL of a JobManager, such as http://jobmanager:8081; or give a migration file with -f")
-	case len(f.rename) > 0 && (f.file.Flink.Job == "" || !typedBrokers):
+	case len(f.rename) > 0 && !canRename:
 		return hint.Usagef("--rename needs --job and the brokers of both clusters")
 	}
 	var req assess.Request
@@ -137,22 +141,22 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 			return err
 		}
 	}
-	var jobs []*assessedJob
+	var clusters []*flinkrest.Client
 	for _, url := range f.urls {
-		client, err := a.options().FlinkClient(f.file.Flink.Access, url)
+		client, err := a.options().FlinkClient(flink.Access, url)
 		if err != nil {
 			return hint.Usagef("--flink: %w", err)
 		}
 		defer client.CloseIdleConnections()
-		if !slices.ContainsFunc(jobs, func(j *assessedJob) bool { return j.Flink == client.String() }) {
-			jobs = append(jobs, &assessedJob{Flink: client.String(), client: client})
+		if !slices.ContainsFunc(clusters, func(c *flinkrest.Client) bool { return c.String() == client.String() }) {
+			clusters = append(clusters, client)
 		}
 	}
-	if f.file.Flink.Job == "" {
-		return a.assessAll(ctx, jobs, req)
+	if flink.Job == "" {
+		return a.assessAll(ctx, listJobs(ctx, clusters), req)
 	}
-	req.Job = session.JobNamed(f.file.Flink.Job)
-	if req.Flink, err = clusterOfJob(ctx, jobs, req.Job); err != nil {
+	req.Job = session.JobNamed(flink.Job)
+	if req.Flink, err = clusterOfJob(ctx, clusters, req.Job); err != nil {
 		return err
 	}
 	result, err := assess.Job(ctx, req)
@@ -212,7 +216,8 @@ func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result
 	if err != nil {
 		return err
 	}
-	request.Running, request.Assessment = true, result
+	request.Running = true
+	request.Assessment = result
 	found, err := s.ForeseeUnattested(ctx, request)
 	if err != nil {
 		return err
@@ -243,54 +248,55 @@ func assessFailure(err error) error {
 	return err
 }
 
-// clusterOfJob returns the one Flink cluster that runs the job. If none does, it returns the first.
-func clusterOfJob(ctx context.Context, clusters []*assessedJob, job flinkrest.Job) (*flinkrest.Client, error) {
-	found := clusters[:1]
-	if len(clusters) > 1 {
-		found = nil
-		for _, c := range clusters {
-			jobs, err := c.client.Jobs(ctx)
-			if err != nil {
-				return nil, err
-			}
-			if slices.ContainsFunc(jobs, func(j flinkrest.JobSummary) bool {
-				return !j.State.Ended() && (j.ID == job.ID || job.ID == "" && j.Name == job.Name)
-			}) {
-				found = append(found, c)
-			}
-		}
-	}
-	if len(found) > 1 {
-		return nil, hint.Usagef("job %s runs at both %s and %s: give only one --flink", job, found[0].Flink, found[1].Flink)
-	}
-	return append(found, clusters[0])[0].client, nil
-}
-
-// assessAll prints a row for each job that has not ended, and for each cluster that fails.
-func (a *app) assessAll(ctx context.Context, clusters []*assessedJob, req assess.Request) error {
+// listJobs returns a row for each job that has not ended, and for each cluster that fails.
+func listJobs(ctx context.Context, clusters []*flinkrest.Client) []*assessedJob {
 	rows := []*assessedJob{}
 	for _, c := range clusters {
-		jobs, err := c.client.Jobs(ctx)
+		jobs, err := c.Jobs(ctx)
 		if err != nil {
-			rows = append(rows, &assessedJob{Flink: c.Flink, Error: err.Error()})
+			rows = append(rows, &assessedJob{Flink: c.String(), err: err})
 		}
 		slices.SortStableFunc(jobs, func(x, y flinkrest.JobSummary) int { return cmp.Compare(x.Name, y.Name) })
 		for _, job := range jobs {
 			if !job.State.Ended() {
-				rows = append(rows, &assessedJob{Flink: c.Flink, client: c.client, job: job})
+				rows = append(rows, &assessedJob{Flink: c.String(), client: c, job: job})
 			}
 		}
 	}
-	parallel.Each(len(rows), 4, func(i int) {
-		row := rows[i]
-		if row.client == nil {
-			return
+	return rows
+}
+
+// clusterOfJob returns the one Flink cluster that runs the job, which has an id or a name. If none does,
+// it returns the first.
+func clusterOfJob(ctx context.Context, clusters []*flinkrest.Client, job flinkrest.Job) (found *flinkrest.Client, _ error) {
+	if len(clusters) == 1 {
+		return clusters[0], nil
+	}
+	for _, row := range listJobs(ctx, clusters) {
+		isJob := job == flinkrest.Job{ID: row.job.ID} || job == flinkrest.Job{Name: row.job.Name}
+		switch {
+		case row.err != nil:
+			return nil, row.err
+		case isJob && found != nil && found != row.client:
+			return nil, hint.Usagef("job %s runs at both %s and %s: give only one --flink", job, found, row.Flink)
+		case isJob:
+			found = row.client
 		}
-		one := req
-		one.Flink, one.Job = row.client, flinkrest.Job{ID: row.job.ID, Name: row.job.Name}
-		var err error
-		if row.Result, err = assess.Job(ctx, one); err != nil {
-			row.Error = err.Error()
+	}
+	return cmp.Or(found, clusters[0]), nil
+}
+
+// assessAll assesses the jobs, and prints their rows.
+func (a *app) assessAll(ctx context.Context, rows []*assessedJob, req assess.Request) error {
+	parallel.Each(len(rows), 4, func(i int) {
+		row, one := rows[i], req
+		if row.err == nil {
+			one.Flink = row.client
+			one.Job = flinkrest.Job{ID: row.job.ID, Name: row.job.Name}
+			row.Result, row.err = assess.Job(ctx, one)
+		}
+		if row.err != nil {
+			row.Error = row.err.Error()
 		}
 	})
 	if err := ctx.Err(); err != nil {
