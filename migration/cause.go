@@ -13,11 +13,15 @@ import (
 func (w *watcher) findCauses(ctx context.Context, r proof.Report) []string {
 	differs := func(p proof.PartitionReport) bool {
 		c := p.Counts
-		return c.Faults() > 0 || p.Outcome == proof.PartitionWithoutRecords || c.Pending > 0 && c.Foreign+c.Older+c.Undecided > 0
+		mayBeChanged := c.Pending > 0 && c.Foreign+c.Older+c.Undecided > 0 // the target has other records in place of the pending ones
+		return c.Faults() > 0 || p.Outcome == proof.PartitionWithoutRecords || mayBeChanged
 	}
 	if !slices.ContainsFunc(r.Partitions, differs) {
 		return nil
 	}
-	f := cause.Finder{Source: w.m.cfg.Source.Options, Target: w.m.cfg.Target.Options, Isolation: w.plan.Body.Isolation, Planned: true, BytesPerSecond: w.bytesPerSecond}
+	f := cause.Finder{
+		Source: w.m.cfg.Source.Options, Target: w.m.cfg.Target.Options,
+		Isolation: w.plan.Body.Isolation, Planned: true, BytesPerSecond: w.bytesPerSecond,
+	}
 	return cause.Describe(f.Find(ctx, r.Partitions))
 }

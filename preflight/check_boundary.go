@@ -104,15 +104,15 @@ func mayBeCompacted(settings offsetmap.Fact[map[string]Settings]) func(string) b
 	}
 }
 
-// delivery holds the search results for one partition.
-type delivery struct {
+// partitionDelivery holds the search results for one partition.
+type partitionDelivery struct {
 	offsetmap.TopicPartition
 	Delivery
 }
 
 // boundary wraps a check of the search results. If a fact that the search needs is
 // missing, the check is skipped, and the check for that fact blocks without a waiver.
-func boundary(judge func(*Case, []delivery, *Reporter)) func(*Case, *Reporter) {
+func boundary(judge func(*Case, []partitionDelivery, *Reporter)) func(*Case, *Reporter) {
 	return needsSurroundings(func(c *Case, s *Surroundings, r *Reporter) {
 		_, source := c.Facts.Source.Get()
 		_, target := c.Facts.Target.Get()
@@ -123,16 +123,16 @@ func boundary(judge func(*Case, []delivery, *Reporter)) func(*Case, *Reporter) {
 			return
 		}
 		found, _ := s.Delivery.Get()
-		var all []delivery
+		var all []partitionDelivery
 		for _, tp := range slices.SortedFunc(maps.Keys(found), offsetmap.TopicPartition.Compare) {
-			all = append(all, delivery{tp, found[tp]})
+			all = append(all, partitionDelivery{tp, found[tp]})
 		}
 		judge(c, all, r)
 	})
 }
 
 // perTopic merges the sorted results into one for each topic, for the fields that describe a whole topic.
-func perTopic(all []delivery) (topics []delivery) {
+func perTopic(all []partitionDelivery) (topics []partitionDelivery) {
 	for i, d := range all {
 		if i == 0 || d.Topic != all[i-1].Topic {
 			d.Moved = slices.Clone(d.Moved)
@@ -150,7 +150,7 @@ func perTopic(all []delivery) (topics []delivery) {
 	return topics
 }
 
-func deliveredEvidence(_ *Case, all []delivery, r *Reporter) {
+func deliveredEvidence(_ *Case, all []partitionDelivery, r *Reporter) {
 	for _, d := range perTopic(all) {
 		r.Saw(d.Topic, "read %s (%s) around the cutover offset from the source and the target",
 			english.Count(d.ReadRecords, "record"), english.Count(d.ReadBytes, "byte"))
@@ -169,7 +169,7 @@ func deliveredEvidence(_ *Case, all []delivery, r *Reporter) {
 	}
 }
 
-func notDelivered(_ *Case, all []delivery, r *Reporter) {
+func notDelivered(_ *Case, all []partitionDelivery, r *Reporter) {
 	for _, d := range all {
 		if d.Outcome != NotDelivered {
 			continue
@@ -183,9 +183,9 @@ func notDelivered(_ *Case, all []delivery, r *Reporter) {
 	}
 }
 
-func withCount(d delivery, n int64) string { return fmt.Sprintf("%s:%d", d.TopicPartition, n) }
+func withCount(d partitionDelivery, n int64) string { return fmt.Sprintf("%s:%d", d.TopicPartition, n) }
 
-func deliveredBeyond(c *Case, all []delivery, r *Reporter) {
+func deliveredBeyond(c *Case, all []partitionDelivery, r *Reporter) {
 	var sum int64
 	for _, d := range all {
 		sum += d.Beyond
@@ -215,7 +215,7 @@ func deliveredBeyond(c *Case, all []delivery, r *Reporter) {
 	}
 }
 
-func unproven(c *Case, all []delivery, r *Reporter) {
+func unproven(c *Case, all []partitionDelivery, r *Reporter) {
 	search := c.Facts.Surroundings.Delivery
 	found, known := search.Get()
 	if !known {
@@ -239,8 +239,8 @@ func unproven(c *Case, all []delivery, r *Reporter) {
 }
 
 // blockOutcome returns a check that reports each partition with the outcome.
-func blockOutcome(outcome DeliveryOutcome) func(*Case, []delivery, *Reporter) {
-	return func(_ *Case, all []delivery, r *Reporter) {
+func blockOutcome(outcome DeliveryOutcome) func(*Case, []partitionDelivery, *Reporter) {
+	return func(_ *Case, all []partitionDelivery, r *Reporter) {
 		for _, d := range all {
 			if d.Outcome == outcome {
 				r.Block(d.String(), "%s", d.Reason)
@@ -249,7 +249,7 @@ func blockOutcome(outcome DeliveryOutcome) func(*Case, []delivery, *Reporter) {
 	}
 }
 
-func reencoded(_ *Case, all []delivery, r *Reporter) {
+func reencoded(_ *Case, all []partitionDelivery, r *Reporter) {
 	for _, d := range perTopic(all) {
 		if d.Reencoded {
 			r.Warn(d.Topic, "the Flink job re-encodes the values of %s: its copies are equal as JSON, but not as bytes; "+
@@ -258,7 +258,7 @@ func reencoded(_ *Case, all []delivery, r *Reporter) {
 	}
 }
 
-func notPreserved(_ *Case, all []delivery, r *Reporter) {
+func notPreserved(_ *Case, all []partitionDelivery, r *Reporter) {
 	for _, d := range perTopic(all) {
 		if len(d.NotCarried) > 0 {
 			r.Warn(d.Topic, "the Flink job's copies of %s do not preserve the original %s; MirrorMaker 2's copies will",
@@ -267,7 +267,7 @@ func notPreserved(_ *Case, all []delivery, r *Reporter) {
 	}
 }
 
-func keyOrder(_ *Case, all []delivery, r *Reporter) {
+func keyOrder(_ *Case, all []partitionDelivery, r *Reporter) {
 	for _, d := range perTopic(all) {
 		r.Saw(d.Topic, "%s with a key", english.Count(d.Keyed, "record"))
 		if keys := sortedUnique(d.Moved); len(keys) > 0 {

@@ -3,7 +3,7 @@ package preflight
 import (
 	"context"
 
-	search "github.com/flinkmm2/flinkmm2/internal/delivery"
+	"github.com/flinkmm2/flinkmm2/internal/delivery"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -31,7 +31,7 @@ type DeliveryReader interface {
 //   - Sample, optional: a function that receives each [DeliverySample], from one goroutine.
 //   - Running: the job is still copying. The reader then includes the target's uncommitted records,
 //     and neither looks at nor counts records from C onward.
-type DeliveryRequest = search.Request
+type DeliveryRequest = delivery.Request
 
 // A DeliverySample is a source record that was searched for on the target, with its contents. Only
 // the Sample callback receives it. No report, plan or journal contains it. It has these fields:
@@ -40,20 +40,20 @@ type DeliveryRequest = search.Request
 //   - Target: the record's [SampleState].
 //   - Key and Value: nil if the record has none, and truncated to [MostSampleBytes]. KeySize and
 //     ValueSize are their full sizes.
-type DeliverySample = search.Sample
+type DeliverySample = delivery.Sample
 
 // MostSampleBytes is the maximum length of the key and of the value in a [DeliverySample].
-const MostSampleBytes = search.MostSampleBytes
+const MostSampleBytes = delivery.MostSampleBytes
 
 // SampleState is a string that says whether a copy of a sample is on the target.
-type SampleState = search.SampleState
+type SampleState = delivery.SampleState
 
 // The sample states. Identical records are counted, but cannot be told apart.
 const (
-	SampleThere    = search.SampleThere
-	SampleNotThere = search.SampleNotThere
-	SampleNotRead  = search.SampleNotRead // not found, but the target was read only in part
-	SampleUnclear  = search.SampleUnclear // the copy may belong to an identical record
+	SampleThere    = delivery.SampleThere
+	SampleNotThere = delivery.SampleNotThere
+	SampleNotRead  = delivery.SampleNotRead // not found, but the target was read only in part
+	SampleUnclear  = delivery.SampleUnclear // the copy may belong to an identical record
 )
 
 // DeliveryBounds limits the search of a [DeliveryReader]. A zero field selects its default.
@@ -65,27 +65,27 @@ const (
 //     4 MiB for each partition, but at least 100,000 records and 256 MiB.
 //   - Within (time.Duration) limits the duration of the whole search. The default is 200 ms for each
 //     partition, but at least five minutes.
-type DeliveryBounds = search.Bounds
+type DeliveryBounds = delivery.Bounds
 
 // A DeliveryOutcome is a string that says whether the old job delivered a partition's records to the target.
-type DeliveryOutcome = search.Outcome
+type DeliveryOutcome = delivery.Outcome
 
 // The outcomes.
 const (
 	// Delivered: the last records before C are on the target.
-	Delivered = search.Delivered
+	Delivered = delivery.Delivered
 	// NothingBefore: there is no record before C that the Flink job could have delivered.
-	NothingBefore = search.NothingBefore
+	NothingBefore = delivery.NothingBefore
 	// NotDelivered: a record before C is not on the target, although the target was read
 	// completely from that record's timestamp onward.
-	NotDelivered = search.NotDelivered
+	NotDelivered = delivery.NotDelivered
 	// ContentChanged: for most of the missing records, the target has a record with the
 	// same key and timestamp but a different value.
-	ContentChanged = search.ContentChanged
+	ContentChanged = delivery.ContentChanged
 	// CannotTell: the records give no evidence, and reading more would not help.
-	CannotTell = search.CannotTell
+	CannotTell = delivery.CannotTell
 	// Unproven: not enough could be read.
-	Unproven = search.Unproven
+	Unproven = delivery.Unproven
 )
 
 // A Delivery says which source records of one partition were found on the target. It has these fields:
@@ -101,4 +101,4 @@ const (
 //   - Keyed: the number of found records that have a key. Moved lists the keys whose copies are in a
 //     different target partition than MirrorMaker 2 will use, hashed with a secret that is generated for each run.
 //   - ReadRecords and ReadBytes: how much of the partition's topic was read, from both clusters together.
-type Delivery = search.Result
+type Delivery = delivery.Result

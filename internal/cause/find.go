@@ -77,7 +77,11 @@ func (f Finder) Find(ctx context.Context, partitions []proof.PartitionReport) []
 
 // isSuspect reports whether records may explain a partition's outcome. They do not explain a failed read.
 func isSuspect(p proof.PartitionReport) bool {
-	return !slices.Contains([]proof.PartitionOutcome{proof.PartitionProven, proof.PartitionNothingToCopy, proof.PartitionUnread, proof.PartitionWaiting}, p.Outcome)
+	switch p.Outcome {
+	case proof.PartitionProven, proof.PartitionNothingToCopy, proof.PartitionUnread, proof.PartitionWaiting:
+		return false
+	}
+	return true
 }
 
 // dropIgnored removes the parts of a record that the comparison has ignored.

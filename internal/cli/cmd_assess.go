@@ -347,7 +347,8 @@ func jobsTable(w io.Writer, rows []*assessedJob) {
 		if i := slices.IndexFunc(row.Reasons, func(r assess.Reason) bool { return r.Verdict == row.Verdict }); i >= 0 {
 			reason = row.Reasons[i].Text
 		}
-		tables.WideLine(w, []any{row.Flink, named(row.JobName), tables.Dash(english.Few(topics)), tables.Dash(strings.Join(effects, ", ")), row.Verdict}, row.JobID, reason)
+		tables.WideLine(w, []any{row.Flink, named(row.JobName), tables.Dash(english.Few(topics)), tables.Dash(strings.Join(effects, ", ")), row.Verdict},
+			row.JobID, reason)
 	}
 }
 
@@ -405,7 +406,8 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 		tables.Line(w, "SOURCE TOPIC", "PARTITIONS", "TARGET TOPIC", "PARTITIONS", "COMPARED", "THE JOB")
 	}
 	for _, t := range r.Topics {
-		tables.Line(w, t.Source, tables.Dash(t.SourcePartitions), tables.Dash(t.Target), tables.Dash(t.TargetPartitions), t.Compared, tables.Dash(strings.Join(t.Effects(), ", ")))
+		tables.Line(w, t.Source, tables.Dash(t.SourcePartitions), tables.Dash(t.Target), tables.Dash(t.TargetPartitions),
+			t.Compared, tables.Dash(strings.Join(t.Effects(), ", ")))
 		for _, change := range t.Changes {
 			affected[change] = append(affected[change], t.Target)
 			if len(affected[change]) == 1 {

@@ -46,11 +46,11 @@ func (t *topic) view(partition int32) (logView, bool) {
 }
 
 // cached returns what was read ahead of a partition.
-func (t *topic) cached(partition int32) cachedLog {
+func (t *topic) cached(partition int32) *cachedLog {
 	if view, ok := t.view(partition); ok {
-		return t.cluster.cache[view]
+		return new(t.cluster.cache[view])
 	}
-	return cachedLog{}
+	return &cachedLog{}
 }
 
 // learn adds to what is cached of a partition, if the session reads ahead.
@@ -88,7 +88,7 @@ func (r run) recordsFrom(offset int64) []*sample.Record {
 
 // replay reads the offsets from..to-1, for as far as the records from the first offset on are known.
 // It returns the offset that it has reached, and whether each has ended the read.
-func (l cachedLog) replay(from, to int64, skip func(int64), each func(*sample.Record) bool) (at int64, ended bool) {
+func (l *cachedLog) replay(from, to int64, skip func(int64), each func(*sample.Record) bool) (at int64, ended bool) {
 	for at = from; at < to && !ended; from = at {
 		i := slices.IndexFunc(l.runs, func(r run) bool { return r.From <= from && from < r.To })
 		if i < 0 {
@@ -112,7 +112,7 @@ func (l cachedLog) replay(from, to int64, skip func(int64), each func(*sample.Re
 }
 
 // firstSince returns a log's first record at or after a timestamp, if that is known.
-func (l cachedLog) firstSince(since int64, log peek.Log) (found sample.First, known bool) {
+func (l *cachedLog) firstSince(since int64, log peek.Log) (found sample.First, known bool) {
 	older := log.Start // every record below this offset is older
 	for _, m := range l.marks {
 		if m.Time <= since {

@@ -182,7 +182,7 @@ func (t *Tally) Add(r *Record, shows bool) {
 }
 
 // Exceeds reports whether more than a percentage of the records show it.
-func (t Tally) Exceeds(percent int) bool { return t.Count*100 > t.Of*percent }
+func (t *Tally) Exceeds(percent int) bool { return t.Count*100 > t.Of*percent }
 
 // Reaches reports whether some records show it, and at least a percentage of them.
-func (t Tally) Reaches(percent int) bool { return t.Count > 0 && t.Count*100 >= t.Of*percent }
+func (t *Tally) Reaches(percent int) bool { return t.Count > 0 && t.Count*100 >= t.Of*percent }

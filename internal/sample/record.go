@@ -23,10 +23,10 @@ const (
 	Partition
 	// Encoding is the bytes of values that are equal as JSON.
 	Encoding
-
-	// ValueOnly is the empty set. Records that are matched by it need only have equal values.
-	ValueOnly Parts = 0
 )
+
+// ValueOnly is the empty set. Records that are matched by it need only have equal values.
+const ValueOnly Parts = 0
 
 // Has reports whether the set has any of the given parts.
 func (p Parts) Has(parts Parts) bool { return p&parts != 0 }
