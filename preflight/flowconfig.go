@@ -37,45 +37,19 @@ func TopicFilter(config connectrest.Config, mm2 connectrest.Version) (Filter, er
 // version mm2 translates (DefaultGroupFilter). It fails if the filter class or a pattern cannot
 // be evaluated exactly as in Java.
 func GroupFilter(config connectrest.Config, mm2 connectrest.Version) (Filter, error) {
-	const standard = mm2config.PolicyPackage + "DefaultGroupFilter"
-	s := mm2config.Settings{Config: config}
-	if class, err := s.GetOr("group.filter.class", standard); err != nil {
-		return nil, err
-	} else if class != standard {
-		return nil, fmt.Errorf("group.filter.class %s is not supported", class)
-	}
-	excludeKey := "groups.exclude"
-	_, current := config[excludeKey]
-	if _, old := config["groups.blacklist"]; old && !current && !mm2.AtLeast(4, 0) {
-		excludeKey = "groups.blacklist"
-	}
-	list := func(key, def string) (mm2config.JavaList, string, error) {
-		value, err := s.GetOr(key, def)
-		if err != nil {
-			return mm2config.JavaList{}, "", err
-		}
-		l, err := mm2config.CompileFor(mm2, value)
-		if err != nil {
-			return l, "", fmt.Errorf("%s: %w", key, err)
-		}
-		return l, key + "=" + value, nil
-	}
-	include, included, err := list("groups", ".*")
-	if err != nil {
-		return nil, err
-	}
-	exclude, excluded, err := list(excludeKey, "console-consumer-.*, connect-.*, __.*")
+	const standard, excluded = mm2config.PolicyPackage + "DefaultGroupFilter", "console-consumer-.*, connect-.*, __.*"
+	f, err := mm2config.NewFilter(mm2config.Settings{Config: config}, mm2, "group", standard, excluded)
 	if err != nil {
 		return nil, err
 	}
 	return func(group string) (bool, string) {
 		switch {
-		case !include.Matches(group):
-			return false, included + " does not select it"
-		case exclude.Matches(group):
-			return false, excluded + " excludes it"
+		case !f.Include.Matches(group):
+			return false, "groups=" + f.Include.Value + " does not select it"
+		case f.Exclude.Matches(group):
+			return false, f.Exclude.Key + "=" + f.Exclude.Value + " excludes it"
 		}
-		return true, included + " selects it"
+		return true, "groups=" + f.Include.Value + " selects it"
 	}, nil
 }
 

@@ -30,25 +30,21 @@ type ClientPrefix struct {
 	Of     Definition
 }
 
-// ClientPrefixes returns the prefixes, those of the consumer and the producer first.
-func ClientPrefixes() []ClientPrefix {
-	return []ClientPrefix{
-		{"source.consumer.", Consumer},
-		{"consumer.", Consumer},
-		{ProducerPrefix, Producer},
-		{"source.admin.", Admin},
-		{"target.admin.", Admin},
-		{"admin.", Admin},
-		{"source.cluster.", Admin}, // config/unread-prefix reports the other unread keys
-		{"target.cluster.", Admin},
-	}
+// clientPrefixes lists the prefixes.
+var clientPrefixes = []ClientPrefix{
+	{"source.consumer.", Consumer},
+	{"consumer.", Consumer},
+	{ProducerPrefix, Producer},
+	{"source.admin.", Admin},
+	{"target.admin.", Admin},
+	{"admin.", Admin},
+	{"source.cluster.", Admin}, // config/unread-prefix reports the other unread keys
+	{"target.cluster.", Admin},
 }
 
 // ownPrefixes are the prefixes of keys that are read by a class named in the config. The
 // connector's definition does not list those keys.
-func ownPrefixes() []string {
-	return []string{"key.converter.", "value.converter.", "header.converter.", "transforms.", "predicates.", "topic.creation.", "config.providers."}
-}
+var ownPrefixes = []string{"key.converter.", "value.converter.", "header.converter.", "transforms.", "predicates.", "topic.creation.", "config.providers."}
 
 // Holds reports whether a version is within a version range of the table of config keys. Every
 // bound in the table is the first release of a minor version.
@@ -64,21 +60,20 @@ func (d DefinedKeys) Has(key string) bool {
 	if d.Worker != nil {
 		return d.Worker[key]
 	}
-	for _, s := range d.Source[key] {
-		if Holds(s, d.Version) {
-			return true
-		}
-	}
-	return false
+	return d.inVersion(key)
+}
+
+func (d DefinedKeys) inVersion(key string) bool {
+	return slices.ContainsFunc(d.Source[key], func(s Span) bool { return Holds(s, d.Version) })
 }
 
 // EverHad reports whether any version of the connector has a key.
 func (d DefinedKeys) EverHad(key string) bool { return len(d.Source[key]) > 0 }
 
 // ClientSetting returns the client setting that a key names, and false if the key has none of
-// the [ClientPrefixes].
+// the prefixes of a client.
 func ClientSetting(key string) (p ClientPrefix, name string, ok bool) {
-	for _, p := range ClientPrefixes() {
+	for _, p := range clientPrefixes {
 		if name, ok := strings.CutPrefix(key, p.Prefix); ok {
 			return p, name, true
 		}
@@ -94,12 +89,7 @@ func (d DefinedKeys) ClientHas(of Definition, name string) bool {
 
 // OwnKey reports whether a key belongs to a class that the config names.
 func OwnKey(key string) bool {
-	for _, prefix := range ownPrefixes() {
-		if strings.HasPrefix(key, prefix) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ownPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
 // Origin describes the source of the key definitions, for the text of a finding.
@@ -119,9 +109,7 @@ func (d DefinedKeys) Origin() string {
 
 // MissingInVersion reports whether the MirrorMaker 2 version is known and lacks a config key that other
 // versions have.
-func (d DefinedKeys) MissingInVersion(key string) bool {
-	return d.Version.Known() && !slices.ContainsFunc(d.Source[key], func(s Span) bool { return Holds(s, d.Version) })
-}
+func (d DefinedKeys) MissingInVersion(key string) bool { return d.Version.Known() && !d.inVersion(key) }
 
 // Bounds returns the version that added a key, and the version that removed it.
 func (d DefinedKeys) Bounds(key string) (since, until Version) {

@@ -1,6 +1,7 @@
 package mm2config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -33,43 +34,35 @@ const (
 	heartbeats    = "heartbeats"
 )
 
+// PolicyOfConfig is [PolicyOf] for a config.
+func PolicyOfConfig(config map[string]string) (Policy, error) {
+	return PolicyOf(Settings{Config: config})
+}
+
 // PolicyOf reads the replication policy of a config. Every error is an [ErrPolicy].
 func PolicyOf(s Settings) (Policy, error) {
-	var p Policy
-	fail := func(err error) (Policy, error) { return Policy{}, fmt.Errorf("%w: %w", ErrPolicy, err) }
-	class, err := s.GetOr("replication.policy.class", PolicyDefault)
-	if err != nil {
-		return fail(err)
+	const separatorKey = "replication.policy.separator"
+	class, errClass := s.GetOr("replication.policy.class", PolicyDefault)
+	identity := class == PolicyPackage+"IdentityReplicationPolicy"
+	if errClass == nil && !identity && class != PolicyDefault {
+		errClass = fmt.Errorf("replication.policy.class %s is not supported", class)
 	}
-	switch class {
-	case PolicyDefault:
-	case PolicyPackage + "IdentityReplicationPolicy":
-		p.Identity = true
-	default:
-		return fail(fmt.Errorf("replication.policy.class %s is not supported", class))
+	source, hasSource, errSource := s.Get(KeySourceAlias)
+	if !hasSource {
+		errSource = errors.New("source.cluster.alias is not set")
 	}
-	var set bool
-	if p.SourceAlias, set, err = s.Get(KeySourceAlias); err != nil {
-		return fail(err)
+	target, errTarget := s.GetOr(KeyTargetAlias, "target")
+	_, hasSeparator, errSeparator := s.Get(separatorKey)
+	if err := cmp.Or(errClass, errSource, errTarget, errSeparator); err != nil {
+		return Policy{}, fmt.Errorf("%w: %w", ErrPolicy, err)
 	}
-	if !set {
-		return fail(fmt.Errorf("%s is not set", KeySourceAlias))
+	p := Policy{SourceAlias: source, TargetAlias: target, Separator: ".", InternalSeparator: ".", Identity: identity}
+	if hasSeparator {
+		p.Separator = s.Config[separatorKey] // the policy reads it from the raw map, so it is not trimmed
 	}
-	if p.TargetAlias, err = s.GetOr(KeyTargetAlias, "target"); err != nil {
-		return fail(err)
-	}
-	const key = "replication.policy.separator"
-	p.Separator, p.InternalSeparator = ".", "."
-	if _, set, err = s.Get(key); err != nil {
-		return fail(err)
-	}
-	if set {
-		// The policy reads it from the raw map, so it is not trimmed.
-		p.Separator = s.Config[key]
+	// Boolean.parseBoolean: whatever is not true is false.
+	if raw, set := s.Config["replication.policy.internal.topic.separator.enabled"]; !set || strings.EqualFold(raw, "true") {
 		p.InternalSeparator = p.Separator
-		if raw, there := s.Config["replication.policy.internal.topic.separator.enabled"]; there && !strings.EqualFold(raw, "true") {
-			p.InternalSeparator = "." // Boolean.parseBoolean: whatever is not true is false
-		}
 	}
 	p.routes, p.Opaque = routesOf(s)
 	return p, nil

@@ -1,16 +1,15 @@
 package mm2config
 
 import (
+	"cmp"
 	"fmt"
 )
 
 // Selector decides which source topics a MirrorSourceConnector copies, as
 // MirrorSourceConnector.shouldReplicateTopic does with DefaultTopicFilter.
 type Selector struct {
+	Filter
 	policy     Policy
-	include    JavaList
-	exclude    JavaList
-	excludedBy string // the key that exclude comes from, or "" for the version's default
 	version    Release
 	heartbeats bool // heartbeats topics are copied whatever topics says
 }
@@ -30,46 +29,55 @@ func NewSelector(s Settings, p Policy, mm2 Release) (*Selector, error) {
 	if !mm2.Known() {
 		return nil, fmt.Errorf("the version of MirrorMaker 2 is not known (%s), and defaults differ between versions", mm2)
 	}
-	filter, err := s.GetOr("topic.filter.class", FilterDefault)
-	if err != nil {
-		return nil, err
-	}
-	if filter != FilterDefault {
-		return nil, fmt.Errorf("topic.filter.class %s is not supported", filter)
-	}
 	out := &Selector{policy: p, version: mm2, heartbeats: true}
-	topics, err := s.GetOr("topics", ".*")
-	if err != nil {
-		return nil, err
-	}
-	if out.include, err = CompileFor(mm2, topics); err != nil {
-		return nil, fmt.Errorf("topics: %w", err)
-	}
-	exclude := excludeFrom4
-	keys := []string{"topics.exclude"}
-	if !mm2.AtLeast(4, 0) {
-		exclude = excludeBefore4
-		keys = append(keys, "topics.blacklist") // its old name, removed in 4.0
-	}
-	for _, key := range keys {
-		v, set, err := s.Get(key)
-		if err != nil {
-			return nil, err
-		}
-		if set {
-			exclude, out.excludedBy = v, key
-			break
-		}
-	}
-	if out.exclude, err = CompileFor(mm2, exclude); err != nil {
-		return nil, fmt.Errorf("%s: %w", out.excludedBy, err)
-	}
+	exclude := excludeBefore4
+	var errHeartbeats error
 	if mm2.AtLeast(4, 0) { // KAFKA-17534; before, the key is not read
-		if out.heartbeats, err = s.Flag("heartbeats.replication.enabled", "true"); err != nil {
-			return nil, err
-		}
+		exclude = excludeFrom4
+		out.heartbeats, errHeartbeats = s.Flag("heartbeats.replication.enabled", "true")
+	}
+	var err error
+	out.Filter, err = NewFilter(s, mm2, "topic", FilterDefault, exclude)
+	if err := cmp.Or(err, errHeartbeats); err != nil {
+		return nil, err
 	}
 	return out, nil
+}
+
+// A Filter holds the lists of DefaultTopicFilter or DefaultGroupFilter.
+type Filter struct {
+	Include, Exclude FilterList
+}
+
+// A FilterList is a list of regexes, and where it comes from.
+type FilterList struct {
+	JavaList
+	Key, Value string
+	IsSet      bool
+}
+
+// NewFilter compiles the filter of a subject, which is "topic" or "group". The filter's class must be
+// the standard one. The argument exclude is the default of the list of exclusions.
+func NewFilter(s Settings, mm2 Release, subject, standard, exclude string) (Filter, error) {
+	class, errClass := s.GetOr(subject+".filter.class", standard)
+	if errClass == nil && class != standard {
+		errClass = fmt.Errorf("%s.filter.class %s is not supported", subject, class)
+	}
+	list := func(key, def string) (FilterList, error) {
+		value, errGet := s.GetOr(key, def)
+		compiled, err := CompileFor(mm2, value)
+		if err != nil {
+			err = fmt.Errorf("%s: %w", key, err)
+		}
+		return FilterList{compiled, key, value, s.IsSet(key)}, cmp.Or(errGet, err)
+	}
+	excludeKey, oldKey := subject+"s.exclude", subject+"s.blacklist"
+	if !s.IsSet(excludeKey) && s.IsSet(oldKey) && !mm2.AtLeast(4, 0) { // 4.0 has removed the old name
+		excludeKey = oldKey
+	}
+	included, errInclude := list(subject+"s", ".*")
+	excluded, errExclude := list(excludeKey, exclude)
+	return Filter{included, excluded}, cmp.Or(errClass, errInclude, errExclude)
 }
 
 // CompileFor compiles a list as the given version does. Versions 4.2 and later reject empty
@@ -98,7 +106,7 @@ type Verdict struct {
 
 // Select says whether the connector copies a topic, and why.
 func (s *Selector) Select(topic string) Verdict {
-	included, excluded := s.include.Matches(topic), s.exclude.Matches(topic)
+	included, excluded := s.Include.Matches(topic), s.Exclude.Matches(topic)
 	heartbeat := s.heartbeats && s.policy.isHeartbeats(topic)
 	_, dropped := s.policy.follow(topic)
 	switch {
@@ -116,9 +124,9 @@ func (s *Selector) Select(topic string) Verdict {
 		return Verdict{true, "topics selects it"}
 	case !included:
 		return Verdict{false, "topics does not select it"}
-	case s.excludedBy == "":
+	case !s.Exclude.IsSet:
 		return Verdict{false, fmt.Sprintf("topics.exclude is not set, and its default in MirrorMaker 2 %s excludes it", s.version)}
 	default:
-		return Verdict{false, s.excludedBy + " excludes it"}
+		return Verdict{false, s.Exclude.Key + " excludes it"}
 	}
 }

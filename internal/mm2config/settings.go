@@ -75,6 +75,12 @@ func (s Settings) Flag(key, def string) (bool, error) {
 	return ParseFlag(key, v)
 }
 
+// MayBeOn reports whether a BOOLEAN key is true or cannot be read.
+func (s Settings) MayBeOn(key, def string) bool {
+	on, err := s.Flag(key, def)
+	return on || err != nil
+}
+
 // ParseFlag reads a BOOLEAN as ConfigDef.parseType does.
 func ParseFlag(key, v string) (bool, error) {
 	switch {
@@ -91,7 +97,7 @@ func ParseFlag(key, v string) (bool, error) {
 // (SourceConnectorConfig.ExactlyOnceSupportLevel).
 func (s Settings) ExactlyOnce() (bool, error) {
 	v, err := s.GetOr(KeyExactlyOnce, "requested")
-	return err == nil && strings.EqualFold(v, "required"), err
+	return strings.EqualFold(v, "required"), err
 }
 
 // ProducerPrefix is the prefix of the data producer's settings
@@ -152,10 +158,7 @@ func (s Settings) IsSet(key string) bool {
 // Milliseconds returns a LONG setting as a duration. It returns false if the value is not a
 // number or refers to a config provider.
 func (s Settings) Milliseconds(key, def string) (time.Duration, bool) {
-	v, err := s.GetOr(key, def)
-	if err != nil {
-		return 0, false
-	}
+	v, _ := s.GetOr(key, def)
 	n, err := strconv.ParseInt(v, 10, 64)
 	return time.Duration(n) * time.Millisecond, err == nil
 }

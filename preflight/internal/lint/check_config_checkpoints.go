@@ -14,25 +14,19 @@ import (
 // A flag that cannot be read counts as true.
 func RunsCheckpoints(config connectrest.Config) bool {
 	s := mm2config.Settings{Config: config}
-	emits, errEmits := s.Flag("emit.checkpoints.enabled", "true")
-	syncs, errSyncs := s.Flag("sync.group.offsets.enabled", "false")
-	return config != nil && (emits || syncs || errEmits != nil || errSyncs != nil)
+	translates := s.MayBeOn("emit.checkpoints.enabled", "true") || s.MayBeOn("sync.group.offsets.enabled", "false")
+	return config != nil && translates
 }
 
 func checkpointsNeedSyncs(c *Connector) {
-	const key = "emit.offset-syncs.enabled"
-	if v, err := c.Version, c.VersionErr; err != nil || !v.AtLeast(3, 9) || !RunsCheckpoints(c.Checkpoints) {
-		return
+	const text = "emit.offset-syncs.enabled is false, so the offsets of consumer groups cannot be translated"
+	switch {
+	case !c.Version.AtLeast(3, 9), !RunsCheckpoints(c.Checkpoints), c.MayBeOn(keyEmitSyncs, "true"):
+	case c.CheckpointsByDefault:
+		c.Warn(keyEmitSyncs, text+"; emit.checkpoints.enabled is true by default")
+	default:
+		c.Block(keyEmitSyncs, text+", and a MirrorCheckpointConnector cannot run")
 	}
-	if emits, err := c.Settings.Flag(key, "true"); err != nil || emits {
-		return
-	}
-	const text = "%s is false, so the offsets of consumer groups cannot be translated"
-	if c.CheckpointsByDefault {
-		c.Warn(key, text+"; emit.checkpoints.enabled is true by default", key)
-		return
-	}
-	c.Block(key, text+", and a MirrorCheckpointConnector cannot run", key)
 }
 
 // The keys that name and place the topics of a flow.
@@ -40,6 +34,7 @@ const (
 	keyPolicy            = "replication.policy.class"
 	keySeparator         = "replication.policy.separator"
 	keyInternalSeparator = "replication.policy.internal.topic.separator.enabled"
+	keyEmitSyncs         = "emit.offset-syncs.enabled"
 	keySyncsLocation     = "offset-syncs.topic.location"
 )
 
@@ -48,11 +43,11 @@ func sharedSettings(c *Connector) {
 		return
 	}
 	p, errP := mm2config.PolicyOf(c.Settings)
-	q, errQ := mm2config.PolicyOf(mm2config.Settings{Config: c.Checkpoints})
+	q, errQ := mm2config.PolicyOfConfig(c.Checkpoints)
 	bothKnown := errP == nil && errQ == nil
 	sameSyncsTopic := bothKnown && p.InternalSeparator == q.InternalSeparator
 	// A custom policy or a transform may arrive at the same names in another way.
-	namesKnown := bothKnown && userfile.Trim(c.Settings.Config["transforms"]) == ""
+	namesKnown := bothKnown && userfile.Trim(c.Config["transforms"]) == ""
 	for _, setting := range []struct {
 		key, def          string
 		harmless, certain bool // what a difference is
@@ -62,7 +57,7 @@ func sharedSettings(c *Connector) {
 		{keyInternalSeparator, "true", sameSyncsTopic, bothKnown},
 		{keySyncsLocation, "source", false, true},
 	} {
-		own, other := sharedValue(c.Settings.Config, setting.key, setting.def), sharedValue(c.Checkpoints, setting.key, setting.def)
+		own, other := sharedValue(c.Config, setting.key, setting.def), sharedValue(c.Checkpoints, setting.key, setting.def)
 		if own == other || setting.harmless {
 			continue
 		}

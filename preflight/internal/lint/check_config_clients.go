@@ -38,20 +38,18 @@ var clientConfigChecks = checks{
 }
 
 func sourceAlias(c *Connector) {
-	report := c.Block
-	if c.Mirror { // the connector runs, and another alias would discard its offsets
-		report = c.Warn
-	}
-	switch alias, set, err := c.Settings.Get(mm2config.KeySourceAlias); {
+	const key = mm2config.KeySourceAlias
+	report := c.blockIf(!c.Mirror) // a mirror is running, and another alias would discard its offsets
+	switch alias, set, err := c.Get(key); {
 	case err != nil && c.Mirror: // only a plan needs the value
 	case err != nil:
-		c.Unknown(mm2config.KeySourceAlias, err)
+		c.Unknown(key, err)
 	case !set:
-		c.Block(mm2config.KeySourceAlias, "%s is not set", mm2config.KeySourceAlias)
+		c.Block(key, "source.cluster.alias is not set")
 	case alias == "":
-		report(mm2config.KeySourceAlias, "%s is empty; to keep the topic names, use an alias and IdentityReplicationPolicy", mm2config.KeySourceAlias)
-	case alias != c.Settings.Config[mm2config.KeySourceAlias]:
-		report(mm2config.KeySourceAlias, "%s is %q, with leading or trailing white space; only some parts of MirrorMaker 2 trim it", mm2config.KeySourceAlias, c.Settings.Config[mm2config.KeySourceAlias])
+		report(key, "source.cluster.alias is empty; to keep the topic names, use an alias and IdentityReplicationPolicy")
+	case alias != c.Config[key]:
+		report(key, "source.cluster.alias is %q, with leading or trailing white space; only some parts of MirrorMaker 2 trim it", c.Config[key])
 	}
 }
 
@@ -64,7 +62,7 @@ func equalAliases(c *Connector) {
 func sourceBootstrap(c *Connector) {
 	var empty []string
 	for _, client := range []mm2config.Client{mm2config.SourceConsumer, mm2config.SourceAdmin, mm2config.SourceSyncsProducer} {
-		if addresses, key := c.Settings.Bootstrap(client); userfile.Trim(addresses) == "" && !slices.Contains(empty, key) {
+		if addresses, key := c.Bootstrap(client); userfile.Trim(addresses) == "" && !slices.Contains(empty, key) {
 			empty = append(empty, key)
 			c.Block(key, "%s is not set", key)
 		}
@@ -73,90 +71,66 @@ func sourceBootstrap(c *Connector) {
 
 // reportStartSetting reports a setting that decides where partitions without a stored
 // offset start: it blocks when the plan leaves any.
-func (c *Connector) reportStartSetting(key, format string, args ...any) {
-	what := fmt.Sprintf(format, args...)
-	if c.Offline {
+func (c *Connector) reportStartSetting(key, what string) {
+	switch cleared := c.Cleared(); {
+	case c.Offline:
 		c.Block(key, "%s; this determines where a partition without a stored offset starts", what)
-		return
+	case len(cleared) > 0:
+		c.Block(key, "%s; %s will have no stored offset: %s", what, english.Count(len(cleared), "partition"), english.List(cleared, maxListed))
+	default:
+		c.Warn(key, "%s; every partition will have a stored offset, but one that is added later will not", what)
 	}
-	if clears := c.Cleared(); len(clears) > 0 {
-		c.Block(key, "%s; %s will have no stored offset: %s", what, english.Count(len(clears), "partition"), english.List(clears, maxListed))
-		return
-	}
-	c.Warn(key, "%s; every partition will have a stored offset, but one that is added later will not", what)
 }
 
 func resetRule(c *Connector) {
-	switch v, key, err := c.Settings.Consumer(mm2config.KeyReset); {
-	case err != nil:
-		c.Unmade(key, err)
-	case key != "" && v != "earliest":
-		c.reportStartSetting(key, "auto.offset.reset is %q (%s)", v, key)
+	if v, key, ok := c.consumer(mm2config.KeyReset); ok && v != "earliest" {
+		c.reportStartSetting(key, fmt.Sprintf("auto.offset.reset is %q (%s)", v, key))
 	}
 }
 
 func consumerGroup(c *Connector) {
-	switch v, key, err := c.Settings.Consumer(mm2config.KeyGroup); {
-	case err != nil:
-		c.Unmade(key, err)
-	case v != "":
-		c.reportStartSetting(key, "the consumer uses the committed offsets of group %q (%s)", v, key)
+	if v, key, ok := c.consumer(mm2config.KeyGroup); ok && v != "" {
+		c.reportStartSetting(key, fmt.Sprintf("the consumer uses the committed offsets of group %q (%s)", v, key))
 	}
 }
 
 func producerAcks(c *Connector) {
-	const key = mm2config.ProducerPrefix + "acks"
-	switch v, err := c.Settings.GetOr(key, "all"); {
-	case err != nil:
-		c.Unmade(key, err)
-	case v != "all" && v != "-1":
+	const key = "producer.override.acks"
+	if v, ok := c.value(key, "all"); ok && v != "all" && v != "-1" {
 		c.Block(key, "%s is %q", key, v)
 	}
 }
 
 func producerOrder(c *Connector) {
-	const key = mm2config.ProducerPrefix + "max.in.flight.requests.per.connection"
-	v, err := c.Settings.GetOr(key, "1")
-	if err != nil {
-		c.Unmade(key, err)
-		return
-	}
-	n, err := strconv.Atoi(v)
-	if err != nil {
-		c.Unmade(key, fmt.Errorf("%s is %q, which is not a number", key, v))
-		return
-	}
-	if n <= 1 {
-		return
-	}
-	switch idempotent, err := c.Settings.Idempotent(); {
+	const key = "producer.override.max.in.flight.requests.per.connection"
+	v, ok := c.value(key, "1")
+	switch n, err := strconv.Atoi(v); {
+	case !ok:
 	case err != nil:
-		c.Unmade(key, err)
-	case !idempotent:
-		c.Block(key, "%s is %d, without %s", key, n, mm2config.KeyIdempotence)
+		c.Unmade(key, fmt.Errorf("%s is %q, which is not a number", key, v))
+	case n > 1:
+		if idempotent, err := c.Idempotent(); c.ran(key, err) && !idempotent {
+			c.Block(key, "%s is %d, without producer.override.enable.idempotence", key, n)
+		}
 	}
 }
 
 func producerSerializers(c *Connector) {
 	const plain = "org.apache.kafka.common.serialization.ByteArraySerializer"
-	for _, key := range []string{mm2config.ProducerPrefix + "key.serializer", mm2config.ProducerPrefix + "value.serializer"} {
-		switch v, err := c.Settings.GetOr(key, plain); {
-		case err != nil:
-			c.Unmade(key, err)
-		case v != plain:
+	for _, key := range []string{"producer.override.key.serializer", "producer.override.value.serializer"} {
+		if v, ok := c.value(key, plain); ok && v != plain {
 			c.Block(key, "%s is %s", key, v)
 		}
 	}
 }
 
 func producerTransactions(c *Connector) {
-	const key = mm2config.ProducerPrefix + "transactional.id"
-	if _, set := c.Settings.Config[key]; !set {
+	const key = "producer.override.transactional.id"
+	if !c.IsSet(key) {
 		return
 	}
-	switch once, err := c.Settings.ExactlyOnce(); {
-	case err != nil:
-		c.Unmade(key, err)
+	switch once, err := c.ExactlyOnce(); {
+	case !c.ran(key, err):
 	case once:
 		c.Warn(key, "%s is set, but has no effect: with %s, the worker replaces the id with its own", key, mm2config.KeyExactlyOnce)
 	default:
@@ -168,21 +142,20 @@ func producerTimeouts(c *Connector) {
 	const delivery, endless, endlessBlock = "delivery.timeout.ms", "2147483647", "9223372036854775807"
 	for _, limit := range []struct{ name, endless string }{{"retries", endless}, {delivery, endless}, {"max.block.ms", endlessBlock}} {
 		key := mm2config.ProducerPrefix + limit.name
-		if _, ofWorker := c.WorkerConfig["producer."+limit.name]; ofWorker && !c.Settings.IsSet(key) {
+		if _, ofWorker := c.WorkerConfig["producer."+limit.name]; ofWorker && !c.IsSet(key) {
 			key = "target.producer." + limit.name // where dedicated mode repeats it for the connector
 		}
 		var bug string
 		if limit.name == delivery && c.mayReuseExpiredBatches() {
 			bug = "; before Kafka 3.9.2, 4.0.2 and 4.1.2, a batch that expires in flight can put records in another topic (KAFKA-19012), so remove the key or upgrade the workers"
 		}
-		switch v, err := c.Settings.GetOr(key, limit.endless); {
+		v, err := c.GetOr(key, limit.endless)
+		switch _, errNumber := strconv.ParseInt(v, 10, 64); {
 		case err != nil:
 			c.Warn(key, "cannot tell whether the setting is unlimited: %v%s", err, bug)
+		case errNumber != nil:
+			c.Warn(key, "%s is not a number", key)
 		case v != limit.endless:
-			if _, err := strconv.ParseInt(v, 10, 64); err != nil {
-				c.Warn(key, "%s is not a number", key)
-				continue
-			}
 			c.Warn(key, "%s is %s: the task fails when this limit is reached%s", key, v, bug)
 		}
 	}

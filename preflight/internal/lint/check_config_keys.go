@@ -29,16 +29,16 @@ var keyConfigChecks = checks{
 		}
 	},
 	checkid.ConfigPluginVersion: func(c *Connector) {
-		for _, key := range c.Settings.SortedKeys() {
+		for _, key := range c.SortedKeys() {
 			if key == "connector.plugin.version" || strings.HasSuffix(key, ".converter.plugin.version") {
-				c.Warn(key, "%s is %q", key, c.Settings.Config[key])
+				c.Warn(key, "%s is %q", key, c.Config[key])
 			}
 		}
 	},
 }
 
 func unreadPrefix(c *Connector) {
-	for _, key := range c.Settings.SortedKeys() {
+	for _, key := range c.SortedKeys() {
 		if why := whyIgnored(key); why != "" && !slices.Contains(c.Generated, key) {
 			c.Warn(key, "MirrorMaker 2 does not read %s: %s", key, why)
 		}
@@ -48,31 +48,24 @@ func unreadPrefix(c *Connector) {
 // whyIgnored returns the reason why a key does not reach the clients that copy records, or ""
 // if it does (MirrorConnectorConfig.sourceConsumerConfig, Worker.producerConfigs).
 func whyIgnored(key string) string {
-	for _, side := range []string{"source", "target"} {
-		name, is := strings.CutPrefix(key, side+".cluster.")
-		if !is || name == "alias" || mm2config.IsConnectionSetting(name) {
-			continue
-		}
-		if side == "source" {
-			return "only addresses and security settings are read under source.cluster.*; for the consumer, use the prefix source.consumer."
-		}
-		return "only addresses and security settings are read under target.cluster.*, for the admin client"
-	}
+	_, name, _ := strings.Cut(key, ".cluster.")
+	readForCluster := name == "alias" || mm2config.IsConnectionSetting(name)
 	switch {
-	case strings.HasPrefix(key, "consumer.override."):
+	case hasPrefix(key, "source.cluster.") && !readForCluster:
+		return "only addresses and security settings are read under source.cluster.*; for the consumer, use the prefix source.consumer."
+	case hasPrefix(key, "target.cluster.") && !readForCluster:
+		return "only addresses and security settings are read under target.cluster.*, for the admin client"
+	case hasPrefix(key, "consumer.override."):
 		return "this connector passes it to the consumer as an unknown setting; use the prefix source.consumer."
-	case strings.HasPrefix(key, mm2config.ProducerPrefix):
-		return ""
-	case strings.HasPrefix(key, "producer."), strings.HasPrefix(key, "source.producer."), strings.HasPrefix(key, "target.producer."):
+	case hasPrefix(key, "producer.", "source.producer.", "target.producer.") && !hasPrefix(key, mm2config.ProducerPrefix):
 		return "it applies to the offset-syncs producer, not to the data producer; use the prefix producer.override."
 	}
 	return ""
 }
 
 func keysWithoutEffect(c *Connector) {
-	d := c.Defined
-	for _, key := range c.Settings.SortedKeys() {
-		if instead := withoutEffect(d, key); instead != "" {
+	for _, key := range c.SortedKeys() {
+		if instead := withoutEffect(c.Defined, key); instead != "" {
 			c.Warn(key, "no version of MirrorSourceConnector reads %s; %s", key, instead)
 		}
 	}
@@ -81,7 +74,7 @@ func keysWithoutEffect(c *Connector) {
 // withoutEffect returns advice for a key that belongs to another component or exists only in
 // third-party guides. It returns "" for any other key.
 func withoutEffect(d mm2config.DefinedKeys, key string) string {
-	if instead, known := adviceForNonexistentKey()[key]; known {
+	if instead, known := adviceForNonexistentKey[key]; known {
 		return instead
 	}
 	if d.EverHad(key) || d.Worker[key] {
@@ -94,15 +87,11 @@ func withoutEffect(d mm2config.DefinedKeys, key string) string {
 		}
 		return "only dedicated mode (connect-mirror-maker) has keys of this form"
 	}
-	for _, of := range []struct {
-		definition mm2config.Definition
-		text       string
-	}{
-		{mm2config.Checkpoint, ofCheckpoint}, {mm2config.Heartbeat, ofHeartbeat},
-	} {
-		if _, has := d.Clients[of.definition][key]; has {
-			return of.text
-		}
+	if _, has := d.Clients[mm2config.Checkpoint][key]; has {
+		return ofCheckpoint
+	}
+	if _, has := d.Clients[mm2config.Heartbeat][key]; has {
+		return ofHeartbeat
 	}
 	return ""
 }
@@ -113,50 +102,48 @@ const (
 	ofHeartbeat  = "it is a key of MirrorHeartbeatConnector"
 )
 
-// adviceForNonexistentKey returns advice for keys that appear in guides and forks, but that no
+// adviceForNonexistentKey has advice for keys that appear in guides and forks, but that no
 // MirrorMaker 2 connector reads.
-func adviceForNonexistentKey() map[string]string {
-	return map[string]string{
-		"offset.consistency.enabled":          "it exists only in forks",
-		"refresh.topics.interval.ms":          "the key is refresh.topics.interval.seconds",
-		"sync.topic.configs.interval.ms":      "the key is sync.topic.configs.interval.seconds",
-		"sync.topic.acls.interval.ms":         "the key is sync.topic.acls.interval.seconds",
-		"default.replication.factor":          "the key is replication.factor",
-		"topics.whitelist":                    "the key is topics",
-		"topics.regex":                        "it is a key of sink connectors; this connector takes a list of regexes in \"topics\"",
-		"clusters":                            "it is a key of dedicated mode (connect-mirror-maker); on a connector use source.cluster.alias and target.cluster.alias",
-		"dedicated.mode.enable.internal.rest": "it is a key of dedicated mode (connect-mirror-maker)",
-		"exactly.once.source.support":         "it is a worker setting; the connector's key is exactly.once.support",
-		"emit.checkpoints.interval.ms":        ofCheckpoint + ", emit.checkpoints.interval.seconds",
-		"refresh.groups.interval.ms":          ofCheckpoint + ", refresh.groups.interval.seconds",
-		"sync.group.offsets.interval.ms":      ofCheckpoint + ", sync.group.offsets.interval.seconds",
-		"emit.heartbeats.interval.ms":         ofHeartbeat + ", emit.heartbeats.interval.seconds",
-		"provenance.header.enable":            ofReplicator,
-		"topic.rename.format":                 ofReplicator,
-		"topic.poll.interval.ms":              ofReplicator,
-		"topic.config.sync":                   ofReplicator,
-		"topic.auto.create":                   ofReplicator,
-		"offset.timestamps.commit":            ofReplicator,
-		"offset.translator.tasks.max":         ofReplicator,
-		"src.kafka.bootstrap.servers":         ofReplicator + "; here it is source.cluster.bootstrap.servers",
-		"dest.kafka.bootstrap.servers":        ofReplicator + "; here it is target.cluster.bootstrap.servers",
-	}
+var adviceForNonexistentKey = map[string]string{
+	"offset.consistency.enabled":          "it exists only in forks",
+	"refresh.topics.interval.ms":          "the key is refresh.topics.interval.seconds",
+	"sync.topic.configs.interval.ms":      "the key is sync.topic.configs.interval.seconds",
+	"sync.topic.acls.interval.ms":         "the key is sync.topic.acls.interval.seconds",
+	"default.replication.factor":          "the key is replication.factor",
+	"topics.whitelist":                    "the key is topics",
+	"topics.regex":                        "it is a key of sink connectors; this connector takes a list of regexes in \"topics\"",
+	"clusters":                            "it is a key of dedicated mode (connect-mirror-maker); on a connector use source.cluster.alias and target.cluster.alias",
+	"dedicated.mode.enable.internal.rest": "it is a key of dedicated mode (connect-mirror-maker)",
+	"exactly.once.source.support":         "it is a worker setting; the connector's key is exactly.once.support",
+	"emit.checkpoints.interval.ms":        ofCheckpoint + ", emit.checkpoints.interval.seconds",
+	"refresh.groups.interval.ms":          ofCheckpoint + ", refresh.groups.interval.seconds",
+	"sync.group.offsets.interval.ms":      ofCheckpoint + ", sync.group.offsets.interval.seconds",
+	"emit.heartbeats.interval.ms":         ofHeartbeat + ", emit.heartbeats.interval.seconds",
+	"provenance.header.enable":            ofReplicator,
+	"topic.rename.format":                 ofReplicator,
+	"topic.poll.interval.ms":              ofReplicator,
+	"topic.config.sync":                   ofReplicator,
+	"topic.auto.create":                   ofReplicator,
+	"offset.timestamps.commit":            ofReplicator,
+	"offset.translator.tasks.max":         ofReplicator,
+	"src.kafka.bootstrap.servers":         ofReplicator + "; here it is source.cluster.bootstrap.servers",
+	"dest.kafka.bootstrap.servers":        ofReplicator + "; here it is target.cluster.bootstrap.servers",
 }
 
 // isKnownOrCovered reports whether a key is known, is covered by another check, or belongs to a
 // class that the config names.
 func isKnownOrCovered(d mm2config.DefinedKeys, key string) bool {
 	return d.Has(key) || d.EverHad(key) || mm2config.OwnKey(key) || whyIgnored(key) != "" || withoutEffect(d, key) != "" || isWorkerOnlyKey(d, key) ||
-		strings.HasPrefix(key, "offset-syncs.topic.") || strings.HasPrefix(key, "offset-syncs-") // config/offset-syncs-keys
+		hasPrefix(key, "offset-syncs.topic.", "offset-syncs-") // config/offset-syncs-keys
 }
 
 func unknownKeys(c *Connector) {
 	d := c.Defined
-	c.Saw("", "%s, %s", english.Count(len(c.Settings.Config), "key"), d.Origin())
+	c.Saw("", "%s, %s", english.Count(len(c.Config), "key"), d.Origin())
 	if d.WorkerErr != nil { // the built-in table is used instead, and is less precise
 		c.Unmade("", d.WorkerErr)
 	}
-	for _, key := range c.Settings.SortedKeys() {
+	for _, key := range c.SortedKeys() {
 		if isKnownOrCovered(d, key) {
 			continue
 		}
@@ -176,14 +163,13 @@ func unknownKeys(c *Connector) {
 			what += ", unless " + strings.Join(own, " or ") + " reads it"
 		}
 		near := nearest(d, key)
-		switch {
-		case len(near) == 0:
+		if len(near) == 0 {
 			c.Warn(key, "%s", what)
-		case near[0].Typos <= mm2config.MostTypos && slices.ContainsFunc(near, func(n mm2config.Suggestion) bool { return affectsRecords(n.Key) && !c.Settings.IsSet(n.Key) }):
-			c.Block(key, "%s; %s", what, didYouMean(near))
-		default:
-			c.Warn(key, "%s; %s", what, didYouMean(near))
+			continue
 		}
+		needed := func(n mm2config.Suggestion) bool { return affectsRecords(n.Key) && !c.IsSet(n.Key) }
+		misspelled := near[0].Typos <= mm2config.MostTypos && slices.ContainsFunc(near, needed)
+		c.blockIf(misspelled)(key, "%s; %s", what, didYouMean(near))
 	}
 }
 
@@ -211,36 +197,34 @@ func didYouMean(near []mm2config.Suggestion) string {
 
 // candidates returns the keys that the user may have meant by an unknown key.
 func candidates(d mm2config.DefinedKeys, key string) []string {
-	var out []string
-	if d.Worker != nil {
-		out = slices.Collect(maps.Keys(d.Worker))
-	} else {
-		for k := range d.Source {
-			if d.Has(k) {
-				out = append(out, k)
-			}
+	out := slices.Collect(maps.Keys(d.Worker))
+	for k := range d.Source {
+		if d.Worker == nil && d.Has(k) {
+			out = append(out, k)
 		}
 	}
-	p, _, prefixed := mm2config.ClientSetting(key)
-	for _, of := range mm2config.ClientPrefixes() {
-		switch {
-		case prefixed && of != p, !prefixed && !slices.Contains([]string{"source.consumer.", mm2config.ProducerPrefix}, of.Prefix):
-			continue
-		}
-		for name := range d.Clients[of.Of] {
-			if full := of.Prefix + name; d.ClientHas(of.Of, name) && whyIgnored(full) == "" {
-				out = append(out, full)
+	prefixes := copyingClients
+	if p, _, prefixed := mm2config.ClientSetting(key); prefixed {
+		prefixes = []mm2config.ClientPrefix{p}
+	}
+	for _, p := range prefixes {
+		for name := range d.Clients[p.Of] {
+			if d.ClientHas(p.Of, name) && whyIgnored(p.Prefix+name) == "" {
+				out = append(out, p.Prefix+name)
 			}
 		}
 	}
 	return out
 }
 
+// copyingClients are the usual prefixes of the consumer and the producer that copy the records.
+var copyingClients = []mm2config.ClientPrefix{{Prefix: "source.consumer.", Of: mm2config.Consumer}, {Prefix: mm2config.ProducerPrefix, Of: mm2config.Producer}}
+
 // bare returns the prefixed keys that pass a setting to the clients that support it.
 func bare(d mm2config.DefinedKeys, name string) []string {
 	var out []string
-	for _, p := range mm2config.ClientPrefixes()[:3] {
-		if p.Prefix != "consumer." && d.ClientHas(p.Of, name) {
+	for _, p := range copyingClients {
+		if d.ClientHas(p.Of, name) {
 			out = append(out, p.Prefix+name)
 		}
 	}
@@ -249,33 +233,31 @@ func bare(d mm2config.DefinedKeys, name string) []string {
 
 // affectsRecords reports whether ignoring a key could lose, duplicate or misplace records.
 func affectsRecords(key string) bool {
-	if name, ok := strings.CutPrefix(key, mm2config.ProducerPrefix); ok {
-		return slices.Contains([]string{"bootstrap.servers", "acks", "enable.idempotence", "max.in.flight.requests.per.connection", "max.request.size"}, name)
-	}
-	for _, prefix := range []string{"source.consumer.", "consumer."} {
-		if name, ok := strings.CutPrefix(key, prefix); ok {
-			return slices.Contains([]string{mm2config.BootstrapServers, mm2config.KeyReset, mm2config.KeyIsolation, mm2config.KeyGroup, "check.crcs"}, name)
-		}
+	if name, ok := strings.CutPrefix(key, "source.consumer."); ok {
+		key = "consumer." + name
 	}
 	return slices.Contains([]string{
-		"topics", "topics.exclude", mm2config.KeySourceAlias, mm2config.KeyTargetAlias, mm2config.KeySourceBootstrap, "replication.policy.class", "replication.policy.separator",
+		"producer.override.bootstrap.servers", "producer.override.acks", "producer.override.enable.idempotence",
+		"producer.override.max.in.flight.requests.per.connection", "producer.override.max.request.size",
+		"consumer.bootstrap.servers", "consumer.auto.offset.reset", "consumer.isolation.level", "consumer.group.id", "consumer.check.crcs",
+		"topics", "topics.exclude", "source.cluster.alias", "target.cluster.alias", "source.cluster.bootstrap.servers", keyPolicy, keySeparator,
 		"key.converter", "value.converter", "header.converter", "errors.tolerance", "refresh.topics.enabled", "sync.topic.configs.enabled",
-		"emit.offset-syncs.enabled", "offset-syncs.topic.location", mm2config.KeyExactlyOnce,
+		keyEmitSyncs, keySyncsLocation, "exactly.once.support",
 	}, key)
 }
 
 func keysOfOtherVersions(c *Connector) {
 	d := c.Defined
-	for _, key := range c.Settings.SortedKeys() {
+	for _, key := range c.SortedKeys() {
 		if d.Has(key) || !d.EverHad(key) {
 			continue
 		}
 		switch since, until := d.Bounds(key); {
 		case d.MissingInVersion(key) && !d.Version.AtLeast(since[0], since[1]):
-			c.Warn(key, "%s was added in %d.%d, so MirrorMaker 2 %s does not read it%s", key, since[0], since[1], d.Version, insteadOfNew(key))
+			c.Warn(key, "%s was added in %d.%d, so MirrorMaker 2 %s does not read it%s", key, since[0], since[1], d.Version, insteadOfNew[key])
 		case d.MissingInVersion(key):
-			text := fmt.Sprintf("%s was removed in %d.%d, so MirrorMaker 2 %s does not read it%s", key, until[0], until[1], d.Version, insteadOfOld(key))
-			if key == "topics.blacklist" && !c.Settings.IsSet("topics.exclude") {
+			text := fmt.Sprintf("%s was removed in %d.%d, so MirrorMaker 2 %s does not read it%s", key, until[0], until[1], d.Version, insteadOfOld[key])
+			if key == "topics.blacklist" && !c.IsSet("topics.exclude") {
 				c.Block(key, "%s; the topics that it should exclude are copied", text)
 				continue
 			}
@@ -286,29 +268,22 @@ func keysOfOtherVersions(c *Connector) {
 	}
 }
 
-func insteadOfNew(key string) string {
-	switch key {
-	case "emit.offset-syncs.enabled":
-		return "; older versions always write offset syncs: set offset-syncs.topic.location to target"
-	case "heartbeats.replication.enabled":
-		return "; older versions always copy heartbeats topics"
-	case "tasks.max.enforce", "connector.plugin.version":
-		return "; remove it"
+// insteadOfNew and insteadOfOld end the finding about a key that a version does not have yet, or any more.
+var (
+	insteadOfNew = map[string]string{
+		"emit.offset-syncs.enabled":      "; older versions always write offset syncs: set offset-syncs.topic.location to target",
+		"heartbeats.replication.enabled": "; older versions always copy heartbeats topics",
+		"tasks.max.enforce":              "; remove it",
+		"connector.plugin.version":       "; remove it",
 	}
-	return ""
-}
-
-func insteadOfOld(key string) string {
-	switch key {
-	case "topics.blacklist":
-		return "; the key is topics.exclude"
-	case "config.properties.blacklist":
-		return "; the key is config.properties.exclude"
-	case "add.source.alias.to.metrics", "use.incremental.alter.configs", "auto.include.jmx.reporter":
-		return "; the key is no longer needed"
+	insteadOfOld = map[string]string{
+		"topics.blacklist":              "; the key is topics.exclude",
+		"config.properties.blacklist":   "; the key is config.properties.exclude",
+		"add.source.alias.to.metrics":   "; the key is no longer needed",
+		"use.incremental.alter.configs": "; the key is no longer needed",
+		"auto.include.jmx.reporter":     "; the key is no longer needed",
 	}
-	return ""
-}
+)
 
 // isWorkerOnlyKey reports whether a key is a worker setting and not also a connector setting.
 func isWorkerOnlyKey(d mm2config.DefinedKeys, key string) bool {
@@ -318,7 +293,7 @@ func isWorkerOnlyKey(d mm2config.DefinedKeys, key string) bool {
 
 func workerKeys(c *Connector) {
 	d := c.Defined
-	for _, key := range c.Settings.SortedKeys() {
+	for _, key := range c.SortedKeys() {
 		if !isWorkerOnlyKey(d, key) {
 			continue
 		}
@@ -331,16 +306,12 @@ func workerKeys(c *Connector) {
 }
 
 func offsetSyncsKeys(c *Connector) {
-	v, err := c.Version, c.VersionErr
-	if err != nil || !v.AtLeast(3, 9) {
-		return // reported by config/offset-syncs, which needs the version
-	}
-	if emit, err := c.Settings.Flag("emit.offset-syncs.enabled", "true"); err != nil || emit {
+	if !c.Version.AtLeast(3, 9) || c.MayBeOn(keyEmitSyncs, "true") {
 		return // config/offset-syncs
 	}
-	for _, key := range c.Settings.SortedKeys() {
-		if strings.HasPrefix(key, "offset-syncs.topic.") || strings.HasPrefix(key, "offset-syncs-") {
-			c.Block(key, "%s is set together with emit.offset-syncs.enabled=false, which MirrorMaker 2 %s rejects", key, v)
+	for _, key := range c.SortedKeys() {
+		if hasPrefix(key, "offset-syncs.topic.", "offset-syncs-") {
+			c.Block(key, "%s is set together with emit.offset-syncs.enabled=false, which MirrorMaker 2 %s rejects", key, c.Version)
 		}
 	}
 }
@@ -350,20 +321,16 @@ type foreignClass struct{ key, name string }
 
 // foreignClassesOf lists the config's custom classes by key.
 func foreignClassesOf(s mm2config.Settings) []foreignClass {
-	own := map[string][]string{
-		"topic.filter.class":           {mm2config.FilterDefault},
-		"config.property.filter.class": {mm2config.PolicyPackage + "DefaultConfigPropertyFilter"},
-		"forwarding.admin.class":       {"org.apache.kafka.clients.admin.ForwardingAdmin"},
-		"metric.reporters":             {"org.apache.kafka.common.metrics.JmxReporter"},
+	own := map[string]string{
+		"topic.filter.class":           mm2config.FilterDefault,
+		"config.property.filter.class": mm2config.PolicyPackage + "DefaultConfigPropertyFilter",
+		"forwarding.admin.class":       "org.apache.kafka.clients.admin.ForwardingAdmin",
+		"metric.reporters":             "org.apache.kafka.common.metrics.JmxReporter",
 	}
 	var out []foreignClass
-	for _, key := range s.SortedKeys() {
-		known, names := own[key]
-		if !names {
-			continue
-		}
+	for _, key := range slices.Sorted(maps.Keys(own)) {
 		for _, class := range mm2config.SplitList(s.Config[key]) {
-			if class != "" && !slices.Contains(known, class) {
+			if class != "" && class != own[key] {
 				out = append(out, foreignClass{key, class})
 			}
 		}
@@ -377,9 +344,8 @@ func foreignClasses(s mm2config.Settings) []string {
 	for _, c := range foreignClassesOf(s) {
 		out = append(out, fmt.Sprintf("%s (%s)", c.name, c.key))
 	}
-	const policy = "replication.policy.class"
-	if v := userfile.Trim(s.Config[policy]); v != "" && !strings.HasPrefix(v, mm2config.PolicyPackage) {
-		out = append(out, fmt.Sprintf("%s (%s)", v, policy))
+	if v := userfile.Trim(s.Config[keyPolicy]); v != "" && !strings.HasPrefix(v, mm2config.PolicyPackage) {
+		out = append(out, fmt.Sprintf("%s (%s)", v, keyPolicy))
 	}
 	return out
 }

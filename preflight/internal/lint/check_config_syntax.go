@@ -15,13 +15,13 @@ import (
 func malformedValues(c *Connector) {
 	defined := c.Defined
 	table := mm2config.Source()
-	for _, key := range c.Settings.SortedKeys() {
-		value := userfile.Trim(c.Settings.Config[key])
+	for _, key := range c.SortedKeys() {
+		value := userfile.Trim(c.Config[key])
 		_, _, ofClient := mm2config.ClientSetting(key)
 		_, ofCheckpoints := defined.Clients[mm2config.Checkpoint][key]
 		switch {
 		case key == "name", strings.HasSuffix(key, "client.id"): // any text is valid
-		case !ofClient && !ofCheckpoints && !defined.Has(key), repeatsCluster(c.Settings.Config, key):
+		case !ofClient && !ofCheckpoints && !defined.Has(key), repeatsCluster(c.Config, key):
 		case slices.ContainsFunc(table, func(k mm2config.Key) bool { return k.Name == key && k.Wants(value) != "" }): // config/invalid-value
 		default:
 			if why := malformed(key, value); why != "" {
@@ -40,7 +40,7 @@ func malformed(key, value string) string {
 	}
 	switch {
 	case mm2config.Reference(value) != "", offsetmap.IsSecretSetting(key):
-	case slices.Contains(topicLists(), key):
+	case slices.Contains(topicLists, key):
 		return unmatchable(key, value)
 	case strings.HasSuffix(key, mm2config.BootstrapServers):
 		if _, err := userfile.Brokers(value); err != nil {

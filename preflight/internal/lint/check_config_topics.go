@@ -32,7 +32,7 @@ func topicsUnselected(c *Connector) {
 	if _, named := c.Policy.Get(); named && c.Offline && c.Selection.Err() != nil {
 		_, invalid := errors.AsType[*syntax.Error](c.Selection.Err())
 		switch {
-		case slices.ContainsFunc(topicLists(), func(key string) bool { return malformed(key, userfile.Trim(c.Settings.Config[key])) != "" }):
+		case slices.ContainsFunc(topicLists, func(key string) bool { return malformed(key, userfile.Trim(c.Config[key])) != "" }):
 			return // config/malformed-value
 		case c.Mirror && !invalid: // Java may well accept it, and only a plan needs the selection
 			c.Info("topics", "the topic selection was not checked: %v", c.Selection.Err())
@@ -56,20 +56,24 @@ func topicsUnselected(c *Connector) {
 }
 
 // topicLists are the keys whose values are lists of regexes.
-func topicLists() []string { return []string{"topics", "topics.exclude"} }
+var topicLists = []string{"topics", "topics.exclude"}
+
+// entries returns the entries of a list. It returns none if only the worker can resolve the list, which
+// config/topics-unselected reports.
+func (c *Connector) entries(key string) []string {
+	v, _, _ := c.Get(key)
+	return mm2config.SplitList(v)
+}
 
 func topicsWide(c *Connector) {
 	const key = "topics"
-	v, set, err := c.Settings.Get(key)
-	if err != nil {
-		return // config/topics-unselected
-	}
+	v, set, errGet := c.Get(key)
 	if !set {
-		c.Warn(key, "%s is not set, which selects every topic", key)
+		c.Warn(key, "topics is not set, which selects every topic")
 		return
 	}
 	list, err := mm2config.CompileJavaList(v)
-	if err != nil {
+	if errGet != nil || err != nil {
 		return // config/topics-unselected
 	}
 	c.Saw(key, "%s", v)
@@ -122,26 +126,16 @@ func eachByte(entry string, do func(c byte, rest string)) {
 }
 
 func topicsUnquotedDot(c *Connector) {
-	for _, key := range topicLists() {
-		v, _, err := c.Settings.Get(key)
-		if err != nil {
-			continue // config/topics-unselected
-		}
-		for _, entry := range mm2config.SplitList(v) {
-			dots := 0
-			eachByte(entry, func(c byte, rest string) {
-				if c == '.' && (rest == "" || !strings.ContainsRune("*+?{", rune(rest[0]))) {
-					dots++
-				}
-			})
-			if dots > 0 {
-				c.Warn(key, "the entry %q of %s has a dot that matches any character; to match only a dot, write %s", entry, key, quotedDots(entry))
+	for _, key := range topicLists {
+		for _, entry := range c.entries(key) {
+			if quoted := quotedDots(entry); quoted != entry {
+				c.Warn(key, "the entry %q of %s has a dot that matches any character; to match only a dot, write %s", entry, key, quoted)
 			}
 		}
 	}
 }
 
-// quotedDots returns an entry in which the dots that topicsUnquotedDot finds are escaped.
+// quotedDots returns an entry in which each dot without a quantifier is escaped.
 func quotedDots(entry string) string {
 	var at []int
 	eachByte(entry, func(c byte, rest string) {
@@ -159,12 +153,8 @@ func quotedDots(entry string) string {
 var splitQuantifier = regexp.MustCompile(`\{[0-9]+$`)
 
 func topicsComma(c *Connector) {
-	for _, key := range topicLists() {
-		v, _, err := c.Settings.Get(key)
-		if err != nil {
-			continue // config/topics-unselected
-		}
-		entries := mm2config.SplitList(v)
+	for _, key := range topicLists {
+		entries := c.entries(key)
 		for i, entry := range entries[:max(len(entries)-1, 0)] {
 			if open := splitQuantifier.FindString(entry); open != "" && strings.Contains(entries[i+1], "}") && !strings.HasSuffix(strings.TrimSuffix(entry, open), `\`) {
 				c.Block(key, "the comma of the quantifier in %s splits the regex into %q and %q", key, entry, entries[i+1])
@@ -174,17 +164,12 @@ func topicsComma(c *Connector) {
 }
 
 func topicsList(c *Connector) {
-	v, err := c.Version, c.VersionErr
-	if err != nil || !v.AtLeast(4, 2) {
+	if !c.Version.AtLeast(4, 2) {
 		return // older versions accept such lists; config/topics-unselected reports an unknown version
 	}
-	for _, key := range append(topicLists(), "config.properties.exclude") {
-		text, _, err := c.Settings.Get(key)
-		if err != nil {
-			continue
-		}
+	for _, key := range []string{"topics", "topics.exclude", "config.properties.exclude"} {
 		seen := map[string]int{}
-		for _, e := range mm2config.SplitList(text) {
+		for _, e := range c.entries(key) {
 			seen[e]++
 			switch {
 			case e == "" && seen[e] == 1:
@@ -197,8 +182,8 @@ func topicsList(c *Connector) {
 }
 
 func heartbeatsSuffix(c *Connector) {
-	p, ok := c.Policy.Get()
-	if !ok || !p.Identity {
+	p, _ := c.Policy.Get()
+	if !p.Identity {
 		return // config/replication-policy; any other policy renames every topic
 	}
 	for _, topic := range c.Topics {
@@ -210,24 +195,15 @@ func heartbeatsSuffix(c *Connector) {
 
 func topicsRefresh(c *Connector) {
 	const enabled, interval = "refresh.topics.enabled", "refresh.topics.interval.seconds"
-	on, err := c.Settings.Flag(enabled, "true")
-	if err != nil {
-		c.Unmade(enabled, err)
-		return
-	}
-	report := c.Block
-	if c.Mirror {
-		report = c.Warn
+	report := c.blockIf(!c.Mirror)
+	on, ok := c.flag(enabled)
+	if ok && !on {
+		report(enabled, "%s is %s", enabled, c.Config[enabled])
 	}
 	if !on {
-		report(enabled, "%s is %s", enabled, c.Settings.Config[enabled])
 		return
 	}
-	v, err := c.Settings.GetOr(interval, "600")
-	if err != nil {
-		c.Unmade(interval, err)
-		return
-	}
+	v, _ := c.value(interval, "600")
 	switch n, err := strconv.ParseInt(v, 10, 64); {
 	case err != nil: // config/invalid-value
 	case n == 0:
@@ -244,61 +220,47 @@ const manyPartitions = 100
 
 func tasksMax(c *Connector) {
 	const key = "tasks.max"
-	v, err := c.Settings.GetOr(key, "1")
-	if err != nil {
-		return // only the worker resolves it
-	}
-	n, err := strconv.Atoi(v)
-	if err != nil || n < 1 {
-		return // config/invalid-value
-	}
-	if c.Offline {
-		if _, set := c.Settings.Config[key]; !set {
-			c.Info(key, "%s is not set: one task copies everything", key)
+	switch n, ok := c.number(key, "1"); {
+	case !ok || n < 1:
+	case !c.Offline:
+		c.Saw("", "%s for %s", english.Count(n, "task"), english.Count(c.Partitions, "partition"))
+		if n == 1 && c.Partitions > manyPartitions {
+			c.Warn(key, "one task copies %d partitions", c.Partitions)
 		}
-		return
-	}
-	partitions := c.Partitions
-	c.Saw("", "%s for %s", english.Count(n, "task"), english.Count(partitions, "partition"))
-	if n == 1 && partitions > manyPartitions {
-		c.Warn(key, "one task copies %d partitions", partitions)
+	case !c.IsSet(key):
+		c.Info(key, "tasks.max is not set: one task copies everything")
 	}
 }
 
 func replicationFactor(c *Connector) {
 	const key = "replication.factor"
-	v, err := c.Settings.GetOr(key, "2")
-	if err != nil {
-		return // only the worker resolves it
-	}
-	n, err := strconv.Atoi(v)
-	if err != nil {
-		return // config/invalid-value
-	}
-	created := c.topicsToCreate()
-	if len(created) == 0 {
+	n, ok := c.number(key, "2")
+	if !ok {
 		return
 	}
+	created := c.topicToCreate()
 	brokers, known := c.TargetBrokers.Get()
+	mayHaveSeveral := !known || brokers > 1
 	switch {
+	case created == "":
 	case known && n > brokers:
-		c.Warn(key, "%s is %d, and the target has %s: %s cannot be created", key, n, english.Count(brokers, "broker"), created[0])
-	case n == 1 && (!known || brokers > 1):
-		c.Warn(key, "%s is 1: %s would have one replica", key, created[0])
+		c.Warn(key, "%s is %d, and the target has %s: %s cannot be created", key, n, english.Count(brokers, "broker"), created)
+	case n == 1 && mayHaveSeveral:
+		c.Warn(key, "%s is 1: %s would have one replica", key, created)
 	}
 }
 
-// topicsToCreate describes the topics that the connector would create: the migration's topics that
-// are missing on the target, and future topics if the topics setting can match new names.
-func (c *Connector) topicsToCreate() []string {
-	var out []string
-	for _, topic := range c.Uncreated {
-		out = append(out, "the topic "+topic)
+// topicToCreate describes a topic that the connector would create: one of the migration that is missing
+// on the target, or a future one if the topics setting can match new names. It returns "" if there is none.
+func (c *Connector) topicToCreate() string {
+	open := slices.ContainsFunc(c.entries("topics"), func(e string) bool { return unboundedQuantifier(e) != "" })
+	switch {
+	case len(c.Uncreated) > 0:
+		return "the topic " + c.Uncreated[0]
+	case open || !c.IsSet("topics"):
+		return "a topic that is discovered later"
 	}
-	if v, set, err := c.Settings.Get("topics"); err == nil && (!set || slices.ContainsFunc(mm2config.SplitList(v), func(e string) bool { return unboundedQuantifier(e) != "" })) {
-		out = append(out, "a topic that is discovered later")
-	}
-	return out
+	return ""
 }
 
 // Selected returns the topic selector, or reports that the selection is unknown.

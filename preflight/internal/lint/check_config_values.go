@@ -2,7 +2,6 @@ package lint
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -25,7 +24,7 @@ var valueConfigChecks = checks{
 	checkid.ConfigInterceptors:    interceptors,
 	checkid.ConfigCheckCRCs:       checkCRCs,
 	checkid.ConfigTopicCreation: func(c *Connector) {
-		for _, key := range c.Settings.SortedKeys() {
+		for _, key := range c.SortedKeys() {
 			if strings.HasPrefix(key, "topic.creation.") {
 				c.Warn(key, "%s is set", key)
 			}
@@ -33,10 +32,7 @@ var valueConfigChecks = checks{
 	},
 	checkid.ConfigExactlyOnce: exactlyOnce,
 	checkid.ConfigDisabled: func(c *Connector) {
-		switch on, err := c.Settings.Flag("enabled", "true"); {
-		case err != nil:
-			c.Unmade("enabled", err)
-		case !on:
+		if on, ok := c.flag("enabled"); ok && !on {
 			c.Block("enabled", "enabled is false")
 		}
 	},
@@ -44,8 +40,8 @@ var valueConfigChecks = checks{
 	checkid.ConfigACLSync:         mustBeOff("sync.topic.acls.enabled"),
 	checkid.ConfigOffsetSyncs:     offsetSyncs,
 	checkid.ConfigOffsetSyncsUnavoidable: func(c *Connector) {
-		if v, err := c.Version, c.VersionErr; err == nil && !v.AtLeast(3, 9) {
-			c.Warn("", "MirrorMaker 2 %s always writes offset-syncs", v)
+		if c.VersionErr == nil && !c.Version.AtLeast(3, 9) {
+			c.Warn("", "MirrorMaker 2 %s always writes offset-syncs", c.Version)
 		}
 	},
 	checkid.ConfigInvalidValue:       invalidValues,
@@ -70,17 +66,19 @@ var OfflineChecks = checks{
 	checkid.ConfigCheckpointsDiffer:     sharedSettings,
 }
 
+const byteArrayConverter = "org.apache.kafka.connect.converters.ByteArrayConverter"
+
+var converterKeys = []string{"key.converter", "value.converter", "header.converter"}
+
 func converters(c *Connector) {
-	const class = "org.apache.kafka.connect.converters.ByteArrayConverter"
-	for _, key := range []string{"key.converter", "value.converter", "header.converter"} {
-		switch v, set, err := c.Settings.Get(key); {
-		case err != nil:
-			c.Unmade(key, err)
+	for _, key := range converterKeys {
+		switch v, set, err := c.Get(key); {
+		case !c.ran(key, err):
 		case !set && key == "header.converter":
 			c.Block(key, "%s is not set, so the worker's converter is used; its default, SimpleHeaderConverter, writes binary headers as base64", key)
 		case !set:
 			c.Block(key, "%s is not set, so the worker's converter is used, and no API shows which one that is", key)
-		case !slices.Contains([]string{class, "ByteArrayConverter", "ByteArray"}, v): // plugin aliases
+		case !slices.Contains([]string{byteArrayConverter, "ByteArrayConverter", "ByteArray"}, v): // plugin aliases
 			c.Block(key, "%s is %s", key, v)
 		}
 	}
@@ -88,57 +86,39 @@ func converters(c *Connector) {
 
 func errorsTolerance(c *Connector) {
 	const key = "errors.tolerance"
-	switch v, err := c.Settings.GetOr(key, "none"); {
-	case err != nil:
-		c.Unmade(key, err)
-	case !strings.EqualFold(v, "none"):
+	if v, ok := c.value(key, "none"); ok && !strings.EqualFold(v, "none") {
 		c.Block(key, "%s is %q: records that cannot be written are skipped", key, v)
 	}
 }
 
 func interceptors(c *Connector) {
-	const name = "interceptor.classes"
-	judge := func(v, key string, err error) {
-		switch {
-		case err != nil:
-			c.Unmade(key, err)
-		case v != "":
-			c.Block(key, "%s is %q", key, v)
-		}
+	if v, key, ok := c.consumer("interceptor.classes"); ok && v != "" {
+		c.Block(key, "%s is %q", key, v)
 	}
-	judge(c.Settings.Consumer(name))
-	v, _, err := c.Settings.Get(mm2config.ProducerPrefix + name)
-	judge(v, mm2config.ProducerPrefix+name, err)
+	const key = "producer.override.interceptor.classes"
+	if v, _ := c.value(key, ""); v != "" {
+		c.Block(key, "%s is %q", key, v)
+	}
 }
 
 func checkCRCs(c *Connector) {
-	v, key, err := c.Settings.Consumer("check.crcs")
-	if key == "" {
-		return
-	}
-	on := false
-	if err == nil {
-		on, err = mm2config.ParseFlag(key, v)
-	}
-	switch {
-	case err != nil:
-		c.Unmade(key, err)
-	case !on:
-		c.Block(key, "%s is false", key)
+	if v, key, ok := c.consumer("check.crcs"); ok {
+		if on, err := mm2config.ParseFlag(key, v); c.ran(key, err) && !on {
+			c.Block(key, "%s is false", key)
+		}
 	}
 }
 
 func exactlyOnce(c *Connector) {
 	const key, boundary = mm2config.KeyExactlyOnce, "transaction.boundary"
-	required, err := c.Settings.ExactlyOnce()
+	required, err := c.ExactlyOnce()
 	if err == nil && !required {
 		return
 	}
-	level, _, errLevel := c.Settings.Consumer(mm2config.KeyIsolation)
-	edge, errEdge := c.Settings.GetOr(boundary, "poll")
-	switch err := errors.Join(err, errLevel, errEdge); {
-	case err != nil:
-		c.Unmade(key, err)
+	level, _, errLevel := c.Consumer(mm2config.KeyIsolation)
+	edge, errEdge := c.GetOr(boundary, "poll")
+	switch {
+	case !c.ran(key, errors.Join(err, errLevel, errEdge)):
 	case level != string(offsetmap.ReadCommitted):
 		c.Block(key, "%s is required, but the connector's isolation level is not read_committed", key)
 	case strings.EqualFold(edge, "connector"):
@@ -151,10 +131,8 @@ func exactlyOnce(c *Connector) {
 // mustBeOff requires a setting that defaults to true to be false.
 func mustBeOff(key string) func(*Connector) {
 	return func(c *Connector) {
-		switch on, err := c.Settings.Flag(key, "true"); {
-		case err != nil:
-			c.Unmade(key, err)
-		case on && c.Settings.Config[key] == "":
+		switch on, _ := c.flag(key); {
+		case on && c.Config[key] == "":
 			c.Block(key, "%s is not set, and is on by default", key)
 		case on:
 			c.Block(key, "%s is true", key)
@@ -163,49 +141,37 @@ func mustBeOff(key string) func(*Connector) {
 }
 
 func offsetSyncs(c *Connector) {
-	const emit, location, factor = "emit.offset-syncs.enabled", "offset-syncs.topic.location", "offset-syncs.topic.replication.factor"
-	v, err := c.Version, c.VersionErr
-	if err != nil {
-		c.Unmade("", err)
+	const factor = "offset-syncs.topic.replication.factor"
+	if !c.ran("", c.VersionErr) {
 		return
 	}
-	if v.AtLeast(3, 9) {
-		mustBeOff(emit)(c)
+	if c.Version.AtLeast(3, 9) {
+		mustBeOff(keyEmitSyncs)(c)
 		return
 	}
-	where, err := c.Settings.GetOr(location, "source")
-	switch {
-	case err != nil:
-		c.Unmade(location, err)
-		return
-	case !strings.EqualFold(where, "target"):
-		c.Block(location, "MirrorMaker 2 %s writes offset-syncs to the %s (this version does not support %s)", v, where, emit)
+	where, ok := c.value(keySyncsLocation, "source")
+	if !ok {
 		return
 	}
-	text, err := c.Settings.GetOr(factor, "3")
-	if err != nil {
-		c.Unmade(factor, err)
+	if !strings.EqualFold(where, "target") {
+		c.Block(keySyncsLocation, "MirrorMaker 2 %s writes offset-syncs to the %s (this version does not support emit.offset-syncs.enabled)", c.Version, where)
 		return
 	}
-	brokers, ok := c.TargetBrokers.Get()
-	n, err := strconv.Atoi(text)
-	switch {
-	case err != nil:
-		c.Unmade(factor, err)
-	case ok && n > brokers:
+	text, ok := c.value(factor, "3")
+	brokers, known := c.TargetBrokers.Get()
+	if n, err := strconv.Atoi(text); ok && c.ran(factor, err) && known && n > brokers {
 		c.Block(factor, "%s is %d, but the target has %s: the topic cannot be created, and replication would stall", factor, n, english.Count(brokers, "broker"))
 	}
 }
 
 func invalidValues(c *Connector) {
-	version, _ := c.Version, c.VersionErr
 	seen := map[string]bool{}
 	for _, k := range mm2config.Source() {
-		if !mm2config.Holds(k.Span, version) || seen[k.Name] {
+		if !mm2config.Holds(k.Span, c.Version) || seen[k.Name] {
 			continue
 		}
 		seen[k.Name] = true
-		v, set, err := c.Settings.Get(k.Name)
+		v, set, err := c.Get(k.Name)
 		switch {
 		case err != nil: // only the worker resolves it
 		case set:
@@ -220,37 +186,35 @@ func invalidValues(c *Connector) {
 
 func errorsLogMessages(c *Connector) {
 	const enable, messages = "errors.log.enable", "errors.log.include.messages"
-	on, err := c.Settings.Flag(enable, "false")
-	with, errWith := c.Settings.Flag(messages, "false")
-	if (on || err != nil) && (with || errWith != nil) {
-		c.Warn(messages, "%s is %q, %s is %q", enable, c.Settings.Config[enable], messages, c.Settings.Config[messages])
+	if c.MayBeOn(enable, "false") && c.MayBeOn(messages, "false") {
+		c.Warn(messages, "%s is %q, %s is %q", enable, c.Config[enable], messages, c.Config[messages])
 	}
 }
 
 func exactlyOnceOffsets(c *Connector) {
 	const key = "offsets.storage.topic"
-	if v := c.Settings.Config[key]; v != "" {
+	if v := c.Config[key]; v != "" {
 		c.Warn(key, "with exactly-once, offsets are stored in the topic %s", v)
 	}
-	if once, err := c.Settings.ExactlyOnce(); (once || err != nil) && c.Settings.Config[mm2config.KeyProducerBootstrap] != "" {
+	if once, err := c.ExactlyOnce(); (once || err != nil) && c.Config[mm2config.KeyProducerBootstrap] != "" {
 		c.Warn(mm2config.KeyProducerBootstrap, "with %s=required, offsets are stored on the producer's cluster, not on the worker's cluster", mm2config.KeyExactlyOnce)
 	}
 }
 
 func exactlyOnceWorker(c *Connector) {
-	if once, err := c.Settings.ExactlyOnce(); !once && err == nil {
+	if once, err := c.ExactlyOnce(); !once && err == nil {
 		return
 	}
-	c.Warn(mm2config.KeyExactlyOnce, "%s is %q; cannot verify that exactly.once.source.support is enabled on the workers", mm2config.KeyExactlyOnce, c.Settings.Config[mm2config.KeyExactlyOnce])
+	c.Warn(mm2config.KeyExactlyOnce, "%s is %q; cannot verify that exactly.once.source.support is enabled on the workers", mm2config.KeyExactlyOnce, c.Config[mm2config.KeyExactlyOnce])
 }
 
 func actionReload(c *Connector) {
 	const key = "config.action.reload"
-	if v, err := c.Settings.GetOr(key, "restart"); err == nil && v == "none" {
+	if v, _ := c.GetOr(key, "restart"); v == "none" {
 		return
 	}
 	n := 0
-	for _, v := range c.Settings.Config {
+	for _, v := range c.Config {
 		if mm2config.Reference(v) != "" {
 			n++
 		}
@@ -262,15 +226,15 @@ func actionReload(c *Connector) {
 
 func adminTimeout(c *Connector) {
 	const key, usual = "admin.timeout.ms", "60000"
-	if d, ok := c.Settings.Milliseconds(key, usual); ok && d < time.Minute {
-		c.Warn(key, "%s is %s, less than the default of %s", key, c.Settings.Config[key], usual)
+	if d, ok := c.Milliseconds(key, usual); ok && d < time.Minute {
+		c.Warn(key, "%s is %s, less than the default of %s", key, c.Config[key], usual)
 	}
 }
 
 func pollTimeout(c *Connector) {
 	const key, grace = "consumer.poll.timeout.ms", 5 * time.Second
-	if d, ok := c.Settings.Milliseconds(key, "1000"); ok && d >= grace {
-		c.Warn(key, "%s is %s, and a worker waits %s by default for a task to end", key, c.Settings.Config[key], grace)
+	if d, ok := c.Milliseconds(key, "1000"); ok && d >= grace {
+		c.Warn(key, "%s is %s, and a worker waits %s by default for a task to end", key, c.Config[key], grace)
 	}
 }
 
@@ -278,48 +242,36 @@ func pollTimeout(c *Connector) {
 var topicText = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
 
 func separator(c *Connector) {
-	const key = "replication.policy.separator"
-	p, ok := c.Policy.Get()
-	if !ok || p.Separator == "" {
-		return // config/replication-policy
-	}
-	if !topicText.MatchString(p.Separator) {
-		if p.HasRoutes() && !slices.ContainsFunc(c.Topics, func(t string) bool { return !topicText.MatchString(p.Target(t)) }) && topicText.MatchString(p.InternalSeparator) {
-			return // the transforms remove the separator; see Renamed
+	p, _ := c.Policy.Get()
+	invalidTarget := func(topic string) bool { return !topicText.MatchString(p.Target(topic)) }
+	switch {
+	case p.Separator == "": // config/replication-policy
+	case !topicText.MatchString(p.Separator):
+		// Transforms may remove the separator: see Renamed.
+		removed := p.HasRoutes() && !slices.ContainsFunc(c.Topics, invalidTarget) && topicText.MatchString(p.InternalSeparator)
+		if !removed {
+			c.blockIf(!p.Identity)(keySeparator, "replication.policy.separator is %q, which is not allowed in a topic name", p.Separator)
 		}
-		if p.Identity {
-			c.Warn(key, "%s is %q, which is not allowed in a topic name", key, p.Separator)
-			return
-		}
-		c.Block(key, "%s is %q, which is not allowed in a topic name", key, p.Separator)
-		return
-	}
-	if p.Identity {
-		return // names are kept
-	}
-	for _, alias := range []struct{ key, value string }{{mm2config.KeySourceAlias, p.SourceAlias}, {mm2config.KeyTargetAlias, p.TargetAlias}} {
-		if strings.Contains(alias.value, p.Separator) {
-			c.Warn(alias.key, "%s", fmt.Sprintf("%s is %q, which contains the separator %q", alias.key, alias.value, p.Separator))
+	case !p.Identity:
+		for key, alias := range map[string]string{mm2config.KeySourceAlias: p.SourceAlias, mm2config.KeyTargetAlias: p.TargetAlias} {
+			if strings.Contains(alias, p.Separator) {
+				c.Warn(key, "%s is %q, which contains the separator %q", key, alias, p.Separator)
+			}
 		}
 	}
 }
 
 func heartbeatsReplication(c *Connector) {
 	const key = "heartbeats.replication.enabled"
-	v, err := c.Version, c.VersionErr
-	if err != nil || !v.AtLeast(4, 0) {
+	if !c.Version.AtLeast(4, 0) {
 		return // there is no switch
 	}
-	if on, err := c.Settings.Flag(key, "true"); err == nil && on {
-		c.Info(key, "%s is %s", key, orDefault(c.Settings, key, "true by default"))
+	switch on, _ := c.Flag(key, "true"); {
+	case on && c.IsSet(key):
+		c.Info(key, "%s is %q", key, c.Config[key])
+	case on:
+		c.Info(key, "%s is true by default", key)
 	}
-}
-
-func orDefault(s mm2config.Settings, key, text string) string {
-	if v, set := s.Config[key]; set {
-		return strconv.Quote(v)
-	}
-	return text
 }
 
 func identityLoop(c *Connector) {
@@ -343,12 +295,12 @@ func transforms(c *Connector) {
 	const key = "transforms"
 	p, named := c.Policy.Get()
 	if !p.HasRoutes() {
-		if v := userfile.Trim(c.Settings.Config[key]); v != "" && p.Opaque != nil {
+		if v := userfile.Trim(c.Config[key]); v != "" && p.Opaque != nil {
 			c.Block(key, "%s is %q: %v", key, v, p.Opaque)
 		} else if v != "" && !named {
 			c.Block(key, "%s is %q", key, v)
 		}
-		if v := userfile.Trim(c.Settings.Config["predicates"]); v != "" {
+		if v := userfile.Trim(c.Config["predicates"]); v != "" {
 			c.Block("predicates", "predicates is %q", v)
 		}
 		return

@@ -1,6 +1,7 @@
 package lint
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -19,7 +20,7 @@ var DriverChecks = map[string]func(*Driver, Reporter){
 	checkid.DriverUnknownKey: driverUnknownKeys,
 	checkid.DriverDefaultOn:  driverDefaults,
 	checkid.DriverNoREST: func(d *Driver, r Reporter) {
-		if slices.ContainsFunc(d.Flows, func(f DriverFlow) bool { return f.Enabled }) {
+		if d.copies() {
 			r.Info("", "dedicated mode has no API for setting offsets; this matters only in a migration")
 		}
 	},
@@ -44,10 +45,7 @@ func driverClusters(d *Driver, r Reporter) {
 
 // flowKey splits a key such as A->B.name into its aliases and its name.
 func flowKey(key string) (source, target, name string, ok bool) {
-	source, rest, ok := strings.Cut(key, "->")
-	if !ok {
-		return "", "", "", false
-	}
+	source, rest, _ := strings.Cut(key, "->")
 	target, name, ok = strings.Cut(rest, ".")
 	return source, target, name, ok
 }
@@ -76,28 +74,25 @@ func (d *Driver) spacedArrow(key string) bool {
 
 func driverFlowKeys(d *Driver, r Reporter) {
 	for _, key := range slices.Sorted(maps.Keys(d.properties)) {
-		if meant, ok := d.keyWithArrow(key); ok {
+		meant, lacksArrow := d.keyWithArrow(key)
+		source, target, name, ofFlow := flowKey(key)
+		switch value := d.properties[key]; {
+		case lacksArrow:
 			r.Block(key, "nothing reads %s; did you mean %s?", key, meant)
-			continue
-		}
-		if d.spacedArrow(key) {
+		case d.spacedArrow(key):
 			r.Block(key, "a space ends the key after %s: write the flow without spaces around the arrow", key)
-			continue
-		}
-		if source, target, name, ok := flowKey(key); ok {
-			switch value := d.properties[key]; {
-			case !slices.Contains(d.clusters, source):
-				r.Block(key, "nothing reads %s: clusters has no %q", key, source)
-			case !slices.Contains(d.clusters, target):
-				r.Block(key, "nothing reads %s: clusters has no %q", key, target)
-			case source == target:
-				r.Block(key, "nothing reads %s: a replication flow needs two different clusters", key)
-			case name == "enabled" && !d.isOn(key, "") && !strings.EqualFold(userfile.Trim(value), "false"):
-				r.Block(key, "%s is %q, and only exactly \"true\" enables a flow%s", key, value, describeStrayText(value))
-			}
+		case !ofFlow:
+		case !slices.Contains(d.clusters, source):
+			r.Block(key, "nothing reads %s: clusters has no %q", key, source)
+		case !slices.Contains(d.clusters, target):
+			r.Block(key, "nothing reads %s: clusters has no %q", key, target)
+		case source == target:
+			r.Block(key, "nothing reads %s: a replication flow needs two different clusters", key)
+		case name == "enabled" && !d.isOn(key, false) && !strings.EqualFold(userfile.Trim(value), "false"):
+			r.Block(key, "%s is %q, and only exactly \"true\" enables a flow%s", key, value, describeStrayText(value))
 		}
 	}
-	if len(d.clusters) > 1 && !slices.ContainsFunc(d.Flows, func(f DriverFlow) bool { return f.Enabled }) {
+	if len(d.clusters) > 1 && !d.copies() {
 		r.Block("", "no flow is enabled: nothing is copied")
 	}
 }
@@ -109,15 +104,15 @@ func driverLoop(d *Driver, r Reporter) {
 				continue
 			}
 			scope := there.Source + "->" + there.Target
-			p, errThere := mm2config.PolicyOf(mm2config.Settings{Config: there.Copying})
-			q, errBack := mm2config.PolicyOf(mm2config.Settings{Config: back.Copying})
+			p, errThere := mm2config.PolicyOfConfig(there.Copying)
+			q, errBack := mm2config.PolicyOfConfig(back.Copying)
 			if errThere != nil || errBack != nil || !p.KeepsNames() || !q.KeepsNames() {
 				continue // names change, or config/replication-policy says that they are not known
 			}
-			switch topic, common, err := d.commonTopic(there, back, p, q); {
+			switch topic, err := d.commonTopic(there, back, p, q); {
 			case err != nil:
 				r.Unmade(scope, err)
-			case common:
+			case topic != "":
 				r.Block(scope, "both directions copy topics such as %s, under the same name", topic)
 			default:
 				r.Warn(scope, "both directions are enabled and keep topic names; cannot verify that they have no topic in common")
@@ -127,15 +122,12 @@ func driverLoop(d *Driver, r Reporter) {
 }
 
 // commonTopic returns a topic that both flows copy: a topic that one of them lists, or an arbitrary
-// name.
-func (d *Driver) commonTopic(there, back DriverFlow, p, q mm2config.Policy) (string, bool, error) {
-	one, err := mm2config.NewSelector(mm2config.Settings{Config: there.Copying}, p, d.version)
-	if err != nil {
-		return "", false, err
-	}
-	two, err := mm2config.NewSelector(mm2config.Settings{Config: back.Copying}, q, d.version)
-	if err != nil {
-		return "", false, err
+// name. It returns "" if it finds none.
+func (d *Driver) commonTopic(there, back DriverFlow, p, q mm2config.Policy) (string, error) {
+	one, errThere := mm2config.NewSelector(mm2config.Settings{Config: there.Copying}, p, d.version)
+	two, errBack := mm2config.NewSelector(mm2config.Settings{Config: back.Copying}, q, d.version)
+	if err := cmp.Or(errThere, errBack); err != nil {
+		return "", err
 	}
 	names := []string{"orders"} // an arbitrary name, in case both lists match every topic
 	for _, f := range []DriverFlow{there, back} {
@@ -145,10 +137,10 @@ func (d *Driver) commonTopic(there, back DriverFlow, p, q mm2config.Policy) (str
 	}
 	for _, name := range names {
 		if name != "" && one.Select(name).Copied && two.Select(name).Copied {
-			return name, true, nil
+			return name, nil
 		}
 	}
-	return "", false, nil
+	return "", nil
 }
 
 // example returns a name that a simple regex matches, such as order for order.*.
@@ -186,7 +178,7 @@ func driverUnknownKeys(d *Driver, r Reporter) {
 				}
 			}
 		}
-		switch instead, known := adviceForNonexistentKey()[name]; {
+		switch instead, known := adviceForNonexistentKey[name]; {
 		case known:
 			r.Warn(key, "nothing reads %s; %s", key, instead)
 		case isAddedBySourceConfig(key):
@@ -230,16 +222,14 @@ func (d *Driver) suggest(prefix, name string) string {
 
 // reads reports whether dedicated mode, or a component that it starts, reads a property.
 func (d *Driver) reads(key string) bool {
-	if d.keys[key] && !isAddedBySourceConfig(key) || d.defined.ClientHas(mm2config.Driver, key) || d.ofEveryClient(key) {
+	if d.passesOn(key) || d.defined.ClientHas(mm2config.Driver, key) || d.ofEveryClient(key) {
 		return true
 	}
 	// MirrorMakerConfig.workerConfig reads these from the top-level properties.
-	for _, prefix := range []string{"offset.storage", "config.storage", "status.storage", "key.converter", "value.converter", "header.converter", "replication.policy", "config.providers"} {
-		if strings.HasPrefix(key, prefix) {
-			return true
-		}
+	if hasPrefix(key, "offset.storage", "config.storage", "status.storage", "key.converter", "value.converter", "header.converter", "replication.policy", "config.providers") {
+		return true
 	}
-	if (strings.HasPrefix(key, "task") || strings.HasPrefix(key, "worker")) && d.defined.ClientHas(mm2config.Worker, key) {
+	if hasPrefix(key, "task", "worker") && d.defined.ClientHas(mm2config.Worker, key) {
 		return true
 	}
 	if source, target, name, ok := flowKey(key); ok {
@@ -254,10 +244,10 @@ func (d *Driver) reads(key string) bool {
 		if !ok {
 			continue
 		}
-		for _, p := range []mm2config.ClientPrefix{{Prefix: "producer.", Of: mm2config.Producer}, {Prefix: "consumer.", Of: mm2config.Consumer}, {Prefix: "admin.", Of: mm2config.Admin}, {Prefix: "", Of: mm2config.Worker}, {Prefix: "", Of: mm2config.Admin}} {
-			if setting, ok := strings.CutPrefix(name, p.Prefix); ok && d.defined.ClientHas(p.Of, setting) {
-				return true
-			}
+		client, setting, _ := strings.Cut(name, ".")
+		ofClient := isClient(client) && d.defined.ClientHas(mm2config.Definition(client), setting)
+		if ofClient || d.defined.ClientHas(mm2config.Worker, name) || d.defined.ClientHas(mm2config.Admin, name) {
+			return true
 		}
 	}
 	return false
@@ -274,4 +264,9 @@ func (d *Driver) known() []string {
 		}
 	}
 	return out
+}
+
+// copies reports whether any flow is enabled.
+func (d *Driver) copies() bool {
+	return slices.ContainsFunc(d.Flows, func(f DriverFlow) bool { return f.Enabled })
 }

@@ -42,10 +42,8 @@ func (d *Driver) origins(f DriverFlow) map[string]string {
 		named.properties[key] = key
 	}
 	from := named.Cluster(f.Target) // for the converters
-	for key, property := range named.Cluster(f.Target) {
-		if name, is := strings.CutPrefix(key, "producer."); is {
-			from[mm2config.ProducerPrefix+name] = property
-		}
+	for name, property := range withPrefix(named.Cluster(f.Target), "producer.") {
+		from[mm2config.ProducerPrefix+name] = property
 	}
 	maps.Copy(from, named.connector(f, ""))
 	return from
@@ -54,13 +52,11 @@ func (d *Driver) origins(f DriverFlow) map[string]string {
 func (d *Driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfig {
 	g := GeneratedConfig{Config: connectrest.Config{}, Reasons: map[string]string{}, Left: map[string]string{}, LeftFrom: map[string][]string{}}
 	worker, from := d.Cluster(f.Target), d.origins(f)
-	for key, value := range WithWorkerConverters(connectrest.Config{}) {
-		g.set(key, cmp.Or(worker[key], value), "dedicated mode uses this converter; Connect workers may have a different default")
+	for _, key := range converterKeys {
+		g.set(key, cmp.Or(worker[key], byteArrayConverter), "dedicated mode uses this converter; Connect workers may have a different default")
 	}
-	for key, value := range worker {
-		if name, is := strings.CutPrefix(key, "producer."); is {
-			g.set(mm2config.ProducerPrefix+name, value, "the data producer uses this setting in dedicated mode; the workers must allow overrides (connector.client.config.override.policy)")
-		}
+	for name, value := range withPrefix(worker, "producer.") {
+		g.set(mm2config.ProducerPrefix+name, value, "the data producer uses this setting in dedicated mode; the workers must allow overrides (connector.client.config.override.policy)")
 	}
 	for key, value := range config {
 		switch {
@@ -97,13 +93,12 @@ func (d *Driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 // whyDropped says why a property does not reach a connector of a flow, or returns "" if it does.
 func (d *Driver) whyDropped(f DriverFlow, from map[string]string, key string) string {
 	flow := f.Prefix()
-	has := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
 	source, target, _, ofFlow := flowKey(key)
 	_, overridden := d.properties[flow+key]
 	switch {
 	case key == "name", key == flow+"name":
 		return "the connector gets its name when it is created"
-	case key == "clusters", has(flow), has(f.Source + "."), has(f.Target + "."), from[key] == key:
+	case key == "clusters", hasPrefix(key, flow, f.Source+".", f.Target+"."), from[key] == key:
 		return ""
 	case d.ofEveryClient(key):
 		if d.Cluster(f.Source)[key] == d.properties[key] || d.Cluster(f.Target)[key] == d.properties[key] {
@@ -114,7 +109,7 @@ func (d *Driver) whyDropped(f DriverFlow, from map[string]string, key string) st
 		return flow + key + " overrides it"
 	case ofFlow && slices.Contains(d.clusters, source) && slices.Contains(d.clusters, target):
 		return "it belongs to another flow"
-	case slices.ContainsFunc(d.clusters, func(alias string) bool { return has(alias + ".") }):
+	case slices.ContainsFunc(d.clusters, func(alias string) bool { return hasPrefix(key, alias+".") }):
 		return "it belongs to another cluster"
 	case !ofFlow && d.reads(key):
 		return "it configures dedicated mode or its workers, not a connector"

@@ -47,27 +47,23 @@ type Driver struct {
 }
 
 // isOn behaves like Java's Boolean.parseBoolean.
-func (d *Driver) isOn(key, def string) bool {
-	v, set := d.properties[key]
-	if !set {
-		v = def
+func (d *Driver) isOn(key string, def bool) bool {
+	if v, set := d.properties[key]; set {
+		return strings.EqualFold(v, "true")
 	}
-	return strings.EqualFold(v, "true")
+	return def
 }
 
 // flows follows MirrorMakerConfig.clusterPairs, and adds the configs of connectorBaseConfig.
 func (d *Driver) flows() []DriverFlow {
 	const heartbeats = "emit.heartbeats.enabled"
-	everywhere := "false"
-	if d.isOn(heartbeats, "true") {
-		everywhere = "true"
-	}
+	everywhere := d.isOn(heartbeats, true)
 	var out []DriverFlow
 	aliases := slices.Compact(slices.Sorted(slices.Values(d.clusters)))
 	for _, source := range aliases {
 		for _, target := range aliases {
 			flow := source + "->" + target + "."
-			f := DriverFlow{Source: source, Target: target, Enabled: d.isOn(flow+"enabled", "false")}
+			f := DriverFlow{Source: source, Target: target, Enabled: d.isOn(flow+"enabled", false)}
 			if source == target || !f.Enabled && !d.isOn(flow+heartbeats, everywhere) {
 				continue
 			}
@@ -85,7 +81,7 @@ func (d *Driver) flows() []DriverFlow {
 func (d *Driver) connector(f DriverFlow, class string) connectrest.Config {
 	config := connectrest.Config{}
 	for key, value := range d.properties {
-		if d.keys[key] && !isAddedBySourceConfig(key) || strings.HasPrefix(key, "config.providers") || strings.HasPrefix(key, "replication.policy") {
+		if d.passesOn(key) || hasPrefix(key, "config.providers", "replication.policy") {
 			config[key] = value
 		}
 	}
@@ -99,48 +95,28 @@ func (d *Driver) connector(f DriverFlow, class string) connectrest.Config {
 		}
 	}
 	for key, value := range map[string]string{
-		"name": class, "connector.class": mm2config.PolicyPackage + class, mm2config.KeySourceAlias: f.Source, mm2config.KeyTargetAlias: f.Target,
+		"name": class, "connector.class": mm2config.PolicyPackage + class, "enabled": "false",
+		mm2config.KeySourceAlias: f.Source, mm2config.KeyTargetAlias: f.Target,
 	} {
-		if _, set := config[key]; !set {
-			config[key] = value
-		}
+		setDefault(config, key, value)
 	}
-	flow := f.Prefix()
-	for key, value := range d.properties {
-		if name, ok := strings.CutPrefix(key, flow); ok {
-			config[name] = value
-		}
-	}
-	if _, set := config["enabled"]; !set {
-		config["enabled"] = "false"
-	}
+	maps.Copy(config, withPrefix(d.properties, f.Prefix()))
 	return config
 }
 
 // Cluster follows MirrorMakerConfig.clusterProps. It returns the properties prefixed with the
 // alias, and copies the common client settings to each kind of client.
 func (d *Driver) Cluster(alias string) map[string]string {
-	out := map[string]string{}
-	for key, value := range d.properties {
-		if name, ok := strings.CutPrefix(key, alias+"."); ok {
-			out[name] = value
-		}
-	}
-	missing := func(key, value string) {
-		if _, set := out[key]; !set {
-			out[key] = value
-		}
-	}
+	out := withPrefix(d.properties, alias+".")
 	own := maps.Clone(out)
 	for _, from := range []map[string]string{own, d.properties} {
 		for key, value := range from {
 			if !d.ofEveryClient(key) {
 				continue
 			}
-			for _, kind := range []string{"producer.", "consumer.", "admin."} {
-				missing(kind+key, value)
+			for _, kind := range []string{"producer.", "consumer.", "admin.", ""} {
+				setDefault(out, kind+key, value)
 			}
-			missing(key, value)
 		}
 	}
 	return out
@@ -148,12 +124,12 @@ func (d *Driver) Cluster(alias string) map[string]string {
 
 // isClient is the pattern that tells a client's properties from a cluster's.
 func isClient(key string) bool {
-	return strings.HasPrefix(key, "consumer") || strings.HasPrefix(key, "producer") || strings.HasPrefix(key, "admin")
+	return hasPrefix(key, "consumer", "producer", "admin")
 }
 
 // ofEveryClient is MirrorClientConfig.CLIENT_CONFIG_DEF.
 func (d *Driver) ofEveryClient(key string) bool {
-	if strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl.") {
+	if hasPrefix(key, "ssl.", "sasl.") {
 		return d.defined.ClientHas(mm2config.Admin, key)
 	}
 	return key == "bootstrap.servers" || key == "security.protocol"
@@ -184,10 +160,8 @@ func connectorKeys(defined mm2config.DefinedKeys) map[string]bool {
 // (MirrorMakerConfig.workerConfig).
 func WithWorkerConverters(config connectrest.Config) connectrest.Config {
 	out := maps.Clone(config)
-	for _, key := range []string{"key.converter", "value.converter", "header.converter"} {
-		if _, set := out[key]; !set {
-			out[key] = "org.apache.kafka.connect.converters.ByteArrayConverter"
-		}
+	for _, key := range converterKeys {
+		setDefault(out, key, byteArrayConverter)
 	}
 	return out
 }
@@ -242,4 +216,24 @@ func (d *Driver) flow(name string) (DriverFlow, error) {
 		return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q, because clusters is %q%s", name, clusters, describeStrayText(clusters))
 	}
 	return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q; the flows are %q", name, names)
+}
+
+// passesOn reports whether a top-level property reaches the connectors.
+func (d *Driver) passesOn(key string) bool { return d.keys[key] && !isAddedBySourceConfig(key) }
+
+// withPrefix returns the properties that have a prefix, without that prefix.
+func withPrefix(properties map[string]string, prefix string) map[string]string {
+	out := map[string]string{}
+	for key, value := range properties {
+		if name, ok := strings.CutPrefix(key, prefix); ok {
+			out[name] = value
+		}
+	}
+	return out
+}
+
+func setDefault(properties map[string]string, key, value string) {
+	if _, set := properties[key]; !set {
+		properties[key] = value
+	}
 }

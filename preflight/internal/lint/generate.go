@@ -1,9 +1,9 @@
 package lint
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -77,12 +77,12 @@ func (t Template[_]) Check() error {
 	case !t.Version.AtLeast(3, 6):
 		bad("version", "%s is older than 3.6, the first version that can alter offsets", t.Version)
 	}
-	if err := checkAlias(t.SourceAlias); err != nil {
-		bad("source alias", "%w", err)
-	}
-	if t.TargetAlias != "" {
-		if err := checkAlias(t.TargetAlias); err != nil {
-			bad("target alias", "%w", err)
+	// An alias is used in topic names, metrics and client ids.
+	for field, alias := range map[string]string{"source alias": t.SourceAlias, "target alias": t.targetAlias()} {
+		if alias == "" {
+			bad(field, "missing")
+		} else if !topicText.MatchString(alias) {
+			bad(field, "%q has characters that are not allowed in a topic name", alias)
 		}
 	}
 	if t.SourceAlias == t.targetAlias() {
@@ -91,17 +91,15 @@ func (t Template[_]) Check() error {
 	if t.Naming == AliasInFront && strings.Contains(t.SourceAlias+t.targetAlias(), ".") {
 		bad("source alias", "an alias must not contain a dot, because the dot separates the alias from the topic name")
 	}
-	for _, list := range []struct {
-		field   string
-		servers []string
-		needed  bool
-	}{{"source bootstrap", t.SourceBootstrap, true}, {"target bootstrap", t.TargetBootstrap, true}, {"producer bootstrap", t.ProducerBootstrap, false}} {
-		if list.needed && len(list.servers) == 0 {
-			bad(list.field, "missing")
+	for field, servers := range map[string][]string{
+		"source bootstrap": t.SourceBootstrap, "target bootstrap": t.TargetBootstrap, "producer bootstrap": t.ProducerBootstrap,
+	} {
+		if len(servers) == 0 && field != "producer bootstrap" {
+			bad(field, "missing")
 		}
-		for _, s := range list.servers {
+		for _, s := range servers {
 			if !isHostPort(s) {
-				bad(list.field, "%q is not HOST:PORT", s)
+				bad(field, "%q is not HOST:PORT", s)
 			}
 		}
 	}
@@ -165,24 +163,7 @@ func (t Template[_]) checkTopics(bad func(field, format string, args ...any)) {
 	}
 }
 
-func (t Template[_]) targetAlias() string {
-	if t.TargetAlias == "" {
-		return "target"
-	}
-	return t.TargetAlias
-}
-
-// checkAlias allows only the characters of a topic name, because an alias is used in topic
-// names, metrics and client ids.
-func checkAlias(alias string) error {
-	switch {
-	case alias == "":
-		return errors.New("missing")
-	case !topicText.MatchString(alias):
-		return fmt.Errorf("%q has characters that are not allowed in a topic name", alias)
-	}
-	return nil
-}
+func (t Template[_]) targetAlias() string { return cmp.Or(t.TargetAlias, "target") }
 
 func isHostPort(s string) bool {
 	host, port, err := net.SplitHostPort(s)
@@ -196,9 +177,9 @@ func isHostPort(s string) bool {
 // checkSecurity allows only the security settings that are read under a cluster prefix
 // (MirrorClientConfig.CLIENT_CONFIG_DEF), and rejects plaintext secrets.
 func checkSecurity(field string, settings connectrest.Config, bad func(field, format string, args ...any)) {
-	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		switch value := settings[key]; {
-		case key != "security.protocol" && !strings.HasPrefix(key, "ssl.") && !strings.HasPrefix(key, "sasl."):
+	for key, value := range settings {
+		switch {
+		case key != "security.protocol" && !hasPrefix(key, "ssl.", "sasl."):
 			bad(field, "%s is not a security setting: use only security.protocol, ssl.* and sasl.*", key)
 		case hasSecret(key, value):
 			bad(field, "%s contains a secret: store it where a config provider on the worker can read it, and refer to it as ${file:/path:key}", key)
@@ -209,16 +190,12 @@ func checkSecurity(field string, settings connectrest.Config, bad func(field, fo
 // usualReplicas is the replication factor if there are enough brokers.
 const usualReplicas = 3
 
-func (t Template[_]) replicas() int {
-	if t.TargetBrokers == 0 {
-		return usualReplicas
-	}
-	return min(usualReplicas, t.TargetBrokers)
+func (t Template[_]) replicas() string {
+	return strconv.Itoa(min(usualReplicas, cmp.Or(t.TargetBrokers, usualReplicas)))
 }
 
 // setCopyKeys sets the keys that control what is copied, from where and how.
 func (t Template[_]) setCopyKeys(g GeneratedConfig) {
-	const bytesOf = "org.apache.kafka.connect.converters.ByteArrayConverter"
 	g.set("connector.class", mm2config.SourceClass, "only this connector: MirrorCheckpointConnector and MirrorHeartbeatConnector are not deployed")
 	g.set("tasks.max", strconv.Itoa(t.Tasks), "how many tasks share the partitions")
 	g.set(mm2config.KeySourceAlias, t.SourceAlias, "part of every stored offset: never change this alias afterwards")
@@ -235,11 +212,11 @@ func (t Template[_]) setCopyKeys(g GeneratedConfig) {
 	g.set("refresh.topics.interval.seconds", "60", "discovers new partitions within a minute; the default is ten minutes")
 	g.set("source.consumer.auto.offset.reset", "earliest", "a partition without a stored offset (cutover offset 0, or a new partition) starts at its first record")
 	g.set("source.consumer.isolation.level", string(t.Isolation), "the old job's isolation level; a different level copies more or fewer records")
-	g.set("key.converter", bytesOf, "keys are copied byte for byte")
-	g.set("value.converter", bytesOf, "values are copied byte for byte")
-	g.set("header.converter", bytesOf, "headers are copied byte for byte; the worker's default writes binary headers as base64")
+	g.set("key.converter", byteArrayConverter, "keys are copied byte for byte")
+	g.set("value.converter", byteArrayConverter, "values are copied byte for byte")
+	g.set("header.converter", byteArrayConverter, "headers are copied byte for byte; the worker's default writes binary headers as base64")
 	g.set("errors.tolerance", "none", "a record that cannot be written fails the task and is not skipped")
-	g.set("replication.factor", strconv.Itoa(t.replicas()), "applies to topics that MirrorMaker 2 creates; create the target topics in advance")
+	g.set("replication.factor", t.replicas(), "applies to topics that MirrorMaker 2 creates; create the target topics in advance")
 	g.set("sync.topic.configs.enabled", "false", "the target topics keep their own configs; the sync is enabled by default")
 	g.set("sync.topic.acls.enabled", "false", "ACLs are managed separately; the sync is enabled by default")
 	g.Left["offset.consistency.enabled"] = "no version of MirrorMaker 2 has this key; it exists only in forks"
@@ -266,16 +243,13 @@ func (t Template[_]) setTopics(g GeneratedConfig) {
 
 // byVersion sets the keys that not every version has.
 func (t Template[_]) byVersion(g GeneratedConfig) {
-	const (
-		emit       = "emit.offset-syncs.enabled"
-		heartbeats = "heartbeats.replication.enabled"
-	)
+	const heartbeats = "heartbeats.replication.enabled"
 	if t.Version.AtLeast(3, 9) {
-		g.set(emit, "false", "no offset syncs are written (KIP-1031); do not set any other offset-syncs key")
+		g.set(keyEmitSyncs, "false", "no offset syncs are written (KIP-1031); do not set any other offset-syncs key")
 	} else {
 		g.set("offset-syncs.topic.location", "target", "versions before 3.9 always write offset syncs; on the source, a missing ACL could stall replication")
-		g.set("offset-syncs.topic.replication.factor", strconv.Itoa(t.replicas()), "at most the number of target brokers; replication stalls if the topic cannot be created")
-		g.Left[emit] = "added in 3.9; older versions silently ignore this key"
+		g.set("offset-syncs.topic.replication.factor", t.replicas(), "at most the number of target brokers; replication stalls if the topic cannot be created")
+		g.Left[keyEmitSyncs] = "added in 3.9; older versions silently ignore this key"
 	}
 	if t.Version.AtLeast(4, 0) {
 		g.set(heartbeats, "false", "otherwise heartbeats topics are copied even if they are not selected (KAFKA-17534)")
@@ -291,7 +265,7 @@ func (t Template[_]) producer(g GeneratedConfig) {
 	} else {
 		g.Left[mm2config.KeyProducerBootstrap] = "the worker's own cluster is the target"
 	}
-	const size = mm2config.ProducerPrefix + "max.request.size"
+	const size = "producer.override.max.request.size"
 	if t.MaxRequestSize > 0 {
 		g.set(size, strconv.Itoa(t.MaxRequestSize), "must fit the largest source record; a larger record fails the task")
 	} else {

@@ -3,6 +3,10 @@
 package lint
 
 import (
+	"slices"
+	"strconv"
+	"strings"
+
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -65,3 +69,51 @@ var Checks = []checks{clientConfigChecks, topicConfigChecks, valueConfigChecks, 
 
 // maxListed is the number of names that a finding lists before it counts the rest.
 const maxListed = 5
+
+// ran reports whether err is nil. Otherwise it reports that the check could not run for the key.
+func (c *Connector) ran(key string, err error) bool {
+	if err != nil {
+		c.Unmade(key, err)
+	}
+	return err == nil
+}
+
+// value returns a setting or its default. If only the worker can resolve the setting, value
+// reports that the check could not run, and returns false.
+func (c *Connector) value(key, def string) (string, bool) {
+	v, err := c.GetOr(key, def)
+	return v, c.ran(key, err)
+}
+
+// flag is like value, for a setting that is true by default.
+func (c *Connector) flag(key string) (on, ok bool) {
+	on, err := c.Flag(key, "true")
+	return on, c.ran(key, err)
+}
+
+// consumer is like value, for a setting of the replication consumer. It also returns false if that is not set.
+func (c *Connector) consumer(name string) (value, key string, ok bool) {
+	value, key, err := c.Consumer(name)
+	return value, key, c.ran(key, err) && key != ""
+}
+
+// number returns a setting that is a whole number. It returns false if only the worker can resolve
+// the setting, or if config/invalid-value reports it.
+func (c *Connector) number(key, def string) (int, bool) {
+	v, _ := c.GetOr(key, def)
+	n, err := strconv.Atoi(v)
+	return n, err == nil
+}
+
+// blockIf returns Block if blocks is true, and otherwise Warn.
+func (c *Connector) blockIf(blocks bool) func(scope, format string, args ...any) {
+	if blocks {
+		return c.Block
+	}
+	return c.Warn
+}
+
+// hasPrefix reports whether a key has one of the prefixes.
+func hasPrefix(key string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+}

@@ -71,7 +71,7 @@ func Renamed(config connectrest.Config, rename map[string]string) (connectrest.C
 		// The offset-syncs topic needs a valid name.
 		"replication.policy.internal.topic.separator.enabled": "false",
 	})
-	derived, err := mm2config.PolicyOf(mm2config.Settings{Config: out})
+	derived, err := mm2config.PolicyOfConfig(out)
 	if err := errors.Join(err, derived.Opaque); err != nil {
 		return nil, fmt.Errorf("the cluster aliases or the separator cannot be used in a transform: %w", err)
 	}

@@ -20,12 +20,10 @@ var aroundOptions = regexp.MustCompile(`^(?:[\w.$]+|\$\{[^}:]+:[^}]*\})\s+(?i:re
 
 // publicOptions are options of the login modules of Kafka, Java and Amazon MSK that name no secret.
 // Every other option must be a config provider reference.
-func publicOptions() []string {
-	return []string{
-		"username", "clientId", "scope", "serviceName", "principal", "realm", "keyTab", "useKeyTab", "storeKey", "useTicketCache", "ticketCache",
-		"doNotPrompt", "refreshKrb5Config", "renewTGT", "isInitiator", "debug", "tokenauth",
-		"awsProfileName", "awsRoleArn", "awsRoleSessionName", "awsStsRegion", "awsDebugCreds", "awsMaxRetries", "awsMaxBackOffTimeMs", "awsAddDefaultProviders",
-	}
+var publicOptions = []string{
+	"username", "clientId", "scope", "serviceName", "principal", "realm", "keyTab", "useKeyTab", "storeKey", "useTicketCache", "ticketCache",
+	"doNotPrompt", "refreshKrb5Config", "renewTGT", "isInitiator", "debug", "tokenauth",
+	"awsProfileName", "awsRoleArn", "awsRoleSessionName", "awsStsRegion", "awsDebugCreds", "awsMaxRetries", "awsMaxBackOffTimeMs", "awsAddDefaultProviders",
 }
 
 // isKerberosSwitch recognizes the remaining options of Krb5LoginModule, and two options from
@@ -69,7 +67,7 @@ func hasSecret(key, value string) bool {
 	}
 	for _, m := range optionInLine.FindAllStringSubmatch(value, -1) {
 		name, given := m[1], m[2]+m[3]+m[4]
-		if !slices.Contains(publicOptions(), name) && !isKerberosSwitch(name, given) && !onlyReferences.MatchString(given) {
+		if !slices.Contains(publicOptions, name) && !isKerberosSwitch(name, given) && !onlyReferences.MatchString(given) {
 			return true
 		}
 	}
