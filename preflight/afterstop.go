@@ -121,7 +121,7 @@ func endWrites(s *Surroundings, q Question) {
 		}
 		s.Delivery = offsetmap.Known(found)
 	}
-	if _, known := s.SinkTransactions.Get(); known {
+	if isKnown(s.SinkTransactions) {
 		committed := map[string]kadm.DescribedTransaction{}
 		for _, t := range preparedBy(q.Sinks) {
 			committed[t.TransactionalID] = kadm.DescribedTransaction{State: transactionCommitted, ProducerID: t.ProducerID, ProducerEpoch: t.Epoch}

@@ -15,17 +15,14 @@ import (
 // Operator alone owns the job. Without a Flink server, a person must also attest how the job ended.
 func (f Facts) Attest(q Question) offsetmap.Attestations {
 	a := q.Attestations.WithChecklist()
-	source, _ := f.Source.Get()
-	target, _ := f.Target.Get()
-	observe(&a.Confirm.ClustersAndTopics, fmt.Sprintf("from cluster %s to cluster %s: %s", source.ClusterID, target.ClusterID, strings.Join(f.Topics, ", ")), "the brokers' metadata")
+	observe(&a.Confirm.ClustersAndTopics, fmt.Sprintf("from cluster %s to cluster %s: %s", valueOf(f.Source).ClusterID, valueOf(f.Target).ClusterID, strings.Join(f.Topics, ", ")), "the brokers' metadata")
 	observe(&a.Confirm.TargetNames, f.targetNames(), "the connector's config")
 	if q.Origin == offsetmap.FromPredecessor {
 		return a
 	}
 
-	e, _ := f.Flink.Get()
 	versions := fmt.Sprintf("savepoint metadata version %d", q.MetadataVersion)
-	if server, ok := e.Server.Get(); ok {
+	if server, ok := valueOf(f.Flink).Server.Get(); ok {
 		versions = "Flink " + server.FlinkVersion + ", " + versions
 	}
 	observe(&a.Confirm.FlinkVersions, versions, "Flink's REST API and the savepoint")
@@ -44,19 +41,18 @@ func (f Facts) Attest(q Question) offsetmap.Attestations {
 
 // observeEnd attests how the job ended, and reports whether Flink shows that.
 func (f Facts) observeEnd(a *offsetmap.Attestations) bool {
-	e, _ := f.Flink.Get()
 	job := f.job()
 	for end, state := range endState {
 		// The check flink/end-contradicted blocks if a FINISHED job has no savepoint.
 		if job.State == state {
-			observe(&a.FlinkStopped, end, fmt.Sprintf("Flink at %s reports job %s as %s", e.From, job.ID, state))
+			observe(&a.FlinkStopped, end, fmt.Sprintf("Flink at %s reports job %s as %s", valueOf(f.Flink).From, job.ID, state))
 		}
 	}
 	return job.State.Ended()
 }
 
 func (f Facts) observeSinkEvidence(a *offsetmap.Attestations) {
-	if s := f.Surroundings; s != nil && !s.Delivery.IsAbsent() {
+	if f.searched() {
 		observe(&a.Confirm.SinkEvidence, "the target was searched for the last records before each cutover offset, and for open transactions", "the boundary/ checks and target/open-transaction")
 	}
 }

@@ -48,7 +48,6 @@ type Case struct {
 
 	// Values that several checks need, computed once.
 	policy     offsetmap.Fact[mm2config.Policy]
-	selection  offsetmap.Fact[*mm2config.Selector]
 	stored     offsetmap.Fact[connectrest.MirrorOffsets]
 	measured   map[offsetmap.TopicPartition]offsetmap.Measured // each source partition
 	leftOut    map[string]bool                                 // topics of the positions that no plan has
@@ -142,6 +141,19 @@ func (r *Reporter) Unmade(scope string, why error) {
 	r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: scope, Acceptable: acceptable, Unmade: true}, "could not be checked: %v", []any{why})
 }
 
+// ran reports whether err is nil. Otherwise it reports that the check could not run.
+func (r *Reporter) ran(scope string, err error) bool {
+	if err != nil {
+		r.Unmade(scope, err)
+	}
+	return err == nil
+}
+
+// unmadef is like [Reporter.Unmade], and formats the reason.
+func (r *Reporter) unmadef(scope, format string, args ...any) {
+	r.Unmade(scope, fmt.Errorf(format, args...))
+}
+
 // Unknown reports that a required value, such as one that the plan records, could not be
 // read. The finding blocks and cannot be waived, regardless of [Check.Acceptable].
 func (r *Reporter) Unknown(scope string, why error) {
@@ -167,10 +179,15 @@ func withConfig(judge func(*Case, mm2config.Settings, *Reporter)) func(*Case, *R
 // the check could not run.
 func needs[T any](r *Reporter, scope string, f offsetmap.Fact[T]) (T, bool) {
 	v, ok := f.Get()
-	if !ok && !f.IsAbsent() {
-		r.Unmade(scope, f.Err())
+	return v, r.ran(scope, f.Err()) && ok
+}
+
+// needsIfAny is like needs, and skips the check if the fact is absent.
+func needsIfAny[T any](r *Reporter, f offsetmap.Fact[T]) (T, bool) {
+	if f.IsAbsent() {
+		r.NotAsked()
 	}
-	return v, ok
+	return needs(r, "", f)
 }
 
 // ResultState says how a check ended.
@@ -236,6 +253,3 @@ func countAndSort(results []Result, findings []offsetmap.Finding) []Result {
 	slices.SortFunc(results, func(a, b Result) int { return cmp.Compare(a.Check, b.Check) })
 	return results
 }
-
-// maxListed is the number of names that a finding lists before it counts the rest.
-const maxListed = 5

@@ -41,19 +41,17 @@ func (c *Case) linted(s mm2config.Settings, r *Reporter) *lint.Connector {
 
 func (c *Case) describeConnector() *lint.Connector {
 	f := c.Facts
-	worker, _ := f.Worker.Get()
 	out := &lint.Connector{
-		Options: c.lint, Policy: c.policy, Selection: c.selection, Topics: f.Topics, Earlier: slices.Sorted(maps.Keys(c.earlierTopics())),
-		WorkerVersion: worker.Version, Partitions: len(c.measured), Cleared: c.clearedPartitions,
+		Options: c.lint, Policy: c.policy, Topics: f.Topics, Earlier: slices.Sorted(maps.Keys(c.earlierTopics())),
+		WorkerVersion: valueOf(f.Worker).Version, Partitions: len(c.measured), Cleared: c.clearedPartitions,
 	}
+	_, selector, err := f.selectorOf(f.config())
+	out.Selection = fact(selector, err)
 	out.Version, out.VersionErr = f.MirrorVersion()
 	out.Defined = mm2config.KeysOf(out.Version)
-	if f.Surroundings != nil {
-		out.SetWorkerKeys(f.Surroundings.KnownKeys)
-	}
+	out.SetWorkerKeys(f.around().KnownKeys)
 	if f.Resource != nil {
-		resource, _ := f.Resource.Get()
-		out.Generated = resource.Generated
+		out.Generated = valueOf(*f.Resource).Generated
 	}
 	if target, known := f.Target.Get(); known {
 		out.TargetBrokers = offsetmap.Known(len(target.Brokers))
@@ -103,11 +101,10 @@ func isolation(c *Case, s mm2config.Settings, r *Reporter) {
 	v, key, err := s.Consumer(mm2config.KeyIsolation)
 	from := key
 	if key == "" {
-		v, from, key = string(offsetmap.ReadUncommitted), "Kafka's default", "source.consumer."+mm2config.KeyIsolation
+		v, from, key = string(offsetmap.ReadUncommitted), "Kafka's default", "source.consumer.isolation.level"
 	}
 	switch {
-	case err != nil:
-		r.Unmade(key, err)
+	case !r.ran(key, err):
 	case v != string(attested):
 		r.Block(key, "the connector uses %s (%s), but the old job's attested level is %s", v, from, attested)
 	}

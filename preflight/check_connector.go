@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,7 +14,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -58,28 +56,19 @@ var intendedConfigChecks = judges{
 	},
 }.observing(sawBothConfigs)
 
-// otherConnectorChecks cover the other connectors on the same workers.
-var otherConnectorChecks = judges{
-	checkid.ConnectorDoubleWriter: needsWorkers(doubleWriter),
-	checkid.ConnectorReverseFlow:  needsWorkers(reverseFlow),
-	checkid.ConnectorCheckpoint:   needsWorkers(noCompanion(checkpointConnector)),
-	checkid.ConnectorHeartbeat:    needsWorkers(noCompanion(heartbeatConnector)),
-}.observing(sawOthers)
-
 // controllerChecks look for anything else that controls the connector.
 var controllerChecks = judges{
 	checkid.ConnectorOtherController: needsWorkers(otherController),
 }
 
 func connectorClass(_ *Case, s mm2config.Settings, r *Reporter) {
-	class, _, err := s.Get("connector.class")
-	switch {
-	case err != nil:
-		r.Unmade("connector.class", err)
+	const key = "connector.class"
+	switch class, _, err := s.Get(key); {
+	case !r.ran(key, err):
 	case class == "":
-		r.Block("connector.class", "connector.class is not set")
+		r.Block(key, "connector.class is not set")
 	case !connectrest.IsMirrorSource(class):
-		r.Block("connector.class", "connector.class is %q", class)
+		r.Block(key, "connector.class is %q", class)
 	}
 }
 
@@ -102,7 +91,7 @@ func connectorState(c *Case, _ mm2config.Settings, r *Reporter) {
 
 func activeTopics(c *Case, _ mm2config.Settings, r *Reporter) {
 	active, ok := needs(r, "", c.Facts.Active)
-	topics := slices.DeleteFunc(slices.Clone(active), func(topic string) bool { return slices.Contains(c.Question.OwnRuns.ActiveTopics, topic) })
+	topics := without(active, func(topic string) bool { return slices.Contains(c.Question.OwnRuns.ActiveTopics, topic) })
 	switch {
 	case !ok && c.Facts.Active.IsAbsent():
 		r.Info("", "the worker does not track the topics that a connector writes to, so it is not known whether this connector has run")
@@ -113,155 +102,6 @@ func activeTopics(c *Case, _ mm2config.Settings, r *Reporter) {
 	}
 }
 
-// The two MirrorMaker 2 connectors other than MirrorSourceConnector.
-const (
-	checkpointConnector = "MirrorCheckpointConnector"
-	heartbeatConnector  = "MirrorHeartbeatConnector"
-)
-
-// simpleClass returns the class name without its package. It expands an alias such as
-// MirrorCheckpoint, which workers also accept (PluginUtils.simpleName, prunedName).
-func simpleClass(class string) string {
-	class = userfile.Trim(class[strings.LastIndex(class, ".")+1:])
-	if class != "" && !strings.HasSuffix(class, "Connector") {
-		class += "Connector"
-	}
-	return class
-}
-
-// report blocks, or only warns if the connector is idle.
-func (o OtherConnector) report(r *Reporter, what string) {
-	if o.idle() {
-		r.Warn(o.Name, "%s, and is %s", what, o.Status.Connector.State)
-		return
-	}
-	r.Block(o.Name, "%s, and is %s with %s", what, o.Status.Connector.State, english.Count(len(o.Status.Tasks), "task"))
-}
-
-func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
-	policy, named := c.policy.Get()
-	target, known := c.Facts.Target.Get()
-	if !named || !known {
-		r.NotAsked() // config/replication-policy, connector/absent or target/unknown blocks
-		return
-	}
-	others, ok := needs(r, "", s.Connectors)
-	if !ok {
-		return
-	}
-	ours := map[string]bool{}
-	for _, t := range c.Facts.Topics {
-		ours[policy.Target(t)] = true
-	}
-	for _, o := range others {
-		r.Saw(o.Name, "%s, %s", simpleClass(o.Config["connector.class"]), o.Status.Connector.State)
-		if o.Type == "sink" {
-			continue
-		}
-		id, known := o.Writes.Get()
-		if known && id != target.ClusterID {
-			continue
-		}
-		where := ""
-		if !known {
-			where = fmt.Sprintf(" (on an unknown cluster: %v)", o.Writes.Err())
-		}
-		if o.mirrors() {
-			selects, err := c.writesOf(o, ours, func(string) bool { return true })
-			if err != nil {
-				r.Unmade(o.Name, fmt.Errorf("cannot tell which topics it copies: %w", err))
-				continue
-			}
-			if len(selects) > 0 {
-				o.report(r, fmt.Sprintf("it copies to %s%s", english.List(selects, maxListed), where))
-				continue
-			}
-		}
-		active, tracked := o.Active.Get()
-		active = slices.DeleteFunc(slices.Clone(active), func(t string) bool { return !ours[t] })
-		switch {
-		case len(active) > 0:
-			o.report(r, fmt.Sprintf("it has written to %s%s", english.List(active, maxListed), where))
-		case tracked || o.mirrors():
-		case o.Active.Err() != nil:
-			r.Unmade(o.Name, fmt.Errorf("cannot tell which topics the other connector has written to: %w", o.Active.Err()))
-		default:
-			r.Warn(o.Name, "not proven: the workers do not track which topics the other connector writes (topic.tracking.enable)")
-		}
-	}
-}
-
-// writesOf returns the given topic names that another MirrorSourceConnector would write to,
-// from the topics on its source for which exists is true.
-func (c *Case) writesOf(o OtherConnector, names map[string]bool, exists func(source string) bool) ([]string, error) {
-	mm2, err := c.Facts.MirrorVersion()
-	if err != nil {
-		return nil, err
-	}
-	of := mm2config.Settings{Config: o.Config}
-	policy, err := mm2config.PolicyOf(of)
-	if err != nil {
-		return nil, err
-	}
-	selects, err := mm2config.NewSelector(of, policy, mm2)
-	if err != nil {
-		return nil, err
-	}
-	var out []string
-	for name := range names {
-		for _, from := range policy.Sources(name) {
-			if exists(from) && selects.Select(from).Copied {
-				out = append(out, name)
-			}
-		}
-	}
-	return sortedUnique(out), nil
-}
-
-func reverseFlow(c *Case, s *Surroundings, r *Reporter) {
-	policy, named := c.policy.Get()
-	source, knownSource := c.Facts.Source.Get()
-	target, knownTarget := c.Facts.Target.Get()
-	if !named || !knownSource || !knownTarget {
-		r.NotAsked()
-		return
-	}
-	others, ok := needs(r, "", s.Connectors)
-	if !ok {
-		return
-	}
-	ours, copies := map[string]bool{}, map[string]bool{}
-	for _, t := range c.Facts.Topics {
-		ours[t], copies[policy.Target(t)] = true, true
-	}
-	for _, o := range others {
-		writes, knownWrites := o.Writes.Get()
-		reads, knownReads := o.Reads.Get()
-		if !o.mirrors() || knownWrites && writes != source.ClusterID || knownReads && reads != target.ClusterID {
-			continue
-		}
-		// A record loops only if its copy returns under the name of a topic that is copied.
-		back, err := c.writesOf(o, ours, func(from string) bool { return copies[from] })
-		switch {
-		case err != nil:
-			r.Unmade(o.Name, fmt.Errorf("cannot tell which topics it copies: %w", err))
-		case len(back) == 0:
-		case knownWrites && knownReads:
-			o.report(r, fmt.Sprintf("the other connector copies %s from the target to the source", english.List(back, maxListed)))
-		default:
-			o.report(r, fmt.Sprintf("the other connector copies %s under the same names between unknown clusters (%v)", english.List(back, maxListed), cmp.Or(o.Writes.Err(), o.Reads.Err())))
-		}
-	}
-}
-
-// ConnectorLook is the connector's state and config, read a second time to detect
-// changes. The field Over is the time since the first reading.
-type ConnectorLook struct {
-	Over      time.Duration
-	Connector offsetmap.Fact[connectrest.ConnectorInfo]
-	Status    offsetmap.Fact[connectrest.Status]
-}
-
 // OtherAct is an operation on the connector that another user recorded in the journal.
 type OtherAct struct {
 	Act string // apply, start, stop, ...
@@ -269,20 +109,6 @@ type OtherAct struct {
 	At  time.Time
 	// Meanwhile is true if the operation was recorded while the facts were being read.
 	Meanwhile bool
-}
-
-// rereadConnector reads the connector a second time, after the survey's waits. It
-// returns an absent fact if the survey does not wait.
-func (p Probe) rereadConnector(ctx context.Context, f Facts) offsetmap.Fact[ConnectorLook] {
-	if p.Calm <= 0 && p.window() <= 0 || f.assumed || f.Connector.Err() != nil || f.Status.Err() != nil { // connector/unknown, connector/state
-		return offsetmap.Absent[ConnectorLook]()
-	}
-	reading := ConnectorLook{Connector: connectorFact(p.Connect.Connector(ctx, p.Connector)), Status: offsetmap.Absent[connectrest.Status]()}
-	if _, there := reading.Connector.Get(); there {
-		reading.Status = connectorFact(p.Connect.Status(ctx, p.Connector))
-	}
-	reading.Over = p.clock()().Sub(f.At)
-	return offsetmap.Known(reading)
 }
 
 func otherController(c *Case, s *Surroundings, r *Reporter) {
@@ -301,7 +127,7 @@ func otherController(c *Case, s *Surroundings, r *Reporter) {
 func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
 	name, over := c.Facts.Name, roundInterval(reading.Over)
 	if err := errors.Join(reading.Connector.Err(), reading.Status.Err()); err != nil {
-		r.Unmade(name, fmt.Errorf("reading the connector a second time: %w", err))
+		r.unmadef(name, "reading the connector a second time: %w", err)
 		return
 	}
 	before, was := c.Facts.Connector.Get()
@@ -310,8 +136,11 @@ func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
 	case !was && !is:
 		r.Saw(name, "the connector did not exist in two readings, %s apart", over)
 		return
-	case was != is:
-		r.Block(name, "within %s, something else %s", over, map[bool]string{true: "created the connector", false: "deleted the connector"}[is])
+	case !was:
+		r.Block(name, "within %s, something else created the connector", over)
+		return
+	case !is:
+		r.Block(name, "within %s, something else deleted the connector", over)
 		return
 	}
 	var changed []string
@@ -335,15 +164,12 @@ func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
 
 // differentKeys returns the keys that have different values or are set in only one config.
 func differentKeys(a, b connectrest.Config) []string {
-	different := map[string]bool{}
-	for _, pair := range [][2]connectrest.Config{{a, b}, {b, a}} {
-		for key, value := range pair[0] {
-			if other, set := pair[1][key]; !set || other != value {
-				different[key] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(different))
+	keys := sortedUnique(slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b)))
+	return slices.DeleteFunc(keys, func(key string) bool {
+		x, inA := a[key]
+		y, inB := b[key]
+		return inA == inB && x == y
+	})
 }
 
 // reportOtherOperators reports other operators' entries in the journal.
@@ -381,9 +207,7 @@ func (f Facts) reportOtherConfig(r *Reporter, given connectrest.Config) {
 		return // connector/absent or connector/unknown blocks then
 	}
 	has, want := info.Config.Redacted(), given.Redacted()
-	all := maps.Clone(want)
-	maps.Copy(all, has)
-	for _, key := range slices.Sorted(maps.Keys(all)) {
+	for _, key := range differentKeys(has, want) {
 		h, there := has[key]
 		w, wanted := want[key]
 		switch {
@@ -391,7 +215,7 @@ func (f Facts) reportOtherConfig(r *Reporter, given connectrest.Config) {
 			r.Block(key, "not set on the connector, but %q in the migration's config", w)
 		case !wanted:
 			r.Block(key, "%q on the connector, but not set in the migration's config", h)
-		case h != w:
+		default:
 			r.Block(key, "%q on the connector, but %q in the migration's config", h, w)
 		}
 	}
@@ -401,51 +225,27 @@ func (f Facts) reportOtherConfig(r *Reporter, given connectrest.Config) {
 // but does not copy now, sorted. It fails if the connector, its version or the source is
 // unknown, or if either topic selection cannot be evaluated.
 func (f Facts) NewlyCopied(config connectrest.Config) ([]string, error) {
-	has, err := f.selects()
-	if err != nil {
-		return nil, err
+	if f.Connector.IsAbsent() {
+		return nil, errors.New("there is no connector")
 	}
-	source, ok := f.Source.Get()
-	if !ok {
-		return nil, f.Source.Err()
-	}
-	f.Connector = offsetmap.Known(connectrest.ConnectorInfo{Name: f.Name, Config: config})
-	would, err := f.selects()
-	if err != nil {
+	_, has, errHas := f.selectorOf(f.config())
+	_, would, errWould := f.selectorOf(config)
+	if err := cmp.Or(f.Connector.Err(), errHas, f.Source.Err(), errWould); err != nil {
 		return nil, err
 	}
 	var out []string
-	for name, t := range source.Topics {
+	for name, t := range inOrder(valueOf(f.Source).Topics) {
 		if !t.Internal && !t.Missing() && would.Select(name).Copied && !has.Select(name).Copied {
 			out = append(out, name)
 		}
 	}
-	slices.Sort(out)
 	return out, nil
 }
 
-// selects returns the connector's topic selector.
-func (f Facts) selects() (*mm2config.Selector, error) {
-	c := &Case{Facts: f}
-	c.policy = c.namingPolicy()
-	s := c.selector()
-	if selection, ok := s.Get(); ok {
-		return selection, nil
-	}
-	if s.IsAbsent() {
-		return nil, errors.New("there is no connector")
-	}
-	return nil, s.Err()
-}
-
-// noCompanion reports each connector of the class, a MirrorCheckpointConnector or a MirrorHeartbeatConnector.
-func noCompanion(class string) func(*Case, *Surroundings, *Reporter) {
-	return func(_ *Case, s *Surroundings, r *Reporter) {
-		others, _ := needs(r, "", s.Connectors)
-		for _, o := range others {
-			if simpleClass(o.Config["connector.class"]) == class {
-				o.report(r, "it is a "+class)
-			}
-		}
-	}
+// selectorOf works out how the worker's plugin names and selects topics with a config.
+func (f Facts) selectorOf(config connectrest.Config) (mm2config.Policy, *mm2config.Selector, error) {
+	policy, errPolicy := mm2config.PolicyOfConfig(config)
+	mm2, errVersion := f.MirrorVersion()
+	selector, err := mm2config.NewSelector(mm2config.Settings{Config: config}, policy, mm2)
+	return policy, selector, cmp.Or(errPolicy, errVersion, err)
 }

@@ -26,14 +26,13 @@ func AnnouncesDuplicates(f offsetmap.Finding) bool {
 // and the target is searched for them.
 func (c *Case) copiesPastItsOffsets() bool {
 	stale := slices.ContainsFunc(c.Question.Warnings, func(w flinkstate.Warning) bool { return w.Code == flinkstate.OffsetsMayBeStale })
-	s := c.Facts.Surroundings
-	return (stale || c.Question.Stop == StopByCancel) && s != nil && !s.Delivery.IsAbsent()
+	causesDuplicates := stale || c.Question.Stop == StopByCancel
+	return causesDuplicates && c.Facts.searched()
 }
 
 func offsetsStale(c *Case, r *Reporter) {
 	q := c.Question
-	e, _ := c.Facts.Flink.Get()
-	server, _ := e.Server.Get()
+	server, _ := c.flink().Server.Get()
 	if q.Stop == StopByCancel || server.Before(1, 15) { // flink/unclean-stop reports their duplicates
 		return
 	}
@@ -63,8 +62,7 @@ func announceReadingOn(c *Case, r *Reporter) {
 	if !q.Running || q.Location == "" || q.sinkIsTransactional() || c.observed().Facts.job().State.Ended() {
 		return
 	}
-	e, _ := c.Facts.Flink.Get()
-	switch server, known := e.Server.Get(); {
+	switch server, known := c.flink().Server.Get(); {
 	case server.Before(1, 15):
 		c.reportDuplicates(r, "", cause)
 	case !known && q.MetadataVersion < flinkstate.KindVersion && q.Attestations.MaxDuplicates != nil && q.Attestations.MaxDuplicates.Value > 0:
@@ -75,14 +73,14 @@ func announceReadingOn(c *Case, r *Reporter) {
 // reportDuplicates warns about a cause of duplicates if they will be counted and are allowed.
 // Otherwise it blocks.
 func (c *Case) reportDuplicates(r *Reporter, scope, cause string) {
-	allowed, s := c.Question.Attestations.MaxDuplicates, c.Facts.Surroundings
+	allowed := c.Question.Attestations.MaxDuplicates
 	expected, known := c.expectedDuplicates()
 	amount := "the records copied since those offsets will be duplicated"
 	if known {
 		amount = "up to about " + english.Count(expected, "record") + " will be duplicated"
 	}
 	switch {
-	case s == nil || s.Delivery.IsAbsent() || allowed == nil:
+	case !c.Facts.searched() || allowed == nil:
 		r.Block(scope, "%s", cause)
 	case allowed.Value < max(expected, 1):
 		r.Block(scope, "%s; %s, but maxDuplicates allows %d", cause, amount, allowed.Value)
@@ -93,10 +91,10 @@ func (c *Case) reportDuplicates(r *Reporter, scope, cause string) {
 
 // expectedDuplicates estimates what a running job will copy between its last offsets and its end.
 func (c *Case) expectedDuplicates() (records int64, known bool) {
-	if c.beforeStop == nil || c.Facts.Surroundings == nil {
+	if c.beforeStop == nil {
 		return 0, false
 	}
-	m, _ := c.beforeStop.Facts.Surroundings.Movement.Get()
+	m, _ := c.beforeStop.Facts.around().Movement.Get()
 	written := max(offsetsMoved(m.Source), offsetsMoved(m.Target)) // a job with a backlog copies faster than the source grows
 	if written == 0 || m.Over < time.Second/2 {
 		return 0, false
@@ -116,13 +114,12 @@ func (c *Case) copiesOnFor() time.Duration {
 	// The cutover's own stop follows its savepoint within a fraction of this.
 	const atOnce = 2 * time.Second
 	q := c.Question
-	e, _ := c.Facts.Flink.Get()
-	server, _ := e.Server.Get()
-	if server.Before(1, 15) || q.Stop == StopByREST || q.Stop == StopByCancel && !q.sinkIsTransactional() {
+	e := c.flink()
+	canceledAtOnce := q.Stop == StopByCancel && !q.sinkIsTransactional()
+	if valueOf(e.Server).Before(1, 15) || q.Stop == StopByREST || canceledAtOnce {
 		return atOnce
 	}
-	config, _ := e.CheckpointConfig.Get()
-	interval, _ := config.Interval.Get()
+	interval, _ := valueOf(e.CheckpointConfig).Interval.Get()
 	if a := q.Attestations.Checkpointing; a != nil && interval == 0 {
 		interval, _ = time.ParseDuration(a.Value) // it may be "off"
 	}

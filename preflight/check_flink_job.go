@@ -43,7 +43,7 @@ type Flink interface {
 }
 
 func (p Probe) observeFlink(ctx context.Context, f *Facts) {
-	f.Flink = offsetmap.Absent[flinkrest.Evidence]()
+	setAbsent(&f.Flink)
 	if p.Flink != nil {
 		f.FlinkJob, f.Flink = p.FlinkJob, fact(p.Flink.Evidence(ctx, p.FlinkJob))
 	}
@@ -51,15 +51,13 @@ func (p Probe) observeFlink(ctx context.Context, f *Facts) {
 
 // job returns the zero JobSummary unless Flink reports the job.
 func (f Facts) job() flinkrest.JobSummary {
-	e, _ := f.Flink.Get()
-	job, _ := e.Job.Get()
-	return job
+	return valueOf(valueOf(f.Flink).Job)
 }
 
 // ended returns the job if it is known to have ended. Otherwise job-unknown or
 // job-running reports it.
 func (c *Case) ended() (flinkrest.Evidence, flinkrest.JobSummary, bool) {
-	e, _ := c.Facts.Flink.Get()
+	e := c.flink()
 	job, known := e.Job.Get()
 	return e, job, known && job.State.Ended()
 }
@@ -98,7 +96,7 @@ func jobUnknown(c *Case, r *Reporter) {
 	switch {
 	case c.Facts.Flink.IsAbsent():
 		if c.plannedJob.job != "" { // else rest-not-asked
-			r.Unmade(string(c.plannedJob.job), errors.New("the plan relies on what Flink reported about this job, but no Flink server is configured now"))
+			r.unmadef(string(c.plannedJob.job), "the plan relies on what Flink reported about this job, but no Flink server is configured now")
 		}
 	case !asked:
 		r.Unmade(scope, c.Facts.Flink.Err())
@@ -106,13 +104,13 @@ func jobUnknown(c *Case, r *Reporter) {
 		r.Block(scope, "the plan was made for job %s, but the job now queried from Flink at %s is %s", c.plannedJob.job, e.From, describeJob(job))
 	case known:
 	case e.Job.Err() != nil:
-		r.Unmade(scope, fmt.Errorf("querying Flink at %s: %w", e.From, e.Job.Err()))
+		r.unmadef(scope, "querying Flink at %s: %w", e.From, e.Job.Err())
 	case c.plannedJob.job == "":
-		r.Unmade(scope, fmt.Errorf("the Flink server at %s does not know the job, which does not prove that the job has ended", e.From))
+		r.unmadef(scope, "the Flink server at %s does not know the job, which does not prove that the job has ended", e.From)
 	case !c.plannedJob.hasID(c.Facts.FlinkJob.ID) || !c.plannedJob.hasName(c.Facts.FlinkJob.Name):
-		r.Unmade(scope, fmt.Errorf("the Flink server at %s does not know job %s, and the plan was made for a different job id or name: %s", e.From, c.Facts.FlinkJob, c.plannedJob.findingText))
+		r.unmadef(scope, "the Flink server at %s does not know job %s, and the plan was made for a different job id or name: %s", e.From, c.Facts.FlinkJob, c.plannedJob.findingText)
 	case e.Running().Err() != nil:
-		r.Unmade(scope, fmt.Errorf("the Flink server at %s no longer knows the job, and it is unknown whether a job with the same name is running: %w", e.From, e.Running().Err()))
+		r.unmadef(scope, "the Flink server at %s no longer knows the job, and it is unknown whether a job with the same name is running: %w", e.From, e.Running().Err())
 	}
 }
 
@@ -128,7 +126,7 @@ func jobRunning(c *Case, r *Reporter) {
 	if ownerRunsJob(c, r) {
 		return
 	}
-	e, _ := c.Facts.Flink.Get()
+	e := c.flink()
 	if job, known := e.Job.Get(); known && !job.State.Ended() {
 		r.Block(string(job.ID), "Flink at %s: job %s has not ended; its state is %s", e.From, describeJob(job), job.State)
 	}
@@ -152,23 +150,17 @@ func sameNameRunning(c *Case, r *Reporter) {
 	server, told := e.Server.Get()
 	switch {
 	case !known:
-		r.Unmade(string(job.ID), fmt.Errorf("listing other jobs with the same name: %w", e.Namesakes.Err()))
+		r.unmadef(string(job.ID), "listing other jobs with the same name: %w", e.Namesakes.Err())
 	case !told:
-		r.Unmade(string(job.ID), fmt.Errorf("detecting whether the server is a JobManager or a history server: %w", e.Server.Err()))
+		r.unmadef(string(job.ID), "detecting whether the server is a JobManager or a history server: %w", e.Server.Err())
 	case server.Kind != flinkrest.JobManager:
 		r.Warn(string(job.ID), "not proven: %v; only an attestation says that no job with the same name is running", e.Running().Err())
 	}
 }
 
 func sameNameRan(c *Case, r *Reporter) {
-	e, _ := c.Facts.Flink.Get()
-	all, _ := e.Namesakes.Get()
-	var others []flinkrest.JobSummary
-	for _, other := range all {
-		if other.State.Ended() {
-			others = append(others, other)
-		}
-	}
+	e := c.flink()
+	others := without(valueOf(e.Namesakes), func(other flinkrest.JobSummary) bool { return !other.State.Ended() })
 	since := c.plannedJob.at
 	if job, known := e.Job.Get(); known {
 		end, told := job.End.Get()
@@ -176,7 +168,7 @@ func sameNameRan(c *Case, r *Reporter) {
 		case !job.State.Ended(), len(others) == 0:
 			return // job-running reports a job that has not ended
 		case !told:
-			r.Unmade(string(job.ID), fmt.Errorf("Flink at %s does not report when %s ended, and it lists other jobs with the same name", e.From, describeJob(job)))
+			r.unmadef(string(job.ID), "Flink at %s does not report when %s ended, and it lists other jobs with the same name", e.From, describeJob(job))
 			return
 		}
 		since = end
@@ -214,7 +206,7 @@ func endContradicted(c *Case, r *Reporter) {
 		stopped := e.StoppedWithSavepoint()
 		switch {
 		case stopped.Err() != nil:
-			r.Unmade(scope, fmt.Errorf("whether %s was stopped with a savepoint: %w", describeJob(job), stopped.Err()))
+			r.unmadef(scope, "whether %s was stopped with a savepoint: %w", describeJob(job), stopped.Err())
 		case stopped.IsAbsent():
 			block("FINISHED without a stop-with-savepoint: " + lastText(e))
 		}
@@ -228,22 +220,19 @@ var endState = map[offsetmap.FlinkEnd]flinkrest.State{
 // last returns the newest checkpoint or savepoint of the job, absent when it has
 // completed none.
 func last(e flinkrest.Evidence) offsetmap.Fact[flinkrest.CompletedCheckpoint] {
-	notKnown := offsetmap.NotKnown[flinkrest.CompletedCheckpoint]
 	all, ok := e.Checkpoints.Get()
 	if !ok {
-		return notKnown(e.Checkpoints.Err())
+		return offsetmap.NotKnown[flinkrest.CompletedCheckpoint](e.Checkpoints.Err())
 	}
-	newest := offsetmap.Absent[flinkrest.CompletedCheckpoint]()
-	for _, f := range []offsetmap.Fact[flinkrest.CompletedCheckpoint]{all.Completed, all.Savepoint} {
-		if err := f.Err(); err != nil {
-			return notKnown(err)
-		}
-		before, _ := newest.Get()
-		if cp, ok := f.Get(); ok && (newest.IsAbsent() || cp.ID > before.ID) {
-			newest = f
+	if err := cmp.Or(all.Completed.Err(), all.Savepoint.Err()); err != nil {
+		return offsetmap.NotKnown[flinkrest.CompletedCheckpoint](err)
+	}
+	if isKnown(all.Savepoint) {
+		if all.Completed.IsAbsent() || valueOf(all.Savepoint).ID > valueOf(all.Completed).ID {
+			return all.Savepoint
 		}
 	}
-	return newest
+	return all.Completed
 }
 
 func lastText(e flinkrest.Evidence) string {
@@ -291,7 +280,7 @@ func savepointNotLast(c *Case, r *Reporter) {
 		r.Block(string(job.ID), "%s, but job %s has no checkpoint or savepoint according to Flink at %s", given, describeJob(job), e.From)
 		return
 	case !known:
-		r.Unmade(string(job.ID), fmt.Errorf("the last checkpoint of %s: %w", describeJob(job), f.Err()))
+		r.unmadef(string(job.ID), "the last checkpoint of %s: %w", describeJob(job), f.Err())
 		return
 	}
 	if cp.ID == flinkrest.UnknownCheckpoint { // the paths decide
@@ -305,7 +294,7 @@ func savepointNotLast(c *Case, r *Reporter) {
 	case cp.ID < q.CheckpointID:
 		r.Block(scope, "%s, but Flink at %s does not list that checkpoint for job %s: %s", given, e.From, describeJob(job), lastText(e))
 	case !addressed:
-		r.Unmade(scope, fmt.Errorf("%s, but Flink does not report the path of its latest snapshot", given))
+		r.unmadef(scope, "%s, but Flink does not report the path of its latest snapshot", given)
 	case flinkrest.MatchLocation(path, q.Location) == flinkrest.MatchNone:
 		r.Block(scope, "%s, but the snapshot of job %s with this number has a different path: %s", given, describeJob(job), lastText(e))
 	case isArchive(e):
@@ -314,18 +303,15 @@ func savepointNotLast(c *Case, r *Reporter) {
 }
 
 func verticesBeyondCopying(c *Case, r *Reporter) {
-	e, _ := c.Facts.Flink.Get()
+	e := c.flink()
 	job, known := e.Job.Get()
 	if !known {
 		return // job-unknown
 	}
 	vertices, ok := e.Vertices.Get()
 	if !ok {
-		err := e.Vertices.Err()
-		if err == nil {
-			err = errors.New("the server does not report them")
-		}
-		r.Unmade(string(job.ID), fmt.Errorf("the vertices of %s: %w", describeJob(job), err))
+		err := cmp.Or(e.Vertices.Err(), errors.New("the server does not report them"))
+		r.unmadef(string(job.ID), "the vertices of %s: %w", describeJob(job), err)
 		return
 	}
 	for _, v := range vertices {

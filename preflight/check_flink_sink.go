@@ -3,9 +3,7 @@ package preflight
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -14,7 +12,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
@@ -26,17 +23,6 @@ var sinkChecks = judges{
 	checkid.FlinkSinkGuaranteeContradicted: sinkGuarantee,
 }.observing(sawSinks)
 
-// SinkTransactions holds what the target's transaction coordinators report about the
-// Flink sinks' transactional ids (DescribeTransactions and ListTransactions, KIP-664).
-type SinkTransactions struct {
-	// Prepared holds each transactional id that has a transaction in the Flink state. An
-	// id that no coordinator knows is omitted.
-	Prepared map[string]kadm.DescribedTransaction
-	// Open lists the unfinished transactions whose ids match the sinks' prefixes or id
-	// pools, sorted by id. It excludes the ids in Prepared.
-	Open []kadm.ListedTransaction
-}
-
 // States of a transaction as brokers write them (TransactionState).
 const (
 	transactionEmpty     = "Empty"
@@ -44,45 +30,6 @@ const (
 	transactionAborted   = "CompleteAbort"
 	transactionDead      = "Dead"
 )
-
-func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
-	prepared, own := sinkIDs(p.Sinks)
-	if len(prepared) == 0 && own == nil {
-		s.SinkTransactions = offsetmap.Absent[SinkTransactions]()
-		return
-	}
-	s.SinkTransactions = fact(kafkaread.Coordinated(ctx, func() (SinkTransactions, error) {
-		described, errPrepared := probe.Transactions(ctx, p.Target, prepared)
-		open, errOpen := probe.OpenOfSinks(ctx, p.Target, own, prepared)
-		return SinkTransactions{Prepared: described, Open: open}, errors.Join(errPrepared, errOpen)
-	}))
-}
-
-// sinkIDs returns the sorted ids of the prepared transactions, and a function that matches
-// the sinks' ids. The function is nil if the sinks have no prefix and no pool.
-func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bool) {
-	for _, t := range preparedBy(sinks) {
-		prepared = append(prepared, t.TransactionalID)
-	}
-	var prefixes []*regexp.Regexp
-	pool := map[string]bool{}
-	for _, s := range sinks {
-		for _, prefix := range s.TransactionalIDPrefixes {
-			if prefix != "" {
-				prefixes = append(prefixes, regexp.MustCompile("^"+regexp.QuoteMeta(prefix)+`-\d+-\d+$`))
-			}
-		}
-		for _, id := range s.TransactionalIDs {
-			pool[id] = true
-		}
-	}
-	if prefixes != nil || len(pool) > 0 {
-		own = func(id string) bool {
-			return pool[id] || slices.ContainsFunc(prefixes, func(p *regexp.Regexp) bool { return p.MatchString(id) })
-		}
-	}
-	return prepared, own
-}
 
 // SinksCommitted checks that the transactions prepared by [Probe.Sinks] are committed.
 // Call it before removing those transactions from a savepoint. It returns the sorted
@@ -97,11 +44,7 @@ func (p Probe) SinksCommitted(ctx context.Context) []offsetmap.Finding {
 }
 
 func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
-	if s.SinkTransactions.IsAbsent() {
-		r.NotAsked()
-		return
-	}
-	now, ok := needs(r, "", s.SinkTransactions)
+	now, ok := needsIfAny(r, s.SinkTransactions)
 	if !ok {
 		return
 	}
@@ -119,7 +62,8 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 		}
 		// With transaction version 2 (Flink 2 on Kafka 4), the commit itself bumps the epoch. A job
 		// that has stopped with this savepoint has not reused the id.
-		if c.Question.Kind == flinkstate.KindStopWithSavepoint && d.State == transactionCommitted && d.ProducerID == t.ProducerID && t.Epoch >= 0 && d.ProducerEpoch == t.Epoch+1 {
+		bumpedByCommit := d.State == transactionCommitted && d.ProducerID == t.ProducerID && t.Epoch >= 0 && d.ProducerEpoch == t.Epoch+1
+		if c.Question.Kind == flinkstate.KindStopWithSavepoint && bumpedByCommit {
 			r.Saw(t.TransactionalID, "producer %d committed epoch %d, which bumped the epoch to %d", t.ProducerID, t.Epoch, d.ProducerEpoch)
 			continue
 		}
@@ -166,14 +110,7 @@ func judgePrepared(t flinkstate.Transaction, d kadm.DescribedTransaction, r *Rep
 }
 
 func sinkOpen(_ *Case, s *Surroundings, r *Reporter) {
-	if s.SinkTransactions.IsAbsent() {
-		r.NotAsked()
-		return
-	}
-	now, ok := needs(r, "", s.SinkTransactions)
-	if !ok {
-		return
-	}
+	now, _ := needsIfAny(r, s.SinkTransactions)
 	for _, l := range now.Open {
 		r.Block(l.TxnID, "producer %d has a transaction that is %s", l.ProducerID, l.State)
 	}

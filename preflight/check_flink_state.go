@@ -2,9 +2,7 @@ package preflight
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -97,16 +95,13 @@ func stopContradicted(c *Case, r *Reporter) {
 			r.Warn("", "%s, but the snapshot cannot confirm that: metadata version %d does not store the snapshot type", attested, q.MetadataVersion)
 		}
 	default:
-		r.Unmade(scopeKindUnknown, fmt.Errorf("%s, but it is unknown whether Flink wrote the snapshot for a stop: %s", attested, q.whyUnknown()))
+		r.unmadef(scopeKindUnknown, "%s, but it is unknown whether Flink wrote the snapshot for a stop: %s", attested, q.whyUnknown())
 	}
 }
 
 // flinkConfirmsStop reports whether Flink names the snapshot as the savepoint of the job's stop.
 func (c *Case) flinkConfirmsStop() bool {
-	e, _ := c.Facts.Flink.Get()
-	stopped, _ := e.StoppedWithSavepoint().Get()
-	path, _ := stopped.Path.Get()
-	return flinkrest.MatchLocation(path, c.Question.Location) != flinkrest.MatchNone
+	return flinkrest.MatchLocation(valueOf(valueOf(c.flink().StoppedWithSavepoint()).Path), c.Question.Location) != flinkrest.MatchNone
 }
 
 func (q Question) whyUnknown() string {
@@ -129,7 +124,7 @@ func stateBeyondCopying(c *Case, r *Reporter) {
 	case q.Origin != offsetmap.FromSavepoint:
 		return // there are no positions
 	case len(q.Operators) == 0:
-		r.Unmade(scopeInventoryUnknown, errors.New("the list of operators in the Flink state was not given to this check"))
+		r.unmadef(scopeInventoryUnknown, "the list of operators in the Flink state was not given to this check")
 		return
 	}
 	attested := "a job that only copies does not need such state"
@@ -177,10 +172,10 @@ func stateEvidence(c *Case, r *Reporter) {
 
 // operatorsText counts operators, and names those whose names are stored.
 func operatorsText(all []flinkstate.Operator) string {
-	var names []label
+	var names []string
 	for _, op := range all {
 		if name := cmp.Or(op.UID, op.Name); name != "" {
-			names = append(names, label(name))
+			names = append(names, name)
 		}
 	}
 	text := english.Count(len(all), "operator")
@@ -192,20 +187,15 @@ func operatorsText(all []flinkstate.Operator) string {
 
 // clustersOf returns the DynamicKafkaSource clusters that the positions belong to, by the
 // names that the job uses.
-func clustersOf(positions []offsetmap.Position) []label {
-	var out []label
+func clustersOf(positions []offsetmap.Position) []string {
+	var out []string
 	for _, p := range positions {
 		if p.Cluster != "" {
-			out = append(out, label("cluster "+p.Cluster))
+			out = append(out, "cluster "+p.Cluster)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return sortedUnique(out)
 }
-
-type label string
-
-func (l label) String() string { return string(l) }
 
 // stateWarning reports the warnings whose code the check is named after. Codes that make the
 // positions unusable block.

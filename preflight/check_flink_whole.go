@@ -50,7 +50,7 @@ func (c *Case) leaveOutUnplanned() (topics map[string]bool) {
 		}
 	}
 	if len(topics) > 0 { // a copy of many positions is large
-		c.Question.Positions = slices.DeleteFunc(slices.Clone(c.Question.Positions), func(p offsetmap.Position) bool { return topics[p.Topic] })
+		c.Question.Positions = without(c.Question.Positions, func(p offsetmap.Position) bool { return topics[p.Topic] })
 	}
 	return topics
 }
@@ -85,10 +85,8 @@ func notReplaced(c *Case, r *Reporter) {
 	for _, cluster := range job.OtherClusters {
 		report("cluster:"+cluster, "the job also reads cluster %q, which this migration does not copy", cluster)
 	}
-	evidence, _ := c.Facts.Flink.Get()
-	vertices, _ := evidence.Vertices.Get()
 	sources, sinks := 0, 0
-	for _, v := range vertices {
+	for _, v := range valueOf(c.flink().Vertices) {
 		sources, sinks = sources+len(v.Sources()), sinks+len(v.Sinks())
 	}
 	switch {

@@ -33,10 +33,9 @@ func (c *Case) mirrorOffsets() offsetmap.Fact[connectrest.MirrorOffsets] {
 }
 
 func offsetsUnknown(c *Case, _ mm2config.Settings, r *Reporter) {
-	_, named := c.policy.Get()
 	_, ok := c.stored.Get()
 	switch {
-	case !named || ok: // without the alias, config/replication-policy blocks
+	case !isKnown(c.policy) || ok: // without the alias, config/replication-policy blocks
 	case c.stored.IsAbsent():
 		r.Unknown("", fmt.Errorf("the worker returned connector %s, but then did not find it when asked for its offsets", c.Facts.Name))
 	default:
@@ -45,8 +44,7 @@ func offsetsUnknown(c *Case, _ mm2config.Settings, r *Reporter) {
 }
 
 func offsetsForeign(c *Case, r *Reporter) {
-	stored, _ := c.stored.Get()
-	for _, f := range stored.Foreign {
+	for _, f := range valueOf(c.stored).Foreign {
 		scope, err := offsetmap.Canonical(f.Partition)
 		if err != nil {
 			scope = f.Partition
@@ -55,22 +53,15 @@ func offsetsForeign(c *Case, r *Reporter) {
 	}
 }
 
-// sortedStored returns the stored partitions, sorted.
-func (c *Case) sortedStored() ([]offsetmap.TopicPartition, map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
-	stored, _ := c.stored.Get()
-	return slices.SortedFunc(maps.Keys(stored.Stored), offsetmap.TopicPartition.Compare), stored.Stored
-}
-
 // diff compares the stored offsets with the partitions of the migration and of the earlier
 // plans. Apply and start later do the same with the sealed plan.
 func (c *Case) diff() offsetmap.Diff {
-	plan := offsetmap.Plan{Body: offsetmap.Body{Earlier: c.Question.Earlier, Rows: make([]offsetmap.Row, 0, len(c.measured))}}
+	plan := offsetmap.Plan{Body: offsetmap.Body{Earlier: c.Question.Earlier}}
 	for tp := range c.measured {
 		plan.Body.Rows = append(plan.Body.Rows, offsetmap.Row{TopicPartition: tp})
 	}
-	_, source := c.Facts.Source.Get()
 	stored, ok := c.stored.Get()
-	if !source || !ok {
+	if !isKnown(c.Facts.Source) || !ok {
 		return offsetmap.Diff{} // source/unknown, offsets/unknown
 	}
 	return plan.Diff(stored.Stored)
@@ -127,8 +118,8 @@ func (c *Case) planned() map[offsetmap.TopicPartition]offsetmap.NextOffset {
 // distance from the current position to C.
 func (c *Case) eachMoved(f func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64)) {
 	planned := c.planned()
-	order, stored := c.sortedStored()
-	for _, tp := range order {
+	stored := valueOf(c.stored).Stored
+	for _, tp := range slices.SortedFunc(maps.Keys(stored), offsetmap.TopicPartition.Compare) {
 		next, ok := planned[tp].Value()
 		m, there := stored[tp].Value()
 		if by := next - 1 - m; ok && there && by != 0 {
@@ -149,12 +140,11 @@ func offsetsRewind(c *Case, r *Reporter) {
 // offsetsSkip lets the offsets of an earlier attempt move forward if the target was searched. The
 // boundary checks then block unless the records before each C were found.
 func offsetsSkip(c *Case, r *Reporter) {
-	searched := c.Facts.Surroundings != nil && !c.Facts.Surroundings.Delivery.IsAbsent()
 	reported := map[string]bool{}
 	c.eachMoved(func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64) {
 		switch {
 		case by < 0 || reported[tp.Topic]:
-		case searched && slices.Contains(c.Question.OwnRuns.Offsets, tp.Topic):
+		case c.Facts.searched() && slices.Contains(c.Question.OwnRuns.Offsets, tp.Topic):
 			reported[tp.Topic] = true
 			r.Info(tp.Topic, "the stored Connect offsets are from an earlier attempt in the journal; the plan moves them past the records that the old job has read since")
 		default:

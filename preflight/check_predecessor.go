@@ -166,11 +166,10 @@ func unconfirmed(c *Case, s *Surroundings, r *Reporter) {
 	if of.Kind != offsetmap.PredecessorReplicator {
 		return
 	}
-	found, _ := s.Delivery.Get()
 	for _, p := range c.Question.Positions {
 		// If the source has no record before C, an offset that is one too high skips nothing.
 		skips := p.Next.Compare(c.Facts.Ranges[p.TopicPartition].Start) > 0
-		if skips && found[p.TopicPartition].Outcome != Delivered {
+		if skips && valueOf(s.Delivery)[p.TopicPartition].Outcome != Delivered {
 			r.Block(p.String(), "the target does not confirm that Replicator has copied the record at its stored offset, the last before the cutover offset %s", p.Next)
 		}
 	}

@@ -2,8 +2,6 @@ package preflight
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -14,7 +12,7 @@ import (
 // sourceChecks cover the source's topics.
 var sourceChecks = judges{
 	checkid.SourceUnknown: func(c *Case, r *Reporter) {
-		if _, ok := c.Facts.Source.Get(); !ok {
+		if !isKnown(c.Facts.Source) {
 			r.Unknown("", c.Facts.Source.Err())
 		} else if s := c.Facts.Surroundings; s != nil {
 			reportUnprovable("source", s.sourceDenied, r)
@@ -63,9 +61,7 @@ func absent(t Topic) bool { return t.Name == "" || t.Missing() }
 
 func stillWritten(m Movement, r *Reporter) {
 	r.Saw("", "source end offsets %s", m.describe(len(m.Source), "measure a write rate"))
-	topics := growthByTopic(m.Source)
-	for _, name := range slices.Sorted(maps.Keys(topics)) {
-		g := topics[name]
+	for name, g := range inOrder(growthByTopic(m.Source)) {
 		rate := ""
 		if m.Over >= shortInterval {
 			rate = fmt.Sprintf(", %.1f per second", float64(g.offsets)/m.Over.Seconds())
@@ -88,13 +84,13 @@ func partitionsMoved(m Movement, r *Reporter) {
 func sourceOpen(c *Case, r *Reporter) {
 	for tp, rg := range c.Facts.Ranges {
 		if isHeld(rg.Stable, rg.End) {
-			r.Warn(tp.String(), "%s", heldBy(tp, rg.Stable, rg.End, c.Facts.Open, c.Facts.sourceOwners(), c.Facts.At))
+			r.Warn(tp.String(), "%s", heldBy(tp, rg.Stable, rg.End, c.Facts.Open, c.Facts.around().SourceOwners, c.Facts.At))
 		}
 	}
 }
 
 func sourceHanging(c *Case, s *Surroundings, r *Reporter) {
-	if _, ok := c.Facts.Source.Get(); !ok {
+	if !isKnown(c.Facts.Source) {
 		r.NotAsked() // source/unknown
 		return
 	}

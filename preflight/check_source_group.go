@@ -81,10 +81,10 @@ func (p Probe) observeGroup(ctx context.Context, f *Facts) {
 		f.Group, f.GroupDescribed = offsetmap.Known(group.Committed()), offsetmap.Known(group.GroupDescription)
 	case errors.Is(err, flinkstate.ErrNoGroup), errors.Is(err, flinkstate.ErrNoCommit), errors.Is(err, flinkstate.ErrNotConsumerGroup):
 		f.Group, f.noGroup = offsetmap.Absent[map[offsetmap.TopicPartition]offsetmap.NextOffset](), err
-		f.GroupDescribed = offsetmap.Absent[flinkstate.GroupDescription]()
+		setAbsent(&f.GroupDescribed)
 	default:
-		f.Group = offsetmap.NotKnown[map[offsetmap.TopicPartition]offsetmap.NextOffset](err)
-		f.GroupDescribed = offsetmap.NotKnown[flinkstate.GroupDescription](err)
+		setUnknown(&f.Group, err)
+		setUnknown(&f.GroupDescribed, err)
 	}
 }
 
@@ -185,7 +185,7 @@ func groupMoved(c *Case, r *Reporter) {
 }
 
 func groupUnproven(c *Case, r *Reporter) {
-	if _, read := c.Facts.Group.Get(); !read || c.Question.Origin != offsetmap.FromGroup {
+	if !isKnown(c.Facts.Group) || c.Question.Origin != offsetmap.FromGroup {
 		return
 	}
 	m := c.Facts.GroupMovement

@@ -30,7 +30,7 @@ const StartMargin = time.Hour
 const planMargin = offsetmap.DefaultLifetime
 
 // margins are the steps at which the time left until deletion is measured.
-var margins = [...]time.Duration{0, StartMargin, 6 * time.Hour, planMargin, 7 * 24 * time.Hour}
+var margins = []time.Duration{0, StartMargin, 6 * time.Hour, planMargin, 7 * 24 * time.Hour}
 
 // eachSource calls f for each of the topics whose settings were read.
 func (c *Case) eachSource(s *Surroundings, r *Reporter, topics []string, f func(name string, config Settings) error) {
@@ -48,9 +48,7 @@ func (c *Case) eachSource(s *Surroundings, r *Reporter, topics []string, f func(
 		if config := configs[name]; config != nil {
 			err = f(name, config)
 		}
-		if err != nil {
-			r.Unmade(name, err)
-		}
+		r.ran(name, err)
 	}
 }
 
@@ -89,10 +87,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 	var first []offsetmap.TopicPartition
 	var nearest sizeLeft
 	var errs error
-	for _, at := range c.startPositions(topic) {
-		if !at.unread() {
-			continue
-		}
+	for _, at := range c.unreadPositions(topic) {
 		l, err := s.sizeOf(at, limit)
 		switch {
 		case err != nil:
@@ -109,7 +104,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 		}
 	}
 	if errs != nil {
-		r.Unmade(topic+scopeSize, fmt.Errorf("estimating when %s = %d deletes the records from the cutover offset onward: %w", keyRetentionBytes, limit, errs))
+		r.unmadef(topic+scopeSize, "estimating when %s = %d deletes the records from the cutover offset onward: %w", keyRetentionBytes, limit, errs)
 	}
 	if len(first) > 0 {
 		soon = fmt.Sprintf("%s: %s", nearest.describeDeletion(planMargin), english.List(first, maxListed))
@@ -127,13 +122,9 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 	}
 	least := len(margins)
 	var first []offsetmap.TopicPartition
-	for _, at := range c.startPositions(topic) {
-		if !at.unread() {
-			continue
-		}
-		step, until, err := expiry(s.ages, c.Facts.surveyedAt(), retention, at)
-		if err != nil {
-			r.Unmade(at.String(), err)
+	for _, at := range c.unreadPositions(topic) {
+		step, until, err := c.expiry(s.ages, retention, at, margins...)
+		if !r.ran(at.String(), err) {
 			continue
 		}
 		least = min(least, step)
@@ -142,48 +133,38 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 		case step == 0:
 			r.Block(at.String(), "the records from the cutover offset %s to %s are older than %s = %s and may be deleted at any moment", at.next, until, keyRetention, formatMillis(retention))
 		case margins[step] <= StartMargin:
-			r.Block(at.String(), "the records from the cutover offset %s to %s reach the age of %s = %s within %s, and may then be deleted", at.next, until, keyRetention, formatMillis(retention), formatMillis(margins[step].Milliseconds()))
+			r.Block(at.String(), "the records from the cutover offset %s to %s reach the age of %s = %s within %s, and may then be deleted", at.next, until, keyRetention, formatMillis(retention), formatDuration(margins[step]))
 		case margins[step] <= planMargin:
 			first = append(first, at.TopicPartition)
 		}
 	}
 	if len(first) > 0 {
-		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of %s = %s: %s", formatMillis(planMargin.Milliseconds()), keyRetention, formatMillis(retention), english.List(first, maxListed))
+		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of %s = %s: %s", formatDuration(planMargin), keyRetention, formatMillis(retention), english.List(first, maxListed))
 	}
 	if least > 0 {
-		left = "the records from the cutover offset onward are retained for at least " + formatMillis(margins[least-1].Milliseconds()) + " more"
+		left = "the records from the cutover offset onward are retained for at least " + formatDuration(margins[least-1]) + " more"
 	}
 	return left, soon
 }
 
-// expiry returns the index of the first margin within which a record from C onward expires,
-// or len(margins) if none does, and the offset at which the expiring records end.
-func expiry(a probe.Ages, now time.Time, retention int64, at startPosition) (step int, until offsetmap.NextOffset, err error) {
-	for step, margin := range margins {
-		moment, ok := probe.Before(now.Add(margin), retention)
-		if !ok {
-			continue
-		}
-		until, old, err := a.Older(at.TopicPartition, at.next, moment)
-		if old || err != nil {
-			return step, until, err
+// expiry returns the index of the first span within which a record from C onward expires,
+// or len(spans) if none does, and the offset at which the expiring records end.
+func (c *Case) expiry(ages probe.Ages, retention int64, at startPosition, spans ...time.Duration) (step int, until offsetmap.NextOffset, err error) {
+	for step, span := range spans {
+		if moment, ok := probe.Before(c.Facts.surveyedAt().Add(span), retention); ok {
+			if until, old, err := ages.Older(at.TopicPartition, at.next, moment); old || err != nil {
+				return step, until, err
+			}
 		}
 	}
-	return len(margins), until, nil
+	return len(spans), until, nil
 }
 
 // retentionTimestamps adds the timestamps that expiry looks up.
 func retentionTimestamps(now time.Time, topic string, config Settings, wanted probe.Queries) {
-	rule, err := config.cleanup()
-	if err != nil {
-		return
-	}
-	if _, ends := probe.Before(now, rule.ms); !ends {
-		return
-	}
-	for _, margin := range margins {
-		if moment, ok := probe.Before(now.Add(margin), rule.ms); ok {
-			wanted.Add(moment, topic)
+	if rule, err := config.cleanup(); err == nil && wanted.AddBefore(now, rule.ms, topic) {
+		for _, margin := range margins {
+			wanted.AddBefore(now.Add(margin), rule.ms, topic)
 		}
 	}
 }
@@ -191,19 +172,13 @@ func retentionTimestamps(now time.Time, topic string, config Settings, wanted pr
 // limitTimestamps adds the timestamps that the checks of the target topic's settings look up.
 func limitTimestamps(now time.Time, topic string, target Settings, wanted probe.Queries) {
 	if rule, err := target.cleanup(); err == nil {
-		if moment, ends := probe.Before(now, rule.ms); ends {
+		wanted.AddBefore(now, rule.ms, topic)
+	}
+	if past, future, err := target.limits(); err == nil {
+		wanted.AddBefore(now, past, topic)
+		if moment, ends := probe.After(now, future); ends {
 			wanted.Add(moment, topic)
 		}
-	}
-	past, future, err := target.limits()
-	if err != nil {
-		return
-	}
-	if moment, ends := probe.Before(now, past); ends {
-		wanted.Add(moment, topic)
-	}
-	if moment, ends := probe.After(now, future); ends {
-		wanted.Add(moment, topic)
 	}
 }
 
@@ -216,8 +191,7 @@ var errNoLocalStart = errors.New("it was not measured")
 
 // localLogStart returns the leader's local log start offset.
 func (s *Surroundings) localLogStart(at startPosition) (offsetmap.NextOffset, error) {
-	configs, _ := s.SourceConfigs.Get()
-	if !configs[at.Topic].tiered() {
+	if !valueOf(s.SourceConfigs)[at.Topic].tiered() {
 		return at.rng.Start, nil
 	}
 	local, ok := s.localStarts[at.TopicPartition]
@@ -293,10 +267,7 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 		return nil
 	}
 	var errs error
-	for _, at := range c.startPositions(topic) {
-		if !at.unread() {
-			continue
-		}
+	for _, at := range c.unreadPositions(topic) {
 		first, err := s.ages[firstRecordTimestamp].Of(at.TopicPartition)
 		if err != nil {
 			errs = errors.Join(errs, err)
@@ -319,107 +290,15 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 
 // compactionTimestamps adds the timestamps that tombstones looks up.
 func compactionTimestamps(now time.Time, topic string, config Settings, wanted probe.Queries) {
-	rule, err := config.cleanup()
-	if err != nil || !rule.compact {
-		return
+	rule, errRule := config.cleanup()
+	keeps, err := config.Int(keyDeleteRetention)
+	if errRule == nil && err == nil && rule.compact && wanted.AddBefore(now, keeps, topic) {
+		wanted.Add(firstRecordTimestamp, topic)
 	}
-	if keeps, err := config.Int(keyDeleteRetention); err == nil {
-		if moment, ends := probe.Before(now, keeps); ends {
-			wanted.Add(moment, topic)
-			wanted.Add(firstRecordTimestamp, topic)
-		}
-	}
-}
-
-const keyIDExpiration = "transactional.id.expiration.ms"
-
-// latestRollback returns the deadline for restoring the Flink job at its positions.
-func (c *Case) latestRollback() offsetmap.Fact[Deadline] {
-	var d deadlines
-	c.addRecords(&d, c.Facts.Topics)
-	c.addGroup(&d)
-	c.addTransactionalIDs(&d)
-	return d.fact()
-}
-
-// jobEnd is when the old job ended. For a running job, it is the earliest time at which it can end.
-func (c *Case) jobEnd() (time.Time, error) {
-	if c.Question.Running {
-		return c.Facts.At, nil
-	}
-	evidence, asked := c.Facts.Flink.Get()
-	if !asked {
-		return time.Time{}, errors.New("the job's end time is needed, but Flink's REST API is not configured or did not answer")
-	}
-	job, there := evidence.Job.Get()
-	if !there {
-		return time.Time{}, errors.New("the job's end time is needed, but Flink does not know the job")
-	}
-	end, ended := job.End.Get()
-	if !ended {
-		return time.Time{}, errors.New("the job's end time is needed, but Flink does not report it")
-	}
-	return end, nil
-}
-
-// addGroup is for positions that come from a group. A savepoint does not expire.
-func (c *Case) addGroup(d *deadlines) {
-	s := c.Facts.Surroundings
-	if s == nil || c.Question.Origin != offsetmap.FromGroup {
-		return
-	}
-	end, err := c.jobEnd()
-	brokers, ok := s.SourceBrokers.Get()
-	if !ok {
-		err = errors.Join(s.SourceBrokers.Err(), err)
-	}
-	minutes, errMinutes := SmallestSetting(brokers, KeyOffsetsRetention)
-	if ok {
-		err = errors.Join(err, errMinutes)
-	}
-	if err != nil {
-		d.unknown(fmt.Errorf("how long group %s keeps its offsets: %w", c.Facts.GroupID, err))
-		return
-	}
-	d.add(OffsetsKeptUntil(end, minutes), "", fmt.Sprintf("the offsets of group %s may expire: %s is %d, and the job ended at %s", c.Facts.GroupID, KeyOffsetsRetention, minutes, end.UTC().Format(time.RFC3339)), false)
-}
-
-// addTransactionalIDs adds the expiry of an exactly-once sink's transactional ids. A restored
-// sink commits its prepared transactions again (KafkaCommitter), so the ids must still exist.
-func (c *Case) addTransactionalIDs(d *deadlines) {
-	s, g := c.Facts.Surroundings, c.Question.Attestations.SinkGuarantee
-	switch {
-	case s == nil, c.Question.Origin == offsetmap.FromPredecessor:
-		return
-	case g == nil || !g.Value.Valid():
-		d.unknown(errors.New("sinkGuarantee is not attested, so it is unknown whether the sink needs its transactional ids"))
-		return
-	case g.Value != offsetmap.SinkExactlyOnce:
-		return
-	}
-	end, err := c.jobEnd()
-	brokers, ok := s.TargetBrokers.Get()
-	if !ok {
-		err = errors.Join(s.TargetBrokers.Err(), err)
-	}
-	ms, errMS := SmallestSetting(brokers, keyIDExpiration)
-	if ok {
-		err = errors.Join(err, errMS)
-	}
-	if err != nil {
-		d.unknown(fmt.Errorf("how long the target keeps the sink's transactional ids: %w", err))
-		return
-	}
-	moment, ends := probe.After(end, ms)
-	at := time.UnixMilli(moment)
-	if !ends || at.Year() > 9999 { // effectively never, and RFC 3339 cannot represent it
-		return
-	}
-	d.add(at, "", fmt.Sprintf("the sink's transactional ids may expire on the target: %s is %s, and the job ended at %s", keyIDExpiration, formatMillis(ms), end.UTC().Format(time.RFC3339)), false)
 }
 
 func rollbackUntil(c *Case, _ *Surroundings, r *Reporter) {
-	if _, ok := c.Facts.Source.Get(); !ok {
+	if !isKnown(c.Facts.Source) {
 		r.NotAsked() // source/unknown
 		return
 	}

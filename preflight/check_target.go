@@ -18,7 +18,7 @@ import (
 // targetChecks cover the target's topics.
 var targetChecks = judges{
 	checkid.TargetUnknown: func(c *Case, r *Reporter) {
-		if _, ok := c.Facts.Target.Get(); !ok {
+		if !isKnown(c.Facts.Target) {
 			r.Unknown("", c.Facts.Target.Err())
 		} else if s := c.Facts.Surroundings; s != nil {
 			reportUnprovable("target", s.targetDenied, r)
@@ -59,9 +59,7 @@ var targetSurveyChecks = judges{
 // clusters returns both clusters. It returns false if either is unknown, which another check
 // reports.
 func (c *Case) clusters() (source, target Cluster, ok bool) {
-	source, s := c.Facts.Source.Get()
-	target, t := c.Facts.Target.Get()
-	return source, target, s && t
+	return valueOf(c.Facts.Source), valueOf(c.Facts.Target), c.Facts.bothKnown()
 }
 
 // eachTarget calls f for every topic of the migration that exists on the
@@ -88,8 +86,8 @@ func targetMissing(c *Case, r *Reporter) {
 		case absent(target) && c.reportStall(source, target, name, r):
 		case absent(target):
 			r.Block(name, "the target has no topic %s, which is the destination of source topic %s", name, source.Name)
-		case target.Err != nil:
-			r.Unmade(name, target.Err)
+		default:
+			r.ran(name, target.Err)
 		}
 	})
 }
@@ -117,9 +115,7 @@ func nameCollision(c *Case, r *Reporter) {
 	byMetric := map[string][]string{} // Topic.unifyCollisionChars
 	add := func(name string) {
 		key := strings.ReplaceAll(name, ".", "_")
-		if !slices.Contains(byMetric[key], name) {
-			byMetric[key] = append(byMetric[key], name)
-		}
+		byMetric[key] = append(byMetric[key], name)
 	}
 	for name, t := range target.Topics {
 		if t.Err == nil {
@@ -132,8 +128,7 @@ func nameCollision(c *Case, r *Reporter) {
 		ours = append(ours, name)
 	})
 	for _, name := range ours {
-		others := slices.Sorted(slices.Values(byMetric[strings.ReplaceAll(name, ".", "_")]))
-		others = slices.DeleteFunc(others, func(o string) bool { return o == name })
+		others := slices.DeleteFunc(sortedUnique(byMetric[strings.ReplaceAll(name, ".", "_")]), func(o string) bool { return o == name })
 		if len(others) > 0 {
 			r.Warn(name, "the target topic %s collides with %q in Kafka's metrics; brokers refuse to create one if the other exists", name, others)
 		}
@@ -149,7 +144,7 @@ func (c Cluster) reportLeaderless(t Topic, r *Reporter) {
 	for _, p := range t.Leaderless {
 		tp := offsetmap.TopicPartition{Topic: t.Name, Partition: p}
 		replicas, inSync := t.replicas(p)
-		away := slices.DeleteFunc(slices.Clone(replicas), func(id int32) bool { return slices.Contains(c.Brokers, id) })
+		away := without(replicas, func(id int32) bool { return slices.Contains(c.Brokers, id) })
 		switch {
 		case len(replicas) == 0:
 			r.Block(tp.String(), "the partition has no leader, and the brokers %v report no replicas for it", c.Brokers)
@@ -240,7 +235,7 @@ func targetOpen(c *Case, r *Reporter) {
 }
 
 func targetHanging(c *Case, s *Surroundings, r *Reporter) {
-	if _, ok := c.Facts.Target.Get(); !ok {
+	if !isKnown(c.Facts.Target) {
 		r.NotAsked() // target/unknown
 		return
 	}

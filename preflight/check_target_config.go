@@ -29,11 +29,9 @@ var targetConfigChecks = judges{
 // pair is a source topic and the topic that it is copied to, with their settings.
 type pair struct {
 	source, target Topic
+	name           string // on the target, which is the scope of a finding
 	from, to       Settings
 }
-
-// scope returns the topic's name on the target.
-func (p pair) scope() string { return p.target.Name }
 
 var errNoSettings = errors.New("its settings were not read")
 
@@ -41,33 +39,26 @@ var errNoSettings = errors.New("its settings were not read")
 // clusters. An error from judge means that the check could not run for that topic.
 func eachPair(judge func(*Case, *Surroundings, pair, *Reporter) error) func(*Case, *Reporter) {
 	return needsSurroundings(func(c *Case, s *Surroundings, r *Reporter) {
-		if _, _, ok := c.clusters(); !ok || isDenied(s.SourceConfigs) || isDenied(s.TargetConfigs) {
+		if !c.Facts.bothKnown() || isDenied(s.SourceConfigs) || isDenied(s.TargetConfigs) {
 			r.NotAsked() // source/unknown, target/unknown
 			return
 		}
-		from, okFrom := needs(r, "", s.SourceConfigs)
-		to, okTo := s.TargetConfigs.Get()
-		if !okFrom {
+		if !r.ran("", cmp.Or(s.SourceConfigs.Err(), s.TargetConfigs.Err())) {
 			return
 		}
-		if !okTo {
-			r.Unmade("", s.TargetConfigs.Err())
-			return
-		}
+		from, to := valueOf(s.SourceConfigs), valueOf(s.TargetConfigs)
 		none := true
 		c.eachTarget(func(source, target Topic, name string) {
 			if absent(target) || target.Err != nil {
 				return // target/topic-missing
 			}
 			none = false
-			p := pair{source: source, target: target, from: from[source.Name], to: to[name]}
+			p := pair{source: source, target: target, name: name, from: from[source.Name], to: to[name]}
 			err := errNoSettings
 			if p.from != nil && p.to != nil {
 				err = judge(c, s, p, r)
 			}
-			if err != nil {
-				r.Unmade(name, err)
-			}
+			r.ran(name, err)
 		})
 		if none {
 			r.NotAsked()
@@ -112,14 +103,14 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 		if err != nil {
 			return err
 		}
-		r.Saw(p.scope(), "%s is %d, and %d on the source", keyMaxMessage, to, from)
+		r.Saw(p.name, "%s is %d, and %d on the source", keyMaxMessage, to, from)
 		if from > largest {
 			largest, largestOf = from, p.source.Name
 		}
 		if text := c.oversized(p, to); text != "" {
-			r.Block(p.scope(), "%s", text)
+			r.Block(p.name, "%s", text)
 		} else if to < from {
-			r.Block(p.scope(), "%s is %d, but %s on the source accepts batches of up to %d bytes", keyMaxMessage, to, p.source.Name, from)
+			r.Block(p.name, "%s is %d, but %s on the source accepts batches of up to %d bytes", keyMaxMessage, to, p.source.Name, from)
 		}
 		return nil
 	})(c, r)
@@ -128,15 +119,14 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 		return
 	}
 	text, set, err := mm2config.Settings{Config: info.Config}.Get(keyMaxRequest)
-	if err != nil {
-		r.Unmade(keyMaxRequest, err)
+	if !r.ran(keyMaxRequest, err) {
 		return
 	}
 	most := int64(defaultMaxRequest)
 	if set {
 		most, err = strconv.ParseInt(text, 10, 32)
 		if err != nil || most < 0 {
-			r.Unmade(keyMaxRequest, fmt.Errorf("%s is %q, which is not a valid size", keyMaxRequest, text))
+			r.unmadef(keyMaxRequest, "%s is %q, which is not a valid size", keyMaxRequest, text)
 			return
 		}
 	}
@@ -193,12 +183,12 @@ func cleanupPolicies(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
 	if err != nil {
 		return err
 	}
-	r.Saw(p.scope(), "%s is %q, and %q on the source", keyCleanup, to.policy, from.policy)
+	r.Saw(p.name, "%s is %q, and %q on the source", keyCleanup, to.policy, from.policy)
 	switch {
 	case to.compact && !from.compact:
-		r.Block(p.scope(), "%s is %q, but %q for %s on the source: records without a key would be rejected, and only the latest record of each key would be kept", keyCleanup, to.policy, from.policy, p.source.Name)
+		r.Block(p.name, "%s is %q, but %q for %s on the source: records without a key would be rejected, and only the latest record of each key would be kept", keyCleanup, to.policy, from.policy, p.source.Name)
 	case !from.delete && (to.ms >= 0 || to.bytes >= 0):
-		r.Warn(p.scope(), "%s is %q with %s %d and %s %d, and %q for %s on the source, which keeps the latest record of each key", keyCleanup, to.policy, keyRetention, to.ms, keyRetentionBytes, to.bytes, from.policy, p.source.Name)
+		r.Warn(p.name, "%s is %q with %s %d and %s %d, and %q for %s on the source, which keeps the latest record of each key", keyCleanup, to.policy, keyRetention, to.ms, keyRetentionBytes, to.bytes, from.policy, p.source.Name)
 	}
 	return nil
 }
@@ -220,16 +210,16 @@ func compression(c *Case, _ *Surroundings, p pair, r *Reporter) error {
 	if strings.EqualFold(producer, "none") {
 		producer = "uncompressed" // the topic config's name for none
 	}
-	r.Saw(p.scope(), "%s is %q, the producer's %q", keyCompression, codec, producer)
+	r.Saw(p.name, "%s is %q, the producer's %q", keyCompression, codec, producer)
 	if codec != compressionAsGiven && !strings.EqualFold(codec, producer) {
-		r.Info(p.scope(), "%s is %q and the producer sends %q: the brokers recompress every batch", keyCompression, codec, producer)
+		r.Info(p.name, "%s is %q and the producer sends %q: the brokers recompress every batch", keyCompression, codec, producer)
 	}
 	return nil
 }
 
 // onTarget is the partition of the same number on the target.
 func (p pair) onTarget(at startPosition) string {
-	return offsetmap.TopicPartition{Topic: p.target.Name, Partition: at.Partition}.String()
+	return offsetmap.TopicPartition{Topic: p.name, Partition: at.Partition}.String()
 }
 
 func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
@@ -237,16 +227,16 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	if err != nil {
 		return err
 	}
-	r.Saw(p.scope(), "%s is %d and %s is %d, and %d and %d on the source", keyRetention, to.ms, keyRetentionBytes, to.bytes, from.ms, from.bytes)
+	r.Saw(p.name, "%s is %d and %s is %d, and %d and %d on the source", keyRetention, to.ms, keyRetentionBytes, to.bytes, from.ms, from.bytes)
 	shorter := func(target, source int64) bool { return target >= 0 && (source < 0 || target < source) }
 	switch ms, bytes := shorter(to.ms, from.ms), shorter(to.bytes, from.bytes); {
 	case !from.delete: // target/cleanup-policy
 	case ms && bytes:
-		r.Warn(p.scope(), "%s is %d and %s is %d, but %s on the source keeps records longer (%d and %d)", keyRetention, to.ms, keyRetentionBytes, to.bytes, p.source.Name, from.ms, from.bytes)
+		r.Warn(p.name, "%s is %d and %s is %d, but %s on the source keeps records longer (%d and %d)", keyRetention, to.ms, keyRetentionBytes, to.bytes, p.source.Name, from.ms, from.bytes)
 	case ms:
-		r.Warn(p.scope(), "%s is %d, but %s on the source keeps records longer (%d)", keyRetention, to.ms, p.source.Name, from.ms)
+		r.Warn(p.name, "%s is %d, but %s on the source keeps records longer (%d)", keyRetention, to.ms, p.source.Name, from.ms)
 	case bytes:
-		r.Warn(p.scope(), "%s is %d, but %s on the source keeps more (%d)", keyRetentionBytes, to.bytes, p.source.Name, from.bytes)
+		r.Warn(p.name, "%s is %d, but %s on the source keeps more (%d)", keyRetentionBytes, to.bytes, p.source.Name, from.bytes)
 	}
 	stamped, err := p.to.usesLogAppendTime()
 	if err != nil || stamped {
@@ -256,14 +246,10 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	if !ends {
 		return nil
 	}
-	for _, at := range c.startPositions(p.source.Name) {
-		if !at.unread() {
-			continue
-		}
+	for _, at := range c.unreadPositions(p.source.Name) {
 		until, old, err := s.ages.Older(at.TopicPartition, at.next, limit)
 		switch {
-		case err != nil:
-			r.Unmade(p.onTarget(at), err)
+		case !r.ran(p.onTarget(at), err):
 		case old:
 			r.Block(p.onTarget(at), "the source's records from the cutover offset %s to %s are older than the target's %s = %s, so their copies would be deleted immediately", at.next, until, keyRetention, formatMillis(to.ms))
 		}
@@ -276,9 +262,9 @@ func timestampType(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
 	if err != nil {
 		return err
 	}
-	r.Saw(p.scope(), "%s is %s", keyTimestampType, p.to[keyTimestampType])
+	r.Saw(p.name, "%s is %s", keyTimestampType, p.to[keyTimestampType])
 	if stamped {
-		r.Warn(p.scope(), "%s is %s: the copies get the time at which they are written", keyTimestampType, p.to[keyTimestampType])
+		r.Warn(p.name, "%s is %s: the copies get the time at which they are written", keyTimestampType, p.to[keyTimestampType])
 	}
 	return nil
 }
@@ -290,22 +276,18 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		return err
 	}
 	if stamped {
-		r.Saw(p.scope(), "%s is %s, so no timestamp is rejected", keyTimestampType, logAppendTime)
+		r.Saw(p.name, "%s is %s, so no timestamp is rejected", keyTimestampType, logAppendTime)
 		return nil
 	}
-	r.Saw(p.scope(), "accepts timestamps from %s before to %s after the broker's clock", orAny(past), orAny(future))
+	r.Saw(p.name, "accepts timestamps from %s before to %s after the broker's clock", orAny(past), orAny(future))
 	earliest, early := probe.Before(c.Facts.surveyedAt(), past)
 	latest, late := probe.After(c.Facts.surveyedAt(), future)
-	for _, at := range c.startPositions(p.source.Name) {
-		if !at.unread() {
-			continue
-		}
+	for _, at := range c.unreadPositions(p.source.Name) {
 		scope := p.onTarget(at)
 		if early {
 			until, old, err := s.ages.Older(at.TopicPartition, at.next, earliest)
 			switch {
-			case err != nil:
-				r.Unmade(scope, err)
+			case !r.ran(scope, err):
 				continue
 			case old:
 				r.Block(scope, "the source's records from the cutover offset %s to %s are older than %s = %s allows", at.next, until, keyTimestampBefore, formatMillis(past))
@@ -323,8 +305,7 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 func reportFuture(ages probe.Ages, at startPosition, moment, limit int64, scope string, r *Reporter) {
 	first, err := ages[moment].Of(at.TopicPartition)
 	switch {
-	case err != nil:
-		r.Unmade(scope, err)
+	case !r.ran(scope, err):
 	case first.Timestamp < 0: // kadm's answer if no record is that late
 	case first.Offset.Compare(at.next) >= 0:
 		r.Block(scope, "the source's record %s has the timestamp %s, which is further ahead than %s = %s allows", first.Offset, stampOf(first.Timestamp), keyTimestampAfter, formatMillis(limit))

@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"errors"
 	"strconv"
 	"strings"
 	"testing"
@@ -145,7 +144,7 @@ func TestWhatTheTargetDeletesIsComparedWithTheSource(t *testing.T) {
 // An unknown setting on one cluster is reported only for its own topic.
 func TestAPairThatLacksASideIsNotJudged(t *testing.T) {
 	judge := eachPair(func(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
-		r.Warn(p.scope(), "judged")
+		r.Warn(p.name, "judged")
 		return nil
 	})
 	whole := func() *Case {
@@ -301,7 +300,7 @@ func TestADeadlineListsTheFirstReasonsWhyItMayBeSooner(t *testing.T) {
 	for n, want := range map[int]string{5: "1; 2; 3; 4; 5", 6: "1; 2; 3; 4; 5; and 1 more"} {
 		var d deadlines
 		for i := range n {
-			d.unknown(errors.New(strconv.Itoa(i + 1)))
+			d.unknown("%s", strconv.Itoa(i+1))
 		}
 		if err := d.fact().Err(); err == nil || err.Error() != want {
 			t.Errorf("of %d: %v, want %s", n, err, want)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -31,8 +30,8 @@ type Deadline struct {
 
 // deadlines tracks the earliest of several deadlines.
 type deadlines struct {
-	first *Deadline
-	errs  []error
+	first   *Deadline
+	reasons []string // why a limit is unknown
 }
 
 func (d *deadlines) add(at time.Time, scope, why string, estimated bool) {
@@ -41,20 +40,12 @@ func (d *deadlines) add(at time.Time, scope, why string, estimated bool) {
 	}
 }
 
-func (d *deadlines) unknown(err error) { d.errs = append(d.errs, err) }
-
-// maxUnknown bounds how many reasons a deadline lists.
-const maxUnknown = 5
+func (d *deadlines) unknown(format string, args ...any) {
+	d.reasons = append(d.reasons, oneLine(fmt.Sprintf(format, args...)))
+}
 
 func (d *deadlines) fact() offsetmap.Fact[Deadline] {
-	texts := []string{}
-	for _, err := range d.errs {
-		texts = append(texts, oneLine(err.Error()))
-	}
-	if more := len(texts) - maxUnknown; more > 0 {
-		texts = append(texts[:maxUnknown], fmt.Sprintf("and %d more", more))
-	}
-	text := strings.Join(texts, "; ")
+	text := firstClauses(d.reasons)
 	switch {
 	case d.first != nil:
 		out := *d.first
@@ -80,7 +71,7 @@ func (p Probe) countDown(ctx context.Context, reader *probe.AgeReader, f Facts, 
 			retention[topic] = rule.ms
 		}
 	}
-	s.spans = slices.Clone(margins[:])
+	s.spans = slices.Clone(margins)
 	ask := func(span time.Duration) {
 		if span <= 0 || slices.Contains(s.spans, span) {
 			return
@@ -101,9 +92,7 @@ func (p Probe) countDown(ctx context.Context, reader *probe.AgeReader, f Facts, 
 	for _, span := range p.Spans {
 		ask(span)
 	}
-	c := Case{Facts: f, Question: Question{Positions: p.Positions}}
-	c.policy = c.namingPolicy()
-	c.stored = c.mirrorOffsets()
+	c := newCase(f, Question{Positions: p.Positions})
 	for range bisections {
 		i := slices.IndexFunc(s.spans, func(span time.Duration) bool { return c.expiresWithin(s.ages, retention, span) })
 		if i <= 0 {
@@ -117,12 +106,8 @@ func (p Probe) countDown(ctx context.Context, reader *probe.AgeReader, f Facts, 
 // span.
 func (c *Case) expiresWithin(ages probe.Ages, retention map[string]int64, span time.Duration) bool {
 	for topic, ms := range retention {
-		moment, ok := probe.Before(c.Facts.surveyedAt().Add(span), ms)
-		if !ok {
-			continue
-		}
 		for _, at := range c.startPositions(topic) {
-			if _, old, _ := ages.Older(at.TopicPartition, at.next, moment); old {
+			if step, _, err := c.expiry(ages, ms, at, span); step == 0 && err == nil {
 				return true
 			}
 		}
@@ -141,12 +126,12 @@ func (c *Case) latestStart() offsetmap.Fact[Deadline] {
 func (c *Case) addRecords(d *deadlines, topics []string) {
 	s := c.Facts.Surroundings
 	if s == nil {
-		d.unknown(errors.New("the brokers' retention settings were not read"))
+		d.unknown("the brokers' retention settings were not read")
 		return
 	}
 	configs, ok := s.SourceConfigs.Get()
 	if !ok {
-		d.unknown(fmt.Errorf("settings of the source's topics: %w", s.SourceConfigs.Err()))
+		d.unknown("settings of the source's topics: %v", s.SourceConfigs.Err())
 		return
 	}
 	for _, topic := range topics {
@@ -156,7 +141,7 @@ func (c *Case) addRecords(d *deadlines, topics []string) {
 		}
 		rule, err := config.cleanup()
 		if err != nil {
-			d.unknown(fmt.Errorf("topic %s: %w", topic, err))
+			d.unknown("topic %s: %v", topic, err)
 			continue
 		}
 		c.addTopic(d, s, topic, rule)
@@ -165,19 +150,19 @@ func (c *Case) addRecords(d *deadlines, topics []string) {
 
 func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanup) {
 	now := c.Facts.surveyedAt()
-	_, ends := probe.Before(now, rule.ms)
-	if ends && rule.delete {
+	_, ends := probe.Before(now, rule.ms) // never without the delete policy
+	if ends {
 		d.add(now.Add(time.Duration(rule.ms)*time.Millisecond), topic, fmt.Sprintf("%s is %s, also for records that are written from now on", keyRetention, formatMillis(rule.ms)), false)
 	}
-	for _, at := range c.startPositions(topic) {
-		if !at.unread() {
-			continue
-		}
-		if ends && rule.delete {
-			atLeast, err := s.atLeast(now, rule.ms, at)
-			if err != nil {
-				d.unknown(fmt.Errorf("%s: %w", at, err))
+	for _, at := range c.unreadPositions(topic) {
+		if ends {
+			if step, _, err := c.expiry(s.ages, rule.ms, at, s.spans...); err != nil {
+				d.unknown("%s: %v", at, err)
 			} else {
+				var atLeast time.Duration
+				if step > 0 {
+					atLeast = s.spans[step-1]
+				}
 				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("%s = %s keeps the records from offset %s onward at least until then, and possibly longer", keyRetention, formatMillis(rule.ms), at.next), false)
 			}
 		}
@@ -186,28 +171,11 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 		}
 		switch size, err := s.sizeOf(at, rule.bytes); {
 		case err != nil:
-			d.unknown(fmt.Errorf("%s: %s is %d: %w", at, keyRetentionBytes, rule.bytes, err))
+			d.unknown("%s: %s is %d: %v", at, keyRetentionBytes, rule.bytes, err)
 		case size.ends:
 			d.add(now.Add(size.left), at.String(), size.text, true)
 		}
 	}
-}
-
-// atLeast returns the minimum time until a record from C onward reaches the age.
-func (s *Surroundings) atLeast(now time.Time, retention int64, at startPosition) (time.Duration, error) {
-	var least time.Duration
-	for _, span := range s.spans {
-		moment, ok := probe.Before(now.Add(span), retention)
-		if !ok {
-			continue
-		}
-		_, old, err := s.ages.Older(at.TopicPartition, at.next, moment)
-		if old || err != nil {
-			return least, err
-		}
-		least = span
-	}
-	return least, nil
 }
 
 // Deadlines reads the retention settings of both clusters and returns the deadlines for a
@@ -221,9 +189,7 @@ func (p Probe) Deadlines(ctx context.Context, f Facts, q Question) (start, rollb
 	p.Positions = q.Positions
 	p.surveyBrokers(ctx, f, &s)
 	f.Surroundings = &s
-	c := &Case{Facts: f, Question: q}
-	c.policy = c.namingPolicy()
-	c.stored = c.mirrorOffsets()
+	c := newCase(f, q)
 	return c.latestStart(), c.latestRollback()
 }
 

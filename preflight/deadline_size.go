@@ -15,8 +15,8 @@ const growthOver = time.Hour
 
 // growthTimestamps adds the timestamps that sizeOf looks up.
 func growthTimestamps(now time.Time, topic string, config Settings, wanted probe.Queries) {
-	if moment, ok := probe.Before(now, growthOver.Milliseconds()); ok && config.bySize() {
-		wanted.Add(moment, topic)
+	if config.bySize() {
+		wanted.AddBefore(now, growthOver.Milliseconds(), topic)
 	}
 }
 
@@ -65,7 +65,7 @@ func (s *Surroundings) sizeOf(at startPosition, limit int64) (sizeLeft, error) {
 	case left <= 0:
 		return sizeLeft{ends: true, text: text + ": they may be deleted at any moment"}, nil
 	case bytes <= 0:
-		return sizeLeft{text: text + "; nothing was written in the last " + formatMillis(growthOver.Milliseconds())}, nil
+		return sizeLeft{text: text + "; nothing was written in the last " + formatDuration(growthOver)}, nil
 	default:
 		text = fmt.Sprintf("%s; at an estimated %.0f offsets per hour, the first of them will be deleted", text, rate*time.Hour.Seconds())
 		seconds := max(1, left/bytes)
@@ -112,5 +112,5 @@ func (l sizeLeft) within() string {
 	if !l.ends || l.left == 0 {
 		return ""
 	}
-	return " within " + formatMillis(l.left.Milliseconds())
+	return " within " + formatDuration(l.left)
 }

@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -37,7 +36,7 @@ func (r Report) Document(at time.Time, names Names) Document {
 	if r.Topics != nil {
 		names.Topics = r.Topics
 	}
-	serious := slices.DeleteFunc(slices.Clone(r.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
+	serious := without(r.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 	return Document{
 		APIVersion: offsetmap.APIVersion, Kind: DocumentKind, CreatedAt: offsetmap.At(at), Blocked: r.Err() != nil,
 		Findings: append([]offsetmap.Finding{}, r.Findings...), Rows: append([]offsetmap.Row{}, r.Rows...),

@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -129,7 +130,7 @@ type Report struct {
 func (r Report) Err() error {
 	err := Blocked(r.Findings)
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
-		blocked.Unused = slices.DeleteFunc(slices.Clone(r.Findings), func(f offsetmap.Finding) bool { return f.Check != checkid.PlanAcceptanceUnused })
+		blocked.Unused = without(r.Findings, func(f offsetmap.Finding) bool { return f.Check != checkid.PlanAcceptanceUnused })
 		for _, f := range blocked.Findings {
 			if own, has := r.remedies[f.Check]; has {
 				blocked.Remedies[f.Check] = cmp.Or(blocked.Remedies[f.Check], own)
@@ -150,22 +151,19 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	}
 	c.leftOut = c.leaveOutUnplanned()
 	c.policy = c.namingPolicy()
-	c.selection = c.selector()
 	c.stored = c.mirrorOffsets()
 	c.measured = c.measure()
 	c.storedDiff = c.diff()
 
 	var findings []offsetmap.Finding
 	var results []Result
-	if _, ok := f.Source.Get(); ok {
+	if isKnown(f.Source) {
 		c.Rows, findings = offsetmap.Resolve(offsetmap.Input{
 			Origin: q.Origin, Positions: c.Question.Positions, Measured: slices.Collect(maps.Values(c.measured)), Isolation: q.isolation(), Acceptances: q.Acceptances,
 		})
-		policy, _ := c.policy.Get()
-		f.Explain(findings, policy.Target)
+		f.Explain(findings, valueOf(c.policy).Target)
 	}
-	findings = append(findings, q.Attestations.CheckFor(q.Origin)...)
-	findings = append(append(findings, q.EarlierFindings...), c.earlierCanResume()...)
+	findings = slices.Concat(findings, q.Attestations.CheckFor(q.Origin), q.EarlierFindings, c.earlierCanResume())
 	c.downgradeSinkNone(findings)
 	run := func(judge func(*Case, *Reporter), r *Reporter) {
 		judge(c, r)
@@ -190,13 +188,14 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		findings = append(q.whileRunning(findings), q.Assessed...)
 	}
 	findings = offsetmap.Accept(append(findings, c.endsMovedFindings()...), q.acceptances(findings))
-	report := Report{Rows: c.Rows, Forecast: c.forecast(), Topics: c.topicNames(), Findings: slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkid.TargetEndsMoved })}
-	report.remedies = remedies
-	if q.Running { // the final cutover offsets will be after the records that the job has copied since
-		report.Forecast = nil
+	findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkid.TargetEndsMoved })
+	report := Report{
+		Rows: c.Rows, Findings: findings, Results: countAndSort(append(results, c.ruleResults()...), findings),
+		LatestStart: c.latestStart(), LatestRollback: c.latestRollback(), Topics: c.topicNames(), remedies: remedies,
 	}
-	report.LatestStart, report.LatestRollback = c.latestStart(), c.latestRollback()
-	report.Results = countAndSort(append(results, c.ruleResults()...), report.Findings)
+	if !q.Running { // the final cutover offsets will be after the records that the job has copied since
+		report.Forecast = c.forecast()
+	}
 	if report.Err() != nil {
 		report.Rows = nil
 	}
@@ -216,21 +215,6 @@ func (c *Case) topicNames() map[string]string {
 		}
 	}
 	return out
-}
-
-// derive computes a fact from two others. The result is absent if either is absent, and
-// unknown if either is unknown or the computation fails.
-func derive[A, B, C any](fa offsetmap.Fact[A], fb offsetmap.Fact[B], work func(A, B) (C, error)) offsetmap.Fact[C] {
-	a, okA := fa.Get()
-	b, okB := fb.Get()
-	switch {
-	case okA && okB:
-		return fact(work(a, b))
-	case fa.IsAbsent() || fb.IsAbsent():
-		return offsetmap.Absent[C]()
-	default:
-		return offsetmap.NotKnown[C](cmp.Or(fa.Err(), fb.Err()))
-	}
 }
 
 // measure collects the measurements of each source partition of the migration.
@@ -319,29 +303,14 @@ func misnamed(own []Check) []offsetmap.Finding {
 
 // namingPolicy works out the connector's policy.
 func (c *Case) namingPolicy() offsetmap.Fact[mm2config.Policy] {
-	f := c.Facts.Connector
-	info, ok := f.Get()
+	f := c.Facts
 	switch {
-	case ok:
-		return fact(mm2config.PolicyOf(mm2config.Settings{Config: info.Config}))
-	case f.IsAbsent() && c.Facts.given != nil:
-		return fact(mm2config.PolicyOf(mm2config.Settings{Config: c.Facts.given}))
-	case f.IsAbsent():
+	case isKnown(f.Connector), f.config() != nil:
+		return fact(mm2config.PolicyOfConfig(f.config()))
+	case f.Connector.IsAbsent():
 		return offsetmap.Absent[mm2config.Policy]()
-	default:
-		return offsetmap.NotKnown[mm2config.Policy](f.Err())
 	}
-}
-
-// selector works out which topics the other connector copies.
-func (c *Case) selector() offsetmap.Fact[*mm2config.Selector] {
-	return derive(c.policy, c.Facts.Connector, func(p mm2config.Policy, i connectrest.ConnectorInfo) (*mm2config.Selector, error) {
-		mm2, err := c.Facts.MirrorVersion()
-		if err != nil {
-			return nil, err
-		}
-		return mm2config.NewSelector(mm2config.Settings{Config: i.Config}, p, mm2)
-	})
+	return offsetmap.NotKnown[mm2config.Policy](f.Connector.Err())
 }
 
 // endsMovedFindings returns a target/ends-moved finding for every partition, if the input has any
@@ -352,9 +321,20 @@ func (c *Case) endsMovedFindings() []offsetmap.Finding {
 	if !slices.ContainsFunc(c.Question.Acceptances, of) {
 		return nil
 	}
-	out := make([]offsetmap.Finding, 0, len(c.measured))
+	out := []offsetmap.Finding{}
 	for tp := range c.measured {
 		out = append(out, offsetmap.Finding{Check: checkid.TargetEndsMoved, Severity: offsetmap.Block, Scope: tp.String(), Acceptable: offsetmap.ByScope})
 	}
 	return out
 }
+
+// newCase returns a case with what the connector's config says about names and stored offsets.
+func newCase(f Facts, q Question) *Case {
+	c := &Case{Facts: f, Question: q}
+	c.policy = c.namingPolicy()
+	c.stored = c.mirrorOffsets()
+	return c
+}
+
+// flink returns what Flink reports. Every fact in it is unknown if Flink was not asked.
+func (c *Case) flink() flinkrest.Evidence { return valueOf(c.Facts.Flink) }

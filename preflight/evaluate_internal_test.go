@@ -61,8 +61,8 @@ func TestTransactionalIDsAreForgottenWithinTheTimesOfAFile(t *testing.T) {
 		}
 		var d deadlines
 		asked.addTransactionalIDs(&d)
-		if (d.first != nil) != c.known || d.errs != nil {
-			t.Errorf("%s: %+v %v, want one: %v", name, d.first, d.errs, c.known)
+		if (d.first != nil) != c.known || d.reasons != nil {
+			t.Errorf("%s: %+v %v, want one: %v", name, d.first, d.reasons, c.known)
 		}
 	}
 }

@@ -146,31 +146,11 @@ func (f Facts) MirrorVersion() (connectrest.Version, error) {
 	return connectrest.ParseVersion(text)
 }
 
-func fact[T any](v T, err error) offsetmap.Fact[T] {
-	if err != nil {
-		return offsetmap.NotKnown[T](err)
-	}
-	return offsetmap.Known(v)
-}
-
-// connectorFact converts a response about one connector to a fact. The fact is absent if the
-// connector does not exist, and unknown if the worker may not support the request.
-func connectorFact[T any](v T, err error) offsetmap.Fact[T] {
-	if errors.Is(err, connectrest.ErrNotFound) {
-		return offsetmap.Absent[T]()
-	}
-	return fact(v, err)
-}
-
 // measured separates the measured values from the errors for the other partitions.
 func measured[T any](m map[offsetmap.TopicPartition]T, err error) (map[offsetmap.TopicPartition]T, *kafkaread.UnmeasuredError) {
 	var unmeasured *kafkaread.UnmeasuredError
 	errors.As(err, &unmeasured) // the only error that kafkaread returns with a map
 	return m, unmeasured
-}
-
-func sortedUnique(s []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(s)))
 }
 
 // Cluster holds the metadata of a Kafka cluster and its topics.
@@ -217,7 +197,7 @@ func (c Cluster) has(tp offsetmap.TopicPartition) bool {
 
 // existing returns the given names that exist as topics on the cluster.
 func (c Cluster) existing(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+	return without(names, func(name string) bool {
 		t, there := c.Topics[name]
 		return !there || t.Err != nil
 	})
@@ -243,7 +223,7 @@ func readCluster(ctx context.Context, admin Admin, names []string) (Cluster, err
 	for name, t := range all.Topics {
 		c.Topics[name] = Topic(t)
 	}
-	unlisted := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+	unlisted := without(names, func(name string) bool {
 		_, listed := c.Topics[name]
 		return listed
 	})

@@ -86,7 +86,7 @@ const offsetSyncsPrefix = "mm2-offset-syncs"
 // FlowTopicsOf returns the internal topic names for a MirrorSourceConnector's config.
 // Every error wraps [ErrPolicy].
 func FlowTopicsOf(config connectrest.Config) (FlowTopics, error) {
-	p, err := mm2config.PolicyOf(mm2config.Settings{Config: config})
+	p, err := mm2config.PolicyOfConfig(config)
 	if err != nil {
 		return FlowTopics{}, err
 	}
@@ -171,8 +171,7 @@ func CopyingOf(config connectrest.Config) (Copying, error) {
 	level, _, errLevel := s.Consumer(mm2config.KeyIsolation)
 	syncs, errSyncs := placeOffsetSyncs(p, s, connectrest.Version{})
 	errs := []error{errPolicy, errLevel, errSyncs}
-	tolerance, err := s.GetOr("errors.tolerance", "none")
-	if err != nil || !strings.EqualFold(tolerance, "none") {
+	if tolerance, _ := s.GetOr("errors.tolerance", "none"); !strings.EqualFold(tolerance, "none") {
 		errs = append(errs, errors.New("errors.tolerance is set, so the target may not hold every record unchanged"))
 	}
 	if p.Opaque != nil {
@@ -201,7 +200,7 @@ var ErrPolicy = mm2config.ErrPolicy
 // The error wraps [ErrPolicy] for any other policy, and [offsetmap.ErrTopicName] if the result
 // is not a valid topic name.
 func TargetTopic(config connectrest.Config, topic string) (string, error) {
-	p, err := mm2config.PolicyOf(mm2config.Settings{Config: config})
+	p, err := mm2config.PolicyOfConfig(config)
 	if err != nil {
 		return "", err
 	}

@@ -39,25 +39,26 @@ type PartitionForecast struct {
 
 // forecast returns nil if the target was not searched.
 func (c *Case) forecast() *Forecast {
-	s := c.Facts.Surroundings
-	if s == nil || s.Delivery.IsAbsent() {
+	s := c.Facts.around()
+	if s.Delivery.IsAbsent() {
 		return nil
 	}
 	found, known := s.Delivery.Get()
 	out := &Forecast{Partitions: []PartitionForecast{}}
 	for _, p := range c.Facts.searchPositions(c.Question.Positions, c.Question.isolation()) {
 		d, looked := found[p.TopicPartition]
-		one := PartitionForecast{TopicPartition: p.TopicPartition, Records: d.Beyond, Bytes: d.BeyondBytes, AtMost: d.Beyond}
+		one := PartitionForecast{TopicPartition: p.TopicPartition, Records: d.Beyond, Bytes: d.BeyondBytes, AtMost: d.Beyond, AtLeast: true}
 		switch {
 		case !known:
-			one.AtLeast, one.Why = true, "nothing is known: "+s.Delivery.Err().Error()
+			one.Why = "nothing is known: " + s.Delivery.Err().Error()
 		case !looked:
-			one.AtLeast, one.Why = true, "the search for copies on the target returned no result for this partition"
+			one.Why = "the search for copies on the target returned no result for this partition"
 		case d.Outcome != Delivered && d.Outcome != NothingBefore:
-			one.AtLeast, one.Why = true, cmp.Or(d.Reason, string(d.Outcome))
+			one.Why = cmp.Or(d.Reason, string(d.Outcome))
 		case d.BeyondAtLeast:
-			one.AtLeast, one.Why = true, fmt.Sprintf("at least the first %s from the cutover offset onward %s on the target", english.Count(d.Ahead, "record"), english.Agree(d.Ahead, "is", "are"))
+			one.Why = fmt.Sprintf("at least the first %s from the cutover offset onward %s on the target", english.Count(d.Ahead, "record"), english.Agree(d.Ahead, "is", "are"))
 		case d.Beyond > 0:
+			one.AtLeast = false
 			one.Why = fmt.Sprintf("of the first %s from the cutover offset onward", english.Count(d.Ahead, "record"))
 		default:
 			continue
@@ -69,7 +70,10 @@ func (c *Case) forecast() *Forecast {
 		if one.AtMost == 0 { // no records from C onward, so no duplicates
 			continue
 		}
-		out.Records, out.Bytes, out.AtMost, out.AtLeast = out.Records+one.Records, out.Bytes+one.Bytes, out.AtMost+one.AtMost, out.AtLeast || one.AtLeast
+		out.Records += one.Records
+		out.Bytes += one.Bytes
+		out.AtMost += one.AtMost
+		out.AtLeast = out.AtLeast || one.AtLeast
 		out.Partitions = append(out.Partitions, one)
 	}
 	return out

@@ -45,20 +45,17 @@ type LintOptions struct {
 // replication factor compared with the number of brokers, and the clusters at the addresses.
 func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 	f := Facts{
-		Topics:       sortedUnique(o.Topics),
-		Connector:    offsetmap.Known(connectrest.ConnectorInfo{Name: config["name"], Config: config}),
-		Plugins:      offsetmap.Known([]connectrest.PluginInfo{{Class: mirrorSource, Type: "source", Version: o.Version.String()}}),
-		Surroundings: &Surroundings{},
+		Topics:    sortedUnique(o.Topics),
+		Connector: offsetmap.Known(connectrest.ConnectorInfo{Name: config["name"], Config: config}),
+		Plugins:   offsetmap.Known([]connectrest.PluginInfo{{Class: mirrorSource, Type: "source", Version: o.Version.String()}}),
 	}
-	f.Surroundings.KnownKeys = offsetmap.Absent[[]connectrest.ConfigKey]()
 	if o.Keys != nil {
-		f.Surroundings.KnownKeys = offsetmap.Known(o.Keys)
+		f.Surroundings = &Surroundings{KnownKeys: offsetmap.Known(o.Keys)}
 	}
 	c := &Case{Facts: f, lint: lint.Options{
 		Offline: true, Mirror: o.Mirror, Checkpoints: o.Checkpoints, CheckpointsByDefault: o.checkpointsByDefault, WorkerConfig: o.workerConfig,
 	}}
 	c.policy = c.namingPolicy()
-	c.selection = c.selector()
 	checks := join(builtIn, lintJudges(lint.OfflineChecks))
 	maps.DeleteFunc(checks, func(id string, _ func(*Case, *Reporter)) bool { return !o.applies(id, config) })
 	findings := checks.run(c)
@@ -75,7 +72,7 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 // because that needs a PUT, which a read-only user cannot send. The worker already validated
 // the config when the connector was created.
 func (p Probe) lintSurvey(ctx context.Context, f Facts, s *Surroundings) {
-	s.KnownKeys = offsetmap.Absent[[]connectrest.ConfigKey]()
+	setAbsent(&s.KnownKeys)
 	if info, _ := f.Connector.Get(); connectrest.IsMirrorSource(userfile.Trim(info.Config["connector.class"])) {
 		s.KnownKeys = fact(p.Connect.PluginConfig(ctx, mirrorSource))
 	}

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,19 +65,14 @@ type Writer struct {
 
 // move samples the end offsets again at the time due, if a window is set.
 func (p Probe) move(ctx context.Context, f Facts, due time.Time) offsetmap.Fact[Movement] {
-	_, okSource := f.Source.Get()
-	_, okTarget := f.Target.Get()
-	if p.window() <= 0 || !okSource || !okTarget {
+	if p.window() <= 0 || !f.bothKnown() {
 		return offsetmap.Absent[Movement]()
 	}
-	now := p.clock()
-	if rest := due.Sub(now()); rest > 0 {
-		if err := p.wait(ctx, rest); err != nil {
-			return offsetmap.NotKnown[Movement](err)
-		}
+	if err := p.waitUntil(ctx, due); err != nil {
+		return offsetmap.NotKnown[Movement](err)
 	}
-	m := Movement{Over: now().Sub(f.measuredAt)}
-	first, tails := make(ends, len(f.Ranges)), make(ends, len(f.TargetTails))
+	m := Movement{Over: p.now().Sub(f.measuredAt)}
+	first, tails := ends{}, ends{}
 	for tp, r := range f.Ranges {
 		first[tp] = r.End
 	}
@@ -100,23 +96,25 @@ func (p Probe) move(ctx context.Context, f Facts, due time.Time) offsetmap.Fact[
 	}
 	slices.SortFunc(m.Added, offsetmap.TopicPartition.Compare)
 	m.Target = tails.moved(target)
-	m.Writers = writers(ctx, p.Target, slices.Collect(maps.Keys(m.Target)))
+	m.Writers = writers(ctx, p.Target, setOf(m.Target, nil))
 	return offsetmap.Known(m)
 }
 
-func (p Probe) clock() func() time.Time {
+func (p Probe) now() time.Time {
 	if p.Now == nil {
-		return time.Now
+		return time.Now()
 	}
-	return p.Now
+	return p.Now()
 }
 
 // window returns the time between the two samples.
-func (p Probe) window() time.Duration {
-	if p.Window == 0 {
-		return p.GroupLook.Window
+func (p Probe) window() time.Duration { return cmp.Or(p.Window, p.GroupLook.Window) }
+
+func (p Probe) waitUntil(ctx context.Context, due time.Time) error {
+	if rest := due.Sub(p.now()); rest > 0 {
+		return p.wait(ctx, rest)
 	}
-	return p.Window
+	return nil
 }
 
 func (p Probe) wait(ctx context.Context, d time.Duration) error {
@@ -170,15 +168,11 @@ func (e ends) moved(second map[offsetmap.TopicPartition]kafkaread.Listed) map[of
 	return out
 }
 
-func writers(ctx context.Context, admin Admin, partitions []offsetmap.TopicPartition) offsetmap.Fact[[]Writer] {
+func writers(ctx context.Context, admin Admin, partitions kadm.TopicsSet) offsetmap.Fact[[]Writer] {
 	if len(partitions) == 0 { // kadm would ask for all partitions
 		return offsetmap.Absent[[]Writer]()
 	}
-	asked := kadm.TopicsSet{}
-	for _, tp := range partitions {
-		asked.Add(tp.Topic, tp.Partition)
-	}
-	producers, err := probe.Producers(ctx, admin, asked)
+	producers, err := probe.Producers(ctx, admin, partitions)
 	var out []Writer
 	for _, p := range producers {
 		out = append(out, Writer{
@@ -191,18 +185,15 @@ func writers(ctx context.Context, admin Admin, partitions []offsetmap.TopicParti
 
 // sampledOnce reports whether both clusters were readable but were sampled only once.
 func (f Facts) sampledOnce() bool {
-	_, source := f.Source.Get()
-	_, target := f.Target.Get()
-	return f.Surroundings != nil && source && target && f.Surroundings.Movement.IsAbsent()
+	return f.bothKnown() && f.around().Movement.IsAbsent()
 }
+
+// bothKnown reports whether the topics of both clusters could be read.
+func (f Facts) bothKnown() bool { return isKnown(f.Source) && isKnown(f.Target) }
 
 func needsMovement(judge func(Movement, *Reporter)) func(*Case, *Reporter) {
 	return needsSurroundings(func(_ *Case, s *Surroundings, r *Reporter) {
-		if s.Movement.IsAbsent() {
-			r.NotAsked()
-			return
-		}
-		if m, ok := needs(r, "", s.Movement); ok {
+		if m, ok := needsIfAny(r, s.Movement); ok {
 			judge(m, r)
 		}
 	})
@@ -231,9 +222,7 @@ type growth struct {
 
 func movedOnTarget(m Movement, r *Reporter) {
 	r.Saw("", "target end offsets %s", m.describe(len(m.Target), "rule out another producer"))
-	topics := growthByTopic(m.Target)
-	for _, name := range slices.Sorted(maps.Keys(topics)) {
-		g := topics[name]
+	for name, g := range inOrder(growthByTopic(m.Target)) {
 		r.Block(name, "the end offsets advanced by %d in %s, while the connector is STOPPED: %s; %s", g.offsets, roundInterval(m.Over), english.List(g.partitions, maxListed), m.describeProducers(name))
 	}
 }

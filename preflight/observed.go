@@ -80,7 +80,7 @@ func sawTarget(c *Case) string {
 }
 
 func topicsCounted(n int) string {
-	return fmt.Sprintf("%s of the migration", english.Count(n, "topic"))
+	return english.Count(n, "topic") + " of the migration"
 }
 
 func sawGroup(c *Case) string {
@@ -113,25 +113,19 @@ func sawWorker(c *Case) string {
 }
 
 func sawWorkers(c *Case) string {
-	if c.Facts.Surroundings == nil {
-		return ""
-	}
-	all, known := c.Facts.Surroundings.Workers.Get()
+	all, known := c.Facts.around().Workers.Get()
 	if !known {
 		return ""
 	}
-	return fmt.Sprintf("%s, each sent the same requests", english.Count(len(all.Workers), "worker"))
+	return english.Count(len(all.Workers), "worker") + ", each sent the same requests"
 }
 
 func sawOthers(c *Case) string {
-	if c.Facts.Surroundings == nil {
-		return ""
-	}
-	others, known := c.Facts.Surroundings.Connectors.Get()
+	others, known := c.Facts.around().Connectors.Get()
 	if !known {
 		return ""
 	}
-	return fmt.Sprintf("%s of the same workers", english.Count(len(others), "other connector"))
+	return english.Count(len(others), "other connector") + " of the same workers"
 }
 
 func sawConnector(c *Case) string {
@@ -197,10 +191,7 @@ func sawFlink(c *Case) string {
 
 // sawBoundary describes the search around each cutover offset.
 func sawBoundary(c *Case) string {
-	if c.Facts.Surroundings == nil {
-		return ""
-	}
-	found, looked := c.Facts.Surroundings.Delivery.Get()
+	found, looked := c.Facts.around().Delivery.Get()
 	if !looked {
 		return ""
 	}

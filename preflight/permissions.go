@@ -18,10 +18,24 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
 )
 
+// The operations and the kinds of resource that a migration needs ACLs for.
+const (
+	opRead            = kadm.OpRead
+	opWrite           = kadm.OpWrite
+	opCreate          = kadm.OpCreate
+	opAlter           = kadm.OpAlter
+	opDescribe        = kadm.OpDescribe
+	opDescribeConfigs = kadm.OpDescribeConfigs
+
+	ofTopic           = kmsg.ACLResourceTypeTopic
+	ofGroup           = kmsg.ACLResourceTypeGroup
+	ofTransactionalID = kmsg.ACLResourceTypeTransactionalId
+)
+
 // readACLs reads all ACLs of a cluster (DescribeAcls, for which the client needs
 // Describe on the cluster).
 func readACLs(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster]) offsetmap.Fact[[]kadm.DescribedACL] {
-	if _, ok := f.Get(); !ok {
+	if !isKnown(f) {
 		return offsetmap.NotKnown[[]kadm.DescribedACL](f.Err())
 	}
 	every := kadm.NewACLs().AnyResource().Allow().AllowHosts().Deny().DenyHosts().Operations().ResourcePatternType(kadm.ACLPatternAny)
@@ -67,11 +81,11 @@ const (
 func (c *Case) sourcePermissions(s mm2config.Settings, source Cluster) []acl.Permission {
 	var out []acl.Permission
 	for _, topic := range source.existing(c.Facts.Topics) {
-		out = append(out, acl.OnTopic(topic, kmsg.ACLOperationDescribe, acl.SourceAdmin), acl.OnTopic(topic, kmsg.ACLOperationRead, acl.SourceConsumer))
+		out = append(out, acl.OnTopic(topic, opDescribe, acl.SourceAdmin), acl.OnTopic(topic, opRead, acl.SourceConsumer))
 	}
-	if group, _, err := s.Consumer(mm2config.KeyGroup); err == nil && group != "" {
+	if group, _, _ := s.Consumer(mm2config.KeyGroup); group != "" {
 		// The consumer fetches the group's committed offsets for partitions without a stored offset.
-		out = append(out, acl.Need(acl.SourceConsumer, kmsg.ACLResourceTypeGroup, group, kmsg.ACLOperationRead))
+		out = append(out, acl.Need(acl.SourceConsumer, ofGroup, group, opRead))
 	}
 	return append(out, c.offsetSyncPermissions(s, "source", source, acl.SourceAdmin, acl.SourceProducer)...)
 }
@@ -82,12 +96,12 @@ func (c *Case) sourcePermissions(s mm2config.Settings, source Cluster) []acl.Per
 func (c *Case) targetPermissions(s mm2config.Settings, around *Surroundings, target Cluster) (permissions []acl.Permission, unsure error) {
 	c.eachTarget(func(_, there Topic, name string) {
 		if there.Err == nil && !absent(there) { // target/topic-missing
-			permissions = append(permissions, acl.OnTopic(name, kmsg.ACLOperationDescribe, acl.TargetAdmin), acl.OnTopic(name, kmsg.ACLOperationWrite, acl.DataProducer))
+			permissions = append(permissions, acl.OnTopic(name, opDescribe, acl.TargetAdmin), acl.OnTopic(name, opWrite, acl.DataProducer))
 		}
 	})
 	permissions = append(permissions, c.offsetSyncPermissions(s, "target", target, acl.TargetAdmin, acl.TargetProducer)...)
-	if own, _, err := s.Get("offsets.storage.topic"); err == nil && own != "" {
-		permissions = append(permissions, acl.OnTopic(own, kmsg.ACLOperationRead, acl.DataProducer), acl.OnTopic(own, kmsg.ACLOperationWrite, acl.DataProducer))
+	if own, _, _ := s.Get("offsets.storage.topic"); own != "" {
+		permissions = append(permissions, acl.OnTopic(own, opRead, acl.DataProducer), acl.OnTopic(own, opWrite, acl.DataProducer))
 	}
 	if required, _ := s.ExactlyOnce(); !required { // if this is unknown, config/exactly-once reports it
 		return permissions, nil
@@ -98,7 +112,7 @@ func (c *Case) targetPermissions(s mm2config.Settings, around *Surroundings, tar
 	}
 	prefix := samples.First.ID + "-" + c.Facts.Name + "-"
 	for task := range c.tasks(s) {
-		need := acl.Need(acl.DataProducer, kmsg.ACLResourceTypeTransactionalId, prefix+strconv.Itoa(task), kmsg.ACLOperationWrite)
+		need := acl.Need(acl.DataProducer, ofTransactionalID, prefix+strconv.Itoa(task), opWrite)
 		need.Prefix = prefix
 		permissions = append(permissions, need)
 	}
@@ -107,10 +121,10 @@ func (c *Case) targetPermissions(s mm2config.Settings, around *Surroundings, tar
 
 // tasks returns the maximum number of tasks that the connector can have.
 func (c *Case) tasks(s mm2config.Settings) int {
-	text, err := s.GetOr("tasks.max", "1")
-	n, errInt := strconv.Atoi(text)
-	if err != nil || errInt != nil { // config/invalid-value
-		n = 1
+	text, _ := s.GetOr("tasks.max", "1")
+	n, err := strconv.Atoi(text)
+	if err != nil { // config/invalid-value
+		return 1
 	}
 	return max(1, min(n, len(c.measured)))
 }
@@ -118,16 +132,14 @@ func (c *Case) tasks(s mm2config.Settings) int {
 // workerPermissions returns the permissions that the worker needs if its group and internal
 // topics are on this cluster. A running worker had them when it started.
 func (c *Case) workerPermissions(around *Surroundings, on offsetmap.Fact[Cluster]) []acl.Permission {
-	w, _ := c.Facts.Worker.Get()
 	cluster, _ := on.Get() // has no id if the cluster is unknown
 	samples, known := around.ConnectGroup.Get()
-	if !known || cluster.ClusterID == "" || w.KafkaClusterID != cluster.ClusterID {
+	if !known || cluster.ClusterID == "" || valueOf(c.Facts.Worker).KafkaClusterID != cluster.ClusterID {
 		return nil
 	}
-	out := []acl.Permission{acl.Need(acl.Worker, kmsg.ACLResourceTypeGroup, samples.First.ID, kmsg.ACLOperationRead)}
-	topics, _ := around.InternalTopics.Get()
-	for _, name := range slices.Sorted(maps.Keys(topics)) {
-		out = append(out, acl.OnTopic(name, kmsg.ACLOperationRead, acl.Worker), acl.OnTopic(name, kmsg.ACLOperationWrite, acl.Worker))
+	out := []acl.Permission{acl.Need(acl.Worker, ofGroup, samples.First.ID, opRead)}
+	for _, name := range slices.Sorted(maps.Keys(valueOf(around.InternalTopics))) {
+		out = append(out, acl.OnTopic(name, opRead, acl.Worker), acl.OnTopic(name, opWrite, acl.Worker))
 	}
 	return out
 }
@@ -146,9 +158,9 @@ func (c *Case) offsetSyncPermissions(s mm2config.Settings, side string, cluster 
 	if topic == "" || syncs.OnTarget != (side == "target") {
 		return nil
 	}
-	out := []acl.Permission{acl.OnTopic(topic, kmsg.ACLOperationWrite, producer)}
+	out := []acl.Permission{acl.OnTopic(topic, opWrite, producer)}
 	if absent(cluster.Topics[topic]) {
-		out = append(out, acl.OnTopic(topic, kmsg.ACLOperationCreate, admin))
+		out = append(out, acl.OnTopic(topic, opCreate, admin))
 	}
 	return out
 }
@@ -176,8 +188,7 @@ func targetRights(c *Case, s mm2config.Settings, around *Surroundings, _, target
 
 // authorizerOf returns the authorizer class that the brokers name, or "" if there is none.
 func authorizerOf(brokers offsetmap.Fact[map[int32]Settings]) (class string) {
-	all, _ := brokers.Get()
-	for _, settings := range all {
+	for _, settings := range valueOf(brokers) {
 		class = cmp.Or(class, settings[keyAuthorizer])
 	}
 	return class
@@ -188,14 +199,15 @@ func authorizerOf(brokers offsetmap.Fact[map[int32]Settings]) (class string) {
 func (c *Case) leftToCreate() (needed []acl.Permission) {
 	waived := func(check, name string) bool {
 		found := offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: name, Acceptable: offsetmap.ByScope}
-		return offsetmap.Blocked(offsetmap.Accept([]offsetmap.Finding{found}, slices.DeleteFunc(slices.Clone(c.Question.Acceptances), func(a offsetmap.Acceptance) bool { return a.Check != check }))) == nil
+		waivers := without(c.Question.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check != check })
+		return offsetmap.Blocked(offsetmap.Accept([]offsetmap.Finding{found}, waivers)) == nil
 	}
 	c.eachTarget(func(source, target Topic, name string) {
 		switch {
 		case absent(target) && waived(checkid.TargetTopicMissing, name):
-			needed = append(needed, acl.OnTopic(name, kmsg.ACLOperationCreate, acl.TargetAdmin), acl.OnTopic(name, kmsg.ACLOperationDescribe, acl.TargetAdmin), acl.OnTopic(name, kmsg.ACLOperationWrite, acl.DataProducer))
+			needed = append(needed, acl.OnTopic(name, opCreate, acl.TargetAdmin), acl.OnTopic(name, opDescribe, acl.TargetAdmin), acl.OnTopic(name, opWrite, acl.DataProducer))
 		case !absent(target) && target.Err == nil && len(target.Partitions) < len(source.Partitions) && waived(checkid.TargetPartitionCount, name):
-			needed = append(needed, acl.OnTopic(name, kmsg.ACLOperationAlter, acl.TargetAdmin))
+			needed = append(needed, acl.OnTopic(name, opAlter, acl.TargetAdmin))
 		}
 	})
 	return needed

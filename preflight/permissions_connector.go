@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -53,56 +51,50 @@ type ConnectNeeds struct {
 
 // ConnectRights returns the ACLs that a connector and its workers need, without asking a server.
 // They include those that the checks source/rights and target/rights require of such a config.
-func ConnectRights(n ConnectNeeds) []ACL {
-	const (
-		read, write, describe  = kmsg.ACLOperationRead, kmsg.ACLOperationWrite, kmsg.ACLOperationDescribe
-		create, alter, configs = kmsg.ACLOperationCreate, kmsg.ACLOperationAlter, kmsg.ACLOperationDescribeConfigs
-	)
+func ConnectRights(n ConnectNeeds) (all []ACL) {
 	s := mm2config.Settings{Config: n.Config}
-	var all []ACL
-	add := func(cluster, principal string, r ToolRight, ops ...kmsg.ACLOperation) {
-		r.Resource, r.Operations = cmp.Or(r.Resource, kmsg.ACLResourceTypeTopic), ops
-		all = append(all, ACL{ToolRight: r, Cluster: cluster, Principal: principal})
-	}
 	reader, writer := n.principals()
-	for _, topic := range slices.Sorted(maps.Keys(n.Topics)) {
-		target := cmp.Or(n.Topics[topic], topic)
-		add("source", reader, ToolRight{Name: topic, For: "the records that the connector reads"}, describe, read)
-		add("target", writer, ToolRight{Name: target, For: "the connector's copies"}, describe, write)
+	onSource := func(r ToolRight) { all = append(all, ACL{ToolRight: r, Cluster: "source", Principal: reader}) }
+	onTarget := func(r ToolRight) { all = append(all, ACL{ToolRight: r, Cluster: "target", Principal: writer}) }
+	for topic, copied := range inOrder(n.Topics) {
+		copied = cmp.Or(copied, topic)
+		onSource(right(ofTopic, topic, "the records that the connector reads", opDescribe, opRead))
+		onTarget(right(ofTopic, copied, "the connector's copies", opDescribe, opWrite))
 		if n.Config["transforms"] == "" { // a connector that renames topics cannot add partitions
-			add("target", writer, ToolRight{Name: target, For: "the partitions that the connector adds", Only: "a target with fewer partitions than the source"}, alter)
+			onTarget(right(ofTopic, copied, "the partitions that the connector adds", opAlter).only("a target with fewer partitions than the source"))
 		}
 	}
-	for _, prefix := range slices.Sorted(maps.Keys(n.Prefixes)) {
-		add("source", reader, topicsWith(prefix, "the topics of the pattern, which the connector reads"), describe, read, configs)
-		add("target", writer, topicsWith(n.Prefixes[prefix], "the topics of the pattern, which the connector creates and writes"), describe, write, create, alter)
+	for prefix, copied := range inOrder(n.Prefixes) {
+		onSource(topicsWith(prefix, "the topics of the pattern, which the connector reads", opDescribe, opRead, opDescribeConfigs))
+		onTarget(topicsWith(copied, "the topics of the pattern, which the connector creates and writes", opDescribe, opWrite, opCreate, opAlter))
 	}
-	if group, _, err := s.Consumer(mm2config.KeyGroup); err == nil && group != "" {
-		add("source", reader, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: group, For: "the connector's consumer group"}, read)
+	if group, _, _ := s.Consumer(mm2config.KeyGroup); group != "" {
+		onSource(right(ofGroup, group, "the connector's consumer group", opRead))
 	}
 	// With an unknown version, this is the topic of a config that does not disable the syncs.
 	if syncs, err := OffsetSyncsOf(n.Config, connectrest.Version{}); err == nil && syncs.Topic != "" {
-		r := ToolRight{Name: syncs.Topic, For: "the offset syncs, which MirrorMaker 2 always writes before Kafka 3.9"}
+		add := onSource
 		if syncs.OnTarget {
-			add("target", writer, r, write, create)
-		} else {
-			add("source", reader, r, write, create)
+			add = onTarget
 		}
+		add(right(ofTopic, syncs.Topic, "the offset syncs, which MirrorMaker 2 always writes before Kafka 3.9", opWrite, opCreate))
 	}
-	if own, _, err := s.Get("offsets.storage.topic"); err == nil && own != "" {
-		add("target", writer, ToolRight{Name: own, For: "the connector's own offsets topic"}, read, write, create)
+	if own, _, _ := s.Get("offsets.storage.topic"); own != "" {
+		onTarget(right(ofTopic, own, "the connector's own offsets topic", opRead, opWrite, opCreate))
 	}
 	if required, _ := s.ExactlyOnce(); required { // the ids are GROUP-CONNECTOR-TASK, and connect-cluster-GROUP for the leader
 		group := cmp.Or(n.Group, unknownConnectGroup)
-		add("target", writer, ToolRight{Resource: kmsg.ACLResourceTypeTransactionalId, Name: group + "-", Prefixed: true, For: "the tasks' transactions"}, describe, write)
-		add("target", writer, ToolRight{Resource: kmsg.ACLResourceTypeTransactionalId, Name: "connect-cluster-" + group, For: "the leading worker's transactions"}, describe, write)
+		tasks := right(ofTransactionalID, group+"-", "the tasks' transactions", opDescribe, opWrite)
+		tasks.Prefixed = true
+		onTarget(tasks)
+		onTarget(right(ofTransactionalID, "connect-cluster-"+group, "the leading worker's transactions", opDescribe, opWrite))
 	}
 	if n.Group != "" {
-		add("target", writer, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: n.Group, For: "the workers' group"}, read)
+		onTarget(right(ofGroup, n.Group, "the workers' group", opRead))
 	}
 	for _, topic := range sortedUnique(n.WorkerTopics) {
-		add("target", writer, ToolRight{Name: topic, For: "the workers' state"}, read, write)
-		add("target", writer, ToolRight{Name: topic, For: "creating and checking the topic", Only: "the first start of the workers"}, create, configs)
+		onTarget(right(ofTopic, topic, "the workers' state", opRead, opWrite))
+		onTarget(right(ofTopic, topic, "creating and checking the topic", opCreate, opDescribeConfigs).only("the first start of the workers"))
 	}
 	return all
 }
@@ -134,7 +126,7 @@ func LackingACLs(ctx context.Context, admin Admin, wanted []ACL) ([]ACL, error) 
 	granted := acl.New(list)
 	var lacking []ACL
 	for _, want := range wanted {
-		want.Operations = slices.DeleteFunc(slices.Clone(want.Operations), func(op kmsg.ACLOperation) bool {
+		want.Operations = without(want.Operations, func(op kmsg.ACLOperation) bool {
 			return !granted.Refuses(want.Principal, acl.Action{Kind: want.Resource, Name: want.example(), Op: op})
 		})
 		if len(want.Operations) > 0 {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -51,53 +50,58 @@ type ToolRight struct {
 // ToolRights returns the minimum ACLs that the steps need on each cluster. They are
 // read-only, except those for the lock's transactional id and those with [ToolRight.Only] set.
 func ToolRights(n ToolNeeds) (source, target []ToolRight) {
-	const read, describe, configs = kmsg.ACLOperationRead, kmsg.ACLOperationDescribe, kmsg.ACLOperationDescribeConfigs
-	everywhere := []ToolRight{
-		{Resource: kmsg.ACLResourceTypeCluster, Name: "kafka-cluster", Operations: []kmsg.ACLOperation{describe, configs}, For: "ACLs, log dirs, groups and broker configs"},
-		{Resource: kmsg.ACLResourceTypeTransactionalId, Name: acl.Any, Operations: []kmsg.ACLOperation{describe}, For: "open transactions"},
+	const records, later = "offsets, retention, and records for the delivery check and the proof", "the topics of the pattern"
+	source = []ToolRight{
+		right(kmsg.ACLResourceTypeCluster, "kafka-cluster", "ACLs, log dirs, groups and broker configs", opDescribe, opDescribeConfigs),
+		right(ofTransactionalID, acl.Any, "open transactions", opDescribe),
 	}
-	topic := func(name string) ToolRight {
-		return ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: name, Operations: []kmsg.ACLOperation{describe, read, configs}, For: "offsets, retention, and records for the delivery check and the proof"}
+	target = slices.Clone(source)
+	for name, copied := range inOrder(n.Topics) {
+		source = append(source, right(ofTopic, name, records, opDescribe, opRead, opDescribeConfigs))
+		target = append(target, right(ofTopic, cmp.Or(copied, name), records, opDescribe, opRead, opDescribeConfigs))
 	}
-	source, target = slices.Clone(everywhere), slices.Clone(everywhere)
-	for _, name := range slices.Sorted(maps.Keys(n.Topics)) {
-		source = append(source, topic(name))
-		if on := n.Topics[name]; on != "" {
-			target = append(target, topic(on))
-		} else {
-			target = append(target, topic(name)) // by IdentityReplicationPolicy
-		}
-	}
-	for _, prefix := range slices.Sorted(maps.Keys(n.Prefixes)) {
-		on, copies := topicsWith(prefix, "the topics of the pattern"), topicsWith(n.Prefixes[prefix], "the topics of the pattern")
-		on.Operations, copies.Operations = []kmsg.ACLOperation{describe, read, configs}, []kmsg.ACLOperation{describe, read, configs}
-		source, target = append(source, on), append(target, copies)
+	for prefix, copied := range inOrder(n.Prefixes) {
+		source = append(source, topicsWith(prefix, later, opDescribe, opRead, opDescribeConfigs))
+		target = append(target, topicsWith(copied, later, opDescribe, opRead, opDescribeConfigs))
 	}
 	if n.Group != "" {
 		source = append(source,
-			ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: n.Group, Operations: []kmsg.ACLOperation{describe}, For: "the Flink job's committed offsets"},
-			ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: n.Group, Operations: []kmsg.ACLOperation{read}, For: "committing the rollback offsets", Only: "a rollback to the group"})
+			right(ofGroup, n.Group, "the Flink job's committed offsets", opDescribe),
+			right(ofGroup, n.Group, "committing the rollback offsets", opRead).only("a rollback to the group"))
 	}
-	target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: acl.Any, Operations: []kmsg.ACLOperation{describe}, For: "the workers' group, and the check that no group's offsets were synchronized"})
+	target = append(target, right(ofGroup, acl.Any, "the workers' group, and the check that no group's offsets were synchronized", opDescribe))
 	for _, name := range sortedUnique(n.ConnectTopics) {
-		target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: name, Operations: []kmsg.ACLOperation{describe, configs}, For: "the configs of the workers' internal topics"},
-			ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: name, Operations: []kmsg.ACLOperation{kmsg.ACLOperationCreate}, For: "creating the topic if it is missing", Only: "flinkmm2 topics --create"})
+		target = append(target,
+			right(ofTopic, name, "the configs of the workers' internal topics", opDescribe, opDescribeConfigs),
+			right(ofTopic, name, "creating the topic if it is missing", opCreate).only("flinkmm2 topics --create"))
 	}
 	if n.Lock != "" {
-		target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeTransactionalId, Name: n.Lock, Operations: []kmsg.ACLOperation{describe, kmsg.ACLOperationWrite}, For: "lock.kafka"})
+		target = append(target, right(ofTransactionalID, n.Lock, "lock.kafka", opDescribe, opWrite))
 	}
 	return source, target
 }
 
-// topicsWith returns a right on all topics with the prefix, without operations.
-func topicsWith(prefix, purpose string) ToolRight {
-	return ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: cmp.Or(prefix, acl.Any), Prefixed: prefix != "", For: purpose}
+func right(kind kmsg.ACLResourceType, name, purpose string, ops ...kmsg.ACLOperation) ToolRight {
+	return ToolRight{Resource: kind, Name: name, For: purpose, Operations: ops}
+}
+
+func (r ToolRight) only(when string) ToolRight {
+	r.Only = when
+	return r
+}
+
+// topicsWith returns a right on all topics with the prefix.
+func topicsWith(prefix, purpose string, ops ...kmsg.ACLOperation) ToolRight {
+	r := right(ofTopic, cmp.Or(prefix, acl.Any), purpose, ops...)
+	r.Prefixed = prefix != ""
+	return r
 }
 
 // example returns a name that the right applies to. For a prefix or all topics, no literal ACL is
 // likely to have it.
 func (r ToolRight) example() string {
-	if r.Prefixed || r.Name == acl.Any && r.Resource == kmsg.ACLResourceTypeTopic {
+	allTopics := r.Name == acl.Any && r.Resource == ofTopic
+	if r.Prefixed || allTopics {
 		return strings.TrimPrefix(r.Name, acl.Any) + "any-later-name"
 	}
 	return r.Name
@@ -144,7 +148,7 @@ func (r ToolRight) Allow(side, principal string) string {
 func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions []ToolRight) (lacking, unseen []ToolRight, err error) {
 	var names []string
 	for _, r := range permissions {
-		if r.Resource == kmsg.ACLResourceTypeTopic {
+		if r.Resource == ofTopic {
 			names = append(names, r.example())
 		}
 	}
@@ -156,16 +160,14 @@ func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions 
 		var has int32
 		var known bool
 		switch {
-		case r.Resource == kmsg.ACLResourceTypeTopic:
+		case r.Resource == ofTopic:
 			has, known = topics[r.example()]
 		case r.Resource == kmsg.ACLResourceTypeCluster:
 			has, known, err = acl.OnCluster(ctx, brokers)
-		case r.Resource == kmsg.ACLResourceTypeGroup && !remedy.Placeholder.MatchString(r.Name):
+		case r.Resource == ofGroup && !remedy.Placeholder.MatchString(r.Name):
 			has, known, err = acl.OnGroup(ctx, brokers, r.Name)
-		case r.Resource == kmsg.ACLResourceTypeTransactionalId && r.Name != acl.Any:
+		case r.Resource == ofTransactionalID && r.Name != acl.Any:
 			known, err = acl.RefusesTransactional(ctx, brokers, r.Name)
-		default:
-			known = false
 		}
 		if err != nil {
 			return nil, nil, err
@@ -174,7 +176,7 @@ func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions 
 			unseen = append(unseen, r)
 			continue
 		}
-		r.Operations = slices.DeleteFunc(slices.Clone(r.Operations), func(op kmsg.ACLOperation) bool { return has&(1<<op) != 0 })
+		r.Operations = without(r.Operations, func(op kmsg.ACLOperation) bool { return has&(1<<op) != 0 })
 		if len(r.Operations) > 0 {
 			lacking = append(lacking, r)
 		}
@@ -189,25 +191,24 @@ type deniedOperations map[string][]kmsg.ACLOperation
 // the authorized operations in Metadata (KIP-430), because an empty topic has no record to
 // fetch. Where the brokers do not report them, Read is not counted as denied.
 func deniedForProof(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster], names []string, configs offsetmap.Fact[map[string]Settings]) deniedOperations {
-	const read, describe = kmsg.ACLOperationRead, kmsg.ACLOperationDescribe
 	cluster, _ := f.Get()
 	denied := deniedOperations{}
 	for name, t := range cluster.Topics { // a denied topic is listed only if it was asked for by name
 		if errors.Is(t.Err, kerr.TopicAuthorizationFailed) {
-			denied[name] = []kmsg.ACLOperation{describe, read, kmsg.ACLOperationDescribeConfigs}
+			denied[name] = []kmsg.ACLOperation{opDescribe, opRead, opDescribeConfigs}
 		}
 	}
 	if topics := cluster.existing(names); len(topics) > 0 {
 		meta, _ := admin.Metadata(kadm.WithAuthorizedOps(ctx), topics...)
 		for name, t := range meta.Topics {
-			if slices.Contains(t.AuthorizedOperations, describe) && !slices.Contains(t.AuthorizedOperations, read) {
-				denied[name] = []kmsg.ACLOperation{read}
+			if slices.Contains(t.AuthorizedOperations, opDescribe) && !slices.Contains(t.AuthorizedOperations, opRead) {
+				denied[name] = []kmsg.ACLOperation{opRead}
 			}
 		}
 	}
 	if e, ok := errors.AsType[*probe.DeniedError](configs.Err()); ok {
 		for _, name := range e.Topics {
-			denied[name] = append(denied[name], kmsg.ACLOperationDescribeConfigs)
+			denied[name] = append(denied[name], opDescribeConfigs)
 		}
 	}
 	return denied
@@ -216,8 +217,8 @@ func deniedForProof(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster],
 // reportUnprovable blocks each topic with the ACL to grant. The proof reads the topic's offsets,
 // records and configs, so a waiver would start a migration that can never be proven.
 func reportUnprovable(side string, denied deniedOperations, r *Reporter) {
-	for _, topic := range slices.Sorted(maps.Keys(denied)) {
-		right := ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: topic, Operations: denied[topic]}
-		r.Block(topic, "this client is denied access (TOPIC_AUTHORIZATION_FAILED), and the copy cannot be proven without %s; grant the ACL with %s", right, right.Allow(side, ""))
+	for topic, ops := range inOrder(denied) {
+		lacking := right(ofTopic, topic, "", ops...)
+		r.Block(topic, "this client is denied access (TOPIC_AUTHORIZATION_FAILED), and the copy cannot be proven without %s; grant the ACL with %s", lacking, lacking.Allow(side, ""))
 	}
 }

@@ -1,10 +1,12 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -150,19 +152,18 @@ var errNoResolver = errors.New("no resolver is configured to look up the cluster
 // Observe reads the [Facts] once, bypassing caches. It never fails: a value that cannot
 // be read is marked as unknown and carries the error.
 func (p Probe) Observe(ctx context.Context) Facts {
-	now := p.clock()
 	f := Facts{Name: p.Connector, Topics: sortedUnique(p.Topics), GroupID: p.Group, given: p.Config}
 	// Flink is read first, because waiting for its REST cache can take a minute, and facts
 	// read before that would be stale.
 	p.observeFlink(ctx, &f)
-	f.At = now()
+	f.At = p.now()
 	p.observeConnect(ctx, &f)
 	// The clusters are read after Connect's offsets, which can take long to become stable, and
 	// would exceed earlier end offsets if the connector is running.
 	config := f.config()
 	p.both(func() { p.observeSource(ctx, &f) }, func() { p.observeTarget(ctx, &f, config) })
 	f.Earlier = p.observeEarlier(ctx, f)
-	f.measuredAt = now()
+	f.measuredAt = p.now()
 	// The group is read last, because it may wait for a second sample.
 	p.observeGroup(ctx, &f)
 	f.Predecessor = p.readPredecessor(ctx)
@@ -183,15 +184,17 @@ func (p Probe) observeConnect(ctx context.Context, f *Facts) {
 	f.Worker = fact(p.Connect.Info(ctx))
 	if err := f.Worker.Err(); errors.Is(err, connectrest.ErrUnreachable) {
 		// Further calls would only wait for the same timeout and fail in the same way.
-		f.Plugins, f.Stored = offsetmap.NotKnown[[]connectrest.PluginInfo](err), offsetmap.NotKnown[[]connectrest.Offset](err)
-		f.Connector, f.Status = offsetmap.NotKnown[connectrest.ConnectorInfo](err), offsetmap.NotKnown[connectrest.Status](err)
-		f.Active = offsetmap.NotKnown[[]string](err)
+		setUnknown(&f.Plugins, err)
+		setUnknown(&f.Stored, err)
+		setUnknown(&f.Connector, err)
+		setUnknown(&f.Status, err)
+		setUnknown(&f.Active, err)
 		return
 	}
 	f.Connector = connectorFact(p.Connect.Connector(ctx, p.Connector))
 	if f.Connector.IsAbsent() {
-		f.Status = offsetmap.Absent[connectrest.Status]()
-		f.Active = offsetmap.Absent[[]string]()
+		setAbsent(&f.Status)
+		setAbsent(&f.Active)
 	} else {
 		f.Status = connectorFact(p.Connect.Status(ctx, p.Connector))
 	}
@@ -206,14 +209,9 @@ func (p Probe) observeOffsets(ctx context.Context, f *Facts) {
 		return
 	}
 	if !f.Connector.IsAbsent() {
-		active, err := p.Connect.ActiveTopics(ctx, p.Connector)
-		f.Active = connectorFact(active, err)
-		if errors.Is(err, connectrest.ErrUnsupported) { // topic.tracking.enable=false
-			f.Active = offsetmap.Absent[[]string]()
-		}
+		f.Active = p.activeTopics(ctx, p.Connector)
 	}
-	status, _ := f.Status.Get()
-	f.Stored = connectorFact(p.storedOffsets(ctx, status.Connector.State == connectrest.StateRunning))
+	f.Stored = connectorFact(p.storedOffsets(ctx, valueOf(f.Status).Connector.State == connectrest.StateRunning))
 }
 
 // observeSetup reads the worker's plugins, and finds the clusters that the connector's config points to.
@@ -223,7 +221,8 @@ func (p Probe) observeSetup(ctx context.Context, f *Facts) {
 	if !ok {
 		// The clusters that the connector's config points to are unknown for the same reason.
 		if err := f.Connector.Err(); err != nil {
-			f.SourceReached, f.ProducerReached = offsetmap.NotKnown[string](err), offsetmap.NotKnown[string](err)
+			setUnknown(&f.SourceReached, err)
+			setUnknown(&f.ProducerReached, err)
 		}
 		return
 	}
@@ -231,19 +230,27 @@ func (p Probe) observeSetup(ctx context.Context, f *Facts) {
 	if s := (mm2config.Settings{Config: c.Config}); s.SeparateSourceAdmin() {
 		f.adminReached = p.resolveSource(ctx, c.Config, mm2config.SourceAdmin)
 	}
-	if c.Config[mm2config.KeyProducerBootstrap] != "" {
-		f.ProducerReached = p.resolve(ctx, p.ResolveProducer, c.Config)
-		return
+	f.ProducerReached = p.producerCluster(ctx, f.Worker, c.Config)
+}
+
+// activeTopics reads the topics that a connector has written. The fact is absent with topic.tracking.enable=false.
+func (p Probe) activeTopics(ctx context.Context, connector string) offsetmap.Fact[[]string] {
+	active, err := p.Connect.ActiveTopics(ctx, connector)
+	if errors.Is(err, connectrest.ErrUnsupported) {
+		return offsetmap.Absent[[]string]()
 	}
-	w, ok := f.Worker.Get()
-	switch {
-	case !ok:
-		f.ProducerReached = offsetmap.NotKnown[string](f.Worker.Err())
-	case w.KafkaClusterID == "":
-		f.ProducerReached = offsetmap.NotKnown[string](errors.New("the worker does not report its cluster id"))
-	default:
-		f.ProducerReached = offsetmap.Known(w.KafkaClusterID)
+	return connectorFact(active, err)
+}
+
+// producerCluster finds the cluster of a connector's producer: the worker's own, unless the config says otherwise.
+func (p Probe) producerCluster(ctx context.Context, worker offsetmap.Fact[connectrest.WorkerInfo], config connectrest.Config) offsetmap.Fact[string] {
+	if config[mm2config.KeyProducerBootstrap] != "" {
+		return p.resolve(ctx, p.ResolveProducer, config)
 	}
+	if id := valueOf(worker).KafkaClusterID; id != "" {
+		return offsetmap.Known(id)
+	}
+	return offsetmap.NotKnown[string](cmp.Or(worker.Err(), errors.New("the worker does not report its cluster id")))
 }
 
 // storedOffsets reads the offsets until two responses are equal. The offsets of a running
@@ -283,19 +290,19 @@ func (p Probe) resolve(ctx context.Context, r Resolver, config connectrest.Confi
 }
 
 func (p Probe) observeSource(ctx context.Context, f *Facts) {
+	if p.measureSource(ctx, f) {
+		f.Open = describeHeld(ctx, p.Source, setOf(f.Ranges, func(r offsetmap.Range) bool { return isHeld(r.Stable, r.End) }))
+	}
+}
+
+// measureSource reads the source's topics and their offset ranges. It returns false if the topics are unknown.
+func (p Probe) measureSource(ctx context.Context, f *Facts) bool {
 	f.Source = fact(readCluster(ctx, p.Source, f.Topics))
 	source, ok := f.Source.Get()
-	if !ok {
-		return
+	if ok {
+		f.Ranges, f.unmeasured = measured(kafkaread.RangesOf(ctx, p.Source, source.described(f.Topics)))
 	}
-	f.Ranges, f.unmeasured = measured(kafkaread.RangesOf(ctx, p.Source, source.described(f.Topics)))
-	held := kadm.TopicsSet{}
-	for tp, r := range f.Ranges {
-		if isHeld(r.Stable, r.End) {
-			held.Add(tp.Topic, tp.Partition)
-		}
-	}
-	f.Open = describeHeld(ctx, p.Source, held)
+	return ok
 }
 
 // observeEarlier measures the topics of earlier plans. Their target end offsets are unknown
@@ -305,10 +312,7 @@ func (p Probe) observeEarlier(ctx context.Context, all Facts) offsetmap.Fact[map
 		return offsetmap.Absent[map[offsetmap.TopicPartition]offsetmap.Measured]()
 	}
 	f := Facts{Topics: sortedUnique(p.Earlier), Connector: all.Connector, given: all.given}
-	f.Source = fact(readCluster(ctx, p.Source, f.Topics))
-	if source, ok := f.Source.Get(); ok {
-		f.Ranges, f.unmeasured = measured(kafkaread.RangesOf(ctx, p.Source, source.described(f.Topics)))
-	}
+	p.measureSource(ctx, &f)
 	p.observeTarget(ctx, &f, f.config())
 	return fact(f.Measured(func(topic string) string {
 		name, _ := TargetTopic(f.config(), topic)
@@ -318,11 +322,9 @@ func (p Probe) observeEarlier(ctx context.Context, all Facts) offsetmap.Fact[map
 
 func (p Probe) observeTarget(ctx context.Context, f *Facts, config connectrest.Config) {
 	var names []string
-	if config != nil {
-		for _, t := range f.Topics {
-			if name, err := TargetTopic(config, t); err == nil {
-				names = append(names, name)
-			}
+	for _, t := range f.Topics {
+		if name, err := TargetTopic(config, t); err == nil {
+			names = append(names, name)
 		}
 	}
 	f.Target = fact(readCluster(ctx, p.Target, names))
@@ -333,14 +335,10 @@ func (p Probe) observeTarget(ctx context.Context, f *Facts, config connectrest.C
 	var tails map[offsetmap.TopicPartition]kafkaread.Tail
 	tails, f.unfinishedStates = measured(kafkaread.TailsOf(ctx, p.Target, target.described(names)))
 	f.TargetTails = make(map[offsetmap.TopicPartition]Tail, len(tails))
-	held := kadm.TopicsSet{}
 	for tp, t := range tails {
-		f.TargetTails[tp] = t
-		if isHeld(t.Stable, t.End) {
-			held.Add(tp.Topic, tp.Partition)
-		}
+		f.TargetTails[tp] = Tail(t)
 	}
-	f.TargetOpen = describeHeld(ctx, p.Target, held)
+	f.TargetOpen = describeHeld(ctx, p.Target, setOf(f.TargetTails, func(t Tail) bool { return isHeld(t.Stable, t.End) }))
 }
 
 // Surroundings describes the brokers, workers and other connectors around a migration, and
@@ -426,19 +424,21 @@ func (f Facts) targetTopics() []string {
 	return topicsOf(f.TargetTails)
 }
 
-func (f Facts) sourceOwners() offsetmap.Fact[TransactionOwners] {
-	if f.Surroundings == nil {
-		return offsetmap.Absent[TransactionOwners]()
+// around returns the surroundings. Without a survey, nothing was searched for or asked about.
+func (f Facts) around() *Surroundings {
+	if f.Surroundings != nil {
+		return f.Surroundings
 	}
-	return f.Surroundings.SourceOwners
+	var none Surroundings
+	setAbsent(&none.SourceOwners)
+	setAbsent(&none.TargetOwners)
+	setAbsent(&none.Delivery)
+	setAbsent(&none.KnownKeys)
+	return &none
 }
 
-func (f Facts) targetOwners() offsetmap.Fact[TransactionOwners] {
-	if f.Surroundings == nil {
-		return offsetmap.Absent[TransactionOwners]()
-	}
-	return f.Surroundings.TargetOwners
-}
+// searched reports whether the target was searched for the records around each C, with any result.
+func (f Facts) searched() bool { return !f.around().Delivery.IsAbsent() }
 
 // needsSurroundings wraps a check that needs Facts.Surroundings. Without them the check is skipped.
 func needsSurroundings(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
@@ -473,7 +473,7 @@ func ReachedBy(key string, opts ...kgo.Opt) Resolver {
 			return "", fmt.Errorf("%s: %w", key, err)
 		}
 		// The last SeedBrokers option takes precedence.
-		id, err := ClusterID(ctx, append(append([]kgo.Opt{}, opts...), kgo.SeedBrokers(seeds...))...)
+		id, err := ClusterID(ctx, append(slices.Clone(opts), kgo.SeedBrokers(seeds...))...)
 		if err != nil {
 			return "", fmt.Errorf("%s %s: %w", key, strings.Join(seeds, ","), err)
 		}

@@ -25,7 +25,7 @@ func (p Probe) surveyBrokers(ctx context.Context, f Facts, s *Surroundings) {
 	s.TargetBrokers, s.targetUnreported = brokerSettings(ctx, p.Target, f.Target)
 	s.SourceACLs, s.TargetACLs = readACLs(ctx, p.Source, f.Source), readACLs(ctx, p.Target, f.Target)
 	s.Principals = p.Principals
-	if _, ok := f.Target.Get(); ok {
+	if isKnown(f.Target) {
 		s.targetCapsMinISR = CapsMinISR(ctx, p.Target)
 	}
 
@@ -110,10 +110,9 @@ func (p Probe) openAges(ctx context.Context, f Facts) *probe.AgeReader {
 
 // resumedRanges returns the offset ranges of the topics of the migration and of earlier plans.
 func (f Facts) resumedRanges() map[offsetmap.TopicPartition]offsetmap.Range {
-	earlier, _ := f.Earlier.Get()
-	out := make(map[offsetmap.TopicPartition]offsetmap.Range, len(f.Ranges))
+	out := map[offsetmap.TopicPartition]offsetmap.Range{}
 	maps.Copy(out, f.Ranges)
-	for tp, m := range earlier {
+	for tp, m := range valueOf(f.Earlier) {
 		out[tp] = m.Range
 	}
 	return out

@@ -10,8 +10,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // OtherConnector is another connector on the same workers as the migration's connector.
@@ -39,25 +39,24 @@ var errTooManyConnectors = fmt.Errorf("there are more than %d connectors, so the
 // is needed. The function must be called.
 func (p Probe) workersSurvey(ctx context.Context, f Facts, s *Surroundings) (due time.Time, again func()) {
 	again = func() {}
-	if err := f.Worker.Err(); err != nil {
-		// No check uses the workers then, and every further call to an unreachable worker
-		// would wait for its own timeout.
-		s.Workers, s.Connectors = offsetmap.NotKnown[connectrest.ProbeReport](err), offsetmap.NotKnown[[]OtherConnector](err)
-		s.ConnectGroup, s.InternalTopics = offsetmap.NotKnown[ConnectLooks](err), offsetmap.NotKnown[map[string]InternalTopic](err)
-		return due, again
+	// No check uses the workers if none has answered, and every further call would wait for its own timeout.
+	var report connectrest.ProbeReport
+	err := f.Worker.Err()
+	if err == nil {
+		report, err = p.settledWorkers(ctx)
 	}
-	report, err := p.settledWorkers(ctx)
 	s.Workers = fact(report, err)
-	s.Connectors = p.otherConnectors(ctx, f, report, err)
+	s.Connectors = fact(p.otherConnectors(ctx, f, s.Workers))
 	home, err := p.workersHome(f)
 	if err != nil {
-		s.ConnectGroup, s.InternalTopics = offsetmap.NotKnown[ConnectLooks](err), offsetmap.NotKnown[map[string]InternalTopic](err)
+		setUnknown(&s.ConnectGroup, err)
+		setUnknown(&s.InternalTopics, err)
 		return due, again
 	}
 	s.InternalTopics = p.internalTopics(ctx, home.admin)
 	over := p.Calm
 	if p.window() > 0 { // the survey waits for the rest of the window anyway
-		over = max(over, f.measuredAt.Add(p.window()).Sub(p.clock()()).Truncate(100*time.Millisecond), time.Millisecond)
+		over = max(over, f.measuredAt.Add(p.window()).Sub(p.now()).Truncate(100*time.Millisecond), time.Millisecond)
 	}
 	samples, stableAt, later, err := p.readWorkerGroup(ctx, home, report, over)
 	s.ConnectGroup = fact(samples, err)
@@ -98,20 +97,16 @@ func (p Probe) settledWorkers(ctx context.Context) (connectrest.ProbeReport, err
 }
 
 // otherConnectors returns the other connectors from one worker's list.
-func (p Probe) otherConnectors(ctx context.Context, f Facts, report connectrest.ProbeReport, err error) offsetmap.Fact[[]OtherConnector] {
+func (p Probe) otherConnectors(ctx context.Context, f Facts, workers offsetmap.Fact[connectrest.ProbeReport]) ([]OtherConnector, error) {
+	report := valueOf(workers)
 	i := slices.IndexFunc(report.Workers, func(w connectrest.WorkerView) bool { return w.Connectors != nil })
-	if err != nil {
-		return offsetmap.NotKnown[[]OtherConnector](err)
-	}
 	if i < 0 {
-		return offsetmap.NotKnown[[]OtherConnector](errors.Join(errors.New("no worker lists its connectors"), report.Err()))
+		return nil, cmp.Or(workers.Err(), errors.Join(errors.New("no worker lists its connectors"), report.Err()))
 	}
 	all := report.Workers[i].Connectors
-	_, there := f.Connector.Get()
-	if _, listed := all[p.Connector]; there && !listed && !f.assumed {
-		return offsetmap.NotKnown[[]OtherConnector](fmt.Errorf("GET %s/connectors does not list connector %s, which the worker has", report.Workers[i].URL, p.Connector))
+	if _, listed := all[p.Connector]; isKnown(f.Connector) && !listed && !f.assumed {
+		return nil, fmt.Errorf("GET %s/connectors does not list connector %s, which the worker has", report.Workers[i].URL, p.Connector)
 	}
-	target, _ := f.Target.Get()
 	others := []OtherConnector{}
 	for name, one := range all.Sorted() {
 		if name == p.Connector {
@@ -123,35 +118,20 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, report connectrest.
 		}
 		if o.Type != "sink" {
 			if len(others) < maxOtherConnectors {
-				active, err := p.Connect.ActiveTopics(ctx, name)
-				o.Active = connectorFact(active, err)
-				if errors.Is(err, connectrest.ErrUnsupported) { // topic.tracking.enable=false
-					o.Active = offsetmap.Absent[[]string]()
-				}
+				o.Active = p.activeTopics(ctx, name)
 			} else {
-				o.Active = offsetmap.NotKnown[[]string](errTooManyConnectors)
+				setUnknown(&o.Active, errTooManyConnectors)
 			}
-			o.Writes = p.producerClusterOf(ctx, f, o.Config)
-			if id, known := o.Writes.Get(); o.mirrors() && (!known || id != target.ClusterID) {
+			o.Writes = p.producerCluster(ctx, f.Worker, o.Config)
+			id, known := o.Writes.Get()
+			writesToTarget := known && id == valueOf(f.Target).ClusterID
+			if o.mirrors() && !writesToTarget {
 				o.Reads = p.resolve(ctx, p.ResolveSource, o.Config)
 			}
 		}
 		others = append(others, o)
 	}
-	return offsetmap.Known(others)
-}
-
-// producerClusterOf finds the cluster of a connector's producer: the worker's own, unless its
-// config says otherwise.
-func (p Probe) producerClusterOf(ctx context.Context, f Facts, config connectrest.Config) offsetmap.Fact[string] {
-	if config[mm2config.KeyProducerBootstrap] != "" {
-		return p.resolve(ctx, p.ResolveProducer, config)
-	}
-	w, ok := f.Worker.Get()
-	if !ok {
-		return offsetmap.NotKnown[string](f.Worker.Err())
-	}
-	return offsetmap.Known(w.KafkaClusterID)
+	return others, nil
 }
 
 func (o OtherConnector) mirrors() bool {
@@ -219,31 +199,30 @@ func (p Probe) internalTopics(ctx context.Context, admin Admin) offsetmap.Fact[m
 	if p.ConnectTopics == (ConnectTopics{}) {
 		return offsetmap.Absent[map[string]InternalTopic]()
 	}
-	fail := offsetmap.NotKnown[map[string]InternalTopic]
-	if err := p.ConnectTopics.Check(); err != nil {
-		return fail(err)
+	return fact(p.ConnectTopics.read(ctx, admin))
+}
+
+func (t ConnectTopics) read(ctx context.Context, admin Admin) (map[string]InternalTopic, error) {
+	if err := t.Check(); err != nil {
+		return nil, err
 	}
-	var names []string
-	for _, one := range p.ConnectTopics.each() {
-		names = append(names, one.name)
-	}
+	names := []string{t.Config, t.Offset, t.Status}
 	// The full topic list omits the topics that the client may not describe.
 	cluster, err := readCluster(ctx, admin, names)
 	if err != nil {
-		return fail(err)
+		return nil, err
 	}
-	settings := topicSettings(ctx, admin, offsetmap.Known(cluster), names)
-	all, ok := settings.Get()
-	if !ok {
-		return fail(settings.Err())
+	settings, err := probe.TopicSettings[Settings](ctx, admin, cluster.existing(names))
+	if err != nil {
+		return nil, err
 	}
 	out, capped := map[string]InternalTopic{}, CapsMinISR(ctx, admin)
-	for _, one := range p.ConnectTopics.each() {
-		t := cluster.Topics[one.name]
-		t.Name = one.name
-		out[one.name] = InternalTopic{Key: one.key, Topic: t, Settings: all[one.name], Brokers: len(cluster.Brokers), capsMinISR: capped}
+	for _, one := range t.each() {
+		topic := cluster.Topics[one.name]
+		topic.Name = one.name
+		out[one.name] = InternalTopic{Key: one.key, Topic: topic, Settings: settings[one.name], Brokers: len(cluster.Brokers), capsMinISR: capped}
 	}
-	return offsetmap.Known(out)
+	return out, nil
 }
 
 // ConnectTopicsLook is the result of [ConnectTopics.Look].
@@ -255,16 +234,18 @@ type ConnectTopicsLook struct {
 
 // Missing returns the topics that do not exist.
 func (l ConnectTopicsLook) Missing() []InternalTopic {
-	return slices.DeleteFunc(slices.Clone(l.Topics), func(t InternalTopic) bool { return !t.Missing() })
+	return without(l.Topics, func(t InternalTopic) bool { return !t.Missing() })
 }
 
 // Look reads and checks the topics on a cluster. It needs no running worker. It fails if no
 // topic is named or the cluster cannot be read.
 func (t ConnectTopics) Look(ctx context.Context, admin Admin) (ConnectTopicsLook, error) {
-	fact := Probe{ConnectTopics: t}.internalTopics(ctx, admin)
-	all, known := fact.Get()
-	if !known {
-		return ConnectTopicsLook{}, cmp.Or(fact.Err(), errors.New("the workers' internal topics are not named"))
+	if t == (ConnectTopics{}) {
+		return ConnectTopicsLook{}, errors.New("the workers' internal topics are not named")
+	}
+	all, err := t.read(ctx, admin)
+	if err != nil {
+		return ConnectTopicsLook{}, err
 	}
 	var l ConnectTopicsLook
 	r := reporterOf(checkid.WorkerInternalTopics)
@@ -285,3 +266,26 @@ const (
 	// defaultStorageReplicas is the default of *.storage.replication.factor.
 	defaultStorageReplicas = 3
 )
+
+// ConnectorLook is the connector's state and config, read a second time to detect
+// changes. The field Over is the time since the first reading.
+type ConnectorLook struct {
+	Over      time.Duration
+	Connector offsetmap.Fact[connectrest.ConnectorInfo]
+	Status    offsetmap.Fact[connectrest.Status]
+}
+
+// rereadConnector reads the connector a second time, after the survey's waits. It
+// returns an absent fact if the survey does not wait.
+func (p Probe) rereadConnector(ctx context.Context, f Facts) offsetmap.Fact[ConnectorLook] {
+	waits := p.Calm > 0 || p.window() > 0
+	if !waits || f.assumed || f.Connector.Err() != nil || f.Status.Err() != nil { // connector/unknown, connector/state
+		return offsetmap.Absent[ConnectorLook]()
+	}
+	reading := ConnectorLook{Connector: connectorFact(p.Connect.Connector(ctx, p.Connector)), Status: offsetmap.Absent[connectrest.Status]()}
+	if isKnown(reading.Connector) {
+		reading.Status = connectorFact(p.Connect.Status(ctx, p.Connector))
+	}
+	reading.Over = p.now().Sub(f.At)
+	return offsetmap.Known(reading)
+}

@@ -278,7 +278,7 @@ func TestASurveyOfWorkersKeepsItsBounds(t *testing.T) {
 	if waited != givenWithin {
 		t.Errorf("waited %s", waited)
 	}
-	others := must(p.otherConnectors(t.Context(), Facts{}, report, err))
+	others := must(fact(p.otherConnectors(t.Context(), Facts{}, fact(report, err))))
 	if last, beyond := others[maxOtherConnectors-1].Active.Err(), others[maxOtherConnectors].Active.Err(); last != nil || !errors.Is(beyond, errTooManyConnectors) {
 		t.Errorf("the last that is asked: %v; the next: %v", last, beyond)
 	}

@@ -110,12 +110,10 @@ func (p Probe) readWorkerGroup(ctx context.Context, home workersHome, report con
 	if err != nil || over <= 0 {
 		return ConnectLooks{First: first}, due, nil, err
 	}
-	due = p.clock()().Add(over)
+	due = p.now().Add(over)
 	changed := home.watchGroup(ctx, brief)
 	return ConnectLooks{First: first}, due, func() (looks ConnectLooks, err error) {
-		if rest := due.Sub(p.clock()()); rest > 0 {
-			err = p.wait(ctx, rest)
-		}
+		err = p.waitUntil(ctx, due)
 		between, moved := changed()
 		if err != nil {
 			return looks, err
@@ -145,13 +143,18 @@ const strangerLeavesWithin = 30 * time.Second
 func (p Probe) watchLonger(ctx context.Context, home workersHome, report connectrest.ProbeReport, looks ConnectLooks) (ConnectLooks, error) {
 	first, watched, forgiven := looks.First, looks.Over, p.Calm > 0
 	for slices.Equal(first.memberIDs(), looks.Later.memberIDs()) {
-		if p.Calm == 0 && looks.Later.State == groupStable && looks.Later.work() != nil && !slices.Equal(looks.First.work(), looks.Later.work()) {
+		workChanged := looks.Later.State == groupStable && looks.Later.work() != nil && !slices.Equal(looks.First.work(), looks.Later.work())
+		if p.Calm == 0 && workChanged {
 			looks.First = looks.Later
 		}
 		rebalanced := looks.First.State != groupStable || looks.movedBetween() != ""
 		behind := slices.ContainsFunc(looks.Later.Members, func(m ConnectMember) bool { return m.behind })
 		// A window below a second asks for no wait, as after the stop of the job.
-		if rebalanced && forgiven || !rebalanced && (!behind || watched >= strangerLeavesWithin || p.window() < time.Second) {
+		settled := !behind || watched >= strangerLeavesWithin || p.window() < time.Second
+		if rebalanced {
+			settled = forgiven
+		}
+		if settled {
 			return looks, nil
 		}
 		forgiven = forgiven || rebalanced
@@ -196,18 +199,14 @@ func (h workersHome) watchGroup(ctx context.Context, was ConnectGroup) func() (C
 // so such a group is returned if no other matches. If the client is not authorized to describe some
 // group, the rebalancing group is returned together with that error, and a later call may succeed.
 func FindConnectGroup(ctx context.Context, admin Admin, addresses ...string) (ConnectGroup, error) {
-	wanted := make(map[string]bool, len(addresses))
-	for _, a := range addresses {
-		wanted[a] = true
-	}
-	return findGroup(ctx, admin, wanted, false)
+	return findGroup(ctx, admin, addresses, false)
 }
 
 // MemberIDs maps each advertised address, in worker_id form, to its member id. A worker gets a
 // new id whenever its process starts. A killed worker stays in the group until its session
 // times out, so two members can share an address. Such an address is omitted.
 func (g ConnectGroup) MemberIDs() map[string]string {
-	out, twice := make(map[string]string, len(g.Members)), map[string]bool{}
+	out, twice := map[string]string{}, map[string]bool{}
 	for _, m := range g.Members {
 		at := hostPort(m.URL)
 		_, there := out[at]
@@ -220,7 +219,7 @@ func (g ConnectGroup) MemberIDs() map[string]string {
 
 // findGroup implements [FindConnectGroup]. Fresh workers, which have no connector, do not show
 // their addresses. Their group is the only one that has nothing assigned.
-func findGroup(ctx context.Context, admin Admin, addresses map[string]bool, fresh bool) (ConnectGroup, error) {
+func findGroup(ctx context.Context, admin Admin, addresses []string, fresh bool) (ConnectGroup, error) {
 	listed, err := admin.ListGroups(ctx)
 	if err != nil {
 		return ConnectGroup{}, err
@@ -239,9 +238,8 @@ func findGroup(ctx context.Context, admin Admin, addresses map[string]bool, fres
 		return ConnectGroup{}, err
 	}
 	var moving, idle []ConnectGroup
-	for _, id := range slices.Sorted(maps.Keys(all)) {
-		g := all[id]
-		if slices.ContainsFunc(g.Members, func(m ConnectMember) bool { return addresses[hostPort(m.URL)] }) {
+	for _, g := range inOrder(all) {
+		if slices.ContainsFunc(g.Members, func(m ConnectMember) bool { return slices.Contains(addresses, hostPort(m.URL)) }) {
 			return g, nil
 		}
 		if g.rebalancing() {
@@ -288,7 +286,7 @@ func describeConnect(ctx context.Context, admin Admin, ids ...string) (map[strin
 	if err != nil {
 		return nil, err
 	}
-	out := make(map[string]ConnectGroup, len(described))
+	out := map[string]ConnectGroup{}
 	for _, d := range described {
 		if d.Err != nil {
 			return nil, fmt.Errorf("group %s: %w", d.Group, d.Err)
@@ -371,16 +369,12 @@ func hostPort(advertised string) string {
 
 // addressesOf returns the worker_ids in a list of connectors, and the addresses at which the
 // client itself reaches workers.
-func addressesOf(report connectrest.ProbeReport) map[string]bool {
-	out := map[string]bool{}
-	for _, a := range report.Advertised {
-		out[a] = true
-	}
+func addressesOf(report connectrest.ProbeReport) []string {
+	all := slices.Clone(report.Advertised)
 	for _, w := range report.Workers {
-		out[hostPort(w.URL)] = true
+		all = append(all, hostPort(w.URL))
 	}
-	delete(out, "")
-	return out
+	return slices.DeleteFunc(all, func(a string) bool { return a == "" })
 }
 
 // movedBetween describes what changed between the readings, or returns "".

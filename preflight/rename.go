@@ -43,7 +43,7 @@ func Renamed(config connectrest.Config, rename map[string]string) (connectrest.C
 // TargetNamesOf returns how a connector names the targets of the given source topics: the
 // value that [offsetmap.Confirmations.TargetNames] must have. Every error wraps [ErrPolicy].
 func TargetNamesOf(config connectrest.Config, topics []string) (offsetmap.TargetNames, error) {
-	p, err := mm2config.PolicyOf(mm2config.Settings{Config: config})
+	p, err := mm2config.PolicyOfConfig(config)
 	if err != nil {
 		return "", err
 	}
@@ -68,7 +68,7 @@ func MissingPartitions(config connectrest.Config, topic string, onSource, onTarg
 	if onTarget >= onSource {
 		return ""
 	}
-	p, err := mm2config.PolicyOf(mm2config.Settings{Config: config})
+	p, err := mm2config.PolicyOfConfig(config)
 	if err != nil || !p.Routed(topic) {
 		return ""
 	}

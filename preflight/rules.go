@@ -30,9 +30,8 @@ func (c *Case) ruleResults() (results []Result) {
 	add(attestedAs("maxDuplicates", a.MaxDuplicates), checkid.AttestMaxDuplicates)
 	add("", checkid.SourceTopicRecreated, checkid.SourceLogTruncated)
 
-	_, sourceKnown := c.Facts.Source.Get()
 	saw := func(applies bool, text string) string {
-		if sourceKnown && applies {
+		if isKnown(c.Facts.Source) && applies {
 			return text
 		}
 		return ""

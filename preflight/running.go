@@ -34,7 +34,7 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 	if q.Location == "" {
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(needSavepoint, f.Check) })
 	}
-	if offsetmap.Blocked(offsetmap.Accept(slices.DeleteFunc(slices.Clone(q.Assessed), func(f offsetmap.Finding) bool { return f.Check != CheckNotACopy }), q.Acceptances)) != nil {
+	if q.blocksAsNotACopy() {
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(causedByNotACopy, f.Check) })
 	}
 	for i, f := range findings {
@@ -54,12 +54,8 @@ func (q Question) acceptances(findings []offsetmap.Finding) []offsetmap.Acceptan
 	if !q.Running {
 		return q.Acceptances
 	}
-	found := map[string]bool{}
-	for _, f := range findings {
-		found[f.Check] = true
-	}
-	return slices.DeleteFunc(slices.Clone(q.Acceptances), func(a offsetmap.Acceptance) bool {
-		return slices.Contains(dependOnTheStop, a.Check) && !found[a.Check]
+	return without(q.Acceptances, func(a offsetmap.Acceptance) bool {
+		return slices.Contains(dependOnTheStop, a.Check) && !slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Check == a.Check })
 	})
 }
 
@@ -87,7 +83,7 @@ func (p Probe) Resurvey(ctx context.Context, before Facts) Facts {
 	f, s := p.Observe(ctx), *before.Surroundings
 	s.SourceOwners = describeOwners(ctx, p.Source, f.Open, f.At)
 	s.TargetOwners = describeOwners(ctx, p.Target, f.TargetOpen, f.At)
-	s.ConnectorLater = offsetmap.Absent[ConnectorLook]()
+	setAbsent(&s.ConnectorLater)
 	if !p.Running {
 		p.sinkSurvey(ctx, &s)
 		p.deliverySurvey(ctx, f, &s, f.TargetTails)
@@ -99,8 +95,14 @@ func (p Probe) Resurvey(ctx context.Context, before Facts) Facts {
 
 // surveyedAt returns the time to which the ages of records refer.
 func (f Facts) surveyedAt() time.Time {
-	if s := f.Surroundings; s != nil && !s.at.IsZero() {
-		return s.at
+	if at := f.around().at; !at.IsZero() {
+		return at
 	}
 	return f.At
+}
+
+// blocksAsNotACopy reports whether flink/not-a-copy blocks despite the waivers.
+func (q Question) blocksAsNotACopy() bool {
+	found := without(q.Assessed, func(f offsetmap.Finding) bool { return f.Check != CheckNotACopy })
+	return offsetmap.Blocked(offsetmap.Accept(found, q.Acceptances)) != nil
 }

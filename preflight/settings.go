@@ -164,3 +164,5 @@ func formatMillis(ms int64) string {
 		return d.String()
 	}
 }
+
+func formatDuration(d time.Duration) string { return formatMillis(d.Milliseconds()) }

@@ -30,8 +30,7 @@ func (c *Case) startPositions(topic string) []startPosition {
 // earlier plans.
 func (c *Case) resumedTopics() []string {
 	all := slices.Clone(c.Facts.Topics)
-	earlier, _ := c.Facts.Earlier.Get()
-	for tp := range earlier {
+	for tp := range valueOf(c.Facts.Earlier) {
 		all = append(all, tp.Topic)
 	}
 	return sortedUnique(all)
@@ -54,11 +53,9 @@ func (c *Case) allStartPositions() map[string][]startPosition {
 			add(p.TopicPartition, p.Next)
 		}
 	}
-	stored, _ := c.stored.Get()
-	earlier, _ := c.Facts.Earlier.Get()
-	for tp := range earlier {
+	for tp := range valueOf(c.Facts.Earlier) {
 		next := offset0 // without a stored offset, MirrorMaker 2 starts at the first record
-		if m, held := stored.Stored[tp]; held {
+		if m, held := valueOf(c.stored).Stored[tp]; held {
 			next = m.Next()
 		}
 		add(tp, next)
@@ -67,4 +64,9 @@ func (c *Case) allStartPositions() map[string][]startPosition {
 		slices.SortFunc(places, func(a, b startPosition) int { return a.Compare(b.TopicPartition) })
 	}
 	return out
+}
+
+// unreadPositions is like startPositions, without the partitions that have nothing from C onward.
+func (c *Case) unreadPositions(topic string) []startPosition {
+	return without(c.startPositions(topic), func(at startPosition) bool { return !at.unread() })
 }

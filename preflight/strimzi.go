@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
@@ -31,10 +32,7 @@ func (c StrimziCluster) Scope() string { return c.Kind + ":" + c.Name }
 // Resource returns the form of the resource that owns a connector of the cluster, with placeholders
 // for what is not known.
 func (c StrimziCluster) Resource(connector string) string {
-	namespace := c.Namespace
-	if namespace == "" {
-		namespace = "NAMESPACE"
-	}
+	namespace := cmp.Or(c.Namespace, "NAMESPACE")
 	if c.Kind == KafkaMirrorMaker2 {
 		return namespace + "/kafkamirrormaker2/" + c.Name
 	}
@@ -117,10 +115,6 @@ func (f Facts) workerAddresses() (reported, likely []string) {
 	if status, _ := f.Status.Get(); status.Connector.WorkerID != "" {
 		reported = append(reported, status.Connector.WorkerID)
 	}
-	if s := f.Surroundings; s != nil {
-		report, _ := s.Workers.Get()
-		samples, _ := s.ConnectGroup.Get()
-		return append(reported, report.Advertised...), likelyAddresses(report, samples.First)
-	}
-	return reported, nil
+	report := valueOf(f.around().Workers)
+	return append(reported, report.Advertised...), likelyAddresses(report, valueOf(f.around().ConnectGroup).First)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -108,7 +107,7 @@ func (f Facts) reportHeld(r *Reporter, tp offsetmap.TopicPartition, t Tail) {
 	}
 	open := of(tp, all)
 	for _, o := range open {
-		r.Block(o.scope(), "%s: %s%s", held, o.describe(f.At), describeOwner(o, f.targetOwners(), f.At))
+		r.Block(o.scope(), "%s: %s%s", held, o.describe(f.At), describeOwner(o, f.around().TargetOwners, f.At))
 	}
 	// The last stable offset is the first offset of the oldest open transaction
 	// (UnifiedLog.fetchLastStableOffset).
@@ -135,7 +134,7 @@ func below(stable, end offsetmap.NextOffset) string {
 
 // of returns the transactions on the partition, by their first offset.
 func of(tp offsetmap.TopicPartition, all []OpenTransaction) []OpenTransaction {
-	return slices.DeleteFunc(slices.Clone(all), func(o OpenTransaction) bool { return o.TopicPartition != tp })
+	return without(all, func(o OpenTransaction) bool { return o.TopicPartition != tp })
 }
 
 // heldBy says which transactions hold the last stable offset of a partition.
@@ -157,15 +156,11 @@ func (o OpenTransaction) scope() string { return fmt.Sprintf("%s:%d", o.TopicPar
 // describe names each transaction: several subtasks of a sink can write to one
 // partition.
 func describe(open []OpenTransaction, owners offsetmap.Fact[TransactionOwners], now time.Time) string {
-	const most = 5
 	var parts []string
-	for _, o := range open[:min(most, len(open))] {
+	for _, o := range open {
 		parts = append(parts, o.describe(now)+describeOwner(o, owners, now))
 	}
-	if n := len(open) - most; n > 0 {
-		parts = append(parts, fmt.Sprintf("and %d more", n))
-	}
-	return strings.Join(parts, "; ")
+	return firstClauses(parts)
 }
 
 func (o OpenTransaction) describe(now time.Time) string {
@@ -190,215 +185,6 @@ func timestamp(at, now time.Time) string {
 	}
 }
 
-// TransactionOwners holds what a cluster's transaction coordinators report about the
-// producers that have an open transaction.
-type TransactionOwners struct {
-	// ByProducer holds each producer id for which a coordinator lists a transactional id.
-	// Brokers silently omit the ids on which the client lacks Describe.
-	ByProducer map[int64]TransactionOwner
-
-	// stillOpen holds the suspected hanging transactions that were still open after the
-	// coordinators answered. A transaction that had ended by then is not hanging.
-	stillOpen map[openKey]bool
-}
-
-// openKey identifies a transaction across two samples.
-type openKey struct {
-	offsetmap.TopicPartition
-	producerID int64
-	start      offsetmap.NextOffset
-}
-
-func (o OpenTransaction) key() openKey { return openKey{o.TopicPartition, o.ProducerID, o.Start} }
-
-// TransactionOwner is a transactional id as its coordinator describes it
-// (DescribeTransactions, KIP-664).
-type TransactionOwner struct {
-	TransactionalID string
-	State           string // as brokers write it (TransactionState)
-	// Timeout is the producer's transaction.timeout.ms, after which the coordinator aborts
-	// the transaction by itself.
-	Timeout time.Duration
-	// Start is when the transaction began, by the coordinator's clock. It is zero if no
-	// transaction is open.
-	Start time.Time
-	// Partitions lists the partitions to which the coordinator has not yet written the
-	// transaction's end marker.
-	Partitions kadm.TopicsSet
-}
-
-// overdueAfter is how long after its timeout a transaction counts as hanging. By default the
-// coordinator checks for timeouts every 10 s
-// (transaction.abort.timed.out.transaction.cleanup.interval.ms), and clocks differ.
-const overdueAfter = 5 * time.Minute
-
-// describeOwners asks the coordinators for the owners of open transactions. If a transaction
-// has no owner, it asks the partition leader again.
-func describeOwners(ctx context.Context, admin Admin, open offsetmap.Fact[[]OpenTransaction], now time.Time) offsetmap.Fact[TransactionOwners] {
-	first, ok := open.Get()
-	if !ok || len(first) == 0 {
-		if err := open.Err(); err != nil {
-			return offsetmap.NotKnown[TransactionOwners](err)
-		}
-		return offsetmap.Absent[TransactionOwners]()
-	}
-	var producers []int64
-	for _, o := range first {
-		producers = append(producers, o.ProducerID)
-	}
-	slices.Sort(producers)
-	described, err := probe.TransactionsOf(ctx, admin, slices.Compact(producers))
-	if err != nil {
-		return offsetmap.NotKnown[TransactionOwners](err)
-	}
-	out := TransactionOwners{ByProducer: map[int64]TransactionOwner{}}
-	for id, d := range described {
-		owner := TransactionOwner{TransactionalID: id, State: d.State, Timeout: time.Duration(d.TimeoutMillis) * time.Millisecond, Partitions: d.Topics}
-		if d.StartTimestamp >= 0 {
-			owner.Start = time.UnixMilli(d.StartTimestamp)
-		}
-		out.ByProducer[d.ProducerID] = owner
-	}
-	doubtful := kadm.TopicsSet{}
-	for _, o := range first {
-		if why, _ := out.neverEnds(o, now); why != "" {
-			doubtful.Add(o.Topic, o.Partition)
-		}
-	}
-	again := describeHeld(ctx, admin, doubtful)
-	if err := again.Err(); err != nil {
-		return offsetmap.NotKnown[TransactionOwners](fmt.Errorf("the second sample: %w", err))
-	}
-	held, _ := again.Get()
-	out.stillOpen = make(map[openKey]bool, len(held))
-	for _, o := range held {
-		out.stillOpen[o.key()] = true
-	}
-	return offsetmap.Known(out)
-}
-
-// TransactionStarts asks the coordinators for the start times of the transactions that are
-// open from the given offsets. It omits a transaction that no coordinator reports: one that
-// is hanging, has just ended, or has a transactional id on which the client lacks Describe.
-func TransactionStarts(ctx context.Context, admin Admin, from map[offsetmap.TopicPartition]offsetmap.NextOffset) (map[offsetmap.TopicPartition]time.Time, error) {
-	held := kadm.TopicsSet{}
-	for tp := range from {
-		held.Add(tp.Topic, tp.Partition)
-	}
-	described := describeHeld(ctx, admin, held)
-	told := describeOwners(ctx, admin, described, time.Now())
-	open, _ := described.Get()
-	owners, _ := told.Get()
-	starts := map[offsetmap.TopicPartition]time.Time{}
-	for _, o := range open {
-		owner := owners.ByProducer[o.ProducerID]
-		if _, in := owner.Partitions[o.Topic][o.Partition]; in && o.Start == from[o.TopicPartition] && !owner.Start.IsZero() {
-			starts[o.TopicPartition] = owner.Start
-		}
-	}
-	return starts, told.Err()
-}
-
-// describe says who a producer with an open transaction is.
-func (t TransactionOwner) describe(now time.Time) string {
-	text := fmt.Sprintf("its transactional id is %s, %s", escape.Name(t.TransactionalID), t.State)
-	if t.Start.IsZero() {
-		return text
-	}
-	return fmt.Sprintf("%s since %s (%s), with a timeout of %s", text, t.Start.UTC().Format(time.RFC3339), now.Sub(t.Start).Round(time.Second), formatMillis(t.Timeout.Milliseconds()))
-}
-
-// describeOwner describes the owner of a transaction. It returns "" if the coordinators were not
-// queried.
-func describeOwner(o OpenTransaction, owners offsetmap.Fact[TransactionOwners], now time.Time) string {
-	all, known := owners.Get()
-	owner, listed := all.ByProducer[o.ProducerID]
-	switch {
-	case owners.IsAbsent():
-		return ""
-	case !known:
-		return fmt.Sprintf("; its owner is unknown: %v", owners.Err())
-	case !listed:
-		return "; no coordinator lists a transactional id for that producer"
-	default:
-		return "; " + owner.describe(now)
-	}
-}
-
-// whyHanging says why an open transaction on a partition will never end. It returns "" if the
-// coordinator will still end the transaction.
-func (all TransactionOwners) whyHanging(o OpenTransaction, now time.Time) (why string, err error) {
-	why, err = all.neverEnds(o, now)
-	if !all.stillOpen[o.key()] {
-		why = ""
-	}
-	return why, err
-}
-
-// neverEnds decides like kafka-transactions.sh find-hanging
-// (TransactionsCommand.filterHangingTransactions), with two differences. A transaction that
-// is long overdue counts as hanging. And the last record need not be older than the maximum
-// timeout, because copied records keep their source timestamps; a second sample of the
-// partition replaces that condition.
-func (all TransactionOwners) neverEnds(o OpenTransaction, now time.Time) (why string, err error) {
-	owner, listed := all.ByProducer[o.ProducerID]
-	switch {
-	case !listed:
-		return "no coordinator lists a transactional id for that producer, among the ids that this client may Describe", nil
-	case slices.Contains([]string{transactionEmpty, transactionCommitted, transactionAborted, transactionDead}, owner.State):
-		return "its coordinator has no open transaction: " + owner.describe(now), nil
-	case !slices.Contains(probe.UnfinishedStates, owner.State):
-		return "", fmt.Errorf("%s-%d: the coordinator of transactional id %s reports the unrecognized transaction state %q", o.Topic, o.Partition, escape.Name(owner.TransactionalID), owner.State)
-	}
-	if _, in := owner.Partitions[o.Topic][o.Partition]; !in {
-		return "its coordinator does not list this partition in the transaction: " + owner.describe(now), nil
-	}
-	if late := now.Sub(owner.Start) - owner.Timeout; !owner.Start.IsZero() && late > overdueAfter {
-		return fmt.Sprintf("its coordinator should have aborted it %s ago: %s", late.Round(time.Second), owner.describe(now)), nil
-	}
-	return "", nil
-}
-
-// hung is a hanging transaction, with the reason.
-type hung struct {
-	OpenTransaction
-	why string
-}
-
-// text says what hangs, and how to abort it on the brokers.
-func (h hung) text(now time.Time, brokers string) string {
-	return fmt.Sprintf("%s; the transaction is hanging: %s. Abort it: `kafka-transactions.sh --bootstrap-server %s abort --topic %s --partition %d --start-offset %s`",
-		h.describe(now), h.why, brokers, h.Topic, h.Partition, h.Start)
-}
-
-// hung returns the hanging transactions. The error names those that could not be checked.
-func (c *Case) hung(open offsetmap.Fact[[]OpenTransaction], owners offsetmap.Fact[TransactionOwners], r *Reporter) ([]hung, error) {
-	if open.IsAbsent() {
-		r.Saw("", "no partition has a last stable offset below its end offset")
-		return nil, nil
-	}
-	if owners.IsAbsent() {
-		r.Saw("", "the leaders of the affected partitions list no producer with an open transaction")
-		return nil, nil
-	}
-	all, ok := owners.Get()
-	if !ok {
-		return nil, owners.Err()
-	}
-	seen, _ := open.Get()
-	var out []hung
-	var errs error
-	for _, o := range seen {
-		r.Saw(o.String(), "producer id %d from offset %s%s", o.ProducerID, o.Start, describeOwner(o, owners, c.Facts.At))
-		why, err := all.whyHanging(o, c.Facts.At)
-		errs = errors.Join(errs, err)
-		if why != "" {
-			out = append(out, hung{o, why})
-		}
-	}
-	return out, errs
-}
-
 // readsCommitted reports whether the connector uses read_committed. Without a connector it
 // uses the Flink job's level, because config/isolation requires the two to match.
 func (c *Case) readsCommitted() (bool, error) {
@@ -419,11 +205,7 @@ func (c *Case) readsCommitted() (bool, error) {
 // bootstrap returns the addresses of the first of the clients whose addresses can be shown in
 // a command, or else the placeholder otherwise.
 func (c *Case) bootstrap(otherwise string, clients ...mm2config.Client) string {
-	info, ok := c.Facts.Connector.Get()
-	if !ok {
-		return otherwise
-	}
-	return bootstrapOf(info.Config, otherwise, clients...)
+	return bootstrapOf(valueOf(c.Facts.Connector).Config, otherwise, clients...)
 }
 
 func bootstrapOf(config map[string]string, otherwise string, clients ...mm2config.Client) string {

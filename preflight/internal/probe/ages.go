@@ -49,6 +49,15 @@ func (m Queries) Add(at int64, topic string) {
 	m[at][topic] = true
 }
 
+// AddBefore is like Add, for the timestamp that [Before] returns. It reports whether there is one.
+func (m Queries) AddBefore(at time.Time, ms int64, topic string) bool {
+	moment, ends := Before(at, ms)
+	if ends {
+		m.Add(moment, topic)
+	}
+	return ends
+}
+
 // Before returns the timestamp ms milliseconds before at, or false if ms means no limit.
 // Brokers express no limit as a negative number, or as one that reaches back before 1970. A
 // negative timestamp has a special meaning in ListOffsets.

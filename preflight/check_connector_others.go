@@ -1,0 +1,159 @@
+package preflight
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+)
+
+// otherConnectorChecks cover the other connectors on the same workers.
+var otherConnectorChecks = judges{
+	checkid.ConnectorDoubleWriter: needsWorkers(doubleWriter),
+	checkid.ConnectorReverseFlow:  needsWorkers(reverseFlow),
+	checkid.ConnectorCheckpoint:   needsWorkers(noCompanion(checkpointConnector)),
+	checkid.ConnectorHeartbeat:    needsWorkers(noCompanion(heartbeatConnector)),
+}.observing(sawOthers)
+
+// The two MirrorMaker 2 connectors other than MirrorSourceConnector.
+const (
+	checkpointConnector = "MirrorCheckpointConnector"
+	heartbeatConnector  = "MirrorHeartbeatConnector"
+)
+
+// simpleClass returns the class name without its package. It expands an alias such as
+// MirrorCheckpoint, which workers also accept (PluginUtils.simpleName, prunedName).
+func simpleClass(class string) string {
+	class = userfile.Trim(class[strings.LastIndex(class, ".")+1:])
+	if class != "" && !strings.HasSuffix(class, "Connector") {
+		class += "Connector"
+	}
+	return class
+}
+
+// noCompanion reports each connector of the class, a MirrorCheckpointConnector or a MirrorHeartbeatConnector.
+func noCompanion(class string) func(*Case, *Surroundings, *Reporter) {
+	return func(_ *Case, s *Surroundings, r *Reporter) {
+		others, _ := needs(r, "", s.Connectors)
+		for _, o := range others {
+			if simpleClass(o.Config["connector.class"]) == class {
+				o.report(r, "it is a %s", class)
+			}
+		}
+	}
+}
+
+// report blocks, or only warns if the connector is idle.
+func (o OtherConnector) report(r *Reporter, format string, args ...any) {
+	what := fmt.Sprintf(format, args...)
+	if o.idle() {
+		r.Warn(o.Name, "%s, and is %s", what, o.Status.Connector.State)
+		return
+	}
+	r.Block(o.Name, "%s, and is %s with %s", what, o.Status.Connector.State, english.Count(len(o.Status.Tasks), "task"))
+}
+
+func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
+	policy, named := c.policy.Get()
+	target, known := c.Facts.Target.Get()
+	if !named || !known {
+		r.NotAsked() // config/replication-policy, connector/absent or target/unknown blocks
+		return
+	}
+	others, _ := needs(r, "", s.Connectors)
+	ours := map[string]bool{}
+	for _, t := range c.Facts.Topics {
+		ours[policy.Target(t)] = true
+	}
+	for _, o := range others {
+		r.Saw(o.Name, "%s, %s", simpleClass(o.Config["connector.class"]), o.Status.Connector.State)
+		if o.Type == "sink" {
+			continue
+		}
+		id, known := o.Writes.Get()
+		if known && id != target.ClusterID {
+			continue
+		}
+		where := ""
+		if !known {
+			where = fmt.Sprintf(" (on an unknown cluster: %v)", o.Writes.Err())
+		}
+		if o.mirrors() {
+			selects, err := c.writesOf(o, ours, func(string) bool { return true })
+			if err != nil {
+				r.unmadef(o.Name, "cannot tell which topics it copies: %w", err)
+				continue
+			}
+			if len(selects) > 0 {
+				o.report(r, "it copies to %s%s", english.List(selects, maxListed), where)
+				continue
+			}
+		}
+		active, tracked := o.Active.Get()
+		active = without(active, func(t string) bool { return !ours[t] })
+		switch {
+		case len(active) > 0:
+			o.report(r, "it has written to %s%s", english.List(active, maxListed), where)
+		case tracked || o.mirrors():
+		case o.Active.Err() != nil:
+			r.unmadef(o.Name, "cannot tell which topics the other connector has written to: %w", o.Active.Err())
+		default:
+			r.Warn(o.Name, "not proven: the workers do not track which topics the other connector writes (topic.tracking.enable)")
+		}
+	}
+}
+
+// writesOf returns the given topic names that another MirrorSourceConnector would write to,
+// from the topics on its source for which exists is true.
+func (c *Case) writesOf(o OtherConnector, names map[string]bool, exists func(source string) bool) ([]string, error) {
+	policy, selects, err := c.Facts.selectorOf(o.Config)
+	if err != nil {
+		return nil, err
+	}
+	var out []string
+	for name := range names {
+		for _, from := range policy.Sources(name) {
+			if exists(from) && selects.Select(from).Copied {
+				out = append(out, name)
+			}
+		}
+	}
+	return sortedUnique(out), nil
+}
+
+func reverseFlow(c *Case, s *Surroundings, r *Reporter) {
+	policy, named := c.policy.Get()
+	source, target, known := c.clusters()
+	if !named || !known {
+		r.NotAsked()
+		return
+	}
+	others, _ := needs(r, "", s.Connectors)
+	ours, copies := map[string]bool{}, map[string]bool{}
+	for _, t := range c.Facts.Topics {
+		ours[t], copies[policy.Target(t)] = true, true
+	}
+	for _, o := range others {
+		writes, knownWrites := o.Writes.Get()
+		reads, knownReads := o.Reads.Get()
+		writesElsewhere := knownWrites && writes != source.ClusterID
+		readsElsewhere := knownReads && reads != target.ClusterID
+		if !o.mirrors() || writesElsewhere || readsElsewhere {
+			continue
+		}
+		// A record loops only if its copy returns under the name of a topic that is copied.
+		back, err := c.writesOf(o, ours, func(from string) bool { return copies[from] })
+		switch {
+		case err != nil:
+			r.unmadef(o.Name, "cannot tell which topics it copies: %w", err)
+		case len(back) == 0:
+		case knownWrites && knownReads:
+			o.report(r, "the other connector copies %s from the target to the source", english.List(back, maxListed))
+		default:
+			o.report(r, "the other connector copies %s under the same names between unknown clusters (%v)", english.List(back, maxListed), cmp.Or(o.Writes.Err(), o.Reads.Err()))
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package preflight
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+func sortedUnique(s []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(s)))
+}
+
+// inOrder yields the entries of a map, sorted by key.
+func inOrder[V any](m map[string]V) iter.Seq2[string, V] {
+	return func(yield func(string, V) bool) {
+		for _, key := range slices.Sorted(maps.Keys(m)) {
+			if !yield(key, m[key]) {
+				return
+			}
+		}
+	}
+}
+
+// without returns the elements for which drop is false, and does not change its argument.
+func without[T any](all []T, drop func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), drop)
+}
+
+// setOf returns the partitions that include selects, as kadm takes them. Nil selects all.
+func setOf[V any](partitions map[offsetmap.TopicPartition]V, include func(V) bool) kadm.TopicsSet {
+	set := kadm.TopicsSet{}
+	for tp, v := range partitions {
+		if include == nil || include(v) {
+			set.Add(tp.Topic, tp.Partition)
+		}
+	}
+	return set
+}
+
+// firstClauses joins the first few clauses of a finding, and counts the rest.
+func firstClauses(clauses []string) string {
+	if more := len(clauses) - maxListed; more > 0 {
+		clauses = append(clauses[:maxListed:maxListed], fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(clauses, "; ")
+}
+
+// maxListed is the number of names that a finding lists before it counts the rest.
+const maxListed = 5

@@ -1,0 +1,64 @@
+package preflight
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
+)
+
+// SinkTransactions holds what the target's transaction coordinators report about the
+// Flink sinks' transactional ids (DescribeTransactions and ListTransactions, KIP-664).
+type SinkTransactions struct {
+	// Prepared holds each transactional id that has a transaction in the Flink state. An
+	// id that no coordinator knows is omitted.
+	Prepared map[string]kadm.DescribedTransaction
+	// Open lists the unfinished transactions whose ids match the sinks' prefixes or id
+	// pools, sorted by id. It excludes the ids in Prepared.
+	Open []kadm.ListedTransaction
+}
+
+func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
+	prepared, own := sinkIDs(p.Sinks)
+	if len(prepared) == 0 && own == nil {
+		setAbsent(&s.SinkTransactions)
+		return
+	}
+	s.SinkTransactions = fact(kafkaread.Coordinated(ctx, func() (SinkTransactions, error) {
+		described, errPrepared := probe.Transactions(ctx, p.Target, prepared)
+		open, errOpen := probe.OpenOfSinks(ctx, p.Target, own, prepared)
+		return SinkTransactions{Prepared: described, Open: open}, errors.Join(errPrepared, errOpen)
+	}))
+}
+
+// sinkIDs returns the sorted ids of the prepared transactions, and a function that matches
+// the sinks' ids. The function is nil if the sinks have no prefix and no pool.
+func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bool) {
+	for _, t := range preparedBy(sinks) {
+		prepared = append(prepared, t.TransactionalID)
+	}
+	var prefixes []*regexp.Regexp
+	pool := map[string]bool{}
+	for _, s := range sinks {
+		for _, prefix := range s.TransactionalIDPrefixes {
+			if prefix != "" {
+				prefixes = append(prefixes, regexp.MustCompile("^"+regexp.QuoteMeta(prefix)+`-\d+-\d+$`))
+			}
+		}
+		for _, id := range s.TransactionalIDs {
+			pool[id] = true
+		}
+	}
+	if prefixes != nil || len(pool) > 0 {
+		own = func(id string) bool {
+			return pool[id] || slices.ContainsFunc(prefixes, func(p *regexp.Regexp) bool { return p.MatchString(id) })
+		}
+	}
+	return prepared, own
+}
