@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -18,8 +17,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -205,34 +202,27 @@ func (d *Declaration) setup() Setup {
 	return s
 }
 
-// discover runs [Init] in a temporary directory, and stores what it has found.
+// discover finds out what [Init] would, and stores that.
 func (d *Declaration) discover(ctx context.Context, created string) (discovered, *Discovery, error) {
-	if err := os.MkdirAll(d.Dir(), 0o700); err != nil {
-		return discovered{}, nil, err
-	}
-	dir, err := os.MkdirTemp(d.Dir(), ".init-")
-	if err != nil {
-		return discovered{}, nil, err
-	}
-	defer func() { _ = os.RemoveAll(dir) }() // nothing reads a directory that is left
 	setup := d.setup()
 	setup.Connector = cmp.Or(setup.Connector, created) // the job may have another name by now
-	n := newInitializer(filepath.Join(dir, "migration.yaml"), setup, d.o)
-	n.created, n.m.Kube, n.overrides = created, d.file.Kube, d.file.Connector.Config
-	found, err := n.run(ctx)
+	n := newInitializer(d.path, setup, d.o)
+	n.created = created
+	n.overrides = d.file.Connector.Config
+	n.m.Kube = d.file.Kube
+	found, err := n.discover(ctx)
 	if err != nil {
 		return discovered{}, found, err
 	}
 	if found.Manifest != "" {
 		return discovered{}, found, hint.Blockedf("%s does not exist yet: create it from the generated manifest", setup.ConnectorResource)
 	}
-	text, err := userfile.ReadStored(n.m.Path)
-	if err != nil {
-		return discovered{}, found, err
+	f := n.m.File
+	if setup.TopicPattern != "" {
+		f.Topics = nil // the plan has those that the job reads when it stops
 	}
-	var f config.File
-	if err := strictyaml.Unmarshal(text, &f); err != nil {
-		return discovered{}, found, err
+	if len(f.Rename) == 0 {
+		f.Rename = nil // as a later run reads it, so that both write the same file
 	}
 	now := discovered{
 		Job: f.Flink.Job, JobName: f.Flink.Name,

@@ -138,7 +138,10 @@ func documentOf(s *session.Session) (*report.Document, error) {
 		return nil, err
 	}
 	if kept != nil {
-		from.Preflight = &report.Preflight{At: kept.CreatedAt, Report: preflight.Report{Rows: kept.Rows, Findings: kept.Findings, Results: kept.Results, Forecast: kept.Forecast, LatestStart: kept.LatestStart.Fact(), LatestRollback: kept.LatestRollback.Fact()}}
+		from.Preflight = &report.Preflight{At: kept.CreatedAt, Report: preflight.Report{
+			Rows: kept.Rows, Findings: kept.Findings, Results: kept.Results, Forecast: kept.Forecast,
+			LatestStart: kept.LatestStart.Fact(), LatestRollback: kept.LatestRollback.Fact(),
+		}}
 	}
 	return report.New(from)
 }

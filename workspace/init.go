@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -182,11 +183,19 @@ func Init(ctx context.Context, path string, setup Setup, o Options) (*Discovery,
 	if err := checkUnused(path); err != nil {
 		return nil, err
 	}
-	return newInitializer(path, setup, o.internal()).run(ctx)
+	n := newInitializer(path, setup, o.internal())
+	found, err := n.discover(ctx)
+	if err != nil {
+		return found, err
+	}
+	if err := n.write(); err != nil {
+		return found, fmt.Errorf("init: %w", err)
+	}
+	return found, nil
 }
 
-// run discovers the job, and writes the files.
-func (n *initializer) run(ctx context.Context) (*Discovery, error) {
+// discover completes the migration and the Discovery, and writes nothing.
+func (n *initializer) discover(ctx context.Context) (*Discovery, error) {
 	if err := n.check(); err != nil {
 		return nil, err
 	}
@@ -205,9 +214,6 @@ func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 		n.m.Rename = nil // the resource's config has it
 	}
 	n.found.Renames = len(n.m.Rename) > 0
-	if err := n.write(); err != nil {
-		return n.found, fmt.Errorf("init: %w", err)
-	}
 	return n.found, nil
 }
 
@@ -236,6 +242,7 @@ type initializer struct {
 	created string
 	// overrides replace generated settings in a new resource.
 	overrides connectrest.Config
+	kube      kube.API          // set if the connector has a resource
 	existing  *strimzi.Resource // the connector's resource, if it exists
 }
 

@@ -31,10 +31,11 @@ func (n *initializer) readConnectorResource(ctx context.Context) error {
 	if n.ConnectorResource == "" {
 		return nil
 	}
-	api, err := n.KubernetesOf(m.Kube.Context)
+	api, err := n.KubernetesOf(m, "Setup.ConnectorResource")
 	if err != nil {
 		return err
 	}
+	n.kube = api
 	m.Kube.Context = api.Context()
 	r, err := strimzi.Read(ctx, api, ref, n.Connector)
 	switch missing := errors.Is(err, kube.ErrNotFound); {
@@ -98,13 +99,9 @@ func (n *initializer) generateManifest(ctx context.Context, found []preflight.St
 	default:
 		n.Warnf("the workers' addresses do not show their KafkaConnect: put its name into the label strimzi.io/cluster before you create the resource")
 	}
-	api, err := n.KubernetesOf(n.m.Kube.Context)
-	if err != nil {
-		return err
-	}
 	config = maps.Clone(config)
 	maps.Copy(config, n.overrides)
-	n.found.Manifest = strimzi.Manifest(strimzi.APIVersion(ctx, api, connect, n.template.Version), ref, connect.Name, config)
+	n.found.Manifest = strimzi.Manifest(strimzi.APIVersion(ctx, n.kube, connect, n.template.Version), ref, connect.Name, config)
 	return nil
 }
 

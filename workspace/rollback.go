@@ -117,7 +117,7 @@ func (r *rollback) resumeCommand(ctx context.Context) string {
 		dir, _ := filepath.Abs(done.Savepoint.Location) // it has been written
 		return steps.ResumeCommand(ctx, (&url.URL{Scheme: "file", Path: filepath.ToSlash(dir)}).String())
 	case (neverRan || r.Form == journal.FormOldSavepoint) && r.plan.Body.Savepoint != nil:
-		return steps.ResumeCommand(ctx, cmp.Or(r.reportedSavepoint(), strings.TrimSuffix(r.plan.Body.Savepoint.Location, "/_metadata")))
+		return steps.ResumeCommand(ctx, cmp.Or(r.reportedSavepoint(), r.plannedSavepoint()))
 	case done.Committed != nil, done.Failback != nil:
 		return steps.ResumeCommand(ctx, "")
 	default:
@@ -184,7 +184,11 @@ func (r *rollback) saveForPredecessor(old offsetmap.Predecessor, at []offsetmap.
 		text, err = predecessor.EncodeCSV(at)
 	case offsetmap.PredecessorConnector:
 		r.result.OffsetsFile = r.s.PathOf("way-back.json")
-		text, err = connectOffsets(old, at)
+		var body connectrest.OffsetsBody
+		if body.Offsets, err = predecessor.ConnectOffsets(old, at); err == nil {
+			text, err = json.Marshal(body)
+		}
+		text = append(text, '\n')
 	default:
 		return nil
 	}
@@ -192,15 +196,6 @@ func (r *rollback) saveForPredecessor(old offsetmap.Predecessor, at []offsetmap.
 		return err
 	}
 	return migration.WriteFile(r.result.OffsetsFile, text)
-}
-
-func connectOffsets(old offsetmap.Predecessor, at []offsetmap.Position) ([]byte, error) {
-	offsets, err := predecessor.ConnectOffsets(old, at)
-	if err != nil {
-		return nil, err
-	}
-	text, err := json.Marshal(connectrest.OffsetsBody{Offsets: offsets})
-	return append(text, '\n'), err
 }
 
 // otherOffsets returns the content of the file for the rollback offsets. It returns nil if the file
@@ -246,10 +241,7 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 		return err
 	}
 	if r.result.Offsets == nil {
-		where := ""
-		if planned := r.plan.Body.Savepoint; planned != nil {
-			where = ": " + strings.TrimSuffix(planned.Location, "/_metadata")
-		}
+		where := strings.TrimSuffix(": "+r.plannedSavepoint(), ": ")
 		return hint.Blockedf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group%s", missing, session.ErrNeverRan, where)
 	}
 	s.Notef("rolled back: connector %s is STOPPED and was not deleted", r.plan.Body.Connector.Name)
@@ -277,16 +269,23 @@ func (r *rollback) repeatable(err error) error {
 	}
 }
 
-// finalSavepoint returns the directory of the savepoint that the plan was made from.
+// plannedSavepoint returns the directory of the savepoint that the plan was made from, or "" if there is none.
+func (r *rollback) plannedSavepoint() string {
+	if planned := r.plan.Body.Savepoint; planned != nil {
+		return strings.TrimSuffix(planned.Location, "/_metadata")
+	}
+	return ""
+}
+
+// finalSavepoint returns the directory from which the plan's savepoint is read.
 func (r *rollback) finalSavepoint() (string, error) {
-	planned := r.plan.Body.Savepoint
-	if planned == nil {
+	if r.plan.Body.Savepoint == nil {
 		return "", refused(hint.Blocked(session.ErrNoSavepoint))
 	}
-	if r.From == "" && r.s.Positions.Savepoint != "" && r.reportedSavepoint() != "" {
-		return strings.TrimSuffix(planned.Location, "/_metadata"), nil
+	if r.reportedSavepoint() != "" {
+		return cmp.Or(r.From, r.plannedSavepoint()), nil
 	}
-	return cmp.Or(r.From, r.s.Positions.Savepoint, strings.TrimSuffix(planned.Location, "/_metadata")), nil
+	return cmp.Or(r.From, r.s.Positions.Savepoint, r.plannedSavepoint()), nil
 }
 
 // reportedSavepoint returns the plan's savepoint as the stop reported it, or "" if the journal does not
@@ -333,8 +332,7 @@ func checkDirectories(from, to string) error {
 		if _, err := os.Stat(filepath.Join(to, "_metadata")); err != nil {
 			return hint.Usagef("%s: the path exists and is not a savepoint: give a directory that does not exist yet", escape.Argument(to))
 		}
-	}
-	if _, err := os.Stat(to); err != nil {
+	} else {
 		probe, err := os.MkdirTemp(filepath.Dir(to), ".flinkmm2-")
 		if err == nil {
 			err = os.Remove(probe)

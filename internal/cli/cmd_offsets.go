@@ -238,20 +238,16 @@ func (a *app) savepointOffsets(ctx context.Context, r offsetsRequest) error {
 }
 
 // savePositions writes positions.json, if there is a migration file.
-func (a *app) savePositions(ctx context.Context, positions session.Document) error {
+func (a *app) savePositions(ctx context.Context, positions any) error {
 	if a.file == "" {
 		return nil
-	}
-	document, err := positions.Encode()
-	if err != nil {
-		return err
 	}
 	s, err := a.open(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	if err := s.KeepPositions(ctx, document); err != nil {
+	if err := s.KeepPositions(ctx, positions); err != nil {
 		return err
 	}
 	a.next("create")

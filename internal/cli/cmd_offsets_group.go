@@ -48,7 +48,8 @@ func (a *app) predecessorOffsets(ctx context.Context) error {
 // dialGroup connects to the group's cluster, and announces the wait between two reads.
 func (a *app) dialGroup(ctx context.Context, r offsetsRequest) (*kgo.Client, error) {
 	r.brokers.Bootstrap = r.Bootstrap
-	client, err := a.options().Dial(ctx, r.brokers)
+	a.options().LogProperties(r.brokers)
+	client, err := r.brokers.Dial(ctx)
 	if err == nil && r.Window > 0 {
 		term.TellWait(a.asides(), r.Window, fmt.Sprintf("reading group %s twice, %s apart", r.Group, r.Window))
 	}
@@ -62,18 +63,18 @@ func (a *app) groupOffsets(ctx context.Context, r offsetsRequest) error {
 		return err
 	}
 	defer client.Close()
-	group, movement, err := r.Read(ctx, client, r.topics)
+	p, err := r.Positions(ctx, client, r.topics)
 	if err != nil {
 		return unreadGroup(err)
 	}
-	p := session.PositionsOfGroup(group, movement, r.Bootstrap)
+	group := p.Sources[0]
 	printErr := a.printValue(p, func(w io.Writer) {
-		fmt.Fprintf(w, "group %s on %s, %s\n", r.Group, p.Location, english.Count(len(group.Positions), "partition"))
-		groupLines(w, group.GroupDescription, movement)
-		positionRows(w, group.Positions)
+		fmt.Fprintf(w, "group %s on %s, %s\n", r.Group, p.Location, english.Count(len(group.Partitions), "partition"))
+		groupLines(w, group.GroupDescription, p.Movement)
+		positionRows(w, group.Partitions)
 		warningLines(w, p.Warnings)
 	})
-	if err := cmp.Or(printErr, session.StillMoving(r.Group, movement)); err != nil {
+	if err := cmp.Or(printErr, p.Movement.Err(r.Group)); err != nil {
 		return err
 	}
 	return a.savePositions(ctx, p)
@@ -103,8 +104,7 @@ func (a *app) comparedOffsets(ctx context.Context, r offsetsRequest) error {
 		return err
 	}
 	a.explainWarnings(p.Warnings)
-	_, movement := p.Comparison.Details()
-	if err := session.StillMoving(r.Group, movement); err != nil {
+	if err := p.Comparison.Movement.Err(r.Group); err != nil {
 		return err
 	}
 	return a.savePositions(ctx, p)
@@ -114,8 +114,7 @@ func comparedTable(w io.Writer, p session.ComparedPositions, snapshot *flinkstat
 	source := p.Sources[0]
 	positionsHead(w, p.Positions, snapshot)
 	fmt.Fprintf(w, "group %s on %s: %s\n", p.Comparison.Group, p.Comparison.Location, p.Comparison.Partitions)
-	group, movement := p.Comparison.Details()
-	groupLines(w, group, movement)
+	groupLines(w, p.Comparison.Description, p.Comparison.Movement)
 	sourceHead(w, source)
 	saved := map[offsetmap.TopicPartition]offsetmap.Position{}
 	for _, one := range source.Partitions {
@@ -134,11 +133,11 @@ func comparedTable(w io.Writer, p session.ComparedPositions, snapshot *flinkstat
 }
 
 // groupLines prints the group's type, and whether its offsets changed.
-func groupLines(w io.Writer, d flinkstate.GroupDescription, m flinkstate.Movement) {
+func groupLines(w io.Writer, d flinkstate.GroupDescription, m session.Movement) {
 	if d.Type != "" {
 		fmt.Fprintln(w, d)
 	}
-	fmt.Fprintln(w, m)
+	fmt.Fprintln(w, m.Seen)
 }
 
 // unreadGroup adds the next step to the error of a group that could not be read.

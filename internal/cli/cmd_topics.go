@@ -74,7 +74,8 @@ func (a *app) connectTopics(ctx context.Context, create bool, sizes migration.Co
 	if names == (preflight.ConnectTopics{}) {
 		return hint.Usagef("%s: connect.topics is not set: set it to the names of the workers' config, offset and status topics", a.file)
 	}
-	client, err := a.options().Dial(ctx, m.TargetCluster)
+	a.options().LogProperties(m.TargetCluster)
+	client, err := m.TargetCluster.Dial(ctx)
 	if err != nil {
 		return err
 	}

@@ -93,16 +93,26 @@ func (c Cluster) NewClient() (*kgo.Client, error) {
 	return client, nil
 }
 
-// Ask calls do with a temporary client, after it has tested the TLS and SASL settings.
-func (c Cluster) Ask(ctx context.Context, do func(*kadm.Client) error) error {
+// Dial returns a client, after it has tested the TLS and SASL settings.
+func (c Cluster) Dial(ctx context.Context) (*kgo.Client, error) {
 	client, err := c.NewClient()
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Reach(ctx, client); err != nil {
+		client.Close()
+		return nil, err
+	}
+	return client, nil
+}
+
+// Ask calls do with a temporary client from [Cluster.Dial].
+func (c Cluster) Ask(ctx context.Context, do func(*kadm.Client) error) error {
+	client, err := c.Dial(ctx)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	if err := c.Reach(ctx, client); err != nil {
-		return err
-	}
 	if err := do(kadm.NewClient(client)); err != nil {
 		return fmt.Errorf("%s: %w", c.Side, err)
 	}

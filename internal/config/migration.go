@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -65,6 +66,11 @@ type ConnectSection struct {
 	SourcePrincipal string `json:"sourcePrincipal"`
 	// Topics names the topics in which the workers store their state.
 	Topics connectTopicsSection `json:"topics"`
+}
+
+// Principals returns the principal of the connector and the workers on each cluster.
+func (c ConnectSection) Principals() preflight.Principals {
+	return preflight.Principals{Source: cmp.Or(c.SourcePrincipal, c.Principal), Target: c.Principal}
 }
 
 type connectTopicsSection struct {

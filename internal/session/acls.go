@@ -70,7 +70,7 @@ func RequiredACLs(m *config.Migration, o ACLOptions) []ClusterACLs {
 	onSource, onTarget := preflight.ToolRights(needs)
 	connect := preflight.ConnectRights(preflight.ConnectNeeds{
 		Config: m.Config, Topics: topics, Prefixes: prefixes, Group: o.ConnectGroup, WorkerTopics: workers,
-		Principals: preflight.Principals{Source: cmp.Or(m.Connect.SourcePrincipal, m.Connect.Principal), Target: m.Connect.Principal},
+		Principals: m.Connect.Principals(),
 	})
 	writer := preflight.UnknownConnectPrincipal
 	if i := slices.IndexFunc(connect, func(acl preflight.ACL) bool { return acl.Cluster == "target" }); i >= 0 {

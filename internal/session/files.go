@@ -22,6 +22,15 @@ import (
 // PathOf returns the path of a file in the state directory.
 func (s *Session) PathOf(name string) string { return filepath.Join(s.Dir, name) }
 
+// filesLike returns the sorted paths of the files in the state directory whose names match a pattern.
+func (s *Session) filesLike(pattern string) []string {
+	files, _ := fs.Glob(os.DirFS(s.Dir), pattern) // only a malformed pattern is an error
+	for i, name := range files {
+		files[i] = s.PathOf(name)
+	}
+	return files
+}
+
 // Journal returns the migration's journal.
 func (s *Session) Journal() *journal.File { return journal.NewFile(s.PathOf(statedir.Journal)) }
 

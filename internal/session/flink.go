@@ -8,19 +8,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
-	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
-
-// flinkOptions never fails. The credentials for Flink or its resource may be gone with the job, and that
-// must not block a rollback. A step that needs them gets the error when it asks.
-func (s *Session) flinkOptions(ctx context.Context) []migration.Option {
-	s.Operator = s.OperatorOf(ctx, s.Migration)
-	if s.Flink.REST == "" {
-		return nil
-	}
-	return []migration.Option{migration.WithFlink(s.openFlink(), s.Job), migration.WithFlinkOperator(s.Operator)}
-}
 
 // OperatorOf returns the job of flink.resource, or nil without that field. If flink.rest is empty, it
 // sets that field to the operator's Service.
@@ -28,10 +17,7 @@ func (o Options) OperatorOf(ctx context.Context, m *config.Migration) *flinkoper
 	if m.Flink.Resource == "" {
 		return nil
 	}
-	api, err := o.KubernetesOf(m.Kube.Context)
-	if err != nil {
-		api = noKubernetes{why: fmt.Errorf("flink.resource: %w", err)}
-	}
+	api, _ := o.KubernetesOf(m, "flink.resource")      // the next read reports a failure
 	ref, _ := flinkoperator.ParseRef(m.Flink.Resource) // the file has been validated
 	job := &flinkoperator.Job{API: api, Ref: ref}
 	if m.Flink.REST == "" {
@@ -40,6 +26,8 @@ func (o Options) OperatorOf(ctx context.Context, m *config.Migration) *flinkoper
 	return job
 }
 
+// openFlink never fails. The credentials for Flink may be gone with the job, and that must not block a
+// rollback. A step that needs them gets the error when it asks.
 func (s *Session) openFlink() preflight.Flink {
 	client, err := s.FlinkClient(s.Flink.Access, s.Flink.REST)
 	if err != nil {

@@ -12,26 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-// Dial returns a client of the cluster, after it has tested the TLS and SASL settings.
-func (o Options) Dial(ctx context.Context, c config.Cluster) (*kgo.Client, error) {
-	client, err := c.NewClient()
-	if err != nil {
-		return nil, err
-	}
-	o.LogProperties(c)
-	if err := c.Reach(ctx, client); err != nil {
-		client.Close()
-		return nil, err
-	}
-	return client, nil
-}
 
 // A GroupQuery says how to read the old job's consumer group.
 type GroupQuery struct {
@@ -41,8 +25,8 @@ type GroupQuery struct {
 	Isolation offsetmap.Isolation // of the old job
 }
 
-// Read reads the group's committed offsets in the topics, or in all topics if none is given.
-func (q GroupQuery) Read(ctx context.Context, client *kgo.Client, topics []string) (*flinkstate.Group, flinkstate.Movement, error) {
+// read reads the group's committed offsets in the topics, or in all topics if none is given.
+func (q GroupQuery) read(ctx context.Context, client *kgo.Client, topics []string) (*flinkstate.Group, flinkstate.Movement, error) {
 	return flinkstate.NewGroupReader(kadm.NewClient(client), flinkstate.WithRequestor(client)).Watch(ctx, q.Window, q.Group, topics...)
 }
 
@@ -54,7 +38,7 @@ func (q GroupQuery) Compare(ctx context.Context, client *kgo.Client, source flin
 	warn := func(code flinkstate.WarningCode, format string, args ...any) {
 		c.Warnings = append(c.Warnings, flinkstate.Warning{Code: code, Text: fmt.Sprintf(format, args...)})
 	}
-	group, movement, err := q.Read(ctx, client, TopicsOf(source.Partitions))
+	group, movement, err := q.read(ctx, client, TopicsOf(source.Partitions))
 	switch {
 	case errors.Is(err, flinkstate.ErrNoGroup), errors.Is(err, flinkstate.ErrNoCommit):
 		group = &flinkstate.Group{}
@@ -62,8 +46,10 @@ func (q GroupQuery) Compare(ctx context.Context, client *kgo.Client, source flin
 	case err != nil:
 		return c, err
 	}
-	c.Type, c.State, c.Movement = group.Type, group.State, MovementOf(movement)
-	c.description, c.movement = group.GroupDescription, movement
+	c.Type = group.Type
+	c.State = group.State
+	c.Description = group.GroupDescription
+	c.Movement = movementOf(movement)
 	if c.Partitions, err = flinkstate.Compare(source.Partitions, group.Committed()).Explain(ctx, client, q.Isolation); err != nil {
 		warn(flinkstate.DifferenceUnexplained, "%v", err)
 	}
@@ -99,9 +85,6 @@ type ComparedPositions struct {
 	Comparison GroupComparison `json:"comparison"`
 }
 
-// Encode returns the content of positions.json.
-func (p ComparedPositions) Encode() ([]byte, error) { return jsonfile.Encode(p) }
-
 // A GroupComparison compares the offsets of a savepoint with those of a group.
 type GroupComparison struct {
 	Group      string                `json:"group"`
@@ -112,13 +95,7 @@ type GroupComparison struct {
 	Movement   Movement              `json:"movement"`
 	Warnings   []flinkstate.Warning  `json:"warnings"`
 
-	description flinkstate.GroupDescription
-	movement    flinkstate.Movement
-}
-
-// Details returns what the JSON form shortens.
-func (c GroupComparison) Details() (flinkstate.GroupDescription, flinkstate.Movement) {
-	return c.description, c.movement
+	Description flinkstate.GroupDescription `json:"-"` // for the table
 }
 
 // clustersOf returns the clusters in which a DynamicKafkaSource has partitions.

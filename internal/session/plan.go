@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -104,13 +102,8 @@ func (s *Session) FindBackup(digest string) (*migration.OffsetsBackup, error) {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, err
 	}
-	files, err := filepath.Glob(s.PathOf("offsets-*.json"))
-	if err != nil {
-		return nil, err
-	}
-	slices.Sort(files)
 	var have []string
-	for _, f := range files {
+	for _, f := range s.filesLike("offsets-*.json") {
 		b, err := migration.ReadOffsetsBackup(f)
 		if err != nil {
 			have = append(have, err.Error())

@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -110,6 +111,7 @@ type Movement struct {
 	Window  string                     `json:"window"`
 	Moved   []move                     `json:"moved,omitempty"`
 	Gone    []offsetmap.TopicPartition `json:"gone,omitempty"`
+	Seen    flinkstate.Movement        `json:"-"` // for messages
 }
 
 type move struct {
@@ -120,36 +122,34 @@ type move struct {
 	ToAt   offsetmap.Time       `json:"toAt"`
 }
 
-// MovementOf returns the JSON form of m.
-func MovementOf(m flinkstate.Movement) Movement {
-	out := Movement{Verdict: m.Verdict, Reason: m.Reason, Window: m.Window.String(), Gone: m.Gone}
+func movementOf(m flinkstate.Movement) Movement {
+	out := Movement{Verdict: m.Verdict, Reason: m.Reason, Window: m.Window.String(), Gone: m.Gone, Seen: m}
 	for _, one := range m.Moved {
 		out.Moved = append(out.Moved, move{one.TopicPartition, one.From, one.To, offsetmap.At(one.FromAt), offsetmap.At(one.ToAt)})
 	}
 	return out
 }
 
-// StillMoving returns an error if the group's offsets are still changing.
-func StillMoving(group string, m flinkstate.Movement) error {
+// Err returns an error if the group's offsets are still changing.
+func (m Movement) Err(group string) error {
 	if m.Verdict != flinkstate.Moving {
 		return nil
 	}
-	return hint.Blockedf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; stop the job first: %s", group, m.Window, m)
+	return hint.Blockedf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; "+
+		"stop the job first: %s", group, m.Window, m.Seen)
 }
 
-// Encode returns the content of positions.json.
-func (p *PredecessorPositions) Encode() ([]byte, error) { return jsonfile.Encode(p) }
-
-// Encode returns the content of positions.json.
-func (p *GroupPositions) Encode() ([]byte, error) { return jsonfile.Encode(p) }
-
-// PositionsOfGroup returns the document of a group's offsets on the given brokers.
-func PositionsOfGroup(g *flinkstate.Group, m flinkstate.Movement, bootstrap []string) *GroupPositions {
-	return &GroupPositions{
-		APIVersion: offsetmap.APIVersion, Kind: migration.PositionsKind, From: offsetmap.FromGroup, Location: strings.Join(bootstrap, ","),
-		Sources:  []GroupSource{{GroupDescription: g.GroupDescription, Kind: "ConsumerGroup", Partitions: g.Positions}},
-		Movement: MovementOf(m), Warnings: g.Warnings,
+// Positions reads the document of the group's offsets in the topics, or in all topics if none is given.
+func (q GroupQuery) Positions(ctx context.Context, client *kgo.Client, topics []string) (*GroupPositions, error) {
+	g, movement, err := q.read(ctx, client, topics)
+	if err != nil {
+		return nil, err
 	}
+	return &GroupPositions{
+		APIVersion: offsetmap.APIVersion, Kind: migration.PositionsKind, From: offsetmap.FromGroup, Location: strings.Join(q.Bootstrap, ","),
+		Sources:  []GroupSource{{g.GroupDescription, "ConsumerGroup", g.Positions}},
+		Movement: movementOf(movement), Warnings: g.Warnings,
+	}, nil
 }
 
 // ReadPredecessor reads the previous replicator's offsets in the migration's topics. If that
@@ -185,43 +185,41 @@ func (s *Session) ReadPredecessor(ctx context.Context) (*PredecessorPositions, e
 // ExportPositions saves the final offsets of a group or a predecessor. A cutover exports those of
 // a savepoint itself.
 func (s *Session) ExportPositions(ctx context.Context) error {
-	var positions Document
-	var err error
 	if s.Predecessor != nil {
-		positions, err = s.ReadPredecessor(ctx)
-	} else {
-		positions, err = s.readGroup(ctx)
+		positions, err := s.ReadPredecessor(ctx)
+		if err != nil {
+			return err
+		}
+		return s.KeepPositions(ctx, positions)
 	}
+	q := GroupQuery{Group: s.Positions.Group, Bootstrap: s.Source.Bootstrap, Window: s.GroupWindow}
+	if q.Window > 0 {
+		s.Notef("note: reading group %s twice, %s apart", q.Group, q.Window)
+	}
+	positions, err := q.Positions(ctx, s.SourceClient, s.Topics)
+	if err != nil {
+		return fmt.Errorf("offsets: %w", err)
+	}
+	if err := positions.Movement.Err(q.Group); err != nil {
+		return err
+	}
+	return s.KeepPositions(ctx, positions)
+}
+
+// KeepPositions writes one of the Positions documents to positions.json, and records it in the journal.
+func (s *Session) KeepPositions(ctx context.Context, positions any) error {
+	path := s.PathOf(statedir.Positions)
+	document, err := jsonfile.Encode(positions)
 	if err != nil {
 		return err
 	}
-	text, err := positions.Encode()
-	if err != nil {
-		return err
-	}
-	return s.KeepPositions(ctx, text)
-}
-
-func (s *Session) readGroup(ctx context.Context) (*GroupPositions, error) {
-	if s.GroupWindow > 0 {
-		s.Notef("note: reading group %s twice, %s apart", s.Positions.Group, s.GroupWindow)
-	}
-	group, movement, err := GroupQuery{Group: s.Positions.Group, Window: s.GroupWindow}.Read(ctx, s.SourceClient, s.Topics)
-	if err != nil {
-		return nil, fmt.Errorf("offsets: %w", err)
-	}
-	return PositionsOfGroup(group, movement, s.Source.Bootstrap), StillMoving(s.Positions.Group, movement)
-}
-
-// KeepPositions writes positions.json, and records it in the journal.
-func (s *Session) KeepPositions(ctx context.Context, document []byte) error {
-	if err := migration.WriteFile(s.PathOf(statedir.Positions), document); err != nil {
+	if err := localfs.WriteFile(path, document); err != nil {
 		return err
 	}
 	if err := s.Steps.RecordPositions(ctx, document); err != nil {
 		return err
 	}
-	s.Notef("written: %s", s.PathOf(statedir.Positions))
+	s.Notef("written: %s", path)
 	return nil
 }
 

@@ -2,8 +2,6 @@ package session
 
 import (
 	"errors"
-	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -19,11 +17,8 @@ func (s *Session) KeepProof(name string, proof *migration.Proof) (string, error)
 	before, err := migration.ReadProof(path)
 	if err == nil && before.Plan == proof.Plan && outweighs(before, proof) && History(s.Dir).Plan(proof.Plan).LastRollbackDone {
 		s.Notef("the plan was rolled back, so %s keeps its earlier result: %s at %s", path, before.Outcome, before.CreatedAt)
-		if err := os.MkdirAll(s.PathOf(statedir.OtherProofs), 0o700); err != nil {
-			return "", err
-		}
-		other := filepath.Join(statedir.OtherProofs, "after-rollback-"+name)
-		return s.PathOf(other), s.Save(other, proof)
+		other := filepath.Join(s.Dir, statedir.OtherProofs, "after-rollback-"+name)
+		return other, statedir.Write(other, proof)
 	}
 	kept, err := migration.ReplaceProof(path, proof)
 	if kept != "" {
@@ -58,12 +53,9 @@ func (s *Session) MergeProofs(files []string) (*migration.Proof, error) {
 		return nil, err
 	}
 	if len(files) == 0 {
-		pattern := s.PathOf("proof-*-of-*.json")
-		if files, err = filepath.Glob(pattern); err != nil {
-			return nil, fmt.Errorf("%s: %w", pattern, err)
-		}
-		if len(files) == 0 {
-			return nil, fmt.Errorf("there is no %s: watch each shard first, for example with watch --shard 0/4", pattern)
+		const pattern = "proof-*-of-*.json"
+		if files = s.filesLike(pattern); len(files) == 0 {
+			return nil, hint.Errorf("there is no %s: watch each shard first, for example with {run:watch --shard 0/4}", s.PathOf(pattern))
 		}
 	}
 	parts := make([]*migration.Proof, len(files))

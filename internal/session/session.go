@@ -3,7 +3,6 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,8 +41,7 @@ type Session struct {
 	SourceClient *kgo.Client
 	TargetClient *kgo.Client
 
-	kubernetes kube.API // see Kubernetes
-	closers    []func() // of the clients
+	closers []func() // of the clients
 }
 
 // A Handle holds a Session, and shows nothing of it. The public type Workspace is defined as a
@@ -97,7 +95,8 @@ func (s *Session) Close() {
 
 func (s *Session) onClose(closeClient func()) { s.closers = append(s.closers, closeClient) }
 
-func (s *Session) connect(ctx context.Context) (err error) {
+// OpenKafka creates the clients of both clusters, which connect only when they are used.
+func (s *Session) OpenKafka() (err error) {
 	if s.SourceClient, err = s.SourceCluster.NewClient(); err != nil {
 		return err
 	}
@@ -110,7 +109,19 @@ func (s *Session) connect(ctx context.Context) (err error) {
 		s.Warnf("%s", w)
 	}
 	s.LogProperties(s.SourceCluster, s.TargetCluster)
-	if err := errors.Join(s.SourceCluster.Reach(ctx, s.SourceClient), s.TargetCluster.Reach(ctx, s.TargetClient)); err != nil {
+	return nil
+}
+
+// ReachKafka tests the TLS and SASL settings of the clients from [Session.OpenKafka].
+func (s *Session) ReachKafka(ctx context.Context) error {
+	return errors.Join(s.SourceCluster.Reach(ctx, s.SourceClient), s.TargetCluster.Reach(ctx, s.TargetClient))
+}
+
+func (s *Session) connect(ctx context.Context) (err error) {
+	if err := s.OpenKafka(); err != nil {
+		return err
+	}
+	if err := s.ReachKafka(ctx); err != nil {
 		return err
 	}
 	logged := connectrest.WithLogger(s.loggerOf(FromConnect))
@@ -122,12 +133,16 @@ func (s *Session) connect(ctx context.Context) (err error) {
 	if s.StepOptions, err = s.stepOptions(ctx); err != nil {
 		return err
 	}
+	connector := s.Config
+	if s.Connector.Resource != "" { // the steps read the resource's config themselves
+		connector = s.Settings
+	}
 	s.Steps, err = migration.New(migration.Config{
 		Source:          migration.Cluster{Admin: kadm.NewClient(s.SourceClient), Options: s.SourceCluster.Options()},
 		Target:          migration.Cluster{Admin: kadm.NewClient(s.TargetClient), Options: s.TargetCluster.Options()},
 		Connect:         s.Workers,
 		Connector:       s.Connector.Name,
-		ConnectorConfig: s.connectorConfig(),
+		ConnectorConfig: connector,
 		Topics:          s.Topics,
 		Journal:         s.Journal(),
 	}, s.StepOptions...)
@@ -148,12 +163,13 @@ func (s *Session) stepOptions(ctx context.Context) ([]migration.Option, error) {
 	options := []migration.Option{
 		migration.WithJob(job), migration.WithLock(locks...), migration.WithTool(tool.Name, tool.Version), migration.WithLogger(s.Logger),
 		migration.WithDeliveryBounds(s.Bounds), migration.WithRebalanceWindow(s.Calm), migration.WithPredecessor(s.Predecessor),
-		migration.WithPrincipals(preflight.Principals{Source: cmp.Or(s.Connect.SourcePrincipal, s.Connect.Principal), Target: s.Connect.Principal}),
+		migration.WithPrincipals(s.Connect.Principals()),
 		migration.WithConnectTopics(preflight.ConnectTopics(s.Connect.Topics)),
 		migration.WithBackup(func(_ context.Context, b *migration.OffsetsBackup) error { return s.Save(statedir.Backup(b.Digest), b) }),
 	}
 	if s.Connector.Resource != "" {
-		options = append(options, s.withConnectorResource())
+		api, _ := s.KubernetesOf(s.Migration, "connector.resource") // a step that needs the resource reports the error
+		options = append(options, migration.WithConnectorResource(api, s.ConnectorRef))
 	}
 	if s.FlushTimeout > 0 {
 		options = append(options, migration.WithFlushTimeout(s.FlushTimeout))
@@ -164,24 +180,26 @@ func (s *Session) stepOptions(ctx context.Context) ([]migration.Option, error) {
 	if s.GroupWindow > 0 {
 		options = append(options, migration.WithGroupWindow(s.GroupWindow))
 	}
-	options = append(options, s.flinkOptions(ctx)...)
+	if s.Operator = s.OperatorOf(ctx, s.Migration); s.Flink.REST != "" {
+		options = append(options, migration.WithFlink(s.openFlink(), s.Job), migration.WithFlinkOperator(s.Operator))
+	}
 	return append(options, s.StepsWith...), nil
 }
 
-// Kubernetes returns the API of the cluster that the migration file names. It contacts no server.
-func (s *Session) Kubernetes() (_ kube.API, err error) {
-	if s.kubernetes == nil {
-		s.kubernetes, err = s.KubernetesOf(s.Kube.Context)
+// KubernetesOf returns the API of the cluster that the migration names, for one of its fields. It contacts no
+// server. With an error, it returns an API that fails each read with that error. A step that does not read
+// the resource, such as a proof or a rollback, then still works.
+func (o Options) KubernetesOf(m *config.Migration, field string) (kube.API, error) {
+	var api kube.API
+	err := hint.Usagef("this needs a client for Kubernetes: set Options.Kubernetes to kubeclient.Open")
+	if o.OpenKubernetes != nil {
+		api, err = o.OpenKubernetes(m.Kube.Context)
 	}
-	return s.kubernetes, err
-}
-
-// KubernetesOf returns the API of a kubeconfig context, or of the current one if context is empty.
-func (o Options) KubernetesOf(context string) (kube.API, error) {
-	if o.OpenKubernetes == nil {
-		return nil, hint.Usagef("this needs a client for Kubernetes: set Options.Kubernetes to kubeclient.Open")
+	if err != nil {
+		err = fmt.Errorf("%s: %w", field, err)
+		return noKubernetes{why: err}, err
 	}
-	return o.OpenKubernetes(context)
+	return api, nil
 }
 
 // locks returns the migration's locks, the cheapest first.
@@ -191,9 +209,9 @@ func (s *Session) locks() (all []lock.Locker, err error) {
 	}
 	if s.Lock.Lease != "" {
 		namespace, name, _ := strings.Cut(s.Lock.Lease, "/")
-		api, err := s.Kubernetes()
+		api, err := s.KubernetesOf(s.Migration, "lock.lease")
 		if err != nil {
-			return nil, fmt.Errorf("lock.lease: %w", err)
+			return nil, err
 		}
 		all = append(all, api.Lease(namespace, name))
 	}

@@ -3,7 +3,6 @@ package session
 import (
 	"context"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
@@ -69,12 +68,8 @@ func (s *Session) ResumeWave(ctx context.Context, approval migration.Approval) (
 
 // plans reads every plan in the state directory and under earlier, keyed by file.
 func (s *Session) plans() (map[string]*offsetmap.Plan, error) {
-	files, err := filepath.Glob(s.PathOf("plan*.json"))
-	if err != nil {
-		return nil, err
-	}
 	out := map[string]*offsetmap.Plan{}
-	for _, file := range slices.Concat(files, s.Earlier) {
+	for _, file := range slices.Concat(s.filesLike("plan*.json"), s.Earlier) {
 		plan, err := migration.ReadPlan(file)
 		if err != nil {
 			return nil, err
