@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -35,26 +36,30 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	lost := func(t assess.Topic) bool { return t.Target == "" || t.TargetPartitions == 0 }
+	hasNoTarget := func(t assess.Topic) bool { return t.TargetPartitions == 0 }
+	describedTwice := n.Savepoint != "" || n.Naming != ""
 	n.found.Assessment = r
 	switch {
 	case r.Verdict == assess.CannotBeReplaced:
 		return hint.Blockedf("MirrorMaker 2 cannot replace job %q%s", r.JobName, firstReason(r))
-	case len(r.Topics) > 0 && (n.Savepoint != "" || n.Naming != ""):
-		return hint.Usagef("{set:Setup.Flink}: the running job shows its topics, and cutover takes the savepoint: leave out {set:Setup.Savepoint} and {set:Setup.Naming}")
+	case len(r.Topics) > 0 && describedTwice:
+		return hint.Usagef("{set:Setup.Flink}: the running job shows its topics, and cutover takes the savepoint: " +
+			"leave out {set:Setup.Savepoint} and {set:Setup.Naming}")
 	case n.Savepoint != "": // it shows the topics that the metrics do not
-	case len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, lost):
+	case len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, hasNoTarget):
 		return hint.Blockedf("the job's topics are not all known, so no file was written%s", firstReason(r))
 	}
 	if t.Isolation != "" && r.Isolation != "" && t.Isolation != r.Isolation {
 		return hint.Usagef("{set:Setup.Isolation} is %s, but aborted records show that the job uses %s: leave it out", t.Isolation, r.Isolation)
 	}
-	m.Flink.Job, m.Flink.Name = string(r.JobID), r.JobName
+	m.Flink.Job = string(r.JobID)
+	m.Flink.Name = r.JobName
 	if err := n.findResource(ctx, r); err != nil {
 		return err
 	}
 	if n.Attest != nil && n.SavepointDir == "" && r.SavepointDirectory == "" && m.Flink.Resource == "" { // otherwise a person fills it in
-		return hint.Usagef("{set:Setup.SavepointDir}: missing: the Flink cluster has no default savepoint directory, so give one that Flink can write and this process can read")
+		return hint.Usagef("{set:Setup.SavepointDir}: missing: the Flink cluster has no default savepoint directory, " +
+			"so give one that Flink can write and this process can read")
 	}
 	t.Isolation = cmp.Or(t.Isolation, r.Isolation, offsetmap.ReadUncommitted)
 	t.Tasks = cmp.Or(t.Tasks, min(r.Parallelism, len(r.Positions)))
@@ -96,10 +101,12 @@ func (n *initializer) checkPattern(ctx context.Context) error {
 	case err != nil:
 		return hint.Usagef("{set:Setup.TopicPattern}: %v", err)
 	case !slices.ContainsFunc(m.Topics, pattern.Matches):
-		return hint.Usagef("{set:Setup.TopicPattern}: %s matches none of the job's topics, %s: it must match a whole name", n.TopicPattern, english.List(m.Topics, 3))
+		return hint.Usagef("{set:Setup.TopicPattern}: %s matches none of the job's topics, %s: it must match a whole name",
+			n.TopicPattern, english.List(m.Topics, 3))
 	case len(m.Rename) > 0:
 		return hint.Usagef("{set:Setup.TopicPattern}: the job renames %s, and a connector that renames topics cannot name or create later ones. "+
-			"Only a common prefix that ends with a dot works: for dc1.TOPIC, give dc1 as {set:Setup.SourceAlias}. Otherwise leave out the pattern", english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
+			"Only a common prefix that ends with a dot works: for dc1.TOPIC, give dc1 as {set:Setup.SourceAlias}. Otherwise leave out the pattern",
+			english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
 	}
 	return m.SourceCluster.Ask(ctx, func(admin *kadm.Client) error {
 		source, err := kafkaread.Topics(ctx, admin)
@@ -107,18 +114,19 @@ func (n *initializer) checkPattern(ctx context.Context) error {
 			return source.Topics[topic].Internal || !pattern.Matches(topic) || slices.Contains(m.Topics, topic)
 		})
 		if err == nil && len(unread) > 0 {
-			err = hint.Usagef("{set:Setup.TopicPattern}: %s also matches %s, which the job does not read: give the job's own pattern, or wait until the job has discovered every topic", n.TopicPattern, english.List(unread, 3))
+			err = hint.Usagef("{set:Setup.TopicPattern}: %s also matches %s, which the job does not read: "+
+				"give the job's own pattern, or wait until the job has discovered every topic", n.TopicPattern, english.List(unread, 3))
 		}
 		return err
 	})
 }
 
+var nameWord = regexp.MustCompile(`[a-z0-9]+`)
+
 // connectorName derives a name that needs no escaping in a URL, a shell or a metric.
 func connectorName(job string) string {
 	const longest = 64
-	name := strings.Join(strings.FieldsFunc(strings.ToLower(job), func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < '0' || r > '9')
-	}), "-")
+	name := strings.Join(nameWord.FindAllString(strings.ToLower(job), -1), "-")
 	return cmp.Or(strings.TrimRight(name[:min(len(name), longest)], "-"), defaultConnector)
 }
 
@@ -172,7 +180,8 @@ func committedJob(ctx context.Context, m *config.Migration) ([]offsetmap.Positio
 	case !errors.Is(err, flinkstate.ErrNoGroup) && !errors.Is(err, flinkstate.ErrNoCommit):
 		return nil, err
 	case m.TargetCluster.Ask(ctx, read) == nil:
-		return nil, swapped("group "+m.Positions.Group+" has committed offsets on the target, but not on the source", "; or, if that is not the job's group, without {set:Setup.Group}")
+		return nil, swapped("group "+m.Positions.Group+" has committed offsets on the target, but not on the source",
+			"; or, if that is not the job's group, without {set:Setup.Group}")
 	case m.Positions.From == "group":
 		return nil, err
 	default: // a job need not commit offsets; plan explains the consequences
@@ -190,8 +199,7 @@ func checkDirection(ctx context.Context, m *config.Migration, positions []offset
 	measure := func(admin *kadm.Client) error {
 		ranges, err := kafkaread.Ranges(ctx, admin, m.Topics...)
 		beyond = slices.IndexFunc(positions, func(p offsetmap.Position) bool {
-			end := ranges[p.TopicPartition].End
-			return !p.Next.IsNone() && (end.IsNone() || p.Next.Compare(end) > 0)
+			return p.Next.Compare(ranges[p.TopicPartition].End) > 0 // no offset is before every offset
 		})
 		return err
 	}
@@ -227,13 +235,20 @@ func (n *initializer) survey(ctx context.Context) error {
 	if len(m.Topics) == 0 {
 		m.Topics = session.TopicsOf(committed)
 	}
-	t.Topics, t.TopicPattern = m.Topics, n.TopicPattern
+	t.Topics = m.Topics
+	t.TopicPattern = n.TopicPattern
 	if err := n.checkPattern(ctx); err != nil {
 		return err
 	}
 
 	var source, target kafkaread.Cluster
 	var limits map[string]int
+	var assessed []string // the target topics that the job's records show
+	if d.Assessment != nil {
+		for _, topic := range d.Assessment.Topics {
+			assessed = append(assessed, topic.Target)
+		}
+	}
 	if err := m.SourceCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
 		source, err = surveySource(ctx, admin, t)
 		return err
@@ -241,12 +256,8 @@ func (n *initializer) survey(ctx context.Context) error {
 		return err
 	}
 	if err := m.TargetCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
-		if target, err = surveyTarget(ctx, admin, t); err == nil && d.Assessment != nil {
-			var names []string
-			for _, topic := range d.Assessment.Topics {
-				names = append(names, topic.Target)
-			}
-			limits, _ = batchLimits(ctx, admin, names) // the cutover reports limits that cannot be read
+		if target, err = surveyTarget(ctx, admin, t); err == nil && len(assessed) > 0 {
+			limits, _ = batchLimits(ctx, admin, assessed) // the cutover reports limits that cannot be read
 		}
 		return err
 	}); err != nil {
@@ -258,7 +269,8 @@ func (n *initializer) survey(ctx context.Context) error {
 	if err := checkDirection(ctx, m, positions); err != nil {
 		return err
 	}
-	d.SourceID, d.TargetID = source.ClusterID, target.ClusterID
+	d.SourceID = source.ClusterID
+	d.TargetID = target.ClusterID
 	if err := n.generateConfig(ctx, limits); err != nil {
 		return err
 	}
@@ -269,8 +281,9 @@ func (n *initializer) survey(ctx context.Context) error {
 		}
 		name = cmp.Or(m.Rename[topic], name)
 		one := discoveredTopic{topic, len(source.Topics[topic].Partitions), name, len(target.Topics[name].Partitions)}
-		if one.Partitions > one.TargetPartitions && (d.Assessment == nil || len(d.Assessment.Topics) == 0) { // otherwise assess reports it
-			n.Warnf("%s needs %s on the target, but has %d: no plan can be made until you fix that", name, english.Count(one.Partitions, "partition"), one.TargetPartitions)
+		if one.Partitions > one.TargetPartitions && len(assessed) == 0 { // otherwise assess reports it
+			n.Warnf("%s needs %s on the target, but has %d: no plan can be made until you fix that",
+				name, english.Count(one.Partitions, "partition"), one.TargetPartitions)
 		}
 		d.Topics = append(d.Topics, one)
 	}
@@ -341,14 +354,17 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 		return err
 	}
 	if info.KafkaClusterID == d.SourceID && !n.WorkersOnSource {
-		return swapped("the workers' internal topics are on the source, but they are usually on the target", "; or, if they are right, with {set:Setup.WorkersOnSource}")
+		return swapped("the workers' internal topics are on the source, but they are usually on the target",
+			"; or, if they are right, with {set:Setup.WorkersOnSource}")
 	}
 	if info.KafkaClusterID != d.TargetID {
 		n.Warnf("the workers belong to cluster %s, not to the target, so the connector config overrides the producer's brokers", info.KafkaClusterID)
-		t.ProducerBootstrap, t.ProducerSecurity = t.TargetBootstrap, t.TargetSecurity
+		t.ProducerBootstrap = t.TargetBootstrap
+		t.ProducerSecurity = t.TargetSecurity
 	}
+	mayExist := m.Connector.Name == n.created || n.existing != nil
 	switch _, err := workers.Connector(ctx, m.Connector.Name); {
-	case err == nil && (m.Connector.Name == n.created || n.existing != nil):
+	case err == nil && mayExist:
 	case err == nil:
 		return hint.Usagef("connector %s already exists on the workers: choose another {set:Setup.Connector}", m.Connector.Name)
 	case !errors.Is(err, connectrest.ErrNotFound):
@@ -379,7 +395,8 @@ func (n *initializer) fitConfig(ctx context.Context, workers *connectrest.Client
 		return f.Check == checkid.ConfigRefused && strings.HasPrefix(f.Scope, mm2config.ProducerPrefix)
 	}
 	if slices.ContainsFunc(d.Findings, refusesOverride) && n.validateConfig(ctx, workers, *t) == nil {
-		n.Warnf("the workers do not allow producer overrides, so the config sets no compression and no request size; if the records need them, set them in the workers' config file")
+		n.Warnf("the workers do not allow producer overrides, so the config sets no compression and no request size; " +
+			"if the records need them, set them in the workers' config file")
 		return nil
 	}
 	return err
