@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
@@ -21,9 +22,9 @@ import (
 
 var (
 	// ErrNoPlan means that a [Store] does not have the requested plan.
-	ErrNoPlan = errors.New("there is no translation plan")
+	ErrNoPlan = hint.Sentinel(hint.Waiting, "there is no translation plan", "{run:translate}")
 	// ErrNothingRecorded means that a recording has no offsets, and must not replace the last one.
-	ErrNothingRecorded = errors.New("nothing was recorded: none of the selected groups has a committed offset for the topics")
+	ErrNothingRecorded = hint.Sentinel(hint.Waiting, "nothing was recorded: none of the selected groups has a committed offset for the topics", "")
 )
 
 // A Store is a directory with the last recording, all plans, and a journal of the writes to the

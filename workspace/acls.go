@@ -3,7 +3,6 @@ package workspace
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -60,42 +59,59 @@ type ACLSetup struct {
 // The commands are for an administrator. For a cluster with a properties file, they take that
 // person's own file from the shell variable SOURCE_ADMIN_PROPERTIES or TARGET_ADMIN_PROPERTIES.
 func ACLs(ctx context.Context, setup ACLSetup, o ACLOptions) ([]preflight.ACL, error) {
-	m, err := setup.migration()
-	if err := errors.Join(err, o.check()); err != nil {
+	var p config.Problems
+	m := setup.migration(&p)
+	if p.Principal("ACLOptions.Principal", o.Principal); len(p) > 0 {
+		return nil, p.Usage(map[string]string{"source.bootstrap": "ACLSetup.Source.Bootstrap", "target.bootstrap": "ACLSetup.Target.Bootstrap"})
+	}
+	var err error
+	if m.Config, err = preflight.Renamed(m.Config, setup.Rename); err != nil {
 		return nil, hint.Usage(err)
 	}
-	return session.ACLs(ctx, m, session.ACLOptions(o))
+	return o.of(ctx, m)
 }
 
 // ACLs is like the function [ACLs], for the migration file and its connector config.
 func (w *Workspace) ACLs(ctx context.Context, o ACLOptions) ([]preflight.ACL, error) {
-	if err := o.check(); err != nil {
-		return nil, hint.Usage(err)
+	var p config.Problems
+	if p.Principal("ACLOptions.Principal", o.Principal); len(p) > 0 {
+		return nil, p.Usage(nil)
 	}
-	if err := w.session().ReadConnectorConfig(ctx, w.session().Migration); err != nil {
+	s := w.session()
+	if err := s.ReadConnectorConfig(ctx, s.Migration); err != nil {
 		return nil, err
 	}
-	return session.ACLs(ctx, w.session().Migration, session.ACLOptions(o))
+	return o.of(ctx, s.Migration)
 }
 
-func (o ACLOptions) check() error {
-	var p config.Problems
-	p.Principal("ACLOptions.Principal", o.Principal)
-	return errors.Join(p.Renamed(nil)...)
+// of returns the ACLs of a migration, first on the source and then on the target.
+func (o ACLOptions) of(ctx context.Context, m *config.Migration) (all []preflight.ACL, _ error) {
+	for _, c := range session.RequiredACLs(m, o.Principal, o.ConnectGroup) {
+		acls := slices.Concat(c.Own, c.Connect)
+		if o.Missing {
+			var err error
+			if acls, err = c.Missing(ctx); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, acls...)
+	}
+	return all, nil
 }
 
-// migration returns the parts of the migration that [Init] would write and that decide the ACLs.
-func (s ACLSetup) migration() (*config.Migration, error) {
+// migration returns the parts of the migration that [Init] would write and that decide the ACLs,
+// without the settings for Rename.
+func (s ACLSetup) migration(p *config.Problems) *config.Migration {
 	m := &config.Migration{File: config.File{
-		Source:    config.ClusterSection{Bootstrap: s.Source.Bootstrap, Properties: s.Source.Properties},
-		Target:    config.ClusterSection{Bootstrap: s.Target.Bootstrap, Properties: s.Target.Properties},
-		Connect:   config.ConnectSection{Principal: s.ConnectPrincipal, SourcePrincipal: s.ConnectSourcePrincipal},
+		Source: s.Source.section(),
+		Target: s.Target.section(),
+		Connect: config.ConnectSection{
+			Principal: s.ConnectPrincipal, SourcePrincipal: s.ConnectSourcePrincipal, Topics: config.ConnectTopics(s.ConnectTopics),
+		},
 		Positions: config.PositionsSection{Group: s.Group},
 		Topics:    slices.AppendSeq(slices.Clone(s.Topics), maps.Keys(s.Rename)),
 	}}
-	m.Connect.Topics.Config, m.Connect.Topics.Offset, m.Connect.Topics.Status = s.ConnectTopics.Config, s.ConnectTopics.Offset, s.ConnectTopics.Status
-	var p config.Problems
-	m.CheckClusters(&p)
+	m.CheckClusters(p)
 	p.Require("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, "the Kafka principal of the workers and the connector, such as User:mm2")
 	p.Principal("ACLSetup.ConnectPrincipal", s.ConnectPrincipal)
 	p.Principal("ACLSetup.ConnectSourcePrincipal", s.ConnectSourcePrincipal)
@@ -109,23 +125,17 @@ func (s ACLSetup) migration() (*config.Migration, error) {
 		p.Check("ACLSetup.Topics", offsetmap.ValidateTopic(topic))
 		entries = append(entries, strings.ReplaceAll(topic, ".", `\.`))
 	}
-	if _, err := mm2config.CompileJavaList(s.TopicPattern); err != nil {
-		p.Add("ACLSetup.TopicPattern", "%w", err)
-	} else if s.TopicPattern != "" {
+	if _, err := mm2config.CompileJavaList(s.TopicPattern); p.Check("ACLSetup.TopicPattern", err) && s.TopicPattern != "" {
 		entries = append(entries, s.TopicPattern)
-	}
-	if len(p) > 0 {
-		return nil, errors.Join(p.Renamed(map[string]string{"source.bootstrap": "ACLSetup.Source.Bootstrap", "target.bootstrap": "ACLSetup.Target.Bootstrap"})...)
 	}
 	policy := mm2config.PolicyPackage + "IdentityReplicationPolicy"
 	if s.Naming == preflight.AliasInFront {
 		policy = mm2config.PolicyDefault
 	}
 	// The workers' version is unknown, so this is the config for those that write offset syncs.
-	var err error
-	m.Config, err = preflight.Renamed(connectrest.Config{
+	m.Config = connectrest.Config{
 		"topics": strings.Join(entries, ","), "replication.policy.class": policy, "offset-syncs.topic.location": "target",
 		mm2config.KeySourceAlias: cmp.Or(s.SourceAlias, "source"), mm2config.KeyTargetAlias: "target",
-	}, s.Rename)
-	return m, err
+	}
+	return m
 }

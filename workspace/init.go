@@ -106,6 +106,16 @@ type Cluster struct {
 	ConnectorSecurity map[string]string
 }
 
+func (c Cluster) section() config.ClusterSection {
+	return config.ClusterSection{Bootstrap: c.Bootstrap, Properties: c.Properties}
+}
+
+func (c Cluster) require(field string, p *config.Problems) {
+	if len(c.Bootstrap) == 0 && c.Properties == "" {
+		p.Add(field+".Bootstrap", "missing: the brokers, or %s", hint.Field(field+".Properties"))
+	}
+}
+
 // A Login holds the credentials and TLS settings of a REST API. Secrets are read from files, and
 // certificates are in PEM. The zero value has no credentials, and trusts the system's CAs.
 type Login struct {
@@ -248,13 +258,15 @@ type initializer struct {
 
 func newInitializer(path string, s Setup, o session.Options) *initializer {
 	file := config.File{
-		Source:    config.ClusterSection{Bootstrap: s.Source.Bootstrap, Properties: s.Source.Properties},
-		Target:    config.ClusterSection{Bootstrap: s.Target.Bootstrap, Properties: s.Target.Properties},
+		Source:    s.Source.section(),
+		Target:    s.Target.section(),
 		Connect:   config.ConnectSection{URLs: slices.Clone(s.Connect), Access: config.Access(s.ConnectLogin), Principal: s.ConnectPrincipal}, // validation inserts the passwords
 		Flink:     config.FlinkSection{Resource: s.FlinkResource, REST: s.Flink, Job: s.Job, Access: config.Access(s.FlinkLogin), SavepointDir: s.SavepointDir},
 		Connector: config.ConnectorSection{Name: s.Connector, Resource: s.ConnectorResource},
-		Positions: config.PositionsSection{Savepoint: s.Savepoint, Operator: s.Operator, Cluster: s.SourceCluster, Group: s.Group, PathMap: map[string]string{}},
-		Topics:    slices.Clone(s.Topics),
+		Positions: config.PositionsSection{
+			From: "savepoint", Savepoint: s.Savepoint, Operator: s.Operator, Cluster: s.SourceCluster, Group: s.Group, PathMap: map[string]string{},
+		},
+		Topics: slices.Clone(s.Topics),
 	}
 	for from, to := range s.PathMap {
 		file.Positions.PathMap[offsetmap.RedactSetting("location", from)] = to // any user-info matches
@@ -265,20 +277,12 @@ func newInitializer(path string, s Setup, o session.Options) *initializer {
 	}
 }
 
-// fieldOf returns the field of [Setup] for the source or the target.
-func fieldOf(side string) string {
-	return map[string]string{"source": "Setup.Source", "target": "Setup.Target"}[side]
-}
-
 // check validates the setup before any cluster is contacted.
 func (n *initializer) check() error {
 	m, t := n.m, &n.template
 	var p config.Problems
-	for i, c := range []Cluster{n.Source, n.Target} {
-		if field := fieldOf([]string{"source", "target"}[i]); len(c.Bootstrap) == 0 && c.Properties == "" {
-			p.Add(field+".Bootstrap", "missing: the brokers, or %s", hint.Field(field+".Properties"))
-		}
-	}
+	n.Source.require("Setup.Source", &p)
+	n.Target.require("Setup.Target", &p)
 	m.CheckConnectorResource(&p)
 	if len(m.Connect.URLs) == 0 {
 		p.Add("Setup.Connect", "missing: a worker, such as http://connect-1:8083")
@@ -310,14 +314,15 @@ func (n *initializer) check() error {
 		if !m.NoPositions {
 			m.CheckPositions(&p)
 		}
-		t.SourceSecurity, t.TargetSecurity = forConnector(m.SourceCluster, n.Source.ConnectorSecurity, &p), forConnector(m.TargetCluster, n.Target.ConnectorSecurity, &p)
+		t.SourceSecurity = forConnector("Setup.Source", m.SourceCluster, n.Source.ConnectorSecurity, &p)
+		t.TargetSecurity = forConnector("Setup.Target", m.TargetCluster, n.Target.ConnectorSecurity, &p)
 	}
 	if len(p) > 0 {
-		fields := map[string]string{
-			"connector.resource": "Setup.ConnectorResource", "connector.name": "Setup.Connector",
-			"connect.urls": "Setup.Connect", "source.bootstrap": "Setup.Source.Bootstrap", "target.bootstrap": "Setup.Target.Bootstrap",
-		}
-		return hint.Usage(errors.Join(p.Renamed(fields)...))
+		return p.Usage(map[string]string{
+			"connector.resource": "Setup.ConnectorResource", "connector.name": "Setup.Connector", "connect.urls": "Setup.Connect",
+			"source.bootstrap": "Setup.Source.Bootstrap", "target.bootstrap": "Setup.Target.Bootstrap",
+			"flink.resource": "Setup.FlinkResource", "flink.savepointDir": "Setup.SavepointDir",
+		})
 	}
 	t.SourceBootstrap, t.TargetBootstrap = m.Source.Bootstrap, m.Target.Bootstrap
 	return nil
@@ -325,7 +330,7 @@ func (n *initializer) check() error {
 
 // forConnector adds the security settings that the cluster's listener requires to the
 // connector's config. Credentials and key stores belong to this program, and are never copied.
-func forConnector(c config.Cluster, given connectrest.Config, p *config.Problems) connectrest.Config {
+func forConnector(field string, c config.Cluster, given connectrest.Config, p *config.Problems) connectrest.Config {
 	if c.Props.Protocol() == "PLAINTEXT" || given["security.protocol"] != "" {
 		return given
 	}
@@ -335,7 +340,7 @@ func forConnector(c config.Cluster, given connectrest.Config, p *config.Problems
 		if service := c.Props.ServiceName(); service != "" && cmp.Or(given["sasl.mechanism"], mechanism) == mechanism {
 			out["sasl.kerberos.service.name"] = service
 		}
-		p.Require(fieldOf(c.Side)+".ConnectorSecurity", given["sasl.jaas.config"],
+		p.Require(field+".ConnectorSecurity", given["sasl.jaas.config"],
 			`the connector's login, such as 'sasl.jaas.config=${file:/etc/kafka/secrets:`+c.Side+`.jaas}', which the workers resolve`)
 	}
 	maps.Copy(out, given)
@@ -346,8 +351,7 @@ func forConnector(c config.Cluster, given connectrest.Config, p *config.Problems
 func (n *initializer) checkJob(p *config.Problems) {
 	m := n.m
 	s := &m.Positions
-	s.From = "savepoint"
-	if m.Flink.Job+m.Flink.SavepointDir != "" || m.Flink.Access != (config.Access{}) || len(n.Rename) > 0 {
+	if n.Job+n.SavepointDir != "" || n.FlinkLogin != (Login{}) || len(n.Rename) > 0 {
 		p.Add("Setup.Flink", "missing: {set:Setup.Job}, {set:Setup.Rename}, {set:Setup.SavepointDir} and {set:Setup.FlinkLogin} need the URL of the JobManager")
 		return
 	}
@@ -381,23 +385,23 @@ func (n *initializer) checkJob(p *config.Problems) {
 // checkRunningJob validates the settings of a running job.
 func (n *initializer) checkRunningJob(p *config.Problems) {
 	m := n.m
-	m.Positions.From, m.NoPositions, m.Job = "savepoint", true, session.JobNamed(m.Flink.Job)
-	if m.Flink.Resource == "" {
-		p.Require("Setup.Job", m.Flink.Job, "the name or id of the running job")
+	m.NoPositions = true
+	m.Job = session.JobNamed(n.Job)
+	if n.FlinkResource == "" {
+		p.Require("Setup.Job", n.Job, "the name or id of the running job")
 	} else {
-		var ofResource config.Problems
-		m.Flink.CheckResource(&ofResource)
-		*p = append(*p, ofResource.Renamed(map[string]string{"flink.resource": "Setup.FlinkResource", "flink.savepointDir": "Setup.SavepointDir"})...)
+		m.Flink.CheckResource(p)
 	}
-	if m.Flink.REST != "" && !strings.Contains(m.Flink.REST, "://") {
+	if strings.Contains(n.Flink, "://") {
+		_, err := m.Flink.FlinkClient(n.Flink)
+		p.Check("Setup.Flink", err)
+	} else if n.Flink != "" {
 		p.Add("Setup.Flink", "want a URL that begins with http:// or https://, such as http://jobmanager:8081")
-	} else if _, err := m.Flink.FlinkClient(m.Flink.REST); err != nil && m.Flink.REST != "" {
-		p.Add("Setup.Flink", "%w", err)
 	}
-	if m.Positions.Operator != "" || len(m.Topics) > 0 || len(n.PathMap) > 0 {
+	if n.Operator != "" || len(n.Topics) > 0 || len(n.PathMap) > 0 {
 		p.Add("Setup.Flink", "the running job shows its topics, and cutover takes the savepoint: leave out {set:Setup.Operator}, {set:Setup.PathMap} and {set:Setup.Topics}")
 	}
-	p.SavepointDir("Setup.SavepointDir", m.Flink.SavepointDir)
+	p.SavepointDir("Setup.SavepointDir", n.SavepointDir)
 }
 
 // write writes both files, with variables in place of the passwords in URLs.

@@ -30,7 +30,7 @@ func TestTheConnectorGetsTheServiceNameOfKerberos(t *testing.T) {
 		},
 	} {
 		var p config.Problems
-		if got := forConnector(config.Cluster{Side: "source", Props: *props}, c.typed, &p); !maps.Equal(got, c.want) || len(p) > 0 {
+		if got := forConnector("Setup.Source", config.Cluster{Side: "source", Props: *props}, c.typed, &p); !maps.Equal(got, c.want) || len(p) > 0 {
 			t.Errorf("%v, %v; want %v", map[string]string(got), p, map[string]string(c.want))
 		}
 	}

@@ -196,7 +196,7 @@ func (a *app) printMissingACLs(ctx context.Context) {
 	}
 	var possible []preflight.ACL
 	explained := false
-	for _, c := range session.RequiredACLs(a.read, session.ACLOptions{}) {
+	for _, c := range session.RequiredACLs(a.read, "", "") {
 		c.Own = slices.DeleteFunc(c.Own, forRehearsal) // rehearse prints its own
 		missing, unreported, err := c.MissingOwn(ctx)
 		if err != nil {
@@ -223,7 +223,7 @@ func forRehearsal(acl preflight.ACL) bool { return acl.Only == session.ForRehear
 
 // printRehearsalACLs prints the ACLs for the scratch topics.
 func (a *app) printRehearsalACLs() {
-	for _, c := range session.RequiredACLs(a.read, session.ACLOptions{}) {
+	for _, c := range session.RequiredACLs(a.read, "", "") {
 		for _, acl := range slices.Concat(c.Own, c.Connect) {
 			if forRehearsal(acl) {
 				a.note("a rehearsal needs this ACL on the target: %s: %s", acl, acl.Command)

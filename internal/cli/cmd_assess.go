@@ -135,7 +135,7 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 		var p config.Problems
 		m.CheckClusters(&p)
 		if len(p) > 0 {
-			return hint.Usage(errors.Join(p.OfFlags()...))
+			return p.Usage(config.FlagsOfFields)
 		}
 		if err := session.AddBrokers(ctx, m, &req); err != nil {
 			return err

@@ -136,7 +136,7 @@ func (a *app) readConnector(ctx context.Context, f *copyFlags) (*compare.Connect
 		p.Add("--connector", "%w", err)
 	}
 	if f.connect.CheckWorkers("connect", f.connect.URLs, &p); len(p) > 0 {
-		return nil, hint.Usage(errors.Join(p.OfFlags()...))
+		return nil, p.Usage(config.FlagsOfFields)
 	}
 	connect, err := a.options().ImpatientWorkers(f.connect)
 	if err != nil {

@@ -20,38 +20,27 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// generatedDocument is what config generate and config convert print as JSON.
+// generatedDocument is what config generate and config convert print as JSON. The config is not redacted,
+// because it holds no plaintext secret. A connectrest.Config would hide a login even if its password is only a reference.
 type generatedDocument struct {
 	header
-	Kafka string `json:"kafka"`
-	usableConfig
-}
-
-// usableConfig is a generated config that is printed without redaction. It holds no plaintext
-// secret. A connectrest.Config would hide a login even if its password is only a reference.
-type usableConfig struct {
+	Kafka   string            `json:"kafka"`
 	Config  map[string]string `json:"config"`
 	Reasons map[string]string `json:"reasons"`
 	Left    map[string]string `json:"left"`
 }
 
-func usable(g preflight.GeneratedConfig) usableConfig {
-	return usableConfig{g.Config, g.Reasons, g.Left}
-}
-
 // generateFlags holds the flags that describe a config template.
 type generateFlags struct {
-	kafka, naming, isolation string
-	sourceAlias, targetAlias string
-	source, target, producer []string
-	topics                   []string
-	tasks, brokers, size     int
-	securityOf               [3][]string // of source, target and producer
+	preflight.Template
+	kafka    string
+	security [3][]string // by generateSides
 }
+
+var generateSides = []string{"source", "target", "producer"}
 
 func (a *app) configCommand() *cobra.Command {
 	root := &cobra.Command{
@@ -68,10 +57,8 @@ func (a *app) configCommand() *cobra.Command {
 
 func (a *app) generateCommand() *cobra.Command {
 	var f generateFlags
-	cmd := &cobra.Command{
-		Use:   "generate",
-		Short: "Generate the config of a connector that only copies",
-		Long: `generate prints a MirrorSourceConnector config for a given Kafka version. It explains
+	cmd := a.step("generate", "Generate the config of a connector that only copies",
+		`generate prints a MirrorSourceConnector config for a given Kafka version. It explains
 each key, and each key that it leaves out. Put the output under connector.config in the
 migration file, or into the file that connector.file names.
 
@@ -79,30 +66,25 @@ With -f, the brokers, topics and attested isolation level come from the migratio
 and the version comes from its workers. The file does not need a connector section yet.
 Flags override the file. Secrets are only accepted as config provider references.
 
-generate writes no file. -o json and -o yaml print the config and the explanations as data.`,
-		Example: "  {program} config generate --kafka 4.3 --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092 \\\n" +
-			"    --topics orders,payments --naming keep --isolation read_committed --tasks 4",
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			a.reached = true
-			return a.generate(cmd.Context(), f)
-		},
-	}
+generate writes no file. -o json and -o yaml print the config and the explanations as data.`, "",
+		func(ctx context.Context) error { return a.generate(ctx, f) })
+	cmd.Example = "  {program} config generate --kafka 4.3 --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092 \\\n" +
+		"    --topics orders,payments --naming keep --isolation read_committed --tasks 4"
 	flags := cmd.Flags()
 	flags.StringVar(&f.kafka, "kafka", "", "the version of MirrorMaker 2, such as 4.3")
-	flags.StringSliceVar(&f.source, "source-bootstrap", nil, "brokers of the source, HOST:PORT")
-	flags.StringSliceVar(&f.target, "target-bootstrap", nil, "brokers of the target, HOST:PORT")
-	flags.StringSliceVar(&f.producer, "producer-bootstrap", nil, "the target's brokers, if the workers belong to another cluster")
-	flags.StringSliceVar(&f.topics, "topics", nil, "topic names (not regexes)")
-	flags.StringVar(&f.naming, "naming", "", "how the old job named the target topics: keep (the source's names) or alias (prefixed with the source alias)")
-	flags.StringVar(&f.isolation, "isolation", "", "the old job's isolation.level: read_committed or read_uncommitted")
-	flags.StringVar(&f.sourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
-	flags.StringVar(&f.targetAlias, "target-alias", "target", "the target cluster's alias, which must differ from the source's")
-	flags.IntVar(&f.tasks, "tasks", 1, "how many tasks share the partitions")
-	flags.IntVar(&f.brokers, "target-brokers", 0, "how many brokers the target has")
-	flags.IntVar(&f.size, "max-request-size", 0, "the largest record of the source, in bytes")
-	for i, side := range []string{"source", "target", "producer"} {
-		flags.StringArrayVar(&f.securityOf[i], side+"-security", nil, "security.protocol, ssl.* or sasl.* of the "+side+", as KEY=VALUE")
+	flags.StringSliceVar(&f.SourceBootstrap, "source-bootstrap", nil, "brokers of the source, HOST:PORT")
+	flags.StringSliceVar(&f.TargetBootstrap, "target-bootstrap", nil, "brokers of the target, HOST:PORT")
+	flags.StringSliceVar(&f.ProducerBootstrap, "producer-bootstrap", nil, "the target's brokers, if the workers belong to another cluster")
+	flags.StringSliceVar(&f.Topics, "topics", nil, "topic names (not regexes)")
+	flags.StringVar((*string)(&f.Naming), "naming", "", "how the old job named the target topics: keep (the source's names) or alias (prefixed with the source alias)")
+	flags.StringVar((*string)(&f.Isolation), "isolation", "", "the old job's isolation.level: read_committed or read_uncommitted")
+	flags.StringVar(&f.SourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
+	flags.StringVar(&f.TargetAlias, "target-alias", "target", "the target cluster's alias, which must differ from the source's")
+	flags.IntVar(&f.Tasks, "tasks", 1, "how many tasks share the partitions")
+	flags.IntVar(&f.TargetBrokers, "target-brokers", 0, "how many brokers the target has")
+	flags.IntVar(&f.MaxRequestSize, "max-request-size", 0, "the largest record of the source, in bytes")
+	for i, side := range generateSides {
+		flags.StringArrayVar(&f.security[i], side+"-security", nil, "security.protocol, ssl.* or sasl.* of the "+side+", as KEY=VALUE")
 	}
 	return cmd
 }
@@ -114,8 +96,10 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 	}
 	a.ignoreUnwrittenFile()
 	if a.file != "" {
-		if err := a.options().CompleteTemplate(ctx, a.file, &t); err != nil {
-			return withVersionHint(err)
+		if err := a.options().CompleteTemplate(ctx, a.file, &t); errors.Is(err, session.ErrNoVersion) {
+			return fmt.Errorf("%w: give --kafka VERSION", err)
+		} else if err != nil {
+			return err
 		}
 	}
 	if !t.Version.Known() {
@@ -134,7 +118,7 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 }
 
 func (a *app) printGenerated(g preflight.GeneratedConfig, v connectrest.Version) error {
-	d := generatedDocument{headerOf("ConnectorConfig"), v.String(), usable(g)}
+	d := generatedDocument{headerOf("ConnectorConfig"), v.String(), g.Config, g.Reasons, g.Left}
 	document, err := jsonfile.Encode(d)
 	if err != nil {
 		return err
@@ -153,37 +137,21 @@ func kafkaVersion(text string) (v connectrest.Version, err error) {
 	return v, nil
 }
 
-func withVersionHint(err error) error {
-	if errors.Is(err, session.ErrNoVersion) {
-		return fmt.Errorf("%w: give --kafka VERSION", err)
-	}
-	return err
-}
-
 // template builds the config template from the flags.
-func (f generateFlags) template() (preflight.Template, error) {
-	t := preflight.Template{
-		SourceAlias: f.sourceAlias, TargetAlias: f.targetAlias, SourceBootstrap: f.source, TargetBootstrap: f.target, ProducerBootstrap: f.producer,
-		Topics: f.topics, Naming: preflight.Naming(f.naming), Isolation: offsetmap.Isolation(f.isolation),
-		Tasks: f.tasks, TargetBrokers: f.brokers, MaxRequestSize: f.size,
-	}
-	var err error
-	if t.Version, err = kafkaVersion(f.kafka); err != nil {
-		return t, err
-	}
+func (f generateFlags) template() (t preflight.Template, err error) {
+	t = f.Template
 	for i, to := range []*connectrest.Config{&t.SourceSecurity, &t.TargetSecurity, &t.ProducerSecurity} {
-		for _, pair := range f.securityOf[i] {
+		*to = connectrest.Config{}
+		for _, pair := range f.security[i] {
 			key, value, ok := strings.Cut(pair, "=")
 			if !ok {
-				return t, hint.Usagef("--%s-security: want KEY=VALUE", []string{"source", "target", "producer"}[i]) // what was typed may be a secret
-			}
-			if *to == nil {
-				*to = connectrest.Config{}
+				return t, hint.Usagef("--%s-security: want KEY=VALUE", generateSides[i]) // what was typed may be a secret
 			}
 			(*to)[key] = value
 		}
 	}
-	return t, nil
+	t.Version, err = kafkaVersion(f.kafka)
+	return t, err
 }
 
 // generatedYAML prints settings as a YAML mapping, each below its reason. Go's quoted strings are

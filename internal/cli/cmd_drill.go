@@ -41,7 +41,7 @@ const drillDir = "drill"
 type drillFlags struct {
 	reverse, flows, digest string
 	back, dryRun           bool
-	accept                 acceptFlags
+	waive                  waiverFlags
 	config                 drill.Config
 }
 
@@ -58,7 +58,7 @@ func (a *app) drillCommand() *cobra.Command {
 	f.StringArrayVar(&o.config.Groups, "group", nil, "a group to fail over; repeatable (default all groups with offsets for the topics)")
 	f.DurationVar(&o.config.Window, "window", drill.DefaultWindow, "how long the end offsets must stay unchanged")
 	f.DurationVar(&o.config.Within, "within", drill.DefaultWithin, "how long to wait for replication to catch up")
-	o.accept.addTo(cmd)
+	o.waive.addTo(cmd)
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "back")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "digest")
 	cmd.AddCommand(a.step("report", "Show the result of each gate", "report prints state.dir/drill/drill.json. It does not contact any cluster.",
@@ -85,9 +85,9 @@ func (a *app) drill(ctx context.Context, o *drillFlags) error {
 	if o.config.Window <= 0 || o.config.Within <= 0 {
 		return hint.Usagef("--window and --within must be greater than zero")
 	}
-	accepted, err := o.accept.acceptances()
+	waivers, err := o.waive.waivers()
 	if err == nil && o.digest != "" {
-		err = checkApproval("plan", migration.Approval{Digest: o.digest, By: o.accept.by}, "drill prints it")
+		err = checkApproval("plan", migration.Approval{Digest: o.digest, By: o.waive.by}, "drill prints it")
 	}
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (a *app) drill(ctx context.Context, o *drillFlags) error {
 	}
 	defer d.Close()
 	var report *drill.Report
-	switch consent := (drill.Consent{By: o.accept.by, Digest: o.digest, Acceptances: accepted}); {
+	switch consent := (drill.Consent{By: o.waive.by, Digest: o.digest, Acceptances: waivers}); {
 	case o.dryRun:
 		report, err = d.Rehearse(ctx, consent)
 	case o.back:

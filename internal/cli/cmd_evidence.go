@@ -54,8 +54,6 @@ status 8 if any criterion is not proven, and its last lines say what to do.`,
 	return cmd
 }
 
-var watchAgain = []string{"watch", "--until", "caught-up"}
-
 func (a *app) accept(ctx context.Context, between time.Duration, proofPath string) error {
 	if between <= 0 {
 		return hint.Usagef("--between %s: want a duration above 0", between)
@@ -67,7 +65,8 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 				return err
 			}
 			if request.Proof.Plan != plan.Digest {
-				return hint.Next(fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", proofPath, request.Proof.Plan, plan.Digest), "%s, then accept without --proof", hint.Step(watchAgain))
+				err := fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", proofPath, request.Proof.Plan, plan.Digest)
+				return hint.Next(err, "{run:watch --until caught-up}, then accept without --proof")
 			}
 		}
 		list, verdict := workspaceOf(s).Accept(ctx, request)
@@ -83,41 +82,19 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 		if !errors.Is(verdict, migration.ErrNotProven) {
 			return verdict
 		}
-		err = fmt.Errorf("accept: %w: %d of %d criteria", migration.ErrNotProven, len(notProven(list)), len(list.Points))
-		if n := list.OtherWriterRecords; n > 0 && slices.Contains(notProven(list), migration.AcceptOneWriter) {
-			err = fmt.Errorf("%w; %s", err, migration.Limit{Kind: migration.LimitOtherWriter, Count: n})
-		}
-		if errors.Is(verdict, migration.ErrDisrupted) {
-			return hint.Next(fmt.Errorf("%w%s", err, remainingSteps(list)), "%s%s", hint.Step(watchAgain), afterDisruption)
-		}
-		// Without a proof of every record, most criteria are open for that one reason, which the hint names.
-		if !slices.Contains(notProven(list), migration.AcceptNothingMissing) {
-			err = fmt.Errorf("%w%s", err, remainingSteps(list))
-		}
-		if next := hint.Of(verdict).Next; !next.IsZero() {
-			return hint.Next(err, "%s", next)
-		}
-		return acceptanceHint(list, err)
+		return notSignedOff(list, verdict)
 	})
 }
 
-// notProven returns the ids of the unproven criteria.
-func notProven(list *migration.AcceptanceList) (out []migration.AcceptanceID) {
-	for _, p := range list.Points {
-		if p.State == migration.NotProven {
-			out = append(out, p.ID)
-		}
-	}
-	return out
+// notProven returns the criteria that are not proven.
+func notProven(list *migration.AcceptanceList) []migration.Criterion {
+	return slices.DeleteFunc(slices.Clone(list.Points), func(p migration.Criterion) bool { return p.State != migration.NotProven })
 }
 
 // remainingSteps says what each open criterion needs.
-func remainingSteps(list *migration.AcceptanceList) string {
+func remainingSteps(open []migration.Criterion) string {
 	var steps, attestations strings.Builder
-	for _, p := range list.Points {
-		if p.State != migration.NotProven {
-			continue
-		}
+	for _, p := range open {
 		fmt.Fprintf(&steps, "\n  %s: %s\n    -> %s", p.ID, escape.Line(p.Open[0]), escape.Line(p.Next))
 		if p.ID.Attestable() && strings.Contains(p.Next, "attest") {
 			fmt.Fprintf(&attestations, "\n  %s: {value: \"\", by: \"\", reason: \"\"}", p.ID)
@@ -129,23 +106,39 @@ func remainingSteps(list *migration.AcceptanceList) string {
 	return steps.String()
 }
 
-// acceptanceHint names the next command: the missing step, or the attestations to add.
-func acceptanceHint(list *migration.AcceptanceList, err error) error {
+// notSignedOff words the verdict about a list with open criteria. Its next step is the missing command,
+// or the attestations to add.
+func notSignedOff(list *migration.AcceptanceList, verdict error) error {
 	open := notProven(list)
+	isOpen := map[migration.AcceptanceID]bool{}
 	var attestable []string
-	for _, id := range open {
-		if id.Attestable() {
-			attestable = append(attestable, string(id))
+	for _, p := range open {
+		isOpen[p.ID] = true
+		if p.ID.Attestable() {
+			attestable = append(attestable, string(p.ID))
 		}
 	}
-	first := list.Points[slices.IndexFunc(list.Points, func(p migration.Criterion) bool { return p.State == migration.NotProven })]
-	switch {
-	case first.ID == migration.AcceptImported && len(first.Evidence) == 0:
+	err := fmt.Errorf("accept: %w: %d of %d criteria", migration.ErrNotProven, len(open), len(list.Points))
+	if n := list.OtherWriterRecords; n > 0 && isOpen[migration.AcceptOneWriter] {
+		err = fmt.Errorf("%w; %s", err, migration.Limit{Kind: migration.LimitOtherWriter, Count: n})
+	}
+	disrupted := errors.Is(verdict, migration.ErrDisrupted)
+	// Without a proof of every record, most criteria are open for that one reason, which the next step names.
+	if disrupted || !isOpen[migration.AcceptNothingMissing] {
+		err = fmt.Errorf("%w%s", err, remainingSteps(open))
+	}
+	switch next := hint.Of(verdict).Next; {
+	case disrupted:
+		return hint.Next(err, "{run:watch --until caught-up}%s", afterDisruption)
+	case !next.IsZero():
+		return hint.Next(err, "%s", next)
+	case open[0].ID == migration.AcceptImported && len(open[0].Evidence) == 0:
 		return notStarted(err)
-	case slices.Contains(open, migration.AcceptNothingMissing), slices.Contains(open, migration.AcceptRunning), slices.Contains(open, migration.AcceptOneWriter):
-		return hint.Next(err, "%s", hint.Step(watchAgain))
-	case len(open) == 1 && open[0] == migration.AcceptRestart:
-		return hint.Next(err, "{run:watch --mark-restart}, then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart")
+	case isOpen[migration.AcceptNothingMissing], isOpen[migration.AcceptRunning], isOpen[migration.AcceptOneWriter]:
+		return hint.Next(err, "{run:watch --until caught-up}")
+	case len(open) == 1 && isOpen[migration.AcceptRestart]:
+		return hint.Next(err, "{run:watch --mark-restart}, then restart the workers and run watch --after-restart; "+
+			"or attest the restart under acceptance.restart")
 	case len(attestable) == len(open):
 		return hint.Next(err, "{run:accept}, after you attest these criteria under acceptance in {file}: %s", strings.Join(attestable, ", "))
 	default:

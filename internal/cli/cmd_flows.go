@@ -39,8 +39,8 @@ type delayDocument struct {
 }
 
 func (a *app) delayCommand() *cobra.Command {
-	f := delayFlags{Options: delay.Options{HowToAccept: acceptByFlag}}
-	var accept acceptFlags
+	f := delayFlags{Options: delay.Options{HowToAccept: waiveByFlag}}
+	var waive waiverFlags
 	var cmd *cobra.Command
 	cmd = a.flowsCommand("delay", "Measure the replication lag of each topic, in seconds",
 		`delay shows the age of the first source record that is not yet copied. It takes two
@@ -50,7 +50,7 @@ also shows the age of the last copied heartbeat and of the target's newest times
 It exits with status 3 if a topic is stalled or unknown, if its delay exceeds --max, or if
 the source has deleted records that may not have been copied.`,
 		func(ctx context.Context, flows *config.Flows) (err error) {
-			if f.Acceptances, err = accept.acceptances(); err != nil {
+			if f.Acceptances, err = waive.waivers(); err != nil {
 				return err
 			}
 			switch limited := cmd.Flags().Changed("max"); {
@@ -69,11 +69,11 @@ the source has deleted records that may not have been copied.`,
 	cmd.Flags().DurationVar(&f.window, "window", 10*time.Second, "the time between two samples; 0s takes one sample")
 	cmd.Flags().DurationVar(&f.limit, "max", 0, "the longest acceptable delay; 0s requires every record to be copied")
 	cmd.Flags().StringVar(&f.address, "metrics-addr", "", "take a sample every --window until interrupted, and serve /metrics at this HOST:PORT")
-	accept.addTo(cmd)
+	waive.addTo(cmd)
 	return cmd
 }
 
-func acceptByFlag(check, scope string) string {
+func waiveByFlag(check, scope string) string {
 	return fmt.Sprintf("--accept %s=%s --reason TEXT", check, scope)
 }
 
@@ -98,13 +98,7 @@ func (a *app) showDelay(ctx context.Context, flows *config.Flows, f delayFlags) 
 		return err
 	}
 	d := delayDocument{headerOf("Delay"), s}
-	if err := a.printValue(d, d.table); err != nil {
-		return err
-	}
-	if err := s.Check(f.limit); err != nil {
-		return hint.Next(hint.Blocked(err), "{run:diagnose}")
-	}
-	return nil
+	return cmp.Or(a.printValue(d, d.table), hint.Next(hint.Blocked(s.Check(f.limit)), "{run:diagnose}"))
 }
 
 func secondsCell(s *float64) string {
@@ -297,8 +291,8 @@ type diagnosisDocument struct {
 
 func (a *app) diagnoseCommand() *cobra.Command {
 	var window time.Duration
-	o := diagnose.Options{HowToAccept: acceptByFlag}
-	var accept acceptFlags
+	o := diagnose.Options{HowToAccept: waiveByFlag}
+	var waive waiverFlags
 	cmd := a.flowsCommand("diagnose", "Find common faults in running flows",
 		`diagnose checks for common MirrorMaker 2 faults, and prints evidence and a remedy for each:
 a FAILED connector or task, no new data on the target, a RUNNING task that is stalled,
@@ -307,7 +301,7 @@ records skipped after a source topic was recreated. It does not detect other pas
 
 It exits with status 3 if it finds a fault or cannot rule one out.`,
 		func(ctx context.Context, flows *config.Flows) (err error) {
-			if o.Acceptances, err = accept.acceptances(); err != nil {
+			if o.Acceptances, err = waive.waivers(); err != nil {
 				return err
 			}
 			if window <= 0 {
@@ -319,7 +313,7 @@ It exits with status 3 if it finds a fault or cannot rule one out.`,
 	cmd.Flags().DurationVar(&window, "window", 10*time.Second, "the time between two samples")
 	cmd.Flags().StringArrayVar(&o.Topics, "topic", nil, "a source topic that must be copied (repeatable)")
 	cmd.Flags().StringArrayVar(&o.Groups, "group", nil, "a consumer group that must be synced; other groups are then not checked (repeatable)")
-	accept.addTo(cmd)
+	waive.addTo(cmd)
 	return cmd
 }
 
@@ -337,12 +331,8 @@ func (a *app) diagnoseFlows(ctx context.Context, flows *config.Flows, o diagnose
 		return err
 	}
 	for _, v := range []diagnose.Verdict{diagnose.Found, diagnose.Unknown} {
-		var names []string
-		for _, s := range r.With(v) {
-			names = append(names, string(s))
-		}
-		if len(names) > 0 {
-			return hint.Blockedf("%s: %s", v, strings.Join(names, ", "))
+		if symptoms := r.With(v); len(symptoms) > 0 {
+			return hint.Blockedf("%s: %s", v, english.List(symptoms, len(symptoms)))
 		}
 	}
 	return nil
@@ -406,10 +396,7 @@ func (a *app) compareSchemas(ctx context.Context, flows *config.Flows, o schemai
 		return err
 	}
 	d := schemasDocument{headerOf("Schemas"), r}
-	if err := a.printValue(d, d.table); err != nil || r.Err() == nil {
-		return err
-	}
-	return hint.Blocked(r.Err())
+	return cmp.Or(a.printValue(d, d.table), hint.Blocked(r.Err()))
 }
 
 func (d schemasDocument) table(w io.Writer) {

@@ -77,7 +77,7 @@ init changes nothing on the clusters and overwrites no file.`,
 	flags.StringVar(&f.setup.SavepointDir, "savepoint-dir", "", "where Flink writes the savepoint of the cutover (default the Flink cluster's savepoint directory)")
 	for i, side := range []string{"source", "target"} {
 		clusterFlags(flags, side, &f.clusters[i])
-		flags.StringArrayVar(&f.connector.securityOf[i], side+"-security", nil, "how the connector connects to the "+side+": security.protocol, ssl.* or sasl.*, as KEY=VALUE (repeatable)")
+		flags.StringArrayVar(&f.connector.security[i], side+"-security", nil, "how the connector connects to the "+side+": security.protocol, ssl.* or sasl.*, as KEY=VALUE (repeatable)")
 	}
 	flags.StringSliceVar(&f.setup.Connect, "connect", nil, "URLs of the workers of one Connect cluster (required)")
 	connectLoginFlags(flags, &f.connectLogin)
@@ -92,8 +92,8 @@ init changes nothing on the clusters and overwrites no file.`,
 	flags.StringVar(&f.setup.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
 	flags.StringVar(&f.setup.Connector, "name", "", "the connector's name (default derived from the name of --job, or flink-to-mm2)")
 	flags.StringVar(&f.setup.ConnectorResource, "connector-resource", "", "if Strimzi runs the workers: NAMESPACE/kafkaconnector/NAME or NAMESPACE/kafkamirrormaker2/NAME")
-	flags.StringVar(&f.connector.isolation, "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink)")
-	flags.StringVar(&f.connector.naming, "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics)")
+	flags.StringVar((*string)(&f.connector.Isolation), "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink)")
+	flags.StringVar((*string)(&f.connector.Naming), "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics)")
 	flags.StringVar(&f.setup.SourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
 	flags.IntVar(&f.setup.Tasks, "tasks", 0, "how many tasks share the partitions (default the parallelism of the job's source)")
 	return cmd

@@ -20,9 +20,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/stores"
 )
 
-// inventoryKind is the kind of the document that inspect prints.
-const inventoryKind = "Inventory"
-
 // inventory describes a job's stored state. The operator uses it to choose a source, and to attest
 // that the job only copies.
 type inventory struct {
@@ -130,7 +127,7 @@ func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) e
 
 func inventoryOf(s *flinkstate.Snapshot) inventory {
 	i := inventory{
-		header: headerOf(inventoryKind), Location: s.Location, MetadataVersion: s.MetadataVersion,
+		header: headerOf("Inventory"), Location: s.Location, MetadataVersion: s.MetadataVersion,
 		CheckpointID: s.CheckpointID, WrittenFor: s.Kind, KindReason: s.KindReason, Operators: s.Operators,
 		Sources: []sourceSummary{}, Sinks: append([]flinkstate.Sink{}, s.Sinks...), InFlight: append([]flinkstate.InFlight{}, s.InFlight...),
 		Files: s.Files, Warnings: s.Warnings,
@@ -176,7 +173,11 @@ func inventoryTable(w io.Writer, i inventory) {
 			fmt.Fprintf(w, "  uses transactional id %s\n", escape.Name(id))
 		}
 		for _, t := range s.Transactions {
-			fmt.Fprintf(w, "  may be open: %s%s\n", escape.Name(t.TransactionalID), producer(t))
+			fmt.Fprintf(w, "  may be open: %s", escape.Name(t.TransactionalID))
+			if t.ProducerID >= 0 { // the state records the producer that began it
+				fmt.Fprintf(w, ", producer id %d, epoch %d", t.ProducerID, t.Epoch)
+			}
+			fmt.Fprintln(w)
 		}
 	}
 	for _, o := range i.Operators {
@@ -192,7 +193,13 @@ func operatorLines(w io.Writer, o flinkstate.Operator) {
 	sum := o.Bytes.Operator + o.Bytes.Raw + o.Bytes.Keyed + o.Bytes.Coordinator + o.Bytes.Channels
 	head := []any{o.ID, named(o.UID), named(o.Name), o.Parallelism, sum}
 	if len(o.States) == 0 {
-		tables.Line(w, append(head, "-", "-", withoutListState(o))...)
+		holds := "-"
+		if o.FullyFinished {
+			holds = "finished, nothing is stored"
+		} else if o.Keyed {
+			holds = "keyed state"
+		}
+		tables.Line(w, append(head, "-", "-", holds)...)
 	}
 	for _, s := range o.States {
 		holds := cmp.Or(s.Holds, "-")
@@ -204,18 +211,6 @@ func operatorLines(w io.Writer, o flinkstate.Operator) {
 		}
 		tables.Line(w, append(head, escape.Name(s.Name)+" ("+string(s.Kind)+")", s.Elements, holds)...)
 		head = []any{"", "", "", "", ""}
-	}
-}
-
-// withoutListState describes an operator that has no list state.
-func withoutListState(o flinkstate.Operator) string {
-	switch {
-	case o.FullyFinished:
-		return "finished, nothing is stored"
-	case o.Keyed:
-		return "keyed state"
-	default:
-		return "-"
 	}
 }
 
@@ -233,12 +228,4 @@ func called(id, name string) string {
 		return id
 	}
 	return escape.Name(name) + " (" + id + ")"
-}
-
-// producer names the producer that began a transaction, if the state records it.
-func producer(t flinkstate.Transaction) string {
-	if t.ProducerID < 0 {
-		return ""
-	}
-	return fmt.Sprintf(", producer id %d, epoch %d", t.ProducerID, t.Epoch)
 }

@@ -116,14 +116,17 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	}
 	r, err := a.options().Lint(ctx, req)
 	if err != nil {
-		return withVersionHint(err)
+		return err
 	}
 	d := lintDocument{header: headerOf("Lint"), Of: cmp.Or(file, a.file), Kafka: r.Version.String(), JudgedBy: "table", Findings: r.Findings, Remedies: a.remedies(r.Findings)}
 	if r.ByWorker {
 		d.JudgedBy = "worker"
 	}
 	if req.File.Form == config.Dedicated {
-		d.Flows = flowTexts(r.Flows)
+		d.Flows = []flowText{}
+	}
+	for _, f := range r.Flows {
+		d.Flows = append(d.Flows, flowText{f.Source, f.Target, f.Enabled, f.Copying["topics"]})
 	}
 	blocked := preflight.Blocked(d.Findings)
 	d.Blocked = blocked != nil
@@ -172,14 +175,6 @@ func lintTable(w io.Writer, d lintDocument) {
 	}
 	tables.Findings(w, d.Findings)
 	remediesTable(w, d.Remedies)
-}
-
-func flowTexts(flows []preflight.DriverFlow) []flowText {
-	out := make([]flowText, len(flows))
-	for i, f := range flows {
-		out[i] = flowText{Source: f.Source, Target: f.Target, Enabled: f.Enabled, Topics: f.Copying["topics"]}
-	}
-	return out
 }
 
 // readConnectors reads a connector config or mm2.properties, and shows the warnings about it.

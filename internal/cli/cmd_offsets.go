@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -40,7 +39,6 @@ type offsetsFlags struct {
 	offsetsRequest
 	pathMapEntries []string
 	properties     string
-	topicsGiven    bool
 }
 
 func (a *app) offsetsCommand() *cobra.Command {
@@ -76,7 +74,6 @@ HADOOP_CONF_DIR, AWS_PROFILE, GOOGLE_APPLICATION_CREDENTIALS, OSS_ENDPOINT and s
   {program} offsets --group copy-orders --bootstrap kafka-1:9092 --window 90s
   {program} -f migration.yaml offsets`
 	f := cmd.Flags()
-	cmd.PreRun = func(cmd *cobra.Command, _ []string) { o.topicsGiven = cmd.Flags().Changed("topic") }
 	f.StringVar(&o.savepoint, "savepoint", "", "a savepoint or retained checkpoint: a directory, or a URI such as hdfs:// or s3://")
 	f.StringVar(&o.operator, "operator", "", "show one source: its operator id, uid or name")
 	f.StringVar(&o.cluster, "cluster", "", "show one cluster of a DynamicKafkaSource, as the job calls it")
@@ -90,20 +87,20 @@ HADOOP_CONF_DIR, AWS_PROFILE, GOOGLE_APPLICATION_CREDENTIALS, OSS_ENDPOINT and s
 }
 
 func (o offsetsFlags) check(file string) error {
+	ofGroup := len(o.Bootstrap)+len(o.topics) > 0 || o.properties != "" || o.Window != 0
+	ofSavepoint := o.operator+o.cluster != "" || len(o.pathMapEntries) > 0
 	switch {
-	case file != "" && (o.savepoint != "" || o.Group != "" || len(o.Bootstrap) > 0 || o.properties != "" || len(o.pathMapEntries) > 0 || len(o.topics) > 0 || o.operator != "" || o.cluster != "" || o.Window != 0):
+	case file != "" && (o.savepoint+o.Group != "" || ofGroup || ofSavepoint):
 		return hint.Usagef("the migration file already says which offsets to read: give either -f or the flags of the offsets command")
 	case file == "" && o.savepoint == "" && o.Group == "":
 		return hint.Usagef("nothing to read: give --savepoint DIR, --group NAME with --bootstrap HOST:PORT, or -f FILE")
-	case o.Group == "" && (len(o.Bootstrap) > 0 || o.properties != "" || len(o.topics) > 0 || o.Window != 0):
+	case o.Group == "" && ofGroup:
 		return hint.Usagef("--bootstrap, --command-config, --topic and --window require --group")
 	case o.Window < 0:
 		return hint.Usagef("--window %s is negative", o.Window)
 	case o.Group != "" && len(o.Bootstrap) == 0 && o.properties == "":
 		return hint.Usagef("--group needs --bootstrap HOST:PORT, or --command-config FILE that has bootstrap.servers")
-	case o.topicsGiven && len(o.topics) == 0:
-		return hint.Usagef("--topic is empty: name a topic, or leave the flag out to show all topics with committed offsets")
-	case file == "" && o.savepoint == "" && (o.operator != "" || o.cluster != "" || len(o.pathMapEntries) > 0):
+	case o.savepoint == "" && ofSavepoint:
 		return hint.Usagef("--operator, --cluster and --path-map require --savepoint")
 	case o.savepoint != "" && len(o.topics) > 0:
 		return hint.Usagef("--topic cannot be combined with --savepoint: the topics come from the savepoint")
@@ -152,10 +149,7 @@ func (o offsetsFlags) request() (r offsetsRequest, err error) {
 	for _, topic := range r.topics {
 		p.Check("--topic", offsetmap.ValidateTopic(topic))
 	}
-	if len(p) > 0 {
-		return r, hint.Usage(errors.Join(p...))
-	}
-	return r, nil
+	return r, p.Usage(nil)
 }
 
 func (a *app) offsetsRequest(ctx context.Context, o offsetsFlags) (r offsetsRequest, err error) {
@@ -242,12 +236,7 @@ func (a *app) savePositions(ctx context.Context, positions any) error {
 	if a.file == "" {
 		return nil
 	}
-	s, err := a.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	if err := s.KeepPositions(ctx, positions); err != nil {
+	if err := a.withSession(ctx, func(s *session.Session) error { return s.KeepPositions(ctx, positions) }); err != nil {
 		return err
 	}
 	a.next("create")

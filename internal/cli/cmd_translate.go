@@ -37,21 +37,21 @@ recording and the target only.
 The migration file must list topics; positions and attest are optional. The command does
 not contact Connect, so connector.config must match the running connector's config.`
 
-// acceptFlags waive findings for one run. The accept list in the migration file is for the
+// waiverFlags waive findings for one run. The accept list in the migration file is for the
 // offset plan; an entry there would outlast the situation that the operator reviewed.
-type acceptFlags struct {
+type waiverFlags struct {
 	findings   []string
 	by, reason string
 }
 
-func (f *acceptFlags) addTo(cmd *cobra.Command) {
+func (f *waiverFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.findings, "accept", nil, "waive a finding, given as `CHECK=SCOPE`; repeatable")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "why the findings can be waived")
 	cmd.Flags().StringVar(&f.by, "by", osuser.Name(), "name of the responsible person")
 	cmd.MarkFlagsRequiredTogether("accept", "reason")
 }
 
-func (f *acceptFlags) acceptances() (all []offsetmap.Acceptance, _ error) {
+func (f *waiverFlags) waivers() (all []offsetmap.Acceptance, _ error) {
 	for _, text := range f.findings {
 		check, scope, ok := strings.Cut(text, "=")
 		if !ok {
@@ -66,7 +66,7 @@ func (a *app) translateCommand() *cobra.Command {
 	var (
 		record, recorded bool
 		every            time.Duration
-		accept           acceptFlags
+		waive            waiverFlags
 		o                translate.PlanOptions
 	)
 	cmd := a.step("translate", "Translate consumer group offsets from the source to the target", translateHelp,
@@ -75,7 +75,7 @@ func (a *app) translateCommand() *cobra.Command {
 			if every != 0 && (!record || every < time.Second) {
 				return hint.Usagef("--every %s: want 1s or more, together with --record", every)
 			}
-			if o.Acceptances, err = accept.acceptances(); err != nil {
+			if o.Acceptances, err = waive.waivers(); err != nil {
 				return err
 			}
 			if record {
@@ -100,7 +100,7 @@ func (a *app) translateCommand() *cobra.Command {
 	f.BoolVar(&recorded, "recorded", false, "plan from the last recording, without contacting the source")
 	f.StringVar(&o.Prefix, "shadow", "", "rehearse: add this `PREFIX` to each group's name on the target")
 	f.BoolVar(&o.TimestampOnly, "timestamp-only", false, "translate by timestamp only; groups read more duplicates")
-	accept.addTo(cmd)
+	waive.addTo(cmd)
 	for _, other := range []string{"recorded", "shadow", "timestamp-only", "accept"} {
 		cmd.MarkFlagsMutuallyExclusive("record", other)
 	}
@@ -141,7 +141,7 @@ func (a *app) keepRecording(ctx context.Context, t *translation, groups []string
 }
 
 func (a *app) planTranslation(ctx context.Context, t *translation, recording *translate.Recording, o translate.PlanOptions) error {
-	plan, err := translate.MakePlan(ctx, t.to, recording, o)
+	plan, err := translate.MakePlan(ctx, t.TargetClient, recording, o)
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ consumers on the target first. Also stop any MirrorCheckpointConnector that sync
 			a.translating(func(ctx context.Context, t *translation) error {
 				plan, err := t.store.Plan()
 				if err == nil {
-					err = translate.Verify(ctx, t.to, plan)
+					err = translate.Verify(ctx, t.TargetClient, plan)
 				}
 				if err != nil {
 					return err
@@ -231,7 +231,7 @@ func (a *app) groupsStep(name, short, long, next, which string, write func(trans
 		if err := checkApproval("plan", migration.Approval{Digest: digest, By: by}, "translate show prints it"); err != nil {
 			return err
 		}
-		plan, written, err := write(t.store, ctx, t.to, digest, by)
+		plan, written, err := write(t.store, ctx, t.TargetClient, digest, by)
 		if err != nil {
 			return err
 		}
@@ -255,18 +255,13 @@ func (a *app) printCommitted(plan *translate.Plan, which string, written int) er
 // translation is a migration whose groups are moved. Its clients connect only when they
 // are used, since the source may be gone.
 type translation struct {
-	*config.Migration
-	options  session.Options
-	store    translate.Store
-	from, to *kgo.Client
+	*session.Session
+	store translate.Store
 }
 
 func translationStore(m *config.Migration) translate.Store {
 	return translate.Store{Dir: filepath.Join(m.State.Dir, "translate"), Connector: m.Connector.Name, Tool: &offsetmap.Tool{Name: program.Earlier, Version: version()}}
 }
-
-// errNotRecorded marks a failure after which an earlier recording can still be used.
-var errNotRecorded = errors.New("cannot record the groups")
 
 // withoutPositions makes positions optional, for commands that work on a running connector.
 func withoutPositions(m *config.Migration) { m.NoPositions = true }
@@ -278,16 +273,11 @@ func (a *app) translating(do func(context.Context, *translation) error) func(con
 			return err
 		}
 		a.read = m
-		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
-		t := &translation{Migration: m, options: a.options(), store: translationStore(m)}
-		if t.from, err = m.SourceCluster.NewClient(); err != nil {
+		t := &translation{session.New(m, a.options()), translationStore(m)}
+		defer t.Close()
+		if err := t.OpenKafka(); err != nil {
 			return err
 		}
-		defer t.from.Close()
-		if t.to, err = m.TargetCluster.NewClient(); err != nil {
-			return err
-		}
-		defer t.to.Close()
 		return hintTranslation(do(ctx, t))
 	}
 }
@@ -296,16 +286,11 @@ func (a *app) translating(do func(context.Context, *translation) error) func(con
 func hintTranslation(err error) error {
 	_, blocked := errors.AsType[*offsetmap.BlockedError](err)
 	switch {
-	case errors.Is(err, translate.ErrNothingRecorded):
-		return hint.Blocked(err)
-	case errors.Is(err, translate.ErrNoPlan):
-		return hint.Next(hint.Blocked(err), "{run:translate}")
+	case !hint.Of(err).Next.IsZero():
 	case errors.Is(err, lock.ErrLocked):
 		return hint.Next(err, "{again}, after the other process has finished")
 	case blocked:
 		return hint.Next(err, "{again}, after you fix the findings; to waive one when planning, add --accept CHECK=SCOPE --reason TEXT")
-	case errors.Is(err, errNotRecorded):
-		return hint.Next(err, "{run:translate --recorded}, if the source is lost")
 	case migration.ExitStatus(err) == migration.ExitDrift:
 		return hint.Next(err, "{run:translate}, for a new plan (with --recorded if the source is lost)")
 	}
@@ -324,19 +309,19 @@ func translatedFlow(m *config.Migration) (translate.Flow, error) {
 }
 
 func (t *translation) record(ctx context.Context, groups []string, previous *translate.Recording) (*translate.Recording, error) {
-	if err := t.options.ReadConnectorConfig(ctx, t.Migration); err != nil {
+	if err := t.ReadConnectorConfig(ctx, t.Migration); err != nil {
 		return nil, err
 	}
 	flow, err := translatedFlow(t.Migration)
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(t.SourceCluster.Reach(ctx, t.from), t.TargetCluster.Reach(ctx, t.to)); err != nil {
+	if err := t.ReachKafka(ctx); err != nil {
 		return nil, err
 	}
-	r, err := translate.Record(ctx, t.from, t.to, flow, translate.RecordOptions{Groups: groups, Previous: previous})
+	r, err := translate.Record(ctx, t.SourceClient, t.TargetClient, flow, translate.RecordOptions{Groups: groups, Previous: previous})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errNotRecorded, err)
+		return nil, hint.Next(fmt.Errorf("cannot record the groups: %w", err), "{run:translate --recorded}, if the source is lost")
 	}
 	return r, nil
 }

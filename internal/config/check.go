@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -83,24 +84,19 @@ func (p *Problems) Require(field, value, what string) {
 	}
 }
 
-// typedAs are the flags of init that fill lists of the file.
-var typedAs = map[string]string{"connect.urls": "--connect", "source.bootstrap": "--source-bootstrap", "target.bootstrap": "--target-bootstrap"}
+// FlagsOfFields names the flags that stand for lists of the file, before a migration file exists.
+var FlagsOfFields = map[string]string{"connect.urls": "--connect", "source.bootstrap": "--source-bootstrap", "target.bootstrap": "--target-bootstrap"}
 
-// OfFlags reports the problems by flag name instead of field name, for use before a migration
-// file exists.
-func (p *Problems) OfFlags() []error { return p.Renamed(typedAs) }
-
-// Renamed reports the problems of some fields under other names.
-func (p *Problems) Renamed(names map[string]string) []error {
-	out := slices.Clone(*p)
-	for i, err := range out {
+// Usage returns the problems as a usage error, or nil if there are none. It reports the fields in
+// names under those names.
+func (p *Problems) Usage(names map[string]string) error {
+	for _, err := range *p {
 		if e, ok := errors.AsType[*fieldError](err); ok {
-			if list, _, _ := strings.Cut(e.field, "["); names[list] != "" {
-				out[i] = &fieldError{names[list], e.err}
-			}
+			list, _, _ := strings.Cut(e.field, "[")
+			e.field = cmp.Or(names[list], e.field)
 		}
 	}
-	return out
+	return hint.Usage(errors.Join(*p...))
 }
 
 // check validates everything in the file that needs no cluster.

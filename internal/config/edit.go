@@ -32,7 +32,7 @@ func (m *Migration) AddWaivers(waivers []offsetmap.Acceptance) error {
 		}
 	}
 	if len(p) > 0 || len(added) == 0 {
-		return hint.Usage(errors.Join(p...))
+		return p.Usage(nil)
 	}
 	err := m.edit(func(f *File) { f.Accept = append(f.Accept, added...) }, func(root *yaml.Node) {
 		list := member(root, "accept")

@@ -65,7 +65,7 @@ type ConnectSection struct {
 	Principal       string `json:"principal"`
 	SourcePrincipal string `json:"sourcePrincipal"`
 	// Topics names the topics in which the workers store their state.
-	Topics connectTopicsSection `json:"topics"`
+	Topics ConnectTopics `json:"topics"`
 }
 
 // Principals returns the principal of the connector and the workers on each cluster.
@@ -73,7 +73,8 @@ func (c ConnectSection) Principals() preflight.Principals {
 	return preflight.Principals{Source: cmp.Or(c.SourcePrincipal, c.Principal), Target: c.Principal}
 }
 
-type connectTopicsSection struct {
+// ConnectTopics is [preflight.ConnectTopics] as the file has it.
+type ConnectTopics struct {
 	Config string `json:"config"`
 	Offset string `json:"offset"`
 	Status string `json:"status"`

@@ -20,16 +20,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// ACLOptions hold what a migration file does not say about its ACLs.
-type ACLOptions struct {
-	// Principal is this program's. By default, it is the user in each cluster's properties.
-	Principal string
-	// ConnectGroup is the workers' group.id.
-	ConnectGroup string
-	// Missing selects the ACLs that the brokers do not have.
-	Missing bool
-}
-
 // ClusterACLs lists the ACLs that a migration needs on one cluster.
 type ClusterACLs struct {
 	config.Cluster
@@ -42,25 +32,9 @@ type ClusterACLs struct {
 // ForRehearsal is the [preflight.ToolRight.Only] of the ACLs for scratch topics.
 const ForRehearsal = program.Default + " rehearse"
 
-// ACLs returns the ACLs of a migration, first on the source and then on the target.
-func ACLs(ctx context.Context, m *config.Migration, o ACLOptions) ([]preflight.ACL, error) {
-	var all []preflight.ACL
-	for _, c := range RequiredACLs(m, o) {
-		if o.Missing {
-			missing, err := c.missing(ctx)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, missing...)
-		} else {
-			all = slices.Concat(all, c.Own, c.Connect)
-		}
-	}
-	return all, nil
-}
-
-// RequiredACLs returns the ACLs that a migration needs on the source and on the target.
-func RequiredACLs(m *config.Migration, o ACLOptions) []ClusterACLs {
+// RequiredACLs returns the ACLs that a migration needs on the source and on the target. principal is
+// this program's, and by default the user in each cluster's properties. connectGroup is the workers' group.id.
+func RequiredACLs(m *config.Migration, principal, connectGroup string) []ClusterACLs {
 	topics, prefixes := topicsOfACLs(m)
 	workers := slices.DeleteFunc([]string{m.Connect.Topics.Config, m.Connect.Topics.Offset, m.Connect.Topics.Status}, func(topic string) bool { return topic == "" })
 	needs := preflight.ToolNeeds{Topics: topics, Prefixes: prefixes, Group: m.Positions.Group, ConnectTopics: workers}
@@ -69,7 +43,7 @@ func RequiredACLs(m *config.Migration, o ACLOptions) []ClusterACLs {
 	}
 	onSource, onTarget := preflight.ToolRights(needs)
 	connect := preflight.ConnectRights(preflight.ConnectNeeds{
-		Config: m.Config, Topics: topics, Prefixes: prefixes, Group: o.ConnectGroup, WorkerTopics: workers,
+		Config: m.Config, Topics: topics, Prefixes: prefixes, Group: connectGroup, WorkerTopics: workers,
 		Principals: m.Connect.Principals(),
 	})
 	writer := preflight.UnknownConnectPrincipal
@@ -87,7 +61,7 @@ func RequiredACLs(m *config.Migration, o ACLOptions) []ClusterACLs {
 	of := func(cluster config.Cluster, own []preflight.ToolRight) ClusterACLs {
 		c := ClusterACLs{Cluster: cluster, brokers: preflight.Names{Source: m.Source.Brokers(), Target: m.Target.Brokers()}}
 		for _, r := range own {
-			c.Own = append(c.Own, c.acl(r, cmp.Or(o.Principal, c.Props.Principal(), preflight.UnknownPrincipal)))
+			c.Own = append(c.Own, c.acl(r, cmp.Or(principal, c.Props.Principal(), preflight.UnknownPrincipal)))
 		}
 		for _, acl := range connect {
 			if acl.Cluster == c.Side {
@@ -137,9 +111,9 @@ func scratchPrefixes(m *config.Migration) []string {
 	return []string{shadow.Prefix, shadow.SyncsPrefix}
 }
 
-// missing returns the ACLs that the cluster lacks. Its list of ACLs decides about the permissions
+// Missing returns the ACLs that the cluster lacks. Its list of ACLs decides about the permissions
 // that the brokers do not report, unless this program is a super user.
-func (c ClusterACLs) missing(ctx context.Context) ([]preflight.ACL, error) {
+func (c ClusterACLs) Missing(ctx context.Context) ([]preflight.ACL, error) {
 	denied, unreported, err := c.MissingOwn(ctx)
 	if err != nil {
 		return nil, err
