@@ -15,7 +15,8 @@ import (
 // Operator alone owns the job. Without a Flink server, a person must also attest how the job ended.
 func (f Facts) Attest(q Question) offsetmap.Attestations {
 	a := q.Attestations.WithChecklist()
-	observe(&a.Confirm.ClustersAndTopics, fmt.Sprintf("from cluster %s to cluster %s: %s", valueOf(f.Source).ClusterID, valueOf(f.Target).ClusterID, strings.Join(f.Topics, ", ")), "the brokers' metadata")
+	clusters := fmt.Sprintf("from cluster %s to cluster %s: %s", valueOf(f.Source).ClusterID, valueOf(f.Target).ClusterID, strings.Join(f.Topics, ", "))
+	observe(&a.Confirm.ClustersAndTopics, clusters, "the brokers' metadata")
 	observe(&a.Confirm.TargetNames, f.targetNames(), "the connector's config")
 	if q.Origin == offsetmap.FromPredecessor {
 		return a
@@ -53,7 +54,8 @@ func (f Facts) observeEnd(a *offsetmap.Attestations) bool {
 
 func (f Facts) observeSinkEvidence(a *offsetmap.Attestations) {
 	if f.searched() {
-		observe(&a.Confirm.SinkEvidence, "the target was searched for the last records before each cutover offset, and for open transactions", "the boundary/ checks and target/open-transaction")
+		observe(&a.Confirm.SinkEvidence, "the target was searched for the last records before each cutover offset, and for open transactions",
+			"the boundary/ checks and target/open-transaction")
 	}
 }
 

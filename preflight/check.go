@@ -93,9 +93,12 @@ func (r *Reporter) Saw(scope, format string, args ...any) {
 // config check when there is no connector.
 func (r *Reporter) NotAsked() { r.skipped = true }
 
-func (r *Reporter) report(f offsetmap.Finding, format string, args []any) {
-	f.Check, f.Detail = r.check.ID, oneLine(fmt.Sprintf(format, args...))
-	r.findings = append(r.findings, f)
+// report adds a finding, and returns it so that the caller can change it.
+func (r *Reporter) report(severity offsetmap.Severity, scope, format string, args ...any) *offsetmap.Finding {
+	r.findings = append(r.findings, offsetmap.Finding{
+		Check: r.check.ID, Severity: severity, Scope: scope, Acceptable: offsetmap.Never, Detail: oneLine(fmt.Sprintf(format, args...)),
+	})
+	return &r.findings[len(r.findings)-1]
 }
 
 // oneLine makes a detail a single line of valid UTF-8. Joined errors contain newlines,
@@ -108,17 +111,17 @@ func oneLine(s string) string {
 // partition such as "orders-0", a topic, a config key, or "" for the whole migration.
 // Report each scope only once.
 func (r *Reporter) Block(scope, format string, args ...any) {
-	r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: scope, Acceptable: r.check.Acceptable}, format, args)
+	r.report(offsetmap.Block, scope, format, args...).Acceptable = r.check.Acceptable
 }
 
 // Warn reports a finding that does not stop the migration. The plan records it.
 func (r *Reporter) Warn(scope, format string, args ...any) {
-	r.report(offsetmap.Finding{Severity: offsetmap.Warn, Scope: scope, Acceptable: offsetmap.Never}, format, args)
+	r.report(offsetmap.Warn, scope, format, args...)
 }
 
 // Info reports a finding that only informs the reader of the plan.
 func (r *Reporter) Info(scope, format string, args ...any) {
-	r.report(offsetmap.Finding{Severity: offsetmap.Info, Scope: scope, Acceptable: offsetmap.Never}, format, args)
+	r.report(offsetmap.Info, scope, format, args...)
 }
 
 // blockIf returns [Reporter.Block] if blocks is true, and otherwise [Reporter.Warn].
@@ -134,11 +137,11 @@ func (r *Reporter) blockIf(blocks bool) func(scope, format string, args ...any) 
 // because the caller may lack permissions. For a custom check it is allowed only if
 // [Check.Acceptable] is Exact or ByScope.
 func (r *Reporter) Unmade(scope string, why error) {
-	acceptable := offsetmap.Exact
-	if r.unwaivable {
-		acceptable = offsetmap.Never
+	f := r.report(offsetmap.Block, scope, "could not be checked: %v", why)
+	f.Unmade = true
+	if !r.unwaivable {
+		f.Acceptable = offsetmap.Exact
 	}
-	r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: scope, Acceptable: acceptable, Unmade: true}, "could not be checked: %v", []any{why})
 }
 
 // ran reports whether err is nil. Otherwise it reports that the check could not run.
@@ -157,7 +160,7 @@ func (r *Reporter) unmadef(scope, format string, args ...any) {
 // Unknown reports that a required value, such as one that the plan records, could not be
 // read. The finding blocks and cannot be waived, regardless of [Check.Acceptable].
 func (r *Reporter) Unknown(scope string, why error) {
-	r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never, Unmade: true}, "could not be determined: %v", []any{why})
+	r.report(offsetmap.Block, scope, "could not be determined: %v", why).Unmade = true
 }
 
 // withConfig wraps a check that needs the connector's config. Without a config the check
@@ -229,7 +232,7 @@ func (r *Reporter) result() Result {
 // countAndSort counts the findings in the results and sorts the results. The findings must be
 // sorted by severity, highest first.
 func countAndSort(results []Result, findings []offsetmap.Finding) []Result {
-	at := make(map[string]int, len(results))
+	at := map[string]int{}
 	for i, r := range results {
 		at[r.Check] = i
 	}

@@ -1,7 +1,7 @@
 package preflight
 
 import (
-	"strings"
+	"regexp"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -35,10 +35,8 @@ func confirmFlinkVersions(c *Case, r *Reporter) {
 	if v := c.Question.MetadataVersion; v != 0 {
 		r.Saw("", "the snapshot has metadata version %d", v)
 	}
-	if e, ok := c.Facts.Flink.Get(); ok {
-		if s, ok := e.Server.Get(); ok {
-			r.Saw("", "Flink's server has version %s", s.FlinkVersion)
-		}
+	if s, ok := c.flink().Server.Get(); ok {
+		r.Saw("", "Flink's server has version %s", s.FlinkVersion)
 	}
 }
 
@@ -53,40 +51,22 @@ func confirmClusters(c *Case, r *Reporter) {
 	if !recordAnswer(r, a) {
 		return
 	}
-	for _, side := range []struct {
-		name  string
-		reads offsetmap.Fact[Cluster]
-	}{{"source", c.Facts.Source}, {"target", c.Facts.Target}} {
-		cluster, ok := side.reads.Get()
-		switch {
+	for side, read := range inOrder(map[string]offsetmap.Fact[Cluster]{"source": c.Facts.Source, "target": c.Facts.Target}) {
+		switch cluster, ok := read.Get(); {
 		case !ok: // source/unknown or target/unknown blocks
 		case hasWord(a.Value, cluster.ClusterID):
-			r.Saw(side.name, "the answer names the id %s", cluster.ClusterID)
+			r.Saw(side, "the answer names the id %s", cluster.ClusterID)
 		case a.Value != "":
-			r.Block(side.name, "the %s brokers belong to cluster %s, but the confirmation by %s does not contain that id: %q", side.name, cluster.ClusterID, a.By, a.Value)
+			r.Block(side, "the %s brokers belong to cluster %s, but the confirmation by %s does not contain that id: %q",
+				side, cluster.ClusterID, a.By, a.Value)
 		}
 	}
 }
 
 // hasWord reports whether the text contains the id as a whole word.
 func hasWord(text, id string) bool {
-	ofID := func(r rune) bool {
-		return r == '_' || r == '-' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
-	}
-	for from := 0; id != ""; {
-		i := strings.Index(text[from:], id)
-		if i < 0 {
-			return false
-		}
-		start, end := from+i, from+i+len(id)
-		// Ids are ASCII, so one byte on each side is enough.
-		before, after := text[:start], text[end:]
-		if (before == "" || !ofID(rune(before[len(before)-1]))) && (after == "" || !ofID(rune(after[0]))) {
-			return true
-		}
-		from = start + 1
-	}
-	return false
+	found, _ := regexp.MatchString(`(^|[^\w-])`+regexp.QuoteMeta(id)+`($|[^\w-])`, text) // fails only if the id is not UTF-8
+	return found && id != ""
 }
 
 func confirmTargetNames(c *Case, r *Reporter) {
@@ -102,7 +82,9 @@ func confirmTargetNames(c *Case, r *Reporter) {
 		class = "IdentityReplicationPolicy"
 	}
 	r.Saw("", "the connector names the target topics with %s", class)
-	if v := a.Value; v != is && (v == offsetmap.SameNames || v == offsetmap.PrefixedNames || v == offsetmap.RenamedNames) {
+	v := a.Value
+	valid := v == offsetmap.SameNames || v == offsetmap.PrefixedNames || v == offsetmap.RenamedNames
+	if valid && v != is {
 		r.Block("replication.policy.class", "targetNames is %s (confirmed by %s), but the connector's %s produces %s names", v, a.By, class, is)
 	}
 }

@@ -51,7 +51,8 @@ var intendedConfigChecks = judges{
 			return // another check already blocks on the cause
 		}
 		for _, topic := range topics {
-			r.Block(topic, "the connector is %s and does not copy the topic; with the migration's config it would copy the topic from its first record", status.Connector.State)
+			r.Block(topic, "the connector is %s and does not copy the topic; with the migration's config it would copy the topic from its first record",
+				status.Connector.State)
 		}
 	},
 }.observing(sawBothConfigs)
@@ -80,7 +81,8 @@ func connectorState(c *Case, _ mm2config.Settings, r *Reporter) {
 		r.Block("", "the worker has no status for connector %s: it was just deleted", c.Facts.Name)
 	case !ok:
 	case status.Connector.State != connectrest.StateStopped:
-		r.Block("", "the connector is %s with %s, want STOPPED with none", status.Connector.State, english.Count(max(len(status.Tasks), len(info.Tasks)), "task"))
+		r.Block("", "the connector is %s with %s, want STOPPED with none",
+			status.Connector.State, english.Count(max(len(status.Tasks), len(info.Tasks)), "task"))
 	case len(status.Tasks) > 0:
 		r.Block("", "the connector is STOPPED, but %s (the first, %d, is %s)",
 			english.Phrase(len(status.Tasks), "task still exists", "tasks still exist"), status.Tasks[0].ID, status.Tasks[0].State)

@@ -153,7 +153,8 @@ func reverseFlow(c *Case, s *Surroundings, r *Reporter) {
 		case knownWrites && knownReads:
 			o.report(r, "the other connector copies %s from the target to the source", english.List(back, maxListed))
 		default:
-			o.report(r, "the other connector copies %s under the same names between unknown clusters (%v)", english.List(back, maxListed), cmp.Or(o.Writes.Err(), o.Reads.Err()))
+			o.report(r, "the other connector copies %s under the same names between unknown clusters (%v)",
+				english.List(back, maxListed), cmp.Or(o.Writes.Err(), o.Reads.Err()))
 		}
 	}
 }

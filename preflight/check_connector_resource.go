@@ -108,7 +108,8 @@ func connectorResource(c *Case, r *Reporter) {
 		r.Block("cluster", "Strimzi would ignore %s, because %s", res.Name, res.Unowned)
 		return
 	case address != "":
-		r.Block("cluster", "%s belongs to the workers of %s %s in namespace %s, but the migration's workers are at %s", res.Name, res.Cluster.Kind, res.Cluster.Name, res.Cluster.Namespace, address)
+		r.Block("cluster", "%s belongs to the workers of %s %s in namespace %s, but the migration's workers are at %s",
+			res.Name, res.Cluster.Kind, res.Cluster.Name, res.Cluster.Namespace, address)
 		return
 	case len(res.OtherConfig) > 0:
 		r.Block("config", "the connector's config differs from that of %s in %s: either the operator will replace it, or the resource is in another Kubernetes cluster than the workers",
@@ -120,7 +121,8 @@ func connectorResource(c *Case, r *Reporter) {
 	}
 	c.reportReconciliation(res, r)
 	if res.OffsetsRequest != "" {
-		r.Block("offsets", "the annotation strimzi.io/connector-offsets of %s asks the operator to %s the offsets, which would replace the plan's: remove the annotation", res.Name, escape.Name(res.OffsetsRequest))
+		r.Block("offsets", "the annotation strimzi.io/connector-offsets of %s asks the operator to %s the offsets, which would replace the plan's: remove the annotation",
+			res.Name, escape.Name(res.OffsetsRequest))
 	}
 	if res.PatchErr != nil {
 		r.Block("patch", "the start could not change the resource; this account needs the verbs get and patch on it: %v", res.PatchErr)
@@ -135,12 +137,16 @@ func (c *Case) reportReconciliation(res ConnectorResource, r *Reporter) {
 	}
 	switch {
 	case res.Paused && res.Cluster.Kind == KafkaMirrorMaker2: // ending this pause may restart the workers
-		r.Block("workers", "the reconciliation of %s is paused, so the operator would not start the connector; end the pause: %s", res.Name, res.UnpauseCommand)
+		r.Block("workers", "the reconciliation of %s is paused, so the operator would not start the connector; end the pause: %s",
+			res.Name, res.UnpauseCommand)
 	case res.Paused && c.Question.Running: // the cutover ends the pause before it stops the job
 	case res.Paused:
-		r.Block(ResourcePaused, "the reconciliation of %s is paused, so the operator would not start the connector; the create step ends the pause, and so does this command once the connector exists: %s", res.Name, res.UnpauseCommand)
+		r.Block(ResourcePaused, "the reconciliation of %s is paused, so the operator would not start the connector; the create step ends the pause, "+
+			"and so does this command once the connector exists: %s",
+			res.Name, res.UnpauseCommand)
 	case !res.Reconciled:
-		r.Block(ResourceOperator, "the operator has not acted on the latest change of %s: wait for that, and check that the operator is running%s", res.Name, failure)
+		r.Block(ResourceOperator, "the operator has not acted on the latest change of %s: wait for that, and check that the operator is running%s",
+			res.Name, failure)
 	case c.Facts.assumed || c.Facts.Connector.IsAbsent():
 		r.Block(ResourceOperator, "the operator has acted on %s, but the workers have no connector %s%s", res.Name, c.Facts.Name, failure)
 	}
@@ -170,7 +176,8 @@ func (c *Case) reportStrimzi(r *Reporter) {
 	reported, likely := c.Facts.workerAddresses()
 	found, name := StrimziAt(slices.Concat(reported, likely)...), c.Facts.Name
 	for _, one := range found {
-		r.Block(one.Scope(), "the address %s shows that Strimzi runs the workers, and its operator would delete, stop or resume the connector: name the connector's resource, %s", one.Address, one.Resource(name))
+		r.Block(one.Scope(), "the address %s shows that Strimzi runs the workers, and its operator would delete, stop or resume the connector: name the connector's resource, %s",
+			one.Address, one.Resource(name))
 	}
 	switch {
 	case len(found) > 0:

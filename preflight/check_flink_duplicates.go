@@ -46,7 +46,8 @@ func offsetsStale(c *Case, r *Reporter) {
 			if owner, _, _ := c.Facts.owner(); owner != nil {
 				way = "the Flink Kubernetes Operator would deploy a canceled job again, so follow docs/operators.md"
 			}
-			r.Block(w.OperatorID, "operator %s is a FlinkKafkaConsumer, which usually makes a stop with savepoint fail on Flink %s: %s", name, server.FlinkVersion, way)
+			r.Block(w.OperatorID, "operator %s is a FlinkKafkaConsumer, which usually makes a stop with savepoint fail on Flink %s: %s",
+				name, server.FlinkVersion, way)
 		default:
 			c.reportDuplicates(r, w.OperatorID, fmt.Sprintf("operator %s: %s", name, w.Text))
 		}

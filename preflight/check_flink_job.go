@@ -86,7 +86,8 @@ func (c *Case) archivedRunIsEarlier() bool {
 	}
 	newest := last(e)
 	cp, known := newest.Get()
-	return newest.IsAbsent() || known && cp.ID < q.CheckpointID
+	isOlder := known && cp.ID < q.CheckpointID
+	return newest.IsAbsent() || isOlder
 }
 
 func jobUnknown(c *Case, r *Reporter) {
@@ -108,9 +109,11 @@ func jobUnknown(c *Case, r *Reporter) {
 	case c.plannedJob.job == "":
 		r.unmadef(scope, "the Flink server at %s does not know the job, which does not prove that the job has ended", e.From)
 	case !c.plannedJob.hasID(c.Facts.FlinkJob.ID) || !c.plannedJob.hasName(c.Facts.FlinkJob.Name):
-		r.unmadef(scope, "the Flink server at %s does not know job %s, and the plan was made for a different job id or name: %s", e.From, c.Facts.FlinkJob, c.plannedJob.findingText)
+		r.unmadef(scope, "the Flink server at %s does not know job %s, and the plan was made for a different job id or name: %s",
+			e.From, c.Facts.FlinkJob, c.plannedJob.findingText)
 	case e.Running().Err() != nil:
-		r.unmadef(scope, "the Flink server at %s no longer knows the job, and it is unknown whether a job with the same name is running: %w", e.From, e.Running().Err())
+		r.unmadef(scope, "the Flink server at %s no longer knows the job, and it is unknown whether a job with the same name is running: %w",
+			e.From, e.Running().Err())
 	}
 }
 
@@ -140,7 +143,8 @@ func sameNameRunning(c *Case, r *Reporter) {
 	others, known := e.Namesakes.Get()
 	for _, other := range others {
 		if !other.State.Ended() {
-			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, is %s; it was submitted at %s", e.From, describeJob(other), other.State, offsetmap.At(other.Start))
+			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, is %s; it was submitted at %s",
+				e.From, describeJob(other), other.State, offsetmap.At(other.Start))
 		}
 	}
 	job, ok := e.Job.Get()
@@ -168,7 +172,8 @@ func sameNameRan(c *Case, r *Reporter) {
 		case !job.State.Ended(), len(others) == 0:
 			return // job-running reports a job that has not ended
 		case !told:
-			r.unmadef(string(job.ID), "Flink at %s does not report when %s ended, and it lists other jobs with the same name", e.From, describeJob(job))
+			r.unmadef(string(job.ID), "Flink at %s does not report when %s ended, and it lists other jobs with the same name",
+				e.From, describeJob(job))
 			return
 		}
 		since = end
@@ -181,9 +186,11 @@ func sameNameRan(c *Case, r *Reporter) {
 		end, told := other.End.Get()
 		switch {
 		case !told:
-			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, was submitted at %s, is %s, and may have run after %s", e.From, describeJob(other), offsetmap.At(other.Start), other.State, offsetmap.At(since))
+			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, was submitted at %s, is %s, and may have run after %s",
+				e.From, describeJob(other), offsetmap.At(other.Start), other.State, offsetmap.At(since))
 		case end.After(since):
-			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, was submitted at %s and ended as %s at %s, which is after %s", e.From, describeJob(other), offsetmap.At(other.Start), other.State, offsetmap.At(end), offsetmap.At(since))
+			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, was submitted at %s and ended as %s at %s, which is after %s",
+				e.From, describeJob(other), offsetmap.At(other.Start), other.State, offsetmap.At(end), offsetmap.At(since))
 		}
 	}
 }
@@ -196,7 +203,8 @@ func endContradicted(c *Case, r *Reporter) {
 	}
 	scope := string(job.ID)
 	block := func(what string) {
-		r.Block(scope, "flinkStopped is attested as %s by %s (%s), but Flink at %s reports job %s as %s", attested.Value, attested.By, attested.Reason, e.From, describeJob(job), what)
+		r.Block(scope, "flinkStopped is attested as %s by %s (%s), but Flink at %s reports job %s as %s",
+			attested.Value, attested.By, attested.Reason, e.From, describeJob(job), what)
 	}
 	switch want := endState[attested.Value]; {
 	case want == "": // attest/flink-stopped
@@ -227,10 +235,9 @@ func last(e flinkrest.Evidence) offsetmap.Fact[flinkrest.CompletedCheckpoint] {
 	if err := cmp.Or(all.Completed.Err(), all.Savepoint.Err()); err != nil {
 		return offsetmap.NotKnown[flinkrest.CompletedCheckpoint](err)
 	}
-	if isKnown(all.Savepoint) {
-		if all.Completed.IsAbsent() || valueOf(all.Savepoint).ID > valueOf(all.Completed).ID {
-			return all.Savepoint
-		}
+	savepointIsNewer := all.Completed.IsAbsent() || valueOf(all.Savepoint).ID > valueOf(all.Completed).ID
+	if isKnown(all.Savepoint) && savepointIsNewer {
+		return all.Savepoint
 	}
 	return all.Completed
 }
@@ -274,7 +281,8 @@ func savepointNotLast(c *Case, r *Reporter) {
 	given := fmt.Sprintf("the positions come from checkpoint %d, %s", q.CheckpointID, offsetmap.RedactSetting("location", q.Location))
 	switch {
 	case c.archivedRunIsEarlier():
-		r.Warn(string(job.ID), "not proven: %s, but the history server at %s has only an earlier run of job %s (%s); how the later run ended is only attested", given, e.From, describeJob(job), lastText(e))
+		r.Warn(string(job.ID), "not proven: %s, but the history server at %s has only an earlier run of job %s (%s); how the later run ended is only attested",
+			given, e.From, describeJob(job), lastText(e))
 		return
 	case f.IsAbsent():
 		r.Block(string(job.ID), "%s, but job %s has no checkpoint or savepoint according to Flink at %s", given, describeJob(job), e.From)
@@ -298,7 +306,8 @@ func savepointNotLast(c *Case, r *Reporter) {
 	case flinkrest.MatchLocation(path, q.Location) == flinkrest.MatchNone:
 		r.Block(scope, "%s, but the snapshot of job %s with this number has a different path: %s", given, describeJob(job), lastText(e))
 	case isArchive(e):
-		r.Warn(scope, "not proven: %s, which is the last of the archived run of job %s; a restored job can keep its id, and the history server at %s would not show that later run", given, describeJob(job), e.From)
+		r.Warn(scope, "not proven: %s, which is the last of the archived run of job %s; a restored job can keep its id, and the history server at %s would not show that later run",
+			given, describeJob(job), e.From)
 	}
 }
 
@@ -323,7 +332,8 @@ func verticesBeyondCopying(c *Case, r *Reporter) {
 		for i, name := range beyond {
 			names[i] = strconv.Quote(name)
 		}
-		text := fmt.Sprintf("%s %s may filter or change records (vertex %q)", english.Agree(len(names), "operator", "operators"), strings.Join(names, ", "), v.Name)
+		text := fmt.Sprintf("%s %s may filter or change records (vertex %q)",
+			english.Agree(len(names), "operator", "operators"), strings.Join(names, ", "), v.Name)
 		if calc := v.ExplainCalc(beyond...); calc != "" {
 			text += "; " + calc
 		}

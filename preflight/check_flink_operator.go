@@ -26,15 +26,19 @@ func judgeOperator(c *Case, r *Reporter) {
 	switch {
 	case owner == nil:
 	case owner.State.IsAbsent() && (waived || c.beforeStop != nil && c.beforeStop.Facts.job().State.Alive()):
-		r.Block(owner.Resource, "the Flink Kubernetes Operator runs the job's cluster, and would start the job again after the stop; the resource is %s", owner.Resource)
+		r.Block(owner.Resource, "the Flink Kubernetes Operator runs the job's cluster, and would start the job again after the stop; the resource is %s",
+			owner.Resource)
 	case owner.State.IsAbsent(): // to refuse now would only prolong the pause
-		r.Warn(owner.Resource, "the Flink Kubernetes Operator runs the job's cluster, and can start the job again: delete %s, or name it in flink.resource", owner.Resource)
+		r.Warn(owner.Resource, "the Flink Kubernetes Operator runs the job's cluster, and can start the job again: delete %s, or name it in flink.resource",
+			owner.Resource)
 	case !known:
 		r.Unmade(owner.Resource, owner.State.Err())
 	case starting && state.Suspended && state.JobManagerStays:
-		r.Block(owner.Resource, "%s is suspended, but the next pod of its JobManager could run the job again; remove the JobManager: %s", owner.Resource, state.SuspendCommand)
+		r.Block(owner.Resource, "%s is suspended, but the next pod of its JobManager could run the job again; remove the JobManager: %s",
+			owner.Resource, state.SuspendCommand)
 	case state.GitOps != "":
-		r.Warn(owner.Resource, "%s owns %s, and would run the job again: turn off its sync before the cutover, and afterwards make this change in its source: %s", state.GitOps, owner.Resource, state.SuspendCommand)
+		r.Warn(owner.Resource, "%s owns %s, and would run the job again: turn off its sync before the cutover, and afterwards make this change in its source: %s",
+			state.GitOps, owner.Resource, state.SuspendCommand)
 	}
 }
 
@@ -49,7 +53,8 @@ func ownerRunsJob(c *Case, r *Reporter) bool {
 	case !state.Suspended:
 		r.Block(scope, "the state of %s is running, so the operator runs the job; suspend it: %s", owner.Resource, state.SuspendCommand)
 	case job.State.Alive():
-		r.Block(scope, "%s is suspended, but its JobManager runs job %s; remove the JobManager: %s", owner.Resource, describeJob(job), state.SuspendCommand)
+		r.Block(scope, "%s is suspended, but its JobManager runs job %s; remove the JobManager: %s",
+			owner.Resource, describeJob(job), state.SuspendCommand)
 	default:
 		return false
 	}

@@ -99,11 +99,14 @@ func judgePrepared(t flinkstate.Transaction, d kadm.DescribedTransaction, r *Rep
 		r.Block(id, "the transaction of producer %d, epoch %d is %s", d.ProducerID, d.ProducerEpoch, d.State)
 	case d.State == transactionAborted && same:
 		// The epoch is ignored, because a coordinator bumps it when it aborts on a timeout.
-		r.Block(id, "the transaction of producer %d was aborted (%s, epoch %d; prepared with epoch %d): its records before the cutover offset are lost", d.ProducerID, d.State, d.ProducerEpoch, t.Epoch)
+		r.Block(id, "the transaction of producer %d was aborted (%s, epoch %d; prepared with epoch %d): its records before the cutover offset are lost",
+			d.ProducerID, d.State, d.ProducerEpoch, t.Epoch)
 	case d.State == transactionCommitted && same && (t.Epoch < 0 || d.ProducerEpoch == t.Epoch):
 	case d.State == transactionEmpty && d.ProducerID == t.ProducerID && d.ProducerEpoch == t.Epoch: // it has no records
 	case slices.Contains([]string{transactionCommitted, transactionAborted, transactionEmpty}, d.State):
-		r.Warn(id, "not proven: the transaction was prepared with producer %d, epoch %d, but the id is now %s with producer %d, epoch %d; either the coordinator bumps the epoch after every transaction (transaction version 2), or the id was reused", t.ProducerID, t.Epoch, d.State, d.ProducerID, d.ProducerEpoch)
+		r.Warn(id, "not proven: the transaction was prepared with producer %d, epoch %d, but the id is now %s with producer %d, epoch %d; "+
+			"either the coordinator bumps the epoch after every transaction (transaction version 2), or the id was reused",
+			t.ProducerID, t.Epoch, d.State, d.ProducerID, d.ProducerEpoch)
 	default:
 		r.Unknown(id, fmt.Errorf("the coordinator reports the unrecognized transaction state %q", d.State))
 	}

@@ -53,7 +53,8 @@ func groupOnly(c *Case, r *Reporter) {
 	switch {
 	case c.Question.Origin != offsetmap.FromGroup:
 	case c.allDelivered():
-		r.Warn("", "the positions come only from the consumer group; the last records before each cutover offset were found on the target. Expected duplicates: %s", c.forecast())
+		r.Warn("", "the positions come only from the consumer group; the last records before each cutover offset were found on the target. Expected duplicates: %s",
+			c.forecast())
 	default:
 		r.Block("", "the positions come only from the consumer group, and for some partitions the target does not show that the records before the cutover offset were delivered")
 	}
@@ -101,7 +102,8 @@ func stopContradicted(c *Case, r *Reporter) {
 
 // flinkConfirmsStop reports whether Flink names the snapshot as the savepoint of the job's stop.
 func (c *Case) flinkConfirmsStop() bool {
-	return flinkrest.MatchLocation(valueOf(valueOf(c.flink().StoppedWithSavepoint()).Path), c.Question.Location) != flinkrest.MatchNone
+	stopped := valueOf(c.flink().StoppedWithSavepoint())
+	return flinkrest.MatchLocation(valueOf(stopped.Path), c.Question.Location) != flinkrest.MatchNone
 }
 
 func (q Question) whyUnknown() string {
@@ -154,14 +156,12 @@ func stateEvidence(c *Case, r *Reporter) {
 	if q.Origin != offsetmap.FromSavepoint || len(q.Operators) == 0 {
 		return
 	}
-	kind := string(q.Kind)
-	if kind == "" || q.Kind == flinkstate.KindUnknown {
-		kind = "snapshot type unknown"
-		if q.MetadataVersion < flinkstate.KindVersion {
-			kind = "snapshot type not stored"
-		}
-	} else {
-		kind = "written for a " + kind
+	kind := "snapshot type unknown"
+	switch {
+	case q.Kind != "" && q.Kind != flinkstate.KindUnknown:
+		kind = "written for a " + string(q.Kind)
+	case q.MetadataVersion < flinkstate.KindVersion:
+		kind = "snapshot type not stored"
 	}
 	of := ""
 	if clusters := clustersOf(q.Positions); len(clusters) > 0 {

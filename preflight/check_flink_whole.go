@@ -94,7 +94,8 @@ func notReplaced(c *Case, r *Reporter) {
 	case sources > job.Sources:
 		report("sources", "the job has %s, and this migration knows the Kafka offsets of only %d", english.Count(sources, "source"), job.Sources)
 	case sinks > job.Sources:
-		report("sinks", "the job has %s for %s, and the connector writes only one copy of each topic", english.Count(sinks, "sink"), english.Count(job.Sources, "source"))
+		report("sinks", "the job has %s for %s, and the connector writes only one copy of each topic",
+			english.Count(sinks, "sink"), english.Count(job.Sources, "source"))
 	}
 }
 

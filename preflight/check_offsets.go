@@ -79,10 +79,9 @@ func (c *Case) earlierCanResume() []offsetmap.Finding {
 	}
 	now, ok := c.Facts.Earlier.Get()
 	if !ok {
-		return []offsetmap.Finding{{
-			Check: checkid.SourceRangeUnknown, Severity: offsetmap.Block, Acceptable: offsetmap.Never, Unmade: true,
-			Detail: oneLine(fmt.Sprintf("the offset ranges of the topics of earlier plans could not be read: %v", c.Facts.Earlier.Err())),
-		}}
+		r := reporterOf(checkid.SourceRangeUnknown)
+		r.report(offsetmap.Block, "", "the offset ranges of the topics of earlier plans could not be read: %v", c.Facts.Earlier.Err()).Unmade = true
+		return r.findings
 	}
 	return at.Recheck(checkid.EarlierOtherLog, checkid.EarlierOffsetExpired, now)
 }
@@ -132,7 +131,8 @@ func offsetsRewind(c *Case, r *Reporter) {
 	c.eachMoved(func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64) {
 		if by < 0 {
 			n := uint64(-by) // also correct for M = 2^63 - 1 and C = 0
-			r.Block(fmt.Sprintf("%s:%d", tp, n), "the stored Connect offset is %s and the plan's cutover offset is %s: %s would be copied again", m, next, english.Count(n, "offset"))
+			r.Block(fmt.Sprintf("%s:%d", tp, n), "the stored Connect offset is %s and the plan's cutover offset is %s: %s would be copied again",
+				m, next, english.Count(n, "offset"))
 		}
 	})
 }
@@ -148,7 +148,8 @@ func offsetsSkip(c *Case, r *Reporter) {
 			reported[tp.Topic] = true
 			r.Info(tp.Topic, "the stored Connect offsets are from an earlier attempt in the journal; the plan moves them past the records that the old job has read since")
 		default:
-			r.Block(fmt.Sprintf("%s:%d", tp, by), "the stored Connect offset is %s and the plan's cutover offset is %s: the connector would skip %s", m, next, english.Count(by, "offset"))
+			r.Block(fmt.Sprintf("%s:%d", tp, by), "the stored Connect offset is %s and the plan's cutover offset is %s: the connector would skip %s",
+				m, next, english.Count(by, "offset"))
 		}
 	})
 }

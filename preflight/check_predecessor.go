@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -50,7 +49,8 @@ func (c *Case) predecessor() (predecessor.Reading, error) {
 	case !read:
 		return now, c.Facts.Predecessor.Err()
 	case now.Of != was:
-		return now, fmt.Errorf("the offsets come from %s (alias %q), but the migration is configured with %s (alias %q)", was, was.SourceAlias, now.Of, now.Of.SourceAlias)
+		return now, fmt.Errorf("the offsets come from %s (alias %q), but the migration is configured with %s (alias %q)",
+			was, was.SourceAlias, now.Of, now.Of.SourceAlias)
 	}
 	return now, now.Running.Err()
 }
@@ -125,14 +125,11 @@ func predecessorContradicted(c *Case, now predecessor.Reading, r *Reporter) {
 		r.NotAsked()
 		return
 	}
-	old := mm2config.Settings{Config: now.Config}
-	level, _, err := old.Consumer(mm2config.KeyIsolation)
-	level = cmp.Or(level, string(offsetmap.ReadUncommitted))
+	level, err := mm2config.Settings{Config: now.Config}.Isolation()
 	switch attested := c.Question.isolation(); {
 	case attested == "": // attest/isolation
-	case err != nil:
-		r.Unmade(mm2config.KeyIsolation, err)
-	case level != string(attested):
+	case !r.ran(mm2config.KeyIsolation, err):
+	case level != attested:
 		r.Block(mm2config.KeyIsolation, "%s uses %s, but the attested level is %s", now.Of, level, attested)
 	}
 	if names := userfile.Trim(now.Config["transforms"]); names != "" {

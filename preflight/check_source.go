@@ -24,19 +24,15 @@ var sourceChecks = judges{
 
 // sourceSurveyChecks cover what only a survey reads about the source.
 var sourceSurveyChecks = judges{
-	checkid.SourcePartitionLeaderless: needsSurroundings(func(c *Case, _ *Surroundings, r *Reporter) {
-		source, ok := c.Facts.Source.Get()
-		if !ok {
-			r.NotAsked() // source/unknown
-			return
-		}
+	checkid.SourcePartitionLeaderless: needsFacts(Facts.sourceKnown, func(c *Case, _ *Surroundings, r *Reporter) {
+		source := valueOf(c.Facts.Source)
 		for _, topic := range source.existing(c.Facts.Topics) {
 			source.reportLeaderless(source.Topics[topic], r)
 		}
 	}),
 	checkid.SourceStillWritten:       needsMovement(stillWritten),
 	checkid.SourcePartitionsMoved:    needsMovement(partitionsMoved),
-	checkid.SourceHangingTransaction: needsSurroundings(sourceHanging),
+	checkid.SourceHangingTransaction: needsFacts(Facts.sourceKnown, sourceHanging),
 	checkid.SourceRights:             needsSurroundingsAndConfig(sourceRights),
 }
 
@@ -71,7 +67,8 @@ func stillWritten(m Movement, r *Reporter) {
 }
 
 func partitionsMoved(m Movement, r *Reporter) {
-	r.Saw("", "source partitions listed twice, %s apart: %d %s added", roundInterval(m.Over), len(m.Added), english.Agree(len(m.Added), "was", "were"))
+	r.Saw("", "source partitions listed twice, %s apart: %d %s added",
+		roundInterval(m.Over), len(m.Added), english.Agree(len(m.Added), "was", "were"))
 	byTopic := map[string][]offsetmap.TopicPartition{}
 	for _, tp := range m.Added {
 		byTopic[tp.Topic] = append(byTopic[tp.Topic], tp)
@@ -90,13 +87,10 @@ func sourceOpen(c *Case, r *Reporter) {
 }
 
 func sourceHanging(c *Case, s *Surroundings, r *Reporter) {
-	if !isKnown(c.Facts.Source) {
-		r.NotAsked() // source/unknown
-		return
-	}
 	all, err := c.hung(c.Facts.Open, s.SourceOwners, r)
 	commit, unknown := c.readsCommitted()
-	if err != nil && (commit || unknown != nil) {
+	mayWait := commit || unknown != nil
+	if err != nil && mayWait {
 		r.Unmade("", err)
 	} else if err != nil {
 		r.Saw("", "the connector uses read_uncommitted and does not wait for transactions; it is unknown whether a transaction is hanging: %v", err)

@@ -179,7 +179,8 @@ func groupMoved(c *Case, r *Reporter) {
 	for _, move := range m.Moved {
 		if tp := move.TopicPartition; !said[tp] {
 			said[tp] = true
-			r.Block(tp.String(), "group %s: %s, within a window of %s; new commits mean that the job is running, regardless of the group's state", c.Facts.GroupID, move, m.Window)
+			r.Block(tp.String(), "group %s: %s, within a window of %s; new commits mean that the job is running, regardless of the group's state",
+				c.Facts.GroupID, move, m.Window)
 		}
 	}
 }
@@ -220,14 +221,17 @@ func groupMissing(c *Case, r *Reporter) {
 		for tp, m := range c.measured {
 			// A partition that never had a record has no commit, and its C is 0.
 			if committed[tp].IsNone() && m.Range.End != offset0 {
-				r.Block(tp.String(), "missing: group %s has no committed offset for this partition; it was never read or never committed, or the offset expired: %s", c.Facts.GroupID, flinkstate.OffsetExpiry)
+				r.Block(tp.String(), "missing: group %s has no committed offset for this partition; it was never read or never committed, or the offset expired: %s",
+					c.Facts.GroupID, flinkstate.OffsetExpiry)
 			}
 		}
 		return
 	}
 	compared, _ := c.comparison()
 	if gone := compared.Lacking(); len(gone) > 0 {
-		r.Info(c.Facts.GroupID, "group %s has no offset for %d of the savepoint's partitions: %s; the offsets were never committed or have expired; the cutover offset comes from the savepoint", c.Facts.GroupID, len(gone), english.List(partitionsOf(gone), maxListed))
+		r.Info(c.Facts.GroupID, "group %s has no offset for %d of the savepoint's partitions: %s; the offsets were never committed or have expired; "+
+			"the cutover offset comes from the savepoint",
+			c.Facts.GroupID, len(gone), english.List(partitionsOf(gone), maxListed))
 	}
 }
 
@@ -260,7 +264,8 @@ func groupAhead(c *Case, r *Reporter) {
 		switch p.Relation {
 		case flinkstate.Ahead:
 			if !p.Between.Hollow() {
-				r.Block(fmt.Sprintf("%s:%d", p.TopicPartition, p.By), "the group has committed %s, %d ahead of the cutover offset %s in the savepoint%s", p.Committed, p.By, p.Next, c.whyUnexplained(p))
+				r.Block(fmt.Sprintf("%s:%d", p.TopicPartition, p.By), "the group has committed %s, %d ahead of the cutover offset %s in the savepoint%s",
+					p.Committed, p.By, p.Next, c.whyUnexplained(p))
 			}
 		case flinkstate.Unread:
 			// Every rule for a partition without a position selects the log start offset.
@@ -268,7 +273,8 @@ func groupAhead(c *Case, r *Reporter) {
 			start := c.measured[p.TopicPartition].Range.Start
 			if n, _ := p.Committed.Sub(start); n > 0 {
 				r.Block(fmt.Sprintf("%s:%d", p.TopicPartition, n),
-					"the savepoint has no position for the partition, as if it was never read, but the group has committed %s, %d ahead of the log start offset %s, where copying would begin", p.Committed, n, start)
+					"the savepoint has no position for the partition, as if it was never read, but the group has committed %s, "+
+						"%d ahead of the log start offset %s, where copying would begin", p.Committed, n, start)
 			}
 		}
 	}

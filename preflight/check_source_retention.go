@@ -18,7 +18,7 @@ var retentionChecks = judges{
 	checkid.SourceRetention:     needsSurroundings(sourceRetention),
 	checkid.SourceTiered:        needsSurroundings(tiered),
 	checkid.SourceCompacted:     needsSurroundings(compacted),
-	checkid.SourceRollbackUntil: needsSurroundings(rollbackUntil),
+	checkid.SourceRollbackUntil: needsFacts(Facts.sourceKnown, rollbackUntil),
 }
 
 // StartMargin is the minimum time that must remain until retention can delete records
@@ -58,7 +58,7 @@ func sourceRetention(c *Case, s *Surroundings, r *Reporter) {
 		if err != nil {
 			return err
 		}
-		r.Saw(name, "%s is %q, %s %d, %s %d", keyCleanup, rule.policy, keyRetention, rule.ms, keyRetentionBytes, rule.bytes)
+		r.Saw(name, "cleanup.policy is %q, retention.ms %d, retention.bytes %d", rule.policy, rule.ms, rule.bytes)
 		var notes []string
 		if left, soon := c.countdown(s, name, rule, r); soon != "" {
 			notes = append(notes, soon)
@@ -104,7 +104,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 		}
 	}
 	if errs != nil {
-		r.unmadef(topic+scopeSize, "estimating when %s = %d deletes the records from the cutover offset onward: %w", keyRetentionBytes, limit, errs)
+		r.unmadef(topic+scopeSize, "estimating when retention.bytes = %d deletes the records from the cutover offset onward: %w", limit, errs)
 	}
 	if len(first) > 0 {
 		soon = fmt.Sprintf("%s: %s", nearest.describeDeletion(planMargin), english.List(first, maxListed))
@@ -131,15 +131,18 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 		switch {
 		case step == len(margins):
 		case step == 0:
-			r.Block(at.String(), "the records from the cutover offset %s to %s are older than %s = %s and may be deleted at any moment", at.next, until, keyRetention, formatMillis(retention))
+			r.Block(at.String(), "the records from the cutover offset %s to %s are older than retention.ms = %s and may be deleted at any moment",
+				at.next, until, formatMillis(retention))
 		case margins[step] <= StartMargin:
-			r.Block(at.String(), "the records from the cutover offset %s to %s reach the age of %s = %s within %s, and may then be deleted", at.next, until, keyRetention, formatMillis(retention), formatDuration(margins[step]))
+			r.Block(at.String(), "the records from the cutover offset %s to %s reach the age of retention.ms = %s within %s, and may then be deleted",
+				at.next, until, formatMillis(retention), formatDuration(margins[step]))
 		case margins[step] <= planMargin:
 			first = append(first, at.TopicPartition)
 		}
 	}
 	if len(first) > 0 {
-		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of %s = %s: %s", formatDuration(planMargin), keyRetention, formatMillis(retention), english.List(first, maxListed))
+		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of retention.ms = %s: %s",
+			formatDuration(planMargin), formatMillis(retention), english.List(first, maxListed))
 	}
 	if least > 0 {
 		left = "the records from the cutover offset onward are retained for at least " + formatDuration(margins[least-1]) + " more"
@@ -196,7 +199,8 @@ func (s *Surroundings) localLogStart(at startPosition) (offsetmap.NextOffset, er
 	}
 	local, ok := s.localStarts[at.TopicPartition]
 	if !ok || local.Offset.IsNone() {
-		return local.Offset, fmt.Errorf("%s is true, but the leader's local log start offset is unknown: %w", keyRemote, cmp.Or(s.noLocalStart.Reason(at.TopicPartition), errNoLocalStart))
+		return local.Offset, fmt.Errorf("remote.storage.enable is true, but the leader's local log start offset is unknown: %w",
+			cmp.Or(s.noLocalStart.Reason(at.TopicPartition), errNoLocalStart))
 	}
 	return local.Offset, nil
 }
@@ -221,7 +225,7 @@ func tiered(c *Case, s *Surroundings, r *Reporter) {
 				records += n
 			}
 		}
-		r.Saw(name, "%s is true; partitions whose cutover offset is only in remote storage: %d", keyRemote, len(remote))
+		r.Saw(name, "remote.storage.enable is true; partitions whose cutover offset is only in remote storage: %d", len(remote))
 		if len(remote) > 0 {
 			r.Info(name, "the cutover offset is before the leader's local log start offset, so %s in total will be read from remote storage: %s",
 				english.Count(records, "offset"), english.List(remote, maxListed))
@@ -229,7 +233,7 @@ func tiered(c *Case, s *Surroundings, r *Reporter) {
 		return nil
 	})
 	if none {
-		r.Saw("", "no topic has %s", keyRemote)
+		r.Saw("", "no topic has remote.storage.enable")
 	}
 }
 
@@ -251,8 +255,9 @@ func compacted(c *Case, s *Surroundings, r *Reporter) {
 		if err != nil {
 			return err
 		}
-		r.Saw(name, "%s is %q, %s %d", keyCleanup, rule.policy, keyDeleteRetention, keeps)
-		r.Warn(name, "%s is %q: the proof cannot cover records that are compacted away before they are copied; tombstones are kept for %s (%s)", keyCleanup, rule.policy, formatMillis(keeps), keyDeleteRetention)
+		r.Saw(name, "cleanup.policy is %q, delete.retention.ms %d", rule.policy, keeps)
+		r.Warn(name, "cleanup.policy is %q: the proof cannot cover records that are compacted away before they are copied; tombstones are kept for %s (delete.retention.ms)",
+			rule.policy, formatMillis(keeps))
 		return c.tombstones(s, name, keeps, r)
 	})
 	if none {
@@ -282,7 +287,9 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 		case err != nil:
 			errs = errors.Join(errs, err)
 		case old:
-			r.Block(at.String(), "the records from offset %s to %s are older than %s = %s: a tombstone in that range may already be removed, so its deleted key would stay on the target", from, until, keyDeleteRetention, formatMillis(keeps))
+			r.Block(at.String(), "the records from offset %s to %s are older than delete.retention.ms = %s: a tombstone in that range may already be removed, "+
+				"so its deleted key would stay on the target",
+				from, until, formatMillis(keeps))
 		}
 	}
 	return errs
@@ -298,10 +305,6 @@ func compactionTimestamps(now time.Time, topic string, config Settings, wanted p
 }
 
 func rollbackUntil(c *Case, _ *Surroundings, r *Reporter) {
-	if !isKnown(c.Facts.Source) {
-		r.NotAsked() // source/unknown
-		return
-	}
 	until := c.latestRollback()
 	if until.IsAbsent() {
 		r.Saw("", "nothing that a rollback needs expires")
@@ -325,7 +328,8 @@ func rollbackUntil(c *Case, _ *Surroundings, r *Reporter) {
 	}
 	switch {
 	case known && d.At.Before(over):
-		r.Block(d.Scope, "rollback may become impossible at %s, before the end of the rollback window of %s: at that time %s%s", d.At, w.Value, d.Why, and(unknown))
+		r.Block(d.Scope, "rollback may become impossible at %s, before the end of the rollback window of %s: at that time %s%s",
+			d.At, w.Value, d.Why, and(unknown))
 	case unknown != "":
 		r.Warn("", "not proven: rollback may not stay possible for the window of %s: %s", w.Value, unknown)
 	}

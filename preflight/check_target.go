@@ -38,15 +38,10 @@ var targetChecks = judges{
 
 // targetSurveyChecks cover what only a survey reads about the target.
 var targetSurveyChecks = judges{
-	checkid.TargetPartitionLeaderless: needsSurroundings(func(c *Case, _ *Surroundings, r *Reporter) {
-		_, target, ok := c.clusters()
-		if !ok {
-			r.NotAsked()
-			return
-		}
+	checkid.TargetPartitionLeaderless: needsFacts(Facts.bothKnown, func(c *Case, _ *Surroundings, r *Reporter) {
 		c.eachTarget(func(_, topic Topic, _ string) {
 			if !absent(topic) && topic.Err == nil {
-				target.reportLeaderless(topic, r)
+				valueOf(c.Facts.Target).reportLeaderless(topic, r)
 			}
 		})
 	}),
@@ -100,9 +95,11 @@ func partitionCount(c *Case, r *Reporter) {
 		switch s, t := len(source.Partitions), len(target.Partitions); {
 		case t < s && c.reportStall(source, target, name, r):
 		case t < s:
-			r.Block(name, "%s has %s, %s on the source has %d: MirrorMaker 2 would add %d to it", name, english.Count(t, "partition"), source.Name, s, s-t)
+			r.Block(name, "%s has %s, %s on the source has %d: MirrorMaker 2 would add %d to it",
+				name, english.Count(t, "partition"), source.Name, s, s-t)
 		case t > s:
-			r.Info(name, "%s has %s, %s on the source has %d: nothing would be copied to the last %d", name, english.Count(t, "partition"), source.Name, s, t-s)
+			r.Info(name, "%s has %s, %s on the source has %d: nothing would be copied to the last %d",
+				name, english.Count(t, "partition"), source.Name, s, t-s)
 		}
 	})
 }
@@ -204,15 +201,15 @@ func (t Topic) enoughInSync(settings Settings, capped bool, r *Reporter) error {
 			away = append(away, tp)
 		}
 	}
-	r.Saw(t.Name, "%s is %d; the smallest ISR has %s", keyMinISR, least, english.Count(max(fewest, 0), "replica"))
+	r.Saw(t.Name, "min.insync.replicas is %d; the smallest ISR has %s", least, english.Count(max(fewest, 0), "replica"))
 	if len(few) > 0 {
 		replicas, _ := t.replicas(few[0].Partition)
-		r.Block(t.Name, "%s is %d, but of %s, %d %s fewer replicas; brokers before Kafka 3.7 refuse every write to them with acks=all: %s (the first has replicas %v)",
-			keyMinISR, least, english.Count(len(t.Partitions), "partition"), len(few), english.Agree(len(few), "has", "have"), english.List(few, maxListed), replicas)
+		r.Block(t.Name, "min.insync.replicas is %d, but of %s, %d %s fewer replicas; brokers before Kafka 3.7 refuse every write to them with acks=all: %s (the first has replicas %v)",
+			least, english.Count(len(t.Partitions), "partition"), len(few), english.Agree(len(few), "has", "have"), english.List(few, maxListed), replicas)
 	} else if len(away) > 0 {
 		replicas, inSync := t.replicas(away[0].Partition)
-		r.Block(t.Name, "%s is %d, but of %s, %d %s fewer in-sync replicas: %s (the first has ISR %v and replicas %v)",
-			keyMinISR, least, english.Count(len(t.Partitions), "partition"), len(away), english.Agree(len(away), "has", "have"), english.List(away, maxListed), inSync, replicas)
+		r.Block(t.Name, "min.insync.replicas is %d, but of %s, %d %s fewer in-sync replicas: %s (the first has ISR %v and replicas %v)",
+			least, english.Count(len(t.Partitions), "partition"), len(away), english.Agree(len(away), "has", "have"), english.List(away, maxListed), inSync, replicas)
 	}
 	return nil
 }

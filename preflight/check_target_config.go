@@ -103,14 +103,14 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 		if err != nil {
 			return err
 		}
-		r.Saw(p.name, "%s is %d, and %d on the source", keyMaxMessage, to, from)
+		r.Saw(p.name, "max.message.bytes is %d, and %d on the source", to, from)
 		if from > largest {
 			largest, largestOf = from, p.source.Name
 		}
 		if text := c.oversized(p, to); text != "" {
 			r.Block(p.name, "%s", text)
 		} else if to < from {
-			r.Block(p.name, "%s is %d, but %s on the source accepts batches of up to %d bytes", keyMaxMessage, to, p.source.Name, from)
+			r.Block(p.name, "max.message.bytes is %d, but %s on the source accepts batches of up to %d bytes", to, p.source.Name, from)
 		}
 		return nil
 	})(c, r)
@@ -126,15 +126,17 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 	if set {
 		most, err = strconv.ParseInt(text, 10, 32)
 		if err != nil || most < 0 {
-			r.unmadef(keyMaxRequest, "%s is %q, which is not a valid size", keyMaxRequest, text)
+			r.unmadef(keyMaxRequest, "producer.override.max.request.size is %q, which is not a valid size", text)
 			return
 		}
 	}
 	switch small := largest > most+logOverhead; {
 	case small && set:
-		r.Block(keyMaxRequest, "%s is %d, but %s on the source accepts batches of up to %d bytes", keyMaxRequest, most, largestOf, largest)
+		r.Block(keyMaxRequest, "producer.override.max.request.size is %d, but %s on the source accepts batches of up to %d bytes",
+			most, largestOf, largest)
 	case small:
-		r.Warn(keyMaxRequest, "%s is not set, and %s on the source accepts batches of up to %d bytes; unless the worker's config file raises the limit, the producer rejects records larger than %d bytes", keyMaxRequest, largestOf, largest, most)
+		r.Warn(keyMaxRequest, "producer.override.max.request.size is not set, and %s on the source accepts batches of up to %d bytes; "+
+			"unless the worker's config file raises the limit, the producer rejects records larger than %d bytes", largestOf, largest, most)
 	case set:
 		r.Saw(keyMaxRequest, "%d", most)
 	default:
@@ -166,16 +168,19 @@ func (c *Case) oversized(p pair, limit int64) string {
 	best := slices.MinFunc([]string{"gzip", "zstd"}, func(a, b string) int { return cmp.Compare(sizes[a], sizes[b]) })
 	switch {
 	case tooLarge(stored):
-		fixes = append(fixes, fmt.Sprintf("it has %d bytes with the topic's %s, but %s is %d: raise that limit", sizes[stored], keyCompression, keyMaxMessage, limit))
+		fixes = append(fixes, fmt.Sprintf("it has %d bytes with the topic's compression.type, but max.message.bytes is %d: raise that limit",
+			sizes[stored], limit))
 	case tooLarge(sent) && tooLarge(best):
-		fixes = append(fixes, fmt.Sprintf("it has %d bytes even with %s, but %s is %d: raise that limit", sizes[best], best, keyMaxMessage, limit))
+		fixes = append(fixes, fmt.Sprintf("it has %d bytes even with %s, but max.message.bytes is %d: raise that limit", sizes[best], best, limit))
 	case tooLarge(sent):
-		fixes = append(fixes, fmt.Sprintf("%s is %d, so it fits only compressed: set %s to %s", keyMaxMessage, limit, mm2config.KeyProducerCodec, best))
+		fixes = append(fixes, fmt.Sprintf("max.message.bytes is %d, so it fits only compressed: set producer.override.compression.type to %s",
+			limit, best))
 	}
 	if len(fixes) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("a record of %s on the source has %d bytes, and such a record would fail its task; %s", p.source.Name, size, strings.Join(fixes, "; "))
+	return fmt.Sprintf("a record of %s on the source has %d bytes, and such a record would fail its task; %s",
+		p.source.Name, size, strings.Join(fixes, "; "))
 }
 
 func cleanupPolicies(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
@@ -183,12 +188,14 @@ func cleanupPolicies(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
 	if err != nil {
 		return err
 	}
-	r.Saw(p.name, "%s is %q, and %q on the source", keyCleanup, to.policy, from.policy)
+	r.Saw(p.name, "cleanup.policy is %q, and %q on the source", to.policy, from.policy)
 	switch {
 	case to.compact && !from.compact:
-		r.Block(p.name, "%s is %q, but %q for %s on the source: records without a key would be rejected, and only the latest record of each key would be kept", keyCleanup, to.policy, from.policy, p.source.Name)
+		r.Block(p.name, "cleanup.policy is %q, but %q for %s on the source: records without a key would be rejected, and only the latest record of each key would be kept",
+			to.policy, from.policy, p.source.Name)
 	case !from.delete && (to.ms >= 0 || to.bytes >= 0):
-		r.Warn(p.name, "%s is %q with %s %d and %s %d, and %q for %s on the source, which keeps the latest record of each key", keyCleanup, to.policy, keyRetention, to.ms, keyRetentionBytes, to.bytes, from.policy, p.source.Name)
+		r.Warn(p.name, "cleanup.policy is %q with retention.ms %d and retention.bytes %d, and %q for %s on the source, which keeps the latest record of each key",
+			to.policy, to.ms, to.bytes, from.policy, p.source.Name)
 	}
 	return nil
 }
@@ -210,9 +217,9 @@ func compression(c *Case, _ *Surroundings, p pair, r *Reporter) error {
 	if strings.EqualFold(producer, "none") {
 		producer = "uncompressed" // the topic config's name for none
 	}
-	r.Saw(p.name, "%s is %q, the producer's %q", keyCompression, codec, producer)
+	r.Saw(p.name, "compression.type is %q, the producer's %q", codec, producer)
 	if codec != compressionAsGiven && !strings.EqualFold(codec, producer) {
-		r.Info(p.name, "%s is %q and the producer sends %q: the brokers recompress every batch", keyCompression, codec, producer)
+		r.Info(p.name, "compression.type is %q and the producer sends %q: the brokers recompress every batch", codec, producer)
 	}
 	return nil
 }
@@ -227,16 +234,17 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	if err != nil {
 		return err
 	}
-	r.Saw(p.name, "%s is %d and %s is %d, and %d and %d on the source", keyRetention, to.ms, keyRetentionBytes, to.bytes, from.ms, from.bytes)
+	r.Saw(p.name, "retention.ms is %d and retention.bytes is %d, and %d and %d on the source", to.ms, to.bytes, from.ms, from.bytes)
 	shorter := func(target, source int64) bool { return target >= 0 && (source < 0 || target < source) }
 	switch ms, bytes := shorter(to.ms, from.ms), shorter(to.bytes, from.bytes); {
 	case !from.delete: // target/cleanup-policy
 	case ms && bytes:
-		r.Warn(p.name, "%s is %d and %s is %d, but %s on the source keeps records longer (%d and %d)", keyRetention, to.ms, keyRetentionBytes, to.bytes, p.source.Name, from.ms, from.bytes)
+		r.Warn(p.name, "retention.ms is %d and retention.bytes is %d, but %s on the source keeps records longer (%d and %d)",
+			to.ms, to.bytes, p.source.Name, from.ms, from.bytes)
 	case ms:
-		r.Warn(p.name, "%s is %d, but %s on the source keeps records longer (%d)", keyRetention, to.ms, p.source.Name, from.ms)
+		r.Warn(p.name, "retention.ms is %d, but %s on the source keeps records longer (%d)", to.ms, p.source.Name, from.ms)
 	case bytes:
-		r.Warn(p.name, "%s is %d, but %s on the source keeps more (%d)", keyRetentionBytes, to.bytes, p.source.Name, from.bytes)
+		r.Warn(p.name, "retention.bytes is %d, but %s on the source keeps more (%d)", to.bytes, p.source.Name, from.bytes)
 	}
 	stamped, err := p.to.usesLogAppendTime()
 	if err != nil || stamped {
@@ -251,7 +259,8 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		switch {
 		case !r.ran(p.onTarget(at), err):
 		case old:
-			r.Block(p.onTarget(at), "the source's records from the cutover offset %s to %s are older than the target's %s = %s, so their copies would be deleted immediately", at.next, until, keyRetention, formatMillis(to.ms))
+			r.Block(p.onTarget(at), "the source's records from the cutover offset %s to %s are older than the target's retention.ms = %s, so their copies would be deleted immediately",
+				at.next, until, formatMillis(to.ms))
 		}
 	}
 	return nil
@@ -262,9 +271,9 @@ func timestampType(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
 	if err != nil {
 		return err
 	}
-	r.Saw(p.name, "%s is %s", keyTimestampType, p.to[keyTimestampType])
+	r.Saw(p.name, "message.timestamp.type is %s", p.to[keyTimestampType])
 	if stamped {
-		r.Warn(p.name, "%s is %s: the copies get the time at which they are written", keyTimestampType, p.to[keyTimestampType])
+		r.Warn(p.name, "message.timestamp.type is %s: the copies get the time at which they are written", p.to[keyTimestampType])
 	}
 	return nil
 }
@@ -276,7 +285,7 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		return err
 	}
 	if stamped {
-		r.Saw(p.name, "%s is %s, so no timestamp is rejected", keyTimestampType, logAppendTime)
+		r.Saw(p.name, "message.timestamp.type is %s, so no timestamp is rejected", logAppendTime)
 		return nil
 	}
 	r.Saw(p.name, "accepts timestamps from %s before to %s after the broker's clock", orAny(past), orAny(future))
@@ -290,7 +299,8 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 			case !r.ran(scope, err):
 				continue
 			case old:
-				r.Block(scope, "the source's records from the cutover offset %s to %s are older than %s = %s allows", at.next, until, keyTimestampBefore, formatMillis(past))
+				r.Block(scope, "the source's records from the cutover offset %s to %s are older than message.timestamp.before.max.ms = %s allows",
+					at.next, until, formatMillis(past))
 				continue
 			}
 		}
@@ -308,9 +318,12 @@ func reportFuture(ages probe.Ages, at startPosition, moment, limit int64, scope 
 	case !r.ran(scope, err):
 	case first.Timestamp < 0: // kadm's answer if no record is that late
 	case first.Offset.Compare(at.next) >= 0:
-		r.Block(scope, "the source's record %s has the timestamp %s, which is further ahead than %s = %s allows", first.Offset, stampOf(first.Timestamp), keyTimestampAfter, formatMillis(limit))
+		r.Block(scope, "the source's record %s has the timestamp %s, which is further ahead than message.timestamp.after.max.ms = %s allows",
+			first.Offset, stampOf(first.Timestamp), formatMillis(limit))
 	default:
-		r.Block(scope, "the source's record %s, before the cutover offset %s, has the timestamp %s, which is further ahead than %s = %s allows; it is unknown whether records from the cutover offset onward have such timestamps too", first.Offset, at.next, stampOf(first.Timestamp), keyTimestampAfter, formatMillis(limit))
+		r.Block(scope, "the source's record %s, before the cutover offset %s, has the timestamp %s, "+
+			"which is further ahead than message.timestamp.after.max.ms = %s allows; it is unknown whether records from the cutover offset onward have such timestamps too",
+			first.Offset, at.next, stampOf(first.Timestamp), formatMillis(limit))
 	}
 }
 

@@ -63,7 +63,8 @@ func (f Facts) reportWorkerVersion(r *Reporter) {
 		_, err = connectrest.ParseVersion(w.Version.String())
 	}
 	if !tooOld(r, scope, "the worker", w.Version, err) && !w.Version.AtLeast(3, 7) {
-		r.Info(scope, "the worker is %s, which cannot create a STOPPED connector: the connector is created with enabled=false and no matching topics, then stopped, and then given its real config", w.Version)
+		r.Info(scope, "the worker is %s, which cannot create a STOPPED connector: the connector is created with enabled=false and no matching topics, "+
+			"then stopped, and then given its real config", w.Version)
 	}
 }
 
@@ -127,7 +128,8 @@ func producerOverride(c *Case, s mm2config.Settings, r *Reporter) {
 	if !ok {
 		id = "an unknown cluster"
 	}
-	r.Info(mm2config.KeyProducerBootstrap, "the data producer writes to %s; the worker's own cluster, which stores offsets and configs, is %s. The worker's connector.client.config.override.policy must allow this override", id, own)
+	r.Info(mm2config.KeyProducerBootstrap, "the data producer writes to %s; the worker's own cluster, which stores offsets and configs, is %s. "+
+		"The worker's connector.client.config.override.policy must allow this override", id, own)
 }
 
 func notAnswering(_ *Case, s *Surroundings, r *Reporter) {
@@ -256,11 +258,5 @@ func allLoopback(byAddress map[string][]string) bool {
 // needsWorkers wraps a check that needs the workers. The check is skipped if no worker
 // answered, because worker/unknown then blocks and cannot be waived.
 func needsWorkers(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
-	return needsSurroundings(func(c *Case, s *Surroundings, r *Reporter) {
-		if !isKnown(c.Facts.Worker) {
-			r.NotAsked()
-			return
-		}
-		judge(c, s, r)
-	})
+	return needsFacts(func(f Facts) bool { return isKnown(f.Worker) }, judge)
 }

@@ -161,10 +161,10 @@ func (t InternalTopic) judge(r *Reporter) {
 		return
 	}
 	fewest := t.fewestReplicas()
-	r.Saw(t.Name, "%s: %s %q, %s, at least %s", t.Key, keyCleanup, policy, english.Count(len(t.Partitions), "partition"), english.Count(fewest, "replica"))
+	r.Saw(t.Name, "%s: cleanup.policy %q, %s, at least %s", t.Key, policy, english.Count(len(t.Partitions), "partition"), english.Count(fewest, "replica"))
 	switch {
 	case !slices.Equal(mm2config.SplitList(policy), []string{onlyCompact}):
-		r.Block(t.Name, "%s is %q, but must be exactly compact for the %s: otherwise retention deletes old records", keyCleanup, policy, t.Key)
+		r.Block(t.Name, "cleanup.policy is %q, but must be exactly compact for the %s: otherwise retention deletes old records", policy, t.Key)
 	case t.Key == keyConfigTopic && len(t.Partitions) != 1:
 		r.Block(t.Name, "%s has %s, and must have one", t.Key, english.Count(len(t.Partitions), "partition"))
 	case len(t.Leaderless) > 0:

@@ -152,7 +152,8 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 	now := c.Facts.surveyedAt()
 	_, ends := probe.Before(now, rule.ms) // never without the delete policy
 	if ends {
-		d.add(now.Add(time.Duration(rule.ms)*time.Millisecond), topic, fmt.Sprintf("%s is %s, also for records that are written from now on", keyRetention, formatMillis(rule.ms)), false)
+		d.add(now.Add(time.Duration(rule.ms)*time.Millisecond), topic, fmt.Sprintf("retention.ms is %s, also for records that are written from now on",
+			formatMillis(rule.ms)), false)
 	}
 	for _, at := range c.unreadPositions(topic) {
 		if ends {
@@ -163,7 +164,8 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 				if step > 0 {
 					atLeast = s.spans[step-1]
 				}
-				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("%s = %s keeps the records from offset %s onward at least until then, and possibly longer", keyRetention, formatMillis(rule.ms), at.next), false)
+				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("retention.ms = %s keeps the records from offset %s onward at least until then, and possibly longer",
+					formatMillis(rule.ms), at.next), false)
 			}
 		}
 		if rule.bytes < 0 {
@@ -171,7 +173,7 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 		}
 		switch size, err := s.sizeOf(at, rule.bytes); {
 		case err != nil:
-			d.unknown("%s: %s is %d: %v", at, keyRetentionBytes, rule.bytes, err)
+			d.unknown("%s: retention.bytes is %d: %v", at, rule.bytes, err)
 		case size.ends:
 			d.add(now.Add(size.left), at.String(), size.text, true)
 		}

@@ -58,7 +58,8 @@ func (c *Case) addGroup(d *deadlines) {
 		d.unknown("how long group %s keeps its offsets: %v", c.Facts.GroupID, err)
 		return
 	}
-	d.add(OffsetsKeptUntil(end, minutes), "", fmt.Sprintf("the offsets of group %s may expire: %s is %d, and the job ended at %s", c.Facts.GroupID, KeyOffsetsRetention, minutes, end.UTC().Format(time.RFC3339)), false)
+	d.add(OffsetsKeptUntil(end, minutes), "", fmt.Sprintf("the offsets of group %s may expire: offsets.retention.minutes is %d, and the job ended at %s",
+		c.Facts.GroupID, minutes, end.UTC().Format(time.RFC3339)), false)
 }
 
 // addTransactionalIDs adds the expiry of an exactly-once sink's transactional ids. A restored
@@ -84,5 +85,6 @@ func (c *Case) addTransactionalIDs(d *deadlines) {
 	if !ends || at.Year() > 9999 { // effectively never, and RFC 3339 cannot represent it
 		return
 	}
-	d.add(at, "", fmt.Sprintf("the sink's transactional ids may expire on the target: %s is %s, and the job ended at %s", keyIDExpiration, formatMillis(ms), end.UTC().Format(time.RFC3339)), false)
+	d.add(at, "", fmt.Sprintf("the sink's transactional ids may expire on the target: transactional.id.expiration.ms is %s, and the job ended at %s",
+		formatMillis(ms), end.UTC().Format(time.RFC3339)), false)
 }

@@ -59,8 +59,8 @@ func (s *Surroundings) sizeOf(at startPosition, limit int64) (sizeLeft, error) {
 	if err != nil {
 		return sizeLeft{}, err
 	}
-	text := fmt.Sprintf("%s is %d, and the %s from the cutover offset %s onward %s about %s",
-		keyRetentionBytes, limit, english.Count(unread, "offset"), at.next, english.Agree(unread, "takes", "take"), english.Count(int64(mean*float64(unread)), "byte"))
+	text := fmt.Sprintf("retention.bytes is %d, and the %s from the cutover offset %s onward %s about %s",
+		limit, english.Count(unread, "offset"), at.next, english.Agree(unread, "takes", "take"), english.Count(int64(mean*float64(unread)), "byte"))
 	switch bytes := rate * mean; {
 	case left <= 0:
 		return sizeLeft{ends: true, text: text + ": they may be deleted at any moment"}, nil

@@ -280,25 +280,19 @@ func ownReporter(check Check) *Reporter {
 // waiver would cover both checks with a duplicate id.
 func misnamed(own []Check) []offsetmap.Finding {
 	taken := map[string]bool{}
-	var out []offsetmap.Finding
-	bad := func(c Check, what string) {
-		out = append(out, offsetmap.Finding{
-			Check: checkid.PlanCheckInvalid, Severity: offsetmap.Block, Scope: c.ID, Acceptable: offsetmap.Never,
-			Detail: fmt.Sprintf("the check %q %s", c.ID, what),
-		})
-	}
+	r := reporterOf(checkid.PlanCheckInvalid)
 	for _, c := range own {
 		switch _, isBuiltIn := catalog.Lookup(c.ID); {
 		case c.ID == "":
-			bad(c, "has no id")
+			r.Block(c.ID, "the check %q has no id", c.ID)
 		case c.Judge == nil:
-			bad(c, "has no function Judge")
+			r.Block(c.ID, "the check %q has no function Judge", c.ID)
 		case isBuiltIn || taken[c.ID]:
-			bad(c, "has the id of another check")
+			r.Block(c.ID, "the check %q has the id of another check", c.ID)
 		}
 		taken[c.ID] = true
 	}
-	return out
+	return r.findings
 }
 
 // namingPolicy works out the connector's policy.
@@ -314,18 +308,18 @@ func (c *Case) namingPolicy() offsetmap.Fact[mm2config.Policy] {
 }
 
 // endsMovedFindings returns a target/ends-moved finding for every partition, if the input has any
-// acceptance of that check. Only later steps report the check, so planning needs these
-// findings to tell which of the acceptances are unused.
+// waiver of that check. Only later steps report the check, so planning needs these
+// findings to tell which of the waivers are unused.
 func (c *Case) endsMovedFindings() []offsetmap.Finding {
 	of := func(a offsetmap.Acceptance) bool { return a.Check == checkid.TargetEndsMoved }
 	if !slices.ContainsFunc(c.Question.Acceptances, of) {
 		return nil
 	}
-	out := []offsetmap.Finding{}
+	r := reporterOf(checkid.TargetEndsMoved)
 	for tp := range c.measured {
-		out = append(out, offsetmap.Finding{Check: checkid.TargetEndsMoved, Severity: offsetmap.Block, Scope: tp.String(), Acceptable: offsetmap.ByScope})
+		r.Block(tp.String(), "")
 	}
-	return out
+	return r.findings
 }
 
 // newCase returns a case with what the connector's config says about names and stored offsets.

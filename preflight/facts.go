@@ -132,7 +132,8 @@ func (f Facts) PluginVersion() (string, error) {
 	case status.Connector.Version != "":
 		return status.Connector.Version, nil
 	default:
-		return "", fmt.Errorf("the worker has the plugin %s in the versions %q, but does not report which one the connector uses", mirrorSource, versions)
+		return "", fmt.Errorf("the worker has the plugin %s in the versions %q, but does not report which one the connector uses",
+			mirrorSource, versions)
 	}
 }
 

@@ -18,12 +18,9 @@ type Filter func(name string) (taken bool, reason string)
 // copies. It fails if the version is unknown, or if the filter class, the policy or a pattern
 // cannot be evaluated exactly as in Java.
 func TopicFilter(config connectrest.Config, mm2 connectrest.Version) (Filter, error) {
-	s := mm2config.Settings{Config: config}
-	p, err := mm2config.PolicyOf(s)
-	if err != nil {
-		return nil, err
-	}
-	selects, err := mm2config.NewSelector(s, p, mm2)
+	p, errPolicy := mm2config.PolicyOfConfig(config)
+	selects, err := mm2config.NewSelector(mm2config.Settings{Config: config}, p, mm2)
+	err = cmp.Or(errPolicy, err)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +94,10 @@ func flowTopics(p mm2config.Policy) FlowTopics {
 	syncs := func(alias string) string {
 		return offsetSyncsPrefix + p.InternalSeparator + alias + p.InternalSeparator + "internal"
 	}
-	return FlowTopics{SyncsOnSource: syncs(p.TargetAlias), SyncsOnTarget: syncs(p.SourceAlias), Checkpoints: p.SourceAlias + p.InternalSeparator + "checkpoints" + p.InternalSeparator + "internal"}
+	return FlowTopics{
+		SyncsOnSource: syncs(p.TargetAlias), SyncsOnTarget: syncs(p.SourceAlias),
+		Checkpoints: p.SourceAlias + p.InternalSeparator + "checkpoints" + p.InternalSeparator + "internal",
+	}
 }
 
 // OffsetSyncs is where a MirrorSourceConnector writes its offset syncs.
@@ -168,7 +168,7 @@ type Copying struct {
 func CopyingOf(config connectrest.Config) (Copying, error) {
 	s := mm2config.Settings{Config: config}
 	p, errPolicy := mm2config.PolicyOf(s)
-	level, _, errLevel := s.Consumer(mm2config.KeyIsolation)
+	level, errLevel := s.Isolation()
 	syncs, errSyncs := placeOffsetSyncs(p, s, connectrest.Version{})
 	errs := []error{errPolicy, errLevel, errSyncs}
 	if tolerance, _ := s.GetOr("errors.tolerance", "none"); !strings.EqualFold(tolerance, "none") {
@@ -181,7 +181,7 @@ func CopyingOf(config connectrest.Config) (Copying, error) {
 		return Copying{}, err
 	}
 	return Copying{
-		Isolation:  cmp.Or(offsetmap.Isolation(level), offsetmap.ReadUncommitted),
+		Isolation:  level,
 		SyncsTopic: syncs.Topic, SyncsOnTarget: syncs.OnTarget, CheckpointsTopic: flowTopics(p).Checkpoints,
 	}, nil
 }

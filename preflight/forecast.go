@@ -56,7 +56,8 @@ func (c *Case) forecast() *Forecast {
 		case d.Outcome != Delivered && d.Outcome != NothingBefore:
 			one.Why = cmp.Or(d.Reason, string(d.Outcome))
 		case d.BeyondAtLeast:
-			one.Why = fmt.Sprintf("at least the first %s from the cutover offset onward %s on the target", english.Count(d.Ahead, "record"), english.Agree(d.Ahead, "is", "are"))
+			one.Why = fmt.Sprintf("at least the first %s from the cutover offset onward %s on the target",
+				english.Count(d.Ahead, "record"), english.Agree(d.Ahead, "is", "are"))
 		case d.Beyond > 0:
 			one.AtLeast = false
 			one.Why = fmt.Sprintf("of the first %s from the cutover offset onward", english.Count(d.Ahead, "record"))

@@ -198,9 +198,7 @@ func authorizerOf(brokers offsetmap.Fact[map[int32]Settings]) (class string) {
 // whose absence is waived.
 func (c *Case) leftToCreate() (needed []acl.Permission) {
 	waived := func(check, name string) bool {
-		found := offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: name, Acceptable: offsetmap.ByScope}
-		waivers := without(c.Question.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check != check })
-		return offsetmap.Blocked(offsetmap.Accept([]offsetmap.Finding{found}, waivers)) == nil
+		return !c.Question.blocks(offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: name, Acceptable: offsetmap.ByScope})
 	}
 	c.eachTarget(func(source, target Topic, name string) {
 		switch {
@@ -222,7 +220,9 @@ func requireProof(creating []acl.Permission, r *Reporter) {
 	for _, need := range creating {
 		reported := slices.ContainsFunc(r.findings, func(f offsetmap.Finding) bool { return f.Scope == need.Scope() })
 		if !reported {
-			r.Block(need.Scope(), "MirrorMaker 2 needs %s on topic %s to create its missing partitions, and that ACL could not be checked: create the partitions with kafka-topics.sh before the cutover", acl.Operations[need.Op], need.Name)
+			r.Block(need.Scope(), "MirrorMaker 2 needs %s on topic %s to create its missing partitions, and that ACL could not be checked: "+
+				"create the partitions with kafka-topics.sh before the cutover",
+				acl.Operations[need.Op], need.Name)
 		}
 	}
 }

@@ -219,6 +219,7 @@ func deniedForProof(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster],
 func reportUnprovable(side string, denied deniedOperations, r *Reporter) {
 	for topic, ops := range inOrder(denied) {
 		lacking := right(ofTopic, topic, "", ops...)
-		r.Block(topic, "this client is denied access (TOPIC_AUTHORIZATION_FAILED), and the copy cannot be proven without %s; grant the ACL with %s", lacking, lacking.Allow(side, ""))
+		r.Block(topic, "this client is denied access (TOPIC_AUTHORIZATION_FAILED), and the copy cannot be proven without %s; grant the ACL with %s",
+			lacking, lacking.Allow(side, ""))
 	}
 }

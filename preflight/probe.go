@@ -442,14 +442,22 @@ func (f Facts) searched() bool { return !f.around().Delivery.IsAbsent() }
 
 // needsSurroundings wraps a check that needs Facts.Surroundings. Without them the check is skipped.
 func needsSurroundings(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
+	return needsFacts(func(Facts) bool { return true }, judge)
+}
+
+// needsFacts is like needsSurroundings, and also skips the check unless known is true of the facts. The
+// check that reports those facts then blocks, and cannot be waived.
+func needsFacts(known func(Facts) bool, judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
 	return func(c *Case, r *Reporter) {
-		if c.Facts.Surroundings == nil {
+		if c.Facts.Surroundings == nil || !known(c.Facts) {
 			r.NotAsked()
 			return
 		}
 		judge(c, c.Facts.Surroundings, r)
 	}
 }
+
+func (f Facts) sourceKnown() bool { return isKnown(f.Source) }
 
 // ReachedBy returns a resolver that connects to the addresses under the config's
 // key, such as "source.cluster.bootstrap.servers", and asks for the cluster id.

@@ -43,22 +43,20 @@ func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bo
 	for _, t := range preparedBy(sinks) {
 		prepared = append(prepared, t.TransactionalID)
 	}
-	var prefixes []*regexp.Regexp
-	pool := map[string]bool{}
+	var prefixes, pool []string
 	for _, s := range sinks {
-		for _, prefix := range s.TransactionalIDPrefixes {
-			if prefix != "" {
-				prefixes = append(prefixes, regexp.MustCompile("^"+regexp.QuoteMeta(prefix)+`-\d+-\d+$`))
-			}
-		}
-		for _, id := range s.TransactionalIDs {
-			pool[id] = true
-		}
+		prefixes = append(prefixes, without(s.TransactionalIDPrefixes, func(prefix string) bool { return prefix == "" })...)
+		pool = append(pool, s.TransactionalIDs...)
 	}
-	if prefixes != nil || len(pool) > 0 {
-		own = func(id string) bool {
-			return pool[id] || slices.ContainsFunc(prefixes, func(p *regexp.Regexp) bool { return p.MatchString(id) })
-		}
+	if len(prefixes)+len(pool) == 0 {
+		return prepared, nil
 	}
-	return prepared, own
+	return prepared, func(id string) bool {
+		m := prefixedID.FindStringSubmatch(id)
+		hasPrefix := m != nil && slices.Contains(prefixes, m[1])
+		return hasPrefix || slices.Contains(pool, id)
+	}
 }
+
+// prefixedID matches a transactional id of a KafkaSink: its prefix, a subtask and a number.
+var prefixedID = regexp.MustCompile(`(?s)^(.+)-\d+-\d+$`)

@@ -93,7 +93,9 @@ var (
 
 // readWorkerGroup reads the workers' group. If over is positive and there is no error, the returned
 // function must be called. It waits until over has passed, and takes the second reading.
-func (p Probe) readWorkerGroup(ctx context.Context, home workersHome, report connectrest.ProbeReport, over time.Duration) (samples ConnectLooks, due time.Time, again func() (ConnectLooks, error), err error) {
+func (p Probe) readWorkerGroup(
+	ctx context.Context, home workersHome, report connectrest.ProbeReport, over time.Duration,
+) (samples ConnectLooks, due time.Time, again func() (ConnectLooks, error), err error) {
 	addresses, fresh := addressesOf(report), len(report.Advertised) == 0
 	first, err := findGroup(ctx, home.admin, addresses, fresh)
 	// Every connector that is created or started causes a brief rebalance.

@@ -98,15 +98,15 @@ func (f Facts) AgainstWave(plan *offsetmap.Plan) []offsetmap.Finding {
 	return append(against, f.otherSource()...)
 }
 
-// movedSinceWave reports changed predecessor offsets. The findings can be accepted, because a
+// movedSinceWave reports changed predecessor offsets. The findings can be waived, because a
 // started plan cannot be replaced and a stopped group's offsets expire. An offset that still
-// exists is accepted only by its value, so that accepting an expiry does not cover a later run.
+// exists is waived only by its value, so that waiving an expiry does not cover a later run.
 func movedSinceWave(c *Case, now predecessor.Reading, r *Reporter) {
 	for tp, m := range c.predecessorMoves(now) {
 		if m.to.IsNone() {
 			r.Block(tp.String(), "%s", m)
 			continue
 		}
-		r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: tp.String() + ":" + m.to.String(), Acceptable: offsetmap.Exact}, "%s", []any{m})
+		r.report(offsetmap.Block, tp.String()+":"+m.to.String(), "%s", m).Acceptable = offsetmap.Exact
 	}
 }

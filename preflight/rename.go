@@ -87,7 +87,7 @@ func MissingPartitions(config connectrest.Config, topic string, onSource, onTarg
 func (c *Case) reportStall(source, target Topic, name string, r *Reporter) bool {
 	text := MissingPartitions(c.Facts.config(), source.Name, len(source.Partitions), len(target.Partitions))
 	if text != "" {
-		r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: name, Acceptable: offsetmap.Never}, "%s", []any{text})
+		r.report(offsetmap.Block, name, "%s", text)
 	}
 	return text != ""
 }

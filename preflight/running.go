@@ -11,7 +11,10 @@ import (
 )
 
 // dependOnTheStop lists the checks whose findings can have a scope that only the stop reveals.
-var dependOnTheStop = []string{checkid.FlinkSinkTransactionsOpen, checkid.SourceGroupAhead, checkid.BoundaryDeliveredBeyond, checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkid.FlinkUncleanStop}
+var dependOnTheStop = []string{
+	checkid.FlinkSinkTransactionsOpen, checkid.SourceGroupAhead, checkid.BoundaryDeliveredBeyond,
+	checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkid.FlinkUncleanStop,
+}
 
 // ofRunningPredecessor lists the checks that another replicator fails only because it is running.
 var ofRunningPredecessor = []string{checkid.AttestPredecessorStopped, checkid.PredecessorRunning, checkid.PredecessorMoved}
@@ -19,7 +22,8 @@ var ofRunningPredecessor = []string{checkid.AttestPredecessorStopped, checkid.Pr
 // needSavepoint lists the checks that the positions in Flink's metrics cannot answer.
 var needSavepoint = []string{
 	checkid.FlinkStopContradicted, checkid.FlinkSavepointNotLast,
-	checkid.FlinkStateBeyondCopying, checkid.FlinkSinkGuaranteeContradicted, checkid.SourceUnread, checkid.SourceUnreadEarliest, checkid.SourcePositionMissing, offsetmap.CheckSinkNone,
+	checkid.FlinkStateBeyondCopying, checkid.FlinkSinkGuaranteeContradicted,
+	checkid.SourceUnread, checkid.SourceUnreadEarliest, checkid.SourcePositionMissing, offsetmap.CheckSinkNone,
 }
 
 // CheckNotACopy is the id of the finding that a job filters or transforms records.
@@ -34,7 +38,7 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 	if q.Location == "" {
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(needSavepoint, f.Check) })
 	}
-	if q.blocksAsNotACopy() {
+	if slices.ContainsFunc(q.Assessed, func(f offsetmap.Finding) bool { return f.Check == CheckNotACopy && q.blocks(f) }) {
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(causedByNotACopy, f.Check) })
 	}
 	for i, f := range findings {
@@ -69,7 +73,9 @@ func (p Probe) assumeConnector(f *Facts) {
 	f.Connector = offsetmap.Known(connectrest.ConnectorInfo{Name: p.Connector, Config: p.Config})
 	status := connectrest.Status{Name: p.Connector}
 	status.Connector.State = connectrest.StateStopped
-	f.Status, f.Active, f.Stored = offsetmap.Known(status), offsetmap.Known([]string{}), offsetmap.Known([]connectrest.Offset{})
+	f.Status = offsetmap.Known(status)
+	f.Active = offsetmap.Known([]string{})
+	f.Stored = offsetmap.Known([]connectrest.Offset{})
 }
 
 // Resurvey is like [Probe.Survey], but does not wait for an observation window. Call it just
@@ -99,10 +105,4 @@ func (f Facts) surveyedAt() time.Time {
 		return at
 	}
 	return f.At
-}
-
-// blocksAsNotACopy reports whether flink/not-a-copy blocks despite the waivers.
-func (q Question) blocksAsNotACopy() bool {
-	found := without(q.Assessed, func(f offsetmap.Finding) bool { return f.Check != CheckNotACopy })
-	return offsetmap.Blocked(offsetmap.Accept(found, q.Acceptances)) != nil
 }

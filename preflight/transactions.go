@@ -115,7 +115,8 @@ func (f Facts) reportHeld(r *Reporter, tp offsetmap.TopicPartition, t Tail) {
 	case len(open) == 0:
 		r.Block(tp.String()+scopeUnlisted, "%s: %s", held, unlisted)
 	case open[0].Start.Compare(t.Stable) > 0:
-		r.Block(tp.String()+scopeUnlisted, "%s: the first listed transaction begins at %s, and no producer is listed for the earlier one, which is hanging or has just ended", held, open[0].Start)
+		r.Block(tp.String()+scopeUnlisted, "%s: the first listed transaction begins at %s, and no producer is listed for the earlier one, which is hanging or has just ended",
+			held, open[0].Start)
 	}
 }
 
@@ -187,19 +188,12 @@ func timestamp(at, now time.Time) string {
 
 // readsCommitted reports whether the connector uses read_committed. Without a connector it
 // uses the Flink job's level, because config/isolation requires the two to match.
-func (c *Case) readsCommitted() (bool, error) {
-	level := string(c.Question.isolation())
+func (c *Case) readsCommitted() (committed bool, err error) {
+	level := c.Question.isolation()
 	if info, ok := c.Facts.Connector.Get(); ok {
-		v, key, err := mm2config.Settings{Config: info.Config}.Consumer(mm2config.KeyIsolation)
-		if err != nil {
-			return false, err
-		}
-		level = v
-		if key == "" {
-			level = string(offsetmap.ReadUncommitted) // the consumer's default
-		}
+		level, err = mm2config.Settings{Config: info.Config}.Isolation()
 	}
-	return strings.EqualFold(level, string(offsetmap.ReadCommitted)), nil
+	return strings.EqualFold(string(level), string(offsetmap.ReadCommitted)), err
 }
 
 // bootstrap returns the addresses of the first of the clients whose addresses can be shown in

@@ -165,7 +165,8 @@ func (all TransactionOwners) neverEnds(o OpenTransaction, now time.Time) (why st
 	case slices.Contains([]string{transactionEmpty, transactionCommitted, transactionAborted, transactionDead}, owner.State):
 		return "its coordinator has no open transaction: " + owner.describe(now), nil
 	case !slices.Contains(probe.UnfinishedStates, owner.State):
-		return "", fmt.Errorf("%s: the coordinator of transactional id %s reports the unrecognized transaction state %q", o.TopicPartition, escape.Name(owner.TransactionalID), owner.State)
+		return "", fmt.Errorf("%s: the coordinator of transactional id %s reports the unrecognized transaction state %q",
+			o.TopicPartition, escape.Name(owner.TransactionalID), owner.State)
 	}
 	if _, in := owner.Partitions[o.Topic][o.Partition]; !in {
 		return "its coordinator does not list this partition in the transaction: " + owner.describe(now), nil

@@ -18,7 +18,8 @@ func Waivers(findings []offsetmap.Finding, n Names) []string {
 	var out []string
 	listed := map[string]bool{}
 	for _, f := range findings {
-		if f.Severity != offsetmap.Block || f.Acceptable != offsetmap.Exact && f.Acceptable != offsetmap.ByScope {
+		waivable := f.Acceptable == offsetmap.Exact || f.Acceptable == offsetmap.ByScope
+		if f.Severity != offsetmap.Block || !waivable {
 			continue
 		}
 		scope := f.Scope
@@ -28,7 +29,8 @@ func Waivers(findings []offsetmap.Finding, n Names) []string {
 			scope = offsetmap.TopicScope(tp.Topic)
 		}
 		if item := fmt.Sprintf(`- {check: %s, scope: %q, by: "", reason: ""}`, f.Check, scope); !listed[item] {
-			out, listed[item] = append(out, item), true
+			out = append(out, item)
+			listed[item] = true
 		}
 	}
 	return out
@@ -53,7 +55,7 @@ func byTopic(judge func(*Case, []partitionDelivery, *Reporter)) func(*Case, []pa
 			topic    string
 			severity offsetmap.Severity
 		}
-		groups, order := map[group][]offsetmap.Finding{}, []group{}
+		groups := map[group][]offsetmap.Finding{}
 		policy, _ := c.policy.Get()
 		missing := c.blockedAsMissing()
 		var out []offsetmap.Finding
@@ -63,16 +65,12 @@ func byTopic(judge func(*Case, []partitionDelivery, *Reporter)) func(*Case, []pa
 			switch g := (group{tp.Topic, f.Severity}); {
 			case err != nil, named[f.Scope]:
 				out = append(out, f)
-			case missing[policy.Target(tp.Topic)]:
-			case groups[g] == nil:
-				order = append(order, g)
-				fallthrough
-			default:
+			case !missing[policy.Target(tp.Topic)]:
 				groups[g] = append(groups[g], f)
 			}
 		}
-		for _, g := range order {
-			out = append(out, merged(g.topic, groups[g]))
+		for g, findings := range groups {
+			out = append(out, merged(g.topic, findings))
 		}
 		r.findings = out
 	}
@@ -80,15 +78,18 @@ func byTopic(judge func(*Case, []partitionDelivery, *Reporter)) func(*Case, []pa
 
 // blockedAsMissing returns the target topics for which target/topic-missing blocks despite the waivers.
 func (c *Case) blockedAsMissing() map[string]bool {
-	r := reporterOf(checkid.TargetTopicMissing)
-	targetMissing(c, r)
 	names := map[string]bool{}
-	for _, f := range offsetmap.Accept(r.findings, c.Question.Acceptances) {
-		if f.Check == r.check.ID && f.Severity == offsetmap.Block {
-			names[f.Scope] = true
-		}
+	for _, f := range (judges{checkid.TargetTopicMissing: targetMissing}).run(c) {
+		names[f.Scope] = c.Question.blocks(f)
 	}
 	return names
+}
+
+// blocks reports whether a finding blocks despite the waivers.
+func (q Question) blocks(f offsetmap.Finding) bool {
+	return slices.ContainsFunc(offsetmap.Accept([]offsetmap.Finding{f}, q.Acceptances), func(left offsetmap.Finding) bool {
+		return left.Check == f.Check && left.Severity == offsetmap.Block
+	})
 }
 
 // merged returns one finding for those of a topic's partitions. Its scope has the sum of their
@@ -107,7 +108,8 @@ func merged(topic string, findings []offsetmap.Finding) offsetmap.Finding {
 		n, _ := strconv.ParseInt(count, 10, 64)
 		sum += n
 		if wording := strings.Join(strings.FieldsFunc(f.Detail, unicode.IsDigit), ""); !slices.Contains(wordings, wording) {
-			wordings, examples = append(wordings, wording), append(examples, place+": "+f.Detail)
+			wordings = append(wordings, wording)
+			examples = append(examples, place+": "+f.Detail)
 		}
 	}
 	out.Scope = offsetmap.TopicScope(topic)
@@ -115,9 +117,8 @@ func merged(topic string, findings []offsetmap.Finding) offsetmap.Finding {
 		out.Scope = fmt.Sprintf("%s:%d", out.Scope, sum)
 	}
 	out.Detail = strings.Join(examples, "; ")
-	const most = 5
-	if len(scopes) > most {
-		scopes = append(scopes[:most], "...")
+	if len(scopes) > maxListed {
+		scopes = append(scopes[:maxListed], "...")
 	}
 	if len(findings) > 1 {
 		out.Detail = fmt.Sprintf("%d partitions are affected (%s); for example, %s", len(findings), strings.Join(scopes, ", "), out.Detail)

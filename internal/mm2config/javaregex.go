@@ -60,20 +60,12 @@ func (l JavaList) Matches(name string) bool {
 // the white space around them. Empty entries stay; a comma inside a quantifier
 // splits too.
 func SplitList(value string) []string {
-	value = userfile.Trim(value)
-	if value == "" {
+	if value = userfile.Trim(value); value == "" {
 		return nil
 	}
 	entries := strings.Split(value, ",")
 	for i, e := range entries {
-		const space = " \t\n\v\f\r" // \s of Java
-		if i > 0 {
-			e = strings.TrimLeft(e, space)
-		}
-		if i < len(entries)-1 {
-			e = strings.TrimRight(e, space)
-		}
-		entries[i] = e
+		entries[i] = strings.Trim(e, " \t\n\v\f\r") // \s of Java
 	}
 	return entries
 }
@@ -101,12 +93,7 @@ func portable(p string) error {
 			}
 			i += n
 		case c == '(' && strings.HasPrefix(p[i+1:], "?"):
-			n := 0
-			for _, known := range []string{"(?:", "(?i)", "(?i:"} {
-				if strings.HasPrefix(p[i:], known) {
-					n = len(known)
-				}
-			}
+			n := len(plainGroup.FindString(p[i:]))
 			if n == 0 {
 				return bad(i, "a group other than (...), (?:...), (?i) and (?i:...)")
 			}
@@ -115,7 +102,7 @@ func portable(p string) error {
 				return bad(i, "a quantifier after (?i)")
 			}
 		case c == '{':
-			n := counted(p[i:])
+			n := len(counted.FindString(p[i:]))
 			if n == 0 {
 				return bad(i, "a brace that is not part of a quantifier {n}")
 			}
@@ -182,11 +169,8 @@ func class(p string) (int, string) {
 	return 0, "a class that does not end"
 }
 
-// counted returns the length of the quantifier {n} that p begins with.
-func counted(p string) int {
-	end := strings.IndexByte(p, '}')
-	if end < 2 || strings.Trim(p[1:end], "0123456789") != "" {
-		return 0
-	}
-	return end + 1
-}
+// plainGroup and counted match the beginning of a group and the quantifier {n}, as far as they are portable.
+var (
+	plainGroup = regexp.MustCompile(`^\(\?(?::|i[:)])`)
+	counted    = regexp.MustCompile(`^\{\d+\}`)
+)

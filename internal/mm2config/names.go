@@ -3,7 +3,6 @@ package mm2config
 import (
 	_ "embed"
 	"fmt"
-	"strings"
 	"sync"
 )
 
@@ -32,30 +31,16 @@ var namesTable string
 var Names = sync.OnceValue(func() map[Definition]map[string]Span { return mustParse(parseNames(namesTable)) })
 
 func parseNames(table string) (map[Definition]map[string]Span, error) {
-	all := map[Definition]map[string]Span{}
-	for _, d := range []Definition{Consumer, Producer, Admin, Worker, Driver, Checkpoint, Heartbeat} {
-		all[d] = map[string]Span{}
-	}
-	for i, line := range strings.Split(strings.TrimSpace(table), "\n") {
-		if i == 0 {
-			continue
-		}
-		f := strings.Split(line, "\t")
-		if len(f) != 4 {
-			return nil, fmt.Errorf("keys.tsv line %d: %d fields, want 4", i+1, len(f))
-		}
+	all := map[Definition]map[string]Span{Consumer: {}, Producer: {}, Admin: {}, Worker: {}, Driver: {}, Checkpoint: {}, Heartbeat: {}}
+	return all, eachRow("keys.tsv", table, 4, func(f []string) (err error) {
 		of, known := all[Definition(f[0])]
 		if !known {
-			return nil, fmt.Errorf("keys.tsv line %d: there is no definition %q", i+1, f[0])
-		}
-		span, err := parseSpan(f[2], f[3])
-		if err != nil {
-			return nil, fmt.Errorf("keys.tsv line %d: %w", i+1, err)
+			return fmt.Errorf("there is no definition %q", f[0])
 		}
 		if _, twice := of[f[1]]; twice {
-			return nil, fmt.Errorf("keys.tsv line %d: %s is listed twice", i+1, f[1])
+			return fmt.Errorf("%s is listed twice", f[1])
 		}
-		of[f[1]] = span
-	}
-	return all, nil
+		of[f[1]], err = parseSpan(f[2], f[3])
+		return err
+	})
 }

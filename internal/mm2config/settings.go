@@ -1,6 +1,7 @@
 package mm2config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -113,6 +114,12 @@ func (s Settings) Consumer(name string) (value, key string, err error) {
 		}
 	}
 	return "", "", nil
+}
+
+// Isolation returns the isolation level of the replication consumer, which by default is read_uncommitted.
+func (s Settings) Isolation() (offsetmap.Isolation, error) {
+	level, _, err := s.Consumer(KeyIsolation)
+	return cmp.Or(offsetmap.Isolation(level), offsetmap.ReadUncommitted), err
 }
 
 // Bootstrap returns the addresses that a client connects to, as the config has them, and

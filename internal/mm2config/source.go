@@ -1,6 +1,7 @@
 package mm2config
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"slices"
@@ -45,59 +46,54 @@ func SourceAt(v Version) []Key {
 	return slices.DeleteFunc(slices.Clone(Source()), func(k Key) bool { return !k.Holds(v) })
 }
 
-// parseSource reads the table: a header line, then one line for each definition of each
-// key, with the versions that have it.
-func parseSource(table string) ([]Key, error) {
-	var keys []Key
-	for i, line := range strings.Split(strings.TrimSpace(table), "\n") {
-		if i == 0 {
-			continue
-		}
+// eachRow calls read with the cells of each line of a table after its header.
+func eachRow(file, table string, cells int, read func([]string) error) error {
+	for i, line := range strings.Split(strings.TrimSpace(table), "\n")[1:] {
 		f := strings.Split(line, "\t")
-		if len(f) != 11 {
-			return nil, fmt.Errorf("source.tsv line %d: %d fields, want 11", i+1, len(f))
+		if len(f) != cells {
+			return fmt.Errorf("%s line %d: %d fields, want %d", file, i+2, len(f), cells)
 		}
+		if err := read(f); err != nil {
+			return fmt.Errorf("%s line %d: %w", file, i+2, err)
+		}
+	}
+	return nil
+}
+
+// parseSource reads the table, which has one line for each definition of each key, with the
+// versions that have it.
+func parseSource(table string) (keys []Key, err error) {
+	err = eachRow("source.tsv", table, 11, func(f []string) error {
+		order, errOrder := strconv.Atoi(f[5])
+		span, errSpan := parseSpan(f[8], f[9])
 		k := Key{
 			Name: f[0], Kind: f[1], Required: f[2] == "required", Importance: f[3],
-			Group: f[4], Width: f[6], DisplayName: f[7],
-		}
-		var err error
-		if k.Order, err = strconv.Atoi(f[5]); err != nil {
-			return nil, fmt.Errorf("source.tsv line %d: %w", i+1, err)
-		}
-		if k.Span, err = parseSpan(f[8], f[9]); err != nil {
-			return nil, fmt.Errorf("source.tsv line %d: %w", i+1, err)
+			Group: f[4], Order: order, Width: f[6], DisplayName: f[7], Span: span,
 		}
 		if v, ok := strings.CutPrefix(f[10], "string:"); ok {
 			k.Default = &v
 		}
 		keys = append(keys, k)
-	}
-	return keys, nil
+		return cmp.Or(errOrder, errSpan)
+	})
+	return keys, err
 }
 
 // Wants describes the values that the key accepts, or returns "" if the given value is valid.
 // It checks the key's type and its allowed values. It does not check classes or lists.
 func (k Key) Wants(value string) string {
 	value = userfile.Trim(value)
-	bits := 0
 	switch k.Kind {
 	case "BOOLEAN":
-		if !strings.EqualFold(value, "true") && !strings.EqualFold(value, "false") {
+		if _, err := ParseFlag(k.Name, value); err != nil {
 			return "true or false"
 		}
-	case "SHORT":
-		bits = 16
-	case "INT":
-		bits = 32
-	case "LONG":
-		bits = 64
 	case "DOUBLE":
 		if _, err := strconv.ParseFloat(value, 64); err != nil {
 			return "a number"
 		}
 	}
-	if bits > 0 {
+	if bits := map[string]int{"SHORT": 16, "INT": 32, "LONG": 64}[k.Kind]; bits > 0 {
 		switch n, err := strconv.ParseInt(value, 10, bits); {
 		case err != nil:
 			return fmt.Sprintf("a whole number of %d bits", bits)
@@ -115,22 +111,15 @@ func (k Key) wantsOneOf(value string) string {
 		"config.action.reload":        {"none", "restart"},
 		"errors.tolerance":            {"none", "all"},
 		"offset-syncs.topic.location": {"source", "target"},
-	}
+	}[k.Name]
 	anyCase := map[string][]string{
 		"exactly.once.support": {"required", "requested"},
 		"transaction.boundary": {"poll", "interval", "connector"},
 		"security.protocol":    {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"},
-	}
-	if slices.Contains(exact[k.Name], value) {
+	}[k.Name]
+	all := slices.Concat(exact, anyCase)
+	if all == nil || slices.Contains(exact, value) || slices.ContainsFunc(anyCase, func(c string) bool { return strings.EqualFold(value, c) }) {
 		return ""
 	}
-	for _, choice := range anyCase[k.Name] {
-		if strings.EqualFold(value, choice) {
-			return ""
-		}
-	}
-	if all := append(exact[k.Name], anyCase[k.Name]...); len(all) > 0 {
-		return "one of " + strings.Join(all, ", ")
-	}
-	return ""
+	return "one of " + strings.Join(all, ", ")
 }

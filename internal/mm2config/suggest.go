@@ -82,18 +82,14 @@ func wordsOf(key string) []string {
 
 // compareWords counts the words that only one list has, and the words that both have.
 func compareWords(a, b []string) (differ, shared int) {
-	for len(a) > 0 && len(b) > 0 {
-		switch c := cmp.Compare(a[0], b[0]); {
-		case c == 0:
+	for _, word := range a {
+		if i := slices.Index(b, word); i >= 0 { // both lists are sorted
 			shared++
-			a, b = a[1:], b[1:]
-		case c < 0:
+			b = b[i+1:]
+			differ += i
+		} else {
 			differ++
-			a = a[1:]
-		default:
-			differ++
-			b = b[1:]
 		}
 	}
-	return differ + len(a) + len(b), shared
+	return differ + len(b), shared
 }

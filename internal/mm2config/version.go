@@ -1,10 +1,9 @@
 package mm2config
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 )
 
 // Version is a Kafka release: major, minor, patch. The zero value means no bound.
@@ -28,17 +27,13 @@ type Release interface {
 	String() string
 }
 
-var versionPattern = regexp.MustCompile(`^(\d{1,4})\.(\d{1,4})\.(\d{1,4})$`)
-
+// parseVersion reads a version such as 4.3.1, or "-" for no bound.
 func parseVersion(s string) (v Version, err error) {
-	m := versionPattern.FindStringSubmatch(s)
-	if m == nil {
-		return v, fmt.Errorf("version %q: want three numbers, as in 4.3.1", s)
+	_, _ = fmt.Sscanf(s, "%d.%d.%d", &v[0], &v[1], &v[2]) // the comparison finds every error
+	if s != "-" && s != v.String() {
+		err = fmt.Errorf("version %q: want three numbers, as in 4.3.1", s)
 	}
-	for i := range v {
-		v[i], _ = strconv.Atoi(m[i+1]) // at most four digits
-	}
-	return v, nil
+	return v, err
 }
 
 // Span is the range of versions that have a key.
@@ -52,18 +47,9 @@ func (s Span) Holds(v Version) bool {
 	return v.Compare(s.Since) >= 0 && (s.Until == Version{} || v.Compare(s.Until) < 0)
 }
 
-// parseSpan reads two cells of a table, "-" for no bound.
-func parseSpan(since, until string) (s Span, err error) {
-	for _, bound := range []struct {
-		text string
-		to   *Version
-	}{{since, &s.Since}, {until, &s.Until}} {
-		if bound.text == "-" {
-			continue
-		}
-		if *bound.to, err = parseVersion(bound.text); err != nil {
-			return Span{}, err
-		}
-	}
-	return s, nil
+// parseSpan reads two cells of a table.
+func parseSpan(since, until string) (Span, error) {
+	first, errSince := parseVersion(since)
+	last, errUntil := parseVersion(until)
+	return Span{first, last}, cmp.Or(errSince, errUntil)
 }

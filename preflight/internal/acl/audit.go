@@ -219,11 +219,13 @@ func (on Audit) text(l missingPermissions) string {
 	case p.refusedFromAllHosts() && p.deny != nil:
 		return fmt.Sprintf("%s is denied; remove the denial with %s", what, on.remove(*p.deny))
 	case p.refusedFromAllHosts() && p.bare && on.Open:
-		return fmt.Sprintf("%s depends on allow.everyone.if.no.acl.found, because the resource has no ACL, and the brokers hide the value of that setting; to be sure, grant it with %s", what, on.allow(l))
+		return fmt.Sprintf("%s depends on allow.everyone.if.no.acl.found, because the resource has no ACL, and the brokers hide the value of that setting; to be sure, grant it with %s",
+			what, on.allow(l))
 	case p.refusedFromAllHosts():
 		return fmt.Sprintf("%s is not granted by any ACL: %s", what, on.allow(l))
 	default:
-		return fmt.Sprintf("%s depends on the host (allowed from %s, not from %s), and the workers' hosts are unknown; %s allows it from every host, unless an ACL denies it", what, hosts(p.Allowed), hosts(p.Refused), on.allow(l))
+		return fmt.Sprintf("%s depends on the host (allowed from %s, not from %s), and the workers' hosts are unknown; %s allows it from every host, unless an ACL denies it",
+			what, hosts(p.Allowed), hosts(p.Refused), on.allow(l))
 	}
 }
 

@@ -132,9 +132,9 @@ func producerTransactions(c *Connector) {
 	switch once, err := c.ExactlyOnce(); {
 	case !c.ran(key, err):
 	case once:
-		c.Warn(key, "%s is set, but has no effect: with %s, the worker replaces the id with its own", key, mm2config.KeyExactlyOnce)
+		c.Warn(key, "%s is set, but has no effect: with exactly.once.support, the worker replaces the id with its own", key)
 	default:
-		c.Block(key, "%s is set, but %s is not required: no task begins a transaction", key, mm2config.KeyExactlyOnce)
+		c.Block(key, "%s is set, but exactly.once.support is not required: no task begins a transaction", key)
 	}
 }
 

@@ -256,7 +256,8 @@ func keysOfOtherVersions(c *Connector) {
 		case d.MissingInVersion(key) && !d.Version.AtLeast(since[0], since[1]):
 			c.Warn(key, "%s was added in %d.%d, so MirrorMaker 2 %s does not read it%s", key, since[0], since[1], d.Version, insteadOfNew[key])
 		case d.MissingInVersion(key):
-			text := fmt.Sprintf("%s was removed in %d.%d, so MirrorMaker 2 %s does not read it%s", key, until[0], until[1], d.Version, insteadOfOld[key])
+			text := fmt.Sprintf("%s was removed in %d.%d, so MirrorMaker 2 %s does not read it%s",
+				key, until[0], until[1], d.Version, insteadOfOld[key])
 			if key == "topics.blacklist" && !c.IsSet("topics.exclude") {
 				c.Block(key, "%s; the topics that it should exclude are copied", text)
 				continue
@@ -345,7 +346,7 @@ func foreignClasses(s mm2config.Settings) []string {
 		out = append(out, fmt.Sprintf("%s (%s)", c.name, c.key))
 	}
 	if v := userfile.Trim(s.Config[keyPolicy]); v != "" && !strings.HasPrefix(v, mm2config.PolicyPackage) {
-		out = append(out, fmt.Sprintf("%s (%s)", v, keyPolicy))
+		out = append(out, fmt.Sprintf("%s (replication.policy.class)", v))
 	}
 	return out
 }
@@ -364,6 +365,6 @@ func (c *Connector) SetWorkerKeys(described offsetmap.Fact[[]connectrest.ConfigK
 	case names[mm2config.KeySourceAlias]: // every version defines this key
 		c.Defined.Worker = names
 	default:
-		c.Defined.WorkerErr = fmt.Errorf("the worker lists %s of the plugin, without %s", english.Count(len(keys), "key"), mm2config.KeySourceAlias)
+		c.Defined.WorkerErr = fmt.Errorf("the worker lists %s of the plugin, without source.cluster.alias", english.Count(len(keys), "key"))
 	}
 }

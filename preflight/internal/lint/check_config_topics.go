@@ -84,7 +84,8 @@ func topicsWide(c *Connector) {
 	}
 	for _, entry := range mm2config.SplitList(v) {
 		if prefix, star := strings.CutSuffix(entry, "*"); star && mm2config.IsPlainName(prefix) {
-			c.Warn(key, "the entry %q of %s is a regex, in which * only repeats the last character; for all topics that begin with %s, write %s.*", entry, key, prefix, prefix)
+			c.Warn(key, "the entry %q of %s is a regex, in which * only repeats the last character; for all topics that begin with %s, write %s.*",
+				entry, key, prefix, prefix)
 		} else if open := unboundedQuantifier(entry); open != "" {
 			c.Info(key, "the entry %q of %s has %s: topics that are created later may match", entry, key, open)
 		}

@@ -115,11 +115,11 @@ func exactlyOnce(c *Connector) {
 	if err == nil && !required {
 		return
 	}
-	level, _, errLevel := c.Consumer(mm2config.KeyIsolation)
+	level, errLevel := c.Isolation()
 	edge, errEdge := c.GetOr(boundary, "poll")
 	switch {
 	case !c.ran(key, errors.Join(err, errLevel, errEdge)):
-	case level != string(offsetmap.ReadCommitted):
+	case level != offsetmap.ReadCommitted:
 		c.Block(key, "%s is required, but the connector's isolation level is not read_committed", key)
 	case strings.EqualFold(edge, "connector"):
 		c.Block(boundary, "%s is %q, which MirrorSourceConnector does not support", boundary, edge)
@@ -154,13 +154,15 @@ func offsetSyncs(c *Connector) {
 		return
 	}
 	if !strings.EqualFold(where, "target") {
-		c.Block(keySyncsLocation, "MirrorMaker 2 %s writes offset-syncs to the %s (this version does not support emit.offset-syncs.enabled)", c.Version, where)
+		c.Block(keySyncsLocation, "MirrorMaker 2 %s writes offset-syncs to the %s (this version does not support emit.offset-syncs.enabled)",
+			c.Version, where)
 		return
 	}
 	text, ok := c.value(factor, "3")
 	brokers, known := c.TargetBrokers.Get()
 	if n, err := strconv.Atoi(text); ok && c.ran(factor, err) && known && n > brokers {
-		c.Block(factor, "%s is %d, but the target has %s: the topic cannot be created, and replication would stall", factor, n, english.Count(brokers, "broker"))
+		c.Block(factor, "%s is %d, but the target has %s: the topic cannot be created, and replication would stall",
+			factor, n, english.Count(brokers, "broker"))
 	}
 }
 
@@ -197,7 +199,7 @@ func exactlyOnceOffsets(c *Connector) {
 		c.Warn(key, "with exactly-once, offsets are stored in the topic %s", v)
 	}
 	if once, err := c.ExactlyOnce(); (once || err != nil) && c.Config[mm2config.KeyProducerBootstrap] != "" {
-		c.Warn(mm2config.KeyProducerBootstrap, "with %s=required, offsets are stored on the producer's cluster, not on the worker's cluster", mm2config.KeyExactlyOnce)
+		c.Warn(mm2config.KeyProducerBootstrap, "with exactly.once.support=required, offsets are stored on the producer's cluster, not on the worker's cluster")
 	}
 }
 
@@ -205,7 +207,8 @@ func exactlyOnceWorker(c *Connector) {
 	if once, err := c.ExactlyOnce(); !once && err == nil {
 		return
 	}
-	c.Warn(mm2config.KeyExactlyOnce, "%s is %q; cannot verify that exactly.once.source.support is enabled on the workers", mm2config.KeyExactlyOnce, c.Config[mm2config.KeyExactlyOnce])
+	c.Warn(mm2config.KeyExactlyOnce, "exactly.once.support is %q; cannot verify that exactly.once.source.support is enabled on the workers",
+		c.Config[mm2config.KeyExactlyOnce])
 }
 
 func actionReload(c *Connector) {
@@ -275,7 +278,7 @@ func heartbeatsReplication(c *Connector) {
 }
 
 func identityLoop(c *Connector) {
-	if p, ok := c.Policy.Get(); ok && p.HasRoutes() {
+	if p, ok := c.Policy.Get(); p.HasRoutes() {
 		c.Info("transforms", "transforms choose the target topic names, so a mirror in the opposite direction may copy the records back")
 	} else if ok && p.KeepsNames() {
 		c.Info("replication.policy.class", "topic names are kept, so a mirror in the opposite direction would copy the records back")
@@ -322,7 +325,9 @@ func transforms(c *Connector) {
 		}
 	}
 	if len(stray) > 0 {
-		c.Warn(key, "MirrorMaker 2 also creates %s on the target, or adds partitions there, although the RegexRouter writes the records elsewhere; to avoid that, replace the transforms with rename in the migration file", english.List(stray, maxListed))
+		c.Warn(key, "MirrorMaker 2 also creates %s on the target, or adds partitions there, although the RegexRouter writes the records elsewhere; "+
+			"to avoid that, replace the transforms with rename in the migration file",
+			english.List(stray, maxListed))
 	}
 	if c.Offline { // the topics of earlier waves are unknown
 		return

@@ -194,11 +194,11 @@ func (d *Driver) Predecessor(flow string) (predecessor.Flow, error) {
 	}
 	switch ref := mm2config.Reference(out.OffsetsTopic + out.Group); {
 	case ref != "":
-		return predecessor.Flow{}, fmt.Errorf("%s or %s refers to a config provider (%s): put the value into a copy of the file", topicKey, mm2config.KeyGroup, ref)
+		return predecessor.Flow{}, fmt.Errorf("%s or group.id refers to a config provider (%s): put the value into a copy of the file", topicKey, ref)
 	case f.Copying[ownTopicKey] != "":
 		return predecessor.Flow{}, fmt.Errorf("%s.%s spreads the flow's offsets over two topics, which is not supported", flow, ownTopicKey)
 	case f.Copying[mm2config.KeySourceAlias] != f.Source:
-		return predecessor.Flow{}, fmt.Errorf("%s differs from the source alias of flow %s, which is not supported", mm2config.KeySourceAlias, flow)
+		return predecessor.Flow{}, fmt.Errorf("source.cluster.alias differs from the source alias of flow %s, which is not supported", flow)
 	}
 	return out, offsetmap.ValidateTopic(out.OffsetsTopic)
 }
@@ -213,7 +213,8 @@ func (d *Driver) flow(name string) (DriverFlow, error) {
 		names = append(names, is)
 	}
 	if clusters := d.properties["clusters"]; describeStrayText(clusters) != "" {
-		return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q, because clusters is %q%s", name, clusters, describeStrayText(clusters))
+		return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q, because clusters is %q%s",
+			name, clusters, describeStrayText(clusters))
 	}
 	return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q; the flows are %q", name, names)
 }

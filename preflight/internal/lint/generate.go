@@ -108,7 +108,8 @@ func (t Template[_]) Check() error {
 		bad("naming", "%q, want %s or %s: it must match the topic names that the old job wrote to", t.Naming, KeepNames, AliasInFront)
 	}
 	if t.Isolation != offsetmap.ReadCommitted && t.Isolation != offsetmap.ReadUncommitted {
-		bad("isolation", "%q, want %s or %s: it must match the old job's isolation level", t.Isolation, offsetmap.ReadCommitted, offsetmap.ReadUncommitted)
+		bad("isolation", "%q, want %s or %s: it must match the old job's isolation level",
+			t.Isolation, offsetmap.ReadCommitted, offsetmap.ReadUncommitted)
 	}
 	if t.Tasks < 1 {
 		bad("tasks", "%d, want at least 1", t.Tasks)
@@ -204,7 +205,8 @@ func (t Template[_]) setCopyKeys(g GeneratedConfig) {
 	g.set(mm2config.KeyTargetBootstrap, strings.Join(t.TargetBootstrap, ","), "used only by the admin client; the worker's producer writes the records")
 	t.setTopics(g)
 	if t.Naming == KeepNames {
-		g.set("replication.policy.class", mm2config.PolicyPackage+"IdentityReplicationPolicy", "keeps the names that the old job wrote to; no mirror may copy these topics in the opposite direction")
+		g.set("replication.policy.class", mm2config.PolicyPackage+"IdentityReplicationPolicy", "keeps the names that the old job wrote to; "+
+			"no mirror may copy these topics in the opposite direction")
 	} else {
 		g.set("replication.policy.class", mm2config.PolicyDefault, "prefixes each topic name with the source alias")
 	}
@@ -261,7 +263,8 @@ func (t Template[_]) byVersion(g GeneratedConfig) {
 // producer sets the data producer's overrides.
 func (t Template[_]) producer(g GeneratedConfig) {
 	if len(t.ProducerBootstrap) > 0 {
-		g.set(mm2config.KeyProducerBootstrap, strings.Join(t.ProducerBootstrap, ","), "the cluster that records are written to; the worker belongs to another cluster and must allow overrides (connector.client.config.override.policy)")
+		g.set(mm2config.KeyProducerBootstrap, strings.Join(t.ProducerBootstrap, ","), "the cluster that records are written to; "+
+			"the worker belongs to another cluster and must allow overrides (connector.client.config.override.policy)")
 	} else {
 		g.Left[mm2config.KeyProducerBootstrap] = "the worker's own cluster is the target"
 	}

@@ -23,7 +23,8 @@ func Renamed(config connectrest.Config, rename map[string]string) (connectrest.C
 	s := mm2config.Settings{Config: config}
 	for _, key := range []string{"transforms", "predicates"} {
 		if v := userfile.Trim(config[key]); v != "" {
-			return nil, fmt.Errorf("the connector's config already has %s=%s, and rename sets that key; remove %s and its settings from the config", key, v, key)
+			return nil, fmt.Errorf("the connector's config already has %s=%s, and rename sets that key; remove %s and its settings from the config",
+				key, v, key)
 		}
 	}
 	plain, err := mm2config.PolicyOf(s)
@@ -103,7 +104,8 @@ func checkRename(s mm2config.Settings, plain mm2config.Policy, rename map[string
 		case taken:
 			errs = append(errs, errors.New(sameTarget(other, topic, target)))
 		case errGet == nil && errList == nil && !selected.Matches(topic): // config/topics-unselected reports the errors
-			errs = append(errs, fmt.Errorf("the connector does not copy %s (topics=%s); write each entry as SOURCE: TARGET, or add the topic to topics", topic, topics))
+			errs = append(errs, fmt.Errorf("the connector does not copy %s (topics=%s); write each entry as SOURCE: TARGET, or add the topic to topics",
+				topic, topics))
 		}
 	}
 	return errors.Join(errs...)

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,22 +111,19 @@ func (r *AgeReader) Read(ctx context.Context, wanted Queries) Ages {
 func (r *AgeReader) since(ctx context.Context, moment int64, partitions []offsetmap.TopicPartition) (map[offsetmap.TopicPartition]kafkaread.Listed, *kafkaread.UnmeasuredError) {
 	what := "first record since " + time.UnixMilli(moment).UTC().Format(time.RFC3339)
 	failed := &kafkaread.UnmeasuredError{Partitions: map[offsetmap.TopicPartition]error{}}
-	if r.Err != nil {
-		for _, tp := range partitions {
-			failed.Partitions[tp] = fmt.Errorf("%s: %w", what, r.Err)
-		}
-		return nil, failed
+	var listed map[offsetmap.TopicPartition]kafkaread.Listed
+	var unmeasured *kafkaread.UnmeasuredError
+	if r.Err == nil {
+		var err error
+		listed, err = kafkaread.Since(ctx, r.Client, moment, partitions...)
+		errors.As(err, &unmeasured) // its only error
 	}
-	listed, errSince := kafkaread.Since(ctx, r.Client, moment, partitions...)
-	err, _ := errors.AsType[*kafkaread.UnmeasuredError](errSince) // its only error
-	for tp, one := range listed {
-		if one.Offset.IsNone() {
+	for _, tp := range partitions {
+		if one, ok := listed[tp]; ok && one.Offset.IsNone() {
 			one.Offset = r.Ranges[tp].End
 			listed[tp] = one
 		}
-	}
-	for _, tp := range partitions {
-		if reason := err.Reason(tp); reason != nil {
+		if reason := cmp.Or(r.Err, unmeasured.Reason(tp)); reason != nil {
 			failed.Partitions[tp] = fmt.Errorf("%s: %w", what, reason)
 		}
 	}
