@@ -16,11 +16,13 @@ import (
 
 // boundaryChecks say which records around C are on the target.
 var boundaryChecks = judges{
-	checkid.BoundaryNotLookedAt: needsSurroundings(func(_ *Case, s *Surroundings, r *Reporter) {
-		if s.Delivery.IsAbsent() {
+	checkid.BoundaryNotLookedAt: func(c *Case, r *Reporter) {
+		if c.Facts.Surroundings == nil {
+			r.Warn("", "not proven: the facts are from Probe.Observe, so the checks against lost and expiring records were skipped")
+		} else if !c.Facts.searched() {
 			r.Warn("", "not proven: the target was not searched for the records around the cutover offset")
 		}
-	}),
+	},
 	checkid.BoundaryDeliveredEvidence: boundary(deliveredEvidence),
 	checkid.BoundaryNotDelivered:      boundary(byTopic(notDelivered)),
 	checkid.BoundaryDeliveredBeyond:   boundary(byTopic(deliveredBeyond)),

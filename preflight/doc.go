@@ -1,16 +1,21 @@
 // Package preflight finds the reasons why a migration could lose, duplicate or
 // misplace records, before anything is written or started.
 //
-// It works in two calls. [Probe.Observe] reads facts from both clusters, the Connect
-// worker, the connector and, if a server is configured, Flink. Observe never fails: a
+// It works in two calls. [Probe.SurveyFor] reads facts from both clusters, the Connect
+// worker, the connector and, if a server is configured, Flink. It also searches the target
+// for the last records that the job has read. It never fails: a
 // value that cannot be read becomes an unknown fact that carries the error. [Judge]
 // is a pure function. It compares the facts with the [Question] (the Flink job's offsets,
 // the attestations and the waivers) and returns a decision for every partition and a
 // finding for every problem.
 //
-//	facts := probe.Observe(ctx)
+//	facts := probe.SurveyFor(ctx, question)
 //	report := preflight.Judge(facts, question)
 //	if err := report.Err(); err != nil { ... } // every blocking finding
+//
+// The example of [Probe.SurveyFor] is complete, from the savepoint to the finding of a lost record.
+// [Probe.Observe] is faster, for reading the state again between two steps, but it skips the checks
+// against loss. A report that is made without the search has the warning boundary/not-looked-at.
 //
 // In this package, C is the offset of the next record that the Flink job would have read
 // from a partition. MirrorMaker 2 starts copying at C.
@@ -45,12 +50,18 @@
 // connect-mirror-maker.sh (dedicated mode), in which each flow has three connectors. All
 // three functions know the keys of Kafka 3.4 to 4.3.
 //
+// # Parts
+//
+// This package has the released types, the checks that need a cluster (check_*.go), and the order
+// of the reads (probe*.go, survey.go). The packages below internal/ have the machinery: lint checks
+// and generates configs, acl knows Kafka's ACLs, and probe sends the requests to brokers.
+//
 // # Limits
 //
 // The package writes nothing, and its reports contain no record payloads. If [GroupLook]
 // has client options, the package reads the records between C and the group's committed
 // offset, when there are few, to distinguish records from transaction markers. Other
-// records are read only through a [DeliveryReader].
+// records are read only by the search for delivered records: see [DeliveryReader].
 //
 // The package does not decide C: Judge calls [offsetmap.Resolve] for that. It does not
 // compare the live state with a sealed plan, except for the state of the Flink job

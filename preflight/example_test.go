@@ -36,7 +36,7 @@ func ExampleCheck() {
 			}
 		},
 	}
-	facts := preflight.Facts{ // in a program: probe.Observe(ctx)
+	facts := preflight.Facts{ // in a program: probe.SurveyFor(ctx, question)
 		Connector: offsetmap.Known(connectrest.ConnectorInfo{Config: connectrest.Config{"tasks.max": "20"}}),
 	}
 	report := preflight.Judge(facts, preflight.Question{}, tasks)

@@ -22,7 +22,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
-	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // Admin is the Kafka admin API that preflight uses. [*kadm.Client] implements it. If an implementation
@@ -124,7 +123,7 @@ type Probe struct {
 	// Survey always checks several times between now and one week.
 	Spans []time.Duration
 	// Delivery searches the target for the records around each C during [Probe.Survey]. If
-	// it is nil, boundary/not-looked-at warns.
+	// it is nil, boundary/not-looked-at warns. [Probe.SurveyFor] then uses a reader of its own.
 	Delivery DeliveryReader
 	// Sample is DeliveryRequest.Sample.
 	Sample func(DeliverySample)
@@ -151,6 +150,9 @@ var errNoResolver = errors.New("no resolver is configured to look up the cluster
 
 // Observe reads the [Facts] once, bypassing caches. It never fails: a value that cannot
 // be read is marked as unknown and carries the error.
+//
+// Observe reads no records and no retention settings, so its facts cannot show that a record is lost.
+// To decide whether a migration is safe, use [Probe.SurveyFor].
 func (p Probe) Observe(ctx context.Context) Facts {
 	f := Facts{Name: p.Connector, Topics: sortedUnique(p.Topics), GroupID: p.Group, given: p.Config}
 	// Flink is read first, because waiting for its REST cache can take a minute, and facts
@@ -341,123 +343,10 @@ func (p Probe) observeTarget(ctx context.Context, f *Facts, config connectrest.C
 	f.TargetOpen = describeHeld(ctx, p.Target, setOf(f.TargetTails, func(t Tail) bool { return isHeld(t.Stable, t.End) }))
 }
 
-// Surroundings describes the brokers, workers and other connectors around a migration, and
-// any unexpected activity on them. It is collected once, before planning; later steps do
-// not refresh it.
-type Surroundings struct {
-	// SourceConfigs holds the effective settings of each source topic of the migration and
-	// of [Probe.Earlier]. TargetConfigs holds those of the target topics, by target name.
-	SourceConfigs, TargetConfigs offsetmap.Fact[map[string]Settings]
-	// SourceBrokers and TargetBrokers hold the effective settings of each broker, by
-	// node id.
-	SourceBrokers, TargetBrokers offsetmap.Fact[map[int32]Settings]
-	// SourceACLs and TargetACLs hold all ACLs that the brokers list. Principals is a copy
-	// of [Probe.Principals].
-	SourceACLs, TargetACLs offsetmap.Fact[[]kadm.DescribedACL]
-	Principals             Principals
-	// Workers is what the workers of the Connect cluster answered to the same requests.
-	Workers offsetmap.Fact[connectrest.ProbeReport]
-	// ConnectGroup holds the samples of the workers' group.
-	ConnectGroup offsetmap.Fact[ConnectLooks]
-	// InternalTopics holds the topics in [Probe.ConnectTopics], by name. It is absent if
-	// none is named.
-	InternalTopics offsetmap.Fact[map[string]InternalTopic]
-	// ConnectorLater is a second sample of the connector. It is absent if only one was taken.
-	ConnectorLater offsetmap.Fact[ConnectorLook]
-	// Connectors lists the other connectors on the same workers, sorted by name.
-	Connectors offsetmap.Fact[[]OtherConnector]
-	// SinkTransactions holds the Flink job's transactions on the target. It is absent if
-	// the job's state has no transactional id.
-	SinkTransactions offsetmap.Fact[SinkTransactions]
-	// KnownKeys are what the worker's plugin MirrorSourceConnector defines. Absent
-	// without such a connector.
-	KnownKeys offsetmap.Fact[[]connectrest.ConfigKey]
-	// SourceOwners and TargetOwners hold the owners of [Facts.Open] and [Facts.TargetOpen].
-	// Each is absent if no transaction is open.
-	SourceOwners, TargetOwners offsetmap.Fact[TransactionOwners]
-	// Movement holds the changes during [Probe.Window]. It is absent if only one sample was taken.
-	Movement offsetmap.Fact[Movement]
-	// Delivery holds the search results for each source partition, except those whose C is
-	// past the end of the log. It is absent if the target was not searched.
-	Delivery offsetmap.Fact[map[offsetmap.TopicPartition]Delivery]
-
-	at               time.Time // when the survey began
-	ages             probe.Ages
-	spans            []time.Duration // the future times for which record ages are known, ascending
-	growthSince      int64           // the moment from which growth is measured
-	sizes            offsetmap.Fact[map[offsetmap.TopicPartition]int64]
-	sourceUnreported map[string]bool // see brokerSettings
-	targetUnreported map[string]bool
-	localStarts      map[offsetmap.TopicPartition]kafkaread.Listed // of topics with remote storage
-	noLocalStart     *kafkaread.UnmeasuredError
-
-	sourceDenied, targetDenied deniedOperations
-	targetCapsMinISR           bool
-}
-
-// Survey reads everything that [Probe.Observe] does, and also [Facts.Surroundings], which
-// takes longer. Like Observe, it never fails.
-func (p Probe) Survey(ctx context.Context) Facts {
-	first := p
-	first.Predecessor = nil // it is read once the window is over
-	f := first.Observe(ctx)
-	s := Surroundings{at: f.At}
-	stableAt, resample := p.workersSurvey(ctx, f, &s)
-	p.surveyBrokers(ctx, f, &s)
-	due := f.measuredAt.Add(p.window())
-	if stableAt.After(due) { // one wait serves both checks, and a longer wait detects more
-		due = stableAt
-	}
-	s.Movement = p.move(ctx, f, due)
-	resample()
-	s.ConnectorLater = p.rereadConnector(ctx, f)
-	p.lintSurvey(ctx, f, &s)
-	p.sinkSurvey(ctx, &s)
-	p.deliverySurvey(ctx, f, &s, nil) // the target's end offsets are from before the window
-	f.Predecessor = p.readPredecessor(ctx)
-	f.Surroundings = &s
-	return f
-}
-
 // targetTopics returns the target names of the migration's topics that exist.
 func (f Facts) targetTopics() []string {
 	return topicsOf(f.TargetTails)
 }
-
-// around returns the surroundings. Without a survey, nothing was searched for or asked about.
-func (f Facts) around() *Surroundings {
-	if f.Surroundings != nil {
-		return f.Surroundings
-	}
-	var none Surroundings
-	setAbsent(&none.SourceOwners)
-	setAbsent(&none.TargetOwners)
-	setAbsent(&none.Delivery)
-	setAbsent(&none.KnownKeys)
-	return &none
-}
-
-// searched reports whether the target was searched for the records around each C, with any result.
-func (f Facts) searched() bool { return !f.around().Delivery.IsAbsent() }
-
-// needsSurroundings wraps a check that needs Facts.Surroundings. Without them the check is skipped.
-func needsSurroundings(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
-	return needsFacts(func(Facts) bool { return true }, judge)
-}
-
-// needsFacts is like needsSurroundings, and also skips the check unless known is true of the facts. The
-// check that reports those facts then blocks, and cannot be waived.
-func needsFacts(known func(Facts) bool, judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
-	return func(c *Case, r *Reporter) {
-		if c.Facts.Surroundings == nil || !known(c.Facts) {
-			r.NotAsked()
-			return
-		}
-		judge(c, c.Facts.Surroundings, r)
-	}
-}
-
-func (f Facts) sourceKnown() bool { return isKnown(f.Source) }
 
 // ReachedBy returns a resolver that connects to the addresses under the config's
 // key, such as "source.cluster.bootstrap.servers", and asks for the cluster id.

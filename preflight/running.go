@@ -1,9 +1,7 @@
 package preflight
 
 import (
-	"context"
 	"slices"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
@@ -76,33 +74,4 @@ func (p Probe) assumeConnector(f *Facts) {
 	f.Status = offsetmap.Known(status)
 	f.Active = offsetmap.Known([]string{})
 	f.Stored = offsetmap.Known([]connectrest.Offset{})
-}
-
-// Resurvey is like [Probe.Survey], but does not wait for an observation window. Call it just
-// after the job has stopped, with the facts from just before. It keeps what those say about the
-// settings, ACLs and workers, and reads everything else again. While [Probe.Running] is set,
-// it also keeps the result of the search for delivered records.
-func (p Probe) Resurvey(ctx context.Context, before Facts) Facts {
-	if before.Surroundings == nil {
-		return p.Survey(ctx)
-	}
-	f, s := p.Observe(ctx), *before.Surroundings
-	s.SourceOwners = describeOwners(ctx, p.Source, f.Open, f.At)
-	s.TargetOwners = describeOwners(ctx, p.Target, f.TargetOpen, f.At)
-	setAbsent(&s.ConnectorLater)
-	if !p.Running {
-		p.sinkSurvey(ctx, &s)
-		p.deliverySurvey(ctx, f, &s, f.TargetTails)
-		s.Movement = p.move(ctx, f, time.Time{})
-	}
-	f.Surroundings = &s
-	return f
-}
-
-// surveyedAt returns the time to which the ages of records refer.
-func (f Facts) surveyedAt() time.Time {
-	if at := f.around().at; !at.IsZero() {
-		return at
-	}
-	return f.At
 }
