@@ -120,6 +120,7 @@ func later(t *testing.T) map[string]bool {
 	t.Helper()
 	rules := reportedIDs(t, "../offsetmap")
 	delete(rules, offsetmap.CheckPlanLifetime) // named there for an error, and reported by package migration
+	delete(rules, "journal/started")           // named there for the next step
 	out := map[string]bool{}
 	for _, c := range preflight.Checks() {
 		if c.Judge == nil && (!rules[c.ID] || strings.HasPrefix(c.ID, "rollback/")) && c.ID != "plan/check-invalid" && c.ID != preflight.CheckNotACopy {
