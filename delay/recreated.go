@@ -137,7 +137,9 @@ func splitAt(ctx context.Context, log peek.Log, r *kgo.Record) (older, newer *kg
 func predates(ctx context.Context, r *kgo.Record, topic peek.Topic) (bool, error) {
 	for _, log := range topic.Logs {
 		first, err := log.Uncommitted().First(ctx, 0)
-		if err != nil || log.High > 0 && (first == nil || first.Offset > 0 || !r.Timestamp.Before(first.Timestamp)) {
+		beginsLater := first != nil && first.Offset == 0 && r.Timestamp.Before(first.Timestamp)
+		mayBeOlder := log.High > 0 && !beginsLater
+		if err != nil || mayBeOlder {
 			return false, err
 		}
 	}

@@ -68,9 +68,10 @@ func (s Sample) Check(limit time.Duration) error {
 			if slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Expired+p.Skipped > 0 }) {
 				faults = append(faults, t.Topic+" may have lost records")
 			}
+			inTime := t.Seconds != nil && *t.Seconds < limit.Seconds()
 			if t.State == Stalled || t.State == Unknown {
 				faults = append(faults, fmt.Sprintf("%s is %s", t.Topic, t.State))
-			} else if limit >= 0 && t.Waits() && (t.Seconds == nil || *t.Seconds >= limit.Seconds()) {
+			} else if limit >= 0 && t.Waits() && !inTime {
 				faults = append(faults, fmt.Sprintf("the replication delay of %s is not within %s", t.Topic, limit))
 			}
 		}

@@ -252,7 +252,10 @@ func (p *Partition) locate(ctx context.Context, source, target peek.Log, stored 
 				reached = r.Offset + 1
 			}
 		}
-		return matches == 0 || matches == 1 && (p.stamped || r.Timestamp.Equal(last.Timestamp))
+		if matches == 1 { // a twin may follow
+			return p.stamped || r.Timestamp.Equal(last.Timestamp)
+		}
+		return matches == 0
 	})
 	switch {
 	case matches > 1:

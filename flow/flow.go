@@ -133,7 +133,8 @@ func (f *Flow) Topics(ctx context.Context, named ...string) ([]string, error) {
 	}
 	return slices.DeleteFunc(all, func(topic string) bool {
 		copied, _ := f.Copies(topic)
-		return !copied || len(named) > 0 && !slices.Contains(named, topic)
+		unwanted := len(named) > 0 && !slices.Contains(named, topic)
+		return !copied || unwanted
 	}), nil
 }
 

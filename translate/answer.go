@@ -63,12 +63,14 @@ func (part *partition) beforeUnread(p *position, a answer, target log) (answer, 
 
 // locate finds the copy of a position's next record.
 func (part *partition) locate(p *position, target log) (answer, error) {
+	nothingUnread := p.Committed < 0 || p.Committed == part.End
+	noCopies := part.End == 0 || target.start == target.watermark
 	switch {
 	case p.Committed > part.End:
 		return answer{}.withNote("offset %d is beyond the source's end offset %d: the topic was truncated or recreated", p.Committed, part.End), nil
 	case part.Began != nil && p.Committed == part.Began.Up:
 		return answer{method: BySyncs, offset: part.Began.Down}.withNote("the connector started at this offset"), nil
-	case part.Start == part.End && (p.Committed < 0 || p.Committed == part.End) && (part.End == 0 || target.start == target.watermark):
+	case part.Start == part.End && nothingUnread && noCopies:
 		return answer{method: LogStart, offset: target.start}.withNote("the source partition is empty"), nil
 	case p.Committed < 0:
 		return answer{}.withNote("the group reads the topic, but has committed nothing for this partition"), nil

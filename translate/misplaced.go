@@ -117,7 +117,8 @@ func (t topicCopy) mayBeLost(u *unsynced) (bool, error) {
 	if unseen := slices.Index(u.seen, false); unseen >= 0 && !target.compacted {
 		// Replication has passed the record. A match that may be the copy of an identical record shows
 		// this only if records can have expired.
-		if len(u.part.Syncs) > 0 || unseen < u.passed || slices.Contains(u.seen[unseen:], true) && t.mayHaveExpired(u) {
+		laterMatch := slices.Contains(u.seen[unseen:], true) && t.mayHaveExpired(u)
+		if len(u.part.Syncs) > 0 || unseen < u.passed || laterMatch {
 			return true, nil
 		}
 	}

@@ -55,11 +55,15 @@ func (part *partition) search(p *position, target log, r *probe) (found, error) 
 	}
 	// After the last sync nothing limits the search. If no source record is missing from the
 	// count, a later candidate can only be a later twin or a second copy.
-	counted := p.Following == nil && (r.Before == r.Offset-p.Anchor.Up || !part.Compacted && p.AnchorRecord != nil)
+	gapless := r.Before == r.Offset-p.Anchor.Up
+	nothingRemoved := !part.Compacted && p.AnchorRecord != nil
+	counted := p.Following == nil && (gapless || nothingRemoved)
 	to := min(highest+1, target.end)
 	err := target.read(next, to, func(f fingerprint) bool {
 		holesUpTo(f.Offset)
-		if f.copies(r.fingerprint) && twins >= r.Twins && (f.Offset >= lowest || r.Twins == 0 && f.Offset > p.Anchor.Down) {
+		firstOfItsKind := r.Twins == 0 && f.Offset > p.Anchor.Down
+		inRange := f.Offset >= lowest || firstOfItsKind
+		if f.copies(r.fingerprint) && twins >= r.Twins && inRange {
 			all.add(f.Offset, passed)
 			present.add(f.Offset, passed)
 			settled = counted && (r.Twins == 0 || !holes)

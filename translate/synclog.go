@@ -59,7 +59,8 @@ func (l syncLog) thinned(logStart int64, positions []position) syncLog {
 	}
 	kept := syncLog{}
 	for i, p := range l {
-		if pinned[i] || i == first || i > first && p.Down-kept[len(kept)-1].Down >= gap {
+		spaced := i > first && p.Down-kept[len(kept)-1].Down >= gap
+		if pinned[i] || i == first || spaced {
 			kept = append(kept, p)
 		}
 	}

@@ -106,7 +106,8 @@ func (part *partition) followUnread(p *position, unread []fingerprint, target lo
 	if i := slices.IndexFunc(unread, func(f fingerprint) bool { return f.Timestamp < 0 }); i >= 0 {
 		unread = unread[:i] // it matches an identical record with any timestamp
 	}
-	if len(unread) == 0 || p.Replay != nil && p.Replay.Unchecked == "" && p.Replay.From < below { // first copies of later records
+	replayed := p.Replay != nil && p.Replay.Unchecked == "" && p.Replay.From < below // first copies of later records
+	if len(unread) == 0 || replayed {
 		return nil, nil
 	}
 	from, err := target.earliest(unread[:1])

@@ -115,10 +115,12 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	}
 	progress := d.progress()
 	generated := d.file.Connector.File == ""
-	if generated && !have && progress.Planned {
+	undiscovered := generated && !have
+	if undiscovered && progress.Planned {
 		return "", nil, config.InFile(d.path, fmt.Errorf("connector.file: missing: %s has a plan, and its connector's config was not generated here", d.Dir()))
 	}
-	fresh := o.Refresh && !progress.Started || generated && !have
+	refresh := o.Refresh && !progress.Started
+	fresh := refresh || undiscovered
 	if fresh {
 		if err := d.prepareWorkers(ctx); err != nil {
 			return "", nil, err
@@ -145,12 +147,8 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 		}
 		file = d.merged(known, connector)
 	}
-	text, err := json.Marshal(file)
-	if err != nil {
-		return "", found, err
-	}
 	// Runs with different declarations may overlap, so each file has a name of its own.
-	path = filepath.Join(d.Dir(), statedir.Jobs, "migration-"+statedir.Hash(text)+".yaml")
+	path = filepath.Join(d.Dir(), statedir.Jobs, "migration-"+statedir.Hash(encoded(file))+".yaml")
 	if err := statedir.Write(path, file); err != nil {
 		return "", found, err
 	}
@@ -286,7 +284,7 @@ func (f fields) set(section, field string, value any) {
 }
 
 func encoded(value any) json.RawMessage {
-	text, _ := json.Marshal(value) //nolint:errchkjson // only strings, and maps and lists of them
+	text, _ := json.Marshal(value) //nolint:errchkjson // only strings, valid JSON, and maps and lists of them
 	return text
 }
 

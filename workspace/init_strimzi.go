@@ -122,7 +122,10 @@ func (n *initializer) adoptResource(ctx context.Context, workers *connectrest.Cl
 		has, set := r.Config[key]
 		// The workers may reach the brokers at other addresses, and with other credentials.
 		connection := strings.HasPrefix(key, "source.cluster.") || strings.HasPrefix(key, "target.cluster.")
-		return has == value || connection && r.Ref.Kind == kube.KafkaMirrorMaker2 || set && (connection || key == "tasks.max" || key == "connector.class")
+		ofWorkers := connection && r.Ref.Kind == kube.KafkaMirrorMaker2
+		mayDiffer := connection || key == "tasks.max" || key == "connector.class"
+		kept := set && mayDiffer
+		return has == value || ofWorkers || kept
 	})
 	if len(missing) == 0 {
 		return fmt.Errorf("the config of %s: %w", r.Ref, err)

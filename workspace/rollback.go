@@ -103,20 +103,25 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 	default:
 		err = r.undo(ctx)
 	}
-	if back := r.result.RolledBack; plan != nil && s.Operator != nil && (err == nil || back != nil && !back.Started) {
+	canResume := err == nil || r.neverRan()
+	if canResume && s.Operator != nil {
 		r.result.Resume = r.resumeCommand(ctx)
 	}
 	return &r.result, err
 }
 
+// neverRan reports whether this call has rolled back a connector that was never started.
+func (r *rollback) neverRan() bool { return r.result.RolledBack != nil && !r.result.RolledBack.Started }
+
 // resumeCommand returns the command that resumes the job through its resource, or "" if no way is chosen.
 func (r *rollback) resumeCommand(ctx context.Context) string {
 	done, steps := r.result, r.s.Steps
-	switch neverRan := done.RolledBack != nil && !done.RolledBack.Started; {
+	fromFinal := r.neverRan() || r.Form == journal.FormOldSavepoint
+	switch {
 	case done.Savepoint != nil:
 		dir, _ := filepath.Abs(done.Savepoint.Location) // it has been written
 		return steps.ResumeCommand(ctx, (&url.URL{Scheme: "file", Path: filepath.ToSlash(dir)}).String())
-	case (neverRan || r.Form == journal.FormOldSavepoint) && r.plan.Body.Savepoint != nil:
+	case fromFinal && r.plan.Body.Savepoint != nil:
 		return steps.ResumeCommand(ctx, cmp.Or(r.reportedSavepoint(), r.plannedSavepoint()))
 	case done.Committed != nil, done.Failback != nil:
 		return steps.ResumeCommand(ctx, "")
@@ -206,10 +211,10 @@ func (r *rollback) otherOffsets() ([]byte, error) {
 		return nil, hint.Next(fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), "{run:rollback}, after you move the directory away")
 	}
 	text, err := userfile.Read(path, userfile.StateFile)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 {
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil {
+	if err != nil || len(text) == 0 {
 		return nil, err
 	}
 	if written, err := migration.ReadFailbackOffsets(path); err == nil && written.Plan == r.plan.Digest {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -31,15 +32,11 @@ func (d *Declaration) prepareWorkers(ctx context.Context) error {
 		return nil
 	}
 	var p config.Problems
-	target := d.file.Target
-	cluster := config.CheckCluster(&target, "target", &p)
+	cluster := config.CheckCluster(new(d.file.Target), "target", &p)
 	cluster.Extra = d.o.TargetKafka
+	workers := d.file.Connect.CheckWorkers("connect", slices.Clone(d.file.Connect.URLs), &p, connectrest.WithRetry(connectrest.RetryPolicy{Budget: time.Second}))
 	if len(p) > 0 {
 		return config.InFile(d.path, errors.Join(p...))
-	}
-	workers, err := d.file.Connect.ConnectClient(d.file.Connect.URLs, connectrest.WithRetry(connectrest.RetryPolicy{Budget: time.Second}))
-	if err != nil {
-		return config.InFile(d.path, fmt.Errorf("connect: %w", err))
 	}
 	defer workers.CloseIdleConnections()
 	if err := cluster.Ask(ctx, func(admin *kadm.Client) error {

@@ -343,7 +343,8 @@ func (d diagnosisDocument) table(w io.Writer) {
 		tables.Line(w, fmt.Sprintf("%-8s %s", row.Verdict, row.Symptom))
 		var remedies []string
 		for _, e := range row.Evidence {
-			if e.Verdict == diagnose.Clear && row.Verdict != diagnose.Clear || slices.Contains(d.Unread, flow.Unread{Name: e.About, Reason: e.Detail}) {
+			outweighed := e.Verdict == diagnose.Clear && row.Verdict != diagnose.Clear
+			if outweighed || slices.Contains(d.Unread, flow.Unread{Name: e.About, Reason: e.Detail}) {
 				continue
 			}
 			tables.Line(w, "           "+e.About+": "+e.Detail)
@@ -378,25 +379,21 @@ It exits with status 3 unless every topic is equal, not-framed or empty.`,
 			} else if o.Only != "" && o.Only != schemaids.Key && o.Only != schemaids.Value {
 				return hint.Usagef("--only %s: want key or value", o.Only)
 			}
-			return a.compareSchemas(ctx, flows, o)
+			set, err := flows.Find(ctx)
+			if err != nil {
+				return err
+			}
+			r, err := schemaids.CheckAll(ctx, set, flows.Registry, o)
+			if err != nil {
+				return err
+			}
+			d := schemasDocument{headerOf("Schemas"), r}
+			return cmp.Or(a.printValue(d, d.table), hint.Blocked(r.Err()))
 		})
 	cmd.Flags().StringArrayVar(&o.Topics, "topic", nil, "check only this source topic (repeatable)")
 	cmd.Flags().IntVar(&o.Records, "records", schemaids.DefaultRecords, "how many records of each partition are sampled")
 	cmd.Flags().StringVar((*string)(&o.Only), "only", "", "check only the key or only the value, if the other is binary data without a schema")
 	return cmd
-}
-
-func (a *app) compareSchemas(ctx context.Context, flows *config.Flows, o schemaids.Options) error {
-	set, err := flows.Find(ctx)
-	if err != nil {
-		return err
-	}
-	r, err := schemaids.CheckAll(ctx, set, flows.Registry, o)
-	if err != nil {
-		return err
-	}
-	d := schemasDocument{headerOf("Schemas"), r}
-	return cmp.Or(a.printValue(d, d.table), hint.Blocked(r.Err()))
 }
 
 func (d schemasDocument) table(w io.Writer) {

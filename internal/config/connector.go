@@ -67,7 +67,7 @@ var errNoConfig = errors.New("there are no settings in it")
 
 // ReadConnectors reads a connector config or mm2.properties. The content decides the form.
 // Errors do not repeat the path.
-func ReadConnectors(path string) (ConnectorFile, error) {
+func ReadConnectors(path string) (f ConnectorFile, _ error) {
 	data, err := userfile.Read(path, userfile.ConfigFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return ConnectorFile{}, errors.New("there is no such file")
@@ -78,7 +78,6 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 	if err != nil {
 		return ConnectorFile{}, err
 	}
-	var f ConnectorFile
 	meant := meantAsProperties(path, text)
 	switch {
 	case strings.HasPrefix(text, "HTTP/"):
@@ -120,8 +119,13 @@ var (
 // meantAsProperties reports whether a file is named as properties, or has the keys of dedicated
 // mode and is not named as YAML. connect-mirror-maker.sh reads a file of any name as properties.
 func meantAsProperties(path, text string) bool {
-	extension := strings.ToLower(filepath.Ext(path))
-	return extension == ".properties" || extension != ".yaml" && extension != ".yml" && flowKey.MatchString(text)
+	switch strings.ToLower(filepath.Ext(path)) {
+	case ".properties":
+		return true
+	case ".yaml", ".yml":
+		return false
+	}
+	return flowKey.MatchString(text)
 }
 
 // isProperties tells properties from JSON and YAML. Lines such as "key: value" are valid in
@@ -132,8 +136,10 @@ func isProperties(text string, meant bool) bool {
 		return false
 	case withEquals.MatchString(text):
 		return true
+	case onlyYAML.MatchString(text):
+		return false
 	}
-	return !onlyYAML.MatchString(text) && (meant || !withColon.MatchString(text))
+	return meant || !withColon.MatchString(text)
 }
 
 func readProperties(data []byte, meant bool) (ConnectorFile, error) {

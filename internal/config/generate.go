@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"encoding/json"
 	"errors"
@@ -91,19 +92,17 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 		return err
 	}
 	config, err := jsonfile.Encode(connector)
-	if err != nil {
+	if err := cmp.Or(err, os.MkdirAll(dir, 0o700)); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	connectorFile := filepath.Join(filepath.Dir(path), ConnectorFileName)
+	beside := ConnectorFileName
 	if g.Manifest != "" {
-		connectorFile, config = filepath.Join(filepath.Dir(path), ManifestFileName), []byte(g.Manifest)
+		beside, config = ManifestFileName, []byte(g.Manifest)
 	} else if g.File.Connector.Resource != "" {
 		return localfs.WriteFile(path, text.Bytes())
 	}
-	if _, err := os.Lstat(connectorFile); err == nil { // an init that was killed may have written it
+	connectorFile := filepath.Join(filepath.Dir(path), beside)
+	if exists(connectorFile) { // an init that was killed may have written it
 		if existing, _ := userfile.Read(connectorFile, userfile.ConfigFile); !bytes.Equal(existing, config) {
 			return hint.Usagef("%s%s", connectorFile, NeverOverwritten)
 		}

@@ -212,9 +212,10 @@ func onEachLine[Path ~string](path Path, err error) error {
 
 // StopAttested reports whether the file attests that the old job has stopped.
 func (m *Migration) StopAttested() bool {
-	flink, other := m.Attest.FlinkStopped, m.Attest.PredecessorStopped
-	return flink != nil && flink.Check() == nil || other != nil && other.Check() == nil
+	return isComplete(m.Attest.FlinkStopped) || isComplete(m.Attest.PredecessorStopped)
 }
+
+func isComplete[T any](a *offsetmap.Attestation[T]) bool { return a != nil && a.Check() == nil }
 
 // Names returns the values for the placeholders of remedies. If topics is nil, the file's
 // topics are used.

@@ -151,7 +151,8 @@ func (f FlinkSection) checkStop(p *Problems) {
 		p.Add("flink.stop", "flink.stopCommand is there too; keep one of them")
 	case f.Stop != "" && f.Stop != "rest" && f.Stop != StopManually:
 		p.Add("flink.stop", "%q is neither rest nor manual; to stop the job with a command, set flink.stopCommand", f.Stop)
-	case f.StopCommand != nil && (len(f.StopCommand) == 0 || f.StopCommand[0] == ""):
+	case f.StopCommand == nil:
+	case len(f.StopCommand) == 0 || f.StopCommand[0] == "":
 		p.Add("flink.stopCommand", "missing: a program and its arguments, such as [./stop-job.sh]")
 	}
 }

@@ -26,7 +26,8 @@ type ClusterACLs struct {
 	// Own are those of this program, and Connect those of the connector and the workers.
 	Own, Connect []preflight.ACL
 
-	brokers preflight.Names
+	brokers   preflight.Names
+	principal string // of this program
 }
 
 // ForRehearsal is the [preflight.ToolRight.Only] of the ACLs for scratch topics.
@@ -50,7 +51,11 @@ func RequiredACLs(m *config.Migration, principal, connectGroup string) []Cluster
 	if i := slices.IndexFunc(connect, func(acl preflight.ACL) bool { return acl.Cluster == "target" }); i >= 0 {
 		writer = connect[i].Principal
 	}
-	for _, prefix := range scratchPrefixes(m) {
+	scratch := []string{shadow.Prefix} // what the names of a rehearsal's topics begin with
+	if m.Config["emit.offset-syncs.enabled"] != "false" {
+		scratch = append(scratch, shadow.SyncsPrefix)
+	}
+	for _, prefix := range scratch {
 		r := preflight.ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: prefix, Prefixed: true, For: "scratch topics", Only: ForRehearsal}
 		r.Operations = []kmsg.ACLOperation{kmsg.ACLOperationCreate, kmsg.ACLOperationDelete, kmsg.ACLOperationRead, kmsg.ACLOperationDescribeConfigs}
 		onTarget = append(onTarget, r)
@@ -60,9 +65,8 @@ func RequiredACLs(m *config.Migration, principal, connectGroup string) []Cluster
 
 	of := func(cluster config.Cluster, own []preflight.ToolRight) ClusterACLs {
 		c := ClusterACLs{Cluster: cluster, brokers: preflight.Names{Source: m.Source.Brokers(), Target: m.Target.Brokers()}}
-		for _, r := range own {
-			c.Own = append(c.Own, c.acl(r, cmp.Or(principal, c.Props.Principal(), preflight.UnknownPrincipal)))
-		}
+		c.principal = cmp.Or(principal, c.Props.Principal(), preflight.UnknownPrincipal)
+		c.Own = c.ownACLs(own)
 		for _, acl := range connect {
 			if acl.Cluster == c.Side {
 				c.Connect = append(c.Connect, c.acl(acl.ToolRight, acl.Principal))
@@ -75,6 +79,13 @@ func RequiredACLs(m *config.Migration, principal, connectGroup string) []Cluster
 
 func (c ClusterACLs) acl(r preflight.ToolRight, principal string) preflight.ACL {
 	return preflight.ACL{ToolRight: r, Cluster: c.Side, Principal: principal, Command: strings.Trim(c.brokers.Fill(r.Allow(c.Side, principal)), "`")}
+}
+
+func (c ClusterACLs) ownACLs(rights []preflight.ToolRight) (acls []preflight.ACL) {
+	for _, r := range rights {
+		acls = append(acls, c.acl(r, c.principal))
+	}
+	return acls
 }
 
 // topicsOfACLs maps the source topics to their targets, and the prefixes of the connector's patterns
@@ -101,14 +112,6 @@ func topicsOfACLs(m *config.Migration) (topics, prefixes map[string]string) {
 		prefixes[prefix] = strings.TrimSuffix(cmp.Or(target, prefix+rest), rest)
 	}
 	return topics, prefixes
-}
-
-// scratchPrefixes returns what the names of a rehearsal's topics begin with.
-func scratchPrefixes(m *config.Migration) []string {
-	if m.Config["emit.offset-syncs.enabled"] == "false" {
-		return []string{shadow.Prefix}
-	}
-	return []string{shadow.Prefix, shadow.SyncsPrefix}
 }
 
 // Missing returns the ACLs that the cluster lacks. Its list of ACLs decides about the permissions
@@ -138,12 +141,8 @@ func (c ClusterACLs) MissingOwn(ctx context.Context) (missing, unreported []pref
 	}
 	err = c.ask(ctx, func(ctx context.Context, client *kgo.Client) error {
 		lacking, unseen, err := preflight.LackingToolRights(ctx, client, rights)
-		for _, r := range lacking {
-			missing = append(missing, c.acl(r, c.Own[0].Principal))
-		}
-		for _, r := range unseen {
-			unreported = append(unreported, c.acl(r, c.Own[0].Principal))
-		}
+		missing = c.ownACLs(lacking)
+		unreported = c.ownACLs(unseen)
 		return err
 	})
 	return missing, unreported, err

@@ -53,7 +53,8 @@ func (o Options) Lint(ctx context.Context, req LintRequest) (LintResult, error) 
 		}
 		if f.Form == config.Dedicated { // a worker validates only one connector
 			flows, findings := preflight.LintDriver(c, lint.Version)
-			r.Flows, r.Findings = flows, append(r.Findings, findings...)
+			r.Flows = flows
+			r.Findings = append(r.Findings, findings...)
 			break
 		}
 		r.ByWorker = ask
@@ -68,7 +69,8 @@ func (o Options) Lint(ctx context.Context, req LintRequest) (LintResult, error) 
 		}
 	}
 	slices.SortStableFunc(r.Findings, offsetmap.Finding.Compare)
-	r.Version, r.BlocksLessAsMirror = lint.Version, m == nil && !lint.Mirror && blocksLessAsMirror(f.Configs[0], lint)
+	r.Version = lint.Version
+	r.BlocksLessAsMirror = m == nil && !lint.Mirror && blocksLessAsMirror(f.Configs[0], lint)
 	return r, nil
 }
 

@@ -112,7 +112,7 @@ func (s *Session) FindBackup(digest string) (*migration.OffsetsBackup, error) {
 		have = append(have, fmt.Sprintf("%s, taken at %s before plan %s", b.Digest, b.Body.CreatedAt, b.Body.Plan))
 	}
 	if len(have) == 0 {
-		return nil, hint.Blockedf("there is no backup in %s: the apply command makes one before it writes offsets", s.Dir)
+		return nil, hint.Blockedf("there is no backup in %s: {run:apply} makes one before it writes offsets", s.Dir)
 	}
 	return nil, hint.Blockedf("there is no backup %s in %s; these backups exist:\n  %s", digest, s.Dir, strings.Join(have, "\n  "))
 }

@@ -61,8 +61,9 @@ func (s *Session) EarlyRequest(ctx context.Context) (migration.PlanRequest, erro
 	}
 	request, err := s.requestAt(ctx, savepoint)
 	if err == nil {
-		kind := request.Snapshot.Kind
-		request.Running = state.Running || s.Flink.REST == "" && (kind == flinkstate.KindSavepoint || kind == flinkstate.KindCheckpoint)
+		ofRunningJob := request.Snapshot.Kind == flinkstate.KindSavepoint || request.Snapshot.Kind == flinkstate.KindCheckpoint
+		assumed := s.Flink.REST == "" && ofRunningJob
+		request.Running = state.Running || assumed
 	}
 	return request, err
 }
@@ -97,9 +98,16 @@ func (s *Session) StatedRequest() (migration.PlanRequest, error) {
 		request.Origin = offsetmap.FromGroup
 	}
 	request.Acceptances = s.Waivers(config.OfCutover)
-	var err error
-	request.Earlier, err = s.earlierPlans()
-	return request, err
+	for i, file := range s.Earlier {
+		plan, err := migration.ReadPlan(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			return request, hint.Usagef("earlier[%d]: there is no file %s", i, file)
+		} else if err != nil {
+			return request, fmt.Errorf("earlier[%d]: %w", i, err)
+		}
+		request.Earlier = append(request.Earlier, plan)
+	}
+	return request, nil
 }
 
 // ReadSavepoint reads a savepoint of the job, with the file's path map and cluster.
@@ -115,22 +123,6 @@ func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, cl
 		return snapshot, err
 	}
 	return snapshot.InCluster(cluster)
-}
-
-// earlierPlans reads the plans that the file names.
-func (s *Session) earlierPlans() ([]*offsetmap.Plan, error) {
-	var out []*offsetmap.Plan
-	for i, file := range s.Earlier {
-		plan, err := migration.ReadPlan(file)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, hint.Usagef("earlier[%d]: there is no file %s", i, file)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("earlier[%d]: %w", i, err)
-		}
-		out = append(out, plan)
-	}
-	return out, nil
 }
 
 // Foresee returns the report that a preflight would give after the stop of the old job, whether or
@@ -157,8 +149,9 @@ func (s *Session) ForeseeUnattested(ctx context.Context, request migration.PlanR
 	if err != nil {
 		return nil, err
 	}
-	stated := &request.Attestations
-	request.Observe, stated.Isolation, stated.MaxDuplicates = true, assumed.Isolation, assumed.MaxDuplicates
+	request.Observe = true
+	request.Attestations.Isolation = assumed.Isolation
+	request.Attestations.MaxDuplicates = assumed.MaxDuplicates
 	report, err := s.Foresee(ctx, request)
 	return slices.DeleteFunc(report.Findings, func(f offsetmap.Finding) bool {
 		return f.Severity == offsetmap.Info || f.Check == checkid.AttestAutoRestartOff || f.Check == checkid.AttestCheckpointing

@@ -34,7 +34,7 @@ func (s *Session) WithoutPlan(ctx context.Context, err error) error {
 	if s.Connector.Resource != "" {
 		stop = ", set its state to stopped in " + s.Connector.Resource
 	}
-	return hint.Blockedf("%w; if a cutover was begun, a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
+	return hint.Blockedf("%w; if a cutover was begun, a rollback needs the state.dir in which the plan was made: roll back on that machine, or copy the directory here. "+
 		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector%s",
 		err, stop)
 }
@@ -48,7 +48,7 @@ func beforePlan(past *history.View) error {
 	case history.JobFailed:
 		return &migration.StoppedError{Savepoint: past.Stop.Stop.RestartFrom, Err: err}
 	case history.StopPending:
-		return fmt.Errorf("%w; the Flink job may have stopped: run the cutover without an approval to find its savepoint", err)
+		return hint.Errorf("%w; the Flink job may have stopped: use {run:cutover} without an approval to find its savepoint", err)
 	default:
 		return err
 	}
