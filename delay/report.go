@@ -29,7 +29,8 @@ func States() []State {
 }
 
 // NotChecked is a note for reports. It says which kinds of data loss a report cannot show.
-const NotChecked = "past data loss was not checked, except at the start of a recreated source topic; records that the source deleted before they were copied leave no trace once the flow has resumed"
+const NotChecked = "past data loss was not checked, except at the start of a recreated source topic; " +
+	"records that the source deleted before they were copied leave no trace once the flow has resumed"
 
 // Report is the delay of one flow. Ages are in seconds, and nil when they are not known.
 type Report struct {

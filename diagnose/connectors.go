@@ -94,7 +94,8 @@ func (f measured) copying(ctx context.Context) map[offsetmap.TopicPartition]bool
 	if meant, err := f.set.ClusterAt(f.Config, "target.cluster.bootstrap.servers"); err != nil {
 		f.unknown(NoNewData, err)
 	} else if meant.ID != f.Target.ID {
-		f.add(NoNewData, Found, "Run the connector on the target cluster's workers, or set producer.override.bootstrap.servers.", "the connector's target is %s, but its producer writes to %s", meant.Name, f.Target.Name)
+		f.add(NoNewData, Found, "Run the connector on the target cluster's workers, or set producer.override.bootstrap.servers.",
+			"the connector's target is %s, but its producer writes to %s", meant.Name, f.Target.Name)
 	}
 	idle, err := f.withoutTask(ctx)
 	if err != nil {
@@ -114,7 +115,8 @@ func (f measured) copying(ctx context.Context) map[offsetmap.TopicPartition]bool
 		f.unknown(NoNewData, "it is not known whether a task copies "+english.Few(doubtful))
 	}
 	if tolerance, err := preflight.ConfigValue(f.Config, "errors.tolerance", "none"); err != nil || !strings.EqualFold(tolerance, "none") {
-		f.add(NoNewData, Noted, "Set errors.tolerance=none.", "with %s, records that the target rejects may be dropped, and this report cannot detect that", setting(f.Flow, "errors.tolerance", ""))
+		f.add(NoNewData, Noted, "Set errors.tolerance=none.",
+			"with %s, records that the target rejects may be dropped, and this report cannot detect that", setting(f.Flow, "errors.tolerance", ""))
 	}
 	if len(row.Evidence) == before {
 		detail := fmt.Sprintf("topics selected: %d", len(f.delay.Topics))
@@ -155,15 +157,18 @@ func (f measured) withoutTask(ctx context.Context) (map[offsetmap.TopicPartition
 		}
 	}
 	if f.Held() {
-		f.add(NoNewData, Found, "If the connector should run, check for loops, then PUT "+path(f.Connector)+"/resume.", "the connector is %s", f.Status.Connector.State)
+		f.add(NoNewData, Found, "If the connector should run, check for loops, then PUT "+path(f.Connector)+"/resume.",
+			"the connector is %s", f.Status.Connector.State)
 		return out, nil
 	}
 	if len(down) > 0 {
-		f.add(NoNewData, Found, "See GET "+path(f.Connector)+"/status. An UNASSIGNED task waits for scheduled.rebalance.max.delay.ms.", "the task of %s is not RUNNING", english.Few(down))
+		f.add(NoNewData, Found, "See GET "+path(f.Connector)+"/status. An UNASSIGNED task waits for scheduled.rebalance.max.delay.ms.",
+			"the task of %s is not RUNNING", english.Few(down))
 	}
 	if len(unassigned) > 0 {
 		f.add(NoNewData, Found, "Wait for the next topic refresh, or POST "+path(f.Connector)+"/restart. If that does not help, the worker's log says why it cannot list or create the topics.",
-			"selected, but not assigned to any task: %s (%s, %s)", english.Few(unassigned), setting(f.Flow, "refresh.topics.enabled", "true"), setting(f.Flow, "refresh.topics.interval.seconds", "600"))
+			"selected, but not assigned to any task: %s (%s, %s)", english.Few(unassigned),
+			setting(f.Flow, "refresh.topics.enabled", "true"), setting(f.Flow, "refresh.topics.interval.seconds", "600"))
 	}
 	return out, nil
 }

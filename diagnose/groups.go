@@ -23,7 +23,8 @@ import (
 func (r *run) expectedGroups() {
 	for _, g := range r.Groups {
 		if !r.groupSeen[g] && !r.incomplete {
-			r.rows[GroupsNotSynced].add(Found, g, "Check the group's name, that it commits offsets, and that its topics are copied.", "the group has no offset on any copied source topic")
+			r.rows[GroupsNotSynced].add(Found, g, "Check the group's name, that it commits offsets, and that its topics are copied.",
+				"the group has no offset on any copied source topic")
 		}
 	}
 }
@@ -121,10 +122,12 @@ func (f measured) group(ctx context.Context, name string, targets map[string]str
 	}
 	c, why, err := f.checkpointer(name)
 	if c == nil {
-		return evidence(unasked, "Run a MirrorCheckpointConnector with the flow's aliases and replication policy, and add the group to its groups setting.", "%s", why), err
+		return evidence(unasked, "Run a MirrorCheckpointConnector with the flow's aliases and replication policy, and add the group to its groups setting.",
+			"%s", why), err
 	}
 	if why, err := f.cannotTranslate(c); why != "" || err != nil {
-		return evidence(Found, "The source and checkpoint connectors must both run, emit their records, and have the same aliases, replication policy and offset-syncs.topic.location.", "%s", why), err
+		return evidence(Found, "The source and checkpoint connectors must both run, emit their records, and have the same aliases, "+
+			"replication policy and offset-syncs.topic.location.", "%s", why), err
 	}
 	target, err := committed(ctx, f.Target, name)
 	if err != nil {
@@ -155,15 +158,18 @@ func (f measured) group(ctx context.Context, name string, targets map[string]str
 	interval := setting(c, "sync.group.offsets.interval.seconds", "60")
 	switch {
 	case len(untranslated) > 0:
-		return evidence(Found, "Wait for the group refresh interval and the checkpoint interval. A group never gets a checkpoint if its offset is before the oldest offset sync, or the partition is empty: use the command translate for such a group.",
+		return evidence(Found, "Wait for the group refresh interval and the checkpoint interval. "+
+			"A group never gets a checkpoint if its offset is before the oldest offset sync, or the partition is empty: use the command translate for such a group.",
 			"no checkpoint for %s (%s: %s, %s, %s)", english.Few(untranslated), c.Name, setting(c, "topics", ".*"),
 			setting(c, "refresh.groups.interval.seconds", "600"), setting(c, "emit.checkpoints.interval.seconds", "60")), nil
 	case !syncs:
-		return evidence(unasked, "Set sync.group.offsets.enabled=true, or commit the translated offsets during failover.", "the group has checkpoints, but %s does not commit them: sync.group.offsets.enabled is false", c.Name), err
+		return evidence(unasked, "Set sync.group.offsets.enabled=true, or commit the translated offsets during failover.",
+			"the group has checkpoints, but %s does not commit them: sync.group.offsets.enabled is false", c.Name), err
 	case len(absent) > 0:
 		return evidence(Found, members, "the group has checkpoints, but no offset on %s for %s (%s)", f.Target.Name, english.Few(absent), interval), nil
 	case len(ahead) > 0:
-		return evidence(doubtful, "MirrorMaker 2 never rewinds a group, so offsets from a failover test or from before a reset remain on the target. Unless the group has already failed over, use the command translate.",
+		return evidence(doubtful, "MirrorMaker 2 never rewinds a group, so offsets from a failover test or from before a reset remain on the "+
+			"target. Unless the group has already failed over, use the command translate.",
 			"the group's offsets on %s are not backed by a checkpoint, so the group may skip records there: %s", f.Target.Name, english.Few(ahead)), nil
 	case len(behind) > 0:
 		return evidence(Noted, members, "behind its checkpoints on %s: %s (%s)", f.Target.Name, english.Few(behind), interval), nil

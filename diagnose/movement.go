@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	stalledRemedy = "Repair the target's brokers first: the producer retries and catches up by itself. If the brokers are healthy, check the worker's log for retries, missing ACLs or an offset-syncs topic that cannot be written."
-	slowRemedy    = "Check the target's brokers and quotas and the workers' CPU. Then raise tasks.max, or set compression.type, batch.size and linger.ms under producer.override."
+	stalledRemedy = "Repair the target's brokers first: the producer retries and catches up by itself. If the brokers are healthy, " +
+		"check the worker's log for retries, missing ACLs or an offset-syncs topic that cannot be written."
+	slowRemedy = "Check the target's brokers and quotas and the workers' CPU. Then raise tasks.max, or set compression.type, batch.size and linger.ms under producer.override."
 )
 
 // movement evaluates the progress of the partitions that have a running task.
@@ -41,7 +42,8 @@ func (f measured) movement(ctx context.Context, window time.Duration, explained 
 				f.add(GrowingDelay, Noted, "", "%s: %s", p.TopicPartition, strings.Join(p.Notes, "; "))
 			}
 			if p.Expired > 0 {
-				f.add(GrowingDelay, Unknown, "Raise the source's retention, and check the target for a gap.", "%s: the source has deleted %s that %s not known to be copied",
+				f.add(GrowingDelay, Unknown, "Raise the source's retention, and check the target for a gap.",
+					"%s: the source has deleted %s that %s not known to be copied",
 					p.TopicPartition, english.Count(p.Expired, "offset"), english.Agree(p.Expired, "is", "are"))
 			}
 			switch {
@@ -125,7 +127,8 @@ func (f measured) missingPartitions(ctx context.Context) map[string]bool {
 func (f measured) recreated() {
 	remedy := "Stop the connector, clear the stored offset of each of these partitions, and resume. Records that were copied after the gap will be duplicated."
 	if f.Connect != nil {
-		remedy += fmt.Sprintf(` PUT %[1]s/stop, then PATCH %[1]s/offsets with {"offsets":[{"partition":{"cluster":%[2]q,"topic":"TOPIC","partition":NUMBER},"offset":null}]}, then PUT %[1]s/resume.`, path(f.Connector), f.SourceAlias)
+		remedy += fmt.Sprintf(` PUT %[1]s/stop, then PATCH %[1]s/offsets with `+
+			`{"offsets":[{"partition":{"cluster":%[2]q,"topic":"TOPIC","partition":NUMBER},"offset":null}]}, then PUT %[1]s/resume.`, path(f.Connector), f.SourceAlias)
 	}
 	if f.Transforms() != "" {
 		f.add(SourceRecreated, Noted, "", "not checked, because transforms may change the records")
@@ -224,7 +227,8 @@ func targetHealth(ctx context.Context, c *flow.Cluster, name string) string {
 		case slices.Contains(topic.Leaderless, p):
 			faults = append(faults, fmt.Sprintf("%s-%d has no leader (brokers %v)", name, p, replicas))
 		case len(inSync) < least:
-			faults = append(faults, fmt.Sprintf("%s-%d has an ISR of %d, below min.insync.replicas=%d (brokers out of sync: %v)", name, p, len(inSync), configured, absent))
+			faults = append(faults, fmt.Sprintf("%s-%d has an ISR of %d, below min.insync.replicas=%d (brokers out of sync: %v)",
+				name, p, len(inSync), configured, absent))
 		case len(absent) > 0:
 			faults = append(faults, fmt.Sprintf("%s-%d has brokers out of sync: %v", name, p, absent))
 		}

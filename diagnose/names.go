@@ -30,7 +30,8 @@ func (f measured) prefixes() {
 		return
 	}
 	f.add(PrefixedNames, Noted,
-		"Subscribe to the prefixed names, or use IdentityReplicationPolicy after checking for loops. Stored offsets survive that change, so the new topics get only new records unless the offsets are reset.",
+		"Subscribe to the prefixed names, or use IdentityReplicationPolicy after checking for loops. Stored offsets survive that change, "+
+			"so the new topics get only new records unless the offsets are reset.",
 		"it writes %s (%s)", english.Few(renamed), setting(f.Flow, "replication.policy.class", "DefaultReplicationPolicy"))
 }
 

@@ -49,7 +49,8 @@ func (r *run) expectRunning(ctx context.Context) error {
 		}
 	}
 	if status.Connector.State != connectrest.StateRunning || failed > 0 {
-		return r.judge(block(checkConnector, offsetmap.Never, r.from.Connector, "the connector must be copying, but is %s with %d of %s FAILED", status.Connector.State, failed, english.Count(len(status.Tasks), "task")))
+		return r.judge(block(checkConnector, offsetmap.Never, r.from.Connector, "the connector must be copying, but is %s with %d of %s FAILED",
+			status.Connector.State, failed, english.Count(len(status.Tasks), "task")))
 	}
 	return r.expectStopped(ctx, r.to)
 }
@@ -76,7 +77,10 @@ func (r *run) request(s *side) migration.PlanRequest {
 		return hasPrefix(a.Check, "drill/", "translate/") || isLoopCheck(a.Check)
 	})
 	if s.flow.SyncsTopic != "" {
-		waivers = append(waivers, offsetmap.Acceptance{Check: checkid.ConfigOffsetSyncs, Scope: "emit.offset-syncs.enabled", By: "drill", Reason: "groups are translated by offset syncs"})
+		waivers = append(waivers, offsetmap.Acceptance{
+			Check: checkid.ConfigOffsetSyncs,
+			Scope: "emit.offset-syncs.enabled", By: "drill", Reason: "groups are translated by offset syncs",
+		})
 	}
 	return migration.PlanRequest{Attestations: a, Acceptances: waivers}
 }
@@ -157,7 +161,8 @@ func (r *run) copyStopped(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if len(late) > 0 {
-		return "", r.judge(block(checkConnector, offsetmap.Never, r.from.Connector, "the connector must be resumed, because a producer wrote while it was being stopped: %s", late[0].Detail))
+		return "", r.judge(block(checkConnector, offsetmap.Never, r.from.Connector,
+			"the connector must be resumed, because a producer wrote while it was being stopped: %s", late[0].Detail))
 	}
 	for i, e := range r.leg.Ends {
 		r.leg.Ends[i].Target = target[e.TopicPartition].End
@@ -234,7 +239,8 @@ func (r *run) planReverse(ctx context.Context, m *migration.Migration) error {
 		given := len(request.Acceptances)
 		for _, f := range b.Findings {
 			if f.Check == checkid.OffsetsSkip {
-				request.Acceptances = append(request.Acceptances, offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "drill", Reason: "records from before the switch must not be copied back"})
+				request.Acceptances = append(request.Acceptances,
+					offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "drill", Reason: "records from before the switch must not be copied back"})
 			}
 		}
 		if len(request.Acceptances) > given {

@@ -130,7 +130,8 @@ func newSide(name string, s Site, topics []string) (*side, error) {
 	}
 	for _, topic := range topics {
 		if copied.Topics[topic] != topic {
-			return nil, fmt.Errorf("connector %s copies %s to %s: a drill needs the same names on both sides (IdentityReplicationPolicy)", s.Connector, topic, copied.Topics[topic])
+			return nil, fmt.Errorf("connector %s copies %s to %s: a drill needs the same names on both sides (IdentityReplicationPolicy)",
+				s.Connector, topic, copied.Topics[topic])
 		}
 	}
 	client, err := kgo.NewClient(s.Client...)

@@ -37,12 +37,13 @@ func (r *run) judgeBy(waivers []offsetmap.Acceptance, findings []offsetmap.Findi
 	if b, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
 		from, to := "the "+r.from.name, "the "+r.to.name
 		b.Remedies = map[string]string{
-			checkOrder:       "Finish the failover first: run the drill without --back.",
-			checkConnector:   "Put the connector into the state that the finding names. Never run the connectors of both directions at the same time, because records would loop.",
-			checkWriting:     "Stop the producers. Start them on " + to + " only after the drill has passed the step copy-stopped.",
-			checkLateWrites:  "Stop that producer. Its records exist only on " + from + ", and no group will read them: publish them again on " + to + ", then waive the finding.",
-			checkUnprovable:  "Waive the finding if retention or compaction explains it.",
-			checkForeign:     "Stop the producer that writes to " + to + ". These records will not be copied back, and the groups may not read them: waive the finding only if the records are not needed.",
+			checkOrder:      "Finish the failover first: run the drill without --back.",
+			checkConnector:  "Put the connector into the state that the finding names. Never run the connectors of both directions at the same time, because records would loop.",
+			checkWriting:    "Stop the producers. Start them on " + to + " only after the drill has passed the step copy-stopped.",
+			checkLateWrites: "Stop that producer. Its records exist only on " + from + ", and no group will read them: publish them again on " + to + ", then waive the finding.",
+			checkUnprovable: "Waive the finding if retention or compaction explains it.",
+			checkForeign: "Stop the producer that writes to " + to + ". These records will not be copied back, " +
+				"and the groups may not read them: waive the finding only if the records are not needed.",
 			checkReading:     "Stop the group's consumers on " + from + ".",
 			checkNotSwitched: "Start the consumers and the producers on " + to + ". Waive the finding for a group that stays idle.",
 		}

@@ -28,7 +28,8 @@ func groupsOf(rows []translate.Row) (names []string) {
 }
 
 func (r *run) record(ctx context.Context) (*translate.Recording, error) {
-	return translate.Record(ctx, r.from.client, r.to.client, r.from.flow, translate.RecordOptions{Groups: r.cfg.Groups, Previous: r.cfg.Recording, Began: r.reverseStartOffsets()})
+	return translate.Record(ctx, r.from.client, r.to.client, r.from.flow,
+		translate.RecordOptions{Groups: r.cfg.Groups, Previous: r.cfg.Recording, Began: r.reverseStartOffsets()})
 }
 
 func (r *run) translation(ctx context.Context, prefix string) (*translate.Plan, error) {
@@ -132,9 +133,11 @@ func (r *run) expectGroupsInactive(ctx context.Context, rows []translate.Row) er
 		case u.members:
 			findings = append(findings, block(checkReading, offsetmap.Never, group, "the group has members on the %s", r.from.name))
 		case u.committed && r.leg.Has(GroupsTranslated):
-			findings = append(findings, block(checkReading, offsetmap.ByScope, group, "the group has committed on the %s since the applications switched; if you waive this finding, the group reads those records again", r.from.name))
+			findings = append(findings, block(checkReading, offsetmap.ByScope, group,
+				"the group has committed on the %s since the applications switched; if you waive this finding, the group reads those records again", r.from.name))
 		case u.committed:
-			findings = append(findings, block(checkReading, offsetmap.Never, group, "the group has committed on the %s since its offsets were translated; run again without a digest to make a new plan", r.from.name))
+			findings = append(findings, block(checkReading, offsetmap.Never, group,
+				"the group has committed on the %s since its offsets were translated; run again without a digest to make a new plan", r.from.name))
 		}
 	}
 	return r.judge(findings...)

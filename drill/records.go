@@ -44,9 +44,11 @@ func (r *run) idleRanges(ctx context.Context, s *side) (ranges, error) {
 	var findings []offsetmap.Finding
 	for tp, now := range after {
 		if now.End != before[tp].End {
-			findings = append(findings, block(checkWriting, offsetmap.Never, tp.String(), "on the %s, the end offset moved from %s to %s within %s", s.name, before[tp].End, now.End, r.cfg.Window))
+			findings = append(findings, block(checkWriting, offsetmap.Never, tp.String(),
+				"on the %s, the end offset moved from %s to %s within %s", s.name, before[tp].End, now.End, r.cfg.Window))
 		} else if now.Stable != now.End {
-			findings = append(findings, block(checkWriting, offsetmap.Never, tp.String(), "on the %s, a producer has a transaction open since offset %s", s.name, now.Stable))
+			findings = append(findings,
+				block(checkWriting, offsetmap.Never, tp.String(), "on the %s, a producer has a transaction open since offset %s", s.name, now.Stable))
 		}
 	}
 	return after, r.judge(findings...)
@@ -77,7 +79,8 @@ func (r *run) lateWrites(ctx context.Context) (findings []offsetmap.Finding, _ r
 	for _, e := range r.leg.Ends {
 		now := source[e.TopicPartition].End
 		if n, _ := now.Sub(e.Source); now != e.Source {
-			findings = append(findings, block(checkLateWrites, offsetmap.Exact, fmt.Sprintf("%s:%d", e.TopicPartition, n), "on the %s, the end offset was %s when the applications switched and is %s now", r.from.name, e.Source, now))
+			findings = append(findings, block(checkLateWrites, offsetmap.Exact, fmt.Sprintf("%s:%d", e.TopicPartition, n),
+				"on the %s, the end offset was %s when the applications switched and is %s now", r.from.name, e.Source, now))
 		}
 	}
 	return findings, source, nil
@@ -165,8 +168,9 @@ func (r *run) prove(ctx context.Context) (string, error) {
 			fmt.Fprintf(&unproven, "\n  %s: %s: %s", p.Source, p.Outcome, p.Reason)
 		}
 		if n := p.Counts.Foreign + p.Counts.Older; n > 0 {
-			findings = append(findings, block(checkForeign, offsetmap.Exact, fmt.Sprintf("%s:%d", p.Source, n), "from offset %s on, the %s has %s that %s of the compared records",
-				p.TargetEnd, r.to.name, english.Count(n, "record"), english.Agree(n, "is not a copy", "are not copies")))
+			findings = append(findings,
+				block(checkForeign, offsetmap.Exact, fmt.Sprintf("%s:%d", p.Source, n), "from offset %s on, the %s has %s that %s of the compared records",
+					p.TargetEnd, r.to.name, english.Count(n, "record"), english.Agree(n, "is not a copy", "are not copies")))
 		}
 	}
 	switch {

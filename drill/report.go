@@ -131,7 +131,8 @@ func (r *run) load(ctx context.Context, way Way) error {
 	case err != nil:
 		return err
 	case !slices.Equal(kept.Subject, r.report.Subject):
-		return fmt.Errorf("%w: the drill in %s began with\n  %s\nbut now finds\n  %s", migration.ErrDrift, r.cfg.Dir, strings.Join(kept.Subject, "\n  "), strings.Join(r.report.Subject, "\n  "))
+		return fmt.Errorf("%w: the drill in %s began with\n  %s\nbut now finds\n  %s", migration.ErrDrift,
+			r.cfg.Dir, strings.Join(kept.Subject, "\n  "), strings.Join(r.report.Subject, "\n  "))
 	case kept.Flows && !r.report.Flows:
 		return fmt.Errorf("the drill in %s: %w", r.cfg.Dir, ErrFlowsLeftOut)
 	default:

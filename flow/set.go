@@ -182,7 +182,8 @@ func (s *Set) ClusterAt(config connectrest.Config, key string) (*Cluster, error)
 		}
 	}
 	if found == nil {
-		return nil, fmt.Errorf("%s=%s matches no reachable cluster: add the cluster under clusters, or add this value to a cluster's addresses", key, offsetmap.RedactSetting(key, config[key]))
+		return nil, fmt.Errorf("%s=%s matches no reachable cluster: add the cluster under clusters, or add this value to a cluster's addresses",
+			key, offsetmap.RedactSetting(key, config[key]))
 	}
 	return found, nil
 }

@@ -59,7 +59,8 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 	}
 	for _, f := range s.Flows {
 		if transforms := f.Transforms(); transforms != "" {
-			g.couldNotRun(Cycle, f.Name, "its transforms ("+transforms+") may rename topics or drop records; exclude the connector with --without and list it under copiers")
+			g.couldNotRun(Cycle, f.Name,
+				"its transforms ("+transforms+") may rename topics or drop records; exclude the connector with --without and list it under copiers")
 		}
 		g.edges = append(g.edges, &edge{f.Name, f.Source, f.Target, func(topic string) (string, bool) {
 			if copied, _ := f.Copies(topic); !copied {

@@ -71,7 +71,8 @@ func (g *graph) sharedSyncs(flows []*flow.Flow) {
 			both := slices.DeleteFunc(slices.Collect(maps.Keys(e.copied)), func(t string) bool { return !other.copied[t] || flow.IsHeartbeats(t) })
 			scope := flowsOf([]hop{{by: e}, {by: other}})
 			if len(both) > 0 {
-				g.add(SharedSyncs, offsetmap.Block, scope, "both flows write %s/%s and overwrite each other's syncs of %s: translated offsets can skip records", cluster.Name, topic, english.Few(both))
+				g.add(SharedSyncs, offsetmap.Block, scope,
+					"both flows write %s/%s and overwrite each other's syncs of %s: translated offsets can skip records", cluster.Name, topic, english.Few(both))
 			} else {
 				g.add(SharedSyncs, offsetmap.Warn, scope, "both flows write %s/%s, which is safe only while they copy different topics", cluster.Name, topic)
 			}

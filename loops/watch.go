@@ -139,7 +139,8 @@ func (w watch) partition(ctx context.Context, out *findings, scope string, log, 
 	first, last := slices.Min(at), slices.Max(at)
 	switch {
 	case timestamps == proof.Stamped:
-		out.add(Returned, offsetmap.Warn, scope, seen+": a loop, or a producer that sends identical records; with LogAppendTime the two look the same", first, last, len(at))
+		out.add(Returned, offsetmap.Warn, scope,
+			seen+": a loop, or a producer that sends identical records; with LogAppendTime the two look the same", first, last, len(at))
 		return nil // more copies would not change the result
 	case len(at) < loopCopies:
 		out.add(Returned, offsetmap.Warn, scope, seen+": a loop, or a writer that restarted", first, last, len(at))

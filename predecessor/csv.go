@@ -69,7 +69,8 @@ func ParseCSV(text []byte, group string) ([]offsetmap.Position, error) {
 	case len(names) == 0:
 		return nil, fmt.Errorf("%w: the export is empty; the group may have no committed offsets", ErrNoPosition)
 	case !strings.HasSuffix(decoded, "\n"):
-		return nil, fmt.Errorf("line %d does not end with a newline, so the file may be truncated: if the line is complete, add the newline", strings.Count(decoded, "\n")+1)
+		return nil, fmt.Errorf("line %d does not end with a newline, so the file may be truncated: if the line is complete, add the newline",
+			strings.Count(decoded, "\n")+1)
 	case group == "" && len(names) > 1:
 		return nil, fmt.Errorf("the export has %d groups, such as %.80q: specify which group to use", len(names), some)
 	case group == "":

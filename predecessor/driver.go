@@ -80,7 +80,8 @@ func (l offsetLog) read(ctx context.Context, client *kgo.Client, topic string) e
 			return fmt.Errorf("%s: %w", log.TopicPartition, log.Err)
 		}
 		if log.End != log.High {
-			return fmt.Errorf("%s is being written to, or has an open transaction: stop connect-mirror-maker.sh, and wait for the transaction to end", log.TopicPartition)
+			return fmt.Errorf("%s is being written to, or has an open transaction: stop connect-mirror-maker.sh, and wait for the transaction to end",
+				log.TopicPartition)
 		}
 		if err := log.ReadAll(ctx, func(r *kgo.Record) bool {
 			l[logKey{log.Partition, string(r.Key)}] = bytes.Clone(r.Value) // clone, or the whole fetch stays in memory

@@ -101,7 +101,10 @@ func (c *comparer) compare(ctx context.Context, id lookup) outcome {
 	}
 	switch ours, err := id.in(ctx, c.source, id.sourceSubject); {
 	case notFound(err):
-		o = outcome{verdict: Unresolved, detail: "the source's registry does not know the schema id: the schema is lost, or the data only happens to begin with a zero byte"}
+		o = outcome{
+			verdict: Unresolved,
+			detail:  "the source's registry does not know the schema id: the schema is lost, or the data only happens to begin with a zero byte",
+		}
 	case err != nil:
 		o = c.unread("source", err)
 	default:
@@ -126,7 +129,10 @@ func (c *comparer) schemas(ctx context.Context, ours, theirs sr.Schema, targetEr
 	case ours.Type != theirs.Type || !sameText(ours.Schema, theirs.Schema):
 		return outcome{verdict: Different, detail: fmt.Sprintf("the schemas differ: %s on the source, %s on the target", describe(ours), describe(theirs))}
 	case len(ours.References) != len(theirs.References):
-		return outcome{verdict: Different, detail: fmt.Sprintf("%s on the source, %d on the target", english.Count(len(ours.References), "reference"), len(theirs.References))}
+		return outcome{
+			verdict: Different,
+			detail:  fmt.Sprintf("%s on the source, %d on the target", english.Count(len(ours.References), "reference"), len(theirs.References)),
+		}
 	}
 	for _, ref := range ours.References {
 		i := slices.IndexFunc(theirs.References, func(r sr.SchemaReference) bool { return r.Name == ref.Name })

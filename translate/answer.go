@@ -85,7 +85,8 @@ func (part *partition) locate(p *position, target log) (answer, error) {
 		return answer{}, err
 	}
 	if !sound {
-		return answer{}.withNote("the offset sync %d -> %d does not match the records: two flows share the offset-syncs topic, a topic was truncated or recreated, or records are changed during copying", p.Anchor.Up, p.Anchor.Down), nil
+		return answer{}.withNote("the offset sync %d -> %d does not match the records: two flows share the offset-syncs topic, "+
+			"a topic was truncated or recreated, or records are changed during copying", p.Anchor.Up, p.Anchor.Down), nil
 	}
 	a, err := part.fromSync(p, target)
 	// Records that were counted, but not copied yet, may have been compacted away instead.
@@ -180,7 +181,8 @@ func (p *position) judge(f found, r *probe, past int64) answer {
 func (part *partition) beyond(r *probe, p *position, a answer) answer {
 	if gap := p.Committed - r.Offset - 1; gap > 0 && part.Compacted {
 		a.method, a.repeats = LowerBound, a.repeats+gap
-		return a.withNote("the last %s before the group's offset %s no record on the compacted source", english.Count(gap, "offset"), english.Agree(gap, "has", "have"))
+		return a.withNote("the last %s before the group's offset %s no record on the compacted source",
+			english.Count(gap, "offset"), english.Agree(gap, "has", "have"))
 	}
 	return a
 }

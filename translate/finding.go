@@ -13,7 +13,8 @@ var (
 	ErrMoved = hint.Sentinel(hint.Drift, "the clusters have changed", "")
 	// ErrIncomplete is returned when offsets were sent but not all could be read back. Keep
 	// the consumers stopped and call again: only the missing offsets are written.
-	ErrIncomplete = hint.Sentinel(hint.Unknown, "not all offsets are confirmed", "{again}, which writes the missing offsets; keep the consumers stopped until it succeeds")
+	ErrIncomplete = hint.Sentinel(hint.Unknown, "not all offsets are confirmed",
+		"{again}, which writes the missing offsets; keep the consumers stopped until it succeeds")
 )
 
 // The ids of findings. Their scope is GROUP or GROUP/TOPIC-PARTITION, using source names.
@@ -37,7 +38,8 @@ func blocked(findings []offsetmap.Finding) error {
 			CheckGroupUnread:  "Check the group's name and the topics, or waive the finding to continue without the group.",
 			CheckUntranslated: "Let the connector catch up and try again, or waive the finding: the group then reads the partition from the target's log start.",
 			CheckExpired:      "Let the group read further on the source, or waive the finding with the number of lost records: the group then reads from the target's log start.",
-			CheckMaySkip:      "Let the connector and the group catch up, and make a new recording. Otherwise exclude the group and reset it to the earliest offsets. Waive the finding only if you can rule out the stated cause: the group then gets the offsets that were found.",
+			CheckMaySkip: "Let the connector and the group catch up, and make a new recording. " +
+				"Otherwise exclude the group and reset it to the earliest offsets. Waive the finding only if you can rule out the stated cause: the group then gets the offsets that were found.",
 			CheckRewind:       "Find out who committed on the target. If it was a test or an earlier failover, waive the finding.",
 			CheckTargetActive: "Stop the group's consumers on the target.",
 			CheckNoPartition:  "Add the partition on the target; the connector does so at its next topic refresh.",

@@ -232,7 +232,8 @@ func (b *Body) accountForGroups(r recorded, o PlanOptions) {
 		}
 	}
 	if len(b.Rows) == 0 {
-		b.Findings = append(b.Findings, block(CheckGroupUnread, offsetmap.Never, "", "no group has an offset to translate for %s", strings.Join(r.Flow.sources(), ", ")))
+		b.Findings = append(b.Findings,
+			block(CheckGroupUnread, offsetmap.Never, "", "no group has an offset to translate for %s", strings.Join(r.Flow.sources(), ", ")))
 	}
 }
 
@@ -248,7 +249,8 @@ func (b *Body) backUp(ctx context.Context, client *kgo.Client) error {
 			held := g.committed[row.Target]
 			row.Backup, row.BackupMetadata = held.at, held.metadata
 			if row.Backup.Compare(row.Translated) > 0 {
-				b.Findings = append(b.Findings, block(CheckRewind, offsetmap.ByScope, row.scope(), "on the target, group %s would be rewound from %s to %s", g.name, row.Backup, row.Translated))
+				b.Findings = append(b.Findings, block(CheckRewind, offsetmap.ByScope, row.scope(),
+					"on the target, group %s would be rewound from %s to %s", g.name, row.Backup, row.Translated))
 			}
 		}
 	}

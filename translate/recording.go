@@ -162,7 +162,8 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 	}
 	r.Source, r.Target = from.ClusterID, to.ClusterID
 	if o.Previous != nil && (before.Source != r.Source || before.Target != r.Target) {
-		return nil, fmt.Errorf("%w: the previous recording is from cluster %s to %s, this one from %s to %s", ErrMoved, before.Source, before.Target, r.Source, r.Target)
+		return nil, fmt.Errorf("%w: the previous recording is from cluster %s to %s, this one from %s to %s",
+			ErrMoved, before.Source, before.Target, r.Source, r.Target)
 	}
 	known := map[offsetmap.TopicPartition]partition{}
 	for _, part := range before.Partitions {

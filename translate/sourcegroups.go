@@ -69,6 +69,7 @@ func (r *recorded) addGroup(committed map[offsetmap.TopicPartition]groupsAt, g *
 		committed[tp][number(at)] = append(committed[tp][number(at)], g.ID)
 	}
 	if g.Active() {
-		r.Findings = append(r.Findings, warn(CheckSourceActive, g.ID, "the group had members on the source at %s: records that they read after that time are read again, in addition to the reported number of duplicates", r.At))
+		r.Findings = append(r.Findings, warn(CheckSourceActive, g.ID,
+			"the group had members on the source at %s: records that they read after that time are read again, in addition to the reported number of duplicates", r.At))
 	}
 }

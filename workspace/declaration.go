@@ -187,7 +187,8 @@ type copier struct {
 func (d *Declaration) setup() Setup {
 	f, g := d.file, d.file.Generate
 	s := Setup{
-		Flink: f.Flink.REST, FlinkResource: f.Flink.Resource, Job: cmp.Or(f.Flink.Job, f.Flink.Name), FlinkLogin: Login(f.Flink.Access), SavepointDir: f.Flink.SavepointDir,
+		Flink: f.Flink.REST, FlinkResource: f.Flink.Resource, Job: cmp.Or(f.Flink.Job, f.Flink.Name),
+		FlinkLogin: Login(f.Flink.Access), SavepointDir: f.Flink.SavepointDir,
 		Source:  Cluster{Bootstrap: f.Source.Bootstrap, Properties: f.Source.Properties, ConnectorSecurity: g.SourceSecurity},
 		Target:  Cluster{Bootstrap: f.Target.Bootstrap, Properties: f.Target.Properties, ConnectorSecurity: g.TargetSecurity},
 		Connect: f.Connect.URLs, ConnectLogin: Login(f.Connect.Access), ConnectPrincipal: f.Connect.Principal,

@@ -258,9 +258,10 @@ type initializer struct {
 
 func newInitializer(path string, s Setup, o session.Options) *initializer {
 	file := config.File{
-		Source:    s.Source.section(),
-		Target:    s.Target.section(),
-		Connect:   config.ConnectSection{URLs: slices.Clone(s.Connect), Access: config.Access(s.ConnectLogin), Principal: s.ConnectPrincipal}, // validation inserts the passwords
+		Source:  s.Source.section(),
+		Target:  s.Target.section(),
+		Connect: config.ConnectSection{URLs: slices.Clone(s.Connect), Access: config.Access(s.ConnectLogin), Principal: s.ConnectPrincipal},
+		// validation inserts the passwords
 		Flink:     config.FlinkSection{Resource: s.FlinkResource, REST: s.Flink, Job: s.Job, Access: config.Access(s.FlinkLogin), SavepointDir: s.SavepointDir},
 		Connector: config.ConnectorSection{Name: s.Connector, Resource: s.ConnectorResource},
 		Positions: config.PositionsSection{
@@ -373,7 +374,8 @@ func (n *initializer) checkJob(p *config.Problems) {
 	case len(m.Topics) > 0:
 		m.NoPositions = true
 	default:
-		p.Add("Setup.Savepoint", "missing: give {set:Setup.Flink} and {set:Setup.Job}, or any savepoint of the job (flink savepoint JOB takes one without stopping it), or {set:Setup.Group}, or {set:Setup.Topics}")
+		p.Add("Setup.Savepoint", "missing: give {set:Setup.Flink} and {set:Setup.Job}, "+
+			"or any savepoint of the job (flink savepoint JOB takes one without stopping it), or {set:Setup.Group}, or {set:Setup.Topics}")
 		return
 	}
 	m.Topics = slices.Compact(slices.Sorted(slices.Values(m.Topics)))

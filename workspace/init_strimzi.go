@@ -130,7 +130,8 @@ func (n *initializer) adoptResource(ctx context.Context, workers *connectrest.Cl
 	if len(missing) == 0 {
 		return fmt.Errorf("the config of %s: %w", r.Ref, err)
 	}
-	return hint.Blockedf("the config of %s cannot replace the job yet. This command gives the stopped connector the settings that it needs; then try again:\n  %s", r.Ref, r.Command(r.SetConfig(missing)))
+	return hint.Blockedf("the config of %s cannot replace the job yet. This command gives the stopped connector the settings that it needs; then try again:\n  %s",
+		r.Ref, r.Command(r.SetConfig(missing)))
 }
 
 // checkSameCopy requires that a config writes each topic to the same target as the generated config,

@@ -208,7 +208,8 @@ func (r *rollback) saveForPredecessor(old offsetmap.Predecessor, at []offsetmap.
 func (r *rollback) otherOffsets() ([]byte, error) {
 	path := r.s.PathOf(statedir.Boundary)
 	if is, err := os.Stat(path); err == nil && is.IsDir() {
-		return nil, hint.Next(fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), "{run:rollback}, after you move the directory away")
+		return nil, hint.Next(fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name",
+			path), "{run:rollback}, after you move the directory away")
 	}
 	text, err := userfile.Read(path, userfile.StateFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -343,11 +344,13 @@ func checkDirectories(from, to string) error {
 			err = os.Remove(probe)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the rewrite decides on a missing parent
-			return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)), "give a directory [[that can be written||that this program can write||below /state, or add savepoints.writable=true]]"))
+			return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)),
+				"give a directory [[that can be written||that this program can write||below /state, or add savepoints.writable=true]]"))
 		}
 	}
 	if isRemote(from) {
-		return refused(fmt.Errorf("%w; copy all files of %s to a local directory", session.ErrRemoteSavepoint, escape.Argument(offsetmap.RedactSetting("location", from))))
+		return refused(fmt.Errorf("%w; copy all files of %s to a local directory", session.ErrRemoteSavepoint,
+			escape.Argument(offsetmap.RedactSetting("location", from))))
 	}
 	return nil
 }

@@ -76,7 +76,8 @@ generate writes no file. -o json and -o yaml print the config and the explanatio
 	flags.StringSliceVar(&f.TargetBootstrap, "target-bootstrap", nil, "brokers of the target, HOST:PORT")
 	flags.StringSliceVar(&f.ProducerBootstrap, "producer-bootstrap", nil, "the target's brokers, if the workers belong to another cluster")
 	flags.StringSliceVar(&f.Topics, "topics", nil, "topic names (not regexes)")
-	flags.StringVar((*string)(&f.Naming), "naming", "", "how the old job named the target topics: keep (the source's names) or alias (prefixed with the source alias)")
+	flags.StringVar((*string)(&f.Naming), "naming", "",
+		"how the old job named the target topics: keep (the source's names) or alias (prefixed with the source alias)")
 	flags.StringVar((*string)(&f.Isolation), "isolation", "", "the old job's isolation.level: read_committed or read_uncommitted")
 	flags.StringVar(&f.SourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
 	flags.StringVar(&f.TargetAlias, "target-alias", "target", "the target cluster's alias, which must differ from the source's")

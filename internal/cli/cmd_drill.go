@@ -150,7 +150,9 @@ func (a *app) drillSite(ctx context.Context, file string, site *drill.Site) (*co
 		return nil, err
 	}
 	if m.Connector.Resource != "" {
-		return nil, config.InFile(file, errors.New("connector.resource: a drill stops and resumes both connectors through Connect's REST API, which Strimzi would undo: pause the reconciliation for the drill, and give the connector's config in place of this field"))
+		return nil, config.InFile(file,
+			errors.New("connector.resource: a drill stops and resumes both connectors through Connect's REST API, which Strimzi would undo: "+
+				"pause the reconciliation for the drill, and give the connector's config in place of this field"))
 	}
 	if _, err := translatedFlow(m); err != nil {
 		return nil, err

@@ -118,7 +118,10 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	if err != nil {
 		return err
 	}
-	d := lintDocument{header: headerOf("Lint"), Of: cmp.Or(file, a.file), Kafka: r.Version.String(), JudgedBy: "table", Findings: r.Findings, Remedies: a.remedies(r.Findings)}
+	d := lintDocument{
+		header: headerOf("Lint"), Of: cmp.Or(file, a.file), Kafka: r.Version.String(),
+		JudgedBy: "table", Findings: r.Findings, Remedies: a.remedies(r.Findings),
+	}
 	if r.ByWorker {
 		d.JudgedBy = "worker"
 	}

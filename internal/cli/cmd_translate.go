@@ -89,7 +89,8 @@ func (a *app) translateCommand() *cobra.Command {
 			case err != nil:
 				return err
 			case recording == nil:
-				return hint.Next(hint.Blockedf("there is no recording in %s; a recording can only be made while the source is available", t.store.Dir), "{run:translate --record}")
+				return hint.Next(hint.Blockedf("there is no recording in %s; a recording can only be made while the source is available", t.store.Dir),
+					"{run:translate --record}")
 			}
 			return a.planTranslation(ctx, t, recording, o)
 		}))
@@ -169,7 +170,8 @@ func translationTable(w io.Writer, plan *translate.Plan) {
 	var repeats int64
 	for _, r := range b.Rows {
 		repeats += r.RepeatsAtMost
-		tables.Line(w, named(r.TargetGroup), r.Target, tables.Dash(r.Committed), r.Translated, r.Method, r.RepeatsAtMost, tables.Dash(r.Backup), tables.Dash(r.Checkpoint), tables.Dash(r.Timestamp))
+		tables.Line(w, named(r.TargetGroup), r.Target, tables.Dash(r.Committed), r.Translated, r.Method,
+			r.RepeatsAtMost, tables.Dash(r.Backup), tables.Dash(r.Checkpoint), tables.Dash(r.Timestamp))
 	}
 	tables.Line(w)
 	for _, r := range b.Rows {
@@ -205,7 +207,8 @@ or if the topics no longer match the plan. It is safe to rerun, and does not con
 Brokers cannot see consumers that assign partitions themselves, such as Flink's. Stop those
 consumers on the target first. Also stop any MirrorCheckpointConnector that syncs group offsets.`,
 			"start the consumers on the target", "the plan's offsets", translate.Store.Apply),
-		a.step("verify", "Check that the target's groups have the plan's offsets", "verify checks that the target's groups have exactly the offsets of the last plan. It writes nothing.",
+		a.step("verify", "Check that the target's groups have the plan's offsets",
+			"verify checks that the target's groups have exactly the offsets of the last plan. It writes nothing.",
 			"start the consumers on the target",
 			a.translating(func(ctx context.Context, t *translation) error {
 				plan, err := t.store.Plan()
@@ -260,7 +263,10 @@ type translation struct {
 }
 
 func translationStore(m *config.Migration) translate.Store {
-	return translate.Store{Dir: filepath.Join(m.State.Dir, "translate"), Connector: m.Connector.Name, Tool: &offsetmap.Tool{Name: program.Earlier, Version: version()}}
+	return translate.Store{
+		Dir: filepath.Join(m.State.Dir, "translate"), Connector: m.Connector.Name,
+		Tool: &offsetmap.Tool{Name: program.Earlier, Version: version()},
+	}
 }
 
 // withoutPositions makes positions optional, for commands that work on a running connector.

@@ -265,9 +265,11 @@ func (m *Migration) readConnectorFile() error {
 	case f.Form == Dedicated:
 		return errors.New("this is a file for connect-mirror-maker.sh: make a connector config from it with the command config convert")
 	case f.eventStreams:
-		return errors.New("this is a resource of IBM Event Streams, whose operator would undo what a migration does, and which connector.resource does not support: use a plain connector config, on workers whose connectors no operator manages")
+		return errors.New("this is a resource of IBM Event Streams, whose operator would undo what a migration does, " +
+			"and which connector.resource does not support: use a plain connector config, on workers whose connectors no operator manages")
 	case f.Form == Strimzi:
-		return errors.New("this is a resource of Strimzi, whose operator would undo what a migration does through the REST API: name the resource in connector.resource instead, as NAMESPACE/KIND/NAME")
+		return errors.New("this is a resource of Strimzi, whose operator would undo what a migration does through the REST API: " +
+			"name the resource in connector.resource instead, as NAMESPACE/KIND/NAME")
 	}
 	for _, w := range f.Warnings {
 		if w.Kind == userfile.Repeated {

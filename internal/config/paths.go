@@ -114,10 +114,13 @@ func (m *Migration) resolveState(dir string) error {
 			continue
 		}
 		if err == nil && exists(filepath.Join(expanded, statedir.Plan)) {
-			return fmt.Errorf("%s has a plan, but there are also files in %s, where an earlier release kept them: set state.dir to the absolute path of the one to use", expanded, literal)
+			return fmt.Errorf("%s has a plan, but there are also files in %s, where an earlier release kept them: set state.dir to the absolute path of the one to use",
+				expanded, literal)
 		}
 		m.State.Dir = literal
-		m.Warnings = append(m.Warnings, fmt.Sprintf("state.dir: %s stays in use, because an earlier release took the name literally and wrote files there; move them to another directory, and set state.dir to its absolute path", literal))
+		m.Warnings = append(m.Warnings,
+			fmt.Sprintf("state.dir: %s stays in use, because an earlier release took the name literally and wrote files there; "+
+				"move them to another directory, and set state.dir to its absolute path", literal))
 		return nil
 	}
 	m.State.Dir = expanded

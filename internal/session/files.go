@@ -91,7 +91,8 @@ func Rehearsed(m *config.Migration) (at offsetmap.Time, passed bool) {
 // SetupOf hashes what a rehearsal or an answer depends on: the clusters, the workers, the topics
 // and the connector. It omits the savepoint and the attestations, which change during a cutover.
 func SetupOf(m *config.Migration) string {
-	return statedir.Hash(fmt.Appendf(nil, "%q %q %q %q %q", m.Source.Bootstrap, m.Target.Bootstrap, m.ConnectorURL(), m.Topics, map[string]string(m.Config.Redacted())))
+	return statedir.Hash(fmt.Appendf(nil, "%q %q %q %q %q", m.Source.Bootstrap, m.Target.Bootstrap,
+		m.ConnectorURL(), m.Topics, map[string]string(m.Config.Redacted())))
 }
 
 // A FileError carries the migration that was being described when an error occurred, before its

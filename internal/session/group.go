@@ -58,7 +58,9 @@ func (q GroupQuery) Compare(ctx context.Context, client *kgo.Client, source flin
 		uncommitted = append(uncommitted, p.TopicPartition.String())
 	}
 	if len(group.Positions) > 0 && len(uncommitted) > 0 {
-		warn(flinkstate.CommitMissing, "the group has no committed offset for %s, although the savepoint has one: it was never committed, or has expired: %s", strings.Join(uncommitted, ", "), flinkstate.OffsetExpiry)
+		warn(flinkstate.CommitMissing,
+			"the group has no committed offset for %s, although the savepoint has one: it was never committed, or has expired: %s",
+			strings.Join(uncommitted, ", "), flinkstate.OffsetExpiry)
 	}
 	for _, w := range group.Warnings {
 		if w.Code == flinkstate.GroupJoined {
@@ -73,7 +75,8 @@ func (q GroupQuery) Compare(ctx context.Context, client *kgo.Client, source flin
 func SourceForGroup(snapshot *flinkstate.Snapshot, operator string) (flinkstate.Source, error) {
 	source, err := snapshot.Source(operator)
 	if all := clustersOf(source); err == nil && len(all) > 1 {
-		err = hint.Usagef("source %s reads %d clusters (%s), but a group belongs to one: choose it with --cluster, or with positions.cluster in {file}", source.OperatorID, len(all), strings.Join(all, ", "))
+		err = hint.Usagef("source %s reads %d clusters (%s), but a group belongs to one: choose it with --cluster, or with positions.cluster in {file}",
+			source.OperatorID, len(all), strings.Join(all, ", "))
 	}
 	return source, err
 }
