@@ -68,7 +68,8 @@ func assumeStop(f *Facts, q *Question) {
 	}
 	e, _ := f.Flink.Get()
 	if job, known := e.Job.Get(); known && !job.State.Ended() {
-		job.State, job.End = endState[end], offsetmap.Known(f.At)
+		job.State = endState[end]
+		job.End = offsetmap.Known(f.At)
 		e.Job = offsetmap.Known(job)
 		e.Checkpoints = offsetmap.Known(flinkrest.Checkpoints{
 			Completed: offsetmap.Absent[flinkrest.CompletedCheckpoint](),
@@ -77,7 +78,8 @@ func assumeStop(f *Facts, q *Question) {
 		f.Flink = offsetmap.Known(e)
 	}
 	if owner, state, known := f.owner(); known {
-		state.Suspended, state.JobManagerStays = true, false
+		state.Suspended = true
+		state.JobManagerStays = false
 		e.Owner = &flinkrest.Owner{Resource: owner.Resource, State: offsetmap.Known(state)}
 		f.Flink = offsetmap.Known(e)
 	}
@@ -110,13 +112,16 @@ func endCommits(f *Facts, q Question) {
 // transactions of its snapshot.
 func endWrites(s *Surroundings, q Question) {
 	if m, known := s.Movement.Get(); known {
-		m.Target, m.Writers = nil, offsetmap.Absent[[]Writer]()
+		m.Target = nil
+		setAbsent(&m.Writers)
 		s.Movement = offsetmap.Known(m)
 	}
 	if found, known := s.Delivery.Get(); known {
 		found = maps.Clone(found)
 		for tp, d := range found {
-			d.Beyond, d.BeyondBytes, d.BeyondAtLeast = 0, 0, false
+			d.Beyond = 0
+			d.BeyondBytes = 0
+			d.BeyondAtLeast = false
 			found[tp] = d
 		}
 		s.Delivery = offsetmap.Known(found)

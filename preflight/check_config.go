@@ -35,7 +35,8 @@ func (c *Case) linted(s mm2config.Settings, r *Reporter) *lint.Connector {
 	if c.connector == nil {
 		c.connector = c.describeConnector()
 	}
-	c.connector.Settings, c.connector.Reporter = s, r
+	c.connector.Settings = s
+	c.connector.Reporter = r
 	return c.connector
 }
 
@@ -127,7 +128,11 @@ func (c *Case) clearedPartitions() []offsetmap.TopicPartition {
 		at[p.TopicPartition] = p.Next
 	}
 	for tp, rg := range c.Facts.Ranges {
-		if next := at[tp]; next == offset0 || next.IsNone() && rg.Start == offset0 {
+		next := at[tp]
+		if next.IsNone() {
+			next = rg.Start
+		}
+		if next == offset0 {
 			out = append(out, tp)
 		}
 	}

@@ -19,7 +19,8 @@ import (
 // AnnouncesDuplicates reports whether a finding says that the way in which the job ends causes
 // duplicates. After the stop, boundary/delivered-beyond counts them.
 func AnnouncesDuplicates(f offsetmap.Finding) bool {
-	return (f.Check == checkid.FlinkOffsetsMayBeStale || f.Check == checkid.FlinkUncleanStop) && f.Severity == offsetmap.Warn && f.Accepted == nil
+	aboutTheEnd := f.Check == checkid.FlinkOffsetsMayBeStale || f.Check == checkid.FlinkUncleanStop
+	return aboutTheEnd && f.Severity == offsetmap.Warn && f.Accepted == nil
 }
 
 // copiesPastItsOffsets reports whether the way in which the job ends is known to cause duplicates,

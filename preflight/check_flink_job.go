@@ -45,7 +45,8 @@ type Flink interface {
 func (p Probe) observeFlink(ctx context.Context, f *Facts) {
 	setAbsent(&f.Flink)
 	if p.Flink != nil {
-		f.FlinkJob, f.Flink = p.FlinkJob, fact(p.Flink.Evidence(ctx, p.FlinkJob))
+		f.FlinkJob = p.FlinkJob
+		f.Flink = fact(p.Flink.Evidence(ctx, p.FlinkJob))
 	}
 }
 

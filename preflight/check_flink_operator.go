@@ -23,9 +23,11 @@ func judgeOperator(c *Case, r *Reporter) {
 	owner, state, known := c.Facts.owner()
 	waived := slices.ContainsFunc(c.Question.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == checkid.FlinkOperator })
 	starting := !c.plannedJob.at.IsZero()
+	stillRuns := c.beforeStop != nil && c.beforeStop.Facts.job().State.Alive()
+	canRefuse := waived || stillRuns
 	switch {
 	case owner == nil:
-	case owner.State.IsAbsent() && (waived || c.beforeStop != nil && c.beforeStop.Facts.job().State.Alive()):
+	case owner.State.IsAbsent() && canRefuse:
 		r.Block(owner.Resource, "the Flink Kubernetes Operator runs the job's cluster, and would start the job again after the stop; the resource is %s",
 			owner.Resource)
 	case owner.State.IsAbsent(): // to refuse now would only prolong the pause

@@ -70,7 +70,8 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 		judgePrepared(t, d, r)
 	}
 	if len(unknown) > 0 {
-		r.Warn(strconv.Itoa(len(unknown)), "not proven: the sink prepared %s, and the target's coordinators do not know %d of their ids, such as %s; the ids have expired (transactional.id.expiration.ms), or the job wrote to another cluster",
+		r.Warn(strconv.Itoa(len(unknown)), "not proven: the sink prepared %s, and the target's coordinators do not know %d of their ids, such as %s; "+
+			"the ids have expired (transactional.id.expiration.ms), or the job wrote to another cluster",
 			english.Count(len(prepared), "transaction"), len(unknown), unknown[0])
 	}
 }
@@ -94,6 +95,7 @@ func judgePrepared(t flinkstate.Transaction, d kadm.DescribedTransaction, r *Rep
 	id := t.TransactionalID
 	r.Saw(id, "producer %d, epoch %d in the state; now %s, producer %d, epoch %d", t.ProducerID, t.Epoch, d.State, d.ProducerID, d.ProducerEpoch)
 	same := t.ProducerID < 0 || d.ProducerID == t.ProducerID // the state may hold only the transactional id
+	sameEpoch := t.Epoch < 0 || d.ProducerEpoch == t.Epoch
 	switch {
 	case slices.Contains(probe.UnfinishedStates, d.State):
 		r.Block(id, "the transaction of producer %d, epoch %d is %s", d.ProducerID, d.ProducerEpoch, d.State)
@@ -101,7 +103,7 @@ func judgePrepared(t flinkstate.Transaction, d kadm.DescribedTransaction, r *Rep
 		// The epoch is ignored, because a coordinator bumps it when it aborts on a timeout.
 		r.Block(id, "the transaction of producer %d was aborted (%s, epoch %d; prepared with epoch %d): its records before the cutover offset are lost",
 			d.ProducerID, d.State, d.ProducerEpoch, t.Epoch)
-	case d.State == transactionCommitted && same && (t.Epoch < 0 || d.ProducerEpoch == t.Epoch):
+	case d.State == transactionCommitted && same && sameEpoch:
 	case d.State == transactionEmpty && d.ProducerID == t.ProducerID && d.ProducerEpoch == t.Epoch: // it has no records
 	case slices.Contains([]string{transactionCommitted, transactionAborted, transactionEmpty}, d.State):
 		r.Warn(id, "not proven: the transaction was prepared with producer %d, epoch %d, but the id is now %s with producer %d, epoch %d; "+

@@ -78,9 +78,11 @@ func (p Probe) observeGroup(ctx context.Context, f *Facts) {
 	group, err := p.watchGroup(ctx, f, source.existing(f.Topics))
 	switch {
 	case err == nil:
-		f.Group, f.GroupDescribed = offsetmap.Known(group.Committed()), offsetmap.Known(group.GroupDescription)
+		f.Group = offsetmap.Known(group.Committed())
+		f.GroupDescribed = offsetmap.Known(group.GroupDescription)
 	case errors.Is(err, flinkstate.ErrNoGroup), errors.Is(err, flinkstate.ErrNoCommit), errors.Is(err, flinkstate.ErrNotConsumerGroup):
-		f.Group, f.noGroup = offsetmap.Absent[map[offsetmap.TopicPartition]offsetmap.NextOffset](), err
+		setAbsent(&f.Group)
+		f.noGroup = err
 		setAbsent(&f.GroupDescribed)
 	default:
 		setUnknown(&f.Group, err)

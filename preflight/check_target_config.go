@@ -189,11 +189,12 @@ func cleanupPolicies(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
 		return err
 	}
 	r.Saw(p.name, "cleanup.policy is %q, and %q on the source", to.policy, from.policy)
+	targetDeletes := to.ms >= 0 || to.bytes >= 0
 	switch {
 	case to.compact && !from.compact:
 		r.Block(p.name, "cleanup.policy is %q, but %q for %s on the source: records without a key would be rejected, and only the latest record of each key would be kept",
 			to.policy, from.policy, p.source.Name)
-	case !from.delete && (to.ms >= 0 || to.bytes >= 0):
+	case !from.delete && targetDeletes:
 		r.Warn(p.name, "cleanup.policy is %q with retention.ms %d and retention.bytes %d, and %q for %s on the source, which keeps the latest record of each key",
 			to.policy, to.ms, to.bytes, from.policy, p.source.Name)
 	}

@@ -73,7 +73,7 @@ func TestEveryCheckFiresAndPasses(t *testing.T) {
 			t.Parallel()
 			broken, ok := all[check.ID]
 			if !ok {
-				t.Fatal("no test makes the check fire")
+				t.Fatal("no test makes the check fire: add a case to the breakages of its area, in check_AREA*_test.go")
 			}
 			l := newLab(t, setup{})
 			fix := broken(l)

@@ -230,7 +230,8 @@ func (c *Case) measure() map[offsetmap.TopicPartition]offsetmap.Measured {
 	}
 	all, _ := c.Facts.Measured(target)
 	for tp, m := range all {
-		m.Group, m.Backup = group[tp], stored.Stored[tp]
+		m.Group = group[tp]
+		m.Backup = stored.Stored[tp]
 		if !named || !targetKnown {
 			// The unknown value already blocks as config/replication-policy or
 			// target/unknown, which cannot be waived. A substitute end offset lets the

@@ -304,7 +304,9 @@ func (f Facts) targetEnd(at offsetmap.TopicPartition) offsetmap.NextOffset {
 	tail, measured := f.TargetTails[at]
 	target, known := f.Target.Get()
 	t, asked := target.Topics[at.Topic]
-	if !measured && known && asked && (t.Missing() || t.Err == nil && !target.has(at)) {
+	lacksPartition := t.Err == nil && !target.has(at)
+	lacking := t.Missing() || lacksPartition
+	if !measured && known && asked && lacking {
 		return offset0
 	}
 	return tail.End

@@ -143,7 +143,8 @@ func placeOffsetSyncs(p mm2config.Policy, s mm2config.Settings, mm2 connectrest.
 // IsFlowTopic reports whether a topic has a name that MirrorMaker 2 gives to offset-syncs
 // or checkpoints topics, with any cluster aliases and any separator.
 func IsFlowTopic(name string) bool {
-	return strings.HasSuffix(name, "internal") && (strings.HasPrefix(name, offsetSyncsPrefix) || strings.Contains(name, "checkpoints"))
+	ofFlow := strings.HasPrefix(name, offsetSyncsPrefix) || strings.Contains(name, "checkpoints")
+	return strings.HasSuffix(name, "internal") && ofFlow
 }
 
 // Companion returns the connector's simple class name, and whether the class is

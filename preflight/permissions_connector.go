@@ -147,8 +147,9 @@ type Principals struct {
 func (p Principals) Check() error {
 	var errs []error
 	for _, one := range []struct{ side, name string }{{"source", p.Source}, {"target", p.Target}} {
-		kind, name, found := strings.Cut(one.name, ":")
-		if one.name != "" && (!found || kind == "" || name == "") {
+		kind, name, _ := strings.Cut(one.name, ":")
+		complete := kind != "" && name != ""
+		if one.name != "" && !complete {
 			errs = append(errs, fmt.Errorf("the principal on the %s is %q, which is not TYPE:NAME, such as User:mm2", one.side, one.name))
 		}
 	}

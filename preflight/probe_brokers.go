@@ -23,7 +23,8 @@ func (p Probe) surveyBrokers(ctx context.Context, f Facts, s *Surroundings) {
 	s.targetDenied = deniedForProof(ctx, p.Target, f.Target, targets, s.TargetConfigs)
 	s.SourceBrokers, s.sourceUnreported = brokerSettings(ctx, p.Source, f.Source)
 	s.TargetBrokers, s.targetUnreported = brokerSettings(ctx, p.Target, f.Target)
-	s.SourceACLs, s.TargetACLs = readACLs(ctx, p.Source, f.Source), readACLs(ctx, p.Target, f.Target)
+	s.SourceACLs = readACLs(ctx, p.Source, f.Source)
+	s.TargetACLs = readACLs(ctx, p.Target, f.Target)
 	s.Principals = p.Principals
 	if isKnown(f.Target) {
 		s.targetCapsMinISR = CapsMinISR(ctx, p.Target)

@@ -318,7 +318,8 @@ func connectMember(m kadm.DescribedGroupMember) (ConnectMember, error) {
 	if !ok {
 		return out, errors.New("the member's assignment is not in Kafka Connect's format")
 	}
-	out.LeaderURL, out.idle = assigned.LeaderURL, len(assigned.Assignment) == 0
+	out.LeaderURL = assigned.LeaderURL
+	out.idle = len(assigned.Assignment) == 0
 	out.behind = joined.ConfigOffset < assigned.ConfigOffset
 	return out, nil
 }

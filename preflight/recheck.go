@@ -30,7 +30,9 @@ func (f Facts) AgainstPlan(plan *offsetmap.Plan) []offsetmap.Finding {
 func (f Facts) recheckWith(plan *offsetmap.Plan, standstill judges) []offsetmap.Finding {
 	q := Question{Origin: offsetmap.FromGroup, Attestations: plan.Body.Attestations}
 	if s := plan.Body.Savepoint; s != nil {
-		q.Origin, q.Location, q.CheckpointID = offsetmap.FromSavepoint, s.Location, s.CheckpointID
+		q.Origin = offsetmap.FromSavepoint
+		q.Location = s.Location
+		q.CheckpointID = s.CheckpointID
 	}
 	checks := flinkJobChecks
 	if plan.Body.Predecessor != nil {
@@ -63,7 +65,8 @@ func plannedJobOf(plan *offsetmap.Plan) plannedJob {
 	p := plannedJob{at: plan.Body.CreatedAt.Time}
 	for _, f := range plan.Body.Findings {
 		if f.Check == checkid.FlinkJobEvidence {
-			p.job, p.findingText = flinkrest.JobID(f.Scope), f.Detail
+			p.job = flinkrest.JobID(f.Scope)
+			p.findingText = f.Detail
 		}
 	}
 	return p

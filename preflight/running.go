@@ -46,7 +46,8 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 	}
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
 		replaced := f.Check == checkid.ConnectorDoubleWriter && q.Origin == offsetmap.FromPredecessor && f.Scope == q.Predecessor.Name
-		return !f.Unmade && (replaced || slices.Contains(ofRunningPredecessor, f.Check))
+		endsWithTheStop := replaced || slices.Contains(ofRunningPredecessor, f.Check)
+		return !f.Unmade && endsWithTheStop
 	})
 }
 

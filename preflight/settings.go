@@ -106,7 +106,8 @@ func (s Settings) cleanup() (cleanup, error) {
 	}
 	ms, errMS := s.Int(keyRetention)
 	bytes, errBytes := s.Int(keyRetentionBytes)
-	c.ms, c.bytes = ms, bytes
+	c.ms = ms
+	c.bytes = bytes
 	return c, errors.Join(errMS, errBytes)
 }
 

@@ -40,7 +40,7 @@ func (c StrimziCluster) Resource(connector string) string {
 }
 
 func (c StrimziCluster) mayBe(other StrimziCluster) bool {
-	return c.Kind == other.Kind && c.Name == other.Name && (c.Namespace == "" || c.Namespace == other.Namespace)
+	return c.Kind == other.Kind && c.Name == other.Name && cmp.Or(c.Namespace, other.Namespace) == other.Namespace
 }
 
 // strimziAddresses match the addresses that Strimzi gives a Connect cluster. Strimzi does not let
@@ -79,7 +79,7 @@ func strimziAt(address string) (StrimziCluster, bool) {
 		for i, text := range pattern.FindStringSubmatch(address) {
 			part[pattern.SubexpNames()[i]] = text
 		}
-		if part["name"] != "" && (part["pod"] == "" || part["pod"] == part["name"]) {
+		if part["name"] != "" && cmp.Or(part["pod"], part["name"]) == part["name"] {
 			return StrimziCluster{Kind: kinds[part["kind"]], Name: part["name"], Namespace: part["namespace"], Address: address}, true
 		}
 	}

@@ -52,7 +52,8 @@ func Holds(s Span, v Release) bool {
 	if !v.Known() {
 		return true
 	}
-	return v.AtLeast(s.Since[0], s.Since[1]) && (s.Until == Version{} || !v.AtLeast(s.Until[0], s.Until[1]))
+	notRemoved := s.Until == Version{} || !v.AtLeast(s.Until[0], s.Until[1])
+	return v.AtLeast(s.Since[0], s.Since[1]) && notRemoved
 }
 
 // Has reports whether the connector itself reads a key.

@@ -126,14 +126,10 @@ func escapeSequence(p string) int {
 			return end + len(`\E`)
 		}
 		return 0
-	case strings.IndexByte("dDwWsSbB", p[1]) >= 0, isPunctuation(p[1]):
+	case classEscape.MatchString(p), p[1] == 'b', p[1] == 'B':
 		return 2
 	}
 	return 0
-}
-
-func isPunctuation(c byte) bool {
-	return strings.IndexByte("!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~", c) >= 0
 }
 
 // class returns the length of the character class that p begins with. If Java and Go may
@@ -158,7 +154,7 @@ func class(p string) (int, string) {
 		case strings.HasPrefix(p[i:], "&&"):
 			return 0, "an intersection of classes"
 		case c == '\\':
-			if i+1 == len(p) || strings.IndexByte("dDwWsS", p[i+1]) < 0 && !isPunctuation(p[i+1]) {
+			if !classEscape.MatchString(p[i:]) {
 				return 0, "a class with an escape other than \\d \\w \\s or escaped punctuation"
 			}
 			i += 2
@@ -173,4 +169,6 @@ func class(p string) (int, string) {
 var (
 	plainGroup = regexp.MustCompile(`^\(\?(?::|i[:)])`)
 	counted    = regexp.MustCompile(`^\{\d+\}`)
+	// classEscape matches the escapes that are portable in a class too.
+	classEscape = regexp.MustCompile(`^\\[dDwWsS[:punct:]]`)
 )

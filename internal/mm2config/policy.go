@@ -137,6 +137,7 @@ func (p Policy) IsInternal(topic string, before4 bool) bool {
 	case before4:
 		return strings.HasSuffix(topic, suffix) || strings.HasSuffix(topic, "-internal") || strings.HasSuffix(topic, ".internal")
 	}
-	return strings.HasPrefix(topic, "mm2") && strings.HasSuffix(topic, suffix) ||
+	ofMirrorMaker := strings.HasPrefix(topic, "mm2") && strings.HasSuffix(topic, suffix)
+	return ofMirrorMaker ||
 		strings.HasSuffix(topic, p.InternalSeparator+"checkpoints"+suffix)
 }

@@ -50,9 +50,11 @@ func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 		hasValue := name != key || strings.Trim(f.Values[key], "= ") != "" // base64 ends with "="
 		switch {
 		case !isName(name, aliases, hasValue, afterSecret):
-			s.Key, s.Broken = mark, true
+			s.Key = mark
+			s.Broken = true
 		case name != key:
-			s.Key, s.Broken = name+mark, true
+			s.Key = name + mark
+			s.Broken = true
 		default:
 			if s.Value, s.Broken = printableValue(key, f.Values[key]); s.Value != f.Values[key] {
 				s.Value += mark
@@ -85,8 +87,9 @@ func CheckSecretsApart(config map[string]string) error {
 			if prefix, rest, _ := strings.Cut(key, secret); valueFollows.MatchString(rest) {
 				return fmt.Errorf("the key that begins with %q includes its value: separate the two with a colon and a space", userfile.KeyName(prefix+secret))
 			}
+			takesOneValue := KnownKey(key) || pluginSetting.MatchString(key)
 			// A plugin may take several settings as one value.
-			if _, rest, _ := strings.Cut(value, secret); valueFollows.MatchString(rest) && !redacted && (KnownKey(key) || pluginSetting.MatchString(key)) {
+			if _, rest, _ := strings.Cut(value, secret); valueFollows.MatchString(rest) && !redacted && takesOneValue {
 				return included("the setting " + secret)
 			}
 		}
@@ -176,15 +179,18 @@ func isName(key string, aliases map[string]bool, hasValue, afterSecret bool) boo
 		return true
 	}
 	words := keyWords(key)
-	if len(words) == 0 || !hasValue && !dotted {
+	bareWord := !hasValue && !dotted
+	if len(words) == 0 || bareWord {
 		return false
 	}
 	words = slices.DeleteFunc(words, func(word string) bool { return aliases[word] || v.words[strings.ToLower(word)] })
 	if len(words) == 0 {
 		return true
 	}
-	if customName.MatchString(key) && (OwnKey(key) || settingIn(key) != "" ||
-		hasValue && (dotted || !afterSecret) && !slices.ContainsFunc(words, func(word string) bool { return !customWord.MatchString(word) })) {
+	mayContinueSecret := afterSecret && !dotted
+	readsAsCustom := hasValue && !mayContinueSecret && !slices.ContainsFunc(words, func(word string) bool { return !customWord.MatchString(word) })
+	plausible := OwnKey(key) || KnownKey(key) || readsAsCustom
+	if customName.MatchString(key) && plausible {
 		return true
 	}
 	for name := range v.names {
@@ -279,7 +285,8 @@ func printableValue(key, value string) (shown string, broken bool) {
 	}
 	secret := endOfSecretName(value)
 	shown = value[:min(end, secret)]
-	return shown, secret < len(value) || name != "" && shown != value
+	malformed := name != "" && shown != value
+	return shown, secret < len(value) || malformed
 }
 
 // endOfSecretName returns where the value of a second, secret setting begins in a value. It
@@ -293,7 +300,8 @@ func endOfSecretName(value string) int {
 		}
 		name, end := value[at+m[2]:at+m[3]], at+m[3]
 		assigned := strings.HasSuffix(value[:at+m[1]], "=") || strings.HasPrefix(value[end:], ": ") // "secret-kafka:9092" is an address
-		if assigned && offsetmap.IsSecretSetting(name) ||
+		assignsSecret := assigned && offsetmap.IsSecretSetting(name)
+		if assignsSecret ||
 			slices.ContainsFunc(kafkaVocabulary().secrets, func(secret string) bool { return strings.HasSuffix(name, secret) }) {
 			return end + len(afterForm.FindString(value[end:]))
 		}

@@ -193,7 +193,8 @@ func (p Policy) Sources(target string) (topics []string) {
 		default:
 			before, simple := strings.CutSuffix(r.name.first.String(), "(.*)")
 			after, last := strings.CutSuffix(r.replacement, "${1}")
-			if !simple || !last || strings.Contains(after, "$") || before != "" && !literalRegex.MatchString(before) {
+			hasWildcard := before != "" && !literalRegex.MatchString(before)
+			if !simple || !last || strings.Contains(after, "$") || hasWildcard {
 				continue
 			}
 			for _, name := range names {

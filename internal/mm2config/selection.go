@@ -109,6 +109,7 @@ func (s *Selector) Select(topic string) Verdict {
 	included, excluded := s.Include.Matches(topic), s.Exclude.Matches(topic)
 	heartbeat := s.heartbeats && s.policy.isHeartbeats(topic)
 	_, dropped := s.policy.follow(topic)
+	selected := included && !excluded
 	switch {
 	case dropped:
 		return Verdict{false, "a Filter transform drops its records"}
@@ -118,9 +119,9 @@ func (s *Selector) Select(topic string) Verdict {
 		return Verdict{false, fmt.Sprintf("source and target have the same alias %q, so every topic counts as a cycle", s.policy.TargetAlias)}
 	case s.policy.IsCycle(topic):
 		return Verdict{false, fmt.Sprintf("the name begins with the target's alias %q, which counts as a cycle", s.policy.TargetAlias)}
-	case heartbeat && (!included || excluded):
+	case heartbeat && !selected:
 		return Verdict{true, "heartbeats topics are copied although topics does not select them"}
-	case included && !excluded:
+	case selected:
 		return Verdict{true, "topics selects it"}
 	case !included:
 		return Verdict{false, "topics does not select it"}

@@ -27,7 +27,9 @@ func Suggest(key string, candidates []string) []Suggestion {
 			near = append(near, Suggestion{c, d, 0})
 			continue
 		}
-		if differ, shared := compareWords(words, wordsOf(c)); differ == 0 || differ <= 2 && shared >= 2 {
+		differ, shared := compareWords(words, wordsOf(c))
+		similar := differ <= 2 && shared >= 2
+		if differ == 0 || similar {
 			near = append(near, Suggestion{c, MostTypos + 1, differ})
 		}
 	}

@@ -44,7 +44,8 @@ type Span struct {
 
 // Holds reports whether a version has the key.
 func (s Span) Holds(v Version) bool {
-	return v.Compare(s.Since) >= 0 && (s.Until == Version{} || v.Compare(s.Until) < 0)
+	notRemoved := s.Until == Version{} || v.Compare(s.Until) < 0
+	return v.Compare(s.Since) >= 0 && notRemoved
 }
 
 // parseSpan reads two cells of a table.

@@ -69,7 +69,9 @@ func WithoutUser(base string) string {
 	if err != nil || u.Host == "" {
 		return ""
 	}
-	u.User, u.RawQuery, u.Fragment = nil, "", ""
+	u.User = nil
+	u.RawQuery = ""
+	u.Fragment = ""
 	return strings.TrimSuffix(u.String(), "/")
 }
 

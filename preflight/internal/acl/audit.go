@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -164,7 +165,7 @@ type missingPermissions struct {
 // add records a permission that a principal lacks.
 func (on Audit) add(all []missingPermissions, need Permission, principal string, p Permit) []missingPermissions {
 	i := slices.IndexFunc(all, func(l missingPermissions) bool {
-		same := l.permit.deny == p.deny || l.permit.deny != nil && p.deny != nil && *l.permit.deny == *p.deny
+		same := reflect.DeepEqual(l.permit.deny, p.deny)
 		return same && l.principal == principal && l.Scope() == need.Scope() && l.permit.refusedFromAllHosts() == p.refusedFromAllHosts()
 	})
 	if i < 0 {
@@ -188,7 +189,8 @@ func (on Audit) report(scope string, unnamed bool, lacking []missingPermissions,
 	var texts []string
 	blocks := false
 	for _, l := range lacking {
-		if l.permit.refusedFromAllHosts() && (!l.permit.bare || !on.Open) {
+		mayBeOpen := l.permit.bare && on.Open
+		if l.permit.refusedFromAllHosts() && !mayBeOpen {
 			blocks = true
 		}
 		if len(texts) < most {

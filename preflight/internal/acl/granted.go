@@ -78,7 +78,8 @@ func RefusesTransactional(ctx context.Context, brokers kmsg.Requestor, id string
 // OnGroup is like [OnTopics], for a group.
 func OnGroup(ctx context.Context, brokers kmsg.Requestor, group string) (has int32, known bool, err error) {
 	req := kmsg.NewPtrDescribeGroupsRequest()
-	req.Groups, req.IncludeAuthorizedOperations = []string{group}, true
+	req.Groups = []string{group}
+	req.IncludeAuthorizedOperations = true
 	resp, err := req.RequestWith(ctx, brokers)
 	switch {
 	case errors.Is(err, kerr.GroupAuthorizationFailed): // from the search for the coordinator

@@ -48,12 +48,13 @@ func sharedSettings(c *Connector) {
 	sameSyncsTopic := bothKnown && p.InternalSeparator == q.InternalSeparator
 	// A custom policy or a transform may arrive at the same names in another way.
 	namesKnown := bothKnown && userfile.Trim(c.Config["transforms"]) == ""
+	otherSyncsTopic := bothKnown && !sameSyncsTopic
 	for _, setting := range []struct {
 		key, def          string
 		harmless, certain bool // what a difference is
 	}{
 		{keyPolicy, mm2config.PolicyDefault, bothKnown && p.KeepsNames() && q.KeepsNames(), namesKnown},
-		{keySeparator, ".", sameSyncsTopic && p.Identity && q.Identity, namesKnown || bothKnown && !sameSyncsTopic},
+		{keySeparator, ".", sameSyncsTopic && p.Identity && q.Identity, namesKnown || otherSyncsTopic},
 		{keyInternalSeparator, "true", sameSyncsTopic, bothKnown},
 		{keySyncsLocation, "source", false, true},
 	} {
@@ -105,6 +106,7 @@ func MentionsGroups(config connectrest.Config) bool {
 	s := mm2config.Settings{Config: config}
 	return RunsCheckpoints(config) && slices.ContainsFunc([]string{"groups", "emit.checkpoints.enabled", "sync.group.offsets.enabled"}, func(key string) bool {
 		v, _, err := s.Get(key)
-		return err != nil || v != "" && !strings.EqualFold(v, "false")
+		asksFor := v != "" && !strings.EqualFold(v, "false")
+		return err != nil || asksFor
 	})
 }

@@ -96,7 +96,7 @@ func topicsWide(c *Connector) {
 func unboundedQuantifier(entry string) string {
 	found := ""
 	eachByte(entry, func(c byte, rest string) {
-		if found == "" && (c == '*' || c == '+') {
+		if found == "" && strings.ContainsRune("*+", rune(c)) {
 			found = string(c)
 		}
 	})
@@ -140,7 +140,7 @@ func topicsUnquotedDot(c *Connector) {
 func quotedDots(entry string) string {
 	var at []int
 	eachByte(entry, func(c byte, rest string) {
-		if c == '.' && (rest == "" || !strings.ContainsRune("*+?{", rune(rest[0]))) {
+		if c == '.' && !hasPrefix(rest, "*", "+", "?", "{") {
 			at = append(at, len(entry)-len(rest)-1)
 		}
 	})

@@ -193,18 +193,23 @@ func errorsLogMessages(c *Connector) {
 	}
 }
 
+func (c *Connector) mayBeExactlyOnce() bool {
+	once, err := c.ExactlyOnce()
+	return once || err != nil
+}
+
 func exactlyOnceOffsets(c *Connector) {
 	const key = "offsets.storage.topic"
 	if v := c.Config[key]; v != "" {
 		c.Warn(key, "with exactly-once, offsets are stored in the topic %s", v)
 	}
-	if once, err := c.ExactlyOnce(); (once || err != nil) && c.Config[mm2config.KeyProducerBootstrap] != "" {
+	if c.mayBeExactlyOnce() && c.Config[mm2config.KeyProducerBootstrap] != "" {
 		c.Warn(mm2config.KeyProducerBootstrap, "with exactly.once.support=required, offsets are stored on the producer's cluster, not on the worker's cluster")
 	}
 }
 
 func exactlyOnceWorker(c *Connector) {
-	if once, err := c.ExactlyOnce(); !once && err == nil {
+	if !c.mayBeExactlyOnce() {
 		return
 	}
 	c.Warn(mm2config.KeyExactlyOnce, "exactly.once.support is %q; cannot verify that exactly.once.source.support is enabled on the workers",
@@ -316,7 +321,8 @@ func transforms(c *Connector) {
 		c.Saw(topic, "written to %s", target)
 		other, taken := sourceOf[target]
 		// plan/topic-ambiguous reports two topics of one plan.
-		if taken && (c.Offline || !slices.Contains(c.Topics, topic) || !slices.Contains(c.Topics, other)) {
+		ofOnePlan := !c.Offline && slices.Contains(c.Topics, topic) && slices.Contains(c.Topics, other)
+		if taken && !ofOnePlan {
 			c.Block(target, "%s", sameTarget(other, topic, target))
 		}
 		sourceOf[target] = topic

@@ -237,7 +237,8 @@ func (d *Driver) reads(key string) bool {
 			return true // driver/flow
 		}
 		p, setting, prefixed := mm2config.ClientSetting(name)
-		return d.keys[name] || mm2config.OwnKey(name) || prefixed && d.defined.ClientHas(p.Of, setting) || whyIgnored(name) != ""
+		ofClient := prefixed && d.defined.ClientHas(p.Of, setting)
+		return d.keys[name] || mm2config.OwnKey(name) || ofClient || whyIgnored(name) != ""
 	}
 	for _, alias := range d.clusters {
 		name, ok := strings.CutPrefix(key, alias+".")

@@ -64,7 +64,8 @@ func (d *Driver) flows() []DriverFlow {
 		for _, target := range aliases {
 			flow := source + "->" + target + "."
 			f := DriverFlow{Source: source, Target: target, Enabled: d.isOn(flow+"enabled", false)}
-			if source == target || !f.Enabled && !d.isOn(flow+heartbeats, everywhere) {
+			runs := f.Enabled || d.isOn(flow+heartbeats, everywhere)
+			if source == target || !runs {
 				continue
 			}
 			f.Copying = d.connector(f, "MirrorSourceConnector")

@@ -33,6 +33,8 @@ func ForMirror(f offsetmap.Finding) offsetmap.Finding {
 	if severity == offsetmap.Info {
 		f.Detail += "; this matters only in a migration"
 	}
-	f.Severity, f.Acceptable, f.Unmade = severity, offsetmap.Never, false
+	f.Severity = severity
+	f.Acceptable = offsetmap.Never
+	f.Unmade = false
 	return f
 }
