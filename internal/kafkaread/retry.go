@@ -107,3 +107,37 @@ func isBrokerError(err error) bool {
 	_, is := errors.AsType[*kerr.Error](err)
 	return is
 }
+
+type patienceKey struct{}
+
+// WithPatience returns a context in which [Topics], [Bounds] and [Since] repeat a request for at
+// least d after an error that Java's consumer retries, such as a partition without a leader.
+// It is for a caller whose result would otherwise end with that error.
+func WithPatience(ctx context.Context, d time.Duration) context.Context {
+	return context.WithValue(ctx, patienceKey{}, d)
+}
+
+// patientWait says for how long the context wants a request to be repeated after err.
+func patientWait(ctx context.Context, err error) time.Duration {
+	if err == nil || errors.Is(err, kgo.ErrClientClosed) || errors.Is(err, kerr.SaslAuthenticationFailed) || isBrokerError(err) && !Transient(err) {
+		return 0
+	}
+	d, _ := ctx.Value(patienceKey{}).(time.Duration)
+	return d
+}
+
+const coordinatorWait = 5 * time.Second
+
+// Coordinated calls the function read, retries it for a few seconds while there is no coordinator, and
+// returns the last result. Brokers create a coordinator's topic on the first request for it,
+// and answer that request with COORDINATOR_NOT_AVAILABLE.
+func Coordinated[T any](ctx context.Context, read func() (T, error)) (v T, err error) {
+	retry(ctx, func() time.Duration {
+		v, err = read()
+		if errors.Is(err, kerr.CoordinatorNotAvailable) || errors.Is(err, kerr.CoordinatorLoadInProgress) || errors.Is(err, kerr.NotCoordinator) {
+			return coordinatorWait
+		}
+		return 0
+	})
+	return v, err
+}

@@ -1,6 +1,10 @@
 package proof
 
-import "sort"
+import (
+	"slices"
+	"sort"
+	"sync"
+)
 
 // source holds what is known of the source records of one partition, by their
 // position in the sequence: 40 bytes a record, and more once the target departs
@@ -158,4 +162,341 @@ func (o *offsets) drop(below int) {
 	if gone > 0 {
 		o.runs = o.runs[:copy(o.runs, o.runs[gone:])]
 	}
+}
+
+// memory passes the buffers of decided partitions on to the next ones. With thousands of short
+// partitions, allocating and collecting them would take a fifth of the time.
+type memory struct {
+	sums  spares[sum]
+	parts spares[parts]
+	items spares[item]
+}
+
+// spares holds unused slices. A nil *spares holds none.
+type spares[T any] struct{ pool sync.Pool }
+
+// get returns an empty slice with room for at least a chunk, or nil.
+func (s *spares[T]) get() []T {
+	if s != nil {
+		if spare, some := s.pool.Get().(*[]T); some {
+			return *spare
+		}
+	}
+	return nil
+}
+
+func (s *spares[T]) put(unused []T) {
+	if s != nil && cap(unused) >= chunk {
+		s.pool.Put(new(unused[:0]))
+	}
+}
+
+// share makes the Comparer use the memory.
+func (c *Comparer) share(m *memory) {
+	c.src.sums.spares, c.src.parts.spares, c.queue.spares = &m.sums, &m.parts, &m.items
+}
+
+// recycle gives up the Comparer's buffers. It must not be used afterwards.
+func (c *Comparer) recycle() {
+	c.src.sums.recycle()
+	c.src.parts.recycle()
+	c.queue.spares.put(c.queue.items)
+}
+
+func (l *list[T]) recycle() {
+	for _, c := range l.chunks {
+		l.spares.put(c)
+	}
+}
+
+// index finds the first position with a given sum in a range of positions. It is a hash
+// table with open addressing and linear probing. Positions with equal sums are chained, so
+// a million equal records use one slot. When the first of them is dropped, the next takes
+// its place. The range advances on demand.
+type index struct {
+	slots    []slot
+	used     int
+	from, to int // positions that are indexed
+	links    list[link]
+}
+
+// slot holds the first and the last position of a sum, as codes; 0 is free.
+type slot struct{ first, last uint32 }
+
+// link is what is kept of an indexed position.
+type link struct {
+	next    uint32 // the code of the next position with the same sum; 0 is none
+	repeats uint32 // how often the target has repeated the record
+}
+
+// A code is a position modulo codes, plus one. Every range is shorter than codes.
+const codes = 1<<32 - 1
+
+func encode(position int) uint32 { return uint32(position%codes) + 1 }
+
+// decode returns the first position with the code, counting from the start of the range.
+func (x *index) decode(code uint32) int {
+	ahead := (int(code) - 1 - x.from%codes + codes) % codes
+	return x.from + ahead
+}
+
+// cover makes [from, to) the range. Neither end moves back.
+func (x *index) cover(sums *list[sum], from, to int) {
+	x.shrink(sums, from)
+	for ; x.to < to; x.to++ {
+		if 4*(x.used+1) > 3*len(x.slots) {
+			x.grow(sums)
+		}
+		x.links.push(link{})
+		at, found := x.slot(sums, *sums.at(x.to))
+		code := encode(x.to)
+		if !found {
+			x.slots[at] = slot{code, code}
+			x.used++
+			continue
+		}
+		x.links.at(x.decode(x.slots[at].last)).next = code
+		x.slots[at].last = code
+	}
+}
+
+// shrink drops the positions below the given one.
+func (x *index) shrink(sums *list[sum], below int) {
+	if below <= x.from {
+		return
+	}
+	if below >= x.to {
+		clear(x.slots)
+		x.used, x.from, x.to = 0, below, below
+		x.links.startAt(below)
+		return
+	}
+	for x.from < below {
+		at, _ := x.slot(sums, *sums.at(x.from))
+		if next := x.links.at(x.from).next; next != 0 {
+			x.slots[at].first = next
+		} else {
+			x.free(sums, at)
+		}
+		x.from++
+	}
+	x.links.drop(below)
+}
+
+func (x *index) find(sums *list[sum], want sum) (int, bool) {
+	if x.used == 0 {
+		return 0, false
+	}
+	at, found := x.slot(sums, want)
+	if !found {
+		return 0, false
+	}
+	return x.decode(x.slots[at].first), true
+}
+
+// slot returns where the sum is, or where it would be put.
+func (x *index) slot(sums *list[sum], want sum) (int, bool) {
+	mask := len(x.slots) - 1
+	for i := homeSlot(want, mask); ; i = (i + 1) & mask {
+		switch first := x.slots[i].first; {
+		case first == 0:
+			return i, false
+		case *sums.at(x.decode(first)) == want:
+			return i, true
+		}
+	}
+}
+
+func homeSlot(s sum, mask int) int { return int(s.b & uint64(mask)) }
+
+// free empties a slot, and moves back the entries that collisions had placed after it.
+func (x *index) free(sums *list[sum], at int) {
+	mask := len(x.slots) - 1
+	for i := (at + 1) & mask; x.slots[i].first != 0; i = (i + 1) & mask {
+		wants := homeSlot(*sums.at(x.decode(x.slots[i].first)), mask)
+		if (i-wants)&mask >= (i-at)&mask {
+			x.slots[at] = x.slots[i]
+			at = i
+		}
+	}
+	x.slots[at] = slot{}
+	x.used--
+}
+
+func (x *index) grow(sums *list[sum]) {
+	old := x.slots
+	x.slots = make([]slot, max(16, 2*len(old)))
+	for _, s := range old {
+		if s.first != 0 {
+			at, _ := x.slot(sums, *sums.at(x.decode(s.first)))
+			x.slots[at] = s
+		}
+	}
+}
+
+// queue holds target records that cannot be classified yet, and the holes between
+// them, in order.
+type queue struct {
+	items   []item
+	from    int // items before are done
+	records int // the number of items that are not holes
+	spares  *spares[item]
+}
+
+type item struct {
+	record Print
+	hole   int64 // offsets that retention removed; a hole has no record
+}
+
+func (q *queue) len() int { return len(q.items) - q.from }
+
+func (q *queue) front() *item { return &q.items[q.from] }
+
+func (q *queue) push(it item) {
+	q.items = append(q.items, it)
+	if it.hole == 0 {
+		q.records++
+	}
+}
+
+// reserve makes room for more items at once, so that the queue is not copied again and again.
+func (q *queue) reserve(more int) {
+	if cap(q.items) == 0 {
+		q.items = q.spares.get()
+	}
+	if len(q.items)+more > cap(q.items) {
+		q.items = slices.Grow(q.items, max(more, len(q.items)))
+	}
+}
+
+// pop compacts the queue so that finished items use less memory than waiting ones.
+func (q *queue) pop() {
+	if q.items[q.from].hole == 0 {
+		q.records--
+	}
+	q.from++
+	if 2*q.from > len(q.items) {
+		n := copy(q.items, q.items[q.from:])
+		q.items, q.from = q.items[:n], 0
+	}
+}
+
+// trim frees the memory that no waiting item uses.
+func (q *queue) trim() {
+	all := q.items
+	q.items, q.from = append([]item(nil), all[q.from:]...), 0
+	q.spares.put(all)
+}
+
+// state is the outcome for a source record.
+type state uint8
+
+const (
+	open    state = iota // not reached yet
+	copied               // the target has it
+	gap                  // skipped
+	hidden               // skipped where the target lost as many offsets to retention
+	altered              // skipped, and a different record is in its place
+	states
+)
+
+// gaps holds a bounded number of skipped source records, in order, so that a late
+// arrival is recognized.
+type gaps struct {
+	most   int
+	all    []skippedRecord
+	unused []int32
+	oldest int32
+	newest int32
+	live   int
+	bySum  map[sum]span
+}
+
+// span is the first and the last of the gaps with equal sums.
+type span struct{ first, last int32 }
+
+// skippedRecord is one skipped record.
+type skippedRecord struct {
+	sum       sum
+	parts     parts
+	position  int
+	offset    int64
+	state     state
+	prev      int32
+	next      int32
+	nextEqual int32
+}
+
+const none int32 = -1
+
+func (p *skippedRecord) record() Print { return Print{offset: p.offset, sum: p.sum, parts: p.parts} }
+
+func newGaps(most int) gaps {
+	return gaps{most: most, oldest: none, newest: none, bySum: map[sum]span{}}
+}
+
+func (g *gaps) full() bool { return g.live >= g.most }
+
+func (g *gaps) at(id int32) *skippedRecord { return &g.all[id] }
+
+// add appends a record.
+func (g *gaps) add(p skippedRecord) int32 {
+	p.prev, p.next, p.nextEqual = g.newest, none, none
+	var id int32
+	if n := len(g.unused); n > 0 {
+		id = g.unused[n-1]
+		g.unused = g.unused[:n-1]
+		g.all[id] = p
+	} else {
+		id = int32(len(g.all))
+		g.all = append(g.all, p)
+	}
+	if g.newest != none {
+		g.at(g.newest).next = id
+	} else {
+		g.oldest = id
+	}
+	g.newest = id
+	equal, some := g.bySum[p.sum]
+	if some {
+		g.at(equal.last).nextEqual = id
+		equal.last = id
+	} else {
+		equal = span{id, id}
+	}
+	g.bySum[p.sum] = equal
+	g.live++
+	return id
+}
+
+// lowest returns the first gap with the sum.
+func (g *gaps) lowest(s sum) (int32, bool) {
+	if g.live == 0 {
+		return none, false
+	}
+	equal, some := g.bySum[s]
+	return equal.first, some
+}
+
+// remove deletes a gap, which must be the first with its sum.
+func (g *gaps) remove(id int32) {
+	p := g.at(id)
+	if p.prev != none {
+		g.at(p.prev).next = p.next
+	} else {
+		g.oldest = p.next
+	}
+	if p.next != none {
+		g.at(p.next).prev = p.prev
+	} else {
+		g.newest = p.prev
+	}
+	if p.nextEqual != none {
+		g.bySum[p.sum] = span{p.nextEqual, g.bySum[p.sum].last}
+	} else {
+		delete(g.bySum, p.sum)
+	}
+	p.state = copied
+	g.unused = append(g.unused, id)
+	g.live--
 }
