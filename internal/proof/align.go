@@ -15,7 +15,7 @@ import (
 // them separately, and the partition is restarted with the result.
 //
 // An alignment only leaves out a prefix of the target, so it cannot hide a missing record. One
-// that is wrong cannot fail a complete copy either; see [departure].
+// that is wrong cannot fail a complete copy either; see [firstSkip].
 
 // Alignment is a pair of offsets from which both logs are compared.
 type Alignment struct {
@@ -134,12 +134,12 @@ func (p *partition) alignByFirstFetches() {
 	queued := c.queue.items[c.queue.from:][:n]
 	targetStart, _ := p.targetRange.Start.Value()
 	certain := p.next == 0 && targetStart == 0 || n == len(first) && s.isUnique() || p.timestamps == Kept && !s.hasEqualRecords()
-	if n == 0 || !certain || p.hindsight.repeats || !slices.EqualFunc(queued, first[:n], func(t item, r Print) bool { return t.record.sum == r.sum }) {
+	if n == 0 || !certain || p.learned.sourceRepeats || !slices.EqualFunc(queued, first[:n], func(t item, r Print) bool { return t.record.sum == r.sum }) {
 		p.alignment = alignDue
 		return
 	}
 	p.targetEnd, p.firstRead = queued[0].record.offset, queued[0].record.offset
-	p.alignment, p.Align, p.Start.Target, p.TargetEnd = aligned, false, p.targetEnd, place(p.targetEnd)
+	p.alignment, p.Align, p.Start.Target, p.TargetEnd = aligned, false, p.targetEnd, nextOffset(p.targetEnd)
 	c.paused = false
 	c.drain()
 }
@@ -147,34 +147,34 @@ func (p *partition) alignByFirstFetches() {
 // aligner finds the start of a copy by reading both logs.
 type aligner struct {
 	logs
-	stamped bool
-	repeats bool  // see [hindsight]
-	before  int64 // see [Options.Since]
+	stamped       bool
+	sourceRepeats bool  // see [restartFacts]
+	earlierBelow  int64 // see [Options.Since]
 	// from..end-1 are the compared source offsets. The others are the bounds of the readable logs.
 	from, end                                      int64
 	sourceStart, sourceEnd, targetStart, targetEnd int64
 }
 
-// start is the result of an aligner.
-type start struct {
+// copyStart is the result of an aligner.
+type copyStart struct {
 	Alignment
-	// first is the source offset of the target's first copy, if it is not that of the first record.
-	first int64
-	// rival is an earlier target offset at which the copy may begin, or unknownOffset.
-	rival int64
-	// equal says that the source has equal records near the start.
-	equal bool
-	// oneTime says that the timestamps of the first source records do not rise, so earlier ones may have them too.
-	oneTime bool
-	// whole says that the target has the source's sample without an interruption.
-	whole bool
-	// isRepeated says that the target has the whole sample before the start too.
-	isRepeated bool
-	// earlier says that the target's first run may be the copy of earlier records.
-	earlier bool
-	// shift is how many records the start may be too early, because the source repeats a sequence,
+	// firstCopied is the source offset of the target's first copy, if it is not that of the first record.
+	firstCopied int64
+	// earlierStart is an earlier target offset at which the copy may begin, or unknownOffset.
+	earlierStart int64
+	// hasEqualRecords says that the source has equal records near the start.
+	hasEqualRecords bool
+	// sharesTimestamp says that the timestamps of the first source records do not rise, so earlier ones may have them too.
+	sharesTimestamp bool
+	// hasWholeSample says that the target has the source's sample without an interruption.
+	hasWholeSample bool
+	// hasSampleTwice says that the target has the whole sample before the start too.
+	hasSampleTwice bool
+	// mayBeEarlierCopy says that the target's first run may be the copy of earlier records.
+	mayBeEarlierCopy bool
+	// maxTooEarly is how many records the start may be too early, because the source repeats a sequence,
 	// and the target has lost so many offsets before it.
-	shift int64
+	maxTooEarly int64
 }
 
 func (a aligner) sample(ctx context.Context, w sideID, from, to int64) (*sample, error) {
@@ -224,9 +224,9 @@ func (a aligner) count(ctx context.Context, w sideID, from, to int64) (n int64, 
 	return n, err
 }
 
-// sighting is what the target has of the source's sample. An index counts the target's records, and
+// sampleMatches is what the target has of the source's sample. An index counts the target's records, and
 // the offsets before the search.
-type sighting struct {
+type sampleMatches struct {
 	best      sampleRun // the most likely copy of the sample's first records
 	bestIndex int64
 	atEnd     bool  // best ends with the target's last record
@@ -240,10 +240,10 @@ type sighting struct {
 	atLikely   int64 // the offset at the likely index, if it has the sample's first record, or unknownOffset
 }
 
-// look searches the target for the source's sample, from an offset on. Of several whole runs, it
+// findSample searches the target for the source's sample, from an offset on. Of several whole runs, it
 // takes the last one up to the index likely.
-func (a aligner) look(ctx context.Context, s *sample, from, likely int64) (sighting, error) {
-	x := sighting{first: unknownOffset, implied: unknownOffset, atLikely: unknownOffset}
+func (a aligner) findSample(ctx context.Context, s *sample, from, likely int64) (sampleMatches, error) {
+	x := sampleMatches{first: unknownOffset, implied: unknownOffset, atLikely: unknownOffset}
 	var previous uint64
 	var newer int // records in a row that are newer than the sample
 	err := a.scan(ctx, targetSide, from, a.targetEnd, alignBytes, func(r Print) bool {
@@ -284,7 +284,7 @@ func (a aligner) look(ctx context.Context, s *sample, from, likely int64) (sight
 // compared ones. The target is counted from an offset on.
 func (a aligner) likelyStart(ctx context.Context, from int64) (index, earlier int64, err error) {
 	var readable int64
-	if earlier = a.from; (a.stamped || a.repeats) && a.from > a.sourceStart {
+	if earlier = a.from; (a.stamped || a.sourceRepeats) && a.from > a.sourceStart {
 		readable, err = a.count(ctx, sourceSide, a.sourceStart, a.from)
 		earlier = a.sourceStart + readable
 	}
@@ -293,8 +293,8 @@ func (a aligner) likelyStart(ctx context.Context, from int64) (index, earlier in
 	return min(earlier, from+target-source), earlier, cmp.Or(err, sourceErr, targetErr)
 }
 
-func (a aligner) run(ctx context.Context) (start, error) {
-	out := start{Alignment: Alignment{Source: a.from, Target: a.targetEnd}, rival: unknownOffset}
+func (a aligner) run(ctx context.Context) (copyStart, error) {
+	out := copyStart{Alignment: Alignment{Source: a.from, Target: a.targetEnd}, earlierStart: unknownOffset}
 	from := max(a.from, a.sourceStart)
 	s, err := a.sample(ctx, sourceSide, from, a.end)
 	if err != nil || len(s.records) == 0 {
@@ -315,34 +315,34 @@ func (a aligner) run(ctx context.Context) (start, error) {
 		}
 	}
 	var likely, earlier int64
-	if a.from > 0 && (a.repeats || !s.isUnique()) {
+	if a.from > 0 && (a.sourceRepeats || !s.isUnique()) {
 		if likely, earlier, err = a.likelyStart(ctx, near); err != nil {
 			return out, err
 		}
 	}
-	x, err := a.look(ctx, s, near, likely)
+	x, err := a.findSample(ctx, s, near, likely)
 	if err != nil {
 		return out, err
 	}
 	whole := s.isWhole(x.best)
-	out.equal, out.oneTime, out.whole = s.hasEqualRecords(), !a.stamped && s.records[0].parts.time == s.newest, whole
+	out.hasEqualRecords, out.sharesTimestamp, out.hasWholeSample = s.hasEqualRecords(), !a.stamped && s.records[0].parts.time == s.newest, whole
 	// Every repetition has the sample, so the number of earlier records decides, if the target has enough.
-	if (a.repeats || s.isPeriodic()) && earlier > 0 && likely == earlier && x.atLikely != unknownOffset && x.bestIndex != likely {
-		out.Target, out.equal, out.whole, out.Guessed = x.atLikely, true, false, true
+	if (a.sourceRepeats || s.isPeriodic()) && earlier > 0 && likely == earlier && x.atLikely != unknownOffset && x.bestIndex != likely {
+		out.Target, out.hasEqualRecords, out.hasWholeSample, out.Guessed = x.atLikely, true, false, true
 		if x.first < out.Target {
-			out.rival = x.first
+			out.earlierStart = x.first
 		}
 		return out, nil
 	}
-	out.isRepeated = x.isRepeated
-	shifts := a.repeats // the sample may be a repetition of earlier records
-	if a.stamped && (!whole || len(s.records) < certainRun) || !a.stamped && !whole && s.oldest < a.before {
+	out.hasSampleTwice = x.isRepeated
+	shifts := a.sourceRepeats // the sample may be a repetition of earlier records
+	if a.stamped && (!whole || len(s.records) < certainRun) || !a.stamped && !whole && s.oldest < a.earlierBelow {
 		run, err := a.longestEarlier(ctx, s)
 		if err != nil {
 			return out, err
 		}
-		out.equal, shifts = out.equal || s.once != 0, shifts || s.isWhole(run)
-		out.earlier = !whole && run.length >= max(1, x.best.length)
+		out.hasEqualRecords, shifts = out.hasEqualRecords || s.once != 0, shifts || s.isWhole(run)
+		out.mayBeEarlierCopy = !whole && run.length >= max(1, x.best.length)
 	}
 	// The target may begin in the middle of the source.
 	if !whole && (a.targetStart > 0 || x.best.length == 0 && target.records[0].parts.time > s.oldest) {
@@ -352,22 +352,22 @@ func (a aligner) run(ctx context.Context) (start, error) {
 			return out, err
 		}
 		if begins.length > 0 && begins.offset > s.records[0].offset && begins.length >= x.best.length {
-			out.equal = out.equal || target.twice != 0
-			out.first, out.Guessed = begins.offset, out.equal && begins.length < certainRun && a.from+a.targetStart > 0
+			out.hasEqualRecords = out.hasEqualRecords || target.twice != 0
+			out.firstCopied, out.Guessed = begins.offset, out.hasEqualRecords && begins.length < certainRun && a.from+a.targetStart > 0
 			return out, nil
 		}
 	}
 	switch hasEarlier := a.from > 0; {
-	case x.best.length > 0 && (whole || hasEarlier && (out.equal || a.stamped && x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
+	case x.best.length > 0 && (whole || hasEarlier && (out.hasEqualRecords || a.stamped && x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
 		if out.Target = x.best.offset; s.isPeriodic() && out.Target == target.records[0].offset {
-			out.shift = a.targetStart
+			out.maxTooEarly = a.targetStart
 		}
 		if x.first < out.Target {
-			out.rival = x.first
+			out.earlierStart = x.first
 		}
 	case a.targetStart > 0 && !beginsBefore: // the first copies may have expired
-		if x.position > 0 && !out.equal {
-			out.first = s.records[x.position].offset
+		if x.position > 0 && !out.hasEqualRecords {
+			out.firstCopied = s.records[x.position].offset
 		}
 	default:
 		out.Target = max(near, x.implied)
@@ -376,8 +376,8 @@ func (a aligner) run(ctx context.Context) (start, error) {
 	out.Ambiguous = whole && shifts && x.bestIndex < earlier
 	// The target may have only copies of earlier records.
 	unseen := a.from > 0 && x.implied < 0 || a.stamped && !x.adjacent && x.lastIndex < a.sourceStart
-	out.earlier = out.earlier || !whole && unseen
-	out.Guessed = out.Ambiguous || !whole && (out.equal && (a.from > 0 || a.targetStart > 0) || unseen)
+	out.mayBeEarlierCopy = out.mayBeEarlierCopy || !whole && unseen
+	out.Guessed = out.Ambiguous || !whole && (out.hasEqualRecords && (a.from > 0 || a.targetStart > 0) || unseen)
 	return out, nil
 }
 
@@ -389,7 +389,7 @@ func (p *partition) takeAligner(o *Options) (a aligner, due bool) {
 		return a, false
 	}
 	p.alignment = alignRunning
-	a = aligner{stamped: p.timestamps == Stamped, repeats: p.hindsight.repeats, before: o.Since, from: p.next, end: p.end, sourceEnd: max(p.sourceEnd, p.end)}
+	a = aligner{stamped: p.timestamps == Stamped, sourceRepeats: p.learned.sourceRepeats, earlierBelow: o.Since, from: p.next, end: p.end, sourceEnd: max(p.sourceEnd, p.end)}
 	a.sourceStart, _ = p.sourceRange.Start.Value()
 	a.targetStart, _ = p.targetRange.Start.Value()
 	a.targetEnd, _ = readable(p.targetRange, o.Target.Isolation)
@@ -397,33 +397,33 @@ func (p *partition) takeAligner(o *Options) (a aligner, due bool) {
 }
 
 // alignerDone asks for a restart with the result, or for another attempt.
-func (p *partition) alignerDone(s start, err error) {
+func (p *partition) alignerDone(s copyStart, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.backlog.finished(err); err != nil {
 		p.alignment, p.source.err = alignDue, err
 		return
 	}
-	again := p.hindsight
+	again := p.learned
 	again.start = &s
-	p.again = &again
+	p.restartWith = &again
 }
 
 // alignsAgain asks for a restart if the source repeats a sequence. Another repetition on the target
 // may then be the start of the copy.
 func (p *partition) alignsAgain() bool {
-	h := p.hindsight
-	if !h.searched || h.repeats || !p.startsEarly() && !p.cmp.hasRival || !p.cmp.src.repeats() {
+	h := p.learned
+	if !h.alignsByContent || h.sourceRepeats || !p.startsEarly() && !p.cmp.hasEarlierStart || !p.cmp.src.repeats() {
 		return false
 	}
-	p.again = &hindsight{untimed: h.untimed, searched: true, repeats: true}
+	p.restartWith = &restartFacts{hasUntimedRecords: h.hasUntimedRecords, alignsByContent: true, sourceRepeats: true}
 	return true
 }
 
 // startOfCopy returns the alignment, without the doubt that the comparison has removed.
 func (p *partition) startOfCopy() Alignment {
 	a := p.Start
-	a.Guessed = a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain() || p.startsEarly() && p.cmp.src.recursLate()
+	a.Guessed = a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain() || p.startsEarly() && p.cmp.src.firstRecordRecursLate()
 	a.Ambiguous = p.startIsAmbiguous()
 	return a
 }
@@ -437,7 +437,7 @@ func (r *runner) guessStarts(ctx context.Context) {
 		start := r.ranges[sourceSide][p.Source].Start
 		source, _ := p.End.Sub(p.Next)
 		target, _ := r.ranges[targetSide][p.Target].End.Sub(p.TargetEnd)
-		if p.Align && p.Next == start && start != place(0) && target-source > alignPatience && r.policies[targetSide][p.Target.Topic].Timestamps == Kept {
+		if p.Align && p.Next == start && start != nextOffset(0) && target-source > alignPatience && r.policies[targetSide][p.Target.Topic].Timestamps == Kept {
 			trimmed = append(trimmed, p.Source)
 		}
 	}

@@ -60,7 +60,7 @@ import (
 // skipped record is unprovable.
 //
 // A target without a fault therefore has the source's records in order. One with a fault
-// may have them too; see [departure]. If all source records
+// may have them too; see [firstSkip]. If all source records
 // differ, every count is exact. With equal records, the totals of missing, repeated
 // and foreign records are exact, and so is whether there is a fault. Which of several
 // equal records is missing cannot be known.
@@ -73,16 +73,16 @@ type Comparer struct {
 	maxExamples  int
 	window       extent
 
-	src     source
-	before  map[sum]int64 // records before C, by their offset
-	end     int           // positions from here on need not be on the target; -1 before End
-	moving  bool          // Extend may be called
-	head    int
-	settled int64 // target records below this offset can be classified
-	// judgedTo is the offset after the last target record that was classified.
-	judgedTo int64
-	queue    queue
-	done     bool
+	src      source
+	before   map[sum]int64 // records before C, by their offset
+	end      int           // positions from here on need not be on the target; -1 before End
+	endMoves bool          // Extend may be called
+	head     int
+	settled  int64 // target records below this offset can be classified
+	// classifiedTo is the offset after the last target record that was classified.
+	classifiedTo int64
+	queue        queue
+	done         bool
 
 	// What was seen since the head last moved.
 	others []other // the first foreign records
@@ -92,37 +92,37 @@ type Comparer struct {
 
 	marks         marks
 	unmatched     unmatched
-	stretch       stretch
+	uncertain     uncertainRun
 	gaps          gaps
 	newGapIndexes []int32 // the gaps caused by the current target record
-	repeated      bool    // whether there has been any duplicate
+	hasDuplicates bool    // whether there has been any duplicate
 
 	// removed counts the offsets that the source no longer has. From the position
 	// unsureFrom on, a target record may be the copy of one of them.
 	removed    int64
 	unsureFrom int
-	// cleaned is set once the target has lost records whose places equal ones can take.
-	cleaned bool
+	// targetIsCleaned is set once the target has lost records whose places equal ones can take.
+	targetIsCleaned bool
 
-	open      recheckInput
-	paused    bool // a recheck is under way
-	confirmed bool // a fault has no other explanation
-	ambiguous bool // a fault may be due to equal records that are further apart than the window
+	toRecheck          recheckInput
+	paused             bool // a recheck is under way
+	faultIsConfirmed   bool // a fault has no other explanation
+	faultsAreAmbiguous bool // a fault may be due to equal records that are further apart than the window
 
-	departure departure
-	// faultsAreFinal says that no departure is noted, because the rule cannot be applied again.
-	faultsAreFinal bool
-	hasRival       bool // see [start]
+	firstSkip firstSkip
+	// faultsAreFinal says that no skip is noted, because the rule cannot be applied again.
+	faultsAreFinal  bool
+	hasEarlierStart bool // see [copyStart]
 	// hasUnreadEarlier says that the copier may have read records before the first one that was added.
 	hasUnreadEarlier bool
 	// sourceIsCompacted says that a record that was added may be gone before the copier reads it.
 	sourceIsCompacted bool
 	// inOrderTo is known from an earlier attempt. No target record below it shows a skip.
 	inOrderTo inOrderTo
-	agreement agreement
-	// equivocal says that a duplicate equals several source records, and no new record has followed in order.
-	equivocal bool
-	restamped bool // an altered copy has another timestamp
+	runs      inOrderRuns
+	// duplicateIsAmbiguous says that a duplicate equals several source records, and no new record has followed in order.
+	duplicateIsAmbiguous bool
+	restamped            bool // an altered copy has another timestamp
 
 	tally    tally
 	start    firstRecord
@@ -171,7 +171,7 @@ func WithOtherWriters(ts Timestamps) CompareOption {
 // get examples, and are counted once the end offset moves past them.
 //
 // By default the end is fixed.
-func WithMovingEnd() CompareOption { return func(c *Comparer) { c.moving = true } }
+func WithMovingEnd() CompareOption { return func(c *Comparer) { c.endMoves = true } }
 
 // WithExamples sets how many example records are reported for each fault.
 //
@@ -203,7 +203,7 @@ func (c *Comparer) Source(p Print) {
 	if c.src.len() == 0 {
 		c.start.offset = p.offset
 	}
-	c.tally.add(c.zone(c.src.len()), open, 1)
+	c.tally.add(c.zone(c.src.len()), pending, 1)
 	c.src.push(p)
 	if c.skippingToMatch() {
 		c.skipToMatch()
@@ -223,16 +223,16 @@ func (c *Comparer) Removed(n int64) {
 	c.unsureFrom = min(c.unsureFrom, c.src.len())
 }
 
-// unsure reports whether a target record may equal a later source record without being
+// mayMatchByChance reports whether a target record may equal a later source record without being
 // its copy.
-func (c *Comparer) unsure() bool { return c.head >= c.unsureFrom }
+func (c *Comparer) mayMatchByChance() bool { return c.head >= c.unsureFrom }
 
 // maySkip reports whether a copy of a later record shows that the head will not come.
-func (c *Comparer) maySkip() bool { return !c.unsure() || c.cleaned }
+func (c *Comparer) maySkip() bool { return !c.mayMatchByChance() || c.targetIsCleaned }
 
 // Cleaned says that the target has lost records, and that equal records may be matched in
 // their place. From now on, no skipped record can be reported as missing.
-func (c *Comparer) Cleaned() { c.cleaned = true }
+func (c *Comparer) Cleaned() { c.targetIsCleaned = true }
 
 // End says that the records so far are all that the target must have.
 func (c *Comparer) End() {
@@ -244,7 +244,7 @@ func (c *Comparer) End() {
 // Target adds the next readable target record.
 func (c *Comparer) Target(p Print) {
 	c.tally.read++
-	if c.queue.len() > 0 || c.targetWaits() || !c.judge(p) {
+	if c.queue.len() > 0 || c.targetWaits() || !c.classify(p) {
 		if c.queue.push(item{record: p}); c.queue.len() == 1 && c.skippingToMatch() {
 			c.skipToMatch()
 		}
@@ -302,7 +302,7 @@ func (c *Comparer) drain() {
 		it := c.queue.front()
 		if it.hole > 0 {
 			c.hole += it.hole
-		} else if !c.judge(it.record) {
+		} else if !c.classify(it.record) {
 			return
 		}
 		c.queue.pop()
@@ -310,23 +310,23 @@ func (c *Comparer) drain() {
 	}
 }
 
-// judge classifies t by the rules on [Comparer]. It returns false if t must wait.
-func (c *Comparer) judge(t Print) bool {
-	if !c.placed(t) {
+// classify classifies t by the rules on [Comparer]. It returns false if t must wait.
+func (c *Comparer) classify(t Print) bool {
+	if !c.applyRules(t) {
 		return false
 	}
-	c.judgedTo = max(c.judgedTo, t.offset+1)
-	if d := &c.departure; d.exists && d.awaited == t.sum {
-		d.moved = true
+	c.classifiedTo = max(c.classifiedTo, t.offset+1)
+	if d := &c.firstSkip; d.exists && d.awaited == t.sum {
+		d.mayBeRefuted = true
 	}
 	return true
 }
 
-func (c *Comparer) placed(t Print) bool {
+func (c *Comparer) applyRules(t Print) bool {
 	settled := t.offset < c.settled
 	if c.head < c.src.len() {
 		if *c.src.sums.at(c.head) == t.sum {
-			c.arrive()
+			c.flushUnmatched()
 			c.matchHead(t)
 			return true
 		}
@@ -334,20 +334,20 @@ func (c *Comparer) placed(t Print) bool {
 		return false // it may equal the next source record
 	}
 	c.restoreRepeats()
-	c.interrupt(c.head)
+	c.interruptRun(c.head)
 	if id, found := c.gaps.lowest(t.sum); found {
 		c.matchLate(id, t)
 		return true
 	}
 	reach := min(c.src.len(), c.windowEnd())
-	first, known := c.src.find(t.sum, c.low(), reach)
+	first, known := c.src.find(t.sum, c.windowStart(), reach)
 	explained := t.offset < c.inOrderTo.target
 	if known && first < c.head && !explained && c.maySkip() && c.checksRun(first) {
 		if reach < c.windowEnd() && !settled {
 			return false // the run may be in source records that are not read yet
 		}
 		if position, found := c.runAhead(first); found {
-			first, c.confirmed = position, true
+			first, c.faultIsConfirmed = position, true
 		}
 	}
 	switch {
@@ -356,7 +356,7 @@ func (c *Comparer) placed(t Print) bool {
 	case known && explained:
 		c.duplicate(first, t)
 	case known && c.maySkip():
-		c.arrive()
+		c.flushUnmatched()
 		c.matchAhead(first, t)
 	case known:
 		c.foreign(other{record: t})
@@ -368,7 +368,7 @@ func (c *Comparer) placed(t Print) bool {
 	case !settled:
 		return false // it may equal a source record that is not read yet
 	default:
-		c.classifyOther(other{t, c.forgotten()})
+		c.classifyOther(other{t, c.hasForgottenRecords()})
 		c.passPairs()
 	}
 	return true
@@ -376,13 +376,13 @@ func (c *Comparer) placed(t Print) bool {
 
 // matchHead is rule 1.
 func (c *Comparer) matchHead(t Print) {
-	if c.equivocal {
-		first, _ := c.src.find(t.sum, c.low(), min(c.src.len(), c.windowEnd()))
-		c.equivocal = first < c.head
+	if c.duplicateIsAmbiguous {
+		first, _ := c.src.find(t.sum, c.windowStart(), min(c.src.len(), c.windowEnd()))
+		c.duplicateIsAmbiguous = first < c.head
 	}
 	c.take(c.head)
-	c.begin(c.head, t)
-	c.stretch.follow(c.head, t.sum)
+	c.noteFirstCopy(c.head, t)
+	c.uncertain.follow(c.head, t.sum)
 	c.moveHead(c.head + 1)
 }
 
@@ -395,16 +395,16 @@ func (c *Comparer) matchLate(id int32, t Print) {
 func (c *Comparer) repeat(first int, t Print) {
 	link := c.src.index.links.at(first)
 	link.repeats++
-	c.repeated, c.equivocal = true, c.equivocal || link.next != 0
+	c.hasDuplicates, c.duplicateIsAmbiguous = true, c.duplicateIsAmbiguous || link.next != 0
 	c.duplicate(first, t)
-	c.stretch.repeat(c.head, first, t)
+	c.uncertain.repeat(c.head, first, t)
 }
 
 // duplicate counts t as a further copy of the record at a position.
 func (c *Comparer) duplicate(position int, t Print) {
 	c.tally.repeated[c.zone(position)]++
-	if c.names(position) {
-		c.name(Repeated, c.src.record(position), t.offset)
+	if c.isReported(position) {
+		c.addExample(Repeated, c.src.record(position), t.offset)
 	}
 }
 
@@ -412,9 +412,9 @@ func (c *Comparer) duplicate(position int, t Print) {
 func (c *Comparer) matchAhead(position int, t Print) {
 	c.skipTo(position, t)
 	c.take(position)
-	c.begin(position, t)
-	c.stretch.forget()
-	c.equivocal = false
+	c.noteFirstCopy(position, t)
+	c.uncertain.forget()
+	c.duplicateIsAmbiguous = false
 	c.moveHead(position + 1)
 }
 
@@ -429,13 +429,13 @@ func (c *Comparer) classifyOther(o other) {
 
 // early is rule 5.
 func (c *Comparer) early(t Print, at int64) {
-	c.suspect(t)
+	c.noteSuspect(t)
 	c.tally.early++
 	if c.first.Target.IsNone() {
-		c.first = First{Source: place(at), Target: place(t.offset), Fault: TooEarly}
+		c.first = First{Source: nextOffset(at), Target: nextOffset(t.offset), Fault: TooEarly}
 	}
 	c.examples.add(Early, func() Example {
-		return Example{Fault: Early, Source: place(at), Target: place(t.offset), TargetDigest: t.sum.String()}
+		return Example{Fault: Early, Source: nextOffset(at), Target: nextOffset(t.offset), TargetDigest: t.sum.String()}
 	})
 }
 
@@ -448,11 +448,11 @@ func (c *Comparer) moveHead(to int) {
 
 // take notes that the target has the next source record.
 func (c *Comparer) take(position int) {
-	c.set(position, open, copied)
+	c.setState(position, pending, copied)
 }
 
-// set changes the state of a source record.
-func (c *Comparer) set(position int, from, to state) {
+// setState changes the state of a source record.
+func (c *Comparer) setState(position int, from, to state) {
 	zone := c.zone(position)
 	c.tally.add(zone, from, -1)
 	c.tally.add(zone, to, 1)
@@ -466,27 +466,27 @@ func (c *Comparer) zone(position int) zone {
 	if c.end >= 0 && position >= c.end {
 		return later
 	}
-	return window
+	return required
 }
 
-// names reports whether the outcome at a position is counted, or may be counted once the
+// isReported reports whether the outcome at a position is counted, or may be counted once the
 // end offset advances.
-func (c *Comparer) names(position int) bool { return c.moving || c.zone(position) == window }
+func (c *Comparer) isReported(position int) bool { return c.endMoves || c.zone(position) == required }
 
-// begin notes the first record of the source that the target has.
-func (c *Comparer) begin(position int, t Print) {
+// noteFirstCopy notes the first record of the source that the target has.
+func (c *Comparer) noteFirstCopy(position int, t Print) {
 	if !c.first.Target.IsNone() {
 		return
 	}
-	c.first = First{Source: place(c.src.offsets.at(position)), Target: place(t.offset)}
+	c.first = First{Source: nextOffset(c.src.offsets.at(position)), Target: nextOffset(t.offset)}
 	if position == 0 {
 		return
 	}
 	switch c.start.state {
-	case gap:
+	case missing:
 		c.first.Fault = TooLate
 	case copied, altered:
-		c.first.Source = place(c.start.offset)
+		c.first.Source = nextOffset(c.start.offset)
 	}
 }
 
@@ -510,26 +510,26 @@ const (
 // record by shows that they can no longer arrive in order.
 func (c *Comparer) skipTo(to int, by Print) {
 	c.restoreRepeats()
-	c.depart()
-	c.interrupt(to)
+	c.noteFirstSkip()
+	c.interruptRun(to)
 	c.newGapIndexes = c.newGapIndexes[:0]
-	if c.cleaned {
+	if c.targetIsCleaned {
 		c.skipUnprovable(to)
 		return
 	}
 	if c.hole < int64(to-c.head) {
-		c.suspect(by)
+		c.noteSuspect(by)
 	}
-	if kept, used, ok := c.stretch.matchSubsequence(&c.src, to); ok {
-		for i := c.stretch.base; i < to; i++ {
-			was := open
+	if kept, used, ok := c.uncertain.matchSubsequence(&c.src, to); ok {
+		for i := c.uncertain.base; i < to; i++ {
+			was := pending
 			if i < c.head {
 				was = copied
 			}
-			if kept[i-c.stretch.base] {
-				c.set(i, was, copied)
+			if kept[i-c.uncertain.base] {
+				c.setState(i, was, copied)
 			} else {
-				c.pass(i, was)
+				c.markSkipped(i, was)
 			}
 		}
 		for _, r := range used {
@@ -539,10 +539,10 @@ func (c *Comparer) skipTo(to int, by Print) {
 		}
 	} else {
 		for i := c.head; i < to; i++ {
-			c.pass(i, open)
+			c.markSkipped(i, pending)
 		}
 		highest := -1
-		for _, r := range c.stretch.sinceHead() {
+		for _, r := range c.uncertain.sinceHead() {
 			id, found := c.gaps.lowest(r.sum)
 			if !found {
 				continue
@@ -567,24 +567,24 @@ func (c *Comparer) skipTo(to int, by Print) {
 // target. A later copy does not prove them, because it does not show their order.
 func (c *Comparer) skipUnprovable(to int) {
 	for i := c.head; i < to; i++ {
-		c.set(i, open, hidden)
-		if c.names(i) {
-			c.name(Unprovable, c.src.record(i), unknownOffset)
+		c.setState(i, pending, unprovable)
+		if c.isReported(i) {
+			c.addExample(Unprovable, c.src.record(i), unknownOffset)
 		}
 	}
 	c.hole = max(0, c.hole-int64(to-c.head))
 }
 
-// pass records a position as a gap.
-func (c *Comparer) pass(position int, was state) {
-	c.set(position, was, gap)
+// markSkipped records a position as a gap.
+func (c *Comparer) markSkipped(position int, was state) {
+	c.setState(position, was, missing)
 	c.keepGap(position)
 }
 
-// change gives a gap another state.
-func (c *Comparer) change(id int32, to state) {
+// setGapState gives a gap another state.
+func (c *Comparer) setGapState(id int32, to state) {
 	p := c.gaps.at(id)
-	c.set(p.position, p.state, to)
+	c.setState(p.position, p.state, to)
 	p.state = to
 }
 
@@ -593,14 +593,14 @@ func (c *Comparer) change(id int32, to state) {
 func (c *Comparer) fill(id int32, target int64, o order) {
 	p := *c.gaps.at(id)
 	c.gaps.remove(id)
-	if p.state == hidden && o == outOfOrder {
+	if p.state == unprovable && o == outOfOrder {
 		c.tally.repeated[c.zone(p.position)]++
 		return
 	}
-	c.set(p.position, p.state, copied)
+	c.setState(p.position, p.state, copied)
 	if p.state == altered {
 		c.tally.others[kindForeign]++ // the record that was in its place
-		at := place(p.offset)
+		at := nextOffset(p.offset)
 		c.examples.remove(Altered, func(e Example) bool { return e.Source == at })
 	}
 	if o == inOrder {
@@ -608,10 +608,10 @@ func (c *Comparer) fill(id int32, target int64, o order) {
 	}
 	zone := c.zone(p.position)
 	c.tally.outOfOrder[zone]++
-	if !c.names(p.position) {
+	if !c.isReported(p.position) {
 		return
 	}
-	c.name(OutOfOrder, p.record(), target)
+	c.addExample(OutOfOrder, p.record(), target)
 }
 
 // undoRepeat undoes the classification of a record as a duplicate.
@@ -620,21 +620,21 @@ func (c *Comparer) undoRepeat(first int, target int64) {
 		c.src.index.links.at(first).repeats--
 	}
 	c.tally.repeated[c.zone(first)]--
-	c.examples.remove(Repeated, func(e Example) bool { return e.Target == place(target) })
+	c.examples.remove(Repeated, func(e Example) bool { return e.Target == nextOffset(target) })
 }
 
 // fillFromRepeats matches duplicates of a record with equal skipped records, because
 // equal records count as a multiset.
 func (c *Comparer) fillFromRepeats() {
-	if !c.repeated {
+	if !c.hasDuplicates {
 		return
 	}
 	for _, id := range c.newGapIndexes {
 		p := c.gaps.at(id)
-		if p.state != gap {
+		if p.state != missing {
 			continue
 		}
-		first, known := c.src.find(p.sum, c.low(), min(c.src.len(), c.windowEnd()))
+		first, known := c.src.find(p.sum, c.windowStart(), min(c.src.len(), c.windowEnd()))
 		if known && c.src.index.links.at(first).repeats > 0 {
 			c.undoRepeat(first, unknownOffset)
 			// The lowest gap with the sum is this one, or one that was skipped earlier.
@@ -652,18 +652,18 @@ func (c *Comparer) foreign(o other) {
 	if o.older {
 		fault = Older
 		if !c.failed() {
-			c.open.older.push(o.record.offset)
+			c.toRecheck.older.push(o.record.offset)
 		}
 	}
 	c.examples.add(fault, func() Example {
-		return Example{Fault: fault, Target: place(o.record.offset), TargetDigest: o.record.sum.String()}
+		return Example{Fault: fault, Target: nextOffset(o.record.offset), TargetDigest: o.record.sum.String()}
 	})
 	from := max(c.pairAt, c.head)
 	due := c.Required()
 	switch {
-	case c.otherWriters || c.unsure() || o.record.offset < c.inOrderTo.target:
+	case c.otherWriters || c.mayMatchByChance() || o.record.offset < c.inOrderTo.target:
 		due = from // resemblance is not enough evidence
-	case c.moving:
+	case c.endMoves:
 		due = c.src.len()
 	}
 	for i := from; i < min(from+maxReach, due, c.windowEnd()); i++ {
@@ -694,7 +694,7 @@ func (c *Comparer) pairAltered() {
 		if len(others) == 0 {
 			return
 		}
-		if c.gaps.at(id).state != gap {
+		if c.gaps.at(id).state != missing {
 			continue
 		}
 		for k, o := range others[:min(maxReach, len(others))] {
@@ -708,28 +708,28 @@ func (c *Comparer) pairAltered() {
 }
 
 func (c *Comparer) alter(id int32, o other) {
-	if c.gaps.at(id).state != gap {
+	if c.gaps.at(id).state != missing {
 		return
 	}
-	c.change(id, altered)
+	c.setGapState(id, altered)
 	if c.tally.others[kindOlder] == 0 {
 		o.older = false // a recheck has classified it
 	}
 	c.tally.others[o.kind()]--
 	p := c.gaps.at(id)
 	c.restamped = c.restamped || o.record.parts.time != p.parts.time
-	if !c.names(p.position) {
+	if !c.isReported(p.position) {
 		return
 	}
 	t := o.record
 	for _, f := range []Fault{Foreign, Older} {
-		c.examples.remove(f, func(e Example) bool { return e.Target == place(t.offset) })
+		c.examples.remove(f, func(e Example) bool { return e.Target == nextOffset(t.offset) })
 	}
 	c.examples.add(Altered, func() Example {
 		return Example{
 			Fault:        Altered,
-			Source:       place(p.offset),
-			Target:       place(t.offset),
+			Source:       nextOffset(p.offset),
+			Target:       nextOffset(t.offset),
 			Differs:      t.parts.differ(p.parts),
 			SourceDigest: p.sum.String(),
 			TargetDigest: t.sum.String(),
@@ -743,8 +743,8 @@ func (c *Comparer) hideInHole() {
 		if c.hole == 0 {
 			return
 		}
-		if c.gaps.at(id).state == gap {
-			c.change(id, hidden)
+		if c.gaps.at(id).state == missing {
+			c.setGapState(id, unprovable)
 			c.hole--
 		}
 	}

@@ -22,7 +22,7 @@ func TestRecordsAreCountedAndNotOffsets(t *testing.T) {
 	c.source.transact(t, kgo.TryCommit, rs[15:20]...) // 16..20, marker 21
 	c.source.write(t, rs[20:]...)                     // 22..31
 	tp := offsetmap.TopicPartition{Topic: topic}
-	span := func(from, to int64) Span { return Span{tp, place(from), place(to)} }
+	span := func(from, to int64) Span { return Span{tp, nextOffset(from), nextOffset(to)} }
 	count := func(isolation offsetmap.Isolation, bounds CountBounds, spans ...Span) []Counted {
 		t.Helper()
 		got, err := Count(t.Context(), Cluster{Options: c.source.options(), Admin: c.source.admin, Isolation: isolation}, spans, bounds)
@@ -48,7 +48,7 @@ func TestRecordsAreCountedAndNotOffsets(t *testing.T) {
 	if got := count(offsetmap.ReadUncommitted, CountBounds{}, span(0, 10), span(0, 5))[0]; got.Records != 2 || got.Rest != 0 {
 		t.Errorf("expired: %+v", got)
 	}
-	if got := count(offsetmap.ReadUncommitted, CountBounds{}, span(0, 5), Span{TopicPartition: tp, To: place(3)}, Span{offsetmap.TopicPartition{Topic: topic, Partition: 7}, place(0), place(3)}); got[0].Records != 0 || got[0].Rest != 0 || got[1].Reason == "" || got[2].Rest != 3 {
+	if got := count(offsetmap.ReadUncommitted, CountBounds{}, span(0, 5), Span{TopicPartition: tp, To: nextOffset(3)}, Span{offsetmap.TopicPartition{Topic: topic, Partition: 7}, nextOffset(0), nextOffset(3)}); got[0].Records != 0 || got[0].Rest != 0 || got[1].Reason == "" || got[2].Rest != 3 {
 		t.Errorf("nothing to count: %+v", got)
 	}
 	if _, err := Count(t.Context(), Cluster{Options: c.source.options(), Admin: c.source.admin}, []Span{span(0, 32)}, CountBounds{Within: time.Nanosecond}); err == nil {

@@ -294,7 +294,7 @@ func (t *tail) judge() Delivery {
 	out := Delivery{Source: t.Source, Next: t.Next, TargetEnd: t.TargetEnd}
 	at := 0
 	for ; at < len(t.sought) && t.sought[at].found && !t.sought[at].twin; at++ {
-		out.Next = place(t.sought[at].offset + 1)
+		out.Next = nextOffset(t.sought[at].offset + 1)
 	}
 	for _, s := range t.sought[at:] {
 		if s.found {

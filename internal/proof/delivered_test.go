@@ -23,7 +23,7 @@ func (c *clusters) delivered(t *testing.T, topic string, begin, next, targetBegi
 	end, _ := ends.Lookup(topic, 0)
 	p := c.proof()
 	o := DeliveredOptions{Source: p.Source, Target: p.Target, Partitions: []Stopped{{
-		Source: tp, Target: tp, Begin: place(begin), TargetBegin: place(targetBegin), Next: place(next), TargetEnd: place(end.Offset),
+		Source: tp, Target: tp, Begin: nextOffset(begin), TargetBegin: nextOffset(targetBegin), Next: nextOffset(next), TargetEnd: nextOffset(end.Offset),
 	}}}
 	o.Target.Isolation = offsetmap.ReadCommitted
 	for _, f := range change {
@@ -38,7 +38,7 @@ func (c *clusters) delivered(t *testing.T, topic string, begin, next, targetBegi
 
 func (d Delivery) expect(t *testing.T, next, beyond int64, doubt string) {
 	t.Helper()
-	if d.Next != place(next) || d.Beyond != beyond || doubt == "" && d.Doubt != "" || !strings.Contains(d.Doubt, doubt) {
+	if d.Next != nextOffset(next) || d.Beyond != beyond || doubt == "" && d.Doubt != "" || !strings.Contains(d.Doubt, doubt) {
 		t.Errorf("next %s, %d beyond, doubt %q; want %d, %d, %q", d.Next, d.Beyond, d.Doubt, next, beyond, doubt)
 	}
 }
@@ -157,7 +157,10 @@ func TestWhatHidesTheEndOfTheTarget(t *testing.T) { //nolint:tparallel // the su
 	})
 	t.Run("the target goes on", func(t *testing.T) {
 		topic, rs := start(t, 23)
-		moved := func(o *DeliveredOptions) { o.Partitions[0].TargetEnd = place(23); c.target.write(t, copyOf(rs[23])...) }
+		moved := func(o *DeliveredOptions) {
+			o.Partitions[0].TargetEnd = nextOffset(23)
+			c.target.write(t, copyOf(rs[23])...)
+		}
 		c.delivered(t, topic, 5, 20, 5, moved).expect(t, 20, 0, "the target's end offset moved from 23 to 24: a producer is writing to the partition")
 	})
 	t.Run("a compacted target", func(t *testing.T) {
@@ -195,7 +198,7 @@ func TestTheTailsOfManyPartitions(t *testing.T) {
 		c.source.write(t, rs...)
 		c.target.write(t, copyOf(rs[:10+i]...)...)
 		tp := offsetmap.TopicPartition{Topic: topic, Partition: i}
-		o.Partitions = append(o.Partitions, Stopped{Source: tp, Target: tp, Begin: place(0), TargetBegin: place(0), Next: place(10), TargetEnd: place(int64(10 + i))})
+		o.Partitions = append(o.Partitions, Stopped{Source: tp, Target: tp, Begin: nextOffset(0), TargetBegin: nextOffset(0), Next: nextOffset(10), TargetEnd: nextOffset(int64(10 + i))})
 	}
 	slices.Reverse(o.Partitions)
 	got, err := Delivered(t.Context(), o)

@@ -11,8 +11,8 @@ import (
 // If the target has the source's records in order, positions and counts decide whether that is
 // ambiguous. If it does not, a long run of records in order is the evidence that tells a fault from lag.
 
-// agreement measures the runs of target records that follow the source.
-type agreement struct {
+// inOrderRuns measures the runs of target records that follow the source.
+type inOrderRuns struct {
 	interrupted bool // a target record was not the head
 	first       int  // the length of the first run, once it is interrupted
 	firstIsLong bool // it had certainRun records
@@ -20,9 +20,9 @@ type agreement struct {
 	longest     int
 }
 
-// interrupt ends the current run. The next one begins at the given position.
-func (c *Comparer) interrupt(next int) {
-	a := &c.agreement
+// interruptRun ends the current run. The next one begins at the given position.
+func (c *Comparer) interruptRun(next int) {
+	a := &c.runs
 	if !a.interrupted {
 		a.first = c.head
 	}
@@ -32,16 +32,16 @@ func (c *Comparer) interrupt(next int) {
 
 // startIsCertain reports whether the target began with a long run.
 func (c *Comparer) startIsCertain() bool {
-	return c.agreement.firstIsLong || !c.agreement.interrupted && c.tally.byState[window][copied] >= certainRun
+	return c.runs.firstIsLong || !c.runs.interrupted && c.tally.byState[required][copied] >= certainRun
 }
 
-// hasAgreed reports whether there has been a long run.
-func (c *Comparer) hasAgreed() bool {
-	return max(c.agreement.longest, c.head-c.agreement.since) >= certainRun
+// hasLongRun reports whether there has been a long run.
+func (c *Comparer) hasLongRun() bool {
+	return max(c.runs.longest, c.head-c.runs.since) >= certainRun
 }
 
-// opening notes where the source has its first records again.
-type opening struct {
+// prefixRepeats notes where the source has its first records again.
+type prefixRepeats struct {
 	sums    []sum  // at most certainRun
 	runs    uint64 // bit n is set if the last records are the first n+1 again
 	longest int    // of those runs
@@ -49,7 +49,7 @@ type opening struct {
 	oldest  int64  // the lowest timestamp
 }
 
-func (o *opening) see(position int, p Print) {
+func (o *prefixRepeats) see(position int, p Print) {
 	if position < certainRun {
 		o.sums = append(o.sums, p.sum)
 	}
@@ -70,19 +70,19 @@ func (o *opening) see(position int, p Print) {
 	}
 }
 
-// recursLate reports whether the source has its first record again in its second half.
-func (s *source) recursLate() bool { return s.opening.last > 0 && 2*s.opening.last >= s.len() }
+// firstRecordRecursLate reports whether the source has its first record again in its second half.
+func (s *source) firstRecordRecursLate() bool { return s.prefix.last > 0 && 2*s.prefix.last >= s.len() }
 
 // repeats reports whether the source may repeat a sequence. That is so for every source that does,
 // however long the sequence is.
 func (s *source) repeats() bool {
-	return s.recursLate() && s.opening.longest >= min(certainRun, s.len()/4)
+	return s.firstRecordRecursLate() && s.prefix.longest >= min(certainRun, s.len()/4)
 }
 
 // mayStartLater reports whether the source has its first record again so late that the copy could
 // begin after the first interruption.
 func (c *Comparer) mayStartLater() bool {
-	return c.src.recursLate() || c.src.opening.last >= max(1, c.agreement.first)
+	return c.src.firstRecordRecursLate() || c.src.prefix.last >= max(1, c.runs.first)
 }
 
 // checksRun reports whether a target record that equals the source record at first, before the
@@ -90,19 +90,19 @@ func (c *Comparer) mayStartLater() bool {
 func (c *Comparer) checksRun(first int) bool {
 	x := &c.src.index
 	next := x.links.at(first).next
-	return len(c.stretch.records) >= max(certainRun, 2*c.stretch.checked) && next != 0 && x.decode(next) < c.head
+	return len(c.uncertain.records) >= max(certainRun, 2*c.uncertain.checked) && next != 0 && x.decode(next) < c.head
 }
 
 // runAhead returns the position of t's original, if the source has the last certainRun target records
 // only beyond the head. The copier has then skipped records, although each single one that it wrote
 // looks like a duplicate.
 func (c *Comparer) runAhead(first int) (position int, found bool) {
-	s, x := &c.stretch, &c.src.index
+	s, x := &c.uncertain, &c.src.index
 	s.checked = len(s.records)
 	before := s.records[len(s.records)-certainRun+1:]
 	for position = first; ; position = x.decode(x.links.at(position).next) {
 		n, from := 0, position-len(before)
-		for from >= c.low() && n < len(before) && *c.src.sums.at(from + n) == before[n].sum {
+		for from >= c.windowStart() && n < len(before) && *c.src.sums.at(from + n) == before[n].sum {
 			n++
 		}
 		if n == len(before) {
@@ -117,7 +117,7 @@ func (c *Comparer) runAhead(first int) (position int, found bool) {
 // mayUseLaterCopies reports whether the copies of records beyond the end may have been matched in
 // place of lost ones.
 func (c *Comparer) mayUseLaterCopies() bool {
-	return c.equivocal && len(c.stretch.records) > 0 && c.src.len() > c.Required()
+	return c.duplicateIsAmbiguous && len(c.uncertain.records) > 0 && c.src.len() > c.Required()
 }
 
 const (
@@ -128,17 +128,17 @@ const (
 
 // startHasEquals reports whether copies of earlier records may equal the first compared ones.
 func (p *partition) startHasEquals() bool {
-	return p.next > 0 && (p.hindsight.start == nil || p.hindsight.start.equal)
+	return p.next > 0 && (p.learned.start == nil || p.learned.start.hasEqualRecords)
 }
 
 // mayUseEarlierCopies reports whether the first matches may be copies of equal records that have
 // expired on the source. The true copies then look like duplicates.
 func (p *partition) mayUseEarlierCopies(c Counts) bool {
-	found := p.hindsight.start
-	if p.startsEarly() && (found != nil && found.isRepeated || c.Repeated > 0 && p.timestamps == Stamped) {
+	found := p.learned.start
+	if p.startsEarly() && (found != nil && found.hasSampleTwice || c.Repeated > 0 && p.timestamps == Stamped) {
 		return true
 	}
-	return found != nil && p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.whole
+	return found != nil && p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.hasWholeSample
 }
 
 // startsEarly reports whether a start that was found by content may follow fewer target records than
@@ -146,13 +146,13 @@ func (p *partition) mayUseEarlierCopies(c Counts) bool {
 // only if the target has no gaps, such as transaction markers.
 func (p *partition) startsEarly() bool {
 	hasGaps := p.target.position-p.Start.Target > p.cmp.tally.read
-	return (p.hindsight.searched || p.Start.Guessed) && p.next > 0 && (p.Start.Target < p.next || hasGaps)
+	return (p.learned.alignsByContent || p.Start.Guessed) && p.next > 0 && (p.Start.Target < p.next || hasGaps)
 }
 
 // startIsAmbiguous reports whether copies of earlier records may be what makes the copy complete.
 func (p *partition) startIsAmbiguous() bool {
-	earlier := p.hindsight.start != nil && p.hindsight.start.earlier
-	return p.Start.Ambiguous || p.cmp.agreement.interrupted && (earlier || p.startsEarly() && p.cmp.mayStartLater())
+	earlier := p.learned.start != nil && p.learned.start.mayBeEarlierCopy
+	return p.Start.Ambiguous || p.cmp.runs.interrupted && (earlier || p.startsEarly() && p.cmp.mayStartLater())
 }
 
 // startIsInDoubt reports whether another alignment may give another verdict than the counts do.
@@ -160,83 +160,83 @@ func (p *partition) startIsInDoubt(c Counts) bool {
 	if c.Faults() == 0 {
 		return p.startIsAmbiguous()
 	}
-	found := cmp.Or(p.hindsight.start, new(start))
-	trimmed := p.hindsight.searched && p.targetRange.Start != place(0)
-	if c.Faults() == c.Missing && c.Missing <= found.shift || (trimmed || p.startsEarly()) && p.cmp.src.repeats() {
+	found := cmp.Or(p.learned.start, new(copyStart))
+	trimmed := p.learned.alignsByContent && p.targetRange.Start != nextOffset(0)
+	if c.Faults() == c.Missing && c.Missing <= found.maxTooEarly || (trimmed || p.startsEarly()) && p.cmp.src.repeats() {
 		return true
 	}
 	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
-	copied := !found.equal && (c.Copied >= certainRun || c.Copied > 0 && p.timestamps == Kept)
+	copied := !found.hasEqualRecords && (c.Copied >= certainRun || c.Copied > 0 && p.timestamps == Kept)
 	// With other timestamps, a target that ends before the compared offsets begin may have nothing but
 	// copies of earlier records.
 	mayBeEarlier := (p.cmp.restamped || p.timestamps == Stamped) && p.Start.Target+c.Target <= p.next
 	allAltered := c.Altered == c.Source && c.Foreign+c.Older == 0 && !mayBeEarlier
-	altered := !found.oneTime && (c.Altered >= max(certainRun, c.Missing+c.OutOfOrder) || allAltered)
-	return p.Start.Guessed && !p.cmp.hasAgreed() && !copied && !altered
+	altered := !found.sharesTimestamp && (c.Altered >= max(certainRun, c.Missing+c.OutOfOrder) || allAltered)
+	return p.Start.Guessed && !p.cmp.hasLongRun() && !copied && !altered
 }
 
-// equalRecords explains why pending records may be lost, or may be on the target after all.
-func (p *partition) equalRecords(c Counts) string {
+// equalRecordsNote explains why pending records may be lost, or may be on the target after all.
+func (p *partition) equalRecordsNote(c Counts) string {
 	switch {
-	case p.cmp.equivocal:
+	case p.cmp.duplicateIsAmbiguous:
 		return "; " + equalAtEnd
-	case p.startIsInDoubt(c) || p.cmp.hasRival && p.startHasEquals():
+	case p.startIsInDoubt(c) || p.cmp.hasEarlierStart && p.startHasEquals():
 		return "; " + equalAtStart
 	}
 	return ""
 }
 
-// Limits of a stretch. After enough consecutive records in order, everything before them
-// counts as certain. A stretch that grows too long between two such runs is abandoned.
+// Limits of an uncertainRun. After enough consecutive records in order, everything before them
+// counts as certain. One that grows too long between two such runs is abandoned.
 const (
-	certainRun = 64
-	maxStretch = 4096
+	certainRun      = 64
+	maxUncertainRun = 4096
 )
 
-// stretch holds the target records since the last certain position that equal source
+// uncertainRun holds the target records since the last certain position that equal source
 // records. It begins with an apparent duplicate. With equal records, that may really be
 // the record after a lost one.
-type stretch struct {
+type uncertainRun struct {
 	base    int // the head where it begins
-	records []stretchRecord
+	records []uncertainRecord
 	run     int // records in order since the last repeat
 	checked int // how many records there were at the last [Comparer.runAhead]
 }
 
-type stretchRecord struct {
+type uncertainRecord struct {
 	like   int // a position with its sum: its own, or for a repeat the first
 	sum    sum
 	repeat bool
 	offset int64
 }
 
-func (s *stretch) follow(position int, t sum) {
+func (s *uncertainRun) follow(position int, t sum) {
 	if len(s.records) == 0 {
 		return
 	}
 	s.run++
-	if s.run == certainRun || len(s.records) == maxStretch {
+	if s.run == certainRun || len(s.records) == maxUncertainRun {
 		s.forget()
 		return
 	}
-	s.records = append(s.records, stretchRecord{like: position, sum: t})
+	s.records = append(s.records, uncertainRecord{like: position, sum: t})
 }
 
-func (s *stretch) repeat(head, first int, t Print) {
-	if len(s.records) == maxStretch {
+func (s *uncertainRun) repeat(head, first int, t Print) {
+	if len(s.records) == maxUncertainRun {
 		s.forget()
 	}
 	if len(s.records) == 0 {
 		s.base = head
 	}
 	s.run = 0
-	s.records = append(s.records, stretchRecord{like: first, sum: t.sum, repeat: true, offset: t.offset})
+	s.records = append(s.records, uncertainRecord{like: first, sum: t.sum, repeat: true, offset: t.offset})
 }
 
-func (s *stretch) forget() { s.records, s.run, s.checked = s.records[:0], 0, 0 }
+func (s *uncertainRun) forget() { s.records, s.run, s.checked = s.records[:0], 0, 0 }
 
 // sinceHead returns the repeats since the head last moved.
-func (s *stretch) sinceHead() []stretchRecord {
+func (s *uncertainRun) sinceHead() []uncertainRecord {
 	i := len(s.records)
 	for i > 0 && s.records[i-1].repeat {
 		i--
@@ -244,10 +244,10 @@ func (s *stretch) sinceHead() []stretchRecord {
 	return s.records[i:]
 }
 
-// matchSubsequence reports whether the stretch is a subsequence of the source records from base to a
+// matchSubsequence reports whether the run is a subsequence of the source records from base to a
 // position, and if so which positions it keeps. Records that match none of those positions
 // are duplicates of older records, and are ignored.
-func (s *stretch) matchSubsequence(src *source, to int) (kept []bool, used []stretchRecord, ok bool) {
+func (s *uncertainRun) matchSubsequence(src *source, to int) (kept []bool, used []uncertainRecord, ok bool) {
 	if len(s.records) == 0 {
 		return nil, nil, false
 	}

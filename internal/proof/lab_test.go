@@ -196,7 +196,7 @@ func (c *clusters) proof(parts ...Partition) Options {
 func (c *clusters) from(topic string, p int32, next, end, targetEnd int64) Partition {
 	c.t.Helper()
 	tp := offsetmap.TopicPartition{Topic: topic, Partition: p}
-	return Partition{Source: tp, Next: place(next), End: place(end), Target: tp, TargetEnd: place(targetEnd)}
+	return Partition{Source: tp, Next: nextOffset(next), End: nextOffset(end), Target: tp, TargetEnd: nextOffset(targetEnd)}
 }
 
 func mustRun(t testing.TB, o Options) Report {

@@ -24,11 +24,11 @@ type latestState struct {
 	suffices      bool // equal latest values prove the partition
 	cleaned       bool // a log lacks offsets that may have held records
 	targetCleaned bool // that log is the target
-	only          bool // the comparison in order has ended, and the latest values decide
+	decides       bool // the comparison in order has ended, and the latest values decide
 
-	repeated int64 // the most duplicates that were counted
-	agreed   int64 // the number of additional target records when the latest values last agreed
-	trusted  int64 // the source offset up to which they did
+	repeated         int64 // the most duplicates that were counted
+	agreedAdditional int64 // the number of additional target records when the latest values last agreed
+	trusted          int64 // the source offset up to which they did
 
 	// The source has every tombstone that was not compared yet for keepsTombstones after since.
 	since           time.Time
@@ -93,7 +93,7 @@ func (p *partition) needsLatest(o *Options, r *PartitionReport) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	compacted := (p.source.compacted || p.target.compacted) && !o.Ignore.Key
-	return p.latest.only || compacted && r.Outcome == PartitionProven && (r.Counts.additional() != p.latest.agreed || p.mayHavePurged())
+	return p.latest.decides || compacted && r.Outcome == PartitionProven && (r.Counts.additional() != p.latest.agreedAdditional || p.mayHavePurged())
 }
 
 // concludeByKey completes the final reports of a run.
@@ -175,7 +175,7 @@ func (r *runner) optionsByKey() Options {
 func (p *partition) latestGroup(end offsetmap.NextOffset, measured offsetmap.Range, i offsetmap.Isolation) Group {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now, known := readable(measured, i); known && p.moving && p.latest.only {
+	if now, known := readable(measured, i); known && p.moving && p.latest.decides {
 		p.endAt(max(p.end, now))
 		end, p.Hidden = p.End, HiddenIn(measured, i)
 	}
@@ -188,7 +188,7 @@ func (p *partition) configure(g *groupState) {
 	defer p.mu.Unlock()
 	source, target := g.logs[sourceSide][0], g.logs[targetSide][0]
 	source.topic.Compacted, target.topic.Compacted = p.source.compacted, p.target.compacted
-	g.aligned, g.otherWriters, g.timed = true, p.OtherWriters, p.timestamps == Kept && !p.latest.untimed
+	g.beginsWithCopier, g.otherWriters, g.timed = true, p.OtherWriters, p.timestamps == Kept && !p.latest.untimed
 	if g.wholeSource = p.mayHavePurged(); g.wholeSource {
 		source.at = 0
 	}
@@ -201,7 +201,7 @@ func (p *partition) configure(g *groupState) {
 			source.trusted = max(source.trusted, m.Source)
 		}
 	}
-	if p.FromLogStart && p.expired == 0 && !p.latest.only {
+	if p.FromLogStart && p.expired == 0 && !p.latest.decides {
 		source.trusted = source.end // reportOf has checked where the copier began
 	}
 }
@@ -221,13 +221,13 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) {
 	found, s := g.reports()[0], &p.latest
 	agree := found.Outcome == PartitionProven || found.Outcome == PartitionNothingToCopy
 	if agree {
-		s.agreed, s.trusted, s.since = r.Counts.additional(), g.logs[sourceSide][0].end, g.began
+		s.agreedAdditional, s.trusted, s.since = r.Counts.additional(), g.logs[sourceSide][0].end, g.began
 	}
-	if agree && !s.only {
+	if agree && !s.decides {
 		return
 	}
 	r.Outcome, r.Reason, r.Waits, r.TargetRead = found.Outcome, found.Reason, found.Waits, found.TargetRead
-	if !s.only && found.Outcome != PartitionFailed {
+	if !s.decides && found.Outcome != PartitionFailed {
 		r.Reason = "every record is on the target, but the latest values are not proven: " + r.Reason
 		return
 	}
@@ -240,11 +240,11 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) {
 		r.First = found.First
 	}
 	r.Untimed = r.Untimed || s.untimed
-	if s.only {
+	if s.decides {
 		r.Limits = p.limits()
 		p.report = *r
 	}
-	if s.only && agree {
+	if s.decides && agree {
 		p.lastShift = g.logs[sourceSide][0].at - g.logs[targetSide][0].at
 	}
 }
@@ -253,7 +253,7 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) {
 func (p *partition) nameCompaction(r *PartitionReport) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s := p.latest; s.only || s.suffices && s.cleaned && r.Outcome == PartitionProven {
+	if s := p.latest; s.decides || s.suffices && s.cleaned && r.Outcome == PartitionProven {
 		r.addLimit(LimitLatestValues)
 	}
 	r.nameCompactedTarget(p.source.compacted, p.target.compacted, p.latest.suffices)

@@ -59,7 +59,7 @@ func TestHotKeysAreProvenInEveryRoundWhileBothCleanersRun(t *testing.T) {
 				}
 			}
 			outcome, p := onlyPartition(t, o)
-			if n := p.Counts; outcome != Proven || !provenByLatestValues(p) || n.Source != 54 || n.Copied != 54 || n.additional() > 0 || p.First.Source != place(0) {
+			if n := p.Counts; outcome != Proven || !provenByLatestValues(p) || n.Source != 54 || n.Copied != 54 || n.additional() > 0 || p.First.Source != nextOffset(0) {
 				t.Fatalf("run %d from %+v: %s, want 54 keys proven by their latest values: %+v", i, from, outcome, p)
 			}
 		}
@@ -72,7 +72,7 @@ func TestHotKeysAreProvenInEveryRoundWhileBothCleanersRun(t *testing.T) {
 		if p.Outcome == PartitionPending && rounds == 0 && len(p.Limits) == 0 {
 			return nil // a slow machine has not read the first gap yet
 		}
-		if !provenByLatestValues(p) || p.End != place(int64(end)) || p.Counts.Repeated > 0 {
+		if !provenByLatestValues(p) || p.End != nextOffset(int64(end)) || p.Counts.Repeated > 0 {
 			t.Errorf("round %d: want the latest values proven up to offset %d: %+v", rounds, end, p)
 		}
 		if rounds == len(cleaners) {

@@ -75,7 +75,7 @@ func feed(c *Comparer, source, beyond, target string) {
 	c.Settle(everything)
 }
 
-var everything = place(1 << 60)
+var everything = nextOffset(1 << 60)
 
 func distinct(w string) bool {
 	for i, l := range w {

@@ -71,7 +71,7 @@ type RepeatRun struct {
 // classification. Duplicates that do not fit are forgotten, the oldest first.
 const maxRuns = 1000
 
-var gapStates = map[state]GapState{gap: GapMissing, hidden: GapUnprovable, altered: GapAltered}
+var gapStates = map[state]GapState{missing: GapMissing, unprovable: GapUnprovable, altered: GapAltered}
 
 // Mark returns the progress at the latest point where a Mark could hold the whole state:
 // directly after a record that arrived in order. It returns false before the first such
@@ -104,27 +104,27 @@ type resumedRepeat struct {
 // canMark reports whether a Mark can hold the whole current state.
 func (c *Comparer) canMark() bool {
 	s := &c.unmatched
-	if c.queue.len() > 0 && c.queue.front().hole == 0 && c.queue.front().record.offset < c.judgedTo {
+	if c.queue.len() > 0 && c.queue.front().hole == 0 && c.queue.front().record.offset < c.classifiedTo {
 		return false // the records that a search returned are not reclassified yet
 	}
-	if c.needsRecheck() || c.ambiguous && !c.confirmed {
+	if c.needsRecheck() || c.faultsAreAmbiguous && !c.faultIsConfirmed {
 		return false
 	}
 	return !c.first.Target.IsNone() && len(c.others) == 0 && len(c.pairs) == 0 && c.hole == 0 &&
-		s.arrived == 0 && !c.skippingToMatch() && len(c.stretch.records) == 0 && len(c.marks.repeated) == 0 &&
+		s.arrived == 0 && !c.skippingToMatch() && len(c.uncertain.records) == 0 && len(c.marks.repeated) == 0 &&
 		(c.head > 0 || c.marks.resumed != nil) && !c.done
 }
 
 func (c *Comparer) capture() Mark {
-	n := c.tally.byState[window]
+	n := c.tally.byState[required]
 	for s, more := range c.tally.byState[later] {
 		n[s] += more
 	}
 	m := Mark{
-		Target: c.judgedTo, Read: c.tally.read - int64(c.queue.records),
-		Copied: n[copied], Missing: n[gap], Altered: n[altered], Unprovable: n[hidden],
-		OutOfOrder: c.tally.outOfOrder[window] + c.tally.outOfOrder[later],
-		Repeated:   c.tally.repeated[window] + c.tally.repeated[later],
+		Target: c.classifiedTo, Read: c.tally.read - int64(c.queue.records),
+		Copied: n[copied], Missing: n[missing], Altered: n[altered], Unprovable: n[unprovable],
+		OutOfOrder: c.tally.outOfOrder[required] + c.tally.outOfOrder[later],
+		Repeated:   c.tally.repeated[required] + c.tally.repeated[later],
 		Early:      c.tally.early, Foreign: c.tally.others[kindForeign], Older: c.tally.others[kindOlder],
 		First: c.first, Examples: c.examples.sorted(),
 	}
@@ -136,7 +136,7 @@ func (c *Comparer) capture() Mark {
 	}
 	switch {
 	case c.head > 0:
-		m.Source, m.Window = c.src.offsets.at(c.head-1)+1, c.src.offsets.at(c.low())
+		m.Source, m.Window = c.src.offsets.at(c.head-1)+1, c.src.offsets.at(c.windowStart())
 		m.Timestamp = c.src.record(c.head - 1).parts.time
 	default:
 		m.Source, m.Window = c.marks.resumed.Source, c.marks.resumed.Source
@@ -165,11 +165,11 @@ func (c *Comparer) captureGaps(m *Mark) {
 
 func (c *Comparer) captureRepeats(m *Mark) {
 	m.Repeats = []RepeatRun{}
-	if !c.repeated {
+	if !c.hasDuplicates {
 		return
 	}
 	x := &c.src.index
-	for i := max(x.from, c.low()); i < min(x.to, c.head); i++ {
+	for i := max(x.from, c.windowStart()); i < min(x.to, c.head); i++ {
 		times := x.links.at(i).repeats
 		if times == 0 {
 			continue
@@ -197,15 +197,15 @@ func (c *Comparer) markIfWanted() {
 // m.Source. Call Known for the source records that m needs, in order, before calling
 // Source. Calls to Target begin at m.Target.
 func (c *Comparer) Resume(m Mark) {
-	n := &c.tally.byState[window]
-	n[copied], n[gap], n[altered], n[hidden] = m.Copied, m.Missing, m.Altered, m.Unprovable
-	c.tally.outOfOrder[window], c.tally.repeated[window] = m.OutOfOrder, m.Repeated
+	n := &c.tally.byState[required]
+	n[copied], n[missing], n[altered], n[unprovable] = m.Copied, m.Missing, m.Altered, m.Unprovable
+	c.tally.outOfOrder[required], c.tally.repeated[required] = m.OutOfOrder, m.Repeated
 	c.tally.read, c.tally.early = m.Read, m.Early
 	c.tally.others[kindForeign], c.tally.others[kindOlder] = m.Foreign, m.Older
-	c.first, c.judgedTo = m.First, m.Target
-	c.confirmed = m.Missing+m.Altered+m.OutOfOrder+m.Early > 0
-	c.faultsAreFinal = c.faultsAreFinal || c.confirmed
-	c.agreement = agreement{interrupted: m.Read > m.Copied, first: math.MaxInt, longest: int(min(m.Copied, certainRun))}
+	c.first, c.classifiedTo = m.First, m.Target
+	c.faultIsConfirmed = m.Missing+m.Altered+m.OutOfOrder+m.Early > 0
+	c.faultsAreFinal = c.faultsAreFinal || c.faultIsConfirmed
+	c.runs = inOrderRuns{interrupted: m.Read > m.Copied, first: math.MaxInt, longest: int(min(m.Copied, certainRun))}
 	for _, e := range m.Examples {
 		c.examples.add(e.Fault, func() Example { return e })
 	}
@@ -224,7 +224,7 @@ func (c *Comparer) Known(p Print) {
 	}
 	if i := sort.Search(len(m.Gaps), func(i int) bool { return m.Gaps[i].To >= p.offset }); i < len(m.Gaps) && m.Gaps[i].From <= p.offset {
 		if r := m.Gaps[i]; !c.gaps.full() {
-			s := map[GapState]state{GapMissing: gap, GapUnprovable: hidden, GapAltered: altered}[r.State]
+			s := map[GapState]state{GapMissing: missing, GapUnprovable: unprovable, GapAltered: altered}[r.State]
 			c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: s})
 		}
 		return
@@ -237,13 +237,13 @@ func (c *Comparer) Known(p Print) {
 // restoreRepeats restores the Mark's duplicate counts, once the window is read.
 func (c *Comparer) restoreRepeats() {
 	for _, r := range c.marks.repeated {
-		if r.position < c.low() {
+		if r.position < c.windowStart() {
 			continue
 		}
-		first, known := c.src.find(*c.src.sums.at(r.position), c.low(), min(c.src.len(), c.windowEnd()))
+		first, known := c.src.find(*c.src.sums.at(r.position), c.windowStart(), min(c.src.len(), c.windowEnd()))
 		if known && first == r.position {
 			c.src.index.links.at(first).repeats += r.times
-			c.repeated = true
+			c.hasDuplicates = true
 		}
 	}
 	c.marks.repeated = nil

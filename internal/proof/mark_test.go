@@ -20,7 +20,7 @@ func resume(t fataler, m Mark, source, target []Print, opts ...CompareOption) *d
 	if err := json.Unmarshal(text, &read); err != nil {
 		t.Fatal(err)
 	}
-	if err := read.validate(Partition{Next: place(sourceFrom), End: place(sourceFrom + int64(len(source))), TargetEnd: place(targetFrom)}); err != nil {
+	if err := read.validate(Partition{Next: nextOffset(sourceFrom), End: nextOffset(sourceFrom + int64(len(source))), TargetEnd: nextOffset(targetFrom)}); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
 	d := &driver{Comparer: NewComparer(opts...), source: source, target: target, required: len(source)}

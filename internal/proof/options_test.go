@@ -23,7 +23,7 @@ func TestOptionsThatCannotBeRunAreRefusedWithEveryReason(t *testing.T) {
 		tp := offsetmap.TopicPartition{Topic: "orders"}
 		return Options{
 			Source: cluster, Target: cluster, Bound: time.Second,
-			Partitions: []Partition{{Source: tp, Target: tp, Next: place(0), End: place(0), TargetEnd: place(0)}},
+			Partitions: []Partition{{Source: tp, Target: tp, Next: nextOffset(0), End: nextOffset(0), TargetEnd: nextOffset(0)}},
 		}
 	}
 	if err := func() error { o := good(); return o.validate() }(); err != nil {

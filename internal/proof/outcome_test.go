@@ -54,7 +54,7 @@ func TestAGrowingSourceIsReadUpToWhatTheTargetMayHave(t *testing.T) {
 }
 
 func TestPendingRecordsAreReportedWithTheirReason(t *testing.T) {
-	open := offsetmap.Range{Start: place(0), Stable: place(targetFrom), End: place(targetFrom + 3)}
+	open := offsetmap.Range{Start: nextOffset(0), Stable: nextOffset(targetFrom), End: nextOffset(targetFrom + 3)}
 	shut := logRange(0, targetFrom+3)
 	for _, tt := range []struct {
 		name      string

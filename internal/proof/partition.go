@@ -17,7 +17,7 @@ type partition struct {
 	timestamps           Timestamps
 	id                   int        // of the cursors
 	previous             *partition // the attempt that this one has replaced
-	hindsight            hindsight
+	learned              restartFacts
 	// targetEndAtStart is the target's readable end offset at the start of the run.
 	targetEndAtStart int64
 
@@ -30,29 +30,29 @@ type partition struct {
 	cursors       []*kafkaread.Cursor // by side
 	weight        int64               // see admission
 
-	mu        sync.Mutex
-	again     *hindsight // set when the partition must be restarted
-	alignment alignState
-	passed    int   // target records that alignByFirstFetches has passed
-	firstRead int64 // the lowest target offset that is compared
-	cmp       *Comparer
-	source    logSide
-	target    logSide
-	ended     bool // all source records up to End were fed
-	expired   int64
-	barrier   *barrier
-	stall     stallState
-	rechecks  rechecks
-	latest    latestState
-	backlog   backlog
-	admitted  bool // the partition takes room in the admission
+	mu          sync.Mutex
+	restartWith *restartFacts // set when the partition must be restarted
+	alignment   alignState
+	passed      int   // target records that alignByFirstFetches has passed
+	firstRead   int64 // the lowest target offset that is compared
+	cmp         *Comparer
+	source      logSide
+	target      logSide
+	ended       bool // all source records up to End were fed
+	expired     int64
+	barrier     *barrier
+	stall       stallState
+	rechecks    rechecks
+	latest      latestState
+	backlog     backlog
+	admitted    bool // the partition takes room in the admission
 	// lookback is the first offset that is read before C.
 	lookback    int64
 	mark        *Mark
 	markedStart Alignment // belongs to mark
-	// anchor is the mark that checkMarks checks next, and unchecked says that its last check was inconclusive.
-	anchor    *Mark
-	unchecked bool
+	// markToCheck is the mark that checkMarks checks next, and unchecked says that its last check was inconclusive.
+	markToCheck *Mark
+	unchecked   bool
 	// The most recently measured log bounds.
 	sourceRange, targetRange offsetmap.Range
 	sourceEnd                int64 // the readable end of sourceRange
@@ -94,14 +94,14 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 		opts = append(opts, WithMovingEnd())
 	}
 	p := &partition{
-		Partition:  spec,
-		anchor:     spec.From,
-		timestamps: target.Timestamps,
-		window:     window,
-		limit:      maxWaiting,
-		cmp:        NewComparer(opts...),
-		source:     logSide{compacted: source.Compacted},
-		target:     logSide{compacted: target.Compacted},
+		Partition:   spec,
+		markToCheck: spec.From,
+		timestamps:  target.Timestamps,
+		window:      window,
+		limit:       maxWaiting,
+		cmp:         NewComparer(opts...),
+		source:      logSide{compacted: source.Compacted},
+		target:      logSide{compacted: target.Compacted},
 	}
 	p.next, _ = spec.Next.Value() // an absent offset was rejected earlier
 	p.end, _ = spec.End.Value()
@@ -122,12 +122,12 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 		p.from, p.targetEnd, p.expired = m.Source, m.Target, m.Expired
 		p.cmp.Resume(*m)
 		if recorded, _ := spec.TargetEnd.Value(); target.Compacted && m.Target-recorded > m.Read {
-			p.targetCleaned()
+			p.noteTargetCleaned()
 		}
 		// Compaction may also have removed records since the earlier run.
 		if source.Compacted || m.Expired > 0 && p.timestamps == Stamped {
 			p.cmp.Removed(0)
-			p.removed(m.Source - p.next - (m.Copied + m.Missing + m.Altered + m.Unprovable))
+			p.noteSourceRemoved(m.Source - p.next - (m.Copied + m.Missing + m.Altered + m.Unprovable))
 		}
 	}
 	return p
@@ -195,7 +195,7 @@ func (p *partition) noteRemoved(w sideID, from, to int64) {
 			p.cmp.Hole(to - from)
 			// Without timestamps, only an aligner can tell which records the hole had.
 			if p.target.compacted || p.timestamps == Stamped && !p.cmp.skippingToMatch() {
-				p.targetCleaned()
+				p.noteTargetCleaned()
 			}
 		}
 		return
@@ -206,18 +206,18 @@ func (p *partition) noteRemoved(w sideID, from, to int64) {
 	n := max(0, to-max(from, p.from))
 	p.expired += n
 	if p.timestamps == Stamped { // with timestamps, the copy of an expired record equals no later one
-		p.removed(n)
+		p.noteSourceRemoved(n)
 	}
 }
 
-func (p *partition) removed(n int64) {
+func (p *partition) noteSourceRemoved(n int64) {
 	if n > 0 {
 		p.noteCleaned()
 		p.cmp.Removed(n)
 	}
 }
 
-func (p *partition) targetCleaned() {
+func (p *partition) noteTargetCleaned() {
 	p.noteCleaned()
 	p.latest.targetCleaned = true
 	p.cmp.Cleaned()
@@ -228,9 +228,9 @@ func (p *partition) compactedAway(w sideID, from, to int64) {
 	switch {
 	case !p.side(w).compacted, to <= from:
 	case w == targetSide:
-		p.targetCleaned()
+		p.noteTargetCleaned()
 	default:
-		p.removed(to - max(from, p.from))
+		p.noteSourceRemoved(to - max(from, p.from))
 	}
 }
 
@@ -285,7 +285,7 @@ func (p *partition) take(w sideID, f fetched) {
 		default:
 			p.endBefore(r.offset)
 			p.cmp.Source(r)
-			p.counted(r.offset)
+			p.countRequired(r.offset)
 		}
 		if p.limitReached() {
 			p.advance(w, r.offset+1)

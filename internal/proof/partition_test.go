@@ -128,7 +128,7 @@ func TestWhatWaitsForNoSourceRecordIsReleasedWhenItIsSettled(t *testing.T) {
 }
 
 func logRange(start, end int64) offsetmap.Range {
-	return offsetmap.Range{Start: place(start), Stable: place(end), End: place(end)}
+	return offsetmap.Range{Start: nextOffset(start), Stable: nextOffset(end), End: nextOffset(end)}
 }
 
 func TestALogThatRestartsAtALowerOffsetMakesAPartitionUnread(t *testing.T) {

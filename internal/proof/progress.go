@@ -37,7 +37,7 @@ func (p *partition) hasBacklog(o *Options, progressed bool) bool {
 		b.ends[sourceSide], b.jobs = p.sourceEnd, 0
 		b.ends[targetSide], _ = readable(p.targetRange, o.Target.Isolation)
 	}
-	done, reads := min(p.cmp.judgedTo, b.ends[targetSide]), false
+	done, reads := min(p.cmp.classifiedTo, b.ends[targetSide]), false
 	for w, end := range b.ends {
 		s := p.side(sideID(w))
 		done += min(s.position, end)
@@ -47,7 +47,7 @@ func (p *partition) hasBacklog(o *Options, progressed bool) bool {
 		b.done, b.jobs = done, 0
 		return true
 	}
-	return reads || (p.stall.searching || p.rechecks.running != nil || p.alignment >= alignDue || p.again != nil) && b.jobs < backlogJobs
+	return reads || (p.stall.searching || p.rechecks.running != nil || p.alignment >= alignDue || p.restartWith != nil) && b.jobs < backlogJobs
 }
 
 // futileAfter is how long a run is quiet before it asks whether waiting is futile.
@@ -83,7 +83,7 @@ func (r *runner) replicationLag() (total int64, known bool) {
 		source, knownSource := readable(r.ranges[sourceSide][p.Source], r.Source.Isolation)
 		target, knownTarget := readable(r.ranges[targetSide][p.Target], r.Target.Isolation)
 		p.mu.Lock()
-		shift, broken := p.shift(), p.source.fatal != nil || p.target.fatal != nil
+		shift, broken := p.offsetShift(), p.source.fatal != nil || p.target.fatal != nil
 		p.mu.Unlock()
 		if !knownSource || !knownTarget || broken {
 			return 0, false
@@ -93,8 +93,8 @@ func (r *runner) replicationLag() (total int64, known bool) {
 	return total, true
 }
 
-// shift returns the source's end offset minus the target's, if the target had every record.
-func (p *partition) shift() int64 {
+// offsetShift returns the source's end offset minus the target's, if the target had every record.
+func (p *partition) offsetShift() int64 {
 	if p.decided {
 		return p.lastShift
 	}

@@ -17,7 +17,7 @@ import (
 //
 //   - Is a target record that matches nothing in the window a duplicate of an older
 //     source record, or another writer's?
-//   - Is the copy complete, although the Comparer has skipped records? See [departure].
+//   - Is the copy complete, although the Comparer has skipped records? See [firstSkip].
 //   - Was a fault caused only by equal records that are further apart than the window?
 //
 // A partition whose target holds exactly the source's sequence needs no recheck.
@@ -44,15 +44,15 @@ type recheckInput struct {
 	suspects []suspect
 }
 
-func (q *recheckInput) any() bool { return q.older.n > 0 || len(q.suspects) > 0 }
+func (q *recheckInput) hasQuestions() bool { return q.older.n > 0 || len(q.suspects) > 0 }
 
-// suspect notes that t is about to cause a fault.
-func (c *Comparer) suspect(t Print) {
+// noteSuspect notes that t is about to cause a fault.
+func (c *Comparer) noteSuspect(t Print) {
 	switch {
-	case c.confirmed, !c.forgotten():
-		c.confirmed = true
-	case len(c.open.suspects) < maxSuspects:
-		c.open.suspects = append(c.open.suspects, suspect{t.sum, c.headOffset()})
+	case c.faultIsConfirmed, !c.hasForgottenRecords():
+		c.faultIsConfirmed = true
+	case len(c.toRecheck.suspects) < maxSuspects:
+		c.toRecheck.suspects = append(c.toRecheck.suspects, suspect{t.sum, c.headOffset()})
 	}
 }
 
@@ -68,10 +68,12 @@ func (c *Comparer) headOffset() int64 {
 }
 
 // failed reports whether the partition has a fault that no recheck can explain.
-func (c *Comparer) failed() bool { return c.confirmed && c.Counts().Faults() > 0 }
+func (c *Comparer) failed() bool { return c.faultIsConfirmed && c.Counts().Faults() > 0 }
 
 // pairsInDoubt reports whether what seems to be altered copies may be duplicates.
-func (c *Comparer) pairsInDoubt() bool { return len(c.pairs) > 0 && c.open.older.n > 0 && !c.failed() }
+func (c *Comparer) pairsInDoubt() bool {
+	return len(c.pairs) > 0 && c.toRecheck.older.n > 0 && !c.failed()
+}
 
 // mayReplayEarlier reports whether the target may end in a replay of records that are not compared.
 // Some of those can resemble the pending ones. They then do not all have their timestamps, or are
@@ -79,14 +81,16 @@ func (c *Comparer) pairsInDoubt() bool { return len(c.pairs) > 0 && c.open.older
 func (c *Comparer) mayReplayEarlier() bool {
 	restamped := func(p pair) bool { return p.record.parts.time != c.src.parts.at(p.position).time }
 	newer := func(p pair) bool {
-		return p.record.parts.time == untimed || p.record.parts.time > c.src.opening.oldest
+		return p.record.parts.time == untimed || p.record.parts.time > c.src.prefix.oldest
 	}
 	return c.hasUnreadEarlier && c.Counts().Copied > 0 &&
-		(len(c.others)+len(c.stretch.sinceHead()) > 0 || slices.ContainsFunc(c.pairs, restamped) || !slices.ContainsFunc(c.pairs, newer))
+		(len(c.others)+len(c.uncertain.sinceHead()) > 0 || slices.ContainsFunc(c.pairs, restamped) || !slices.ContainsFunc(c.pairs, newer))
 }
 
 // needsRecheck reports whether the verdict depends on a recheck.
-func (c *Comparer) needsRecheck() bool { return c.open.any() && !c.failed() || c.departure.moved }
+func (c *Comparer) needsRecheck() bool {
+	return c.toRecheck.hasQuestions() && !c.failed() || c.firstSkip.mayBeRefuted
+}
 
 // logs reads the two logs of one partition again.
 type logs interface {
@@ -105,7 +109,7 @@ type recheck struct {
 	final bool
 	// midway is set when the comparison continues after the recheck.
 	midway bool
-	rule   *ruleCheck // nil if the rule need not be applied
+	order  *orderCheck // nil if the rule need not be applied
 	// inOrderTo is the source offset that the target is known to reach, which may be beyond head.
 	inOrderTo int64
 
@@ -124,10 +128,10 @@ type recheckResult struct {
 
 func (r *recheck) run(ctx context.Context, l logs) error {
 	err := r.confirmSuspects(ctx, l)
-	if err == nil && r.rule != nil {
-		err = r.applyRule(ctx, l)
+	if err == nil && r.order != nil {
+		err = r.checkOrder(ctx, l)
 	}
-	if err != nil || r.confirmed || r.rule != nil && r.rule.complete {
+	if err != nil || r.confirmed || r.order != nil && r.order.refutesSkips {
 		return err
 	}
 	return r.countDuplicates(ctx, l)
@@ -217,14 +221,14 @@ func (p *partition) rechecked(final bool) bool {
 		return false
 	}
 	r := &recheck{
-		recheckInput: c.open, batch: recheckBatch, final: final, midway: p.mustRecheckNow(),
+		recheckInput: c.toRecheck, batch: recheckBatch, final: final, midway: p.mustRecheckNow(),
 		next: p.next, head: c.headOffset(), sourceEnd: max(p.source.position, p.sourceEnd),
-		targetTo: c.judgedTo, inOrderTo: c.inOrderTo.source,
+		targetTo: c.classifiedTo, inOrderTo: c.inOrderTo.source,
 	}
-	if c.departure.moved && !r.midway {
-		r.rule = &ruleCheck{departure: c.departure, rival: unknownOffset, unconfirmed: p.onlyAmbiguous()}
-		if c.hasRival {
-			r.rule.rival = p.hindsight.start.rival
+	if c.firstSkip.mayBeRefuted && !r.midway {
+		r.order = &orderCheck{firstSkip: c.firstSkip, earlierStart: unknownOffset, unconfirmed: p.allFaultsAreAmbiguous()}
+		if c.hasEarlierStart {
+			r.order.earlierStart = p.learned.start.earlierStart
 		}
 	}
 	r.sourceStart, _ = p.sourceRange.Start.Value()
@@ -238,7 +242,7 @@ func (p *partition) rechecked(final bool) bool {
 
 // mustRecheckNow reports whether a recheck cannot wait until the target has everything.
 func (p *partition) mustRecheckNow() bool {
-	return p.olderFull() || len(p.cmp.open.suspects) > 0 || p.cmp.pairsInDoubt()
+	return p.olderFull() || len(p.cmp.toRecheck.suspects) > 0 || p.cmp.pairsInDoubt()
 }
 
 // inFinalRecheck reports whether the target has every required record and is being rechecked.
@@ -250,7 +254,7 @@ func (p *partition) inFinalRecheck() bool {
 
 // olderFull reports whether the list of older records must be emptied before more of
 // the target is read.
-func (p *partition) olderFull() bool { return len(p.cmp.open.older.runs) >= p.window.before }
+func (p *partition) olderFull() bool { return len(p.cmp.toRecheck.older.runs) >= p.window.before }
 
 // takeRecheck returns the recheck that is due, if any.
 func (p *partition) takeRecheck() *recheck {
@@ -271,11 +275,11 @@ func (p *partition) recheckDone(r *recheck, took time.Duration, err error) {
 	c, s := p.cmp, &p.rechecks
 	p.backlog.finished(err)
 	s.running = nil
-	if p.decided || err == nil && r.rule != nil && p.ruleChecked(r.rule) {
+	if p.decided || err == nil && r.order != nil && p.orderChecked(r.order) {
 		return
 	}
 	if err == nil {
-		c.answer(r)
+		c.applyRecheck(r)
 	} else {
 		p.source.err = fmt.Errorf("read the logs a second time: %w", err)
 	}
@@ -299,19 +303,19 @@ func (p *partition) unpause() {
 	p.throttle()
 }
 
-// answer applies a recheck's answers to the open questions.
-func (c *Comparer) answer(r *recheck) {
+// applyRecheck applies a recheck's answers to the open questions.
+func (c *Comparer) applyRecheck(r *recheck) {
 	if r.confirmed {
-		c.confirmed, c.open.suspects = true, nil
+		c.faultIsConfirmed, c.toRecheck.suspects = true, nil
 		return
 	}
-	c.ambiguous = c.ambiguous || len(r.suspects) > 0
-	c.open = recheckInput{}
+	c.faultsAreAmbiguous = c.faultsAreAmbiguous || len(r.suspects) > 0
+	c.toRecheck = recheckInput{}
 	older := &c.tally.others[kindOlder]
 	duplicates := min(r.duplicates, *older)
 	foreign := min(r.foreign, *older-duplicates)
 	*older -= duplicates + foreign
-	c.tally.repeated[window] += duplicates
+	c.tally.repeated[required] += duplicates
 	c.tally.others[kindForeign] += foreign
 	if duplicates > 0 || *older > 0 { // duplicates can resemble the expected records
 		c.others, c.pairs, c.pairAt = c.others[:0], c.pairs[:0], c.head
@@ -373,27 +377,27 @@ func (l brokerLogs) since(ctx context.Context, w sideID, timestamp int64) (int64
 // inOrderTo says that the source records below one offset are on the target, in order, below another.
 type inOrderTo struct{ source, target int64 }
 
-// departure is where the rule waits for a record that the Comparer has skipped.
-type departure struct {
+// firstSkip is where the rule waits for a record that the Comparer has skipped.
+type firstSkip struct {
 	inOrderTo
-	awaited sum
-	exists  bool
-	moved   bool // the rule may get further now
-	checked bool // a recheck has applied the rule
-	atTail  bool // the rule's last match was the target's last record
+	awaited      sum
+	exists       bool
+	mayBeRefuted bool // the rule may get further now
+	checked      bool // a recheck has applied the rule
+	atTail       bool // the rule's last match was the target's last record
 }
 
-// depart is called before the head is skipped.
-func (c *Comparer) depart() {
-	if d := &c.departure; !d.exists && !c.faultsAreFinal && !c.done && c.head < c.src.len() {
+// noteFirstSkip is called before the head is skipped.
+func (c *Comparer) noteFirstSkip() {
+	if d := &c.firstSkip; !d.exists && !c.faultsAreFinal && !c.done && c.head < c.src.len() {
 		head := c.src.record(c.head)
-		d.inOrderTo, d.awaited, d.exists, d.moved = inOrderTo{head.offset, c.judgedTo}, head.sum, true, c.hasRival || c.sourceIsCompacted
+		d.inOrderTo, d.awaited, d.exists, d.mayBeRefuted = inOrderTo{head.offset, c.classifiedTo}, head.sum, true, c.hasEarlierStart || c.sourceIsCompacted
 	}
 }
 
-// followRule applies the rule from a position on, to the source records below sourceEnd and the
+// matchInOrder applies the rule from a position on, to the source records below sourceEnd and the
 // target records below targetEnd. Unless it finds them all, it returns the one that it waits for.
-func followRule(ctx context.Context, l logs, at inOrderTo, sourceEnd, targetEnd int64) (_ inOrderTo, awaited *Print, err error) {
+func matchInOrder(ctx context.Context, l logs, at inOrderTo, sourceEnd, targetEnd int64) (_ inOrderTo, awaited *Print, err error) {
 	for most := 256; ; most = min(4*most, recheckBatch) {
 		var due []Print
 		err = l.scan(ctx, sourceSide, at.source, sourceEnd, searchBytes, func(r Print) bool {
@@ -415,59 +419,59 @@ func followRule(ctx context.Context, l logs, at inOrderTo, sourceEnd, targetEnd 
 	}
 }
 
-// ruleCheck is the part of a recheck that applies the rule.
-type ruleCheck struct {
-	departure
-	// rival is as in [start]. It stays only if the copy is complete from there.
-	rival int64
+// orderCheck is the part of a recheck that applies the rule.
+type orderCheck struct {
+	firstSkip
+	// earlierStart is as in [copyStart]. It stays only if the copy is complete from there.
+	earlierStart int64
 	// unconfirmed says that every skip may be due to equal records that are further apart than the window.
 	unconfirmed bool
-	// complete says that the rule refutes the skips.
-	complete bool
+	// refutesSkips says that the rule refutes the skips.
+	refutesSkips bool
 }
 
-func (r *recheck) applyRule(ctx context.Context, l logs) error {
-	x := r.rule
-	from, rival := inOrderTo{x.source, max(x.target, r.targetFrom)}, x.rival
-	x.moved, x.checked, x.rival = false, true, unknownOffset
+func (r *recheck) checkOrder(ctx context.Context, l logs) error {
+	x := r.order
+	from, rival := inOrderTo{x.source, max(x.target, r.targetFrom)}, x.earlierStart
+	x.mayBeRefuted, x.checked, x.earlierStart = false, true, unknownOffset
 	if x.source < r.sourceStart {
 		x.exists = false // the awaited record has expired
 		return nil
 	}
-	at, awaited, err := followRule(ctx, l, from, r.head, r.targetTo)
+	at, awaited, err := matchInOrder(ctx, l, from, r.head, r.targetTo)
 	if err != nil {
 		return err
 	}
-	x.inOrderTo, x.complete = at, awaited == nil || x.unconfirmed && !r.confirmed && at != from
-	if x.complete {
+	x.inOrderTo, x.refutesSkips = at, awaited == nil || x.unconfirmed && !r.confirmed && at != from
+	if x.refutesSkips {
 		return nil
 	}
 	x.awaited, x.target, x.atTail = awaited.sum, r.targetTo, at != from && at.target == r.targetTo
 	if rival == unknownOffset || r.next < r.sourceStart || rival < r.targetStart {
 		return nil
 	}
-	at, awaited, err = followRule(ctx, l, inOrderTo{r.next, rival}, r.head, r.targetTo)
+	at, awaited, err = matchInOrder(ctx, l, inOrderTo{r.next, rival}, r.head, r.targetTo)
 	if awaited == nil {
-		x.inOrderTo, x.complete, x.rival = at, true, rival
+		x.inOrderTo, x.refutesSkips, x.earlierStart = at, true, rival
 	}
 	return err
 }
 
-// ruleChecked records the result of a ruleCheck, and reports whether the partition will be restarted.
-func (p *partition) ruleChecked(x *ruleCheck) (restarts bool) {
-	if !x.complete {
-		p.cmp.departure = x.departure
+// orderChecked records the result of an orderCheck, and reports whether the partition will be restarted.
+func (p *partition) orderChecked(x *orderCheck) (restarts bool) {
+	if !x.refutesSkips {
+		p.cmp.firstSkip = x.firstSkip
 		return false
 	}
-	again := p.hindsight
+	again := p.learned
 	again.inOrderTo = x.inOrderTo
-	found := cmp.Or(p.hindsight.start, &start{equal: p.Start.Guessed})
-	again.start = &start{Alignment: p.Start, rival: unknownOffset, equal: found.equal, oneTime: found.oneTime, earlier: found.earlier}
+	found := cmp.Or(p.learned.start, &copyStart{hasEqualRecords: p.Start.Guessed})
+	again.start = &copyStart{Alignment: p.Start, earlierStart: unknownOffset, hasEqualRecords: found.hasEqualRecords, sharesTimestamp: found.sharesTimestamp, mayBeEarlierCopy: found.mayBeEarlierCopy}
 	again.start.Target = p.firstRead // no copy that is needed has expired
-	if x.rival != unknownOffset {
-		again.start.Target, again.start.Ambiguous, again.start.Guessed = x.rival, found.equal, found.equal
+	if x.earlierStart != unknownOffset {
+		again.start.Target, again.start.Ambiguous, again.start.Guessed = x.earlierStart, found.hasEqualRecords, found.hasEqualRecords
 	}
-	p.again = &again
+	p.restartWith = &again
 	return true
 }
 
@@ -476,12 +480,12 @@ func (p *partition) ruleChecked(x *ruleCheck) (restarts bool) {
 func (p *partition) mayBeRepaired() bool {
 	c := p.cmp
 	unread := p.target.position < p.targetEndAtStart || c.queue.len() > 0 && c.queue.front().record.offset < p.targetEndAtStart
-	return !c.faultsAreFinal && c.tally.early == 0 && (unread && !p.stopsAtLastRequired || p.again != nil || c.departure.moved && !c.departure.checked)
+	return !c.faultsAreFinal && c.tally.early == 0 && (unread && !p.stopsAtLastRequired || p.restartWith != nil || c.firstSkip.mayBeRefuted && !c.firstSkip.checked)
 }
 
-// rewound says that a repair may be under way, if the target's last record continues one.
-func (p *partition) rewound() string {
-	if d := p.cmp.departure; d.atTail && d.target == p.cmp.judgedTo {
+// rewindNote says that a repair may be under way, if the target's last record continues one.
+func (p *partition) rewindNote() string {
+	if d := p.cmp.firstSkip; d.atTail && d.target == p.cmp.classifiedTo {
 		return fmt.Sprintf("; if the copier was rewound, it has reached source offset %d, and the copy will be complete when it has caught up", d.source)
 	}
 	return ""

@@ -87,7 +87,7 @@ func TestDuplicatesOfExpiredRecordsAreNotProven(t *testing.T) {
 	c.source.write(t, rs[n])
 	c.target.write(t, copyOf(rs[0], rs[n])...)
 	c.source.deleteBefore(t, topic, 10)
-	o.Partitions[0].End, o.Partitions[0].From, o.Marks = place(n+1), &mark, nil
+	o.Partitions[0].End, o.Partitions[0].From, o.Marks = nextOffset(n+1), &mark, nil
 	if outcome, p := onlyPartition(t, o); outcome != NotProven || p.Outcome != PartitionUnprovable || p.Counts.Older != 1 {
 		t.Errorf("%s, partition %s (%s), %+v; want one record that cannot be counted", outcome, p.Outcome, p.Reason, p.Counts)
 	}

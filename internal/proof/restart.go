@@ -6,29 +6,29 @@ import (
 	"sync/atomic"
 )
 
-// hindsight is what the comparison of a partition has learned too late. The partition is then
+// restartFacts is what the comparison of a partition has learned too late. The partition is then
 // replaced by one that knows it from the start. The other partitions continue.
-type hindsight struct {
-	// untimed says that the source partition has records without a timestamp.
-	untimed bool
-	// searched says that this run finds the start by content.
-	searched bool
-	// repeats says that the source may repeat a sequence.
-	repeats bool
+type restartFacts struct {
+	// hasUntimedRecords says that the source partition has records without a timestamp.
+	hasUntimedRecords bool
+	// alignsByContent says that this run finds the start by content.
+	alignsByContent bool
+	// sourceRepeats says that the source may repeat a sequence.
+	sourceRepeats bool
 	// start says where the copy begins, if an aligner or a recheck has found that.
-	start     *start
+	start     *copyStart
 	inOrderTo inOrderTo
 }
 
 // newAttempt makes the partition at an index of r.parts, and queues it for reading.
-func (r *runner) newAttempt(index int, spec Partition, h hindsight, previous *partition) *partition {
+func (r *runner) newAttempt(index int, spec Partition, h restartFacts, previous *partition) *partition {
 	target := r.policies[targetSide][spec.Target.Topic]
-	if h.untimed {
+	if h.hasUntimedRecords {
 		target.Timestamps = Stamped
 	}
-	h.searched = h.searched || spec.Align
-	if spec.Align = spec.Align || h.repeats; h.start != nil {
-		spec.Align, spec.Start, spec.TargetEnd = false, h.start.Alignment, place(h.start.Target)
+	h.alignsByContent = h.alignsByContent || spec.Align
+	if spec.Align = spec.Align || h.sourceRepeats; h.start != nil {
+		spec.Align, spec.Start, spec.TargetEnd = false, h.start.Alignment, nextOffset(h.start.Target)
 	}
 	p := newPartition(spec, r.Options, r.policies[sourceSide][spec.Source.Topic], target)
 	p.id, p.previous = index, previous
@@ -43,7 +43,7 @@ func (r *runner) newAttempt(index int, spec Partition, h hindsight, previous *pa
 	p.learn(h)
 	p.begin(source, targetRange, r.Lookback)
 	if h.start != nil && target.Compacted && p.TargetEnd.Compare(targetRange.Start) > 0 && previous.Align {
-		p.targetCleaned() // the offsets before the start may have had the first copies
+		p.noteTargetCleaned() // the offsets before the start may have had the first copies
 	}
 	for w, reader := range r.readers {
 		p.cursors = append(p.cursors, reader.stream.Add(p.id, p.name(sideID(w))))
@@ -55,15 +55,15 @@ func (r *runner) newAttempt(index int, spec Partition, h hindsight, previous *pa
 	return p
 }
 
-// learn applies the hindsight to a new partition.
-func (p *partition) learn(h hindsight) {
-	p.hindsight, p.cmp.inOrderTo = h, h.inOrderTo
+// learn gives the facts of earlier attempts to a new partition.
+func (p *partition) learn(h restartFacts) {
+	p.learned, p.cmp.inOrderTo = h, h.inOrderTo
 	if h.start == nil {
 		return
 	}
-	p.cmp.hasRival = h.start.rival != unknownOffset
-	if h.start.first > 0 && p.cmp.maySkip() {
-		p.cmp.unmatched.passTo = h.start.first
+	p.cmp.hasEarlierStart = h.start.earlierStart != unknownOffset
+	if h.start.firstCopied > 0 && p.cmp.maySkip() {
+		p.cmp.unmatched.passTo = h.start.firstCopied
 	}
 }
 
@@ -110,12 +110,12 @@ func (r *runner) restart(ctx context.Context, wg *sync.WaitGroup, slots chan str
 }
 
 // retire ends a partition that has asked for a restart.
-func (p *partition) retire(o *Options) (h hindsight, due bool) {
+func (p *partition) retire(o *Options) (h restartFacts, due bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.decided || p.again == nil {
+	if p.decided || p.restartWith == nil {
 		return h, false
 	}
 	p.decide(o)
-	return *p.again, true
+	return *p.restartWith, true
 }

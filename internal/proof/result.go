@@ -117,10 +117,10 @@ func (c *Comparer) Result() Result {
 func (c *Comparer) Counts() Counts {
 	n := &c.tally.byState
 	return Counts{
-		Source: n[window][open] + n[window][copied] + n[window][gap] + n[window][altered] + n[window][hidden], Target: c.tally.read,
-		Copied: n[window][copied], Missing: n[window][gap], Altered: n[window][altered], OutOfOrder: c.tally.outOfOrder[window],
-		Unprovable: n[window][hidden], Pending: n[window][open],
-		Repeated: c.tally.repeated[window], Early: c.tally.early,
+		Source: n[required][pending] + n[required][copied] + n[required][missing] + n[required][altered] + n[required][unprovable], Target: c.tally.read,
+		Copied: n[required][copied], Missing: n[required][missing], Altered: n[required][altered], OutOfOrder: c.tally.outOfOrder[required],
+		Unprovable: n[required][unprovable], Pending: n[required][pending],
+		Repeated: c.tally.repeated[required], Early: c.tally.early,
 		Foreign: c.tally.others[kindForeign], Older: c.tally.others[kindOlder],
 		Later:     n[later][copied] + n[later][altered] + c.tally.repeated[later],
 		Undecided: int64(c.Waiting()),
@@ -130,36 +130,36 @@ func (c *Comparer) Counts() Counts {
 // finish resolves what is still open, and divides the gaps into missing and unprovable records.
 func (c *Comparer) finish() {
 	if n := len(c.pairs); n > 0 && !c.pairsInDoubt() && !c.mayReplayEarlier() {
-		c.confirmed = true
+		c.faultIsConfirmed = true
 		c.skipWithoutMatch(c.pairs[n-1].position+1, c.pairs[n-1].record)
 	}
 	for id := c.gaps.oldest; id != none; id = c.gaps.at(id).next {
-		c.conclude(id)
+		c.reportGap(id)
 	}
 	due := c.head
 	for i := c.head; i < c.Required() && c.hole > 0; i++ {
-		c.set(i, open, hidden)
+		c.setState(i, pending, unprovable)
 		c.hole--
-		c.name(Unprovable, c.src.record(i), unknownOffset)
+		c.addExample(Unprovable, c.src.record(i), unknownOffset)
 		due++
 	}
-	if due < c.Required() && !c.cleaned {
-		c.waits = place(c.src.offsets.at(due))
+	if due < c.Required() && !c.targetIsCleaned {
+		c.waits = nextOffset(c.src.offsets.at(due))
 	}
 }
 
-// conclude reports a skipped record once nothing more will be compared with it.
-func (c *Comparer) conclude(id int32) {
+// reportGap reports a skipped record once nothing more will be compared with it.
+func (c *Comparer) reportGap(id int32) {
 	p := c.gaps.at(id)
-	if !c.names(p.position) {
+	if !c.isReported(p.position) {
 		return
 	}
 	switch p.state {
-	case gap:
-		c.name(Missing, p.record(), unknownOffset)
+	case missing:
+		c.addExample(Missing, p.record(), unknownOffset)
 		c.missing = withOffset(c.missing, p.offset)
-	case hidden:
-		c.name(Unprovable, p.record(), unknownOffset)
+	case unprovable:
+		c.addExample(Unprovable, p.record(), unknownOffset)
 	}
 }
 
@@ -167,7 +167,7 @@ func (c *Comparer) conclude(id int32) {
 type zone uint8
 
 const (
-	window zone = iota
+	required zone = iota
 	later
 	zones
 )
@@ -214,16 +214,16 @@ const (
 	unknownOffset   = -1
 )
 
-// place converts an offset. A negative offset means none.
-func place(offset int64) offsetmap.NextOffset {
+// nextOffset converts an offset. A negative offset means none.
+func nextOffset(offset int64) offsetmap.NextOffset {
 	o, _ := offsetmap.Next(offset)
 	return o
 }
 
-// name makes an example of a source record.
-func (c *Comparer) name(f Fault, p Print, target int64) {
+// addExample makes an example of a source record.
+func (c *Comparer) addExample(f Fault, p Print, target int64) {
 	c.examples.add(f, func() Example {
-		return Example{Fault: f, Source: place(p.offset), Target: place(target), SourceDigest: p.sum.String()}
+		return Example{Fault: f, Source: nextOffset(p.offset), Target: nextOffset(target), SourceDigest: p.sum.String()}
 	})
 }
 

@@ -18,7 +18,7 @@ func (p *partition) noteMark() {
 	if !some || p.isRecreated() {
 		return
 	}
-	m.Expired, m.Untimed = p.expired, p.hindsight.untimed
+	m.Expired, m.Untimed = p.expired, p.learned.hasUntimedRecords
 	if !p.NoTopicID || p.timestamps == Stamped {
 		m.Timestamp = 0
 	}
@@ -28,7 +28,7 @@ func (p *partition) noteMark() {
 			m.Timestamp = p.From.Timestamp // only the run that compared the record can vouch for it
 		}
 	}
-	p.mark, p.anchor, p.markedStart = &m, cmp.Or(p.anchor, &m), p.startOfCopy()
+	p.mark, p.markToCheck, p.markedStart = &m, cmp.Or(p.markToCheck, &m), p.startOfCopy()
 }
 
 func (p *partition) isRecreated() bool { return errors.Is(p.source.fatal, errRecreated) }
@@ -131,7 +131,7 @@ func (r *runner) checkMarks(ctx context.Context) error {
 		p := r.parts[i]
 		p.mu.Lock()
 		skip := !p.NoTopicID || p.decided || p.source.fatal != nil || p.target.fatal != nil
-		earlier, current := p.anchor, cmp.Or(p.mark, p.anchor) // a resumed run has no mark of its own yet
+		earlier, current := p.markToCheck, cmp.Or(p.mark, p.markToCheck) // a resumed run has no mark of its own yet
 		p.mu.Unlock()
 		if skip {
 			return
@@ -145,7 +145,7 @@ func (r *runner) checkMarks(ctx context.Context) error {
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.anchor, p.unchecked = current, found == markUnknown
+		p.markToCheck, p.unchecked = current, found == markUnknown
 		if found == markStale {
 			p.mark, p.source.fatal = earlier, errRecreated
 		}

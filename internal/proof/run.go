@@ -49,7 +49,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	for _, p := range r.parts {
 		p.mu.Lock()
 		if !p.decided {
-			p.takeReached()
+			p.endAtTargetPosition()
 			p.decide(&o)
 		}
 		parts = append(parts, p.report)
@@ -134,7 +134,7 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 	r.guessStarts(ctx)
 	r.parts, r.attempts = make([]*partition, len(o.Partitions)), make(attempts, len(o.Partitions))
 	for i, spec := range o.Partitions {
-		r.admission.enqueue(r.newAttempt(i, spec, hindsight{untimed: spec.From != nil && spec.From.Untimed}, nil))
+		r.admission.enqueue(r.newAttempt(i, spec, restartFacts{hasUntimedRecords: spec.From != nil && spec.From.Untimed}, nil))
 	}
 	r.note(sourceSide, unmeasured[sourceSide])
 	r.note(targetSide, unmeasured[targetSide])
@@ -262,8 +262,8 @@ func (r *runner) note(w sideID, err error) {
 func (r *runner) update(p *partition) {
 	p.mu.Lock()
 	decided := p.leaveOrder(r.Options) && !p.moving || !p.decided && p.isFinished(r.Options) && p.finish(r.Options)
-	room := p.leave()
-	restarts := !p.decided && (p.again != nil || p.alignment == alignDue && p.backlog.jobs < backlogJobs)
+	room := p.releaseRoom()
+	restarts := !p.decided && (p.restartWith != nil || p.alignment == alignDue && p.backlog.jobs < backlogJobs)
 	p.mu.Unlock()
 	if restarts {
 		select {
@@ -407,11 +407,11 @@ func (p *partition) meetsUntimed(records []kafkaread.Record) bool {
 	defer p.mu.Unlock()
 	for i := range records {
 		if records[i].Timestamp < 0 && records[i].Offset >= p.next {
-			p.again = &hindsight{untimed: true, searched: p.hindsight.searched}
+			p.restartWith = &restartFacts{hasUntimedRecords: true, alignsByContent: p.learned.alignsByContent}
 			break
 		}
 	}
-	return p.again != nil
+	return p.restartWith != nil
 }
 
 // failedToRead notes a stream's error. An out-of-range offset is checked against fresh bounds.
@@ -495,8 +495,8 @@ func (p *partition) start() int64 {
 	return p.weight
 }
 
-// leave returns the partition's room, once it no longer needs it.
-func (p *partition) leave() int64 {
+// releaseRoom returns the partition's room, once it no longer needs it.
+func (p *partition) releaseRoom() int64 {
 	if !p.admitted {
 		return 0
 	}

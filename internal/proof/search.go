@@ -116,7 +116,7 @@ func (c *Comparer) skipToMatch() {
 func (c *Comparer) skipWithoutMatch(to int, by Print) {
 	c.skipTo(to, by)
 	rest := c.hole
-	c.stretch.forget()
+	c.uncertain.forget()
 	c.moveHead(to)
 	c.hole = rest
 }
@@ -184,8 +184,8 @@ func (p *partition) startSearch() (x *Search, from, to int64, due bool) {
 	return x, from, to, due
 }
 
-// found records the result of a search.
-func (p *partition) found(x *Search, complete bool, err error) {
+// searchDone records the result of a search.
+func (p *partition) searchDone(x *Search, complete bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stall.searching = false
@@ -220,7 +220,7 @@ func (r *runner) search(ctx context.Context, wg *sync.WaitGroup, slots chan stru
 			if ctx.Err() != nil {
 				err = nil // the run ends, which says nothing about the log
 			}
-			p.found(x, complete, err)
+			p.searchDone(x, complete, err)
 		})
 	}
 }

@@ -138,16 +138,16 @@ func TestASearchThatFailsDecidesNothing(t *testing.T) {
 		if !due {
 			t.Fatal("no search is due")
 		}
-		p.found(x, false, errors.New("ill"))
+		p.searchDone(x, false, errors.New("ill"))
 	}
-	if p.cmp.Counts().Undecided != 1 || !strings.Contains(p.errors(), "ill") {
-		t.Errorf("%+v%s", p.cmp.Counts(), p.errors())
+	if p.cmp.Counts().Undecided != 1 || !strings.Contains(p.errorsNote(), "ill") {
+		t.Errorf("%+v%s", p.cmp.Counts(), p.errorsNote())
 	}
 	x, _ := check()
 	for _, r := range word("CDEF", sourceFrom+2) {
 		x.See(r)
 	}
-	p.found(x, true, nil)
+	p.searchDone(x, true, nil)
 	p.take(sourceSide, fetch("CDEFG", sourceFrom+2, 0))
 	if d := cmp.Diff(counts{Copied: 1, Missing: 5, Pending: 1}, short(p.cmp.Counts())); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
@@ -171,7 +171,7 @@ func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 		p.evaluate(o, logRange(0, targetFrom+40), logRange(0, far))
 		if x, _, _, due := p.startSearch(); due {
 			searches++
-			p.found(x, true, nil)
+			p.searchDone(x, true, nil)
 		}
 	}
 	if p.target.held || searches != 3 {
@@ -204,7 +204,7 @@ func TestASearchIsMadeForWhatABarrierCovers(t *testing.T) {
 		t.Fatalf("due %t, held %t", due, p.source.held)
 	}
 	x.See(word("Y", far-2)[0])
-	p.found(x, true, nil)
+	p.searchDone(x, true, nil)
 	if p.source.held {
 		t.Error("the source that is to be passed over is held for ever")
 	}

@@ -128,7 +128,7 @@ func TestASnapshotForgetsNothingOfTheComparison(t *testing.T) {
 			if i == 2*chunk+32 {
 				c.End()
 				c.Target(altered)
-				c.Settle(place(altered.offset + 1))
+				c.Settle(nextOffset(altered.offset + 1))
 				if ask {
 					c.Snapshot()
 				}

@@ -15,13 +15,13 @@ type source struct {
 	parts   list[parts]
 	offsets offsets
 	index   index
-	opening opening
+	prefix  prefixRepeats
 }
 
 func (s *source) len() int { return s.sums.n }
 
 func (s *source) push(p Print) {
-	s.opening.see(s.len(), p)
+	s.prefix.see(s.len(), p)
 	s.sums.push(p.sum)
 	s.parts.push(p.parts)
 	s.offsets.push(p.offset)
@@ -392,11 +392,11 @@ func (q *queue) trim() {
 type state uint8
 
 const (
-	open    state = iota // not reached yet
-	copied               // the target has it
-	gap                  // skipped
-	hidden               // skipped where the target lost as many offsets to retention
-	altered              // skipped, and a different record is in its place
+	pending    state = iota // not reached yet
+	copied                  // the target has it
+	missing                 // skipped
+	unprovable              // skipped where the target lost as many offsets to retention
+	altered                 // skipped, and a different record is in its place
 	states
 )
 

@@ -95,8 +95,8 @@ type groupState struct {
 	latest       bool
 	timed        bool // timestamps are compared
 	otherWriters bool
-	// aligned says that the target's span has only what was written since the copier began at the source's.
-	aligned bool
+	// beginsWithCopier says that the target's span has only what was written since the copier began at the source's.
+	beginsWithCopier bool
 	// wholeTarget says that the target is also read before its span, for the values that keys have there.
 	wholeTarget bool
 	// wholeSource says that the source is too, for the keys that it has.
@@ -107,10 +107,10 @@ type groupState struct {
 	// These end an aligned group early, so that it is compared again with other settings.
 	metUntimed, needsWholeTarget bool
 
-	settled      bool // the pass may find faults: every log is read, and no old transaction hides a copy
-	sourceIsRead bool
-	decided      bool
-	onlyOrphans  bool // the previous round left nothing else open
+	mayFindFaults bool // the pass may find faults: every log is read, and no old transaction hides a copy
+	sourceIsRead  bool
+	decided       bool
+	onlyOrphans   bool // the previous round left nothing else open
 	// The best values so far. Only an improvement on them prolongs the wait.
 	arrived, copied, orphans int64
 }
@@ -122,19 +122,19 @@ func (g *groupState) keepsOrder() bool {
 
 // mayHaveEarlierValues reports whether a part of the target that is not read may have a key's value.
 func (g *groupState) mayHaveEarlierValues() bool {
-	return !g.wholeTarget && g.any(targetSide, (*logState).partial)
+	return !g.wholeTarget && g.anyLog(targetSide, (*logState).beginsAboveLogStart)
 }
 
 // mayLoseTombstones reports whether a key that only the target has may be due to a lost tombstone,
 // which the source has purged since.
 func (g *groupState) mayLoseTombstones() bool {
-	if g.aligned {
-		return g.any(sourceSide, (*logState).compacted)
+	if g.beginsWithCopier {
+		return g.anyLog(sourceSide, (*logState).wasCleaned)
 	}
-	return !g.otherWriters && !g.any(sourceSide, (*logState).partial)
+	return !g.otherWriters && !g.anyLog(sourceSide, (*logState).beginsAboveLogStart)
 }
 
-func (g *groupState) any(w sideID, is func(*logState) bool) bool {
+func (g *groupState) anyLog(w sideID, is func(*logState) bool) bool {
 	return slices.ContainsFunc(g.logs[w], is)
 }
 
@@ -171,11 +171,11 @@ type logState struct {
 	found findings
 }
 
-func (l *logState) partial() bool    { return l.skipsStart }
-func (l *logState) hasExpired() bool { return l.expired > 0 || l.found.beginsLate }
-func (l *logState) compacted() bool  { return l.removed > 0 }
-func (l *logState) hidden() bool     { return l.at < l.awaited }
-func (l *logState) unread() int64    { return max(0, l.end-max(l.from, l.at)) }
+func (l *logState) beginsAboveLogStart() bool { return l.skipsStart }
+func (l *logState) hasExpired() bool          { return l.expired > 0 || l.found.beginsLate }
+func (l *logState) wasCleaned() bool          { return l.removed > 0 }
+func (l *logState) isHidden() bool            { return l.at < l.awaited }
+func (l *logState) unread() int64             { return max(0, l.end-max(l.from, l.at)) }
 
 func newUnordered(o Options, groups []Group) (*unordered, error) {
 	o.setDefaults()
@@ -275,7 +275,7 @@ func (u *unordered) judge(ctx context.Context) error {
 	improved := u.decide() || u.caughtUp
 	u.compared, u.caughtUp = u.entries.entries, false
 	u.compareAgain = slices.ContainsFunc(u.groups, func(g *groupState) bool {
-		return !g.decided && (!g.sourceIsRead || g.keepsOrder() && (grown || !g.settled))
+		return !g.decided && (!g.sourceIsRead || g.keepsOrder() && (grown || !g.mayFindFaults))
 	})
 	if u.firstAt.IsZero() {
 		u.firstAt, improved = time.Now(), true
@@ -304,10 +304,10 @@ func (g *groupState) failure() (permanent bool, err error) {
 
 // isRead reports whether every log was measured in this round, and read up to there.
 func (g *groupState) isRead() bool {
-	return !g.any(sourceSide, (*logState).isOpen) && !g.any(targetSide, (*logState).isOpen)
+	return !g.anyLog(sourceSide, (*logState).isUnread) && !g.anyLog(targetSide, (*logState).isUnread)
 }
 
-func (l *logState) isOpen() bool { return l.at < l.readable || l.unmeasured != nil || l.fatal != nil }
+func (l *logState) isUnread() bool { return l.at < l.readable || l.unmeasured != nil || l.fatal != nil }
 
 // decide ends the groups that have nothing to wait for, and reports whether any has improved.
 func (u *unordered) decide() (improved bool) {
@@ -320,8 +320,8 @@ func (u *unordered) decide() (improved bool) {
 		for _, l := range g.logs[sourceSide] {
 			f := &l.found
 			arrived, copied, orphans = arrived+f.arrived, copied+f.Copied, orphans+f.orphans
-			open, changing = open+f.Pending+l.unread(), changing || f.changing
-			g.needsWholeTarget = g.aligned && len(f.purged) > 0 && len(f.witnesses) > 0 && f.witnesses[0].offset > f.purged[0]
+			open, changing = open+f.Pending+l.unread(), changing || f.orphanIsRewritten
+			g.needsWholeTarget = g.beginsWithCopier && len(f.purged) > 0 && len(f.witnesses) > 0 && f.witnesses[0].offset > f.purged[0]
 		}
 		if arrived > g.arrived || copied > g.copied || orphans < g.orphans {
 			improved = true
@@ -401,22 +401,22 @@ func (g *groupState) reports() (parts []PartitionReport) {
 	if !g.isRead() {
 		_, err = g.failure()
 	}
-	orphans := g.any(sourceSide, func(l *logState) bool { return l.found.orphans > 0 })
+	orphans := g.anyLog(sourceSide, func(l *logState) bool { return l.found.orphans > 0 })
 	for _, l := range g.logs[sourceSide] {
 		f := &l.found
 		p := PartitionReport{
 			Source: l.TopicPartition, Target: l.peer.TopicPartition, Next: l.From, End: l.To, TargetEnd: l.peer.From,
-			SourceRead: place(l.at), TargetRead: place(l.peer.at), SourceExpired: l.expired, Compacted: l.compacted(),
+			SourceRead: nextOffset(l.at), TargetRead: nextOffset(l.peer.at), SourceExpired: l.expired, Compacted: l.wasCleaned(),
 			Moved: f.arrived > 0, Lag: f.Pending, Unread: l.unread(), Counts: f.Counts, Missing: f.missingRuns(),
 		}
 		p.Counts.Target, p.Counts.Repeated = records[l], l.duplicates()
-		if g.aligned && !l.compacted() {
+		if g.beginsWithCopier && !l.wasCleaned() {
 			p.Counts.Foreign = max(f.Foreign, f.unmatched) // records instead of keys
 		}
 		if len(f.awaited) > 0 {
-			p.Waits = place(f.awaited[0])
+			p.Waits = nextOffset(f.awaited[0])
 		}
-		if g.aligned && len(f.first) > 0 {
+		if g.beginsWithCopier && len(f.first) > 0 {
 			p.First = f.first[0]
 		}
 		for _, fault := range faultOrder {
@@ -438,13 +438,13 @@ func (l *logState) duplicates() int64 {
 	f, g := &l.found, l.group
 	surplus := f.Repeated + f.unmatched - l.removed - l.expired
 	switch {
-	case !l.compacted() || !g.keepsOrder() || g.otherWriters:
+	case !l.wasCleaned() || !g.keepsOrder() || g.otherWriters:
 		return f.Repeated
 	case surplus == 0:
 		return 0
-	case !g.aligned:
+	case !g.beginsWithCopier:
 		return f.Repeated
-	case !g.timed && l.peer.compacted():
+	case !g.timed && l.peer.wasCleaned():
 		return max(0, surplus)
 	}
 	return max(f.Repeated, surplus)
@@ -463,7 +463,7 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 		return PartitionUnread, err.Error()
 	case !g.decided && (f.Pending == 0 || !g.isRead()):
 		return PartitionPending, "the comparison ended before the partition was decided"
-	case f.Pending > 0 && g.any(targetSide, (*logState).hidden):
+	case f.Pending > 0 && g.anyLog(targetSide, (*logState).isHidden):
 		return PartitionHidden, english.Phrase(f.Pending, unit+" is", unit+"s are") + " pending, and an open transaction on the target hides later records"
 	case f.Pending > 0:
 		return PartitionPending, fmt.Sprintf("the target is behind by %s, from source offset %d; no later record shows whether this is lag or loss", english.Count(f.Pending, unit), f.waits[0])

@@ -10,20 +10,20 @@ import (
 // findings is what one pass over the entries found for a partition.
 type findings struct {
 	Counts
-	arrived   int64                  // records below the end that have a copy; unlike keys, they show all progress
-	orphans   int64                  // keys with a value on the target and no record on the source
-	ambiguous bool                   // a key, or a record that lacks a copy, is also in another partition
-	witnesses []witness              // the highest source offsets, in descending order
-	waits     []int64                // the lowest pending offset, if any
-	awaited   []int64                // the same, but only of records whose copy would be sure to be seen
-	purged    []int64                // the same, of tombstones whose copy compaction may have removed
-	first     []First                // the lowest source record that has a copy, if any
-	unmatched int64                  // target records that equal no source record
-	replayed  bool                   // two of those are equal
-	changing  bool                   // the source has a record after the end for an orphan's key
-	retained  map[*logState]retained // by target partition, if retention has trimmed it
-	missing   map[int64]uint64
-	examples  map[Fault][]Example
+	arrived           int64                  // records below the end that have a copy; unlike keys, they show all progress
+	orphans           int64                  // keys with a value on the target and no record on the source
+	ambiguous         bool                   // a key, or a record that lacks a copy, is also in another partition
+	witnesses         []witness              // the highest source offsets, in descending order
+	waits             []int64                // the lowest pending offset, if any
+	awaited           []int64                // the same, but only of records whose copy would be sure to be seen
+	purged            []int64                // the same, of tombstones whose copy compaction may have removed
+	first             []First                // the lowest source record that has a copy, if any
+	unmatched         int64                  // target records that equal no source record
+	replayed          bool                   // two of those are equal
+	orphanIsRewritten bool                   // the source has a record after the end for an orphan's key
+	retained          map[*logState]retained // by target partition, if retention has trimmed it
+	missing           map[int64]uint64
+	examples          map[Fault][]Example
 
 	equalsEarlier bool // a record may lack a copy only because of match.earlier
 	// beginsLate is for a target partition. Its oldest remaining record is the copy of one in a
@@ -67,8 +67,8 @@ type match struct {
 	// earlier counts the equal source records before the span, whose copies may be among those
 	// that were read. Timestamps rule that out, so these records are read only without them.
 	earlier int64
-	// staysLive says that the target's latest record of the key before its span has a value.
-	staysLive bool
+	// hasEarlierValue says that the target's latest record of the key before its span has a value.
+	hasEarlierValue bool
 }
 
 type matchID struct {
@@ -114,8 +114,8 @@ type matching struct {
 func (u *unordered) compare(ctx context.Context, final bool) error {
 	m := matching{u, final, make([]findings, len(u.logs)), map[*groupState]*expiry{}}
 	for _, g := range u.groups {
-		g.sourceIsRead = !g.any(sourceSide, (*logState).isOpen)
-		g.settled = (final || g.keepsOrder()) && g.isRead() && !g.any(targetSide, (*logState).hidden)
+		g.sourceIsRead = !g.anyLog(sourceSide, (*logState).isUnread)
+		g.mayFindFaults = (final || g.keepsOrder()) && g.isRead() && !g.anyLog(targetSide, (*logState).isHidden)
 	}
 	table := matchTable{index: map[uint64]int{}}
 	err := u.entries.eachBucket(func(scan entryScan) error {
@@ -159,7 +159,7 @@ func (m matching) collect(x *match, e entry) {
 	l := m.logs[e.log]
 	switch {
 	case l.side == targetSide && e.offset < l.from:
-		x.staysLive = !e.tombstone
+		x.hasEarlierValue = !e.tombstone
 		return
 	case l.side == targetSide:
 		x.target.add(e)
@@ -173,7 +173,7 @@ func (m matching) collect(x *match, e entry) {
 	}
 	if e.offset < l.end {
 		x.required, x.newest = x.required+1, e
-		if m.passed(e, nil) {
+		if m.copierHasPassed(e, nil) {
 			x.passed++
 		}
 	}
@@ -194,7 +194,7 @@ func (m matching) classify(x *match, e entry) {
 		f.ambiguous = f.ambiguous || x.source.spread || x.target.spread
 	case e.offset < l.end:
 		// Among equal records, the copies go first to those that the copier has passed.
-		passed := m.passed(e, nil)
+		passed := m.copierHasPassed(e, nil)
 		unused := x.target.n - x.earlier - x.used
 		copied := unused > x.passed || passed && unused > 0
 		if passed {
@@ -214,7 +214,7 @@ func (m matching) classify(x *match, e entry) {
 		} else {
 			unsure := x.earlier > 0 && x.target.n > 0
 			f.equalsEarlier = f.equalsEarlier || unsure
-			m.lacks(absence{record: e, earliest: x.earliest(), excused: unsure || l.group.any(targetSide, (*logState).compacted)})
+			m.classifyAbsent(absence{record: e, earliest: x.earliest(), excused: unsure || l.group.anyLog(targetSide, (*logState).wasCleaned)})
 		}
 	}
 }
@@ -222,7 +222,7 @@ func (m matching) classify(x *match, e entry) {
 // agrees reports whether the target's latest record of a key is the source record e.
 func (x *match) agrees(e entry, g *groupState) bool {
 	if x.target.n == 0 {
-		return e.tombstone && !x.staysLive && !g.mayHaveEarlierValues()
+		return e.tombstone && !x.hasEarlierValue && !g.mayHaveEarlierValues()
 	}
 	return e.sum == x.target.last.sum || e.tombstone && x.target.last.tombstone
 }
@@ -241,11 +241,11 @@ func (m matching) concludeDigest(x *match) {
 		return
 	}
 	f := &m.found[x.source.last.log]
-	f.first = keepLowest(f.first, First{Source: place(x.first), Target: place(t.offset)}, 1, func(a, b First) int { return a.Source.Compare(b.Source) })
+	f.first = keepLowest(f.first, First{Source: nextOffset(x.first), Target: nextOffset(t.offset)}, 1, func(a, b First) int { return a.Source.Compare(b.Source) })
 	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
 	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {
 		f.Repeated += surplus
-		m.name(f, Example{Fault: Repeated, Source: place(x.source.last.offset), Target: place(t.offset), TargetDigest: t.sum.String()})
+		m.addExample(f, Example{Fault: Repeated, Source: nextOffset(x.source.last.offset), Target: nextOffset(t.offset), TargetDigest: t.sum.String()})
 	}
 	if !x.source.spread && x.earlier == 0 && (!t.early || m.logs[x.source.last.log].from == 0) {
 		f.witnesses = keepLowest(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
@@ -254,9 +254,9 @@ func (m matching) concludeDigest(x *match) {
 
 func (m matching) concludeKey(x *match, g *groupState) {
 	s, t := x.newest, x.target.last
-	if x.source.n+x.earlier+x.target.n == 0 && x.staysLive && g.wholeSource {
+	if x.source.n+x.earlier+x.target.n == 0 && x.hasEarlierValue && g.wholeSource {
 		// Unless retention explains it, the source has deleted a key from before the spans.
-		if l := g.logs[sourceSide][0]; l.compacted() && !l.trimmed {
+		if l := g.logs[sourceSide][0]; l.wasCleaned() && !l.trimmed {
 			m.found[l.index].orphans++
 		}
 	}
@@ -267,37 +267,37 @@ func (m matching) concludeKey(x *match, g *groupState) {
 		m.foreign(t, 1)
 		if g.mayLoseTombstones() {
 			f := &m.found[m.logs[t.log].peer.index]
-			f.orphans, f.changing = f.orphans+1, f.changing || x.source.n > 0
+			f.orphans, f.orphanIsRewritten = f.orphans+1, f.orphanIsRewritten || x.source.n > 0
 		}
 		return
 	}
 	f := &m.found[s.log]
 	f.Source++
-	lacking := absence{record: s, earliest: s.offset, changing: x.source.n > x.required}
+	lacking := absence{record: s, earliest: s.offset, keyIsRewritten: x.source.n > x.required}
 	switch {
 	case x.source.spread || x.target.spread:
 		f.Unprovable++
-		m.name(f, Example{Fault: Unprovable, Source: place(s.offset), SourceDigest: s.sum.String()})
+		m.addExample(f, Example{Fault: Unprovable, Source: nextOffset(s.offset), SourceDigest: s.sum.String()})
 	case x.updated || x.agrees(s, g):
 		f.Copied++
 	case x.target.n > 0:
 		lacking.instead, lacking.excused = &t, g.otherWriters
-		m.lacks(lacking)
-	case s.offset < m.logs[s.log].trusted && g.any(targetSide, (*logState).hasExpired):
+		m.classifyAbsent(lacking)
+	case s.offset < m.logs[s.log].trusted && g.anyLog(targetSide, (*logState).hasExpired):
 		f.Copied++
 	default:
-		lacking.excused = s.tombstone && g.mayHaveEarlierValues() && g.any(targetSide, (*logState).compacted)
+		lacking.excused = s.tombstone && g.mayHaveEarlierValues() && g.anyLog(targetSide, (*logState).wasCleaned)
 		if lacking.excused {
 			f.purged = keepLowest(f.purged, s.offset, 1, cmp.Compare)
 		}
-		m.lacks(lacking)
+		m.classifyAbsent(lacking)
 	}
 }
 
 func (m matching) foreign(t entry, n int64) {
 	f := &m.found[m.logs[t.log].peer.index]
 	f.Foreign += n
-	m.name(f, Example{Fault: Foreign, Target: place(t.offset), TargetDigest: t.sum.String()})
+	m.addExample(f, Example{Fault: Foreign, Target: nextOffset(t.offset), TargetDigest: t.sum.String()})
 }
 
 // absence is a source record without a copy.
@@ -307,15 +307,15 @@ type absence struct {
 	// earliest is the lowest offset at which the record may be, among equal records.
 	earliest int64
 	excused  bool // the copy may have been compacted or overwritten
-	// changing says that the key has a later record on the source, for which a cleaner may have
+	// keyIsRewritten says that the key has a later record on the source, for which a cleaner may have
 	// removed records while they were read.
-	changing bool
+	keyIsRewritten bool
 }
 
-// lacks counts a source record without a copy.
-func (m matching) lacks(a absence) {
+// classifyAbsent counts a source record without a copy.
+func (m matching) classifyAbsent(a absence) {
 	l, f := m.logs[a.record.log], &m.found[a.record.log]
-	passed := m.passed(a.record, a.instead) && (m.final || !a.changing)
+	passed := m.copierHasPassed(a.record, a.instead) && (m.final || !a.keyIsRewritten)
 	excused, expiry := a.excused || l.expired > 0, l.chanceOfExpiry(a)
 	switch {
 	case (passed || m.final) && excused, !passed && m.final && expiry == likely:
@@ -353,26 +353,26 @@ func (m matching) count(a absence, fault Fault) {
 		}
 		f.missing[s.offset/64] |= 1 << (s.offset % 64)
 	}
-	example.Source, example.SourceDigest = place(s.offset), s.sum.String()
+	example.Source, example.SourceDigest = nextOffset(s.offset), s.sum.String()
 	if instead != nil {
-		example.Target, example.TargetDigest = place(instead.offset), instead.sum.String()
+		example.Target, example.TargetDigest = nextOffset(instead.offset), instead.sum.String()
 	}
-	m.name(f, example)
+	m.addExample(f, example)
 }
 
-// passed reports whether the witnesses of the previous pass show that the copier has gone beyond
+// copierHasPassed reports whether the witnesses of the previous pass show that the copier has gone beyond
 // the source record s. If the target has another record for the key, the copier must have done so
 // after writing that record, which may be part of an unfinished replay.
-func (m matching) passed(s entry, instead *entry) bool {
+func (m matching) copierHasPassed(s entry, instead *entry) bool {
 	l := m.logs[s.log]
-	if !l.group.settled {
+	if !l.group.mayFindFaults {
 		return false
 	}
 	// A false witness is the copy of an equal record that compaction has removed from before s,
 	// of one before the span, or another writer's equal record. Without timestamps, such records
 	// are common.
 	need := int64(1)
-	if l.compacted() && s.offset > l.firstRemoved {
+	if l.wasCleaned() && s.offset > l.firstRemoved {
 		need += l.removed
 	}
 	switch g := l.group; {
@@ -380,7 +380,7 @@ func (m matching) passed(s entry, instead *entry) bool {
 		need = min(need, maxWitnesses)
 	case g.otherWriters:
 		need = max(need, maxWitnesses)
-	case g.latest && !g.aligned && l.partial():
+	case g.latest && !g.beginsWithCopier && l.beginsAboveLogStart():
 		need = max(need, min(need+l.from, maxWitnesses))
 	}
 	// Only a witness in the same target partition can show that a replay has gone on.
@@ -401,7 +401,7 @@ func (m matching) passed(s entry, instead *entry) bool {
 	return false
 }
 
-func (m matching) name(f *findings, e Example) {
+func (m matching) addExample(f *findings, e Example) {
 	if f.examples == nil {
 		f.examples = map[Fault][]Example{}
 	}
@@ -448,7 +448,9 @@ type retained struct {
 }
 
 // mayBeginLate reports whether a target partition is read from a log start that retention has moved.
-func (l *logState) mayBeginLate() bool { return l.from > 0 && !l.partial() && !l.group.aligned }
+func (l *logState) mayBeginLate() bool {
+	return l.from > 0 && !l.beginsAboveLogStart() && !l.group.beginsWithCopier
+}
 
 // noteRetained sees a target entry that is filed by digest.
 func (m matching) noteRetained(x *match, e entry) {
@@ -456,7 +458,7 @@ func (m matching) noteRetained(x *match, e entry) {
 	mayBeginLate := l.mayBeginLate()
 	if e.offset == l.first {
 		// Without timestamps, nothing dates the copy of a record that compaction has removed.
-		undated := !l.group.timed && x.earlier == 0 && l.group.any(sourceSide, (*logState).compacted)
+		undated := !l.group.timed && x.earlier == 0 && l.group.anyLog(sourceSide, (*logState).wasCleaned)
 		m.found[e.log].beginsLate = mayBeginLate && (x.source.n > 0 || undated)
 	}
 	if l.expired == 0 && !mayBeginLate || x.source.n == 0 || x.earliest() < 0 || l.group.otherWriters && !l.group.timed {
@@ -483,11 +485,11 @@ func (x *match) earliest() int64 {
 	return x.first
 }
 
-// chance says whether the copy of a record can have expired.
-type chance uint8
+// expiryChance says whether the copy of a record can have expired.
+type expiryChance uint8
 
 const (
-	impossible chance = iota
+	impossible expiryChance = iota
 	// possible: a trimmed partition has no copy of an earlier or no copy of a later record.
 	possible
 	// likely: the record is older than those whose copies a trimmed partition begins with.
@@ -495,7 +497,7 @@ const (
 )
 
 // chanceOfExpiry judges an absent record of l by what the previous pass has found.
-func (l *logState) chanceOfExpiry(a absence) (c chance) {
+func (l *logState) chanceOfExpiry(a absence) (c expiryChance) {
 	for _, target := range l.group.logs[targetSide] {
 		r, known := l.found.retained[target]
 		// A rewound copier may have filled this partition with older records, but not yet the others.
@@ -515,7 +517,7 @@ func (l *logState) chanceOfExpiry(a absence) (c chance) {
 }
 
 func (l *logState) hasCopyBefore(offset int64) bool {
-	return len(l.found.first) > 0 && l.found.first[0].Source.Compare(place(offset)) < 0
+	return len(l.found.first) > 0 && l.found.first[0].Source.Compare(nextOffset(offset)) < 0
 }
 
 // expiry holds the records of a group that the copier has passed, and whose copies may have expired.
@@ -528,7 +530,7 @@ type expiry struct {
 const maxDoubtful = 1 << 16
 
 // claimExpired assigns an expired offset to a record, or defers that until the pass is complete.
-func (m matching) claimExpired(a absence, c chance) {
+func (m matching) claimExpired(a absence, c expiryChance) {
 	g := m.logs[a.record.log].group
 	e := m.expiries[g]
 	if e == nil {

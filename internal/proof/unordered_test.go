@@ -23,7 +23,7 @@ import (
 func spansOf(topic string, ends ...int64) []Span {
 	var spans []Span
 	for i, end := range ends {
-		spans = append(spans, Span{offsetmap.TopicPartition{Topic: topic, Partition: int32(i)}, place(0), place(end)})
+		spans = append(spans, Span{offsetmap.TopicPartition{Topic: topic, Partition: int32(i)}, nextOffset(0), nextOffset(end)})
 	}
 	return spans
 }
@@ -229,14 +229,14 @@ func TestUnorderedVerdicts(t *testing.T) {
 			rs, _ := keyValues(topic, "a=1")
 			c.target.open(t, rs...)
 		}, "hidden-by-open-transaction []"},
-		{"truncated", "a=1", "a=1", false, func(g *Group, _ string) { g.Source[0].To = place(5) }, "unread []"},
+		{"truncated", "a=1", "a=1", false, func(g *Group, _ string) { g.Source[0].To = nextOffset(5) }, "unread []"},
 		{"compacted", "a=1 b=1 a=2 b= =1", "a=2 =1", true, nil, "proven []"},
-		{"written-since", "a=1 a=2", "a=2", true, func(g *Group, _ string) { g.Source[0].To = place(1) }, "proven []"},
+		{"written-since", "a=1 a=2", "a=2", true, func(g *Group, _ string) { g.Source[0].To = nextOffset(1) }, "proven []"},
 		{"stale-and-missing", "a=1 a=2 b=1 c=1", "a=1 c=1", true, nil, "failed [{1 3}] missing altered"},
 		{"unfinished-replay", "a=1 a=2 b=1", "a=1 a=2 b=1 a=1", true, nil, "pending [] repeated"},
 		{"lost-tombstone", "a=1", "x=1 a=1", true, nil, "unprovable [] foreign"},
-		{"key-from-before-the-span", "x=1 a=1", "x=1 a=1", true, func(g *Group, _ string) { g.Source[0].From = place(1) }, "proven [] foreign"},
-		{"value-before-the-span", "a=1 a= b=1", "a=1 b=1", true, func(g *Group, _ string) { g.Source[0].From, g.Target[0].From = place(1), place(1) }, "failed [{1 2}] missing"},
+		{"key-from-before-the-span", "x=1 a=1", "x=1 a=1", true, func(g *Group, _ string) { g.Source[0].From = nextOffset(1) }, "proven [] foreign"},
+		{"value-before-the-span", "a=1 a= b=1", "a=1 b=1", true, func(g *Group, _ string) { g.Source[0].From, g.Target[0].From = nextOffset(1), nextOffset(1) }, "failed [{1 2}] missing"},
 		{"key-in-two-partitions", "a=1 a=2", "a=1@1 a=2", true, nil, "unprovable [] unprovable"},
 	}
 	var groups []Group

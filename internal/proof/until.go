@@ -56,7 +56,7 @@ func (u Until) validate() error {
 func (o *Options) moving() bool { return o.Until.kind == untilCaughtUp || o.Round != nil }
 
 // endAt sets the end offset of the required records.
-func (p *partition) endAt(offset int64) { p.end, p.End = offset, place(offset) }
+func (p *partition) endAt(offset int64) { p.end, p.End = offset, nextOffset(offset) }
 
 // limitTo requires only the given number of records, counted from the first.
 func (p *partition) limitTo(records int64) {
@@ -69,8 +69,8 @@ func (p *partition) limitTo(records int64) {
 	}
 }
 
-// counted notes that a required record was added.
-func (p *partition) counted(offset int64) {
+// countRequired notes that a required record was added.
+func (p *partition) countRequired(offset int64) {
 	if p.ended || p.due <= 0 {
 		return
 	}
@@ -121,9 +121,9 @@ func (p *partition) halt(o *Options) {
 	p.decide(o)
 }
 
-// takeReached moves the end offset to the target's position, once the target has reached
+// endAtTargetPosition moves the end offset to the target's position, once the target has reached
 // the end, so that what was found beyond the end is reported too.
-func (p *partition) takeReached() {
+func (p *partition) endAtTargetPosition() {
 	p.complete = p.reached
 	if !p.reached {
 		return
@@ -163,10 +163,10 @@ func (c *Comparer) Passed() bool {
 // Extend undoes End, so that later records are required too. Call End again afterwards.
 func (c *Comparer) Extend() {
 	for s, n := range c.tally.byState[later] {
-		c.tally.byState[window][s] += n
+		c.tally.byState[required][s] += n
 	}
-	c.tally.repeated[window] += c.tally.repeated[later]
-	c.tally.outOfOrder[window] += c.tally.outOfOrder[later]
+	c.tally.repeated[required] += c.tally.repeated[later]
+	c.tally.outOfOrder[required] += c.tally.outOfOrder[later]
 	c.tally.byState[later], c.tally.repeated[later], c.tally.outOfOrder[later] = [states]int64{}, 0, 0
 	c.end = -1
 }
@@ -186,8 +186,8 @@ func (c *Comparer) headPosition() (head int, offset int64, ok bool) {
 // endAtHead requires only the records that the target has reached.
 func (c *Comparer) endAtHead() {
 	n := &c.tally.byState
-	n[later][open] += n[window][open]
-	n[window][open] = 0
+	n[later][pending] += n[required][pending]
+	n[required][pending] = 0
 	c.end = c.head
 }
 

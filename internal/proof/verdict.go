@@ -44,7 +44,7 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 		return true
 	}
 	switch {
-	case p.alignment != aligned, p.again != nil, (p.ended || p.source.held) && p.alignsAgain():
+	case p.alignment != aligned, p.restartWith != nil, (p.ended || p.source.held) && p.alignsAgain():
 		return false
 	case p.rechecks.passed, p.limitReached() && p.rechecked(true):
 		return p.finish(o)
@@ -62,7 +62,7 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 	}
 	behind := p.source.position < b.source
 	if !behind {
-		p.cmp.Settle(place(b.target))
+		p.cmp.Settle(nextOffset(b.target))
 		p.throttle()
 	}
 	if behind && p.cmp.Waits() || p.cmp.HasUnmatched() && !b.final {
@@ -71,7 +71,7 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 	}
 	// The target has every required record, so the recheck classifies these, not a search.
 	for b.final && p.cmp.HasUnmatched() && !p.stall.searching {
-		p.cmp.arrive()
+		p.cmp.flushUnmatched()
 		p.cmp.drain()
 		p.throttle()
 	}
@@ -79,7 +79,7 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 		return false
 	}
 	p.barrier = nil
-	if !b.final && !p.stopsAtLastRequired && p.cmp.departure.moved {
+	if !b.final && !p.stopsAtLastRequired && p.cmp.firstSkip.mayBeRefuted {
 		p.rechecked(false)
 	}
 	return b.final && p.rechecked(true) && p.finish(o)
@@ -92,7 +92,7 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 func (p *partition) isFinished(o *Options) bool {
 	c := p.cmp
 	switch {
-	case p.moving, p.again != nil, !p.ended, c.head < c.end, p.source.fatal != nil, p.target.fatal != nil:
+	case p.moving, p.restartWith != nil, !p.ended, c.head < c.end, p.source.fatal != nil, p.target.fatal != nil:
 		return false
 	case c.paused, p.stall.searching, c.needsRecheck():
 		return false
@@ -131,7 +131,7 @@ func (p *partition) progressState() progressState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.decided {
-		return progressState{p.report.Counts, p.report.Lag, p.report.Unread, p.source.position, !p.moving || !p.latest.only}
+		return progressState{p.report.Counts, p.report.Lag, p.report.Unread, p.source.position, !p.moving || !p.latest.decides}
 	}
 	return progressState{p.cmp.Counts(), int64(p.cmp.Ahead()), p.unreadOffsets(), min(p.source.position, max(p.end, p.next)), false}
 }
@@ -149,14 +149,14 @@ func (p *partition) needsEndOffsets() bool {
 // decide ends the comparison.
 func (p *partition) decide(o *Options) {
 	p.noteMark()
-	p.lastShift = p.shift()
+	p.lastShift = p.offsetShift()
 	moved := p.cmp.Moved()
-	p.latest.only = p.hasNoCommonOrder()
+	p.latest.decides = p.hasNoCommonOrder()
 	p.report = p.reportOf(o, p.cmp.Result(), moved)
 	if p.report.Counts.Missing > 0 {
 		p.report.Missing = p.cmp.missing
 	}
-	if p.latest.only {
+	if p.latest.decides {
 		p.discardOrderedResult()
 	}
 	p.decided = true
@@ -174,39 +174,39 @@ func (p *partition) currentReport(o *Options) PartitionReport {
 	if p.leaveOrder(o); p.decided {
 		return p.report
 	}
-	p.takeReached()
+	p.endAtTargetPosition()
 	return p.reportOf(o, p.cmp.Snapshot(), p.cmp.Moved())
 }
 
 func (p *partition) reportOf(o *Options, r Result, moved bool) PartitionReport {
-	if p.onlyAmbiguous() {
+	if p.allFaultsAreAmbiguous() {
 		r = r.withoutFaults()
 	}
 	report := PartitionReport{
 		Source: p.Source, Target: p.Target, Next: p.Next, End: p.End, TargetEnd: p.TargetEnd,
-		SourceRead: place(p.source.position), TargetRead: place(p.target.position), SourceExpired: p.expired,
+		SourceRead: nextOffset(p.source.position), TargetRead: nextOffset(p.target.position), SourceExpired: p.expired,
 		Unread: p.unreadOffsets(), Compacted: p.source.compacted && p.cmp.removed > 0,
 		Moved: moved, Lag: r.Lag, Waits: r.Waits, First: r.First, Counts: r.Counts, Examples: r.Examples,
 		Limits: p.limits(), Untimed: p.timestamps == Stamped, Recreated: p.isRecreated(),
 	}
 	report.Start = p.startOfCopy()
 	report.Outcome, report.Reason = p.verdict(o, r.Counts, moved)
-	if (p.cmp.equivocal || p.mayUseEarlierCopies(r.Counts)) && report.Outcome == PartitionProven {
+	if (p.cmp.duplicateIsAmbiguous || p.mayUseEarlierCopies(r.Counts)) && report.Outcome == PartitionProven {
 		report.Limits = append(report.Limits, Limit{Kind: LimitEqualRecords})
 	}
 	complete := report.Outcome == PartitionProven || report.Outcome == PartitionNothingToCopy
-	if complete && p.FromLogStart && p.target.position > 0 && r.First.Target != place(0) {
+	if complete && p.FromLogStart && p.target.position > 0 && r.First.Target != nextOffset(0) {
 		report.Outcome = PartitionUnprovable
 		report.Reason = "the target does not begin with the first record that the source still has, so records may have expired after the copying began"
 	}
 	return report
 }
 
-// onlyAmbiguous reports whether every fault may be due to equal records that are further
+// allFaultsAreAmbiguous reports whether every fault may be due to equal records that are further
 // apart than the window.
-func (p *partition) onlyAmbiguous() bool {
+func (p *partition) allFaultsAreAmbiguous() bool {
 	c := p.cmp
-	return !c.confirmed && (c.ambiguous || len(c.open.suspects) > 0)
+	return !c.faultIsConfirmed && (c.faultsAreAmbiguous || len(c.toRecheck.suspects) > 0)
 }
 
 // withoutFaults counts what may be missing or altered as unprovable.
@@ -225,19 +225,19 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	end, knownEnd := p.targetRange.End.Value()
 	switch {
 	case c.Faults() > 0 && p.mayBeRepaired():
-		return PartitionPending, fmt.Sprintf("%s so far; the rest of the target has not been checked, and a rewound copier may have copied them again%s", c.faults(), p.errors())
+		return PartitionPending, fmt.Sprintf("%s so far; the rest of the target has not been checked, and a rewound copier may have copied them again%s", c.faults(), p.errorsNote())
 	case c.Faults() > 0 && p.startIsInDoubt(c):
 		return PartitionUnprovable, c.faults() + ", but " + equalFaults
 	case c.Faults() > 0:
-		return PartitionFailed, c.faults() + p.beyondWindow(c) + p.rewound()
+		return PartitionFailed, c.faults() + p.windowNote(c) + p.rewindNote()
 	case p.source.fatal != nil:
 		return PartitionUnread, fmt.Sprintf("source: %v", p.source.fatal)
 	case p.target.fatal != nil:
 		return PartitionUnread, fmt.Sprintf("target: %v", p.target.fatal)
 	case !p.ended && !p.source.held:
-		return PartitionPending, fmt.Sprintf("the source has been read up to offset %d of %d%s", p.source.position, p.end, p.errors())
+		return PartitionPending, fmt.Sprintf("the source has been read up to offset %d of %d%s", p.source.position, p.end, p.errorsNote())
 	case c.Pending > 0 && p.target.failing && p.target.position < end:
-		return PartitionPending, fmt.Sprintf("the target has been read only up to offset %d of %d%s", p.target.position, end, p.errors())
+		return PartitionPending, fmt.Sprintf("the target has been read only up to offset %d of %d%s", p.target.position, end, p.errorsNote())
 	case c.Pending > 0 && o.Target.Isolation == offsetmap.ReadCommitted && knownStable && knownEnd && stable < end:
 		return PartitionHidden, fmt.Sprintf("%s not on the target yet, and an open transaction hides the target's records from offset %d to %d", english.Phrase(c.Pending, "record is", "records are"), stable, end)
 	case c.Pending > 0 || !p.ended:
@@ -245,12 +245,12 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 		if !moved {
 			none = ", and no target record matches"
 		}
-		return PartitionPending, fmt.Sprintf("%s not on the target yet%s%s%s", english.Phrase(c.Pending, "record is", "records are"), none+p.unsure(c)+p.equalRecords(c), p.unread(), p.errors())
+		return PartitionPending, fmt.Sprintf("%s not on the target yet%s%s%s", english.Phrase(c.Pending, "record is", "records are"), none+p.otherRecordsNote(c)+p.equalRecordsNote(c), p.unreadNote(), p.errorsNote())
 	case p.cmp.needsRecheck():
-		return PartitionPending, fmt.Sprintf("the target has additional records, and reading the logs a second time to check them has not finished%s", p.errors())
+		return PartitionPending, fmt.Sprintf("the target has additional records, and reading the logs a second time to check them has not finished%s", p.errorsNote())
 	case !p.complete:
-		return PartitionPending, fmt.Sprintf("the target has been read only up to offset %d, and may have more records%s", p.target.position, p.errors())
-	case p.onlyAmbiguous():
+		return PartitionPending, fmt.Sprintf("the target has been read only up to offset %d, and may have more records%s", p.target.position, p.errorsNote())
+	case p.allFaultsAreAmbiguous():
 		return PartitionUnprovable, equalAtEnd
 	case c.Unprovable > 0 || p.expired > 0:
 		return PartitionUnprovable, p.describeUnprovable(c)
@@ -260,13 +260,13 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 		return PartitionUnprovable, equalAtStart
 	case p.cmp.mayUseLaterCopies():
 		return PartitionPending, equalAtEnd
-	case c.Source == 0 && p.heldBack(o):
+	case c.Source == 0 && p.sourceHasOpenTransaction(o):
 		s, _ := p.sourceRange.Stable.Value()
 		e, _ := p.sourceRange.End.Value()
 		return PartitionWaiting, fmt.Sprintf("an open transaction on the source holds back the records from offset %d to %d, so the connector is waiting for the transaction to end", s, e)
 	case c.Source == 0:
 		return PartitionNothingToCopy, ""
-	case p.hindsight.untimed:
+	case p.learned.hasUntimedRecords:
 		return PartitionProven, "timestamps were not compared, because the source partition has records without one"
 	default:
 		return PartitionProven, ""
@@ -289,16 +289,16 @@ func expiredReason(n int64) string {
 	return english.Phrase(n, "source offset expired before it was read", "source offsets expired before they were read")
 }
 
-// unsure explains why later records on the target do not show a loss.
-func (p *partition) unsure(c Counts) string {
-	if !p.cmp.unsure() || c.Foreign+c.Older == 0 {
+// otherRecordsNote explains why later records on the target do not show a loss.
+func (p *partition) otherRecordsNote(c Counts) string {
+	if !p.cmp.mayMatchByChance() || c.Foreign+c.Older == 0 {
 		return ""
 	}
 	return "; the target has other records, but they may be copies of records that the source no longer has, or another writer's, so they do not show a loss"
 }
 
-// errors returns the last error of each side, as a suffix for a reason.
-func (p *partition) errors() string {
+// errorsNote returns the last error of each side, as a suffix for a reason.
+func (p *partition) errorsNote() string {
 	var tail strings.Builder
 	for _, w := range []sideID{sourceSide, targetSide} {
 		if err := p.side(w).err; err != nil {
@@ -308,24 +308,24 @@ func (p *partition) errors() string {
 	return tail.String()
 }
 
-// heldBack reports whether an open transaction hides source records from the
+// sourceHasOpenTransaction reports whether an open transaction hides source records from the
 // copier, as far as was measured.
-func (p *partition) heldBack(o *Options) bool {
+func (p *partition) sourceHasOpenTransaction(o *Options) bool {
 	s, known := p.sourceRange.Stable.Value()
 	e, measured := p.sourceRange.End.Value()
 	return o.Source.Isolation == offsetmap.ReadCommitted && known && measured && s < e
 }
 
-// beyondWindow warns that the window size may have inflated the fault counts.
-func (p *partition) beyondWindow(c Counts) string {
+// windowNote warns that the window size may have inflated the fault counts.
+func (p *partition) windowNote(c Counts) string {
 	if c.Older == 0 {
 		return ""
 	}
 	return fmt.Sprintf("; %s nothing in the comparison window of %s, so the counts may be too high", english.Phrase(c.Older, "target record matches", "target records match"), english.Count(p.window.before, "record"))
 }
 
-// unread says how far the source has been read, if it has not been read to the end.
-func (p *partition) unread() string {
+// unreadNote says how far the source has been read, if it has not been read to the end.
+func (p *partition) unreadNote() string {
 	if p.ended {
 		return ""
 	}

@@ -71,7 +71,7 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 	}
 	tp := offsetmap.TopicPartition{Topic: "doors"}
 	o := &Options{Partitions: []Partition{{
-		Source: tp, Target: tp, Next: place(m.next), End: place(cmp.Or(m.end, logs.end(sourceSide))), TargetEnd: place(0),
+		Source: tp, Target: tp, Next: nextOffset(m.next), End: nextOffset(cmp.Or(m.end, logs.end(sourceSide))), TargetEnd: nextOffset(0),
 		OtherWriters: m.SecondWriter, From: m.from,
 	}}}
 	o.setDefaults()
@@ -108,7 +108,7 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 			break
 		}
 		if x, from, to, due := p.startSearch(); due {
-			background = append(background, func() { p.found(x, true, logs.scan(t.Context(), sourceSide, from, to, 0, x.See)) })
+			background = append(background, func() { p.searchDone(x, true, logs.scan(t.Context(), sourceSide, from, to, 0, x.See)) })
 		}
 		if job := p.takeRecheck(); job != nil {
 			job.batch = max(1+r.IntN(10), len(m.source)/4)

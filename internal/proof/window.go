@@ -24,8 +24,8 @@ func WithWindow(behind, ahead int) CompareOption {
 	}
 }
 
-// low is the lowest position in the window.
-func (c *Comparer) low() int { return max(0, c.head-c.window.before) }
+// windowStart is the lowest position in the window.
+func (c *Comparer) windowStart() int { return max(0, c.head-c.window.before) }
 
 // windowEnd is the first position after the window.
 func (c *Comparer) windowEnd() int { return c.head + c.window.ahead }
@@ -34,16 +34,16 @@ func (c *Comparer) windowEnd() int { return c.head + c.window.ahead }
 // window's size, reading more of the source does not help.
 func (c *Comparer) Ahead() int { return c.src.len() - c.head }
 
-// forgotten reports whether some source records from C on are no longer compared with
+// hasForgottenRecords reports whether some source records from C on are no longer compared with
 // target records.
-func (c *Comparer) forgotten() bool { return c.low() > 0 || c.marks.resumed != nil }
+func (c *Comparer) hasForgottenRecords() bool { return c.windowStart() > 0 || c.marks.resumed != nil }
 
 // slide forgets the records that have left the window.
 func (c *Comparer) slide() {
-	low := c.low()
+	low := c.windowStart()
 	c.src.forget(low)
-	if c.stretch.base < low {
-		c.stretch.forget()
+	if c.uncertain.base < low {
+		c.uncertain.forget()
 	}
 }
 
@@ -51,11 +51,11 @@ func (c *Comparer) slide() {
 // classified without waiting for later records.
 func (c *Comparer) keepGap(position int) {
 	if c.gaps.full() {
-		c.conclude(c.gaps.oldest)
+		c.reportGap(c.gaps.oldest)
 		c.gaps.remove(c.gaps.oldest)
 	}
 	p := c.src.record(position)
-	c.newGapIndexes = append(c.newGapIndexes, c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: gap}))
+	c.newGapIndexes = append(c.newGapIndexes, c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: missing}))
 }
 
 // unmatched holds the target records since the head last moved that match nothing in the
@@ -80,9 +80,9 @@ func (s *unmatched) add(t Print) {
 	s.arrived++
 }
 
-// arrive is called before a matching target record advances the head. The unmatched records that
+// flushUnmatched is called before a matching target record advances the head. The unmatched records that
 // arrived in between are not part of the sequence.
-func (c *Comparer) arrive() {
+func (c *Comparer) flushUnmatched() {
 	s := &c.unmatched
 	if s.arrived == 0 {
 		return
@@ -99,7 +99,7 @@ func (c *Comparer) arrive() {
 func (c *Comparer) classifyFirstUnmatched(settled bool) {
 	t := c.unmatched.front().record
 	c.unmatched.pop()
-	c.classifyOther(other{t, !settled || c.forgotten()})
+	c.classifyOther(other{t, !settled || c.hasForgottenRecords()})
 }
 
 // classifySettled classifies the unmatched records that no further source record can match.
