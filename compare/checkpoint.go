@@ -78,7 +78,7 @@ func openCheckpoint(o *Options) (*checkpoint, error) {
 			if p == nil || p.Mark == nil {
 				continue
 			}
-			if hasFaults(p.Mark) {
+			if p.Mark.HasFaults() {
 				return nil, c.outdated("its counts for the topic " + name + " are damaged")
 			}
 			p.Mark.Trust()
@@ -126,14 +126,12 @@ func (c *checkpoint) attach(topic, source, target string, partitions int) error 
 // duplicates at once. A replay from further back costs a second read of the logs.
 const rereadOffsets = 1024
 
-func hasFaults(m *proof.Mark) bool { return max(m.Missing, m.Altered, m.OutOfOrder, m.Early) > 0 }
-
 // note keeps the marks without faults. A later run therefore finds each fault again, and can
 // list the missing records. It also looks again for a start that may be too early.
 func (c *checkpoint) note(marks []proof.PartitionMark) {
 	for _, p := range marks {
 		m := p.Mark
-		if hasFaults(&m) || p.Start.Ambiguous || p.Start.Guessed && p.Start.Target < p.Start.Source {
+		if m.HasFaults() || p.Start.Ambiguous || p.Start.Guessed && p.Start.Target < p.Start.Source {
 			continue
 		}
 		m.Window = max(m.Window, m.Source-rereadOffsets)

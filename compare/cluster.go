@@ -22,7 +22,8 @@ import (
 // cluster is the source or the target, as it was at the start of a round.
 type cluster struct {
 	side   string
-	client *kgo.Client // for everything but fetches; the engine has another
+	client *kgo.Client // for everything but fetches
+	reader *kgo.Client // for the engine's fetches
 	engine proof.Cluster
 
 	kafkaread.Cluster
@@ -46,28 +47,27 @@ func connect(side string, options []kgo.Opt, isolation offsetmap.Isolation) (*cl
 		client.Close()
 		return nil, invalidf("%s: %w", side, err)
 	}
-	engine := proof.Cluster{Options: options, Isolation: isolation, Admin: kadm.NewClient(client), Connection: proof.Connection{Client: reader}}
-	return &cluster{side: side, client: client, engine: engine}, nil
+	engine := proof.Cluster{Options: options, Isolation: isolation, Admin: kadm.NewClient(client)}
+	return &cluster{side: side, client: client, reader: reader, engine: engine}, nil
 }
 
 func (c *cluster) close() {
 	c.client.Close()
-	c.engine.Connection.Client.Close()
+	c.reader.Close()
 }
 
 // describe reads the partitions of the topics. Meanwhile, the engine's client finds their leaders.
 func (c *cluster) describe(ctx context.Context, topics []string) (err error) {
 	finding, stop := context.WithCancel(ctx)
 	defer stop()
-	fetcher := kafkaread.NewFetcher(c.engine.Connection.Client)
-	parallel.Do(func() { fetcher.Prepare(finding, topics...) }, func() {
+	c.engine.Fetcher = kafkaread.NewFetcher(c.reader) // a round finds the leaders and the topic ids again
+	parallel.Do(func() { c.engine.Fetcher.Prepare(finding, topics...) }, func() {
 		if c.Cluster, err = kafkaread.Topics(ctx, c.engine.Admin, topics...); errors.Is(err, kafkaread.ErrNoClusterID) {
 			err = nil
 		} else if err != nil {
 			stop()
 		}
 	})
-	c.engine.Connection.Fetcher = fetcher
 	if _, denied := errors.AsType[*kadm.AuthError](err); denied {
 		return fmt.Errorf("%s: %w", c.side, err)
 	} else if err != nil {
@@ -83,7 +83,7 @@ func (c *cluster) describe(ctx context.Context, topics []string) (err error) {
 
 // dial opens the connections to the leaders in the background.
 func (c *cluster) dial(ctx context.Context, wg *sync.WaitGroup) {
-	leaders, reader := c.Leaders, c.engine.Connection.Client
+	leaders, reader := c.Leaders, c.reader
 	wg.Go(func() { kafkaread.Connect(ctx, c.client, kmsg.ListOffsets, leaders) })
 	wg.Go(func() { kafkaread.Connect(ctx, reader, kmsg.Fetch, leaders) })
 }

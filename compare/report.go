@@ -172,10 +172,7 @@ func (p *Partition) take(r proof.PartitionReport) {
 	case proof.PartitionNothingToCopy, proof.PartitionWaiting: // explainHidden knows whether the transaction matters
 		p.Outcome, p.Reason = Empty, ""
 	case proof.PartitionFailed:
-		p.Outcome, p.Reason = Failed, p.faults()
-		if _, remarks, some := strings.Cut(r.Reason, ";"); some {
-			p.Reason += ";" + remarks
-		}
+		p.Outcome, p.Reason = Failed, p.faults()+r.Remarks
 	default:
 		p.Outcome = NotProven
 	}

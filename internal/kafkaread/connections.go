@@ -95,10 +95,10 @@ func (s *Stream) connection(ctx context.Context, l *lane) *connection {
 // open makes an extra connection ready. If the broker refuses it, the others are used without it.
 func (s *Stream) open(ctx context.Context, l *lane, c *connection) {
 	f := s.fetcher
-	if cmp.Or(f.client.OptValue(kgo.ConsumerGroup), "") != "" || cmp.Or(f.client.OptValue(kgo.ShareGroup), "") != "" {
+	if cmp.Or(f.Client.OptValue(kgo.ConsumerGroup), "") != "" || cmp.Or(f.Client.OptValue(kgo.ShareGroup), "") != "" {
 		return // a second client would join the group
 	}
-	client, err := kgo.NewClient(slices.Concat(f.client.Opts(), []kgo.Opt{
+	client, err := kgo.NewClient(slices.Concat(f.Client.Opts(), []kgo.Opt{
 		kgo.SeedBrokers(f.address(l.broker)), kgo.ConsumeTopics(), kgo.ConsumePartitions(nil), kgo.DisableClientMetrics(),
 	})...)
 	if err != nil {

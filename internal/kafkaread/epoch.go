@@ -44,7 +44,7 @@ func (f *Fetcher) confirm(ctx context.Context, broker int32, calls []call, moved
 	ends := map[offsetmap.TopicPartition]kmsg.OffsetForLeaderEpochResponseTopicPartition{}
 	if err == nil {
 		var resp *kmsg.OffsetForLeaderEpochResponse
-		if resp, err = req.RequestWith(ctx, f.client.Broker(int(broker))); err == nil {
+		if resp, err = req.RequestWith(ctx, f.Client.Broker(int(broker))); err == nil {
 			for _, t := range resp.Topics {
 				for _, p := range t.Partitions {
 					ends[offsetmap.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p
@@ -73,15 +73,15 @@ func (f *Fetcher) confirm(ctx context.Context, broker int32, calls []call, moved
 // before 3 require the permissions of a broker.
 func (f *Fetcher) offersEpochs(ctx context.Context, broker int32) (bool, error) {
 	const key, forConsumers = int16(kmsg.OffsetForLeaderEpoch), 3
-	if limits, _ := f.client.OptValue(kgo.MaxVersions).(*kversion.Versions); limits != nil {
+	if limits, _ := f.Client.OptValue(kgo.MaxVersions).(*kversion.Versions); limits != nil {
 		if most, _ := limits.LookupMaxKeyVersion(key); most < forConsumers {
 			return false, nil
 		}
 	}
-	req, software := kmsg.NewPtrApiVersionsRequest(), f.client.OptValues(kgo.SoftwareNameAndVersion)
+	req, software := kmsg.NewPtrApiVersionsRequest(), f.Client.OptValues(kgo.SoftwareNameAndVersion)
 	req.ClientSoftwareName, _ = software[0].(string)
 	req.ClientSoftwareVersion, _ = software[1].(string)
-	resp, err := req.RequestWith(ctx, f.client.Broker(int(broker)))
+	resp, err := req.RequestWith(ctx, f.Client.Broker(int(broker)))
 	if err == nil {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 	}

@@ -32,7 +32,9 @@ var (
 // calls share, so their fetches from one broker share a request. A Fetcher is safe for
 // concurrent use.
 type Fetcher struct {
-	client    *kgo.Client
+	// Client sends the requests. It must not be changed.
+	Client *kgo.Client
+
 	retryWait time.Duration
 	decoders  sync.Pool
 	shared    map[kgo.IsolationLevel]*sharedStream
@@ -53,7 +55,7 @@ type route struct {
 func NewFetcher(client *kgo.Client) *Fetcher {
 	wait, _ := client.OptValue(kgo.RetryTimeout).(time.Duration)
 	f := &Fetcher{
-		client: client, retryWait: cmp.Or(wait, failoverWait), shared: map[kgo.IsolationLevel]*sharedStream{},
+		Client: client, retryWait: cmp.Or(wait, failoverWait), shared: map[kgo.IsolationLevel]*sharedStream{},
 		routes: map[offsetmap.TopicPartition]route{}, addresses: map[int32]string{}, ids: map[string][16]byte{},
 		decoders: sync.Pool{New: func() any { return newDecoder() }},
 	}
@@ -103,7 +105,7 @@ func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (map[offsetmap.T
 		topic.Topic = &name
 		req.Topics = append(req.Topics, topic)
 	}
-	resp, err := req.RequestWith(ctx, f.client)
+	resp, err := req.RequestWith(ctx, f.Client)
 	if err != nil {
 		return nil, fmt.Errorf("read metadata: %w", err)
 	}

@@ -43,6 +43,12 @@ func (e *UnmeasuredError) Reason(tp offsetmap.TopicPartition) error {
 	}
 }
 
+// WhyUnmeasured returns the reason that a measurement's error gives for one partition, or nil.
+func WhyUnmeasured(err error, tp offsetmap.TopicPartition) error {
+	unmeasured, _ := errors.AsType[*UnmeasuredError](err)
+	return unmeasured.Reason(tp)
+}
+
 // Error counts what was not measured and names the first reasons.
 func (e *UnmeasuredError) Error() string {
 	const most = 3

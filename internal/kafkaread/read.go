@@ -102,8 +102,8 @@ func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 	}
 	s := f.shared[r.Isolation]
 	defer s.join(ctx)()
-	c := &Cursor{stream: s.Stream, tp: tp, end: to, caller: &caller{to: to, bytes: int64(r.Bytes), compacted: r.Compacted, wake: make(chan struct{}, 1)}}
-	c.Start(from)
+	c := &Cursor{stream: s.Stream, tp: tp, caller: &caller{to: to, bytes: int64(r.Bytes), compacted: r.Compacted, wake: make(chan struct{}, 1)}}
+	c.Start(from, to)
 	defer c.finish(ctx)
 
 	stoppedAt := int64(-1)
@@ -160,7 +160,7 @@ func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 // Brokers before Kafka 3.5 have no tiered storage. They refuse the request, or return the log's
 // first record, if there is one.
 func (f *Fetcher) isLocal(ctx context.Context, tp offsetmap.TopicPartition, offset int64) bool {
-	listed, err := listAt(ctx, f.client, earliestLocal, kgo.ReadUncommitted(), []offsetmap.TopicPartition{tp})
+	listed, err := listAt(ctx, f.Client, earliestLocal, kgo.ReadUncommitted(), []offsetmap.TopicPartition{tp})
 	if err != nil {
 		return errors.Is(err, kerr.UnsupportedVersion)
 	}
@@ -189,7 +189,7 @@ func (c *Cursor) await(ctx context.Context, ahead int64) (*span, error) {
 			c.busy, s.busy = true, s.busy+1
 			return sp, nil
 		}
-		signal(s.wake)
+		Signal(s.wake)
 		c.sleep(ctx)
 	}
 }

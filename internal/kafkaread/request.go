@@ -115,7 +115,7 @@ func (s *Stream) send(ctx context.Context, r *request) {
 	longest := true // no cursor with something to read has waited longer
 	for i, c := range r.calls {
 		if c.flying--; c.caller != nil {
-			signal(c.caller.wake)
+			Signal(c.caller.wake)
 		}
 		if c.span.dropped || ctx.Err() != nil {
 			continue

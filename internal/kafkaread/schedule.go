@@ -334,5 +334,5 @@ func (s *Stream) landed(r *request, size int64, took time.Duration, err error) {
 	case took < slowResponse/4 && err == nil && !r.small:
 		s.room = min(s.room+s.room/8, s.mostRoom)
 	}
-	signal(s.wake)
+	Signal(s.wake)
 }

@@ -96,7 +96,7 @@ func stream(t *testing.T, cl *kgo.Client, partitions int, room int64, take func(
 	}
 	for id := range cursors {
 		cursors[id] = s.Add(id, tp("orders", int32(id)))
-		cursors[id].Start(0)
+		cursors[id].Start(0, -1)
 	}
 	if s.Run(ctx); left > 0 || s.Buffered() != 0 {
 		t.Errorf("%d partitions were not read to their ends, and %d bytes are still counted", left, s.Buffered())

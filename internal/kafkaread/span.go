@@ -56,7 +56,7 @@ func (c *Cursor) reached() *span {
 			return sp
 		}
 		c.drop(sp)
-		signal(c.stream.wake)
+		Signal(c.stream.wake)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (c *Cursor) consume(d *decoder, sp *span, more func(next int64) bool, take 
 	if c.position = at; done {
 		c.drop(sp)
 		c.idle = last && c.caller == nil && c.end <= at.next
-		signal(s.wake)
+		Signal(s.wake)
 	}
 	if err != nil {
 		c.leave()
@@ -118,6 +118,6 @@ func (c *Cursor) rest() {
 		c.dropFrom(0)
 	}
 	if c.offer(); s.busy == 0 || c.closed {
-		signal(s.wake)
+		Signal(s.wake)
 	}
 }

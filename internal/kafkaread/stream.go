@@ -118,8 +118,8 @@ type Cursor struct {
 func (f *Fetcher) Stream(o Streaming) *Stream {
 	s := &Stream{Streaming: o, fetcher: f, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), topics: map[string]bool{}, named: map[offsetmap.TopicPartition]bool{}, room: distantRoom, mostRoom: distantRoom}
 	s.working.L = &s.mu
-	maxBytes, _ := f.client.OptValue(kgo.FetchMaxBytes).(int32)
-	partBytes, _ := f.client.OptValue(kgo.FetchMaxPartitionBytes).(int32)
+	maxBytes, _ := f.Client.OptValue(kgo.FetchMaxBytes).(int32)
+	partBytes, _ := f.Client.OptValue(kgo.FetchMaxPartitionBytes).(int32)
 	if s.maxBytes, s.partBytes = int64(maxBytes), int64(partBytes); partBytes == defaultPartBytes {
 		s.partBytes = s.maxBytes
 	}
@@ -134,13 +134,16 @@ func (s *Stream) Add(id int, tp offsetmap.TopicPartition) *Cursor {
 	return &Cursor{stream: s, id: id, tp: tp, end: math.MaxInt64}
 }
 
-// Expect says where the log probably ends, so that the first requests can be sized. It is optional.
-func (c *Cursor) Expect(end int64) { c.change(func() { c.end = end }) }
-
-// Start reads from an offset on. The cursor must be stopped.
-func (c *Cursor) Start(offset int64) {
+// Start reads from an offset on. The cursor must be stopped. Unless it is negative, expectedEnd says
+// where the log probably ends, so that the first requests can be sized.
+func (c *Cursor) Start(offset, expectedEnd int64) {
 	c.change(func() {
-		c.position, c.idle, c.failures = position{next: offset, epoch: -1}, false, failures{}
+		if expectedEnd >= 0 {
+			c.end = expectedEnd
+		}
+		c.position = position{next: offset, epoch: -1}
+		c.idle = false
+		c.failures = failures{}
 		c.stream.place(c)
 	})
 }
@@ -171,7 +174,7 @@ func (c *Cursor) change(f func()) {
 	c.stream.mu.Lock()
 	defer c.stream.mu.Unlock()
 	f()
-	signal(c.stream.wake)
+	Signal(c.stream.wake)
 }
 
 // Pause suspends or resumes the reading of all partitions.
@@ -180,10 +183,11 @@ func (s *Stream) Pause(paused bool) {
 	defer s.mu.Unlock()
 	s.paused = paused
 	s.working.Broadcast()
-	signal(s.wake)
+	Signal(s.wake)
 }
 
-func signal(c chan<- struct{}) {
+// Signal sends on a channel, unless its buffer already holds a signal.
+func Signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
@@ -257,14 +261,14 @@ func (s *Stream) place(c *Cursor) {
 	var known bool
 	if c.route, known = s.fetcher.knownRoute(c.tp); !known {
 		s.unrouted = append(s.unrouted, c)
-		signal(s.lost)
+		Signal(s.lost)
 		return
 	}
 	key := laneKey{broker: c.route.broker, byName: c.route.topicID == [16]byte{}}
 	i := slices.IndexFunc(s.lanes, func(l *lane) bool { return l.laneKey == key })
 	if i < 0 {
 		i = len(s.lanes)
-		s.lanes = append(s.lanes, &lane{laneKey: key, conns: []*connection{{broker: s.fetcher.client.Broker(int(key.broker)), ready: true}}})
+		s.lanes = append(s.lanes, &lane{laneKey: key, conns: []*connection{{broker: s.fetcher.Client.Broker(int(key.broker)), ready: true}}})
 	}
 	c.lane = s.lanes[i]
 	c.lane.cursors = append(c.lane.cursors, c)
@@ -285,7 +289,7 @@ func (s *Stream) retry(c *Cursor, err error, report bool) {
 	stop := isPermanent(err) || c.caller != nil && !patient
 	if c.caller != nil {
 		c.caller.err, c.caller.stopped = err, stop
-		signal(c.caller.wake)
+		Signal(c.caller.wake)
 	}
 	s.mu.Unlock()
 	if report && c.caller == nil {
@@ -293,7 +297,7 @@ func (s *Stream) retry(c *Cursor, err error, report bool) {
 	}
 	if !stop {
 		c.change(func() { s.unrouted = append(s.unrouted, c) })
-		signal(s.lost)
+		Signal(s.lost)
 	}
 }
 
@@ -338,7 +342,7 @@ func (s *Stream) findRoutes(ctx context.Context) (next time.Time) {
 		}
 	}
 	s.mu.Unlock()
-	signal(s.wake)
+	Signal(s.wake)
 	for _, c := range unplaced {
 		s.retry(c, cmp.Or(err, whyNoRoute(failed, c.tp)), true)
 	}

@@ -60,7 +60,7 @@ func streamOrders(t *testing.T, c *kfake.Cluster, halfway func(), done func(erro
 			}
 		},
 	})
-	s.Add(0, tp("orders", 0)).Start(0)
+	s.Add(0, tp("orders", 0)).Start(0, -1)
 	s.Run(ctx)
 	return got
 }
@@ -207,7 +207,7 @@ func TestAFullResponseEndsNoLog(t *testing.T) {
 	for p := range int32(partitions) {
 		produce(t, cl, "orders", p, each)
 		cursors = append(cursors, s.Add(int(p), tp("orders", p)))
-		cursors[p].Start(0)
+		cursors[p].Start(0, -1)
 	}
 	if s.Run(ctx); records != partitions*each || ended != partitions {
 		t.Errorf("%d records in %d partitions", records, ended)
@@ -251,7 +251,7 @@ func TestABusyTopicDoesNotStarveAnother(t *testing.T) {
 	produce(t, cl, "other", 0, 1)
 	f.Prepare(ctx, "busy", "other")
 	for id, p := range all {
-		s.Add(id, p).Start(0)
+		s.Add(id, p).Start(0, -1)
 	}
 	if s.Run(ctx); before.Load() > backlog/3 {
 		t.Errorf("%d batches of the busy topic came first", before.Load())

@@ -68,7 +68,8 @@ func newSample(records []Print) *sample {
 		if i == 0 {
 			s.oldest, s.newest = r.parts.time, r.parts.time
 		}
-		s.oldest, s.newest = min(s.oldest, r.parts.time), max(s.newest, r.parts.time)
+		s.oldest = min(s.oldest, r.parts.time)
+		s.newest = max(s.newest, r.parts.time)
 	}
 	return s
 }
@@ -76,7 +77,9 @@ func newSample(records []Print) *sample {
 // see returns the longest run of the sample's first records that ends with r.
 func (s *sample) see(r Print) sampleRun {
 	at := s.positions[r.sum]
-	s.runs, s.once, s.twice = (s.runs<<1|1)&at, s.once|at, s.twice|s.once&at
+	s.runs = (s.runs<<1 | 1) & at
+	s.twice |= s.once & at
+	s.once |= at
 	s.offsets[s.seen%certainRun] = r.offset
 	s.seen++
 	n := bits.Len64(s.runs)
@@ -111,7 +114,9 @@ func (s *sample) isUnique() bool { return len(s.records) == certainRun && !s.isP
 // few that are not in the source's sample, they begin with the sample.
 func (p *partition) alignByFirstFetches() {
 	c := p.cmp
-	if p.alignment != alignByFetches || c.queue.len() == 0 && !p.target.last || c.src.len() < certainRun && !p.ended {
+	hasTargetRecords := c.queue.len() > 0 || p.target.last
+	hasSourceSample := c.src.len() >= certainRun || p.ended
+	if p.alignment != alignByFetches || !hasTargetRecords || !hasSourceSample {
 		return
 	}
 	first := make([]Print, min(c.Required(), certainRun))
@@ -122,7 +127,8 @@ func (p *partition) alignByFirstFetches() {
 	for q := &c.queue; q.len() > 0 && s.positions[q.front().record.sum] == 0; q.pop() {
 		p.passed++
 		c.tally.read--
-		if p.passed > alignPatience || q.front().hole > 0 || p.next == 0 && q.front().record.parts.time > s.newest {
+		isPastSample := p.next == 0 && q.front().record.parts.time > s.newest
+		if p.passed > alignPatience || q.front().hole > 0 || isPastSample {
 			p.alignment = alignDue
 			return
 		}
@@ -131,31 +137,27 @@ func (p *partition) alignByFirstFetches() {
 	if n < len(first) && !p.target.last {
 		return
 	}
-	queued := c.queue.items[c.queue.from:][:n]
-	targetStart, _ := p.targetRange.Start.Value()
-	certain := p.next == 0 && targetStart == 0 || n == len(first) && s.isUnique() || p.timestamps == Kept && !s.hasEqualRecords()
-	if n == 0 || !certain || p.learned.sourceRepeats || !slices.EqualFunc(queued, first[:n], func(t item, r Print) bool { return t.record.sum == r.sum }) {
+	queued := c.queue.waiting()[:n]
+	beginsWithSample := n > 0 && slices.EqualFunc(queued, first[:n], func(t item, r Print) bool { return t.record.sum == r.sum })
+	logsAreWhole := p.next == 0 && p.targetRange.start == 0
+	sampleIsUnique := n == len(first) && s.isUnique()
+	recordsAreUnique := p.timestamps == Kept && !s.hasEqualRecords()
+	isOnlyStart := logsAreWhole || sampleIsUnique || recordsAreUnique
+	if !beginsWithSample || !isOnlyStart || p.learned.sourceRepeats {
 		p.alignment = alignDue
 		return
 	}
-	p.targetEnd, p.firstRead = queued[0].record.offset, queued[0].record.offset
-	p.alignment, p.Align, p.Start.Target, p.TargetEnd = aligned, false, p.targetEnd, nextOffset(p.targetEnd)
+	p.targetEnd = queued[0].record.offset
+	p.firstRead = p.targetEnd
+	p.Start.Target = p.targetEnd
+	p.TargetEnd = nextOffset(p.targetEnd)
+	p.alignment = aligned
+	p.Align = false
 	c.paused = false
 	c.drain()
 }
 
-// aligner finds the start of a copy by reading both logs.
-type aligner struct {
-	logs
-	stamped       bool
-	sourceRepeats bool  // see [restartFacts]
-	earlierBelow  int64 // see [Options.Since]
-	// from..end-1 are the compared source offsets. The others are the bounds of the readable logs.
-	from, end                                      int64
-	sourceStart, sourceEnd, targetStart, targetEnd int64
-}
-
-// copyStart is the result of an aligner.
+// copyStart says where the copy begins on the target, and what makes that uncertain.
 type copyStart struct {
 	Alignment
 	// firstCopied is the source offset of the target's first copy, if it is not that of the first record.
@@ -177,253 +179,325 @@ type copyStart struct {
 	maxTooEarly int64
 }
 
-func (a aligner) sample(ctx context.Context, w sideID, from, to int64) (*sample, error) {
-	var records []Print
-	err := a.scan(ctx, w, from, to, alignBytes, func(r Print) bool {
-		records = append(records, r)
-		return len(records) == certainRun
+// aligner finds the start of a copy by reading both logs. An index counts the target's records, and
+// the offsets before searchFrom.
+type aligner struct {
+	logs
+	stamped       bool
+	sourceRepeats bool  // see [restartFacts]
+	earlierBelow  int64 // see [Options.Since]
+	// from..end-1 are the compared source offsets. The others are the bounds of the readable logs.
+	from, end                                      int64
+	sourceStart, sourceEnd, targetStart, targetEnd int64
+
+	// The steps of run fill in the rest.
+	source, target *sample // the first records of each log
+	searchFrom     int64   // the target offset from which the source's sample is sought
+	earlierRecords int64   // how many source records precede the compared ones, if they were counted
+	likelyIndex    int64   // where an exact copy begins by that count
+	matches        sampleMatches
+	copyStart
+}
+
+// sampleMatches is what the target has of the source's sample. An offset that was not found is unknownOffset.
+type sampleMatches struct {
+	best       sampleRun // the most likely copy of the sample's first records
+	bestIndex  int64
+	isRepeated bool // best is not the first whole run
+	atEnd      bool // best ends with the target's last record
+
+	first     int64 // the first copy of the sample's first record
+	atLikely  int64 // the copy of that record at the likely index
+	implied   int64 // the start that the first copy of any sample record implies
+	position  int   // of that record in the sample
+	lastIndex int64 // of the last copy of any sample record
+	adjacent  bool  // two records of the sample follow each other
+}
+
+// run finds the start of the copy. The result is valid only if the logs could be read.
+func (a *aligner) run(ctx context.Context) copyStart {
+	a.Source = a.from
+	a.earlierStart = unknownOffset
+	if a.source = a.sample(ctx, sourceSide, max(a.from, a.sourceStart), a.end); len(a.source.records) == 0 {
+		a.Target = a.targetEnd // no target record is needed
+		return a.copyStart
+	}
+	if a.target = a.sample(ctx, targetSide, a.targetStart, a.targetEnd); len(a.target.records) == 0 {
+		return a.copyStart
+	}
+	a.narrowSearch(ctx)
+	a.findSample(ctx)
+	a.hasEqualRecords = a.source.hasEqualRecords()
+	a.sharesTimestamp = !a.stamped && a.source.records[0].parts.time == a.source.newest
+	if a.countDecides() {
+		a.beginAt(a.matches.atLikely)
+		a.hasEqualRecords = true
+		a.Guessed = true
+		return a.copyStart
+	}
+	a.hasWholeSample = a.source.isWhole(a.matches.best)
+	a.hasSampleTwice = a.matches.isRepeated
+	mayRepeatEarlier := a.findSampleInEarlierRecords(ctx) || a.sourceRepeats
+	if !a.findTargetInSource(ctx) {
+		a.chooseStart()
+		a.noteDoubts(mayRepeatEarlier)
+	}
+	return a.copyStart
+}
+
+// targetBeginsEarlier reports whether the target's first record is older than the source's sample.
+func (a *aligner) targetBeginsEarlier() bool { return a.target.records[0].parts.time < a.source.oldest }
+
+// narrowSearch finds where the search on the target begins, and where an exact copy would.
+func (a *aligner) narrowSearch(ctx context.Context) {
+	a.searchFrom = a.targetStart
+	if a.targetBeginsEarlier() && a.source.oldest >= 0 { // a copy keeps its timestamp, so the time index leads close to it
+		a.searchFrom = min(a.targetEnd, a.since(ctx, targetSide, a.source.oldest, a.targetEnd))
+	}
+	if mayOccurTwice := a.sourceRepeats || !a.source.isUnique(); a.from == 0 || !mayOccurTwice {
+		return
+	}
+	a.earlierRecords = a.from
+	if needsExactCount := a.stamped || a.sourceRepeats; needsExactCount && a.from > a.sourceStart {
+		a.earlierRecords = a.sourceStart + a.count(ctx, sourceSide, a.sourceStart, a.from)
+	}
+	source := a.count(ctx, sourceSide, max(a.from, a.sourceStart), a.sourceEnd)
+	target := a.count(ctx, targetSide, a.searchFrom, a.targetEnd)
+	a.likelyIndex = min(a.earlierRecords, a.searchFrom+target-source)
+}
+
+// findSample searches the target for the source's sample. Of several whole runs, it takes the last one
+// up to the likely index.
+func (a *aligner) findSample(ctx context.Context) {
+	s := a.source
+	m := sampleMatches{first: unknownOffset, implied: unknownOffset, atLikely: unknownOffset}
+	var previous uint64
+	var newer int // records in a row that are newer than the sample
+	a.scan(ctx, targetSide, a.searchFrom, a.targetEnd, alignBytes, func(r Print) bool {
+		index := a.searchFrom + int64(s.seen)
+		positions := s.positions[r.sum]
+		if positions != 0 {
+			m.lastIndex = index
+			if m.implied < 0 {
+				m.position = bits.TrailingZeros64(positions)
+				m.implied = max(a.searchFrom, r.offset-int64(m.position))
+			}
+		}
+		if equalsFirst := positions&1 != 0; equalsFirst {
+			if index == a.likelyIndex {
+				m.atLikely = r.offset
+			}
+			if m.first < 0 {
+				m.first = r.offset
+			}
+		}
+		run := s.see(r)
+		runIndex := index + 1 - int64(run.length)
+		isLikelier := s.isWhole(run) && runIndex <= a.likelyIndex
+		if m.atEnd = run.length > m.best.length || isLikelier; m.atEnd {
+			m.isRepeated = s.isWhole(m.best)
+			m.best = run
+			m.bestIndex = runIndex
+		}
+		m.adjacent = m.adjacent || previous<<1&positions != 0
+		previous = positions
+		if newer++; r.parts.time <= s.newest {
+			newer = 0
+		}
+		switch {
+		case s.isWhole(m.best):
+			return m.bestIndex >= a.likelyIndex || runIndex > a.likelyIndex
+		case a.from == 0:
+			isFirstCopy := a.targetStart == 0 && positions != 0
+			return newer > 0 || isFirstCopy
+		}
+		return newer > alignPatience
 	})
-	return newSample(records), err
+	a.matches = m
+}
+
+// countDecides reports whether the number of earlier records decides the start. Every repetition of a
+// sequence has the sample, so content cannot. The target must have enough records for that.
+func (a *aligner) countDecides() bool {
+	repeats := a.sourceRepeats || a.source.isPeriodic()
+	hasAllEarlier := a.earlierRecords > 0 && a.likelyIndex == a.earlierRecords
+	return repeats && hasAllEarlier && a.matches.atLikely != unknownOffset && a.matches.bestIndex != a.likelyIndex
+}
+
+// findSampleInEarlierRecords searches the source before the compared records, if records there may
+// equal the sample's. It reports whether they have the whole sample.
+func (a *aligner) findSampleInEarlierRecords(ctx context.Context) bool {
+	s := a.source
+	mayBeEqual := !a.hasWholeSample && s.oldest < a.earlierBelow
+	if a.stamped {
+		mayBeEqual = !a.hasWholeSample || len(s.records) < certainRun
+	}
+	if !mayBeEqual {
+		return false
+	}
+	from := a.sourceStart
+	if !a.stamped && s.oldest >= 0 { // an equal record has the same timestamp
+		from = max(from, a.since(ctx, sourceSide, s.oldest, from))
+	}
+	run := a.longest(ctx, s, from, a.from, 0)
+	a.hasEqualRecords = a.hasEqualRecords || s.once != 0
+	a.mayBeEarlierCopy = !a.hasWholeSample && run.length >= max(1, a.matches.best.length)
+	return s.isWhole(run)
+}
+
+// findTargetInSource reports whether the target begins in the middle of the source, and notes where.
+func (a *aligner) findTargetInSource(ctx context.Context) bool {
+	best := a.matches.best
+	beginsLater := best.length == 0 && a.target.records[0].parts.time > a.source.oldest
+	if mayLackStart := a.targetStart > 0 || beginsLater; a.hasWholeSample || !mayLackStart {
+		return false
+	}
+	// A start that is too late makes more records unprovable. One that is too early shows a false loss.
+	run := a.longest(ctx, a.target, max(a.from, a.sourceStart), a.end, a.targetStart)
+	if run.length < max(1, best.length) || run.offset <= a.source.records[0].offset {
+		return false
+	}
+	a.firstCopied = run.offset
+	a.hasEqualRecords = a.hasEqualRecords || a.target.twice != 0
+	a.Guessed = a.hasEqualRecords && run.length < certainRun && a.mayFollowRecords()
+	return true
+}
+
+// mayFollowRecords reports whether either log has or had records before those that were sampled.
+func (a *aligner) mayFollowRecords() bool { return a.from > 0 || a.targetStart > 0 }
+
+// chooseStart sets the target offset from which the logs are compared.
+func (a *aligner) chooseStart() {
+	m := a.matches
+	isFirstMatch := m.implied == m.best.offset && m.first == m.implied
+	isUnfinished := a.stamped && m.atEnd
+	othersMayBeEarlierCopies := a.from > 0 && (a.hasEqualRecords || isUnfinished)
+	isConvincing := a.hasWholeSample || isFirstMatch || othersMayBeEarlierCopies
+	firstCopiesMayHaveExpired := a.targetStart > 0 && !a.targetBeginsEarlier()
+	switch {
+	case m.best.length > 0 && isConvincing:
+		a.beginAt(m.best.offset)
+		if a.source.isPeriodic() && a.Target == a.target.records[0].offset {
+			a.maxTooEarly = a.targetStart
+		}
+	case firstCopiesMayHaveExpired:
+		if m.position > 0 && !a.hasEqualRecords {
+			a.firstCopied = a.source.records[m.position].offset
+		}
+	default:
+		a.Target = max(a.searchFrom, m.implied)
+	}
+}
+
+// beginAt starts the comparison at a copy of the source's first record.
+func (a *aligner) beginAt(offset int64) {
+	a.Target = offset
+	if a.matches.first < offset {
+		a.earlierStart = a.matches.first
+	}
+}
+
+// noteDoubts says whether another start is possible than the one that chooseStart has set.
+func (a *aligner) noteDoubts(mayRepeatEarlier bool) {
+	m := a.matches
+	if a.hasWholeSample {
+		// A run that follows as many records as the source had before is not the copy of earlier ones.
+		a.Ambiguous = mayRepeatEarlier && m.bestIndex < a.earlierRecords
+		a.Guessed = a.Ambiguous
+		return
+	}
+	nothingMatches := a.from > 0 && m.implied < 0
+	matchesMayBeExpiredRecords := a.stamped && !m.adjacent && m.lastIndex < a.sourceStart
+	mayHaveOnlyEarlierCopies := nothingMatches || matchesMayBeExpiredRecords
+	mayMatchEqualRecords := a.hasEqualRecords && a.mayFollowRecords()
+	a.mayBeEarlierCopy = a.mayBeEarlierCopy || mayHaveOnlyEarlierCopies
+	a.Guessed = mayMatchEqualRecords || mayHaveOnlyEarlierCopies
+}
+
+func (a *aligner) sample(ctx context.Context, w sideID, from, to int64) *sample {
+	return newSample(firstRecords(ctx, a, w, from, to, alignBytes, certainRun))
+}
+
+// firstRecords returns at most n readable records of a log.
+func firstRecords(ctx context.Context, l logs, w sideID, from, to int64, fetchBytes int32, n int) (records []Print) {
+	l.scan(ctx, w, from, to, fetchBytes, func(r Print) bool {
+		records = append(records, r)
+		return len(records) == n
+	})
+	return records
 }
 
 // longest returns the longest run of a sample in a part of the source. Of several whole runs, it
 // takes the last one that follows at most so many records. It leaves in the sample which of its
 // records it has seen.
-func (a aligner) longest(ctx context.Context, s *sample, from, to, most int64) (best sampleRun, err error) {
-	s.runs, s.once, s.twice, s.seen = 0, 0, 0, 0
-	err = a.scan(ctx, sourceSide, from, to, searchBytes, func(r Print) bool {
+func (a *aligner) longest(ctx context.Context, s *sample, from, to, most int64) (best sampleRun) {
+	*s = *newSample(s.records)
+	a.scan(ctx, sourceSide, from, to, searchBytes, func(r Print) bool {
 		run := s.see(r)
-		before := int64(s.seen - run.length)
-		if run.length > best.length || s.isWhole(run) && before <= most {
+		isTooLate := int64(s.seen-run.length) > most
+		if isLaterWholeRun := s.isWhole(run) && !isTooLate; run.length > best.length || isLaterWholeRun {
 			best = run
 		}
-		return s.isWhole(best) && before > most
+		return s.isWhole(best) && isTooLate
 	})
-	return best, err
-}
-
-// longestEarlier returns the longest run of a sample before the compared source records.
-func (a aligner) longestEarlier(ctx context.Context, s *sample) (sampleRun, error) {
-	from := a.sourceStart
-	if !a.stamped && s.oldest >= 0 { // an equal record has the same timestamp
-		offset, _, err := a.since(ctx, sourceSide, s.oldest)
-		if err != nil {
-			return sampleRun{}, err
-		}
-		from = max(from, offset)
-	}
-	return a.longest(ctx, s, from, a.from, 0)
+	return best
 }
 
 // count returns the number of readable records at the offsets from..to-1.
-func (a aligner) count(ctx context.Context, w sideID, from, to int64) (n int64, err error) {
-	err = a.scan(ctx, w, from, to, searchBytes, func(Print) bool {
+func (a *aligner) count(ctx context.Context, w sideID, from, to int64) (n int64) {
+	a.scan(ctx, w, from, to, searchBytes, func(Print) bool {
 		n++
 		return false
 	})
-	return n, err
+	return n
 }
 
-// sampleMatches is what the target has of the source's sample. An index counts the target's records, and
-// the offsets before the search.
-type sampleMatches struct {
-	best      sampleRun // the most likely copy of the sample's first records
-	bestIndex int64
-	atEnd     bool  // best ends with the target's last record
-	first     int64 // the first copy of the sample's first record, or unknownOffset
-	implied   int64 // the start that the first copy of any sample record implies, or unknownOffset
-	position  int   // of that record in the sample
-	lastIndex int64 // of the last copy of any sample record
-	adjacent  bool  // two records of the sample follow each other
-
-	isRepeated bool  // best is not the first whole run
-	atLikely   int64 // the offset at the likely index, if it has the sample's first record, or unknownOffset
-}
-
-// findSample searches the target for the source's sample, from an offset on. Of several whole runs, it
-// takes the last one up to the index likely.
-func (a aligner) findSample(ctx context.Context, s *sample, from, likely int64) (sampleMatches, error) {
-	x := sampleMatches{first: unknownOffset, implied: unknownOffset, atLikely: unknownOffset}
-	var previous uint64
-	var newer int // records in a row that are newer than the sample
-	err := a.scan(ctx, targetSide, from, a.targetEnd, alignBytes, func(r Print) bool {
-		at, run := s.positions[r.sum], s.see(r)
-		index := from + int64(s.seen-run.length)
-		if at != 0 {
-			x.lastIndex = from + int64(s.seen) - 1
-		}
-		if at != 0 && x.implied < 0 {
-			x.position = bits.TrailingZeros64(at)
-			x.implied = max(from, r.offset-int64(x.position))
-		}
-		if at&1 != 0 && from+int64(s.seen)-1 == likely {
-			x.atLikely = r.offset
-		}
-		if at&1 != 0 && x.first < 0 {
-			x.first = r.offset
-		}
-		if x.atEnd = run.length > x.best.length || s.isWhole(run) && index <= likely; x.atEnd {
-			x.isRepeated, x.best, x.bestIndex = s.isWhole(x.best), run, index
-		}
-		x.adjacent, previous = x.adjacent || previous<<1&at != 0, at
-		if newer++; r.parts.time <= s.newest {
-			newer = 0
-		}
-		switch {
-		case s.isWhole(x.best):
-			return x.bestIndex >= likely || index > likely
-		case a.from == 0:
-			return newer > 0 || a.targetStart == 0 && at != 0
-		}
-		return newer > alignPatience
-	})
-	return x, err
-}
-
-// likelyStart returns the index at which an exact copy begins, and how many source records precede the
-// compared ones. The target is counted from an offset on.
-func (a aligner) likelyStart(ctx context.Context, from int64) (index, earlier int64, err error) {
-	var readable int64
-	if earlier = a.from; (a.stamped || a.sourceRepeats) && a.from > a.sourceStart {
-		readable, err = a.count(ctx, sourceSide, a.sourceStart, a.from)
-		earlier = a.sourceStart + readable
-	}
-	source, sourceErr := a.count(ctx, sourceSide, max(a.from, a.sourceStart), a.sourceEnd)
-	target, targetErr := a.count(ctx, targetSide, from, a.targetEnd)
-	return min(earlier, from+target-source), earlier, cmp.Or(err, sourceErr, targetErr)
-}
-
-func (a aligner) run(ctx context.Context) (copyStart, error) {
-	out := copyStart{Alignment: Alignment{Source: a.from, Target: a.targetEnd}, earlierStart: unknownOffset}
-	from := max(a.from, a.sourceStart)
-	s, err := a.sample(ctx, sourceSide, from, a.end)
-	if err != nil || len(s.records) == 0 {
-		return out, err
-	}
-	target, err := a.sample(ctx, targetSide, a.targetStart, a.targetEnd)
-	if out.Target = 0; err != nil || len(target.records) == 0 {
-		return out, err
-	}
-	// A copy keeps its timestamp, so the target's time index leads close to it.
-	near, beginsBefore := a.targetStart, target.records[0].parts.time < s.oldest
-	if beginsBefore && s.oldest >= 0 {
-		offset, found, err := a.since(ctx, targetSide, s.oldest)
-		if near = a.targetEnd; err != nil {
-			return out, err
-		} else if found {
-			near = min(near, offset)
-		}
-	}
-	var likely, earlier int64
-	if a.from > 0 && (a.sourceRepeats || !s.isUnique()) {
-		if likely, earlier, err = a.likelyStart(ctx, near); err != nil {
-			return out, err
-		}
-	}
-	x, err := a.findSample(ctx, s, near, likely)
-	if err != nil {
-		return out, err
-	}
-	whole := s.isWhole(x.best)
-	out.hasEqualRecords, out.sharesTimestamp, out.hasWholeSample = s.hasEqualRecords(), !a.stamped && s.records[0].parts.time == s.newest, whole
-	// Every repetition has the sample, so the number of earlier records decides, if the target has enough.
-	if (a.sourceRepeats || s.isPeriodic()) && earlier > 0 && likely == earlier && x.atLikely != unknownOffset && x.bestIndex != likely {
-		out.Target, out.hasEqualRecords, out.hasWholeSample, out.Guessed = x.atLikely, true, false, true
-		if x.first < out.Target {
-			out.earlierStart = x.first
-		}
-		return out, nil
-	}
-	out.hasSampleTwice = x.isRepeated
-	shifts := a.sourceRepeats // the sample may be a repetition of earlier records
-	if a.stamped && (!whole || len(s.records) < certainRun) || !a.stamped && !whole && s.oldest < a.earlierBelow {
-		run, err := a.longestEarlier(ctx, s)
-		if err != nil {
-			return out, err
-		}
-		out.hasEqualRecords, shifts = out.hasEqualRecords || s.once != 0, shifts || s.isWhole(run)
-		out.mayBeEarlierCopy = !whole && run.length >= max(1, x.best.length)
-	}
-	// The target may begin in the middle of the source.
-	if !whole && (a.targetStart > 0 || x.best.length == 0 && target.records[0].parts.time > s.oldest) {
-		// A start that is too late makes more records unprovable. One that is too early shows a false loss.
-		begins, err := a.longest(ctx, target, from, a.end, a.targetStart)
-		if err != nil {
-			return out, err
-		}
-		if begins.length > 0 && begins.offset > s.records[0].offset && begins.length >= x.best.length {
-			out.hasEqualRecords = out.hasEqualRecords || target.twice != 0
-			out.firstCopied, out.Guessed = begins.offset, out.hasEqualRecords && begins.length < certainRun && a.from+a.targetStart > 0
-			return out, nil
-		}
-	}
-	switch hasEarlier := a.from > 0; {
-	case x.best.length > 0 && (whole || hasEarlier && (out.hasEqualRecords || a.stamped && x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
-		if out.Target = x.best.offset; s.isPeriodic() && out.Target == target.records[0].offset {
-			out.maxTooEarly = a.targetStart
-		}
-		if x.first < out.Target {
-			out.earlierStart = x.first
-		}
-	case a.targetStart > 0 && !beginsBefore: // the first copies may have expired
-		if x.position > 0 && !out.hasEqualRecords {
-			out.firstCopied = s.records[x.position].offset
-		}
-	default:
-		out.Target = max(near, x.implied)
-	}
-	// A run that follows as many records as the source had before is not the copy of earlier ones.
-	out.Ambiguous = whole && shifts && x.bestIndex < earlier
-	// The target may have only copies of earlier records.
-	unseen := a.from > 0 && x.implied < 0 || a.stamped && !x.adjacent && x.lastIndex < a.sourceStart
-	out.mayBeEarlierCopy = out.mayBeEarlierCopy || !whole && unseen
-	out.Guessed = out.Ambiguous || !whole && (out.hasEqualRecords && (a.from > 0 || a.targetStart > 0) || unseen)
-	return out, nil
-}
-
-// takeAligner returns the aligner of a partition that needs one.
-func (p *partition) takeAligner(o *Options) (a aligner, due bool) {
+// takeAligner returns the aligner of a partition that needs one, or nil.
+func (p *partition) takeAligner(since int64) *aligner {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.decided || p.alignment != alignDue || p.sourceRange.End.IsNone() || p.targetRange.End.IsNone() {
-		return a, false
+	if p.decided || p.alignment != alignDue || !p.sourceRange.hasEnds() || !p.targetRange.hasEnds() {
+		return nil
 	}
 	p.alignment = alignRunning
-	a = aligner{stamped: p.timestamps == Stamped, sourceRepeats: p.learned.sourceRepeats, earlierBelow: o.Since, from: p.next, end: p.end, sourceEnd: max(p.sourceEnd, p.end)}
-	a.sourceStart, _ = p.sourceRange.Start.Value()
-	a.targetStart, _ = p.targetRange.Start.Value()
-	a.targetEnd, _ = readable(p.targetRange, o.Target.Isolation)
-	return a, true
+	return &aligner{
+		stamped: p.timestamps == Stamped, sourceRepeats: p.learned.sourceRepeats, earlierBelow: since, from: p.next, end: p.end,
+		sourceStart: p.sourceRange.start, sourceEnd: max(p.sourceRange.readable, p.end),
+		targetStart: p.targetRange.start, targetEnd: p.targetRange.readable,
+	}
 }
 
 // alignerDone asks for a restart with the result, or for another attempt.
-func (p *partition) alignerDone(s copyStart, err error) {
+func (p *partition) alignerDone(start copyStart, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.backlog.finished(err); err != nil {
-		p.alignment, p.source.err = alignDue, err
+		p.alignment = alignDue
+		p.source.err = err
 		return
 	}
-	again := p.learned
-	again.start = &s
-	p.restartWith = &again
+	p.restartWith = new(p.learned)
+	p.restartWith.start = &start
 }
 
 // alignsAgain asks for a restart if the source repeats a sequence. Another repetition on the target
 // may then be the start of the copy.
 func (p *partition) alignsAgain() bool {
-	h := p.learned
-	if !h.alignsByContent || h.sourceRepeats || !p.startsEarly() && !p.cmp.hasEarlierStart || !p.cmp.src.repeats() {
-		return false
+	known := p.learned
+	mayBeWrongRepetition := p.startsEarly() || p.cmp.hasEarlierStart
+	again := known.alignsByContent && !known.sourceRepeats && mayBeWrongRepetition && p.cmp.src.repeats()
+	if again {
+		p.restartWith = &restartFacts{hasUntimedRecords: known.hasUntimedRecords, alignsByContent: true, sourceRepeats: true}
 	}
-	p.restartWith = &restartFacts{hasUntimedRecords: h.hasUntimedRecords, alignsByContent: true, sourceRepeats: true}
-	return true
+	return again
 }
 
 // startOfCopy returns the alignment, without the doubt that the comparison has removed.
 func (p *partition) startOfCopy() Alignment {
 	a := p.Start
-	a.Guessed = a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain() || p.startsEarly() && p.cmp.src.firstRecordRecursLate()
+	isUnconfirmed := a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain()
+	mayBeginLater := p.startsEarly() && p.cmp.src.firstRecordRecursLate()
+	a.Guessed = isUnconfirmed || mayBeginLater
 	a.Ambiguous = p.startIsAmbiguous()
 	return a
 }
@@ -434,24 +508,23 @@ func (p *partition) startOfCopy() Alignment {
 func (r *runner) guessStarts(ctx context.Context) {
 	var trimmed []offsetmap.TopicPartition
 	for _, p := range r.Partitions {
-		start := r.ranges[sourceSide][p.Source].Start
+		start := r.source.ranges[p.Source].Start
 		source, _ := p.End.Sub(p.Next)
-		target, _ := r.ranges[targetSide][p.Target].End.Sub(p.TargetEnd)
-		if p.Align && p.Next == start && start != nextOffset(0) && target-source > alignPatience && r.policies[targetSide][p.Target.Topic].Timestamps == Kept {
+		target, _ := r.target.ranges[p.Target].End.Sub(p.TargetEnd)
+		isTrimmed := p.Next == start && offsetOf(start) != 0
+		if p.Align && isTrimmed && target-source > alignPatience && r.Target.Topics[p.Target.Topic].Timestamps == Kept {
 			trimmed = append(trimmed, p.Source)
 		}
 	}
-	first, _ := kafkaread.Since(ctx, r.readers[sourceSide].conn.Client, 0, trimmed...)
+	first, _ := kafkaread.Since(ctx, r.source.fetcher.Client, 0, trimmed...)
 	moments := map[offsetmap.TopicPartition]int64{}
 	for _, p := range r.Partitions {
 		if record, found := first[p.Source]; found && record.Timestamp >= 0 {
 			moments[p.Target] = record.Timestamp
 		}
 	}
-	copies, _ := kafkaread.SinceEach(ctx, r.readers[targetSide].conn.Client, moments)
+	copies, _ := kafkaread.SinceEach(ctx, r.target.fetcher.Client, moments)
 	for i, p := range r.Partitions {
-		if offset := copies[p.Target].Offset; !offset.IsNone() {
-			r.Partitions[i].TargetEnd = offset
-		}
+		r.Partitions[i].TargetEnd = cmp.Or(copies[p.Target].Offset, p.TargetEnd)
 	}
 }

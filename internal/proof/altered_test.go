@@ -23,7 +23,7 @@ func TestAlteredNamesThePartThatDiffers(t *testing.T) {
 		{"everything, which is another record", func(p *parts) { p.key++; p.value++; p.headers++; p.time++ }, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := NewComparer()
+			c := comparerWith()
 			ps := word("ABC", targetFrom)
 			tt.change(&ps[1].parts)
 			ps[1].sum.a++
@@ -68,7 +68,7 @@ func TestARecordWithTheSameKeyIsAnAlteredCopyOnlyAtTheSamePosition(t *testing.T)
 		{"nothing after it", []Print{letters['A'], b}, counts{Copied: 1, Pending: 2, Foreign: 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := NewComparer()
+			c := comparerWith()
 			for i, p := range tt.target {
 				p.offset = targetFrom + int64(i)
 				c.Target(p)
@@ -80,7 +80,7 @@ func TestARecordWithTheSameKeyIsAnAlteredCopyOnlyAtTheSamePosition(t *testing.T)
 		})
 	}
 	t.Run("for one only", func(t *testing.T) {
-		c := NewComparer()
+		c := comparerWith()
 		source := word("ABCD", sourceFrom)
 		source[2].parts.key = source[1].parts.key
 		for _, p := range source {

@@ -12,7 +12,7 @@ import (
 
 // manyPrints makes n prints. If period is not zero, they repeat with that period.
 func manyPrints(n, period int) []Print {
-	d := NewDigester()
+	d := NewDigester(Ignore{})
 	ps := make([]Print, n)
 	value := make([]byte, 100)
 	for i := range ps {
@@ -29,7 +29,7 @@ func manyPrints(n, period int) []Print {
 func BenchmarkDigest(b *testing.B) {
 	for _, size := range []int{100, 1000} {
 		b.Run(fmt.Sprint(size, " bytes"), func(b *testing.B) {
-			d := NewDigester()
+			d := NewDigester(Ignore{})
 			r := &kgo.Record{Key: []byte("key-1234"), Value: make([]byte, size), Timestamp: time.UnixMilli(1), Headers: []kgo.RecordHeader{{Key: "trace", Value: []byte("0123456789abcdef")}}}
 			b.SetBytes(int64(size))
 			b.ReportAllocs()
@@ -45,7 +45,7 @@ func BenchmarkCompare(b *testing.B) {
 	distinct := manyPrints(n, 0)
 	equal := manyPrints(n, 1)
 	few := manyPrints(n, 100)
-	foreign := NewDigester().Print(&kgo.Record{Value: []byte("other")}, Kept)
+	foreign := NewDigester(Ignore{}).Print(&kgo.Record{Value: []byte("other")}, Kept)
 	for _, bb := range []struct {
 		name   string
 		source []Print
@@ -110,7 +110,7 @@ func BenchmarkCompare(b *testing.B) {
 			var heap uint64
 			for b.Loop() {
 				before := heapNow()
-				c := NewComparer()
+				c := comparerWith()
 				for _, p := range bb.source {
 					c.Source(p)
 				}

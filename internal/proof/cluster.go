@@ -1,7 +1,9 @@
 package proof
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -15,47 +17,212 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A Connection is a client that reads records, and its Fetcher. Runs that follow each other
-// can share one, which saves them the round trips to connect and to find the leaders.
-type Connection struct {
-	Client  *kgo.Client
-	Fetcher *kafkaread.Fetcher
-
-	own bool // a run has created the client for itself
+// bounds are the offsets of a log at one moment. An offset that could not be read is unknownOffset.
+type bounds struct {
+	start, stable, end int64
+	// readable is the end offset that is visible at the cluster's isolation level.
+	readable int64
 }
 
-// connect returns the cluster's Connection. It creates one if there is none, or if the client
-// must keep a pace. The caller closes it.
-func (c *Cluster) connect(w sideID, p *pace) (Connection, error) {
-	conn := c.Connection
-	if conn.Client == nil || p != nil {
+var unmeasured = bounds{unknownOffset, unknownOffset, unknownOffset, unknownOffset}
+
+func boundsOf(r offsetmap.Range, i offsetmap.Isolation) bounds {
+	b := bounds{offsetOf(r.Start), offsetOf(r.Stable), offsetOf(r.End), offsetOf(r.End)}
+	if i == offsetmap.ReadCommitted {
+		b.readable = b.stable
+	}
+	return b
+}
+
+// hasEnds reports whether the last stable offset and the high watermark are known.
+func (b bounds) hasEnds() bool { return min(b.stable, b.end) >= 0 }
+
+// hidesRecords reports whether an open transaction hides the offsets from readable to end.
+func (b bounds) hidesRecords() bool { return 0 <= b.readable && b.readable < b.end }
+
+func (b bounds) hidden() OffsetRun {
+	if b.hidesRecords() {
+		return OffsetRun{b.readable, b.end}
+	}
+	return OffsetRun{}
+}
+
+// endsBelow reports whether the log is known to end below an offset.
+func (b bounds) endsBelow(offset int64) bool { return 0 <= b.end && b.end < offset }
+
+// clusterReader is the connection to one cluster. Every comparison reads through one.
+type clusterReader struct {
+	*Cluster // its Topics has each of names
+	side     sideID
+	names    []string // of the topics to measure
+	fetcher  *kafkaread.Fetcher
+	pace     *pace
+	stream   *kafkaread.Stream
+
+	// The latest measurement, and why it is incomplete.
+	ranges     map[offsetmap.TopicPartition]offsetmap.Range
+	incomplete error
+}
+
+// open describes the topics. It creates a client if the cluster has no Fetcher, or if the client must
+// keep a pace. The caller closes the result.
+func (c *Cluster) open(ctx context.Context, w sideID, names []string, p *pace) (_ *clusterReader, err error) {
+	slices.Sort(names)
+	r := &clusterReader{Cluster: c, side: w, names: slices.Compact(names), fetcher: c.Fetcher, pace: p}
+	if c.Topics, err = describe(ctx, w, *c, r.names); err != nil {
+		return nil, err
+	}
+	if c.Fetcher == nil || p != nil {
 		client, err := kafkaread.NewClient(slices.Concat(c.Options, p.options())...)
 		if err != nil {
-			return Connection{}, fmt.Errorf("%s client: %w", w, err)
+			return nil, fmt.Errorf("%s client: %w", w, err)
 		}
-		conn = Connection{Client: client, Fetcher: kafkaread.NewFetcher(client), own: true}
+		r.fetcher = kafkaread.NewFetcher(client)
 	}
-	if conn.Client.OptValue(kgo.ConsumerGroup) != "" {
-		conn.close()
-		return Connection{}, fmt.Errorf("%s client: the options name a consumer group, but a proof joins none", w)
+	if r.fetcher.Client.OptValue(kgo.ConsumerGroup) != "" {
+		r.close()
+		return nil, fmt.Errorf("%s client: the options name a consumer group, but a proof joins none", w)
 	}
-	return conn, nil
+	return r, nil
 }
 
-func (c Connection) close() {
-	if c.own {
-		c.Client.Close()
+// close closes the client, unless it is the caller's.
+func (c *clusterReader) close() {
+	if c.fetcher != c.Fetcher {
+		c.fetcher.Client.Close()
 	}
 }
 
-// measure is like [kafkaread.Ranges], but its first call returns the caller's Ranges, if there are any.
-func (c *Cluster) measure(ctx context.Context, topics []string) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
-	if known := c.Ranges; known != nil {
-		c.Ranges = nil
-		return known, nil
+// measure reads the bounds of the logs. The first call takes the caller's Ranges, if there are any.
+// It fails only if no partition is known.
+func (c *clusterReader) measure(ctx context.Context) error {
+	c.ranges = c.Ranges
+	if c.Ranges == nil {
+		c.ranges, c.incomplete = kafkaread.Ranges(ctx, c.Admin, c.names...)
 	}
-	return kafkaread.Ranges(ctx, c.Admin, topics...)
+	c.Ranges = nil
+	if c.incomplete != nil && len(c.ranges) == 0 {
+		return fmt.Errorf("%s log ends: %w", c.side, c.incomplete)
+	}
+	return nil
 }
+
+// bounds returns the latest measurement of a log.
+func (c *clusterReader) bounds(tp offsetmap.TopicPartition) bounds {
+	return boundsOf(c.ranges[tp], c.Isolation)
+}
+
+var errNoPartition = errors.New("the partition does not exist")
+
+// whyUnmeasured returns nil if every bound of a log is known.
+func (c *clusterReader) whyUnmeasured(tp offsetmap.TopicPartition) error {
+	if b := c.bounds(tp); b.start >= 0 && b.hasEnds() {
+		return nil
+	}
+	return cmp.Or(kafkaread.WhyUnmeasured(c.incomplete, tp), errNoPartition)
+}
+
+// since returns the first offset whose record has the timestamp or a later one, or else the given offset.
+func (c *clusterReader) since(ctx context.Context, tp offsetmap.TopicPartition, timestamp, otherwise int64) (int64, error) {
+	first, err := kafkaread.FirstSince(ctx, c.fetcher.Client, tp, timestamp)
+	if first.IsNone() {
+		return otherwise, err
+	}
+	return offsetOf(first), nil
+}
+
+func (c *clusterReader) isolation() kgo.IsolationLevel {
+	if c.Isolation == offsetmap.ReadCommitted {
+		return kgo.ReadCommitted()
+	}
+	return kgo.ReadUncommitted()
+}
+
+// newStream creates the stream that reads all partitions. The callbacks are those of [kafkaread.Streaming].
+func (c *clusterReader) newStream(interval time.Duration, taker func() func(int, *kafkaread.Piece), failed func(int, error, bool)) {
+	o := kafkaread.Streaming{Isolation: c.isolation(), Poll: min(interval/pollsPerInterval, slowestPoll), Taker: taker, Failed: failed}
+	if c.pace != nil {
+		o.Wait = c.pace.wait
+	}
+	c.stream = c.fetcher.Stream(o)
+}
+
+// clusterPair is both clusters of a comparison.
+type clusterPair struct{ source, target *clusterReader }
+
+// topicNames holds the topics of a comparison, by side.
+type topicNames [2][]string
+
+func (n *topicNames) add(w sideID, topic string) { n[w] = append(n[w], topic) }
+
+func openClusters(ctx context.Context, source, target *Cluster, names topicNames, p *pace) (c clusterPair, err error) {
+	if c.target, err = target.open(ctx, targetSide, names[targetSide], p); err != nil {
+		return c, err
+	}
+	if c.source, err = source.open(ctx, sourceSide, names[sourceSide], p); err != nil {
+		c.target.close()
+	}
+	return c, err
+}
+
+// sides returns the clusters, indexed by sideID.
+func (c clusterPair) sides() [2]*clusterReader { return [2]*clusterReader{c.source, c.target} }
+
+// measure measures the target first, so that every copy below its end has its original below the source's end.
+func (c clusterPair) measure(ctx context.Context) error {
+	return cmp.Or(c.target.measure(ctx), c.source.measure(ctx))
+}
+
+func (c clusterPair) close() {
+	c.source.close()
+	c.target.close()
+}
+
+// logs reads the two logs of one partition again, outside its streams.
+type logs interface {
+	// scan calls fn with each readable record of [from, to), in order, until fn returns true.
+	scan(ctx context.Context, w sideID, from, to int64, fetchBytes int32, fn func(Print) (stop bool))
+	// since is [clusterReader.since].
+	since(ctx context.Context, w sideID, timestamp, otherwise int64) int64
+}
+
+// brokerLogs reads the logs of a partition from the brokers. After an error it reads nothing more, and
+// whatever was concluded from the records must be discarded.
+type brokerLogs struct {
+	*runner
+	p   *partition
+	err error
+}
+
+func (r *runner) logsOf(p *partition) *brokerLogs { return &brokerLogs{runner: r, p: p} }
+
+func (l *brokerLogs) scan(ctx context.Context, w sideID, from, to int64, fetchBytes int32, fn func(Print) bool) {
+	if l.err != nil {
+		return
+	}
+	c := l.sides()[w]
+	reading := kafkaread.Reading{Isolation: c.isolation(), Bytes: fetchBytes, Ahead: func() error {
+		c.pace.wait(ctx)
+		return ctx.Err()
+	}}
+	_, l.err = c.fetcher.Scan(ctx, l.p.name(w), from, to, reading, func(r *kafkaread.Record) bool {
+		return !fn(l.digester.printOf(r, l.p.timestamps))
+	})
+}
+
+func (l *brokerLogs) since(ctx context.Context, w sideID, timestamp, otherwise int64) (offset int64) {
+	if l.err == nil {
+		offset, l.err = l.sides()[w].since(ctx, l.p.name(w), timestamp, otherwise)
+	}
+	return offset
+}
+
+const (
+	// A log that was read to its end is polled pollsPerInterval times in each Interval, and
+	// at least once in slowestPoll.
+	pollsPerInterval = 4
+	slowestPoll      = 250 * time.Millisecond
+)
 
 var _ kgo.HookBrokerRead = (*pace)(nil)
 

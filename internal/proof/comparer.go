@@ -31,7 +31,7 @@ import (
 //  5. It equals a record before C: early.
 //  6. Otherwise it is foreign, from another producer. The head does not move.
 //
-// With [WithWindow], a record is compared only with the window and the skipped
+// A record is compared only with the window and the skipped
 // records. If it equals none of them and the source has more records, it is older
 // instead of foreign, or waits for a Search.
 //
@@ -69,14 +69,15 @@ import (
 // Each search reads the rest of the source. The number of searches is logarithmic in
 // the number of consecutive target records that match no source record.
 type Comparer struct {
+	// otherWriters says that other producers also write to the target. A record that resembles the
+	// expected one then counts as altered only after a later record arrives.
 	otherWriters bool
-	maxExamples  int
 	window       extent
 
 	src      source
 	before   map[sum]int64 // records before C, by their offset
 	end      int           // positions from here on need not be on the target; -1 before End
-	endMoves bool          // Extend may be called
+	endMoves bool          // Extend may be called, so faults beyond the end get examples too
 	head     int
 	settled  int64 // target records below this offset can be classified
 	// classifiedTo is the offset after the last target record that was classified.
@@ -150,43 +151,14 @@ type firstRecord struct {
 	state  state
 }
 
-// A CompareOption configures a [Comparer].
-type CompareOption func(*Comparer)
-
-// WithOtherWriters declares that other producers also write to the target. A record that
-// resembles the expected one then counts as altered only after a later record arrives.
-// Without timestamps, even an equal record may be another producer's.
-//
-// By default only the connector is expected to write.
-func WithOtherWriters(ts Timestamps) CompareOption {
-	return func(c *Comparer) {
-		c.otherWriters = true
-		if ts == Stamped {
-			c.unsureFrom = 0
-		}
+// NewComparer returns a Comparer that has seen no record. Its window is the source records that it
+// remembers: so many that the target has passed, and so many that it has not reached.
+func NewComparer(before, ahead int) *Comparer {
+	return &Comparer{
+		window: extent{before, ahead}, end: -1, unsureFrom: math.MaxInt, examples: examples{},
+		unmatched: unmatched{passTo: unknownOffset, searchAt: 1},
+		gaps:      gaps{most: before + ahead, oldest: none, newest: none, bySum: map[sum]span{}},
 	}
-}
-
-// WithMovingEnd allows calls to [Comparer.Extend]. Faults beyond the end offset then also
-// get examples, and are counted once the end offset moves past them.
-//
-// By default the end is fixed.
-func WithMovingEnd() CompareOption { return func(c *Comparer) { c.endMoves = true } }
-
-// WithExamples sets how many example records are reported for each fault.
-//
-// By default, ten.
-func WithExamples(n int) CompareOption { return func(c *Comparer) { c.maxExamples = max(0, n) } }
-
-// NewComparer returns a Comparer that has seen no record.
-func NewComparer(opts ...CompareOption) *Comparer {
-	c := &Comparer{end: -1, unsureFrom: math.MaxInt, maxExamples: defaultExamples, window: unlimitedWindow, unmatched: newUnmatched()}
-	for _, o := range opts {
-		o(c)
-	}
-	c.examples = examples{most: c.maxExamples, named: map[Fault][]Example{}}
-	c.gaps = newGaps(c.window.before + c.window.ahead)
-	return c
 }
 
 // Before adds a source record from before the cutover offset, so that an early copy can
@@ -211,9 +183,14 @@ func (c *Comparer) Source(p Print) {
 	}
 	// The first queued target record waits until the head is read, an equal source record
 	// is read, or the window is full.
-	if c.queue.len() > 0 && (c.head == c.src.len()-1 || c.src.len() == c.windowEnd() || c.queue.front().record.sum == p.sum) {
+	if c.queue.len() > 0 && c.endsWait(p) {
 		c.drain()
 	}
+}
+
+// endsWait reports whether the first queued target record may be classified, now that p is added.
+func (c *Comparer) endsWait(p Print) bool {
+	return c.head == c.src.len()-1 || c.src.len() == c.windowEnd() || c.queue.front().record.sum == p.sum
 }
 
 // Removed says that n source offsets after the records so far may have held records
@@ -291,11 +268,14 @@ func (c *Comparer) Required() int {
 // records, or each of them has a target record that is evidently derived from it.
 func (c *Comparer) Reached() bool {
 	due := c.end - c.head
-	return c.end >= 0 && (int64(due) <= c.hole || due == len(c.pairs))
+	isAccountedFor := int64(due) <= c.hole || due == len(c.pairs)
+	return c.end >= 0 && isAccountedFor
 }
 
 // Moved reports whether any record of the source was seen on the target.
-func (c *Comparer) Moved() bool { return c.tally.moved() || len(c.pairs) > 0 }
+func (c *Comparer) Moved() bool {
+	return c.tally.ofBothZones()[copied] > 0 || c.tally.early > 0 || len(c.pairs) > 0
+}
 
 func (c *Comparer) drain() {
 	for c.queue.len() > 0 && !c.targetWaits() {
@@ -336,14 +316,15 @@ func (c *Comparer) applyRules(t Print) bool {
 	c.restoreRepeats()
 	c.interruptRun(c.head)
 	if id, found := c.gaps.lowest(t.sum); found {
-		c.matchLate(id, t)
+		c.fill(id, t.offset, true) // rule 2
 		return true
 	}
 	reach := min(c.src.len(), c.windowEnd())
-	first, known := c.src.find(t.sum, c.windowStart(), reach)
-	explained := t.offset < c.inOrderTo.target
+	windowIsRead := reach == c.windowEnd() || settled
+	first, known := c.findInWindow(t.sum)
+	explained := t.offset < c.inOrderTo.target // an earlier attempt has shown that it skips nothing
 	if known && first < c.head && !explained && c.maySkip() && c.checksRun(first) {
-		if reach < c.windowEnd() && !settled {
+		if !windowIsRead {
 			return false // the run may be in source records that are not read yet
 		}
 		if position, found := c.runAhead(first); found {
@@ -360,7 +341,7 @@ func (c *Comparer) applyRules(t Print) bool {
 		c.matchAhead(first, t)
 	case known:
 		c.foreign(other{record: t})
-	case explained && (reach == c.windowEnd() || settled):
+	case explained && windowIsRead:
 		c.classifyOther(other{t, true})
 	case reach < c.src.len(), reach == c.windowEnd() && !settled:
 		c.unmatched.add(t)
@@ -377,18 +358,13 @@ func (c *Comparer) applyRules(t Print) bool {
 // matchHead is rule 1.
 func (c *Comparer) matchHead(t Print) {
 	if c.duplicateIsAmbiguous {
-		first, _ := c.src.find(t.sum, c.windowStart(), min(c.src.len(), c.windowEnd()))
+		first, _ := c.findInWindow(t.sum)
 		c.duplicateIsAmbiguous = first < c.head
 	}
-	c.take(c.head)
+	c.setState(c.head, pending, copied)
 	c.noteFirstCopy(c.head, t)
 	c.uncertain.follow(c.head, t.sum)
 	c.moveHead(c.head + 1)
-}
-
-// matchLate is rule 2.
-func (c *Comparer) matchLate(id int32, t Print) {
-	c.fill(id, t.offset, outOfOrder)
 }
 
 // repeat is rule 3.
@@ -402,16 +378,14 @@ func (c *Comparer) repeat(first int, t Print) {
 
 // duplicate counts t as a further copy of the record at a position.
 func (c *Comparer) duplicate(position int, t Print) {
-	c.tally.repeated[c.zone(position)]++
-	if c.isReported(position) {
-		c.addExample(Repeated, c.src.record(position), t.offset)
-	}
+	c.tally.add(c.zone(position), repeated, 1)
+	c.addExample(Repeated, position, c.src.offsets.at(position), t.offset)
 }
 
 // matchAhead is rule 4.
 func (c *Comparer) matchAhead(position int, t Print) {
 	c.skipTo(position, t)
-	c.take(position)
+	c.setState(position, pending, copied)
 	c.noteFirstCopy(position, t)
 	c.uncertain.forget()
 	c.duplicateIsAmbiguous = false
@@ -420,7 +394,8 @@ func (c *Comparer) matchAhead(position int, t Print) {
 
 // classifyOther classifies a record that equals no source record from C on.
 func (c *Comparer) classifyOther(o other) {
-	if at, found := c.before[o.record.sum]; found && (!c.otherWriters || o.record.parts.time != untimed) {
+	mayBeAnotherWriters := c.otherWriters && o.record.parts.time == untimed
+	if at, found := c.before[o.record.sum]; found && !mayBeAnotherWriters {
 		c.early(o.record, at)
 		return
 	}
@@ -434,21 +409,22 @@ func (c *Comparer) early(t Print, at int64) {
 	if c.first.Target.IsNone() {
 		c.first = First{Source: nextOffset(at), Target: nextOffset(t.offset), Fault: TooEarly}
 	}
-	c.examples.add(Early, func() Example {
-		return Example{Fault: Early, Source: nextOffset(at), Target: nextOffset(t.offset), TargetDigest: t.sum.String()}
-	})
+	c.examples.add(example(Early, at, t.offset))
 }
 
 // moveHead also discards the state of the old head, and records that have left the window.
 func (c *Comparer) moveHead(to int) {
 	c.head = to
-	c.others, c.pairs, c.pairAt, c.hole = c.others[:0], c.pairs[:0], to, 0
+	c.hole = 0
+	c.forgetOthers()
 	c.slide()
 }
 
-// take notes that the target has the next source record.
-func (c *Comparer) take(position int) {
-	c.setState(position, pending, copied)
+// forgetOthers keeps the foreign records since the head last moved from counting as altered copies.
+func (c *Comparer) forgetOthers() {
+	c.others = c.others[:0]
+	c.pairs = c.pairs[:0]
+	c.pairAt = c.head
 }
 
 // setState changes the state of a source record.
@@ -490,14 +466,6 @@ func (c *Comparer) noteFirstCopy(position int, t Print) {
 	}
 }
 
-// order says whether a record that fills a gap arrived in order.
-type order uint8
-
-const (
-	inOrder order = iota
-	outOfOrder
-)
-
 // Limits on what is remembered to describe a fault. Beyond them, the counts are less
 // specific but never lower: missing and foreign instead of altered, and out of order
 // instead of in order.
@@ -514,47 +482,15 @@ func (c *Comparer) skipTo(to int, by Print) {
 	c.interruptRun(to)
 	c.newGapIndexes = c.newGapIndexes[:0]
 	if c.targetIsCleaned {
-		c.skipUnprovable(to)
+		// Their copies may have been removed. A later copy does not prove them, because it does not show their order.
+		c.markUnprovable(to)
 		return
 	}
 	if c.hole < int64(to-c.head) {
 		c.noteSuspect(by)
 	}
-	if kept, used, ok := c.uncertain.matchSubsequence(&c.src, to); ok {
-		for i := c.uncertain.base; i < to; i++ {
-			was := pending
-			if i < c.head {
-				was = copied
-			}
-			if kept[i-c.uncertain.base] {
-				c.setState(i, was, copied)
-			} else {
-				c.markSkipped(i, was)
-			}
-		}
-		for _, r := range used {
-			if r.repeat {
-				c.undoRepeat(r.like, r.offset)
-			}
-		}
-	} else {
-		for i := c.head; i < to; i++ {
-			c.markSkipped(i, pending)
-		}
-		highest := -1
-		for _, r := range c.uncertain.sinceHead() {
-			id, found := c.gaps.lowest(r.sum)
-			if !found {
-				continue
-			}
-			c.undoRepeat(r.like, r.offset)
-			if position := c.gaps.at(id).position; position > highest {
-				c.fill(id, r.offset, inOrder)
-				highest = position
-			} else {
-				c.fill(id, r.offset, outOfOrder)
-			}
-		}
+	if !c.skipAroundSubsequence(to) {
+		c.skipAll(to)
 	}
 	c.fillFromRepeats()
 	if c.hole == 0 || !c.otherWriters { // else the copy may have expired, and the record in its place be another's
@@ -563,22 +499,64 @@ func (c *Comparer) skipTo(to int, by Print) {
 	c.hideInHole()
 }
 
-// skipUnprovable skips records whose copies may have been removed from the
-// target. A later copy does not prove them, because it does not show their order.
-func (c *Comparer) skipUnprovable(to int) {
+// skipAroundSubsequence is rule 1 for skipped records. It reports whether the rule applies.
+func (c *Comparer) skipAroundSubsequence(to int) bool {
+	kept, used, ok := c.uncertain.matchSubsequence(&c.src, to)
+	for i, isCopied := range kept {
+		position := c.uncertain.base + i
+		was := pending
+		if position < c.head {
+			was = copied
+		}
+		if isCopied {
+			c.setState(position, was, copied)
+		} else {
+			c.markSkipped(position, was)
+		}
+	}
+	for _, r := range used {
+		if r.repeat {
+			c.undoRepeat(r.like, r.offset)
+		}
+	}
+	return ok
+}
+
+// skipAll skips every record up to a position. The duplicates since the head last moved then fill the gaps that they equal.
+func (c *Comparer) skipAll(to int) {
+	for i := c.head; i < to; i++ {
+		c.markSkipped(i, pending)
+	}
+	highest := -1
+	for _, r := range c.uncertain.sinceHead() {
+		if id, found := c.gaps.lowest(r.sum); found {
+			position := c.gaps.at(id).position
+			c.undoRepeat(r.like, r.offset)
+			c.fill(id, r.offset, position <= highest)
+			highest = max(highest, position)
+		}
+	}
+}
+
+// markUnprovable classifies the records from the head up to a position as unprovable. Each uses up an offset of the hole.
+func (c *Comparer) markUnprovable(to int) {
 	for i := c.head; i < to; i++ {
 		c.setState(i, pending, unprovable)
-		if c.isReported(i) {
-			c.addExample(Unprovable, c.src.record(i), unknownOffset)
-		}
+		c.addExample(Unprovable, i, c.src.offsets.at(i), unknownOffset)
 	}
 	c.hole = max(0, c.hole-int64(to-c.head))
 }
 
-// markSkipped records a position as a gap.
+// markSkipped records a position as a gap. If there is no room, the oldest gap is forgotten and
+// classified without waiting for later records.
 func (c *Comparer) markSkipped(position int, was state) {
 	c.setState(position, was, missing)
-	c.keepGap(position)
+	if c.gaps.full() {
+		c.reportGap(c.gaps.oldest)
+		c.gaps.remove(c.gaps.oldest)
+	}
+	id := c.gaps.add(skippedRecord{Print: c.src.record(position), position: position, state: missing})
+	c.newGapIndexes = append(c.newGapIndexes, id)
 }
 
 // setGapState gives a gap another state.
@@ -588,30 +566,24 @@ func (c *Comparer) setGapState(id int32, to state) {
 	p.state = to
 }
 
-// fill matches a gap with a target record. If the target lost records to retention, an
-// earlier copy may have arrived in order, so a late one is a duplicate and proves nothing.
-func (c *Comparer) fill(id int32, target int64, o order) {
+// fill matches a gap with a target record, which is late if it arrived out of order. If the target lost
+// records to retention, an earlier copy may have arrived in order, so a late one is a duplicate and proves nothing.
+func (c *Comparer) fill(id int32, target int64, late bool) {
 	p := *c.gaps.at(id)
 	c.gaps.remove(id)
-	if p.state == unprovable && o == outOfOrder {
-		c.tally.repeated[c.zone(p.position)]++
+	if p.state == unprovable && late {
+		c.tally.add(c.zone(p.position), repeated, 1)
 		return
 	}
 	c.setState(p.position, p.state, copied)
 	if p.state == altered {
-		c.tally.others[kindForeign]++ // the record that was in its place
-		at := nextOffset(p.offset)
-		c.examples.remove(Altered, func(e Example) bool { return e.Source == at })
+		c.tally.foreign++ // the record that was in its place
+		c.examples.remove(Altered, func(e Example) bool { return e.Source == nextOffset(p.offset) })
 	}
-	if o == inOrder {
-		return
+	if late {
+		c.tally.add(c.zone(p.position), reordered, 1)
+		c.addExample(OutOfOrder, p.position, p.offset, target)
 	}
-	zone := c.zone(p.position)
-	c.tally.outOfOrder[zone]++
-	if !c.isReported(p.position) {
-		return
-	}
-	c.addExample(OutOfOrder, p.record(), target)
 }
 
 // undoRepeat undoes the classification of a record as a duplicate.
@@ -619,8 +591,8 @@ func (c *Comparer) undoRepeat(first int, target int64) {
 	if first >= c.src.index.from {
 		c.src.index.links.at(first).repeats--
 	}
-	c.tally.repeated[c.zone(first)]--
-	c.examples.remove(Repeated, func(e Example) bool { return e.Target == nextOffset(target) })
+	c.tally.add(c.zone(first), repeated, -1)
+	c.examples.removeAt(Repeated, target)
 }
 
 // fillFromRepeats matches duplicates of a record with equal skipped records, because
@@ -634,12 +606,12 @@ func (c *Comparer) fillFromRepeats() {
 		if p.state != missing {
 			continue
 		}
-		first, known := c.src.find(p.sum, c.windowStart(), min(c.src.len(), c.windowEnd()))
+		first, known := c.findInWindow(p.sum)
 		if known && c.src.index.links.at(first).repeats > 0 {
 			c.undoRepeat(first, unknownOffset)
 			// The lowest gap with the sum is this one, or one that was skipped earlier.
 			lowest, _ := c.gaps.lowest(p.sum)
-			c.fill(lowest, unknownOffset, outOfOrder)
+			c.fill(lowest, unknownOffset, true)
 		}
 	}
 }
@@ -647,7 +619,7 @@ func (c *Comparer) fillFromRepeats() {
 // foreign is rule 6. A foreign record that is evidently derived from a record at or after
 // the head is paired with that record until the head moves.
 func (c *Comparer) foreign(o other) {
-	c.tally.others[o.kind()]++
+	*c.tally.countOf(o)++
 	fault := Foreign
 	if o.older {
 		fault = Older
@@ -655,9 +627,7 @@ func (c *Comparer) foreign(o other) {
 			c.toRecheck.older.push(o.record.offset)
 		}
 	}
-	c.examples.add(fault, func() Example {
-		return Example{Fault: fault, Target: nextOffset(o.record.offset), TargetDigest: o.record.sum.String()}
-	})
+	c.examples.add(example(fault, unknownOffset, o.record.offset))
 	from := max(c.pairAt, c.head)
 	due := c.Required()
 	switch {
@@ -712,29 +682,22 @@ func (c *Comparer) alter(id int32, o other) {
 		return
 	}
 	c.setGapState(id, altered)
-	if c.tally.others[kindOlder] == 0 {
+	if c.tally.older == 0 {
 		o.older = false // a recheck has classified it
 	}
-	c.tally.others[o.kind()]--
+	*c.tally.countOf(o)--
 	p := c.gaps.at(id)
 	c.restamped = c.restamped || o.record.parts.time != p.parts.time
 	if !c.isReported(p.position) {
 		return
 	}
-	t := o.record
-	for _, f := range []Fault{Foreign, Older} {
-		c.examples.remove(f, func(e Example) bool { return e.Target == nextOffset(t.offset) })
+	c.examples.removeAt(Foreign, o.record.offset)
+	c.examples.removeAt(Older, o.record.offset)
+	if c.examples.hasRoom(Altered) {
+		e := example(Altered, p.offset, o.record.offset)
+		e.Differs = o.record.parts.differ(p.parts)
+		c.examples.add(e)
 	}
-	c.examples.add(Altered, func() Example {
-		return Example{
-			Fault:        Altered,
-			Source:       nextOffset(p.offset),
-			Target:       nextOffset(t.offset),
-			Differs:      t.parts.differ(p.parts),
-			SourceDigest: p.sum.String(),
-			TargetDigest: t.sum.String(),
-		}
-	})
 }
 
 // hideInHole makes as many gaps unprovable as retention may have removed.
@@ -748,4 +711,35 @@ func (c *Comparer) hideInHole() {
 			c.hole--
 		}
 	}
+}
+
+// Passed reports whether the target has reached the end of the required source records.
+func (c *Comparer) Passed() bool {
+	requiresRecords := c.end > 0 || c.marks.resumed != nil
+	return c.end >= 0 && c.head >= c.end && requiresRecords
+}
+
+// Extend undoes End, so that later records are required too. Call End again afterwards.
+func (c *Comparer) Extend() {
+	c.tally.byState = [zones]zoneCounts{required: c.tally.ofBothZones()}
+	c.end = -1
+}
+
+// headIsCertain reports whether the target has a record, and nothing is unresolved.
+func (c *Comparer) headIsCertain() bool {
+	return c.hasBegun() && !c.HasUnmatched() && !c.skippingToMatch()
+}
+
+// hasBegun reports whether the target has reached a source record, in this run or an earlier one.
+func (c *Comparer) hasBegun() bool { return c.head > 0 || c.marks.resumed != nil }
+
+// headOffset is the offset after the last source record that the target has reached.
+func (c *Comparer) headOffset() int64 {
+	switch {
+	case c.head > 0:
+		return c.src.offsets.at(c.head-1) + 1
+	case c.marks.resumed != nil:
+		return c.marks.resumed.Source
+	}
+	return 0
 }

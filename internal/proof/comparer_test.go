@@ -128,7 +128,7 @@ func TestEarly(t *testing.T) {
 		{"none yet", "XY", "0", counts{Pending: 3, Foreign: 1}, First{}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := NewComparer()
+			c := comparerWith()
 			for _, p := range word(tt.before, sourceFrom-int64(len(tt.before))) {
 				c.Before(p)
 			}
@@ -166,7 +166,7 @@ func TestMovedIsAboutTheSourcesRecords(t *testing.T) {
 
 // The source may be read long before the first fetch of the target returns.
 func TestALateStartIsJudgedOnlyWithTheTargetsFirstRecord(t *testing.T) {
-	c, log := NewComparer(), word("ABC", sourceFrom)
+	c, log := comparerWith(), word("ABC", sourceFrom)
 	c.unmatched.passTo = log[2].offset
 	for _, p := range log {
 		c.Source(p)
@@ -189,7 +189,7 @@ func TestAStretchEndsOnlyWithALongRunInOrder(t *testing.T) {
 		return append(ps, word(tail, 0)...)
 	}
 	for _, middle := range []int{0, 1, 61, 62, 63, 90} {
-		c := NewComparer()
+		c := comparerWith()
 		for i, p := range sequence(middle, "ABABAC") {
 			p.offset = sourceFrom + int64(i)
 			c.Source(p)

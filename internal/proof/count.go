@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -22,13 +21,12 @@ type Span struct {
 
 // Counted is the result of counting one span.
 type Counted struct {
-	Span
 	// Records counts the records that are visible at the isolation level.
 	Records int64
-	// Rest counts the offsets at the end of the span that were not read, and Reason
+	// Rest counts the offsets at the end of the span that were not read, and Err
 	// says why. Each of these offsets may hold a record.
-	Rest   int64
-	Reason string
+	Rest int64
+	Err  error
 }
 
 // CountBounds bounds what Count reads.
@@ -43,63 +41,77 @@ type CountBounds struct {
 // overcount, because transaction markers, aborted records and records removed by compaction
 // also use offsets. Offsets below the log start are not counted. An error means that
 // nothing could be read.
-func Count(ctx context.Context, c Cluster, spans []Span, bounds CountBounds) ([]Counted, error) {
-	bounds.Records, bounds.Bytes, bounds.Within = cmp.Or(bounds.Records, deliveredRecords), cmp.Or(bounds.Bytes, deliveredBytes), cmp.Or(bounds.Within, kafkaread.TimeFor(len(spans), time.Minute))
-	reading, cancel := context.WithTimeout(ctx, bounds.Within)
+func Count(ctx context.Context, c Cluster, spans []Span, limits CountBounds) ([]Counted, error) {
+	bounded, cancel := context.WithTimeout(ctx, cmp.Or(limits.Within, kafkaread.TimeFor(len(spans), time.Minute)))
 	defer cancel()
 	var names []string
 	for _, s := range spans {
 		names = append(names, s.Topic)
 	}
-	side, err := openTail(reading, sourceSide, c, names)
+	source, err := c.open(bounded, sourceSide, names, nil)
 	if err != nil {
 		return nil, err
 	}
-	defer side.conn.close()
+	defer source.close()
+	if err := source.prepare(bounded); err != nil {
+		return nil, err
+	}
 	out := make([]Counted, len(spans))
-	parallel.Each(len(spans), deliveredConcurrency, func(i int) { out[i] = side.count(reading, spans[i], bounds) })
+	parallel.Each(len(spans), budgetConcurrency, func(i int) {
+		out[i] = source.count(bounded, spans[i], newBudget(limits.Records, limits.Bytes))
+	})
 	return out, ctx.Err()
 }
 
-func (s *tailSide) count(ctx context.Context, span Span, bounds CountBounds) Counted {
-	out := Counted{Span: span}
-	from, begins := span.From.Value()
-	to, ends := span.To.Value()
-	if !begins || !ends {
-		out.Reason = "the partition's log start or end offset is not known"
-		return out
+func (c *clusterReader) count(ctx context.Context, s Span, b budget) Counted {
+	from, to := offsetOf(s.From), offsetOf(s.To)
+	if min(from, to) < 0 {
+		return Counted{Err: errors.New("the partition's log start or end offset is not known")}
 	}
-	if start, known := s.ranges[span.TopicPartition].Start.Value(); known {
-		from = min(max(from, start), max(from, to))
-	}
-	var bytes int64
-	at, err := s.fetcher.Scan(ctx, span.TopicPartition, from, to, kafkaread.Reading{
-		Isolation: s.isolation, Compacted: s.topics[span.Topic].Compacted, Bytes: tailBytes,
-		Ahead: func() error {
-			if bytes >= bounds.Bytes {
-				return fmt.Errorf("%w: %d bytes", errTailBound, bytes)
-			}
-			return ctx.Err()
-		},
-		Fetched: func(n int) { bytes += int64(n) },
-	}, func(*kafkaread.Record) bool {
-		out.Records++
-		return out.Records < bounds.Records
+	reading := b.reading(ctx, c)
+	reading.Compacted = c.Topics[s.Topic].Compacted
+	at, err := c.fetcher.Scan(ctx, s.TopicPartition, max(from, c.bounds(s.TopicPartition).start), to, reading, func(*kafkaread.Record) bool {
+		b.records++
+		return b.records < b.maxRecords
 	})
 	if err == nil && at < to {
-		err = fmt.Errorf("%w: %s", errTailBound, english.Count(out.Records, "record"))
+		err = b.exceeded()
 	}
-	if err != nil {
-		out.Rest, out.Reason = max(0, to-at), err.Error()
-		if errors.Is(err, context.DeadlineExceeded) {
-			out.Reason = "counting timed out"
-		}
-	}
-	return out
+	return Counted{Records: b.records, Rest: max(0, to-at), Err: err}
 }
 
-// topicNames returns the names sorted and without duplicates.
-func topicNames(names []string) []string {
-	slices.Sort(names)
-	return slices.Compact(names)
+// budgetConcurrency bounds the partitions that Count and Delivered read at once.
+const budgetConcurrency = 8
+
+// prepare measures the logs and looks up their leaders, for reads of single partitions.
+func (c *clusterReader) prepare(ctx context.Context) error {
+	err := c.measure(ctx)
+	if err == nil {
+		c.fetcher.Prepare(ctx, c.names...)
+	}
+	return err
+}
+
+// budget bounds what is read of one partition. The reader counts the records.
+type budget struct{ maxRecords, maxBytes, records, bytes int64 }
+
+// newBudget replaces a limit of zero by its default.
+func newBudget(records, bytes int64) budget {
+	return budget{maxRecords: cmp.Or(records, 1_000_000), maxBytes: cmp.Or(bytes, 256<<20)}
+}
+
+func (b *budget) exceeded() error {
+	if b.records < b.maxRecords && b.bytes < b.maxBytes {
+		return nil
+	}
+	return fmt.Errorf("the read limit for the partition was reached: %s, %s", english.Count(b.records, "record"), english.Count(b.bytes, "byte"))
+}
+
+// reading returns the settings of a read that ends once the budget is spent.
+func (b *budget) reading(ctx context.Context, c *clusterReader) kafkaread.Reading {
+	return kafkaread.Reading{
+		Isolation: c.isolation(), Bytes: searchBytes,
+		Ahead:   func() error { return cmp.Or(b.exceeded(), ctx.Err()) },
+		Fetched: func(bytes int) { b.bytes += int64(bytes) },
+	}
 }

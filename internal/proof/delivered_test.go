@@ -81,12 +81,12 @@ func TestALongTailIsFollowedToItsEnd(t *testing.T) {
 	c := startClusters(t)
 	topic := topicName(t)
 	c.topic(topic, 1, nil)
-	rs := records(topic, 0, 0, 3*firstTail)
+	rs := records(topic, 0, 0, 3*firstSought)
 	c.source.write(t, rs...)
-	c.target.write(t, copyOf(rs[:2*firstTail]...)...)
-	c.delivered(t, topic, 0, 10, 0).expect(t, 2*firstTail, 0, "")
+	c.target.write(t, copyOf(rs[:2*firstSought]...)...)
+	c.delivered(t, topic, 0, 10, 0).expect(t, 2*firstSought, 0, "")
 	bound := func(n int64) func(*DeliveredOptions) { return func(o *DeliveredOptions) { o.Records = n } }
-	c.delivered(t, topic, 0, 10, 0, bound(firstTail)).expect(t, 10, 0, "the read limit for the partition was reached")
+	c.delivered(t, topic, 0, 10, 0, bound(firstSought)).expect(t, 10, 0, "the read limit for the partition was reached")
 }
 
 // Records that equal others are no evidence: the copy may be of the other one.

@@ -1,9 +1,6 @@
 package proof
 
-import (
-	"cmp"
-	"math/bits"
-)
+import "math/bits"
 
 // Equal records cannot be told apart. Where the source has many, a duplicate looks like the
 // record after a lost one, and the copy of an earlier record looks like the start of the copy.
@@ -27,12 +24,17 @@ func (c *Comparer) interruptRun(next int) {
 		a.first = c.head
 	}
 	a.firstIsLong = c.startIsCertain()
-	a.interrupted, a.longest, a.since = true, max(a.longest, c.head-a.since), next
+	a.interrupted = true
+	a.longest = max(a.longest, c.head-a.since)
+	a.since = next
 }
 
 // startIsCertain reports whether the target began with a long run.
 func (c *Comparer) startIsCertain() bool {
-	return c.runs.firstIsLong || !c.runs.interrupted && c.tally.byState[required][copied] >= certainRun
+	if c.runs.interrupted {
+		return c.runs.firstIsLong
+	}
+	return c.tally.byState[required][copied] >= certainRun
 }
 
 // hasLongRun reports whether there has been a long run.
@@ -56,8 +58,11 @@ func (o *prefixRepeats) see(position int, p Print) {
 	if position == 0 || p.parts.time < o.oldest {
 		o.oldest = p.parts.time
 	}
-	if position == 0 || o.runs == 0 && p.sum != o.sums[0] {
+	if position == 0 {
 		return
+	}
+	if o.runs == 0 && p.sum != o.sums[0] {
+		return // no run continues, and none begins
 	}
 	o.runs = o.runs<<1 | 1
 	for rest := o.runs; rest != 0; rest &= rest - 1 {
@@ -118,72 +123,6 @@ func (c *Comparer) runAhead(first int) (position int, found bool) {
 // place of lost ones.
 func (c *Comparer) mayUseLaterCopies() bool {
 	return c.duplicateIsAmbiguous && len(c.uncertain.records) > 0 && c.src.len() > c.Required()
-}
-
-const (
-	equalAtStart = "the source has equal records, so the start of the copy cannot be told from copies of earlier records"
-	equalFaults  = "the start of the copy is not certain, and similar or equal records from another part of the source may only look like faults"
-	equalAtEnd   = "the source has equal records, so a duplicate on the target cannot be told from a record that follows a lost one"
-)
-
-// startHasEquals reports whether copies of earlier records may equal the first compared ones.
-func (p *partition) startHasEquals() bool {
-	return p.next > 0 && (p.learned.start == nil || p.learned.start.hasEqualRecords)
-}
-
-// mayUseEarlierCopies reports whether the first matches may be copies of equal records that have
-// expired on the source. The true copies then look like duplicates.
-func (p *partition) mayUseEarlierCopies(c Counts) bool {
-	found := p.learned.start
-	if p.startsEarly() && (found != nil && found.hasSampleTwice || c.Repeated > 0 && p.timestamps == Stamped) {
-		return true
-	}
-	return found != nil && p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.hasWholeSample
-}
-
-// startsEarly reports whether a start that was found by content may follow fewer target records than
-// the source had before. The records there may then be copies of earlier ones. Offsets count records
-// only if the target has no gaps, such as transaction markers.
-func (p *partition) startsEarly() bool {
-	hasGaps := p.target.position-p.Start.Target > p.cmp.tally.read
-	return (p.learned.alignsByContent || p.Start.Guessed) && p.next > 0 && (p.Start.Target < p.next || hasGaps)
-}
-
-// startIsAmbiguous reports whether copies of earlier records may be what makes the copy complete.
-func (p *partition) startIsAmbiguous() bool {
-	earlier := p.learned.start != nil && p.learned.start.mayBeEarlierCopy
-	return p.Start.Ambiguous || p.cmp.runs.interrupted && (earlier || p.startsEarly() && p.cmp.mayStartLater())
-}
-
-// startIsInDoubt reports whether another alignment may give another verdict than the counts do.
-func (p *partition) startIsInDoubt(c Counts) bool {
-	if c.Faults() == 0 {
-		return p.startIsAmbiguous()
-	}
-	found := cmp.Or(p.learned.start, new(copyStart))
-	trimmed := p.learned.alignsByContent && p.targetRange.Start != nextOffset(0)
-	if c.Faults() == c.Missing && c.Missing <= found.maxTooEarly || (trimmed || p.startsEarly()) && p.cmp.src.repeats() {
-		return true
-	}
-	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
-	copied := !found.hasEqualRecords && (c.Copied >= certainRun || c.Copied > 0 && p.timestamps == Kept)
-	// With other timestamps, a target that ends before the compared offsets begin may have nothing but
-	// copies of earlier records.
-	mayBeEarlier := (p.cmp.restamped || p.timestamps == Stamped) && p.Start.Target+c.Target <= p.next
-	allAltered := c.Altered == c.Source && c.Foreign+c.Older == 0 && !mayBeEarlier
-	altered := !found.sharesTimestamp && (c.Altered >= max(certainRun, c.Missing+c.OutOfOrder) || allAltered)
-	return p.Start.Guessed && !p.cmp.hasLongRun() && !copied && !altered
-}
-
-// equalRecordsNote explains why pending records may be lost, or may be on the target after all.
-func (p *partition) equalRecordsNote(c Counts) string {
-	switch {
-	case p.cmp.duplicateIsAmbiguous:
-		return "; " + equalAtEnd
-	case p.startIsInDoubt(c) || p.cmp.hasEarlierStart && p.startHasEquals():
-		return "; " + equalAtStart
-	}
-	return ""
 }
 
 // Limits of an uncertainRun. After enough consecutive records in order, everything before them

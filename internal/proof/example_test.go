@@ -15,8 +15,8 @@ func ExampleComparer() {
 	record := func(offset int64, value string) *kgo.Record {
 		return &kgo.Record{Offset: offset, Value: []byte(value), Timestamp: time.UnixMilli(1_000)}
 	}
-	d := proof.NewDigester()
-	c := proof.NewComparer()
+	d := proof.NewDigester(proof.Ignore{})
+	c := proof.NewComparer(1000, 1000)
 	for i, value := range []string{"a", "b", "c", "d"} {
 		c.Source(d.Print(record(400+int64(i), value), proof.Kept))
 	}

@@ -7,21 +7,20 @@ import (
 )
 
 func TestExamplesNameWhatIsWrong(t *testing.T) {
-	c := NewComparer()
+	c := comparerWith()
 	for _, p := range word("X", sourceFrom-1) {
 		c.Before(p)
 	}
 	//          100             5000
 	feed(c, "ABCDEFGH", "", "XAbDC0EEG")
 	got := c.Result().Examples
-	sum := func(l rune) string { return letters[l].sum.String() }
 	want := []Example{
-		{Fault: Missing, Source: at(t, 105), SourceDigest: sum('F')},
-		{Fault: Altered, Source: at(t, 101), Target: at(t, 5002), SourceDigest: sum('B'), TargetDigest: sum('b'), Differs: []string{"value"}},
-		{Fault: OutOfOrder, Source: at(t, 102), Target: at(t, 5004), SourceDigest: sum('C')},
-		{Fault: Early, Source: at(t, 99), Target: at(t, 5000), TargetDigest: sum('X')},
-		{Fault: Repeated, Source: at(t, 104), Target: at(t, 5007), SourceDigest: sum('E')},
-		{Fault: Foreign, Target: at(t, 5005), TargetDigest: sum('0')},
+		{Fault: Missing, Source: at(t, 105)},
+		{Fault: Altered, Source: at(t, 101), Target: at(t, 5002), Differs: []string{"value"}},
+		{Fault: OutOfOrder, Source: at(t, 102), Target: at(t, 5004)},
+		{Fault: Early, Source: at(t, 99), Target: at(t, 5000)},
+		{Fault: Repeated, Source: at(t, 104), Target: at(t, 5007)},
+		{Fault: Foreign, Target: at(t, 5005)},
 	}
 	if d := cmp.Diff(want, got, places); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
@@ -29,16 +28,16 @@ func TestExamplesNameWhatIsWrong(t *testing.T) {
 }
 
 func TestExamplesAreBounded(t *testing.T) {
-	c := compare("ABCDEFGHZ", "", "00000Z", WithExamples(3))
+	c := compare("ABCDEFGHIJKLZ", "", "00000000000Z")
 	r := c.Result()
 	n := map[Fault]int{}
 	for _, e := range r.Examples {
 		n[e.Fault]++
 	}
-	if d := cmp.Diff(map[Fault]int{Missing: 3, Foreign: 3}, n); d != "" {
+	if d := cmp.Diff(map[Fault]int{Missing: 10, Foreign: 10}, n); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
-	if r.Missing != 8 || r.Foreign != 5 {
+	if r.Missing != 12 || r.Foreign != 11 {
 		t.Errorf("missing %d, foreign %d: the bound is on examples, not on counts", r.Missing, r.Foreign)
 	}
 }
@@ -46,7 +45,7 @@ func TestExamplesAreBounded(t *testing.T) {
 func TestExamplesOfWithdrawnFaultsAreRemoved(t *testing.T) {
 	// The second A is a repeat until C shows that B is missing.
 	r := compare("ABAC", "", "AAC").Result()
-	if d := cmp.Diff([]Example{{Fault: Missing, Source: at(t, 101), SourceDigest: letters['B'].sum.String()}}, r.Examples, places); d != "" {
+	if d := cmp.Diff([]Example{{Fault: Missing, Source: at(t, 101)}}, r.Examples, places); d != "" {
 		t.Errorf("a repeat that was none (-want +got):\n%s", d)
 	}
 	// b counts as an altered B until B itself arrives.

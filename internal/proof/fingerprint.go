@@ -3,7 +3,6 @@ package proof
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"fmt"
 	"hash/maphash"
 	"math"
 	"math/bits"
@@ -46,9 +45,9 @@ const (
 
 // Digester turns records into prints. Each Digester draws its own key, so a short value
 // cannot be found by brute force from a digest in a report. Prints can therefore be
-// compared only if they come from one Digester or its clones.
+// compared only if they come from one Digester.
 //
-// A Digester is not safe for concurrent use; use Clone for each goroutine.
+// [Digester.Print] is not safe for concurrent use.
 type Digester struct {
 	a, b   seeds
 	ignore Ignore
@@ -76,19 +75,9 @@ type Ignore struct {
 }
 
 // NewDigester returns a Digester with seeds of its own, which leaves out the ignored parts.
-func NewDigester(ignore ...Ignore) *Digester {
-	d := &Digester{a: newSeeds(), b: newSeeds()}
-	for _, i := range ignore {
-		d.ignore = Ignore{
-			d.ignore.Key || i.Key, d.ignore.Headers || i.Headers,
-			append(d.ignore.NamedHeaders, i.NamedHeaders...), d.ignore.JSONNotation || i.JSONNotation,
-		}
-	}
-	return d
+func NewDigester(ignore Ignore) *Digester {
+	return &Digester{a: newSeeds(), b: newSeeds(), ignore: ignore}
 }
-
-// Clone returns a Digester for another goroutine, whose prints equal d's.
-func (d *Digester) Clone() *Digester { return &Digester{a: d.a, b: d.b, ignore: d.ignore} }
 
 // Timestamps says whether a partition's timestamps are compared.
 type Timestamps uint8
@@ -117,6 +106,15 @@ func (d *Digester) printOf(r *kafkaread.Record, ts Timestamps) (p Print) {
 	return p
 }
 
+// digestAll returns the prints of records, in the memory of buf. It is safe for concurrent use.
+func (d *Digester) digestAll(buf []Print, records []kafkaread.Record, ts Timestamps) []Print {
+	prints := slices.Grow(buf[:0], len(records))[:len(records)]
+	for i := range records {
+		d.digest(&prints[i], &records[i], ts)
+	}
+	return prints
+}
+
 // digest is printOf without a copy of the result.
 func (d *Digester) digest(p *Print, r *kafkaread.Record, ts Timestamps) {
 	var key, headers sum // null
@@ -125,7 +123,7 @@ func (d *Digester) digest(p *Print, r *kafkaread.Record, ts Timestamps) {
 	}
 	switch {
 	case r.Headers == nil || d.ignore.Headers:
-	case d.ignore.NamedHeaders != nil:
+	case len(d.ignore.NamedHeaders) > 0:
 		headers = d.otherHeaders(r.Headers)
 	default:
 		headers = sum{hash(d.a.headers, r.Headers), hash(d.b.headers, r.Headers)}
@@ -200,8 +198,6 @@ func narrow(h uint64) uint32 {
 	return max(uint32(h), empty+1)
 }
 
-func (s sum) String() string { return fmt.Sprintf("%016x", s.a) }
-
 // differ names the parts in which two records differ.
 func (p parts) differ(o parts) []string {
 	var names []string
@@ -223,10 +219,11 @@ func (p parts) differ(o parts) []string {
 // resembles reports whether two different records share any meaningful part. It is used
 // only where the position in the sequence also suggests a match.
 func (p parts) resembles(o parts) bool {
-	return p.key == o.key && p.key > empty ||
-		p.value == o.value && p.value > empty ||
-		p.headers == o.headers && p.headers > empty ||
-		p.time == o.time && p.time != untimed
+	sameKey := p.key == o.key && p.key > empty
+	sameValue := p.value == o.value && p.value > empty
+	sameHeaders := p.headers == o.headers && p.headers > empty
+	sameTime := p.time == o.time && p.time != untimed
+	return sameKey || sameValue || sameHeaders || sameTime
 }
 
 // copies reports whether p must have been derived from o, even if no later record confirms

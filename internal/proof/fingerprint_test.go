@@ -49,14 +49,14 @@ func TestPrintsDifferWhereRecordsDo(t *testing.T) {
 		{"offset, topic and partition", nil, func(r *kgo.Record) { r.Offset, r.Topic, r.Partition = 7, "t", 3 }, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			d := NewDigester()
+			d := NewDigester(Ignore{})
 			a, b := base, base
 			if tt.from != nil {
 				tt.from(&a)
 				b = a
 			}
 			tt.to(&b)
-			p, q := d.Print(&a, Kept), d.Clone().Print(&b, Kept)
+			p, q := d.Print(&a, Kept), d.Print(&b, Kept)
 			if (p.sum == q.sum) != (tt.want == nil) || (p.sum.a == q.sum.a) != (p.sum.b == q.sum.b) {
 				t.Errorf("sums %v and %v", p.sum, q.sum)
 			}
@@ -68,7 +68,7 @@ func TestPrintsDifferWhereRecordsDo(t *testing.T) {
 }
 
 func TestStampedTimestampsDoNotCount(t *testing.T) {
-	d := NewDigester()
+	d := NewDigester(Ignore{})
 	a := kgo.Record{Value: []byte("v"), Timestamp: time.UnixMilli(1)}
 	b := kgo.Record{Value: []byte("v"), Timestamp: time.UnixMilli(2)}
 	if d.Print(&a, Stamped) != d.Print(&b, Stamped) {
@@ -81,7 +81,7 @@ func TestStampedTimestampsDoNotCount(t *testing.T) {
 }
 
 func TestWhatCarriesNoEvidenceMakesNoLikeness(t *testing.T) {
-	d := NewDigester()
+	d := NewDigester(Ignore{})
 	of := func(key, value []byte, ms int64) parts {
 		return d.Print(&kgo.Record{Key: key, Value: value, Timestamp: time.UnixMilli(ms)}, Kept).parts
 	}
@@ -125,7 +125,7 @@ func TestWhatCarriesNoEvidenceMakesNoLikeness(t *testing.T) {
 
 func TestEachDigesterHasSeedsOfItsOwn(t *testing.T) {
 	r := kgo.Record{Value: []byte("v")}
-	a, b := NewDigester(), NewDigester()
+	a, b := NewDigester(Ignore{}), NewDigester(Ignore{})
 	if a.Print(&r, Kept).sum == b.Print(&r, Kept).sum {
 		t.Error("two digesters make the same digest")
 	}
@@ -133,13 +133,13 @@ func TestEachDigesterHasSeedsOfItsOwn(t *testing.T) {
 
 func TestPrintsAndExamplesHoldNothingOfTheRecord(t *testing.T) {
 	r := kgo.Record{Key: []byte("secret-key"), Value: []byte("secret-value"), Headers: header("secret-name", "secret-header")}
-	if s := fmt.Sprintf("%v %+v %#v", NewDigester().Print(&r, Kept), NewDigester().Print(&r, Kept), NewDigester().Print(&r, Kept)); strings.Contains(s, "secret") {
+	if s := fmt.Sprintf("%v %+v %#v", NewDigester(Ignore{}).Print(&r, Kept), NewDigester(Ignore{}).Print(&r, Kept), NewDigester(Ignore{}).Print(&r, Kept)); strings.Contains(s, "secret") {
 		t.Error(s)
 	}
 }
 
 func TestPrintingAllocatesNothing(t *testing.T) {
-	d := NewDigester()
+	d := NewDigester(Ignore{})
 	r := &kgo.Record{Key: []byte("k"), Value: make([]byte, 500), Headers: header("a", "1", "b", "null")}
 	d.Print(r, Kept)
 	if n := testing.AllocsPerRun(100, func() { d.Print(r, Kept) }); n != 0 {

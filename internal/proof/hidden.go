@@ -3,7 +3,6 @@ package proof
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
@@ -32,34 +31,18 @@ func AwaitStable(ctx context.Context, admin Admin, hidden map[offsetmap.TopicPar
 			return
 		}
 		// A partition that cannot be measured stays hidden.
-		listed, _ := kafkaread.List(ctx, admin, "last stable offset", admin.ListCommittedOffsets, slices.Compact(slices.Sorted(slices.Values(topics)))...)
+		listed, _ := kafkaread.List(ctx, admin, "last stable offset", admin.ListCommittedOffsets, topics...)
 		for tp, run := range hidden {
-			if stable, known := listed[tp].Offset.Value(); known {
-				hidden[tp] = OffsetRun{min(max(run.From, stable), run.To), run.To}
-			}
+			hidden[tp] = OffsetRun{min(max(run.From, offsetOf(listed[tp].Offset)), run.To), run.To}
 		}
 	}
 }
 
 // HiddenIn returns the offsets of a log that an open transaction hides at an isolation level.
-func HiddenIn(r offsetmap.Range, i offsetmap.Isolation) OffsetRun {
-	from, known := readable(r, i)
-	if to, _ := r.End.Value(); known && from < to {
-		return OffsetRun{from, to}
-	}
-	return OffsetRun{}
-}
-
-// noteHidden replaces the hidden offsets, when the end offset advances to a new measurement.
-func (p *partition) noteHidden(r offsetmap.Range, i offsetmap.Isolation) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !r.Stable.IsNone() && !r.End.IsNone() {
-		p.Hidden = HiddenIn(r, i)
-	}
-}
+func HiddenIn(r offsetmap.Range, i offsetmap.Isolation) OffsetRun { return boundsOf(r, i).hidden() }
 
 // HiddenReason says why offsets were not compared, after a wait for them.
 func HiddenReason(hidden OffsetRun, wait time.Duration) string {
-	return fmt.Sprintf("an open transaction on the source hides %s from offset %d on, and did not end within %s", english.Count(hidden.To-hidden.From, "offset"), hidden.From, wait.Round(time.Millisecond))
+	return fmt.Sprintf("an open transaction on the source hides %s from offset %d on, and did not end within %s",
+		english.Count(hidden.To-hidden.From, "offset"), hidden.From, wait.Round(time.Millisecond))
 }

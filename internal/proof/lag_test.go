@@ -59,13 +59,14 @@ func TestReplicationLagEndsAtZeroIfTheTargetIsCompletedDuringAMeasurement(t *tes
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer r.close()
 	// The run has measured an empty target. The readers decide the partition before it evaluates that.
 	c.target.write(t, copyOf(rs...)...)
 	reading, stop := context.WithCancel(t.Context())
 	var readers sync.WaitGroup
 	r.evaluateAll()
 	r.admission.admit(admittedRecords)
-	for _, reader := range r.readers {
+	for _, reader := range r.sides() {
 		readers.Go(func() { reader.stream.Run(reading) })
 	}
 	r.resolve()

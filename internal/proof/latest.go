@@ -21,6 +21,7 @@ import (
 
 // latestState is what a partition knows about its latest values.
 type latestState struct {
+	matters       bool // a log is compacted, and keys are compared
 	suffices      bool // equal latest values prove the partition
 	cleaned       bool // a log lacks offsets that may have held records
 	targetCleaned bool // that log is the target
@@ -41,9 +42,12 @@ type latestState struct {
 const defaultKeepsTombstones = 24 * time.Hour
 
 func newLatestState(spec Partition, o *Options, source, target Topic) latestState {
+	matters := !o.Ignore.Key && (source.Compacted || target.Compacted)
 	return latestState{
-		suffices: !o.Ignore.Key && (source.Compacted || target.Compacted && spec.LatestValues),
-		since:    time.Now().Add(-spec.Age), keepsTombstones: cmp.Or(source.KeepsTombstones, defaultKeepsTombstones),
+		matters:         matters,
+		suffices:        matters && (source.Compacted || spec.LatestValues),
+		since:           time.Now().Add(-spec.Age),
+		keepsTombstones: cmp.Or(source.KeepsTombstones, defaultKeepsTombstones),
 	}
 }
 
@@ -62,38 +66,42 @@ func (p *partition) noteCleaned() {
 
 // hasNoCommonOrder reports whether compaction keeps the Comparer from proving the partition.
 func (p *partition) hasNoCommonOrder() bool {
-	if !p.latest.suffices || !p.latest.cleaned || p.source.fatal != nil || p.target.fatal != nil {
+	if !p.latest.suffices || !p.latest.cleaned || p.isUnreadable() {
 		return false
 	}
 	c := p.cmp.Counts()
-	return c.Faults() == 0 && (p.latest.targetCleaned || c.Unprovable+c.additional() > 0 || p.cmp.HasUnmatched())
+	sequencesDiffer := p.latest.targetCleaned || c.Unprovable+c.additional() > 0 || p.cmp.HasUnmatched()
+	return c.Faults() == 0 && sequencesDiffer
 }
 
 // additional counts the target records that are not the first copy of a source record.
 func (c Counts) additional() int64 { return c.Repeated + c.Foreign + c.Older }
 
 // leaveOrder ends the comparison in order if it is of no more use, and reports whether it did.
-func (p *partition) leaveOrder(o *Options) bool {
+func (p *partition) leaveOrder() bool {
 	if p.decided || !p.hasNoCommonOrder() {
 		return false
 	}
-	p.decide(o)
+	p.decide()
 	return true
 }
 
 // discardOrderedResult keeps only what compaction cannot have distorted.
 func (p *partition) discardOrderedResult() {
 	r := &p.report
-	r.Outcome, r.Reason, r.First.Fault = PartitionPending, "", ""
-	r.Counts, r.Examples, r.Missing = Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Repeated: p.latest.repeated}, nil, nil
+	r.Outcome = PartitionPending
+	r.Counts = Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Repeated: p.latest.repeated}
+	r.Reason, r.Remarks, r.First.Fault = "", "", ""
+	r.Examples, r.Missing = nil, nil
 }
 
 // needsLatest reports whether a report of the comparison in order depends on the latest values.
-func (p *partition) needsLatest(o *Options, r *PartitionReport) bool {
+func (p *partition) needsLatest(r *PartitionReport) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	compacted := (p.source.compacted || p.target.compacted) && !o.Ignore.Key
-	return p.latest.decides || compacted && r.Outcome == PartitionProven && (r.Counts.additional() != p.latest.agreedAdditional || p.mayHavePurged())
+	mayDiffer := r.Counts.additional() != p.latest.agreedAdditional || p.mayHavePurged()
+	needsConfirming := p.latest.matters && r.Outcome == PartitionProven && mayDiffer
+	return p.latest.decides || needsConfirming
 }
 
 // concludeByKey completes the final reports of a run.
@@ -112,7 +120,7 @@ func (r *runner) concludeByKey(ctx context.Context, reports []PartitionReport) {
 func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport, patience time.Duration) (waited time.Duration) {
 	var due []int
 	for i, p := range r.parts {
-		if p.needsLatest(r.Options, &reports[i]) {
+		if p.needsLatest(&reports[i]) {
 			due = append(due, i)
 		}
 	}
@@ -120,14 +128,11 @@ func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport, pa
 		r.measureAll(ctx)
 	}
 	for len(due) > 0 {
-		groups := make([]Group, len(due))
-		for n, i := range due {
-			groups[n] = r.parts[i].latestGroup(reports[i].End, r.ranges[sourceSide][r.parts[i].Source], r.Source.Isolation)
-		}
-		u, _ := newUnordered(r.optionsByKey(), groups) // Run has validated the offsets
-		u.pace, u.patience = r.pace, patience
-		for n, i := range due {
-			r.parts[i].configure(u.groups[n])
+		u := newUnordered(r.optionsByKey())
+		u.pace = r.source.pace
+		u.patience = patience
+		for _, i := range due {
+			r.parts[i].addTo(u, reports[i].End, r.source.bounds(reports[i].Source))
 		}
 		err := u.run(ctx)
 		if !u.firstAt.IsZero() {
@@ -137,12 +142,10 @@ func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport, pa
 		for n, i := range due {
 			g := u.groups[n]
 			if err != nil && ctx.Err() == nil && !g.decided {
-				g.logs[sourceSide][0].fatal = err
+				g.source[0].fatal = err
 			}
-			if r.parts[i].adapt(g) {
+			if !r.parts[i].takeLatest(&reports[i], g) {
 				again = append(again, i)
-			} else {
-				r.parts[i].takeLatest(&reports[i], g)
 			}
 		}
 		due = again
@@ -157,38 +160,32 @@ func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport, pa
 // undecided partitions, because it counts keys.
 func (r *runner) optionsByKey() Options {
 	o := *r.Options
-	if o.Examples == 0 {
-		o.Examples = -1
-	}
 	if r.Progress != nil {
 		o.Progress = func(now Progress) {
 			all := r.lastProgress
-			all.Decided, all.Measured = min(all.Decided, all.Partitions-now.Partitions+now.Decided), false
+			all.Decided = min(all.Decided, all.Partitions-now.Partitions+now.Decided)
+			all.Measured = false
 			r.Progress(all)
 		}
 	}
 	return o
 }
 
-// latestGroup returns the partition as a group. If the Comparer no longer advances a moving end, the
-// group ends at the measured one.
-func (p *partition) latestGroup(end offsetmap.NextOffset, measured offsetmap.Range, i offsetmap.Isolation) Group {
+// addTo adds the partition to a comparison without order, as a group that ends at the given offset. If
+// the Comparer no longer advances a moving end, the group ends at the measured one.
+func (p *partition) addTo(u *unordered, end offsetmap.NextOffset, measured bounds) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now, known := readable(measured, i); known && p.moving && p.latest.decides {
-		p.endAt(max(p.end, now))
-		end, p.Hidden = p.End, HiddenIn(measured, i)
+	if p.moving && p.latest.decides && measured.readable >= 0 {
+		p.endAt(max(p.end, measured.readable))
+		p.Hidden = measured.hidden()
+		end = p.End
 	}
-	return Group{Source: []Span{{p.Source, p.Next, end}}, Target: []Span{{TopicPartition: p.Target, From: p.TargetEnd}}, Latest: true}
-}
-
-// configure gives a group what the partition knows.
-func (p *partition) configure(g *groupState) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	source, target := g.logs[sourceSide][0], g.logs[targetSide][0]
-	source.topic.Compacted, target.topic.Compacted = p.source.compacted, p.target.compacted
-	g.beginsWithCopier, g.otherWriters, g.timed = true, p.OtherWriters, p.timestamps == Kept && !p.latest.untimed
+	g := u.addGroup(Group{Source: []Span{{p.Source, p.Next, end}}, Target: []Span{{TopicPartition: p.Target, From: p.TargetEnd}}, Latest: true})
+	g.beginsWithCopier = true
+	g.otherWriters = p.OtherWriters
+	g.timed = p.timestamps == Kept && !p.latest.untimed
+	source, target := g.source[0], g.target[0]
 	if g.wholeSource = p.mayHavePurged(); g.wholeSource {
 		source.at = 0
 	}
@@ -206,66 +203,76 @@ func (p *partition) configure(g *groupState) {
 	}
 }
 
-// adapt reports whether a group has ended early, and notes the settings for its next comparison.
-func (p *partition) adapt(g *groupState) bool {
+// takeLatest changes the report of the comparison in order by what the group has found. It returns
+// false if the group has ended early, and must be compared again with other settings.
+func (p *partition) takeLatest(r *PartitionReport, g *groupState) (done bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.latest.untimed, p.latest.wholeTarget = p.latest.untimed || g.metUntimed, p.latest.wholeTarget || g.needsWholeTarget
-	return g.metUntimed || g.needsWholeTarget
-}
-
-// takeLatest changes the report of the comparison in order by what the group has found.
-func (p *partition) takeLatest(r *PartitionReport, g *groupState) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	found, s := g.reports()[0], &p.latest
-	agree := found.Outcome == PartitionProven || found.Outcome == PartitionNothingToCopy
+	s := &p.latest
+	s.untimed = s.untimed || g.metUntimed
+	s.wholeTarget = s.wholeTarget || g.needsWholeTarget
+	if g.metUntimed || g.needsWholeTarget {
+		return false
+	}
+	found := g.reports()[0]
+	agree := found.Outcome.isComplete()
 	if agree {
-		s.agreedAdditional, s.trusted, s.since = r.Counts.additional(), g.logs[sourceSide][0].end, g.began
+		s.agreedAdditional = r.Counts.additional()
+		s.trusted = g.source[0].end
+		s.since = g.began
 	}
 	if agree && !s.decides {
-		return
+		return true
 	}
-	r.Outcome, r.Reason, r.Waits, r.TargetRead = found.Outcome, found.Reason, found.Waits, found.TargetRead
+	r.Outcome = found.Outcome
+	r.Reason = found.Reason
+	r.Waits = found.Waits
+	r.TargetRead = found.TargetRead
 	if !s.decides && found.Outcome != PartitionFailed {
 		r.Reason = "every record is on the target, but the latest values are not proven: " + r.Reason
-		return
+		return true
 	}
+	// The counts are the group's from here on. Only the comparison in order knows the rest.
 	s.repeated = max(s.repeated, r.Counts.Repeated, found.Counts.Repeated)
-	r.Counts, r.Examples, r.Missing = found.Counts, found.Examples, found.Missing
-	r.Counts.Repeated = s.repeated
-	r.End, r.SourceRead, r.SourceExpired, r.Lag, r.Unread = found.End, found.SourceRead, found.SourceExpired, found.Lag, found.Unread
-	r.Compacted, r.Moved = r.Compacted || found.Compacted, r.Moved || found.Moved
-	if r.First.Source.IsNone() {
-		r.First = found.First
+	found.Counts.Repeated = s.repeated
+	found.Compacted = found.Compacted || r.Compacted
+	found.Moved = found.Moved || r.Moved
+	found.Untimed = s.untimed || r.Untimed
+	found.Start = r.Start
+	found.Recreated = r.Recreated
+	found.Limits = r.Limits
+	if !r.First.Source.IsNone() {
+		found.First = r.First
 	}
-	r.Untimed = r.Untimed || s.untimed
 	if s.decides {
-		r.Limits = p.limits()
-		p.report = *r
+		found.Limits = p.limits()
+		p.report = found
 	}
 	if s.decides && agree {
-		p.lastShift = g.logs[sourceSide][0].at - g.logs[targetSide][0].at
+		p.lastShift = g.source[0].at - g.target[0].at
 	}
+	*r = found
+	return true
 }
 
 // nameCompaction adds the limits that compaction puts on a report.
 func (p *partition) nameCompaction(r *PartitionReport) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s := p.latest; s.decides || s.suffices && s.cleaned && r.Outcome == PartitionProven {
+	s := p.latest
+	if provenWithGaps := s.suffices && s.cleaned && r.Outcome == PartitionProven; s.decides || provenWithGaps {
 		r.addLimit(LimitLatestValues)
 	}
-	r.nameCompactedTarget(p.source.compacted, p.target.compacted, p.latest.suffices)
+	r.nameCompactedTarget(p.source.compacted, p.target.compacted, s.suffices)
 }
 
-// nameCompactedTarget names a compacted target of a source that is not compacted. Unless that is
-// accepted, it is also the reason why records are unprovable.
-func (p *PartitionReport) nameCompactedTarget(source, target, accepted bool) {
+// nameCompactedTarget names a compacted target of a source that is not compacted. Unless the latest
+// values suffice, it is also the reason why records are unprovable.
+func (p *PartitionReport) nameCompactedTarget(source, target, latestSuffices bool) {
 	if source || !target {
 		return
 	}
-	if p.addLimit(LimitCompactedTarget) && !accepted && p.Outcome == PartitionUnprovable && p.Counts.Unprovable > 0 {
+	if p.addLimit(LimitCompactedTarget) && !latestSuffices && p.Outcome == PartitionUnprovable && p.Counts.Unprovable > 0 {
 		p.Reason = fmt.Sprintf("%s, and %s", Limit{Kind: LimitCompactedTarget}, p.Reason)
 	}
 }

@@ -15,7 +15,7 @@ import (
 // value. A digit is a record of another writer. A dot is an offset without a
 // readable record.
 var letters = func() map[rune]Print {
-	d := NewDigester()
+	d := NewDigester(Ignore{})
 	m := map[rune]Print{}
 	for l := 'A'; l <= 'Z'; l++ {
 		r := kgo.Record{
@@ -54,9 +54,30 @@ const (
 	targetFrom = 5000
 )
 
+// A setting changes a new Comparer.
+type setting func(*Comparer)
+
+func withWindow(before, ahead int) setting {
+	return func(c *Comparer) {
+		c.window = extent{before, ahead}
+		c.gaps.most = before + ahead
+	}
+}
+
+func withMovingEnd(c *Comparer) { c.endMoves = true }
+
+// comparerWith returns a Comparer that remembers everything, unless a setting gives it a window.
+func comparerWith(settings ...setting) *Comparer {
+	c := NewComparer(maxBefore, maxBefore)
+	for _, set := range settings {
+		set(c)
+	}
+	return c
+}
+
 // compare feeds source, later source records and target, and settles all.
-func compare(source, beyond, target string, opts ...CompareOption) *Comparer {
-	c := NewComparer(opts...)
+func compare(source, beyond, target string, opts ...setting) *Comparer {
+	c := comparerWith(opts...)
 	feed(c, source, beyond, target)
 	return c
 }

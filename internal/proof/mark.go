@@ -71,18 +71,14 @@ type RepeatRun struct {
 // classification. Duplicates that do not fit are forgotten, the oldest first.
 const maxRuns = 1000
 
-var gapStates = map[state]GapState{missing: GapMissing, unprovable: GapUnprovable, altered: GapAltered}
+var gapStates = []GapState{missing: GapMissing, unprovable: GapUnprovable, altered: GapAltered}
 
 // Mark returns the progress at the latest point where a Mark could hold the whole state:
 // directly after a record that arrived in order. It returns false before the first such
 // record.
 func (c *Comparer) Mark() (Mark, bool) {
-	if c.canMark() {
-		c.marks.last, c.marks.some = c.capture(), true
-		c.marks.wanted = false
-	} else {
-		c.marks.wanted = true
-	}
+	c.marks.wanted = true
+	c.markIfWanted()
 	return c.marks.last, c.marks.some
 }
 
@@ -103,87 +99,67 @@ type resumedRepeat struct {
 
 // canMark reports whether a Mark can hold the whole current state.
 func (c *Comparer) canMark() bool {
-	s := &c.unmatched
-	if c.queue.len() > 0 && c.queue.front().hole == 0 && c.queue.front().record.offset < c.classifiedTo {
-		return false // the records that a search returned are not reclassified yet
-	}
-	if c.needsRecheck() || c.faultsAreAmbiguous && !c.faultIsConfirmed {
+	q := &c.queue
+	switch {
+	case c.done, c.first.Target.IsNone(), !c.hasBegun(), len(c.marks.repeated) > 0:
+		return false
+	case len(c.others) > 0, len(c.pairs) > 0, c.hole != 0, c.unmatched.arrived > 0, c.skippingToMatch(), len(c.uncertain.records) > 0:
+		return false // something has happened since the last record in order
+	case c.needsRecheck(), c.faultsAreAmbiguous && !c.faultIsConfirmed:
 		return false
 	}
-	return !c.first.Target.IsNone() && len(c.others) == 0 && len(c.pairs) == 0 && c.hole == 0 &&
-		s.arrived == 0 && !c.skippingToMatch() && len(c.uncertain.records) == 0 && len(c.marks.repeated) == 0 &&
-		(c.head > 0 || c.marks.resumed != nil) && !c.done
+	// The records that a search has returned must be reclassified first.
+	return q.len() == 0 || q.front().hole > 0 || q.front().record.offset >= c.classifiedTo
 }
 
 func (c *Comparer) capture() Mark {
-	n := c.tally.byState[required]
-	for s, more := range c.tally.byState[later] {
-		n[s] += more
-	}
+	t := &c.tally
+	n := t.ofBothZones()
 	m := Mark{
-		Target: c.classifiedTo, Read: c.tally.read - int64(c.queue.records),
-		Copied: n[copied], Missing: n[missing], Altered: n[altered], Unprovable: n[unprovable],
-		OutOfOrder: c.tally.outOfOrder[required] + c.tally.outOfOrder[later],
-		Repeated:   c.tally.repeated[required] + c.tally.repeated[later],
-		Early:      c.tally.early, Foreign: c.tally.others[kindForeign], Older: c.tally.others[kindOlder],
-		First: c.first, Examples: c.examples.sorted(),
+		Source: c.headOffset(), Target: c.classifiedTo, Read: t.read - int64(c.queue.records),
+		Copied: n[copied], Missing: n[missing], Altered: n[altered], Unprovable: n[unprovable], OutOfOrder: n[reordered],
+		Repeated: n[repeated], Early: t.early, Foreign: t.foreign, Older: t.older,
+		First: c.first, Gaps: c.gapRuns(), Repeats: c.repeatRuns(), Examples: append([]Example{}, c.examples.sorted()...),
 	}
-	if m.Examples == nil {
-		m.Examples = []Example{}
-	}
-	for i := range m.Examples { // another run cannot compare them
-		m.Examples[i].SourceDigest, m.Examples[i].TargetDigest = "", ""
-	}
-	switch {
-	case c.head > 0:
-		m.Source, m.Window = c.src.offsets.at(c.head-1)+1, c.src.offsets.at(c.windowStart())
-		m.Timestamp = c.src.record(c.head - 1).parts.time
-	default:
-		m.Source, m.Window = c.marks.resumed.Source, c.marks.resumed.Source
+	if c.head > 0 {
+		m.Window = c.src.offsets.at(c.windowStart())
+		m.Timestamp = c.src.parts.at(c.head - 1).time
+	} else {
+		m.Window = m.Source
 		m.Timestamp = c.marks.resumed.Timestamp
 	}
-	c.captureGaps(&m)
-	c.captureRepeats(&m)
 	return m
 }
 
-func (c *Comparer) captureGaps(m *Mark) {
-	m.Gaps = []GapRun{}
+func (c *Comparer) gapRuns() []GapRun {
+	runs := []GapRun{}
 	for id := c.gaps.oldest; id != none; id = c.gaps.at(id).next {
 		p := c.gaps.at(id)
-		r := GapRun{From: p.offset, To: p.offset, State: gapStates[p.state]}
-		if n := len(m.Gaps); n > 0 {
-			if last := &m.Gaps[n-1]; last.To+1 == r.From && last.State == r.State {
-				last.To = r.To
-				continue
-			}
+		if last := len(runs) - 1; last >= 0 && runs[last].To+1 == p.offset && runs[last].State == gapStates[p.state] {
+			runs[last].To++
+		} else {
+			runs = append(runs, GapRun{From: p.offset, To: p.offset, State: gapStates[p.state]})
 		}
-		m.Gaps = append(m.Gaps, r)
 	}
-	m.Gaps = m.Gaps[max(0, len(m.Gaps)-maxRuns):]
+	return runs[max(0, len(runs)-maxRuns):]
 }
 
-func (c *Comparer) captureRepeats(m *Mark) {
-	m.Repeats = []RepeatRun{}
-	if !c.hasDuplicates {
-		return
-	}
+func (c *Comparer) repeatRuns() []RepeatRun {
+	runs := []RepeatRun{}
 	x := &c.src.index
-	for i := max(x.from, c.windowStart()); i < min(x.to, c.head); i++ {
+	for i := max(x.from, c.windowStart()); c.hasDuplicates && i < min(x.to, c.head); i++ {
 		times := x.links.at(i).repeats
 		if times == 0 {
 			continue
 		}
 		at := c.src.offsets.at(i)
-		if n := len(m.Repeats); n > 0 {
-			if last := &m.Repeats[n-1]; last.To+1 == at && last.Times == times {
-				last.To = at
-				continue
-			}
+		if last := len(runs) - 1; last >= 0 && runs[last].To+1 == at && runs[last].Times == times {
+			runs[last].To++
+		} else {
+			runs = append(runs, RepeatRun{at, at, times})
 		}
-		m.Repeats = append(m.Repeats, RepeatRun{at, at, times})
 	}
-	m.Repeats = m.Repeats[max(0, len(m.Repeats)-maxRuns):]
+	return runs[max(0, len(runs)-maxRuns):]
 }
 
 // markIfWanted is called after a record that arrived in order.
@@ -197,19 +173,19 @@ func (c *Comparer) markIfWanted() {
 // m.Source. Call Known for the source records that m needs, in order, before calling
 // Source. Calls to Target begin at m.Target.
 func (c *Comparer) Resume(m Mark) {
-	n := &c.tally.byState[required]
-	n[copied], n[missing], n[altered], n[unprovable] = m.Copied, m.Missing, m.Altered, m.Unprovable
-	c.tally.outOfOrder[required], c.tally.repeated[required] = m.OutOfOrder, m.Repeated
-	c.tally.read, c.tally.early = m.Read, m.Early
-	c.tally.others[kindForeign], c.tally.others[kindOlder] = m.Foreign, m.Older
-	c.first, c.classifiedTo = m.First, m.Target
-	c.faultIsConfirmed = m.Missing+m.Altered+m.OutOfOrder+m.Early > 0
-	c.faultsAreFinal = c.faultsAreFinal || c.faultIsConfirmed
+	c.tally = tally{read: m.Read, early: m.Early, foreign: m.Foreign, older: m.Older}
+	c.tally.byState[required] = zoneCounts{
+		copied: m.Copied, missing: m.Missing, altered: m.Altered, unprovable: m.Unprovable, reordered: m.OutOfOrder, repeated: m.Repeated,
+	}
+	c.first = m.First
+	c.classifiedTo = m.Target
+	c.faultIsConfirmed = m.HasFaults()
+	c.faultsAreFinal = c.faultsAreFinal || m.HasFaults()
 	c.runs = inOrderRuns{interrupted: m.Read > m.Copied, first: math.MaxInt, longest: int(min(m.Copied, certainRun))}
 	for _, e := range m.Examples {
-		c.examples.add(e.Fault, func() Example { return e })
+		c.examples.add(e)
 	}
-	c.marks.resumed, c.marks.last, c.marks.some = &m, m, true
+	c.marks = marks{resumed: &m, last: m, some: true}
 }
 
 // Known adds a source record below Mark.Source. The record is in the comparison window,
@@ -223,13 +199,13 @@ func (c *Comparer) Known(p Print) {
 		c.head = position + 1
 	}
 	if i := sort.Search(len(m.Gaps), func(i int) bool { return m.Gaps[i].To >= p.offset }); i < len(m.Gaps) && m.Gaps[i].From <= p.offset {
-		if r := m.Gaps[i]; !c.gaps.full() {
-			s := map[GapState]state{GapMissing: missing, GapUnprovable: unprovable, GapAltered: altered}[r.State]
-			c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: s})
+		if !c.gaps.full() {
+			c.gaps.add(skippedRecord{Print: p, position: position, state: state(slices.Index(gapStates, m.Gaps[i].State))})
 		}
 		return
 	}
-	if i := sort.Search(len(m.Repeats), func(i int) bool { return m.Repeats[i].To >= p.offset }); position >= 0 && i < len(m.Repeats) && m.Repeats[i].From <= p.offset {
+	i := sort.Search(len(m.Repeats), func(i int) bool { return m.Repeats[i].To >= p.offset })
+	if position >= 0 && i < len(m.Repeats) && m.Repeats[i].From <= p.offset {
 		c.marks.repeated = append(c.marks.repeated, resumedRepeat{position, m.Repeats[i].Times})
 	}
 }
@@ -240,7 +216,7 @@ func (c *Comparer) restoreRepeats() {
 		if r.position < c.windowStart() {
 			continue
 		}
-		first, known := c.src.find(*c.src.sums.at(r.position), c.windowStart(), min(c.src.len(), c.windowEnd()))
+		first, known := c.findInWindow(*c.src.sums.at(r.position))
 		if known && first == r.position {
 			c.src.index.links.at(first).repeats += r.times
 			c.hasDuplicates = true
@@ -251,45 +227,53 @@ func (c *Comparer) restoreRepeats() {
 
 // validate returns an error if the Mark is not valid for the partition.
 func (m *Mark) validate(p Partition) error {
-	next, _ := p.Next.Value()
-	end, _ := p.End.Value()
-	targetEnd, _ := p.TargetEnd.Value()
+	next := offsetOf(p.Next)
 	switch {
-	case m.Source < next || m.Window < next || m.Window > m.Source:
-		return fmt.Errorf("the source offset %d and the window start %d are inconsistent with each other or with the cutover offset %d", m.Source, m.Window, next)
-	case m.Source > end:
-		return fmt.Errorf("the source offset %d is above the end offset %d", m.Source, end)
-	case m.Target < targetEnd:
-		return fmt.Errorf("the target offset %d is below the recorded end offset %d", m.Target, targetEnd)
+	case m.Window < next || m.Window > m.Source:
+		return fmt.Errorf("the source offset %d and the window start %d are inconsistent with each other or with the cutover offset %d",
+			m.Source, m.Window, next)
+	case m.Source > offsetOf(p.End):
+		return fmt.Errorf("the source offset %d is above the end offset %s", m.Source, p.End)
+	case m.Target < offsetOf(p.TargetEnd):
+		return fmt.Errorf("the target offset %d is below the recorded end offset %s", m.Target, p.TargetEnd)
 	case m.First.Source.IsNone() || m.First.Target.IsNone():
 		return errors.New("the first record is not recorded")
-	case slices.Min([]int64{m.Read, m.Copied, m.Missing, m.Altered, m.Unprovable, m.OutOfOrder, m.Repeated, m.Early, m.Foreign, m.Older, m.Expired}) < 0:
+	case min(m.Read, m.Copied, m.Missing, m.Altered, m.Unprovable, m.OutOfOrder, m.Repeated, m.Early, m.Foreign, m.Older, m.Expired) < 0:
 		return errors.New("a count is negative")
 	case m.Read != m.Copied+m.Altered+m.Repeated+m.Early+m.Foreign+m.Older:
 		return fmt.Errorf("the counts do not add up to %d target records", m.Read)
 	}
-	var missing, altered int64
-	for i, r := range m.Gaps {
-		if r.From < next || r.To < r.From || r.To >= m.Source || i > 0 && r.From <= m.Gaps[i-1].To {
+	skipped := map[GapState]int64{}
+	lowest := next
+	for _, r := range m.Gaps {
+		if r.From < lowest || r.To < r.From || r.To >= m.Source {
 			return fmt.Errorf("the skipped offsets %d to %d are not in order, or not below %d", r.From, r.To, m.Source)
 		}
-		switch r.State {
-		case GapMissing:
-			missing += r.To - r.From + 1
-		case GapAltered:
-			altered += r.To - r.From + 1
-		case GapUnprovable:
-		default:
+		if r.State == "" || !slices.Contains(gapStates, r.State) {
 			return fmt.Errorf("gaps %d to %d: unknown state %q", r.From, r.To, r.State)
 		}
+		skipped[r.State] += r.To - r.From + 1
+		lowest = r.To + 1
 	}
-	if missing > m.Missing || altered > m.Altered {
-		return fmt.Errorf("%d skipped records are missing and %d altered, more than the %d and %d that are counted", missing, altered, m.Missing, m.Altered)
+	if skipped[GapMissing] > m.Missing || skipped[GapAltered] > m.Altered {
+		return fmt.Errorf("%d skipped records are missing and %d altered, more than the %d and %d that are counted",
+			skipped[GapMissing], skipped[GapAltered], m.Missing, m.Altered)
 	}
-	for i, r := range m.Repeats {
-		if r.From < m.Window || r.To < r.From || r.To >= m.Source || i > 0 && r.From <= m.Repeats[i-1].To {
+	lowest = m.Window
+	for _, r := range m.Repeats {
+		if r.From < lowest || r.To < r.From || r.To >= m.Source {
 			return fmt.Errorf("the duplicated offsets %d to %d are not in order, or not in the comparison window", r.From, r.To)
 		}
+		lowest = r.To + 1
 	}
 	return nil
 }
+
+// Trust notes that the Mark was read from a file. Reports then say how many records they take on trust.
+func (m *Mark) Trust() { m.Trusted = m.compared() }
+
+// compared counts the source records below Source.
+func (m *Mark) compared() int64 { return m.Copied + m.Missing + m.Altered + m.Unprovable }
+
+// HasFaults reports whether any record fails the proof; see [Counts.Faults].
+func (m *Mark) HasFaults() bool { return max(m.Missing, m.Altered, m.OutOfOrder, m.Early) > 0 }

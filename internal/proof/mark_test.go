@@ -10,7 +10,7 @@ import (
 )
 
 // resume returns a driver that resumes from a mark, as if the mark were read from a file.
-func resume(t fataler, m Mark, source, target []Print, opts ...CompareOption) *driver {
+func resume(t fataler, m Mark, source, target []Print, opts ...setting) *driver {
 	t.Helper()
 	text, err := json.Marshal(m)
 	if err != nil {
@@ -23,7 +23,7 @@ func resume(t fataler, m Mark, source, target []Print, opts ...CompareOption) *d
 	if err := read.validate(Partition{Next: nextOffset(sourceFrom), End: nextOffset(sourceFrom + int64(len(source))), TargetEnd: nextOffset(targetFrom)}); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	d := &driver{Comparer: NewComparer(opts...), source: source, target: target, required: len(source)}
+	d := &driver{Comparer: comparerWith(opts...), source: source, target: target, required: len(source)}
 	d.Resume(read)
 	for _, p := range source {
 		inGaps := slices.ContainsFunc(read.Gaps, func(r GapRun) bool { return r.From <= p.offset && p.offset <= r.To })
@@ -46,7 +46,7 @@ func comparableResult(r Result) Result {
 	r.Foreign, r.Older = 0, r.Foreign+r.Older
 	var named []Example
 	for _, e := range r.Examples {
-		if e.SourceDigest, e.TargetDigest = "", ""; e.Fault != Older && e.Fault != Foreign {
+		if e.Fault != Older && e.Fault != Foreign {
 			named = append(named, e)
 		}
 	}
@@ -75,12 +75,12 @@ func TestAResumedComparisonEqualsAnUninterruptedOne(t *testing.T) {
 			}
 		}
 		target, _ := withForeign(t, written)
-		opts := []CompareOption{WithWindow(rapid.IntRange(1, 30).Draw(t, "behind"), rapid.IntRange(1, 20).Draw(t, "ahead"))}
+		opts := []setting{withWindow(rapid.IntRange(1, 30).Draw(t, "behind"), rapid.IntRange(1, 20).Draw(t, "ahead"))}
 		s, d := word(source, sourceFrom), word(target, targetFrom)
 		whole := drive(s, d, opts...)
 		want, _ := whole.result()
 
-		first := &driver{Comparer: NewComparer(opts...), source: s, target: d, required: len(s), steps: rapid.IntRange(2, len(s)+len(d)+2).Draw(t, "cut")}
+		first := &driver{Comparer: comparerWith(opts...), source: s, target: d, required: len(s), steps: rapid.IntRange(2, len(s)+len(d)+2).Draw(t, "cut")}
 		first.run(func() bool { return true })
 		m, some := first.Mark()
 		if !some {
@@ -109,7 +109,7 @@ type fataler interface {
 // With equal records, an apparent duplicate may be the record after a lost one. No mark is
 // taken until that is resolved.
 func TestNoMarkIsTakenWhileAResultMayBeWithdrawn(t *testing.T) {
-	c := NewComparer()
+	c := comparerWith()
 	for _, p := range word("ABAC", sourceFrom) {
 		c.Source(p)
 	}

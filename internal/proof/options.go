@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -40,8 +41,9 @@ type Cluster struct {
 	// other topics, which needs the DescribeConfigs ACL.
 	Topics map[string]Topic
 
-	// Connection, if set, reads the records instead of a new client, unless BytesPerSecond is set.
-	Connection Connection
+	// Fetcher, if set, reads the records instead of a new client, unless BytesPerSecond is set. Runs that
+	// follow each other can share one, which saves them the round trips to connect and to find the leaders.
+	Fetcher *kafkaread.Fetcher
 
 	// Ranges, if set, replaces a run's first measurement of the logs. The caller has measured
 	// every partition of the run, and the target before the source.
@@ -170,10 +172,6 @@ type Options struct {
 	// takes about 150 MB when full. Each partition gets at least 1024.
 	Window int
 
-	// Examples is how many records of each fault a partition's report names.
-	// Zero is ten, less than zero is none.
-	Examples int
-
 	// Marks is called about every MarkInterval and at the end, from one goroutine, with
 	// the sorted marks of the partitions that have one. A zero MarkInterval is ten seconds.
 	Marks        func([]PartitionMark)
@@ -189,9 +187,9 @@ const (
 	defaultWindow   = 1 << 21
 	defaultMarks    = 10 * time.Second
 
-	// minBefore and minAhead are the minimum share of the window for each partition.
+	// The bounds of a partition's share of the window. The index needs the upper one.
 	minBefore = 1 << 10
-	minAhead  = 1 << 8
+	maxBefore = math.MaxInt32 / 4
 
 	// maxWaiting is how many target records of a partition may wait for the source to be read.
 	maxWaiting = 1 << 10
@@ -202,32 +200,28 @@ func (o *Options) setDefaults() {
 	o.Lookback = max(0, cmp.Or(o.Lookback, defaultLookback))
 	o.Window = cmp.Or(o.Window, defaultWindow)
 	o.MarkInterval = cmp.Or(o.MarkInterval, defaultMarks)
-	o.Examples = max(0, cmp.Or(o.Examples, defaultExamples))
 	o.Partitions = slices.SortedFunc(slices.Values(o.Partitions), func(a, b Partition) int { return a.Source.Compare(b.Source) })
 }
 
 // share is the part of the window that each partition has.
-func (o *Options) share() extent {
-	behind := max(minBefore, o.Window/max(1, len(o.Partitions)))
-	return extent{behind, max(minAhead, behind/4)}
+func (o *Options) share() (before, ahead int) {
+	before = min(max(minBefore, o.Window/max(1, len(o.Partitions))), maxBefore)
+	return before, before / 4
 }
 
 // validate returns every reason why the options cannot be run.
 func (o *Options) validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
-	for _, c := range []struct {
-		name    string
-		cluster Cluster
-	}{{"source", o.Source}, {"target", o.Target}} {
-		if len(c.cluster.Options) == 0 {
-			bad("%s: no client options, so no seed brokers", c.name)
+	for w, c := range []Cluster{sourceSide: o.Source, targetSide: o.Target} {
+		if len(c.Options) == 0 {
+			bad("%s: no client options, so no seed brokers", sideID(w))
 		}
-		if c.cluster.Admin == nil {
-			bad("%s: no admin client", c.name)
+		if c.Admin == nil {
+			bad("%s: no admin client", sideID(w))
 		}
-		if i := c.cluster.Isolation; i != offsetmap.ReadCommitted && i != offsetmap.ReadUncommitted {
-			bad("%s: isolation %q is neither %s nor %s", c.name, i, offsetmap.ReadCommitted, offsetmap.ReadUncommitted)
+		if i := c.Isolation; i != offsetmap.ReadCommitted && i != offsetmap.ReadUncommitted {
+			bad("%s: isolation %q is neither %s nor %s", sideID(w), i, offsetmap.ReadCommitted, offsetmap.ReadUncommitted)
 		}
 	}
 	if o.Bound <= 0 {
@@ -236,11 +230,11 @@ func (o *Options) validate() error {
 	if o.Quiet < 0 || o.Interval < 0 || o.MarkInterval < 0 {
 		bad("quiet %s, interval %s or mark interval %s is negative", o.Quiet, o.Interval, o.MarkInterval)
 	}
-	if err := o.Until.validate(); err != nil {
-		errs = append(errs, err)
+	if countsRecords := o.Until.kind == untilFirst || o.Until.kind == untilRecords; countsRecords && o.Until.records <= 0 {
+		bad("until %d records: want at least one", o.Until.records)
 	}
 	switch {
-	case o.Round != nil && (o.Every <= 0 || o.Until != Until{}):
+	case o.Round != nil && o.Every <= 0, o.Round != nil && o.Until.kind != untilEnd:
 		bad("rounds every %s: want a positive interval and no other stop condition", o.Every)
 	case o.Round == nil && o.Every != 0:
 		bad("every %s without rounds", o.Every)
@@ -262,12 +256,9 @@ func (o *Options) validate() error {
 		if err := p.Target.Validate(); err != nil {
 			bad("target partition of %s: %w", p.Source, err)
 		}
-		for _, place := range []struct {
-			name  string
-			place offsetmap.NextOffset
-		}{{"next offset", p.Next}, {"end", p.End}, {"recorded target end", p.TargetEnd}} {
-			if place.place.IsNone() {
-				bad("%s: no %s", p.Source, place.name)
+		for i, offset := range []offsetmap.NextOffset{p.Next, p.End, p.TargetEnd} {
+			if offset.IsNone() {
+				bad("%s: no %s", p.Source, []string{"next offset", "end", "recorded target end"}[i])
 			}
 		}
 		if p.From != nil {

@@ -72,13 +72,13 @@ func TestOptionsThatCannotBeRunAreRefusedWithEveryReason(t *testing.T) {
 func TestDefaults(t *testing.T) {
 	o := Options{}
 	o.setDefaults()
-	if o.Interval != time.Second || o.Lookback != 1000 || o.Examples != 10 {
-		t.Errorf("%v, %d, %d", o.Interval, o.Lookback, o.Examples)
+	if o.Interval != time.Second || o.Lookback != 1000 {
+		t.Errorf("%v, %d", o.Interval, o.Lookback)
 	}
-	o = Options{Interval: 1, Lookback: -1, Examples: -1}
+	o = Options{Interval: 1, Lookback: -1}
 	o.setDefaults()
-	if o.Interval != 1 || o.Lookback != 0 || o.Examples != 0 {
-		t.Errorf("%v, %d, %d", o.Interval, o.Lookback, o.Examples)
+	if o.Interval != 1 || o.Lookback != 0 {
+		t.Errorf("%v, %d", o.Interval, o.Lookback)
 	}
 }
 

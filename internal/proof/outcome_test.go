@@ -7,45 +7,46 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 func TestAPartitionIsDecidedOnlyByEndsMeasuredAfterwards(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
 	target, source := logRange(0, targetFrom+1), logRange(0, sourceFrom+2)
 	p.take(sourceSide, fetch("AB", sourceFrom, 0))
 	p.take(targetSide, fetch("A", targetFrom, 0))
-	if p.evaluate(o, target, source) {
+	if p.evaluate(target, source) {
 		t.Fatal("decided with a record to come")
 	}
 	// The last record arrives. A duplicate follows it, but is not read yet.
 	p.take(targetSide, fetch("B", targetFrom+1, 0))
 	target = logRange(0, targetFrom+3)
-	if p.evaluate(o, target, source) {
+	if p.evaluate(target, source) {
 		t.Fatal("decided before the target was read to an end that was measured after its last record")
 	}
 	p.take(targetSide, fetch("A", targetFrom+2, 0))
-	if !p.evaluate(o, target, source) {
+	if !p.evaluate(target, source) {
 		t.Fatal("not decided")
 	}
 	if p.report.Outcome != PartitionProven || p.report.Counts.Repeated != 1 {
 		t.Errorf("%s, %+v", p.report.Outcome, p.report.Counts)
 	}
-	if p.evaluate(o, target, source) {
+	if p.evaluate(target, source) {
 		t.Error("decided twice")
 	}
 }
 
 func TestAGrowingSourceIsReadUpToWhatTheTargetMayHave(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	p.take(sourceSide, fetch("A", sourceFrom, 0))
 	p.take(targetSide, fetch("AB", targetFrom, 0))
-	if p.evaluate(o, logRange(0, targetFrom+2), logRange(0, sourceFrom+2)) {
+	if p.evaluate(logRange(0, targetFrom+2), logRange(0, sourceFrom+2)) {
 		t.Fatal("decided before the source was read up to where the target may have copied it")
 	}
 	p.take(sourceSide, fetch("B", sourceFrom+1, 0))
-	if !p.evaluate(o, logRange(0, targetFrom+9), logRange(0, sourceFrom+9)) {
+	if !p.evaluate(logRange(0, targetFrom+9), logRange(0, sourceFrom+9)) {
 		t.Fatal("not decided by the ends that were measured first")
 	}
 	if c := p.report.Counts; c.Later != 1 || c.Foreign != 0 {
@@ -55,7 +56,7 @@ func TestAGrowingSourceIsReadUpToWhatTheTargetMayHave(t *testing.T) {
 
 func TestPendingRecordsAreReportedWithTheirReason(t *testing.T) {
 	open := offsetmap.Range{Start: nextOffset(0), Stable: nextOffset(targetFrom), End: nextOffset(targetFrom + 3)}
-	shut := logRange(0, targetFrom+3)
+	shut := offsetmap.Range{Start: nextOffset(0), Stable: nextOffset(targetFrom + 3), End: nextOffset(targetFrom + 3)}
 	for _, tt := range []struct {
 		name      string
 		isolation offsetmap.Isolation
@@ -72,12 +73,11 @@ func TestPendingRecordsAreReportedWithTheirReason(t *testing.T) {
 		{"nothing of the source is read", offsetmap.ReadCommitted, shut, "", PartitionPending, "the source has been read up to offset 100 of 102; target: ill"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
-			o.Target.Isolation = tt.isolation
+			p := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
 			p.take(sourceSide, fetch(tt.source, sourceFrom, 0))
-			p.fail(targetSide, errors.New("ill"), false)
-			p.evaluate(o, tt.target, offsetmap.Range{})
-			p.decide(o)
+			p.target.err = errors.New("ill")
+			p.evaluate(boundsOf(tt.target, tt.isolation), unmeasured)
+			p.decide()
 			if p.report.Outcome != tt.want || !strings.HasPrefix(p.report.Reason, tt.say) {
 				t.Errorf("%s (%s)", p.report.Outcome, p.report.Reason)
 			}
@@ -86,10 +86,10 @@ func TestPendingRecordsAreReportedWithTheirReason(t *testing.T) {
 }
 
 func TestAReasonSpeaksOfOneRecordInTheSingular(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	p.take(sourceSide, fetch("A", sourceFrom, 0))
 	p.expired = 1
-	_, pending := p.verdict(o, Counts{Pending: 1}, true)
+	_, pending := p.verdict(Counts{Pending: 1}, true)
 	if want := "1 record is not on the target yet"; pending != want {
 		t.Errorf("%q, want %q", pending, want)
 	}
@@ -99,16 +99,16 @@ func TestAReasonSpeaksOfOneRecordInTheSingular(t *testing.T) {
 }
 
 func TestRecordsAfterTheDecisionAreIgnored(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom)
 	p.begin(logRange(0, sourceFrom), logRange(0, targetFrom), 0)
-	if !p.evaluate(o, logRange(0, targetFrom), logRange(0, sourceFrom)) {
+	if !p.evaluate(logRange(0, targetFrom), logRange(0, sourceFrom)) {
 		t.Fatal("not decided")
 	}
 	before := p.report
 	p.take(sourceSide, fetch("A", sourceFrom, 0))
 	p.take(targetSide, fetch("A", targetFrom, 0))
 	p.failedToRead(sourceSide, errors.New("ill"), false)
-	p.outOfRange(targetSide)
+	p.failedToRead(targetSide, kerr.OffsetOutOfRange, true)
 	if _, ok := p.resolve(targetSide, logRange(0, targetFrom+9)); ok {
 		t.Error("read on after the decision")
 	}
@@ -118,16 +118,16 @@ func TestRecordsAfterTheDecisionAreIgnored(t *testing.T) {
 }
 
 func TestTheReportAsJSON(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+3)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+3)
 	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
 	p.take(targetSide, fetch("AC", targetFrom, 0))
-	p.evaluate(o, logRange(0, targetFrom+2), logRange(0, sourceFrom+3))
+	p.evaluate(logRange(0, targetFrom+2), logRange(0, sourceFrom+3))
 	r := Conclude([]PartitionReport{p.report})
 	got, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := strings.ReplaceAll(`{
+	want := `{
   "outcome": "failed",
   "total": {
     "source": 3,
@@ -191,13 +191,12 @@ func TestTheReportAsJSON(t *testing.T) {
         {
           "fault": "missing",
           "source": 101,
-          "target": null,
-          "sourceDigest": "DIGEST"
+          "target": null
         }
       ]
     }
   ]
-}`, "DIGEST", letters['B'].sum.String())
+}`
 	if d := cmp.Diff(want, string(got)); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
@@ -233,11 +232,11 @@ func TestTheOutcomeOfARun(t *testing.T) {
 // With target end offsets from before a partition was complete, a lost last record would look
 // like lag.
 func TestEndsOfBeforeAreForgotten(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
-	r := &runner{Options: o, parts: []*partition{p}}
-	r.ranges[targetSide] = map[offsetmap.TopicPartition]offsetmap.Range{p.Target: logRange(0, targetFrom)}
-	r.measure(t.Context()) // sends no request while the source is read
-	if len(r.ranges[targetSide]) != 0 {
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
+	target := &clusterReader{ranges: map[offsetmap.TopicPartition]offsetmap.Range{p.Target: {End: nextOffset(targetFrom)}}}
+	r := &runner{Options: new(Options), clusterPair: clusterPair{new(clusterReader), target}, parts: []*partition{p}}
+	r.measureIfNeeded(t.Context()) // sends no request while the source is read
+	if len(target.ranges) != 0 {
 		t.Error("a partition could be decided by ends that were measured before it was complete")
 	}
 }

@@ -1,8 +1,11 @@
 package proof
 
 import (
+	"errors"
 	"fmt"
 	"sync"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -25,7 +28,6 @@ type partition struct {
 	// and release stop and restart reading a side. They are called with mu held,
 	// so that the calls cannot be reordered.
 	limit         int
-	window        extent
 	hold, release func(sideID)
 	cursors       []*kafkaread.Cursor // by side
 	weight        int64               // see admission
@@ -54,8 +56,7 @@ type partition struct {
 	markToCheck *Mark
 	unchecked   bool
 	// The most recently measured log bounds.
-	sourceRange, targetRange offsetmap.Range
-	sourceEnd                int64 // the readable end of sourceRange
+	sourceRange, targetRange bounds
 
 	moving              bool  // the end offset advances during the run
 	stopsAtLastRequired bool  // nothing is read after the last required record
@@ -82,53 +83,47 @@ type logSide struct {
 }
 
 func newPartition(spec Partition, o *Options, source, target Topic) *partition {
-	window := o.share()
-	opts := []CompareOption{WithExamples(o.Examples), WithWindow(window.before, window.ahead)}
-	if spec.OtherWriters {
-		opts = append(opts, WithOtherWriters(target.Timestamps))
-	}
 	if spec.From != nil && spec.From.Older > 0 {
 		spec.From = nil // only a comparison from C can count those records
 	}
-	if o.moving() {
-		opts = append(opts, WithMovingEnd())
-	}
+	c := NewComparer(o.share())
 	p := &partition{
-		Partition:   spec,
-		markToCheck: spec.From,
-		timestamps:  target.Timestamps,
-		window:      window,
-		limit:       maxWaiting,
-		cmp:         NewComparer(opts...),
-		source:      logSide{compacted: source.Compacted},
-		target:      logSide{compacted: target.Compacted},
+		Partition:           spec,
+		next:                offsetOf(spec.Next),
+		from:                offsetOf(spec.Next),
+		end:                 offsetOf(spec.End),
+		targetEnd:           offsetOf(spec.TargetEnd),
+		markToCheck:         spec.From,
+		timestamps:          target.Timestamps,
+		limit:               maxWaiting,
+		cmp:                 c,
+		source:              logSide{compacted: source.Compacted},
+		target:              logSide{compacted: target.Compacted},
+		sourceRange:         unmeasured,
+		targetRange:         unmeasured,
+		latest:              newLatestState(spec, o, source, target),
+		moving:              o.moving(),
+		stopsAtLastRequired: o.Until.kind == untilRecords,
 	}
-	p.next, _ = spec.Next.Value() // an absent offset was rejected earlier
-	p.end, _ = spec.End.Value()
-	p.targetEnd, _ = spec.TargetEnd.Value()
-	p.from = p.next
-	p.latest = newLatestState(spec, o, source, target)
-	p.moving, p.stopsAtLastRequired = o.moving(), o.Until.kind == untilRecords
+	p.Start.Source = p.next
+	p.Start.Target = p.targetEnd
 	if o.Until.kind == untilFirst {
 		p.limitTo(o.Until.records)
 	}
-	p.cmp.faultsAreFinal, p.cmp.sourceIsCompacted = p.stopsAtLastRequired && !source.Compacted, source.Compacted
-	p.cmp.hasUnreadEarlier = p.next > 0 && o.Lookback == 0
-	if spec.Align {
-		p.alignment, p.cmp.paused = alignByFetches, true
+	c.endMoves = p.moving
+	c.otherWriters = spec.OtherWriters
+	c.sourceIsCompacted = source.Compacted
+	c.faultsAreFinal = p.stopsAtLastRequired && !source.Compacted
+	c.hasUnreadEarlier = p.next > 0 && o.Lookback == 0
+	if spec.OtherWriters && target.Timestamps == Stamped {
+		c.unsureFrom = 0 // without timestamps, even an equal record may be another producer's
 	}
-	p.Start.Source, p.Start.Target = p.next, p.targetEnd
-	if m := spec.From; m != nil {
-		p.from, p.targetEnd, p.expired = m.Source, m.Target, m.Expired
-		p.cmp.Resume(*m)
-		if recorded, _ := spec.TargetEnd.Value(); target.Compacted && m.Target-recorded > m.Read {
-			p.noteTargetCleaned()
-		}
-		// Compaction may also have removed records since the earlier run.
-		if source.Compacted || m.Expired > 0 && p.timestamps == Stamped {
-			p.cmp.Removed(0)
-			p.noteSourceRemoved(m.Source - p.next - (m.Copied + m.Missing + m.Altered + m.Unprovable))
-		}
+	if spec.Align {
+		p.alignment = alignByFetches
+		c.paused = true
+	}
+	if spec.From != nil {
+		p.resume(spec.From)
 	}
 	return p
 }
@@ -159,54 +154,55 @@ func (p *partition) name(w sideID) offsetmap.TopicPartition {
 
 // begin sets the first offset to read on each side, given the current log bounds. An
 // unknown bound is discovered later, when a position turns out to be out of range.
-func (p *partition) begin(source, target offsetmap.Range, lookback int64) {
-	start, _ := source.Start.Value()
-	if end, known := source.End.Value(); known && (end < p.next || end < p.end) {
-		p.source.fatal = fmt.Errorf("the log ends at %d, below the planned offset (%d) or the proof's end offset (%d): the log was truncated, or the topic was recreated", end, p.next, p.end)
+func (p *partition) begin(source, target bounds, lookback int64) {
+	if source.endsBelow(max(p.next, p.end)) {
+		p.source.fatal = fmt.Errorf("the log ends at %d, below the planned offset (%d) or the proof's end offset (%d): "+truncated,
+			source.end, p.next, p.end)
 	}
-	p.lookback = max(p.next-lookback, start, 0)
+	p.lookback = max(p.next-lookback, source.start, 0)
 	p.source.position = p.lookback
 	if m := p.From; m != nil && m.Window > p.next {
-		p.source.position = max(m.Window, start)
+		p.source.position = max(m.Window, source.start)
 	}
-	p.noteRemoved(sourceSide, p.next, start)
+	p.noteRemoved(sourceSide, p.next, source.start)
 	if p.FromLogStart && p.from == p.next {
 		p.expired = 0 // reportOf checks that the copier began here
 	}
 	p.endBefore(p.source.position)
 
-	start, _ = target.Start.Value()
-	if end, known := target.End.Value(); known && end < p.targetEnd {
-		p.target.fatal = fmt.Errorf("the log ends at %d, below the recorded end offset %d: the log was truncated, or the topic was recreated", end, p.targetEnd)
+	if target.endsBelow(p.targetEnd) {
+		p.target.fatal = fmt.Errorf("the log ends at %d, below the recorded end offset %d: "+truncated, target.end, p.targetEnd)
 	}
-	p.target.position = max(p.targetEnd, start)
+	p.target.position = max(p.targetEnd, target.start)
 	if p.firstRead = p.Start.Target; p.From == nil {
 		p.firstRead = p.target.position
 	}
-	p.noteRemoved(targetSide, p.targetEnd, start)
+	p.noteRemoved(targetSide, p.targetEnd, target.start)
 }
+
+const truncated = "the log was truncated, or the topic was recreated"
 
 // noteRemoved notes that the offsets from..to-1, if any, were removed before they were read.
 // Offsets that an earlier run compared count as read. If the end offset can advance,
 // removed offsets beyond it are counted immediately.
 func (p *partition) noteRemoved(w sideID, from, to int64) {
-	if w == targetSide {
-		if to > from {
-			p.cmp.Hole(to - from)
-			// Without timestamps, only an aligner can tell which records the hole had.
-			if p.target.compacted || p.timestamps == Stamped && !p.cmp.skippingToMatch() {
-				p.noteTargetCleaned()
-			}
+	switch {
+	case to <= from:
+	case w == targetSide:
+		p.cmp.Hole(to - from)
+		// Without timestamps, only an aligner can tell which records the hole had.
+		if holeIsUnknown := p.timestamps == Stamped && !p.cmp.skippingToMatch(); p.target.compacted || holeIsUnknown {
+			p.noteTargetCleaned()
 		}
-		return
-	}
-	if !p.moving {
-		to = min(to, p.end)
-	}
-	n := max(0, to-max(from, p.from))
-	p.expired += n
-	if p.timestamps == Stamped { // with timestamps, the copy of an expired record equals no later one
-		p.noteSourceRemoved(n)
+	default:
+		if !p.moving {
+			to = min(to, p.end)
+		}
+		n := max(0, to-max(from, p.from))
+		p.expired += n
+		if p.timestamps == Stamped { // with timestamps, the copy of an expired record equals no later one
+			p.noteSourceRemoved(n)
+		}
 	}
 }
 
@@ -260,15 +256,14 @@ func (p *partition) take(w sideID, f fetched) {
 		first = f.prints[0].offset
 	}
 	if first < s.position && len(f.prints) > 0 {
-		s.fatal = fmt.Errorf("offset %d was fetched again after the log was read up to %d: the log was truncated, or the topic was recreated", first, s.position)
+		s.fatal = fmt.Errorf("offset %d was fetched again after the log was read up to %d: "+truncated, first, s.position)
 		return
 	}
 	p.noteRemoved(w, s.position, min(first, f.logStart))
 	at := max(s.position, min(first, f.logStart))
 	holes := f.next-at > int64(len(f.prints))+f.markers
-	if w == targetSide && (p.cmp.queue.len() > 0 || p.cmp.Ahead() == 0) {
-		end, _ := p.targetRange.End.Value()
-		p.cmp.queue.reserve(max(len(f.prints), int(min(end-at, int64(p.limit)))))
+	if waitsForSource := p.cmp.queue.len() > 0 || p.cmp.Ahead() == 0; w == targetSide && waitsForSource {
+		p.cmp.queue.reserve(max(len(f.prints), int(min(p.targetRange.end-at, int64(p.limit)))))
 	}
 	for _, r := range f.prints {
 		if holes {
@@ -310,10 +305,13 @@ const sourceSlack = 1 << 13
 // throttle keeps the target from being read further than the source explains,
 // and the source further than the target needs.
 func (p *partition) throttle() {
-	n, ahead := p.cmp.queue.records, p.cmp.Ahead()
-	waits := p.cmp.Blocked() || p.cmp.paused && p.alignment != alignByFetches || p.olderFull() && p.cmp.needsRecheck()
-	p.holdIf(targetSide, n > p.limit || waits, n <= p.limit/2 && !waits)
-	beyond, slack := ahead-p.window.ahead, min(p.window.ahead, sourceSlack)
+	c := p.cmp
+	waitsForJob := c.paused && p.alignment != alignByFetches
+	waitsForRecheck := c.olderIsFull() && c.needsRecheck()
+	waits := c.Blocked() || waitsForJob || waitsForRecheck
+	p.holdIf(targetSide, c.queue.records > p.limit || waits, c.queue.records <= p.limit/2 && !waits)
+	beyond := c.Ahead() - c.window.ahead
+	slack := min(c.window.ahead, sourceSlack)
 	p.holdIf(sourceSide, beyond >= slack, 2*beyond < slack)
 }
 
@@ -345,43 +343,59 @@ func (p *partition) endBefore(offset int64) {
 	}
 }
 
-// fail notes an error of reading, fatal or not.
-func (p *partition) fail(w sideID, err error, fatal bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s := p.side(w); fatal && s.fatal == nil {
-		s.fatal = err
-	} else {
-		s.err = err
-	}
-}
-
-// outOfRange notes that the broker does not have the position.
-func (p *partition) outOfRange(w sideID) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.side(w).outOfRange = true
-}
-
 // resolve uses fresh bounds to find where an out-of-range side can resume. That is the
 // log start if retention or a deletion removed records before they were read.
-func (p *partition) resolve(w sideID, r offsetmap.Range) (from int64, ok bool) {
+func (p *partition) resolve(w sideID, log bounds) (from int64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.side(w)
-	start, measured := r.Start.Value()
-	end, measuredEnd := r.End.Value()
-	if p.decided || s.fatal != nil || !s.outOfRange || !measured || !measuredEnd {
+	if p.decided || s.fatal != nil || !s.outOfRange || min(log.start, log.end) < 0 {
 		return 0, false
 	}
-	s.outOfRange, s.last = false, false
-	if end < s.position {
-		s.fatal = fmt.Errorf("the log ends at %d but was read up to %d: the log was truncated, or the topic was recreated", end, s.position)
+	s.outOfRange = false
+	s.last = false
+	if log.end < s.position {
+		s.fatal = fmt.Errorf("the log ends at %d but was read up to %d: "+truncated, log.end, s.position)
 		return 0, false
 	}
-	if start > s.position {
-		p.noteRemoved(w, s.position, start)
-		p.advance(w, start)
+	if log.start > s.position {
+		p.noteRemoved(w, s.position, log.start)
+		p.advance(w, log.start)
 	}
 	return s.position, true
+}
+
+// failedToRead notes a stream's error. An out-of-range offset is checked against fresh bounds.
+// Any other error that stops the stream ends the partition.
+func (p *partition) failedToRead(w sideID, err error, stopped bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.side(w)
+	switch {
+	case errors.Is(err, kerr.OffsetOutOfRange):
+		s.outOfRange = true
+		return
+	case stopped && s.fatal == nil:
+		s.fatal = err
+	default:
+		s.err = err
+	}
+	s.failing = true
+}
+
+// isUnreadable reports whether reading one of the logs cannot continue.
+func (p *partition) isUnreadable() bool { return p.source.fatal != nil || p.target.fatal != nil }
+
+// hasReadEnoughSource reports whether the source was read to the end, or as far as the target needs.
+func (p *partition) hasReadEnoughSource() bool { return p.ended || p.source.held }
+
+// unreadOffsets is how many offsets up to the end were not read.
+func (p *partition) unreadOffsets() int64 { return max(0, p.end-max(p.source.position, p.next)) }
+
+// needsEndOffsets reports whether the partition needs fresh end offsets to continue.
+func (p *partition) needsEndOffsets() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	needsBarrier := p.barrier == nil && p.hasReadEnoughSource()
+	return !p.decided && (needsBarrier || p.source.outOfRange || p.target.outOfRange)
 }

@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // partitionWithoutReaders is a partition without readers.
-func partitionWithoutReaders(t *testing.T, next, end int64) (*partition, *Options) {
+func partitionWithoutReaders(t *testing.T, next, end int64) *partition {
 	t.Helper()
 	tp := offsetmap.TopicPartition{Topic: "orders"}
 	o := &Options{Partitions: []Partition{{Source: tp, Target: tp, Next: at(t, next), End: at(t, end), TargetEnd: at(t, targetFrom)}}}
@@ -18,7 +19,7 @@ func partitionWithoutReaders(t *testing.T, next, end int64) (*partition, *Option
 	p := newPartition(o.Partitions[0], o, Topic{}, Topic{})
 	p.hold, p.release = func(sideID) {}, func(sideID) {}
 	p.source.position, p.target.position = next, targetFrom
-	return p, o
+	return p
 }
 
 func fetch(w string, from, logStart int64) fetched {
@@ -29,7 +30,7 @@ func TestWhatALogMustHoldToBeRead(t *testing.T) {
 	const c, end, recorded = 100, 110, targetFrom
 	for _, tt := range []struct {
 		name           string
-		source, target offsetmap.Range
+		source, target bounds
 		fatal          sideID
 		fails          bool
 		from, to       int64 // where the two sides are read from
@@ -44,12 +45,12 @@ func TestWhatALogMustHoldToBeRead(t *testing.T) {
 		{"the source starts above C", logRange(103, 120), logRange(0, recorded), 0, false, 103, recorded, 3},
 		{"the source starts above the fixed end", logRange(115, 120), logRange(0, recorded), 0, false, 115, recorded, 10},
 		{"the target starts above the recorded end", logRange(0, 120), logRange(recorded+3, recorded+9), 0, false, 90, recorded + 3, 0},
-		{"nothing was measured", offsetmap.Range{}, offsetmap.Range{}, 0, false, 90, recorded, 0},
-		{"the source was not measured", offsetmap.Range{}, logRange(0, recorded), 0, false, 90, recorded, 0},
-		{"the target was not measured", logRange(0, 120), offsetmap.Range{}, 0, false, 90, recorded, 0},
+		{"nothing was measured", unmeasured, unmeasured, 0, false, 90, recorded, 0},
+		{"the source was not measured", unmeasured, logRange(0, recorded), 0, false, 90, recorded, 0},
+		{"the target was not measured", logRange(0, 120), unmeasured, 0, false, 90, recorded, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p, _ := partitionWithoutReaders(t, c, end)
+			p := partitionWithoutReaders(t, c, end)
 			p.source.position, p.target.position = -1, -1
 			p.begin(tt.source, tt.target, 10)
 			for _, w := range []sideID{sourceSide, targetSide} {
@@ -63,19 +64,19 @@ func TestWhatALogMustHoldToBeRead(t *testing.T) {
 		})
 	}
 	t.Run("nothing to copy, and nothing was measured", func(t *testing.T) {
-		p, _ := partitionWithoutReaders(t, c, c)
-		if p.begin(offsetmap.Range{}, offsetmap.Range{}, 0); !p.ended {
+		p := partitionWithoutReaders(t, c, c)
+		if p.begin(unmeasured, unmeasured, 0); !p.ended {
 			t.Error("no record will come that says so")
 		}
 	})
 	t.Run("C above the log end", func(t *testing.T) {
-		p, _ := partitionWithoutReaders(t, c, 50)
+		p := partitionWithoutReaders(t, c, 50)
 		if p.begin(logRange(0, c-1), logRange(0, recorded), 0); p.source.fatal == nil {
 			t.Error("C is not of this log")
 		}
 	})
 	t.Run("a target that starts above the recorded end lost records", func(t *testing.T) {
-		p, _ := partitionWithoutReaders(t, c, end)
+		p := partitionWithoutReaders(t, c, end)
 		p.begin(logRange(0, 120), logRange(recorded+3, recorded+9), 0)
 		p.take(sourceSide, fetch("ABCD......", c, 0))
 		p.take(targetSide, fetch("D", recorded+3, 0))
@@ -86,7 +87,7 @@ func TestWhatALogMustHoldToBeRead(t *testing.T) {
 }
 
 func TestTheTargetIsHeldBackUntilTheSourceIsRead(t *testing.T) {
-	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+4)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+4)
 	var calls []string
 	p.limit = 2
 	p.hold = func(w sideID) { calls = append(calls, "hold "+w.String()) }
@@ -112,7 +113,7 @@ func TestTheTargetIsHeldBackUntilTheSourceIsRead(t *testing.T) {
 }
 
 func TestWhatWaitsForNoSourceRecordIsReleasedWhenItIsSettled(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	released := false
 	p.limit = 2
 	p.release = func(sideID) { released = true }
@@ -121,30 +122,30 @@ func TestWhatWaitsForNoSourceRecordIsReleasedWhenItIsSettled(t *testing.T) {
 	if released {
 		t.Fatal("released before it was settled")
 	}
-	p.evaluate(o, logRange(0, targetFrom+4), logRange(0, sourceFrom+1))
+	p.evaluate(logRange(0, targetFrom+4), logRange(0, sourceFrom+1))
 	if !released {
 		t.Error("held for ever")
 	}
 }
 
-func logRange(start, end int64) offsetmap.Range {
-	return offsetmap.Range{Start: nextOffset(start), Stable: nextOffset(end), End: nextOffset(end)}
+func logRange(start, end int64) bounds {
+	return bounds{start: start, stable: end, end: end, readable: end}
 }
 
 func TestALogThatRestartsAtALowerOffsetMakesAPartitionUnread(t *testing.T) {
 	for _, w := range []sideID{sourceSide, targetSide} {
-		p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
+		p := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 		from := p.side(w).position
 		p.take(w, fetch("ABC", from, 0))
 		p.take(w, fetch("C", from+2, 0))
-		if !p.evaluate(o, offsetmap.Range{}, offsetmap.Range{}) || p.report.Outcome != PartitionUnread || !strings.Contains(p.report.Reason, "was fetched again") {
+		if !p.evaluate(unmeasured, unmeasured) || p.report.Outcome != PartitionUnread || !strings.Contains(p.report.Reason, "was fetched again") {
 			t.Errorf("%s: %s (%s)", w, p.report.Outcome, p.report.Reason)
 		}
 	}
 }
 
 func TestOnlyWhatALogStartPassedIsLost(t *testing.T) {
-	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 	p.take(sourceSide, fetch("A", sourceFrom+2, 0)) // a gap of control records
 	if p.expired != 0 {
 		t.Errorf("%d expired without a log start", p.expired)
@@ -156,7 +157,7 @@ func TestOnlyWhatALogStartPassedIsLost(t *testing.T) {
 }
 
 func TestAnEarlierControlRecordDoesNotRewind(t *testing.T) {
-	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
 	p.take(sourceSide, fetched{next: sourceFrom + 1})
 	if p.source.position != sourceFrom+3 || p.source.fatal != nil {
@@ -167,7 +168,7 @@ func TestAnEarlierControlRecordDoesNotRewind(t *testing.T) {
 func TestAPositionThatIsGoneIsResolvedOnce(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
-		bounds  offsetmap.Range
+		bounds  bounds
 		from    int64
 		ok      bool
 		fatal   bool
@@ -177,15 +178,15 @@ func TestAPositionThatIsGoneIsResolvedOnce(t *testing.T) {
 		{"it is there after all", logRange(0, sourceFrom+20), sourceFrom, true, false, 0},
 		{"it is the log's end", logRange(0, sourceFrom), sourceFrom, true, false, 0},
 		{"the log ends below it", logRange(0, sourceFrom-1), 0, false, true, 0},
-		{"the bounds are not known", offsetmap.Range{}, 0, false, false, 0},
-		{"the end is not known", offsetmap.Range{Start: at(t, 0)}, 0, false, false, 0},
+		{"the bounds are not known", unmeasured, 0, false, false, 0},
+		{"the end is not known", boundsOf(offsetmap.Range{Start: at(t, 0)}, offsetmap.ReadUncommitted), 0, false, false, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
+			p := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 			if _, ok := p.resolve(sourceSide, tt.bounds); ok {
 				t.Fatal("nothing was gone")
 			}
-			p.outOfRange(sourceSide)
+			p.failedToRead(sourceSide, kerr.OffsetOutOfRange, true)
 			from, ok := p.resolve(sourceSide, tt.bounds)
 			if from != tt.from || ok != tt.ok || (p.source.fatal != nil) != tt.fatal || p.expired != tt.expired {
 				t.Errorf("from %d, %t, fatal %v, expired %d", from, ok, p.source.fatal, p.expired)
@@ -201,7 +202,7 @@ func TestAPositionThatIsGoneIsResolvedOnce(t *testing.T) {
 }
 
 func TestExpiryCountsFromTheCutoverOffsetToTheEnd(t *testing.T) {
-	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 	p.noteRemoved(sourceSide, sourceFrom-5, sourceFrom+2)
 	p.noteRemoved(sourceSide, sourceFrom+7, sourceFrom+20)
 	p.noteRemoved(sourceSide, 0, 5)

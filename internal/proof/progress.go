@@ -1,6 +1,9 @@
 package proof
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // A run is quiet when it only waits for the copier. It is not quiet while it works through
 // records that existed when the copy last made progress. Records that arrive later do not
@@ -8,9 +11,9 @@ import "time"
 
 // backlog is the work that keeps a partition from being quiet.
 type backlog struct {
-	ends [2]int64 // the readable end offsets when the copy last made progress
-	done int64    // grows as the records below them are read and classified
-	jobs int      // searches and rechecks that have finished since then
+	sourceEnd, targetEnd int64 // the readable end offsets when the copy last made progress
+	done                 int64 // grows as the records below them are read and classified
+	jobs                 int   // searches and rechecks that have finished since then
 }
 
 // backlogJobs is how many searches and rechecks in a row count as work.
@@ -26,7 +29,7 @@ func (b *backlog) finished(err error) {
 
 // hasBacklog reports whether the partition is working through its backlog, or did so since the last
 // call. Progressed says that the copy has made progress in any partition.
-func (p *partition) hasBacklog(o *Options, progressed bool) bool {
+func (p *partition) hasBacklog(progressed bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.decided {
@@ -34,28 +37,32 @@ func (p *partition) hasBacklog(o *Options, progressed bool) bool {
 	}
 	b := &p.backlog
 	if progressed {
-		b.ends[sourceSide], b.jobs = p.sourceEnd, 0
-		b.ends[targetSide], _ = readable(p.targetRange, o.Target.Isolation)
+		b.sourceEnd = p.sourceRange.readable
+		b.targetEnd = p.targetRange.readable
+		b.jobs = 0
 	}
-	done, reads := min(p.cmp.classifiedTo, b.ends[targetSide]), false
-	for w, end := range b.ends {
-		s := p.side(sideID(w))
-		done += min(s.position, end)
-		reads = reads || s.position < end && s.expectsRecords() && !p.limitReached()
-	}
+	done := min(p.source.position, b.sourceEnd) + min(p.target.position, b.targetEnd) + min(p.cmp.classifiedTo, b.targetEnd)
 	if done != b.done {
-		b.done, b.jobs = done, 0
+		b.done = done
+		b.jobs = 0
 		return true
 	}
-	return reads || (p.stall.searching || p.rechecks.running != nil || p.alignment >= alignDue || p.restartWith != nil) && b.jobs < backlogJobs
+	reads := !p.limitReached() && (p.source.readsBelow(b.sourceEnd) || p.target.readsBelow(b.targetEnd))
+	hasJob := p.stall.searching || p.rechecks.running != nil || p.alignment >= alignDue || p.restartWith != nil
+	return reads || hasJob && b.jobs < backlogJobs
 }
+
+func (s *logSide) readsBelow(offset int64) bool { return s.position < offset && s.expectsRecords() }
 
 // futileAfter is how long a run is quiet before it asks whether waiting is futile.
 const futileAfter = 2 * time.Second
 
 // endsWait reports whether a run that has been quiet for some time waits no longer.
 func (o *Options) endsWait(quiet time.Duration) bool {
-	return o.Quiet > 0 && (quiet >= o.Quiet || quiet >= futileAfter && o.Futile != nil && o.Futile())
+	if quiet >= o.Quiet {
+		return o.Quiet > 0
+	}
+	return quiet >= futileAfter && o.Futile != nil && o.Futile()
 }
 
 // Replication lag is the distance between the ends of the two logs. It does not depend on how
@@ -80,12 +87,12 @@ func (r *runner) lagIsDue() bool {
 // markers and duplicates therefore distort the result until the comparison reaches them.
 func (r *runner) replicationLag() (total int64, known bool) {
 	for _, p := range r.parts {
-		source, knownSource := readable(r.ranges[sourceSide][p.Source], r.Source.Isolation)
-		target, knownTarget := readable(r.ranges[targetSide][p.Target], r.Target.Isolation)
+		source := r.source.bounds(p.Source).readable
+		target := r.target.bounds(p.Target).readable
 		p.mu.Lock()
-		shift, broken := p.offsetShift(), p.source.fatal != nil || p.target.fatal != nil
+		shift, broken := p.offsetShift(), p.isUnreadable()
 		p.mu.Unlock()
-		if !knownSource || !knownTarget || broken {
+		if min(source, target) < 0 || broken {
 			return 0, false
 		}
 		total += max(0, source-target-shift)
@@ -101,4 +108,25 @@ func (p *partition) offsetShift() int64 {
 	source := max(p.source.position, p.from) - int64(p.cmp.Ahead())
 	target := p.target.position - int64(p.cmp.Waiting())
 	return source - target
+}
+
+// addProgress adds the partition to the progress of a run. It returns the source's read position, which
+// stops at the end offset until the partition is decided.
+func (p *partition) addProgress(to *Progress) int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now, position := p.report, p.source.position
+	if !p.decided {
+		now = PartitionReport{Counts: p.cmp.Counts(), Lag: int64(p.cmp.Ahead()), Unread: p.unreadOffsets()}
+		position = min(position, max(p.end, p.next))
+	}
+	to.Counts = to.Counts.Plus(now.Counts)
+	to.Lag += now.Lag
+	to.Unread += now.Unread
+	if followsLatestValues := p.moving && p.latest.decides; p.decided && !followsLatestValues {
+		to.Decided++
+	} else {
+		to.WaitsFor = cmp.Or(to.WaitsFor, p.Source)
+	}
+	return position
 }

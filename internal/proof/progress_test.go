@@ -142,7 +142,7 @@ func TestOnePartitionThatDoesNotMove(t *testing.T) {
 	if r.Outcome != NotProven || r.Count(PartitionProven) != 2 || r.Count(PartitionPending) != 1 {
 		t.Errorf("outcome %s, %+v", r.Outcome, r.Partitions)
 	}
-	if d := cmp.Diff([]offsetmap.TopicPartition{{Topic: topic, Partition: 1}}, r.Stalled()); d != "" {
+	if d := cmp.Diff([]offsetmap.TopicPartition{{Topic: topic, Partition: 1}}, stalled(r)); d != "" {
 		t.Errorf("stalled (-want +got):\n%s", d)
 	}
 	if r.Total.Pending != 5 || r.Total.Copied != 10 || r.Partitions[1].Lag != 5 {
@@ -160,7 +160,7 @@ func TestRunningWithoutProgress(t *testing.T) {
 	c.target.write(t, records(topic, 0, 100, 5)...) // another writer is no progress
 	o := c.proof(c.from(topic, 0, 0, 5, 0), c.from(topic, 1, 0, 5, 0))
 	o.Bound = 2 * time.Second
-	if r := mustRun(t, o); r.Outcome != NoProgress || len(r.Stalled()) != 2 {
+	if r := mustRun(t, o); r.Outcome != NoProgress || len(stalled(r)) != 2 {
 		t.Errorf("outcome %s, %+v", r.Outcome, r.Partitions)
 	}
 }
@@ -277,4 +277,14 @@ func TestTheTargetIsMeasuredBeforeTheSource(t *testing.T) {
 			t.Fatalf("measurement %d is of the %s: %v", i, side, asked)
 		}
 	}
+}
+
+// stalled returns the partitions that have pending records, and no source record on the target.
+func stalled(r Report) (all []offsetmap.TopicPartition) {
+	for _, p := range r.Partitions {
+		if p.Outcome == PartitionPending && p.Counts.Pending > 0 && !p.Moved {
+			all = append(all, p.Source)
+		}
+	}
+	return all
 }

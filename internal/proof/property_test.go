@@ -113,7 +113,7 @@ func TestDistinctRecordsAlteredAreCountedExactly(t *testing.T) {
 
 // interleaved feeds the same sequences in a drawn order of calls.
 func interleaved(source, beyond, target string, sourceFirst func(source, target int) bool) *Comparer {
-	c := NewComparer()
+	c := comparerWith()
 	s := append(word(source, sourceFrom), word(beyond, sourceFrom+int64(len(source)))...)
 	d := word(target, targetFrom)
 	required := len(word(source, 0))

@@ -80,12 +80,12 @@ func TestOnlyAFetchThatLeavesNothingOpenDecidesAPartition(t *testing.T) {
 		{"the source is not read", "A", "A", true, 1, false},
 		{"a record is not classified", "AB", "AB0", true, 3, false},
 	} {
-		p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
-		p.evaluate(o, logRange(0, targetFrom+tt.measured), logRange(0, sourceFrom+2))
+		p := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
+		p.evaluate(logRange(0, targetFrom+tt.measured), logRange(0, sourceFrom+2))
 		p.take(sourceSide, fetch(tt.source, sourceFrom, 0))
 		f := fetch(tt.target, targetFrom, 0)
 		f.last = tt.last
-		if p.take(targetSide, f); p.isFinished(o) != tt.want {
+		if p.take(targetSide, f); p.isFinished() != tt.want {
 			t.Errorf("%s: finished is not %t", tt.name, tt.want)
 		}
 	}
@@ -176,18 +176,18 @@ func TestAnotherWriterDoesNotKeepARunAlive(t *testing.T) {
 
 // Its read positions no longer advance, so they say nothing about a backlog.
 func TestAPartitionThatHasAllItsRecordsDoesNotKeepARunAlive(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+3)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+3)
 	p.limitTo(1)
-	p.evaluate(o, logRange(0, targetFrom+3), logRange(0, sourceFrom+3))
+	p.evaluate(logRange(0, targetFrom+3), logRange(0, sourceFrom+3))
 	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
 	p.take(targetSide, fetch("ABC", targetFrom, 0))
-	if p.hasBacklog(o, true); !p.limitReached() || p.hasBacklog(o, false) {
+	if p.hasBacklog(true); !p.limitReached() || p.hasBacklog(false) {
 		t.Errorf("over: %t; target: %+v", p.limitReached(), p.target)
 	}
 }
 
 func TestAPassingErrorIsForgottenByTheNextFetch(t *testing.T) {
-	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	p.failedToRead(targetSide, errors.New("the token endpoint is down"), false)
 	if p.target.fatal != nil || p.target.err == nil || p.target.expectsRecords() {
 		t.Errorf("%+v", p.target)

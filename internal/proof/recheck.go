@@ -6,10 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sync"
 	"time"
-
-	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
 // A Comparer sees both logs once, through a window. That leaves three questions
@@ -44,8 +41,6 @@ type recheckInput struct {
 	suspects []suspect
 }
 
-func (q *recheckInput) hasQuestions() bool { return q.older.n > 0 || len(q.suspects) > 0 }
-
 // noteSuspect notes that t is about to cause a fault.
 func (c *Comparer) noteSuspect(t Print) {
 	switch {
@@ -54,17 +49,6 @@ func (c *Comparer) noteSuspect(t Print) {
 	case len(c.toRecheck.suspects) < maxSuspects:
 		c.toRecheck.suspects = append(c.toRecheck.suspects, suspect{t.sum, c.headOffset()})
 	}
-}
-
-// headOffset is the offset after the last source record that the target has reached.
-func (c *Comparer) headOffset() int64 {
-	switch {
-	case c.head > 0:
-		return c.src.offsets.at(c.head-1) + 1
-	case c.marks.resumed != nil:
-		return c.marks.resumed.Source
-	}
-	return 0
 }
 
 // failed reports whether the partition has a fault that no recheck can explain.
@@ -83,33 +67,38 @@ func (c *Comparer) mayReplayEarlier() bool {
 	newer := func(p pair) bool {
 		return p.record.parts.time == untimed || p.record.parts.time > c.src.prefix.oldest
 	}
-	return c.hasUnreadEarlier && c.Counts().Copied > 0 &&
-		(len(c.others)+len(c.uncertain.sinceHead()) > 0 || slices.ContainsFunc(c.pairs, restamped) || !slices.ContainsFunc(c.pairs, newer))
+	hasUnpaired := len(c.others)+len(c.uncertain.sinceHead()) > 0
+	looksLikeReplay := hasUnpaired || slices.ContainsFunc(c.pairs, restamped) || !slices.ContainsFunc(c.pairs, newer)
+	return c.hasUnreadEarlier && c.Counts().Copied > 0 && looksLikeReplay
 }
 
 // needsRecheck reports whether the verdict depends on a recheck.
 func (c *Comparer) needsRecheck() bool {
-	return c.toRecheck.hasQuestions() && !c.failed() || c.firstSkip.mayBeRefuted
+	hasQuestions := c.toRecheck.older.n > 0 || len(c.toRecheck.suspects) > 0
+	answersMatter := hasQuestions && !c.failed()
+	return answersMatter || c.firstSkip.mayBeRefuted
 }
 
-// logs reads the two logs of one partition again.
-type logs interface {
-	// scan calls fn with each readable record of [from, to), in order, until fn returns true.
-	scan(ctx context.Context, w sideID, from, to int64, fetchBytes int32, fn func(Print) (stop bool)) error
-	// since returns the first offset whose record has the timestamp or a later one.
-	since(ctx context.Context, w sideID, timestamp int64) (offset int64, found bool, err error)
+// mustRecheckNow reports whether a recheck cannot wait until the target has everything.
+func (c *Comparer) mustRecheckNow() bool {
+	return c.olderIsFull() || len(c.toRecheck.suspects) > 0 || c.pairsInDoubt()
 }
+
+// olderIsFull reports whether the list of older records must be emptied before more of
+// the target is read.
+func (c *Comparer) olderIsFull() bool { return len(c.toRecheck.older.runs) >= c.window.before }
 
 // recheck is one second reading of a partition. It runs without the partition's lock,
 // while the Comparer is paused.
 type recheck struct {
+	logs
 	recheckInput
 	batch int
 	// final is set when the partition ends with this recheck, if nothing remains open.
 	final bool
 	// midway is set when the comparison continues after the recheck.
 	midway bool
-	order  *orderCheck // nil if the rule need not be applied
+	order  *orderCheck // nil if the order need not be checked
 	// inOrderTo is the source offset that the target is known to reach, which may be beyond head.
 	inOrderTo int64
 
@@ -117,89 +106,72 @@ type recheck struct {
 	sourceStart, targetStart int64 // of the logs; above next, source records have expired
 	targetFrom, targetTo     int64
 
-	recheckResult
-}
-
-// recheckResult is what a recheck found.
-type recheckResult struct {
+	// The results.
 	duplicates, foreign int64 // of the older records; the rest could not be classified
 	confirmed           bool  // a suspect equals no earlier source record
 }
 
-func (r *recheck) run(ctx context.Context, l logs) error {
-	err := r.confirmSuspects(ctx, l)
-	if err == nil && r.order != nil {
-		err = r.checkOrder(ctx, l)
-	}
-	if err != nil || r.confirmed || r.order != nil && r.order.refutesSkips {
-		return err
-	}
-	return r.countDuplicates(ctx, l)
-}
-
-func (r *recheck) confirmSuspects(ctx context.Context, l logs) error {
-	if len(r.suspects) == 0 {
-		return nil
-	}
-	below := map[sum]int64{}
-	for _, s := range r.suspects {
-		if _, seen := below[s.sum]; !seen {
-			below[s.sum] = s.below
+// run answers the open questions. The answers are valid only if the logs could be read.
+func (r *recheck) run(ctx context.Context, l logs) {
+	r.logs = l
+	r.confirmSuspects(ctx)
+	if r.order != nil {
+		if r.checkOrder(ctx); r.order.refutesSkips {
+			return
 		}
 	}
-	err := l.scan(ctx, sourceSide, max(r.next, r.sourceStart), r.head, searchBytes, func(p Print) bool {
+	if !r.confirmed {
+		r.countDuplicates(ctx)
+	}
+}
+
+func (r *recheck) confirmSuspects(ctx context.Context) {
+	if len(r.suspects) == 0 {
+		return
+	}
+	below := map[sum]int64{}
+	for _, s := range slices.Backward(r.suspects) { // of equal suspects, the first counts
+		below[s.sum] = s.below
+	}
+	r.scan(ctx, sourceSide, max(r.next, r.sourceStart), r.head, searchBytes, func(p Print) bool {
 		if p.offset < below[p.sum] {
 			delete(below, p.sum)
 		}
 		return len(below) == 0
 	})
-	r.confirmed = err == nil && len(below) > 0
-	return err
+	r.confirmed = len(below) > 0
 }
 
 // countDuplicates looks for the older records in the source, a batch at a time.
-func (r *recheck) countDuplicates(ctx context.Context, l logs) error {
+func (r *recheck) countDuplicates(ctx context.Context) {
 	for first := 0; first < r.older.n; first += r.batch {
 		last := min(first+r.batch, r.older.n) - 1
-		sought, oldest := map[sum]int64{}, int64(math.MaxInt64)
-		err := l.scan(ctx, targetSide, max(r.older.at(first), r.targetFrom), r.older.at(last)+1, searchBytes, func(p Print) bool {
+		sought := map[sum]int64{}
+		oldest := int64(math.MaxInt64)
+		r.scan(ctx, targetSide, max(r.older.at(first), r.targetFrom), r.older.at(last)+1, searchBytes, func(p Print) bool {
 			if r.older.has(p.offset) {
 				sought[p.sum]++
 				oldest = min(oldest, p.parts.time)
 			}
 			return false
 		})
-		if err != nil {
-			return err
-		}
 		// A copy has the timestamp of its original, unless the target sets its own.
 		from := max(r.next, r.sourceStart)
 		if oldest > 0 && len(sought) > 0 {
-			at, found, err := l.since(ctx, sourceSide, oldest-1)
-			if err != nil {
-				return err
-			}
-			if !found {
-				at = r.sourceEnd
-			}
-			from = max(from, at)
+			from = max(from, r.since(ctx, sourceSide, oldest-1, r.sourceEnd))
 		}
-		err = l.scan(ctx, sourceSide, from, max(r.head, r.inOrderTo), searchBytes, func(p Print) bool {
+		r.scan(ctx, sourceSide, from, max(r.head, r.inOrderTo), searchBytes, func(p Print) bool {
 			r.duplicates += sought[p.sum]
 			delete(sought, p.sum)
 			return len(sought) == 0
 		})
-		if err != nil {
-			return err
-		}
-		if from == r.sourceStart && from > r.next {
-			continue // the rest may be duplicates of records that have expired
+		if originalsMayHaveExpired := from == r.sourceStart && from > r.next; originalsMayHaveExpired {
+			continue
 		}
 		for _, n := range sought {
 			r.foreign += n
 		}
 	}
-	return nil
 }
 
 // rechecks is the state of a partition's rechecks.
@@ -221,40 +193,23 @@ func (p *partition) rechecked(final bool) bool {
 		return false
 	}
 	r := &recheck{
-		recheckInput: c.toRecheck, batch: recheckBatch, final: final, midway: p.mustRecheckNow(),
-		next: p.next, head: c.headOffset(), sourceEnd: max(p.source.position, p.sourceEnd),
-		targetTo: c.classifiedTo, inOrderTo: c.inOrderTo.source,
+		recheckInput: c.toRecheck, batch: recheckBatch, final: final, midway: c.mustRecheckNow(),
+		next: p.next, head: c.headOffset(), inOrderTo: c.inOrderTo.source,
+		sourceStart: p.sourceRange.start, sourceEnd: max(p.source.position, p.sourceRange.readable),
+		targetStart: p.targetRange.start, targetFrom: max(offsetOf(p.TargetEnd), p.targetRange.start), targetTo: c.classifiedTo,
 	}
 	if c.firstSkip.mayBeRefuted && !r.midway {
-		r.order = &orderCheck{firstSkip: c.firstSkip, earlierStart: unknownOffset, unconfirmed: p.allFaultsAreAmbiguous()}
+		r.order = &orderCheck{firstSkip: c.firstSkip, earlierStart: unknownOffset, unconfirmed: c.allFaultsAreAmbiguous()}
 		if c.hasEarlierStart {
 			r.order.earlierStart = p.learned.start.earlierStart
 		}
 	}
-	r.sourceStart, _ = p.sourceRange.Start.Value()
-	r.targetFrom, _ = p.TargetEnd.Value()
-	r.targetStart, _ = p.targetRange.Start.Value()
-	r.targetFrom = max(r.targetFrom, r.targetStart)
-	s.running, s.started, c.paused = r, false, true
+	s.running = r
+	s.started = false
+	c.paused = true
 	p.throttle()
 	return false
 }
-
-// mustRecheckNow reports whether a recheck cannot wait until the target has everything.
-func (p *partition) mustRecheckNow() bool {
-	return p.olderFull() || len(p.cmp.toRecheck.suspects) > 0 || p.cmp.pairsInDoubt()
-}
-
-// inFinalRecheck reports whether the target has every required record and is being rechecked.
-func (p *partition) inFinalRecheck() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.rechecks.running != nil && p.rechecks.running.final
-}
-
-// olderFull reports whether the list of older records must be emptied before more of
-// the target is read.
-func (p *partition) olderFull() bool { return len(p.cmp.toRecheck.older.runs) >= p.window.before }
 
 // takeRecheck returns the recheck that is due, if any.
 func (p *partition) takeRecheck() *recheck {
@@ -275,22 +230,22 @@ func (p *partition) recheckDone(r *recheck, took time.Duration, err error) {
 	c, s := p.cmp, &p.rechecks
 	p.backlog.finished(err)
 	s.running = nil
-	if p.decided || err == nil && r.order != nil && p.orderChecked(r.order) {
-		return
-	}
-	if err == nil {
-		c.applyRecheck(r)
-	} else {
-		p.source.err = fmt.Errorf("read the logs a second time: %w", err)
-	}
 	switch {
-	case err != nil:
-		s.notBefore = time.Now().Add(2 * took)
-	case !c.needsRecheck() && c.Reached() && r.final:
-		s.passed = true
+	case p.decided:
 		return
-	case !c.needsRecheck() && p.stopsAtLastRequired && !r.midway:
-		return // the partition ends in its current state
+	case err != nil:
+		p.source.err = fmt.Errorf("read the logs a second time: %w", err)
+		s.notBefore = time.Now().Add(2 * took)
+	case r.order != nil && r.order.refutesSkips:
+		p.restartInOrder(r.order)
+		return
+	default:
+		c.applyRecheck(r)
+		s.passed = !c.needsRecheck() && c.Reached() && r.final
+		endsHere := !c.needsRecheck() && p.stopsAtLastRequired && !r.midway
+		if s.passed || endsHere {
+			return
+		}
 	}
 	p.barrier = nil
 	p.unpause()
@@ -305,61 +260,44 @@ func (p *partition) unpause() {
 
 // applyRecheck applies a recheck's answers to the open questions.
 func (c *Comparer) applyRecheck(r *recheck) {
+	if r.order != nil {
+		c.firstSkip = r.order.firstSkip
+	}
 	if r.confirmed {
-		c.faultIsConfirmed, c.toRecheck.suspects = true, nil
+		c.faultIsConfirmed = true
+		c.toRecheck.suspects = nil
 		return
 	}
 	c.faultsAreAmbiguous = c.faultsAreAmbiguous || len(r.suspects) > 0
 	c.toRecheck = recheckInput{}
-	older := &c.tally.others[kindOlder]
-	duplicates := min(r.duplicates, *older)
-	foreign := min(r.foreign, *older-duplicates)
-	*older -= duplicates + foreign
-	c.tally.repeated[required] += duplicates
-	c.tally.others[kindForeign] += foreign
-	if duplicates > 0 || *older > 0 { // duplicates can resemble the expected records
-		c.others, c.pairs, c.pairAt = c.others[:0], c.pairs[:0], c.head
+	t := &c.tally
+	duplicates := min(r.duplicates, t.older)
+	foreign := min(r.foreign, t.older-duplicates)
+	t.older -= duplicates + foreign
+	t.foreign += foreign
+	t.add(required, repeated, duplicates)
+	if duplicates > 0 || t.older > 0 { // duplicates can resemble the expected records
+		c.forgetOthers()
 	}
-	if *older == 0 {
-		c.examples.remove(Older, func(Example) bool { return true })
+	if t.older == 0 {
+		delete(c.examples, Older)
 	}
 	c.markIfWanted()
 }
 
 // recheck starts the rechecks that are due.
-func (r *runner) recheck(ctx context.Context, wg *sync.WaitGroup, slots chan struct{}) {
+func (r *runner) recheck(ctx context.Context, rechecks slots) {
 	for _, p := range r.parts {
-		job := p.takeRecheck()
-		if job == nil {
-			continue
+		if job := p.takeRecheck(); job != nil {
+			r.background(rechecks, func() {
+				began, l := time.Now(), r.logsOf(p)
+				if job.run(ctx, l); ctx.Err() == nil {
+					p.recheckDone(job, time.Since(began), l.err)
+					r.update(p)
+				}
+			})
 		}
-		wg.Go(func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			began := time.Now()
-			err := job.run(ctx, brokerLogs{r, p})
-			if ctx.Err() == nil {
-				p.recheckDone(job, time.Since(began), err)
-				r.update(p)
-			}
-		})
 	}
-}
-
-// brokerLogs reads the logs of a partition from the brokers.
-type brokerLogs struct {
-	*runner
-	p *partition
-}
-
-func (l brokerLogs) scan(ctx context.Context, w sideID, from, to int64, fetchBytes int32, fn func(Print) bool) error {
-	return l.runner.scan(ctx, l.p, w, from, to, fetchBytes, fn)
-}
-
-func (l brokerLogs) since(ctx context.Context, w sideID, timestamp int64) (int64, bool, error) {
-	first, err := kafkaread.FirstSince(ctx, l.readers[w].conn.Client, l.p.name(w), timestamp)
-	offset, found := first.Value()
-	return offset, found, err
 }
 
 // A copy is complete if the source's records are on the target, in order, possibly among
@@ -389,33 +327,12 @@ type firstSkip struct {
 
 // noteFirstSkip is called before the head is skipped.
 func (c *Comparer) noteFirstSkip() {
-	if d := &c.firstSkip; !d.exists && !c.faultsAreFinal && !c.done && c.head < c.src.len() {
+	if skip := &c.firstSkip; !skip.exists && !c.faultsAreFinal && !c.done && c.head < c.src.len() {
 		head := c.src.record(c.head)
-		d.inOrderTo, d.awaited, d.exists, d.mayBeRefuted = inOrderTo{head.offset, c.classifiedTo}, head.sum, true, c.hasEarlierStart || c.sourceIsCompacted
-	}
-}
-
-// matchInOrder applies the rule from a position on, to the source records below sourceEnd and the
-// target records below targetEnd. Unless it finds them all, it returns the one that it waits for.
-func matchInOrder(ctx context.Context, l logs, at inOrderTo, sourceEnd, targetEnd int64) (_ inOrderTo, awaited *Print, err error) {
-	for most := 256; ; most = min(4*most, recheckBatch) {
-		var due []Print
-		err = l.scan(ctx, sourceSide, at.source, sourceEnd, searchBytes, func(r Print) bool {
-			due = append(due, r)
-			return len(due) == most
-		})
-		if err != nil || len(due) == 0 {
-			return at, nil, err
-		}
-		err = l.scan(ctx, targetSide, at.target, targetEnd, searchBytes, func(t Print) bool {
-			if t.sum == due[0].sum {
-				at, due = inOrderTo{due[0].offset + 1, t.offset + 1}, due[1:]
-			}
-			return len(due) == 0
-		})
-		if len(due) > 0 {
-			return at, new(due[0]), err
-		}
+		skip.inOrderTo = inOrderTo{head.offset, c.classifiedTo}
+		skip.awaited = head.sum
+		skip.exists = true
+		skip.mayBeRefuted = c.hasEarlierStart || c.sourceIsCompacted
 	}
 }
 
@@ -425,68 +342,75 @@ type orderCheck struct {
 	// earlierStart is as in [copyStart]. It stays only if the copy is complete from there.
 	earlierStart int64
 	// unconfirmed says that every skip may be due to equal records that are further apart than the window.
-	unconfirmed bool
-	// refutesSkips says that the rule refutes the skips.
+	unconfirmed  bool
 	refutesSkips bool
 }
 
-func (r *recheck) checkOrder(ctx context.Context, l logs) error {
+func (r *recheck) checkOrder(ctx context.Context) {
 	x := r.order
-	from, rival := inOrderTo{x.source, max(x.target, r.targetFrom)}, x.earlierStart
-	x.mayBeRefuted, x.checked, x.earlierStart = false, true, unknownOffset
+	earlierStart := x.earlierStart
+	x.earlierStart = unknownOffset
+	x.mayBeRefuted = false
+	x.checked = true
 	if x.source < r.sourceStart {
 		x.exists = false // the awaited record has expired
-		return nil
+		return
 	}
-	at, awaited, err := matchInOrder(ctx, l, from, r.head, r.targetTo)
-	if err != nil {
-		return err
+	from := inOrderTo{x.source, max(x.target, r.targetFrom)}
+	at, awaited := r.matchInOrder(ctx, from)
+	x.inOrderTo = at
+	skipWasMistaken := x.unconfirmed && !r.confirmed && at != from
+	if x.refutesSkips = awaited == nil || skipWasMistaken; x.refutesSkips {
+		return
 	}
-	x.inOrderTo, x.refutesSkips = at, awaited == nil || x.unconfirmed && !r.confirmed && at != from
-	if x.refutesSkips {
-		return nil
+	x.awaited = awaited.sum
+	x.target = r.targetTo
+	x.atTail = at != from && at.target == r.targetTo
+	if earlierStart == unknownOffset || r.next < r.sourceStart || earlierStart < r.targetStart {
+		return
 	}
-	x.awaited, x.target, x.atTail = awaited.sum, r.targetTo, at != from && at.target == r.targetTo
-	if rival == unknownOffset || r.next < r.sourceStart || rival < r.targetStart {
-		return nil
+	if at, awaited = r.matchInOrder(ctx, inOrderTo{r.next, earlierStart}); awaited == nil {
+		x.inOrderTo = at
+		x.refutesSkips = true
+		x.earlierStart = earlierStart
 	}
-	at, awaited, err = matchInOrder(ctx, l, inOrderTo{r.next, rival}, r.head, r.targetTo)
-	if awaited == nil {
-		x.inOrderTo, x.refutesSkips, x.earlierStart = at, true, rival
-	}
-	return err
 }
 
-// orderChecked records the result of an orderCheck, and reports whether the partition will be restarted.
-func (p *partition) orderChecked(x *orderCheck) (restarts bool) {
-	if !x.refutesSkips {
-		p.cmp.firstSkip = x.firstSkip
-		return false
+// matchInOrder applies the rule from a position on, to the records that the Comparer has seen. Unless
+// it finds all source records, it returns the one that it waits for.
+func (r *recheck) matchInOrder(ctx context.Context, at inOrderTo) (_ inOrderTo, awaited *Print) {
+	for most := 256; ; most = min(4*most, recheckBatch) {
+		due := firstRecords(ctx, r, sourceSide, at.source, r.head, searchBytes, most)
+		if len(due) == 0 {
+			return at, nil
+		}
+		r.scan(ctx, targetSide, at.target, r.targetTo, searchBytes, func(t Print) bool {
+			if t.sum == due[0].sum {
+				at = inOrderTo{due[0].offset + 1, t.offset + 1}
+				due = due[1:]
+			}
+			return len(due) == 0
+		})
+		if len(due) > 0 {
+			return at, new(due[0])
+		}
 	}
-	again := p.learned
-	again.inOrderTo = x.inOrderTo
+}
+
+// restartInOrder asks for a restart, after the rule has refuted the skips.
+func (p *partition) restartInOrder(x *orderCheck) {
 	found := cmp.Or(p.learned.start, &copyStart{hasEqualRecords: p.Start.Guessed})
-	again.start = &copyStart{Alignment: p.Start, earlierStart: unknownOffset, hasEqualRecords: found.hasEqualRecords, sharesTimestamp: found.sharesTimestamp, mayBeEarlierCopy: found.mayBeEarlierCopy}
-	again.start.Target = p.firstRead // no copy that is needed has expired
+	start := &copyStart{
+		Alignment: p.Start, earlierStart: unknownOffset,
+		hasEqualRecords: found.hasEqualRecords, sharesTimestamp: found.sharesTimestamp, mayBeEarlierCopy: found.mayBeEarlierCopy,
+	}
+	start.Target = p.firstRead // no copy that is needed has expired
 	if x.earlierStart != unknownOffset {
-		again.start.Target, again.start.Ambiguous, again.start.Guessed = x.earlierStart, found.hasEqualRecords, found.hasEqualRecords
+		start.Target = x.earlierStart
+		start.Ambiguous = found.hasEqualRecords
+		start.Guessed = found.hasEqualRecords
 	}
-	p.restartWith = &again
-	return true
-}
-
-// mayBeRepaired reports whether the target had records at the start of the run that may still
-// complete the copy in spite of its faults.
-func (p *partition) mayBeRepaired() bool {
-	c := p.cmp
-	unread := p.target.position < p.targetEndAtStart || c.queue.len() > 0 && c.queue.front().record.offset < p.targetEndAtStart
-	return !c.faultsAreFinal && c.tally.early == 0 && (unread && !p.stopsAtLastRequired || p.restartWith != nil || c.firstSkip.mayBeRefuted && !c.firstSkip.checked)
-}
-
-// rewindNote says that a repair may be under way, if the target's last record continues one.
-func (p *partition) rewindNote() string {
-	if d := p.cmp.firstSkip; d.atTail && d.target == p.cmp.classifiedTo {
-		return fmt.Sprintf("; if the copier was rewound, it has reached source offset %d, and the copy will be complete when it has caught up", d.source)
-	}
-	return ""
+	p.restartWith = new(p.learned)
+	p.restartWith.inOrderTo = x.inOrderTo
+	p.restartWith.start = start
 }

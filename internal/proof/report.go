@@ -61,6 +61,11 @@ const (
 	PartitionProven PartitionOutcome = "proven"
 )
 
+// isComplete reports whether the target has every record that it must have.
+func (o PartitionOutcome) isComplete() bool {
+	return o == PartitionProven || o == PartitionNothingToCopy
+}
+
 // Report is what a run found.
 type Report struct {
 	Outcome    Outcome           `json:"outcome"`
@@ -78,6 +83,8 @@ type PartitionReport struct {
 
 	Outcome PartitionOutcome `json:"outcome"`
 	Reason  string           `json:"reason,omitempty"`
+	// Remarks is the end of a failed partition's Reason, after the counts of its faults.
+	Remarks string `json:"-"`
 	// Limits lists what the engine knows to limit the outcome. The caller adds those of its options.
 	Limits []Limit `json:"limits,omitempty"`
 
@@ -160,30 +167,16 @@ func (r Report) Count(o PartitionOutcome) int {
 	return n
 }
 
-// Stalled returns the partitions that have pending records, no source record on the
-// target, and no open transaction that hides one. If the connector is RUNNING, the usual
-// cause is a client that cannot reach or read the source.
-func (r Report) Stalled() []offsetmap.TopicPartition {
-	var stalled []offsetmap.TopicPartition
-	for _, p := range r.Partitions {
-		if p.stalled() {
-			stalled = append(stalled, p.Source)
-		}
-	}
-	return stalled
-}
-
-func (p *PartitionReport) stalled() bool {
-	return p.Outcome == PartitionPending && p.Counts.Pending > 0 && !p.Moved
-}
-
 // Conclude makes the report of a run from those of its partitions.
 func Conclude(parts []PartitionReport) Report {
 	r := Report{Partitions: parts}
-	moved := false
+	var moved, waits bool
 	for _, p := range parts {
 		r.Total = r.Total.Plus(p.Counts)
 		moved = moved || p.Moved
+		if p.Outcome == PartitionPending && p.Counts.Pending > 0 {
+			waits = true
+		}
 	}
 	nothing, proven := r.Count(PartitionNothingToCopy), r.Count(PartitionProven)
 	switch {
@@ -195,7 +188,7 @@ func Conclude(parts []PartitionReport) Report {
 		r.Outcome = NothingToCopy
 	case nothing+proven == len(parts):
 		r.Outcome = Proven
-	case !moved && len(r.Stalled()) > 0:
+	case waits && !moved:
 		r.Outcome = NoProgress
 	default:
 		r.Outcome = NotProven

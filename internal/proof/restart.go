@@ -1,9 +1,11 @@
 package proof
 
 import (
+	"cmp"
 	"context"
-	"sync"
 	"sync/atomic"
+
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
 // restartFacts is what the comparison of a partition has learned too late. The partition is then
@@ -11,7 +13,7 @@ import (
 type restartFacts struct {
 	// hasUntimedRecords says that the source partition has records without a timestamp.
 	hasUntimedRecords bool
-	// alignsByContent says that this run finds the start by content.
+	// alignsByContent says that this run finds the start of the copy by content.
 	alignsByContent bool
 	// sourceRepeats says that the source may repeat a sequence.
 	sourceRepeats bool
@@ -20,51 +22,52 @@ type restartFacts struct {
 	inOrderTo inOrderTo
 }
 
-// newAttempt makes the partition at an index of r.parts, and queues it for reading.
-func (r *runner) newAttempt(index int, spec Partition, h restartFacts, previous *partition) *partition {
-	target := r.policies[targetSide][spec.Target.Topic]
-	if h.hasUntimedRecords {
-		target.Timestamps = Stamped
+// newAttempt makes the partition at an index of r.parts. Previous is the attempt that it replaces, if any.
+func (r *runner) newAttempt(index int, spec Partition, known restartFacts, previous *partition) *partition {
+	topic := r.Target.Topics[spec.Target.Topic]
+	if known.hasUntimedRecords {
+		topic.Timestamps = Stamped
 	}
-	h.alignsByContent = h.alignsByContent || spec.Align
-	if spec.Align = spec.Align || h.sourceRepeats; h.start != nil {
-		spec.Align, spec.Start, spec.TargetEnd = false, h.start.Alignment, nextOffset(h.start.Target)
+	known.alignsByContent = known.alignsByContent || spec.Align
+	spec.Align = spec.Align || known.sourceRepeats
+	start := known.start
+	if start != nil {
+		spec.Align = false
+		spec.Start = start.Alignment
+		spec.TargetEnd = nextOffset(start.Target)
 	}
-	p := newPartition(spec, r.Options, r.policies[sourceSide][spec.Source.Topic], target)
-	p.id, p.previous = index, previous
+	p := newPartition(spec, r.Options, r.Source.Topics[spec.Source.Topic], topic)
+	p.id = index
+	p.previous = previous
+	p.learned = known
+	p.cmp.inOrderTo = known.inOrderTo
 	p.cmp.share(&r.memory)
-	source, targetRange := r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target]
-	p.targetEndAtStart, _ = readable(targetRange, r.Target.Isolation)
+	source, target := r.source.bounds(p.Source), r.target.bounds(p.Target)
+	p.targetEndAtStart = target.readable
 	if previous != nil {
-		p.id, p.targetEndAtStart = previous.id+len(r.parts), previous.targetEndAtStart
-		source, targetRange = previous.sourceRange, previous.targetRange
-		p.sourceRange, p.sourceEnd, p.targetRange = source, previous.sourceEnd, targetRange
+		p.id = previous.id + len(r.parts)
+		p.targetEndAtStart = previous.targetEndAtStart
+		source, target = previous.sourceRange, previous.targetRange
+		p.sourceRange, p.targetRange = source, target
 	}
-	p.learn(h)
-	p.begin(source, targetRange, r.Lookback)
-	if h.start != nil && target.Compacted && p.TargetEnd.Compare(targetRange.Start) > 0 && previous.Align {
+	if start != nil {
+		p.cmp.hasEarlierStart = start.earlierStart != unknownOffset
+		if start.firstCopied > 0 && p.cmp.maySkip() {
+			p.cmp.unmatched.passTo = start.firstCopied
+		}
+	}
+	p.begin(source, target, r.Lookback)
+	if start != nil && previous.Align && topic.Compacted && start.Target > target.start {
 		p.noteTargetCleaned() // the offsets before the start may have had the first copies
 	}
-	for w, reader := range r.readers {
-		p.cursors = append(p.cursors, reader.stream.Add(p.id, p.name(sideID(w))))
+	for _, c := range r.sides() {
+		p.cursors = append(p.cursors, c.stream.Add(p.id, p.name(c.side)))
 	}
 	p.hold = func(w sideID) { p.cursors[w].Pause() }
 	p.release = func(w sideID) { p.cursors[w].Resume() }
 	r.parts[index] = p
 	r.attempts[index].Store(p)
 	return p
-}
-
-// learn gives the facts of earlier attempts to a new partition.
-func (p *partition) learn(h restartFacts) {
-	p.learned, p.cmp.inOrderTo = h, h.inOrderTo
-	if h.start == nil {
-		return
-	}
-	p.cmp.hasEarlierStart = h.start.earlierStart != unknownOffset
-	if h.start.firstCopied > 0 && p.cmp.maySkip() {
-		p.cmp.unmatched.passTo = h.start.firstCopied
-	}
 }
 
 // attempts holds the latest attempt at each partition, for the readers.
@@ -80,42 +83,51 @@ func (a attempts) of(id int) *partition {
 }
 
 // restart starts the aligners that are due, and replaces the partitions that have asked for it.
-func (r *runner) restart(ctx context.Context, wg *sync.WaitGroup, slots chan struct{}) {
+func (r *runner) restart(ctx context.Context, aligners slots) {
 	for i, p := range r.parts {
-		if a, due := p.takeAligner(r.Options); due {
-			a.logs = brokerLogs{r, p}
-			wg.Go(func() {
-				slots <- struct{}{}
-				defer func() { <-slots }()
-				if s, err := a.run(ctx); ctx.Err() == nil {
-					p.alignerDone(s, err)
+		if a := p.takeAligner(r.Since); a != nil {
+			l := r.logsOf(p)
+			a.logs = l
+			r.background(aligners, func() {
+				if start := a.run(ctx); ctx.Err() == nil {
+					p.alignerDone(start, l.err)
 					r.update(p)
 				}
 			})
 		}
-		h, due := p.retire(r.Options)
-		if !due {
+		known := p.retire()
+		if known == nil {
 			continue
 		}
 		r.update(p)
-		next := r.newAttempt(i, p.Partition, h, p)
-		if next.From != nil {
-			if err := r.readKnown(ctx, next); err != nil {
-				next.fail(sourceSide, err, true)
-			}
-		}
+		next := r.newAttempt(i, p.Partition, *known, p)
+		next.source.fatal = cmp.Or(next.source.fatal, r.readKnown(ctx, next))
 		r.admission.enqueue(next)
 		r.admission.admit(0)
 	}
 }
 
-// retire ends a partition that has asked for a restart.
-func (p *partition) retire(o *Options) (h restartFacts, due bool) {
+// retire ends a partition that has asked for a restart, and returns what it has learned. Otherwise it returns nil.
+func (p *partition) retire() *restartFacts {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.decided || p.restartWith == nil {
-		return h, false
+		return nil
 	}
-	p.decide(o)
-	return *p.restartWith, true
+	p.decide()
+	return new(*p.restartWith)
+}
+
+// meetsUntimed asks for a restart if a source record from C on has no timestamp. It reports whether
+// the partition will be restarted, and must therefore read no further.
+func (p *partition) meetsUntimed(records []kafkaread.Record) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i := range records {
+		if records[i].Timestamp < 0 && records[i].Offset >= p.next {
+			p.restartWith = &restartFacts{hasUntimedRecords: true, alignsByContent: p.learned.alignsByContent}
+			break
+		}
+	}
+	return p.restartWith != nil
 }

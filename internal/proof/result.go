@@ -60,15 +60,12 @@ const (
 	Older      Fault = "older"
 )
 
-// An Example identifies one record without its contents. Each run uses new digest
-// keys, so digests can be compared only within one report.
+// An Example identifies one record without its contents.
 type Example struct {
-	Fault        Fault                `json:"fault"`
-	Source       offsetmap.NextOffset `json:"source"`            // the source record's offset; null when there is none
-	Target       offsetmap.NextOffset `json:"target"`            // the target record's offset; null when there is none, or it is not known
-	Differs      []string             `json:"differs,omitempty"` // altered: key, value, headers, timestamp
-	SourceDigest string               `json:"sourceDigest,omitempty"`
-	TargetDigest string               `json:"targetDigest,omitempty"`
+	Fault   Fault                `json:"fault"`
+	Source  offsetmap.NextOffset `json:"source"`            // the source record's offset; null when there is none
+	Target  offsetmap.NextOffset `json:"target"`            // the target record's offset; null when there is none, or it is not known
+	Differs []string             `json:"differs,omitempty"` // altered: key, value, headers, timestamp
 }
 
 // StartFault says what is wrong with the first record that was copied.
@@ -115,15 +112,13 @@ func (c *Comparer) Result() Result {
 
 // Counts returns the counts so far.
 func (c *Comparer) Counts() Counts {
-	n := &c.tally.byState
+	t := &c.tally
+	n, beyond := &t.byState[required], &t.byState[later]
 	return Counts{
-		Source: n[required][pending] + n[required][copied] + n[required][missing] + n[required][altered] + n[required][unprovable], Target: c.tally.read,
-		Copied: n[required][copied], Missing: n[required][missing], Altered: n[required][altered], OutOfOrder: c.tally.outOfOrder[required],
-		Unprovable: n[required][unprovable], Pending: n[required][pending],
-		Repeated: c.tally.repeated[required], Early: c.tally.early,
-		Foreign: c.tally.others[kindForeign], Older: c.tally.others[kindOlder],
-		Later:     n[later][copied] + n[later][altered] + c.tally.repeated[later],
-		Undecided: int64(c.Waiting()),
+		Source: n[pending] + n[copied] + n[missing] + n[altered] + n[unprovable], Target: t.read,
+		Copied: n[copied], Missing: n[missing], Altered: n[altered], OutOfOrder: n[reordered], Unprovable: n[unprovable], Pending: n[pending],
+		Repeated: n[repeated], Early: t.early, Foreign: t.foreign, Older: t.older,
+		Later: beyond[copied] + beyond[altered] + beyond[repeated], Undecided: int64(c.Waiting()),
 	}
 }
 
@@ -136,13 +131,9 @@ func (c *Comparer) finish() {
 	for id := c.gaps.oldest; id != none; id = c.gaps.at(id).next {
 		c.reportGap(id)
 	}
-	due := c.head
-	for i := c.head; i < c.Required() && c.hole > 0; i++ {
-		c.setState(i, pending, unprovable)
-		c.hole--
-		c.addExample(Unprovable, c.src.record(i), unknownOffset)
-		due++
-	}
+	// The hole at the target's end may have held the copies of as many records.
+	due := c.head + int(min(c.hole, int64(max(0, c.Required()-c.head))))
+	c.markUnprovable(due)
 	if due < c.Required() && !c.targetIsCleaned {
 		c.waits = nextOffset(c.src.offsets.at(due))
 	}
@@ -150,16 +141,12 @@ func (c *Comparer) finish() {
 
 // reportGap reports a skipped record once nothing more will be compared with it.
 func (c *Comparer) reportGap(id int32) {
-	p := c.gaps.at(id)
-	if !c.isReported(p.position) {
-		return
-	}
-	switch p.state {
-	case missing:
-		c.addExample(Missing, p.record(), unknownOffset)
+	switch p := c.gaps.at(id); {
+	case p.state == missing && c.isReported(p.position):
+		c.addExample(Missing, p.position, p.offset, unknownOffset)
 		c.missing = withOffset(c.missing, p.offset)
-	case unprovable:
-		c.addExample(Unprovable, p.record(), unknownOffset)
+	case p.state == unprovable:
+		c.addExample(Unprovable, p.position, p.offset, unknownOffset)
 	}
 }
 
@@ -172,46 +159,38 @@ const (
 	zones
 )
 
-// kind classifies the target records that match no source record in the window.
-type kind uint8
-
-const (
-	kindForeign kind = iota
-	kindOlder
-	kinds
-)
-
-func (o other) kind() kind {
-	if o.older {
-		return kindOlder
-	}
-	return kindForeign
-}
-
 // tally holds the running counts of a comparison.
 type tally struct {
-	byState    [zones][states]int64
-	repeated   [zones]int64
-	read       int64
-	early      int64
-	others     [kinds]int64 // excludes the records counted as altered copies
-	outOfOrder [zones]int64
+	byState     [zones]zoneCounts
+	read, early int64
+	// These exclude the records that are counted as altered copies.
+	foreign, older int64
+}
+
+type zoneCounts [states]int64
+
+func (t *tally) ofBothZones() zoneCounts {
+	n := t.byState[required]
+	for s, more := range t.byState[later] {
+		n[s] += more
+	}
+	return n
+}
+
+// countOf returns the count that a record without an equal in the window belongs to.
+func (t *tally) countOf(o other) *int64 {
+	if o.older {
+		return &t.older
+	}
+	return &t.foreign
 }
 
 func (t *tally) add(z zone, s state, n int64) { t.byState[z][s] += n }
 
-func (t *tally) moved() bool {
-	for z := range t.byState {
-		if t.byState[z][copied] > 0 {
-			return true
-		}
-	}
-	return t.early > 0
-}
-
 const (
-	defaultExamples = 10
-	unknownOffset   = -1
+	// maxExamples is how many records of each fault a partition's report names.
+	maxExamples   = 10
+	unknownOffset = -1
 )
 
 // nextOffset converts an offset. A negative offset means none.
@@ -220,38 +199,52 @@ func nextOffset(offset int64) offsetmap.NextOffset {
 	return o
 }
 
-// addExample makes an example of a source record.
-func (c *Comparer) addExample(f Fault, p Print, target int64) {
-	c.examples.add(f, func() Example {
-		return Example{Fault: f, Source: nextOffset(p.offset), Target: nextOffset(target), SourceDigest: p.sum.String()}
-	})
+// offsetOf is the inverse of nextOffset.
+func offsetOf(o offsetmap.NextOffset) int64 {
+	offset, _ := o.Value()
+	return offset
+}
+
+// addExample names the source record at a position, if its outcome is reported.
+func (c *Comparer) addExample(f Fault, position int, source, target int64) {
+	if c.isReported(position) {
+		c.examples.add(example(f, source, target))
+	}
+}
+
+func example(f Fault, source, target int64) Example {
+	return Example{Fault: f, Source: nextOffset(source), Target: nextOffset(target)}
+}
+
+func (e Example) compare(other Example) int {
+	return cmp.Or(e.Source.Compare(other.Source), e.Target.Compare(other.Target))
 }
 
 // faultOrder is the order in which a reader wants to see examples.
 var faultOrder = []Fault{Missing, Altered, OutOfOrder, Early, Unprovable, Repeated, Foreign, Older}
 
-// examples keeps the first records of each fault.
-type examples struct {
-	most  int
-	named map[Fault][]Example
-}
+// examples holds at most maxExamples records of each fault.
+type examples map[Fault][]Example
 
-func (x *examples) add(f Fault, e func() Example) {
-	if len(x.named[f]) < x.most {
-		x.named[f] = append(x.named[f], e())
+func (x examples) hasRoom(f Fault) bool { return len(x[f]) < maxExamples }
+
+// add keeps the first records of each fault.
+func (x examples) add(e Example) {
+	if x.hasRoom(e.Fault) {
+		x[e.Fault] = append(x[e.Fault], e)
 	}
 }
 
-func (x *examples) remove(f Fault, which func(Example) bool) {
-	x.named[f] = slices.DeleteFunc(x.named[f], which)
+func (x examples) remove(f Fault, which func(Example) bool) { x[f] = slices.DeleteFunc(x[f], which) }
+
+// removeAt removes the examples of a target record.
+func (x examples) removeAt(f Fault, target int64) {
+	x.remove(f, func(e Example) bool { return e.Target == nextOffset(target) })
 }
 
-func (x *examples) sorted() []Example {
-	var all []Example
+func (x examples) sorted() (all []Example) {
 	for _, f := range faultOrder {
-		all = append(all, slices.SortedStableFunc(slices.Values(x.named[f]), func(a, b Example) int {
-			return cmp.Or(a.Source.Compare(b.Source), a.Target.Compare(b.Target))
-		})...)
+		all = append(all, slices.SortedStableFunc(slices.Values(x[f]), Example.compare)...)
 	}
 	return all
 }
@@ -262,9 +255,9 @@ func (c *Comparer) Snapshot() Result {
 	s := *c
 	s.src = c.src.clone()
 	s.gaps, s.missing = c.gaps.clone(), nil
-	s.examples.named = make(map[Fault][]Example, len(c.examples.named))
-	for f, named := range c.examples.named {
-		s.examples.named[f] = slices.Clone(named)
+	s.examples = examples{}
+	for f, named := range c.examples {
+		s.examples[f] = slices.Clone(named)
 	}
 	return s.Result()
 }

@@ -33,11 +33,12 @@ func (p *partition) noteMark() {
 
 func (p *partition) isRecreated() bool { return errors.Is(p.source.fatal, errRecreated) }
 
-// Trust notes that the Mark was read from a file. Reports then say how many records they take on trust.
-func (m *Mark) Trust() { m.Trusted = m.Copied + m.Missing + m.Altered + m.Unprovable }
-
-// reportMarks reports the progress of the partitions to the caller.
-func (r *runner) reportMarks() { r.Marks(r.noteMarks()) }
+// reportMarks reports the progress of the partitions, if the caller wants it.
+func (r *runner) reportMarks() {
+	if r.Marks != nil {
+		r.Marks(r.noteMarks())
+	}
+}
 
 // noteMarks saves and returns the progress of the partitions.
 func (r *runner) noteMarks() (marks []PartitionMark) {
@@ -61,51 +62,53 @@ const (
 	rereadBytes       = 64 << 10
 )
 
-// reread reads the records that a resumed partition needs and that its reader will not
-// fetch: those before C, and the skipped records before the window.
+// reread reads the records that the resumed partitions need.
 func (r *runner) reread(ctx context.Context) error {
 	if err := r.checkMarks(ctx); err != nil {
 		return err
 	}
-	errs := make([]error, len(r.parts))
-	parallel.Each(len(r.parts), rereadConcurrency, func(i int) {
-		p := r.parts[i]
-		if p.From == nil || p.source.fatal != nil || p.target.fatal != nil {
-			return
+	return r.eachPartition(func(p *partition) error {
+		if p.isUnreadable() {
+			return nil
 		}
 		if err := r.readKnown(ctx, p); err != nil {
-			errs[i] = fmt.Errorf("source %s: reread the records of the earlier run: %w", p.Source, err)
+			return fmt.Errorf("source %s: reread the records of the earlier run: %w", p.Source, err)
 		}
+		return nil
 	})
+}
+
+// eachPartition calls read for several partitions at a time, and returns all errors.
+func (r *runner) eachPartition(read func(*partition) error) error {
+	errs := make([]error, len(r.parts))
+	parallel.Each(len(errs), rereadConcurrency, func(i int) { errs[i] = read(r.parts[i]) })
 	return errors.Join(errs...)
 }
 
+// readKnown reads the records that a resumed partition needs and that its stream will not
+// fetch: those before C, and the skipped records before the window.
 func (r *runner) readKnown(ctx context.Context, p *partition) error {
-	read := func(from, below int64, to func(Print)) error {
-		from = max(from, p.lookback) // lower offsets were removed, or are not needed
-		if from >= below {
-			return nil
-		}
-		err := r.scan(ctx, p, sourceSide, from, below, rereadBytes, func(record Print) (over bool) {
-			to(record)
+	if p.From == nil {
+		return nil
+	}
+	l := r.logsOf(p)
+	read := func(from, below int64, add func(Print)) {
+		// Offsets below the lookback were removed, or are not needed.
+		l.scan(ctx, sourceSide, max(from, p.lookback), below, rereadBytes, func(record Print) bool {
+			add(record)
 			return false
 		})
-		if errors.Is(err, kerr.OffsetOutOfRange) {
-			return nil // the records were removed in the meantime
+		if errors.Is(l.err, kerr.OffsetOutOfRange) {
+			l.err = nil // the records were removed in the meantime
 		}
-		return err
 	}
 	if p.From.Window > p.next {
-		if err := read(p.lookback, p.next, p.cmp.Before); err != nil {
-			return err
-		}
+		read(p.lookback, p.next, p.cmp.Before)
 	}
 	for _, g := range p.From.Gaps {
-		if err := read(g.From, min(g.To+1, p.From.Window), p.cmp.Known); err != nil {
-			return err
-		}
+		read(g.From, min(g.To+1, p.From.Window), p.cmp.Known)
 	}
-	return nil
+	return l.err
 }
 
 // Brokers before Kafka 2.8 have no topic ids, so the offsets of a Mark look valid in a topic that was
@@ -126,31 +129,34 @@ const (
 // checkMarks checks the marks from which the partitions without topic ids continued, and keeps the
 // current ones for the next call. A partition with a stale mark is read no further.
 func (r *runner) checkMarks(ctx context.Context) error {
-	errs := make([]error, len(r.parts))
-	parallel.Each(len(r.parts), rereadConcurrency, func(i int) {
-		p := r.parts[i]
+	return r.eachPartition(func(p *partition) error {
 		p.mu.Lock()
-		skip := !p.NoTopicID || p.decided || p.source.fatal != nil || p.target.fatal != nil
-		earlier, current := p.markToCheck, cmp.Or(p.mark, p.markToCheck) // a resumed run has no mark of its own yet
+		skip := !p.NoTopicID || p.decided || p.isUnreadable()
+		earlier := p.markToCheck
+		current := cmp.Or(p.mark, earlier) // a resumed run has no mark of its own yet
 		p.mu.Unlock()
 		if skip {
-			return
+			return nil
 		}
-		found := markValid
+		found, l := markValid, r.logsOf(p)
 		if earlier != nil {
-			if found, errs[i] = r.checkMark(ctx, p, earlier); errs[i] != nil {
-				errs[i] = fmt.Errorf("%s: check the records that were compared earlier: %w", p.Source, errs[i])
-				found, current = markUnknown, earlier
-			}
+			found = l.checkMark(ctx, earlier)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.markToCheck, p.unchecked = current, found == markUnknown
-		if found == markStale {
-			p.mark, p.source.fatal = earlier, errRecreated
+		p.unchecked = found == markUnknown || l.err != nil
+		switch {
+		case errors.Is(l.err, kerr.OffsetOutOfRange): // retention has removed the records during the check
+		case l.err != nil:
+			p.markToCheck = earlier
+			return fmt.Errorf("%s: check the records that were compared earlier: %w", p.Source, l.err)
+		case found == markStale:
+			p.mark = earlier
+			p.source.fatal = errRecreated
 		}
+		p.markToCheck = current
+		return nil
 	})
-	return errors.Join(errs...)
 }
 
 // checkMarksOfRound is checkMarks at the end of a round. After an error, the next round checks the same marks.
@@ -163,67 +169,85 @@ func (r *runner) checkMarksOfRound(ctx context.Context) {
 	_ = r.checkMarks(ctx) // the partition's limits say that it is unchecked
 }
 
-func (r *runner) checkMark(ctx context.Context, p *partition, m *Mark) (found markCheck, err error) {
-	sourceStart, known := r.ranges[sourceSide][p.Source].Start.Value()
-	targetStart, knownTarget := r.ranges[targetSide][p.Target].Start.Value()
-	if !known || !knownTarget {
-		return markUnknown, errors.New("the log start offsets could not be read")
+// checkMark compares a Mark with the logs. The result is valid only if l has no error.
+func (l *brokerLogs) checkMark(ctx context.Context, m *Mark) markCheck {
+	p := l.p
+	sourceStart := l.source.bounds(p.Source).start
+	targetStart := l.target.bounds(p.Target).start
+	if min(sourceStart, targetStart) < 0 {
+		l.err = errors.New("the log start offsets could not be read")
 	}
-	defer func() {
-		if errors.Is(err, kerr.OffsetOutOfRange) { // retention has overtaken the check
-			found, err = markUnknown, nil
-		}
-	}()
+	expired := sourceStart >= m.Source
+	timed := m.Timestamp != 0 && p.timestamps == Kept
 	var original *Print
-	expired, timed := sourceStart >= m.Source, m.Timestamp != 0 && p.timestamps == Kept
 	if !expired {
-		err = r.scan(ctx, p, sourceSide, m.Source-1, m.Source, rereadBytes, func(record Print) bool {
+		l.scan(ctx, sourceSide, m.Source-1, m.Source, rereadBytes, func(record Print) bool {
 			original = &record
 			return true
 		})
 	}
+	vanished := original == nil && !expired
 	isCopy := func(t Print) bool { return t.parts.time == m.Timestamp }
 	switch {
-	case err != nil:
-		return markUnknown, err
-	case original == nil && !expired && p.source.compacted:
-		return markUnknown, nil
-	case original == nil && !expired, original != nil && timed && original.parts.time != m.Timestamp:
-		return markStale, nil
+	case vanished && p.source.compacted:
+		return markUnknown
+	case vanished, original != nil && timed && !isCopy(*original):
+		return markStale
 	case original != nil:
 		isCopy = func(t Print) bool {
-			if r.StampsUntimed && original.parts.time < 0 {
+			if l.StampsUntimed && original.parts.time < 0 {
 				t.parts.time = original.parts.time
 			}
 			return t.parts == original.parts
 		}
 	case !timed && targetStart < m.Target:
-		return markUnknown, nil
+		return markUnknown
 	}
-	copied, gone, err := r.findCopy(ctx, p, m, targetStart, isCopy)
+	found, gone := l.findCopy(ctx, m, targetStart, isCopy)
 	switch {
-	case copied, gone && (expired || timed):
-		return markValid, err
+	case found, gone && expired, gone && timed:
+		return markValid
 	case gone, p.source.compacted, p.target.compacted:
-		return markUnknown, err
+		return markUnknown
 	}
-	return markStale, err
+	return markStale
 }
 
 // findCopy reads the target backwards from a Mark, as far as the copy of the Mark's last source record
 // can be: only records that are not copies in order can follow it. Gone says that it may have expired.
-func (r *runner) findCopy(ctx context.Context, p *partition, m *Mark, logStart int64, isCopy func(Print) bool) (found, gone bool, err error) {
-	first, _ := m.First.Target.Value()
-	low, mayFollow := max(first, logStart), m.Read-m.Copied+m.OutOfOrder
-	for to, step := m.Target, int64(16); to > low && mayFollow >= 0 && !found && err == nil; to, step = to-step, 2*step {
+func (l *brokerLogs) findCopy(ctx context.Context, m *Mark, logStart int64, isCopy func(Print) bool) (found, gone bool) {
+	first := offsetOf(m.First.Target)
+	low := max(first, logStart)
+	mayFollow := m.Read - m.Copied + m.OutOfOrder
+	for to, step := m.Target, int64(16); to > low && mayFollow >= 0 && !found; to, step = to-step, 2*step {
 		var follow int64
-		err = r.scan(ctx, p, targetSide, max(low, to-step), to, rereadBytes, func(t Print) bool {
+		l.scan(ctx, targetSide, max(low, to-step), to, rereadBytes, func(t Print) bool {
 			if follow++; isCopy(t) {
-				found, follow = true, 0
+				found = true
+				follow = 0
 			}
 			return false
 		})
 		mayFollow -= follow
 	}
-	return found && mayFollow >= 0, !found && mayFollow >= 0 && logStart > first, err
+	if mayFollow < 0 {
+		return false, false
+	}
+	return found, !found && logStart > first
+}
+
+// resume continues the comparison of an earlier run.
+func (p *partition) resume(m *Mark) {
+	p.cmp.Resume(*m)
+	if targetHasGaps := m.Target-p.targetEnd > m.Read; p.target.compacted && targetHasGaps {
+		p.noteTargetCleaned()
+	}
+	p.from = m.Source
+	p.targetEnd = m.Target
+	p.expired = m.Expired
+	// Compaction may also have removed records since the earlier run.
+	if expiredUntimed := m.Expired > 0 && p.timestamps == Stamped; p.source.compacted || expiredUntimed {
+		p.cmp.Removed(0)
+		p.noteSourceRemoved(m.Source - p.next - m.compared())
+	}
 }

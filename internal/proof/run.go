@@ -3,18 +3,13 @@ package proof
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Run reads the source from the cutover offset to its fixed end, and the target from its
@@ -40,8 +35,8 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
+	defer r.close()
 	if err := r.reread(bounded); err != nil {
-		r.close()
 		return Report{}, err
 	}
 	stopped := r.watch(bounded)
@@ -50,14 +45,12 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		p.mu.Lock()
 		if !p.decided {
 			p.endAtTargetPosition()
-			p.decide(&o)
+			p.decide()
 		}
 		parts = append(parts, p.report)
 		p.mu.Unlock()
 	}
-	if o.Marks != nil {
-		r.reportMarks()
-	}
+	r.reportMarks()
 	if o.Round != nil {
 		cancel() // only rounds wait for latest values
 	}
@@ -75,141 +68,133 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	return report, nil
 }
 
-// runner is one run.
+// runner is one call of Run.
 type runner struct {
 	*Options
-	parts          []*partition
-	memory         memory
-	attempts       attempts
-	policies       [2]map[string]Topic
-	restarts       chan struct{} // signals that a partition needs an aligner or a restart
-	readers        [2]*reader
-	topics         [2][]string
-	ranges         [2]map[offsetmap.TopicPartition]offsetmap.Range
-	admission      admission
-	undecided      atomic.Int64
-	finished       chan struct{} // closed when every partition is decided
-	lagged         bool          // the latest replication lag was not zero
-	measuredAtEnd  bool          // every partition was decided before the latest measurement
+	clusterPair
+	parts     []*partition
+	attempts  attempts
+	memory    memory
+	admission admission
+	digester  *Digester
+
+	running   sync.WaitGroup // the streams, aligners, searches and rechecks
+	restarts  chan struct{}  // signals that a partition needs an aligner or a restart
+	undecided atomic.Int64
+	finished  chan struct{} // closed when every partition is decided
+
+	lagged         bool // the latest replication lag was not zero
+	measuredAtEnd  bool // every partition was decided before the latest measurement
 	progressed     int64
 	lastProgressed time.Time
 	lastProgress   Progress
-	pace           *pace
-	digester       *Digester
 	rounds
 }
 
-func (r *runner) cluster(w sideID) *Cluster {
-	if w == sourceSide {
-		return &r.Source
+// prepare describes the topics, creates the clients and reads the log offsets. The caller closes the runner.
+func prepare(ctx context.Context, o *Options) (_ *runner, err error) {
+	r := &runner{
+		Options: o, digester: NewDigester(o.Ignore), lastProgressed: time.Now(), progressed: -1,
+		parts: make([]*partition, len(o.Partitions)), attempts: make(attempts, len(o.Partitions)),
+		finished: make(chan struct{}), restarts: make(chan struct{}, 1),
 	}
-	return &r.Target
-}
-
-// prepare reads the log offsets, describes the topics and creates the clients.
-func prepare(ctx context.Context, o *Options) (*runner, error) {
-	r := &runner{Options: o, lastProgressed: time.Now(), progressed: -1, finished: make(chan struct{}), restarts: make(chan struct{}, 1)}
-	r.topics[sourceSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Source })
-	r.topics[targetSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Target })
-	var unmeasured [2]error
-	for _, w := range []sideID{targetSide, sourceSide} {
-		var err error
-		if r.policies[w], err = describe(ctx, w, *r.cluster(w), r.topics[w]); err != nil {
-			return nil, err
-		}
-		r.ranges[w], unmeasured[w] = r.cluster(w).measure(ctx, r.topics[w])
-		if unmeasured[w] != nil && len(r.ranges[w]) == 0 {
-			return nil, fmt.Errorf("%s log ends: %w", w, unmeasured[w])
-		}
+	var names topicNames
+	for _, p := range o.Partitions {
+		names.add(sourceSide, p.Source.Topic)
+		names.add(targetSide, p.Target.Topic)
 	}
-	r.pace = newPace(o.BytesPerSecond)
-	r.digester = NewDigester(o.Ignore)
-	for _, w := range []sideID{sourceSide, targetSide} {
-		var err error
-		if r.readers[w], err = r.newReader(w); err != nil {
-			r.close()
-			return nil, err
-		}
+	if r.clusterPair, err = openClusters(ctx, &o.Source, &o.Target, names, newPace(o.BytesPerSecond)); err != nil {
+		return nil, err
+	}
+	if err := r.measure(ctx); err != nil {
+		r.close()
+		return nil, err
+	}
+	for _, c := range r.sides() {
+		c.newStream(o.Interval, func() func(int, *kafkaread.Piece) { return r.taker(c.side) }, func(id int, err error, stopped bool) {
+			p := r.attempts.of(id)
+			p.failedToRead(c.side, err, stopped)
+			r.update(p)
+		})
 	}
 	r.guessStarts(ctx)
-	r.parts, r.attempts = make([]*partition, len(o.Partitions)), make(attempts, len(o.Partitions))
 	for i, spec := range o.Partitions {
 		r.admission.enqueue(r.newAttempt(i, spec, restartFacts{hasUntimedRecords: spec.From != nil && spec.From.Untimed}, nil))
 	}
-	r.note(sourceSide, unmeasured[sourceSide])
-	r.note(targetSide, unmeasured[targetSide])
+	r.noteUnmeasured()
 	r.undecided.Store(int64(len(r.parts)))
 	return r, nil
-}
-
-func (r *runner) close() {
-	for _, reader := range r.readers {
-		if reader != nil {
-			reader.conn.close()
-		}
-	}
 }
 
 // watch reads until nothing more needs to be read or the context ends. An error
 // comes from a round.
 func (r *runner) watch(ctx context.Context) error {
-	reading, stop := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	for _, reader := range r.readers {
-		wg.Go(func() { reader.stream.Run(reading) })
+	ctx, stop := context.WithCancel(ctx)
+	defer r.running.Wait()
+	defer stop()
+	for _, c := range r.sides() {
+		r.running.Go(func() { c.stream.Run(ctx) })
 	}
-	searches, rechecks := make(chan struct{}, searchConcurrency), make(chan struct{}, recheckConcurrency)
-	aligners := make(chan struct{}, alignConcurrency)
-	defer func() {
-		stop()
-		wg.Wait()
-		r.close()
-	}()
+	searches := make(slots, searchConcurrency)
+	rechecks := make(slots, recheckConcurrency)
+	aligners := make(slots, alignConcurrency)
 	marked := time.Now()
 	r.measuredAt = marked
-	tick := time.NewTicker(r.Interval)
-	defer tick.Stop()
+	tick := time.Tick(r.Interval)
 	for room := int64(admittedRecords); ; room = 0 {
 		done := r.evaluateAll()
 		if done && r.lagged && !r.measuredAtEnd { // the target was completed after the last measurement
-			r.measureAll(reading)
+			r.measureAll(ctx)
 			r.evaluateAll()
 		}
-		if r.isQuiet() || done {
+		if r.endsWait(time.Since(r.lastProgressed)) || done {
 			return nil
 		}
 		r.admission.admit(room)
-		if done, err := r.advanceRun(reading); done || err != nil {
+		if done, err := r.advanceRun(ctx); done || err != nil {
 			return err
 		}
 		r.resolve()
-		r.search(reading, &wg, searches)
-		r.recheck(reading, &wg, rechecks)
+		r.search(ctx, searches)
+		r.recheck(ctx, rechecks)
 		for woken := true; woken; {
-			r.restart(reading, &wg, aligners)
+			r.restart(ctx, aligners)
 			select {
 			case <-ctx.Done():
 				return nil
 			case <-r.restarts:
 			case <-r.finished:
 				woken = false
-			case <-tick.C:
+			case <-tick:
 				woken = false
 			}
 		}
-		if r.Marks != nil && time.Since(marked) >= r.MarkInterval {
+		if time.Since(marked) >= r.MarkInterval {
 			r.reportMarks()
 			marked = time.Now()
 		}
-		r.measure(reading)
+		r.measureIfNeeded(ctx)
 	}
 }
 
-// measure reads the log end offsets, the target's first: see barrier. It seldom queries the
+// slots bounds the jobs of one kind that run at a time. Each of them holds one element.
+type slots chan struct{}
+
+// background runs a job once it has a slot.
+func (r *runner) background(s slots, job func()) {
+	r.running.Go(func() {
+		s <- struct{}{}
+		job()
+		<-s
+	})
+}
+
+// measureIfNeeded reads the log end offsets, the target's first: see barrier. It seldom queries the
 // brokers while no partition needs them. It discards the earlier end offsets, so that no
 // decision uses stale values.
-func (r *runner) measure(ctx context.Context) {
-	r.ranges = [2]map[offsetmap.TopicPartition]offsetmap.Range{}
+func (r *runner) measureIfNeeded(ctx context.Context) {
+	r.source.ranges = nil
+	r.target.ranges = nil
 	if !r.lagIsDue() && !slices.ContainsFunc(r.parts, (*partition).needsEndOffsets) {
 		return
 	}
@@ -232,28 +217,21 @@ func (r *runner) measure(ctx context.Context) {
 }
 
 func (r *runner) measureAll(ctx context.Context) {
-	r.measuredAt, r.measuredAtEnd = time.Now(), r.undecided.Load() == 0
-	for _, w := range []sideID{targetSide, sourceSide} {
-		var err error
-		r.ranges[w], err = kafkaread.Ranges(ctx, r.cluster(w).Admin, r.topics[w]...)
-		if ctx.Err() == nil {
-			r.note(w, err)
-		}
+	r.measuredAt = time.Now()
+	r.measuredAtEnd = r.undecided.Load() == 0
+	_ = r.measure(ctx) // each partition gets its own reason
+	if ctx.Err() == nil {
+		r.noteUnmeasured()
 	}
 }
 
-var errNoPartition = errors.New("the partition does not exist")
-
-// note records in each partition why its log end offsets are unknown.
-func (r *runner) note(w sideID, err error) {
-	var unmeasured *kafkaread.UnmeasuredError
-	errors.As(err, &unmeasured)
+// noteUnmeasured records in each partition why its log end offsets are unknown.
+func (r *runner) noteUnmeasured() {
 	for _, p := range r.parts {
-		if reason := unmeasured.Reason(p.name(w)); reason != nil {
-			p.fail(w, reason, false)
-		} else if _, there := r.ranges[w][p.name(w)]; !there {
-			p.fail(w, errNoPartition, false)
-		}
+		p.mu.Lock()
+		p.source.err = cmp.Or(r.source.whyUnmeasured(p.Source), p.source.err)
+		p.target.err = cmp.Or(r.target.whyUnmeasured(p.Target), p.target.err)
+		p.mu.Unlock()
 	}
 }
 
@@ -261,16 +239,17 @@ func (r *runner) note(w sideID, err error) {
 // The readers call it too, so that neither waits for the next measurement.
 func (r *runner) update(p *partition) {
 	p.mu.Lock()
-	decided := p.leaveOrder(r.Options) && !p.moving || !p.decided && p.isFinished(r.Options) && p.finish(r.Options)
-	room := p.releaseRoom()
-	restarts := !p.decided && (p.restartWith != nil || p.alignment == alignDue && p.backlog.jobs < backlogJobs)
-	p.mu.Unlock()
-	if restarts {
-		select {
-		case r.restarts <- struct{}{}:
-		default:
-		}
+	// With a moving end, a partition that has left the order still needs its latest values in each round.
+	decided := p.leaveOrder() && !p.moving
+	if !p.decided && p.isFinished() {
+		decided = p.finish()
 	}
+	room := p.releaseRoom()
+	needsAligner := p.alignment == alignDue && p.backlog.jobs < backlogJobs
+	if !p.decided && (p.restartWith != nil || needsAligner) {
+		kafkaread.Signal(r.restarts)
+	}
+	p.mu.Unlock()
 	if room > 0 {
 		r.admission.admit(room)
 	}
@@ -290,96 +269,42 @@ func (r *runner) evaluateAll() (done bool) {
 	progress := Progress{Partitions: len(r.parts)}
 	var progressed int64
 	for _, p := range r.parts {
-		if p.evaluate(r.Options, r.ranges[targetSide][p.Target], r.ranges[sourceSide][p.Source]) {
+		if p.evaluate(r.target.bounds(p.Target), r.source.bounds(p.Source)) {
 			r.noteDecided()
 		}
 		r.update(p)
-		s := p.progressState()
-		progress.Counts = progress.Counts.Plus(s.counts)
-		progress.Lag, progress.Unread = progress.Lag+s.lag, progress.Unread+s.unread
-		progressed += s.counts.Copied + s.counts.Altered + s.counts.Repeated + s.counts.Early + s.read
-		if s.decided {
-			progress.Decided++
-		} else {
-			progress.WaitsFor = cmp.Or(progress.WaitsFor, p.Source)
-		}
+		progressed += p.addProgress(&progress)
 	}
+	n := progress.Counts
+	progressed += n.Copied + n.Altered + n.Repeated + n.Early
 	works := progressed != r.progressed
 	for _, p := range r.parts {
-		works = p.hasBacklog(r.Options, progressed != r.progressed) || works
+		works = p.hasBacklog(progressed != r.progressed) || works
 	}
 	if works {
-		r.progressed, r.lastProgressed = progressed, time.Now()
+		r.progressed = progressed
+		r.lastProgressed = time.Now()
 	}
-	r.judged = progress.Counts.Source - progress.Counts.Pending
+	r.judged = n.Source - n.Pending
 	if r.Progress != nil {
-		progress.ReplicationLag, progress.Measured = r.replicationLag()
-		r.lagged = progress.ReplicationLag > 0 || r.lagged && !progress.Measured
+		if progress.ReplicationLag, progress.Measured = r.replicationLag(); progress.Measured {
+			r.lagged = progress.ReplicationLag > 0
+		}
 		r.lastProgress = progress
 		r.Progress(progress)
 	}
 	return progress.Decided == len(r.parts)
 }
 
-func (r *runner) isQuiet() bool {
-	return r.endsWait(time.Since(r.lastProgressed))
-}
-
 // resolve resumes the partitions whose position is out of range.
 func (r *runner) resolve() {
 	for _, p := range r.parts {
-		for w, cursor := range p.cursors {
-			if at, ok := p.resolve(sideID(w), r.ranges[w][p.name(sideID(w))]); ok {
-				cursor.Start(at)
+		for _, c := range r.sides() {
+			if at, ok := p.resolve(c.side, c.bounds(p.name(c.side))); ok {
+				p.cursors[c.side].Start(at, unknownOffset)
 			}
 		}
 	}
-}
-
-// reader reads one side of all partitions with one client.
-type reader struct {
-	conn    Connection
-	fetcher *kafkaread.Fetcher
-	stream  *kafkaread.Stream
-}
-
-const (
-	// A log that was read to its end is polled pollsPerInterval times in each Interval, and
-	// at least once in slowestPoll.
-	pollsPerInterval = 4
-	slowestPoll      = 250 * time.Millisecond
-)
-
-func (r *runner) newReader(w sideID) (*reader, error) {
-	taker := func() func(int, *kafkaread.Piece) { return r.taker(w) }
-	return openReader(w, *r.cluster(w), r.pace, r.Interval, taker, func(id int, err error, stopped bool) {
-		p := r.attempts.of(id)
-		p.failedToRead(w, err, stopped)
-		r.update(p)
-	})
-}
-
-// openReader connects to one side. The callbacks are those of [kafkaread.Streaming].
-func openReader(w sideID, c Cluster, pace *pace, interval time.Duration, taker func() func(int, *kafkaread.Piece), failed func(int, error, bool)) (*reader, error) {
-	conn, err := c.connect(w, pace)
-	if err != nil {
-		return nil, err
-	}
-	o := kafkaread.Streaming{
-		Isolation: isolation(c.Isolation), Poll: min(interval/pollsPerInterval, slowestPoll),
-		Taker: taker, Failed: failed,
-	}
-	if pace != nil {
-		o.Wait = pace.wait
-	}
-	return &reader{conn: conn, fetcher: conn.Fetcher, stream: conn.Fetcher.Stream(o)}, nil
-}
-
-func isolation(i offsetmap.Isolation) kgo.IsolationLevel {
-	if i == offsetmap.ReadCommitted {
-		return kgo.ReadCommitted()
-	}
-	return kgo.ReadUncommitted()
 }
 
 // taker returns a function that feeds one side of the partitions, for one goroutine.
@@ -391,53 +316,10 @@ func (r *runner) taker(w sideID) func(int, *kafkaread.Piece) {
 			r.update(p)
 			return
 		}
-		prints = slices.Grow(prints[:0], len(piece.Records))[:len(piece.Records)]
-		for i := range piece.Records {
-			r.digester.digest(&prints[i], &piece.Records[i], p.timestamps)
-		}
+		prints = r.digester.digestAll(prints, piece.Records, p.timestamps)
 		p.take(w, fetched{prints: prints, next: piece.Next, markers: piece.Markers, logStart: piece.LogStart, last: piece.Last})
 		r.update(p)
 	}
-}
-
-// meetsUntimed asks for a restart if a source record from C on has no timestamp. It reports whether
-// the partition will be restarted, and must therefore read no further.
-func (p *partition) meetsUntimed(records []kafkaread.Record) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for i := range records {
-		if records[i].Timestamp < 0 && records[i].Offset >= p.next {
-			p.restartWith = &restartFacts{hasUntimedRecords: true, alignsByContent: p.learned.alignsByContent}
-			break
-		}
-	}
-	return p.restartWith != nil
-}
-
-// failedToRead notes a stream's error. An out-of-range offset is checked against fresh bounds.
-// Any other error that stops the stream ends the partition.
-func (p *partition) failedToRead(w sideID, err error, stopped bool) {
-	if errors.Is(err, kerr.OffsetOutOfRange) {
-		p.outOfRange(w)
-		return
-	}
-	p.fail(w, err, stopped)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.side(w).failing = true
-}
-
-// scan calls fn with each readable record of one side at [from, to), in order, until fn asks to
-// stop. Each fetch is limited to the given number of bytes.
-func (r *runner) scan(ctx context.Context, p *partition, w sideID, from, to int64, most int32, fn func(Print) (over bool)) error {
-	_, err := r.readers[w].fetcher.Scan(ctx, p.name(w), from, to, kafkaread.Reading{
-		Isolation: isolation(r.cluster(w).Isolation), Bytes: most,
-		Ahead: func() error {
-			r.pace.wait(ctx)
-			return ctx.Err()
-		},
-	}, func(rec *kafkaread.Record) bool { return !fn(r.digester.printOf(rec, p.timestamps)) })
-	return err
 }
 
 // admission bounds the partitions that are read at full speed. Each of them may hold a whole
@@ -485,12 +367,8 @@ func (p *partition) start() int64 {
 	if p.decided {
 		return 0
 	}
-	for w, cursor := range p.cursors {
-		if end, known := [...]offsetmap.Range{sourceSide: p.sourceRange, targetSide: p.targetRange}[w].End.Value(); known {
-			cursor.Expect(end)
-		}
-		cursor.Start(p.side(sideID(w)).position)
-	}
+	p.cursors[sourceSide].Start(p.source.position, p.sourceRange.end)
+	p.cursors[targetSide].Start(p.target.position, p.targetRange.end)
 	p.admitted = true
 	return p.weight
 }
@@ -502,7 +380,8 @@ func (p *partition) releaseRoom() int64 {
 	}
 	if !p.decided {
 		stuck := p.source.failing || p.target.failing
-		if !stuck && (p.source.expectsRecords() || p.target.expectsRecords()) && !p.cmp.Reached() {
+		expectsRecords := p.source.expectsRecords() || p.target.expectsRecords()
+		if expectsRecords && !stuck && !p.cmp.Reached() {
 			return 0
 		}
 		p.cmp.queue.trim()

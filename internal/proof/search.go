@@ -1,8 +1,9 @@
 package proof
 
 import (
+	"cmp"
 	"context"
-	"sync"
+	"slices"
 )
 
 // Search looks beyond the window for source records that the target already has. A match
@@ -25,11 +26,8 @@ func (c *Comparer) Search() (*Search, bool) {
 		return nil, false
 	}
 	x := &Search{sums: make(map[sum]int, s.len()), count: s.len(), found: s.len(), moves: s.moves}
-	for i := range s.len() {
-		t := s.items[s.from+i].record
-		if _, some := x.sums[t.sum]; !some {
-			x.sums[t.sum] = i
-		}
+	for i, t := range slices.Backward(s.waiting()) {
+		x.sums[t.record.sum] = i
 	}
 	s.held = s.len()
 	for i := c.windowEnd(); i < c.src.len(); i++ {
@@ -59,7 +57,8 @@ func (c *Comparer) Conclude(x *Search, complete bool) {
 		return // the head has advanced, so the unmatched records are already classified
 	}
 	s.held = 0
-	found := x.found < x.count && (complete || x.found == 0) && c.maySkip()
+	isEarliestMatch := complete || x.found == 0
+	found := x.found < x.count && isEarliestMatch && c.maySkip()
 	if !found && !complete {
 		return // ignore the search
 	}
@@ -69,12 +68,8 @@ func (c *Comparer) Conclude(x *Search, complete bool) {
 			c.classifyFirstUnmatched(complete)
 		}
 		// The records from the match on are reclassified, before the queued ones.
-		again := queue{items: append([]item(nil), s.items[s.from:]...), records: s.len()}
-		for c.queue.len() > 0 {
-			again.push(*c.queue.front())
-			c.queue.pop()
-		}
-		c.queue, s.queue = again, queue{}
+		c.queue = queue{items: slices.Concat(s.waiting(), c.queue.waiting()), records: s.len() + c.queue.records}
+		s.queue = queue{}
 		s.passTo = x.at
 		c.skipToMatch()
 		return
@@ -96,7 +91,7 @@ func (c *Comparer) skippingToMatch() bool { return c.unmatched.passTo != unknown
 func (c *Comparer) skipToMatch() {
 	to := c.src.offsets.position(c.unmatched.passTo)
 	there := to < c.src.len()
-	if c.queue.len() == 0 || !there && c.Ahead() < c.window.ahead {
+	if waitsForSource := !there && c.Ahead() < c.window.ahead; c.queue.len() == 0 || waitsForSource {
 		return
 	}
 	by := c.queue.front().record
@@ -105,8 +100,7 @@ func (c *Comparer) skipToMatch() {
 	}
 	if there {
 		c.unmatched.passTo = unknownOffset
-		c.unmatched.arrived, c.unmatched.searchAt = 0, 1
-		c.unmatched.moves++
+		c.unmatched.reset()
 		c.drain()
 	}
 }
@@ -150,7 +144,7 @@ type stallState struct {
 // the source will be read anyway.
 func (p *partition) noteStall(b *barrier, behind bool) {
 	s := &p.stall
-	if p.cmp.Waits() || behind && !p.source.held || s.searching {
+	if readsMoreSource := behind && !p.source.held; readsMoreSource || p.cmp.Waits() || s.searching {
 		return
 	}
 	if p.cmp.head != s.head {
@@ -163,7 +157,7 @@ func (p *partition) noteStall(b *barrier, behind bool) {
 	// The barrier covers only the records below it, so a new one is measured next.
 	p.barrier = nil
 	s.checks++
-	if (blocked || s.checks >= stalledChecks) && p.cmp.unmatchedEnd() <= b.target {
+	if stalled := blocked || s.checks >= stalledChecks; stalled && p.cmp.unmatchedEnd() <= b.target {
 		s.upTo = b.source
 	}
 }
@@ -177,11 +171,8 @@ func (p *partition) startSearch() (x *Search, from, to int64, due bool) {
 		return nil, 0, 0, false
 	}
 	from, to, s.upTo = p.source.position, s.upTo, 0
-	x, due = p.cmp.Search()
-	if due {
-		s.searching = true
-	}
-	return x, from, to, due
+	x, s.searching = p.cmp.Search()
+	return x, from, to, s.searching
 }
 
 // searchDone records the result of a search.
@@ -193,34 +184,31 @@ func (p *partition) searchDone(x *Search, complete bool, err error) {
 	if p.decided {
 		return
 	}
-	if err != nil {
-		p.source.err = err
-	}
+	p.source.err = cmp.Or(err, p.source.err)
 	p.cmp.Conclude(x, complete)
 	p.throttle()
 }
 
 // search begins the searches that are due and for which there is a slot.
-func (r *runner) search(ctx context.Context, wg *sync.WaitGroup, slots chan struct{}) {
+func (r *runner) search(ctx context.Context, searches slots) {
 	for _, p := range r.parts {
-		select {
-		case slots <- struct{}{}:
-		default:
+		if len(searches) == cap(searches) {
 			return
 		}
 		x, from, to, due := p.startSearch()
 		if !due {
-			<-slots
 			continue
 		}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			err := r.scan(ctx, p, sourceSide, from, to, searchBytes, x.See)
-			complete := err == nil
+		searches <- struct{}{}
+		r.running.Go(func() {
+			l := r.logsOf(p)
+			l.scan(ctx, sourceSide, from, to, searchBytes, x.See)
+			complete := l.err == nil
 			if ctx.Err() != nil {
-				err = nil // the run ends, which says nothing about the log
+				l.err = nil // the run ends, which says nothing about the log
 			}
-			p.searchDone(x, complete, err)
+			p.searchDone(x, complete, l.err)
+			<-searches
 		})
 	}
 }

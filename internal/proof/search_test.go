@@ -98,7 +98,7 @@ func TestTheSourceIsReadNoFurtherThanTheTargetAsksFor(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	o.Progress = func(p Progress) {
-		if p.Counts.Copied == 10 && p.Counts.Source >= 10+2*minAhead { // all that the target has, and all that it asks for
+		if p.Counts.Copied == 10 && p.Counts.Source >= 10+2*minBefore/4 { // all that the target has, and all that it asks for
 			cancel()
 		}
 	}
@@ -118,14 +118,13 @@ func TestTheSourceIsReadNoFurtherThanTheTargetAsksFor(t *testing.T) {
 
 // A failed search decides nothing, reports why, and is retried.
 func TestASearchThatFailsDecidesNothing(t *testing.T) {
-	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
-	p.window = extent{1, 1}
-	p.cmp = NewComparer(WithWindow(1, 1))
+	p := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
+	p.cmp = comparerWith(withWindow(1, 1))
 	p.take(sourceSide, fetch("AB", sourceFrom, 0))
 	p.take(targetSide, fetch("F", targetFrom, 0))
 	check := func() (x *Search, due bool) {
 		for range stalledChecks {
-			p.evaluate(o, logRange(0, targetFrom+1), logRange(0, sourceFrom+9))
+			p.evaluate(logRange(0, targetFrom+1), logRange(0, sourceFrom+9))
 		}
 		x, from, to, due := p.startSearch()
 		if due && (from != sourceFrom+2 || to != sourceFrom+9) {
@@ -158,9 +157,9 @@ func TestASearchThatFailsDecidesNothing(t *testing.T) {
 // record may advance it.
 func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 	const far = sourceFrom + 1000
-	p, o := partitionWithoutReaders(t, sourceFrom, far)
-	p.window, p.limit = extent{8, 8}, 8
-	p.cmp = NewComparer(WithWindow(8, 8))
+	p := partitionWithoutReaders(t, sourceFrom, far)
+	p.limit = 8
+	p.cmp = comparerWith(withWindow(8, 8))
 	p.take(sourceSide, fetch("ABCDEFGHIJKLMNOPQRSTUVWX", sourceFrom, 0))
 	p.take(targetSide, fetch(strings.Repeat("0", 40), targetFrom, 0))
 	if !p.target.held || !p.source.held {
@@ -168,7 +167,7 @@ func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 	}
 	searches := 0
 	for range 20 {
-		p.evaluate(o, logRange(0, targetFrom+40), logRange(0, far))
+		p.evaluate(logRange(0, targetFrom+40), logRange(0, far))
 		if x, _, _, due := p.startSearch(); due {
 			searches++
 			p.searchDone(x, true, nil)
@@ -187,18 +186,17 @@ func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 // source is read up to the match, however far away it is.
 func TestASearchIsMadeForWhatABarrierCovers(t *testing.T) {
 	const far = sourceFrom + 1000
-	p, o := partitionWithoutReaders(t, sourceFrom, far)
-	p.window = extent{2, 2}
-	p.cmp = NewComparer(WithWindow(2, 2))
+	p := partitionWithoutReaders(t, sourceFrom, far)
+	p.cmp = comparerWith(withWindow(2, 2))
 	p.take(sourceSide, fetch("ABCD", sourceFrom, 0))
 	p.take(targetSide, fetch("YZ", targetFrom, 0))
 	for range 2 * stalledChecks {
-		p.evaluate(o, logRange(0, targetFrom+1), logRange(0, far))
+		p.evaluate(logRange(0, targetFrom+1), logRange(0, far))
 		if _, _, _, due := p.startSearch(); due {
 			t.Fatal("searched up to a source end that was measured for one record less")
 		}
 	}
-	p.evaluate(o, logRange(0, targetFrom+2), logRange(0, far))
+	p.evaluate(logRange(0, targetFrom+2), logRange(0, far))
 	x, _, _, due := p.startSearch()
 	if !due || !p.source.held {
 		t.Fatalf("due %t, held %t", due, p.source.held)

@@ -10,8 +10,8 @@ import (
 // call is one call to a Comparer, which can be replayed on another.
 type call func(*Comparer)
 
-func comparerOf(calls []call, opts ...CompareOption) *Comparer {
-	c := NewComparer(opts...)
+func comparerOf(calls []call, opts ...setting) *Comparer {
+	c := comparerWith(opts...)
 	for _, tell := range calls {
 		tell(c)
 	}
@@ -24,14 +24,14 @@ func targetWord(t *rapid.T) string {
 }
 
 // anyCalls draws a source, a target and the order in which they come.
-func anyCalls(t *rapid.T) (calls []call, opts []CompareOption) {
+func anyCalls(t *rapid.T) (calls []call, opts []setting) {
 	source := sourceWord(t)
 	target := targetWord(t)
 	s, g := word(source, sourceFrom), word(target, targetFrom)
 	end := rapid.IntRange(0, len(s)).Draw(t, "end")
-	opts = append(opts, WithMovingEnd())
+	opts = append(opts, withMovingEnd)
 	if rapid.Bool().Draw(t, "windowed") {
-		opts = append(opts, WithWindow(rapid.IntRange(1, 4).Draw(t, "behind"), rapid.IntRange(1, 4).Draw(t, "ahead")))
+		opts = append(opts, withWindow(rapid.IntRange(1, 4).Draw(t, "behind"), rapid.IntRange(1, 4).Draw(t, "ahead")))
 	}
 	for i, fed := 0, 0; i < len(s) || fed < len(g); {
 		if i == end {
@@ -55,7 +55,7 @@ func TestASnapshotIsTheResultAndChangesNothing(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		calls, opts := anyCalls(t)
-		asked := NewComparer(opts...)
+		asked := comparerWith(opts...)
 		for i, tell := range calls {
 			tell(asked)
 			if !rapid.Bool().Draw(t, "ask") {
@@ -80,7 +80,7 @@ func TestAnEndThatMovesOnIsTheLastOne(t *testing.T) {
 		source := sourceWord(t)
 		target := targetWord(t)
 		s, g := word(source, sourceFrom), word(target, targetFrom)
-		moved, fixed := NewComparer(WithMovingEnd()), NewComparer(WithMovingEnd())
+		moved, fixed := comparerWith(withMovingEnd), comparerWith(withMovingEnd)
 		ended := false
 		for i, fed := 0, 0; i < len(s) || fed < len(g); {
 			switch {
@@ -123,7 +123,7 @@ func TestASnapshotForgetsNothingOfTheComparison(t *testing.T) {
 	altered.sum.a++
 	altered.parts.value++
 	run := func(ask bool) Result {
-		c := NewComparer(WithWindow(1, 64), WithMovingEnd())
+		c := comparerWith(withWindow(1, 64), withMovingEnd)
 		for i, p := range source {
 			if i == 2*chunk+32 {
 				c.End()

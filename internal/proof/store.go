@@ -352,6 +352,8 @@ func (q *queue) len() int { return len(q.items) - q.from }
 
 func (q *queue) front() *item { return &q.items[q.from] }
 
+func (q *queue) waiting() []item { return q.items[q.from:] }
+
 func (q *queue) push(it item) {
 	q.items = append(q.items, it)
 	if it.hole == 0 {
@@ -397,6 +399,10 @@ const (
 	missing                 // skipped
 	unprovable              // skipped where the target lost as many offsets to retention
 	altered                 // skipped, and a different record is in its place
+
+	// A tally counts these too, although no source record is in such a state.
+	repeated  // duplicates on the target
+	reordered // copied records that arrived late
 	states
 )
 
@@ -417,10 +423,8 @@ type span struct{ first, last int32 }
 
 // skippedRecord is one skipped record.
 type skippedRecord struct {
-	sum       sum
-	parts     parts
+	Print
 	position  int
-	offset    int64
 	state     state
 	prev      int32
 	next      int32
@@ -428,12 +432,6 @@ type skippedRecord struct {
 }
 
 const none int32 = -1
-
-func (p *skippedRecord) record() Print { return Print{offset: p.offset, sum: p.sum, parts: p.parts} }
-
-func newGaps(most int) gaps {
-	return gaps{most: most, oldest: none, newest: none, bySum: map[sum]span{}}
-}
 
 func (g *gaps) full() bool { return g.live >= g.most }
 

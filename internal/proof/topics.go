@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -17,17 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-// topicsOf returns the names of the topics of one side, sorted.
-func topicsOf(ps []Partition, of func(Partition) offsetmap.TopicPartition) []string {
-	names := map[string]bool{}
-	for _, p := range ps {
-		names[of(p).Topic] = true
-	}
-	return slices.Sorted(maps.Keys(names))
-}
 
 // describe returns the settings of every topic. It fails if a topic cannot be described.
 // Without the settings, records removed by compaction would count as missing, and

@@ -26,8 +26,9 @@ type Group struct {
 
 // RunUnordered compares groups of partitions without regard to the order of their records,
 // and returns a report for each source span. Of the options, it uses the clusters, Ignore,
-// OtherWriters, Quiet, Interval, BytesPerSecond, Examples and Progress. If Target.Topics says
-// that timestamps are not compared, it also reads the source records before each span.
+// OtherWriters, Quiet, Interval, BytesPerSecond and Progress. It describes no topic: one that is not in
+// [Cluster.Topics] must keep every record and its timestamp. If timestamps are not compared, it also
+// reads the source records before each span.
 //
 // It reads both sides in rounds until nothing is pending, or until nothing has improved for
 // Quiet. Only then is a record missing, and only if a later record of its source partition
@@ -38,40 +39,35 @@ type Group struct {
 // An error that wraps ctx's error comes with the report so far. A problem with one partition
 // is in the reports of its group.
 func RunUnordered(ctx context.Context, o Options, groups []Group) (Report, error) {
-	for w, c := range []*Cluster{sourceSide: &o.Source, targetSide: &o.Target} {
-		var names []string
-		for _, g := range groups {
-			for _, s := range g.spans()[w] {
-				names = append(names, s.Topic)
-			}
-		}
-		var err error
-		if c.Topics, err = describe(ctx, sideID(w), *c, topicNames(names)); err != nil {
-			return Report{}, err
-		}
+	if len(groups) == 0 || slices.ContainsFunc(groups, Group.isIncomplete) {
+		return Report{}, errors.New("proof options: no partitions, or a group lacks a partition or an offset")
 	}
-	u, err := newUnordered(o, groups)
-	if err != nil {
-		return Report{}, fmt.Errorf("proof options: %w", err)
+	u := newUnordered(o)
+	for _, g := range groups {
+		u.addGroup(g)
 	}
-	switch err = u.run(ctx); {
+	switch err := u.run(ctx); {
 	case err == nil:
 		return u.report(), nil
 	case ctx.Err() != nil:
 		return u.report(), fmt.Errorf("the comparison was stopped: %w", ctx.Err())
+	default:
+		return Report{}, err
 	}
-	return Report{}, err
 }
 
-func (g Group) spans() [2][]Span { return [2][]Span{sourceSide: g.Source, targetSide: g.Target} }
+func (g Group) isIncomplete() bool {
+	lacksStart := func(s Span) bool { return s.From.IsNone() }
+	lacksBound := func(s Span) bool { return s.From.IsNone() || s.To.IsNone() }
+	return min(len(g.Source), len(g.Target)) == 0 || slices.ContainsFunc(g.Source, lacksBound) || slices.ContainsFunc(g.Target, lacksStart)
+}
 
 // unordered is one call of RunUnordered.
 type unordered struct {
 	Options
-	clusters [2]Cluster
-	streams  [2]*kafkaread.Stream
+	clusterPair
 	groups   []*groupState
-	logs     []*logState
+	logs     logStates
 	digester *Digester
 	pace     *pace
 	// patience, if it is not zero, limits the wait after the first round. Unlike Quiet, it leaves
@@ -82,7 +78,6 @@ type unordered struct {
 	// mu guards the fields below, and the groups and logs, while the streams run.
 	mu                  sync.Mutex
 	entries             *spill
-	unstored            error     // why entries could not be stored
 	cursors             int       // how many logs are being read
 	caughtUp            bool      // records that existed at the start were read in this round
 	compared            int       // the number of entries at the last pass
@@ -91,10 +86,10 @@ type unordered struct {
 }
 
 type groupState struct {
-	logs         [2][]*logState
-	latest       bool
-	timed        bool // timestamps are compared
-	otherWriters bool
+	source, target logStates
+	latest         bool
+	timed          bool // timestamps are compared
+	otherWriters   bool
 	// beginsWithCopier says that the target's span has only what was written since the copier began at the source's.
 	beginsWithCopier bool
 	// wholeTarget says that the target is also read before its span, for the values that keys have there.
@@ -117,26 +112,29 @@ type groupState struct {
 
 // keepsOrder reports whether no copy can arrive after that of a later record, except in a replay.
 func (g *groupState) keepsOrder() bool {
-	return g.latest && len(g.logs[sourceSide]) == 1 && len(g.logs[targetSide]) == 1
+	return g.latest && len(g.source) == 1 && len(g.target) == 1
 }
 
 // mayHaveEarlierValues reports whether a part of the target that is not read may have a key's value.
 func (g *groupState) mayHaveEarlierValues() bool {
-	return !g.wholeTarget && g.anyLog(targetSide, (*logState).beginsAboveLogStart)
+	return !g.wholeTarget && g.target.any((*logState).beginsAboveLogStart)
 }
 
 // mayLoseTombstones reports whether a key that only the target has may be due to a lost tombstone,
 // which the source has purged since.
 func (g *groupState) mayLoseTombstones() bool {
 	if g.beginsWithCopier {
-		return g.anyLog(sourceSide, (*logState).wasCleaned)
+		return g.source.any((*logState).wasCleaned)
 	}
-	return !g.otherWriters && !g.anyLog(sourceSide, (*logState).beginsAboveLogStart)
+	return !g.otherWriters && !g.source.any((*logState).beginsAboveLogStart)
 }
 
-func (g *groupState) anyLog(w sideID, is func(*logState) bool) bool {
-	return slices.ContainsFunc(g.logs[w], is)
-}
+// logStates is the logs of one side of a group.
+type logStates []*logState
+
+func (logs logStates) any(is func(*logState) bool) bool { return slices.ContainsFunc(logs, is) }
+
+func (g *groupState) all() logStates { return slices.Concat(g.source, g.target) }
 
 // logState is one partition of either side.
 type logState struct {
@@ -177,64 +175,68 @@ func (l *logState) wasCleaned() bool          { return l.removed > 0 }
 func (l *logState) isHidden() bool            { return l.at < l.awaited }
 func (l *logState) unread() int64             { return max(0, l.end-max(l.from, l.at)) }
 
-func newUnordered(o Options, groups []Group) (*unordered, error) {
+func newUnordered(o Options) *unordered {
 	o.setDefaults()
-	u := &unordered{Options: o, digester: NewDigester(o.Ignore), pace: newPace(o.BytesPerSecond), entries: &spill{limit: spillEntries}, idle: make(chan struct{}, 1)}
-	u.clusters[sourceSide], u.clusters[targetSide] = o.Source, o.Target
-	if len(groups) == 0 {
-		return nil, errors.New("no partitions")
+	return &unordered{
+		Options: o, digester: NewDigester(o.Ignore), pace: newPace(o.BytesPerSecond),
+		entries: &spill{limit: spillEntries}, idle: make(chan struct{}, 1),
 	}
-	for _, group := range groups {
-		g := &groupState{latest: group.Latest, otherWriters: o.OtherWriters, began: time.Now()}
-		for w, spans := range group.spans() {
-			if len(spans) == 0 {
-				return nil, fmt.Errorf("a group has no %s partition", sideID(w))
-			}
-			for _, s := range spans {
-				l := &logState{Span: s, side: sideID(w), index: uint32(len(u.logs)), group: g, topic: u.clusters[w].Topics[s.Topic]}
-				from, known := s.From.Value()
-				l.from = from
-				if known && l.side == sourceSide {
-					l.end, known = s.To.Value()
-					if !g.latest && len(group.Target) > 0 && o.Target.Topics[group.Target[0].Topic].Timestamps == Stamped {
-						from = 0 // see match.earlier
-					}
-				}
-				l.at = from
-				if !known {
-					return nil, fmt.Errorf("%s %s: no start or end offset", l.side, s.TopicPartition)
-				}
-				g.logs[w], u.logs = append(g.logs[w], l), append(u.logs, l)
-			}
+}
+
+func (u *unordered) addGroup(spec Group) *groupState {
+	g := &groupState{latest: spec.Latest, otherWriters: u.OtherWriters, began: time.Now()}
+	g.timed = u.Target.Topics[spec.Target[0].Topic].Timestamps == Kept
+	g.source = u.addLogs(g, sourceSide, spec.Source, u.Source.Topics)
+	g.target = u.addLogs(g, targetSide, spec.Target, u.Target.Topics)
+	for i, l := range g.source {
+		l.peer = g.target[i%len(g.target)]
+		l.end = offsetOf(l.To)
+		if !g.latest && !g.timed {
+			l.at = 0 // see match.earlier
 		}
-		for w, logs := range g.logs {
-			for i, l := range logs {
-				l.peer = g.logs[1-w][i%len(g.logs[1-w])]
-			}
-		}
-		g.timed = g.logs[targetSide][0].topic.Timestamps == Kept
-		u.groups = append(u.groups, g)
 	}
-	return u, nil
+	for i, l := range g.target {
+		l.peer = g.source[i%len(g.source)]
+	}
+	u.groups = append(u.groups, g)
+	return g
+}
+
+func (u *unordered) addLogs(g *groupState, w sideID, spans []Span, topics map[string]Topic) (logs logStates) {
+	for _, s := range spans {
+		from := offsetOf(s.From)
+		l := &logState{Span: s, side: w, index: uint32(len(u.logs)), group: g, topic: topics[s.Topic], from: from, at: from}
+		logs = append(logs, l)
+		u.logs = append(u.logs, l)
+	}
+	return logs
 }
 
 // undecided returns the logs of one side that are still read.
-func (u *unordered) undecided(w sideID) []*logState {
+func (u *unordered) undecided(w sideID) logStates {
 	return slices.DeleteFunc(slices.Clone(u.logs), func(l *logState) bool { return l.side != w || l.group.decided })
 }
 
 func (u *unordered) run(ctx context.Context) error {
 	defer u.entries.close()
-	stop, err := u.startStreams(ctx)
-	if err != nil {
+	var err error
+	if u.clusterPair, err = openClusters(ctx, &u.Source, &u.Target, topicNames{}, u.pace); err != nil {
 		return err
 	}
+	defer u.close()
+	var streams sync.WaitGroup
+	defer streams.Wait()
+	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	for _, c := range u.sides() {
+		c.newStream(u.Interval, u.taker, u.failed)
+		streams.Go(func() { c.stream.Run(ctx) })
+	}
 	for round := 0; ; round++ {
 		began := time.Now()
 		// In this order, every copy that is read has its original below the source's end.
-		u.measure(ctx, targetSide)
-		u.measure(ctx, sourceSide)
+		u.startRound(ctx, u.target)
+		u.startRound(ctx, u.source)
 		if err := u.awaitReads(ctx); err != nil {
 			return err
 		}
@@ -250,7 +252,7 @@ func (u *unordered) run(ctx context.Context) error {
 		switch open := u.undecided(sourceSide); {
 		case len(open) == 0, u.patience > 0 && began.Sub(u.firstAt) >= u.patience:
 			return nil
-		case round == 0 && slices.ContainsFunc(open, func(l *logState) bool { return l.group.keepsOrder() }):
+		case round == 0 && open.any(func(l *logState) bool { return l.group.keepsOrder() }):
 			continue // the second round can confirm a fault
 		}
 		if err := ctxtime.Sleep(ctx, u.Interval); err != nil {
@@ -263,8 +265,8 @@ func (u *unordered) run(ctx context.Context) error {
 func (u *unordered) judge(ctx context.Context) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.unstored != nil {
-		return u.unstored
+	if u.entries.err != nil {
+		return u.entries.err
 	}
 	grown := u.entries.entries > u.compared
 	if grown || u.compareAgain {
@@ -272,16 +274,25 @@ func (u *unordered) judge(ctx context.Context) error {
 			return err
 		}
 	}
-	improved := u.decide() || u.caughtUp
-	u.compared, u.caughtUp = u.entries.entries, false
-	u.compareAgain = slices.ContainsFunc(u.groups, func(g *groupState) bool {
-		return !g.decided && (!g.sourceIsRead || g.keepsOrder() && (grown || !g.mayFindFaults))
-	})
-	if u.firstAt.IsZero() {
-		u.firstAt, improved = time.Now(), true
+	improved := u.caughtUp || u.firstAt.IsZero()
+	u.compared = u.entries.entries
+	u.caughtUp = false
+	u.compareAgain = false
+	for _, g := range u.groups {
+		if g.decided {
+			continue
+		}
+		improved = g.noteImprovement() || improved
+		mayUseWitnesses := g.keepsOrder() && (grown || !g.mayFindFaults)
+		if g.waitsForNothing() {
+			u.end(g)
+		} else if mayUseWitnesses || !g.sourceIsRead {
+			u.compareAgain = true
+		}
 	}
 	if improved {
 		u.improvedAt = time.Now()
+		u.firstAt = cmp.Or(u.firstAt, u.improvedAt)
 		for _, l := range u.undecided(targetSide) {
 			l.awaited = l.written
 		}
@@ -291,7 +302,7 @@ func (u *unordered) judge(ctx context.Context) error {
 
 // failure returns the first error of the group's logs, preferring a permanent one.
 func (g *groupState) failure() (permanent bool, err error) {
-	for _, l := range slices.Concat(g.logs[:]...) {
+	for _, l := range g.all() {
 		if l.fatal != nil {
 			return true, fmt.Errorf("%s %s: %w", l.side, l.TopicPartition, l.fatal)
 		}
@@ -303,44 +314,52 @@ func (g *groupState) failure() (permanent bool, err error) {
 }
 
 // isRead reports whether every log was measured in this round, and read up to there.
-func (g *groupState) isRead() bool {
-	return !g.anyLog(sourceSide, (*logState).isUnread) && !g.anyLog(targetSide, (*logState).isUnread)
-}
+func (g *groupState) isRead() bool { return !g.all().any((*logState).isUnread) }
 
 func (l *logState) isUnread() bool { return l.at < l.readable || l.unmeasured != nil || l.fatal != nil }
 
-// decide ends the groups that have nothing to wait for, and reports whether any has improved.
-func (u *unordered) decide() (improved bool) {
-	for _, g := range u.groups {
-		if g.decided {
-			continue
-		}
-		var arrived, copied, orphans, open int64
-		changing := false
-		for _, l := range g.logs[sourceSide] {
-			f := &l.found
-			arrived, copied, orphans = arrived+f.arrived, copied+f.Copied, orphans+f.orphans
-			open, changing = open+f.Pending+l.unread(), changing || f.orphanIsRewritten
-			g.needsWholeTarget = g.beginsWithCopier && len(f.purged) > 0 && len(f.witnesses) > 0 && f.witnesses[0].offset > f.purged[0]
-		}
-		if arrived > g.arrived || copied > g.copied || orphans < g.orphans {
-			improved = true
-			g.arrived, g.copied, g.orphans = max(arrived, g.arrived), max(copied, g.copied), orphans
-		}
-		// A key can seem to be an orphan for one round, if the source was cleaned while it was read.
-		complete := open == 0 && g.isRead()
-		lasting := g.onlyOrphans && !changing && g.keepsOrder()
-		g.onlyOrphans = complete && !changing
-		if broken, _ := g.failure(); broken || g.metUntimed || g.needsWholeTarget || complete && (orphans == 0 || lasting) {
-			u.end(g)
-		}
+// noteImprovement reports whether more has arrived or agrees than in any earlier round.
+func (g *groupState) noteImprovement() bool {
+	var arrived, copied, orphans int64
+	for _, l := range g.source {
+		arrived += l.found.arrived
+		copied += l.found.Copied
+		orphans += l.found.orphans
+	}
+	improved := arrived > g.arrived || copied > g.copied || orphans < g.orphans
+	if improved {
+		g.arrived = max(arrived, g.arrived)
+		g.copied = max(copied, g.copied)
+		g.orphans = orphans
 	}
 	return improved
 }
 
+// waitsForNothing reports whether another round cannot change the group's outcome. It is called once in a round.
+func (g *groupState) waitsForNothing() bool {
+	complete, rewritten := g.isRead(), false
+	for _, l := range g.source {
+		f := &l.found
+		complete = complete && f.Pending+l.unread() == 0
+		rewritten = rewritten || f.orphanIsRewritten
+		hasPassedPurged := !f.purged.IsNone() && len(f.witnesses) > 0 && f.witnesses[0].offset > offsetOf(f.purged)
+		g.needsWholeTarget = g.beginsWithCopier && hasPassedPurged
+	}
+	// A key can seem to be an orphan for one round, if the source was cleaned while it was read.
+	orphansLast := g.onlyOrphans && !rewritten && g.keepsOrder()
+	g.onlyOrphans = complete && !rewritten
+	isSettled := complete && (!g.hasOrphans() || orphansLast)
+	broken, _ := g.failure()
+	return isSettled || broken || g.metUntimed || g.needsWholeTarget
+}
+
+func (g *groupState) hasOrphans() bool {
+	return g.source.any(func(l *logState) bool { return l.found.orphans > 0 })
+}
+
 func (u *unordered) end(g *groupState) {
 	g.decided = true
-	for _, l := range slices.Concat(g.logs[:]...) {
+	for _, l := range g.all() {
 		u.stopReading(l)
 	}
 }
@@ -365,9 +384,10 @@ func (u *unordered) progress() {
 	var p Progress
 	u.mu.Lock()
 	for _, g := range u.groups {
-		for _, l := range g.logs[sourceSide] {
+		for _, l := range g.source {
 			p.Partitions++
-			p.Counts, p.Unread = p.Counts.Plus(l.found.Counts), p.Unread+l.unread()
+			p.Counts = p.Counts.Plus(l.found.Counts)
+			p.Unread += l.unread()
 			if g.decided {
 				p.Decided++
 			}
@@ -382,7 +402,7 @@ func (u *unordered) report() Report {
 	var parts []PartitionReport
 	for _, g := range u.groups {
 		for i, p := range g.reports() {
-			l := g.logs[sourceSide][i]
+			l := g.source[i]
 			p.nameCompactedTarget(l.topic.Compacted, l.peer.topic.Compacted, g.latest)
 			parts = append(parts, p)
 		}
@@ -394,37 +414,29 @@ func (u *unordered) report() Report {
 // reports returns a report for each source span.
 func (g *groupState) reports() (parts []PartitionReport) {
 	records := map[*logState]int64{}
-	for _, l := range g.logs[targetSide] {
+	for _, l := range g.target {
 		records[l.peer] += l.records
 	}
 	var err error
 	if !g.isRead() {
 		_, err = g.failure()
 	}
-	orphans := g.anyLog(sourceSide, func(l *logState) bool { return l.found.orphans > 0 })
-	for _, l := range g.logs[sourceSide] {
+	for _, l := range g.source {
 		f := &l.found
 		p := PartitionReport{
 			Source: l.TopicPartition, Target: l.peer.TopicPartition, Next: l.From, End: l.To, TargetEnd: l.peer.From,
 			SourceRead: nextOffset(l.at), TargetRead: nextOffset(l.peer.at), SourceExpired: l.expired, Compacted: l.wasCleaned(),
-			Moved: f.arrived > 0, Lag: f.Pending, Unread: l.unread(), Counts: f.Counts, Missing: f.missingRuns(),
+			Moved: f.arrived > 0, Lag: f.Pending, Unread: l.unread(), Counts: f.Counts, Missing: f.missingRuns(), Waits: f.awaited,
 		}
 		p.Counts.Target, p.Counts.Repeated = records[l], l.duplicates()
 		if g.beginsWithCopier && !l.wasCleaned() {
 			p.Counts.Foreign = max(f.Foreign, f.unmatched) // records instead of keys
 		}
-		if len(f.awaited) > 0 {
-			p.Waits = nextOffset(f.awaited[0])
+		if g.beginsWithCopier {
+			p.First = f.first
 		}
-		if g.beginsWithCopier && len(f.first) > 0 {
-			p.First = f.first[0]
-		}
-		for _, fault := range faultOrder {
-			if fault != Repeated || p.Counts.Repeated > 0 {
-				p.Examples = append(p.Examples, f.examples[fault]...)
-			}
-		}
-		p.Outcome, p.Reason = l.outcome(err, orphans)
+		p.Examples = slices.DeleteFunc(f.examples.sorted(), func(e Example) bool { return e.Fault == Repeated && p.Counts.Repeated == 0 })
+		p.Outcome, p.Reason = l.outcome(err)
 		parts = append(parts, p)
 	}
 	return parts
@@ -450,8 +462,8 @@ func (l *logState) duplicates() int64 {
 	return max(f.Repeated, surplus)
 }
 
-// outcome judges a source partition. The arguments describe its whole group.
-func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
+// outcome judges a source partition, by the first case that applies. The error is that of its whole group.
+func (l *logState) outcome(err error) (PartitionOutcome, string) {
 	f, g, unit := &l.found, l.group, "record"
 	if g.latest {
 		unit = "key"
@@ -461,14 +473,15 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 		return PartitionFailed, f.faults()
 	case err != nil:
 		return PartitionUnread, err.Error()
-	case !g.decided && (f.Pending == 0 || !g.isRead()):
+	case !g.decided && f.Pending == 0, !g.decided && !g.isRead():
 		return PartitionPending, "the comparison ended before the partition was decided"
-	case f.Pending > 0 && g.anyLog(targetSide, (*logState).isHidden):
+	case f.Pending > 0 && g.target.any((*logState).isHidden):
 		return PartitionHidden, english.Phrase(f.Pending, unit+" is", unit+"s are") + " pending, and an open transaction on the target hides later records"
 	case f.Pending > 0:
-		return PartitionPending, fmt.Sprintf("the target is behind by %s, from source offset %d; no later record shows whether this is lag or loss", english.Count(f.Pending, unit), f.waits[0])
+		return PartitionPending, fmt.Sprintf("the target is behind by %s, from source offset %s; no later record shows whether this is lag or loss",
+			english.Count(f.Pending, unit), f.waits)
 	case l.unread() > 0:
-		return PartitionPending, fmt.Sprintf("an open transaction on the source hides %s", english.Count(l.unread(), "offset"))
+		return PartitionPending, "an open transaction on the source hides " + english.Count(l.unread(), "offset")
 	case l.expired > 0:
 		return PartitionUnprovable, expiredReason(l.expired)
 	case f.ambiguous && g.latest:
@@ -479,7 +492,7 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 		return PartitionUnprovable, "the target lacks " + english.Count(f.Unprovable, unit) + ", which retention, compaction or another writer may have removed"
 	case f.ambiguous:
 		return PartitionUnprovable, "several partitions have equal records, and the target has too few copies of them"
-	case orphans:
+	case g.hasOrphans():
 		return PartitionUnprovable, "the target has values for keys that the source does not have, so a tombstone may be lost"
 	case f.Source == 0:
 		return PartitionNothingToCopy, ""

@@ -11,7 +11,7 @@ import (
 // BenchmarkUnordered stores and matches a million records and their copies, in 12 partitions.
 func BenchmarkUnordered(b *testing.B) {
 	const partitions, each = 12, 1_000_000 / 12
-	d, logs := NewDigester(), make([][]Print, partitions)
+	d, logs := NewDigester(Ignore{}), make([][]Print, partitions)
 	for p := range logs {
 		for offset := range int64(each) {
 			value := binary.AppendVarint([]byte{byte(p)}, offset)
@@ -20,10 +20,8 @@ func BenchmarkUnordered(b *testing.B) {
 	}
 	spans := spansOf("t", slices.Repeat([]int64{each}, partitions)...)
 	for b.Loop() {
-		u, err := newUnordered(Options{}, []Group{{Source: spans, Target: spans}})
-		if err != nil {
-			b.Fatal(err)
-		}
+		u := newUnordered(Options{})
+		u.addGroup(Group{Source: spans, Target: spans})
 		for _, l := range u.logs {
 			u.setRange(l, logRange(0, each))
 			u.take(l, fetched{prints: logs[l.Partition], next: each})

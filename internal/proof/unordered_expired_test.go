@@ -14,23 +14,21 @@ import (
 func trimmedCopy(t *testing.T, sources int, latest bool, written [][][2]int, starts []int) Report {
 	t.Helper()
 	group := Group{spansOf("t", slices.Repeat([]int64{1000}, sources)...), spansOf("t", make([]int64, len(written))...), latest}
-	u, err := newUnordered(Options{}, []Group{group})
-	if err != nil {
-		t.Fatal(err)
-	}
+	u := newUnordered(Options{})
+	u.addGroup(group)
 	defer u.entries.close()
 	digest := func(of [2]int, offset int) Print {
 		key := []byte{byte(of[0]), byte(of[1]), byte(of[1] >> 8)}
 		return u.digester.Print(&kgo.Record{Offset: int64(offset), Key: key, Value: key, Timestamp: time.UnixMilli(1)}, Kept)
 	}
-	for p, l := range u.groups[0].logs[sourceSide] {
+	for p, l := range u.groups[0].source {
 		var log []Print
 		for offset := range 1000 {
 			log = append(log, digest([2]int{p, offset}, offset))
 		}
 		feedLog(u, l, logRange(0, 1000), log)
 	}
-	for p, l := range u.groups[0].logs[targetSide] {
+	for p, l := range u.groups[0].target {
 		var log []Print
 		for offset, of := range written[p] {
 			log = append(log, digest(of, offset))

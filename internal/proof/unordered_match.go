@@ -5,6 +5,8 @@ import (
 	"context"
 	"maps"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // findings is what one pass over the entries found for a partition.
@@ -14,16 +16,16 @@ type findings struct {
 	orphans           int64                  // keys with a value on the target and no record on the source
 	ambiguous         bool                   // a key, or a record that lacks a copy, is also in another partition
 	witnesses         []witness              // the highest source offsets, in descending order
-	waits             []int64                // the lowest pending offset, if any
-	awaited           []int64                // the same, but only of records whose copy would be sure to be seen
-	purged            []int64                // the same, of tombstones whose copy compaction may have removed
-	first             []First                // the lowest source record that has a copy, if any
+	waits             offsetmap.NextOffset   // the lowest pending offset, if any
+	awaited           offsetmap.NextOffset   // the same, but only of records whose copy would be sure to be seen
+	purged            offsetmap.NextOffset   // the same, of tombstones whose copy compaction may have removed
+	first             First                  // the lowest source record that has a copy, if any
 	unmatched         int64                  // target records that equal no source record
 	replayed          bool                   // two of those are equal
 	orphanIsRewritten bool                   // the source has a record after the end for an orphan's key
 	retained          map[*logState]retained // by target partition, if retention has trimmed it
 	missing           map[int64]uint64
-	examples          map[Fault][]Example
+	examples          examples
 
 	equalsEarlier bool // a record may lack a copy only because of match.earlier
 	// beginsLate is for a target partition. Its oldest remaining record is the copy of one in a
@@ -49,8 +51,11 @@ type occurrences struct {
 }
 
 func (o *occurrences) add(e entry) {
-	o.spread = o.spread || o.n > 0 && o.last.log != e.log
-	o.n, o.last = o.n+1, e
+	if o.n > 0 && o.last.log != e.log {
+		o.spread = true
+	}
+	o.n++
+	o.last = e
 }
 
 // match is everything known about one digest or key of a group. Its size does not depend on
@@ -90,7 +95,7 @@ func (t *matchTable) find(g *groupState, e entry) *match {
 	if e.key == null {
 		id.sum = e.sum
 	}
-	for hash := e.hash() + uint64(g.logs[sourceSide][0].index)<<32; ; hash++ {
+	for hash := e.hash() + uint64(g.source[0].index)<<32; ; hash++ {
 		i, known := t.index[hash]
 		if !known {
 			i = len(t.matches)
@@ -114,8 +119,9 @@ type matching struct {
 func (u *unordered) compare(ctx context.Context, final bool) error {
 	m := matching{u, final, make([]findings, len(u.logs)), map[*groupState]*expiry{}}
 	for _, g := range u.groups {
-		g.sourceIsRead = !g.anyLog(sourceSide, (*logState).isUnread)
-		g.mayFindFaults = (final || g.keepsOrder()) && g.isRead() && !g.anyLog(targetSide, (*logState).isHidden)
+		g.sourceIsRead = !g.source.any((*logState).isUnread)
+		needsNoWait := final || g.keepsOrder()
+		g.mayFindFaults = needsNoWait && g.isRead() && !g.target.any((*logState).isHidden)
 	}
 	table := matchTable{index: map[uint64]int{}}
 	err := u.entries.eachBucket(func(scan entryScan) error {
@@ -137,7 +143,7 @@ func (u *unordered) compare(ctx context.Context, final bool) error {
 			case x.key == null:
 				m.concludeDigest(x)
 			default:
-				m.concludeKey(x, x.group)
+				m.concludeKey(x)
 			}
 		}
 		return ctx.Err()
@@ -172,7 +178,8 @@ func (m matching) collect(x *match, e entry) {
 		x.first = e.offset
 	}
 	if e.offset < l.end {
-		x.required, x.newest = x.required+1, e
+		x.required++
+		x.newest = e
 		if m.copierHasPassed(e, nil) {
 			x.passed++
 		}
@@ -189,15 +196,16 @@ func (m matching) classify(x *match, e entry) {
 			m.noteRetained(x, e)
 		}
 	case e.key != null && e.offset >= l.end:
-		x.updated = x.updated || x.agrees(e, l.group)
+		x.updated = x.updated || x.agrees(e)
 	case e.key != null:
 		f.ambiguous = f.ambiguous || x.source.spread || x.target.spread
 	case e.offset < l.end:
 		// Among equal records, the copies go first to those that the copier has passed.
 		passed := m.copierHasPassed(e, nil)
 		unused := x.target.n - x.earlier - x.used
-		copied := unused > x.passed || passed && unused > 0
+		copied := unused > x.passed
 		if passed {
+			copied = copied || unused > 0
 			x.passed--
 		}
 		if copied {
@@ -208,96 +216,123 @@ func (m matching) classify(x *match, e entry) {
 			return
 		}
 		f.Source++
-		f.ambiguous = f.ambiguous || x.source.spread && x.target.n < x.required
+		if x.source.spread && x.target.n < x.required {
+			f.ambiguous = true
+		}
 		if copied {
 			f.Copied++
 		} else {
 			unsure := x.earlier > 0 && x.target.n > 0
 			f.equalsEarlier = f.equalsEarlier || unsure
-			m.classifyAbsent(absence{record: e, earliest: x.earliest(), excused: unsure || l.group.anyLog(targetSide, (*logState).wasCleaned)})
+			m.classifyAbsent(absence{record: e, earliest: x.earliest(), excused: unsure || l.group.target.any((*logState).wasCleaned)})
 		}
 	}
 }
 
 // agrees reports whether the target's latest record of a key is the source record e.
-func (x *match) agrees(e entry, g *groupState) bool {
+func (x *match) agrees(e entry) bool {
 	if x.target.n == 0 {
-		return e.tombstone && !x.hasEarlierValue && !g.mayHaveEarlierValues()
+		return e.tombstone && !x.hasEarlierValue && !x.group.mayHaveEarlierValues()
 	}
-	return e.sum == x.target.last.sum || e.tombstone && x.target.last.tombstone
+	bothAreTombstones := e.tombstone && x.target.last.tombstone
+	return e.sum == x.target.last.sum || bothAreTombstones
 }
 
+// concludeDigest counts the target's records of a digest.
 func (m matching) concludeDigest(x *match) {
 	if x.target.n == 0 {
 		return
 	}
-	t := x.target.last
+	s, t := x.source.last, x.target.last
 	if x.source.n == 0 {
-		f := &m.found[m.logs[t.log].peer.index]
-		f.unmatched, f.replayed = f.unmatched+x.target.n, f.replayed || x.target.n > 1
+		f := m.findingsOfPeer(t)
+		f.unmatched += x.target.n
+		f.replayed = f.replayed || x.target.n > 1
 		if !t.superseded {
-			m.foreign(t, x.target.n)
-		}
-		return
-	}
-	f := &m.found[x.source.last.log]
-	f.first = keepLowest(f.first, First{Source: nextOffset(x.first), Target: nextOffset(t.offset)}, 1, func(a, b First) int { return a.Source.Compare(b.Source) })
-	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
-	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {
-		f.Repeated += surplus
-		m.addExample(f, Example{Fault: Repeated, Source: nextOffset(x.source.last.offset), Target: nextOffset(t.offset), TargetDigest: t.sum.String()})
-	}
-	if !x.source.spread && x.earlier == 0 && (!t.early || m.logs[x.source.last.log].from == 0) {
-		f.witnesses = keepLowest(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
-	}
-}
-
-func (m matching) concludeKey(x *match, g *groupState) {
-	s, t := x.newest, x.target.last
-	if x.source.n+x.earlier+x.target.n == 0 && x.hasEarlierValue && g.wholeSource {
-		// Unless retention explains it, the source has deleted a key from before the spans.
-		if l := g.logs[sourceSide][0]; l.wasCleaned() && !l.trimmed {
-			m.found[l.index].orphans++
-		}
-	}
-	if x.required == 0 {
-		if x.target.n == 0 || x.updated || t.tombstone && !x.target.spread {
-			return
-		}
-		m.foreign(t, 1)
-		if g.mayLoseTombstones() {
-			f := &m.found[m.logs[t.log].peer.index]
-			f.orphans, f.orphanIsRewritten = f.orphans+1, f.orphanIsRewritten || x.source.n > 0
+			f.addForeign(t, x.target.n)
 		}
 		return
 	}
 	f := &m.found[s.log]
-	f.Source++
-	lacking := absence{record: s, earliest: s.offset, keyIsRewritten: x.source.n > x.required}
-	switch {
-	case x.source.spread || x.target.spread:
-		f.Unprovable++
-		m.addExample(f, Example{Fault: Unprovable, Source: nextOffset(s.offset), SourceDigest: s.sum.String()})
-	case x.updated || x.agrees(s, g):
-		f.Copied++
-	case x.target.n > 0:
-		lacking.instead, lacking.excused = &t, g.otherWriters
-		m.classifyAbsent(lacking)
-	case s.offset < m.logs[s.log].trusted && g.anyLog(targetSide, (*logState).hasExpired):
-		f.Copied++
-	default:
-		lacking.excused = s.tombstone && g.mayHaveEarlierValues() && g.anyLog(targetSide, (*logState).wasCleaned)
-		if lacking.excused {
-			f.purged = keepLowest(f.purged, s.offset, 1, cmp.Compare)
-		}
-		m.classifyAbsent(lacking)
+	if f.first.Source.IsNone() || x.first < offsetOf(f.first.Source) {
+		f.first = First{Source: nextOffset(x.first), Target: nextOffset(t.offset)}
+	}
+	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
+	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {
+		f.Repeated += surplus
+		f.addExample(example(Repeated, s.offset, t.offset))
+	}
+	mayEqualUnreadEarlier := t.early && m.logs[s.log].from != 0
+	if x.earliest() != unknownOffset && !mayEqualUnreadEarlier {
+		f.witnesses = keepLowest(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
 	}
 }
 
-func (m matching) foreign(t entry, n int64) {
-	f := &m.found[m.logs[t.log].peer.index]
+// concludeKey compares the latest records of a key, by the first case that applies.
+func (m matching) concludeKey(x *match) {
+	if x.required == 0 {
+		m.concludeUnrequiredKey(x)
+		return
+	}
+	g, s, t := x.group, x.newest, x.target.last
+	f := &m.found[s.log]
+	f.Source++
+	absent := absence{record: s, earliest: s.offset, keyIsRewritten: x.source.n > x.required}
+	switch {
+	case x.source.spread || x.target.spread:
+		m.count(absent, Unprovable)
+	case x.updated || x.agrees(s):
+		f.Copied++
+	case x.target.n > 0:
+		absent.instead = &t
+		absent.excused = g.otherWriters
+		m.classifyAbsent(absent)
+	case s.offset < m.logs[s.log].trusted && g.target.any((*logState).hasExpired):
+		f.Copied++
+	default:
+		absent.excused = s.tombstone && g.mayHaveEarlierValues() && g.target.any((*logState).wasCleaned)
+		if absent.excused {
+			lower(&f.purged, s.offset)
+		}
+		m.classifyAbsent(absent)
+	}
+}
+
+// concludeUnrequiredKey judges a key that the source's span does not have. A value on the target is
+// another writer's, or the source has deleted the key and the tombstone is lost.
+func (m matching) concludeUnrequiredKey(x *match) {
+	g, t := x.group, x.target.last
+	onlyBeforeTargetSpan := x.source.n+x.earlier+x.target.n == 0 && x.hasEarlierValue
+	isDeleted := t.tombstone && !x.target.spread
+	switch {
+	case onlyBeforeTargetSpan && g.wholeSource:
+		// Unless retention explains it, the source has deleted a key from before the spans.
+		if l := g.source[0]; l.wasCleaned() && !l.trimmed {
+			m.found[l.index].orphans++
+		}
+	case x.target.n > 0 && !x.updated && !isDeleted:
+		f := m.findingsOfPeer(t)
+		f.addForeign(t, 1)
+		if g.mayLoseTombstones() {
+			f.orphans++
+			f.orphanIsRewritten = f.orphanIsRewritten || x.source.n > 0
+		}
+	}
+}
+
+// findingsOfPeer returns the findings in which a target entry without an original is counted.
+func (m matching) findingsOfPeer(t entry) *findings { return &m.found[m.logs[t.log].peer.index] }
+
+func (f *findings) addForeign(t entry, n int64) {
 	f.Foreign += n
-	m.addExample(f, Example{Fault: Foreign, Target: nextOffset(t.offset), TargetDigest: t.sum.String()})
+	f.addExample(example(Foreign, unknownOffset, t.offset))
+}
+
+// lower keeps the lowest of some offsets in a variable that starts as none.
+func lower(lowest *offsetmap.NextOffset, offset int64) {
+	if lowest.IsNone() || offset < offsetOf(*lowest) {
+		*lowest = nextOffset(offset)
+	}
 }
 
 // absence is a source record without a copy.
@@ -312,19 +347,21 @@ type absence struct {
 	keyIsRewritten bool
 }
 
-// classifyAbsent counts a source record without a copy.
+// classifyAbsent counts a source record without a copy, by the first case that applies.
 func (m matching) classifyAbsent(a absence) {
 	l, f := m.logs[a.record.log], &m.found[a.record.log]
-	passed := m.copierHasPassed(a.record, a.instead) && (m.final || !a.keyIsRewritten)
-	excused, expiry := a.excused || l.expired > 0, l.chanceOfExpiry(a)
+	mayStillChange := a.keyIsRewritten && !m.final
+	passed := !mayStillChange && m.copierHasPassed(a.record, a.instead)
+	excused := a.excused || l.expired > 0
+	expiry := l.chanceOfExpiry(a)
 	switch {
-	case (passed || m.final) && excused, !passed && m.final && expiry == likely:
+	case excused && passed, excused && m.final, !passed && m.final && expiry == likely:
 		m.count(a, Unprovable)
 	case !passed:
 		f.Pending++
-		f.waits = keepLowest(f.waits, a.record.offset, 1, cmp.Compare)
+		lower(&f.waits, a.record.offset)
 		if !excused && expiry == impossible {
-			f.awaited = keepLowest(f.awaited, a.record.offset, 1, cmp.Compare)
+			lower(&f.awaited, a.record.offset)
 		}
 	case expiry != impossible:
 		m.claimExpired(a, expiry)
@@ -336,28 +373,28 @@ func (m matching) classifyAbsent(a absence) {
 // count counts an absent record as unprovable or missing. If the target has another record for
 // its key, a missing record is altered.
 func (m matching) count(a absence, fault Fault) {
-	s, instead, f := a.record, a.instead, &m.found[a.record.log]
-	example := Example{Fault: fault}
+	f := &m.found[a.record.log]
+	offset := a.record.offset
 	switch {
 	case fault == Unprovable:
 		f.Unprovable++
-	case instead == nil:
+	case a.instead == nil:
 		f.Missing++
 	default:
 		f.Altered++
-		example.Fault = Altered
+		fault = Altered
 	}
-	if example.Fault != Unprovable {
+	if fault != Unprovable {
 		if f.missing == nil {
 			f.missing = map[int64]uint64{}
 		}
-		f.missing[s.offset/64] |= 1 << (s.offset % 64)
+		f.missing[offset/64] |= 1 << (offset % 64)
 	}
-	example.Source, example.SourceDigest = nextOffset(s.offset), s.sum.String()
-	if instead != nil {
-		example.Target, example.TargetDigest = nextOffset(instead.offset), instead.sum.String()
+	e := example(fault, offset, unknownOffset)
+	if a.instead != nil {
+		e.Target = nextOffset(a.instead.offset)
 	}
-	m.addExample(f, example)
+	f.addExample(e)
 }
 
 // copierHasPassed reports whether the witnesses of the previous pass show that the copier has gone beyond
@@ -385,15 +422,17 @@ func (m matching) copierHasPassed(s entry, instead *entry) bool {
 	}
 	// Only a witness in the same target partition can show that a replay has gone on.
 	follows := func(w entry) bool {
-		if w.log != instead.log {
+		switch {
+		case instead == nil:
+			return true
+		case w.log != instead.log:
 			return !instead.early && l.found.Repeated == 0 && !l.group.replayed
 		}
 		return w.offset > instead.offset
 	}
 	for _, w := range l.found.witnesses {
-		if w.offset > s.offset && (instead == nil || follows(w.copied)) {
-			need--
-			if need == 0 {
+		if w.offset > s.offset && follows(w.copied) {
+			if need--; need == 0 {
 				return true
 			}
 		}
@@ -401,18 +440,16 @@ func (m matching) copierHasPassed(s entry, instead *entry) bool {
 	return false
 }
 
-func (m matching) addExample(f *findings, e Example) {
+func (f *findings) addExample(e Example) {
 	if f.examples == nil {
-		f.examples = map[Fault][]Example{}
+		f.examples = examples{}
 	}
-	f.examples[e.Fault] = keepLowest(f.examples[e.Fault], e, m.Examples, func(a, b Example) int {
-		return cmp.Or(a.Source.Compare(b.Source), a.Target.Compare(b.Target))
-	})
+	f.examples[e.Fault] = keepLowest(f.examples[e.Fault], e, maxExamples, Example.compare)
 }
 
 // keepLowest inserts v into a sorted list of at most n elements.
 func keepLowest[T any](list []T, v T, n int, compare func(a, b T) int) []T {
-	if n == 0 || len(list) == n && compare(v, list[n-1]) >= 0 {
+	if len(list) == n && compare(v, list[n-1]) >= 0 {
 		return list
 	}
 	i, _ := slices.BinarySearchFunc(list, v, compare)
@@ -458,10 +495,13 @@ func (m matching) noteRetained(x *match, e entry) {
 	mayBeginLate := l.mayBeginLate()
 	if e.offset == l.first {
 		// Without timestamps, nothing dates the copy of a record that compaction has removed.
-		undated := !l.group.timed && x.earlier == 0 && l.group.anyLog(sourceSide, (*logState).wasCleaned)
-		m.found[e.log].beginsLate = mayBeginLate && (x.source.n > 0 || undated)
+		undated := !l.group.timed && x.earlier == 0 && l.group.source.any((*logState).wasCleaned)
+		mayBeCopy := x.source.n > 0 || undated
+		m.found[e.log].beginsLate = mayBeginLate && mayBeCopy
 	}
-	if l.expired == 0 && !mayBeginLate || x.source.n == 0 || x.earliest() < 0 || l.group.otherWriters && !l.group.timed {
+	isTrimmed := l.expired > 0 || mayBeginLate
+	mayBeAnotherWriters := l.group.otherWriters && !l.group.timed
+	if !isTrimmed || x.source.n == 0 || x.earliest() < 0 || mayBeAnotherWriters {
 		return
 	}
 	f := &m.found[x.source.last.log]
@@ -498,16 +538,17 @@ const (
 
 // chanceOfExpiry judges an absent record of l by what the previous pass has found.
 func (l *logState) chanceOfExpiry(a absence) (c expiryChance) {
-	for _, target := range l.group.logs[targetSide] {
+	for _, target := range l.group.target {
 		r, known := l.found.retained[target]
 		// A rewound copier may have filled this partition with older records, but not yet the others.
-		replaying := len(l.group.logs[targetSide]) > 1 && (!known || a.record.offset >= r.high)
+		lacksLaterCopy := !known || a.record.offset >= r.high
+		replaying := len(l.group.target) > 1 && lacksLaterCopy
 		switch {
 		case !target.hasExpired():
 			if replaying && target.mayBeginLate() {
 				c = possible
 			}
-		case a.earliest < 0, known && a.earliest <= r.low, !known && len(l.found.retained) == 0 && !l.hasCopyBefore(a.earliest):
+		case a.earliest < 0, known && a.earliest <= r.low, len(l.found.retained) == 0 && !l.hasCopyBefore(a.earliest):
 			return likely
 		case !known, replaying:
 			c = possible
@@ -517,7 +558,8 @@ func (l *logState) chanceOfExpiry(a absence) (c expiryChance) {
 }
 
 func (l *logState) hasCopyBefore(offset int64) bool {
-	return len(l.found.first) > 0 && l.found.first[0].Source.Compare(nextOffset(offset)) < 0
+	first, exists := l.found.first.Source.Value()
+	return exists && first < offset
 }
 
 // expiry holds the records of a group that the copier has passed, and whose copies may have expired.
@@ -535,7 +577,7 @@ func (m matching) claimExpired(a absence, c expiryChance) {
 	e := m.expiries[g]
 	if e == nil {
 		e = &expiry{}
-		for _, l := range g.logs[targetSide] {
+		for _, l := range g.target {
 			if e.offsets += l.expired; l.mayBeginLate() {
 				e.offsets += l.from
 			}

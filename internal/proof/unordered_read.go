@@ -1,101 +1,66 @@
 package proof
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// startStreams connects to both clusters.
-func (u *unordered) startStreams(ctx context.Context) (stop func(), err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	var conns []Connection
-	stop = func() {
-		cancel()
-		wg.Wait()
-		for _, conn := range conns {
-			conn.close()
-		}
+// startRound sets the offsets up to which this round reads the logs of one cluster, and starts reading.
+func (u *unordered) startRound(ctx context.Context, c *clusterReader) {
+	logs := u.undecided(c.side)
+	c.names = nil
+	for _, l := range logs {
+		c.names = append(c.names, l.Topic)
 	}
-	for w, c := range u.clusters {
-		r, err := openReader(sideID(w), c, u.pace, u.Interval, u.taker, u.failed)
-		if err != nil {
-			stop()
-			return nil, err
-		}
-		conns, u.streams[w] = append(conns, r.conn), r.stream
-		wg.Go(func() { r.stream.Run(ctx) })
-	}
-	return stop, nil
-}
-
-// measure sets the offsets up to which this round reads the logs of one side, and starts reading.
-func (u *unordered) measure(ctx context.Context, w sideID) {
-	logs := u.undecided(w)
-	names := make([]string, len(logs))
-	for i, l := range logs {
-		names[i] = l.Topic
-	}
-	ranges, err := u.clusters[w].measure(ctx, topicNames(names))
-	if ctx.Err() != nil {
+	if _ = c.measure(ctx); ctx.Err() != nil { // each log gets its own reason
 		return
-	}
-	unmeasured, partly := errors.AsType[*kafkaread.UnmeasuredError](err)
-	if partly {
-		err = nil
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, l := range logs {
-		r := ranges[l.TopicPartition]
-		if r.Start.IsNone() || r.End.IsNone() || r.Stable.IsNone() {
-			l.unmeasured = cmp.Or(err, unmeasured.Reason(l.TopicPartition), errNoPartition)
-			continue
+		if l.unmeasured = c.whyUnmeasured(l.TopicPartition); l.unmeasured == nil {
+			u.setRange(l, c.bounds(l.TopicPartition))
+			u.read(l)
 		}
-		u.setRange(l, r)
-		u.read(l)
 	}
 }
 
-func (u *unordered) setRange(l *logState, r offsetmap.Range) {
-	start, _ := r.Start.Value()
-	written, _ := r.End.Value()
-	if known := max(l.at, l.end); written < known {
+func (u *unordered) setRange(l *logState, log bounds) {
+	if known := max(l.at, l.end); log.end < known {
 		// A new leader can report a lower end offset than its predecessor did, until it has caught up.
-		l.unmeasured = fmt.Errorf("the log ends at offset %d, below offset %d, so it was truncated or recreated", written, known)
+		l.unmeasured = fmt.Errorf("the log ends at offset %d, below offset %d, so it was truncated or recreated", log.end, known)
 		if !l.measured || errors.Is(l.failing, kerr.OffsetOutOfRange) {
 			l.fatal = l.unmeasured
 			u.stopReading(l)
 		}
 		return
 	}
-	l.readable, _ = readable(r, u.clusters[l.side].Isolation)
 	if !l.measured {
-		l.existing = l.readable
+		l.existing = log.readable
 	}
-	l.written, l.measured, l.unmeasured = written, true, nil
-	l.skipsStart, l.trimmed = l.skipsStart || l.from > start, start > 0
-	if start <= l.at {
+	l.measured = true
+	l.readable = log.readable
+	l.written = log.end
+	l.skipsStart = l.skipsStart || l.from > log.start
+	l.trimmed = log.start > 0
+	if log.start <= l.at {
 		return
 	}
 	u.stopReading(l)
-	from, to := max(l.at, l.from), start
+	from, to := max(l.at, l.from), log.start
 	if l.side == sourceSide {
-		to = min(start, l.end) // offsets beyond the end are not required
+		to = min(to, l.end) // offsets beyond the end are not required
 	}
 	l.noteRemoved(from, min(to, l.trusted)-from)
 	l.expired += max(0, to-max(from, l.trusted))
-	l.at, l.failing = start, nil
+	l.at = log.start
+	l.failing = nil
 }
 
 // read starts a cursor for a log that has records to read in this round. The cursor's id tells its
@@ -105,9 +70,8 @@ func (u *unordered) read(l *logState) {
 		u.stopReading(l)
 	} else if l.cursor == nil && l.fatal == nil {
 		l.reads, l.failing = l.reads+1, nil
-		l.cursor = u.streams[l.side].Add(l.reads*len(u.logs)+int(l.index), l.TopicPartition)
-		l.cursor.Expect(l.readable)
-		l.cursor.Start(l.at)
+		l.cursor = u.sides()[l.side].stream.Add(l.reads*len(u.logs)+int(l.index), l.TopicPartition)
+		l.cursor.Start(l.at, l.readable)
 		u.cursors++
 	}
 }
@@ -127,21 +91,17 @@ func (u *unordered) stopReading(l *logState) {
 	l.cursor.Close()
 	l.cursor = nil
 	if u.cursors--; u.cursors == 0 {
-		select {
-		case u.idle <- struct{}{}:
-		default:
-		}
+		kafkaread.Signal(u.idle)
 	}
 }
 
 // awaitReads waits until the logs are read, and reports progress meanwhile. It waits no more than an
 // Interval for those that are failing. The streams keep trying them.
 func (u *unordered) awaitReads(ctx context.Context) error {
-	tick := time.NewTicker(u.Interval)
-	defer tick.Stop()
+	tick := time.Tick(u.Interval)
 	for patient := true; ctx.Err() == nil; {
 		u.mu.Lock()
-		reading := slices.ContainsFunc(u.logs, func(l *logState) bool { return l.cursor != nil && (patient || l.failing == nil) })
+		reading := u.logs.any(func(l *logState) bool { return l.cursor != nil && (patient || l.failing == nil) })
 		u.mu.Unlock()
 		if !reading {
 			break
@@ -149,7 +109,7 @@ func (u *unordered) awaitReads(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 		case <-u.idle:
-		case <-tick.C:
+		case <-tick:
 			patient = false
 			u.progress()
 		}
@@ -181,16 +141,14 @@ func (u *unordered) taker() func(int, *kafkaread.Piece) {
 		if l.group.timed {
 			stamps = Kept
 		}
-		prints = slices.Grow(prints[:0], len(piece.Records))[:len(piece.Records)]
-		for i := range piece.Records {
-			u.digester.digest(&prints[i], &piece.Records[i], stamps)
-		}
+		prints = u.digester.digestAll(prints, piece.Records, stamps)
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		if !u.isCurrent(id) {
 			return
 		}
-		if u.take(l, fetched{prints: prints, next: piece.Next, markers: piece.Markers + piece.Aborted}); l.at >= l.readable || u.unstored != nil {
+		u.take(l, fetched{prints: prints, next: piece.Next, markers: piece.Markers + piece.Aborted})
+		if l.at >= l.readable || u.entries.err != nil {
 			u.stopReading(l)
 		}
 	}
@@ -235,9 +193,10 @@ func (l *logState) noteRemoved(first, n int64) {
 // store files a record by its digest, and also by its key if latest values are compared.
 func (u *unordered) store(l *logState, p Print) {
 	g := l.group
-	byKey, early := g.latest && p.parts.key != null, g.timed && u.Since != 0 && p.parts.time < u.Since
-	if byKey && u.unstored == nil {
-		u.unstored = u.entries.add(entry{sum: p.sum, key: p.parts.key, offset: p.offset, log: l.index, tombstone: p.parts.value == null, early: early})
+	byKey := g.latest && p.parts.key != null
+	early := g.timed && u.Since != 0 && p.parts.time < u.Since
+	if byKey {
+		u.entries.add(entry{sum: p.sum, key: p.parts.key, offset: p.offset, log: l.index, tombstone: p.parts.value == null, early: early})
 	}
 	if g.latest && p.offset < l.from {
 		return
@@ -248,7 +207,5 @@ func (u *unordered) store(l *logState, p Print) {
 	if p.parts.time < 0 && g.timed && l.side == sourceSide && u.StampsUntimed {
 		g.metUntimed = true
 	}
-	if u.unstored == nil {
-		u.unstored = u.entries.add(entry{sum: p.sum, offset: p.offset, log: l.index, superseded: byKey, early: early})
-	}
+	u.entries.add(entry{sum: p.sum, offset: p.offset, log: l.index, superseded: byKey, early: early})
 }

@@ -73,6 +73,8 @@ func TestUnorderedTellsAbortedRecordsFromCompactedOnes(t *testing.T) {
 	}
 	o := c.proof()
 	o.Quiet, o.Source.Isolation, o.Target.Isolation = time.Second, offsetmap.ReadCommitted, offsetmap.ReadCommitted
+	o.Source.Topics = map[string]Topic{topic: {Compacted: true}}
+	o.Target.Topics = o.Source.Topics
 	r, err := RunUnordered(t.Context(), o, []Group{{spansOf(topic, 6), spansOf(topic, 0), true}})
 	if err != nil || r.Total.Missing != 1 || r.Partitions[0].Compacted {
 		t.Errorf("error %v, want one missing key, and no compaction: %+v", err, r)
@@ -94,15 +96,13 @@ func TestUnorderedDoesNotWaitForWhatIsDecided(t *testing.T) {
 
 func TestUnorderedFindsALostTombstoneAfterAFailedMeasurement(t *testing.T) {
 	t.Parallel()
-	u, err := newUnordered(Options{}, []Group{{spansOf("t", 1, 0), spansOf("t", 0), true}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	u := newUnordered(Options{})
+	u.addGroup(Group{spansOf("t", 1, 0), spansOf("t", 0), true})
 	defer u.entries.close()
 	keyed := func(offset int64, key string) Print {
 		return u.digester.Print(&kgo.Record{Offset: offset, Key: []byte(key), Value: []byte("1"), Timestamp: written}, Kept)
 	}
-	source, target := u.groups[0].logs[sourceSide], u.groups[0].logs[targetSide]
+	source, target := u.groups[0].source, u.groups[0].target
 	feedLog(u, source[0], logRange(0, 1), []Print{keyed(0, "kept")})
 	feedLog(u, target[0], logRange(0, 2), []Print{keyed(0, "deleted"), keyed(1, "kept")})
 	source[1].unmeasured = errNoPartition

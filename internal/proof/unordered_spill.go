@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"os"
@@ -50,7 +51,11 @@ func (e entry) appendTo(b []byte) []byte {
 
 func decodeEntry(b []byte) entry {
 	le := binary.LittleEndian
-	return entry{sum{le.Uint64(b), le.Uint64(b[8:])}, le.Uint64(b[16:]), int64(le.Uint64(b[24:])), le.Uint32(b[32:]), b[36]&1 != 0, b[36]&2 != 0, b[36]&4 != 0}
+	return entry{
+		sum{le.Uint64(b), le.Uint64(b[8:])},
+		le.Uint64(b[16:]), int64(le.Uint64(b[24:])), le.Uint32(b[32:]),
+		b[36]&1 != 0, b[36]&2 != 0, b[36]&4 != 0,
+	}
 }
 
 // spill divides entries into buckets by one byte of their hash, and moves them to a temporary
@@ -62,6 +67,7 @@ type spill struct {
 	buckets [256]spillBucket
 	file    *os.File
 	size    int64
+	err     error // why entries could not be stored; nothing is added after it
 }
 
 type spillBucket struct {
@@ -74,16 +80,20 @@ type spillBucket struct {
 
 type spillChunk struct{ at, bytes int64 }
 
-func (s *spill) add(e entry) error {
-	b := &s.buckets[byte(e.hash()>>s.shift)]
-	b.mixed = b.mixed || b.entries > 0 && b.hash != e.hash()
-	b.tail, b.hash = e.appendTo(b.tail), e.hash()
-	b.entries++
-	s.entries++
-	if s.entries%s.limit != 0 {
-		return nil
+func (s *spill) add(e entry) {
+	if s.err != nil {
+		return
 	}
-	return spillError(s.flush())
+	b := &s.buckets[byte(e.hash()>>s.shift)]
+	if b.entries > 0 && b.hash != e.hash() {
+		b.mixed = true
+	}
+	b.tail = e.appendTo(b.tail)
+	b.hash = e.hash()
+	b.entries++
+	if s.entries++; s.entries%s.limit == 0 {
+		s.err = spillError(s.flush())
+	}
 }
 
 func (s *spill) flush() (err error) {
@@ -138,18 +148,11 @@ func (s *spill) eachBucket(visit func(entryScan) error) error {
 	return nil
 }
 
-func (s *spill) divide(scan entryScan, visit func(entryScan) error) (err error) {
+func (s *spill) divide(scan entryScan, visit func(entryScan) error) error {
 	finer := &spill{limit: s.limit, shift: s.shift + 8}
 	defer finer.close()
-	if err := scan(func(e entry) {
-		if err == nil {
-			err = finer.add(e)
-		}
-	}); err != nil {
-		return err
-	}
-	if err != nil {
-		return err
+	if err := scan(finer.add); err != nil || finer.err != nil {
+		return cmp.Or(err, finer.err)
 	}
 	return finer.eachBucket(visit)
 }

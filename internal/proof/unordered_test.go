@@ -32,17 +32,15 @@ func spansOf(topic string, ends ...int64) []Span {
 // over the given number of partitions.
 func unorderedInMemory(t *testing.T, r *rand.Rand, setup simcopy.Setup, logs [2][]simcopy.Record, end int64, partitions, limit int, latest bool) PartitionReport {
 	t.Helper()
-	u, err := newUnordered(Options{OtherWriters: setup.SecondWriter}, []Group{{spansOf("t", end), spansOf("t", make([]int64, partitions)...), latest}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	u := newUnordered(Options{OtherWriters: setup.SecondWriter})
+	u.addGroup(Group{spansOf("t", end), spansOf("t", make([]int64, partitions)...), latest})
 	defer u.entries.close()
 	g, stamps := u.groups[0], Kept
 	if u.entries.limit, g.timed = limit, !setup.LogAppendTime; !g.timed {
 		stamps = Stamped
 	}
 	for w, log := range logs {
-		prints := make([][]Print, len(g.logs[w]))
+		prints := make([][]Print, len([]logStates{g.source, g.target}[w]))
 		for _, rec := range log {
 			record := &kgo.Record{Offset: rec.Offset, Key: []byte(rec.Key), Timestamp: time.UnixMilli(rec.Time)}
 			if rec.Value != "" {
@@ -51,7 +49,7 @@ func unorderedInMemory(t *testing.T, r *rand.Rand, setup simcopy.Setup, logs [2]
 			i := r.IntN(len(prints))
 			prints[i] = append(prints[i], u.digester.Print(record, stamps))
 		}
-		for i, l := range g.logs[w] {
+		for i, l := range []logStates{g.source, g.target}[w] {
 			l.topic.Compacted = latest
 			feedLog(u, l, logRange(0, log[len(log)-1].Offset+1), prints[i])
 		}
@@ -61,7 +59,7 @@ func unorderedInMemory(t *testing.T, r *rand.Rand, setup simcopy.Setup, logs [2]
 }
 
 // feedLog measures and reads a log that is in memory.
-func feedLog(u *unordered, l *logState, r offsetmap.Range, log []Print) {
+func feedLog(u *unordered, l *logState, r bounds, log []Print) {
 	u.setRange(l, r)
 	unread := slices.DeleteFunc(slices.Clone(log), func(p Print) bool { return p.offset < l.at })
 	u.take(l, fetched{prints: unread, next: l.readable})
@@ -343,8 +341,8 @@ func TestSpillKeepsBucketsSmallAndLeavesNoFile(t *testing.T) {
 	const n = 20000
 	for i := range uint64(n) {
 		// Every second entry has the same key, and the others share the first byte of the hash.
-		if err := s.add(entry{key: max(2, i%2*i<<8), offset: int64(i)}); err != nil {
-			t.Fatal(err)
+		if s.add(entry{key: max(2, i%2*i<<8), offset: int64(i)}); s.err != nil {
+			t.Fatal(s.err)
 		}
 	}
 	seen := 0
@@ -362,7 +360,8 @@ func TestSpillKeepsBucketsSmallAndLeavesNoFile(t *testing.T) {
 		t.Errorf("error %v, %d entries, %d bytes spilled, files left: %v", err, seen, s.size, left)
 	}
 	t.Setenv("TMPDIR", filepath.Join(dir, "absent"))
-	if err := (&spill{limit: 1}).add(entry{}); err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
-		t.Errorf("without a temporary directory: %v", err)
+	s = &spill{limit: 1}
+	if s.add(entry{}); s.err == nil || !strings.Contains(s.err.Error(), "set TMPDIR") {
+		t.Errorf("without a temporary directory: %v", s.err)
 	}
 }

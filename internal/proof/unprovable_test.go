@@ -24,7 +24,7 @@ func TestWhatRetentionTookFromTheTargetIsUnprovable(t *testing.T) {
 		{"behind a record that waits", []any{"0", 2, "CDE"}, counts{Copied: 3, Unprovable: 2, Foreign: 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := NewComparer()
+			c := comparerWith()
 			next := int64(targetFrom)
 			for _, x := range tt.target { // target first, so that it waits
 				switch x := x.(type) {
@@ -68,7 +68,7 @@ func TestReachedCountsWhatRetentionTookAndWhatIsAltered(t *testing.T) {
 			t.Errorf("target %q and a hole of %d: reached %t", tt.target, tt.hole, c.Reached())
 		}
 	}
-	if c := NewComparer(); c.Reached() {
+	if c := comparerWith(); c.Reached() {
 		t.Error("reached before the end is known")
 	}
 }

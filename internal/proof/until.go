@@ -3,7 +3,6 @@ package proof
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -45,13 +44,6 @@ func UntilCaughtUp() Until { return Until{kind: untilCaughtUp} }
 // caughtUpIntervals is how soon, in Intervals, the target must reach a measured end offset.
 const caughtUpIntervals = 10
 
-func (u Until) validate() error {
-	if (u.kind == untilFirst || u.kind == untilRecords) && u.records <= 0 {
-		return fmt.Errorf("until %d records: want at least one", u.records)
-	}
-	return nil
-}
-
 // moving reports whether the end offsets are measured again during the run.
 func (o *Options) moving() bool { return o.Until.kind == untilCaughtUp || o.Round != nil }
 
@@ -62,7 +54,7 @@ func (p *partition) endAt(offset int64) { p.end, p.End = offset, nextOffset(offs
 func (p *partition) limitTo(records int64) {
 	p.stopsAtLastRequired, p.due = true, records
 	if m := p.From; m != nil {
-		p.due -= m.Copied + m.Missing + m.Altered + m.Unprovable
+		p.due -= m.compared()
 		if p.due <= 0 {
 			p.endAt(min(p.end, m.Source))
 		}
@@ -77,8 +69,7 @@ func (p *partition) countRequired(offset int64) {
 	p.due--
 	if p.due == 0 {
 		p.endAt(offset + 1)
-		p.ended = true
-		p.cmp.End()
+		p.endBefore(p.end)
 	}
 }
 
@@ -92,58 +83,61 @@ func (p *partition) canHalt() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case p.decided, p.source.fatal != nil, p.target.fatal != nil:
+	case p.decided, p.isUnreadable():
 		return true
 	case p.ended && p.cmp.Required() == 0 && p.cmp.marks.resumed == nil:
 		return true // no record is required; the log end offsets decide that case
 	}
-	_, _, ok := p.cmp.headPosition()
-	return ok && p.rechecked(false)
+	return p.cmp.headIsCertain() && p.rechecked(false)
 }
 
-// halt ends a partition for which halts is true.
-func (p *partition) halt(o *Options) {
+// halt ends a partition for which canHalt is true.
+func (p *partition) halt() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.decided || p.source.fatal != nil || p.target.fatal != nil {
+	if p.decided || p.isUnreadable() || !p.cmp.headIsCertain() || !p.rechecked(false) {
 		return
 	}
-	head, offset, ok := p.cmp.headPosition()
-	if !ok || !p.rechecked(false) {
-		return
-	}
-	if !p.ended || head < p.cmp.Required() {
-		p.cmp.endAtHead()
-		p.endAt(offset)
+	if !p.ended || p.cmp.head < p.cmp.Required() {
+		p.endAtHead()
 		p.ended = true
 	}
 	p.complete = true
-	p.decide(o)
+	p.decide()
 }
 
 // endAtTargetPosition moves the end offset to the target's position, once the target has reached
 // the end, so that what was found beyond the end is reported too.
 func (p *partition) endAtTargetPosition() {
 	p.complete = p.reached
-	if !p.reached {
-		return
-	}
-	if _, offset, ok := p.cmp.headPosition(); ok && offset > p.end {
+	if p.reached && p.cmp.headIsCertain() && p.cmp.headOffset() > p.end {
 		p.cmp.Extend()
-		p.cmp.endAtHead()
-		p.endAt(offset)
+		p.endAtHead()
 	}
 }
 
+// endAtHead requires only the records that the target has reached.
+func (p *partition) endAtHead() {
+	c := p.cmp
+	n := &c.tally.byState
+	n[later][pending] += n[required][pending]
+	n[required][pending] = 0
+	c.end = c.head
+	p.endAt(c.headOffset())
+}
+
 // extend advances the end offset to what was measured or already read.
-func (p *partition) extend(to int64) {
+func (p *partition) extend(source bounds) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if source.hasEnds() {
+		p.Hidden = source.hidden()
+	}
 	if p.decided {
 		return
 	}
 	p.reached, p.barrier = false, nil
-	p.endAt(max(p.end, to, p.source.position))
+	p.endAt(max(p.end, source.readable, p.source.position))
 	p.ended = false
 	p.cmp.Extend()
 	p.endBefore(p.source.position)
@@ -153,42 +147,6 @@ func (p *partition) extend(to int64) {
 	if job := p.rechecks.running; job != nil {
 		job.final = false
 	}
-}
-
-// Passed reports whether the target has reached the end of the required source records.
-func (c *Comparer) Passed() bool {
-	return c.end >= 0 && c.head >= c.end && (c.end > 0 || c.marks.resumed != nil)
-}
-
-// Extend undoes End, so that later records are required too. Call End again afterwards.
-func (c *Comparer) Extend() {
-	for s, n := range c.tally.byState[later] {
-		c.tally.byState[required][s] += n
-	}
-	c.tally.repeated[required] += c.tally.repeated[later]
-	c.tally.outOfOrder[required] += c.tally.outOfOrder[later]
-	c.tally.byState[later], c.tally.repeated[later], c.tally.outOfOrder[later] = [states]int64{}, 0, 0
-	c.end = -1
-}
-
-// headPosition returns the head and the offset after the last record before it, once the
-// target has a record and nothing is unresolved.
-func (c *Comparer) headPosition() (head int, offset int64, ok bool) {
-	switch {
-	case c.unmatched.len() > 0 || c.skippingToMatch():
-		return 0, 0, false
-	case c.head > 0, c.marks.resumed != nil:
-		return c.head, c.headOffset(), true
-	}
-	return 0, 0, false
-}
-
-// endAtHead requires only the records that the target has reached.
-func (c *Comparer) endAtHead() {
-	n := &c.tally.byState
-	n[later][pending] += n[required][pending]
-	n[required][pending] = 0
-	c.end = c.head
 }
 
 // rounds is a runner's state for end offsets that advance during the run.
@@ -203,9 +161,7 @@ type rounds struct {
 // advanceRun acts on the combined progress of all partitions, and reports whether the run is
 // over.
 func (r *runner) advanceRun(ctx context.Context) (done bool, err error) {
-	if r.began.IsZero() {
-		r.began = r.measuredAt
-	}
+	r.began = cmp.Or(r.began, r.measuredAt)
 	switch {
 	case r.Round != nil:
 		return r.round(ctx)
@@ -226,59 +182,48 @@ func (r *runner) haltAll() {
 		}
 	}
 	for _, p := range r.parts {
-		p.halt(r.Options)
+		p.halt()
 	}
 }
 
 // catchUp advances the end offsets each time the target reaches all of them. It is done
 // when the target reaches them soon after they were measured.
 func (r *runner) catchUp() (done bool) {
-	lags := func(p *partition) bool {
-		reached, _ := p.atEnd()
-		return !reached && !p.inFinalRecheck()
-	}
-	if r.reachedAt.IsZero() && !slices.ContainsFunc(r.parts, lags) {
-		r.reachedAt = r.measuredAt
-	}
-	to, grown := make([]int64, len(r.parts)), false
-	for i, p := range r.parts {
-		reached, end := p.atEnd()
-		if !reached {
-			return false
+	var lags, waits, grown bool
+	for _, p := range r.parts {
+		now := r.source.bounds(p.Source).readable
+		p.mu.Lock()
+		if !p.decided {
+			lags = lags || !p.isAtEnd() && !p.inFinalRecheck()
+			waits = waits || !p.isAtEnd() || now == unknownOffset
+			grown = grown || now > p.end
 		}
-		now, known := readable(r.ranges[sourceSide][p.Source], r.Source.Isolation)
-		if !known && !p.isDecided() {
-			return false
-		}
-		to[i] = now
-		grown = grown || now > end && !p.isDecided()
+		p.mu.Unlock()
 	}
-	if !grown || cmp.Or(r.reachedAt, r.measuredAt).Sub(r.began) <= caughtUpIntervals*r.Interval {
-		r.caughtUp = true
-		return true
+	if !lags {
+		r.reachedAt = cmp.Or(r.reachedAt, r.measuredAt)
 	}
-	r.extend(to)
-	return false
+	if waits {
+		return false
+	}
+	r.caughtUp = !grown || r.reachedAt.Sub(r.began) <= caughtUpIntervals*r.Interval
+	if !r.caughtUp {
+		r.extend()
+	}
+	return r.caughtUp
 }
 
 // round calls Round when a round is over, and then begins the next.
 func (r *runner) round(ctx context.Context) (done bool, err error) {
-	over := true
-	for _, p := range r.parts {
-		reached, _ := p.atEnd()
-		over = over && reached
-	}
-	if !over && time.Since(r.began) < r.Every {
+	if time.Since(r.began) < r.Every && slices.ContainsFunc(r.parts, (*partition).lags) {
 		return false, nil
 	}
 	r.checkMarksOfRound(ctx)
-	parts := make([]PartitionReport, 0, len(r.parts))
+	var parts []PartitionReport
 	for _, p := range r.parts {
-		parts = append(parts, p.currentReport(r.Options))
+		parts = append(parts, p.currentReport())
 	}
-	if r.Marks != nil {
-		r.reportMarks()
-	}
+	r.reportMarks()
 	if r.compareByKey(ctx, parts, max(r.Every-time.Since(r.began), r.Every/2)); ctx.Err() != nil {
 		return true, nil //nolint:nilerr // Run reports an interruption, and the bound is no error
 	}
@@ -289,20 +234,17 @@ func (r *runner) round(ctx context.Context) (done bool, err error) {
 		return true, nil
 	}
 	r.measureAll(ctx)
-	to := make([]int64, len(r.parts))
-	for i, p := range r.parts {
-		to[i], _ = readable(r.ranges[sourceSide][p.Source], r.Source.Isolation) // an unmeasured end offset stays unchanged
-	}
-	r.extend(to)
+	r.extend()
 	return false, nil
 }
 
-func (r *runner) extend(to []int64) {
-	for i, p := range r.parts {
-		p.extend(to[i])
-		p.noteHidden(r.ranges[sourceSide][p.Source], r.Source.Isolation)
+// extend advances the end offsets to the latest measurement. An unmeasured one stays unchanged.
+func (r *runner) extend() {
+	for _, p := range r.parts {
+		p.extend(r.source.bounds(p.Source))
 	}
-	r.began, r.reachedAt = r.measuredAt, time.Time{}
+	r.began = r.measuredAt
+	r.reachedAt = time.Time{}
 }
 
 // pauseReading pauses all reading. It reports whether the run continues.
@@ -310,28 +252,29 @@ func (r *runner) pauseReading(ctx context.Context, pause time.Duration) bool {
 	if pause <= 0 {
 		return ctx.Err() == nil
 	}
-	for _, reader := range r.readers {
-		reader.stream.Pause(true)
+	for _, c := range r.sides() {
+		c.stream.Pause(true)
 	}
 	if ctxtime.Sleep(ctx, pause) != nil {
 		return false
 	}
-	for _, reader := range r.readers {
-		reader.stream.Pause(false)
+	for _, c := range r.sides() {
+		c.stream.Pause(false)
 	}
 	return true
 }
 
-// atEnd reports whether the target had every record up to the end offset, or the partition
-// can make no more progress.
-func (p *partition) atEnd() (reached bool, end int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.decided || p.reached && !p.cmp.needsRecheck(), p.end
+// isAtEnd reports whether the target had every record up to the end offset.
+func (p *partition) isAtEnd() bool { return p.reached && !p.cmp.needsRecheck() }
+
+// inFinalRecheck reports whether the target has every required record and is being rechecked.
+func (p *partition) inFinalRecheck() bool {
+	return p.rechecks.running != nil && p.rechecks.running.final
 }
 
-func (p *partition) isDecided() bool {
+// lags reports whether the partition can still get closer to its end offset.
+func (p *partition) lags() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.decided
+	return !p.decided && !p.isAtEnd()
 }

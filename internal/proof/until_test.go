@@ -199,12 +199,11 @@ func TestUntilCaughtUpCountsWhatItSawBeyondTheEnd(t *testing.T) {
 // What expires on the source before it was read is never proven, wherever the end
 // was then.
 func TestWhatExpiresBeyondAnEndThatMovesOnIsNotProven(t *testing.T) {
-	p, o := partitionWithoutReaders(t, 0, 10)
-	o.Until = UntilCaughtUp()
+	p := partitionWithoutReaders(t, 0, 10)
 	p.moving = true
 	p.take(sourceSide, fetch("ABCDEFGHIJ", 0, 0))
 	p.take(sourceSide, fetch("OP", 14, 14))
-	p.extend(16)
+	p.extend(logRange(14, 16))
 	if p.expired != 4 {
 		t.Errorf("%d expired, want 4", p.expired)
 	}

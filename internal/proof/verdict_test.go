@@ -22,21 +22,20 @@ var histories = flag.Uint64("proof.histories", 1000, "how many histories of each
 // memoryLogs are the two logs of a partition, indexed by side.
 type memoryLogs [2][]Print
 
-func (l memoryLogs) scan(_ context.Context, w sideID, from, to int64, _ int32, fn func(Print) bool) error {
+func (l memoryLogs) scan(_ context.Context, w sideID, from, to int64, _ int32, fn func(Print) bool) {
 	for _, p := range l[w] {
 		if p.offset >= from && (p.offset >= to || fn(p)) {
 			break
 		}
 	}
-	return nil
 }
 
-func (l memoryLogs) since(_ context.Context, w sideID, timestamp int64) (int64, bool, error) {
+func (l memoryLogs) since(_ context.Context, w sideID, timestamp, otherwise int64) int64 {
 	i := slices.IndexFunc(l[w], func(p Print) bool { return p.parts.time >= timestamp })
 	if i < 0 {
-		return 0, false, nil
+		return otherwise
 	}
-	return l[w][i].offset, true, nil
+	return l[w][i].offset
 }
 
 func (l memoryLogs) end(w sideID) int64 { return l[w][len(l[w])-1].offset + 1 }
@@ -59,7 +58,7 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 		stamps = Stamped
 	}
 	var logs memoryLogs
-	d := NewDigester()
+	d := NewDigester(Ignore{})
 	for w, log := range [][]simcopy.Record{m.source, m.target} {
 		for _, rec := range log {
 			k := kgo.Record{Offset: rec.Offset, Key: []byte(rec.Key), Timestamp: time.UnixMilli(1000 + rec.Time)}
@@ -75,13 +74,15 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 		OtherWriters: m.SecondWriter, From: m.from,
 	}}}
 	o.setDefaults()
-	p := newPartition(o.Partitions[0], o, Topic{Compacted: m.SourceCompacted}, Topic{Compacted: m.TargetCompacted, Timestamps: stamps})
+	o.Source.Topics = map[string]Topic{tp.Topic: {Compacted: m.SourceCompacted}}
+	o.Target.Topics = map[string]Topic{tp.Topic: {Compacted: m.TargetCompacted, Timestamps: stamps}}
+	p := newPartition(o.Partitions[0], o, o.Source.Topics[tp.Topic], o.Target.Topics[tp.Topic])
 	p.hold, p.release = func(sideID) {}, func(sideID) {}
 	if w := m.window; w.before > 0 {
-		p.window, p.limit, p.cmp.gaps.most = w, w.ahead, w.before+w.ahead
-		WithWindow(w.before, w.ahead)(p.cmp)
+		p.limit = w.ahead
+		withWindow(w.before, w.ahead)(p.cmp)
 	}
-	ranges := [2]offsetmap.Range{logRange(m.start, logs.end(sourceSide)), logRange(0, logs.end(targetSide)+m.aborted)}
+	ranges := [2]bounds{logRange(m.start, logs.end(sourceSide)), logRange(0, logs.end(targetSide)+m.aborted)}
 	p.begin(ranges[sourceSide], ranges[targetSide], 100)
 
 	var unread memoryLogs
@@ -98,21 +99,26 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 			if idle = 0; r.IntN(3) == 0 {
 				continue
 			}
-			start, _ := ranges[w].Start.Value()
-			p.take(w, fetched{prints: unread[w][:n], next: unread[w][n-1].offset + 1, logStart: start})
+			p.take(w, fetched{prints: unread[w][:n], next: unread[w][n-1].offset + 1, logStart: ranges[w].start})
 			if unread[w] = unread[w][n:]; w == targetSide && len(unread[w]) == 0 && m.aborted > 0 {
 				p.take(w, fetched{next: logs.end(w) + m.aborted, markers: 1})
 			}
 		}
-		if p.leaveOrder(o) || p.evaluate(o, ranges[targetSide], ranges[sourceSide]) {
+		if p.leaveOrder() || p.evaluate(ranges[targetSide], ranges[sourceSide]) {
 			break
 		}
 		if x, from, to, due := p.startSearch(); due {
-			background = append(background, func() { p.searchDone(x, true, logs.scan(t.Context(), sourceSide, from, to, 0, x.See)) })
+			background = append(background, func() {
+				logs.scan(t.Context(), sourceSide, from, to, 0, x.See)
+				p.searchDone(x, true, nil)
+			})
 		}
 		if job := p.takeRecheck(); job != nil {
 			job.batch = max(1+r.IntN(10), len(m.source)/4)
-			background = append(background, func() { p.recheckDone(job, 0, job.run(t.Context(), logs)) })
+			background = append(background, func() {
+				job.run(t.Context(), logs)
+				p.recheckDone(job, 0, nil)
+			})
 		}
 		if len(background) > 0 && r.IntN(3) == 0 {
 			background[0]()
@@ -120,23 +126,18 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 		}
 	}
 	if !p.decided {
-		p.decide(o)
+		p.decide()
 	}
 	report := p.report
-	for again := p.needsLatest(o, &report); again; {
-		u, err := newUnordered(*o, []Group{p.latestGroup(report.End, offsetmap.Range{}, "")})
-		if err != nil {
-			t.Fatal(err)
-		}
+	for again := p.needsLatest(&report); again; {
+		u := newUnordered(*o)
+		p.addTo(u, report.End, unmeasured)
 		g := u.groups[0]
-		p.configure(g)
 		for w, log := range logs {
-			feedLog(u, g.logs[w][0], ranges[w], log)
+			feedLog(u, []logStates{g.source, g.target}[w][0], ranges[w], log)
 		}
 		judgeUntilQuiet(t, u)
-		if again = p.adapt(g); !again {
-			p.takeLatest(&report, g)
-		}
+		again = !p.takeLatest(&report, g)
 	}
 	p.nameCompaction(&report)
 	return report, p.mark

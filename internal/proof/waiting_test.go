@@ -7,7 +7,7 @@ import (
 )
 
 func TestATargetRecordWaitsUntilTheSourceIsReadFarEnough(t *testing.T) {
-	c := NewComparer()
+	c := comparerWith()
 	for _, p := range word("A0BC", targetFrom) {
 		c.Target(p)
 	}
@@ -40,7 +40,7 @@ func TestATargetRecordWaitsUntilTheSourceIsReadFarEnough(t *testing.T) {
 }
 
 func TestWhatWaitsAtTheEndIsUndecided(t *testing.T) {
-	c := NewComparer()
+	c := comparerWith()
 	c.Source(word("A", sourceFrom)[0])
 	for _, p := range word("A0B", targetFrom) {
 		c.Target(p)
@@ -56,7 +56,7 @@ func TestWhatWaitsAtTheEndIsUndecided(t *testing.T) {
 }
 
 func TestSettleWithALowerOffsetHasNoEffect(t *testing.T) {
-	c := NewComparer()
+	c := comparerWith()
 	c.Source(word("A", sourceFrom)[0])
 	c.End()
 	c.Settle(at(t, targetFrom+2))
@@ -71,7 +71,7 @@ func TestSettleWithALowerOffsetHasNoEffect(t *testing.T) {
 
 func TestASourceRecordMovesWhatWaitsForIt(t *testing.T) {
 	s := word("ABCD", sourceFrom)
-	c := NewComparer()
+	c := comparerWith()
 	c.Source(s[0])
 	for _, p := range word("AA", targetFrom) {
 		c.Target(p)

@@ -1,34 +1,19 @@
 package proof
 
-import "math"
-
 // extent is the size of the source window: the number of records before the head, and the
 // number from the head on.
 type extent struct{ before, ahead int }
-
-// unlimitedWindow is an unlimited window.
-var unlimitedWindow = extent{math.MaxInt32 / 4, math.MaxInt32 / 4}
-
-// WithWindow bounds how much of the source is remembered: up to behind records that the
-// target has passed, and up to ahead records that it has not reached. Each is at least
-// one. The guarantees of [Comparer] then apply to the records within the window; see Older.
-//
-// By default everything is remembered.
-func WithWindow(behind, ahead int) CompareOption {
-	return func(c *Comparer) {
-		c.window = extent{
-			min(max(1, behind), unlimitedWindow.before),
-			min(max(1, ahead), unlimitedWindow.ahead),
-		}
-		c.unmatched.most = c.window.ahead
-	}
-}
 
 // windowStart is the lowest position in the window.
 func (c *Comparer) windowStart() int { return max(0, c.head-c.window.before) }
 
 // windowEnd is the first position after the window.
 func (c *Comparer) windowEnd() int { return c.head + c.window.ahead }
+
+// findInWindow returns the first position in the window whose record has the sum.
+func (c *Comparer) findInWindow(want sum) (position int, found bool) {
+	return c.src.find(want, c.windowStart(), min(c.src.len(), c.windowEnd()))
+}
 
 // Ahead returns how many source records the target has not reached. Once that is the
 // window's size, reading more of the source does not help.
@@ -47,32 +32,16 @@ func (c *Comparer) slide() {
 	}
 }
 
-// keepGap remembers a skipped record. If there is no room, the oldest gap is forgotten and
-// classified without waiting for later records.
-func (c *Comparer) keepGap(position int) {
-	if c.gaps.full() {
-		c.reportGap(c.gaps.oldest)
-		c.gaps.remove(c.gaps.oldest)
-	}
-	p := c.src.record(position)
-	c.newGapIndexes = append(c.newGapIndexes, c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: missing}))
-}
-
 // unmatched holds the target records since the head last moved that match nothing in the
 // window, but may match source records beyond it. The first later record that advances the
 // head shows that they are not the next records of the sequence.
 type unmatched struct {
 	queue
-	most     int
 	arrived  int // how many arrived since a matching record last moved the head
 	searchAt int // how many must arrive before the next search
 	held     int // how many a search is using; they are not dropped
 	moves    int // how often the head advanced after unmatched records
 	passTo   int64
-}
-
-func newUnmatched() unmatched {
-	return unmatched{most: unlimitedWindow.ahead, passTo: unknownOffset, searchAt: 1}
 }
 
 func (s *unmatched) add(t Print) {
@@ -90,7 +59,14 @@ func (c *Comparer) flushUnmatched() {
 	for s.len() > 0 {
 		c.classifyFirstUnmatched(false)
 	}
-	s.arrived, s.searchAt, s.held = 0, 1, 0
+	s.held = 0
+	s.reset()
+}
+
+// reset notes that the head has advanced after unmatched records.
+func (s *unmatched) reset() {
+	s.arrived = 0
+	s.searchAt = 1
 	s.moves++
 }
 
@@ -114,7 +90,7 @@ func (c *Comparer) classifySettled() {
 // limitUnmatched keeps the number of unmatched records within its limit, unless a pending search needs them.
 func (c *Comparer) limitUnmatched() {
 	s := &c.unmatched
-	for s.len() > s.most && s.held == 0 && s.arrived < s.searchAt {
+	for s.len() > c.window.ahead && !s.awaitSearch() {
 		c.classifyFirstUnmatched(false)
 		c.passPairs()
 	}
@@ -130,8 +106,11 @@ func (c *Comparer) passPairs() {
 // Blocked reports whether a Search is needed before more target records can be classified.
 func (c *Comparer) Blocked() bool {
 	s := &c.unmatched
-	return s.len() >= s.most && (s.held > 0 || s.arrived >= s.searchAt)
+	return s.len() >= c.window.ahead && s.awaitSearch()
 }
+
+// awaitSearch reports whether a search is due or running.
+func (s *unmatched) awaitSearch() bool { return s.held > 0 || s.arrived >= s.searchAt }
 
 // Waits reports whether target records wait for more of the source to be read.
 func (c *Comparer) Waits() bool { return c.queue.records > 0 && !c.Blocked() }

@@ -24,8 +24,8 @@ type driver struct {
 	steps          int // feeds that are left, when above 0; all when 0
 }
 
-func drive(source, target []Print, opts ...CompareOption) *driver {
-	d := &driver{Comparer: NewComparer(opts...), source: source, target: target, required: len(source)}
+func drive(source, target []Print, opts ...setting) *driver {
+	d := &driver{Comparer: comparerWith(opts...), source: source, target: target, required: len(source)}
 	d.run(func() bool { return true })
 	return d
 }
@@ -125,7 +125,7 @@ func TestEverySmallSourceAndTargetIsJudgedWithinAWindow(t *testing.T) {
 		source, target int // the longest
 	}{{extent{1, 1}, 5, 5}, {extent{1, 2}, 5, 4}, {extent{2, 1}, 5, 4}, {extent{3, 2}, 5, 4}} {
 		within := func(source, target string) {
-			d := drive(word(source, sourceFrom), word(target, targetFrom), WithWindow(tt.window.before, tt.window.ahead))
+			d := drive(word(source, sourceFrom), word(target, targetFrom), withWindow(tt.window.before, tt.window.ahead))
 			r, unread := d.result()
 			if err := (oracle{source, target}).checkWithin(r, unread); err != nil {
 				t.Fatalf("window %v, source %q, target %q: %v\n%+v, %d unread", tt.window, source, target, err, r.Counts, unread)
@@ -145,7 +145,7 @@ func TestAnySourceAndTargetAreJudgedWithinAWindow(t *testing.T) {
 		source := sourceWord(t)
 		target := string(rapid.SliceOfN(rapid.SampledFrom([]byte(source+"0")), 0, 90).Draw(t, "target"))
 		w := extent{rapid.IntRange(1, 20).Draw(t, "behind"), rapid.IntRange(1, 10).Draw(t, "ahead")}
-		d := drive(word(source, sourceFrom), word(target, targetFrom), WithWindow(w.before, w.ahead))
+		d := drive(word(source, sourceFrom), word(target, targetFrom), withWindow(w.before, w.ahead))
 		r, unread := d.result()
 		if err := (oracle{source, target}).checkWithin(r, unread); err != nil {
 			t.Errorf("window %v, source %q, target %q: %v\n%+v, %d unread", w, source, target, err, r.Counts, unread)
@@ -160,7 +160,7 @@ func TestAWindowThatHoldsEverythingChangesNothing(t *testing.T) {
 		target := string(rapid.SliceOfN(rapid.SampledFrom([]byte(source+beyond+"0ab")), 0, 60).Draw(t, "target"))
 		all := len(source) + len(beyond)
 		want := compare(source, beyond, target).Result()
-		got := compare(source, beyond, target, WithWindow(all+1, all+1)).Result()
+		got := compare(source, beyond, target, withWindow(all+1, all+1)).Result()
 		if d := cmp.Diff(want, got, places); d != "" {
 			t.Errorf("source %q, beyond %q, target %q (-all of it +window):\n%s", source, beyond, target, d)
 		}
@@ -171,9 +171,9 @@ func TestTheOrderOfCallsDoesNotMatterWithinAWindow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		source := sourceWord(t)
 		target := string(rapid.SliceOfN(rapid.SampledFrom([]byte(source+"0")), 0, 60).Draw(t, "target"))
-		w := WithWindow(rapid.IntRange(1, 20).Draw(t, "behind"), rapid.IntRange(1, 10).Draw(t, "ahead"))
+		w := withWindow(rapid.IntRange(1, 20).Draw(t, "behind"), rapid.IntRange(1, 10).Draw(t, "ahead"))
 		run := func(sourceFirst func() bool) Result {
-			d := &driver{Comparer: NewComparer(w), source: word(source, sourceFrom), target: word(target, targetFrom), required: len(source)}
+			d := &driver{Comparer: comparerWith(w), source: word(source, sourceFrom), target: word(target, targetFrom), required: len(source)}
 			d.run(sourceFirst)
 			r, _ := d.result()
 			r.Foreign, r.Older = 0, r.Foreign+r.Older // the split depends on how much had been read
@@ -221,7 +221,7 @@ func TestWhatIsLeftOutBeyondTheWindowIsCountedExactly(t *testing.T) {
 		{"among another writer's", slices.Concat(source[:9], other, source[30_000:]), counts{Copied: n - 30_000 + 9, Missing: 30_000 - 9, Foreign: 10}, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			d := drive(source, renumber(tt.target), WithWindow(64, 16))
+			d := drive(source, renumber(tt.target), withWindow(64, 16))
 			r, unread := d.result()
 			if diff := cmp.Diff(tt.want, short(r.Counts)); diff != "" || unread != 0 {
 				t.Errorf("%d unread (-want +got):\n%s", unread, diff)
@@ -242,7 +242,7 @@ func TestSearchesThatFindNothingAreFew(t *testing.T) {
 	for i := range target {
 		target[i] = Print{sum: sum{a: uint64(i)}, parts: parts{key: 5, value: 5, headers: 5, time: untimed}}
 	}
-	d := drive(source, renumber(target), WithWindow(256, 64))
+	d := drive(source, renumber(target), withWindow(256, 64))
 	r, unread := d.result()
 	if r.Foreign+r.Older+r.Undecided != n || r.Pending+unread != n {
 		t.Errorf("%+v, %d unread", r.Counts, unread)
@@ -256,7 +256,7 @@ func TestAReplayLongerThanTheWindowIsOlderAndNoFault(t *testing.T) {
 	const n, back = 10_000, 2_000
 	source := manyPrints(n, 0)
 	target := renumber(slices.Concat(source[:5_000], source[5_000-back:]))
-	r, unread := drive(source, target, WithWindow(500, 100)).result()
+	r, unread := drive(source, target, withWindow(500, 100)).result()
 	if r.Faults() != 0 || r.Pending+unread != 0 || r.Copied != n {
 		t.Errorf("%+v, %d unread", r.Counts, unread)
 	}
@@ -272,7 +272,7 @@ func TestWhatIsRememberedDoesNotGrow(t *testing.T) {
 	for i := 0; i < n-20; i += 10 { // every departure from the sequence makes the index
 		target[i], target[i+3] = target[i+3], target[i]
 	}
-	d := drive(source, renumber(target), WithWindow(chunk, chunk))
+	d := drive(source, renumber(target), withWindow(chunk, chunk))
 	if got := len(d.src.sums.chunks); got > 5 {
 		t.Errorf("%d chunks of source records", got)
 	}
@@ -298,7 +298,7 @@ func TestGapsThatDoNotFitStayMissing(t *testing.T) {
 		target = append(target, source[i])
 	}
 	target = append(target, source[0], source[n-2])
-	r, _ := drive(source, renumber(target), WithWindow(w, w)).result()
+	r, _ := drive(source, renumber(target), withWindow(w, w)).result()
 	if r.Missing != n/2-1 || r.OutOfOrder != 1 || r.Older != 1 {
 		t.Errorf("%+v: the last comes late and is known, the first is forgotten", r.Counts)
 	}
@@ -345,7 +345,7 @@ func TestOffsetsAreFoundAgain(t *testing.T) {
 
 // What an earlier search found says nothing about the unmatched records of a later one.
 func TestAnOldSearchConcludesNothing(t *testing.T) {
-	c := NewComparer(WithWindow(2, 2))
+	c := comparerWith(withWindow(2, 2))
 	for _, p := range word("ABCDE", sourceFrom) {
 		c.Source(p)
 	}
@@ -372,7 +372,7 @@ func TestAlteredRecordsStreamByAsOthersDo(t *testing.T) {
 		target[i].sum.a++
 		target[i].parts.value++
 	}
-	r, unread := drive(source, renumber(target), WithWindow(64, 64)).result()
+	r, unread := drive(source, renumber(target), withWindow(64, 64)).result()
 	if r.Altered < n*9/10 || r.Missing != 0 || r.Altered+r.Pending+unread != n {
 		t.Errorf("%+v, %d unread", r.Counts, unread)
 	}
