@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -64,14 +65,19 @@ type clusterReader struct {
 	incomplete error
 }
 
+// describe replaces Topics by the settings of the named topics.
+func (c *Cluster) describe(ctx context.Context, w sideID, names []string) (err error) {
+	c.Topics, err = describe(ctx, w, *c, slices.Compact(slices.Sorted(slices.Values(names))))
+	return err
+}
+
 // open describes the topics. It creates a client if the cluster has no Fetcher, or if the client must
 // keep a pace. The caller closes the result.
-func (c *Cluster) open(ctx context.Context, w sideID, names []string, p *pace) (_ *clusterReader, err error) {
-	slices.Sort(names)
-	r := &clusterReader{Cluster: c, side: w, names: slices.Compact(names), fetcher: c.Fetcher, pace: p}
-	if c.Topics, err = describe(ctx, w, *c, r.names); err != nil {
+func (c *Cluster) open(ctx context.Context, w sideID, names []string, p *pace) (*clusterReader, error) {
+	if err := c.describe(ctx, w, names); err != nil {
 		return nil, err
 	}
+	r := &clusterReader{Cluster: c, side: w, names: slices.Collect(maps.Keys(c.Topics)), fetcher: c.Fetcher, pace: p}
 	if c.Fetcher == nil || p != nil {
 		client, err := kafkaread.NewClient(slices.Concat(c.Options, p.options())...)
 		if err != nil {

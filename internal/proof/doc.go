@@ -12,6 +12,24 @@
 // cluster. It digests the records inside the fetch responses, and feeds each partition to a
 // [Comparer], which compares the two sequences by digest and does no I/O.
 //
+// # Where a verdict is decided
+//
+// Start with partition.verdict in verdict.go. It is one switch over named conditions, and its first
+// case that applies is the outcome. Each step before it has a file:
+//
+//	align.go            where the copy begins on the target (aligner.run)
+//	comparer.go         what each target record is: a copy, a duplicate or another producer's (Comparer.applyRules),
+//	                    and what each skipped source record is: missing, altered or unprovable (Comparer.skipTo)
+//	recheck.go          what the window left open, by reading the logs again (recheck.run)
+//	verdict.go          when a partition is decided (partition.evaluate), and how (partition.verdict)
+//	latest.go           whether the latest values of a compacted partition replace that outcome (partition.takeLatest)
+//	unordered_match.go  without order, what each digest or key is (matching.classify, matching.concludeKey)
+//	unordered.go        without order, the outcome of a partition (logState.outcome)
+//	report.go           the outcome of a run, from those of its partitions ([Conclude])
+//
+// delivered.go answers a separate question for a rollback: how far a stopped copier got ([Delivered]).
+// cluster.go, run.go and partition.go read the logs, and store.go holds the data structures.
+//
 // # What is proven
 //
 // A copy is complete if the source's records are on the target, in order, possibly among
@@ -137,6 +155,6 @@
 // # Limits
 //
 // The package does not know the plan, check the connector, or explain why a record is
-// missing. Reports contain offsets and digests, never record contents. Each run uses new
+// missing. Reports contain offsets, never record contents. Each run uses new
 // random seeds for its digests.
 package proof

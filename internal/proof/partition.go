@@ -397,5 +397,6 @@ func (p *partition) needsEndOffsets() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	needsBarrier := p.barrier == nil && p.hasReadEnoughSource()
-	return !p.decided && (needsBarrier || p.source.outOfRange || p.target.outOfRange)
+	needed := needsBarrier || p.source.outOfRange || p.target.outOfRange
+	return needed && !p.decided
 }

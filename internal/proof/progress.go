@@ -49,7 +49,8 @@ func (p *partition) hasBacklog(progressed bool) bool {
 	}
 	reads := !p.limitReached() && (p.source.readsBelow(b.sourceEnd) || p.target.readsBelow(b.targetEnd))
 	hasJob := p.stall.searching || p.rechecks.running != nil || p.alignment >= alignDue || p.restartWith != nil
-	return reads || hasJob && b.jobs < backlogJobs
+	works := hasJob && b.jobs < backlogJobs
+	return reads || works
 }
 
 func (s *logSide) readsBelow(offset int64) bool { return s.position < offset && s.expectsRecords() }

@@ -246,7 +246,7 @@ func (r *runner) update(p *partition) {
 	}
 	room := p.releaseRoom()
 	needsAligner := p.alignment == alignDue && p.backlog.jobs < backlogJobs
-	if !p.decided && (p.restartWith != nil || needsAligner) {
+	if needsRunner := p.restartWith != nil || needsAligner; needsRunner && !p.decided {
 		kafkaread.Signal(r.restarts)
 	}
 	p.mu.Unlock()

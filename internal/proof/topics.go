@@ -124,7 +124,8 @@ func DescribeOrAssume(ctx context.Context, admin Admin, names ...string) (topics
 		if errs[i] = failed; failed == nil {
 			found[i], errs[i] = topicOf(names[i], described)
 		}
-		if !cut && (failed != nil || !kafkaread.Transient(errs[i]) || errors.Is(errs[i], kerr.UnknownTopicOrPartition)) {
+		mayClear := failed == nil && kafkaread.Transient(errs[i]) && !errors.Is(errs[i], kerr.UnknownTopicOrPartition)
+		if !cut && !mayClear {
 			return
 		}
 		var alone kadm.ResourceConfigs

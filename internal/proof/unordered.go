@@ -26,9 +26,8 @@ type Group struct {
 
 // RunUnordered compares groups of partitions without regard to the order of their records,
 // and returns a report for each source span. Of the options, it uses the clusters, Ignore,
-// OtherWriters, Quiet, Interval, BytesPerSecond and Progress. It describes no topic: one that is not in
-// [Cluster.Topics] must keep every record and its timestamp. If timestamps are not compared, it also
-// reads the source records before each span.
+// OtherWriters, Quiet, Interval, BytesPerSecond and Progress. If the target sets its own timestamps,
+// it also reads the source records before each span.
 //
 // It reads both sides in rounds until nothing is pending, or until nothing has improved for
 // Quiet. Only then is a record missing, and only if a later record of its source partition
@@ -41,6 +40,19 @@ type Group struct {
 func RunUnordered(ctx context.Context, o Options, groups []Group) (Report, error) {
 	if len(groups) == 0 || slices.ContainsFunc(groups, Group.isIncomplete) {
 		return Report{}, errors.New("proof options: no partitions, or a group lacks a partition or an offset")
+	}
+	var names topicNames
+	for _, g := range groups {
+		for w, spans := range [][]Span{sourceSide: g.Source, targetSide: g.Target} {
+			for _, s := range spans {
+				names.add(sideID(w), s.Topic)
+			}
+		}
+	}
+	for w, c := range []*Cluster{sourceSide: &o.Source, targetSide: &o.Target} {
+		if err := c.describe(ctx, sideID(w), names[w]); err != nil {
+			return Report{}, err
+		}
 	}
 	u := newUnordered(o)
 	for _, g := range groups {

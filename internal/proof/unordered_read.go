@@ -45,6 +45,7 @@ func (u *unordered) setRange(l *logState, log bounds) {
 		l.existing = log.readable
 	}
 	l.measured = true
+	l.unmeasured = nil
 	l.readable = log.readable
 	l.written = log.end
 	l.skipsStart = l.skipsStart || l.from > log.start

@@ -73,8 +73,6 @@ func TestUnorderedTellsAbortedRecordsFromCompactedOnes(t *testing.T) {
 	}
 	o := c.proof()
 	o.Quiet, o.Source.Isolation, o.Target.Isolation = time.Second, offsetmap.ReadCommitted, offsetmap.ReadCommitted
-	o.Source.Topics = map[string]Topic{topic: {Compacted: true}}
-	o.Target.Topics = o.Source.Topics
 	r, err := RunUnordered(t.Context(), o, []Group{{spansOf(topic, 6), spansOf(topic, 0), true}})
 	if err != nil || r.Total.Missing != 1 || r.Partitions[0].Compacted {
 		t.Errorf("error %v, want one missing key, and no compaction: %+v", err, r)

@@ -194,7 +194,8 @@ func (r *runner) catchUp() (done bool) {
 		now := r.source.bounds(p.Source).readable
 		p.mu.Lock()
 		if !p.decided {
-			lags = lags || !p.isAtEnd() && !p.inFinalRecheck()
+			isBehind := !p.isAtEnd() && !p.inFinalRecheck()
+			lags = lags || isBehind
 			waits = waits || !p.isAtEnd() || now == unknownOffset
 			grown = grown || now > p.end
 		}

@@ -139,11 +139,10 @@ func (p *partition) mayUseEarlierCopies(c Counts) bool {
 	start := p.learned.start
 	hasSampleTwice := start != nil && start.hasSampleTwice
 	hasUntimedDuplicates := c.Repeated > 0 && p.timestamps == Stamped
-	if p.startsEarly() && (hasSampleTwice || hasUntimedDuplicates) {
-		return true
-	}
+	followsEarlyStart := p.startsEarly() && (hasSampleTwice || hasUntimedDuplicates)
 	isWeakStart := start != nil && !start.hasWholeSample && !p.cmp.startIsCertain()
-	return isWeakStart && p.next > 0 && c.Repeated > 0
+	followsWeakStart := isWeakStart && p.next > 0 && c.Repeated > 0
+	return followsEarlyStart || followsWeakStart
 }
 
 // allFaultsAreAmbiguous reports whether every fault may be due to equal records that are further
