@@ -40,7 +40,10 @@ func (env *testEnv) readAhead(session *delivery.Session, partitions int32) {
 // measureTails passes the target's current end offsets to the following searches.
 func (env *testEnv) measureTails() {
 	env.t.Helper()
-	tails, err := kafkaread.Tails(env.t.Context(), kadm.NewClient(env.target.client), orders)
+	admin := kadm.NewClient(env.target.client)
+	described, err := kafkaread.Topics(env.t.Context(), admin, orders)
+	env.target.must(err)
+	tails, err := kafkaread.TailsOf(env.t.Context(), admin, []kafkaread.Topic{described.Topics[orders]})
 	env.target.must(err)
 	env.tails = map[offsetmap.TopicPartition]preflight.Tail{}
 	for tp, tail := range tails {

@@ -111,7 +111,9 @@ func (s *Stream) open(ctx context.Context, l *lane, c *connection) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c.broker, c.extra, c.ready = broker, client, true
+	c.broker = broker
+	c.extra = client
+	c.ready = true
 }
 
 // disconnect closes the extra connections, once no request is in flight.
@@ -119,7 +121,8 @@ func (s *Stream) disconnect() {
 	var extras []*connection
 	s.mu.Lock()
 	for _, l := range s.lanes {
-		extras, l.conns = append(extras, l.conns[1:]...), slices.Clip(l.conns[:1])
+		extras = append(extras, l.conns[1:]...)
+		l.conns = slices.Clip(l.conns[:1])
 	}
 	s.extras = 0
 	s.mu.Unlock()

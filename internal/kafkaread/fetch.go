@@ -61,7 +61,8 @@ func NewFetcher(client *kgo.Client) *Fetcher {
 	}
 	for _, isolation := range []kgo.IsolationLevel{kgo.ReadUncommitted(), kgo.ReadCommitted()} {
 		s := f.Stream(Streaming{Isolation: isolation})
-		s.room, s.mostRoom = sharedRoom, sharedRoom
+		s.room = sharedRoom
+		s.mostRoom = sharedRoom
 		f.shared[isolation] = &sharedStream{Stream: s}
 	}
 	return f
@@ -98,12 +99,10 @@ func (f *Fetcher) Epochs() map[offsetmap.TopicPartition]Epoch {
 
 // lookUp refreshes the routes of the topics. The map says why a partition has no route;
 // partition -1 stands for a whole topic.
-func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (map[offsetmap.TopicPartition]error, error) {
+func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (reasons, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	for _, name := range topics {
-		topic := kmsg.NewMetadataRequestTopic()
-		topic.Topic = &name
-		req.Topics = append(req.Topics, topic)
+		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}
 	resp, err := req.RequestWith(ctx, f.Client)
 	if err != nil {
@@ -114,7 +113,7 @@ func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (map[offsetmap.T
 	for _, b := range resp.Brokers {
 		f.addresses[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
 	}
-	failed := map[offsetmap.TopicPartition]error{}
+	failed := reasons{}
 	for _, t := range resp.Topics {
 		if t.Topic == nil {
 			continue
@@ -141,7 +140,7 @@ func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (map[offsetmap.T
 	return failed, nil
 }
 
-func whyNoRoute(failed map[offsetmap.TopicPartition]error, tp offsetmap.TopicPartition) error {
+func whyNoRoute(failed reasons, tp offsetmap.TopicPartition) error {
 	return cmp.Or[error](failed[offsetmap.TopicPartition{Topic: tp.Topic, Partition: -1}], failed[tp], kerr.UnknownTopicOrPartition)
 }
 

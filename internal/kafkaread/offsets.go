@@ -33,14 +33,15 @@ func (e *UnmeasuredError) Reason(tp offsetmap.TopicPartition) error {
 	if e == nil {
 		return nil
 	}
-	switch topic, partition := e.Topics[tp.Topic], e.Partitions[tp]; {
-	case topic != nil && partition != nil:
-		return fmt.Errorf("%w; %w", topic, partition)
-	case topic != nil:
-		return topic
-	default:
-		return partition
+	return both(e.Topics[tp.Topic], e.Partitions[tp])
+}
+
+// both is like [errors.Join], with a message of one line.
+func both(first, second error) error {
+	if first == nil || second == nil {
+		return cmp.Or(first, second)
 	}
+	return fmt.Errorf("%w; %w", first, second)
 }
 
 // WhyUnmeasured returns the reason that a measurement's error gives for one partition, or nil.
@@ -52,19 +53,33 @@ func WhyUnmeasured(err error, tp offsetmap.TopicPartition) error {
 // Error counts what was not measured and names the first reasons.
 func (e *UnmeasuredError) Error() string {
 	const most = 3
-	var first []string
+	var texts []string
 	for _, t := range slices.Sorted(maps.Keys(e.Topics)) {
-		first = append(first, fmt.Sprintf("%s: %v", t, e.Topics[t]))
+		texts = append(texts, fmt.Sprintf("%s: %v", t, e.Topics[t]))
 	}
 	for _, tp := range slices.SortedFunc(maps.Keys(e.Partitions), offsetmap.TopicPartition.Compare) {
-		first = append(first, fmt.Sprintf("%s: %v", tp, e.Partitions[tp]))
+		texts = append(texts, fmt.Sprintf("%s: %v", tp, e.Partitions[tp]))
 	}
-	more := ""
-	if len(first) > most {
-		first, more = first[:most], fmt.Sprintf("; and %d more", len(first)-most)
+	if len(texts) > most {
+		texts = append(texts[:most], fmt.Sprintf("and %d more", len(texts)-most))
 	}
-	return fmt.Sprintf("not measured, %s and %s: %s%s", english.Count(len(e.Topics), "topic"), english.Count(len(e.Partitions), "partition"), strings.Join(first, "; "), more)
+	return fmt.Sprintf("not measured, %s and %s: %s",
+		english.Count(len(e.Topics), "topic"), english.Count(len(e.Partitions), "partition"), strings.Join(texts, "; "))
 }
+
+// orNil returns nil if everything was measured.
+func (e *UnmeasuredError) orNil() error {
+	if len(e.Topics)+len(e.Partitions) == 0 {
+		return nil
+	}
+	return e
+}
+
+// reasons says why each partition has no result.
+type reasons = map[offsetmap.TopicPartition]error
+
+// Offsets is the result of one listing.
+type Offsets = map[offsetmap.TopicPartition]Listed
 
 // Unwrap returns the reasons.
 func (e *UnmeasuredError) Unwrap() []error {
@@ -78,25 +93,29 @@ func (e *UnmeasuredError) Unwrap() []error {
 // Every existing partition is in the map. An offset that could not be read is unset, and
 // the error, an [*UnmeasuredError], says why. The rest of the map is still valid.
 func Ranges(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
-	return describe(ctx, admin, topics).measureRanges(ctx, admin)
+	return RangesOf(ctx, admin, describe(ctx, admin, topics))
 }
 
 // RangesOf is like [Ranges], for topics that [Topics] has just read with the same client.
 func RangesOf(ctx context.Context, admin Admin, topics []Topic) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
-	return newMeasuring(topics).measureRanges(ctx, admin)
+	m := newMeasuring(topics)
+	starts := m.require(ctx, "log start", admin.ListStartOffsets)
+	ranges := make(map[offsetmap.TopicPartition]offsetmap.Range, len(starts))
+	for tp, tail := range m.tails(ctx, admin) {
+		if !tail.End.IsNone() {
+			tail.Stable = lower(tail.Stable, tail.End)
+		}
+		ranges[tp] = offsetmap.Range{Start: starts[tp].Offset, Stable: tail.Stable, End: tail.End}
+	}
+	return ranges, m.failed.orNil()
 }
 
-func (m *measuring) measureRanges(ctx context.Context, admin Admin) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
-	m.list(ctx, "log start", admin.ListStartOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.Start = o })
-	m.list(ctx, "high watermark", admin.ListEndOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.End = o })
-	// In the opposite order, a record written between the requests would look like an open transaction.
-	m.list(ctx, "last stable offset", admin.ListCommittedOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) {
-		r.Stable = o
-		if !r.End.IsNone() && o.Compare(r.End) > 0 {
-			r.Stable = r.End
-		}
-	})
-	return m.ranges, m.err()
+// lower returns the lower of two offsets. None is the lowest.
+func lower(a, b offsetmap.NextOffset) offsetmap.NextOffset {
+	if a.Compare(b) > 0 {
+		return b
+	}
+	return a
 }
 
 // Tail is where the log of one partition ended at one moment. An offset that could not be read
@@ -108,25 +127,23 @@ type Tail struct {
 	Stable offsetmap.NextOffset
 }
 
-// Tails measures the high watermark and then the last stable offset of every
-// partition of the topics. The map and the error are as for [Ranges].
-func Tails(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.TopicPartition]Tail, error) {
-	return describe(ctx, admin, topics).measureTails(ctx, admin)
-}
-
-// TailsOf is like [Tails], for topics that [Topics] has just read with the same client.
+// TailsOf measures the high watermark and then the last stable offset of every partition of topics
+// that [Topics] has just read with the same client. The map and the error are as for [Ranges].
 func TailsOf(ctx context.Context, admin Admin, topics []Topic) (map[offsetmap.TopicPartition]Tail, error) {
-	return newMeasuring(topics).measureTails(ctx, admin)
+	m := newMeasuring(topics)
+	tails := m.tails(ctx, admin)
+	return tails, m.failed.orNil()
 }
 
-func (m *measuring) measureTails(ctx context.Context, admin Admin) (map[offsetmap.TopicPartition]Tail, error) {
-	m.list(ctx, "high watermark", admin.ListEndOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.End = o })
-	m.list(ctx, "last stable offset", admin.ListCommittedOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.Stable = o })
-	tails := make(map[offsetmap.TopicPartition]Tail, len(m.ranges))
-	for tp, r := range m.ranges {
-		tails[tp] = Tail{End: r.End, Stable: r.Stable}
+func (m *measuring) tails(ctx context.Context, admin Admin) map[offsetmap.TopicPartition]Tail {
+	// In the opposite order, a record written between the requests would look like an open transaction.
+	ends := m.require(ctx, "high watermark", admin.ListEndOffsets)
+	stable := m.require(ctx, "last stable offset", admin.ListCommittedOffsets)
+	tails := make(map[offsetmap.TopicPartition]Tail, len(m.partitions))
+	for tp := range m.partitions {
+		tails[tp] = Tail{End: ends[tp].Offset, Stable: stable[tp].Offset}
 	}
-	return tails, m.err()
+	return tails
 }
 
 // Listed is the ListOffsets result for one partition.
@@ -138,97 +155,81 @@ type Listed struct {
 // List reads one kind of offset for every partition of the topics, with one listing. The
 // argument what names that kind in errors. The map and the error are as for [Ranges], but a
 // partition whose offset was not measured is not in the map.
-func List(ctx context.Context, admin Admin, what string, list Listing, topics ...string) (map[offsetmap.TopicPartition]Listed, error) {
-	m := describe(ctx, admin, topics)
-	out := make(map[offsetmap.TopicPartition]Listed, len(m.ranges))
-	m.each(ctx, what, list, func(tp offsetmap.TopicPartition, o kadm.ListedOffset) error {
-		found := Listed{Timestamp: o.Timestamp}
-		if o.Offset >= 0 {
-			next, err := offsetmap.Next(o.Offset)
-			if err != nil {
-				return err
-			}
-			found.Offset = next
-		}
-		out[tp] = found
-		return nil
-	})
-	return out, m.err()
+func List(ctx context.Context, admin Admin, what string, list Listing, topics ...string) (Offsets, error) {
+	m := newMeasuring(describe(ctx, admin, topics))
+	listed := m.list(ctx, what, list)
+	return listed, m.failed.orNil()
 }
 
-// measuring collects the results of several listings for the same partitions.
+// listedAt converts a broker's answer, in which a negative offset says that no record matches.
+func listedAt(offset, timestamp int64) Listed {
+	next, _ := offsetmap.Next(offset)
+	return Listed{next, timestamp}
+}
+
+// measuring runs several listings for the same partitions, and collects their failures.
 type measuring struct {
-	topics  []string
-	ranges  map[offsetmap.TopicPartition]offsetmap.Range
-	reasons UnmeasuredError
+	failed UnmeasuredError
+	topics []string
+	// partitions has every partition that exists: a listing leaves out those whose leader did not answer.
+	partitions map[offsetmap.TopicPartition]bool
 }
 
-// newMeasuring puts every partition that exists into the map: a listing leaves out
-// those whose leader did not answer.
 func newMeasuring(topics []Topic) *measuring {
-	n := 0
-	for _, t := range topics {
-		n += len(t.Partitions)
-	}
-	m := &measuring{
-		ranges:  make(map[offsetmap.TopicPartition]offsetmap.Range, n),
-		reasons: UnmeasuredError{Topics: map[string]error{}, Partitions: map[offsetmap.TopicPartition]error{}},
-	}
+	m := &measuring{UnmeasuredError{map[string]error{}, reasons{}}, nil, map[offsetmap.TopicPartition]bool{}}
 	for _, t := range topics {
 		if t.Err != nil {
-			m.reasons.Topics[t.Name] = t.Err
+			m.failed.Topics[t.Name] = t.Err
 			continue
 		}
 		m.topics = append(m.topics, t.Name)
 		for _, p := range t.Partitions {
-			m.ranges[offsetmap.TopicPartition{Topic: t.Name, Partition: p}] = offsetmap.Range{}
+			m.partitions[offsetmap.TopicPartition{Topic: t.Name, Partition: p}] = true
 		}
 	}
 	return m
 }
 
 // describe reads the partitions of the topics to measure.
-func describe(ctx context.Context, admin Admin, names []string) *measuring {
+func describe(ctx context.Context, admin Admin, names []string) (topics []Topic) {
 	if len(names) == 0 { // Topics would read all topics
-		return newMeasuring(nil)
+		return nil
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	c, err := Topics(ctx, admin, names...)
-	topics := make([]Topic, len(names))
-	for i, name := range names {
-		topics[i] = c.Topics[name]
-		topics[i].Name = name
+	for _, name := range names {
+		t := c.Topics[name]
+		t.Name = name
 		if err != nil && !errors.Is(err, ErrNoClusterID) {
-			topics[i].Err = err
+			t.Err = err
 		}
+		topics = append(topics, t)
 	}
-	return newMeasuring(topics)
+	return topics
 }
 
 // Listing is a function that requests one kind of offset for every partition of the topics.
 type Listing func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error)
 
-func (m *measuring) list(ctx context.Context, kind string, list Listing, set func(*offsetmap.Range, offsetmap.NextOffset)) {
-	m.each(ctx, kind, list, func(tp offsetmap.TopicPartition, o kadm.ListedOffset) error {
-		next, err := offsetmap.Next(o.Offset)
-		if err != nil {
-			return fmt.Errorf("the broker answered %d", o.Offset)
+// require is like list, for a kind of offset that every log has.
+func (m *measuring) require(ctx context.Context, kind string, list Listing) Offsets {
+	listed := m.list(ctx, kind, list)
+	for tp, l := range listed {
+		if l.Offset.IsNone() {
+			m.fail(tp, kind, errNoOffset)
 		}
-		r := m.ranges[tp]
-		set(&r, next)
-		m.ranges[tp] = r
-		return nil
-	})
+	}
+	return listed
 }
 
-// each calls take once for every partition that the listing has an answer for. It repeats
-// the listing while a partition fails for a transient reason, such as a leader change.
-func (m *measuring) each(ctx context.Context, kind string, list Listing, take func(offsetmap.TopicPartition, kadm.ListedOffset) error) {
+// list returns the answers of a listing. It repeats the listing while a partition fails for a
+// transient reason, such as a leader change.
+func (m *measuring) list(ctx context.Context, kind string, list Listing) Offsets {
+	out := make(Offsets, len(m.partitions))
 	if len(m.topics) == 0 { // kadm would list all topics
-		return
+		return out
 	}
-	answered := make(map[offsetmap.TopicPartition]bool, len(m.ranges))
-	failed := map[offsetmap.TopicPartition]error{}
+	failed := reasons{}
 	repeated := false // the client's metadata was just refreshed, so the first attempt can use it
 	retry(ctx, func() (wait time.Duration) {
 		listCtx := ctx
@@ -238,20 +239,17 @@ func (m *measuring) each(ctx context.Context, kind string, list Listing, take fu
 		repeated = true
 		listed, err := list(listCtx, m.topics...)
 		m.noteTopics(kind, listed)
-		reasons, other := shardReasons(err)
-		for tp := range m.ranges {
+		ofShards, other := shardReasons(err)
+		for tp := range m.partitions {
 			o, told := listed.Lookup(tp.Topic, tp.Partition)
-			switch {
-			case answered[tp], !told && m.reasons.Topics[tp.Topic] != nil:
+			switch _, answered := out[tp]; {
+			case answered, !told && m.failed.Topics[tp.Topic] != nil:
 			case told && o.Err == nil:
-				answered[tp] = true
+				out[tp] = listedAt(o.Offset, o.Timestamp)
 				delete(failed, tp)
-				if err := take(tp, o); err != nil {
-					failed[tp] = err
-				}
 			case failed[tp] == nil || ctx.Err() == nil: // an earlier error is more useful than the context's
-				failed[tp] = cmp.Or(o.Err, reasons[tp], other, errNotAnswered)
-				if m.reasons.Partitions[tp] == nil { // otherwise an earlier listing has already retried it without success
+				failed[tp] = cmp.Or(o.Err, ofShards[tp], other, errNotAnswered)
+				if m.failed.Partitions[tp] == nil { // otherwise an earlier listing has already retried it without success
 					wait = max(wait, listingWait(failed[tp]))
 				}
 			}
@@ -259,69 +257,57 @@ func (m *measuring) each(ctx context.Context, kind string, list Listing, take fu
 		return wait
 	})
 	for tp, err := range failed {
-		m.fail(tp, fmt.Errorf("%s: %w", kind, err))
+		m.fail(tp, kind, err)
 	}
+	return out
 }
 
 // noteTopics records a listing's errors of whole topics, and the partitions that were added
 // since the metadata was read.
 func (m *measuring) noteTopics(kind string, listed kadm.ListedOffsets) {
 	listed.Each(func(o kadm.ListedOffset) {
-		tp := offsetmap.TopicPartition{Topic: o.Topic, Partition: o.Partition}
-		if _, known := m.ranges[tp]; !known && o.Partition >= 0 {
-			m.ranges[tp] = offsetmap.Range{}
-		} else if o.Partition < 0 && o.Err != nil { // kadm reports a topic's error as partition -1
-			m.reasons.Topics[o.Topic] = fmt.Errorf("%s: %w", kind, o.Err)
+		if o.Partition >= 0 {
+			m.partitions[offsetmap.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = true
+		} else if o.Err != nil { // kadm reports a topic's error as partition -1
+			m.failed.Topics[o.Topic] = fmt.Errorf("%s: %w", kind, o.Err)
 		}
 	})
 }
 
-func (m *measuring) fail(tp offsetmap.TopicPartition, err error) {
-	if before := m.reasons.Partitions[tp]; before != nil {
-		err = fmt.Errorf("%w; %w", before, err)
-	}
-	m.reasons.Partitions[tp] = err
-}
-
-func (m *measuring) err() error {
-	if len(m.reasons.Topics) == 0 && len(m.reasons.Partitions) == 0 {
-		return nil
-	}
-	return &m.reasons
+func (m *measuring) fail(tp offsetmap.TopicPartition, kind string, err error) {
+	m.failed.Partitions[tp] = both(m.failed.Partitions[tp], fmt.Errorf("%s: %w", kind, err))
 }
 
 // shardReasons splits kadm's error for failed brokers into one reason for each partition
 // that those brokers lead. Any other kind of error applies to all partitions, and is
 // returned as the error.
-func shardReasons(err error) (map[offsetmap.TopicPartition]error, error) {
-	var shards *kadm.ShardErrors
-	if !errors.As(err, &shards) {
+func shardReasons(err error) (reasons, error) {
+	shards, ok := errors.AsType[*kadm.ShardErrors](err)
+	if !ok {
 		return nil, err
 	}
-	reasons := map[offsetmap.TopicPartition]error{}
+	failed := reasons{}
 	for _, s := range shards.Errs {
-		req, ok := s.Req.(*kmsg.ListOffsetsRequest)
-		if !ok {
-			continue
-		}
-		maps.Copy(reasons, reasonsOf(s.Broker.NodeID, req, s.Err))
+		failAll(failed, s.Broker.NodeID, s.Req, s.Err)
 	}
-	return reasons, nil
+	return failed, nil
 }
 
-// reasonsOf gives each partition of a failed request the reason for the failure. A negative
+// failAll gives each partition of a failed ListOffsets request the reason for the failure. A negative
 // broker id means that the failure is not from a specific broker.
-func reasonsOf(broker int32, req *kmsg.ListOffsetsRequest, why error) map[offsetmap.TopicPartition]error {
+func failAll(failed reasons, broker int32, req kmsg.Request, why error) {
+	list, ok := req.(*kmsg.ListOffsetsRequest)
+	if !ok {
+		return
+	}
 	if broker >= 0 {
 		why = fmt.Errorf("broker %d: %w", broker, why)
 	}
-	reasons := map[offsetmap.TopicPartition]error{}
-	for _, t := range req.Topics {
+	for _, t := range list.Topics {
 		for _, p := range t.Partitions {
-			reasons[offsetmap.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = why
+			failed[offsetmap.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = why
 		}
 	}
-	return reasons
 }
 
 // Sharder sends a request to each broker that it concerns. *kgo.Client satisfies it.
@@ -335,21 +321,21 @@ type Sharder interface {
 //
 // A partition that could not be read is not in the map, and the error, an
 // [*UnmeasuredError], says why.
-func Since(ctx context.Context, client Sharder, moment int64, partitions ...offsetmap.TopicPartition) (map[offsetmap.TopicPartition]Listed, error) {
-	if moment >= 0 || len(partitions) == 0 {
-		return listAt(ctx, client, moment, kgo.ReadUncommitted(), partitions)
+func Since(ctx context.Context, client Sharder, moment int64, partitions ...offsetmap.TopicPartition) (Offsets, error) {
+	if moment >= 0 {
+		return query{timestamp: moment}.send(ctx, client, partitions...)
 	}
 	// Negative values request special offsets, such as the log start or end.
-	failed := UnmeasuredError{Partitions: map[offsetmap.TopicPartition]error{}}
+	failed := UnmeasuredError{Partitions: reasons{}}
 	for _, tp := range partitions {
 		failed.Partitions[tp] = fmt.Errorf("invalid timestamp %d", moment)
 	}
-	return map[offsetmap.TopicPartition]Listed{}, &failed
+	return Offsets{}, failed.orNil()
 }
 
 // SinceEach is like [Since], with a moment for each partition. No moment may be negative.
-func SinceEach(ctx context.Context, client Sharder, moments map[offsetmap.TopicPartition]int64) (map[offsetmap.TopicPartition]Listed, error) {
-	return listEach(ctx, client, func(tp offsetmap.TopicPartition) int64 { return moments[tp] }, kgo.ReadUncommitted(), slices.Collect(maps.Keys(moments)))
+func SinceEach(ctx context.Context, client Sharder, moments map[offsetmap.TopicPartition]int64) (Offsets, error) {
+	return query{timestamps: moments}.send(ctx, client, slices.Collect(maps.Keys(moments))...)
 }
 
 // The timestamps with which ListOffsets requests the log start offset, the end offset, and the
@@ -357,8 +343,8 @@ func SinceEach(ctx context.Context, client Sharder, moments map[offsetmap.TopicP
 const earliest, latest, earliestLocal = -2, -1, -4
 
 // Starts is like [Bounds], but reads only the log start offsets.
-func Starts(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) map[offsetmap.TopicPartition]Listed {
-	listed, _ := listAt(ctx, client, earliest, kgo.ReadUncommitted(), partitions)
+func Starts(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) Offsets {
+	listed, _ := query{timestamp: earliest}.send(ctx, client, partitions...)
 	return listed
 }
 
@@ -366,135 +352,111 @@ func Starts(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPa
 // usually takes one round trip. A partition that could not be measured is not in the map, and the
 // error, an [*UnmeasuredError], says why.
 func Bounds(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
-	var start, end, stable map[offsetmap.TopicPartition]Listed
-	var errs [4]error
+	var start, end, stable Offsets
+	var startErr, endErr, stableErr error
+	lastStable := query{timestamp: latest, isolationLevel: 1}
 	parallel.Do(
-		func() { start, errs[0] = listAt(ctx, client, earliest, kgo.ReadUncommitted(), partitions) },
-		func() { end, errs[1] = listAt(ctx, client, latest, kgo.ReadUncommitted(), partitions) },
-		func() { stable, errs[2] = listAt(ctx, client, latest, kgo.ReadCommitted(), partitions) },
+		func() { start, startErr = query{timestamp: earliest}.send(ctx, client, partitions...) },
+		func() { end, endErr = query{timestamp: latest}.send(ctx, client, partitions...) },
+		func() { stable, stableErr = lastStable.send(ctx, client, partitions...) },
 	)
 	// A record that was written between the requests looks like an open transaction. Only a last
 	// stable offset that was read after the end tells them apart.
 	var behind []offsetmap.TopicPartition
-	for _, tp := range partitions {
-		if s, e := stable[tp].Offset, end[tp].Offset; !s.IsNone() && !e.IsNone() && s.Compare(e) < 0 {
+	for tp, s := range stable {
+		if !s.Offset.IsNone() && s.Offset.Compare(end[tp].Offset) < 0 {
 			behind = append(behind, tp)
 			delete(stable, tp)
 		}
 	}
-	var later map[offsetmap.TopicPartition]Listed
-	later, errs[3] = listAt(ctx, client, latest, kgo.ReadCommitted(), behind)
+	later, laterErr := lastStable.send(ctx, client, behind...)
 	maps.Copy(stable, later)
 
 	out := make(map[offsetmap.TopicPartition]offsetmap.Range, len(partitions))
-	failed := UnmeasuredError{Partitions: map[offsetmap.TopicPartition]error{}}
+	failed := UnmeasuredError{Partitions: reasons{}}
 	for _, tp := range partitions {
-		r := offsetmap.Range{Start: start[tp].Offset, Stable: stable[tp].Offset, End: end[tp].Offset}
-		if r.Start.IsNone() || r.Stable.IsNone() || r.End.IsNone() {
-			failed.Partitions[tp] = firstReason(tp, errs[:])
-			continue
+		last := end[tp].Offset
+		// The start is above the end if the log was written and emptied between the requests.
+		r := offsetmap.Range{Start: lower(start[tp].Offset, last), Stable: lower(stable[tp].Offset, last), End: last}
+		if r.Start.IsNone() || r.Stable.IsNone() {
+			failed.Partitions[tp] = cmp.Or(
+				WhyUnmeasured(startErr, tp), WhyUnmeasured(endErr, tp), WhyUnmeasured(stableErr, tp), WhyUnmeasured(laterErr, tp), errNoOffset)
+		} else {
+			out[tp] = r
 		}
-		if r.Stable.Compare(r.End) > 0 {
-			r.Stable = r.End
-		}
-		if r.Start.Compare(r.End) > 0 { // the log was written and emptied between the requests
-			r.Start = r.End
-		}
-		out[tp] = r
 	}
-	if len(failed.Partitions) > 0 {
-		return out, &failed
-	}
-	return out, nil
+	return out, failed.orNil()
 }
 
 var errNoOffset = errors.New("the broker returned no offset")
 
-// firstReason returns why the first of several listings has no offset for a partition.
-func firstReason(tp offsetmap.TopicPartition, errs []error) error {
-	for _, err := range errs {
-		if unmeasured, _ := errors.AsType[*UnmeasuredError](err); unmeasured.Reason(tp) != nil {
-			return unmeasured.Reason(tp)
+// A query is a ListOffsets request without its partitions. At most one of its timestamp fields is set.
+type query struct {
+	timestamp      int64
+	timestamps     map[offsetmap.TopicPartition]int64
+	isolationLevel int8 // 1 is read_committed
+}
+
+// send asks each leader for its partitions, and asks again for those that fail for a transient reason.
+func (q query) send(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) (Offsets, error) {
+	out := make(Offsets, len(partitions))
+	if len(partitions) == 0 {
+		return out, nil
+	}
+	var failed UnmeasuredError
+	retry(ctx, func() (wait time.Duration) {
+		failed.Partitions = reasons{}
+		for _, shard := range client.RequestSharded(ctx, q.request(partitions)) {
+			takeShard(shard, out, failed.Partitions)
 		}
-	}
-	return errNoOffset
-}
-
-func listAt(ctx context.Context, client Sharder, moment int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) (map[offsetmap.TopicPartition]Listed, error) {
-	return listEach(ctx, client, func(offsetmap.TopicPartition) int64 { return moment }, isolation, partitions)
-}
-
-func listEach(ctx context.Context, client Sharder, moment func(offsetmap.TopicPartition) int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) (map[offsetmap.TopicPartition]Listed, error) {
-	failed := UnmeasuredError{Partitions: map[offsetmap.TopicPartition]error{}}
-	out := make(map[offsetmap.TopicPartition]Listed, len(partitions))
-	if len(partitions) > 0 {
-		retry(ctx, func() (wait time.Duration) {
-			reasons := map[offsetmap.TopicPartition]error{}
-			for _, shard := range client.RequestSharded(ctx, sinceRequest(moment, isolation, partitions)) {
-				takeSince(shard, out, reasons)
+		var left []offsetmap.TopicPartition
+		for _, tp := range partitions {
+			if _, told := out[tp]; !told {
+				err := cmp.Or(failed.Partitions[tp], errNotAnswered)
+				failed.Partitions[tp] = err
+				left = append(left, tp)
+				wait = max(wait, listingWait(err), patientWait(ctx, err))
 			}
-			var left []offsetmap.TopicPartition
-			for _, tp := range partitions {
-				if _, told := out[tp]; told {
-					delete(failed.Partitions, tp)
-					continue
-				}
-				failed.Partitions[tp] = cmp.Or(reasons[tp], errNotAnswered)
-				left, wait = append(left, tp), max(wait, listingWait(failed.Partitions[tp]), patientWait(ctx, failed.Partitions[tp]))
-			}
-			partitions = left
-			return wait
-		})
-	}
-	if len(failed.Partitions) > 0 {
-		return out, &failed
-	}
-	return out, nil
+		}
+		partitions = left
+		return wait
+	})
+	return out, failed.orNil()
 }
 
-func sinceRequest(moment func(offsetmap.TopicPartition) int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) *kmsg.ListOffsetsRequest {
+func (q query) request(partitions []offsetmap.TopicPartition) *kmsg.ListOffsetsRequest {
 	req := kmsg.NewPtrListOffsetsRequest()
-	if isolation == kgo.ReadCommitted() {
-		req.IsolationLevel = 1
-	}
+	req.IsolationLevel = q.isolationLevel
 	at := map[string]int{}
 	for _, tp := range partitions {
-		i, there := at[tp.Topic]
-		if !there {
-			i = len(req.Topics)
-			at[tp.Topic] = i
-			topic := kmsg.NewListOffsetsRequestTopic()
-			topic.Topic = tp.Topic
-			req.Topics = append(req.Topics, topic)
+		if _, named := at[tp.Topic]; !named {
+			at[tp.Topic] = len(req.Topics)
+			req.Topics = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: tp.Topic})
 		}
 		part := kmsg.NewListOffsetsRequestTopicPartition()
-		part.Partition, part.Timestamp = tp.Partition, moment(tp)
-		req.Topics[i].Partitions = append(req.Topics[i].Partitions, part)
+		part.Partition = tp.Partition
+		part.Timestamp = cmp.Or(q.timestamp, q.timestamps[tp])
+		t := &req.Topics[at[tp.Topic]]
+		t.Partitions = append(t.Partitions, part)
 	}
 	return req
 }
 
-// takeSince records one broker's response, or its error.
-func takeSince(shard kgo.ResponseShard, out map[offsetmap.TopicPartition]Listed, failed map[offsetmap.TopicPartition]error) {
+// takeShard records one broker's response, or its error.
+func takeShard(shard kgo.ResponseShard, out Offsets, failed reasons) {
 	if shard.Err != nil {
-		req, _ := shard.Req.(*kmsg.ListOffsetsRequest)
-		maps.Copy(failed, reasonsOf(shard.Meta.NodeID, req, shard.Err))
+		failAll(failed, shard.Meta.NodeID, shard.Req, shard.Err)
 		return
 	}
 	resp, _ := shard.Resp.(*kmsg.ListOffsetsResponse)
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			tp := offsetmap.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-			listed := Listed{Timestamp: p.Timestamp}
-			err := kerr.ErrorForCode(p.ErrorCode)
-			if err == nil && p.Offset >= 0 {
-				listed.Offset, err = offsetmap.Next(p.Offset)
+			if p.ErrorCode == 0 {
+				out[tp] = listedAt(p.Offset, p.Timestamp)
+			} else {
+				failed[tp] = kerr.ErrorForCode(p.ErrorCode)
 			}
-			if err != nil {
-				failed[tp] = err
-				continue
-			}
-			out[tp] = listed
 		}
 	}
 }

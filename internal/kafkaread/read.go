@@ -63,7 +63,8 @@ func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 	return f.read(ctx, tp, from, to, r, true, func(p *Piece, record *Record) bool {
 		if p.kind == readableRecord {
 			owned := p.own(record)
-			owned.Topic, owned.Partition = tp.Topic, tp.Partition
+			owned.Topic = tp.Topic
+			owned.Partition = tp.Partition
 			return each(owned)
 		}
 		if r.Skipped != nil {
@@ -160,7 +161,7 @@ func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 // Brokers before Kafka 3.5 have no tiered storage. They refuse the request, or return the log's
 // first record, if there is one.
 func (f *Fetcher) isLocal(ctx context.Context, tp offsetmap.TopicPartition, offset int64) bool {
-	listed, err := listAt(ctx, f.Client, earliestLocal, kgo.ReadUncommitted(), []offsetmap.TopicPartition{tp})
+	listed, err := query{timestamp: earliestLocal}.send(ctx, f.Client, tp)
 	if err != nil {
 		return errors.Is(err, kerr.UnsupportedVersion)
 	}
@@ -173,7 +174,8 @@ func (c *Cursor) await(ctx context.Context, ahead int64) (*span, error) {
 	s, caller := c.stream, c.caller
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	caller.waits, caller.ahead = true, ahead
+	caller.waits = true
+	caller.ahead = ahead
 	defer func() { caller.waits = false }()
 	for {
 		switch sp := c.reached(); {
@@ -186,7 +188,8 @@ func (c *Cursor) await(ctx context.Context, ahead int64) (*span, error) {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case sp != nil:
-			c.busy, s.busy = true, s.busy+1
+			c.busy = true
+			s.busy++
 			return sp, nil
 		}
 		Signal(s.wake)

@@ -73,7 +73,8 @@ const (
 // own converts a record of a detailed Piece into one that has its own bytes.
 func (p *Piece) own(r *Record) *kgo.Record {
 	out := new(p.batch)
-	out.Offset, out.Timestamp = r.Offset, time.UnixMilli(r.Timestamp)
+	out.Offset = r.Offset
+	out.Timestamp = time.UnixMilli(r.Timestamp)
 	buf := make([]byte, 0, len(r.Key)+len(r.Value)+len(r.Headers))
 	keep := func(b []byte) []byte {
 		if b == nil {
@@ -82,7 +83,8 @@ func (p *Piece) own(r *Record) *kgo.Record {
 		buf = append(buf, b...)
 		return slices.Clip(buf[len(buf)-len(b):])
 	}
-	out.Key, out.Value = keep(r.Key), keep(r.Value)
+	out.Key = keep(r.Key)
+	out.Value = keep(r.Value)
 	for at := 0; at < len(r.Headers); {
 		var key, value []byte
 		key, at = field(r.Headers, at)
@@ -208,7 +210,8 @@ func answerOf(got *kmsg.FetchResponseTopicPartition, isolation kgo.IsolationLeve
 // everything below at was passed.
 func (d *decoder) decode(a *answer, at *position, more func(next int64) bool, take func(*Piece) bool) (last bool, err error) {
 	d.piece = Piece{Records: d.piece.Records[:0], Next: max(at.next, a.emptyUntil), LogStart: a.logStart}
-	d.take, d.stopped = take, false
+	d.take = take
+	d.stopped = false
 	for size := batchSize(a.batches); size > 0 && err == nil && !d.stopped && more(d.piece.Next); size = batchSize(a.batches) {
 		before, batch := d.piece.Next, a.batches[:size]
 		switch {
@@ -219,7 +222,8 @@ func (d *decoder) decode(a *answer, at *position, more func(next int64) bool, ta
 		default:
 			err = d.batch(a, batch)
 			if d.piece.Next > before {
-				at.epoch, at.epochEnd = int32(int32At(batch, epochAt)), d.piece.Next
+				at.epoch = int32(int32At(batch, epochAt))
+				at.epochEnd = d.piece.Next
 			}
 		}
 		if a.batches = a.batches[size:]; err != nil {
@@ -236,7 +240,9 @@ func (d *decoder) decode(a *answer, at *position, more func(next int64) bool, ta
 
 func (d *decoder) flush() {
 	d.stopped = d.stopped || !d.take(&d.piece)
-	d.piece.Records, d.piece.Markers, d.piece.Aborted = d.piece.Records[:0], 0, 0
+	d.piece.Records = d.piece.Records[:0]
+	d.piece.Markers = 0
+	d.piece.Aborted = 0
 }
 
 // messages reads a message of the formats before Kafka 0.11, which may wrap several others.
@@ -373,7 +379,11 @@ func (d *decoder) records(a *answer, header, in []byte) error {
 			}
 			p.Records = slices.Grow(p.Records, 1)[:len(p.Records)+1] // clearing the element would cost a write barrier
 			r := &p.Records[len(p.Records)-1]
-			r.Offset, r.Timestamp, r.Key, r.Value, r.Headers = offset, millis, key, value, headers
+			r.Offset = offset
+			r.Timestamp = millis
+			r.Key = key
+			r.Value = value
+			r.Headers = headers
 		}
 		p.Next = max(p.Next, offset+1)
 	}
@@ -401,7 +411,8 @@ func varint(b []byte, at int) (int64, int) {
 func field(b []byte, at int) ([]byte, int) {
 	var n int64
 	if uint(at) < uint(len(b)) && b[at] < 0x80 { // most keys and headers are short
-		n, at = int64(b[at]>>1)^-int64(b[at]&1), at+1
+		n = int64(b[at]>>1) ^ -int64(b[at]&1)
+		at++
 	} else {
 		n, at = varint(b, at)
 	}

@@ -57,7 +57,9 @@ func (fetchByName) MaxVersion() int16 { return 12 }
 
 func (r *request) message(isolation kgo.IsolationLevel) kmsg.Request {
 	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(remoteWait.Milliseconds()), 0, int32(r.limit)
+	req.MaxWaitMillis = int32(remoteWait.Milliseconds())
+	req.MinBytes = 0
+	req.MaxBytes = int32(r.limit)
 	req.SessionEpoch = -1 // no session
 	if r.silent {
 		req.MaxWaitMillis = int32(longRemoteWait.Milliseconds())
@@ -71,12 +73,12 @@ func (r *request) message(isolation kgo.IsolationLevel) kmsg.Request {
 		if !named {
 			i = len(req.Topics)
 			at[c.tp.Topic] = i
-			topic := kmsg.NewFetchRequestTopic()
-			topic.Topic, topic.TopicID = c.tp.Topic, c.route.topicID
-			req.Topics = append(req.Topics, topic)
+			req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: c.tp.Topic, TopicID: c.route.topicID})
 		}
 		part := kmsg.NewFetchRequestTopicPartition()
-		part.Partition, part.FetchOffset, part.PartitionMaxBytes = c.tp.Partition, c.span.asked, int32(c.maxBytes)
+		part.Partition = c.tp.Partition
+		part.FetchOffset = c.span.asked
+		part.PartitionMaxBytes = int32(c.maxBytes)
 		part.CurrentLeaderEpoch = c.route.epoch // without it, a former leader would answer as a follower
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, part)
 	}
@@ -97,7 +99,8 @@ func (s *Stream) send(ctx context.Context, r *request) {
 	took := time.Since(began)
 	resp, _ := raw.(*kmsg.FetchResponse)
 	if err != nil {
-		resp, err = new(kmsg.FetchResponse), fmt.Errorf("broker %d: fetch: %w", r.lane.broker, r.conn.failed(err))
+		resp = new(kmsg.FetchResponse)
+		err = fmt.Errorf("broker %d: fetch: %w", r.lane.broker, r.conn.failed(err))
 	}
 	parts, size := partitionsOf(resp)
 	found := make([]survey, len(r.calls))
@@ -140,12 +143,16 @@ func (s *Stream) send(ctx context.Context, r *request) {
 		// A broker exceeds the size limits only for the first batch of a response, and reads only
 		// one partition from tiered storage. Only a request for one partition shows that it is silent.
 		case len(r.calls) > 1:
-			if c.alone, c.idle, longest = longest || size == 0, false, false; r.limit-int64(size) > 2*c.maxBytes {
+			c.alone = longest || size == 0
+			c.idle = false
+			longest = false
+			if r.limit-int64(size) > 2*c.maxBytes {
 				c.shape.largest = max(min(2*c.maxBytes, defaultPartBytes), s.shape.largest, c.shape.largest)
 			}
 			c.drop(c.span)
 		default:
-			c.silent, c.idle = true, false
+			c.silent = true
+			c.idle = false
 			c.probe = err == nil && s.Isolation == kgo.ReadCommitted() && got.LastStableOffset < got.HighWatermark
 			c.span.fail(cmp.Or(err, ErrNoBatch))
 		}
@@ -168,22 +175,31 @@ func (c call) fill(r *request, a answer, found survey) bool {
 	}
 	c.alone, c.silent, c.probe = false, false, false
 	if found.batches == 0 {
-		sp.answer, sp.answered, sp.until, sp.bytes = answer{logStart: a.logStart, end: a.end}, true, sp.asked, 0
+		sp.answer = answer{logStart: a.logStart, end: a.end}
+		sp.answered = true
+		sp.until = sp.asked
+		sp.bytes = 0
 		return true
 	}
 	if found.end <= sp.asked {
 		sp.fail(ErrNoBatch)
 		return true
 	}
-	sp.answer, sp.answered, sp.until, sp.bytes, sp.response = a, true, found.end, int64(len(a.batches)), r
+	sp.answer = a
+	sp.answered = true
+	sp.until = found.end
+	sp.bytes = int64(len(a.batches))
+	sp.response = r
 	if found.firstEnd > sp.asked { // the first batch may begin below the offset
 		sp.from = min(sp.from, found.first)
 	}
 	r.holders++
 	s.clock++
-	c.served, c.idle = s.clock, false
+	c.served = s.clock
+	c.idle = false
 	if found.end < math.MaxInt64 {
-		c.shape, s.shape = found.shape(), found.shape()
+		c.shape = found.shape()
+		s.shape = found.shape()
 	}
 	return true
 }
@@ -196,7 +212,9 @@ func (c call) probed(got *kmsg.FetchResponseTopicPartition, found survey) {
 		c.drop(sp)
 		return
 	}
-	sp.answered, sp.until, sp.bytes = true, min(found.first, c.end), 0
+	sp.answered = true
+	sp.until = min(found.first, c.end)
+	sp.bytes = 0
 	sp.answer = answer{logStart: got.LogStartOffset, end: c.end, emptyUntil: sp.until}
 }
 
@@ -220,9 +238,13 @@ func surveyOf(b []byte) (s survey) {
 			break
 		}
 		if s.batches == 1 {
-			s.first, s.firstEnd = first, end
+			s.first = first
+			s.firstEnd = end
 		}
-		s.end, s.bytes, s.largest, b = max(s.end, end), s.bytes+int64(size), max(s.largest, int64(size)), b[size:]
+		s.end = max(s.end, end)
+		s.bytes += int64(size)
+		s.largest = max(s.largest, int64(size))
+		b = b[size:]
 	}
 	return s
 }

@@ -51,15 +51,15 @@ func isPermanent(err error) bool {
 			return true
 		}
 	}
-	return isBrokerError(err) && !Transient(err)
+	return isRefusal(err)
 }
 
 // patience says for how long a read with an end is retried after a failure that may clear. A
 // partition or an offset that does not exist is usually a lasting state, and so is a missing batch
 // in a compacted log.
 func (c *Cursor) patience(err error) time.Duration {
-	compacted := c.caller != nil && c.caller.compacted
-	if errors.Is(err, errBeyondEnd) || errors.Is(err, kerr.UnknownTopicOrPartition) || compacted && errors.Is(err, ErrNoBatch) {
+	mayBeCleaned := c.caller != nil && c.caller.compacted && errors.Is(err, ErrNoBatch)
+	if errors.Is(err, errBeyondEnd) || errors.Is(err, kerr.UnknownTopicOrPartition) || mayBeCleaned {
 		return briefWait
 	}
 	return c.stream.fetcher.retryWait
@@ -82,7 +82,8 @@ func (f *failures) add(patience time.Duration) bool {
 	} else {
 		f.backoff = min(max(2*f.backoff, firstBackoff), maxBackoff)
 	}
-	f.patience, f.retryAt = max(f.patience, patience), now.Add(f.backoff)
+	f.patience = max(f.patience, patience)
+	f.retryAt = now.Add(f.backoff)
 	return f.retryAt.Sub(f.since) < f.patience
 }
 
@@ -96,16 +97,17 @@ func listingWait(err error) time.Duration {
 		return 0
 	case network != nil && network.Op == "dial", errors.Is(err, kerr.OffsetNotAvailable), errors.Is(err, kerr.NotLeaderForPartition):
 		return failoverWait
-	case isBrokerError(err) && !Transient(err):
+	case isRefusal(err):
 		return 0
 	default:
 		return briefWait
 	}
 }
 
-func isBrokerError(err error) bool {
-	_, is := errors.AsType[*kerr.Error](err)
-	return is
+// isRefusal reports whether a broker has answered with an error that is not transient.
+func isRefusal(err error) bool {
+	_, fromBroker := errors.AsType[*kerr.Error](err)
+	return fromBroker && !Transient(err)
 }
 
 type patienceKey struct{}
@@ -119,7 +121,7 @@ func WithPatience(ctx context.Context, d time.Duration) context.Context {
 
 // patientWait says for how long the context wants a request to be repeated after err.
 func patientWait(ctx context.Context, err error) time.Duration {
-	if err == nil || errors.Is(err, kgo.ErrClientClosed) || errors.Is(err, kerr.SaslAuthenticationFailed) || isBrokerError(err) && !Transient(err) {
+	if err == nil || errors.Is(err, kgo.ErrClientClosed) || errors.Is(err, kerr.SaslAuthenticationFailed) || isRefusal(err) {
 		return 0
 	}
 	d, _ := ctx.Value(patienceKey{}).(time.Duration)

@@ -91,14 +91,15 @@ func (s *Stream) sizes() sizes {
 	z := sizes{distant: s.fastest == 0 || s.fastest >= distantLatency, room: s.room}
 	responses := distantResponses
 	if !z.distant {
-		z.room, responses = min(z.room, nearRoom), nearResponses
+		z.room = min(z.room, nearRoom)
+		responses = nearResponses
 	}
 	active, lanes := 0, 0
 	for _, l := range s.lanes {
 		before := active
 		l.cursors = slices.DeleteFunc(l.cursors, func(c *Cursor) bool { return c.closed })
 		for _, c := range l.cursors {
-			if !c.idle && (!c.paused.Load() || len(c.spans) > 0) {
+			if needsRoom := !c.paused.Load() || len(c.spans) > 0; needsRoom && !c.idle {
 				active++
 			}
 		}
@@ -122,7 +123,7 @@ func (s *Stream) schedule(ctx context.Context) (pollAt time.Time) {
 	for quiet := 0; quiet < len(s.lanes) && (s.Wait == nil || s.flying == 0); quiet++ {
 		s.turn = (s.turn + 1) % len(s.lanes)
 		l := s.lanes[s.turn]
-		if l.flying >= distantFlying || !z.distant && l.flying >= nearFlying {
+		if isFull := l.flying >= distantFlying || !z.distant && l.flying >= nearFlying; isFull {
 			continue
 		}
 		calls, idle := s.wanted(l, z, now)
@@ -132,8 +133,8 @@ func (s *Stream) schedule(ctx context.Context) (pollAt time.Time) {
 			}
 			s.launch(ctx, r)
 			quiet = -1
-		} else if idle > 0 && l.pollAt.After(now) && (pollAt.IsZero() || l.pollAt.Before(pollAt)) {
-			pollAt = l.pollAt
+		} else if idle > 0 && l.pollAt.After(now) {
+			pollAt = sooner(pollAt, l.pollAt)
 		}
 	}
 	return pollAt
@@ -177,12 +178,16 @@ func (c *Cursor) plan(z sizes) (_ call, ok bool) {
 		if sp.from > at && exact && sp.answered {
 			break
 		}
-		at, exact, held = max(at, sp.until), sp.answered, held+sp.bytes
+		at = max(at, sp.until)
+		exact = sp.answered
+		held += sp.bytes
 	}
 	urgent := index == 0 && !c.paused.Load() && (c.caller == nil || c.caller.waits)
 	gap, end, share, least := index < len(c.spans), c.end, z.share, int64(leastFetch)
 	if c.caller != nil {
-		end, share, least = min(end, c.caller.to), min(share, c.caller.ahead), c.caller.bytes
+		end = min(end, c.caller.to)
+		share = min(share, c.caller.ahead)
+		least = c.caller.bytes
 	}
 	h := c.shape
 	if h.largest == 0 && c.caller == nil {
@@ -192,7 +197,8 @@ func (c *Cursor) plan(z sizes) (_ call, ok bool) {
 	if z.distant {
 		size = min(share, z.response)
 		if wide := max(z.response, rangeBatches*h.batch); h.batch > 0 && 2*wide <= share && c.stream.Wait == nil {
-			size, ranged = wide, true
+			size = wide
+			ranged = true
 		}
 	}
 	size = min(max(size, min(least, z.response)), c.stream.partBytes)
@@ -204,11 +210,12 @@ func (c *Cursor) plan(z sizes) (_ call, ok bool) {
 	if !exact { // the range begins inside a batch, and should not end before the next range
 		limit += h.largest + limit/32
 	}
+	exceedsShare := held+size > share && (ranged || c.paused.Load())
 	switch {
 	case urgent:
 	case at >= end, c.evicted, c.shape.batch == 0, c.needsConfirming(), c.silent, !exact && !ranged:
 		return call{}, false
-	case !gap && (held >= share || held+size > share && (ranged || c.paused.Load())):
+	case !gap && held >= share, !gap && exceedsShare:
 		return call{}, false
 	}
 	next := call{Cursor: c, route: c.route, from: at, until: math.MaxInt64, index: index, maxBytes: min(limit, c.stream.partBytes, c.stream.maxBytes), urgent: urgent}
@@ -234,7 +241,10 @@ func (s *Stream) compose(l *lane, calls []call, z sizes) *request {
 	}
 	r := &request{lane: l, room: s.room}
 	if i := slices.IndexFunc(calls, func(c call) bool { return c.urgent && (c.alone || c.silent) }); i >= 0 {
-		calls, r.single, r.silent, r.probe = calls[i:i+1], true, calls[i].silent, calls[i].probe
+		r.single = true
+		r.silent = calls[i].silent
+		r.probe = calls[i].probe
+		calls = calls[i : i+1]
 	}
 	asked, full := int64(0), false
 	clear(s.named)
@@ -251,14 +261,17 @@ func (s *Stream) compose(l *lane, calls []call, z sizes) *request {
 			continue
 		}
 		calls[len(r.calls)], s.named[c.tp] = c, true
-		r.calls, r.expected, asked = calls[:len(r.calls)+1], r.expected+c.expected, asked+c.maxBytes
+		r.calls = calls[:len(r.calls)+1]
+		r.expected += c.expected
+		asked += c.maxBytes
 		r.limit = max(r.limit, c.maxBytes)
 	}
 	if len(r.calls) == 0 {
 		return nil
 	}
 	r.small = !full && !r.single && r.expected < z.response/4
-	if r.small && l.small || r.calls[0].urgent && r.calls[0].caller == nil && !s.makeRoom() {
+	needsRoom := r.calls[0].urgent && r.calls[0].caller == nil
+	if waits := r.small && l.small || needsRoom && !s.makeRoom(); waits {
 		return nil
 	}
 	r.calls = slices.DeleteFunc(slices.Clone(r.calls), func(c call) bool { return c.evicted && !c.urgent })
@@ -309,8 +322,10 @@ func (s *Stream) launch(ctx context.Context, r *request) {
 	l := r.lane
 	r.conn = s.connection(ctx, l)
 	r.conn.flying++
-	l.flying, l.small = l.flying+1, l.small || r.small
-	s.flying, s.buffered = s.flying+1, s.buffered+r.bytes
+	l.flying++
+	l.small = l.small || r.small
+	s.flying++
+	s.buffered += r.bytes
 	s.running.Go(func() { s.send(ctx, r) })
 }
 
@@ -318,8 +333,11 @@ func (s *Stream) launch(ctx context.Context, r *request) {
 func (s *Stream) landed(r *request, size int64, took time.Duration, err error) {
 	l := r.lane
 	r.conn.flying--
-	l.flying, l.small = l.flying-1, l.small && !r.small
-	s.flying, s.buffered, r.bytes = s.flying-1, s.buffered-r.bytes+size, size
+	l.flying--
+	l.small = l.small && !r.small
+	s.flying--
+	s.buffered = s.buffered - r.bytes + size
+	r.bytes = size
 	if i := slices.Index(l.conns, r.conn); err != nil && i > 0 {
 		l.conns = slices.Delete(l.conns, i, i+1)
 		s.extras--

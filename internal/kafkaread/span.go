@@ -27,14 +27,18 @@ type span struct {
 
 // fail notes a failure, which takes effect when the cursor reaches the span.
 func (sp *span) fail(err error) {
-	sp.answered, sp.err, sp.until, sp.bytes = true, err, math.MaxInt64, 0
+	sp.answered = true
+	sp.err = err
+	sp.until = math.MaxInt64
+	sp.bytes = 0
 }
 
 // The Stream's mutex must be held for the methods from here to consume.
 
 func (c *Cursor) drop(sp *span) {
 	c.spans = slices.DeleteFunc(c.spans, func(other *span) bool { return other == sp })
-	sp.dropped, sp.answer = true, answer{}
+	sp.dropped = true
+	sp.answer = answer{}
 	if sp.response != nil {
 		c.stream.release(sp.response)
 	}
@@ -52,7 +56,7 @@ func (c *Cursor) dropFrom(index int) {
 func (c *Cursor) reached() *span {
 	for len(c.spans) > 0 && c.spans[0].answered && c.spans[0].from <= c.next {
 		sp := c.spans[0]
-		if sp.asked >= c.next || sp.err == nil && sp.until > c.next {
+		if coversNext := sp.err == nil && sp.until > c.next; coversNext || sp.asked >= c.next {
 			return sp
 		}
 		c.drop(sp)
@@ -64,7 +68,9 @@ func (c *Cursor) reached() *span {
 // offer passes the cursor to a worker, if it has something to decode.
 func (c *Cursor) offer() {
 	if s := c.stream; c.caller == nil && !c.busy && !c.paused.Load() && c.reached() != nil {
-		c.busy, s.busy, s.ready = true, s.busy+1, append(s.ready, c)
+		c.busy = true
+		s.busy++
+		s.ready = append(s.ready, c)
 		s.working.Signal()
 	}
 }
@@ -89,7 +95,7 @@ func (c *Cursor) consume(d *decoder, sp *span, more func(next int64) bool, take 
 
 	s := c.stream
 	s.mu.Lock()
-	if err == nil && (at.next > c.next || last) {
+	if advanced := at.next > c.next || last; advanced && err == nil {
 		c.failures = failures{}
 	}
 	if c.position = at; done {
@@ -114,7 +120,9 @@ func (c *Cursor) consume(d *decoder, sp *span, more func(next int64) bool, take 
 // rest ends the turn of a busy cursor. The Stream's mutex must be held.
 func (c *Cursor) rest() {
 	s := c.stream
-	if c.busy, s.busy = false, s.busy-1; c.closed {
+	c.busy = false
+	s.busy--
+	if c.closed {
 		c.dropFrom(0)
 	}
 	if c.offer(); s.busy == 0 || c.closed {

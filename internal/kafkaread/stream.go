@@ -116,13 +116,16 @@ type Cursor struct {
 
 // Stream returns a Stream without partitions.
 func (f *Fetcher) Stream(o Streaming) *Stream {
-	s := &Stream{Streaming: o, fetcher: f, wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), topics: map[string]bool{}, named: map[offsetmap.TopicPartition]bool{}, room: distantRoom, mostRoom: distantRoom}
-	s.working.L = &s.mu
 	maxBytes, _ := f.Client.OptValue(kgo.FetchMaxBytes).(int32)
 	partBytes, _ := f.Client.OptValue(kgo.FetchMaxPartitionBytes).(int32)
-	if s.maxBytes, s.partBytes = int64(maxBytes), int64(partBytes); partBytes == defaultPartBytes {
-		s.partBytes = s.maxBytes
+	if partBytes == defaultPartBytes {
+		partBytes = maxBytes
 	}
+	s := &Stream{
+		Streaming: o, fetcher: f, maxBytes: int64(maxBytes), partBytes: int64(partBytes), room: distantRoom, mostRoom: distantRoom,
+		wake: make(chan struct{}, 1), lost: make(chan struct{}, 1), topics: map[string]bool{}, named: map[offsetmap.TopicPartition]bool{},
+	}
+	s.working.L = &s.mu
 	return s
 }
 
@@ -223,6 +226,14 @@ func repeat(ctx context.Context, wake <-chan struct{}, step func(context.Context
 	}
 }
 
+// sooner returns the earlier of two times. The first may be zero, which means never.
+func sooner(a, b time.Time) time.Time {
+	if a.IsZero() || b.Before(a) {
+		return b
+	}
+	return a
+}
+
 // work decodes for the cursors that are ready, until ctx ends.
 func (s *Stream) work(ctx context.Context) {
 	d, take := newDecoder(), s.Taker()
@@ -278,7 +289,8 @@ func (s *Stream) place(c *Cursor) {
 func (c *Cursor) leave() {
 	c.dropFrom(0)
 	c.lane.cursors = slices.DeleteFunc(c.lane.cursors, func(other *Cursor) bool { return other == c })
-	c.lane, c.idle = nil, false
+	c.lane = nil
+	c.idle = false
 }
 
 // retry applies the retry rule to a cursor without a lane. Unless the cursor stops, it is placed
@@ -288,7 +300,8 @@ func (s *Stream) retry(c *Cursor, err error, report bool) {
 	patient := c.failures.add(c.patience(err))
 	stop := isPermanent(err) || c.caller != nil && !patient
 	if c.caller != nil {
-		c.caller.err, c.caller.stopped = err, stop
+		c.caller.err = err
+		c.caller.stopped = stop
 		Signal(c.caller.wake)
 	}
 	s.mu.Unlock()
@@ -309,15 +322,14 @@ func (s *Stream) findRoutes(ctx context.Context) (next time.Time) {
 	s.mu.Lock()
 	s.unrouted = slices.DeleteFunc(s.unrouted, func(c *Cursor) bool {
 		if at := c.failures.retryAt; !c.closed && at.After(soon) {
-			if next.IsZero() || at.Before(next) {
-				next = at
-			}
+			next = sooner(next, at)
 			return false
 		}
 		if !c.closed {
 			due = append(due, c)
 			if _, known := s.fetcher.knownRoute(c.tp); !known {
-				unknown, s.topics[c.tp.Topic] = true, true
+				unknown = true
+				s.topics[c.tp.Topic] = true
 			}
 		}
 		return true
@@ -327,7 +339,7 @@ func (s *Stream) findRoutes(ctx context.Context) (next time.Time) {
 		clear(s.topics)
 	}
 	s.mu.Unlock()
-	var failed map[offsetmap.TopicPartition]error
+	var failed reasons
 	var err error
 	if unknown {
 		failed, err = s.fetcher.lookUp(ctx, topics...)

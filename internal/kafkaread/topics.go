@@ -74,8 +74,7 @@ func Topics(ctx context.Context, admin Admin, topics ...string) (Cluster, error)
 		}
 		return wait
 	})
-	var denied *kadm.AuthError
-	if errors.As(err, &denied) && len(topics) > 1 {
+	if _, denied := errors.AsType[*kadm.AuthError](err); denied && len(topics) > 1 {
 		// kadm fails the whole request when one topic is denied. Separate requests show
 		// which topics are denied.
 		return oneByOne(ctx, admin, topics)
@@ -91,20 +90,17 @@ func clusterOf(meta kadm.Metadata) (Cluster, error) {
 	leaders := map[int32]bool{}
 	for name, d := range meta.Topics {
 		t := Topic{Name: name, ID: offsetmap.TopicID(d.ID), Internal: d.IsInternal, Err: d.Err}
-		for p, pd := range d.Partitions {
-			t.Partitions = append(t.Partitions, p)
+		for _, p := range d.Partitions.Sorted() {
+			t.Partitions = append(t.Partitions, p.Partition)
+			t.Replicas = append(t.Replicas, p.Replicas)
+			t.InSync = append(t.InSync, p.ISR)
 			// Other errors of a partition, such as REPLICA_NOT_AVAILABLE, leave it
 			// with a leader.
-			if pd.Leader < 0 || errors.Is(pd.Err, kerr.LeaderNotAvailable) {
-				t.Leaderless = append(t.Leaderless, p)
+			if p.Leader < 0 || errors.Is(p.Err, kerr.LeaderNotAvailable) {
+				t.Leaderless = append(t.Leaderless, p.Partition)
 			} else {
-				leaders[pd.Leader] = true
+				leaders[p.Leader] = true
 			}
-		}
-		slices.Sort(t.Partitions)
-		slices.Sort(t.Leaderless)
-		for _, p := range t.Partitions {
-			t.Replicas, t.InSync = append(t.Replicas, d.Partitions[p].Replicas), append(t.InSync, d.Partitions[p].ISR)
 		}
 		c.Topics[name] = t
 	}
@@ -118,15 +114,15 @@ func oneByOne(ctx context.Context, admin Admin, topics []string) (Cluster, error
 	all := Cluster{Topics: make(map[string]Topic, len(topics))}
 	for _, name := range topics {
 		c, err := Topics(ctx, admin, name)
-		var denied *kadm.AuthError
-		switch {
-		case errors.As(err, &denied):
+		switch _, denied := errors.AsType[*kadm.AuthError](err); {
+		case denied:
 			all.Topics[name] = Topic{Name: name, Err: err}
 			continue
 		case err != nil && !errors.Is(err, ErrNoClusterID):
 			return Cluster{}, err
 		}
-		all.ClusterID, all.Brokers = c.ClusterID, c.Brokers
+		all.ClusterID = c.ClusterID
+		all.Brokers = c.Brokers
 		all.Leaders = slices.Compact(slices.Sorted(slices.Values(append(all.Leaders, c.Leaders...))))
 		all.Topics[name] = c.Topics[name]
 	}
