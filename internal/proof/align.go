@@ -66,7 +66,8 @@ func newSample(records []Print) *sample {
 	for i, r := range records {
 		s.positions[r.sum] |= 1 << i
 		if i == 0 {
-			s.oldest, s.newest = r.parts.time, r.parts.time
+			s.oldest = r.parts.time
+			s.newest = r.parts.time
 		}
 		s.oldest = min(s.oldest, r.parts.time)
 		s.newest = max(s.newest, r.parts.time)

@@ -328,7 +328,8 @@ func (c *Comparer) applyRules(t Print) bool {
 			return false // the run may be in source records that are not read yet
 		}
 		if position, found := c.runAhead(first); found {
-			first, c.faultIsConfirmed = position, true
+			first = position
+			c.faultIsConfirmed = true
 		}
 	}
 	switch {
@@ -371,7 +372,8 @@ func (c *Comparer) matchHead(t Print) {
 func (c *Comparer) repeat(first int, t Print) {
 	link := c.src.index.links.at(first)
 	link.repeats++
-	c.hasDuplicates, c.duplicateIsAmbiguous = true, c.duplicateIsAmbiguous || link.next != 0
+	c.hasDuplicates = true
+	c.duplicateIsAmbiguous = c.duplicateIsAmbiguous || link.next != 0
 	c.duplicate(first, t)
 	c.uncertain.repeat(c.head, first, t)
 }

@@ -60,7 +60,8 @@ func (p *partition) mayHavePurged() bool {
 // their copies for duplicates.
 func (p *partition) noteCleaned() {
 	if !p.latest.cleaned {
-		p.latest.cleaned, p.latest.repeated = true, p.cmp.Counts().Repeated
+		p.latest.cleaned = true
+		p.latest.repeated = p.cmp.Counts().Repeated
 	}
 }
 
@@ -92,7 +93,8 @@ func (p *partition) discardOrderedResult() {
 	r.Outcome = PartitionPending
 	r.Counts = Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Repeated: p.latest.repeated}
 	r.Reason, r.Remarks, r.First.Fault = "", "", ""
-	r.Examples, r.Missing = nil, nil
+	r.Examples = nil
+	r.Missing = nil
 }
 
 // needsLatest reports whether a report of the comparison in order depends on the latest values.

@@ -102,7 +102,8 @@ func (s *LimitSummary) Add(topic string, limits []Limit) {
 	for _, l := range limits {
 		i := slices.IndexFunc(s.sums, func(sum limitSum) bool { return sum.Kind == l.Kind && sum.Detail == l.Detail })
 		if i < 0 {
-			i, s.sums = len(s.sums), append(s.sums, limitSum{Limit{Kind: l.Kind, Detail: l.Detail}, map[string]bool{}})
+			i = len(s.sums)
+			s.sums = append(s.sums, limitSum{Limit{Kind: l.Kind, Detail: l.Detail}, map[string]bool{}})
 		}
 		s.sums[i].Count += l.Count
 		s.sums[i].topics[topic] = true

@@ -165,7 +165,9 @@ func (c *Comparer) repeatRuns() []RepeatRun {
 // markIfWanted is called after a record that arrived in order.
 func (c *Comparer) markIfWanted() {
 	if c.marks.wanted && c.canMark() {
-		c.marks.last, c.marks.some, c.marks.wanted = c.capture(), true, false
+		c.marks.last = c.capture()
+		c.marks.some = true
+		c.marks.wanted = false
 	}
 }
 

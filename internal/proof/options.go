@@ -272,7 +272,8 @@ func (o *Options) validate() error {
 		if targets[p.Target] {
 			bad("%s: two source partitions have the target %s", p.Source, p.Target)
 		}
-		sources[p.Source], targets[p.Target] = true, true
+		sources[p.Source] = true
+		targets[p.Target] = true
 	}
 	return errors.Join(errs...)
 }

@@ -250,7 +250,8 @@ func (p *partition) take(w sideID, f fetched) {
 	if s.failing || f.next > s.position {
 		s.err = nil
 	}
-	s.last, s.failing = f.last, false
+	s.last = f.last
+	s.failing = false
 	first := f.next
 	if len(f.prints) > 0 {
 		first = f.prints[0].offset

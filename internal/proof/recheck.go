@@ -253,7 +253,8 @@ func (p *partition) recheckDone(r *recheck, took time.Duration, err error) {
 
 // unpause lets the Comparer continue after a recheck.
 func (p *partition) unpause() {
-	p.rechecks.passed, p.cmp.paused = false, false
+	p.rechecks.passed = false
+	p.cmp.paused = false
 	p.cmp.drain()
 	p.throttle()
 }

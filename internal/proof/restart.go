@@ -47,8 +47,10 @@ func (r *runner) newAttempt(index int, spec Partition, known restartFacts, previ
 	if previous != nil {
 		p.id = previous.id + len(r.parts)
 		p.targetEndAtStart = previous.targetEndAtStart
-		source, target = previous.sourceRange, previous.targetRange
-		p.sourceRange, p.targetRange = source, target
+		source = previous.sourceRange
+		target = previous.targetRange
+		p.sourceRange = source
+		p.targetRange = target
 	}
 	if start != nil {
 		p.cmp.hasEarlierStart = start.earlierStart != unknownOffset

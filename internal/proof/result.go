@@ -254,7 +254,8 @@ func (x examples) sorted() (all []Example) {
 func (c *Comparer) Snapshot() Result {
 	s := *c
 	s.src = c.src.clone()
-	s.gaps, s.missing = c.gaps.clone(), nil
+	s.gaps = c.gaps.clone()
+	s.missing = nil
 	s.examples = examples{}
 	for f, named := range c.examples {
 		s.examples[f] = slices.Clone(named)
@@ -266,8 +267,10 @@ func (c *Comparer) Snapshot() Result {
 // Nothing may be pushed to the copy, because the record data is shared.
 func (s *source) clone() source {
 	o := *s
-	o.sums.chunks, o.parts.chunks = slices.Clone(s.sums.chunks), slices.Clone(s.parts.chunks)
-	o.sums.spares, o.parts.spares = nil, nil
+	o.sums.chunks = slices.Clone(s.sums.chunks)
+	o.parts.chunks = slices.Clone(s.parts.chunks)
+	o.sums.spares = nil
+	o.parts.spares = nil
 	o.offsets.runs = slices.Clone(s.offsets.runs)
 	o.index.slots = slices.Clone(s.index.slots)
 	o.index.links = s.index.links.clone()
@@ -286,7 +289,8 @@ func (l *list[T]) clone() list[T] {
 
 func (g *gaps) clone() gaps {
 	o := *g
-	o.all, o.unused = slices.Clone(g.all), slices.Clone(g.unused)
+	o.all = slices.Clone(g.all)
+	o.unused = slices.Clone(g.unused)
 	o.bySum = maps.Clone(g.bySum)
 	return o
 }

@@ -18,7 +18,8 @@ func (p *partition) noteMark() {
 	if !some || p.isRecreated() {
 		return
 	}
-	m.Expired, m.Untimed = p.expired, p.learned.hasUntimedRecords
+	m.Expired = p.expired
+	m.Untimed = p.learned.hasUntimedRecords
 	if !p.NoTopicID || p.timestamps == Stamped {
 		m.Timestamp = 0
 	}
@@ -28,7 +29,9 @@ func (p *partition) noteMark() {
 			m.Timestamp = p.From.Timestamp // only the run that compared the record can vouch for it
 		}
 	}
-	p.mark, p.markToCheck, p.markedStart = &m, cmp.Or(p.markToCheck, &m), p.startOfCopy()
+	p.mark = &m
+	p.markToCheck = cmp.Or(p.markToCheck, &m)
+	p.markedStart = p.startOfCopy()
 }
 
 func (p *partition) isRecreated() bool { return errors.Is(p.source.fatal, errRecreated) }

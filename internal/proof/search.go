@@ -43,7 +43,8 @@ func (c *Comparer) Search() (*Search, bool) {
 // the Comparer.
 func (x *Search) See(p Print) (over bool) {
 	if i, some := x.sums[p.sum]; some && i < x.found {
-		x.found, x.at = i, p.offset
+		x.found = i
+		x.at = p.offset
 	}
 	return x.found == 0
 }
@@ -148,7 +149,8 @@ func (p *partition) noteStall(b *barrier, behind bool) {
 		return
 	}
 	if p.cmp.head != s.head {
-		s.head, s.checks = p.cmp.head, 0
+		s.head = p.cmp.head
+		s.checks = 0
 	}
 	blocked := p.cmp.Blocked()
 	if p.target.position < b.target && !blocked {
@@ -170,7 +172,9 @@ func (p *partition) startSearch() (x *Search, from, to int64, due bool) {
 	if p.decided || s.searching || s.upTo == 0 {
 		return nil, 0, 0, false
 	}
-	from, to, s.upTo = p.source.position, s.upTo, 0
+	from = p.source.position
+	to = s.upTo
+	s.upTo = 0
 	x, s.searching = p.cmp.Search()
 	return x, from, to, s.searching
 }

@@ -106,7 +106,8 @@ func (l *list[T]) startAt(position int) {
 	}
 	clear(l.chunks)
 	l.chunks = append(l.chunks[:0], c[:position%chunk])
-	l.first, l.n = position/chunk, position
+	l.first = position / chunk
+	l.n = position
 }
 
 // offsets maps positions to offsets. Offsets without holes between them need
@@ -193,7 +194,9 @@ func (s *spares[T]) put(unused []T) {
 
 // share makes the Comparer use the memory.
 func (c *Comparer) share(m *memory) {
-	c.src.sums.spares, c.src.parts.spares, c.queue.spares = &m.sums, &m.parts, &m.items
+	c.src.sums.spares = &m.sums
+	c.src.parts.spares = &m.parts
+	c.queue.spares = &m.items
 }
 
 // recycle gives up the Comparer's buffers. It must not be used afterwards.
@@ -267,7 +270,9 @@ func (x *index) shrink(sums *list[sum], below int) {
 	}
 	if below >= x.to {
 		clear(x.slots)
-		x.used, x.from, x.to = 0, below, below
+		x.used = 0
+		x.from = below
+		x.to = below
 		x.links.startAt(below)
 		return
 	}
@@ -379,14 +384,16 @@ func (q *queue) pop() {
 	q.from++
 	if 2*q.from > len(q.items) {
 		n := copy(q.items, q.items[q.from:])
-		q.items, q.from = q.items[:n], 0
+		q.items = q.items[:n]
+		q.from = 0
 	}
 }
 
 // trim frees the memory that no waiting item uses.
 func (q *queue) trim() {
 	all := q.items
-	q.items, q.from = append([]item(nil), all[q.from:]...), 0
+	q.items = append([]item(nil), all[q.from:]...)
+	q.from = 0
 	q.spares.put(all)
 }
 
@@ -439,7 +446,9 @@ func (g *gaps) at(id int32) *skippedRecord { return &g.all[id] }
 
 // add appends a record.
 func (g *gaps) add(p skippedRecord) int32 {
-	p.prev, p.next, p.nextEqual = g.newest, none, none
+	p.prev = g.newest
+	p.next = none
+	p.nextEqual = none
 	var id int32
 	if n := len(g.unused); n > 0 {
 		id = g.unused[n-1]

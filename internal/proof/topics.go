@@ -112,7 +112,8 @@ func DescribeSource(ctx context.Context, admin Admin, names ...string) (map[stri
 // not report gets the zero [Topic], and the second result says why. A topic that does not exist is
 // an error.
 func DescribeOrAssume(ctx context.Context, admin Admin, names ...string) (topics map[string]Topic, unknown map[string]error, err error) {
-	topics, unknown = map[string]Topic{}, map[string]error{}
+	topics = map[string]Topic{}
+	unknown = map[string]error{}
 	if len(names) == 0 {
 		return topics, unknown, nil
 	}

@@ -440,7 +440,8 @@ func (g *groupState) reports() (parts []PartitionReport) {
 			SourceRead: nextOffset(l.at), TargetRead: nextOffset(l.peer.at), SourceExpired: l.expired, Compacted: l.wasCleaned(),
 			Moved: f.arrived > 0, Lag: f.Pending, Unread: l.unread(), Counts: f.Counts, Missing: f.missingRuns(), Waits: f.awaited,
 		}
-		p.Counts.Target, p.Counts.Repeated = records[l], l.duplicates()
+		p.Counts.Target = records[l]
+		p.Counts.Repeated = l.duplicates()
 		if g.beginsWithCopier && !l.wasCleaned() {
 			p.Counts.Foreign = max(f.Foreign, f.unmatched) // records instead of keys
 		}

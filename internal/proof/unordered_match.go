@@ -99,7 +99,8 @@ func (t *matchTable) find(g *groupState, e entry) *match {
 		i, known := t.index[hash]
 		if !known {
 			i = len(t.matches)
-			t.index[hash], t.matches = i, append(t.matches, match{matchID: id})
+			t.index[hash] = i
+			t.matches = append(t.matches, match{matchID: id})
 		}
 		if t.matches[i].matchID == id {
 			return &t.matches[i]
@@ -510,7 +511,8 @@ func (m matching) noteRetained(x *match, e entry) {
 	}
 	r, known := f.retained[l]
 	if !known || e.offset < r.at {
-		r.low, r.at = x.source.last.offset, e.offset
+		r.low = x.source.last.offset
+		r.at = e.offset
 	}
 	r.high = max(r.high, x.first)
 	f.retained[l] = r

@@ -70,7 +70,8 @@ func (u *unordered) read(l *logState) {
 	if l.at >= l.readable {
 		u.stopReading(l)
 	} else if l.cursor == nil && l.fatal == nil {
-		l.reads, l.failing = l.reads+1, nil
+		l.reads++
+		l.failing = nil
 		l.cursor = u.sides()[l.side].stream.Add(l.reads*len(u.logs)+int(l.index), l.TopicPartition)
 		l.cursor.Start(l.at, l.readable)
 		u.cursors++
@@ -180,7 +181,9 @@ func (u *unordered) take(l *logState, f fetched) {
 	if l.topic.Compacted {
 		l.noteRemoved(firstGap, gaps)
 	}
-	l.at, l.failing, u.caughtUp = to, nil, u.caughtUp || from < l.existing
+	l.at = to
+	l.failing = nil
+	u.caughtUp = u.caughtUp || from < l.existing
 }
 
 // noteRemoved records that compaction has removed n offsets, none of them below first.

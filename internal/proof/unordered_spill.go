@@ -111,7 +111,8 @@ func (s *spill) flush() (err error) {
 				return err
 			}
 			b.chunks = append(b.chunks, spillChunk{s.size, int64(len(b.tail))})
-			s.size, b.tail = s.size+int64(len(b.tail)), b.tail[:0]
+			s.size += int64(len(b.tail))
+			b.tail = b.tail[:0]
 			if cap(b.tail) > 2*entryBytes*s.limit/len(s.buckets) {
 				b.tail = nil // only about an equal share of the memory is kept for reuse
 			}

@@ -52,7 +52,8 @@ func (p *partition) endAt(offset int64) { p.end, p.End = offset, nextOffset(offs
 
 // limitTo requires only the given number of records, counted from the first.
 func (p *partition) limitTo(records int64) {
-	p.stopsAtLastRequired, p.due = true, records
+	p.stopsAtLastRequired = true
+	p.due = records
 	if m := p.From; m != nil {
 		p.due -= m.compared()
 		if p.due <= 0 {
@@ -136,7 +137,8 @@ func (p *partition) extend(source bounds) {
 	if p.decided {
 		return
 	}
-	p.reached, p.barrier = false, nil
+	p.reached = false
+	p.barrier = nil
 	p.endAt(max(p.end, source.readable, p.source.position))
 	p.ended = false
 	p.cmp.Extend()
