@@ -79,7 +79,9 @@ const (
 // the next comparison. The result has no Checkpoint, because a checkpoint is bound to its options.
 // Accepting returns false if no cause has an option.
 func (r *Report) Accepting(o Options) (_ Options, ok bool) {
-	o.Topics, o.IgnoredHeaders, o.Checkpoint = maps.Clone(o.Topics), slices.Clone(o.IgnoredHeaders), ""
+	o.Topics = maps.Clone(o.Topics)
+	o.IgnoredHeaders = slices.Clone(o.IgnoredHeaders)
+	o.Checkpoint = ""
 	if !r.Since.IsZero() {
 		o.Since = r.Since
 	}
@@ -97,9 +99,16 @@ func (r *Report) Accepting(o Options) (_ Options, ok bool) {
 func wouldHide(c, damage Cause) bool {
 	named := damage.Kind == CauseLostHeader || damage.Kind == CauseChangedHeader
 	encoded := damage.Kind == CauseBase64Headers // it may be in a header of any name
-	return c.Kind == CauseDroppedHeaders && (named || encoded) ||
-		(c.Kind == CauseNewTimestamps || c.Kind == CauseDroppedKeys) && damage.Kind == CauseOlderCopies ||
-		c.Kind == CauseAddedHeader && (encoded || named && c.Header == damage.Header)
+	switch c.Kind {
+	case CauseDroppedHeaders:
+		return encoded || named
+	case CauseAddedHeader:
+		sameHeader := named && c.Header == damage.Header
+		return encoded || sameHeader
+	case CauseNewTimestamps, CauseDroppedKeys:
+		return damage.Kind == CauseOlderCopies
+	}
+	return false
 }
 
 func (o *Options) accept(c Cause) bool {
@@ -181,7 +190,9 @@ func (r *round) findCauses(ctx context.Context) {
 	// Copies that differ from their originals look like the records of another producer.
 	differs := map[string]bool{}
 	for _, c := range r.report.Causes {
-		differs[c.Topic] = differs[c.Topic] || c.AffectsEveryRecord() && c.Kind != CauseOtherTopic
+		if c.AffectsEveryRecord() && c.Kind != CauseOtherTopic {
+			differs[c.Topic] = true
+		}
 	}
 	for i := range r.report.Partitions {
 		if p := &r.report.Partitions[i]; differs[p.Topic] {

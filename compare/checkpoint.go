@@ -68,7 +68,8 @@ func openCheckpoint(o *Options) (*checkpoint, error) {
 	switch err := offsetmap.DecodeKind(text, checkpointKind, &saved); {
 	case err != nil:
 		return nil, invalidf("%s is not a checkpoint of a comparison: %w", c.path, err)
-	case saved.Ignore != c.Ignore || saved.ReadUncommitted != c.ReadUncommitted || !slices.Equal(saved.IgnoredHeaders, c.IgnoredHeaders) || saved.EqualJSON != c.EqualJSON:
+	case saved.Ignore != c.Ignore, saved.ReadUncommitted != c.ReadUncommitted, saved.EqualJSON != c.EqualJSON,
+		!slices.Equal(saved.IgnoredHeaders, c.IgnoredHeaders):
 		return nil, c.outdated("it was written with other ignored parts or another isolation level")
 	case saved.Since > c.Since:
 		return nil, c.outdated("it covers only the records since " + saved.since().Format(time.RFC3339))
@@ -131,7 +132,8 @@ const rereadOffsets = 1024
 func (c *checkpoint) note(marks []proof.PartitionMark) {
 	for _, p := range marks {
 		m := p.Mark
-		if m.HasFaults() || p.Start.Ambiguous || p.Start.Guessed && p.Start.Target < p.Start.Source {
+		mayStartTooEarly := p.Start.Guessed && p.Start.Target < p.Start.Source
+		if m.HasFaults() || p.Start.Ambiguous || mayStartTooEarly {
 			continue
 		}
 		m.Window = max(m.Window, m.Source-rereadOffsets)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -28,7 +29,7 @@ type cluster struct {
 
 	kafkaread.Cluster
 	logs        map[offsetmap.TopicPartition]span
-	unmeasured  *kafkaread.UnmeasuredError
+	unmeasured  error
 	undescribed map[string]error // why the settings of a topic are unknown
 }
 
@@ -105,18 +106,14 @@ func (c *cluster) measure(ctx context.Context, since time.Time) error {
 			all = append(all, offsetmap.TopicPartition{Topic: name, Partition: partition})
 		}
 	}
-	ranges, err := kafkaread.Bounds(ctx, c.client, all...)
-	c.engine.Ranges = ranges
-	c.unmeasured, _ = errors.AsType[*kafkaread.UnmeasuredError](err)
-	c.logs = make(map[offsetmap.TopicPartition]span, len(ranges))
-	for tp, r := range ranges {
-		written := offsetOf(r.End)
+	c.engine.Ranges, c.unmeasured = kafkaread.Bounds(ctx, c.client, all...)
+	c.logs = make(map[offsetmap.TopicPartition]span, len(all))
+	for tp, r := range c.engine.Ranges {
+		start, end := offsetOf(r.Start), offsetOf(r.End)
 		if c.engine.Isolation == offsetmap.ReadCommitted {
-			r.End = r.Stable
+			end = max(start, offsetOf(r.Stable))
 		}
-		if start, end := offsetOf(r.Start), offsetOf(r.End); min(start, end, written) >= 0 {
-			c.logs[tp] = span{start, start, max(start, end), max(start, written)}
-		}
+		c.logs[tp] = span{start, start, end, offsetOf(r.End)}
 	}
 	if since.IsZero() {
 		return ctx.Err()
@@ -141,11 +138,12 @@ func (c *cluster) log(tp offsetmap.TopicPartition) (span, error) {
 	case measured:
 		return s, nil
 	case t.Missing():
-		return s, fmt.Errorf("the %s has %w %s", c.side, ErrNoTopic, tp.Topic)
+		return s, hint.Next(fmt.Errorf("the %s has %w %s", c.side, ErrNoTopic, tp.Topic),
+			"check the topic's name; if the copy has another name, [[give it in Options.Topics||use --topic SOURCE=TARGET or --target-prefix]]")
 	case !t.Has(tp.Partition):
 		return s, fmt.Errorf("the %s has %w %s", c.side, ErrNoPartition, tp)
 	}
-	return s, fmt.Errorf("the %s offsets of %s could not be read: %w", c.side, tp, c.unmeasured.Reason(tp))
+	return s, fmt.Errorf("the %s offsets of %s could not be read: %w", c.side, tp, kafkaread.WhyUnmeasured(c.unmeasured, tp))
 }
 
 // identity distinguishes a topic from all others, and from a recreated one if the brokers

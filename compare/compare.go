@@ -58,7 +58,8 @@ func Follow(ctx context.Context, o Options, every time.Duration, round func(*Rep
 		case err == nil, last == nil, r != nil && r.Outcome == Failed:
 			last = r
 		case ctx.Err() == nil && !errors.Is(err, ErrInvalid):
-			last, err = last.interrupted(err), nil
+			last = last.interrupted(err)
+			err = nil
 		case errors.Is(err, ErrInvalid): // the earlier rounds may be about a topic that no longer exists
 			last = last.interrupted(err)
 			return last, err
@@ -109,7 +110,8 @@ func open(o Options) (*comparison, error) {
 	if c.progress, err = openCheckpoint(&o); err != nil {
 		return nil, err
 	}
-	c.Since, c.Wait = c.progress.since(), cmp.Or(o.Wait, defaultWait)
+	c.Since = c.progress.since()
+	c.Wait = cmp.Or(o.Wait, defaultWait)
 	c.transactionWait = c.Wait
 	isolation := offsetmap.ReadCommitted
 	if o.ReadUncommitted {

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // exported is one line of an export.
@@ -48,7 +50,7 @@ func (r *Report) WriteMissing(ctx context.Context, w io.Writer, source []kgo.Opt
 	e := exporter{kafkaread.NewFetcher(client), json.NewEncoder(buffered), 0}
 	checked := ""
 	for _, p := range r.Partitions {
-		if len(p.missing) > 0 && p.Topic != checked {
+		if len(p.found.Missing) > 0 && p.Topic != checked {
 			now, err := kafkaread.Topics(ctx, kadm.NewClient(client), p.Topic)
 			if err != nil {
 				return e.written, fmt.Errorf("source: %w", err)
@@ -57,7 +59,7 @@ func (r *Report) WriteMissing(ctx context.Context, w io.Writer, source []kgo.Opt
 				return e.written, fmt.Errorf("the source topic %s is not the one that was compared", p.Topic)
 			}
 		}
-		if err := e.write(ctx, &p, p.missing); err != nil {
+		if err := e.write(ctx, p.source(), p.found.Missing); err != nil {
 			return e.written, fmt.Errorf("export the missing records: %w", err)
 		}
 	}
@@ -73,7 +75,7 @@ type exporter struct {
 // nearOffsets is the widest distance between two gaps that one read covers.
 const nearOffsets = 10_000
 
-func (e *exporter) write(ctx context.Context, p *Partition, runs []proof.OffsetRun) error {
+func (e *exporter) write(ctx context.Context, tp offsetmap.TopicPartition, runs []proof.OffsetRun) error {
 	// The runs hold only records that were compared, so the isolation level makes no difference.
 	reading := kafkaread.Reading{Isolation: kgo.ReadUncommitted(), Bytes: 1 << 20}
 	for len(runs) > 0 {
@@ -83,7 +85,7 @@ func (e *exporter) write(ctx context.Context, p *Partition, runs []proof.OffsetR
 		}
 		near := runs[:n]
 		var failed error
-		_, err := e.fetcher.Read(ctx, p.source(), near[0].From, near[n-1].To, reading, func(r *kgo.Record) bool {
+		_, err := e.fetcher.Read(ctx, tp, near[0].From, near[n-1].To, reading, func(r *kgo.Record) bool {
 			for r.Offset >= near[0].To {
 				near = near[1:]
 			}
@@ -99,10 +101,7 @@ func (e *exporter) write(ctx context.Context, p *Partition, runs []proof.OffsetR
 			}
 			return failed == nil
 		})
-		if failed != nil {
-			return failed
-		}
-		if err != nil {
+		if err := cmp.Or(failed, err); err != nil {
 			return err
 		}
 		runs = runs[n:]

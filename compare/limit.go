@@ -90,7 +90,7 @@ func (r *round) explainExtra(topic []*Partition) {
 	complete := true
 	for _, p := range topic {
 		ofTopic = append(ofTopic, r.uncompared(p)...)
-		complete = complete && (p.Outcome == Proven || p.Outcome == Empty)
+		complete = complete && p.isComplete()
 	}
 	ofTopic = slices.Compact(slices.Sorted(slices.Values(ofTopic)))
 	for _, p := range topic {
@@ -111,10 +111,11 @@ func (r *round) explainExtra(topic []*Partition) {
 // uncompared lists the kinds of source records that were not compared, and whose copies count as extra.
 func (r *round) uncompared(p *Partition) (kinds []string) {
 	log, compacted := r.source.logs[p.source()], r.source.engine.Topics[p.Topic].Compacted
-	if !r.ReadUncommitted && !compacted && p.Method != LatestValue && p.Records < p.To-p.From {
+	hasGaps := p.Records < p.To-p.From
+	if hasGaps && !r.ReadUncommitted && !compacted && p.Method != LatestValue {
 		kinds = append(kinds, "aborted")
 	}
-	if compacted || r.source.undescribed[p.Topic] != nil && p.Records < p.To-p.From {
+	if mayBeCompacted := hasGaps && r.source.undescribed[p.Topic] != nil; compacted || mayBeCompacted {
 		kinds = append(kinds, "compacted")
 	}
 	if p.From > log.start {

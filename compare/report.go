@@ -24,7 +24,8 @@ var (
 	// if the source lacks a topic.
 	ErrNoTopic = errors.New("no topic")
 	// ErrNoPartition accompanies [ErrNotProven] if the target lacks a partition of a copy.
-	ErrNoPartition = errors.New("no partition")
+	ErrNoPartition = hint.Sentinel(hint.NotProven, "no partition",
+		"add the partition to the target topic, and [[compare again||run the same command]] when its records are copied")
 )
 
 // invalidError matches [ErrInvalid], and keeps its own message.
@@ -109,11 +110,9 @@ type Partition struct {
 	// Faults names the first ten records of each kind.
 	Faults []Fault `json:"faults,omitempty"`
 
-	missing   []proof.OffsetRun
-	found     proof.PartitionReport // zero if the engine has not compared the partition
-	topicID   offsetmap.TopicID
-	recreated bool  // the records that an earlier run or round compared have changed
-	skipped   error // why the partition could not be compared, if a caller can branch on that
+	found   proof.PartitionReport // zero if the engine has not compared the partition
+	topicID offsetmap.TopicID
+	skipped error // why the partition could not be compared, if a caller can branch on that
 }
 
 // A Fault names one record by its offsets. An offset is -1 if there is none, or it is not known.
@@ -164,15 +163,19 @@ func (c Counts) faults() string {
 
 // take records the engine's result.
 func (p *Partition) take(r proof.PartitionReport) {
-	p.Counts, p.Reason, p.missing, p.found = countsOf(r.Counts, r.Unread), r.Reason, r.Missing, r
-	p.Limits, p.recreated = append(p.Limits, r.Limits...), r.Recreated
+	p.found = r
+	p.Counts = countsOf(r.Counts, r.Unread)
+	p.Reason = r.Reason
+	p.Limits = append(p.Limits, r.Limits...)
 	switch r.Outcome {
 	case proof.PartitionProven:
 		p.Outcome = Proven
 	case proof.PartitionNothingToCopy, proof.PartitionWaiting: // explainHidden knows whether the transaction matters
-		p.Outcome, p.Reason = Empty, ""
+		p.Outcome = Empty
+		p.Reason = ""
 	case proof.PartitionFailed:
-		p.Outcome, p.Reason = Failed, p.faults()+r.Remarks
+		p.Outcome = Failed
+		p.Reason = p.faults() + r.Remarks
 	default:
 		p.Outcome = NotProven
 	}
@@ -189,27 +192,26 @@ func (r *Report) conclude() {
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
 		p.Limits = append(p.limitsOfMethod(r), p.Limits...)
-		r.Counts, has[p.Outcome] = r.plus(p.Counts), true
+		r.Counts = r.plus(p.Counts)
+		has[p.Outcome] = true
 	}
-	switch {
-	case has[Failed]:
-		r.Outcome = Failed
-	case has[NotProven]:
-		r.Outcome = NotProven
-	case has[Proven]:
-		r.Outcome = Proven
-	default:
-		r.Outcome = Empty
+	for _, r.Outcome = range []Outcome{Failed, NotProven, Proven, Empty} { // the first that a partition has
+		if has[r.Outcome] {
+			break
+		}
 	}
 }
 
 // interrupted returns the report of a later round that an error has ended.
 func (r *Report) interrupted(err error) *Report {
 	out := *r
-	out.Outcome, out.Partitions = NotProven, slices.Clone(r.Partitions)
+	out.Outcome = NotProven
+	out.Partitions = slices.Clone(r.Partitions)
 	for i := range out.Partitions {
 		p := &out.Partitions[i]
-		p.Outcome, p.Reason, p.skipped = NotProven, err.Error(), nil
+		p.Outcome = NotProven
+		p.Reason = err.Error()
+		p.skipped = nil
 		p.found.Outcome = proof.PartitionUnread
 	}
 	return &out
@@ -219,7 +221,7 @@ func (r *Report) interrupted(err error) *Report {
 // Otherwise it returns an error that wraps [ErrFailed] or [ErrNotProven], and names the first
 // partition with that outcome.
 func (r *Report) Err() error {
-	if r.Outcome == Proven || r.Outcome == Empty && r.Shards > 1 {
+	if isEmptyShard := r.Outcome == Empty && r.Shards > 1; isEmptyShard || r.Outcome == Proven {
 		return nil
 	}
 	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -36,8 +37,10 @@ type round struct {
 // round returns a report unless nothing could be compared. With a report, an error says why the
 // round is incomplete.
 func (c *comparison) round(ctx context.Context) (*Report, error) {
-	r := &round{comparison: c, report: &Report{Since: c.Since, Shard: c.Shard, Shards: max(c.Shards, 1), Partitions: []Partition{}}}
-	r.report.IgnoredHeaders, r.report.EqualJSON = c.ignoredHeaders(), c.EqualJSON
+	r := &round{comparison: c, report: &Report{
+		Since: c.Since, Shard: c.Shard, Shards: max(c.Shards, 1),
+		IgnoredHeaders: c.ignoredHeaders(), EqualJSON: c.EqualJSON, Partitions: []Partition{},
+	}}
 	var dialing sync.WaitGroup
 	defer dialing.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -56,7 +59,7 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 		found, err = proof.RunUnordered(ctx, r.engineOptions(ctx, r.unorderedSources()), r.groups)
 		r.take(found)
 	}
-	if i := slices.IndexFunc(r.report.Partitions, func(p Partition) bool { return p.recreated }); i >= 0 {
+	if i := slices.IndexFunc(r.report.Partitions, func(p Partition) bool { return p.found.Recreated }); i >= 0 {
 		return nil, r.progress.recreated(r.report.Partitions[i].Topic)
 	}
 	r.explain()
@@ -111,22 +114,24 @@ func (r *round) list(topic string) error {
 	target, t := r.Topics[topic], r.source.Topics[topic]
 	switch {
 	case t.Missing():
-		return invalidf("the source has %w %s", ErrNoTopic, topic)
+		return hint.Next(invalidf("the source has %w %s", ErrNoTopic, topic),
+			"check [[Options.Source and the name in Options.Topics||--source and the name in --topic]]; kafka-topics.sh --list lists the source's topics")
 	case r.source.identity(topic) == r.target.identity(target):
 		return invalidf("the source and the target are the same topic %s of the same cluster", topic)
 	}
 	p := Partition{Topic: topic, TargetTopic: target, Ignored: r.Ignore, Method: InOrder, TargetFrom: -1, Outcome: NotProven, topicID: t.ID}
 	settings, exists := r.target.engine.Topics[target]
-	if exists && (r.Ignore&IgnoreTimestamp != 0 || settings.Timestamps == proof.Stamped) {
-		settings.Timestamps, p.Ignored = proof.Stamped, p.Ignored|IgnoreTimestamp
-		r.target.engine.Topics[target] = settings
+	if r.Ignore&IgnoreTimestamp != 0 || settings.Timestamps == proof.Stamped {
+		settings.Timestamps = proof.Stamped
+		p.Ignored |= IgnoreTimestamp
 	}
 	if r.LatestValues && r.target.undescribed[target] != nil {
 		settings.Compacted = true
-		r.target.engine.Topics[target] = settings
 	}
+	targetNeedsOnlyLatest := settings.Compacted && r.LatestValues
+	latestValuesSuffice := r.source.engine.Topics[topic].Compacted || targetNeedsOnlyLatest
 	switch {
-	case (r.source.engine.Topics[topic].Compacted || settings.Compacted && r.LatestValues) && r.Ignore&IgnoreKey == 0:
+	case latestValuesSuffice && r.Ignore&IgnoreKey == 0:
 		p.Method = LatestValue
 	case r.Ignore&IgnorePartition != 0:
 		p.Method = AnyPartition
@@ -139,12 +144,16 @@ func (r *round) list(topic string) error {
 	if !exists {
 		return nil
 	}
+	r.target.engine.Topics[target] = settings
 	return r.progress.attach(topic, r.source.identity(topic), r.target.identity(target), len(t.Partitions))
 }
 
 func (p *Partition) source() offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 }
+
+// isComplete reports whether the target has every record that it must have.
+func (p *Partition) isComplete() bool { return p.Outcome == Proven || p.Outcome == Empty }
 
 // divide assigns each partition to its method. One that cannot be compared gets the reason.
 func (r *round) divide() {
@@ -154,7 +163,8 @@ func (r *round) divide() {
 		r.results[p.source()] = p
 		p.Reason = "the comparison ended before this partition was read"
 		if err := r.assign(p); err != nil {
-			p.Reason, p.skipped = err.Error(), err
+			p.Reason = err.Error()
+			p.skipped = err
 		}
 	}
 }
@@ -164,7 +174,9 @@ func (r *round) assign(p *Partition) error {
 	if err != nil {
 		return err
 	}
-	p.From, p.To, p.Unread = source.from, source.end, source.end-source.from
+	p.From = source.from
+	p.To = source.end
+	p.Unread = source.end - source.from
 	wholeTopic := r.Ignore&IgnorePartition != 0
 	targets := []int32{p.Partition}
 	if all := r.target.Topics[p.TargetTopic].Partitions; wholeTopic && len(all) > 0 {
@@ -181,7 +193,8 @@ func (r *round) assign(p *Partition) error {
 		target, err := r.target.log(tp)
 		switch {
 		case err != nil && source.end == 0:
-			p.Outcome, p.Reason = Empty, ""
+			p.Outcome = Empty
+			p.Reason = ""
 			return nil
 		case err != nil:
 			return err
@@ -245,7 +258,8 @@ func (r *round) engineOptions(ctx context.Context, sources []offsetmap.TopicPart
 	}
 	o.Progress = func(now proof.Progress) {
 		all := others
-		all.Counts, all.Decided = all.plus(countsOf(now.Counts, now.Unread)), all.Decided+now.Decided
+		all.Counts = all.plus(countsOf(now.Counts, now.Unread))
+		all.Decided += now.Decided
 		all.Done = max(0, all.Total-all.Unread-all.Pending)
 		r.Progress(all)
 	}
@@ -254,22 +268,27 @@ func (r *round) engineOptions(ctx context.Context, sources []offsetmap.TopicPart
 
 func (r *round) take(found proof.Report) {
 	for _, p := range found.Partitions {
-		r.results[p.Source].take(p)
-		r.results[p.Source].excuseCleanedStart(p)
-		r.doubtSettings(r.results[p.Source], p)
+		result := r.results[p.Source]
+		result.take(p)
+		result.excuseCleanedStart()
+		r.doubtSettings(result)
 	}
 }
 
 // excuseCleanedStart withdraws the faults of a compacted target that lacks its first records. The
 // comparison began at the first copy that is left, so it has not seen what the cleaner removed.
-func (p *Partition) excuseCleanedStart(found proof.PartitionReport) {
+func (p *Partition) excuseCleanedStart() {
 	mismatch := Limit{Kind: LimitCompactedTarget}
-	if p.Outcome != Failed || found.First.Fault != proof.TooLate || offsetOf(found.TargetEnd) == 0 || !slices.Contains(p.Limits, mismatch) {
+	beginsLate := p.found.First.Fault == proof.TooLate && offsetOf(p.found.TargetEnd) != 0
+	if p.Outcome != Failed || !beginsLate || !slices.Contains(p.Limits, mismatch) {
 		return
 	}
+	p.Outcome = NotProven
+	p.Reason = mismatch.String() + ", so compaction may have removed the first records"
 	p.Unprovable += p.Missing + p.Altered
-	p.Outcome, p.Missing, p.Altered, p.Reordered, p.Faults, p.missing = NotProven, 0, 0, 0, nil, nil
-	p.Reason = fmt.Sprintf("%s, so compaction may have removed the first records", mismatch)
+	p.Missing, p.Altered, p.Reordered = 0, 0, 0
+	p.Faults = nil
+	p.found.Missing = nil
 }
 
 // saved returns the place of a partition's progress in the checkpoint.
@@ -322,7 +341,8 @@ func (r *round) compareInOrder(ctx context.Context) error {
 	for _, p := range found.Partitions {
 		result := r.results[p.Source]
 		result.TargetFrom = p.Start.Target
-		if offsetOf(p.First.Source) > result.From && (p.First.Fault == proof.TooLate || result.Unprovable > 0) {
+		lacksFirstRecords := p.First.Fault == proof.TooLate || result.Unprovable > 0
+		if lacksFirstRecords && offsetOf(p.First.Source) > result.From {
 			result.Reason += fmt.Sprintf("; the target begins at source offset %s", p.First.Source)
 		}
 	}

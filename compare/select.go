@@ -67,10 +67,12 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 			return nil, err
 		}
 		list = func(ctx context.Context) ([]string, error) { return copiedTopics(ctx, f) }
-		targetOf, uncommitted, warnings = f.TargetTopic, f.Isolation != kgo.ReadCommitted(), s.Connector.warnings(target)
+		targetOf = f.TargetTopic
+		uncommitted = f.Isolation != kgo.ReadCommitted()
+		warnings = s.Connector.warnings(target)
 	}
 	topics := map[string]string{}
-	if pattern != nil || s.Connector != nil && len(o.Topics) == 0 {
+	if allOfConnector := s.Connector != nil && len(o.Topics) == 0; allOfConnector || pattern != nil {
 		listed, err := list(ctx)
 		if err != nil {
 			return nil, err
@@ -88,7 +90,8 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 			return nil, err
 		}
 	}
-	o.Topics, o.ReadUncommitted = topics, uncommitted
+	o.Topics = topics
+	o.ReadUncommitted = uncommitted
 	return warnings, nil
 }
 
@@ -117,7 +120,8 @@ func (s Selection) compile() (*regexp.Regexp, error) {
 func matching(listed []string, pattern *regexp.Regexp) (map[string]string, error) {
 	topics := map[string]string{}
 	for _, topic := range listed {
-		if pattern == nil || pattern.MatchString(topic) && !(mm2config.Policy{InternalSeparator: "."}).IsInternal(topic, false) {
+		internal := mm2config.Policy{InternalSeparator: "."}.IsInternal(topic, false)
+		if chosen := pattern == nil || pattern.MatchString(topic) && !internal; chosen {
 			topics[topic] = ""
 		}
 	}

@@ -1,11 +1,10 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/flinkmm2/flinkmm2/internal/proof"
 )
 
 // A topic whose settings are unknown is compared as one that is not compacted and keeps its
@@ -32,7 +31,7 @@ func (r *round) limitsOfSettings(p *Partition) (limits []Limit) {
 }
 
 // doubtSettings withdraws a failure that an unknown setting could explain.
-func (r *round) doubtSettings(p *Partition, found proof.PartitionReport) {
+func (r *round) doubtSettings(p *Partition) {
 	if p.Outcome != Failed {
 		return
 	}
@@ -40,22 +39,23 @@ func (r *round) doubtSettings(p *Partition, found proof.PartitionReport) {
 	restamped := slices.ContainsFunc(p.Faults, func(f Fault) bool { return slices.Contains(f.Differs, "timestamp") })
 	// Compaction leaves gaps in the offsets. The reports of other methods do not show them.
 	inOrder := p.Method == InOrder
-	sourceIsWhole := inOrder && found.Counts.Source == p.To-r.source.logs[p.source()].start
-	targetIsWhole := inOrder && found.Counts.Target == offsetOf(found.TargetRead)-r.target.logs[found.Target].start
+	sourceIsWhole := inOrder && p.Records == p.To-r.source.logs[p.source()].start
+	targetIsWhole := inOrder && p.found.Counts.Target == offsetOf(p.found.TargetRead)-r.target.logs[p.found.Target].start
+	sourceMayBeCompacted := source != nil && !sourceIsWhole
+	targetMayBeCompacted := target != nil && !targetIsWhole && p.Method != LatestValue
+	timestampsMayDiffer := restamped || p.Copied == 0
 	var causes []string
-	if target != nil && p.Ignored&IgnoreTimestamp == 0 && (restamped || p.Copied == 0) {
+	if target != nil && p.Ignored&IgnoreTimestamp == 0 && timestampsMayDiffer {
 		causes = append(causes, "LogAppendTime")
 	}
-	if source != nil && !sourceIsWhole || target != nil && !targetIsWhole && p.Method != LatestValue {
+	if sourceMayBeCompacted || targetMayBeCompacted {
 		causes = append(causes, "compaction")
 	}
 	if len(causes) == 0 {
 		return
 	}
-	why := source
-	if target != nil {
-		why = target
-	}
-	p.skipped = fmt.Errorf("%s, but %s could explain that, and the topic's settings are unknown: %w", p.Reason, strings.Join(causes, " or "), why)
-	p.Outcome, p.Reason = NotProven, p.skipped.Error()
+	p.skipped = fmt.Errorf("%s, but %s could explain that, and the topic's settings are unknown: %w",
+		p.Reason, strings.Join(causes, " or "), cmp.Or(target, source))
+	p.Outcome = NotProven
+	p.Reason = p.skipped.Error()
 }

@@ -86,7 +86,8 @@ The connector's Kafka credentials are never used.`, "", nil)
 	flags.Int64Var(&f.follow.bytesPerSecond, "bytes-per-second", 0, "the read limit for both clusters together (default no limit)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		a.reached = true
-		f.flags, f.given = cmd.Flags(), flagsGiven(cmd.Flags())
+		f.flags = cmd.Flags()
+		f.given = flagsGiven(cmd.Flags())
 		o, err := f.options(cmd.Flags().Changed, time.Now())
 		if err != nil {
 			return err
@@ -111,7 +112,7 @@ func (f *compareFlags) options(changed func(flag string) bool, now time.Time) (o
 		return o, err
 	}
 	switch {
-	case f.wait <= 0 || changed("within") && f.within <= 0:
+	case f.wait <= 0, changed("within") && f.within <= 0:
 		return o, hint.Usagef("--wait and --within: want a duration above 0")
 	case f.isolation != "" && !slices.Contains(flagWords["isolation"], f.isolation):
 		return o, hint.Usagef("--isolation %s: want read_committed or read_uncommitted", f.isolation)
@@ -148,7 +149,8 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 	}
 	since, err := time.Parse(time.RFC3339, text)
 	if ago, notDuration := time.ParseDuration(text); notDuration == nil {
-		since, err = now.Add(-ago), nil
+		since = now.Add(-ago)
+		err = nil
 	}
 	switch {
 	case err != nil:
@@ -282,9 +284,11 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 // comparisonTable lists what needs attention, and ends with the verdict. -o wide lists every partition.
 func comparisonTable(w io.Writer, r *compare.Report) {
 	if _, wide := w.(tables.Wide); wide {
-		tables.Line(w, "PARTITION", "TARGET TOPIC", "FROM", "TO", "TARGET FROM", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "OUTCOME")
+		tables.Line(w, "PARTITION", "TARGET TOPIC", "FROM", "TO", "TARGET FROM",
+			"RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "OUTCOME")
 		for _, p := range r.Partitions {
-			tables.Line(w, partitionName(p), p.TargetTopic, p.From, p.To, offsetCell(p.TargetFrom), p.Records, p.Copied, p.Missing, p.Altered, p.Reordered, p.Duplicates, p.Pending, p.Unprovable, p.Extra, p.Outcome)
+			tables.Line(w, partitionName(p), p.TargetTopic, p.From, p.To, offsetCell(p.TargetFrom),
+				p.Records, p.Copied, p.Missing, p.Altered, p.Reordered, p.Duplicates, p.Pending, p.Unprovable, p.Extra, p.Outcome)
 		}
 		fmt.Fprintln(w)
 	}

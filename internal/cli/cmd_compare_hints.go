@@ -21,40 +21,33 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// verdictError is the verdict of a comparison, with a hint that fits its report. The hint may be empty.
-type verdictError struct {
-	error
-	hint string
-}
-
-func (e verdictError) Unwrap() error { return e.error }
-
 // withHint adds the next step that the report shows, if it shows one, to a verdict.
 func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Options) error {
 	accepting, acceptable := r.Accepting(o)
+	onlyReordered := r.Reordered > 0 && !acceptable
 	switch {
 	case !errors.Is(verdict, compare.ErrFailed) && !errors.Is(verdict, compare.ErrNotProven):
-		return verdict
-	case olderCopiesExplain(r) && (acceptable || r.Reordered == 0):
-		return verdictError{verdict, "if another copier wrote the older copies, its records may be in other partitions and count as missing. After a cutover, use watch, which compares from the cutover offsets. " +
-			"Otherwise give --since a time after that copier stopped; earlier records are then not compared. " +
-			"To check those for loss, compare once more without --since, and with --ignore partition,timestamp,key"}
+	case olderCopiesExplain(r) && !onlyReordered:
+		return hint.Next(verdict, "if another copier wrote the older copies, its records may be in other partitions and count as missing. "+
+			"After a cutover, use watch, which compares from the cutover offsets. "+
+			"Otherwise give --since a time after that copier stopped; earlier records are then not compared. "+
+			"To check those for loss, compare once more without --since, and with --ignore partition,timestamp,key")
 	case acceptable:
-		return verdictError{verdict, f.acceptingHint(r, o, accepting)}
+		return hint.Next(verdict, "%s", f.acceptingHint(r, o, accepting))
 	case r.Outcome == compare.Empty && o.Since.IsZero():
-		return verdictError{verdict, "check --source and the topics"}
+		return hint.Next(verdict, "check --source and the topics")
 	case r.Outcome == compare.Empty:
-		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
+		return hint.Next(verdict, "check --source and the topics, or give an earlier --since")
 	case r.Reordered > 0:
-		return verdictError{verdict, "appended records do not restore the order: rewind the copier to an offset before the first fault, unless that is done, and run the same command when it has caught up"}
+		return hint.Next(verdict, "appended records do not restore the order: rewind the copier to an offset before the first fault, "+
+			"unless that is done, and run the same command when it has caught up")
 	case r.Missing > 0 && f.export == "":
-		return verdictError{verdict, "--export-missing FILE saves the missing records"}
+		return hint.Next(verdict, "--export-missing FILE saves the missing records")
 	case r.Outcome == compare.Failed:
-		return verdictError{verdict, ""}
 	case errors.Is(verdict, errTimeLimit):
-		return verdictError{verdict, "run the same command with a longer time limit"}
+		return hint.Next(verdict, "run the same command with a longer time limit")
 	case r.Lags():
-		return verdictError{verdict, "if the copy lags, run the same command with a longer --wait"}
+		return hint.Next(verdict, "if the copy lags, run the same command with a longer --wait")
 	}
 	return verdict
 }
@@ -228,35 +221,25 @@ func commaSeparated(values []string) string {
 // which may hold a password.
 func (a *app) compareHint(err error) string {
 	_, unreached := errors.AsType[*compare.ClusterError](err)
-	verdict, hinted := errors.AsType[verdictError](err)
-	switch {
-	case hinted:
-		return verdict.hint
+	switch advised := a.reader().Advice(err).Next; {
 	case errors.Is(err, errInterrupted):
 		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
+	case errors.Is(err, compare.ErrFailed):
+		return ""
 	case unauthorized(err):
 		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
-	case errors.Is(err, compare.ErrOpenTransaction):
-		return "run the same command when the transaction has ended, or with a longer --wait; kafka-transactions.sh find-hanging finds one that never ends"
-	case errors.Is(err, compare.ErrNoTopic) && errors.Is(err, compare.ErrInvalid):
-		return "check --source and the name in --topic; kafka-topics.sh --list lists the source's topics"
-	case errors.Is(err, compare.ErrNoTopic):
-		return "check the topic's name; if the copy has another name, use --topic SOURCE=TARGET or --target-prefix"
-	case errors.Is(err, compare.ErrNoPartition):
-		return "add the partition to the target topic, and run the same command when its records are copied"
+	case advised != "":
+		return advised
 	case errors.Is(err, compare.ErrNotProven) && errors.Is(err, context.DeadlineExceeded):
 		return "check that both clusters answer, then run the same command again"
 	case errors.Is(err, compare.ErrNotProven):
 		return "" // the report gives the reason for each partition
-	case !hint.Of(err).Usual.IsZero(): // about the access to a worker
-		return a.reader().Advice(err).Next
 	case errors.Is(err, connectrest.ErrUnreachable):
 		return "check --connect and the network, then run the same command again"
 	case unreached:
 		return "check the brokers' addresses (--source, --target), and their TLS and SASL settings (--source-properties, --target-properties)"
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
 		return "check that the file's directory exists and is writable, then run the same command again"
-	default:
-		return "fix the cause, then run the same command again"
 	}
+	return "fix the cause, then run the same command again"
 }

@@ -168,7 +168,7 @@ func TestOlderCopiesInOtherPartitionsGetTheSameHint(t *testing.T) {
 		Causes:     []compare.Cause{{Kind: compare.CauseOlderCopies, Topic: "orders"}, {Kind: compare.CauseOtherPartitioner, Topic: "stock"}, {Kind: compare.CauseNewTimestamps, Topic: "stock"}},
 		Partitions: []compare.Partition{{Topic: "orders", Outcome: compare.Failed}, {Topic: "stock", Outcome: compare.Failed}},
 	}
-	if hint := new(app).compareHint(new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") || !strings.Contains(hint, "--ignore partition,timestamp,key") {
+	if hint := new(app).nextAfter("compare", new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") || !strings.Contains(hint, "--ignore partition,timestamp,key") {
 		t.Errorf("the hint is %q, want --since for the newer copies, and a check of the older ones for loss", hint)
 	}
 }

@@ -40,7 +40,7 @@ func (f *copyFlags) namedTopics() (map[string]string, error) {
 	topics := map[string]string{}
 	for _, typed := range f.topics {
 		source, target, renamed := strings.Cut(typed, "=")
-		if offsetmap.ValidateTopic(source) != nil || renamed && offsetmap.ValidateTopic(target) != nil {
+		if badTarget := renamed && offsetmap.ValidateTopic(target) != nil; badTarget || offsetmap.ValidateTopic(source) != nil {
 			return nil, hint.Usagef("--topic %q: want a topic name, or two as in orders=orders_dr; for a regular expression, use --topic-pattern", typed)
 		}
 		if earlier, twice := topics[source]; twice && earlier != target {
@@ -62,7 +62,8 @@ func (a *app) selectCopy(ctx context.Context, f *copyFlags, o *compare.Options) 
 		if s.Connector, err = a.readConnector(ctx, f); err != nil {
 			return err
 		}
-		sourceBrokers, targetBrokers = s.Connector.Source, s.Connector.Target
+		sourceBrokers = s.Connector.Source
+		targetBrokers = s.Connector.Target
 	}
 	source, sourceErr := a.comparedCluster("source", f.source, sourceBrokers, &o.Source)
 	target, targetErr := a.comparedCluster("target", f.target, targetBrokers, &o.Target)

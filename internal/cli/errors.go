@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -83,7 +82,7 @@ func (a *app) nextAfter(command string, err error) string {
 	case !h.Next.IsZero():
 	case misuse && a.chart != nil:
 		return r.Again + ", after you fix the values or the command; the chart's values.yaml explains each value"
-	case misuse && h.Usual.IsZero() && !errors.Is(err, compare.ErrNoTopic):
+	case misuse && h.Usual.IsZero():
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
 	case command == "compare":
 		return a.compareHint(err)
