@@ -50,7 +50,7 @@ func (r *Report) WriteMissing(ctx context.Context, w io.Writer, source []kgo.Opt
 	e := exporter{kafkaread.NewFetcher(client), json.NewEncoder(buffered), 0}
 	checked := ""
 	for _, p := range r.Partitions {
-		if len(p.found.Missing) > 0 && p.Topic != checked {
+		if len(p.missing) > 0 && p.Topic != checked {
 			now, err := kafkaread.Topics(ctx, kadm.NewClient(client), p.Topic)
 			if err != nil {
 				return e.written, fmt.Errorf("source: %w", err)
@@ -59,7 +59,7 @@ func (r *Report) WriteMissing(ctx context.Context, w io.Writer, source []kgo.Opt
 				return e.written, fmt.Errorf("the source topic %s is not the one that was compared", p.Topic)
 			}
 		}
-		if err := e.write(ctx, p.source(), p.found.Missing); err != nil {
+		if err := e.write(ctx, p.source(), p.missing); err != nil {
 			return e.written, fmt.Errorf("export the missing records: %w", err)
 		}
 	}

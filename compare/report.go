@@ -110,6 +110,7 @@ type Partition struct {
 	// Faults names the first ten records of each kind.
 	Faults []Fault `json:"faults,omitempty"`
 
+	missing []proof.OffsetRun     // what WriteMissing exports
 	found   proof.PartitionReport // zero if the engine has not compared the partition
 	topicID offsetmap.TopicID
 	skipped error // why the partition could not be compared, if a caller can branch on that
@@ -164,6 +165,7 @@ func (c Counts) faults() string {
 // take records the engine's result.
 func (p *Partition) take(r proof.PartitionReport) {
 	p.found = r
+	p.missing = r.Missing
 	p.Counts = countsOf(r.Counts, r.Unread)
 	p.Reason = r.Reason
 	p.Limits = append(p.Limits, r.Limits...)

@@ -288,7 +288,7 @@ func (p *Partition) excuseCleanedStart() {
 	p.Unprovable += p.Missing + p.Altered
 	p.Missing, p.Altered, p.Reordered = 0, 0, 0
 	p.Faults = nil
-	p.found.Missing = nil
+	p.missing = nil
 }
 
 // saved returns the place of a partition's progress in the checkpoint.

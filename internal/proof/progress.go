@@ -118,11 +118,10 @@ func (p *partition) addProgress(to *Progress) int64 {
 	defer p.mu.Unlock()
 	now, position := p.report, p.source.position
 	if !p.decided {
-		now = PartitionReport{Counts: p.cmp.Counts(), Lag: int64(p.cmp.Ahead()), Unread: p.unreadOffsets()}
+		now = PartitionReport{Counts: p.cmp.Counts(), Unread: p.unreadOffsets()}
 		position = min(position, max(p.end, p.next))
 	}
 	to.Counts = to.Counts.Plus(now.Counts)
-	to.Lag += now.Lag
 	to.Unread += now.Unread
 	if followsLatestValues := p.moving && p.latest.decides; p.decided && !followsLatestValues {
 		to.Decided++

@@ -148,8 +148,8 @@ type Progress struct {
 	// WaitsFor is the first source partition that is not decided, if there is one.
 	WaitsFor offsetmap.TopicPartition
 	Counts   Counts
-	// Lag and Unread are the totals over all partitions; see [PartitionReport].
-	Lag, Unread int64
+	// Unread is the total over all partitions; see [PartitionReport].
+	Unread int64
 	// ReplicationLag counts the source records that are not on the target yet, whether or not
 	// the run has read them. It is valid only if Measured is true.
 	ReplicationLag int64

@@ -406,7 +406,6 @@ func (u *unordered) progress() {
 		}
 	}
 	u.mu.Unlock()
-	p.Lag = p.Counts.Pending
 	u.Progress(p)
 }
 
