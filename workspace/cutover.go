@@ -64,7 +64,12 @@ var ErrUnapproved = errors.New("the plan needs a person's approval")
 // DryRun takes a trial savepoint, runs every check, and returns the draft of the plan. The job keeps
 // running, and nothing is written to Kafka or Connect. A person can approve the draft's digest for
 // 24 hours. DryRun fails if a finding would block the cutover, or if the job has stopped.
-func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
+func (w *Workspace) DryRun(ctx context.Context) (_ *migration.Draft, err error) {
+	defer func() {
+		if hint.Of(err).Next.IsZero() {
+			err = adviseCutover(ctx, hint.Step{"cutover", "--dry-run"}, &migration.CutoverResult{}, err)
+		}
+	}()
 	req, err := w.cutoverRequest(ctx, CutoverOptions{})
 	if err != nil {
 		return nil, err
@@ -99,8 +104,9 @@ func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
 // If it wraps [migration.ErrDrift] after the start, the old job may be running again: the error names it.
 //
 // A waiver can leave a part of the job out. Check [migration.CutoverResult.NotReplaced] even if the error is nil.
-func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (*CutoverResult, error) {
+func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (result *CutoverResult, err error) {
 	s, result := w.session(), &CutoverResult{}
+	defer func() { err = adviseCutover(ctx, o.step(), &result.CutoverResult, err) }()
 	if err := o.check(); err != nil {
 		return result, err
 	}

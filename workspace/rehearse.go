@@ -75,10 +75,11 @@ type timedStep = struct {
 // It refuses a migration with connector.resource, because Strimzi would delete the temporary connector.
 // It fails if the proof fails, or if a finding would block the real cutover. The result then holds
 // what was found. It is nil if the rehearsal did not begin.
-func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (*Rehearsal, error) {
+func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (r *Rehearsal, err error) {
 	if o.Within < 0 {
 		return nil, hint.Usagef("RehearseOptions.Within is negative: %s", o.Within)
 	}
+	defer func() { err = adviseRehearsal(ctx, r, o.Savepoint, err) }()
 	if resource := w.session().Connector.Resource; resource != "" && !o.CleanupOnly {
 		return nil, hint.Next(hint.Blockedf("rehearse: Strimzi runs the workers of %s, and would delete the rehearsal's connector, which has no resource; a dry run of the cutover runs every check without one", resource), "{run:cutover --dry-run}")
 	}

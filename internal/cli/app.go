@@ -1,14 +1,10 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"regexp"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -24,10 +20,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
-	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
 )
 
@@ -94,18 +88,14 @@ func run(ctx context.Context, args []string, out, errs io.Writer) (status int) {
 		}
 	}()
 	defer term.Of(errs).Clear()
-	return (&app{out: out, errs: errs, typed: args}).execute(ctx)
+	a := &app{out: out, errs: errs, typed: args}
+	return migration.ExitStatus(a.perform(ctx, a.root()))
 }
-
-// execute runs the command that was typed.
-func (a *app) execute(ctx context.Context) int { return migration.ExitStatus(a.perform(ctx, a.root())) }
 
 // perform runs the command that was typed, and prints its error.
 func (a *app) perform(ctx context.Context, root *cobra.Command) error {
-	args, out, errs := a.typed, a.out, a.errs
-	root.SetArgs(args)
-	root.SetOut(out)
-	root.SetErr(errs)
+	root.SetArgs(a.typed)
+	root.SetErr(a.errs)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil || errors.As(err, new(printedError)) {
 		return err
@@ -123,7 +113,7 @@ func (a *app) perform(ctx context.Context, root *cobra.Command) error {
 			err = hint.Next(err, "{run:status}, which shows the current stage and the next step")
 		}
 	}
-	a.report(errs, name, err)
+	a.report(a.errs, name, err)
 	if unauthorized(err) && ctx.Err() == nil {
 		a.printMissingACLs(ctx)
 	}
@@ -231,14 +221,15 @@ func (a *app) next(args ...string) {
 // withManners adds the invoked name, environment variables and completions to every command of a
 // finished tree.
 func (a *app) withManners(root *cobra.Command) *cobra.Command {
-	for _, cmd := range commandsOf(root) {
-		cmd.Long, cmd.Example = helpText(cmd.Long), helpText(cmd.Example)
-	}
 	root.SetOut(a.out) // the completion command keeps the writer that it finds
 	root.InitDefaultCompletionCmd()
 	for _, cmd := range commandsOf(root) {
+		cmd.Long = helpText(cmd.Long)
+		cmd.Example = helpText(cmd.Example)
 		if cmd.HasParent() && !cmd.Runnable() { // cobra would print help and succeed for an unknown subcommand
-			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return hint.Usagef("%s needs a subcommand", cmd.Name()) }
+			cmd.RunE = func(*cobra.Command, []string) error {
+				return hint.Usagef("%s needs a subcommand: %s", cmd.Name(), subcommandsOf(cmd))
+			}
 		}
 		if cmd.ValidArgsFunction == nil && !strings.Contains(cmd.Use, " ") {
 			cmd.ValidArgsFunction = cobra.NoFileCompletions
@@ -259,6 +250,14 @@ func (a *app) withManners(root *cobra.Command) *cobra.Command {
 // helpText replaces the references in a text of the help.
 func helpText(text string) string { return hint.Program(program.Name, "migration.yaml").Expand(text) }
 
+func subcommandsOf(cmd *cobra.Command) string {
+	var names []string
+	for _, sub := range cmd.Commands() {
+		names = append(names, sub.Name())
+	}
+	return strings.Join(names, " or ")
+}
+
 // commandsOf returns a command and all below it.
 func commandsOf(cmd *cobra.Command) []*cobra.Command {
 	all := []*cobra.Command{cmd}
@@ -270,7 +269,8 @@ func commandsOf(cmd *cobra.Command) []*cobra.Command {
 
 // settleFlags runs before every command.
 func (a *app) settleFlags(cmd *cobra.Command, _ []string) error {
-	if cmd.Name() == cobra.ShellCompRequestCmd || cmd.Name() == "help" || cmd.HasParent() && cmd.Parent().Name() == "completion" {
+	writesCompletion := cmd.HasParent() && cmd.Parent().Name() == "completion"
+	if writesCompletion || cmd.Name() == cobra.ShellCompRequestCmd || cmd.Name() == "help" {
 		return nil // shell startup and completion must not print notes
 	}
 	if err := a.fromEnvironment(cmd); err != nil {
@@ -283,7 +283,8 @@ func (a *app) settleFlags(cmd *cobra.Command, _ []string) error {
 		return hint.Usagef("-o %s: want table, wide, json or yaml", a.output)
 	}
 	if a.output == "wide" {
-		a.output, a.wide = "table", true
+		a.output = "table"
+		a.wide = true
 	}
 	return nil
 }
@@ -294,203 +295,4 @@ func withoutTypedSecrets(err error) error {
 		return fmt.Errorf(`--%s is not a valid comma-separated list: in a URL, write " as %%22`, bad.GetFlag().Name)
 	}
 	return restapi.WithText(err, offsetmap.RedactSetting("", err.Error()))
-}
-
-// flagWords holds the shell completions of flags, by flag name.
-var flagWords = map[string][]string{
-	"output":        {"table", "wide", "json", "yaml"},
-	"form":          {"initializer", "legacy", "sql", "old-savepoint"},
-	"flink-stopped": {"stopped-with-savepoint", "canceled", "failed"},
-	"isolation":     {"read_committed", "read_uncommitted"},
-	"naming":        {"keep", "alias"},
-	"until":         {"end", "boundary", "caught-up"},
-	"approve":       nil,
-	"digest":        nil, // an approval is copied from the plan that was read
-	"by":            nil,
-	"reason":        nil,
-}
-
-// completionOf returns nil for a flag that should use the shell's file completion.
-func completionOf(f *pflag.Flag) cobra.CompletionFunc {
-	words, fixed := flagWords[f.Name]
-	switch {
-	case fixed, !strings.HasPrefix(f.Value.Type(), "string"):
-		return cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)
-	case f.Name == "savepoint":
-		return cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs)
-	default:
-		return nil
-	}
-}
-
-func completeCheck(_ *cobra.Command, args []string, typed string) (ids []cobra.Completion, _ cobra.ShellCompDirective) {
-	for _, c := range preflight.Checks() {
-		if len(args) == 0 && strings.HasPrefix(c.ID, typed) {
-			ids = append(ids, cobra.CompletionWithDesc(c.ID, c.Title))
-		}
-	}
-	return ids, cobra.ShellCompDirectiveNoFileComp
-}
-
-// variablePrefixes begin the variables that set flags, under either name of the program.
-// The first one wins.
-var variablePrefixes = []string{"FLINKMM2", "RUNBOOK"}
-
-// variableKey is the annotation that holds a flag's environment variable, without its prefix.
-const variableKey = "environment-variable"
-
-// serviceLink matches what Kubernetes sets in every pod for each Service of the
-// namespace: a Service named runbook-watch gives RUNBOOK_WATCH_PORT.
-var serviceLink = regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT_\w+|PORT|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_ADDR)?)$`)
-
-// variableSuffix has the command in it, because a flag's name means different things to
-// different commands: a digest that is set for audit must not approve a start.
-func variableSuffix(owner *cobra.Command, flag string) string {
-	path := strings.TrimPrefix(owner.CommandPath(), owner.Root().Name())
-	return strings.ToUpper(strings.NewReplacer(" ", "_", "-", "_").Replace(path + " " + flag))
-}
-
-// giveVariable lets the environment set a flag, and says so in its help.
-func giveVariable(owner *cobra.Command, f *pflag.Flag) {
-	name := variableSuffix(owner, f.Name)
-	if serviceLink.MatchString(name) {
-		name += "_FLAG"
-	}
-	if f.Annotations == nil {
-		f.Annotations = map[string][]string{}
-	}
-	f.Annotations[variableKey] = []string{name}
-	f.Usage += variableHelp(f)
-}
-
-// variablesOf returns the variables that set a flag, the winning one first. There are none
-// for --help and --version.
-func variablesOf(f *pflag.Flag) (names []string) {
-	for _, suffix := range f.Annotations[variableKey] {
-		for _, prefix := range variablePrefixes {
-			names = append(names, prefix+suffix)
-		}
-	}
-	return names
-}
-
-// variableOf returns the variable that the help shows for a flag, or "" if it has none.
-func variableOf(f *pflag.Flag) string {
-	switch names := variablesOf(f); {
-	case len(names) == 0:
-		return ""
-	case program.Name == program.Earlier:
-		return names[1]
-	default:
-		return names[0]
-	}
-}
-
-func variableHelp(f *pflag.Flag) string { return " [$" + variableOf(f) + "]" }
-
-// fromEnvironment sets the flags that were not typed. A forgotten export can approve a
-// start or choose a file that waives a loss, so each variable that decides more than the
-// form of the output is announced, also with --quiet. Its value is not: it may be a secret.
-func (a *app) fromEnvironment(cmd *cobra.Command) error {
-	var known []string
-	for _, f := range collect(cmd.Flags().VisitAll) {
-		names := variablesOf(f)
-		known = append(known, names...)
-		at := slices.IndexFunc(names, func(name string) bool { _, set := os.LookupEnv(name); return set })
-		if at < 0 || f.Changed {
-			continue
-		}
-		name, value := names[at], os.Getenv(names[at])
-		if strings.TrimSpace(value) == "" { // see noneEmpty
-			return hint.Usagef("%s is empty: give it a value, or unset it", name)
-		}
-		values := []string{value}
-		if _, repeatable := f.Value.(pflag.SliceValue); repeatable {
-			values = strings.FieldsFunc(value, func(r rune) bool { return r == '\n' || r == '\r' })
-		}
-		for _, v := range values {
-			if cmd.Flags().Set(f.Name, v) != nil {
-				return hint.Usagef("%s is not a valid %s for --%s", name, f.Value.Type(), f.Name)
-			}
-		}
-		if f.Name == "file" {
-			a.fileExported = true
-		}
-		if f.Name != "output" && f.Name != "quiet" {
-			a.note("environment: --%s is set by %s", f.Name, name)
-		}
-	}
-	if cmd.HasSubCommands() { // the variables of subcommands have the same prefix
-		return nil
-	}
-	for _, entry := range os.Environ() {
-		name, _, _ := strings.Cut(entry, "=")
-		ofCommand := slices.ContainsFunc(variablePrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix+variableSuffix(cmd, "")) })
-		if ofCommand && !slices.Contains(known, name) && !serviceLink.MatchString(name) {
-			a.note("warning: %s is ignored: %s has no such flag", escape.Name(name), cmd.CommandPath())
-		}
-	}
-	return nil
-}
-
-// Release is what the linker sets in a released binary. Empty fields are taken from the
-// build information.
-type Release struct{ Version, Revision, Committed string }
-
-var release Release
-
-// buildInfo describes the build. Unknown fields are empty.
-type buildInfo struct {
-	Name      string `json:"name"`
-	Version   string `json:"version"`
-	Revision  string `json:"revision"`
-	Committed string `json:"committed"` // the time of the revision
-	Modified  bool   `json:"modified"`  // the checkout had changes that were not committed
-	Go        string `json:"go"`
-	Platform  string `json:"platform"`
-}
-
-func thisBuild() buildInfo {
-	module, settings := "", map[string]string{}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		if info.Main.Version != "(devel)" {
-			module = info.Main.Version
-		}
-		for _, s := range info.Settings {
-			settings[s.Key] = s.Value
-		}
-	}
-	revision := cmp.Or(release.Revision, settings["vcs.revision"])
-	return buildInfo{
-		Name: program.Name, Version: cmp.Or(release.Version, module, revision, "devel"),
-		Revision: revision, Committed: cmp.Or(release.Committed, settings["vcs.time"]), Modified: settings["vcs.modified"] == "true",
-		Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
-	}
-}
-
-// version returns the release or module version, or the commit of a build from a checkout.
-func version() string { return thisBuild().Version }
-
-func (a *app) versionCommand() *cobra.Command {
-	return a.step("version", "Print the version of this program",
-		"version prints the version and revision of this program. Each plan records the version.", "",
-		func(context.Context) error {
-			v := thisBuild()
-			return a.printValue(v, func(w io.Writer) {
-				tables.Line(w, v.Name, v.Version)
-				switch {
-				case v.Revision == "":
-					tables.Line(w, "revision", "unknown (go run and -buildvcs=false do not record it)")
-				case v.Modified:
-					tables.Line(w, "revision", v.Revision+", with uncommitted changes")
-				default:
-					tables.Line(w, "revision", v.Revision)
-				}
-				if v.Committed != "" {
-					tables.Line(w, "committed", v.Committed)
-				}
-				tables.Line(w, "go", v.Go)
-				tables.Line(w, "platform", v.Platform)
-			})
-		})
 }

@@ -137,9 +137,7 @@ func (a *app) acls(ctx context.Context, f aclFlags, o workspace.ACLOptions) erro
 			needed++
 		}
 	}
-	if err := a.printValue(struct {
-		Rights []aclRow `json:"rights"`
-	}{rows}, func(w io.Writer) { aclScript(w, rows) }); err != nil {
+	if err := a.printValue(map[string][]aclRow{"rights": rows}, func(w io.Writer) { aclScript(w, rows) }); err != nil {
 		return err
 	}
 	for _, unknown := range [][2]string{
@@ -175,16 +173,13 @@ func aclScript(w io.Writer, rows []aclRow) {
 		}
 	}
 	for _, r := range rows {
-		when := ""
-		if r.Only != "" {
-			when = " (only for " + r.Only + ")"
-		}
+		when := either(r.Only != "", " (only for "+r.Only+")", "")
 		fmt.Fprintf(w, "# %s\n%s\n", escape.Line(fmt.Sprintf("%s: %s: %s%s", r.Cluster, r.Right, r.For, when)), r.Command)
 	}
 }
 
-// unauthorized reports whether err is an authorization failure from a broker. It matches text,
-// because findings hold the broker's answer as text.
+// unauthorized reports whether err is an authorization failure from a broker. It looks for the name
+// of Kafka's error code, because findings hold the broker's answer only as text.
 func unauthorized(err error) bool {
 	return strings.Contains(err.Error(), "_AUTHORIZATION_FAILED")
 }
@@ -200,7 +195,7 @@ func (a *app) printMissingACLs(ctx context.Context) {
 		c.Own = slices.DeleteFunc(c.Own, forRehearsal) // rehearse prints its own
 		missing, unreported, err := c.MissingOwn(ctx)
 		if err != nil {
-			a.note("could not determine the missing ACLs: %v; %s lists all required ACLs", err, a.command("acls"))
+			a.note("could not determine the missing ACLs: %v; {run:acls} lists all required ACLs", err)
 			continue
 		}
 		for _, acl := range missing {
@@ -215,7 +210,7 @@ func (a *app) printMissingACLs(ctx context.Context) {
 		}
 	}
 	if explained {
-		a.note("hint: %s prints all ACLs at once, with those of the connector", a.command("acls"))
+		a.note("hint: {run:acls} prints all ACLs at once, with those of the connector")
 	}
 }
 

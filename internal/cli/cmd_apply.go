@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -41,42 +42,30 @@ connector.
 With --verify it then runs verify, for a Job that does both.`,
 		"{program} -f migration.yaml verify",
 		func(ctx context.Context) error {
-			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
-				applied, err := s.Steps.Apply(ctx, plan)
-				if err != nil {
-					return err
-				}
-				if backup := lastBackup(s, plan); backup != "" && len(applied.Written) > 0 {
-					a.note("Connect's previous offsets are saved in %s", backup)
-				}
-				said := func(w io.Writer) {
-					fmt.Fprintf(w, "%d of %s written, all read back\nplan %s\n", len(applied.Written), english.Count(applied.Partitions, "partition"), applied.Digest)
-				}
-				if verify {
-					return a.verify(ctx, s, plan, func(verified *migration.Applied) any {
-						return struct {
-							Applied  *migration.Applied `json:"applied"`
-							Verified *migration.Applied `json:"verified"`
-						}{applied, verified}
-					}, said)
-				}
-				if err := a.printValue(applied, said); err != nil {
-					return err
-				}
-				a.next("verify")
-				return nil
-			})
+			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error { return a.apply(ctx, s, plan, verify) })
 		})
 	cmd.Flags().BoolVar(&verify, "verify", false, "run verify afterwards")
 	return cmd
 }
 
-// lastBackup returns the file in which apply has saved Connect's previous offsets, or "".
-func lastBackup(s *session.Session, plan *offsetmap.Plan) string {
-	if digest := session.History(s.Dir).Plan(plan.Digest).Backup; digest != "" {
-		return s.PathOf(statedir.Backup(digest))
+func (a *app) apply(ctx context.Context, s *session.Session, plan *offsetmap.Plan, verify bool) error {
+	applied, err := s.Steps.Apply(ctx, plan)
+	if err != nil {
+		return err
 	}
-	return ""
+	if backup := session.History(s.Dir).Plan(plan.Digest).Backup; backup != "" && len(applied.Written) > 0 {
+		a.note("Connect's previous offsets are saved in %s", s.PathOf(statedir.Backup(backup)))
+	}
+	text := fmt.Sprintf("%d of %s written, all read back\nplan %s\n",
+		len(applied.Written), english.Count(applied.Partitions, "partition"), applied.Digest)
+	if !verify {
+		return a.conclude(applied, textf("%s", text), "verify")
+	}
+	verified, err := s.Steps.Verify(ctx, plan)
+	if err != nil {
+		return err
+	}
+	return a.printVerified(map[string]*migration.Applied{"applied": applied, "verified": verified}, text, verified)
 }
 
 func (a *app) verifyCommand() *cobra.Command {
@@ -89,26 +78,20 @@ It writes only one line, to state.dir/journal.jsonl.`,
 		"{program} -f migration.yaml show, to review the plan; then start --digest DIGEST",
 		func(ctx context.Context) error {
 			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
-				return a.verify(ctx, s, plan, func(verified *migration.Applied) any { return verified }, func(io.Writer) {})
+				verified, err := s.Steps.Verify(ctx, plan)
+				if err != nil {
+					return err
+				}
+				return a.printVerified(verified, "", verified)
 			})
 		})
 }
 
-// verify reads the offsets back and prints the result. document builds the JSON output, and
-// before prints the text that precedes the result.
-func (a *app) verify(ctx context.Context, s *session.Session, plan *offsetmap.Plan, document func(*migration.Applied) any, before func(io.Writer)) error {
-	verified, err := s.Steps.Verify(ctx, plan)
-	if err != nil {
-		return err
-	}
-	if err := a.printValue(document(verified), func(w io.Writer) {
-		before(w)
-		fmt.Fprintf(w, "the offsets in Connect match the plan: %s, the connector has not started\nplan %s\n", english.Count(verified.Partitions, "partition"), verified.Digest)
-	}); err != nil {
-		return err
-	}
-	a.next("show") // do not offer a start command to paste: see notStarted
-	return nil
+// printVerified prints the result of the read-back, after the text before. It does not offer a
+// start command to paste: see notStarted.
+func (a *app) printVerified(document any, before string, verified *migration.Applied) error {
+	return a.conclude(document, textf("%sthe offsets in Connect match the plan: %s, the connector has not started\nplan %s\n",
+		before, english.Count(verified.Partitions, "partition"), verified.Digest), "show")
 }
 
 var digestForm = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
@@ -127,10 +110,14 @@ func checkApproval(what string, a migration.Approval, seen string) error {
 	return nil
 }
 
-// withApproval adds the flags --digest, which is required, and --by.
-func withApproval(cmd *cobra.Command, into *migration.Approval, digestUsage string) *cobra.Command {
+// withApproval adds the flags --digest, which is required, and --by, and validates them before the
+// command runs. what and seen are as in [checkApproval].
+func withApproval(cmd *cobra.Command, into *migration.Approval, digestUsage, what, seen string) *cobra.Command {
 	cmd.Flags().StringVar(&into.Digest, "digest", "", digestUsage+" (required)")
 	cmd.Flags().StringVar(&into.By, "by", osuser.Name(), "who approves")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		return cmp.Or(cmd.ValidateRequiredFlags(), checkApproval(what, *into, seen))
+	}
 	_ = cmd.MarkFlagRequired("digest") // it fails only for an unknown flag
 	return cmd
 }
@@ -149,27 +136,21 @@ start first records the target's end offsets in state.dir/journal.jsonl, because
 proof needs them. A RUNNING connector does not prove that records arrive: run watch.`,
 		"{program} -f migration.yaml watch",
 		func(ctx context.Context) error {
-			if err := checkApproval("plan", approval, program.Name+" show prints it"); err != nil {
-				return err
-			}
 			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
 				started, err := s.Steps.Start(ctx, plan, approval)
 				if err != nil {
 					return err
 				}
-				if err := a.printValue(started, func(w io.Writer) {
-					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(approval.By))
+				return a.conclude(started, func(w io.Writer) {
+					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n",
+						s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(approval.By))
 					for _, f := range started.Doubts {
-						fmt.Fprintln(w, escape.Line(f.String()))
+						tables.Line(w, f)
 					}
-				}); err != nil {
-					return err
-				}
-				a.next("watch")
-				return nil
+				}, "watch")
 			})
 		})
-	return withApproval(cmd, &approval, "digest of the plan that you approve")
+	return withApproval(cmd, &approval, "digest of the plan that you approve", "plan", program.Name+" show prints it")
 }
 
 func (a *app) createCommand() *cobra.Command {
@@ -185,28 +166,14 @@ A Kafka 3.6 worker cannot create a STOPPED connector. There, create starts the c
 with a config that copies nothing (enabled=false, and topics that match nothing), stops
 it, and then sets the real config. If that is interrupted, run create again.`,
 		"{program} -f migration.yaml preflight",
-		func(ctx context.Context) error {
-			s, err := a.open(ctx)
-			if err != nil {
-				return err
-			}
-			defer s.Close()
+		a.inSession(func(ctx context.Context, s *session.Session) error {
 			created, err := s.Steps.Create(ctx)
 			if err != nil {
 				return err
 			}
-			how := "created"
-			if created.Existed {
-				how = "already exists with the same config"
-			}
-			if err := a.printValue(created, func(w io.Writer) {
-				fmt.Fprintf(w, "connector %s: %s, STOPPED with no tasks\nconfig %s\n", created.Name, how, a.configDigest(created.ConfigDigest))
-			}); err != nil {
-				return err
-			}
-			a.next("preflight")
-			return nil
-		})
+			return a.conclude(created, textf("connector %s: %s, STOPPED with no tasks\nconfig %s\n", created.Name,
+				either(created.Existed, "already exists with the same config", "created"), a.configDigest(created.ConfigDigest)), "preflight")
+		}))
 }
 
 func (a *app) restoreCommand() *cobra.Command {
@@ -233,13 +200,8 @@ Afterwards, no earlier plan can be applied, started or rolled back. The exceptio
 wave that is restored to exactly the offsets at which it stopped: it keeps its plan,
 and continue resumes it.`,
 		"{program} -f migration.yaml plan --replace",
-		func(ctx context.Context) error {
-			if err := checkApproval("backup", approval, "the backup file shows it"); err != nil {
-				return err
-			}
-			return a.restore(ctx, approval)
-		})
-	return withApproval(cmd, &approval, "digest of the backup to restore")
+		func(ctx context.Context) error { return a.restore(ctx, approval) })
+	return withApproval(cmd, &approval, "digest of the backup to restore", "backup", "the backup file shows it")
 }
 
 func (a *app) restore(ctx context.Context, approval migration.Approval) error {
@@ -257,7 +219,7 @@ func (a *app) restore(ctx context.Context, approval migration.Approval) error {
 	if err != nil {
 		return err
 	}
-	if err := a.printValue(done, func(w io.Writer) {
+	return a.conclude(done, func(w io.Writer) {
 		if len(done.Changed) > 0 {
 			tables.Line(w, "PARTITION", "BEFORE", "STORED")
 			for _, c := range done.Changed {
@@ -265,12 +227,9 @@ func (a *app) restore(ctx context.Context, approval migration.Approval) error {
 			}
 			fmt.Fprintln(w)
 		}
-		fmt.Fprintf(w, "the offsets in Connect match the backup: %s, %d of them written\nbackup %s, taken before plan %s\n", english.Count(done.Partitions, "partition"), len(done.Changed), done.Digest, backup.Body.Plan)
-	}); err != nil {
-		return err
-	}
-	a.next("plan", "--replace")
-	return nil
+		fmt.Fprintf(w, "the offsets in Connect match the backup: %s, %d of them written\nbackup %s, taken before plan %s\n",
+			english.Count(done.Partitions, "partition"), len(done.Changed), done.Digest, backup.Body.Plan)
+	}, "plan", "--replace")
 }
 
 func (a *app) unlockCommand() *cobra.Command {
@@ -284,31 +243,27 @@ request and stops. unlock changes only the epoch of the transactional id.
 The other locks are released automatically: the lock in state.dir when its process
 exits, and a Kubernetes Lease 70 seconds after its last renewal.`,
 		"repeat the command that the lock refused",
-		func(ctx context.Context) error {
-			m, err := config.Read(a.file)
-			if err != nil {
-				return err
-			}
-			a.read = m
-			if !m.Lock.Kafka {
-				return hint.Usagef("%s: lock.kafka is not set, and all other locks are released automatically", a.file)
-			}
-			l, err := session.KafkaLock(m)
-			if err != nil {
-				return err
-			}
-			was, err := l.Break(ctx)
-			if err != nil {
-				return err
-			}
-			said := "was held, and is now released"
-			if !was {
-				said = "is not held"
-			}
-			id := lock.KafkaID(m.Connector.Name)
-			return a.printValue(struct {
-				ID   string `json:"transactionalId"`
-				Held bool   `json:"held"`
-			}{id, was}, func(w io.Writer) { fmt.Fprintf(w, "the Kafka lock (transactional id %s) %s\n", id, said) })
-		})
+		a.unlock)
+}
+
+func (a *app) unlock(ctx context.Context) error {
+	if err := a.readFile(); err != nil {
+		return err
+	}
+	if !a.read.Lock.Kafka {
+		return hint.Usagef("%s: lock.kafka is not set, and all other locks are released automatically", hint.File(a.file))
+	}
+	l, err := session.KafkaLock(a.read)
+	if err != nil {
+		return err
+	}
+	held, err := l.Break(ctx)
+	if err != nil {
+		return err
+	}
+	id := lock.KafkaID(a.read.Connector.Name)
+	return a.printValue(struct {
+		ID   string `json:"transactionalId"`
+		Held bool   `json:"held"`
+	}{id, held}, textf("the Kafka lock (transactional id %s) %s\n", id, either(held, "was held, and is now released", "is not held")))
 }

@@ -47,9 +47,6 @@ func (a *app) configCommand() *cobra.Command {
 		Use:   "config",
 		Short: "Generate or convert a connector config",
 		Args:  cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			return hint.Usagef("config needs a subcommand: generate or convert")
-		},
 	}
 	root.AddCommand(a.generateCommand(), a.convertCommand())
 	return root

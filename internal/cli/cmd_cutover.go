@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
+	"os"
 	"os/signal"
 	"path/filepath"
 	"slices"
@@ -18,7 +18,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -39,8 +38,7 @@ type cutoverFlags struct {
 
 func (a *app) cutoverCommand() *cobra.Command {
 	f := cutoverFlags{by: osuser.Name()}
-	var cmd *cobra.Command
-	cmd = a.step("cutover", "Stop the Flink job, start MirrorMaker 2, and prove that no record was lost",
+	cmd := a.step("cutover", "Stop the Flink job, start MirrorMaker 2, and prove that no record was lost",
 		`cutover replaces the running Flink job. While the job runs, it takes a trial savepoint,
 runs every check, prints a draft of the plan, and creates the connector STOPPED. It then
 stops the job with a savepoint, writes the offsets to Connect and reads them back. After a
@@ -69,8 +67,8 @@ and never sends a second, different stop. If it cannot continue after the stop, 
 how to restart the job.`,
 		"keep the savepoint and state.dir until the rollback window has passed",
 		func(ctx context.Context) error {
-			if in, _ := cmd.InOrStdin().(io.Writer); term.IsTerminal(in) && a.output == "table" {
-				f.in = bufio.NewReader(cmd.InOrStdin())
+			if term.IsTerminal(os.Stdin) && a.output == "table" {
+				f.in = bufio.NewReader(os.Stdin)
 			}
 			return a.cutover(ctx, f)
 		})
@@ -99,16 +97,17 @@ type cutoverDocument struct {
 }
 
 func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
+	approves := f.approve != "" || f.in != nil
 	switch {
 	case f.within <= 0:
 		return hint.Usagef("--within %s: want a duration above 0", f.within)
 	case f.approve != "" && !digestForm.MatchString(f.approve):
 		return hint.Usagef("--approve %q: give the full digest of the draft or the plan (sha256: and 64 hex digits)", f.approve)
-	case strings.TrimSpace(f.by) == "" && (f.approve != "" || f.in != nil):
+	case approves && strings.TrimSpace(f.by) == "":
 		return hint.Usagef("--by is required: give the approver's name")
 	}
 	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) // a lost terminal must not prolong the pause
-	s, err := a.open(ctx, migration.WithLogger(slog.New(cutoverLog{router{a}})))
+	s, err := a.open(ctx, a.withCutoverLog())
 	if err != nil {
 		return err
 	}
@@ -136,10 +135,13 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	}
 	switch {
 	case errors.Is(err, migration.ErrNotProven) && isIdle(done.Proof) && !errors.Is(err, migration.ErrDisrupted):
-		a.note("next: %s, when the source has new records", a.command("cutover"))
+		a.note("next: {run:cutover}, when the source has new records")
 		return printedError{err}
+	case errors.Is(err, errStopUnseen):
+		again := hint.Step(strings.Fields("cutover" + either(f.approve != "", " --approve "+f.approve, "") + " --savepoint PATH"))
+		return hint.Next(errStopUnseen, "%s, with the path that flink stop prints", again)
 	case err != nil:
-		return a.cutoverFailure(ctx, f, &done.CutoverResult, err)
+		return err
 	case done.Stage == migration.StageApplied:
 		a.note("the Flink job is stopped, and nothing is copied until the plan is approved")
 		a.next("cutover", "--approve", done.Plan.Digest)
@@ -154,10 +156,8 @@ func isIdle(p *migration.Proof) bool { return p != nil && p.Outcome == "nothing-
 
 func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) error {
 	draft, err := workspaceOf(s).DryRun(ctx)
-	if !hint.Of(err).Next.IsZero() {
+	if err != nil {
 		return err
-	} else if err != nil {
-		return a.cutoverFailure(ctx, f, &migration.CutoverResult{}, err)
 	}
 	if a.wide {
 		if err := a.options().ReadConnectorConfig(ctx, s.Migration); err != nil {
@@ -190,7 +190,15 @@ func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 		if err := a.printPage(func(w io.Writer) { tables.Draft(w, d) }); err != nil || f.in == nil {
 			return migration.Approval{}, err
 		}
-		return a.confirmDraft(ctx, f, d)
+		const question = "\nTo stop Flink and then review the final plan while copying pauses, type stop"
+		const orStart = ".\nTo stop Flink and start MirrorMaker 2 at once, type the draft's digest"
+		switch answer := a.answer(ctx, f.in, question+either(f.noStart, "", orStart)); {
+		case answer == "stop":
+			return migration.Approval{}, nil
+		case answer == d.Digest && !f.noStart:
+			return migration.Approval{Digest: answer, By: f.by}, nil
+		}
+		return migration.Approval{}, hint.Next(hint.Blockedf("the job keeps running, because that is not one of the requested answers"), "{run:cutover}")
 	}
 	o.ConfirmPlan = func(ctx context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
 		if err := a.printPage(func(w io.Writer) { a.showTable(w, halted.Plan) }); err != nil || f.in == nil {
@@ -208,29 +216,6 @@ func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 		}
 		return a.answer(ctx, f.in, "When the job has stopped, type the path of its final savepoint"), ctx.Err()
 	}
-}
-
-// printPage prints a page for a person, unless the output is one JSON or YAML document.
-func (a *app) printPage(page func(io.Writer)) error {
-	if a.output != "table" {
-		return nil
-	}
-	return a.print(nil, page)
-}
-
-// confirmDraft asks whether to stop the job.
-func (a *app) confirmDraft(ctx context.Context, f cutoverFlags, d *migration.Draft) (migration.Approval, error) {
-	question, wanted := "\nTo stop Flink and then review the final plan while copying pauses, type stop", []string{"stop"}
-	if !f.noStart {
-		question, wanted = question+".\nTo stop Flink and start MirrorMaker 2 at once, type the draft's digest", append(wanted, d.Digest)
-	}
-	switch answer := a.answer(ctx, f.in, question); {
-	case !slices.Contains(wanted, answer):
-		return migration.Approval{}, hint.Next(hint.Blockedf("the job keeps running, because that is not one of the requested answers"), "{run:cutover}")
-	case answer == d.Digest:
-		return migration.Approval{Digest: answer, By: f.by}, nil
-	}
-	return migration.Approval{}, nil
 }
 
 // printCutover prints how far the cutover has come, unless it failed before the halt or the start.
@@ -278,20 +263,13 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 			topics[i] += " (as " + targets[topic] + ")"
 		}
 	}
-	state := "was started for"
-	if done.Stage == migration.StageProven {
-		state = "is copying"
-	}
+	state := either(done.Stage == migration.StageProven, "is copying", "was started for")
 	fmt.Fprintf(w, "\nConnector %s %s %s: %s.\n", escape.Name(b.Connector.Name), state, english.Count(len(topics), "topic"), english.Few(topics))
 	if later := preflight.LaterTopics(b.Findings); later != "" {
 		fmt.Fprintln(w, later)
 	}
-	fmt.Fprintln(w, "The old job must stay stopped.")
-	kept := dir
-	if done.Savepoint != "" {
-		kept += " and the final savepoint " + done.Savepoint
-	}
-	fmt.Fprintf(w, "To be able to roll back, keep %s\n", kept)
+	fmt.Fprintf(w, "The old job must stay stopped.\nTo be able to roll back, keep %s%s\n",
+		dir, either(done.Savepoint != "", " and the final savepoint "+done.Savepoint, ""))
 	if done.Report != nil {
 		fmt.Fprintf(w, "The report is %s\n", filepath.Join(dir, "report.html"))
 	}
@@ -303,17 +281,16 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 		verdict = "The cutover is disrupted."
 	case isIdle(done.Proof):
 		verdict = "The source has had no new records since the stop, so the cutover is not proven yet."
-	case done.Stage == migration.StageProven && len(done.NotReplaced()) == 0:
-		verdict = "The cutover is done and proven."
 	case done.Stage == migration.StageProven:
-		verdict = "The copy is proven, but only part of the job is replaced."
+		verdict = either(len(done.NotReplaced()) == 0, "The cutover is done and proven.", "The copy is proven, but only part of the job is replaced.")
 	}
 	if p := done.Pause; p != nil {
-		verdict += fmt.Sprintf(" Copying paused for %s%.1f s.", map[bool]string{true: "at least "}[p.AtLeast], p.To.Sub(p.From).Seconds())
+		verdict += fmt.Sprintf(" Copying paused for %s%.1f s.", either(p.AtLeast, "at least ", ""), p.To.Sub(p.From).Seconds())
 	}
 	fmt.Fprintln(w, verdict)
 	if p := done.Proof; p != nil && !isIdle(p) {
-		fmt.Fprintf(w, "The target has %d of %s since the stop: missing %d, altered %d, out of order %d, duplicates %d.\n", p.Copied, english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, p.Repeated)
+		fmt.Fprintf(w, "The target has %d of %s since the stop: missing %d, altered %d, out of order %d, duplicates %d.\n",
+			p.Copied, english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, p.Repeated)
 		if i := slices.IndexFunc(p.Partitions, func(one migration.PartitionProof) bool { return one.Outcome == "proven" && one.Reason != "" }); i >= 0 {
 			fmt.Fprintf(w, "In %s, %s.\n", p.Partitions[i].TopicPartition, p.Partitions[i].Reason)
 		}
@@ -321,14 +298,14 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 			fmt.Fprintf(w, "The target also has %s that another producer wrote.\n", english.Count(p.Foreign, "record"))
 		}
 		if p.Lost > 0 {
-			fmt.Fprintf(w, "A waiver has accepted the loss of %s.\n", english.Count(p.Lost, "expired offset"))
+			fmt.Fprintf(w, "A waiver allows the loss of %s.\n", english.Count(p.Lost, "expired offset"))
 		}
 	}
 	if r := done.Report; r != nil && r.Forecast != nil && r.Forecast.Records > 0 {
 		fmt.Fprintf(w, "The old job had already copied %s from the cutover offsets onward, which the target therefore has twice.\n", english.Count(r.Forecast.Records, "record"))
 	}
 	for _, part := range done.NotReplaced() {
-		fmt.Fprintln(w, escape.Line(part))
+		tables.Line(w, part)
 	}
 }
 
@@ -353,39 +330,4 @@ func (a *app) answer(ctx context.Context, in *bufio.Reader, question string) str
 	case text := <-read:
 		return text
 	}
-}
-
-// cutoverFailure gives an error the hint that continues the cutover, and not a single step.
-func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migration.CutoverResult, err error) error {
-	next, when := []string{"cutover"}, ", after you fix the cause"
-	if f.dryRun {
-		next = append(next, "--dry-run")
-	} else if f.approve != "" {
-		next = append(next, "--approve", f.approve)
-	}
-	_, stopped := errors.AsType[*migration.StoppedError](err)
-	asked := hint.Of(err).Kind == hint.Waiting
-	refusal, _ := errors.AsType[*migration.RefusedError](err)
-	switch {
-	case errors.Is(err, workspace.ErrUnapproved):
-		next, when = []string{"cutover", "--approve", done.Plan.Digest}, ", after you have reviewed the plan"
-	case errors.Is(err, migration.ErrJobFailed):
-		next, when = []string{"cutover", "--dry-run"}, ", after you have restarted the job, and set flink.job and flink.rest if they have changed"
-	case errors.Is(err, migration.ErrDisrupted):
-		next, when = []string{"cutover"}, afterDisruption
-	case errors.Is(err, errStopUnseen):
-		err, next, when = errStopUnseen, append(next, "--savepoint", "PATH"), ", with the path that flink stop prints"
-	case done.Stage == migration.StageStarted && migration.ExitStatus(err) == migration.ExitNotProven:
-		next, when = []string{"cutover"}, ", which repeats the proof and updates the report"
-	case done.Plan != nil && !stopped && migration.ExitStatus(err) == migration.ExitNoProgress: // the connector keeps running
-	case migration.ExitStatus(err) == exitUsage, errors.As(err, new(*config.ConnectError)), asked && ctx.Err() == nil, done.Plan != nil && !stopped && ctx.Err() == nil:
-		return err // these have their own hints
-	case ctx.Err() != nil, errors.Is(err, migration.ErrOutcomeUnknown):
-		when = ", which continues where this run ended"
-	case errors.Is(err, migration.ErrApproval), f.approve != "" && done.Savepoint == "" && len(blocking(err)) > 0: // a fix can change the draft
-		next, when = []string{"cutover", "--dry-run"}, ", which prints a new draft"
-	case refusal != nil && errors.Is(err, migration.ErrDrift):
-		next, when = []string{"cutover"}, ", after you fix the cause and run "+a.command("plan", "--replace")
-	}
-	return hint.Next(err, "%s%s", hint.Step(next), when)
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
@@ -36,7 +35,7 @@ migration file, connects to none of your clusters, and leaves no files.`,
 			if err := (demo{a.out, env}).run(ctx); err != nil {
 				return err
 			}
-			a.note("next: %s init --help, to describe your own migration", program.Name)
+			a.note("next: {run:init --help}, to describe your own migration")
 			return nil
 		})
 }

@@ -2,12 +2,12 @@ package cli
 
 import (
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -50,11 +50,9 @@ defines. Without -f it reads no file. It never contacts a cluster.`,
 			}
 			a.ignoreUnwrittenFile()
 			if a.file != "" {
-				m, err := config.Read(a.file)
-				if err != nil {
+				if err := a.readFile(); err != nil {
 					return err
 				}
-				a.read = m
 			}
 			entry, _ := catalog.Lookup(c.ID)
 			c.Remedy = a.names().Fill(a.remedyReader().Expand(entry.Remedy))
@@ -83,18 +81,12 @@ func checkNamed(name string) (preflight.Check, error) {
 	if c, known := preflight.Explain(name); known {
 		return c, nil
 	}
-	var all []preflight.Check
-	var ids []string
-	for _, c := range preflight.Checks() {
-		if _, code, _ := strings.Cut(c.ID, "/"); code == name {
-			all, ids = append(all, c), append(ids, c.ID)
-		}
-	}
-	switch len(all) {
+	ids := slices.DeleteFunc(catalog.IDs(), func(id string) bool { return !strings.HasSuffix(id, "/"+name) })
+	switch len(ids) {
 	case 0:
 		return preflight.Check{}, hint.Usagef("there is no check %q; {run:explain} lists them all", name)
 	case 1:
-		return all[0], nil
+		return checkNamed(ids[0])
 	default:
 		return preflight.Check{}, hint.Usagef("%q matches several checks: %s", name, strings.Join(ids, ", "))
 	}

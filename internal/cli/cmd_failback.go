@@ -29,17 +29,18 @@ type rollbackFlags struct {
 	workspace.RollbackOptions
 	form, flinkStopped, by, reason string
 	choices                        bool
-	cmd                            *cobra.Command
+	given                          func(flag string) bool // nil in a value that only builds a command line
 }
 
 func (f *rollbackFlags) add(cmd *cobra.Command) {
-	f.cmd = cmd
 	flags := cmd.Flags()
+	f.given = flags.Changed
 	flags.StringVar(&f.Group, "commit-group", "", "commit the rollback offsets to this consumer group, the group.id that Flink will have")
 	flags.StringVar(&f.NewSavepoint, "rewrite-savepoint", "", "write a copy of the savepoint with the rollback offsets into this directory, which must not exist")
 	flags.StringVar(&f.From, "from", "", "the directory of the plan's savepoint, if it differs from the one in migration.yaml")
 	flags.BoolVar(&f.WithoutCommittables, "without-committables", false, "omit the sink's prepared transactions from the new savepoint, if their transactional ids have expired")
-	flags.StringVar(&f.form, "form", "", "print the rollback offsets as starting offsets: initializer (Java, KafkaSource), legacy (Java, FlinkKafkaConsumer) or sql; or old-savepoint, to restore the plan's savepoint")
+	flags.StringVar(&f.form, "form", "", "print the rollback offsets as starting offsets: "+
+		"initializer (Java, KafkaSource), legacy (Java, FlinkKafkaConsumer) or sql; or old-savepoint, to restore the plan's savepoint")
 	flags.BoolVar(&f.choices, "choices", false, "only count the records that each rollback method would duplicate and lose; safe at any time")
 	flags.StringVar(&f.flinkStopped, "flink-stopped", "", "attest how Flink ended: stopped-with-savepoint, canceled or failed")
 	flags.StringVar(&f.reason, "reason", "", "how you know that the job ended that way and is not running now")
@@ -48,38 +49,29 @@ func (f *rollbackFlags) add(cmd *cobra.Command) {
 
 // check refuses several rollback methods at once, and flags that need a method when none is given.
 func (f *rollbackFlags) check() error {
-	group, savepoint := f.cmd.Flags().Changed("commit-group"), f.cmd.Flags().Changed("rewrite-savepoint")
-	form := f.cmd.Flags().Changed("form")
-	if f.cmd.Flags().Changed("from") && !savepoint && f.form != string(journal.FormOldSavepoint) {
-		return hint.Usagef("--from only applies when a savepoint is rewritten or restored: add --rewrite-savepoint FOLDER or --form %s, or leave --from out", journal.FormOldSavepoint)
-	}
-	if f.cmd.Flags().Changed("without-committables") && !savepoint {
-		return hint.Usagef("--without-committables only applies when a savepoint is rewritten: add --rewrite-savepoint FOLDER, or leave the flag out")
-	}
+	group, savepoint, form := f.given("commit-group"), f.given("rewrite-savepoint"), f.given("form")
+	anyMethod := group || savepoint || form
 	switch {
-	case f.choices && (group || savepoint || form):
+	case f.given("from") && !savepoint && f.form != string(journal.FormOldSavepoint):
+		return hint.Usagef("--from only applies when a savepoint is rewritten or restored: " +
+			"add --rewrite-savepoint FOLDER or --form old-savepoint, or leave --from out")
+	case f.given("without-committables") && !savepoint:
+		return hint.Usagef("--without-committables only applies when a savepoint is rewritten: add --rewrite-savepoint FOLDER, or leave the flag out")
+	case f.choices && anyMethod:
 		return hint.Usagef("--choices changes nothing, so it cannot be combined with --commit-group, --rewrite-savepoint or --form")
 	case group && savepoint, group && form, savepoint && form:
 		return hint.Usagef("--commit-group, --rewrite-savepoint and --form are alternative rollback methods: give only one")
-	case form:
-		if !slices.Contains(forms, f.form) {
-			return hint.Usagef("--form %s: want one of %s", escape.Argument(f.form), strings.Join(forms, ", "))
-		}
-		return nil
-	case group:
-		if err := migration.CheckGroup(f.Group); err != nil {
-			return hint.Usagef("--commit-group: %w", err)
-		}
-		return nil
-	case savepoint:
-		if strings.TrimSpace(f.NewSavepoint) == "" {
-			return hint.Usagef("--rewrite-savepoint: give the directory for the new savepoint")
-		}
-		return nil
+	case form && !slices.Contains(forms, f.form):
+		return hint.Usagef("--form %s: want one of %s", escape.Argument(f.form), strings.Join(forms, ", "))
+	case group && migration.CheckGroup(f.Group) != nil:
+		return hint.Usagef("--commit-group: %w", migration.CheckGroup(f.Group))
+	case savepoint && strings.TrimSpace(f.NewSavepoint) == "":
+		return hint.Usagef("--rewrite-savepoint: give the directory for the new savepoint")
 	}
 	for _, name := range []string{"flink-stopped", "reason", "by"} {
-		if f.cmd.Flags().Changed(name) {
-			return hint.Usagef("--%s only applies when the topics return to Flink: add --commit-group GROUP, --rewrite-savepoint FOLDER or --form FORM, or leave the flag out", name)
+		if f.given(name) && !anyMethod {
+			return hint.Usagef("--%s only applies when the topics return to Flink: "+
+				"add --commit-group GROUP, --rewrite-savepoint FOLDER or --form FORM, or leave the flag out", name)
 		}
 	}
 	return nil
@@ -127,33 +119,27 @@ func (f *rollbackFlags) with(method, value string) []string {
 	if f.WithoutCommittables {
 		args = append(args, "--without-committables")
 	}
-	end := f.flinkStopped
-	if ends := flagWords["flink-stopped"]; !slices.Contains(ends, end) {
-		end = strings.Join(ends, "|")
-	}
+	ends := flagWords["flink-stopped"]
+	end := either(slices.Contains(ends, f.flinkStopped), f.flinkStopped, strings.Join(ends, "|"))
 	args = append(args, "--flink-stopped", end, "--reason", cmp.Or(strings.TrimSpace(f.reason), "TEXT"))
-	if f.cmd != nil && f.cmd.Flags().Changed("by") {
+	if f.given != nil && f.given("by") {
 		args = append(args, "--by", cmp.Or(strings.TrimSpace(f.by), "NAME"))
 	}
 	return args
 }
 
 func committedTable(w io.Writer, c *migration.CommittedBoundary, last string) {
-	how := "committed and read back"
-	if !c.Written {
-		how = "already committed by an earlier run"
-	}
+	how := either(c.Written, "committed and read back", "already committed by an earlier run")
 	fmt.Fprintf(w, "group %s holds the rollback offsets (C') for %s, %s\n\n", c.Group, english.Count(len(c.Partitions), "partition"), how)
 	tables.Line(w, "PARTITION", "C'", "BEFORE")
 	for _, p := range c.Partitions {
 		tables.Line(w, p.TopicPartition, p.Next, tables.Dash(p.Before))
 	}
 	fmt.Fprintln(w)
-	for _, f := range c.Findings {
-		fmt.Fprintln(w, f)
-	}
-	fmt.Fprintf(w, "Flink %s, attested by %s: %s\n%s\n", c.FlinkStopped.Value, escape.Line(c.FlinkStopped.By), escape.Line(c.FlinkStopped.Reason), expiryText(c.Expiry))
-	fmt.Fprintf(w, `
+	printEach(w, c.Findings)
+	fmt.Fprintf(w, `%s
+%s
+
 in Flink, start the job without a savepoint, with group.id %s, and
   - DataStream: OffsetsInitializer.committedOffsets(), without a reset strategy,
     so that a partition without an offset fails the job and none is skipped
@@ -163,7 +149,11 @@ in Flink, start the job without a savepoint, with group.id %s, and
 restored state overrides a group's offsets: a job that restores a savepoint resumes
 at the cutover offsets, and duplicates everything copied since
 %s
-`, c.Group, last)
+`, stoppedText(c.FlinkStopped), expiryText(c.Expiry), c.Group, last)
+}
+
+func stoppedText(a offsetmap.Attestation[offsetmap.FlinkEnd]) string {
+	return escape.Line(fmt.Sprintf("Flink %s, attested by %s: %s", a.Value, a.By, a.Reason))
 }
 
 // oneWriterText says what to do with the connector before Flink runs.
@@ -233,7 +223,7 @@ func formTable(w io.Writer, h formDocument) {
 
 // formInstructions says how to use the printed offsets in Flink.
 func formInstructions(h formDocument, plan *offsetmap.Plan, b *migration.FailbackOffsets, last string) string {
-	out := fmt.Sprintf("recorded in the journal at %s; Flink %s, attested by %s: %s\n", h.Since, h.FlinkStopped.Value, escape.Line(h.FlinkStopped.By), escape.Line(h.FlinkStopped.Reason))
+	out := fmt.Sprintf("recorded in the journal at %s; %s\n", h.Since, stoppedText(h.FlinkStopped))
 	switch h.Form {
 	case journal.FormInitializer:
 		out += `save the printed code as FlinkMM2Boundary.java, and give the job's KafkaSource

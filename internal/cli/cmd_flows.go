@@ -152,7 +152,7 @@ docs/diagnostics.md describes all fields.`
 
 // openFlows reads a flows file, and prints the warnings about it.
 func (a *app) openFlows(path string) (*config.Flows, error) {
-	flows, err := config.OpenFlows(path, slog.New(newPatience(a.errs, time.Now)))
+	flows, err := config.OpenFlows(path, slog.New(&patience{to: a.errs, now: time.Now}))
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -76,7 +75,7 @@ func (a *app) asJob(ctx context.Context, line string) (err error) {
 		err = errors.New("--by: write your own name in place of " + namePlaceholder)
 	}
 	if err != nil {
-		a.note("%s: step: %v", program.Name, withoutTypedSecrets(err))
+		a.note("{program}: step: %v", withoutTypedSecrets(err))
 		return hint.Usage(err)
 	}
 	if c.name == "explain" || c.name == "version" {

@@ -302,21 +302,6 @@ type fullDisk struct{}
 
 func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space") }
 
-// Text that counts as plain is not checked again. Every byte value must therefore be detected at
-// each of the eight positions that are checked together.
-func TestPlainDetectsEveryControlCharacter(t *testing.T) {
-	for c := range 256 {
-		want := c == '\n' || c >= ' ' && c <= '~'
-		for at := range 19 {
-			text := []byte("a line of 19 bytes\n")
-			text[at] = byte(c)
-			if got := plain(text); got != want {
-				t.Fatalf("byte %#02x at %d: plain is %v", c, at, got)
-			}
-		}
-	}
-}
-
 func BenchmarkPositionRows(b *testing.B) {
 	rows := make([]offsetmap.Position, 100_000)
 	for i := range rows {

@@ -34,31 +34,23 @@ If a plan exists and a new one would be the same, plan keeps it, unless it was r
 back or superseded. Replacing a plan requires --replace. The replaced plan is kept in
 state.dir, because it holds the backup of the offsets that it overwrote in Connect.`,
 		"{program} -f migration.yaml show, and have a second person review the plan",
-		func(ctx context.Context) error { return a.plan(ctx, replace) })
+		a.inSession(func(ctx context.Context, s *session.Session) error {
+			plan, err := s.MakePlan(ctx, replace)
+			if err == nil {
+				err = a.printPlan(s, plan, planTable, fmt.Sprintf("\nplan %s\nexpires %s\n", plan.Digest, plan.Body.ExpiresAt))
+			}
+			if err == nil {
+				a.next("show")
+			}
+			return err
+		}))
 	cmd.Flags().BoolVar(&replace, "replace", false, "replace the existing plan")
 	return cmd
 }
 
-func (a *app) plan(ctx context.Context, replace bool) error {
-	s, err := a.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	plan, err := s.MakePlan(ctx, replace)
-	if err != nil {
-		return err
-	}
-	if err := a.printPlan(s, plan, planTable, fmt.Sprintf("\nplan %s\nexpires %s\n", plan.Digest, plan.Body.ExpiresAt)); err != nil {
-		return err
-	}
-	a.next("show")
-	return nil
-}
-
 // printPlan prints a table of the plan, its deadlines and expected duplicates, and a footer.
 func (a *app) printPlan(s *session.Session, plan *offsetmap.Plan, table func(io.Writer, *offsetmap.Plan), footer string) error {
-	if a.output == "json" || a.output == "yaml" { // only these need the text, which may be large
+	if a.output != "table" { // only JSON and YAML need the text, which may be large
 		document, err := plan.Encode()
 		if err != nil {
 			return err
@@ -110,33 +102,29 @@ func (a *app) show(ctx context.Context) error {
 	if err := a.printPlan(s, plan, a.showTable, ""); err != nil {
 		return err
 	}
-	if err := plan.CheckExpiry(time.Now()); err != nil {
-		a.note("%v: you can still watch or roll back this plan, but not apply or start it", err)
-		a.next("plan", "--replace")
-		return nil
+	applicable := plan.CheckExpiry(time.Now())
+	if applicable == nil {
+		if err := s.Dial(ctx); err != nil {
+			return err
+		}
+		applicable = session.ReasonsOf(s.Steps.CheckApplicable(ctx, plan))
 	}
-	if err := s.Dial(ctx); err != nil {
-		return err
-	}
-	a.nextOf(plan, s.Dir, s.Steps.CheckApplicable(ctx, plan))
-	return nil
-}
-
-// nextOf prints the next step for a plan. err is the result of CheckApplicable.
-func (a *app) nextOf(plan *offsetmap.Plan, dir string, err error) {
-	var refused *migration.RefusedError
 	switch {
-	case err == nil:
-		a.next(session.AfterReview(dir, plan)...)
-	case errors.Is(err, migration.ErrNotKnown):
-		a.note("could not determine whether this plan can still be applied or started: %v", session.ReasonsOf(err))
-	case errors.As(err, &refused):
-		a.note("you can still watch or roll back this plan, but not apply or start it: %v", session.ReasonsOf(err))
-		a.next("plan", "--replace")
+	case applicable == nil:
+		a.next(session.AfterReview(s.Dir, plan)...)
+		return nil
+	case errors.Is(applicable, migration.ErrNotKnown):
+		a.note("could not determine whether this plan can still be applied or started: %v", applicable)
+		return nil
+	case errors.Is(applicable, offsetmap.ErrExpired):
+		a.note("%v: you can still watch or roll back this plan, but not apply or start it", applicable)
+	case errors.As(applicable, new(*migration.RefusedError)):
+		a.note("you can still watch or roll back this plan, but not apply or start it: %v", applicable)
 	default:
-		a.note("this plan does not match {file}: %v", err)
-		a.next("plan", "--replace")
+		a.note("this plan does not match {file}: %v", applicable)
 	}
+	a.next("plan", "--replace")
+	return nil
 }
 
 func planTable(w io.Writer, plan *offsetmap.Plan) {
@@ -155,10 +143,7 @@ func rowsTable(w io.Writer, rows []offsetmap.Row, group bool) {
 	tables.WideLine(w, []any{"PARTITION", "C", "RULE", "WRITE", "LOG", "LOST", "GROUP"}, "LAST STABLE", "BACKUP", "TARGET TOPIC", "TARGET END", "TOPIC ID")
 	compared := againstGroup(rows)
 	for i, r := range rows {
-		relation := "-"
-		if group {
-			relation = compared[i].String()
-		}
+		relation := either(group, compared[i].String(), "-")
 		tables.WideLine(w, []any{r.TopicPartition, r.Next, r.Rule, r.Write, r.LogStart.String() + ".." + r.LogEnd.String(), r.Lost, relation},
 			orDash(r.LastStable), tables.Dash(r.Backup), tables.Dash(r.TargetTopic), orDash(r.TargetEnd), tables.Dash(r.TopicID))
 	}

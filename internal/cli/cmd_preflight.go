@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -82,9 +81,9 @@ whether the target has them. These records go only to stdout, never to a file.`,
 			if request.Running {
 				a.note("note: the job has not been stopped, so the checks of its stop were left for later")
 				a.next("cutover", "--dry-run")
-				return nil
+			} else {
+				a.next("plan")
 			}
-			a.next("plan")
 			return nil
 		})
 	cmd.Flags().BoolVar(&show, "show-records", false, "print records around each cutover offset, with their keys and values")
@@ -110,25 +109,19 @@ func (a *app) preflightTable(w io.Writer, d preflight.Document, group bool) {
 	forecastText(w, d.Forecast)
 }
 
-// area is the part of a check's id before the slash.
-func area(id string) string {
-	a, _, _ := strings.Cut(id, "/")
-	return a
-}
-
 // areaOrder lists the areas in the order in which a migration meets them. The areas of custom
 // checks follow.
 var areaOrder = []string{"source", "target", "worker", "connector", "config", "offsets", "flink", "boundary", "attest", "plan"}
 
-// areasTable counts how the checks of each area ended.
+// areasTable counts how the checks of each area ended. An area is the part of a check's id before the slash.
 func areasTable(w io.Writer, results []preflight.Result, findings []offsetmap.Finding) {
 	all := map[string]map[string]int{}
 	count := func(id, word string) {
-		a := area(id)
-		if all[a] == nil {
-			all[a] = map[string]int{}
+		area, _, _ := strings.Cut(id, "/")
+		if all[area] == nil {
+			all[area] = map[string]int{}
 		}
-		all[a][word]++
+		all[area][word]++
 	}
 	for _, r := range results {
 		count(r.Check, string(r.State))
@@ -136,19 +129,13 @@ func areasTable(w io.Writer, results []preflight.Result, findings []offsetmap.Fi
 	for _, f := range findings {
 		count(f.Check, string(f.Severity))
 	}
-	areas := slices.Collect(maps.Keys(all))
-	place := func(a string) int {
-		if i := slices.Index(areaOrder, a); i >= 0 {
-			return i
-		}
-		return len(areaOrder)
-	}
-	slices.SortFunc(areas, func(a, b string) int { return cmp.Or(cmp.Compare(place(a), place(b)), strings.Compare(a, b)) })
 	tables.Line(w, "AREA", "BLOCK", "WARN", "INFO", "PASSED", "COULD NOT RUN", "SKIPPED")
-	for _, a := range areas {
-		c := all[a]
-		tables.Line(w, a, c[string(offsetmap.Block)], c[string(offsetmap.Warn)], c[string(offsetmap.Info)],
-			c[string(preflight.Passed)], c[string(preflight.NotMade)], c[string(preflight.NotAsked)])
+	for _, area := range slices.Concat(areaOrder, slices.Sorted(maps.Keys(all))) {
+		if c := all[area]; c != nil {
+			tables.Line(w, area, c[string(offsetmap.Block)], c[string(offsetmap.Warn)], c[string(offsetmap.Info)],
+				c[string(preflight.Passed)], c[string(preflight.NotMade)], c[string(preflight.NotAsked)])
+		}
+		delete(all, area)
 	}
 }
 
@@ -184,10 +171,7 @@ func (s *samples) table(w io.Writer) {
 	}
 	tables.Line(w, "RECORD", "OFFSET", "SIDE OF C", "ON THE TARGET", "KEY", "VALUE")
 	for _, one := range s.first {
-		side := "from C on"
-		if one.Before {
-			side = "before C"
-		}
+		side := either(one.Before, "before C", "from C on")
 		tables.Line(w, one.TopicPartition, one.Offset, side, one.Target, content(one.Key, one.KeySize), content(one.Value, one.ValueSize))
 	}
 	if s.left > 0 {
@@ -216,14 +200,11 @@ func forecastText(w io.Writer, f *preflight.Forecast) {
 		return
 	}
 	tables.Line(w, "DUPLICATES IN", "RECORDS", "BYTES", "AT MOST", "WHY")
-	for _, p := range f.Partitions[:min(len(f.Partitions), tables.Limit(w, tables.MostOfACheck))] {
-		records := strconv.FormatInt(p.Records, 10)
-		if p.AtLeast {
-			records += " or more"
-		}
-		tables.Line(w, p.TopicPartition, records, p.Bytes, p.AtMost, p.Why)
+	shown, more := tables.First(w, f.Partitions, tables.MostOfACheck)
+	for _, p := range shown {
+		tables.Line(w, p.TopicPartition, atLeast(p.Records, p.AtLeast), p.Bytes, p.AtMost, p.Why)
 	}
-	if more := len(f.Partitions) - tables.Limit(w, tables.MostOfACheck); more > 0 {
+	if more > 0 {
 		fmt.Fprintf(w, "and %s: preflight -o json lists all\n", english.Count(more, "more partition"))
 	}
 }
@@ -234,14 +215,9 @@ func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {
 	if err != nil {
 		return err
 	}
-	why := ""
-	if kept == nil {
-		why = statedir.Preflight + " is missing"
-	} else if !sameRows(kept.Rows, plan.Body.Rows) {
-		why = statedir.Preflight + " belongs to another plan"
-	}
 	fmt.Fprintln(w)
-	if why != "" {
+	if kept == nil || !reflect.DeepEqual(kept.Rows, plan.Body.Rows) {
+		why := statedir.Preflight + either(kept == nil, " is missing", " belongs to another plan")
 		deadlinesTable(w, preflight.Latest{Unknown: why}, preflight.Latest{Unknown: why})
 		fmt.Fprintf(w, "\nduplicates: not known: %s\n", why)
 		return nil
@@ -249,8 +225,4 @@ func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {
 	deadlinesTable(w, kept.LatestStart, kept.LatestRollback)
 	forecastText(w, kept.Forecast)
 	return nil
-}
-
-func sameRows(a, b []offsetmap.Row) bool {
-	return slices.EqualFunc(a, b, func(one, other offsetmap.Row) bool { return reflect.DeepEqual(one, other) })
 }

@@ -6,16 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -65,17 +62,17 @@ func (a *app) rehearse(ctx context.Context, o workspace.RehearseOptions) error {
 	defer stop()
 	signal.Ignore(syscall.SIGPIPE)
 
-	m, err := config.Read(a.file, func(m *config.Migration) {
+	if err := a.readFile(func(m *config.Migration) {
 		if m.Positions.From == "savepoint" { // init may have left it empty
 			m.Positions.Savepoint = cmp.Or(o.Savepoint, m.Positions.Savepoint)
 		}
-	})
-	if err != nil {
+	}); err != nil {
 		return err
 	}
-	a.read = m
+	m := a.read
 	if o.Savepoint != "" {
-		m.Positions.From, m.SavepointFlag = "savepoint", "--savepoint"
+		m.Positions.From = "savepoint"
+		m.SavepointFlag = "--savepoint"
 	}
 	s, err := session.Open(ctx, m, a.options())
 	if err != nil {
@@ -90,49 +87,31 @@ func (a *app) rehearse(ctx context.Context, o workspace.RehearseOptions) error {
 	case err == nil && o.CleanupOnly:
 		return a.printValue(struct {
 			Removed string `json:"removed"`
-		}{r.Connector}, func(w io.Writer) { fmt.Fprintln(w, "nothing is left of any rehearsal") })
-	case r != nil && (r.Proof != nil || a.output == "table"):
+		}{r.Connector}, textf("nothing is left of any rehearsal\n"))
+	case r == nil:
+	case r.Proof != nil, a.output == "table":
 		err = errors.Join(err, a.printValue(r, func(w io.Writer) { rehearsalTable(w, r) }))
 	}
-	if err != nil {
-		return a.rehearsalFailure(ctx, r, o.Savepoint, err)
+	next := hint.Of(err).Next
+	copied := r != nil && r.PauseMillis > 0 // any findings are then about the real migration
+	lacksACL := slices.ContainsFunc(blocking(err), func(f offsetmap.Finding) bool { return f.Check == checkid.TargetRights })
+	switch {
+	case err == nil:
+		a.next(cutoverOf(m))
+	case slices.Contains(next.Step(), "--cleanup"): // something is left
+	case ctx.Err() != nil:
+		return hint.Next(fmt.Errorf("rehearse: interrupted: %w", ctx.Err()), "%s", next)
+	case copied:
+	case lacksACL, unauthorized(err):
+		a.printRehearsalACLs()
 	}
-	a.next(cutoverOf(m))
-	return nil
+	return err
 }
 
 // cutoverOf returns the command that leads through the cutover. The cutover command can stop a job
 // only with a savepoint.
 func cutoverOf(m *config.Migration) string {
-	if m.Positions.From == "savepoint" {
-		return "cutover"
-	}
-	return "run"
-}
-
-// rehearsalFailure gives an error its own hint. The usual hints, such as to roll back, would
-// refer to the real migration. r is nil if the rehearsal did not begin.
-func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, savepoint string, err error) error {
-	next := []string{"rehearse"}
-	if savepoint != "" {
-		next = append(next, "--savepoint", offsetmap.RedactSetting("location", savepoint))
-	}
-	when := ", after you fix the cause; the real migration was not changed"
-	own := hint.Of(err).Next.Step()
-	switch {
-	case slices.Contains(own, "rehearse"), slices.Contains(own, "--dry-run"):
-		return err
-	case ctx.Err() != nil:
-		err, when = fmt.Errorf("rehearse: interrupted: %w", ctx.Err()), ""
-	case savepoint != "" && r == nil && (errors.Is(err, flinkstate.ErrNoMetadata) || errors.Is(err, fs.ErrNotExist)):
-		next, when = []string{"rehearse", "--savepoint", "FOLDER"}, ", where FOLDER holds _metadata and the files that it names"
-	case r != nil && r.PauseMillis > 0: // the findings are about the real migration
-	case r != nil && r.Proof != nil && r.Proof.Records == 0:
-		when = ", when the source has records after these offsets, or with an older --savepoint"
-	case unauthorized(err), strings.Contains(err.Error(), checkid.TargetRights):
-		a.printRehearsalACLs()
-	}
-	return hint.Next(err, "%s%s", hint.Step(next), when)
+	return either(m.Positions.From == "savepoint", "cutover", "run")
 }
 
 func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {
@@ -150,8 +129,9 @@ func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {
 	fmt.Fprintln(w)
 	tables.Line(w, "STEP", "TOOK")
 	for _, step := range r.Steps {
-		tables.Line(w, strings.Replace(step.Name, "create", "create (before the pause)", 1), seconds(step.Millis))
+		tables.Line(w, step.Name+either(step.Name == "create", " (before the pause)", ""), seconds(step.Millis))
 	}
-	fmt.Fprintf(w, "\npause: %s from the request to stop the job until the first copy of the slowest busy partition; all records were proven %s later\n", seconds(r.PauseMillis), seconds(r.CaughtUpMillis))
+	fmt.Fprintf(w, "\npause: %s from the request to stop the job until the first copy of the slowest busy partition; all records were proven %s later\n",
+		seconds(r.PauseMillis), seconds(r.CaughtUpMillis))
 	fmt.Fprintln(w, "not included: the last commit of an exactly-once sink, and a stop or an approval by hand")
 }

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -90,17 +89,18 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	defer s.Close()
 	w := workspaceOf(s)
 	plan, err := w.Plan()
+	toFlink := f.choices || f.Group+f.NewSavepoint+f.form != ""
 	switch {
 	case errors.Is(err, workspace.ErrNoPlan):
 		return s.WithoutPlan(ctx, err)
 	case err != nil:
 		return err
-	case plan.Body.Predecessor != nil && (f.choices || f.Group+f.NewSavepoint+f.form != ""):
+	case plan.Body.Predecessor != nil && toFlink:
 		return hint.Usagef("these flags only apply to a rollback to Flink, but this plan replaced %s: run rollback without them to see how to resume it", plan.Body.Predecessor)
 	case f.choices:
 		return a.choices(ctx, s, plan)
 	}
-	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) != "" && !f.cmd.Flags().Changed("by") {
+	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) != "" && !f.given("by") {
 		f.by = *by
 	}
 	done, err := w.Rollback(ctx, f.options())
@@ -123,8 +123,7 @@ func resumeText(done *workspace.RollbackResult) string {
 	case done.Code != "":
 		text = "First deploy the job with these starting offsets," + stateless
 	}
-	text += ". If a GitOps tool owns the resource, make the same change in Git.\n  " + done.Resume
-	return text
+	return text + ". If a GitOps tool owns the resource, make the same change in Git.\n  " + done.Resume
 }
 
 // printRollback prints the result of the chosen method. After a failure, it prints only a rollback
@@ -151,14 +150,13 @@ func (a *app) printRollback(s *session.Session, plan *offsetmap.Plan, done *work
 }
 
 func (a *app) rollbackTable(w io.Writer, s *session.Session, plan *offsetmap.Plan, back *migration.RolledBack) {
-	name := plan.Body.Connector.Name
 	if !back.Started {
 		notStartedText(w, plan, back)
 		fmt.Fprintf(w, "\nin Flink: restore the job from its savepoint, %s\n", savepointOf(plan))
 		a.haltedText(w, back.Halted, plan)
 		return
 	}
-	fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; Flink resumes at the rollback offsets (C')\n\n", name)
+	fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; Flink resumes at the rollback offsets (C')\n\n", plan.Body.Connector.Name)
 	copied, lost := boundaryRows(w, back)
 	method := func(flag, value string) string { return a.command(new(rollbackFlags).with(flag, value)...) }
 	fmt.Fprintf(w, `
@@ -178,7 +176,8 @@ in Flink, choose one of four methods:
     duplicates the %s copied since C; record this choice with
     --form old-savepoint
 use only one method: restored state overrides starting offsets and group offsets
-`, a.lossText(back, lost), method("--rewrite-savepoint", "FOLDER"), method("--form", strings.Join(forms, "|")), method("--commit-group", cmp.Or(s.Positions.Group, "GROUP")), savepointOf(plan), english.Count(copied, "offset"))
+`, a.lossText(back, lost), method("--rewrite-savepoint", "FOLDER"), method("--form", strings.Join(forms, "|")),
+		method("--commit-group", cmp.Or(s.Positions.Group, "GROUP")), savepointOf(plan), english.Count(copied, "offset"))
 	a.haltedText(w, back.Halted, plan)
 	if back.ResumePending {
 		fmt.Fprintf(w, "\n%s\n", a.pendingText())
@@ -207,10 +206,7 @@ func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) 
 		beyond, _ := next.Sub(r.Next) // copied, but not committed
 		copied += r.Copied + beyond
 		lost += r.Lost
-		loss := strconv.FormatInt(r.Lost, 10)
-		if allUnknown || unknown[r.TopicPartition] {
-			loss = "unknown"
-		}
+		loss := either(allUnknown || unknown[r.TopicPartition], "unknown", fmt.Sprint(r.Lost))
 		tables.Line(w, r.TopicPartition, next, r.Copied+beyond, loss, atLeast(b.Delivered[i].Beyond, b.Delivered[i].Doubt != ""))
 	}
 	return copied, lost
@@ -232,7 +228,8 @@ func untouchedText(untouched, partitions int) string {
 	case 0:
 		return "the target's end offsets could not be compared with the plan: there is no connector that names the target topics"
 	default:
-		return fmt.Sprintf("nothing was written to the target: the end offsets of %d of %s are unchanged since planning, and the plan accepts other writers on the rest", untouched, english.Count(partitions, "partition"))
+		return fmt.Sprintf("nothing was written to the target: the end offsets of %d of %s are unchanged since planning, and a waiver allows other writers on the rest",
+			untouched, english.Count(partitions, "partition"))
 	}
 }
 
@@ -244,16 +241,18 @@ func (a *app) lossText(back *migration.RolledBack, lost int64) string {
 	case back.ProofFailure != "":
 		losses = append(losses, "records before the rollback offsets stay missing or wrong on the target, because "+escape.Line(back.ProofFailure))
 	case len(back.Unproven) > 0:
-		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: the proof found unprovable records in %s, first %s", english.Count(len(back.Unproven), "partition"), back.Unproven[0]))
+		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: the proof found unprovable records in %s, first %s",
+			english.Count(len(back.Unproven), "partition"), back.Unproven[0]))
 	}
 	if len(back.Uncompared) > 0 {
-		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: no proof reaches the rollback offsets of %s added after the start, first %s;\ncompare them first: %s",
+		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: "+
+			"no proof reaches the rollback offsets of %s added after the start, first %s;\ncompare them first: %s",
 			english.Count(len(back.Uncompared), "partition"), back.Uncompared[0], a.command("watch", "--within", "1m")))
 	}
 	out := "no record from the rollback offsets on is lost"
 	switch {
 	case lost > 0:
-		out = fmt.Sprintf("resuming at the rollback offsets loses %s, as accepted", english.Count(lost, "offset"))
+		out = fmt.Sprintf("resuming at the rollback offsets loses %s, as waived", english.Count(lost, "offset"))
 	case len(losses) > 0:
 		out = "no record from the rollback offsets on has expired"
 	}
@@ -302,11 +301,7 @@ func choicesTable(w io.Writer, plan *offsetmap.Plan, c *migration.RollbackChoice
 	}
 	tables.Line(w, "FORM", "POSSIBLE", "DUPLICATES", "LOST", "WHY")
 	for _, f := range c.Forms {
-		possible := "yes"
-		if !f.Possible {
-			possible = "no"
-		}
-		tables.Line(w, f.Form, possible, atLeast(f.Repeated, !f.Certain), f.Lost, cmp.Or(f.Why, "-"))
+		tables.Line(w, f.Form, either(f.Possible, "yes", "no"), atLeast(f.Repeated, !f.Certain), f.Lost, cmp.Or(f.Why, "-"))
 	}
 	fmt.Fprintln(w)
 	doubts := map[string]bool{}
@@ -316,9 +311,7 @@ func choicesTable(w io.Writer, plan *offsetmap.Plan, c *migration.RollbackChoice
 			fmt.Fprintf(w, "there may be more duplicates than counted, for example in %s: %s\n", p.TopicPartition, p.Doubt)
 		}
 	}
-	for _, f := range c.Findings {
-		fmt.Fprintln(w, f)
-	}
+	printEach(w, c.Findings)
 	fmt.Fprint(w, `records are counted on the source; C is the cutover offset, C' the rollback offset;
 SINCE C: records that the old savepoint duplicates;
 SINCE M + 1: records that were copied but not committed by Connect, which C' skips
@@ -327,10 +320,7 @@ SINCE M + 1: records that were copied but not committed by Connect, which C' ski
 
 // atLeast is a count that may be too low.
 func atLeast(n int64, more bool) string {
-	if more {
-		return fmt.Sprintf("%d or more", n)
-	}
-	return strconv.FormatInt(n, 10)
+	return fmt.Sprint(n) + either(more, " or more", "")
 }
 
 // printPredecessorRollback prints how to resume the previous replicator after a rollback.
@@ -338,7 +328,8 @@ func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan,
 	old, back := *plan.Body.Predecessor, done.RolledBack
 	name := escape.Line(old.String())
 	if earlier := slices.Sorted(maps.Keys(offsetmap.EarlierTopics(plan.Body.Earlier))); len(earlier) > 0 {
-		a.note("warning: earlier waves stay with MirrorMaker 2: if %s copied their topics (%s), remove those topics from it first, or it will duplicate their records", name, english.List(earlier, 3))
+		a.note("warning: earlier waves stay with MirrorMaker 2: if %s copied their topics (%s), remove those topics from it first, or it will duplicate their records",
+			name, english.List(earlier, 3))
 	}
 	if !back.Started {
 		return a.printValue(back, func(w io.Writer) {
@@ -386,22 +377,13 @@ func resumeCommands(s *session.Session, old offsetmap.Predecessor, file string) 
 		return fmt.Sprintf("curl -f -X PATCH -H 'Content-Type: application/json' %s -d @%s &&\n    curl -f -X PUT %s",
 			escape.Argument(base+"/offsets"), escape.Argument(file), escape.Argument(base+"/resume"))
 	}
-	group := "<GROUP>"
-	if old.Kind == offsetmap.PredecessorGroup {
-		group = escape.Argument(old.Name)
-	}
-	command := "kafka-consumer-groups.sh --bootstrap-server " + escape.Argument(strings.Join(s.Source.Bootstrap, ","))
-	if s.Source.Properties != "" {
-		command += " --command-config " + escape.Argument(s.Source.Properties)
-	}
-	return fmt.Sprintf("%s --group %s --reset-offsets --from-file %s --execute", command, group, escape.Argument(file))
+	group := either(old.Kind == offsetmap.PredecessorGroup, escape.Argument(old.Name), "<GROUP>")
+	return fmt.Sprintf("kafka-consumer-groups.sh --bootstrap-server %s --group %s --reset-offsets --from-file %s --execute",
+		sourceArguments(s.Migration), group, escape.Argument(file))
 }
 
 func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, byFlinkRun bool, last string) {
-	how := "written and read back"
-	if !s.Written {
-		how = "already written by an earlier run"
-	}
+	how := either(s.Written, "written and read back", "already written by an earlier run")
 	fmt.Fprintf(w, "savepoint %s holds the rollback offsets (C') for %s, %s\n\n", s.Location, english.Count(len(s.Splits), "partition"), how)
 	tables.Line(w, "PARTITION", "C'", "BEFORE", "SPLIT")
 	for _, c := range s.Splits {
@@ -412,14 +394,9 @@ func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, byFlinkRun boo
 		tables.Line(w, c.TopicPartition, c.To, before, c.How)
 	}
 	fmt.Fprintln(w)
-	for _, f := range s.Findings {
-		fmt.Fprintln(w, f)
-	}
-	restore := ""
-	if byFlinkRun {
-		restore = ": flink run -s " + escape.Argument(s.Location) + " ..."
-	}
-	fmt.Fprintf(w, `Flink %s, attested by %s: %s
+	printEach(w, s.Findings)
+	restore := either(byFlinkRun, ": flink run -s "+escape.Argument(s.Location)+" ...", "")
+	fmt.Fprintf(w, `%s
 
 in Flink, restore the job from this savepoint%s
 the directory is self-contained, so you can copy it to where Flink can read it
@@ -427,7 +404,7 @@ the job must keep its source's uid and its topics, and must read from source
 cluster %s: the offsets are only valid there, and a savepoint does not record the cluster
 %s
 %s
-`, s.FlinkStopped.Value, s.FlinkStopped.By, s.FlinkStopped.Reason, restore, escape.Name(s.SourceID), committablesText(s), last)
+`, stoppedText(s.FlinkStopped), restore, escape.Name(s.SourceID), committablesText(s), last)
 }
 
 // committablesText says what a restored exactly-once sink does with its transactions.

@@ -3,13 +3,13 @@ package cli
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -76,7 +76,7 @@ func (g *guide) checkEarly(ctx context.Context) error {
 	if g.checked {
 		return nil
 	}
-	g.say("$ %s", g.command("preflight"))
+	g.announce("preflight")
 	s, err := g.open(ctx)
 	if err != nil {
 		return err
@@ -100,6 +100,11 @@ func (g *guide) checkEarly(ctx context.Context) error {
 	}
 	g.checked = true
 	return g.print(nil, func(w io.Writer) { tables.FoldedFindings(w, found) })
+}
+
+// runAgain reports what the operator must do before the run can continue.
+func runAgain(format string, args ...any) error {
+	return hint.Next(hint.Blockedf(format, args...), "{run:run}")
 }
 
 func (g *guide) blockedBy(findings []offsetmap.Finding) error {
@@ -146,7 +151,7 @@ func (g *guide) rehearseOrSkip(ctx context.Context) error {
 	case answer == "skip":
 		return g.keep(answer)
 	}
-	g.say("$ %s", g.command("rehearse", "--within", g.within.String()))
+	g.announce("rehearse", "--within", g.within.String())
 	return g.rehearse(ctx, workspace.RehearseOptions{Within: g.within})
 }
 
@@ -167,18 +172,16 @@ func (g *guide) stopJob(ctx context.Context) error {
 		return hint.Next(hint.Blockedf("run: the job belongs to the Flink Kubernetes Operator, and only the cutover command suspends it"), "{run:cutover --dry-run}")
 	case stopObserved(m):
 		g.say("%s", stop)
-		g.say("Flink's REST API must still answer after the stop. If the cluster exits with the job, as in application mode, do not stop the job: run %s instead.", g.command("cutover"))
+		g.say("Flink's REST API must still answer after the stop. If the cluster exits with the job, as in application mode, do not stop the job: run {run:cutover} instead.")
 		question = "Is the job stopped? Type yes"
-	case m.Attest.By != nil:
-		g.say("%s\nThen, in %s, set positions.savepoint to the final savepoint, and attest flinkStopped and autoRestartOff.", stop, g.file)
 	default:
-		g.say("%s\nThen, in %s, set positions.savepoint to the final savepoint, and attest flinkStopped, autoRestartOff and confirm.sinkEvidence.", stop, g.file)
+		attest := either(m.Attest.By != nil, "flinkStopped and autoRestartOff", "flinkStopped, autoRestartOff and confirm.sinkEvidence")
+		g.say("%s\nThen, in %s, set positions.savepoint to the final savepoint, and attest %s.", stop, g.file, attest)
 	}
 	if g.read.Positions.From == "group" && !stopObserved(g.read) {
 		g.say("Also change positions.from to savepoint. Otherwise the plan uses the group's offsets.")
 	}
-	answer, err := g.ask(ctx, question, "yes")
-	if err != nil {
+	if _, err := g.ask(ctx, question, "yes"); err != nil {
 		return err
 	}
 	m, err := config.Read(g.file)
@@ -186,7 +189,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 		return err
 	}
 	if session.SetupOf(m) != session.SetupOf(g.read) || m.State.Dir != g.read.State.Dir {
-		return hint.Next(hint.Blockedf("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file), "{run:run}")
+		return runAgain("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file)
 	}
 	g.read = m
 	origin := offsetmap.FromSavepoint
@@ -197,13 +200,14 @@ func (g *guide) stopJob(ctx context.Context) error {
 	missing := exceptChecks(m.Attest.CheckFor(origin), offsetmap.CheckSinkNone)
 	if m.Attest.By != nil { // the plan observes the other attestations
 		missing = slices.DeleteFunc(missing, func(f offsetmap.Finding) bool {
-			return stopObserved(m) || !slices.Contains([]string{checkid.AttestFlinkStopped, checkid.AttestPredecessorStopped, checkid.AttestAutoRestartOff}, f.Check)
+			aboutStop := f.Check == checkid.AttestFlinkStopped || f.Check == checkid.AttestPredecessorStopped || f.Check == checkid.AttestAutoRestartOff
+			return stopObserved(m) || !aboutStop
 		})
 	}
 	if err := g.blockedBy(missing); err != nil {
 		return err
 	}
-	return g.keep(answer)
+	return g.keep("yes")
 }
 
 // stopObserved reports whether Flink shows how the job ended, so that the migration file needs
@@ -212,7 +216,7 @@ func stopObserved(m *config.Migration) bool { return m.Attest.By != nil && m.Fli
 
 // prepare takes the cutover from the stopped job to the read-back.
 func (g *guide) prepare(ctx context.Context) error {
-	g.say("$ %s  # for a job that has stopped", g.command("cutover", "--no-start"))
+	g.say("$ {run:cutover --no-start}  # for a job that has stopped")
 	done, err := g.advance(ctx, "")
 	if err != nil {
 		return err
@@ -223,7 +227,7 @@ func (g *guide) prepare(ctx context.Context) error {
 
 // advance continues the cutover of a stopped job. With the plan's digest, it starts the connector.
 func (g *guide) advance(ctx context.Context, digest string) (*workspace.CutoverResult, error) {
-	s, err := g.open(ctx, migration.WithLogger(slog.New(cutoverLog{router{g.app}})), migration.WithPartOfJob())
+	s, err := g.open(ctx, g.withCutoverLog(), migration.WithPartOfJob())
 	if err != nil {
 		return nil, err
 	}
@@ -233,18 +237,21 @@ func (g *guide) advance(ctx context.Context, digest string) (*workspace.CutoverR
 		if digest != "" {
 			return nil, hint.Next(fmt.Errorf("%w: %w", migration.ErrDrift, err), "{run:run}, after the job has stopped")
 		}
-		return nil, hint.Next(hint.Blocked(err), "{run:run}")
+		return nil, runAgain("%w", err)
 	}
 	o := workspace.CutoverOptions{Until: migration.StageApplied}
 	if digest != "" {
 		o.Approval, o.Until = migration.Approval{Digest: digest, By: g.by}, migration.StageStarted
 	}
 	o.ConfirmDraft = func(context.Context, *migration.Draft) (migration.Approval, error) {
-		return migration.Approval{}, hint.Next(hint.Blockedf("the job is not known to have stopped: stop it with a savepoint"), "{run:run}")
+		return migration.Approval{}, runAgain("the job is not known to have stopped: stop it with a savepoint")
 	}
 	done, err := workspaceOf(s).Cutover(ctx, o)
-	if errors.Is(err, workspace.ErrUnapproved) {
+	switch {
+	case errors.Is(err, workspace.ErrUnapproved):
 		err = hint.Next(fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), "{run:run}, which prints the new plan")
+	case slices.Contains(hint.Of(err).Next.Step(), "cutover"):
+		err = hint.Next(err, "{run:run}, after you fix the cause")
 	}
 	return done, err
 }
@@ -280,7 +287,7 @@ func (g *guide) startAndProve(ctx context.Context) error {
 		return nil
 	}
 	if g.stage != migration.StageRunning && g.stage != migration.StageProven {
-		g.say("$ %s", g.command("show"))
+		g.announce("show")
 		if err := g.show(ctx); err != nil {
 			return err
 		}
@@ -329,20 +336,20 @@ func (g *guide) finish(ctx context.Context) error {
 	if err := g.watch(ctx, workspace.WatchOptions{Until: migration.UntilCaughtUp()}, "--until", "caught-up"); err != nil {
 		return err
 	}
-	g.say("$ %s", g.command("accept", "--between", g.between.String()))
+	g.announce("accept", "--between", g.between.String())
 	if err := g.accept(ctx, g.between, ""); err != nil {
 		return err
 	}
-	g.say("$ %s", g.command("report"))
+	g.announce("report")
 	if err := g.writeReport(""); err != nil {
 		return err
 	}
-	g.say("$ %s", g.command("evidence"))
+	g.announce("evidence")
 	if err := g.packEvidence(""); err != nil {
 		return err
 	}
-	g.say("\nThe migration is done: you may change the topics and workers again. Keep the final savepoint and %s until the rollback window has passed.\nUntil then, %s keeps verifying records, and %s rolls back.",
-		g.read.State.Dir, g.command("watch", "--follow"), g.command("rollback"))
+	g.say("\nThe migration is done: you may change the topics and workers again. Keep the final savepoint and %s until the rollback window has passed.\n"+
+		"Until then, {run:watch --follow} keeps verifying records, and {run:rollback} rolls back.", g.read.State.Dir)
 	return nil
 }
 
@@ -351,7 +358,6 @@ func (g *guide) finish(ctx context.Context) error {
 type guide struct {
 	*app
 	in              *bufio.Reader
-	echo            bool // print the answers, because no terminal echoes them
 	by              string
 	within, between time.Duration
 
@@ -362,8 +368,7 @@ type guide struct {
 
 func (a *app) runCommand() *cobra.Command {
 	g, list := &guide{app: a}, false
-	var cmd *cobra.Command
-	cmd = a.step("run", "Perform the whole migration, with guidance at each step",
+	cmd := a.step("run", "Perform the whole migration, with guidance at each step",
 		`run guides you through the twelve steps of a migration (--list shows them). It tells
 you when to freeze changes, stop the job and restart the workers, and waits until you have
 done so. For the shortest pause, use the cutover command instead.
@@ -385,8 +390,7 @@ waivers have changed, and then asks for the new plan's digest.`,
 			if list {
 				return a.listSteps()
 			}
-			terminal, _ := cmd.InOrStdin().(io.Writer)
-			g.in, g.echo = bufio.NewReader(cmd.InOrStdin()), !term.IsTerminal(terminal)
+			g.in = bufio.NewReader(os.Stdin)
 			a.guided = true
 			return g.walk(ctx)
 		})
@@ -409,11 +413,9 @@ func (a *app) listSteps() error {
 }
 
 func (g *guide) walk(ctx context.Context) error {
-	if g.by == "" {
-		g.by = osuser.Name()
-	}
+	g.by = cmp.Or(g.by, osuser.Name())
 	switch {
-	case g.output == "json", g.output == "yaml":
+	case g.output != "table":
 		return hint.Usagef("the run command is interactive and does not support -o %s: use the individual commands", g.output)
 	case g.within <= 0, g.between <= 0:
 		return hint.Usagef("--within and --between: want a duration above 0")
@@ -459,7 +461,7 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 		return 0, hint.Next(hint.Blockedf("run: only the first wave of topics is guided; docs/steps.md#waves describes the steps of a later wave"), "{run:status}")
 	}
 	if session.RehearsalLeft(s.Migration) {
-		g.say("$ %s", g.command("rehearse", "--cleanup"))
+		g.announce("rehearse", "--cleanup")
 		if err := g.rehearse(ctx, workspace.RehearseOptions{Within: g.within, CleanupOnly: true}); err != nil {
 			return 0, err
 		}
@@ -481,8 +483,7 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 		return stepExport, nil
 	case migration.StageStarted, migration.StageRunning, migration.StageProven:
 		return stepStart, nil
-	}
-	if status.Stage == migration.StageFailed {
+	case migration.StageFailed:
 		return 0, hint.Next(fmt.Errorf("run: %w", status.Err()), "{run:status}, which says what to do")
 	}
 	err = fmt.Errorf("run: cannot continue from the stage %s", status.Stage)
@@ -492,15 +493,18 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 	return 0, hint.Next(hint.Blocked(err), "{run:status}")
 }
 
+// announce prints the command whose work follows.
+func (g *guide) announce(args ...string) { g.say("$ %s", g.command(args...)) }
+
 // say prints part of the dialogue. Unlike a note, it is never suppressed by --quiet.
 func (g *guide) say(format string, args ...any) {
-	fmt.Fprintln(g.errs, escape.Text(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(g.errs, escape.Text(g.reader().Sprintf(format, args...)))
 }
 
 // watch prints the watch command with these flags, and does what it does.
 func (g *guide) watch(ctx context.Context, o workspace.WatchOptions, flags ...string) error {
 	o.Within = g.within
-	g.say("$ %s", g.command(slices.Concat([]string{"watch"}, flags, []string{"--within", g.within.String()})...))
+	g.announce(slices.Concat([]string{"watch"}, flags, []string{"--within", g.within.String()})...)
 	return g.app.watch(ctx, o, watchFlags{})
 }
 
@@ -530,22 +534,21 @@ func (g *guide) ask(ctx context.Context, question string, wanted ...string) (str
 	case slices.Contains(wanted, "sha256:"+answer):
 		why = "type the full digest, including sha256:"
 	case slices.Contains(wanted, answer):
-		if g.echo {
+		if !term.IsTerminal(os.Stdin) { // a terminal has echoed it
 			g.say("%s", answer)
 		}
 		return answer, nil
 	}
 	g.say("")
-	return "", hint.Next(hint.Blockedf("run: stopped at step %d: %s", g.at, why), "{run:run}")
+	return "", runAgain("run: stopped at step %d: %s", g.at, why)
 }
 
 // confirm asks for a yes, and saves the answer.
 func (g *guide) confirm(ctx context.Context, question string) error {
-	answer, err := g.ask(ctx, question+" Type yes", "yes")
-	if err != nil {
+	if _, err := g.ask(ctx, question+" Type yes", "yes"); err != nil {
 		return err
 	}
-	return g.keep(answer)
+	return g.keep("yes")
 }
 
 func (g *guide) answers() (path string, text []byte, err error) {

@@ -93,19 +93,14 @@ It writes state.dir/restart.json. When all tasks are running again, run watch
 that no stored offset was rewound, and that there are no more duplicates than one restart
 can cause.`,
 		"keep proof.json; or {program} -f migration.yaml rollback",
-		nil)
+		func(ctx context.Context) error {
+			o, err := f.options()
+			if err := cmp.Or(f.check(), err); err != nil {
+				return err
+			}
+			return a.watch(ctx, o, f)
+		})
 	f.add(cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		a.reached = true
-		if err := f.check(cmd.Flags().Changed); err != nil {
-			return err
-		}
-		o, err := f.options()
-		if err != nil {
-			return err
-		}
-		return a.watch(cmd.Context(), o, f)
-	}
 	return cmd
 }
 
@@ -163,7 +158,8 @@ func (a *app) printRound(p *migration.Proof, _ error) error {
 	if len(open) > 0 {
 		clauses = append(clauses, "no proof of "+english.List(open, 3))
 	}
-	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s", p.CreatedAt, outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
+	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s",
+		p.CreatedAt, outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
 	for _, d := range p.Disruptions {
 		a.note("warning: %s", escape.Line(d.Detail))
 	}
@@ -206,12 +202,14 @@ func (a *app) printProof(proof *migration.Proof, verdict error) error {
 
 // afterWatch prints the next step, or adds it to the verdict.
 func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdict error) error {
-	unproven := migration.ExitStatus(verdict) == migration.ExitNotProven && hint.Of(verdict).Next.IsZero() && !errors.Is(verdict, migration.ErrDisrupted)
+	h := hint.Of(verdict)
+	unproven := h.Kind == hint.NotProven && h.Next.IsZero() && !errors.Is(verdict, migration.ErrDisrupted)
 	switch {
 	case unproven && proof == nil && !errors.As(verdict, new(*migration.RefusedError)): // the journal records no start
 		return notStarted(verdict)
 	case unproven && o.AfterRestart: // a plain watch would pass
-		return hint.Next(verdict, "%s; if the restart cannot be proven, attest it under acceptance.restart", hint.Step{"watch", "--after-restart", "--within", o.Within.String()})
+		return hint.Next(verdict, "%s; if the restart cannot be proven, attest it under acceptance.restart",
+			hint.Step{"watch", "--after-restart", "--within", o.Within.String()})
 	case verdict != nil:
 	case o.BeforeRestart:
 		a.next("watch", "--after-restart")
@@ -240,10 +238,7 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	tables.WideLine(w, []any{"PARTITION", "C", "FIRST", "END", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "OUTCOME"},
 		"TARGET TOPIC", "LAG", "PENDING", "EARLY", "FOREIGN", "UNPROVABLE", "LOST")
 	for _, r := range rows {
-		outcome := r.Outcome
-		if r.Reason != "" {
-			outcome += ": " + r.Reason
-		}
+		outcome := r.Outcome + either(r.Reason != "", ": "+r.Reason, "")
 		tables.WideLine(w, []any{r.TopicPartition, r.Next, orDash(r.First), r.End, r.Records, r.Copied, r.Missing, r.Altered, r.OutOfOrder, r.Repeated, outcome},
 			r.TargetTopic, r.Lag, r.Pending, r.Early, r.Foreign, r.Unprovable, r.Lost)
 	}
@@ -254,12 +249,10 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 		fmt.Fprintf(w, "\ncause: %s", escape.Line(text))
 	}
 	if r := p.Restart; r != nil {
-		fmt.Fprintf(w, "\nsince the last check before the restart, at %s: %s copied, %s (up to %d expected from the restart)\n", r.MarkedAt, english.Count(r.Copied, "record"), english.Count(r.Repeated, "duplicate"), r.Allowed)
+		fmt.Fprintf(w, "\nsince the last check before the restart, at %s: %s copied, %s (up to %d expected from the restart)\n",
+			r.MarkedAt, english.Count(r.Copied, "record"), english.Count(r.Repeated, "duplicate"), r.Allowed)
 		for _, t := range r.Tasks {
-			how := "restarted"
-			if !t.Restarted {
-				how = "no restart was detected"
-			}
+			how := either(t.Restarted, "restarted", "no restart was detected")
 			fmt.Fprintf(w, "task %d: %s -> %s, %s\n", t.ID, cmp.Or(t.Before, "none"), t.After, how)
 		}
 	}
@@ -271,12 +264,14 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 		about += fmt.Sprintf("limited by --until %s, ", p.Until)
 	}
 	fmt.Fprintf(w, "\nplan %s\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
-		p.Plan, outcomeLabel(p), about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, limitClauses(p.Limits()))
+		p.Plan, outcomeLabel(p), about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"),
+		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, limitClauses(p.Limits()))
 }
 
 // watchFlags are the flags of watch.
 type watchFlags struct {
 	runFlags
+	set         *pflag.FlagSet
 	within      time.Duration
 	until       string
 	resume      bool
@@ -312,7 +307,8 @@ func (f followFlags) check(changed func(flag string) bool, with, without []strin
 	if i := slices.IndexFunc(with, changed); !f.on && i >= 0 {
 		return hint.Usagef("--%s requires --follow", with[i])
 	}
-	if changed("every") && f.every <= 0 || changed("for") && f.length <= 0 || changed("bytes-per-second") && f.bytesPerSecond <= 0 {
+	switch {
+	case changed("every") && f.every <= 0, changed("for") && f.length <= 0, changed("bytes-per-second") && f.bytesPerSecond <= 0:
 		return hint.Usagef("--every, --for and --bytes-per-second: want a value above 0")
 	}
 	return nil
@@ -320,8 +316,10 @@ func (f followFlags) check(changed func(flag string) bool, with, without []strin
 
 func (f *watchFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
+	f.set = flags
 	flags.DurationVar(&f.within, "within", f.within, "how long to wait for all records")
-	flags.StringVar(&f.until, "until", f.until, "where to stop: end (the source's current end offset), boundary or boundary=N (the first N records of each partition), records=N (N records in total), caught-up (when the lag is zero)")
+	flags.StringVar(&f.until, "until", f.until, "where to stop: end (the source's current end offset), "+
+		"boundary or boundary=N (the first N records of each partition), records=N (N records in total), caught-up (when the lag is zero)")
 	f.runFlags.add(flags)
 	flags.BoolVar(&f.follow.on, "follow", false, "keep verifying, in rounds, until the rollback window has passed")
 	flags.DurationVar(&f.follow.length, "for", 0, "with --follow, how long (default until the rollback window has passed since the start)")
@@ -335,27 +333,28 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 }
 
 // check returns a usage error for flags that cannot be combined or have invalid values.
-func (f *watchFlags) check(changed func(flag string) bool) error {
-	switch acknowledges := changed("acknowledge-duplicates"); {
-	case !acknowledges && (changed("reason") || changed("by")):
-		return hint.Usagef("--reason and --by go with --acknowledge-duplicates only")
-	case acknowledges && f.duplicates.Value <= 0:
+func (f *watchFlags) check() error {
+	changed := f.set.Changed
+	switch {
+	case !changed("acknowledge-duplicates"):
+		if changed("reason") || changed("by") {
+			return hint.Usagef("--reason and --by go with --acknowledge-duplicates only")
+		}
+	case f.duplicates.Value <= 0:
 		return hint.Usagef("--acknowledge-duplicates %d: give the number of duplicates that the watch command has counted", f.duplicates.Value)
-	case acknowledges && strings.TrimSpace(f.duplicates.Reason) == "":
+	case strings.TrimSpace(f.duplicates.Reason) == "":
 		return hint.Usagef("--acknowledge-duplicates needs --reason: why consumers tolerate the duplicates")
-	case acknowledges && strings.TrimSpace(f.duplicates.By) == "":
+	case strings.TrimSpace(f.duplicates.By) == "":
 		return hint.Usagef("--acknowledge-duplicates needs --by: who acknowledges the duplicates")
-	case acknowledges && f.duplicates.Check() != nil:
+	case f.duplicates.Check() != nil:
 		return hint.Usagef("--acknowledge-duplicates: %v", f.duplicates.Check())
 	}
 	with, without := []string{"every", "for", "bytes-per-second"}, []string{"within", "until"}
-	if f.mark || f.after {
-		for _, name := range slices.Concat(with, []string{"until", "shard", "follow"}) {
-			if changed(name) || f.mark && f.after {
-				return hint.Usagef("a restart check covers the whole plan until the lag is zero: give either --mark-restart or --after-restart, optionally with --within and --resume")
-			}
-		}
-		return nil
+	restart, both := f.mark || f.after, f.mark && f.after
+	limitsRestart := restart && slices.ContainsFunc(append(with, "until", "shard", "follow"), changed)
+	if both || limitsRestart {
+		return hint.Usagef("a restart check covers the whole plan until the lag is zero: " +
+			"give either --mark-restart or --after-restart, optionally with --within and --resume")
 	}
 	return f.follow.check(changed, with, without)
 }
@@ -399,19 +398,6 @@ func (f *runFlags) parseShard() (s migration.Shard, err error) {
 const indexVariable = "JOB_COMPLETION_INDEX"
 
 func (a *app) proofCommand() *cobra.Command {
-	root := &cobra.Command{
-		Use:   "proof",
-		Short: "Merge the proofs that watch --shard wrote",
-		Args:  cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			return hint.Usagef("proof needs a subcommand: merge")
-		},
-	}
-	root.AddCommand(a.proofMergeCommand())
-	return root
-}
-
-func (a *app) proofMergeCommand() *cobra.Command {
 	cmd := a.step("merge [FILES]", "Merge the proofs of all shards into proof.json",
 		`merge combines the proofs that watch --shard wrote: the given files, or else all
 state.dir/proof-*-of-*.json. It refuses if a shard is missing or given twice, or if the
@@ -429,5 +415,7 @@ exits with the status of that outcome. It contacts no cluster.`,
 		}
 		return a.printProof(s.MergeProofs(files))
 	}
-	return cmd
+	parent := &cobra.Command{Use: "proof", Short: "Merge the proofs that watch --shard wrote", Args: cobra.NoArgs}
+	parent.AddCommand(cmd)
+	return parent
 }

@@ -36,9 +36,7 @@ migration file, and run widen and then continue.
 widen writes to Connect and to state.dir/journal.jsonl. It can be run again, and does not
 start the connector.`,
 		"list the previous plan under earlier, then {program} -f migration.yaml plan --replace",
-		func(ctx context.Context) error {
-			return a.withSession(ctx, func(s *session.Session) error { return a.widen(ctx, s) })
-		})
+		a.inSession(a.widen))
 }
 
 func (a *app) widen(ctx context.Context, s *session.Session) error {
@@ -47,10 +45,7 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 		return err
 	}
 	if err := a.printValue(done, func(w io.Writer) {
-		how := "already has this config"
-		if done.Put {
-			how = a.reader().Expand("now has the config from {file}")
-		}
+		how := a.reader().Expand(either(done.Put, "now has the config from {file}", "already has this config"))
 		fmt.Fprintf(w, "connector %s %s\nconfig %s\n", s.Connector.Name, how, a.configDigest(done.ConfigDigest))
 		if len(done.Added) > 0 {
 			fmt.Fprintf(w, "it will also copy these topics when their plan is started: %s\n", strings.Join(done.Added, ", "))
@@ -92,24 +87,15 @@ continue writes to state.dir/journal.jsonl and resumes the connector. A RUNNING 
 does not prove that records arrive. Run watch with that wave's plan as
 state.dir/plan.json: it compares from the start of the wave.`,
 		"{program} -f migration.yaml watch",
-		func(ctx context.Context) error {
-			if err := checkApproval("plan", approval, program.Name+" show prints it"); err != nil {
-				return err
-			}
-			s, err := a.open(ctx)
-			if err != nil {
-				return err
-			}
-			defer s.Close()
+		a.inSession(func(ctx context.Context, s *session.Session) error {
 			started, err := s.ResumeWave(ctx, approval)
 			if err != nil {
 				return err
 			}
-			return a.printValue(started, func(w io.Writer) {
-				fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(approval.By))
-			})
-		})
-	return withApproval(cmd, &approval, "digest of the plan to resume")
+			return a.printValue(started, textf("connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n",
+				s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(approval.By)))
+		}))
+	return withApproval(cmd, &approval, "digest of the plan to resume", "plan", program.Name+" show prints it")
 }
 
 // haltedText prints which earlier waves a rollback has left stopped, and how to resume them.

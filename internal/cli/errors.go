@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -18,9 +19,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
-
-// exitUsage is the exit status of a usage error.
-const exitUsage = 2
 
 // notStarted points to show, not to a start command that could be pasted. Typing the digest
 // confirms that the operator has reviewed the plan.
@@ -121,11 +119,16 @@ func (a *app) failureReader(command string) hint.Reader {
 		r.Facts["file"] = escape.Argument(a.file)
 	}
 	if a.read != nil {
-		r.Facts["source"] = strings.Trim(preflight.Names{Source: a.read.Source.Brokers()}.Fill("`<SOURCE>`"), "`")
+		r.Facts["source"] = sourceArguments(a.read)
 		r.Facts["plan"] = filepath.Join(a.read.State.Dir, statedir.Plan)
 		r.Facts["put-config"] = a.read.HoldCommand()
 	}
 	return r
+}
+
+// sourceArguments returns what follows --bootstrap-server in a command of Kafka's tools for the source.
+func sourceArguments(m *config.Migration) string {
+	return strings.Trim(preflight.Names{Source: m.Source.Brokers()}.Fill("`<SOURCE>`"), "`")
 }
 
 // again returns the command that has failed, with its flags: without them, a dry run would become a real one.

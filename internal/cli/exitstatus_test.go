@@ -49,3 +49,5 @@ func TestExitStatus_KnowsTheErrorsOfEveryPackage(t *testing.T) {
 		}
 	}
 }
+
+const exitUsage = 2

@@ -34,16 +34,16 @@ func (r router) Handle(_ context.Context, record slog.Record) error {
 }
 
 func (r router) WithAttrs(attrs []slog.Attr) slog.Handler {
+	client := &patience{to: r.errs, now: time.Now}
 	switch from := attrs[0].Value.String(); {
 	case attrs[0].Key != session.From:
 		return r
 	case from == session.FromWorkspace:
 		return notes{r}
 	case from == session.FromConnect && r.metrics != nil:
-		return requestErrors{newPatience(r.errs, time.Now), r.metrics.Failed}
-	default:
-		return newPatience(r.errs, time.Now)
+		client.failed = r.metrics.Failed
 	}
+	return client
 }
 
 // notes prints the library's sentences for the operator.
@@ -60,6 +60,10 @@ func (n notes) Handle(ctx context.Context, record slog.Record) error {
 // cutoverLog prints each change that the cutover makes, in addition to its waits.
 type cutoverLog struct{ router }
 
+func (a *app) withCutoverLog() migration.Option {
+	return migration.WithLogger(slog.New(cutoverLog{router{a}}))
+}
+
 var cutoverChanges = map[string]string{
 	"savepoint":       "taking a trial savepoint; the job keeps running",
 	journal.OpCreate:  "creating the connector, STOPPED",
@@ -70,38 +74,14 @@ var cutoverChanges = map[string]string{
 
 // Handle prints a change, or passes the record on.
 func (l cutoverLog) Handle(ctx context.Context, r slog.Record) error {
-	r.Attrs(func(a slog.Attr) bool {
-		if text := cutoverChanges[a.Value.String()]; r.Message == migration.LogAct && a.Key == "name" && text != "" {
-			term.Tell(l.asides(), text)
-		}
-		if r.Message == migration.LogTrialSavepoint && a.Key == "location" {
-			term.Tell(l.asides(), "the trial savepoint is "+escape.Line(a.Value.String())+"; you can delete it after the cutover")
-		}
-		return true
-	})
-	return l.router.Handle(ctx, r)
-}
-
-// requestErrors extracts request errors from the client's log. Each failed attempt logs one
-// record, with the error in the attribute "reason".
-type requestErrors struct {
-	slog.Handler
-	failed func(error)
-}
-
-// Handle reports the record's error, and passes the record on if its level is enabled.
-func (h requestErrors) Handle(ctx context.Context, r slog.Record) error {
-	r.Attrs(func(a slog.Attr) bool {
-		err, ok := a.Value.Any().(error)
-		if ok && a.Key == "reason" {
-			h.failed(err)
-		}
-		return !ok
-	})
-	if !h.Handler.Enabled(ctx, r.Level) {
-		return nil
+	attrs := attrsOf(r)
+	if text := cutoverChanges[fmt.Sprint(attrs["name"])]; r.Message == migration.LogAct && text != "" {
+		term.Tell(l.asides(), text)
 	}
-	return h.Handler.Handle(ctx, r)
+	if location, known := attrs["location"].(string); r.Message == migration.LogTrialSavepoint && known {
+		term.Tell(l.asides(), "the trial savepoint is "+escape.Line(location)+"; you can delete it after the cutover")
+	}
+	return l.router.Handle(ctx, r)
 }
 
 // retryNoticeInterval is the delay before the first retry warning, and between later ones.
@@ -112,18 +92,26 @@ const retryNoticeInterval = 5 * time.Second
 type patience struct {
 	to  io.Writer
 	now func() time.Time
+	// failed, if not nil, counts request errors. Each failed attempt logs one record, with the error as "reason".
+	failed func(error)
 
 	mu   sync.Mutex
 	last time.Time
 }
 
-func newPatience(to io.Writer, now func() time.Time) *patience { return &patience{to: to, now: now} }
-
-// Enabled accepts warnings and errors.
-func (*patience) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelWarn }
+// Enabled accepts warnings and errors. A request error may have any level.
+func (p *patience) Enabled(_ context.Context, l slog.Level) bool {
+	return l >= slog.LevelWarn || p.failed != nil
+}
 
 // Handle drops a record that comes too soon after the last printed line or the first warning.
 func (p *patience) Handle(_ context.Context, r slog.Record) error {
+	if err, ok := attrsOf(r)["reason"].(error); ok && p.failed != nil {
+		p.failed(err)
+	}
+	if r.Level < slog.LevelWarn {
+		return nil
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
@@ -142,7 +130,7 @@ func (p *patience) Handle(_ context.Context, r slog.Record) error {
 func sentence(r slog.Record) string {
 	text, why := r.Message, ""
 	var details []string
-	r.Attrs(func(a slog.Attr) bool {
+	for a := range r.Attrs {
 		value := a.Value.Resolve()
 		said := value.String()
 		if value.Kind() == slog.KindDuration {
@@ -156,8 +144,7 @@ func sentence(r slog.Record) string {
 		default:
 			details = append(details, a.Key+" "+said)
 		}
-		return true
-	})
+	}
 	if details != nil {
 		text += " (" + strings.Join(details, ", ") + ")"
 	}
@@ -170,43 +157,29 @@ func (p *patience) WithAttrs([]slog.Attr) slog.Handler { return p }
 // WithGroup ignores the group, which is never printed.
 func (p *patience) WithGroup(string) slog.Handler { return p }
 
+// attrsOf returns a record's attributes by key.
+func attrsOf(r slog.Record) map[string]any {
+	attrs := map[string]any{}
+	for a := range r.Attrs {
+		attrs[a.Key] = a.Value.Resolve().Any()
+	}
+	return attrs
+}
+
 // printWait prints the reason and length of a wait, or the progress of an operation. Each step
 // prints its own result.
 func printWait(w io.Writer, r slog.Record) {
-	if r.Message != migration.LogWait && r.Message != migration.LogProgress {
-		return
+	attrs := attrsOf(r)
+	switch connector, _ := attrs["connector"].(string); r.Message {
+	case migration.LogProgress:
+		done, _ := attrs["done"].(int64)
+		total, _ := attrs["total"].(int64)
+		term.TellPart(w, fmt.Sprintf("connector %s: %v", connector, attrs["what"]), done, total)
+	case migration.LogWait:
+		d, _ := attrs["duration"].(time.Duration)
+		term.TellWait(w, d, fmt.Sprintf("%swaiting %s%s for %v", either(connector != "", "connector "+connector+" is STOPPED; ", ""),
+			either(attrs["limit"] != nil, "up to ", ""), rounded(d), attrs["for"]))
 	}
-	var why, what, connector, upTo string
-	var d time.Duration
-	var done, total int64
-	r.Attrs(func(a slog.Attr) bool {
-		switch a.Key {
-		case "for":
-			why = a.Value.String()
-		case "connector":
-			connector = a.Value.String()
-		case "duration":
-			d = a.Value.Duration()
-		case "limit":
-			upTo = "up to "
-		case "what":
-			what = a.Value.String()
-		case "done":
-			done = a.Value.Int64()
-		case "total":
-			total = a.Value.Int64()
-		}
-		return true
-	})
-	if r.Message == migration.LogProgress {
-		term.TellPart(w, "connector "+connector+": "+what, done, total)
-		return
-	}
-	if connector == "" {
-		term.TellWait(w, d, fmt.Sprintf("waiting %s%s for %s", upTo, rounded(d), why))
-		return
-	}
-	term.TellWait(w, d, fmt.Sprintf("connector %s is STOPPED; waiting %s%s for %s", connector, upTo, rounded(d), why))
 }
 
 // rounded rounds a wait to a readable precision.
@@ -220,6 +193,3 @@ func rounded(d time.Duration) time.Duration {
 		return d.Round(time.Millisecond)
 	}
 }
-
-// Enabled accepts all levels, because Handle also needs records that are not printed.
-func (requestErrors) Enabled(context.Context, slog.Level) bool { return true }

@@ -110,14 +110,9 @@ func (a *app) firstFindings(e *offsetmap.BlockedError) string {
 // need different commands, the part that differs stays a placeholder.
 func (a *app) worded(findings []offsetmap.Finding) *offsetmap.BlockedError {
 	out := &offsetmap.BlockedError{Findings: slices.Clone(findings), Remedies: map[string]string{}}
-	generic := map[string]bool{}
 	for _, r := range a.remedies(findings) {
-		if generic[r.Check] {
-			continue
-		}
 		if _, several := out.Remedies[r.Check]; several {
 			r = a.remedies([]offsetmap.Finding{{Check: r.Check}})[0]
-			generic[r.Check] = true
 		}
 		out.Remedies[r.Check] = r.Text
 	}

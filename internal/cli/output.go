@@ -1,11 +1,10 @@
 package cli
 
 import (
-	"bufio"
-	"encoding/binary"
+	"bytes"
+	"fmt"
 	"io"
 	"text/tabwriter"
-	"unicode/utf8"
 
 	"sigs.k8s.io/yaml"
 
@@ -48,61 +47,35 @@ func (a *app) printAligned(document []byte, table func(w io.Writer)) error {
 		_, err = a.out.Write(text)
 		return err
 	default:
-		// The table has a write for each cell, of which there may be a million.
-		out := bufio.NewWriterSize(&legible{to: a.out}, 1<<16)
+		out := &legible{to: a.out}
 		table(a.tableTo(out))
-		return out.Flush()
+		return out.flush()
 	}
 }
 
 // legible escapes terminal control characters. The output contains text from clusters,
-// savepoints and files, which cannot be trusted.
+// savepoints and files, which cannot be trusted. It also buffers, because a table has a write
+// for each cell, of which there may be a million.
 type legible struct {
-	to   io.Writer
-	rest []byte // the beginning of a character
+	to       io.Writer
+	buffered []byte
+	err      error // of the first write that failed
 }
 
 func (l *legible) Write(p []byte) (int, error) {
-	if len(l.rest) == 0 && plain(p) {
-		return l.to.Write(p)
+	l.buffered = append(l.buffered, p...)
+	if len(l.buffered) >= 1<<16 && bytes.HasSuffix(p, []byte("\n")) { // no character is split at the end of a line
+		return len(p), l.flush()
 	}
-	text := append(l.rest, p...)
-	whole := len(text)
-	for i := len(text) - 1; i >= 0 && i >= len(text)-utf8.UTFMax; i-- {
-		if utf8.RuneStart(text[i]) {
-			if !utf8.FullRune(text[i:]) {
-				whole = i
-			}
-			break
-		}
-	}
-	_, err := io.WriteString(l.to, escape.Text(string(text[:whole])))
-	l.rest = append([]byte(nil), text[whole:]...)
-	return len(p), err
+	return len(p), nil
 }
 
-// plain reports whether a text has only printable ASCII and newlines, as most texts do. It checks
-// eight bytes at a time, so it is fast enough for megabytes.
-func plain(p []byte) bool {
-	const each, high = 0x0101010101010101, 0x8080808080808080
-	for ; len(p) >= 8; p = p[8:] {
-		v := binary.NativeEndian.Uint64(p)
-		// The high bit of a byte is set where it is 0x80 or more, where it is less
-		// than a space, or where it is more than a tilde.
-		if (v|(v-each*' ')|(v+each))&high != 0 && !plainBytes(p[:8]) {
-			return false
-		}
+func (l *legible) flush() error {
+	if l.err == nil {
+		_, l.err = io.WriteString(l.to, escape.Text(string(l.buffered)))
 	}
-	return plainBytes(p)
-}
-
-func plainBytes(p []byte) bool {
-	for _, c := range p {
-		if (c < ' ' || c > '~') && c != '\n' {
-			return false
-		}
-	}
-	return true
+	l.buffered = l.buffered[:0]
+	return l.err
 }
 
 // printValue is like print, for a value without its own encoding.
@@ -112,6 +85,43 @@ func (a *app) printValue(v any, table func(w io.Writer)) error {
 		return err
 	}
 	return a.print(document, table)
+}
+
+// conclude prints the result of a step, and then the next command.
+func (a *app) conclude(v any, table func(w io.Writer), next ...string) error {
+	err := a.printValue(v, table)
+	if err == nil {
+		a.next(next...)
+	}
+	return err
+}
+
+// printPage prints a page for a person, unless the output is one JSON or YAML document.
+func (a *app) printPage(page func(io.Writer)) error {
+	if a.output != "table" {
+		return nil
+	}
+	return a.print(nil, page)
+}
+
+// textf returns the table of a result that is only a text.
+func textf(format string, args ...any) func(io.Writer) {
+	return func(w io.Writer) { fmt.Fprintf(w, format, args...) }
+}
+
+// either returns the word that fits a condition.
+func either(condition bool, then, otherwise string) string {
+	if condition {
+		return then
+	}
+	return otherwise
+}
+
+// printEach prints each item on its own line.
+func printEach[T any](w io.Writer, items []T) {
+	for _, item := range items {
+		fmt.Fprintln(w, item)
+	}
 }
 
 // named returns a cell for a user-defined name, or a dash if the name is empty.

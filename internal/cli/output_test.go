@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"io"
 	"log/slog"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -34,7 +36,7 @@ func TestRetryWarningsAreRateLimited(t *testing.T) {
 	var out bytes.Buffer
 	start := time.Date(2026, 3, 4, 10, 0, 0, 0, time.UTC)
 	now := start
-	log := slog.New(newPatience(&out, func() time.Time { return now })).With("client", "connect")
+	log := slog.New(&patience{to: &out, now: func() time.Time { return now }}).With("client", "connect")
 	for second := range 13 {
 		now = start.Add(time.Duration(second) * time.Second)
 		log.Warn("it will be sent again", "attempt", second, "pause", 3347354383*time.Nanosecond, "reason", errors.New("refused"))
@@ -76,5 +78,23 @@ func TestAnEndlessAnswerIsRefused(t *testing.T) {
 	answer := (&app{errs: &errs}).answer(t.Context(), bufio.NewReader(in), "Type yes")
 	if answer != "" || in.Len() == 0 || !strings.Contains(errs.String(), "the limit for an answer is 4096 bytes") {
 		t.Errorf("answer %q, %d bytes unread, message %q", answer, in.Len(), &errs)
+	}
+}
+
+// The text is longer than the buffer, and each write has one byte, so every character is split.
+func TestPrintAligned_EscapesEveryControlCharacter(t *testing.T) {
+	t.Parallel()
+	var text []byte
+	for c := range 256 * 40 {
+		text = append(append(text, byte(c)), "订单\u009b\n"...)
+	}
+	var out bytes.Buffer
+	err := (&app{out: &out, output: "table"}).printAligned(nil, func(w io.Writer) {
+		for i := range text {
+			_, _ = w.Write(text[i : i+1])
+		}
+	})
+	if want := escape.Text(string(text)); err != nil || out.String() != want {
+		t.Errorf("got %d bytes and %v, want the %d bytes of the escaped text", out.Len(), err, len(want))
 	}
 }

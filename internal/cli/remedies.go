@@ -1,9 +1,9 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -48,15 +48,6 @@ func (a *app) remedies(findings []offsetmap.Finding) []remedy.Remedy {
 	return remedy.Names[preflight.Brokers](a.names()).Filler().For(serious, a.remedyReader())
 }
 
-// mostRemedies limits the fixes that a table shows for one check, since each topic or
-// partition may have its own. Fixes without a command differ only in the scope to waive.
-func mostRemedies(r remedy.Remedy) int {
-	if len(r.Commands) == 0 {
-		return 1
-	}
-	return 3
-}
-
 // remediesTable prints the fixes in the order of the findings.
 func remediesTable(w io.Writer, all []remedy.Remedy) {
 	if len(all) == 0 {
@@ -64,21 +55,26 @@ func remediesTable(w io.Writer, all []remedy.Remedy) {
 	}
 	fmt.Fprintln(w)
 	tables.Line(w, "CHECK", "ABOUT", "FIX")
-	told := map[string]int{}
+	listed, left := map[string]int{}, map[string]int{}
 	for _, r := range all {
-		if told[r.Check]++; told[r.Check] <= tables.Limit(w, mostRemedies(r)) {
-			scopes := make([]string, len(r.Scopes))
-			for i, scope := range r.Scopes {
-				scopes[i] = cmp.Or(scope, "-")
-			}
-			tables.Line(w, r.Check, english.List(scopes, 3), r.Text)
+		// Each topic or partition may have its own fix. Those without a command differ only in the scope to waive.
+		most := 1
+		if len(r.Commands) > 0 {
+			most = 3
 		}
+		if listed[r.Check] >= tables.Limit(w, most) {
+			left[r.Check]++
+			continue
+		}
+		listed[r.Check]++
+		var scopes []any
+		for _, scope := range r.Scopes {
+			scopes = append(scopes, tables.Dash(scope))
+		}
+		tables.Line(w, r.Check, english.List(scopes, 3), r.Text)
 	}
-	for _, r := range all {
-		if more := told[r.Check] - tables.Limit(w, mostRemedies(r)); more > 0 {
-			fmt.Fprintf(w, "and %d more similar fixes for %s: -o json lists all\n", more, r.Check)
-			told[r.Check] = 0
-		}
+	for _, check := range slices.Sorted(maps.Keys(left)) {
+		fmt.Fprintf(w, "and %d more similar fixes for %s: -o json lists all\n", left[check], check)
 	}
 }
 

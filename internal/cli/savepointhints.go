@@ -1,13 +1,14 @@
 package cli
 
 import (
+	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 )
 
@@ -22,33 +23,27 @@ func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) 
 		}
 		mapped = mapped && f.Path != ""
 	}
-	again := a.again(command)
-	switch inFile := a.file != "" || strings.Contains(strings.Join(slices.Concat(slices.Collect(maps.Keys(offers)), slices.Collect(maps.Values(offers))), ""), "="); {
+	var entries, flags []string
+	needsFile := a.file != "" // --path-map cannot take a path with =
+	for _, from := range slices.Sorted(maps.Keys(offers)) {
+		entries = append(entries, fmt.Sprintf("%q: %q", from, offers[from]))
+		flags = append(flags, "--path-map "+escape.Argument(from+"="+offers[from]))
+		needsFile = needsFile || strings.Contains(from+offers[from], "=")
+	}
+	again, dir := a.again(command), commonDirectory(e.Files)
+	switch {
 	case mapped:
 		return again + ", after you put the files at the listed paths"
-	case len(offers) == 0 && a.file == "" && strings.Contains(commonDirectory(e.Files), "="):
-		return program.Name + " -f migration.yaml " + command + ", after you map " + escape.Argument(commonDirectory(e.Files)) + " to its current location in positions.pathMap"
-	case len(offers) == 0 && a.file == "":
-		return again + " with --path-map " + escape.Argument(commonDirectory(e.Files)+"=FOLDER") + ", where FOLDER is the current location of those files" + afterChecking
-	case len(offers) == 0:
-		return again + ", after you map " + escape.Argument(commonDirectory(e.Files)) + " to its current location in positions.pathMap"
-	case inFile:
-		var lines []string
-		for _, from := range slices.Sorted(maps.Keys(offers)) {
-			lines = append(lines, strconv.Quote(from)+": "+strconv.Quote(offers[from]))
-		}
-		where := "a migration file"
-		if a.file != "" {
-			where = escape.Argument(a.file)
-		}
-		return "add to positions.pathMap of " + where + " " + strings.Join(lines, " and ") + afterChecking + "; then " + again
-	default:
-		var flags strings.Builder
-		for _, from := range slices.Sorted(maps.Keys(offers)) {
-			flags.WriteString(" --path-map " + escape.Argument(from+"="+offers[from]))
-		}
-		return again + " with" + flags.String() + afterChecking
+	case len(offers) > 0 && needsFile:
+		where := either(a.file != "", a.reader().Sprintf("%s", hint.File(escape.Argument(a.file))), "a migration file")
+		return fmt.Sprintf("add to positions.pathMap of %s %s%s; then %s", where, strings.Join(entries, " and "), afterChecking, again)
+	case len(offers) > 0:
+		return again + " with " + strings.Join(flags, " ") + afterChecking
+	case needsFile, strings.Contains(dir, "="):
+		again = either(a.file != "", again, program.Name+" -f migration.yaml "+command)
+		return again + ", after you map " + escape.Argument(dir) + " to its current location in positions.pathMap"
 	}
+	return again + " with --path-map " + escape.Argument(dir+"=FOLDER") + ", where FOLDER is the current location of those files" + afterChecking
 }
 
 // commonDirectory returns the deepest directory that contains all unmapped files, as the state

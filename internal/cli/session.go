@@ -39,19 +39,26 @@ func (a *app) open(ctx context.Context, more ...migration.Option) (*session.Sess
 		return nil, err
 	}
 	if session.RehearsalLeft(s.Migration) {
-		a.note("warning: a rehearsal is running, or was killed and may still be copying: %s removes what it left", a.command("rehearse", "--cleanup"))
+		a.note("warning: a rehearsal is running, or was killed and may still be copying: {run:rehearse --cleanup} removes what it left")
 	}
 	return s, s.Dial(ctx)
 }
 
 // openFiles reads migration.yaml, and contacts no server.
 func (a *app) openFiles(more ...migration.Option) (*session.Session, error) {
-	m, err := config.Read(a.file, func(m *config.Migration) { m.RollingBack = a.rollingBack })
-	if err != nil {
+	if err := a.readFile(func(m *config.Migration) { m.RollingBack = a.rollingBack }); err != nil {
 		return nil, err
 	}
-	a.read = m
-	return session.New(m, a.options(more...)), nil
+	return session.New(a.read, a.options(more...)), nil
+}
+
+// readFile reads migration.yaml into a.read. The adjustments apply before the file is validated.
+func (a *app) readFile(adjustments ...func(*config.Migration)) error {
+	m, err := config.Read(a.file, adjustments...)
+	if err == nil {
+		a.read = m
+	}
+	return err
 }
 
 // workspaceOf returns the library's view of a session.
@@ -59,25 +66,27 @@ func workspaceOf(s *session.Session) *workspace.Workspace {
 	return (*workspace.Workspace)(session.HandleOf(s))
 }
 
-// withSession runs a step on the open migration.
-func (a *app) withSession(ctx context.Context, do func(*session.Session) error) error {
-	s, err := a.open(ctx)
-	if err != nil {
-		return err
+// inSession returns a step that runs on the open migration.
+func (a *app) inSession(do func(context.Context, *session.Session) error, more ...migration.Option) func(context.Context) error {
+	return func(ctx context.Context) error {
+		s, err := a.open(ctx, more...)
+		if err != nil {
+			return err
+		}
+		defer s.Close()
+		return do(ctx, s)
 	}
-	defer s.Close()
-	return do(s)
 }
 
 // withPlan runs a step on the open migration and its plan.
 func (a *app) withPlan(ctx context.Context, do func(*session.Session, *offsetmap.Plan) error) error {
-	return a.withSession(ctx, func(s *session.Session) error {
+	return a.inSession(func(_ context.Context, s *session.Session) error {
 		plan, err := session.ReadPlan(s.Dir)
 		if err != nil {
 			return err
 		}
 		return do(s, plan)
-	})
+	})(ctx)
 }
 
 // ignoreExportedFile is for a command that needs no migration file, or whose flags replace it. A variable

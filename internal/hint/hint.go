@@ -2,7 +2,7 @@
 // the program or a user of the Helm chart. Package advice gives the result to Go callers.
 //
 // Advice is written once, as a format with references. A [Reader] replaces each reference with
-// the name that the tables in names.go give:
+// the name that names.txt gives:
 //
 //	{run:plan --replace}   a step, written as the program's arguments
 //	{again}                the command or the call that has failed

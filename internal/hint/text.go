@@ -96,7 +96,7 @@ func (t Text) setting() string {
 	return ""
 }
 
-// An Audience is a column of the tables in names.go.
+// An Audience is a column of names.txt.
 type Audience int
 
 // The audiences.
@@ -116,7 +116,7 @@ type Reader struct {
 	Again string
 	// NoFile says that the command takes flags in place of a migration file.
 	NoFile bool
-	// Facts replaces entries of the table facts.
+	// Facts gives the text of {the:KEY} by key, in place of the words in names.txt.
 	Facts map[string]string
 	// Word, if not nil, may word an error of another package, such as a list of findings.
 	Word func(error) (text string, done bool)
@@ -143,22 +143,16 @@ func Program(name, file string) Reader {
 }
 
 // Expand replaces the references in a text of the product that has no arguments, such as a check's remedy.
-func (r Reader) Expand(text string) string {
-	return r.expand(text, func(name string) string { return name })
-}
+func (r Reader) Expand(text string) string { return r.Sprintf(strings.ReplaceAll(text, "%", "%%")) }
 
 // format replaces the references in a format, and keeps its verbs.
 func (r Reader) format(format string) string {
-	return r.expand(format, func(name string) string { return strings.ReplaceAll(name, "%", "%%") })
-}
-
-func (r Reader) expand(text string, quote func(string) string) string {
-	text = r.choose(text)
+	format = r.choose(format)
 	if r.Audience == ForGo {
-		text = quotedStep.ReplaceAllString(text, "$1")
+		format = quotedStep.ReplaceAllString(format, "$1")
 	}
-	return reference.ReplaceAllStringFunc(text, func(found string) string {
-		return quote(r.name(strings.Trim(found, "{}")))
+	return reference.ReplaceAllStringFunc(format, func(found string) string {
+		return strings.ReplaceAll(r.name(strings.Trim(found, "{}")), "%", "%%")
 	})
 }
 
@@ -178,7 +172,7 @@ func (r Reader) name(ref string) string {
 	case "set":
 		return r.setting(key)
 	case "the":
-		return cmp.Or(r.Facts[key], facts[key])
+		return cmp.Or(r.Facts[key], names[ref][r.Audience])
 	case "program":
 		return cmp.Or(r.Name, "flinkmm2")
 	case "again":
@@ -196,7 +190,9 @@ func (r Reader) Text(t Text) string {
 		case Step:
 			args[i] = r.step(arg)
 		case Field:
-			args[i] = r.field(arg)
+			if r.Audience != ForGo {
+				args[i] = cmp.Or(names["set:"+string(arg)][r.Audience], string(arg))
+			}
 		case File:
 			if r.Audience == ForChart {
 				args[i] = r.name("file")

@@ -26,7 +26,7 @@ func Findings(w io.Writer, findings []offsetmap.Finding) {
 	for _, f := range findings {
 		what := f.Detail
 		if f.Accepted != nil {
-			what = fmt.Sprintf("accepted by %s (%s): %s", f.Accepted.By, f.Accepted.Reason, what)
+			what = fmt.Sprintf("waived by %s (%s): %s", f.Accepted.By, f.Accepted.Reason, what)
 		}
 		Line(w, f.Severity, f.Check, Dash(f.Scope), what)
 	}
@@ -118,7 +118,7 @@ func addRow[T any](rows map[string][]string, name string, a *offsetmap.Attestati
 	rows[kind] = append(rows[kind], text)
 }
 
-// waivers lists each waiver above the findings that it accepts, and returns the other findings.
+// waivers lists each waiver above the findings that it waives, and returns the other findings.
 func waivers(w io.Writer, all []offsetmap.Acceptance, findings []offsetmap.Finding) (others []offsetmap.Finding) {
 	accepted := map[offsetmap.Acceptance][]offsetmap.Finding{}
 	for _, f := range findings {
@@ -177,11 +177,11 @@ func Draft(w io.Writer, d *migration.Draft) {
 	if len(warnings) > 0 {
 		fmt.Fprintf(w, "%s explain CHECK describes a finding.\n", program.Name)
 	}
-	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, and accepts the waivers and the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
+	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, the waivers and the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
 }
 
 // JobOf returns the job that the checks of a plan or a draft have asked Flink about. The id is empty
-// if no Flink server was configured.
+// if no Flink server was configured. Released plans store the job's name only in the text of a finding.
 func JobOf(b offsetmap.Body) (id, name string) {
 	for _, f := range b.Findings {
 		if f.Check == checkid.FlinkJobEvidence { // its wording is part of the stored format

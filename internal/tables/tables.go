@@ -40,7 +40,13 @@ func Limit(w io.Writer, most int) int {
 	return most
 }
 
-// WideLine is line with more cells, which only -o wide shows.
+// First returns the items that a table lists, as limited by [Limit], and how many it leaves out.
+func First[T any](w io.Writer, items []T, most int) (shown []T, more int) {
+	n := min(len(items), Limit(w, most))
+	return items[:n], len(items) - n
+}
+
+// WideLine is Line with more cells, which only -o wide shows.
 func WideLine(w io.Writer, cells []any, more ...any) {
 	if _, wide := w.(Wide); wide {
 		cells = append(cells, more...)

@@ -1,0 +1,76 @@
+package workspace
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// adviseCutover gives an error the next step that continues the cutover, and not a single step.
+// again is the step that has failed.
+func adviseCutover(ctx context.Context, again hint.Step, done *migration.CutoverResult, err error) error {
+	kind, canceled := hint.Of(err).Kind, ctx.Err() != nil
+	_, stopped := errors.AsType[*migration.StoppedError](err)
+	_, refused := errors.AsType[*migration.RefusedError](err)
+	_, blocked := errors.AsType[*offsetmap.BlockedError](err)
+	copying := done.Plan != nil && !stopped
+	hasOwnAdvice := kind == hint.Waiting || copying
+	approved := slices.Contains(again, "--approve")
+	refusedBeforeStop := done.Savepoint == "" && (refused || blocked)
+	switch {
+	case errors.Is(err, ErrUnapproved):
+		return hint.Next(err, "%s, after you have reviewed the plan", hint.Step{"cutover", "--approve", done.Plan.Digest})
+	case errors.Is(err, migration.ErrJobFailed):
+		return hint.Next(err, "{run:cutover --dry-run}, after you have restarted the job, and set flink.job and flink.rest if they have changed")
+	case errors.Is(err, migration.ErrDisrupted):
+		return hint.Next(err, "{run:cutover}, after you fix what disrupts the cutover")
+	case done.Stage == migration.StageStarted && kind == hint.NotProven:
+		return hint.Next(err, "{run:cutover}, which repeats the proof and updates the report")
+	case copying && kind == hint.NoProgress: // the connector keeps running
+	case kind == hint.Misuse, hasOwnAdvice && !canceled:
+		return err
+	case canceled, errors.Is(err, migration.ErrOutcomeUnknown):
+		return hint.Next(err, "%s, which continues where this run ended", again)
+	case errors.Is(err, migration.ErrApproval), approved && refusedBeforeStop: // a fix can change the draft
+		return hint.Next(err, "{run:cutover --dry-run}, which prints a new draft")
+	case refused && errors.Is(err, migration.ErrDrift):
+		return hint.Next(err, "{run:cutover}, after you fix the cause and run {run:plan --replace}")
+	}
+	return hint.Next(err, "%s, after you fix the cause", again)
+}
+
+// adviseRehearsal gives an error its own next step. The usual steps, such as a rollback, would
+// refer to the real migration. r is nil if the rehearsal did not begin.
+func adviseRehearsal(ctx context.Context, r *Rehearsal, savepoint string, err error) error {
+	again := hint.Step{"rehearse"}
+	if savepoint != "" {
+		again = append(again, "--savepoint", offsetmap.RedactSetting("location", savepoint))
+	}
+	own := hint.Of(err).Next.Step()
+	notFound := errors.Is(err, flinkstate.ErrNoMetadata) || errors.Is(err, fs.ErrNotExist)
+	switch {
+	case slices.Contains(own, "rehearse"), slices.Contains(own, "--dry-run"):
+		return err
+	case ctx.Err() != nil:
+		return hint.Next(err, "%s", again)
+	case savepoint != "" && r == nil && notFound:
+		return hint.Next(err, "{run:rehearse --savepoint FOLDER}, where [[the savepoint||FOLDER]] holds _metadata and the files that it names")
+	case r != nil && r.PauseMillis == 0 && r.Proof != nil && r.Proof.Records == 0:
+		return hint.Next(err, "%s, when the source has records after these offsets, or with an older [[savepoint||--savepoint]]", again)
+	}
+	return hint.Next(err, "%s, after you fix the cause; the real migration was not changed", again)
+}
+
+// step returns the step that runs a cutover with the same approval.
+func (o CutoverOptions) step() hint.Step {
+	if o.Approval.Digest == "" {
+		return hint.Step{"cutover"}
+	}
+	return hint.Step{"cutover", "--approve", o.Approval.Digest}
+}
