@@ -379,7 +379,7 @@ func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry) (err err
 // briefWindow replaces a window that has already passed. A window of zero would skip its check.
 const briefWindow = time.Millisecond
 
-const passSavepoint = "pass the final savepoint with --savepoint"
+const passSavepoint = "pass the final savepoint [[as CutoverOptions.Savepoint||with --savepoint]]"
 
 // isPlanReusable reports whether a stored plan is for this stop of the job, and may still be applied.
 func (c *cutover) isPlanReusable(ctx context.Context, plan *offsetmap.Plan) bool {
@@ -413,7 +413,7 @@ func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *o
 	if c.Savepoint != "" {
 		if req.Snapshot == nil || req.Snapshot.Location != c.Savepoint {
 			if req.Snapshot, err = c.req.Read(ctx, c.Savepoint); err != nil {
-				return nil, hint.Fix(fmt.Errorf("the final savepoint: %w", err), "if this program cannot read that location, copy the savepoint to a local directory with the same name, and pass the copy with --savepoint")
+				return nil, hint.Fix(fmt.Errorf("the final savepoint: %w", err), "if this program cannot read that location, copy the savepoint to a local directory with the same name, and pass the copy [[as CutoverOptions.Savepoint||with --savepoint]]")
 			}
 		}
 		if err := c.savePositions(ctx, req.Snapshot); err != nil {

@@ -68,13 +68,13 @@ func (c *cutover) prepare(ctx context.Context) error {
 		return hint.Blockedf("a rollback has returned the topics to Flink, and %s is still suspended: resume the job as the rollback said, and make a new draft", m.operator.Ref)
 	case returned:
 		return hint.Fix(hint.Blockedf("a rollback has returned the topics to Flink, and job %s has not run since: restart the job, give the migration its new id and address, and make a new draft", m.flinkJob),
-			"after the restart, set flink.job, and flink.rest if it has changed")
+			"after the restart, set {set:flink.job}, and {set:flink.rest} if it has changed")
 	case state.Savepoint != "":
 		c.Savepoint = state.Savepoint
 		return c.adoptSuspend(ctx, past)
 	case m.flink != nil:
 		return hint.Fix(fmt.Errorf("job %s has ended without a savepoint: restart it, or plan from its last checkpoint", m.flinkJob),
-			"set positions.savepoint to that checkpoint, and attest flinkStopped")
+			"set {set:positions.savepoint} to that checkpoint, and attest flinkStopped")
 	case req.Stopper == nil:
 		return errors.New("the cutover cannot stop the job: configure Flink's REST API, or give it another way to stop the job")
 	}
@@ -236,7 +236,7 @@ func (c *cutover) prepareConnector(ctx context.Context, past *history.View) erro
 		}
 	}
 	if m.resource == nil && c.connectorRuns(ctx) && past.Create == nil {
-		return hint.Fix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector), "change connector.name")
+		return hint.Fix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector), "change {set:connector.name}")
 	}
 	return nil
 }

@@ -19,7 +19,8 @@ var (
 	// ErrDisrupted means that the old job runs again, that another producer writes to the target, or
 	// that the connector was deleted, stopped or paused after the start. See [Disruption]. An error
 	// that wraps it also wraps [ErrDrift].
-	ErrDisrupted = hint.Sentinel(hint.Drift, "the cutover is disrupted", "{run:watch}, after you fix what disrupts the cutover; or {run:rollback}")
+	ErrDisrupted = hint.Next(hint.Sentinel(hint.Drift, "the cutover is disrupted", ""), // its step comes before that of a failed proof
+		"{run:watch}, after you fix what disrupts the cutover; or {run:rollback}")
 	// ErrNotKnown means that a fact that a step needs could not be read.
 	ErrNotKnown = errors.New("could not be determined")
 	// ErrOutcomeUnknown means that a write could not be read back, so it may or may not

@@ -157,7 +157,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	}
 	rows, findings := reverseOffsets(plan, r.seen, o.Acceptances)
 	if err := preflight.Blocked(findings); err != nil {
-		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w", err)
+		return nil, inOperation(engine.Rollback, fmt.Errorf("the connector is STOPPED: %w", err))
 	}
 	out.Started, out.ResumePending = true, past.ResumePending || r.seen.Earlier[past.OtherStarted].ResumePending
 	out.Boundary = &FailbackOffsets{

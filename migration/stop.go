@@ -192,11 +192,11 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 		return JobState{Running: true, Job: flinkrest.Job{ID: running[0].ID, Name: running[0].Name}}, nil
 	case len(running) == 1:
 		return JobState{}, hint.Fix(fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, the migration needs its id", m.flinkJob.ID, running[0].ID),
-			"set flink.job to %s", running[0].ID)
+			"set {set:flink.job} to %s", running[0].ID)
 	case e.Job.IsAbsent():
-		return JobState{}, hint.Fix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.selectedJob(ctx)), "correct flink.rest or flink.job")
+		return JobState{}, hint.Fix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.selectedJob(ctx)), "correct {set:flink.rest} or {set:flink.job}")
 	case !found && m.operator != nil:
-		return JobState{}, hint.Fix(fmt.Errorf("the state of the job of %s %w: %w", m.operator.Ref, ErrNotKnown, e.Job.Err()), "outside Kubernetes, run kubectl port-forward to the JobManager's Service, and set flink.rest")
+		return JobState{}, hint.Fix(fmt.Errorf("the state of the job of %s %w: %w", m.operator.Ref, ErrNotKnown, e.Job.Err()), "outside Kubernetes, run kubectl port-forward to the JobManager's Service, and set {set:flink.rest}")
 	case !found:
 		return JobState{}, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
 	}
@@ -226,7 +226,7 @@ func (m *Migration) TakeSavepoint(ctx context.Context, job flinkrest.Job, dir st
 	location, err := server.Savepoint(ctx, flinkrest.SavepointRequest{Job: job.ID, Directory: dir})
 	if err != nil {
 		return "", hint.Fix(fmt.Errorf("job %s keeps running, but a trial savepoint in %s could not be taken: %w; check that Flink can write to that directory", job, withoutUser(dir), err),
-			"to use another directory, set flink.savepointDir")
+			"to use another directory, set {set:flink.savepointDir}")
 	}
 	return location, nil
 }
@@ -235,7 +235,7 @@ func (m *Migration) TakeSavepoint(ctx context.Context, job flinkrest.Job, dir st
 func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, string, error) {
 	server, ok := m.flink.(jobManager)
 	if !ok {
-		return nil, "", hint.Fix(errors.New("a savepoint of the job is needed: configure Flink's REST API, or give a recent savepoint"), "set flink.rest or positions.savepoint")
+		return nil, "", hint.Fix(errors.New("a savepoint of the job is needed: configure Flink's REST API, or give a recent savepoint"), "set {set:flink.rest} or {set:positions.savepoint}")
 	}
 	if m.operator != nil { // a trial savepoint tests the directory of the final one
 		state, _ := m.operator.State(ctx) // flink/operator reports a failure
@@ -248,7 +248,7 @@ func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, s
 		}
 	}
 	if dir == "" {
-		return nil, "", hint.Fix(errors.New("the Flink cluster has no default savepoint directory: give one that Flink can write and this program can read"), "set flink.savepointDir")
+		return nil, "", hint.Fix(errors.New("the Flink cluster has no default savepoint directory: give one that Flink can write and this program can read"), "set {set:flink.savepointDir}")
 	}
 	return server, dir, checkRecordable(dir)
 }
@@ -256,7 +256,7 @@ func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, s
 // checkRecordable refuses a savepoint location that the journal could store only in redacted form.
 func checkRecordable(location string) error {
 	if withoutUser(location) != location {
-		return hint.Fix(fmt.Errorf("the savepoint location %s contains a user name or password, so the journal cannot store it: use a location without one", withoutUser(location)), "set flink.savepointDir")
+		return hint.Fix(fmt.Errorf("the savepoint location %s contains a user name or password, so the journal cannot store it: use a location without one", withoutUser(location)), "set {set:flink.savepointDir}")
 	}
 	return nil
 }

@@ -236,7 +236,8 @@ func (a *app) savePositions(ctx context.Context, positions any) error {
 	if a.file == "" {
 		return nil
 	}
-	if err := a.withSession(ctx, func(s *session.Session) error { return s.KeepPositions(ctx, positions) }); err != nil {
+	keep := a.inSession(func(ctx context.Context, s *session.Session) error { return s.KeepPositions(ctx, positions) })
+	if err := keep(ctx); err != nil {
 		return err
 	}
 	a.next("create")

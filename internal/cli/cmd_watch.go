@@ -203,7 +203,7 @@ func (a *app) printProof(proof *migration.Proof, verdict error) error {
 // afterWatch prints the next step, or adds it to the verdict.
 func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdict error) error {
 	h := hint.Of(verdict)
-	unproven := h.Kind == hint.NotProven && h.Next.IsZero() && !errors.Is(verdict, migration.ErrDisrupted)
+	unproven := h.Kind == hint.NotProven && h.Next.IsZero()
 	switch {
 	case unproven && proof == nil && !errors.As(verdict, new(*migration.RefusedError)): // the journal records no start
 		return notStarted(verdict)

@@ -77,6 +77,8 @@ func (a *app) nextAfter(command string, err error) string {
 	readsSavepoint := command == "offsets" || command == "inspect"
 	isStage := h.Kind == hint.ProofFailed || h.Kind == hint.NoProgress || errors.Is(err, migration.ErrDisrupted)
 	switch {
+	case command == "status" && isStage: // status has said what to do
+		return ""
 	case !h.Next.IsZero():
 	case misuse && a.chart != nil:
 		return r.Again + ", after you fix the values or the command; the chart's values.yaml explains each value"
@@ -86,8 +88,6 @@ func (a *app) nextAfter(command string, err error) string {
 		return a.compareHint(err)
 	case misuse:
 	case command == "audit": // the migration may be long gone
-		return ""
-	case command == "status" && isStage: // status has said what to do
 		return ""
 	case command == "lint" && errors.Is(err, session.ErrNoVersion):
 		return "the same command with --kafka VERSION"

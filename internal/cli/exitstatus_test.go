@@ -39,7 +39,7 @@ func TestExitStatus_KnowsTheErrorsOfEveryPackage(t *testing.T) {
 		{predecessor.ErrNoPosition, 3, "offsets"},
 		{offsetmap.Blocked([]offsetmap.Finding{{Check: "connector/absent", Severity: offsetmap.Block}}), 3, "create"},
 		{&migration.DuplicatesError{Counted: 2}, 7, "watch --acknowledge-duplicates 2 --reason WHY"},
-		{errors.Join(migration.ErrDisrupted, migration.ErrProofFailed), 7, "rollback"},
+		{errors.Join(migration.ErrDisrupted, migration.ErrProofFailed), 7, "watch"},
 		{migration.ErrNotKnown, 1, ""},
 		{errPodEnded, 143, ""},
 	} {

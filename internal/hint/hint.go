@@ -147,6 +147,9 @@ func Next(err error, format string, args ...any) error {
 	return With(err, Hint{Next: Textf(format, args...)})
 }
 
+// NoNext hides the next step of err, where it would mislead.
+func NoNext(err error) error { return Next(err, "%s", "") }
+
 // Usually replaces the usual next step of err. Unlike with [Next], the step of a joined error of a greater kind still counts first.
 func Usually(err error, format string, args ...any) error {
 	return With(err, Hint{Kind: Of(err).Kind, Usual: Textf(format, args...)})

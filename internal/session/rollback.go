@@ -37,7 +37,7 @@ func (s *Session) WithoutPlan(ctx context.Context, err error) error {
 	return hint.Blockedf("%w; if a cutover was begun, a rollback needs the state.dir in which the plan was made: roll back on that machine, or copy the directory here. "+
 		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. "+
 		"That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector%s",
-		err, stop)
+		hint.NoNext(err), stop)
 }
 
 // beforePlan says where a cutover that has made no plan has left the job.
