@@ -29,7 +29,6 @@ type offsetsRequest struct {
 	pathMap                      map[string]string
 
 	session.GroupQuery // no group: only the savepoint
-	brokers            config.Cluster
 	topics             []string
 
 	predecessor bool // the offsets are those of a previous replicator
@@ -38,7 +37,7 @@ type offsetsRequest struct {
 type offsetsFlags struct {
 	offsetsRequest
 	pathMapEntries []string
-	properties     string
+	source         config.ClusterSection
 }
 
 func (a *app) offsetsCommand() *cobra.Command {
@@ -79,15 +78,15 @@ HADOOP_CONF_DIR, AWS_PROFILE, GOOGLE_APPLICATION_CREDENTIALS, OSS_ENDPOINT and s
 	f.StringVar(&o.cluster, "cluster", "", "show one cluster of a DynamicKafkaSource, as the job calls it")
 	f.StringArrayVar(&o.pathMapEntries, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
 	f.StringVar(&o.Group, "group", "", "consumer group of the old job")
-	f.StringSliceVar(&o.Bootstrap, "bootstrap", nil, "brokers of the group's cluster, HOST:PORT (with --group)")
-	f.StringVar(&o.properties, "command-config", "", "properties of a Java client for these brokers (with --group)")
+	f.StringSliceVar(&o.source.Bootstrap, "bootstrap", nil, "brokers of the group's cluster, HOST:PORT (with --group)")
+	f.StringVar(&o.source.Properties, "command-config", "", "properties of a Java client for these brokers (with --group)")
 	f.StringSliceVar(&o.topics, "topic", nil, "topics to show, by default those with committed offsets (with --group, without --savepoint)")
 	f.DurationVar(&o.Window, "window", 0, "read the group twice, this long apart, such as 90s (with --group)")
 	return cmd
 }
 
 func (o offsetsFlags) check(file string) error {
-	ofGroup := len(o.Bootstrap)+len(o.topics) > 0 || o.properties != "" || o.Window != 0
+	ofGroup := len(o.source.Bootstrap)+len(o.topics) > 0 || o.source.Properties != "" || o.Window != 0
 	ofSavepoint := o.operator+o.cluster != "" || len(o.pathMapEntries) > 0
 	switch {
 	case file != "" && (o.savepoint+o.Group != "" || ofGroup || ofSavepoint):
@@ -98,7 +97,7 @@ func (o offsetsFlags) check(file string) error {
 		return hint.Usagef("--bootstrap, --command-config, --topic and --window require --group")
 	case o.Window < 0:
 		return hint.Usagef("--window %s is negative", o.Window)
-	case o.Group != "" && len(o.Bootstrap) == 0 && o.properties == "":
+	case o.Group != "" && len(o.source.Bootstrap) == 0 && o.source.Properties == "":
 		return hint.Usagef("--group needs --bootstrap HOST:PORT, or --command-config FILE that has bootstrap.servers")
 	case o.savepoint == "" && ofSavepoint:
 		return hint.Usagef("--operator, --cluster and --path-map require --savepoint")
@@ -137,14 +136,14 @@ func (o offsetsFlags) request() (r offsetsRequest, err error) {
 	if err != nil || r.Group == "" {
 		return r, err
 	}
-	if r.brokers, err = clusterOfFlag("source", "--command-config", o.properties); err != nil {
+	if r.Cluster, err = clusterOfFlag("source", "--command-config", o.source.Properties); err != nil {
 		return r, err
 	}
-	if len(r.Bootstrap) == 0 {
-		r.Bootstrap = r.brokers.Props.Bootstrap()
+	if len(o.source.Bootstrap) == 0 {
+		o.source.Bootstrap = r.Cluster.Props.Bootstrap()
 	}
 	var p config.Problems
-	r.Bootstrap = p.Bootstrap("--bootstrap", r.Bootstrap)
+	r.Cluster.Bootstrap = p.Bootstrap("--bootstrap", o.source.Bootstrap)
 	p.Check("--group", migration.CheckGroup(r.Group))
 	for _, topic := range r.topics {
 		p.Check("--topic", offsetmap.ValidateTopic(topic))
@@ -165,9 +164,9 @@ func (a *app) offsetsRequest(ctx context.Context, o offsetsFlags) (r offsetsRequ
 	}
 	p := m.Positions
 	r = offsetsRequest{
-		operator: p.Operator, cluster: p.Cluster, pathMap: p.PathMap, brokers: m.SourceCluster, topics: m.Topics, predecessor: p.OfPredecessor(),
+		operator: p.Operator, cluster: p.Cluster, pathMap: p.PathMap, topics: m.Topics, predecessor: p.OfPredecessor(),
 		// Until the level is attested, read_uncommitted is safe: it sees every record that read_committed sees.
-		GroupQuery: session.GroupQuery{Group: p.Group, Bootstrap: m.Source.Bootstrap, Window: m.GroupWindow, Isolation: offsetmap.ReadUncommitted},
+		GroupQuery: session.GroupQuery{Group: p.Group, Cluster: m.SourceCluster, Window: m.GroupWindow, Isolation: offsetmap.ReadUncommitted},
 	}
 	if attested := m.Attest.Isolation; attested != nil && attested.Value != "" {
 		r.Isolation = attested.Value

@@ -47,9 +47,8 @@ func (a *app) predecessorOffsets(ctx context.Context) error {
 
 // dialGroup connects to the group's cluster, and announces the wait between two reads.
 func (a *app) dialGroup(ctx context.Context, r offsetsRequest) (*kgo.Client, error) {
-	r.brokers.Bootstrap = r.Bootstrap
-	a.options().LogProperties(r.brokers)
-	client, err := r.brokers.Dial(ctx)
+	a.options().LogProperties(r.Cluster)
+	client, err := r.Cluster.Dial(ctx)
 	if err == nil && r.Window > 0 {
 		term.TellWait(a.asides(), r.Window, fmt.Sprintf("reading group %s twice, %s apart", r.Group, r.Window))
 	}
@@ -114,7 +113,7 @@ func comparedTable(w io.Writer, p session.ComparedPositions, snapshot *flinkstat
 	source := p.Sources[0]
 	positionsHead(w, p.Positions, snapshot)
 	fmt.Fprintf(w, "group %s on %s: %s\n", p.Comparison.Group, p.Comparison.Location, p.Comparison.Partitions)
-	groupLines(w, p.Comparison.Description, p.Comparison.Movement)
+	groupLines(w, p.Comparison.Description(), p.Comparison.Movement)
 	sourceHead(w, source)
 	saved := map[offsetmap.TopicPartition]offsetmap.Position{}
 	for _, one := range source.Partitions {
@@ -137,7 +136,7 @@ func groupLines(w io.Writer, d flinkstate.GroupDescription, m session.Movement) 
 	if d.Type != "" {
 		fmt.Fprintln(w, d)
 	}
-	fmt.Fprintln(w, m.Seen)
+	fmt.Fprintln(w, m)
 }
 
 // unreadGroup adds the next step to the error of a group that could not be read.

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -20,7 +21,7 @@ import (
 // A GroupQuery says how to read the old job's consumer group.
 type GroupQuery struct {
 	Group     string
-	Bootstrap []string            // for the documents
+	Cluster   config.Cluster
 	Window    time.Duration       // between two reads; 0 reads once
 	Isolation offsetmap.Isolation // of the old job
 }
@@ -34,7 +35,7 @@ func (q GroupQuery) read(ctx context.Context, client *kgo.Client, topics []strin
 // has no offsets, every partition is reported as missing, with a warning. Compare fails only if
 // the group cannot be read.
 func (q GroupQuery) Compare(ctx context.Context, client *kgo.Client, source flinkstate.Source) (c GroupComparison, err error) {
-	c = GroupComparison{Group: q.Group, Location: strings.Join(q.Bootstrap, ","), Warnings: []flinkstate.Warning{}}
+	c = GroupComparison{Group: q.Group, Location: strings.Join(q.Cluster.Bootstrap, ","), Warnings: []flinkstate.Warning{}}
 	warn := func(code flinkstate.WarningCode, format string, args ...any) {
 		c.Warnings = append(c.Warnings, flinkstate.Warning{Code: code, Text: fmt.Sprintf(format, args...)})
 	}
@@ -48,7 +49,7 @@ func (q GroupQuery) Compare(ctx context.Context, client *kgo.Client, source flin
 	}
 	c.Type = group.Type
 	c.State = group.State
-	c.Description = group.GroupDescription
+	c.description = group.GroupDescription
 	c.Movement = movementOf(movement)
 	if c.Partitions, err = flinkstate.Compare(source.Partitions, group.Committed()).Explain(ctx, client, q.Isolation); err != nil {
 		warn(flinkstate.DifferenceUnexplained, "%v", err)
@@ -98,8 +99,11 @@ type GroupComparison struct {
 	Movement   Movement              `json:"movement"`
 	Warnings   []flinkstate.Warning  `json:"warnings"`
 
-	Description flinkstate.GroupDescription `json:"-"` // for the table
+	description flinkstate.GroupDescription
 }
+
+// Description returns what the JSON form shortens to Type and State.
+func (c GroupComparison) Description() flinkstate.GroupDescription { return c.description }
 
 // clustersOf returns the clusters in which a DynamicKafkaSource has partitions.
 func clustersOf(source flinkstate.Source) []string {

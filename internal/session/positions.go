@@ -111,7 +111,8 @@ type Movement struct {
 	Window  string                     `json:"window"`
 	Moved   []move                     `json:"moved,omitempty"`
 	Gone    []offsetmap.TopicPartition `json:"gone,omitempty"`
-	Seen    flinkstate.Movement        `json:"-"` // for messages
+
+	seen flinkstate.Movement
 }
 
 type move struct {
@@ -123,12 +124,15 @@ type move struct {
 }
 
 func movementOf(m flinkstate.Movement) Movement {
-	out := Movement{Verdict: m.Verdict, Reason: m.Reason, Window: m.Window.String(), Gone: m.Gone, Seen: m}
+	out := Movement{Verdict: m.Verdict, Reason: m.Reason, Window: m.Window.String(), Gone: m.Gone, seen: m}
 	for _, one := range m.Moved {
 		out.Moved = append(out.Moved, move{one.TopicPartition, one.From, one.To, offsetmap.At(one.FromAt), offsetmap.At(one.ToAt)})
 	}
 	return out
 }
+
+// String describes the changes in a sentence.
+func (m Movement) String() string { return m.seen.String() }
 
 // Err returns an error if the group's offsets are still changing.
 func (m Movement) Err(group string) error {
@@ -136,7 +140,7 @@ func (m Movement) Err(group string) error {
 		return nil
 	}
 	return hint.Blockedf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; "+
-		"stop the job first: %s", group, m.Window, m.Seen)
+		"stop the job first: %s", group, m.Window, m)
 }
 
 // Positions reads the document of the group's offsets in the topics, or in all topics if none is given.
@@ -146,7 +150,7 @@ func (q GroupQuery) Positions(ctx context.Context, client *kgo.Client, topics []
 		return nil, err
 	}
 	return &GroupPositions{
-		APIVersion: offsetmap.APIVersion, Kind: migration.PositionsKind, From: offsetmap.FromGroup, Location: strings.Join(q.Bootstrap, ","),
+		APIVersion: offsetmap.APIVersion, Kind: migration.PositionsKind, From: offsetmap.FromGroup, Location: strings.Join(q.Cluster.Bootstrap, ","),
 		Sources:  []GroupSource{{g.GroupDescription, "ConsumerGroup", g.Positions}},
 		Movement: movementOf(movement), Warnings: g.Warnings,
 	}, nil
@@ -192,7 +196,7 @@ func (s *Session) ExportPositions(ctx context.Context) error {
 		}
 		return s.KeepPositions(ctx, positions)
 	}
-	q := GroupQuery{Group: s.Positions.Group, Bootstrap: s.Source.Bootstrap, Window: s.GroupWindow}
+	q := GroupQuery{Group: s.Positions.Group, Cluster: s.SourceCluster, Window: s.GroupWindow}
 	if q.Window > 0 {
 		s.Notef("note: reading group %s twice, %s apart", q.Group, q.Window)
 	}
