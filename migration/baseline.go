@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -33,34 +32,30 @@ const (
 	groupsAtOnce = 200
 )
 
+// namedValues is one part of a baseline: a text for each topic or group.
+type namedValues = offsetmap.Fact[map[string]string]
+
 // baselineValues holds the current values of everything that a Baseline covers, by name.
 type baselineValues struct {
-	topicConfigs, acls, groups, sourceFlowTopics, targetFlowTopics offsetmap.Fact[map[string]string]
-}
-
-// baselinePart pairs one part of a Baseline with its current values.
-type baselinePart struct {
-	recorded *journal.Fingerprints
-	current  offsetmap.Fact[map[string]string]
-}
-
-func baselineParts(b *journal.Baseline, s baselineValues) []baselinePart {
-	return []baselinePart{{&b.TopicConfigs, s.topicConfigs}, {&b.ACLs, s.acls}, {&b.Groups, s.groups}, {&b.SourceFlowTopics, s.sourceFlowTopics}, {&b.TargetFlowTopics, s.targetFlowTopics}}
+	topicConfigs, acls, groups, sourceFlowTopics, targetFlowTopics namedValues
 }
 
 // baseline captures the baseline of a plan. It never fails: a part that cannot be read
 // records the reason.
 func (m *Migration) baseline(ctx context.Context, plan *offsetmap.Plan, prior priorReads) *journal.Baseline {
-	b := &journal.Baseline{}
-	for _, p := range baselineParts(b, m.readBaselineValues(ctx, plan, prior)) {
-		contents, ok := p.current.Get()
+	hash := func(part namedValues) journal.Fingerprints {
+		contents, ok := part.Get()
+		f := newFingerprints(contents, len(contents) > mostFingerprints)
 		if !ok {
-			*p.recorded = journal.Fingerprints{Of: map[string]string{}, Unknown: offsetmap.RedactSetting("text", p.current.Err().Error())}
-			continue
+			f.Unknown = offsetmap.RedactSetting("text", part.Err().Error())
 		}
-		*p.recorded = newFingerprints(contents, len(contents) > mostFingerprints)
+		return f
 	}
-	return b
+	now := m.readBaselineValues(ctx, plan, prior)
+	return &journal.Baseline{
+		TopicConfigs: hash(now.topicConfigs), ACLs: hash(now.acls), Groups: hash(now.groups),
+		SourceFlowTopics: hash(now.sourceFlowTopics), TargetFlowTopics: hash(now.targetFlowTopics),
+	}
 }
 
 func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan, prior priorReads) baselineValues {
@@ -100,7 +95,7 @@ func topicConfigs(ctx context.Context, admin Admin, topics []string) (map[string
 	if err != nil {
 		return nil, fmt.Errorf("settings of the target's topics: %w", err)
 	}
-	out := make(map[string]string, len(topics))
+	out := map[string]string{}
 	for _, d := range described {
 		if d.Err != nil {
 			return nil, fmt.Errorf("settings of topic %s: %w", d.Name, d.Err)
@@ -111,8 +106,7 @@ func topicConfigs(ctx context.Context, admin Admin, topics []string) (map[string
 				own = append(own, fmt.Sprintf("%q=%q", c.Key, c.MaybeValue()))
 			}
 		}
-		slices.Sort(own)
-		out[d.Name] = strings.Join(own, "\n")
+		out[d.Name] = sortedLines(own)
 	}
 	for _, name := range topics {
 		if _, listed := out[name]; !listed {
@@ -129,10 +123,7 @@ func topicACLs(ctx context.Context, admin Admin, topics []string) (map[string]st
 	if err != nil {
 		return nil, fmt.Errorf("ACLs of the target's topics: %w", err)
 	}
-	wanted := make(map[string][]string, len(topics))
-	for _, t := range topics {
-		wanted[t] = []string{}
-	}
+	acls := map[string][]string{}
 	for _, d := range described {
 		if errors.Is(d.Err, kerr.SecurityDisabled) { // without an authorizer there are no ACLs
 			return map[string]string{}, nil
@@ -141,17 +132,19 @@ func topicACLs(ctx context.Context, admin Admin, topics []string) (map[string]st
 			return nil, fmt.Errorf("ACLs of the target's topics: %w", d.Err)
 		}
 		for _, a := range d.Described {
-			if _, ours := wanted[a.Name]; ours {
-				wanted[a.Name] = append(wanted[a.Name], fmt.Sprintf("%s %q from %q: %s", a.Permission, a.Principal, a.Host, a.Operation))
-			}
+			acls[a.Name] = append(acls[a.Name], fmt.Sprintf("%s %q from %q: %s", a.Permission, a.Principal, a.Host, a.Operation))
 		}
 	}
-	out := make(map[string]string, len(topics))
-	for name, acls := range wanted {
-		slices.Sort(acls)
-		out[name] = strings.Join(acls, "\n")
+	out := map[string]string{}
+	for _, name := range topics {
+		out[name] = sortedLines(acls[name])
 	}
 	return out, nil
+}
+
+func sortedLines(lines []string) string {
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
 }
 
 // idleGroups reads what the groups without a member have committed.
@@ -165,11 +158,11 @@ func idleGroups(ctx context.Context, admin Admin) (map[string]string, error) {
 		if g.State == "" {
 			return nil, errors.New("the target's groups: the brokers do not report group states, which requires Kafka 2.6 or later (KIP-518)")
 		}
-		if g.State == "Empty" && (g.ProtocolType == "consumer" || g.ProtocolType == "") {
+		if ofConsumers := g.ProtocolType == "consumer" || g.ProtocolType == ""; ofConsumers && g.State == "Empty" {
 			idle = append(idle, g.Group)
 		}
 	}
-	out := make(map[string]string, len(idle))
+	out := map[string]string{}
 	for some := range slices.Chunk(idle, groupsAtOnce) {
 		for _, g := range admin.FetchManyOffsets(ctx, some...) {
 			if errors.Is(g.Err, kerr.GroupIDNotFound) { // deleted since it was listed
@@ -211,7 +204,7 @@ func flowTopics(ctx context.Context, admin Admin) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, tp := range slices.SortedFunc(maps.Keys(ends), func(a, b offsetmap.TopicPartition) int { return cmp.Compare(a.Partition, b.Partition) }) {
+	for _, tp := range sortedPartitions(ends) {
 		out[tp.Topic] += fmt.Sprintf("%d:%s ", tp.Partition, ends[tp].Offset)
 	}
 	return out, nil
@@ -231,14 +224,9 @@ func newFingerprints(contents map[string]string, grouped bool) journal.Fingerpri
 		}
 		return f
 	}
-	members := map[string][]string{}
-	for name := range contents {
-		g := fingerprintGroup(name)
-		members[g] = append(members[g], name)
-	}
-	for g, names := range members {
+	for g, names := range bucketsOf(contents) {
 		var all strings.Builder
-		for _, name := range slices.Sorted(slices.Values(names)) {
+		for _, name := range names {
 			fmt.Fprintf(&all, "%q %s\n", name, fingerprint(contents[name]))
 		}
 		f.Of[g] = fingerprint(all.String())
@@ -251,38 +239,31 @@ func fingerprint(content string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-func fingerprintGroup(name string) string {
-	sum := sha256.Sum256([]byte(name))
-	return strconv.Itoa((int(sum[0])<<8 | int(sum[1])) % fingerprintGroups)
+// bucketsOf returns the sorted names in each bucket.
+func bucketsOf(contents map[string]string) map[string][]string {
+	buckets := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(contents)) {
+		sum := sha256.Sum256([]byte(name))
+		bucket := strconv.Itoa((int(sum[0])<<8 | int(sum[1])) % fingerprintGroups)
+		buckets[bucket] = append(buckets[bucket], name)
+	}
+	return buckets
 }
 
 // changedSince returns the sorted names that were added, removed or changed. For a changed
 // bucket it names the bucket's current members, because it cannot tell which one changed.
-func changedSince(f journal.Fingerprints, now map[string]string) []string {
-	is := newFingerprints(now, f.Grouped)
-	var differ []string
-	for name := range maps.Keys(f.Of) {
-		if is.Of[name] != f.Of[name] {
-			differ = append(differ, name)
-		}
-	}
-	for name := range maps.Keys(is.Of) {
-		if _, was := f.Of[name]; !was {
-			differ = append(differ, name)
-		}
-	}
-	slices.Sort(differ)
-	if !f.Grouped {
+func changedSince(was journal.Fingerprints, now map[string]string) []string {
+	is := newFingerprints(now, was.Grouped).Of
+	both := maps.Clone(is)
+	maps.Copy(both, was.Of)
+	differ := slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(name string) bool { return is[name] == was.Of[name] })
+	if !was.Grouped {
 		return differ
 	}
-	members := map[string][]string{}
-	for name := range now {
-		g := fingerprintGroup(name)
-		members[g] = append(members[g], name)
-	}
-	for i, g := range differ {
+	buckets := bucketsOf(now)
+	for i, bucket := range differ {
 		differ[i] = "one that was deleted"
-		if names := slices.Sorted(slices.Values(members[g])); len(names) > 0 {
+		if names := buckets[bucket]; names != nil {
 			differ[i] = "one of " + english.Few(names)
 		}
 	}
@@ -293,17 +274,18 @@ func changedSince(f journal.Fingerprints, now map[string]string) []string {
 // baseline. It attributes a change to this flow only if nothing else could have made it.
 func checkNoSync(f acceptanceFacts, j *evaluation) {
 	config := plannedConfig(f, j)
-	if f.past.Start == nil {
+	start := f.past.Start
+	if start == nil {
 		j.addUnknown("the journal has no start record of the plan")
 		return
 	}
-	base := f.past.Start.Baseline
+	base, since := start.Baseline, offsetmap.At(start.At)
 	if base == nil {
-		j.addUnknown("the start record of %s was written by an earlier version and has no snapshot of topic configs, ACLs and group offsets, so changes since the start are unknown", offsetmap.At(f.past.Start.At))
+		j.addUnknown("the start record of %s was written by an earlier version and has no snapshot of topic configs, ACLs and group offsets, "+
+			"so changes since the start are unknown", since)
 		return
 	}
-	since := offsetmap.At(f.past.Start.At)
-	moved := func(what string, was journal.Fingerprints, is offsetmap.Fact[map[string]string]) (names []string, known bool) {
+	moved := func(what string, was journal.Fingerprints, is namedValues) (names []string, known bool) {
 		now, ok := is.Get()
 		switch {
 		case was.Unknown != "":
@@ -321,46 +303,45 @@ func checkNoSync(f acceptanceFacts, j *evaluation) {
 	}
 	own, _ := preflight.FlowTopicsOf(config)
 	checkpoints := false
-	for _, side := range []struct {
-		what string
-		was  journal.Fingerprints
-		is   offsetmap.Fact[map[string]string]
-		own  []string
-	}{
-		{"the end offsets of the offset-syncs and checkpoints topics on the source", base.SourceFlowTopics, f.current.sourceFlowTopics, []string{own.SyncsOnSource}},
-		{"the end offsets of the offset-syncs and checkpoints topics on the target", base.TargetFlowTopics, f.current.targetFlowTopics, []string{own.SyncsOnTarget, own.Checkpoints}},
-	} {
-		names, known := moved(side.what, side.was, side.is)
+	checkFlowTopics := func(cluster string, was journal.Fingerprints, is namedValues, ownTopics ...string) {
+		what := "the end offsets of the offset-syncs and checkpoints topics on the " + cluster
+		names, known := moved(what, was, is)
 		checkpoints = checkpoints || !known
 		for _, name := range names {
 			expected := offsetSyncsExpected(f.plan)
 			switch {
 			case name == own.SyncsOnTarget && expected != "":
-				j.addUnknown("%s: this replication flow's topic %s has changed since the start, as the plan predicted: %s", side.what, name, expected)
-			case slices.Contains(side.own, name):
-				j.addViolation("%s: this replication flow's topic %s has changed since the start", side.what, name)
+				j.addUnknown("%s: this replication flow's topic %s has changed since the start, as the plan predicted: %s", what, name, expected)
+			case slices.Contains(ownTopics, name):
+				j.addViolation("%s: this replication flow's topic %s has changed since the start", what, name)
 				checkpoints = true
-			case config == nil, side.was.Grouped:
-				j.addUnknown("%s: %s has changed, and it is unknown whether that topic belongs to this replication flow", side.what, name)
+			case config == nil, was.Grouped:
+				j.addUnknown("%s: %s has changed, and it is unknown whether that topic belongs to this replication flow", what, name)
 				checkpoints = true
 			default:
-				j.addEvidence("%s: %s has changed since the start, but belongs to another replication flow", side.what, name)
+				j.addEvidence("%s: %s has changed since the start, but belongs to another replication flow", what, name)
 			}
 		}
 	}
-	if names, _ := moved("the settings of the target topics", base.TopicConfigs, f.current.topicConfigs); len(names) > 0 {
-		j.addUnknown("the settings of %s have changed since the start at %s, and it is unknown who changed them: %s", english.Count(len(names), "target topic"), since, english.Few(names))
+	checkFlowTopics("source", base.SourceFlowTopics, f.current.sourceFlowTopics, own.SyncsOnSource)
+	checkFlowTopics("target", base.TargetFlowTopics, f.current.targetFlowTopics, own.SyncsOnTarget, own.Checkpoints)
+	checkTopics := func(what string, was journal.Fingerprints, is namedValues) {
+		if names, _ := moved(what+" of the target topics", was, is); len(names) > 0 {
+			j.addUnknown("%s of %s have changed since the start at %s, and it is unknown who changed them: %s",
+				what, english.Count(len(names), "target topic"), since, english.Few(names))
+		}
 	}
-	if names, _ := moved("the ACLs of the target topics", base.ACLs, f.current.acls); len(names) > 0 {
-		j.addUnknown("the ACLs of %s have changed since the start at %s, and it is unknown who changed them: %s", english.Count(len(names), "target topic"), since, english.Few(names))
-	}
+	checkTopics("the settings", base.TopicConfigs, f.current.topicConfigs)
+	checkTopics("the ACLs", base.ACLs, f.current.acls)
 	names, _ := moved("the offsets of the target's empty groups", base.Groups, f.current.groups)
+	changed := fmt.Sprintf("the offsets of %s have changed since the start at %s: %s", english.Count(len(names), "empty group"), since, english.Few(names))
 	switch {
 	case len(names) == 0:
 	case checkpoints || hasCompanion(f):
-		j.addUnknown("the offsets of %s have changed since the start at %s: %s", english.Count(len(names), "empty group"), since, english.Few(names))
+		j.addUnknown("%s", changed)
 	default:
-		j.addEvidence("the offsets of %s have changed since the start at %s: %s. This replication flow did not change them, because it has no checkpoints and there is no MirrorCheckpointConnector; a consumer may have joined and left", english.Count(len(names), "empty group"), since, english.Few(names))
+		j.addEvidence("%s. This replication flow did not change them, because it has no checkpoints and there is no MirrorCheckpointConnector; "+
+			"a consumer may have joined and left", changed)
 	}
 }
 
@@ -397,13 +378,10 @@ func plannedConfig(f acceptanceFacts, j *evaluation) map[string]string {
 // hasCompanion reports whether there may be a MirrorMaker 2 connector that commits group offsets.
 func hasCompanion(f acceptanceFacts) bool {
 	others, ok := f.others.Get()
-	if !ok {
-		return true
-	}
 	for _, c := range others {
 		if _, is := preflight.Companion(c.Info.Config); is {
 			return true
 		}
 	}
-	return false
+	return !ok
 }

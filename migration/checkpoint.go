@@ -51,13 +51,13 @@ type checkpoint struct {
 	Connector  string         `json:"connector"`
 	// TargetTopics has the IDs of the target topics, because the offsets of a recreated
 	// topic are meaningless. The plan has the IDs of the source topics.
-	TargetTopics []targetTopic `json:"targetTopics"` // sorted
+	TargetTopics []topicID `json:"targetTopics"` // sorted
 	// SourceTopics are the source topics of added partitions, for the same reason.
-	SourceTopics []targetTopic         `json:"sourceTopics,omitempty"` // sorted
+	SourceTopics []topicID             `json:"sourceTopics,omitempty"` // sorted
 	Partitions   []partitionCheckpoint `json:"partitions"`             // sorted
 }
 
-type targetTopic struct {
+type topicID struct {
 	Topic string            `json:"topic"`
 	ID    offsetmap.TopicID `json:"id"`
 }
@@ -168,11 +168,7 @@ func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []
 
 // checkTargets records the ids of the target topics, and fails if one was recreated.
 func (k *progressMarks) checkTargets(ctx context.Context, partitions []proof.Partition) error {
-	names := map[string]bool{}
-	for _, p := range partitions {
-		names[p.Target.Topic] = true
-	}
-	topics := slices.Sorted(maps.Keys(names))
+	topics := distinct(partitions, func(p proof.Partition) string { return p.Target.Topic })
 	found, err := kafkaread.Topics(ctx, k.m.cfg.Target.Admin, topics...)
 	if err != nil {
 		return fmt.Errorf("the target's topics: %w", err)
@@ -198,7 +194,7 @@ func (k *progressMarks) save(ctx context.Context) error {
 		APIVersion: offsetmap.APIVersion, Kind: CheckpointKind, CreatedAt: offsetmap.At(k.m.now()), Plan: k.plan.Digest, Connector: k.plan.Body.Connector.Name,
 		TargetTopics: topicList(k.targets), SourceTopics: topicList(k.sources), Partitions: make([]partitionCheckpoint, 0, len(k.at)),
 	}
-	for _, tp := range slices.SortedFunc(maps.Keys(k.at), offsetmap.TopicPartition.Compare) {
+	for _, tp := range sortedPartitions(k.at) {
 		c.Partitions = append(c.Partitions, partitionCheckpoint{tp, k.at[tp]})
 	}
 	data, err := json.Marshal(c)
@@ -208,10 +204,10 @@ func (k *progressMarks) save(ctx context.Context) error {
 	return k.store.Save(ctx, append(data, '\n'))
 }
 
-func topicList(ids map[string]offsetmap.TopicID) []targetTopic {
-	out := make([]targetTopic, 0, len(ids))
+func topicList(ids map[string]offsetmap.TopicID) []topicID {
+	out := make([]topicID, 0, len(ids))
 	for _, name := range slices.Sorted(maps.Keys(ids)) {
-		out = append(out, targetTopic{name, ids[name]})
+		out = append(out, topicID{name, ids[name]})
 	}
 	return out
 }

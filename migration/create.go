@@ -3,7 +3,6 @@ package migration
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -45,16 +44,17 @@ type Created struct {
 // written in those cases. If the worker starts the connector anyway, Create stops it at
 // once, and the error says what may have been copied.
 func (m *Migration) Create(ctx context.Context) (*Created, error) {
-	return lockedStep(ctx, m, "create", nil, func(ctx context.Context) (*Created, error) { return m.createLocked(ctx) })
+	return lockedStep(ctx, m, "create", nil, m.createLocked)
 }
 
-func (m *Migration) createLocked(ctx context.Context) (*Created, error) {
+func (m *Migration) createLocked(ctx context.Context) (_ *Created, err error) {
+	defer addPrefix(&err, "create")
 	config, err := m.intendedConfig(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("create: %w", err)
+		return nil, err
 	}
 	if config == nil {
-		return nil, errors.New("create: no connector config was given")
+		return nil, errors.New("no connector config was given")
 	}
 	final := maps.Clone(config)
 	if m.resource != nil {
@@ -62,10 +62,10 @@ func (m *Migration) createLocked(ctx context.Context) (*Created, error) {
 	}
 	want, err := offsetmap.ConfigDigest(final)
 	if err != nil {
-		return nil, fmt.Errorf("create: %w", err)
+		return nil, err
 	}
 	if err := m.checkCanAlterOffsets(ctx); err != nil {
-		return nil, fmt.Errorf("create: %w", err)
+		return nil, err
 	}
 	out := &Created{Name: m.cfg.Connector, ConfigDigest: want}
 
@@ -78,14 +78,14 @@ func (m *Migration) createLocked(ctx context.Context) (*Created, error) {
 		err = m.confirmStopped(ctx, final, out.Existed)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("create: %w", err)
+		return nil, err
 	}
 	return out, nil
 }
 
 // createUnlessExists creates the connector with the config, which has the given digest.
 func (m *Migration) createUnlessExists(ctx context.Context, config connectrest.Config, digest string) (existed bool, _ error) {
-	switch info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector); {
+	switch info, err := m.connectorInfo(ctx); {
 	case err == nil && !hasIdleConfig(config, info.Config):
 		return true, nil
 	case err != nil && !errors.Is(err, connectrest.ErrNotFound):
@@ -137,16 +137,15 @@ func (m *Migration) confirmStopped(ctx context.Context, config connectrest.Confi
 	if err != nil {
 		return err
 	}
-	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	info, err := m.connectorInfo(ctx)
 	if err != nil {
 		return err
 	}
 	found := preflight.Facts{Connector: offsetmap.Known(info)}.OtherConfig(config)
 	if s := status.Connector.State; s != connectrest.StateStopped || len(status.Tasks) > 0 {
-		found = append(found, offsetmap.Finding{
-			Check: checkid.ConnectorState, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-			Detail: fmt.Sprintf("connector %s already exists and is %s with %s; it must be STOPPED with no tasks", m.cfg.Connector, s, english.Count(len(status.Tasks), "task")),
-		})
+		found = append(found, blockingFinding(checkid.ConnectorState, "",
+			"connector %s already exists and is %s with %s; it must be STOPPED with no tasks",
+			m.cfg.Connector, s, english.Count(len(status.Tasks), "task")))
 		if s == connectrest.StateRunning {
 			found = append(found, m.checkNotStarted(ctx)...)
 		}
@@ -165,24 +164,20 @@ func (m *Migration) checkNotStarted(ctx context.Context) []offsetmap.Finding {
 	if h := past.Plan(resume.Plan); !h.ResumedSinceStop || h.RolledBack || h.StartConflict || h.OtherReturned != "" {
 		return nil
 	}
-	return []offsetmap.Finding{{
-		Check: checkid.JournalStarted, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-		Detail: fmt.Sprintf("plan %s was already started at %s", resume.Plan, offsetmap.At(resume.At)),
-	}}
+	return []offsetmap.Finding{blockingFinding(checkid.JournalStarted, "", "plan %s was already started at %s", resume.Plan, offsetmap.At(resume.At))}
 }
 
 // awaitFirstStatus waits for the status of a connector that was just created or reconfigured.
 // The connector has no status until the worker reads the status topic, and is UNASSIGNED
 // until the worker applies the new config.
 func (m *Migration) awaitFirstStatus(ctx context.Context) (connectrest.Status, error) {
-	const pause = 100 * time.Millisecond
 	for deadline := m.now().Add(m.readBack); ; {
-		status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
-		early := errors.Is(err, connectrest.ErrNoStatus) || err == nil && status.Connector.State == connectrest.StateUnassigned
+		status, err := m.connectorStatus(ctx)
+		early := errors.Is(err, connectrest.ErrNoStatus) || status.Connector.State == connectrest.StateUnassigned
 		if !early || !m.now().Before(deadline) {
 			return status, err
 		}
-		if err := m.sleep(ctx, pause); err != nil {
+		if err := m.sleep(ctx, 100*time.Millisecond); err != nil {
 			return status, err
 		}
 	}

@@ -449,7 +449,7 @@ func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *o
 }
 
 func (c *cutover) connectorRuns(ctx context.Context) bool {
-	status, _ := c.m.cfg.Connect.Status(ctx, c.m.cfg.Connector)
+	status, _ := c.m.connectorStatus(ctx)
 	return status.Connector.State == connectrest.StateRunning
 }
 

@@ -98,35 +98,26 @@ func ReplaceProof(path string, p *Proof) (kept string, err error) {
 	if err != nil {
 		return "", err
 	}
-	before, unread := ReadProof(path)
-	if unread == nil && before.Plan == p.Plan && before.ShowsEveryRecord() && !p.ShowsEveryRecord() {
-		kept, err = keepProof(path)
-	} else if errors.Is(unread, ErrMemory) && !p.ShowsEveryRecord() {
-		kept, err = keepUnreadProof(path)
+	if !p.ShowsEveryRecord() {
+		kept, err = keepProof(path, p.Plan)
 	}
 	return kept, errors.Join(err, WriteFile(path, text))
 }
 
-func keepProof(path string) (string, error) {
-	kept := filepath.Join(filepath.Dir(path), statedir.OtherProofs, "last-proven-"+filepath.Base(path))
-	text, err := userfile.ReadStored(path) // the journal refers to these exact bytes
-	err = errors.Join(err, os.MkdirAll(filepath.Dir(kept), 0o700))
-	if err == nil {
-		err = WriteFile(kept, text)
+// keepProof copies the proof in a file if it may have found every record of the plan. It returns the
+// path of the copy, or "".
+func keepProof(path, plan string) (string, error) {
+	prefix := "last-proven-"
+	before, err := ReadProof(path)
+	if errors.Is(err, ErrMemory) { // the copy is named after its content, so that a worse proof never replaces it
+		prefix, err = statedir.HashFile(path)
+		prefix = "previous-" + prefix + "-"
+	} else if err != nil || before.Plan != plan || !before.ShowsEveryRecord() {
+		return "", nil //nolint:nilerr // there is no proof to keep
 	}
-	if err != nil {
-		return "", fmt.Errorf("the previous proof could not be saved: %w", err)
-	}
-	return kept, nil
-}
-
-// keepUnreadProof names the copy after its content, so that a worse proof never replaces it.
-func keepUnreadProof(path string) (string, error) {
-	hash, err := statedir.HashFile(path)
-	kept := filepath.Join(filepath.Dir(path), statedir.OtherProofs, "previous-"+hash+"-"+filepath.Base(path))
-	err = errors.Join(err, os.MkdirAll(filepath.Dir(kept), 0o700))
-	if err == nil {
-		err = localfs.Copy(kept, path)
+	kept := filepath.Join(filepath.Dir(path), statedir.OtherProofs, prefix+filepath.Base(path))
+	if err = errors.Join(err, os.MkdirAll(filepath.Dir(kept), 0o700)); err == nil {
+		err = localfs.Copy(kept, path) // the journal refers to these exact bytes
 	}
 	if err != nil {
 		return "", fmt.Errorf("the previous proof could not be saved: %w", err)

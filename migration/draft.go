@@ -12,7 +12,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -57,17 +56,7 @@ func (d *Draft) Encode() ([]byte, error) { return jsonfile.Encode(d) }
 // ReadDraft reads a draft file. The error wraps [offsetmap.ErrPlan] if the file is not a draft,
 // [offsetmap.ErrEdited] if its content does not match its digest, and [ErrMemory] if it does not
 // fit in memory.
-func ReadDraft(path string) (*Draft, error) {
-	text, err := userfile.ReadKind(path, DraftKind)
-	if err != nil {
-		return nil, fmt.Errorf("read draft: %w", err)
-	}
-	d, err := DecodeDraft(text)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return d, nil
-}
+func ReadDraft(path string) (*Draft, error) { return readDocument(path, DraftKind, DecodeDraft) }
 
 // DecodeDraft is like [ReadDraft], for the content of a draft file.
 func DecodeDraft(text []byte) (*Draft, error) {
@@ -100,7 +89,7 @@ func (d *Draft) Difference(plan offsetmap.Body) string {
 		same bool
 	}{
 		{"the source or target cluster", was.Source == plan.Source && was.Target == plan.Target},
-		{"the connector or its config", reflect.DeepEqual(was.Connector, plan.Connector) || sameButUntracked(was.Connector, plan.Connector)},
+		{"the connector or its config", sameConnector(was.Connector, plan.Connector)},
 		{"the workers' version or cluster", was.Worker == plan.Worker},
 		{"the Flink job", checkedJobs(was) == checkedJobs(plan)},
 		{"the job's source operator", was.Savepoint != nil && plan.Savepoint != nil && was.Savepoint.OperatorID == plan.Savepoint.OperatorID},
@@ -123,10 +112,13 @@ func (d *Draft) Difference(plan offsetmap.Body) string {
 			return fmt.Sprintf("%d offsets of %s have expired, and the draft has %d", now.Lost, now.TopicPartition, r.Lost)
 		}
 	}
-	approved, duplicates := map[[2]string]bool{}, slices.ContainsFunc(was.Findings, preflight.AnnouncesDuplicates)
+	approved := map[[2]string]bool{}
 	for _, f := range was.Findings {
-		approved[subjectOf(f)] = approved[subjectOf(f)] || f.Severity != offsetmap.Info
+		if f.Severity != offsetmap.Info {
+			approved[subjectOf(f)] = true
+		}
 	}
+	duplicates := slices.ContainsFunc(was.Findings, preflight.AnnouncesDuplicates)
 	for _, f := range plan.Findings {
 		announced := duplicates && f.Check == checkid.BoundaryDeliveredBeyond && f.Severity == offsetmap.Warn // within maxDuplicates
 		if f.Severity != offsetmap.Info && !approved[subjectOf(f)] && !announced && !needsNoApproval(f) {
@@ -144,10 +136,9 @@ func partitionCounts(b offsetmap.Body) map[string]int {
 	return counts
 }
 
-// sameButUntracked compares a connector that did not exist yet with one whose worker does not
-// track topics.
-func sameButUntracked(was, now offsetmap.Connector) bool {
-	return was.Name == now.Name && was.SourceAlias == now.SourceAlias && was.Config == now.Config && len(was.ActiveTopics)+len(now.ActiveTopics) == 0
+// sameConnector treats a connector that did not exist yet like one whose worker does not track topics.
+func sameConnector(was, now offsetmap.Connector) bool {
+	return was.Name == now.Name && was.SourceAlias == now.SourceAlias && was.Config == now.Config && slices.Equal(was.ActiveTopics, now.ActiveTopics)
 }
 
 // needsNoApproval reports whether a warning needs no new approval: the draft already has its waiver,

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -35,35 +36,34 @@ type firstCopies struct {
 	cancel  context.CancelFunc // nil until the polling has begun
 	changed chan struct{}
 
+	// waiting has the end offsets of the target partitions without a copy. Only the polling uses it.
+	waiting map[offsetmap.TopicPartition]int64
+
 	mu          sync.Mutex
-	waiting     map[offsetmap.TopicPartition]awaitedCopy // the target partitions without a copy
-	busy        int                                      // how many of them are busy
+	busy        map[offsetmap.TopicPartition]awaitedCopy // the busy target partitions without a copy
 	first, last time.Time                                // of any partition, and of the slowest busy one
 }
 
-// An awaitedCopy is a partition whose first copy has not been seen.
+// An awaitedCopy holds the source offsets that were waiting at the resume.
 type awaitedCopy struct {
-	source    offsetmap.TopicPartition
-	from, to  int64 // the source offsets that were waiting at the resume
-	targetEnd int64
+	source   offsetmap.TopicPartition
+	from, to int64
 }
-
-func (a awaitedCopy) busy() bool { return a.to > a.from }
 
 // begin starts the polling. The measurement is the last one before the resume.
 func (f *firstCopies) begin(ctx context.Context, measured measuredByPartition) {
-	if slices.ContainsFunc(f.plan.Body.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == checkid.TargetEndsMoved }) {
+	if len(waivedScopes(f.plan, checkid.TargetEndsMoved)) > 0 {
 		return // a first record may be another producer's
 	}
-	f.waiting, f.changed = map[offsetmap.TopicPartition]awaitedCopy{}, make(chan struct{}, 1)
+	f.waiting = map[offsetmap.TopicPartition]int64{}
+	f.busy = map[offsetmap.TopicPartition]awaitedCopy{}
+	f.changed = make(chan struct{}, 1)
 	for _, r := range f.plan.Body.Rows {
-		a := awaitedCopy{source: r.TopicPartition}
-		a.from, _ = r.Next.Value()
-		a.to, _ = readableEnd(f.plan, measured[r.TopicPartition].Range).Value()
-		a.targetEnd, _ = measured[r.TopicPartition].TargetEnd.Value()
-		f.waiting[offsetmap.TopicPartition{Topic: r.TargetTopic, Partition: r.Partition}] = a
-		if a.busy() {
-			f.busy++
+		now, target := measured[r.TopicPartition], offsetmap.TopicPartition{Topic: r.TargetTopic, Partition: r.Partition}
+		f.waiting[target], _ = now.TargetEnd.Value()
+		from, _ := r.Next.Value()
+		if to, _ := readableEnd(f.plan, now.Range).Value(); to > from {
+			f.busy[target] = awaitedCopy{r.TopicPartition, from, to}
 		}
 	}
 	ctx, f.cancel = context.WithCancel(ctx)
@@ -81,11 +81,9 @@ func (f *firstCopies) begin(ctx context.Context, measured measuredByPartition) {
 // cached metadata would hide for a while after MirrorMaker 2 has added it.
 func (f *firstCopies) poll(ctx context.Context, freshMetadata bool) (missing bool) {
 	names := map[string]bool{}
-	f.mu.Lock()
 	for tp := range f.waiting {
 		names[tp.Topic] = true
 	}
-	f.mu.Unlock()
 	if len(names) == 0 {
 		return false
 	}
@@ -97,18 +95,17 @@ func (f *firstCopies) poll(ctx context.Context, freshMetadata bool) (missing boo
 	now := f.m.now()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for tp, a := range f.waiting {
+	for tp, before := range f.waiting {
 		end, listed := ends.Lookup(tp.Topic, tp.Partition)
 		missing = missing || !listed
-		if !listed || end.Err != nil || end.Offset <= a.targetEnd {
+		if !listed || end.Err != nil || end.Offset <= before {
 			continue
 		}
 		delete(f.waiting, tp)
-		if f.first.IsZero() {
-			f.first = now
-		}
-		if a.busy() {
-			f.busy, f.last = f.busy-1, now
+		f.first = cmp.Or(f.first, now)
+		if _, busy := f.busy[tp]; busy {
+			delete(f.busy, tp)
+			f.last = now
 		}
 	}
 	select {
@@ -125,13 +122,12 @@ func (f *firstCopies) stop() {
 	}
 }
 
-// stalled returns the busy partitions without a copy, by their target partition.
-func (f *firstCopies) stalled() map[offsetmap.TopicPartition]awaitedCopy {
+// stalled returns the busy partitions without a copy, by their target partition. It also reports
+// whether any other partition has a copy.
+func (f *firstCopies) stalled() (_ map[offsetmap.TopicPartition]awaitedCopy, othersCopy bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	all := maps.Clone(f.waiting)
-	maps.DeleteFunc(all, func(_ offsetmap.TopicPartition, a awaitedCopy) bool { return !a.busy() })
-	return all
+	return maps.Clone(f.busy), !f.first.IsZero()
 }
 
 // forgetEmpty makes the partitions idle whose waiting offsets hold only transaction markers and
@@ -148,17 +144,16 @@ func (f *firstCopies) forgetEmpty(ctx context.Context) {
 	if f.plan.Body.Isolation == offsetmap.ReadCommitted {
 		reading.Isolation = kgo.ReadCommitted()
 	}
-	fetcher, stalled := kafkaread.NewFetcher(client), f.stalled()
+	fetcher := kafkaread.NewFetcher(client)
+	stalled, _ := f.stalled()
 	targets := slices.Collect(maps.Keys(stalled))
 	_ = parallel.Try(ctx, len(targets), 4, func(ctx context.Context, i int) error { // it fails only if ctx ends
 		a, found := stalled[targets[i]], false
 		_, err := fetcher.Read(ctx, a.source, a.from, a.to, reading, func(*kgo.Record) bool { found = true; return false })
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		if _, waits := f.waiting[targets[i]]; waits && err == nil && !found {
-			a.to = a.from
-			f.waiting[targets[i]] = a
-			f.busy--
+		if err == nil && !found {
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			delete(f.busy, targets[i])
 		}
 		return nil
 	})
@@ -177,9 +172,9 @@ func (f *firstCopies) await(ctx context.Context) error {
 	progressed, before, checked, warned := began, -1, false, false
 	for {
 		f.mu.Lock()
-		busy, copies := f.busy, !f.first.IsZero()
+		busy, copies := len(f.busy), !f.first.IsZero()
 		f.mu.Unlock()
-		if busy == 0 && (copies || time.Since(began) >= idlePatience) {
+		if waited := copies || time.Since(began) >= idlePatience; waited && busy == 0 {
 			return nil
 		}
 		if busy != before {
@@ -204,7 +199,7 @@ func (f *firstCopies) await(ctx context.Context) error {
 			return fmt.Errorf("start: %w: %s", ErrNoProgress, tasks.problem)
 		}
 		quiet := time.Since(progressed)
-		if quiet < m.startWait && (warned || quiet < warnAfter) {
+		if warn := !warned && quiet >= warnAfter; !warn && quiet < m.startWait {
 			continue
 		}
 		switch text := f.describeStall(ctx); {
@@ -221,35 +216,31 @@ func (f *firstCopies) await(ctx context.Context) error {
 // describeStall names the busy partitions without a copy, and the likely cause. It returns "" if there are none.
 func (f *firstCopies) describeStall(ctx context.Context) string {
 	var names []offsetmap.TopicPartition
-	for _, a := range f.stalled() {
+	stalled, othersCopy := f.stalled()
+	for _, a := range stalled {
 		names = append(names, a.source)
 	}
 	if len(names) == 0 {
 		return ""
 	}
 	slices.SortFunc(names, offsetmap.TopicPartition.Compare)
-	f.mu.Lock()
-	othersCopy := !f.first.IsZero()
-	f.mu.Unlock()
-	return fmt.Sprintf("%s waiting records, but no copy yet: %s\n  %s", english.Phrase(len(names), "partition has", "partitions have"), english.List(names, 5), f.m.explainStall(ctx, f.plan, othersCopy))
+	return fmt.Sprintf("%s waiting records, but no copy yet: %s\n  %s",
+		english.Phrase(len(names), "partition has", "partitions have"), english.List(names, 5), f.m.explainStall(ctx, f.plan, othersCopy))
 }
 
 // pause returns the time from the stop to the first copy of the slowest busy partition. If none is busy,
 // the first copy of any partition ends the pause. It returns nil if the stop or the end is not known.
 func (f *firstCopies) pause(past *history.View, savepoint string) *journal.Pause {
 	f.stop()
-	end := f.last
-	switch {
-	case f.busy > 0:
+	end, stalled := cmp.Or(f.last, f.first), len(f.busy)
+	if stalled > 0 {
 		end = f.m.now()
-	case end.IsZero():
-		end = f.first
 	}
 	if past.StopOf(savepoint) == nil || end.IsZero() {
 		return nil
 	}
 	from, exact := past.StoppedAt()
-	return &journal.Pause{From: from, To: end.UTC().Truncate(time.Microsecond), AtLeast: !exact || f.busy > 0, Stalled: f.busy}
+	return &journal.Pause{From: from, To: end.UTC().Truncate(time.Microsecond), AtLeast: !exact || stalled > 0, Stalled: stalled}
 }
 
 // readableEnd returns the end of a source partition at the plan's isolation level.

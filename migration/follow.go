@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -58,11 +59,9 @@ const (
 //   - when ctx is done.
 //
 // Too many duplicates and a [Disruption] do not end Follow early. Each round reports them again.
-func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (*Proof, error) {
-	return observedStep(ctx, m, "follow", plan, func(ctx context.Context) (*Proof, error) { return m.follow(ctx, plan, o) })
-}
-
-func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (*Proof, error) {
+func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (last *Proof, err error) {
+	ctx, end := m.beginStep(ctx, "follow", plan)
+	defer func() { end(err) }()
 	w := &watcher{m: m, plan: plan, o: WatchOptions{Shard: o.Shard, Window: o.Window, Checkpoint: o.Checkpoint}, bytesPerSecond: o.BytesPerSecond}
 	if err := w.begin(ctx); err != nil {
 		return nil, fmt.Errorf("follow: %w", err)
@@ -75,7 +74,6 @@ func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 		return nil, fmt.Errorf("follow: %w", err)
 	}
 	deadline := time.Now().Add(length)
-	var last *Proof
 	var verdict error
 	var entered *Proof // the last proof in the journal
 	round := func(r proof.Report) error {
@@ -119,7 +117,7 @@ func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	case err == nil || errors.Is(err, errFault) || errors.Is(err, errAdded):
 		err = verdict
 	case ctx.Err() != nil && errors.Is(err, context.Canceled):
-		err = followCanceledError{err}
+		err = restapi.WithText(err, "the comparison was stopped") // the usual way to end early
 	default:
 		err = fmt.Errorf("follow: %w", err)
 	}
@@ -148,7 +146,8 @@ func (w *watcher) rounds(ctx context.Context, o FollowOptions, length time.Durat
 		return round(r)
 	}
 	report, err := proof.Run(ctx, options)
-	if err == nil && (!reported || report.Outcome == proof.Failed || report.Outcome == proof.Proven || report.Count(proof.PartitionUnread) > 0) {
+	decided := report.Outcome == proof.Failed || report.Outcome == proof.Proven || report.Count(proof.PartitionUnread) > 0
+	if needsRound := decided || !reported; needsRound && err == nil {
 		err = round(report) // else the last round was cut off by the end, which is not lag
 	}
 	return err
@@ -156,16 +155,10 @@ func (w *watcher) rounds(ctx context.Context, o FollowOptions, length time.Durat
 
 // differsForJournal reports whether a later round changes what the journal must know.
 func differsForJournal(entered, later *Proof) bool {
-	return entered.Outcome != later.Outcome || len(entered.Partitions) != len(later.Partitions) ||
-		!slices.Equal(entered.Disruptions.causes(), later.Disruptions.causes()) ||
-		later.Outcome == history.OutcomeTooManyRepeated && entered.Repeated != later.Repeated
+	moreDuplicates := later.Outcome == history.OutcomeTooManyRepeated && entered.Repeated != later.Repeated
+	return moreDuplicates || entered.Outcome != later.Outcome || len(entered.Partitions) != len(later.Partitions) ||
+		!slices.Equal(entered.Disruptions.causes(), later.Disruptions.causes())
 }
-
-// followCanceledError reports the usual way to end Follow early, which is not a fault of the proof.
-type followCanceledError struct{ error }
-
-func (followCanceledError) Error() string   { return "the comparison was stopped" }
-func (e followCanceledError) Unwrap() error { return e.error }
 
 // errAdded ends the rounds so that they can start again with more partitions.
 var errAdded = errors.New("partitions were added")
@@ -181,13 +174,9 @@ func (w *watcher) followDuration(given time.Duration) (time.Duration, error) {
 	case given > 0:
 		return given, nil
 	}
-	attested := w.plan.Body.Attestations.RollbackWindow
-	if attested == nil {
-		return 0, errors.New("the plan has no rollbackWindow attestation: specify how long to keep comparing")
-	}
-	window, err := time.ParseDuration(attested.Value)
+	window, err := rollbackWindow(w.plan.Body.Attestations)
 	if err != nil {
-		return 0, fmt.Errorf("the attested rollbackWindow: %w", err)
+		return 0, fmt.Errorf("%w: specify how long to keep comparing", err)
 	}
 	started := w.past.Plan(w.plan.Digest).Start.At // begin has found the start record
 	left := started.Add(window).Sub(w.m.now())

@@ -29,6 +29,14 @@ func (m *Migration) probe(topics []string) preflight.Probe {
 	}
 }
 
+func (m *Migration) connectorInfo(ctx context.Context) (connectrest.ConnectorInfo, error) {
+	return m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+}
+
+func (m *Migration) connectorStatus(ctx context.Context) (connectrest.Status, error) {
+	return m.cfg.Connect.Status(ctx, m.cfg.Connector)
+}
+
 // observer reads the live state for the engine. Between observations it tracks how long
 // that state has been stable.
 type observer struct {
@@ -78,8 +86,10 @@ func (o *observer) observeAfter(ctx context.Context, past *history.View) engine.
 		seen.History = offsetmap.Known(h)
 		seen.Earlier = past.EarlierHistories(o.plan.Body.Earlier)
 	}
-	seen.WantedConfig, seen.AbortedTopics, seen.Acceptances = o.wave.wantedConfig, o.wave.aborted.Topics(), o.wave.acceptances
-	waited, recorded := o.settled(seen), o.settledEarlier(past, seen)
+	seen.WantedConfig = o.wave.wantedConfig
+	seen.AbortedTopics = o.wave.aborted.Topics()
+	seen.Acceptances = o.wave.acceptances
+	waited, recorded := o.settled(seen), o.settledEarlier(past, seen) // both update the observer
 	seen.Settled = waited || recorded
 	seen.StayedStopped = o.stayedStopped(seen)
 	return seen
@@ -94,7 +104,7 @@ func (o *observer) measured(ctx context.Context) offsetmap.Fact[measuredByPartit
 func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 	targetOf := targetsOf(o.plan.Body.Rows)
 	o.targets = targetOf
-	if o.goal == engine.Rollback || o.goal.IsFailback() {
+	if undoes(o.goal) {
 		maps.Copy(targetOf, o.addedTopics(ctx))
 	}
 	starts := o.goal == engine.Start || o.prior.recent != nil               // the start may use this observation
@@ -175,14 +185,10 @@ func (o *observer) addedTopics(ctx context.Context) map[string]string {
 // needsEarlierWaves reports whether the goal needs the state of the earlier waves' topics. A
 // restore or failback does not. A rollback records that state after it has sent the stop.
 func (o *observer) needsEarlierWaves() bool {
-	switch o.goal {
-	case engine.Rollback:
+	if o.goal == engine.Rollback {
 		return o.stopAccepted
-	case engine.Restore:
-		return false
-	default:
-		return !o.goal.IsFailback()
 	}
+	return o.goal != engine.Restore && !o.goal.IsFailback()
 }
 
 // flinkFindings returns the findings about Flink or the predecessor. For a failback, only a running
@@ -225,7 +231,9 @@ func (o *observer) settled(seen engine.Observed) bool {
 			}
 			slices.SortFunc(o.movedTargets, offsetmap.TopicPartition.Compare)
 		}
-		o.stableSince, o.stored, o.ends = o.m.now(), stored.Offsets, ends
+		o.stableSince = o.m.now()
+		o.stored = stored.Offsets
+		o.ends = ends
 		return false
 	}
 	return seen.Now.Sub(o.stableSince) > o.m.flushTimeout
@@ -243,20 +251,15 @@ func fixedEnds(plan *offsetmap.Plan, measured measuredByPartition) history.Ends 
 }
 
 // differences says what moved from before to after.
-func differences[V fmt.Stringer](what string, before, after map[offsetmap.TopicPartition]V) []string {
+func differences[V comparable](what string, before, after map[offsetmap.TopicPartition]V) (texts []string) {
 	all := maps.Clone(after)
-	for tp, v := range before {
-		if now, found := after[tp]; found && any(now) == any(v) {
-			delete(all, tp)
-		} else {
-			all[tp] = now
+	maps.Copy(all, before)
+	for _, tp := range sortedPartitions(all) {
+		if before[tp] != after[tp] {
+			texts = append(texts, fmt.Sprintf("%s of %s went from %v to %v", what, tp, before[tp], after[tp]))
 		}
 	}
-	out := make([]string, 0, len(all))
-	for _, tp := range slices.SortedFunc(maps.Keys(all), offsetmap.TopicPartition.Compare) {
-		out = append(out, fmt.Sprintf("%s of %s went from %s to %s", what, tp, before[tp], all[tp]))
-	}
-	return out
+	return texts
 }
 
 // unsettled returns the finding that offsets are still changing. writers may be empty.
@@ -268,7 +271,7 @@ func (o *observer) unsettled(writers string) []offsetmap.Finding {
 	if writers != "" {
 		detail += "; " + writers
 	}
-	return []offsetmap.Finding{{Check: checkid.RollbackNotSettled, Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}
+	return []offsetmap.Finding{blockingFinding(checkid.RollbackNotSettled, "", "%s", detail)}
 }
 
 // stayedStopped reports whether every observation has shown the connector STOPPED for longer
@@ -305,9 +308,5 @@ func mapFact[A, B any](f offsetmap.Fact[A], to func(A) (B, error)) offsetmap.Fac
 	case !ok:
 		return offsetmap.NotKnown[B](f.Err())
 	}
-	out, err := to(v)
-	if err != nil {
-		return offsetmap.NotKnown[B](err)
-	}
-	return offsetmap.Known(out)
+	return factOf(to(v))
 }

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -117,8 +116,7 @@ type Migration struct {
 	job           *journal.JobIdentity
 	locks         []lock.Locker
 	observers     []Observer
-	toolName      string
-	toolVersion   string
+	tool          offsetmap.Tool
 	lifetime      time.Duration
 	flushTimeout  time.Duration
 	readBack      time.Duration
@@ -152,44 +150,21 @@ const defaultStartWait = time.Minute
 // if a client, client options or the journal is missing, or if the connector name or an
 // option is invalid.
 func New(cfg Config, opts ...Option) (*Migration, error) {
-	var errs []error
-	missing := func(absent bool, what string) {
-		if absent {
-			errs = append(errs, errors.New("no "+what))
-		}
+	config, renameErr := preflight.Renamed(cfg.ConnectorConfig, cfg.Rename)
+	if renameErr != nil && cfg.ConnectorConfig == nil {
+		renameErr = errors.New("no connector config, which Rename needs")
 	}
-	missing(jsonfile.IsNil(cfg.Source.Admin), "source admin client")
-	missing(jsonfile.IsNil(cfg.Target.Admin), "target admin client")
-	missing(len(cfg.Source.Options) == 0, "source client options (Watch needs them to read records)")
-	missing(len(cfg.Target.Options) == 0, "target client options (Watch needs them to read records)")
-	missing(jsonfile.IsNil(cfg.Connect), "Connect client")
-	missing(jsonfile.IsNil(cfg.Journal), "journal")
-	if err := connectrest.CheckName(cfg.Connector); err != nil {
-		errs = append(errs, err)
-	}
-	config, err := preflight.Renamed(cfg.ConnectorConfig, cfg.Rename)
-	if err != nil && cfg.ConnectorConfig == nil {
-		errs = append(errs, errors.New("no connector config, which Rename needs"))
-	} else if err != nil {
-		errs = append(errs, fmt.Errorf("rename: %w", err))
-	}
-	given, err := namedConfig(cfg.Connector, config)
-	if err != nil {
-		errs = append(errs, err)
-	}
-	if len(errs) > 0 {
-		return nil, fmt.Errorf("new migration: %w", errors.Join(errs...))
-	}
+	given, nameErr := namedConfig(cfg.Connector, config)
+	host, _ := os.Hostname() // it is only informational
 	m := &Migration{
 		cfg:             cfg,
 		connectorConfig: given,
 		log:             slog.New(slog.DiscardHandler),
 		now:             time.Now,
 		sleep:           ctxtime.Sleep,
-		actor:           defaultActor(),
-		host:            hostname(),
-		toolName:        "flinkmm2",
-		toolVersion:     "devel",
+		actor:           cmp.Or(osuser.Name(), fmt.Sprintf("uid %d", os.Getuid())), // container images often have no user database
+		host:            host,
+		tool:            offsetmap.Tool{Name: "flinkmm2", Version: "devel"},
 		flushTimeout:    30 * time.Second,
 		readBack:        time.Minute,
 		stopWait:        2 * time.Minute,
@@ -205,36 +180,49 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 			o(m)
 		}
 	}
-	// Ignoring these nil values would silently skip the locking or the Flink checks.
-	if slices.ContainsFunc(m.locks, func(l lock.Locker) bool { return jsonfile.IsNil(l) }) {
-		return nil, errors.New("new migration: a lock passed to WithLock is nil")
-	}
-	if m.flink != nil && jsonfile.IsNil(m.flink) {
-		return nil, errors.New("new migration: the server passed to WithFlink is nil")
-	}
-	if r := m.resource; r != nil {
-		if _, err := strimzi.ParseRef(r.ref.String()); err != nil || jsonfile.IsNil(r.api) {
-			return nil, fmt.Errorf("new migration: WithConnectorResource: %w", cmp.Or(err, errors.New("the API is nil")))
-		}
-	}
-	if strings.TrimSpace(m.actor) == "" {
-		return nil, errors.New("new migration: the name passed to WithActor is blank")
+	err := errors.Join(m.checkParts(), connectrest.CheckName(cfg.Connector), prefixed("rename", renameErr), nameErr,
+		m.windows.check(m.planLifetime()), m.principals.Check(), m.connectTopics.Check())
+	if err != nil {
+		return nil, fmt.Errorf("new migration: %w", err)
 	}
 	if !m.deliverySet {
 		m.delivery = delivery.New(cfg.Source.Options, cfg.Target.Options, m.deliveryBounds)
 	}
-	if m.operator != nil && (m.flink == nil || jsonfile.IsNil(m.operator.API)) {
-		return nil, errors.New("new migration: WithFlinkOperator needs a job with an API, and WithFlink")
-	}
-	if m.flink != nil && (m.operator == nil || m.flinkJob != flinkrest.Job{}) {
-		if err := m.flinkJob.Check(); err != nil {
-			return nil, fmt.Errorf("new migration: the job passed to WithFlink: %w", err)
+	return m, nil
+}
+
+// checkParts returns an error for each part of the config or the options that is missing or invalid.
+func (m *Migration) checkParts() (err error) {
+	reject := func(invalid bool, problem string) {
+		if invalid {
+			err = errors.Join(err, errors.New(problem))
 		}
 	}
-	if err := errors.Join(m.windows.check(m.planLifetime()), m.principals.Check(), m.connectTopics.Check()); err != nil {
-		return nil, fmt.Errorf("new migration: %w", err)
+	cfg, isNil := m.cfg, jsonfile.IsNil
+	reject(isNil(cfg.Source.Admin), "no source admin client")
+	reject(isNil(cfg.Target.Admin), "no target admin client")
+	reject(len(cfg.Source.Options) == 0, "no source client options (Watch needs them to read records)")
+	reject(len(cfg.Target.Options) == 0, "no target client options (Watch needs them to read records)")
+	reject(isNil(cfg.Connect), "no Connect client")
+	reject(isNil(cfg.Journal), "no journal")
+	reject(strings.TrimSpace(m.actor) == "", "the name passed to WithActor is blank")
+	// Ignoring these nil values would silently skip the locking or the Flink checks.
+	for _, l := range m.locks {
+		reject(isNil(l), "a lock passed to WithLock is nil")
 	}
-	return m, nil
+	reject(m.flink != nil && isNil(m.flink), "the server passed to WithFlink is nil")
+	if m.operator != nil {
+		reject(m.flink == nil || isNil(m.operator.API), "WithFlinkOperator needs a job with an API, and WithFlink")
+	}
+	if r := m.resource; r != nil {
+		reject(isNil(r.api), "WithConnectorResource: the API is nil")
+		_, invalid := strimzi.ParseRef(r.ref.String())
+		err = errors.Join(err, prefixed("WithConnectorResource", invalid))
+	}
+	if m.flink != nil && !m.jobComesFromOperator() {
+		err = errors.Join(err, prefixed("the job passed to WithFlink", m.flinkJob.Check()))
+	}
+	return err
 }
 
 // namedConfig returns config as the worker reports it, with the connector's name added.
@@ -248,19 +236,4 @@ func namedConfig(name string, config connectrest.Config) (connectrest.Config, er
 	named := maps.Clone(config)
 	named["name"] = name
 	return named, nil
-}
-
-func defaultActor() string {
-	if name := osuser.Name(); name != "" {
-		return name
-	}
-	return fmt.Sprintf("uid %d", os.Getuid()) // container images often have no user database
-}
-
-func hostname() string {
-	name, err := os.Hostname()
-	if err != nil {
-		return "" // the host name is only informational
-	}
-	return name
 }

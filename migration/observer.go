@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -55,30 +56,19 @@ type StepResult struct {
 // ([ExitDrift]), unknown, no-progress, proof-failed or not-proven. Two causes of ExitDrift
 // are unrelated to the clusters and have their own labels: not-approved and locked.
 func (r StepResult) Outcome() string {
-	switch ExitStatus(r.Err) {
-	case 0:
-		return "done"
-	case ExitBlocked:
-		return "blocked"
-	case ExitDrift:
-		if errors.Is(r.Err, ErrApproval) {
-			return "not-approved"
-		}
-		if errors.Is(r.Err, lock.ErrLocked) {
-			return "locked"
-		}
-		return "moved"
-	case ExitUnknown:
-		return "unknown"
-	case ExitNoProgress:
-		return "no-progress"
-	case ExitProof:
-		return "proof-failed"
-	case ExitNotProven:
-		return "not-proven"
-	default:
-		return "failed"
+	status := ExitStatus(r.Err)
+	switch {
+	case status == ExitDrift && errors.Is(r.Err, ErrApproval):
+		return "not-approved"
+	case status == ExitDrift && errors.Is(r.Err, lock.ErrLocked):
+		return "locked"
 	}
+	return cmp.Or(outcomeLabels[status], "failed")
+}
+
+var outcomeLabels = map[int]string{
+	0: "done", ExitBlocked: "blocked", ExitDrift: "moved", ExitUnknown: "unknown",
+	ExitNoProgress: "no-progress", ExitProof: "proof-failed", ExitNotProven: "not-proven",
 }
 
 // WithObserver adds observers and ignores nil ones. Observers are called in order, and in
@@ -107,9 +97,6 @@ func lockedStep[T any](ctx context.Context, m *Migration, name string, plan *off
 }
 
 func (m *Migration) beginStep(ctx context.Context, name string, plan *offsetmap.Plan) (context.Context, func(error)) {
-	if len(m.observers) == 0 {
-		return ctx, func(error) {}
-	}
 	step := Step{Name: name, Connector: m.cfg.Connector}
 	if plan != nil {
 		step.Plan = plan.Digest

@@ -55,14 +55,18 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 		job = state.Job
 	}
 	var e flinkrest.Evidence
-	switch {
+	switch resource := m.operator.Ref.String(); {
 	case job.Check() != nil:
-		return e, cmp.Or(err, fmt.Errorf("%s has no job yet", m.operator.Ref))
-	case state.JobManagerGone && state.Savepoint != "" && !stopped(stop, job): // somebody else has suspended it
-		e = flinkrest.Stopped{Job: flinkrest.JobSummary{ID: state.Job.ID, Name: job.Name, State: flinkrest.Finished}, Server: flinkrest.Server{Kind: flinkrest.JobManager}, Savepoint: state.Savepoint}.Evidence(m.operator.Ref.String(), m.now())
-		e.Vertices = offsetmap.NotKnown[[]flinkrest.Vertex](errors.New("the JobManager has been removed"))
+		return e, cmp.Or(err, fmt.Errorf("%s has no job yet", resource))
 	case state.JobManagerGone && stopped(stop, job):
-		e = stoppedJob(stop).Evidence(m.operator.Ref.String(), m.now())
+		e = stoppedJob(stop).Evidence(resource, m.now())
+	case state.JobManagerGone && state.Savepoint != "": // it was suspended without a cutover
+		e = flinkrest.Stopped{
+			Job:       flinkrest.JobSummary{ID: state.Job.ID, Name: job.Name, State: flinkrest.Finished},
+			Server:    flinkrest.Server{Kind: flinkrest.JobManager},
+			Savepoint: state.Savepoint,
+		}.Evidence(resource, m.now())
+		e.Vertices = offsetmap.NotKnown[[]flinkrest.Vertex](errors.New("the JobManager has been removed"))
 	default:
 		var invalid error
 		if e, invalid = m.evidence(ctx, job, stop); invalid != nil {
@@ -73,9 +77,14 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 	return e, nil
 }
 
+// jobComesFromOperator reports whether only the resource names the job.
+func (m *Migration) jobComesFromOperator() bool {
+	return m.operator != nil && m.flinkJob == flinkrest.Job{}
+}
+
 // selectedJob returns the job of [WithFlink], or else the one that the resource has.
 func (m *Migration) selectedJob(ctx context.Context) flinkrest.Job {
-	if m.operator == nil || m.flinkJob != (flinkrest.Job{}) {
+	if !m.jobComesFromOperator() {
 		return m.flinkJob
 	}
 	state, _ := m.operator.State(ctx) // flink/operator reports a failure

@@ -47,7 +47,7 @@ func WithJob(job *journal.JobIdentity) Option { return func(m *Migration) { m.jo
 // WithTool sets the program name and version that plans and the journal record.
 // By default, they are "flinkmm2" and "devel".
 func WithTool(name, version string) Option {
-	return func(m *Migration) { m.toolName, m.toolVersion = name, version }
+	return func(m *Migration) { m.tool = offsetmap.Tool{Name: name, Version: version} }
 }
 
 // WithLifetime sets how long after planning a plan can be applied and started.

@@ -116,7 +116,7 @@ func (c *rememberingConnect) AwaitOffsets(ctx context.Context, name string, want
 
 func (c *rememberingConnect) AwaitStableOffsets(ctx context.Context, name string, quiet, within time.Duration) ([]connectrest.Offset, error) {
 	if c.read {
-		all, err := c.Connect.AwaitOffsets(ctx, name, func([]connectrest.Offset) error { return nil }, within)
+		all, err := c.Connect.AwaitOffsets(ctx, name, anyOffsets, within)
 		if err == nil && connectrest.DiffOffsets(c.last, all) == nil {
 			return all, nil
 		}

@@ -193,7 +193,8 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checked,
 	question.Acceptances = req.Acceptances
 	question.Earlier = earlierWaves(req.Earlier, facts)
 	question.OwnRuns = m.ownRuns(ctx, facts)
-	question.EarlierFindings = m.earlierFindings(ctx, question.Earlier, req.Earlier, facts)
+	later := m.readJournal(ctx)
+	question.EarlierFindings = earlierFindings(later, question.Earlier, req.Earlier, facts)
 	question.OtherActs = otherActions(ctx)
 	question.Running = req.Running
 	question.Stop = m.stopMethod(req, facts)
@@ -210,7 +211,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checked,
 		}
 	}
 	report := preflight.Judge(facts, *question, m.checks...)
-	report.Findings = slices.Concat(report.Findings, m.checkNoLaterFailback(ctx, from.savepoint), m.shortLifetimeFindings(facts.At, report))
+	report.Findings = slices.Concat(report.Findings, checkNoLaterFailback(later, from.savepoint), m.shortLifetimeFindings(facts.At, report))
 	slices.SortStableFunc(report.Findings, offsetmap.Finding.Compare)
 	if report.Err() != nil {
 		report.Rows = nil
@@ -256,38 +257,39 @@ func (m *Migration) surveyProbe(req planInput, from oldOffsets) preflight.Probe 
 		probe.GroupLook.Window = 0
 	}
 	probe.Spans = []time.Duration{m.planLifetime()}
-	if a := req.Attestations.RollbackWindow; a != nil {
-		if window, err := time.ParseDuration(a.Value); err == nil { // attest/rollback-window reports an invalid value
-			probe.Spans = append(probe.Spans, window)
-		}
+	if window, err := rollbackWindow(req.Attestations); err == nil { // attest/rollback-window reports the error
+		probe.Spans = append(probe.Spans, window)
 	}
 	return probe
+}
+
+// rollbackWindow returns the attested time for which a rollback must stay possible.
+func rollbackWindow(a offsetmap.Attestations) (time.Duration, error) {
+	if a.RollbackWindow == nil {
+		return 0, errors.New("the plan has no rollbackWindow attestation")
+	}
+	return time.ParseDuration(a.RollbackWindow.Value)
 }
 
 // planEntry returns the journal entry for a new plan.
 func planEntry(plan *offsetmap.Plan) journal.Entry {
 	return journal.Entry{
 		Act: journal.OpPlan, Phase: journal.PhaseDone, Plan: plan.Digest, Savepoint: history.SavepointID(plan.Body.Savepoint),
-		Topics: topicsOf(plan), Earlier: earlierDigests(plan), Detail: english.Count(len(plan.Body.Rows), "partition"),
+		Topics: topicsOf(plan), Earlier: earlierDigests(plan.Body.Earlier), Detail: english.Count(len(plan.Body.Rows), "partition"),
 	}
 }
 
-func earlierDigests(plan *offsetmap.Plan) []string {
-	var out []string
-	for _, e := range plan.Body.Earlier {
+func earlierDigests(waves []offsetmap.EarlierPlan) (out []string) {
+	for _, e := range waves {
 		out = append(out, e.Digest)
 	}
 	return out
 }
 
 // earlierFindings checks the plans of earlier waves against the journal.
-func (m *Migration) earlierFindings(ctx context.Context, waves []offsetmap.EarlierPlan, plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.Finding {
-	if len(plans) == 0 {
+func earlierFindings(past *history.View, waves []offsetmap.EarlierPlan, plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.Finding {
+	if len(plans) == 0 || past.Err != nil { // checkNoLaterFailback reports the error
 		return nil
-	}
-	past := m.readJournal(ctx)
-	if past.Err != nil {
-		return nil // checkNoLaterFailback reports the error
 	}
 	histories := past.EarlierHistories(waves)
 	found := engine.CheckEarlierHistories(waves, histories)
@@ -314,15 +316,11 @@ func (m *Migration) planLifetime() time.Duration {
 // records that it must copy. If less than an hour is left, source/retention blocks, and a
 // plan that waives that finding gets one hour.
 func (m *Migration) expiry(now time.Time, report preflight.Report) time.Time {
-	end := now.Add(m.planLifetime())
-	if d, ends := report.LatestStart.Get(); ends && d.At.Before(end) {
-		least := now.Add(min(preflight.StartMargin, m.planLifetime()))
-		end = d.At.Time
-		if end.Before(least) {
-			end = least
-		}
+	lifetime := m.planLifetime()
+	if d, ends := report.LatestStart.Get(); ends {
+		lifetime = min(lifetime, max(d.At.Sub(now), preflight.StartMargin))
 	}
-	return end
+	return now.Add(lifetime)
 }
 
 // shortLifetimeFindings returns a finding if the plan expires before its configured lifetime.
@@ -355,12 +353,12 @@ func earlierWaves(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.Earlie
 // the report should already have blocked on it.
 func (m *Migration) planBody(c checked) (none offsetmap.Body, _ error) {
 	f, report, question := c.facts, c.report, c.question
-	from, known := f.Source.Get()
-	to, known2 := f.Target.Get()
-	worker, known3 := f.Worker.Get()
-	connector, known4 := f.Connector.Get()
-	reached, known5 := f.ProducerReached.Get()
-	if !known || !known2 || !known3 || !known4 || !known5 {
+	from, sourceKnown := f.Source.Get()
+	to, targetKnown := f.Target.Get()
+	worker, workerKnown := f.Worker.Get()
+	connector, connectorKnown := f.Connector.Get()
+	reached, producerKnown := f.ProducerReached.Get()
+	if !sourceKnown || !targetKnown || !workerKnown || !connectorKnown || !producerKnown {
 		return none, fmt.Errorf("some facts that the plan needs %w", ErrNotKnown)
 	}
 	digest, err := offsetmap.ConfigDigest(connector.Config)
@@ -371,16 +369,16 @@ func (m *Migration) planBody(c checked) (none offsetmap.Body, _ error) {
 	if err != nil {
 		return none, err
 	}
-	var topics []string // null in the plan when the worker does not track them
-	active, tracked := f.Active.Get()
-	if tracked {
-		topics = append([]string{}, slices.Sorted(slices.Values(active))...)
+	if err := f.Active.Err(); err != nil {
+		return none, fmt.Errorf("%w: the topics that the connector has written: %w", ErrNotKnown, err)
 	}
-	if !tracked && !f.Active.IsAbsent() {
-		return none, fmt.Errorf("%w: the topics that the connector has written: %w", ErrNotKnown, f.Active.Err())
+	var topics []string // null in the plan when the worker does not track them
+	if active, tracked := f.Active.Get(); tracked {
+		topics = nonNilCopy(active)
+		slices.Sort(topics)
 	}
 	return offsetmap.Body{
-		Tool:      offsetmap.Tool{Name: m.toolName, Version: m.toolVersion},
+		Tool:      m.tool,
 		CreatedAt: offsetmap.At(f.At), ExpiresAt: offsetmap.At(m.expiry(f.At, report)),
 		Source: offsetmap.Cluster{ID: from.ClusterID}, Target: offsetmap.Cluster{ID: to.ClusterID},
 		Connector: offsetmap.Connector{Name: m.cfg.Connector, SourceAlias: connector.Config["source.cluster.alias"], Config: digest, ActiveTopics: topics},
@@ -403,8 +401,7 @@ func (m *Migration) planBody(c checked) (none offsetmap.Body, _ error) {
 // checkNoLaterFailback blocks a plan from a savepoint that predates a failback in the journal.
 // The attestation that Flink has stopped cannot override this, because the attestation
 // may predate the failback too.
-func (m *Migration) checkNoLaterFailback(ctx context.Context, s *offsetmap.Savepoint) []offsetmap.Finding {
-	past := m.readJournal(ctx)
+func checkNoLaterFailback(past *history.View, s *offsetmap.Savepoint) []offsetmap.Finding {
 	if past.Err != nil {
 		return []offsetmap.Finding{unreadableJournalFinding(past.Err)}
 	}
@@ -418,17 +415,19 @@ func (m *Migration) checkNoLaterFailback(ctx context.Context, s *offsetmap.Savep
 	} else if h.SavepointUnknown {
 		why = "the journal does not show which savepoints were taken before that rollback"
 	}
-	return []offsetmap.Finding{{
-		Check: checkid.JournalHandedBack, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-		Detail: fmt.Sprintf("plan %s was returned to Flink, to resume %s, so Flink may be running; %s", h.Plan, h.Destination, why),
-	}}
+	return []offsetmap.Finding{blockingFinding(checkid.JournalHandedBack, "",
+		"plan %s was returned to Flink, to resume %s, so Flink may be running; %s", h.Plan, h.Destination, why)}
+}
+
+// blockingFinding returns a finding that blocks, and that cannot be waived.
+func blockingFinding(check, scope, format string, args ...any) offsetmap.Finding {
+	return offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never, Detail: fmt.Sprintf(format, args...)}
 }
 
 func unreadableJournalFinding(err error) offsetmap.Finding {
-	return offsetmap.Finding{
-		Check: checkid.JournalUnreadable, Severity: offsetmap.Block, Acceptable: offsetmap.Never, Unmade: true,
-		Detail: fmt.Sprintf("the journal could not be read: %v", err),
-	}
+	f := blockingFinding(checkid.JournalUnreadable, "", "the journal could not be read: %v", err)
+	f.Unmade = true
+	return f
 }
 
 // DiffPlan describes the first difference between plan and a plan made now from req. It
@@ -450,39 +449,38 @@ func (m *Migration) DiffPlan(ctx context.Context, plan *offsetmap.Plan, req Plan
 
 // difference describes the first difference between two plans.
 func difference(was, now offsetmap.Body) string {
-	for _, part := range []struct{ what, was, now string }{
-		{"source cluster %s", was.Source.ID, now.Source.ID},
-		{"target cluster %s", was.Target.ID, now.Target.ID},
-		{"connector %s", was.Connector.Name, now.Connector.Name},
-		{"source.cluster.alias %s", was.Connector.SourceAlias, now.Connector.SourceAlias},
-		{"connector config digest %s", was.Connector.Config, now.Connector.Config},
-		{"worker version %s", was.Worker.Version, now.Worker.Version},
-		{"MirrorSourceConnector version %s", was.Worker.PluginVersion, now.Worker.PluginVersion},
-		{"the connector's producer writing to cluster %s", was.Worker.ProducerClusterID, now.Worker.ProducerClusterID},
-	} {
-		if part.was != part.now {
-			return fmt.Sprintf("the plan was made with "+part.what+", which is now %s", part.was, part.now)
+	changed := func(same bool, what string) string {
+		if same {
+			return ""
 		}
+		return what + " have changed"
 	}
-	if text := stateDifference(was, now); text != "" {
-		return text
+	return cmp.Or(
+		contrast("the plan was made with source cluster %s, which is now %s", was.Source.ID, now.Source.ID),
+		contrast("the plan was made with target cluster %s, which is now %s", was.Target.ID, now.Target.ID),
+		contrast("the plan was made with connector %s, which is now %s", was.Connector.Name, now.Connector.Name),
+		contrast("the plan was made with source.cluster.alias %s, which is now %s", was.Connector.SourceAlias, now.Connector.SourceAlias),
+		contrast("the plan was made with connector config digest %s, which is now %s", was.Connector.Config, now.Connector.Config),
+		contrast("the plan was made with worker version %s, which is now %s", was.Worker.Version, now.Worker.Version),
+		contrast("the plan was made with MirrorSourceConnector version %s, which is now %s", was.Worker.PluginVersion, now.Worker.PluginVersion),
+		contrast("the plan was made with the connector's producer writing to cluster %s, which is now %s",
+			was.Worker.ProducerClusterID, now.Worker.ProducerClusterID),
+		stateDifference(was, now),
+		changed(reflect.DeepEqual(was.Attestations, now.Attestations), "the attestations"),
+		changed(slices.Equal(was.Acceptances, now.Acceptances), "the waivers"),
+		contrast("the plan was compared with %s, and would now be compared with %s", groupName(was.Group), groupName(now.Group)),
+		contrast("the plan checked %s in Flink, and would now check %s", checkedJobs(was), checkedJobs(now)),
+		changed(slices.Equal(earlierDigests(was.Earlier), earlierDigests(now.Earlier)), "the earlier plans"),
+		rowDifference(was, now),
+	)
+}
+
+// contrast formats two values, or returns "" if they are equal.
+func contrast(format, was, now string) string {
+	if was == now {
+		return ""
 	}
-	if !reflect.DeepEqual(was.Attestations, now.Attestations) {
-		return "the attestations have changed"
-	}
-	if !slices.Equal(was.Acceptances, now.Acceptances) {
-		return "the acceptances have changed"
-	}
-	if was, now := groupName(was.Group), groupName(now.Group); was != now {
-		return fmt.Sprintf("the plan was compared with %s, and would now be compared with %s", was, now)
-	}
-	if was, now := checkedJobs(was), checkedJobs(now); was != now {
-		return fmt.Sprintf("the plan checked %s in Flink, and would now check %s", was, now)
-	}
-	if !slices.EqualFunc(was.Earlier, now.Earlier, func(a, b offsetmap.EarlierPlan) bool { return a.Digest == b.Digest }) {
-		return "the earlier plans have changed"
-	}
-	return rowDifference(was, now)
+	return fmt.Sprintf(format, was, now)
 }
 
 // stateDifference compares what the positions come from.
@@ -501,7 +499,7 @@ func stateDifference(was, now offsetmap.Body) string {
 	}
 	// Two clusters of a DynamicKafkaSource can have the same C, so compare the evidence too.
 	// Older plans do not record it.
-	x, y := evidence(was, checkid.FlinkStateEvidence), evidence(now, checkid.FlinkStateEvidence)
+	x, y := findingsOf(was, checkid.FlinkStateEvidence), findingsOf(now, checkid.FlinkStateEvidence)
 	if x != nil && y != nil && dynamicClusters(x[0]) != dynamicClusters(y[0]) {
 		return fmt.Sprintf("the plan was based on %s; it would now be based on %s", x[0].Detail, y[0].Detail)
 	}
@@ -520,8 +518,8 @@ func dynamicClusters(f offsetmap.Finding) string {
 	return ""
 }
 
-func evidence(b offsetmap.Body, check string) []offsetmap.Finding {
-	var out []offsetmap.Finding
+// findingsOf returns the findings of a check in a plan.
+func findingsOf(b offsetmap.Body, check string) (out []offsetmap.Finding) {
 	for _, f := range b.Findings {
 		if f.Check == check {
 			out = append(out, f)
@@ -533,13 +531,10 @@ func evidence(b offsetmap.Body, check string) []offsetmap.Finding {
 // checkedJobs names the Flink jobs that the plan checked.
 func checkedJobs(b offsetmap.Body) string {
 	var jobs []string
-	for _, f := range evidence(b, checkid.FlinkJobEvidence) {
+	for _, f := range findingsOf(b, checkid.FlinkJobEvidence) {
 		jobs = append(jobs, "job "+f.Scope)
 	}
-	if jobs == nil {
-		return "no job"
-	}
-	return strings.Join(jobs, ", ")
+	return cmp.Or(strings.Join(jobs, ", "), "no job")
 }
 
 func rowDifference(was, now offsetmap.Body) string {
@@ -572,24 +567,23 @@ func groupName(g *offsetmap.Group) string {
 func WriteFile(path string, data []byte) (err error) { return localfs.WriteFile(path, data) }
 
 // WritePlan writes a plan atomically; see [WriteFile].
-func WritePlan(path string, p *offsetmap.Plan) error {
-	data, err := p.Encode()
-	if err != nil {
-		return fmt.Errorf("write plan: %w", err)
-	}
-	return WriteFile(path, data)
-}
+func WritePlan(path string, p *offsetmap.Plan) error { return writeEncoded(path, p) }
 
 // ReadPlan reads and validates a plan file; see [offsetmap.ReadPlan]. The error wraps [ErrMemory]
 // if the plan does not fit in memory.
 func ReadPlan(path string) (*offsetmap.Plan, error) {
-	raw, err := userfile.ReadKind(path, offsetmap.PlanKind)
+	return readDocument(path, offsetmap.PlanKind, offsetmap.DecodePlan)
+}
+
+// readDocument reads and decodes a file of the given kind.
+func readDocument[T any](path, kind string, decode func([]byte) (*T, error)) (*T, error) {
+	text, err := userfile.ReadKind(path, kind)
 	if err != nil {
-		return nil, fmt.Errorf("read plan: %w", err)
+		return nil, fmt.Errorf("read %s: %w", strings.ToLower(kind), err)
 	}
-	p, err := offsetmap.DecodePlan(raw)
+	document, err := decode(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return p, nil
+	return document, nil
 }

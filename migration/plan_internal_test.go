@@ -74,8 +74,8 @@ func TestDifferenceNamesWhatChangedInAPlan(t *testing.T) {
 		"job":                       {func(b *offsetmap.Body) { b.Findings[1].Scope = "0011" }, "checked job 96ac in Flink, and would now check job 0011"},
 		"no server of Flink":        {func(b *offsetmap.Body) { b.Findings = b.Findings[:1] }, "checked job 96ac in Flink, and would now check no job"},
 		"attestation":               {func(b *offsetmap.Body) { b.Attestations.CopyOnly.By = "bo" }, "the attestations have changed"},
-		"acceptance":                {func(b *offsetmap.Body) { b.Acceptances[0].By = "bo" }, "the acceptances have changed"},
-		"acceptance that is gone":   {func(b *offsetmap.Body) { b.Acceptances = nil }, "the acceptances have changed"},
+		"acceptance":                {func(b *offsetmap.Body) { b.Acceptances[0].By = "bo" }, "the waivers have changed"},
+		"acceptance that is gone":   {func(b *offsetmap.Body) { b.Acceptances = nil }, "the waivers have changed"},
 		"an earlier plan":           {func(b *offsetmap.Body) { b.Earlier = []offsetmap.EarlierPlan{{Digest: "d"}} }, "the earlier plans have changed"},
 		"an empty list for no list": {func(b *offsetmap.Body) { b.Earlier = []offsetmap.EarlierPlan{} }, ""},
 	} {

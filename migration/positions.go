@@ -38,14 +38,10 @@ type Positions struct {
 
 // Export converts a snapshot to [Positions]. It runs no checks.
 func Export(s *flinkstate.Snapshot) *Positions {
-	p := &Positions{
+	return &Positions{
 		APIVersion: offsetmap.APIVersion, Kind: PositionsKind, From: offsetmap.FromSavepoint, Location: s.Location,
-		MetadataVersion: s.MetadataVersion, CheckpointID: s.CheckpointID, SnapshotKind: s.Kind, Sources: s.Sources, Warnings: s.Warnings,
+		MetadataVersion: s.MetadataVersion, CheckpointID: s.CheckpointID, SnapshotKind: s.Kind, Sources: s.Sources, Warnings: nonNilCopy(s.Warnings),
 	}
-	if p.Warnings == nil {
-		p.Warnings = []flinkstate.Warning{}
-	}
-	return p
 }
 
 // Encode returns the positions as JSON, in the format of a positions file.
@@ -75,21 +71,21 @@ func (m *Migration) readOldOffsets(ctx context.Context, req planInput) (oldOffse
 	}
 }
 
-func offsetsFromSavepoint(req PlanRequest) (oldOffsets, error) {
-	if req.Snapshot == nil && req.Running && req.Assessment != nil {
+func offsetsFromSavepoint(req PlanRequest) (none oldOffsets, _ error) {
+	s := req.Snapshot
+	if s == nil && req.Running && req.Assessment != nil {
 		return oldOffsets{question: preflight.Question{Origin: offsetmap.FromSavepoint, Positions: req.Assessment.Positions}}, nil
 	}
-	if req.Snapshot == nil {
-		return oldOffsets{}, errors.New("no snapshot was given")
+	if s == nil {
+		return none, errors.New("no snapshot was given")
 	}
-	if err := checkHashed(req.Snapshot); err != nil {
-		return oldOffsets{}, err
+	if err := checkHashed(s); err != nil {
+		return none, err
 	}
-	sources, err := req.Snapshot.Select(req.Source)
+	sources, err := s.Select(req.Source)
 	if err != nil {
-		return oldOffsets{}, err
+		return none, err
 	}
-	s := req.Snapshot
 	warnings := s.Warnings
 	for _, source := range sources {
 		if req.Running && source.Kind == flinkstate.FlinkKafkaConsumer && s.Kind == flinkstate.KindSavepoint {
@@ -119,16 +115,16 @@ func offsetsFromSavepoint(req PlanRequest) (oldOffsets, error) {
 
 // offsetsFromGroup uses the group's committed offsets as the positions. The checks compare them with
 // later samples of the group.
-func (m *Migration) offsetsFromGroup(ctx context.Context, req PlanRequest) (oldOffsets, error) {
+func (m *Migration) offsetsFromGroup(ctx context.Context, req PlanRequest) (none oldOffsets, _ error) {
 	switch {
 	case req.Snapshot != nil, req.Source != "":
-		return oldOffsets{}, errors.New("a plan from a consumer group takes no snapshot or source: if you have a snapshot, plan from it, and the group is compared with it")
+		return none, errors.New("a plan from a consumer group takes no snapshot or source: if you have a snapshot, plan from it, and the group is compared with it")
 	case req.Group == "":
-		return oldOffsets{}, errors.New("no consumer group was named to plan from")
+		return none, errors.New("no consumer group was named to plan from")
 	}
 	group, err := m.groups().Read(ctx, req.Group, m.cfg.Topics...)
 	if err != nil {
-		return oldOffsets{}, err
+		return none, err
 	}
 	return oldOffsets{question: preflight.Question{Origin: offsetmap.FromGroup, Positions: group.Positions}}, nil
 }
@@ -246,24 +242,24 @@ func WithPredecessor(read predecessor.Reader) Option {
 }
 
 // offsetsFromPredecessor takes the first sample. The checks compare it with one after the window.
-func (m *Migration) offsetsFromPredecessor(ctx context.Context, req planInput) (oldOffsets, error) {
+func (m *Migration) offsetsFromPredecessor(ctx context.Context, req planInput) (none oldOffsets, _ error) {
 	switch {
 	case m.predecessor == nil:
-		return oldOffsets{}, errors.New("no predecessor was given: see WithPredecessor")
+		return none, errors.New("no predecessor was given: see WithPredecessor")
 	case req.Snapshot != nil, req.Source != "", req.Group != "", m.flink != nil, req.Origin != "" && req.Origin != offsetmap.FromPredecessor:
-		return oldOffsets{}, errors.New("with WithPredecessor, the positions come only from the previous replicator: leave out Origin, Snapshot, Source, Group and WithFlink")
+		return none, errors.New("with WithPredecessor, the positions come only from the previous replicator: leave out Origin, Snapshot, Source, Group and WithFlink")
 	}
 	first, err := m.predecessor(ctx)
 	if err != nil {
-		return oldOffsets{}, err
+		return none, err
 	}
 	if err := first.Running.Err(); err != nil {
-		return oldOffsets{}, fmt.Errorf("whether %s runs %w: %w", first.Of, ErrNotKnown, err)
+		return none, fmt.Errorf("whether %s runs %w: %w", first.Of, ErrNotKnown, err)
 	}
 	ran, _ := first.Running.Get()
 	at := first.In(m.cfg.Topics)
 	if len(at) == 0 {
-		return oldOffsets{}, fmt.Errorf("%s has %w in the migration's topics, and %d in others", first.Of, predecessor.ErrNoPosition, len(first.Positions))
+		return none, fmt.Errorf("%s has %w in the migration's topics, and %d in others", first.Of, predecessor.ErrNoPosition, len(first.Positions))
 	}
 	stableFor := req.windows.group
 	if kind := first.Of.Kind; kind == offsetmap.PredecessorConnector || kind == offsetmap.PredecessorReplicator {

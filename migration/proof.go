@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -299,7 +300,9 @@ func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
 		}
 		_, planned := lost[one.Source]
 		part.Added = !planned
-		part.ForeignExpected = part.Foreign > 0 && (waivesWriters(plan, shared, part) || part.Added || one.Compacted || one.SourceExpired > 0)
+		if part.Foreign > 0 {
+			part.ForeignExpected = waivesWriters(plan, shared, part) || part.Added || one.Compacted || one.SourceExpired > 0
+		}
 		part.Limits = limitsOf(one, part.Added)
 		read, _ := one.TargetRead.Sub(one.TargetEnd)
 		part.TargetGaps = read > one.Counts.Target
@@ -316,17 +319,14 @@ func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
 // offsets at the time the comparison begins. Values are comparable. A [Proof] stores the
 // text form, which [ParseUntil] reads.
 type Until struct {
-	kind    untilKind
+	name    string // as in the text form; empty for the zero value
 	records int64
 }
 
-type untilKind uint8
-
 const (
-	untilEnd untilKind = iota
-	untilFirst
-	untilRecords
-	untilCaughtUp
+	untilFirst    = "boundary"
+	untilRecords  = "records"
+	untilCaughtUp = "caught-up"
 )
 
 // UntilFirst compares only the first readable records of each partition, starting at the
@@ -347,45 +347,33 @@ func UntilRecords(records int64) Until { return Until{untilRecords, records} }
 // offsets repeatedly. If the source is written continuously, the target has caught up when it
 // reaches an end offset within ten seconds after that offset was read. If that does not
 // happen before [WatchOptions.Within] has passed, the [Proof] is not proven and reports the lag.
-func UntilCaughtUp() Until { return Until{kind: untilCaughtUp} }
+func UntilCaughtUp() Until { return Until{name: untilCaughtUp} }
 
 // String returns "end", "boundary" for the first record, "boundary=N",
 // "records=N" or "caught-up".
 func (u Until) String() string {
-	switch {
-	case u.kind == untilFirst && u.records == 1:
-		return "boundary"
-	case u.kind == untilFirst:
-		return fmt.Sprintf("boundary=%d", u.records)
-	case u.kind == untilRecords:
-		return fmt.Sprintf("records=%d", u.records)
-	case u.kind == untilCaughtUp:
-		return "caught-up"
+	if u.reachesEnd() || u == UntilFirst(1) {
+		return cmp.Or(u.name, "end")
 	}
-	return "end"
+	return fmt.Sprintf("%s=%d", u.name, u.records)
 }
 
 // ParseUntil parses the format of [Until.String].
 func ParseUntil(text string) (Until, error) {
-	name, number, numbered := strings.Cut(text, "=")
-	switch {
-	case text == "end":
-		return Until{}, nil
-	case text == "boundary":
-		return UntilFirst(1), nil
-	case text == "caught-up":
-		return UntilCaughtUp(), nil
-	case numbered && (name == "boundary" || name == "records"):
-		n, err := strconv.ParseInt(number, 10, 64)
-		if err != nil || n <= 0 {
-			return Until{}, fmt.Errorf("until %q: want a number of records above 0 after %s=", text, name)
+	for _, u := range []Until{{}, UntilFirst(1), UntilCaughtUp()} {
+		if u.String() == text {
+			return u, nil
 		}
-		if name == "boundary" {
-			return UntilFirst(n), nil
-		}
-		return UntilRecords(n), nil
 	}
-	return Until{}, fmt.Errorf("until %q: want end, boundary, boundary=N, records=N or caught-up", text)
+	name, number, numbered := strings.Cut(text, "=")
+	if counts := name == untilFirst || name == untilRecords; !counts || !numbered {
+		return Until{}, fmt.Errorf("until %q: want end, boundary, boundary=N, records=N or caught-up", text)
+	}
+	n, err := strconv.ParseInt(number, 10, 64)
+	if err != nil || n <= 0 {
+		return Until{}, fmt.Errorf("until %q: want a number of records above 0 after %s=", text, name)
+	}
+	return Until{name, n}, nil
 }
 
 // MarshalText returns the text of [Until.String].
@@ -398,14 +386,13 @@ func (u *Until) UnmarshalText(text []byte) (err error) {
 }
 
 func (u Until) proof() proof.Until {
-	switch u.kind {
+	switch u.name {
 	case untilFirst:
 		return proof.UntilFirst(u.records)
 	case untilRecords:
 		return proof.UntilRecords(u.records)
 	case untilCaughtUp:
 		return proof.UntilCaughtUp()
-	case untilEnd:
 	}
 	return proof.Until{}
 }
@@ -443,9 +430,7 @@ func (s *lagSeries) add(p LagPoint) {
 		s.points[n-1] = p
 		return
 	}
-	if s.every == 0 {
-		s.every = 1
-	}
+	s.every = max(s.every, 1)
 	if n > 1 && s.left > 0 { // the last point is provisional
 		s.left--
 		s.points[n-1] = p
@@ -478,7 +463,7 @@ func mergeLag(parts [][]LagPoint) []LagPoint {
 			}
 		}
 		if next == nil {
-			return append([]LagPoint{}, out.points...)
+			return nonNilCopy(out.points)
 		}
 		sum, measured := LagPoint{At: next.At}, 0
 		for i, points := range parts {
@@ -487,7 +472,9 @@ func mergeLag(parts [][]LagPoint) []LagPoint {
 			}
 			if at[i] > 0 {
 				last := points[at[i]-1]
-				sum.Lag, sum.Unread, sum.Copied = sum.Lag+last.Lag, sum.Unread+last.Unread, sum.Copied+last.Copied
+				sum.Lag += last.Lag
+				sum.Unread += last.Unread
+				sum.Copied += last.Copied
 				if !last.MeasuredAt.IsZero() {
 					measured++
 				}

@@ -55,16 +55,11 @@ func (r goalResult) resumePending() bool {
 
 // changesState reports whether an operation changes anything outside the journal.
 func changesState(a engine.Action) bool {
-	switch a {
-	case engine.Write, engine.Resume, engine.Stop, engine.Delete, engine.PutConfig:
-		return true
-	default:
-		return false
-	}
+	return slices.Contains([]engine.Action{engine.Write, engine.Resume, engine.Stop, engine.Delete, engine.PutConfig}, a)
 }
 
-// isFinal reports whether an action means that the goal is reached.
-func isFinal(a engine.Action) bool { return a == engine.Done || a == engine.Reverse }
+// undoes reports whether a goal is a rollback or a failback.
+func undoes(goal engine.Goal) bool { return goal == engine.Rollback || goal.IsFailback() }
 
 // goalInput is the input of a step that works towards a goal. Only the plan is required.
 type goalInput struct {
@@ -114,12 +109,8 @@ func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, in goalInpu
 		if decision.Refusal != nil {
 			return r.goalResult, r.refusedError(decision.Refusal)
 		}
-		done, err := r.step(ctx, decision)
-		if err != nil {
+		if done, err := r.step(ctx, decision); done || err != nil {
 			return r.goalResult, inOperation(goal, err)
-		}
-		if done {
-			return r.goalResult, nil
 		}
 	}
 	return r.goalResult, r.unfinishedError()
@@ -139,14 +130,13 @@ type reconciler struct {
 
 // observe replaces the observation from which the engine decides.
 func (r *reconciler) observe(ctx context.Context) {
-	r.freeObservation()
-	r.seen = r.observer.observe(ctx)
-	for deadline := r.m.now().Add(r.m.readBack); r.appliesNewConfig() && r.m.now().Before(deadline); {
-		if r.m.sleep(ctx, 200*time.Millisecond) != nil {
-			break // the caller checks the context
-		}
+	for deadline := r.m.now().Add(r.m.readBack); ; {
 		r.freeObservation()
 		r.seen = r.observer.observe(ctx)
+		// The caller checks the context.
+		if !r.appliesNewConfig() || !r.m.now().Before(deadline) || r.m.sleep(ctx, 200*time.Millisecond) != nil {
+			break
+		}
 	}
 	r.entries = r.observer.entries
 	if r.goal != engine.Rollback {
@@ -172,23 +162,25 @@ func (r *reconciler) freeObservation() {
 // step carries out one decision, and reports whether the goal is reached.
 func (r *reconciler) step(ctx context.Context, d engine.Decision) (done bool, err error) {
 	r.lastAction = d.Action
-	if r.goal == engine.Rollback && !r.rollbackBegun && (changesState(d.Action) || isFinal(d.Action)) {
+	changes := changesState(d.Action)
+	final := d.Action == engine.Done || d.Action == engine.Reverse
+	if acts := changes || final; acts && r.goal == engine.Rollback && !r.rollbackBegun {
 		// Observe again before acting. A concurrent start either sees this entry, or appears in
 		// the next observation.
 		return false, r.beginRollback(ctx)
 	}
-	if isFinal(d.Action) && (r.goal == engine.Rollback || r.goal.IsFailback()) {
+	if final && undoes(r.goal) {
 		if err := r.checkOperator(ctx, true); err != nil {
 			return false, err
 		}
 	}
 	r.m.log.DebugContext(ctx, "next act", "goal", r.goal, "act", d.Action, "writes", len(d.Writes))
-	if isFinal(d.Action) {
+	if final {
 		return true, nil
 	}
 
 	performed, written := r.performed, r.written
-	if changesState(d.Action) {
+	if changes {
 		r.performed = append(r.performed, string(d.Action))
 	}
 	err = r.perform(ctx, d)
@@ -255,7 +247,7 @@ func (r *reconciler) perform(ctx context.Context, d engine.Decision) error {
 func (r *reconciler) settle(ctx context.Context) error {
 	r.settles++
 	switch {
-	case r.goal != engine.Rollback && !r.goal.IsFailback():
+	case !undoes(r.goal):
 	case r.settles > maxSettles:
 		return preflight.Blocked(r.observer.unsettled(r.observer.describeWriters(ctx, r.producers)))
 	case r.settles == maxSettles:
@@ -284,14 +276,13 @@ func (r *reconciler) write(ctx context.Context, changes []engine.Change) error {
 
 // stop sends a stop request.
 func (r *reconciler) stop(ctx context.Context) error {
-	m := r.m
 	r.stops++
 	if r.stops > 1 { // the worker accepted the stop, but the status does not show it yet
-		if err := m.backOffBeforeStop(ctx, r.stops); err != nil {
+		if err := r.m.backOffBeforeStop(ctx, r.stops); err != nil {
 			return err
 		}
 	}
-	err := m.performAfter(ctx, r.entries, r.stopIntent(), m.stopConnector)
+	err := r.m.performAfter(ctx, r.entries, r.stopIntent(), r.m.stopConnector)
 	r.observer.stopAccepted = err == nil
 	r.observer.stored = nil // stability before the stop does not count
 	return err
@@ -316,7 +307,8 @@ func (r *reconciler) refusedError(refusal *engine.Refusal) error {
 // unfinishedError says why maxSteps operations did not reach the goal.
 func (r *reconciler) unfinishedError() error {
 	if r.lastAction == engine.Stop {
-		return fmt.Errorf("%w: %s: the worker accepted %s, but connector %s is still not STOPPED. If a worker was lost, Connect reassigns its connectors after scheduled.rebalance.max.delay.ms (5 minutes by default); run the step again after that",
+		return fmt.Errorf("%w: %s: the worker accepted %s, but connector %s is still not STOPPED. If a worker was lost, "+
+			"Connect reassigns its connectors after scheduled.rebalance.max.delay.ms (5 minutes by default); run the step again after that",
 			ErrOutcomeUnknown, r.goal, english.Count(r.stops, "stop request"), r.m.cfg.Connector)
 	}
 	return fmt.Errorf("%w: %s did not finish within %d operations: another process is changing connector %s", ErrOutcomeUnknown, r.goal, maxSteps, r.m.cfg.Connector)
@@ -348,16 +340,15 @@ func (m *Migration) awaitStopped(ctx context.Context) error {
 
 // awaitGone waits until the worker no longer lists a deleted connector.
 func (m *Migration) awaitGone(ctx context.Context) error {
-	const pause = 200 * time.Millisecond
 	for deadline := m.now().Add(m.stopWait); ; {
-		_, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+		_, err := m.connectorInfo(ctx)
 		switch {
 		case errors.Is(err, connectrest.ErrNotFound):
 			return nil
 		case !m.now().Before(deadline):
 			return errors.Join(fmt.Errorf("%w: the worker accepted the deletion of connector %s, but the deletion is not confirmed after %s", ErrOutcomeUnknown, m.cfg.Connector, m.stopWait), err)
 		}
-		if err := m.sleep(ctx, pause); err != nil {
+		if err := m.sleep(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -134,7 +134,7 @@ func (p *Proof) supersedes(failed journal.Entry) bool {
 // databases can store.
 func (m *Migration) stamp(e journal.Entry) journal.Entry {
 	e.At, e.Connector, e.By, e.Host, e.Job = m.now().UTC().Truncate(time.Microsecond), m.cfg.Connector, m.actor, m.host, m.job
-	e.Tool = &offsetmap.Tool{Name: m.toolName, Version: m.toolVersion}
+	e.Tool = new(m.tool)
 	return e
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -26,11 +25,11 @@ type Shard struct {
 
 // ParseShard reads "INDEX/COUNT", such as "0/4" to "3/4".
 func ParseShard(text string) (Shard, error) {
-	index, of, some := strings.Cut(text, "/")
+	index, of, _ := strings.Cut(text, "/")
 	i, err := strconv.Atoi(index)
 	n, errOf := strconv.Atoi(of)
 	s := Shard{i, n}
-	if !some || err != nil || errOf != nil || s.validate() != nil || n == 0 {
+	if err != nil || errOf != nil || s.validate() != nil || n == 0 {
 		return Shard{}, fmt.Errorf("shard %q: want INDEX/COUNT with INDEX from 0 to COUNT-1, such as 0/4", text)
 	}
 	return s, nil
@@ -45,7 +44,7 @@ func (s Shard) String() string {
 }
 
 func (s Shard) validate() error {
-	if s != (Shard{}) && (s.Of < 1 || s.Index < 0 || s.Index >= s.Of) {
+	if outside := s.Index < 0 || s.Index >= s.Of; outside && s != (Shard{}) {
 		return fmt.Errorf("there is no shard %d of %d: shards are numbered from 0", s.Index, s.Of)
 	}
 	return nil
@@ -71,11 +70,14 @@ func (s Shard) partitions(all []coveredPartition) []coveredPartition {
 	var out []coveredPartition
 	row := 0
 	for _, p := range all {
-		if p.Added && s.hasAdded(p.TopicPartition) || !p.Added && row%s.Of == s.Index {
-			out = append(out, p)
-		}
-		if !p.Added {
+		belongs := row%s.Of == s.Index
+		if p.Added {
+			belongs = s.hasAdded(p.TopicPartition)
+		} else {
 			row++
+		}
+		if belongs {
+			out = append(out, p)
 		}
 	}
 	return out
@@ -90,18 +92,13 @@ func (s Shard) hasAdded(tp offsetmap.TopicPartition) bool {
 // ReadProof reads a proof file. It returns an error for unknown or missing fields, and
 // if [Proof.Validate] fails. The error wraps [ErrMemory] if the proof does not fit in memory.
 func ReadProof(path string) (*Proof, error) {
-	text, err := userfile.ReadKind(path, ProofKind)
-	if err != nil {
-		return nil, err
-	}
-	p := new(Proof)
-	if err := offsetmap.DecodeKind(text, ProofKind, p); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	if err := p.Validate(); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return p, nil
+	return readDocument(path, ProofKind, func(text []byte) (*Proof, error) {
+		p := new(Proof)
+		if err := offsetmap.DecodeKind(text, ProofKind, p); err != nil {
+			return nil, err
+		}
+		return p, p.Validate()
+	})
 }
 
 // Validate returns an error if the proof contradicts itself.
@@ -115,7 +112,8 @@ func (p *Proof) Validate() error {
 		if err := one.TopicPartition.Validate(); err != nil {
 			return fmt.Errorf("partitions[%d]: %w", i, err)
 		}
-		sum, lost = sum.plus(one.ProofCounts), lost+one.Lost
+		sum = sum.plus(one.ProofCounts)
+		lost += one.Lost
 	}
 	if sum != p.ProofCounts || lost != p.Lost {
 		return fmt.Errorf("the partitions add up to %+v and %d lost, but the proof's totals are %+v and %d lost", sum, lost, p.ProofCounts, p.Lost)
@@ -139,12 +137,13 @@ var ErrShardMismatch = hint.Sentinel(hint.Drift, "the shard proofs do not match"
 // plan's; use [Proof.WithJournal] to apply an acknowledgement.
 //
 // The error wraps [ErrShardMismatch] if parts are not exactly the shards of the plan.
-func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (*Proof, error) {
+func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (_ *Proof, err error) {
+	defer addPrefix(&err, "merge proofs")
 	if err := plan.Check(); err != nil {
-		return nil, fmt.Errorf("merge proofs: %w", err)
+		return nil, err
 	}
 	if len(parts) == 0 {
-		return nil, fmt.Errorf("merge proofs: %w: no proofs were given", ErrShardMismatch)
+		return nil, fmt.Errorf("%w: no proofs were given", ErrShardMismatch)
 	}
 	out := &Proof{
 		APIVersion: offsetmap.APIVersion, Kind: ProofKind, CreatedAt: parts[0].CreatedAt,
@@ -155,20 +154,21 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (*Proof, error) {
 		if p.CreatedAt.Before(out.CreatedAt.Time) {
 			out.CreatedAt = p.CreatedAt
 		}
-		out.ProofCounts, out.Lost = out.plus(p.ProofCounts), out.Lost+p.Lost
+		out.ProofCounts = out.plus(p.ProofCounts)
+		out.Lost += p.Lost
 		out.Partitions = append(out.Partitions, p.Partitions...)
-		lags, out.RolledBack = append(lags, p.Lag), out.RolledBack || p.RolledBack
+		out.Causes = append(out.Causes, p.Causes...)
+		out.RolledBack = out.RolledBack || p.RolledBack
+		lags = append(lags, p.Lag)
 	}
 	if err := errors.Join(checkShardParts(plan, parts)...); err != nil {
-		return nil, fmt.Errorf("merge proofs: %w", err)
+		return nil, err
 	}
 	slices.SortFunc(out.Partitions, func(a, b PartitionProof) int { return a.Compare(b.TopicPartition) })
-	out.Lag, out.Disruptions = mergeLag(lags), mergedDisruptions(out, parts)
-	var causes []string
-	for _, p := range parts {
-		causes = append(causes, p.Causes...)
-	}
-	out.Causes = slices.Compact(slices.Sorted(slices.Values(causes)))
+	out.Lag = mergeLag(lags)
+	out.Disruptions = mergedDisruptions(out, parts)
+	slices.Sort(out.Causes)
+	out.Causes = slices.Compact(out.Causes)
 	out.Outcome = mergedOutcome(out.Partitions, parts)
 	return out.HeldTo(plan), nil
 }

@@ -69,10 +69,11 @@ func (m *Migration) start(ctx context.Context, in goalInput, approval Approval) 
 
 // confirmRunning waits until the connector is running, and checks the offsets that it resumed from.
 func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started, error) {
-	if err := m.awaitResumed(ctx); err != nil {
-		return nil, inOperation(r.goal, err)
+	var status connectrest.Status
+	err := m.awaitResumed(ctx)
+	if err == nil {
+		status, err = m.awaitRunning(ctx)
 	}
-	status, err := m.awaitRunning(ctx)
 	if err != nil {
 		return nil, inOperation(r.goal, err)
 	}
@@ -80,7 +81,7 @@ func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started
 	if err != nil {
 		return nil, err
 	}
-	return &Started{Digest: r.plan.Digest, Tasks: len(status.Tasks), Doubts: append([]offsetmap.Finding{}, doubts...)}, nil
+	return &Started{Digest: r.plan.Digest, Tasks: len(status.Tasks), Doubts: nonNilCopy(doubts)}, nil
 }
 
 func allRunning(s connectrest.Status) bool {
@@ -107,7 +108,7 @@ func (m *Migration) failure(ctx context.Context, s connectrest.Status) string {
 	if what == "" {
 		return ""
 	}
-	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	info, err := m.connectorInfo(ctx)
 	if err != nil {
 		return what + " FAILED; the stack trace is hidden, because the connector config is needed to redact secrets and could not be read"
 	}
@@ -155,22 +156,27 @@ func (r resumeCheck) evaluate(stored engine.Stored) (found []offsetmap.Finding, 
 	return engine.CheckSinceWaveResume(r.plan, r.from, stored)
 }
 
+// heldOffsets returns the offsets that Connect had at the final check, except those that the plan has written.
+func (r resumeCheck) heldOffsets() history.Offsets {
+	if r.from != nil {
+		return r.from
+	}
+	held := offsetmap.EarlierOffsets(r.plan.Body.Earlier)
+	maps.DeleteFunc(held, func(_ offsetmap.TopicPartition, at offsetmap.SourceOffset) bool { return at.IsNone() })
+	return held
+}
+
 // startOffsets returns the next offset to read of each partition that had one. Added partitions
 // and partitions without an offset start at 0.
 func (r resumeCheck) startOffsets() history.Ends {
 	out := history.Ends{}
+	for tp, at := range r.heldOffsets() {
+		out[tp] = at.Next()
+	}
 	if r.from == nil {
-		for tp, at := range offsetmap.EarlierOffsets(r.plan.Body.Earlier) {
-			if !at.IsNone() {
-				out[tp] = at.Next()
-			}
-		}
 		for _, row := range r.plan.Body.Rows {
 			out[row.TopicPartition] = row.Next
 		}
-	}
-	for tp, at := range r.from {
-		out[tp] = at.Next()
 	}
 	return out
 }
@@ -179,24 +185,15 @@ func (r resumeCheck) startOffsets() history.Ends {
 // differed after the resume. A finding without a partition selects all topics. After the
 // plan's rollback, those topics can resume only if these offsets are restored.
 func (r resumeCheck) earlierTopicOffsets(found []offsetmap.Finding) map[string]string {
-	held := history.Offsets{}
-	for tp, at := range offsetmap.EarlierOffsets(r.plan.Body.Earlier) {
-		if !at.IsNone() {
-			held[tp] = at
-		}
-	}
-	if r.from != nil {
-		held = r.from
-	}
 	topics := map[string]bool{}
 	for earlier := range engine.EarlierResumePoints(r.plan).Topics {
-		topics[earlier] = slices.ContainsFunc(found, func(f offsetmap.Finding) bool {
-			topic, _, partition := cutLast(f.Scope, "-")
-			return !partition || topic == earlier
-		})
+		for _, f := range found {
+			if topic, _, partition := cutLast(f.Scope, "-"); !partition || topic == earlier {
+				topics[earlier] = true
+			}
+		}
 	}
-	maps.DeleteFunc(topics, func(_ string, changed bool) bool { return !changed })
-	return topicOffsets(topics, held)
+	return topicOffsets(topics, r.heldOffsets())
 }
 
 // checkAfterResume checks offsets and config again after the resume. Connect has no
@@ -206,7 +203,7 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 	var ahead history.Offsets
 	config, found, err := m.configSinceResume(ctx, r)
 	if err != nil {
-		return nil, m.unknownAfterResumeError(ctx, r, err)
+		return nil, r.unconfirmed(ctx, err)
 	}
 	other := len(found)
 	_, err = m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func(all []connectrest.Offset) error {
@@ -224,7 +221,7 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 	}, min(m.readBack, staleFor))
 	switch {
 	case len(found) == 0 && err != nil:
-		return nil, m.unknownAfterResumeError(ctx, r, err)
+		return nil, r.unconfirmed(ctx, err)
 	case len(ahead) > 0:
 		written, open := m.checkForeignWrites(ctx, r, config, ahead)
 		found, doubts = append(found, written...), open
@@ -233,11 +230,11 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 		return doubts, ctx.Err()
 	}
 	slices.SortStableFunc(found, offsetmap.Finding.Compare)
-	texts := make([]string, 0, len(found))
+	var texts []string
 	for _, f := range found[:min(len(found), 20)] {
 		texts = append(texts, strings.TrimSpace(f.Scope+" "+f.Detail))
 	}
-	refusal := &RefusedError{Act: string(r.goal), Findings: found, Before: actionsAfterResume(), kind: ErrDrift}
+	refusal := r.refusal(ErrDrift, found...)
 	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == checkid.StartOvertaken }) {
 		return nil, refusal
 	}
@@ -245,23 +242,22 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 	return nil, errors.Join(refusal, noted)
 }
 
-// actionsAfterResume returns RefusedError.Before for a refusal after the resume.
-func actionsAfterResume() []string { return []string{string(engine.Resume)} }
+// refusal returns the error for findings after the resume.
+func (r resumeCheck) refusal(kind error, found ...offsetmap.Finding) error {
+	return &RefusedError{Act: string(r.goal), Findings: found, Before: []string{string(engine.Resume)}, kind: kind}
+}
 
-func (m *Migration) unknownAfterResumeError(ctx context.Context, r resumeCheck, err error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return &RefusedError{Act: string(r.goal), kind: ErrNotKnown, Before: actionsAfterResume(), Findings: []offsetmap.Finding{
-		undecidedWriteFinding("", "the connector is running, but it could not be confirmed that it resumed with the offsets and config of the final check: "+err.Error()),
-	}}
+// unconfirmed returns the error for a check after the resume that could not run.
+func (r resumeCheck) unconfirmed(ctx context.Context, cause error) error {
+	const detail = "the connector is running, but it could not be confirmed that it resumed with the offsets and config of the final check: "
+	return cmp.Or(ctx.Err(), r.refusal(ErrNotKnown, undecidedWriteFinding("", detail+cause.Error())))
 }
 
 // configSinceResume compares the config with the plan's. If an earlier call sent the
 // resume request, the config may have been changed while the connector was running. Such
 // a difference blocks only for as long as it lasts.
 func (m *Migration) configSinceResume(ctx context.Context, r resumeCheck) (connectrest.Config, []offsetmap.Finding, error) {
-	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	info, err := m.connectorInfo(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -273,7 +269,7 @@ func (m *Migration) configSinceResume(ctx context.Context, r resumeCheck) (conne
 	if r.sentByThisCall {
 		return info.Config, []offsetmap.Finding{engine.StartConflict(r.goal, "", detail)}, nil
 	}
-	return info.Config, []offsetmap.Finding{{Check: checkid.ConnectorConfig, Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}, nil
+	return info.Config, []offsetmap.Finding{blockingFinding(checkid.ConnectorConfig, "", "%s", detail)}, nil
 }
 
 // checkForeignWrites distinguishes offsets that another process wrote from offsets that MirrorMaker 2
@@ -284,7 +280,9 @@ func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, confi
 	defer cancel()
 	request, err := m.copiedRequest(ctx, r, config)
 	doubt := func(tp offsetmap.TopicPartition, why string) {
-		doubts = append(doubts, undecidedWriteFinding(tp.String(), fmt.Sprintf("Connect already stores offset %s; it is unknown whether MirrorMaker 2 copied that far or another process wrote the offset: %s", ahead[tp], why)))
+		detail := fmt.Sprintf("Connect already stores offset %s; it is unknown whether MirrorMaker 2 copied that far or another process wrote the offset: %s",
+			ahead[tp], why)
+		doubts = append(doubts, undecidedWriteFinding(tp.String(), detail))
 	}
 	if err == nil && m.delivery == nil {
 		err = errors.New("no delivery reader is configured")
@@ -309,21 +307,21 @@ func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, confi
 		if err != nil || len(upTo) == 0 {
 			break
 		}
-		request.Positions = request.Positions[:0]
-		for tp, c := range upTo {
-			request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: c})
+		request.Positions = nil
+		for _, tp := range sortedPartitions(upTo) {
+			request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: upTo[tp]})
 		}
-		slices.SortFunc(request.Positions, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) })
 		var held map[offsetmap.TopicPartition]preflight.Delivery
 		held, err = m.delivery.Deliveries(ctx, request)
 		if err != nil {
 			break
 		}
-		for _, tp := range slices.SortedFunc(maps.Keys(upTo), offsetmap.TopicPartition.Compare) {
+		for _, tp := range sortedPartitions(upTo) {
 			switch d := held[tp]; d.Outcome {
 			case preflight.Delivered, preflight.NothingBefore:
 			case preflight.NotDelivered:
-				found = append(found, engine.StartConflict(r.goal, tp.String(), fmt.Sprintf("Connect stores offset %s, but of the %d records before offset %s, %d are missing on the target", ahead[tp], d.Looked, upTo[tp], d.Missing)))
+				found = append(found, engine.StartConflict(r.goal, tp.String(),
+					fmt.Sprintf("Connect stores offset %s, but of the %d records before offset %s, %d are missing on the target", ahead[tp], d.Looked, upTo[tp], d.Missing)))
 				delete(last, tp)
 			default:
 				doubt(tp, d.Reason)
@@ -332,7 +330,7 @@ func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, confi
 		}
 	}
 	if err != nil {
-		for _, tp := range slices.SortedFunc(maps.Keys(last), offsetmap.TopicPartition.Compare) {
+		for _, tp := range sortedPartitions(last) {
 			doubt(tp, err.Error())
 		}
 	}

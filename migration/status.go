@@ -149,7 +149,7 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 		s.NotCopyingSince = &since
 	}
 	if plan != nil {
-		s.Plan, s.Earlier = plan.Digest, append(s.Earlier, earlierDigests(plan)...)
+		s.Plan, s.Earlier = plan.Digest, append(s.Earlier, earlierDigests(plan.Body.Earlier)...)
 		r.fillDeadlines(readCtx, s)
 	}
 	return s, ctx.Err()

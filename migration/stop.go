@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -117,7 +116,12 @@ func (f journaledFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 
 // stopped reports whether a completed stop, which may be nil, is that of the job.
 func stopped(e *journal.Entry, job flinkrest.Job) bool {
-	return e != nil && e.Stop.Job != "" && (job.ID == "" || string(job.ID) == e.Stop.Job) && (job.Name == "" || job.Name == e.Stop.Name)
+	if e == nil || e.Stop.Job == "" {
+		return false
+	}
+	sameID := job.ID == "" || string(job.ID) == e.Stop.Job
+	sameName := job.Name == "" || job.Name == e.Stop.Name
+	return sameID && sameName
 }
 
 // evidence asks Flink about the job. stop is the journal's last completed stop, or nil.
@@ -126,8 +130,11 @@ func (m *Migration) evidence(ctx context.Context, job flinkrest.Job, stop *journ
 		return m.flink.Evidence(ctx, job)
 	}
 	server, ok := m.flink.(jobManager)
-	if s := stop.Stop; !ok || !s.IsOwn() && !s.Application { // Flink confirms a savepoint that somebody else reported, until it forgets the job
-		if now, err := m.flink.Evidence(ctx, jobOf(s)); !ok || err != nil || !now.Job.IsAbsent() {
+	if !ok {
+		return m.flink.Evidence(ctx, jobOf(stop.Stop))
+	}
+	if s := stop.Stop; !s.IsOwn() && !s.Application { // Flink confirms a savepoint that the user reported, until it forgets the job
+		if now, err := m.flink.Evidence(ctx, jobOf(s)); err != nil || !now.Job.IsAbsent() {
 			return now, err
 		}
 	}
@@ -164,13 +171,13 @@ type JobState struct {
 // JobState asks the journal and the server of [WithFlink] whether the job runs. It fails if
 // a configured server does not answer or does not know the job, or if the job was restarted
 // with another id than the configured one.
-func (m *Migration) JobState(ctx context.Context) (JobState, error) {
+func (m *Migration) JobState(ctx context.Context) (none JobState, _ error) {
 	if m.flink == nil {
 		past := m.readJournal(ctx)
 		if past.StopState == history.StopDone && !past.ReturnedSinceStop() {
 			return JobState{Savepoint: past.Stop.Stop.Savepoint}, nil
 		}
-		return JobState{}, past.Err
+		return none, past.Err
 	}
 	if m.operator != nil {
 		if state, _ := m.operator.State(ctx); state.Savepoint != "" { // the evidence reports a failure
@@ -182,7 +189,7 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 		e, err = m.flinkServer().Evidence(ctx, m.flinkJob)
 	}
 	if err != nil {
-		return JobState{}, err
+		return none, err
 	}
 	job, found := e.Job.Get()
 	switch running, _ := e.Running().Get(); {
@@ -191,14 +198,14 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 	case len(running) == 1 && m.flinkJob.ID == "":
 		return JobState{Running: true, Job: flinkrest.Job{ID: running[0].ID, Name: running[0].Name}}, nil
 	case len(running) == 1:
-		return JobState{}, hint.Fix(fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, the migration needs its id", m.flinkJob.ID, running[0].ID),
-			"set {set:flink.job} to %s", running[0].ID)
+		return none, hint.Fix(fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, the migration needs its id", m.flinkJob.ID, running[0].ID),
+			"set flink.job to %s", running[0].ID)
 	case e.Job.IsAbsent():
-		return JobState{}, hint.Fix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.selectedJob(ctx)), "correct {set:flink.rest} or {set:flink.job}")
+		return none, hint.Fix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.selectedJob(ctx)), "correct flink.rest or flink.job")
 	case !found && m.operator != nil:
-		return JobState{}, hint.Fix(fmt.Errorf("the state of the job of %s %w: %w", m.operator.Ref, ErrNotKnown, e.Job.Err()), "outside Kubernetes, run kubectl port-forward to the JobManager's Service, and set {set:flink.rest}")
+		return none, hint.Fix(fmt.Errorf("the state of the job of %s %w: %w", m.operator.Ref, ErrNotKnown, e.Job.Err()), "outside Kubernetes, run kubectl port-forward to the JobManager's Service, and set flink.rest")
 	case !found:
-		return JobState{}, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
+		return none, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
 	}
 	last := m.readJournal(ctx).Stop // an unreadable journal blocks the plan
 	canceledByCutover := last != nil && last.Stop.CancelAt != "" && last.Stop.Job == string(job.ID) && last.Stop.Submitted.Equal(job.Start)
@@ -207,7 +214,7 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 	}
 	stopped := e.StoppedWithSavepoint()
 	if err := stopped.Err(); err != nil {
-		return JobState{}, fmt.Errorf("job %s has ended, but its final savepoint %w: %w", job.ID, ErrNotKnown, err)
+		return none, fmt.Errorf("job %s has ended, but its final savepoint %w: %w", job.ID, ErrNotKnown, err)
 	}
 	savepoint, _ := stopped.Get()
 	path, _ := savepoint.Path.Get()
@@ -348,7 +355,7 @@ func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper
 	case s.CancelAt != "" && cancels:
 		return s.CancelAt, canceler.Cancel(ctx, job.ID, s.ExitsWithJob)
 	case s.CancelAt == "" && s.REST && stops:
-		return stopByREST(ctx, server, s, repeated)
+		return m.stopByREST(ctx, server, s, repeated)
 	case s.Suspend && m.operator != nil && repeated:
 		return m.operator.AwaitSuspend(ctx)
 	case s.Suspend && m.operator != nil:
@@ -361,9 +368,9 @@ func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper
 
 // stopByREST finds the savepoint in the stop's own directory if an application cluster has exited
 // without an answer.
-func stopByREST(ctx context.Context, server jobManager, s *journal.JobStop, repeated bool) (string, error) {
+func (m *Migration) stopByREST(ctx context.Context, server jobManager, s *journal.JobStop, repeated bool) (string, error) {
 	leftBehind := func() string {
-		if savepoint := lastSavepointIn(s.Directory); savepoint != "" && s.Application && !isReachable(ctx, server) && ctx.Err() == nil {
+		if savepoint := lastSavepointIn(s.Directory); savepoint != "" && m.hasExited(ctx, s) && ctx.Err() == nil {
 			return savepoint
 		}
 		return ""
@@ -382,14 +389,6 @@ func stopByREST(ctx context.Context, server jobManager, s *journal.JobStop, repe
 		}
 	}
 	return savepoint, err
-}
-
-// isReachable reports whether the JobManager still exists.
-func isReachable(ctx context.Context, server jobManager) bool {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	_, err := server.Jobs(ctx)
-	return err == nil
 }
 
 // lastSavepointIn returns the only complete savepoint in a stop's own directory, if that

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,25 +40,37 @@ func (m *Migration) afterFailedStop(ctx context.Context, s *journal.JobStop, cau
 	if snapshot := m.snapshotOfFailedJob(ctx, job); snapshot != "" {
 		return jobFailed(s, snapshot, cause)
 	}
-	if state == "" {
-		state = "not reported by Flink"
-	}
-	return fmt.Errorf("%w: check job %s now, because its state is %s and it may not be copying: %w", ErrNotStopped, job, state, cause)
+	return fmt.Errorf("%w: check job %s now, because its state is %s and it may not be copying: %w", ErrNotStopped, job, cmp.Or(state, "not reported by Flink"), cause)
 }
 
 // listedState returns the job's state, or "" if Flink does not report it within two seconds.
 func (m *Migration) listedState(ctx context.Context, job flinkrest.Job) flinkrest.State {
-	server, ok := m.flink.(jobManager)
-	if !ok {
-		return ""
-	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	jobs, _ := server.Jobs(ctx)
+	jobs, _ := m.listJobs(ctx)
 	if i := slices.IndexFunc(jobs, func(j flinkrest.JobSummary) bool { return j.ID == job.ID }); i >= 0 {
 		return jobs[i].State
 	}
 	return ""
+}
+
+// listJobs returns the jobs of the JobManager, and whether it has answered within two seconds.
+func (m *Migration) listJobs(ctx context.Context) (jobs []flinkrest.JobSummary, answered bool) {
+	server, ok := m.flink.(jobManager)
+	if !ok {
+		return nil, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	jobs, err := server.Jobs(ctx)
+	return jobs, err == nil
+}
+
+// hasExited reports whether the cluster of a stop was an application cluster, and no longer answers.
+func (m *Migration) hasExited(ctx context.Context, s *journal.JobStop) bool {
+	if _, ok := m.flink.(jobManager); !ok || !s.Application {
+		return false
+	}
+	_, answered := m.listJobs(ctx)
+	return !answered
 }
 
 // snapshotOfFailedJob returns the latest snapshot that still exists, or "" unless the job is FAILED.
@@ -83,7 +96,7 @@ func (m *Migration) stillFailed(ctx context.Context, last *journal.Entry) error 
 	if last == nil || last.Stop.RestartFrom == "" {
 		return nil
 	}
-	if server, ok := m.flink.(jobManager); !ok || !last.Stop.Application || isReachable(ctx, server) {
+	if !m.hasExited(ctx, last.Stop) {
 		if state, err := m.JobState(ctx); m.flink == nil || err != nil || state != (JobState{}) {
 			return nil //nolint:nilerr // the caller asks for the job's state too
 		}

@@ -75,7 +75,7 @@ func (m *Migration) intendedConfig(ctx context.Context) (connectrest.Config, err
 		return m.connectorConfig, nil
 	}
 	// The worker also shows the settings that the operator generates.
-	if info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector); err == nil {
+	if info, err := m.connectorInfo(ctx); err == nil {
 		return m.intendedFor(info.Config), nil
 	}
 	r, err := m.readResource(ctx)
@@ -99,23 +99,21 @@ func (m *Migration) intendedFor(has connectrest.Config) connectrest.Config {
 // resourceFindings returns what the resource has against a goal that needs a stopped connector.
 func (o *observer) resourceFindings(ctx context.Context, f preflight.Facts) []offsetmap.Finding {
 	status, _ := f.Status.Get()
-	if o.goal == engine.Rollback || o.goal.IsFailback() || status.Connector.State != connectrest.StateStopped {
+	if undoes(o.goal) || status.Connector.State != connectrest.StateStopped {
 		return nil
 	}
 	planned := preflight.PlannedResource(o.plan)
-	changed := func(format string, args ...any) []offsetmap.Finding {
-		return []offsetmap.Finding{{Check: preflight.CheckConnectorResource, Severity: offsetmap.Block, Scope: "uid", Acceptable: offsetmap.Never, Detail: fmt.Sprintf(format, args...)}}
-	}
 	switch {
 	case o.m.resource == nil && planned == "":
 		return nil
 	case o.m.resource == nil:
-		return changed("the plan was made for a connector that Strimzi owns, but the migration no longer names its resource")
+		return []offsetmap.Finding{blockingFinding(checkid.ConnectorResource, "uid",
+			"the plan was made for a connector that Strimzi owns, but the migration no longer names its resource")}
 	}
 	f = o.m.withResource(ctx, f)
 	// The resource of a started wave may have been recreated since.
 	if r, ok := f.Resource.Get(); ok && planned != "" && r.UID != planned && o.goal != engine.Continue && o.goal != engine.Widen {
-		return changed("%s %s", r.Name, otherUID)
+		return []offsetmap.Finding{blockingFinding(checkid.ConnectorResource, "uid", "%s %s", r.Name, otherUID)}
 	}
 	var ignored []string
 	switch o.goal {
@@ -123,7 +121,6 @@ func (o *observer) resourceFindings(ctx context.Context, f preflight.Facts) []of
 		ignored = []string{preflight.ResourceState, preflight.ResourceOperator}
 	case engine.Restore: // it does not change the resource
 		ignored = []string{preflight.CheckConnectorGitOps, preflight.ResourcePaused}
-	default:
 	}
 	return withoutFindings(f.ResourceFindings(), ignored...)
 }
@@ -140,7 +137,7 @@ func withoutFindings(found []offsetmap.Finding, names ...string) []offsetmap.Fin
 // createOwned is Create for a connector that has a resource. It creates the connector only while
 // the resource's reconciliation is paused.
 func (m *Migration) createOwned(ctx context.Context, config connectrest.Config) (existed bool, _ error) {
-	_, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	_, err := m.connectorInfo(ctx)
 	if err != nil && !errors.Is(err, connectrest.ErrNotFound) {
 		return false, err
 	}
@@ -177,7 +174,7 @@ func (m *Migration) checkOwned(ctx context.Context, config connectrest.Config, e
 		if err := m.confirmStopped(ctx, config, true); err != nil {
 			return err
 		}
-		status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
+		status, err := m.connectorStatus(ctx)
 		if err != nil {
 			return err
 		}
@@ -213,7 +210,7 @@ func (m *Migration) probeOperator(ctx context.Context) error {
 
 func (m *Migration) awaitProbe(ctx context.Context, token string) error {
 	return m.awaitOperator(ctx, strimzi.Stopped, func() error {
-		info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+		info, err := m.connectorInfo(ctx)
 		if err == nil && info.Config[strimzi.ProbeKey] != token {
 			return errors.New("the change has not reached these workers, so the resource may be in another Kubernetes cluster")
 		}
@@ -224,7 +221,6 @@ func (m *Migration) awaitProbe(ctx context.Context, token string) error {
 // awaitOperator waits until the operator has acted on the resource, which must have the state, and
 // until arrived returns nil, if it is given.
 func (m *Migration) awaitOperator(ctx context.Context, state string, arrived func() error) error {
-	const pause = 100 * time.Millisecond
 	for deadline := m.now().Add(m.startWait); ; {
 		r, err := m.readResource(ctx)
 		switch {
@@ -245,7 +241,7 @@ func (m *Migration) awaitOperator(ctx context.Context, state string, arrived fun
 			}
 			return fmt.Errorf("the change of %s was not applied within %s: %w", m.resource.ref, m.startWait, err)
 		}
-		if err := m.sleep(ctx, pause); err != nil {
+		if err := m.sleep(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -258,7 +254,7 @@ func (m *Migration) changeResource(ctx context.Context, change func(r *strimzi.R
 	if err != nil {
 		return err
 	}
-	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	info, err := m.connectorInfo(ctx)
 	if err != nil {
 		return err
 	}
@@ -388,7 +384,7 @@ func (m *Migration) operatorFindings(ctx context.Context, plan *offsetmap.Plan, 
 		block("uid:"+r.UID, offsetmap.Exact, "%s %s", name, otherUID)
 	}
 	if r.GitOps != "" {
-		block("gitops", offsetmap.Exact, "%s manages %s, and would restore the state that its source has: commit state: stopped there, and then accept this finding", r.GitOps, name)
+		block("gitops", offsetmap.Exact, "%s manages %s, and would restore the state that its source has: commit state: stopped there, and then waive this finding", r.GitOps, name)
 	}
 	return found
 }

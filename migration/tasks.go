@@ -56,7 +56,6 @@ func (m *Migration) restartedJob(ctx context.Context, plan *offsetmap.Plan) stri
 }
 
 func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error) {
-	const pause = 200 * time.Millisecond
 	began, warned := m.now(), false
 	for {
 		tasks, err := m.readTasks(ctx)
@@ -74,7 +73,7 @@ func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error
 			warned = true
 			m.warnOfTasks(ctx, tasks)
 		}
-		if err := m.sleep(ctx, pause); err != nil {
+		if err := m.sleep(ctx, 200*time.Millisecond); err != nil {
 			return tasks.status, err
 		}
 	}
@@ -90,7 +89,7 @@ type taskHealth struct {
 // readTasks compares the status with the configured tasks, because a task that has never started
 // has no status.
 func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
-	status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
+	status, err := m.connectorStatus(ctx)
 	h := taskHealth{status: status}
 	if err != nil {
 		return h, err
@@ -103,7 +102,7 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 		h.problem = fmt.Sprintf("connector %s is %s with %s", m.cfg.Connector, status.Connector.State, english.Count(len(status.Tasks), "task"))
 		return h, nil
 	}
-	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	info, err := m.connectorInfo(ctx)
 	if err != nil {
 		return h, err
 	}
@@ -121,7 +120,8 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 		}
 	}
 	if running := len(states) - len(late); len(late) > 0 {
-		h.problem = fmt.Sprintf("only %d of %s of connector %s %s: %s. Search the workers' logs for rebalances, which a lost worker or another cluster's worker with the same group.id can cause",
+		h.problem = fmt.Sprintf("only %d of %s of connector %s %s: %s. "+
+			"Search the workers' logs for rebalances, which a lost worker or another cluster's worker with the same group.id can cause",
 			running, english.Count(len(states), "task"), m.cfg.Connector, english.Agree(running, "runs", "run"), english.List(late, 5))
 	}
 	return h, nil
@@ -146,16 +146,18 @@ func (m *Migration) explainStall(ctx context.Context, plan *offsetmap.Plan, othe
 	}
 	running := fmt.Sprintf("connector %s and its tasks are RUNNING", m.cfg.Connector)
 	if othersCopy {
-		return running + ", and other partitions are being copied, so the worker reaches both clusters. Check that the stalled partitions have a leader and enough in-sync replicas, and that their topics have their ACLs. Search the worker's log for their names"
+		return running + ", and other partitions are being copied, so the worker reaches both clusters. " +
+			"Check that the stalled partitions have a leader and enough in-sync replicas, and that their topics have their ACLs. Search the worker's log for their names"
 	}
-	return running + ", but Connect also reports RUNNING when the worker cannot read the source or write to the target. Search the worker's log for authentication, authorization or TLS warnings (check the security settings of both clusters, and the topic ACLs)"
+	return running + ", but Connect also reports RUNNING when the worker cannot read the source or write to the target. " +
+		"Search the worker's log for authentication, authorization or TLS warnings (check the security settings of both clusters, and the topic ACLs)"
 }
 
 // missingOnTarget describes the target topics that lack a partition of the plan. A record for such a
 // partition stalls every partition of its task.
 func (m *Migration) missingOnTarget(ctx context.Context, plan *offsetmap.Plan) (texts []string) {
 	target, err := kafkaread.Topics(ctx, m.cfg.Target.Admin)
-	info, errInfo := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	info, errInfo := m.connectorInfo(ctx)
 	if err != nil || errInfo != nil {
 		return nil
 	}
@@ -175,7 +177,8 @@ func (m *Migration) missingOnTarget(ctx context.Context, plan *offsetmap.Plan) (
 			if has == 0 {
 				acl, flag = "Create", "--create"
 			}
-			text = fmt.Sprintf("topic %s on the target has %d of %s, and a record for a missing partition stalls its task. MirrorMaker 2 needs the %s ACL on the topic to add them. Run `kafka-topics.sh --bootstrap-server <TARGET> %s --topic %s --partitions %d`",
+			text = fmt.Sprintf("topic %s on the target has %d of %s, and a record for a missing partition stalls its task. "+
+				"MirrorMaker 2 needs the %s ACL on the topic to add them. Run `kafka-topics.sh --bootstrap-server <TARGET> %s --topic %s --partitions %d`",
 				r.TargetTopic, has, english.Count(wanted, "partition"), acl, flag, r.TargetTopic, wanted)
 		}
 		texts = append(texts, text)

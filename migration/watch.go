@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -34,7 +35,7 @@ type WatchOptions struct {
 	// Note that Connect replaces a lost worker only after scheduled.rebalance.max.delay.ms
 	// (five minutes by default). By default, only Within applies.
 	Quiet time.Duration
-	// VisibleOnly accepts a proof up to the last stable offset under read_committed, which names the
+	// VisibleOnly allows a proof up to the last stable offset under read_committed, which names the
 	// offsets that an open transaction hides as a [Limit]. Watch then waits for a transaction only in
 	// a partition without a visible offset. By default, it waits in every partition, for at most half of
 	// Within or for Quiet, and a partition whose offsets stay hidden is not proven.
@@ -141,9 +142,9 @@ func (w *watcher) watch(ctx context.Context) (*Proof, error) {
 
 // compareAll compares the covered partitions, and then those that have appeared
 // meanwhile, until none is left or the time is up.
-func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
+func (w *watcher) compareAll(ctx context.Context) (none proof.Report, _ error) {
 	if err := w.begin(ctx); err != nil {
-		return proof.Report{}, err
+		return none, err
 	}
 	var deadline time.Time
 	var compared []proof.PartitionReport
@@ -151,7 +152,7 @@ func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
 	for lastRun := time.Now(); ; {
 		ready, waiting, err := w.remaining(ctx, compared)
 		if err != nil {
-			return proof.Report{}, err
+			return none, err
 		}
 		report := joinReports(compared, waiting, notCompared(ready))
 		left := time.Until(deadline)
@@ -161,7 +162,8 @@ func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
 		}
 		quiet := w.o.Quiet > 0 && len(ready) == 0 && time.Since(lastRun) >= w.o.Quiet
 		done := len(ready) == 0 && !slices.ContainsFunc(waiting, isPending)
-		if len(compared) > 0 && (done || quiet || report.Outcome == proof.Failed || left < refreshInterval) {
+		over := done || quiet || report.Outcome == proof.Failed || left < refreshInterval
+		if over && len(compared) > 0 {
 			if lagging && report.Outcome == proof.Proven {
 				report.Outcome = proof.NotProven
 			}
@@ -174,18 +176,18 @@ func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
 					WaitsFor: waiting[i].Source, ProofCounts: countsOf(report.Total),
 				})
 			}
-			if err := sleepRealTime(ctx, refreshInterval); err != nil {
-				return proof.Report{}, err
+			if err := ctxtime.Sleep(ctx, refreshInterval); err != nil { // in real time, as the comparison waits
+				return none, err
 			}
 		} else {
 			left -= w.awaitTransactions(ctx, ready, left/2)
 			options, err := w.options(ctx, ready, left, report.Total.Copied)
 			if err != nil {
-				return proof.Report{}, err
+				return none, err
 			}
 			run, err := proof.Run(ctx, options)
 			if err != nil {
-				return proof.Report{}, err
+				return none, err
 			}
 			lagging = lagging || run.Outcome != proof.Conclude(run.Partitions).Outcome
 			compared, lastRun = append(compared, run.Partitions...), time.Now()
@@ -196,16 +198,6 @@ func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
 
 // refreshInterval is how often a watch asks whether the target has an added partition.
 const refreshInterval = time.Second
-
-// sleepRealTime waits in real time, as the comparison does, whatever clock the migration has.
-func sleepRealTime(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
 
 // begin checks that the plan can be proven, and finds its partitions.
 func (w *watcher) begin(ctx context.Context) error {
@@ -220,7 +212,9 @@ func (w *watcher) begin(ctx context.Context) error {
 	recorded := w.past.Plan(plan.Digest)
 	w.startEnds = recorded.StartEnds
 	if w.startEnds == nil {
-		return fmt.Errorf("%w: the journal has no start record of plan %s, so the target's end offsets before the start are unknown; either the plan was not started yet, or it was started with another journal (connector %q)", ErrNotProven, plan.Digest, m.cfg.Connector)
+		return fmt.Errorf("%w: the journal has no start record of plan %s, so the target's end offsets before the start are unknown; "+
+			"either the plan was not started yet, or it was started with another journal (connector %q)",
+			ErrNotProven, plan.Digest, m.cfg.Connector)
 	}
 	if err := errors.Join(
 		m.checkClusterID(ctx, "source", m.cfg.Source, plan.Body.Source.ID),
@@ -312,7 +306,7 @@ func (w *watcher) findStalls(ctx context.Context, partitions []coveredPartition,
 	if len(lacking) == 0 {
 		return
 	}
-	info, err := w.m.cfg.Connect.Connector(ctx, w.m.cfg.Connector)
+	info, err := w.m.connectorInfo(ctx)
 	if err != nil {
 		return // the partitions stay pending, only without this explanation
 	}
@@ -339,7 +333,7 @@ func uncomparedReport(p proof.Partition, reason string) proof.PartitionReport {
 }
 
 func notCompared(ready []proof.Partition) []proof.PartitionReport {
-	out := make([]proof.PartitionReport, 0, len(ready))
+	var out []proof.PartitionReport
 	for _, p := range ready {
 		out = append(out, uncomparedReport(p, "the partition appeared while the comparison was running, and has not been compared yet"))
 	}
@@ -416,7 +410,8 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	m := w.m
 	w.judgeHidden(&r)
 	m.progressWithoutRecords(ctx, w.plan, &r)
-	unsure := w.incomplete != nil && (r.Outcome == proof.Proven || r.Outcome == proof.NothingToCopy)
+	complete := r.Outcome == proof.Proven || r.Outcome == proof.NothingToCopy
+	unsure := complete && w.incomplete != nil
 	if unsure {
 		r.Outcome = proof.NotProven
 	}
@@ -472,11 +467,7 @@ func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
 // measure determines the range to compare in each partition. A recreated topic has no
 // record sequence to compare with.
 func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([]proof.Partition, error) {
-	names := map[string]bool{}
-	for _, p := range partitions {
-		names[p.Topic] = true
-	}
-	topics := slices.Sorted(maps.Keys(names))
+	topics := distinct(partitions, func(p coveredPartition) string { return p.Topic })
 	source, err := kafkaread.Topics(ctx, w.m.cfg.Source.Admin, topics...)
 	if err != nil {
 		return nil, err
@@ -490,14 +481,8 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 	var moved []offsetmap.Finding
 	out := make([]proof.Partition, 0, len(partitions))
 	for _, p := range partitions {
-		block := func(check, format string, args ...any) {
-			moved = append(moved, offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: p.String(), Acceptable: offsetmap.Never, Detail: fmt.Sprintf(format, args...)})
-		}
 		rg := ranges[p.TopicPartition]
-		end := rg.End
-		if w.plan.Body.Isolation == offsetmap.ReadCommitted {
-			end = rg.Stable
-		}
+		end := readableEnd(w.plan, rg)
 		targetEnd := w.startEnds[p.TopicPartition]
 		switch id := source.Topics[p.Topic].ID; {
 		case p.Added:
@@ -507,9 +492,11 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 				w.topicIDs[p.Topic] = id
 			}
 		case id != p.TopicID:
-			block(checkid.SourceTopicRecreated, "the topic's id is %s, but the plan has %s: the copied records no longer exist on the source", id, p.TopicID)
+			moved = append(moved, blockingFinding(checkid.SourceTopicRecreated, p.String(),
+				"the topic's id is %s, but the plan has %s: the copied records no longer exist on the source", id, p.TopicID))
 		case end.IsNone():
-			block(checkid.SourceRangeUnknown, "the end offset could not be read: %v", unmeasured.Reason(p.TopicPartition))
+			moved = append(moved, blockingFinding(checkid.SourceRangeUnknown, p.String(),
+				"the end offset could not be read: %v", unmeasured.Reason(p.TopicPartition)))
 		}
 		out = append(out, proof.Partition{
 			Source: p.TopicPartition, Next: p.Next, End: end, Target: p.target(), TargetEnd: targetEnd, OtherWriters: shared[p.TargetTopic],
@@ -581,9 +568,12 @@ func (m *Migration) checkClusterID(ctx context.Context, side string, c Cluster, 
 // incomplete proof.
 const storedOffsetsTimeout = 10 * time.Second
 
+// anyOffsets makes AwaitOffsets return its first read.
+func anyOffsets([]connectrest.Offset) error { return nil }
+
 // storedOffsets returns the current Connect offsets of the plan's connector.
-func (m *Migration) storedOffsets(ctx context.Context, plan *offsetmap.Plan) (map[offsetmap.TopicPartition]offsetmap.SourceOffset, error) {
-	all, err := m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func([]connectrest.Offset) error { return nil }, storedOffsetsTimeout)
+func (m *Migration) storedOffsets(ctx context.Context, plan *offsetmap.Plan) (history.Offsets, error) {
+	all, err := m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, anyOffsets, storedOffsetsTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -626,7 +616,8 @@ func (m *Migration) progressWithoutRecords(ctx context.Context, plan *offsetmap.
 		}
 		found = true
 		r.Partitions[i].Outcome = proof.PartitionWithoutRecords
-		r.Partitions[i].Reason = fmt.Sprintf("Connect stores the source offset %d as copied, and the record at %d is not on the target: a transform drops it, errors.tolerance skips it, or the producer writes elsewhere; %s", at, first, p.Reason)
+		r.Partitions[i].Reason = fmt.Sprintf("Connect stores the source offset %d as copied, and the record at %d is not on the target: "+
+			"a transform drops it, errors.tolerance skips it, or the producer writes elsewhere; %s", at, first, p.Reason)
 	}
 	if found {
 		*r = proof.Conclude(r.Partitions)
