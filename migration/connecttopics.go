@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +33,9 @@ const usualReplicas = 3
 //
 // It fails if a size is invalid, or if the brokers refuse a request. It waits up to 20 seconds for
 // the brokers to report the new topics, and then returns what they report.
-func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names preflight.ConnectTopics, sizes ConnectTopicSizes) (state preflight.ConnectTopicsLook, created []string, err error) {
+func CreateConnectTopics(
+	ctx context.Context, admin *kadm.Client, names preflight.ConnectTopics, sizes ConnectTopicSizes,
+) (state preflight.ConnectTopicsLook, created []string, err error) {
 	if admin == nil || sizes.ReplicationFactor < 0 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
 		return state, nil, errors.New("creating the workers' internal topics needs a client, and sizes above 0")
 	}
@@ -59,23 +62,12 @@ func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names prefligh
 		}
 		created = append(created, t.Name)
 	}
-	state, err = awaitConnectTopics(ctx, admin, names)
-	if err != nil {
-		return state, created, fmt.Errorf("the topics were created, but could not be read back: %w", err)
-	}
-	return state, created, nil
-}
-
-// awaitConnectTopics polls until the brokers report the topics with leaders. After the time limit
-// it returns the last result.
-func awaitConnectTopics(ctx context.Context, admin *kadm.Client, names preflight.ConnectTopics) (preflight.ConnectTopicsLook, error) {
-	for end := time.Now().Add(20 * time.Second); ; {
-		state, err := names.Look(ctx, admin)
-		if err == nil && len(state.Missing()) == 0 && offsetmap.Blocked(state.Findings) == nil || time.Now().After(end) {
-			return state, err
+	_ = ctxtime.Retry(ctx, time.Second/4, 20*time.Second, func() error { // until the brokers report the topics with leaders
+		state, err = names.Look(ctx, admin)
+		if len(state.Missing()) > 0 {
+			return kerr.UnknownTopicOrPartition
 		}
-		if err := ctxtime.Sleep(ctx, time.Second/4); err != nil {
-			return state, err
-		}
-	}
+		return cmp.Or(err, offsetmap.Blocked(state.Findings))
+	})
+	return state, created, prefixed("the topics were created, but could not be read back", cmp.Or(err, ctx.Err()))
 }

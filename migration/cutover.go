@@ -129,13 +129,14 @@ func (r *CutoverResult) NotReplaced() []string {
 // run, or if a partition with waiting records gets no copy. Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
 	req.Observe = true
+	req.Running = false
 	if req.Read == nil {
 		req.Read = func(_ context.Context, location string) (*flinkstate.Snapshot, error) {
 			return flinkstate.ReadDir(location, flinkstate.WithSinkFiles())
 		}
 	}
 	c := &cutover{
-		m: m, req: req, delivery: m.delivery, closeDelivery: func() {},
+		m: m, req: req, closeDelivery: func() {},
 		prior: priorReads{connect: &rememberingConnect{Connect: m.cfg.Connect}, recent: &recentFacts{}},
 	}
 	err := c.run(ctx)
@@ -161,20 +162,16 @@ type cutover struct {
 	approved *Draft // read before the stop, so that the pause does not include the read
 
 	prior         priorReads
-	delivery      preflight.DeliveryReader // may hold the records that were read ahead
 	closeDelivery func()
 	saving        sync.WaitGroup // the results of the checks are being saved
 }
 
 // planInput returns the input of the checks after the stop.
 func (c *cutover) planInput() planInput {
-	in := c.m.planInput(c.req.PlanRequest)
-	in.Running = false
-	in.delivery = c.delivery
-	in.prior = c.prior
-	in.wholeJob = !c.m.partOfJob
-	in.stoppedByOthers = c.trial != nil && c.req.Stopper != nil
-	return in
+	return planInput{
+		PlanRequest: c.req.PlanRequest, windows: c.m.windows, prior: c.prior,
+		wholeJob: !c.m.partOfJob, stoppedByOthers: c.trial != nil && c.req.Stopper != nil,
+	}
 }
 
 // goalInput returns the input of the steps that carry out the plan.
@@ -215,7 +212,7 @@ func (c *cutover) run(ctx context.Context) error {
 	if resumed {
 		c.Plan = stored
 		if s := stored.Body.Savepoint; s != nil {
-			c.Savepoint = asFlinkNamedIt(past, s.Location)
+			c.Savepoint = reportedLocation(past, s.Location)
 		}
 	} else if err := c.prepare(ctx); err != nil {
 		return err
@@ -270,7 +267,7 @@ func (c *cutover) explainFailure(ctx context.Context, err error) error {
 	stopped := c.Savepoint != "" && c.req.Until != StageDrafted && !c.mayCopy(past, err)
 	// The resume request may have been sent, or the old job has no savepoint to restart from.
 	unconfirmed := c.Plan != nil && !past.IdleSince.IsZero()
-	if canceled != nil && (stopped || unconfirmed) {
+	if inPause := stopped || unconfirmed; inPause && canceled != nil {
 		if !errors.Is(err, canceled) { // a check reports a canceled request as a finding
 			err = errors.Join(canceled, err)
 		}
@@ -282,7 +279,7 @@ func (c *cutover) explainFailure(ctx context.Context, err error) error {
 		err = hint.Next(prefixed(what, err), "{again}, which continues where this run ended")
 	}
 	if stopped {
-		err = &StoppedError{Savepoint: asFlinkNamedIt(past, c.Savepoint), Err: err}
+		err = &StoppedError{Savepoint: reportedLocation(past, c.Savepoint), Err: err}
 	}
 	if stoppedErr, ok := errors.AsType[*StoppedError](err); ok && c.m.operator != nil {
 		stoppedErr.Resume = c.m.ResumeCommand(ctx, stoppedErr.Savepoint)
@@ -300,8 +297,8 @@ func wasResumed(past *history.View, plan *offsetmap.Plan) bool {
 	return h.Resumed && !h.RolledBack
 }
 
-// asFlinkNamedIt returns the location that the stop reported for a savepoint, which may be a copy.
-func asFlinkNamedIt(past *history.View, location string) string {
+// reportedLocation returns the location that the stop reported for a savepoint, which may be a copy.
+func reportedLocation(past *history.View, location string) string {
 	if stop := past.StopOf(location); stop != nil {
 		return stop.Stop.Savepoint
 	}
@@ -357,7 +354,7 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	return err
 }
 
-// replacePlan sets c.Plan to a new plan. stop is the journal's entry about the stop, or nil.
+// replacePlan sets c.Plan to a new plan, and saves it. stop is the journal's entry about the stop, or nil.
 func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry) (err error) {
 	m := c.m
 	// A plan from the same second could have the digest of the one that it replaces.
@@ -369,83 +366,107 @@ func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry) (err err
 	if stop != nil && m.flink == nil && !c.isFresh(stop.At) && c.req.StoppedAt == "" {
 		c.Savepoint = "" // the job may be copying
 		return hint.Fix(fmt.Errorf("the job was stopped at %s, and without Flink's REST API the cutover cannot see whether it was restarted since. "+
-			"If it is still stopped, pass %s as its final savepoint. Otherwise stop it, and pass its new savepoint", offsetmap.At(stop.At), stop.Stop.Savepoint), passSavepoint)
+			"If it is still stopped, pass %s as its final savepoint. Otherwise stop it, and pass its new savepoint",
+			offsetmap.At(stop.At), stop.Stop.Savepoint), passSavepoint)
 	}
-	justStopped := stop != nil && stop.Draft != "" && c.isFresh(stop.At)
-	c.Plan, err = c.plan(ctx, justStopped, stop != nil && stop.Stop.CancelAt != "")
-	return err
+	c.Plan = nil
+	if c.prior.beforeStop == nil { // another process has stopped the job, or a rollback has deleted the connector
+		if err := c.createConnector(ctx); err != nil {
+			return err
+		}
+	}
+	req := c.planInput()
+	req.Judged = func(r preflight.Report) { c.saveResults(ctx, r) }
+	if c.Savepoint != "" {
+		if req.Snapshot == nil || req.Snapshot.Location != c.Savepoint {
+			if req.Snapshot, err = c.req.Read(ctx, c.Savepoint); err != nil {
+				return hint.Fix(fmt.Errorf("the final savepoint: %w", err), "if this program cannot read that location, "+
+					"copy the savepoint to a local directory with the same name, and pass the copy "+asFinalSavepoint)
+			}
+		}
+		if err := c.savePositions(ctx, req.Snapshot); err != nil {
+			return err
+		}
+	}
+	if justStopped := stop != nil && stop.Draft != "" && c.isFresh(stop.At); justStopped {
+		return c.planAfterStop(ctx, req, stop.Stop)
+	}
+	return c.makePlan(ctx, req)
+}
+
+// makePlan sets c.Plan to a new plan, and saves it.
+func (c *cutover) makePlan(ctx context.Context, req planInput) (err error) {
+	c.Plan, err = c.m.makePlan(ctx, req)
+	c.saving.Wait()
+	if err != nil {
+		return err
+	}
+	return ReplacePlan(c.path(statedir.Plan), c.Plan)
 }
 
 // briefWindow replaces a window that has already passed. A window of zero would skip its check.
 const briefWindow = time.Millisecond
 
-const passSavepoint = "pass the final savepoint [[as CutoverOptions.Savepoint||with --savepoint]]"
+const (
+	asFinalSavepoint = "[[as CutoverRequest.StoppedAt or CutoverOptions.Savepoint||with --savepoint]]"
+	passSavepoint    = "pass the final savepoint " + asFinalSavepoint
+)
 
 // isPlanReusable reports whether a stored plan is for this stop of the job, and may still be applied.
 func (c *cutover) isPlanReusable(ctx context.Context, plan *offsetmap.Plan) bool {
 	if plan == nil || plan.CheckExpiry(c.m.now()) != nil || !slices.Equal(plan.Body.Acceptances, c.req.Acceptances) {
 		return false
 	}
-	if s := plan.Body.Savepoint; (s == nil) != (c.Savepoint == "") || s != nil && flinkrest.MatchLocation(c.Savepoint, s.Location) == flinkrest.MatchNone {
-		return false
+	sameStop := c.Savepoint == ""
+	if s := plan.Body.Savepoint; s != nil {
+		sameStop = sameLocation(c.Savepoint, s.Location)
 	}
-	return !errors.Is(c.m.CheckApplicable(ctx, plan), ErrDrift)
+	return sameStop && !errors.Is(c.m.CheckApplicable(ctx, plan), ErrDrift)
+}
+
+// sameLocation reports whether two locations name one savepoint, or a savepoint and its copy.
+func sameLocation(reported, location string) bool {
+	return flinkrest.MatchLocation(reported, location) != flinkrest.MatchNone
 }
 
 // transientAfterStop lists the findings that a job which has just stopped resolves within moments.
 var transientAfterStop = []string{
 	checkid.FlinkJobRunning, checkid.FlinkSinkTransactions, checkid.FlinkSinkTransactionsOpen,
-	checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkid.SourceOffsetAboveStable, checkid.BoundaryUnproven, checkid.AttestFlinkStopped, checkid.AttestSinkNone,
+	checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkid.SourceOffsetAboveStable,
+	checkid.BoundaryUnproven, checkid.AttestFlinkStopped, checkid.AttestSinkNone,
 }
 
-// plan makes and stores the plan. Just after the stop, it waits for the settling findings to end.
-func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *offsetmap.Plan, err error) {
-	m, req := c.m, c.planInput()
-	req.Judged = func(r preflight.Report) { c.saveResults(ctx, r) }
-	if justStopped { // the windows have passed before the stop
-		req.windows = windows{observation: min(m.windows.observation, briefWindow), rebalance: min(m.windows.rebalance, briefWindow)}
-	}
-	if c.prior.beforeStop == nil { // another process has stopped the job, or a rollback has deleted the connector
-		if err := c.createConnector(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if c.Savepoint != "" {
-		if req.Snapshot == nil || req.Snapshot.Location != c.Savepoint {
-			if req.Snapshot, err = c.req.Read(ctx, c.Savepoint); err != nil {
-				return nil, hint.Fix(fmt.Errorf("the final savepoint: %w", err), "if this program cannot read that location, copy the savepoint to a local directory with the same name, and pass the copy [[as CutoverOptions.Savepoint||with --savepoint]]")
-			}
-		}
-		if err := c.savePositions(ctx, req.Snapshot); err != nil {
-			return nil, err
-		}
-	}
+// planAfterStop is makePlan for a job that has just stopped. It waits for the transient findings to end.
+func (c *cutover) planAfterStop(ctx context.Context, req planInput, stop *journal.JobStop) error {
+	m := c.m
+	// The windows have passed before the stop.
+	req.windows = windows{observation: min(m.windows.observation, briefWindow), rebalance: min(m.windows.rebalance, briefWindow)}
+	lasts := func(f offsetmap.Finding) bool { return !slices.Contains(transientAfterStop, f.Check) }
 	deadline := m.now().Add(30 * time.Second)
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		mayWait := justStopped && m.now().Before(deadline)
+	for pause := 10 * time.Millisecond; m.now().Before(deadline); pause = min(2*pause, time.Second) {
 		// This is much faster than a plan, so an exactly-once sink does not cost a second one. A job
 		// was canceled only after these commits, and may have reused their transactional ids.
-		err = nil
-		if mayWait && !canceled {
-			err = offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: req.Snapshot.Sinks}.SinksCommitted(ctx))
+		var err error
+		if stop.CancelAt == "" {
+			err = m.checkSinksCommitted(ctx, req.Snapshot)
 		}
 		if err == nil {
-			plan, err = m.makePlan(ctx, req)
-			c.saving.Wait()
+			err = c.makePlan(ctx, req)
 		}
-		blocked, _ := errors.AsType[*offsetmap.BlockedError](err)
-		if blocked == nil || !mayWait || slices.ContainsFunc(blocked.Findings, func(f offsetmap.Finding) bool { return !slices.Contains(transientAfterStop, f.Check) }) {
-			break
+		if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); !ok || slices.ContainsFunc(blocked.Findings, lasts) {
+			return err
 		}
-		m.log.DebugContext(ctx, "waiting for the stopped job to settle", "reason", blocked)
+		m.log.DebugContext(ctx, "waiting for the stopped job to settle", "reason", err)
 		if err := m.sleep(ctx, pause); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	return plan, ReplacePlan(c.path(statedir.Plan), plan)
+	return c.makePlan(ctx, req)
+}
+
+// checkSinksCommitted returns an error unless the transactions that a savepoint lists are committed.
+func (m *Migration) checkSinksCommitted(ctx context.Context, s *flinkstate.Snapshot) error {
+	return offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: s.Sinks}.SinksCommitted(ctx))
 }
 
 func (c *cutover) connectorRuns(ctx context.Context) bool {
@@ -464,10 +485,7 @@ func (c *cutover) start(ctx context.Context) error {
 	if approval.Digest != "" && approval.Digest != c.Plan.Digest {
 		if err := c.readApprovedDraft(past); err != nil {
 			c.Unapproved = err.Error()
-		} else {
-			c.Unapproved = c.approved.Difference(c.Plan.Body)
-		}
-		if c.Unapproved == "" {
+		} else if c.Unapproved = c.approved.Difference(c.Plan.Body); c.Unapproved == "" {
 			if lacking := c.lackingChecks(); len(lacking) > 0 { // another program has stopped the job, and a refusal would prolong the pause
 				m.log.WarnContext(ctx, "custom checks of the draft are not available to this caller", "checks", lacking)
 			}
@@ -480,13 +498,15 @@ func (c *cutover) start(ctx context.Context) error {
 	switch {
 	case approval.Digest == c.Plan.Digest:
 	case recorded.ResumeConfirmed:
-		c.Stage, c.Unapproved = StageStarted, ""
+		c.Stage = StageStarted
+		c.Unapproved = ""
 		return m.ConfirmCopying(ctx, c.Plan)
 	case sent && c.connectorRuns(ctx): // only the checks after the resume are left of the approved start
 		approval = Approval{Digest: c.Plan.Digest, By: recorded.FirstResume.Approved}
 		c.Unapproved = ""
 	case sent && m.resource != nil:
-		return fmt.Errorf("%w: an approved start was sent to %s, and the operator may still carry it out: keep the job stopped, and approve plan %s again, or roll back", ErrOutcomeUnknown, m.resource.ref, c.Plan.Digest)
+		return fmt.Errorf("%w: an approved start was sent to %s, and the operator may still carry it out: "+
+			"keep the job stopped, and approve plan %s again, or roll back", ErrOutcomeUnknown, m.resource.ref, c.Plan.Digest)
 	default:
 		return nil
 	}
@@ -499,7 +519,8 @@ func (c *cutover) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.Stage, c.Doubts = StageStarted, started.Doubts
+	c.Stage = StageStarted
+	c.Doubts = started.Doubts
 	stall := first.await(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -27,7 +27,7 @@ import (
 // completes a stop that was begun earlier, and sets c.Savepoint.
 func (c *cutover) prepare(ctx context.Context) error {
 	m, req := c.m, c.req
-	if m.predecessor != nil || req.Origin != "" && req.Origin != offsetmap.FromSavepoint {
+	if m.predecessor != nil || cmp.Or(req.Origin, offsetmap.FromSavepoint) != offsetmap.FromSavepoint {
 		return nil // the plan's checks require that it has stopped
 	}
 	past := m.readJournal(ctx)
@@ -40,11 +40,12 @@ func (c *cutover) prepare(ctx context.Context) error {
 	}
 	var id string
 	if pending && !last.Stop.IsOwn() && req.Stopper != nil && !c.isFresh(last.At) {
-		if state, _ := m.JobState(ctx); state.Running { // check again before anybody is asked to stop it
+		if state, _ := m.JobState(ctx); state.Running { // check again before a person is asked to stop it
 			return c.prepareStop(ctx, state.Job, past, last.Stop.ID)
 		}
 	}
-	if pending && (last.Stop.IsOwn() || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
+	// A dry run does not call a Stopper, which may ask a person to stop the job.
+	if awaitsResult := pending && (last.Stop.IsOwn() || req.Until != StageDrafted); awaitsResult {
 		stop := *last.Stop
 		m.log.WarnContext(ctx, "an earlier cutover has begun to stop the job, so this one waits for the result")
 		if err := m.sendStop(ctx, &stop, req.Stopper, true); !errors.Is(err, flinkrest.ErrNoSuchStop) {
@@ -65,9 +66,11 @@ func (c *cutover) prepare(ctx context.Context) error {
 	case err != nil:
 		return err
 	case returned && m.operator != nil:
-		return hint.Blockedf("a rollback has returned the topics to Flink, and %s is still suspended: resume the job as the rollback said, and make a new draft", m.operator.Ref)
+		return hint.Blockedf("a rollback has returned the topics to Flink, and %s is still suspended: "+
+			"resume the job as the rollback said, and make a new draft", m.operator.Ref)
 	case returned:
-		return hint.Fix(hint.Blockedf("a rollback has returned the topics to Flink, and job %s has not run since: restart the job, give the migration its new id and address, and make a new draft", m.flinkJob),
+		return hint.Fix(hint.Blockedf("a rollback has returned the topics to Flink, and job %s has not run since: "+
+			"restart the job, give the migration its new id and address, and make a new draft", m.flinkJob),
 			"after the restart, set {set:flink.job}, and {set:flink.rest} if it has changed")
 	case state.Savepoint != "":
 		c.Savepoint = state.Savepoint
@@ -100,7 +103,8 @@ func (c *cutover) endStop(ctx context.Context, e journal.Entry, result error) er
 		}
 		return result
 	case result != nil:
-		e.Phase, e.Detail = journal.PhaseFailed, fmt.Sprintf("job %s has replaced the job", state.Job.ID)
+		e.Phase = journal.PhaseFailed
+		e.Detail = fmt.Sprintf("job %s has replaced the job", state.Job.ID)
 		if err := m.journal(ctx, e); err != nil {
 			return err
 		}
@@ -120,18 +124,22 @@ func (c *cutover) adopt(ctx context.Context, past *history.View) error {
 	if err != nil {
 		return fmt.Errorf("the final savepoint: %w", err)
 	}
-	canceled := pending && flinkrest.MatchLocation(last.Stop.CancelAt, location) != flinkrest.MatchNone
-	if !canceled && (snapshot.Kind == flinkstate.KindSavepoint || snapshot.Kind == flinkstate.KindCheckpoint) {
+	canceled := pending && sameLocation(last.Stop.CancelAt, location)
+	if keepsRunning := snapshot.Kind == flinkstate.KindSavepoint || snapshot.Kind == flinkstate.KindCheckpoint; keepsRunning && !canceled {
 		return fmt.Errorf("%s was written as a %s, which does not stop the job: give the savepoint that flink stop printed", location, snapshot.Kind)
 	}
 	e := journal.Entry{Act: journal.OpStopJob, Stop: &journal.JobStop{ID: flinkrest.NewTriggerID()}}
 	if pending {
-		*e.Stop, e.Draft = *last.Stop, last.Draft
+		*e.Stop = *last.Stop
+		e.Draft = last.Draft
 	}
 	if !canceled {
-		e.Stop.REST, e.Stop.Suspend, e.Stop.CancelAt = false, false, ""
+		e.Stop.REST = false
+		e.Stop.Suspend = false
+		e.Stop.CancelAt = ""
 	}
-	e.Stop.Savepoint, c.Savepoint = location, location
+	e.Stop.Savepoint = location
+	c.Savepoint = location
 	return c.m.record(ctx, e, nil)
 }
 
@@ -236,7 +244,8 @@ func (c *cutover) prepareConnector(ctx context.Context, past *history.View) erro
 		}
 	}
 	if m.resource == nil && c.connectorRuns(ctx) && past.Create == nil {
-		return hint.Fix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector), "change {set:connector.name}")
+		return hint.Fix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector),
+			"change {set:connector.name}")
 	}
 	return nil
 }
@@ -292,8 +301,7 @@ func (c *cutover) runTrial(ctx context.Context) (err error) {
 func (c *cutover) checkFinalIsReadable(ctx context.Context) error {
 	evidence, _ := c.trial.facts.Flink.Get()
 	checkpoints, _ := evidence.Checkpoints.Get()
-	latest, _ := checkpoints.Savepoint.Get()
-	original, _ := latest.Path.Get()
+	original := pathOf(checkpoints.Savepoint)
 	dir := c.req.SavepointDir
 	switch match := flinkrest.MatchLocation(original, c.trial.snapshot.Location); {
 	case dir != "":

@@ -44,12 +44,12 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 	if errors.Is(err, kube.ErrNotFound) && stop != nil { // it has been cleaned up
 		state.Suspended, err = true, nil
 	}
-	if stop != nil && state.Savepoint != "" && flinkrest.MatchLocation(stop.Stop.Savepoint, state.Savepoint) == flinkrest.MatchNone {
+	if stop != nil && state.Savepoint != "" && !sameLocation(stop.Stop.Savepoint, state.Savepoint) {
 		stop = nil // the job has run and was suspended again since
 	}
-	switch {
+	switch mayBeSuspended := err != nil || state.Suspended; {
 	case job != flinkrest.Job{}:
-	case stopped(stop, job) && (err != nil || state.Suspended):
+	case mayBeSuspended && isStopOf(stop, job):
 		job = jobOf(stop.Stop)
 	default:
 		job = state.Job
@@ -58,7 +58,7 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 	switch resource := m.operator.Ref.String(); {
 	case job.Check() != nil:
 		return e, cmp.Or(err, fmt.Errorf("%s has no job yet", resource))
-	case state.JobManagerGone && stopped(stop, job):
+	case state.JobManagerGone && isStopOf(stop, job):
 		e = stoppedJob(stop).Evidence(resource, m.now())
 	case state.JobManagerGone && state.Savepoint != "": // it was suspended without a cutover
 		e = flinkrest.Stopped{
@@ -69,7 +69,7 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 		e.Vertices = offsetmap.NotKnown[[]flinkrest.Vertex](errors.New("the JobManager has been removed"))
 	default:
 		var invalid error
-		if e, invalid = m.evidence(ctx, job, stop); invalid != nil {
+		if e, invalid = m.askFlink(ctx, job, stop); invalid != nil {
 			return e, invalid
 		}
 	}
@@ -102,7 +102,7 @@ func (c *cutover) checkSuspend(ctx context.Context) error {
 	return nil
 }
 
-// adoptSuspend records a suspend that somebody else has made, if Flink confirms it. The journal then
+// adoptSuspend records a suspend that was made without a cutover, if Flink confirms it. The journal then
 // knows the job after its JobManager has been removed.
 func (c *cutover) adoptSuspend(ctx context.Context, past *history.View) error {
 	m := c.m
@@ -110,9 +110,7 @@ func (c *cutover) adoptSuspend(ctx context.Context, past *history.View) error {
 		return nil
 	}
 	e, _ := m.flinkServer().Evidence(ctx, m.flinkJob) // the plan's checks report whatever is unknown
-	last, _ := e.StoppedWithSavepoint().Get()
-	path, _ := last.Path.Get()
-	if e.Vertices.Err() != nil || flinkrest.MatchLocation(path, c.Savepoint) == flinkrest.MatchNone {
+	if e.Vertices.Err() != nil || !sameLocation(pathOf(e.StoppedWithSavepoint()), c.Savepoint) {
 		return nil //nolint:nilerr // see above
 	}
 	stop := m.describeStop(ctx, e)

@@ -18,9 +18,10 @@ import (
 // priorReads holds what a cutover has already read, so that its steps need not read it again in the
 // pause. With the zero value, a step reads everything itself.
 type priorReads struct {
-	job        flinkrest.Job    // the job that was found running, with its id and name
-	beforeStop *preflight.Facts // from just before the stop
-	connect    Connect          // a client that remembers the last offsets
+	job        flinkrest.Job            // the job that was found running, with its id and name
+	beforeStop *preflight.Facts         // from just before the stop
+	delivery   preflight.DeliveryReader // holds the records that were read ahead
+	connect    Connect                  // a client that remembers the last offsets
 	recent     *recentFacts
 }
 
@@ -62,8 +63,8 @@ func (p priorReads) readAll(reads ...func()) {
 // before the write share one. The read-back and the final check before the resume share another.
 // A nil *recentFacts shares nothing.
 type recentFacts struct {
-	facts   *preflight.Facts
-	until   time.Time // when the facts become too old
+	facts   preflight.Facts
+	until   time.Time // when the facts become too old; zero if there are none
 	entries int       // the length of the journal before they were read
 }
 
@@ -72,13 +73,13 @@ const sharedFor = time.Second
 
 func (r *recentFacts) keep(facts preflight.Facts, now time.Time, entries int) {
 	if r != nil {
-		*r = recentFacts{&facts, now.Add(sharedFor), entries}
+		*r = recentFacts{facts, now.Add(sharedFor), entries}
 	}
 }
 
 func (r *recentFacts) forget() {
 	if r != nil {
-		r.facts = nil
+		*r = recentFacts{}
 	}
 }
 
@@ -88,8 +89,8 @@ func (m *Migration) gatherFacts(ctx context.Context, probe preflight.Probe, r *r
 		return probe.Observe(ctx)
 	}
 	past := m.readJournal(ctx)
-	if r.facts != nil && !m.now().After(r.until) && past.Err == nil && !past.Since(r.entries).HasWrites() {
-		return *r.facts
+	if m.now().Before(r.until) && past.Err == nil && !past.Since(r.entries).HasWrites() {
+		return r.facts
 	}
 	facts := probe.Observe(ctx)
 	r.forget()
@@ -137,7 +138,7 @@ func (c *cutover) readAhead(ctx context.Context) {
 	if err != nil {
 		return // the search reports it
 	}
-	c.delivery = session
+	c.prior.delivery = session
 	c.closeDelivery = session.Close
 	rows := c.Draft.Body.Rows
 	request := c.m.deliveryRequest(ctx, targetsOf(rows), c.Draft.Body.Isolation)

@@ -72,9 +72,8 @@ type PlanRequest struct {
 // planInput is the input of the checks. [Migration.Cutover] sets more of it than its caller can.
 type planInput struct {
 	PlanRequest
-	windows  windows
-	delivery preflight.DeliveryReader
-	prior    priorReads
+	windows windows
+	prior   priorReads
 	// wholeJob requires that the plan replaces every source of the job.
 	wholeJob bool
 	// stoppedByOthers says that a [Stopper] stops the job.
@@ -83,7 +82,7 @@ type planInput struct {
 
 // planInput returns the input of a step that runs outside a cutover.
 func (m *Migration) planInput(req PlanRequest) planInput {
-	return planInput{PlanRequest: req, windows: m.windows, delivery: m.delivery}
+	return planInput{PlanRequest: req, windows: m.windows}
 }
 
 // checked is the result of the checks.
@@ -242,7 +241,7 @@ func (m *Migration) surveyProbe(req planInput, from oldOffsets) preflight.Probe 
 	probe.Config = from.question.Config
 	probe.Sinks = from.question.Sinks
 	probe.Positions = from.question.Positions
-	probe.Delivery = req.delivery
+	probe.Delivery = cmp.Or(req.prior.delivery, m.delivery)
 	probe.Sample = req.Sample
 	if a := req.Attestations.Isolation; a != nil {
 		probe.Isolation = a.Value
@@ -251,10 +250,11 @@ func (m *Migration) surveyProbe(req planInput, from oldOffsets) preflight.Probe 
 	probe.GroupLook = m.groupSampling(req, probe)
 	probe.Sleep = m.awaitSecondSample
 	probe.Calm = req.windows.rebalance
-	probe.Window = max(req.windows.observation, from.stableFor)
+	probe.Window = req.windows.observation
 	if req.Running && req.Origin != offsetmap.FromGroup { // the old job's offsets are expected to move
-		probe.Window = req.windows.observation
 		probe.GroupLook.Window = 0
+	} else {
+		probe.Window = max(probe.Window, from.stableFor)
 	}
 	probe.Spans = []time.Duration{m.planLifetime()}
 	if window, err := rollbackWindow(req.Attestations); err == nil { // attest/rollback-window reports the error

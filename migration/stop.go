@@ -101,9 +101,9 @@ func (f journaledFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 	if m.operator != nil {
 		return m.ownedEvidence(ctx, job, stop)
 	}
-	e, err := m.evidence(ctx, job, stop)
+	e, err := m.askFlink(ctx, job, stop)
 	var resource string
-	if _, known := e.Job.Get(); stopped(stop, job) {
+	if _, known := e.Job.Get(); isStopOf(stop, job) {
 		resource = stop.Stop.Resource
 	} else if known {
 		resource = m.clusterConfig(ctx).Deployment().Resource
@@ -114,8 +114,8 @@ func (f journaledFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 	return e, err
 }
 
-// stopped reports whether a completed stop, which may be nil, is that of the job.
-func stopped(e *journal.Entry, job flinkrest.Job) bool {
+// isStopOf reports whether a completed stop, which may be nil, is that of the job.
+func isStopOf(e *journal.Entry, job flinkrest.Job) bool {
 	if e == nil || e.Stop.Job == "" {
 		return false
 	}
@@ -124,9 +124,9 @@ func stopped(e *journal.Entry, job flinkrest.Job) bool {
 	return sameID && sameName
 }
 
-// evidence asks Flink about the job. stop is the journal's last completed stop, or nil.
-func (m *Migration) evidence(ctx context.Context, job flinkrest.Job, stop *journal.Entry) (flinkrest.Evidence, error) {
-	if !stopped(stop, job) {
+// askFlink asks Flink about the job. stop is the journal's last completed stop, or nil.
+func (m *Migration) askFlink(ctx context.Context, job flinkrest.Job, stop *journal.Entry) (flinkrest.Evidence, error) {
+	if !isStopOf(stop, job) {
 		return m.flink.Evidence(ctx, job)
 	}
 	server, ok := m.flink.(jobManager)
@@ -199,11 +199,12 @@ func (m *Migration) JobState(ctx context.Context) (none JobState, _ error) {
 		return JobState{Running: true, Job: flinkrest.Job{ID: running[0].ID, Name: running[0].Name}}, nil
 	case len(running) == 1:
 		return none, hint.Fix(fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, the migration needs its id", m.flinkJob.ID, running[0].ID),
-			"set flink.job to %s", running[0].ID)
+			"set {set:flink.job} to %s", running[0].ID)
 	case e.Job.IsAbsent():
-		return none, hint.Fix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.selectedJob(ctx)), "correct flink.rest or flink.job")
+		return none, hint.Fix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.selectedJob(ctx)), "correct {set:flink.rest} or {set:flink.job}")
 	case !found && m.operator != nil:
-		return none, hint.Fix(fmt.Errorf("the state of the job of %s %w: %w", m.operator.Ref, ErrNotKnown, e.Job.Err()), "outside Kubernetes, run kubectl port-forward to the JobManager's Service, and set flink.rest")
+		return none, hint.Fix(fmt.Errorf("the state of the job of %s %w: %w", m.operator.Ref, ErrNotKnown, e.Job.Err()),
+			"outside Kubernetes, run kubectl port-forward to the JobManager's Service, and set {set:flink.rest}")
 	case !found:
 		return none, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
 	}
@@ -216,9 +217,14 @@ func (m *Migration) JobState(ctx context.Context) (none JobState, _ error) {
 	if err := stopped.Err(); err != nil {
 		return none, fmt.Errorf("job %s has ended, but its final savepoint %w: %w", job.ID, ErrNotKnown, err)
 	}
-	savepoint, _ := stopped.Get()
-	path, _ := savepoint.Path.Get()
-	return JobState{Savepoint: path}, nil
+	return JobState{Savepoint: pathOf(stopped)}, nil
+}
+
+// pathOf returns the location of a snapshot, or "" if it is not known.
+func pathOf(snapshot offsetmap.Fact[flinkrest.CompletedCheckpoint]) string {
+	completed, _ := snapshot.Get()
+	path, _ := completed.Path.Get()
+	return path
 }
 
 // TakeSavepoint takes a savepoint of a running job, which keeps running, and returns its
@@ -263,7 +269,8 @@ func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, s
 // checkRecordable refuses a savepoint location that the journal could store only in redacted form.
 func checkRecordable(location string) error {
 	if withoutUser(location) != location {
-		return hint.Fix(fmt.Errorf("the savepoint location %s contains a user name or password, so the journal cannot store it: use a location without one", withoutUser(location)), "set {set:flink.savepointDir}")
+		return hint.Fix(fmt.Errorf("the savepoint location %s contains a user name or password, so the journal cannot store it: use a location without one", withoutUser(location)),
+			"set {set:flink.savepointDir}")
 	}
 	return nil
 }
@@ -276,17 +283,18 @@ func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *jou
 		return s
 	}
 	server, _ := e.Server.Get()
-	s.Job, s.Name, s.Submitted, s.FlinkVersion = string(job.ID), job.Name, job.Start, server.FlinkVersion
+	mode := m.clusterConfig(ctx).Deployment()
+	*s = journal.JobStop{
+		ID: s.ID, Job: string(job.ID), Name: job.Name, Submitted: job.Start, FlinkVersion: server.FlinkVersion,
+		Application: mode.Application, ExitsWithJob: mode.ExitsWithJob, Vertices: map[string]string{},
+	}
 	vertices, _ := e.Vertices.Get()
-	s.Vertices = map[string]string{}
 	for _, v := range vertices {
 		s.Vertices[v.ID] = v.Name
 		if v.OnlySelects {
 			s.OnlySelects = append(s.OnlySelects, v.ID)
 		}
 	}
-	mode := m.clusterConfig(ctx).Deployment()
-	s.Application, s.ExitsWithJob = mode.Application, mode.ExitsWithJob
 	if e.Owner != nil {
 		s.Resource = e.Owner.Resource
 	}
@@ -341,7 +349,8 @@ func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper St
 	} else if s.REST {
 		where = ", which is in " + withoutUser(s.Directory)
 	}
-	return hint.Fix(fmt.Errorf("%w: the Flink job may have stopped: %w\nRun the cutover again to wait for the result. If the job has stopped and Flink no longer answers, the cutover needs the final savepoint%s",
+	return hint.Fix(fmt.Errorf("%w: the Flink job may have stopped: %w\nRun the cutover again to wait for the result. "+
+		"If the job has stopped and Flink no longer answers, the cutover needs the final savepoint%s",
 		ErrOutcomeUnknown, err, where), "only in that case, "+passSavepoint)
 }
 
@@ -349,16 +358,18 @@ func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper St
 func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper Stopper, repeated bool) (string, error) {
 	job := jobOf(s)
 	server, stops := m.flink.(jobManager)
-	switch canceler, cancels := m.flink.(canceler); {
-	case s.CancelAt != "" && cancels && repeated:
+	canceler, cancels := m.flink.(canceler)
+	cancel, suspend := s.CancelAt != "" && cancels, s.Suspend && m.operator != nil
+	switch {
+	case cancel && repeated:
 		return s.CancelAt, canceler.CancelResult(ctx, job.ID)
-	case s.CancelAt != "" && cancels:
+	case cancel:
 		return s.CancelAt, canceler.Cancel(ctx, job.ID, s.ExitsWithJob)
 	case s.CancelAt == "" && s.REST && stops:
 		return m.stopByREST(ctx, server, s, repeated)
-	case s.Suspend && m.operator != nil && repeated:
+	case suspend && repeated:
 		return m.operator.AwaitSuspend(ctx)
-	case s.Suspend && m.operator != nil:
+	case suspend:
 		return m.operator.Suspend(ctx, job.ID)
 	case s.IsOwn() || stopper == nil:
 		return "", errors.New("the way in which the stop was begun is no longer configured")

@@ -8,7 +8,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -63,7 +62,8 @@ func (c *cutover) saveLegacyOffsets(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("the job keeps running, because it cannot be canceled at savepoint %s: %w", withoutUser(location), err)
 	}
-	stop.Directory, stop.CancelAt = "", withoutUser(location)
+	stop.Directory = ""
+	stop.CancelAt = withoutUser(location)
 	return nil
 }
 
@@ -75,7 +75,7 @@ func (m *Migration) awaitCommits(ctx context.Context, s *flinkstate.Snapshot, fa
 	interval, _ := config.Interval.Get()
 	deadline := m.now().Add(2*interval + time.Minute)
 	for first := true; ; first = false {
-		err := offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: s.Sinks}.SinksCommitted(ctx))
+		err := m.checkSinksCommitted(ctx, s)
 		if err == nil || !m.now().Before(deadline) {
 			return err
 		}

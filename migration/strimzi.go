@@ -359,7 +359,8 @@ func (m *Migration) operatorFindings(ctx context.Context, plan *offsetmap.Plan, 
 	}
 	if m.resource == nil {
 		for _, c := range f.Strimzi(plan) {
-			block(c.Scope(), offsetmap.Exact, "Strimzi runs the workers, and its operator would resume the connector while the old job runs: name the connector's resource, %s", c.Resource(m.cfg.Connector))
+			block(c.Scope(), offsetmap.Exact, "Strimzi runs the workers, and its operator would resume the connector while the old job runs: "+
+				"name the connector's resource, %s", c.Resource(m.cfg.Connector))
 		}
 		return found
 	}
@@ -375,7 +376,8 @@ func (m *Migration) operatorFindings(ctx context.Context, plan *offsetmap.Plan, 
 	case r.State != strimzi.Stopped && r.PatchErr != nil:
 		block(preflight.ResourceState, offsetmap.Never, "%v; set the state to stopped with another account: %s", r.PatchErr, r.StopCommand)
 	case stopped && !r.Reconciled && !r.Paused:
-		block(preflight.ResourceOperator, offsetmap.Exact, "the operator has not acted on the state stopped of %s, and may still act on an earlier state: check that the operator is running", name)
+		block(preflight.ResourceOperator, offsetmap.Exact, "the operator has not acted on the state stopped of %s, and may still act on an earlier state: "+
+			"check that the operator is running", name)
 	}
 	if len(r.OtherConfig) > 0 {
 		block("config", offsetmap.Exact, "%s may be in another Kubernetes cluster than the workers, because %s", name, configDiffers(r.OtherConfig))

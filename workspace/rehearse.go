@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -81,7 +80,8 @@ func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (r *Rehears
 	}
 	defer func() { err = adviseRehearsal(ctx, r, o.Savepoint, err) }()
 	if resource := w.session().Connector.Resource; resource != "" && !o.CleanupOnly {
-		return nil, hint.Next(hint.Blockedf("rehearse: Strimzi runs the workers of %s, and would delete the rehearsal's connector, which has no resource; a dry run of the cutover runs every check without one", resource), "{run:cutover --dry-run}")
+		return nil, hint.Next(hint.Blockedf("rehearse: Strimzi runs the workers of %s, and would delete the rehearsal's connector, which has no resource; "+
+			"a dry run of the cutover runs every check without one", resource), "{run:cutover --dry-run}")
 	}
 	if err := w.session().Dial(ctx); err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (r *Rehears
 	}
 	defer release()
 	if !localfs.Locks && session.RehearsalLeft(s.Migration) && !o.CleanupOnly {
-		return nil, hint.Next(hint.Blockedf("rehearse: another rehearsal is running, or was killed"), "%s", hint.Step(cleanupCommand))
+		return nil, hint.Next(hint.Blockedf("rehearse: another rehearsal is running, or was killed"), "{run:rehearse --cleanup}")
 	}
 	removed, err := removeRehearsal(ctx, s)
 	if err != nil {
@@ -114,14 +114,8 @@ func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (r *Rehears
 	if err := errors.Join(err, failure); err != nil {
 		return r, err
 	}
-	text, err := jsonfile.Encode(r)
-	if err != nil {
-		return r, err
-	}
-	return r, migration.WriteFile(s.PathOf(statedir.RehearsalResult), text)
+	return r, statedir.Write(s.PathOf(statedir.RehearsalResult), r)
 }
-
-var cleanupCommand = []string{"rehearse", "--cleanup"}
 
 // withSavepoint returns a view of the session that takes its offsets from a savepoint, unless that is empty.
 func withSavepoint(s *session.Session, savepoint string) *session.Session {
@@ -142,7 +136,7 @@ func removeRehearsal(ctx context.Context, s *session.Session) (shadow.Name, erro
 	}
 	name, err := site.Remove(context.WithoutCancel(ctx))
 	if err != nil {
-		return name, hint.Next(fmt.Errorf("rehearse: the cleanup failed: %w", err), "%s, after you fix the cause", hint.Step(cleanupCommand))
+		return name, hint.Next(fmt.Errorf("rehearse: the cleanup failed: %w", err), "{run:rehearse --cleanup}, after you fix the cause")
 	}
 	if name != "" {
 		s.Notef("removed: connector, offsets and topics of %s", name)
@@ -165,7 +159,10 @@ func rehearse(ctx context.Context, s *session.Session, o RehearseOptions) (*Rehe
 		return nil, err
 	}
 	name := shadow.NewName()
-	r := &Rehearsal{APIVersion: offsetmap.APIVersion, Kind: "Rehearsal", CreatedAt: offsetmap.At(time.Now()), Connector: string(name), Setup: session.SetupOf(s.Migration), Steps: []timedStep{}}
+	r := &Rehearsal{
+		APIVersion: offsetmap.APIVersion, Kind: "Rehearsal", CreatedAt: offsetmap.At(time.Now()),
+		Connector: string(name), Setup: session.SetupOf(s.Migration), Steps: []timedStep{},
+	}
 	s.Notef("checking the real migration")
 	if r.Findings, err = s.ForeseeUnattested(ctx, request); err != nil {
 		return r, err

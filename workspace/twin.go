@@ -132,7 +132,7 @@ func (t *twin) survey(ctx context.Context, name shadow.Name, kafka connectrest.V
 	if t.request.Attestations, err = standIns(s.Migration, source.ClusterID, target.ClusterID); err != nil {
 		return nil, err
 	}
-	scratch := unaskedTopics(name, kafka, source, topics)
+	scratch := implicitTopics(name, kafka, source, topics)
 	for _, topic := range topics {
 		model, err := preflight.TargetTopic(s.Config, topic)
 		if err != nil {
@@ -148,7 +148,7 @@ func (t *twin) survey(ctx context.Context, name shadow.Name, kafka connectrest.V
 		}
 		like.Name = name.Topic(topic)
 		scratch = append(scratch, like)
-		t.request.Acceptances = append(t.request.Acceptances, acceptedAs(s.Accept, model, like.Name)...)
+		t.request.Acceptances = append(t.request.Acceptances, waiversFor(s.Accept, model, like.Name)...)
 	}
 	return scratch, nil
 }
@@ -276,9 +276,9 @@ func topicLike(ctx context.Context, admin *kadm.Client, name string) (shadow.Top
 	return out, err
 }
 
-// unaskedTopics returns the topics that older versions write regardless of their config. The
+// implicitTopics returns the topics that older versions write regardless of their config. The
 // rehearsal creates them first, so that it may delete them.
-func unaskedTopics(name shadow.Name, v connectrest.Version, source kafkaread.Cluster, asked []string) (out []shadow.Topic) {
+func implicitTopics(name shadow.Name, v connectrest.Version, source kafkaread.Cluster, asked []string) (out []shadow.Topic) {
 	if !v.AtLeast(3, 9) {
 		out = append(out, shadow.Topic{Name: name.Syncs(), Partitions: 1, Replicas: -1, Configs: map[string]*string{"cleanup.policy": new("compact")}})
 	}
@@ -290,8 +290,8 @@ func unaskedTopics(name shadow.Name, v connectrest.Version, source kafkaread.Clu
 	return out
 }
 
-// acceptedAs copies the waivers of a target topic to its scratch topic.
-func acceptedAs(all []offsetmap.Acceptance, topic, scratch string) (out []offsetmap.Acceptance) {
+// waiversFor copies the waivers of a target topic to its scratch topic.
+func waiversFor(all []offsetmap.Acceptance, topic, scratch string) (out []offsetmap.Acceptance) {
 	for _, one := range all {
 		if rest, ok := strings.CutPrefix(one.Scope, topic); ok && strings.HasPrefix(one.Check, "target/") {
 			one.Scope = scratch + rest

@@ -3,6 +3,7 @@ package ctxtime
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
@@ -18,5 +19,19 @@ func Sleep(ctx context.Context, d time.Duration) error {
 		return ctx.Err()
 	case <-t.C:
 		return nil
+	}
+}
+
+// Retry calls try until it succeeds, with the interval between two calls. It returns the last error
+// once the limit has passed. If ctx ends first, the error wraps that of ctx too.
+func Retry(ctx context.Context, interval, limit time.Duration, try func() error) error {
+	for end := time.Now().Add(limit); ; {
+		err := try()
+		if err == nil || time.Now().After(end) {
+			return err
+		}
+		if Sleep(ctx, interval) != nil {
+			return errors.Join(ctx.Err(), err)
+		}
 	}
 }

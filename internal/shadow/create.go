@@ -17,12 +17,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// patience bounds each wait for brokers or workers.
-const patience = 2 * time.Minute
+// waitLimit bounds each wait for brokers or workers.
+const waitLimit = 2 * time.Minute
+
+// retryInterval is the time between two requests to brokers, which learn of a change one by one.
+const retryInterval = 100 * time.Millisecond
 
 // Site is the target cluster and Connect workers on which rehearsals run, one at a time.
 type Site struct {
@@ -50,7 +54,7 @@ func (s Site) Create(ctx context.Context, name Name, topics []Topic) error {
 	if err != nil {
 		return err
 	}
-	var rights []preflight.ToolRight
+	var acls []preflight.ToolRight
 	for _, t := range topics {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -58,10 +62,10 @@ func (s Site) Create(ctx context.Context, name Name, topics []Topic) error {
 		if err := s.createTopic(ctx, l, t); err != nil {
 			return fmt.Errorf("create topic %s: %w", t.Name, err)
 		}
-		rights = append(rights, preflight.ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: t.Name, Operations: []kmsg.ACLOperation{kmsg.ACLOperationDelete}})
+		acls = append(acls, preflight.ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: t.Name, Operations: []kmsg.ACLOperation{kmsg.ACLOperationDelete}})
 	}
 	// Do not copy records into topics that could not be deleted afterwards.
-	lacking, _, err := preflight.LackingToolRights(ctx, s.Target, rights)
+	lacking, _, err := preflight.LackingToolRights(ctx, s.Target, acls)
 	if err == nil && len(lacking) > 0 {
 		err = fmt.Errorf("%s: %w", lacking[0], kerr.TopicAuthorizationFailed)
 	}
@@ -99,42 +103,29 @@ func (s Site) claim(ctx context.Context, name Name, topics []Topic) (*ledger, er
 		return nil, err
 	}
 	l.Target = target.ClusterID
-	return l, l.write(s.Ledger)
+	return l, statedir.Write(s.Ledger, l)
 }
 
 func (s Site) createTopic(ctx context.Context, l *ledger, t Topic) error {
 	// An abandoned request could still take effect after Remove has checked.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), waitLimit)
 	defer cancel()
 	made, err := kadm.NewClient(s.Target).CreateTopic(ctx, t.Partitions, t.Replicas, t.Configs, t.Name)
 	i := slices.Index(l.topics(), t.Name)
 	switch {
 	case err == nil:
-		l.Topics[i].Created, l.Topics[i].ID = true, offsetmap.TopicID(made.ID)
+		l.Topics[i] = entry{Name: t.Name, Created: true, ID: offsetmap.TopicID(made.ID)}
 	case errors.Is(err, kerr.TopicAlreadyExists): // the rehearsal may not own it
 		l.Topics = slices.Delete(l.Topics, i, i+1)
 	case made.ErrMessage != "":
 		err = fmt.Errorf("%w: %s", err, made.ErrMessage)
 	}
-	if err := errors.Join(err, l.write(s.Ledger)); err != nil {
+	if err := errors.Join(err, statedir.Write(s.Ledger, l)); err != nil {
 		return err
 	}
 	// Remove would mistake a topic that the brokers do not list yet for a deleted one.
-	return eventually(ctx, func() error {
+	return ctxtime.Retry(ctx, retryInterval, waitLimit, func() error {
 		_, err := kafkaread.Ranges(ctx, kadm.NewClient(s.Target), t.Name)
 		return err
 	})
-}
-
-// eventually retries until it succeeds, because brokers learn of a change one by one.
-func eventually(ctx context.Context, try func() error) error {
-	for end := time.Now().Add(patience); ; {
-		err := try()
-		if err == nil || time.Now().After(end) {
-			return err
-		}
-		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
-			return errors.Join(ctx.Err(), err)
-		}
-	}
 }

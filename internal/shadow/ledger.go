@@ -1,11 +1,9 @@
 package shadow
 
 import (
-	"encoding/json"
 	"fmt"
 
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -28,23 +26,11 @@ type entry struct {
 	ID      offsetmap.TopicID `json:"id"`
 }
 
-func (l *ledger) write(path string) error {
-	text, err := json.MarshalIndent(l, "", "  ")
-	if err != nil {
-		return err
-	}
-	return migration.WriteFile(path, append(text, '\n'))
-}
-
-// readLedger validates every name in the file, so that an edit cannot make it delete other topics.
+// readLedger returns nil if there is no such file.
 func readLedger(path string) (*ledger, error) {
-	text, err := userfile.ReadStored(path)
-	if err != nil {
+	l, err := statedir.Read[ledger](path, ledgerKind)
+	if l == nil {
 		return nil, err
-	}
-	l := new(ledger)
-	if err := offsetmap.DecodeKind(text, ledgerKind, l); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if err := l.check(); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -52,6 +38,7 @@ func readLedger(path string) (*ledger, error) {
 	return l, nil
 }
 
+// check validates every name, so that an edit of the file cannot make a cleanup delete other topics.
 func (l *ledger) check() error {
 	if !nameForm.MatchString(string(l.Name)) {
 		return fmt.Errorf("%q is not the name of a rehearsal", l.Name)
@@ -67,10 +54,9 @@ func (l *ledger) check() error {
 	return nil
 }
 
-func (l *ledger) topics() []string {
-	names := make([]string, len(l.Topics))
-	for i, t := range l.Topics {
-		names[i] = t.Name
+func (l *ledger) topics() (names []string) {
+	for _, t := range l.Topics {
+		names = append(names, t.Name)
 	}
 	return names
 }

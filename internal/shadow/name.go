@@ -72,8 +72,9 @@ func (n Name) Config(original connectrest.Config, topics []string, v connectrest
 		}
 	}
 	maps.DeleteFunc(config, func(key, _ string) bool {
-		return slices.Contains([]string{"name", "offsets.storage.topic", "topic.filter.class"}, key) ||
-			strings.HasPrefix(key, "replication.policy.") || v.AtLeast(3, 9) && strings.HasPrefix(key, "offset-syncs.")
+		unusedSyncs := v.AtLeast(3, 9) && strings.HasPrefix(key, "offset-syncs.")
+		return unusedSyncs || strings.HasPrefix(key, "replication.policy.") ||
+			slices.Contains([]string{"name", "offsets.storage.topic", "topic.filter.class"}, key)
 	})
 	maps.Copy(config, connectrest.Config{
 		"source.cluster.alias":       string(n),

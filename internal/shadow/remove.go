@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -25,9 +25,7 @@ import (
 // After an error the ledger is kept too, and Remove can be called again.
 func (s Site) Remove(ctx context.Context) (Name, error) {
 	l, err := readLedger(s.Ledger)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
-	} else if err != nil {
+	if err != nil || l == nil {
 		return "", err
 	}
 	// The connector goes first: while it runs it would create the topics again.
@@ -41,7 +39,7 @@ func (s Site) Remove(ctx context.Context) (Name, error) {
 }
 
 func (s Site) removeConnector(ctx context.Context, l *ledger) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*patience+s.FlushTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*waitLimit+s.FlushTimeout)
 	defer cancel()
 	name := string(l.Name)
 	if !slices.ContainsFunc(s.Workers, func(url string) bool { return slices.Contains(l.Workers, url) }) {
@@ -62,7 +60,7 @@ func (s Site) removeConnector(ctx context.Context, l *ledger) error {
 		return err
 	}
 	// Offsets outlive their connector, and a task may commit some after its stop.
-	if _, err := s.Connect.AwaitStableOffsets(ctx, name, s.FlushTimeout, patience+s.FlushTimeout); err != nil {
+	if _, err := s.Connect.AwaitStableOffsets(ctx, name, s.FlushTimeout, waitLimit+s.FlushTimeout); err != nil {
 		return err
 	}
 	if err := s.Connect.ResetOffsets(ctx, name); err != nil {
@@ -74,15 +72,14 @@ func (s Site) removeConnector(ctx context.Context, l *ledger) error {
 		}
 		return nil
 	}
-	if _, err := s.Connect.AwaitOffsets(ctx, name, none, patience); err != nil {
+	if _, err := s.Connect.AwaitOffsets(ctx, name, none, waitLimit); err != nil {
 		return err
 	}
 	return s.Connect.Delete(ctx, name)
 }
 
 func (s Site) removeTopics(ctx context.Context, l *ledger) error {
-	admin := kadm.NewClient(s.Target)
-	all, err := kafkaread.Topics(ctx, admin)
+	all, err := kafkaread.Topics(ctx, kadm.NewClient(s.Target))
 	if err != nil {
 		return fmt.Errorf("target: %w", err)
 	}
@@ -109,21 +106,19 @@ var errForeign = errors.New("the topic was not deleted, because nothing shows th
 func (s Site) removeTopic(ctx context.Context, t entry) error {
 	admin := kadm.NewClient(s.Target)
 	// Ask by name, because a list of all topics omits unauthorized ones.
-	look := func() (kafkaread.Topic, error) {
+	describe := func() (kafkaread.Topic, error) {
 		c, err := kafkaread.Topics(ctx, admin, t.Name)
-		there := c.Topics[t.Name]
-		if there.Missing() {
-			return there, err
+		topic := c.Topics[t.Name]
+		if topic.Missing() {
+			return topic, err
 		}
-		return there, errors.Join(err, there.Err)
+		return topic, errors.Join(err, topic.Err)
 	}
-	there, err := look()
+	topic, err := describe()
 	switch {
-	case err != nil:
+	case err != nil, topic.Missing():
 		return err
-	case there.Missing():
-		return nil
-	case t.Created && there.ID != t.ID:
+	case t.Created && topic.ID != t.ID:
 		return errForeign
 	case !t.Created:
 		// The process ended between request and answer. No connector existed then, so
@@ -137,13 +132,13 @@ func (s Site) removeTopic(ctx context.Context, t entry) error {
 				return errForeign
 			}
 		}
-		t.ID = there.ID
+		t.ID = topic.ID
 	}
 	if err := s.deleteTopic(ctx, t); err != nil {
 		return err
 	}
-	return eventually(ctx, func() error {
-		if there, err := look(); err != nil || there.Missing() {
+	return ctxtime.Retry(ctx, retryInterval, waitLimit, func() error {
+		if topic, err := describe(); err != nil || topic.Missing() {
 			return err
 		}
 		return errors.New("the topic was deleted, but the brokers still list it")

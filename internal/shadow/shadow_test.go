@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -83,7 +84,7 @@ func (w *world) edit(change func(*ledger)) {
 	l, err := readLedger(w.Ledger)
 	w.must(err)
 	change(l)
-	w.must(l.write(w.Ledger))
+	w.must(statedir.Write(w.Ledger, l))
 }
 
 func (w *world) holds(want ...string) {

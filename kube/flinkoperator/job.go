@@ -56,7 +56,7 @@ func (j *Job) State(ctx context.Context) (State, error) {
 	s := State{Stopped: r.isSuspended(), Savepoint: r.finalSavepoint(), SavepointDir: r.setting(flinkrest.SavepointDirKeys()...), JobManagerGone: r.jobManagerGone()}
 	s.Suspended, s.GitOps = r.Spec.Job.State == suspended, r.Metadata.GitOpsOwner()
 	s.JobManagerStays = j.hasJobManager() && !s.JobManagerGone && r.setting(shutdownTTL) != atOnce
-	s.SuspendCommand = kube.Kubectl(j.API.Context(), j.Ref, j.suspension().encode())
+	s.SuspendCommand = j.kubectl(j.suspension())
 	if s.Job.ID = flinkrest.JobID(r.Status.Job.ID); s.Job.ID == "" {
 		s.Job.Name = r.Status.Job.Name
 	}

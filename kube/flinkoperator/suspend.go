@@ -57,6 +57,9 @@ func (p patch) encode() kube.Patch {
 	return kube.Patch{Body: body}
 }
 
+// kubectl returns the command with which a person applies a patch.
+func (j *Job) kubectl(p patch) string { return kube.Kubectl(j.API.Context(), j.Ref, p.encode()) }
+
 // suspension returns the change that ends the job for good, with a savepoint that can be restored.
 func (j *Job) suspension() patch {
 	p := patch{Spec: specPatch{Job: jobSpec{State: suspended, UpgradeMode: withSavepoint}, Config: map[string]*string{drain: new("false"), lastStateFallback: new("false")}}}
@@ -122,7 +125,8 @@ func (j *Job) checkRuns(r resource, job flinkrest.JobID) error {
 	case !strings.EqualFold(s.Job.ID, string(job)):
 		return fmt.Errorf("%s has job %q, but Flink runs job %s: check the resource's name, the kubeconfig context and Flink's address", j.Ref, s.Job.ID, job)
 	case r.Spec.Job.State == suspended:
-		return fmt.Errorf("%s is suspended, but job %s runs: wait if the suspend is in progress. Otherwise a new JobManager has started the job again, and the operator cannot take its savepoint", j.Ref, job)
+		return fmt.Errorf("%s is suspended, but job %s runs: wait if the suspend is in progress. "+
+			"Otherwise a new JobManager has started the job again, and the operator cannot take its savepoint", j.Ref, job)
 	case seen < r.Metadata.Generation:
 		return fmt.Errorf("the operator has not applied the latest change of %s: wait for that, and check that the operator runs", j.Ref)
 	case s.Lifecycle != "STABLE" || s.Job.State != string(flinkrest.Running):
@@ -159,7 +163,7 @@ func (e unsentError) Unwrap() error { return e.error }
 // savepoint as soon as the job has stopped.
 //
 // If the operator reports a failure, or does nothing for 11 minutes, Suspend sets the state to running
-// again, because the operator could otherwise stop the job when nobody is waiting for it. The error
+// again, because the operator could otherwise stop the job after the cutover has ended. The error
 // then wraps [ErrNotSuspended]. After any other error, call [Job.AwaitSuspend].
 func (j *Job) Suspend(ctx context.Context, job flinkrest.JobID) (savepoint string, err error) {
 	before, err := j.sendSuspend(ctx, job, false)
@@ -190,16 +194,17 @@ func (j *Job) awaitSuspend(ctx context.Context, before resource) (string, error)
 		r, err := j.read(ctx)
 		late := time.Now().After(deadline)
 		switch {
-		case err != nil && (late || errors.Is(err, kube.ErrNotFound)):
+		case err != nil && late, errors.Is(err, kube.ErrNotFound):
 			return "", err
 		case err != nil:
 		case r.finalSavepoint() != "":
 			return r.finalSavepoint(), nil
 		case r.isSuspended():
-			return "", fmt.Errorf("the operator has suspended %s without a savepoint, so nothing is being copied: resume the job with\n  %s", j.Ref, kube.Kubectl(j.API.Context(), j.Ref, j.withdrawal(r).encode()))
+			return "", fmt.Errorf("the operator has suspended %s without a savepoint, so nothing is being copied: resume the job with\n  %s",
+				j.Ref, j.kubectl(j.withdrawal(r)))
 		case r.Spec.Job.State != suspended:
-			return "", fmt.Errorf("%w: %s has set the state of %s to running again", ErrNotSuspended, cmp.Or(r.Metadata.GitOpsOwner(), "somebody"), j.Ref)
-		case late || r.Status.Error != "" && r.Status.Error != before.Status.Error:
+			return "", fmt.Errorf("%w: %s has set the state of %s to running again", ErrNotSuspended, cmp.Or(r.Metadata.GitOpsOwner(), "another user"), j.Ref)
+		case late, r.Status.Error != "" && r.Status.Error != before.Status.Error:
 			p := j.withdrawal(r)
 			p.Metadata.ResourceVersion = r.Metadata.ResourceVersion
 			if _, err := j.API.Patch(ctx, j.Ref, p.encode()); !errors.Is(err, kube.ErrConflict) {
@@ -252,7 +257,8 @@ func (j *Job) AwaitRemoval(ctx context.Context) error {
 		case errors.Is(err, kube.ErrNotFound), err == nil && (s.JobManagerGone || !s.Suspended):
 			return nil
 		case time.Now().After(deadline):
-			return errors.Join(fmt.Errorf("the operator has not removed the JobManager of %s within %s, and its next pod would run the job again: check that the operator runs", j.Ref, removeWithin), err)
+			return errors.Join(fmt.Errorf("the operator has not removed the JobManager of %s within %s, "+
+				"and its next pod would run the job again: check that the operator runs", j.Ref, removeWithin), err)
 		}
 		if err := ctxtime.Sleep(ctx, 2*pollEvery); err != nil {
 			return err
@@ -280,7 +286,7 @@ func (j *Job) ResumeCommand(ctx context.Context, savepoint string) string {
 		if name := j.API.Context(); name != "" {
 			replace += " --context " + escape.Argument(name)
 		}
-		return kube.Kubectl(j.API.Context(), j.Ref, p.encode()) + " --dry-run=client -o json | " + replace
+		return j.kubectl(p) + " --dry-run=client -o json | " + replace
 	}
-	return kube.Kubectl(j.API.Context(), j.Ref, p.encode())
+	return j.kubectl(p)
 }

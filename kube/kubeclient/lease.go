@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 )
@@ -57,8 +58,8 @@ type leaseSpec struct {
 	Transitions int32  `json:"leaseTransitions,omitempty"`
 }
 
-// ended reports whether the Lease is free at the given server time.
-func (l *lease) ended(server time.Time) (bool, error) {
+// isFree reports whether the Lease is free at the given server time.
+func (l *lease) isFree(server time.Time) (bool, error) {
 	if l.Spec.Holder == "" {
 		return true, nil
 	}
@@ -71,32 +72,34 @@ func (l *lease) ended(server time.Time) (bool, error) {
 
 // read returns the Lease and the API server's time, which it also returns if there is no Lease.
 func (l *leaseLock) read(ctx context.Context) (now lease, server time.Time, err error) {
-	object, err := l.leases.Get(context.WithValue(ctx, serverTimeKey{}, &server), l.name, metav1.GetOptions{})
-	if err = classified(err); server.IsZero() && (err == nil || errors.Is(err, kube.ErrNotFound)) {
-		return now, server, errors.New("the response has no Date header, which is needed to check the Lease's expiry")
-	}
-	if err == nil {
-		err = convert(object, &now)
+	now, err = l.decode(l.leases.Get(context.WithValue(ctx, serverTimeKey{}, &server), l.name, metav1.GetOptions{}))
+	if answered := err == nil || errors.Is(err, kube.ErrNotFound); answered && server.IsZero() {
+		err = fmt.Errorf("%s: the response has no Date header, which is needed to check the Lease's expiry", l)
 	}
 	return now, server, err
 }
 
 // write updates the Lease, or creates it if it has no version.
-func (l *leaseLock) write(ctx context.Context, next lease) (written lease, err error) {
+func (l *leaseLock) write(ctx context.Context, next lease) (lease, error) {
 	object := &unstructured.Unstructured{}
 	if err := convert(&next, object); err != nil {
-		return written, err
+		return next, err
 	}
 	if next.Metadata.ResourceVersion == "" {
-		object, err = l.leases.Create(ctx, object, metav1.CreateOptions{FieldManager: fieldManager})
-	} else {
-		object, err = l.leases.Update(ctx, object, metav1.UpdateOptions{FieldManager: fieldManager})
+		return l.decode(l.leases.Create(ctx, object, metav1.CreateOptions{FieldManager: fieldManager}))
+	}
+	return l.decode(l.leases.Update(ctx, object, metav1.UpdateOptions{FieldManager: fieldManager}))
+}
+
+// decode returns the Lease in a response of the API server.
+func (l *leaseLock) decode(object *unstructured.Unstructured, err error) (out lease, _ error) {
+	if err == nil {
+		err = convert(object, &out)
 	}
 	if err != nil {
-		return written, classified(err)
+		return out, fmt.Errorf("%s: %w", l, classified(err))
 	}
-	err = convert(object, &written)
-	return written, err
+	return out, nil
 }
 
 func convert[From, To lease | unstructured.Unstructured](from *From, to *To) error {
@@ -111,19 +114,19 @@ func (l *leaseLock) String() string { return "Lease " + l.namespace + "/" + l.na
 
 // Acquire takes the Lease if it has no holder or has expired.
 func (l *leaseLock) Acquire(ctx context.Context, who lock.Owner) (lock.Handle, error) {
-	h := &heldLease{leaseLock: l, holder: who.String(), stop: make(chan struct{}), ended: make(chan struct{})}
+	h := &heldLease{leaseLock: l, holder: who.String()}
 	now, server, err := l.read(ctx)
 	switch {
 	case errors.Is(err, kube.ErrNotFound):
 		now = lease{TypeMeta: metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"}, Metadata: metav1.ObjectMeta{Name: l.name, Namespace: l.namespace}}
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", l, err)
+		return nil, err
 	default:
-		ended, err := now.ended(server)
+		free, err := now.isFree(server)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l, err)
 		}
-		if !ended {
+		if !free {
 			return nil, &lock.LockedError{Lock: l.String(), Holder: now.Spec.Holder}
 		}
 		now.Spec.Transitions++
@@ -135,42 +138,37 @@ func (l *leaseLock) Acquire(ctx context.Context, who lock.Owner) (lock.Handle, e
 	case errors.Is(err, kube.ErrConflict):
 		return nil, &lock.LockedError{Lock: l.String(), Holder: "another process that acquired it at the same moment"}
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", l, err)
+		return nil, err
 	}
-	go h.renewing() //nolint:gosec // until it is released, whatever becomes of the context that acquired it
+	ctx, h.stop = context.WithCancel(context.WithoutCancel(ctx)) // it is renewed until it is released
+	h.renewing.Go(func() { h.keepRenewing(ctx) })
 	return h, nil
 }
 
 // heldLease is a Lease that is renewed until it is released.
 type heldLease struct {
 	*leaseLock
-	holder      string
-	stop, ended chan struct{}
+	holder   string
+	stop     context.CancelFunc
+	renewing sync.WaitGroup
 
 	mu    sync.Mutex
 	lease lease
 	lost  error
 }
 
-// renewing renews the Lease four times per lease duration.
-func (h *heldLease) renewing() {
-	defer close(h.ended)
-	tick := time.NewTicker(h.lasts / 4)
-	defer tick.Stop()
-	for {
-		select {
-		case <-h.stop:
-			return
-		case <-tick.C:
-			ctx, cancel := context.WithTimeout(context.Background(), h.lasts/4)
-			_ = h.renew(ctx) // Check also renews it, and reports a failure
-			cancel()
-		}
+// keepRenewing renews the Lease about four times per lease duration, until ctx ends.
+func (h *heldLease) keepRenewing(ctx context.Context) {
+	for ctxtime.Sleep(ctx, h.lasts/4) == nil {
+		// A release waits for the request, because an abandoned one could still take effect.
+		request, cancel := context.WithTimeout(context.WithoutCancel(ctx), h.lasts/4)
+		_ = h.Check(request) // the step's own check reports a failure
+		cancel()
 	}
 }
 
-// renew writes the Lease again, which also shows whether it is still held.
-func (h *heldLease) renew(ctx context.Context) error {
+// Check renews the Lease, which shows whether it is still held, and makes it last beyond the request that follows.
+func (h *heldLease) Check(ctx context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.lost != nil {
@@ -182,38 +180,32 @@ func (h *heldLease) renew(ctx context.Context) error {
 		h.lost = fmt.Errorf("%w: %s was deleted", lock.ErrLost, h)
 		return h.lost
 	case err != nil:
-		return fmt.Errorf("%s: %w", h, err)
+		return err
 	case now.Spec.Holder != h.holder || now.Spec.Acquired != h.lease.Spec.Acquired:
 		h.lost = fmt.Errorf("%w: %s is held by %q now", lock.ErrLost, h, now.Spec.Holder)
 		return h.lost
 	}
 	now.Spec.Renewed = server.UTC().Format(leaseTime)
 	if now, err = h.write(ctx, now); err != nil {
-		return fmt.Errorf("%s: %w", h, err) // also after a conflict: the next read shows the holder
+		return err // also after a conflict: the next read shows the holder
 	}
 	h.lease = now
 	return nil
 }
 
-// Check renews the Lease, so that it lasts beyond the request that follows.
-func (h *heldLease) Check(ctx context.Context) error { return h.renew(ctx) }
-
 // Release stops the renewals and clears the Lease, unless another process holds it.
 func (h *heldLease) Release() error {
-	close(h.stop)
-	<-h.ended
+	h.stop()
+	h.renewing.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	if err := h.renew(ctx); err != nil {
-		if errors.Is(err, lock.ErrLost) {
-			return nil
-		}
-		return err
+	err := h.Check(ctx)
+	if errors.Is(err, lock.ErrLost) {
+		return nil
 	}
-	free := h.lease
-	free.Spec = leaseSpec{Transitions: free.Spec.Transitions}
-	if _, err := h.write(ctx, free); err != nil {
-		return fmt.Errorf("%s: %w", h, err)
+	if err == nil {
+		h.lease.Spec = leaseSpec{Transitions: h.lease.Spec.Transitions}
+		_, err = h.write(ctx, h.lease)
 	}
-	return nil
+	return err
 }

@@ -31,7 +31,7 @@ func (l *File) Acquire(_ context.Context, owner Owner) (Handle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock: %w", err)
 	}
-	h := &heldFile{f, l.path}
+	h := heldFile{f}
 	if err := h.acquire(owner); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
@@ -40,30 +40,19 @@ func (l *File) Acquire(_ context.Context, owner Owner) (Handle, error) {
 
 type heldFile struct {
 	*os.File
-	path string
 }
 
-func (h *heldFile) acquire(owner Owner) error {
+func (h heldFile) acquire(owner Owner) error {
 	ok, err := localfs.TryLock(h.File)
 	if err != nil {
 		return fmt.Errorf("lock: %w", err)
 	}
 	if !ok {
-		locked := &LockedError{Lock: h.path, Holder: Owner{}.String()}
 		var holder Owner
-		if text, err := io.ReadAll(io.LimitReader(h, 1<<16)); err == nil && json.Unmarshal(text, &holder) == nil {
-			locked.Holder = holder.String()
-		}
-		return locked
+		_ = json.NewDecoder(io.LimitReader(h, 1<<16)).Decode(&holder) // the holder may not have written its name yet
+		return &LockedError{Lock: h.Name(), Holder: holder.String()}
 	}
-	text, err := json.Marshal(owner)
-	if err != nil {
-		return fmt.Errorf("lock: %w", err)
-	}
-	if err := h.Truncate(0); err != nil {
-		return fmt.Errorf("lock: %w", err)
-	}
-	if _, err := h.WriteAt(append(text, '\n'), 0); err != nil {
+	if err := errors.Join(h.Truncate(0), json.NewEncoder(h).Encode(owner)); err != nil {
 		return fmt.Errorf("lock: %w", err)
 	}
 	return nil
@@ -71,22 +60,19 @@ func (h *heldFile) acquire(owner Owner) error {
 
 // Check returns ErrLost if the file was removed or replaced, because another process can
 // then lock a new one.
-func (h *heldFile) Check(context.Context) error {
+func (h heldFile) Check(context.Context) error {
 	ours, err := h.Stat()
-	if err != nil {
+	now, pathErr := os.Stat(h.Name())
+	if err := errors.Join(err, pathErr); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("lock: %w", err)
 	}
-	now, err := os.Stat(h.path)
-	switch {
-	case errors.Is(err, os.ErrNotExist) || err == nil && !os.SameFile(ours, now):
-		return fmt.Errorf("%w: %s was removed or replaced", ErrLost, h.path)
-	case err != nil:
-		return fmt.Errorf("lock: %w", err)
+	if !os.SameFile(ours, now) {
+		return fmt.Errorf("%w: %s was removed or replaced", ErrLost, h.Name())
 	}
 	return nil
 }
 
 // Release empties the file and releases the lock.
-func (h *heldFile) Release() error {
+func (h heldFile) Release() error {
 	return errors.Join(h.Truncate(0), h.Close())
 }

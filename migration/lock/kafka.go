@@ -74,7 +74,7 @@ func (l *Kafka) Acquire(ctx context.Context, _ Owner) (Handle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kafka lock: %w", err)
 	}
-	h := &heldKafka{l, client, producerEpoch{}}
+	h := &heldKafka{Kafka: l, client: client}
 	h.at, err = h.acquire(ctx)
 	if err != nil {
 		client.Close()
@@ -164,7 +164,7 @@ func (l *Kafka) Break(ctx context.Context) (bool, error) {
 		return false, fmt.Errorf("kafka lock: %w", err)
 	}
 	defer client.Close()
-	h := &heldKafka{l, client, producerEpoch{}}
+	h := &heldKafka{Kafka: l, client: client}
 	at, err := h.describe(ctx)
 	if err != nil || !at.held() {
 		return false, err
@@ -188,16 +188,16 @@ func (h *heldKafka) describe(ctx context.Context) (at producerEpoch, err error) 
 		at = producerEpoch{one.ProducerID, one.ProducerEpoch, true}
 		return kerr.ErrorForCode(one.ErrorCode)
 	})
-	if errors.Is(err, kerr.TransactionalIDNotFound) {
+	switch {
+	case err == nil:
+		return at, nil
+	case errors.Is(err, kerr.TransactionalIDNotFound):
 		return producerEpoch{}, nil
+	case strings.Contains(err.Error(), "broker is too old"): // franz-go does not export this error
+		return at, errors.New("kafka lock: the target's brokers cannot describe a transactional id, which needs Kafka 3.0 or later: " +
+			"use a lock file or a Kubernetes Lease instead")
 	}
-	if err != nil && strings.Contains(err.Error(), "broker is too old") { // franz-go does not export this error
-		return producerEpoch{}, errors.New("kafka lock: the target's brokers cannot describe a transactional id, which needs Kafka 3.0 or later: use a lock file or a Kubernetes Lease instead")
-	}
-	if err != nil {
-		return producerEpoch{}, fmt.Errorf("kafka lock: describe transactional id %s: %w", h.id, err)
-	}
-	return at, nil
+	return at, fmt.Errorf("kafka lock: describe transactional id %s: %w", h.id, err)
 }
 
 // raise sends an InitProducerId request (KIP-98). After a retry, the epoch may have been
@@ -231,7 +231,8 @@ func retryWhileUnavailable(ctx context.Context, ask func(context.Context) error)
 	for {
 		err := ask(ctx)
 		refusal, ok := errors.AsType[*kerr.Error](err)
-		if !ok || !refusal.Retriable && !errors.Is(err, kerr.ConcurrentTransactions) || ctxtime.Sleep(ctx, retryPause) != nil {
+		transient := ok && refusal.Retriable || errors.Is(err, kerr.ConcurrentTransactions)
+		if !transient || ctxtime.Sleep(ctx, retryPause) != nil {
 			return err
 		}
 	}
