@@ -143,7 +143,7 @@ func (m *Migration) confirmStopped(ctx context.Context, config connectrest.Confi
 	}
 	found := preflight.Facts{Connector: offsetmap.Known(info)}.OtherConfig(config)
 	if s := status.Connector.State; s != connectrest.StateStopped || len(status.Tasks) > 0 {
-		found = append(found, blockingFinding(checkid.ConnectorState, "",
+		found = append(found, blocking(checkid.ConnectorState, "",
 			"connector %s already exists and is %s with %s; it must be STOPPED with no tasks",
 			m.cfg.Connector, s, english.Count(len(status.Tasks), "task")))
 		if s == connectrest.StateRunning {
@@ -164,7 +164,7 @@ func (m *Migration) checkNotStarted(ctx context.Context) []offsetmap.Finding {
 	if h := past.Plan(resume.Plan); !h.ResumedSinceStop || h.RolledBack || h.StartConflict || h.OtherReturned != "" {
 		return nil
 	}
-	return []offsetmap.Finding{blockingFinding(checkid.JournalStarted, "", "plan %s was already started at %s", resume.Plan, offsetmap.At(resume.At))}
+	return []offsetmap.Finding{blocking(checkid.JournalStarted, "", "plan %s was already started at %s", resume.Plan, offsetmap.At(resume.At))}
 }
 
 // awaitFirstStatus waits for the status of a connector that was just created or reconfigured.

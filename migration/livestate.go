@@ -215,7 +215,7 @@ func (o *observer) settled(seen engine.Observed) bool {
 	c, ok := seen.Connector.Get()
 	stored, read := seen.Stored.Get()
 	measured, known := seen.Measured.Get()
-	if !ok || !read || !known || c.State != string(connectrest.StateStopped) || c.Tasks > 0 {
+	if !ok || !read || !known || !c.IsIdle() {
 		o.stored = nil
 		return false
 	}
@@ -271,7 +271,7 @@ func (o *observer) unsettled(writers string) []offsetmap.Finding {
 	if writers != "" {
 		detail += "; " + writers
 	}
-	return []offsetmap.Finding{blockingFinding(checkid.RollbackNotSettled, "", "%s", detail)}
+	return []offsetmap.Finding{blocking(checkid.RollbackNotSettled, "", "%s", detail)}
 }
 
 // stayedStopped reports whether every observation has shown the connector STOPPED for longer

@@ -109,22 +109,23 @@ type rememberingConnect struct {
 	read bool
 }
 
-func (c *rememberingConnect) AwaitOffsets(ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration) ([]connectrest.Offset, error) {
-	all, err := c.Connect.AwaitOffsets(ctx, name, want, within)
-	c.last, c.read = all, err == nil
-	return all, err
+func (c *rememberingConnect) AwaitOffsets(
+	ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration,
+) (_ []connectrest.Offset, err error) {
+	c.last, err = c.Connect.AwaitOffsets(ctx, name, want, within)
+	c.read = err == nil
+	return c.last, err
 }
 
-func (c *rememberingConnect) AwaitStableOffsets(ctx context.Context, name string, quiet, within time.Duration) ([]connectrest.Offset, error) {
-	if c.read {
-		all, err := c.Connect.AwaitOffsets(ctx, name, anyOffsets, within)
-		if err == nil && connectrest.DiffOffsets(c.last, all) == nil {
-			return all, nil
+func (c *rememberingConnect) AwaitStableOffsets(ctx context.Context, name string, quiet, within time.Duration) (_ []connectrest.Offset, err error) {
+	if before := c.last; c.read {
+		if now, err := c.AwaitOffsets(ctx, name, anyOffsets, within); err == nil && connectrest.DiffOffsets(before, now) == nil {
+			return now, nil
 		}
 	}
-	all, err := c.Connect.AwaitStableOffsets(ctx, name, quiet, within)
-	c.last, c.read = all, err == nil
-	return all, err
+	c.last, err = c.Connect.AwaitStableOffsets(ctx, name, quiet, within)
+	c.read = err == nil
+	return c.last, err
 }
 
 // readAhead reads the last records of both clusters while the job runs, so that the search for

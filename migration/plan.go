@@ -415,19 +415,12 @@ func checkNoLaterFailback(past *history.View, s *offsetmap.Savepoint) []offsetma
 	} else if h.SavepointUnknown {
 		why = "the journal does not show which savepoints were taken before that rollback"
 	}
-	return []offsetmap.Finding{blockingFinding(checkid.JournalHandedBack, "",
+	return []offsetmap.Finding{blocking(checkid.JournalHandedBack, "",
 		"plan %s was returned to Flink, to resume %s, so Flink may be running; %s", h.Plan, h.Destination, why)}
 }
 
-// blockingFinding returns a finding that blocks, and that cannot be waived.
-func blockingFinding(check, scope, format string, args ...any) offsetmap.Finding {
-	return offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never, Detail: fmt.Sprintf(format, args...)}
-}
-
 func unreadableJournalFinding(err error) offsetmap.Finding {
-	f := blockingFinding(checkid.JournalUnreadable, "", "the journal could not be read: %v", err)
-	f.Unmade = true
-	return f
+	return unchecked(checkid.JournalUnreadable, "", "the journal could not be read: %v", err)
 }
 
 // DiffPlan describes the first difference between plan and a plan made now from req. It

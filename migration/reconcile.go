@@ -49,8 +49,8 @@ func (r goalResult) did(a engine.Action) bool { return slices.Contains(r.perform
 
 // resumePending returns RolledBack.ResumePending from the last read of the journal.
 func (r goalResult) resumePending() bool {
-	history, _ := r.seen.History.Get()
-	return history.ResumePending
+	h, _ := r.seen.History.Get()
+	return h.ResumePending
 }
 
 // changesState reports whether an operation changes anything outside the journal.
@@ -238,9 +238,8 @@ func (r *reconciler) perform(ctx context.Context, d engine.Decision) error {
 		return m.putConfig(ctx, r.plan, r.observer, r.seen, d.Accepted)
 	case engine.Delete:
 		return r.deleteConnector(ctx)
-	default:
-		return nil
 	}
+	return nil
 }
 
 // settle waits for late offset commits.

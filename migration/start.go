@@ -223,8 +223,9 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 	case len(found) == 0 && err != nil:
 		return nil, r.unconfirmed(ctx, err)
 	case len(ahead) > 0:
-		written, open := m.checkForeignWrites(ctx, r, config, ahead)
-		found, doubts = append(found, written...), open
+		var written []offsetmap.Finding
+		written, doubts = m.checkForeignWrites(ctx, r, config, ahead)
+		found = append(found, written...)
 	}
 	if len(found) == 0 {
 		return doubts, ctx.Err()
@@ -249,8 +250,8 @@ func (r resumeCheck) refusal(kind error, found ...offsetmap.Finding) error {
 
 // unconfirmed returns the error for a check after the resume that could not run.
 func (r resumeCheck) unconfirmed(ctx context.Context, cause error) error {
-	const detail = "the connector is running, but it could not be confirmed that it resumed with the offsets and config of the final check: "
-	return cmp.Or(ctx.Err(), r.refusal(ErrNotKnown, undecidedWriteFinding("", detail+cause.Error())))
+	return cmp.Or(ctx.Err(), r.refusal(ErrNotKnown, undecidedWrite("",
+		"the connector is running, but it could not be confirmed that it resumed with the offsets and config of the final check: %v", cause)))
 }
 
 // configSinceResume compares the config with the plan's. If an earlier call sent the
@@ -269,68 +270,68 @@ func (m *Migration) configSinceResume(ctx context.Context, r resumeCheck) (conne
 	if r.sentByThisCall {
 		return info.Config, []offsetmap.Finding{engine.StartConflict(r.goal, "", detail)}, nil
 	}
-	return info.Config, []offsetmap.Finding{blockingFinding(checkid.ConnectorConfig, "", "%s", detail)}, nil
+	return info.Config, []offsetmap.Finding{blocking(checkid.ConnectorConfig, "", "%s", detail)}, nil
 }
 
 // checkForeignWrites distinguishes offsets that another process wrote from offsets that MirrorMaker 2
 // committed. MirrorMaker 2 commits only acknowledged records, so the target must have the
 // records from C up to such an offset.
-func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, config connectrest.Config, ahead history.Offsets) (found, doubts []offsetmap.Finding) {
+func (m *Migration) checkForeignWrites(
+	ctx context.Context, r resumeCheck, config connectrest.Config, ahead history.Offsets,
+) (found, doubts []offsetmap.Finding) {
 	ctx, cancel := context.WithTimeout(ctx, copiedReadTimeout)
 	defer cancel()
-	request, err := m.copiedRequest(ctx, r, config)
+	// A partition leaves ahead as soon as it has a finding or a doubt.
+	conflict := func(tp offsetmap.TopicPartition, why string) {
+		found = append(found, engine.StartConflict(r.goal, tp.String(), fmt.Sprintf("Connect stores offset %s, but %s", ahead[tp], why)))
+		delete(ahead, tp)
+	}
 	doubt := func(tp offsetmap.TopicPartition, why string) {
-		detail := fmt.Sprintf("Connect already stores offset %s; it is unknown whether MirrorMaker 2 copied that far or another process wrote the offset: %s",
-			ahead[tp], why)
-		doubts = append(doubts, undecidedWriteFinding(tp.String(), detail))
+		doubts = append(doubts, undecidedWrite(tp.String(),
+			"Connect already stores offset %s; it is unknown whether MirrorMaker 2 copied that far or another process wrote the offset: %s", ahead[tp], why))
+		delete(ahead, tp)
 	}
-	if err == nil && m.delivery == nil {
-		err = errors.New("no delivery reader is configured")
-	}
-	first, last := history.Ends{}, history.Ends{}
-	for tp, stored := range ahead {
-		if end := request.Ranges[tp].End; !end.IsNone() && stored.Next().Compare(end) > 0 {
-			found = append(found, engine.StartConflict(r.goal, tp.String(), fmt.Sprintf("Connect stores offset %s, but the source end offset is %s", stored, end)))
-			continue
-		}
-		if request.TargetTopic != nil && request.TargetTopic(tp.Topic) == "" {
+	request, err := m.copiedRequest(ctx, r, config)
+	for _, tp := range sortedPartitions(ahead) {
+		if end := request.Ranges[tp].End; !end.IsNone() && ahead[tp].Next().Compare(end) > 0 {
+			conflict(tp, "the source end offset is "+end.String())
+		} else if err == nil && request.TargetTopic(tp.Topic) == "" {
 			doubt(tp, "the name of the target topic is unknown")
-			continue
-		}
-		first[tp], last[tp] = stored.Next(), stored.Next()
-		from, _ := request.From[tp].Value()
-		if c, _ := offsetmap.Next(from + firstCopied); c.Compare(first[tp]) < 0 {
-			first[tp] = c
 		}
 	}
-	for _, upTo := range []history.Ends{first, last} {
-		if err != nil || len(upTo) == 0 {
+	if m.delivery == nil {
+		err = cmp.Or(err, errors.New("no delivery reader is configured"))
+	}
+	// Search for the first records after the resume, and then for the last ones before the stored offset.
+	for _, onlyFirst := range []bool{true, false} {
+		if err != nil || len(ahead) == 0 {
 			break
 		}
 		request.Positions = nil
-		for _, tp := range sortedPartitions(upTo) {
-			request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: upTo[tp]})
+		for _, tp := range sortedPartitions(ahead) {
+			upTo := ahead[tp].Next()
+			from, _ := request.From[tp].Value()
+			if early, _ := offsetmap.Next(from + firstCopied); onlyFirst && early.Compare(upTo) < 0 {
+				upTo = early
+			}
+			request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: upTo})
 		}
-		var held map[offsetmap.TopicPartition]preflight.Delivery
-		held, err = m.delivery.Deliveries(ctx, request)
-		if err != nil {
+		var deliveries map[offsetmap.TopicPartition]preflight.Delivery
+		if deliveries, err = m.delivery.Deliveries(ctx, request); err != nil {
 			break
 		}
-		for _, tp := range sortedPartitions(upTo) {
-			switch d := held[tp]; d.Outcome {
+		for _, p := range request.Positions {
+			switch d := deliveries[p.TopicPartition]; d.Outcome {
 			case preflight.Delivered, preflight.NothingBefore:
 			case preflight.NotDelivered:
-				found = append(found, engine.StartConflict(r.goal, tp.String(),
-					fmt.Sprintf("Connect stores offset %s, but of the %d records before offset %s, %d are missing on the target", ahead[tp], d.Looked, upTo[tp], d.Missing)))
-				delete(last, tp)
+				conflict(p.TopicPartition, fmt.Sprintf("of the %d records before offset %s, %d are missing on the target", d.Looked, p.Next, d.Missing))
 			default:
-				doubt(tp, d.Reason)
-				delete(last, tp)
+				doubt(p.TopicPartition, d.Reason)
 			}
 		}
 	}
 	if err != nil {
-		for _, tp := range sortedPartitions(last) {
+		for _, tp := range sortedPartitions(ahead) {
 			doubt(tp, err.Error())
 		}
 	}
@@ -380,6 +381,9 @@ func compacted(ctx context.Context, admin Admin, topics iter.Seq[string]) func(s
 	return func(topic string) bool { return !keeps[topic] }
 }
 
-func undecidedWriteFinding(scope, detail string) offsetmap.Finding {
-	return offsetmap.Finding{Check: checkid.StartOvertaken, Severity: offsetmap.Warn, Scope: scope, Detail: detail, Acceptable: offsetmap.Never, Unmade: true}
+// undecidedWrite returns a warning that it is unknown whether another process has written an offset.
+func undecidedWrite(scope, format string, args ...any) offsetmap.Finding {
+	f := unchecked(checkid.StartOvertaken, scope, format, args...)
+	f.Severity = offsetmap.Warn
+	return f
 }

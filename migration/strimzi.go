@@ -107,13 +107,13 @@ func (o *observer) resourceFindings(ctx context.Context, f preflight.Facts) []of
 	case o.m.resource == nil && planned == "":
 		return nil
 	case o.m.resource == nil:
-		return []offsetmap.Finding{blockingFinding(checkid.ConnectorResource, "uid",
+		return []offsetmap.Finding{blocking(checkid.ConnectorResource, "uid",
 			"the plan was made for a connector that Strimzi owns, but the migration no longer names its resource")}
 	}
 	f = o.m.withResource(ctx, f)
 	// The resource of a started wave may have been recreated since.
 	if r, ok := f.Resource.Get(); ok && planned != "" && r.UID != planned && o.goal != engine.Continue && o.goal != engine.Widen {
-		return []offsetmap.Finding{blockingFinding(checkid.ConnectorResource, "uid", "%s %s", r.Name, otherUID)}
+		return []offsetmap.Finding{blocking(checkid.ConnectorResource, "uid", "%s %s", r.Name, otherUID)}
 	}
 	var ignored []string
 	switch o.goal {
@@ -307,7 +307,8 @@ func (m *Migration) stopConnector(ctx context.Context) error {
 		return err
 	}
 	// A reconciliation that began before the patch may still resume the connector.
-	if r, err := m.readResource(ctx); unconfirmed == nil && (err != nil || !r.Paused()) {
+	r, err := m.readResource(ctx)
+	if paused := err == nil && r.Paused(); !paused && unconfirmed == nil {
 		unconfirmed = m.awaitOperator(ctx, strimzi.Stopped, nil)
 	}
 	if unconfirmed != nil {
@@ -354,8 +355,10 @@ func (m *Migration) resourceRequest() *journal.Request {
 // operatorFindings says why an operator might resume the connector after a rollback. Until the
 // connector is stopped, the resource need not say stopped, if it can be patched.
 func (m *Migration) operatorFindings(ctx context.Context, plan *offsetmap.Plan, f preflight.Facts, stopped bool) (found []offsetmap.Finding) {
-	block := func(scope string, acceptable offsetmap.Acceptable, format string, args ...any) {
-		found = append(found, offsetmap.Finding{Check: checkid.RollbackOperator, Severity: offsetmap.Block, Scope: scope, Acceptable: acceptable, Detail: fmt.Sprintf(format, args...)})
+	block := func(scope string, waiver offsetmap.Acceptable, format string, args ...any) {
+		f := blocking(checkid.RollbackOperator, scope, format, args...)
+		f.Acceptable = waiver
+		found = append(found, f)
 	}
 	if m.resource == nil {
 		for _, c := range f.Strimzi(plan) {

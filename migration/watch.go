@@ -492,10 +492,10 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 				w.topicIDs[p.Topic] = id
 			}
 		case id != p.TopicID:
-			moved = append(moved, blockingFinding(checkid.SourceTopicRecreated, p.String(),
+			moved = append(moved, blocking(checkid.SourceTopicRecreated, p.String(),
 				"the topic's id is %s, but the plan has %s: the copied records no longer exist on the source", id, p.TopicID))
 		case end.IsNone():
-			moved = append(moved, blockingFinding(checkid.SourceRangeUnknown, p.String(),
+			moved = append(moved, blocking(checkid.SourceRangeUnknown, p.String(),
 				"the end offset could not be read: %v", unmeasured.Reason(p.TopicPartition)))
 		}
 		out = append(out, proof.Partition{

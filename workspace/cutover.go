@@ -190,12 +190,13 @@ func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req m
 	if err := s.Dial(ctx); err != nil {
 		return req, err
 	}
-	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" && (s.Attest.Isolation == nil || s.Attest.Isolation.By == "") { // as init leaves it
+	unsigned := s.Attest.Isolation == nil || s.Attest.Isolation.By == ""
+	if by := s.Attest.By; unsigned && by != nil && strings.TrimSpace(*by) == "" { // as init leaves it
 		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also fill in the other lines that are marked TODO"))
 	}
 	req = migration.CutoverRequest{
-		Dir: s.Dir, Names: s.Names(nil), SavepointDir: savepointDirOf(s.Flink.StopCommand, s.Flink.SavepointDir), StoppedAt: o.Savepoint, Read: s.ReadSavepoint,
-		Approval: o.Approval, Confirm: o.confirmDraft, Stopper: o.Stopper,
+		Dir: s.Dir, Names: s.Names(nil), SavepointDir: savepointDirOf(s.Flink.StopCommand, s.Flink.SavepointDir),
+		StoppedAt: o.Savepoint, Read: s.ReadSavepoint, Approval: o.Approval, Confirm: o.confirmDraft, Stopper: o.Stopper,
 	}
 	if req.Stopper == nil {
 		if req.Stopper, err = stopperOf(s, o.AskSavepoint); err != nil {
@@ -206,7 +207,8 @@ func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req m
 		return req, err
 	}
 	// A stop through the REST API takes its own trial savepoint.
-	if at := s.Positions.Savepoint; s.Positions.From == "savepoint" && at != "" && o.Savepoint == "" && (req.Stopper != nil || s.StopAttested()) {
+	stoppedByOthers := req.Stopper != nil || s.StopAttested()
+	if at := s.Positions.Savepoint; stoppedByOthers && s.Positions.From == "savepoint" && at != "" && o.Savepoint == "" {
 		if req.Snapshot, err = s.ReadSavepoint(ctx, at); err != nil {
 			return req, fmt.Errorf("positions.savepoint: %w", err)
 		}

@@ -51,7 +51,8 @@ type WatchOptions struct {
 // [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
 // the proof says what was found. The proof is nil if nothing was compared, or if the plan was replaced meanwhile.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
-	if o.BeforeRestart && o.AfterRestart || o.Follow != nil && (o.BeforeRestart || o.AfterRestart) {
+	both, either := o.BeforeRestart && o.AfterRestart, o.BeforeRestart || o.AfterRestart
+	if several := both || either && o.Follow != nil; several {
 		return nil, hint.Usagef("WatchOptions: set only one of Follow, BeforeRestart and AfterRestart")
 	}
 	s, plan, err := w.planned(ctx)
@@ -67,7 +68,8 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	}
 	verdict = s.KeepVerdict(shardFile(statedir.Proof, o.Shard), proof, verdict)
 	status := migration.ExitStatus(verdict)
-	if (status == migration.ExitNotProven || status == migration.ExitNoProgress) && session.History(s.Dir).Plan(plan.Digest).LastRollbackDone {
+	incomplete := status == migration.ExitNotProven || status == migration.ExitNoProgress
+	if incomplete && session.History(s.Dir).Plan(plan.Digest).LastRollbackDone {
 		// The usual advice to wait longer is wrong, because no more records will arrive.
 		verdict = hint.Next(verdict, "{run:status}, which shows whether the connector is still stopped: the plan was rolled back")
 	}
