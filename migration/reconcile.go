@@ -130,13 +130,14 @@ type reconciler struct {
 
 // observe replaces the observation from which the engine decides.
 func (r *reconciler) observe(ctx context.Context) {
-	for deadline := r.m.now().Add(r.m.readBack); ; {
+	r.freeObservation()
+	r.seen = r.observer.observe(ctx)
+	for deadline := r.m.now().Add(r.m.readBack); r.appliesNewConfig() && r.m.now().Before(deadline); {
+		if r.m.sleep(ctx, 200*time.Millisecond) != nil {
+			break // the caller checks the context
+		}
 		r.freeObservation()
 		r.seen = r.observer.observe(ctx)
-		// The caller checks the context.
-		if !r.appliesNewConfig() || !r.m.now().Before(deadline) || r.m.sleep(ctx, 200*time.Millisecond) != nil {
-			break
-		}
 	}
 	r.entries = r.observer.entries
 	if r.goal != engine.Rollback {
