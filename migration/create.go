@@ -170,17 +170,12 @@ func (m *Migration) checkNotStarted(ctx context.Context) []offsetmap.Finding {
 // awaitFirstStatus waits for the status of a connector that was just created or reconfigured.
 // The connector has no status until the worker reads the status topic, and is UNASSIGNED
 // until the worker applies the new config.
-func (m *Migration) awaitFirstStatus(ctx context.Context) (connectrest.Status, error) {
-	for deadline := m.now().Add(m.readBack); ; {
-		status, err := m.connectorStatus(ctx)
-		early := errors.Is(err, connectrest.ErrNoStatus) || status.Connector.State == connectrest.StateUnassigned
-		if !early || !m.now().Before(deadline) {
-			return status, err
-		}
-		if err := m.sleep(ctx, 100*time.Millisecond); err != nil {
-			return status, err
-		}
-	}
+func (m *Migration) awaitFirstStatus(ctx context.Context) (status connectrest.Status, err error) {
+	err = m.poll(ctx, 100*time.Millisecond, m.readBack, func() (bool, error) {
+		status, err = m.connectorStatus(ctx)
+		return !errors.Is(err, connectrest.ErrNoStatus) && status.Connector.State != connectrest.StateUnassigned, err
+	})
+	return status, err
 }
 
 // configMismatch says how the connector differs from the config that was given.

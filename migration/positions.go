@@ -214,11 +214,7 @@ func CheckGroup(name string) error {
 	default:
 		return nil
 	}
-	shown := name
-	if len(shown) > 64 {
-		shown = shown[:64] + "..."
-	}
-	return fmt.Errorf("the consumer group's name %q %s", shown, problem)
+	return fmt.Errorf("the consumer group's name %.64q %s", name, problem)
 }
 
 // WithPredecessor makes the migration take over from a previous replicator that is not a

@@ -331,6 +331,19 @@ func (m *Migration) wait(ctx context.Context, why string, d time.Duration) error
 	return m.sleep(ctx, d)
 }
 
+// poll calls try until it is done or the limit has passed, with the interval between two calls.
+// It returns the last error of try.
+func (m *Migration) poll(ctx context.Context, interval, limit time.Duration, try func() (done bool, _ error)) error {
+	for deadline := m.now().Add(limit); ; {
+		if done, err := try(); done || !m.now().Before(deadline) {
+			return err
+		}
+		if err := m.sleep(ctx, interval); err != nil {
+			return err
+		}
+	}
+}
+
 func (m *Migration) awaitStopped(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, m.stopWait)
 	defer cancel()
@@ -340,18 +353,14 @@ func (m *Migration) awaitStopped(ctx context.Context) error {
 
 // awaitGone waits until the worker no longer lists a deleted connector.
 func (m *Migration) awaitGone(ctx context.Context) error {
-	for deadline := m.now().Add(m.stopWait); ; {
+	return m.poll(ctx, 200*time.Millisecond, m.stopWait, func() (bool, error) {
 		_, err := m.connectorInfo(ctx)
-		switch {
-		case errors.Is(err, connectrest.ErrNotFound):
-			return nil
-		case !m.now().Before(deadline):
-			return errors.Join(fmt.Errorf("%w: the worker accepted the deletion of connector %s, but the deletion is not confirmed after %s", ErrOutcomeUnknown, m.cfg.Connector, m.stopWait), err)
+		if errors.Is(err, connectrest.ErrNotFound) {
+			return true, nil
 		}
-		if err := m.sleep(ctx, 200*time.Millisecond); err != nil {
-			return err
-		}
-	}
+		return false, errors.Join(fmt.Errorf("%w: the worker accepted the deletion of connector %s, but the deletion is not confirmed after %s",
+			ErrOutcomeUnknown, m.cfg.Connector, m.stopWait), err)
+	})
 }
 
 // applyChanges returns the offsets as they will be after the changes.

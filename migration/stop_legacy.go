@@ -73,17 +73,12 @@ func (m *Migration) awaitCommits(ctx context.Context, s *flinkstate.Snapshot, fa
 	e, _ := facts.Flink.Get()
 	config, _ := e.CheckpointConfig.Get()
 	interval, _ := config.Interval.Get()
-	deadline := m.now().Add(2*interval + time.Minute)
-	for first := true; ; first = false {
-		err := m.checkSinksCommitted(ctx, s)
-		if err == nil || !m.now().Before(deadline) {
-			return err
-		}
-		if first {
-			m.log.InfoContext(ctx, LogWait, "for", "the job's next checkpoint, which commits the sink's transactions", "duration", interval)
-		}
-		if err := m.sleep(ctx, 50*time.Millisecond); err != nil {
-			return err
-		}
+	if m.checkSinksCommitted(ctx, s) == nil {
+		return nil
 	}
+	m.log.InfoContext(ctx, LogWait, "for", "the job's next checkpoint, which commits the sink's transactions", "duration", interval)
+	return m.poll(ctx, 50*time.Millisecond, 2*interval+time.Minute, func() (bool, error) {
+		err := m.checkSinksCommitted(ctx, s)
+		return err == nil, err
+	})
 }

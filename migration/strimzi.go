@@ -221,30 +221,25 @@ func (m *Migration) awaitProbe(ctx context.Context, token string) error {
 // awaitOperator waits until the operator has acted on the resource, which must have the state, and
 // until arrived returns nil, if it is given.
 func (m *Migration) awaitOperator(ctx context.Context, state string, arrived func() error) error {
-	for deadline := m.now().Add(m.startWait); ; {
+	return m.poll(ctx, 100*time.Millisecond, m.startWait, func() (bool, error) {
 		r, err := m.readResource(ctx)
 		switch {
 		case err != nil:
 		case r.State != state:
-			return fmt.Errorf("%w: something else has changed the state of %s from %s to %s", ErrDrift, r.Ref, state, r.State)
+			return true, fmt.Errorf("%w: something else has changed the state of %s from %s to %s", ErrDrift, r.Ref, state, r.State)
 		case !r.Reconciled():
 			err = errors.New("the operator has not acted on it: check that the operator is running")
 		case arrived != nil:
 			err = arrived()
 		}
 		if err == nil {
-			return nil
+			return true, nil
 		}
-		if !m.now().Before(deadline) {
-			if r != nil && r.Failure() != "" {
-				err = fmt.Errorf("%w; the resource's status says: %s", err, escape.Line(r.Failure()))
-			}
-			return fmt.Errorf("the change of %s was not applied within %s: %w", m.resource.ref, m.startWait, err)
+		if r != nil && r.Failure() != "" {
+			err = fmt.Errorf("%w; the resource's status says: %s", err, escape.Line(r.Failure()))
 		}
-		if err := m.sleep(ctx, 100*time.Millisecond); err != nil {
-			return err
-		}
-	}
+		return false, fmt.Errorf("the change of %s was not applied within %s: %w", m.resource.ref, m.startWait, err)
+	})
 }
 
 // changeResource patches the resource, unless it does not describe the workers' connector. The error

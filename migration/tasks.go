@@ -55,28 +55,23 @@ func (m *Migration) restartedJob(ctx context.Context, plan *offsetmap.Plan) stri
 	return ""
 }
 
+// awaitRunning waits until the connector and all its tasks are RUNNING.
 func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error) {
+	var tasks taskHealth
 	began, warned := m.now(), false
-	for {
-		tasks, err := m.readTasks(ctx)
-		switch waited := m.now().Sub(began); {
-		case err != nil && waited >= m.startWait:
-			return tasks.status, err
-		case err != nil:
-		case tasks.problem == "":
-			return tasks.status, nil
+	err := m.poll(ctx, 200*time.Millisecond, m.startWait, func() (_ bool, err error) {
+		switch tasks, err = m.readTasks(ctx); {
+		case err != nil, tasks.problem == "":
+			return err == nil, err
 		case tasks.failed:
-			return tasks.status, fmt.Errorf("%w: %s", ErrNoProgress, tasks.problem)
-		case waited >= m.startWait:
-			return tasks.status, fmt.Errorf("%w: after %s, %s", ErrNoProgress, m.startWait, tasks.problem)
-		case waited >= warnAfter && !warned:
+			return true, fmt.Errorf("%w: %s", ErrNoProgress, tasks.problem)
+		case !warned && m.now().Sub(began) >= warnAfter:
 			warned = true
 			m.warnOfTasks(ctx, tasks)
 		}
-		if err := m.sleep(ctx, 200*time.Millisecond); err != nil {
-			return tasks.status, err
-		}
-	}
+		return false, fmt.Errorf("%w: after %s, %s", ErrNoProgress, m.startWait, tasks.problem)
+	})
+	return tasks.status, err
 }
 
 // taskHealth says whether the connector and its tasks run.

@@ -123,7 +123,9 @@ func withSavepoint(s *session.Session, savepoint string) *session.Session {
 		return s
 	}
 	view, m := *s, *s.Migration
-	m.Positions.From, m.Positions.Savepoint, m.SavepointFlag = "savepoint", savepoint, cmp.Or(m.SavepointFlag, "RehearseOptions.Savepoint")
+	m.Positions.From = "savepoint"
+	m.Positions.Savepoint = savepoint
+	m.SavepointFlag = cmp.Or(m.SavepointFlag, "RehearseOptions.Savepoint")
 	view.Migration = &m
 	return &view
 }
@@ -220,7 +222,8 @@ func (r *Rehearsal) prove(ctx context.Context, t *twin, done *migration.CutoverR
 	if err := watch("full proof", migration.Until{}); err != nil {
 		return err
 	}
-	r.PauseMillis, r.CaughtUpMillis = max(1, firstRecord.Sub(t.stopped).Milliseconds()), time.Since(firstRecord).Milliseconds()
+	r.PauseMillis = max(1, firstRecord.Sub(t.stopped).Milliseconds())
+	r.CaughtUpMillis = time.Since(firstRecord).Milliseconds()
 	r.Steps = append(r.Steps, timedStep{"full proof", r.CaughtUpMillis})
 	return nil
 }
@@ -236,7 +239,8 @@ func stepsOfPause(entries []journal.Entry, from, to time.Time) (steps []timedSte
 		if i >= 0 {
 			end = slices.MinFunc([]time.Time{entries[i].At, to}, time.Time.Compare) // the first record can precede the response to the resume
 		}
-		steps, from = append(steps, timedStep{step.name, end.Sub(from).Milliseconds()}), end
+		steps = append(steps, timedStep{step.name, end.Sub(from).Milliseconds()})
+		from = end
 	}
 	return steps, end
 }

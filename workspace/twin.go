@@ -41,13 +41,21 @@ type twin struct {
 	stopped   time.Time         // when the job would have been asked to stop
 }
 
-// positionsOf returns the offsets that the request starts from.
+// positionsOf returns the offsets that the request starts from. Without a savepoint, those are the current ones.
 func positionsOf(ctx context.Context, s *session.Session, request migration.PlanRequest) ([]offsetmap.Position, error) {
 	if request.Snapshot != nil {
 		sources, err := request.Snapshot.Select(request.Source)
 		return sources.Positions(), err
 	}
-	return positionsNow(ctx, s)
+	if s.Predecessor != nil {
+		reading, err := s.Predecessor(ctx)
+		return reading.In(s.Topics), err
+	}
+	group, err := flinkstate.NewGroupReader(kadm.NewClient(s.SourceClient)).Read(ctx, s.Positions.Group, s.Topics...)
+	if err != nil {
+		return nil, err
+	}
+	return group.Positions, nil
 }
 
 // openTwin creates the scratch topics, and returns a migration into them. Its offsets are those of
@@ -55,8 +63,13 @@ func positionsOf(ctx context.Context, s *session.Session, request migration.Plan
 // committing to its group.
 func openTwin(ctx context.Context, s *session.Session, name shadow.Name, from migration.PlanRequest, positions []offsetmap.Position) (*twin, error) {
 	m := *s.Migration
-	m.Connector, m.State.Dir = config.ConnectorSection{Name: string(name)}, s.PathOf(filepath.Join(statedir.Rehearsal, string(name)))
-	m.Positions, m.Flink, m.Lock, m.GroupWindow, m.Warnings = config.PositionsSection{}, config.FlinkSection{}, config.LockSection{}, 0, nil
+	m.Connector = config.ConnectorSection{Name: string(name)}
+	m.State.Dir = s.PathOf(filepath.Join(statedir.Rehearsal, string(name)))
+	m.Positions = config.PositionsSection{}
+	m.Flink = config.FlinkSection{}
+	m.Lock = config.LockSection{}
+	m.GroupWindow = 0
+	m.Warnings = nil
 	if len(m.Topics) == 0 {
 		m.Topics = session.TopicsOf(positions)
 	}
@@ -74,7 +87,8 @@ func openTwin(ctx context.Context, s *session.Session, name shadow.Name, from mi
 	var given predecessor.Reader
 	if from.Snapshot != nil {
 		final := *from.Snapshot
-		final.Kind, final.Sinks = flinkstate.KindStopWithSavepoint, nil // the sinks' transactions are on the real topics
+		final.Kind = flinkstate.KindStopWithSavepoint
+		final.Sinks = nil // the sinks' transactions are on the real topics
 		// The checks of the real migration have judged the duplicates, and the scratch topics have none.
 		final.Warnings = slices.DeleteFunc(slices.Clone(final.Warnings), func(w flinkstate.Warning) bool { return w.Code == flinkstate.OffsetsMayBeStale })
 		t.request.Snapshot = &final
@@ -238,14 +252,18 @@ func (t *twin) readRealTopics(ctx context.Context, positions []offsetmap.Positio
 // standIns returns the attestations of a rehearsal. The twin's journal shows how the job "ended".
 func standIns(m *config.Migration, sourceID, targetID string) (offsetmap.Attestations, error) {
 	all, err := session.ProofStandIns(m)
-	open := session.StandIn("not rehearsed")
-	all.CopyOnly, all.AutoRestartOff, all.RollbackWindow = session.StandIn(true), session.StandIn(true), session.StandIn("1s")
+	notRehearsed := session.StandIn("not rehearsed")
+	all.CopyOnly = session.StandIn(true)
+	all.AutoRestartOff = session.StandIn(true)
+	all.RollbackWindow = session.StandIn("1s")
 	all.Confirm = offsetmap.Confirmations{
 		ClustersAndTopics: session.StandIn(sourceID + " to " + targetID), TargetNames: session.StandIn(offsetmap.PrefixedNames),
-		Image: open, Kubernetes: open, Limits: open,
+		Image: notRehearsed, Kubernetes: notRehearsed, Limits: notRehearsed,
 	}
 	if m.Positions.From == "savepoint" {
-		all.SinkGuarantee, all.Confirm.FlinkVersions, all.Confirm.SinkEvidence = session.StandIn(offsetmap.SinkAtLeastOnce), open, open
+		all.SinkGuarantee = session.StandIn(offsetmap.SinkAtLeastOnce)
+		all.Confirm.FlinkVersions = notRehearsed
+		all.Confirm.SinkEvidence = notRehearsed
 	} else {
 		all.PredecessorStopped = session.StandIn(true)
 	}
@@ -299,20 +317,4 @@ func waiversFor(all []offsetmap.Acceptance, topic, scratch string) (out []offset
 		}
 	}
 	return out
-}
-
-// positionsNow reads the current positions when there is no savepoint.
-func positionsNow(ctx context.Context, s *session.Session) ([]offsetmap.Position, error) {
-	if s.Predecessor != nil {
-		seen, err := s.Predecessor(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return seen.In(s.Topics), nil
-	}
-	group, err := flinkstate.NewGroupReader(kadm.NewClient(s.SourceClient)).Read(ctx, s.Positions.Group, s.Topics...)
-	if err != nil {
-		return nil, err
-	}
-	return group.Positions, nil
 }
