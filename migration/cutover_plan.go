@@ -1,0 +1,160 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// apply makes the plan unless the stored one is still good, writes its offsets and reads them back.
+func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
+	m := c.m
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return past.Err
+	}
+	if before := c.prior.beforeStop; before != nil && !c.isFresh(before.At) { // the stop has taken long
+		c.prior.beforeStop = nil
+	}
+	c.Plan = stored
+	switch {
+	case !c.isPlanReusable(ctx, stored):
+		if err := c.replacePlan(ctx, past.StopOf(c.Savepoint)); err != nil {
+			return err
+		}
+	case past.Plan(stored.Digest).StartEnds != nil:
+		return nil // the start has begun, and checks the offsets itself
+	}
+	// The plan has waited for the whole rebalance window.
+	if _, err := m.apply(ctx, c.goalInput(), min(m.windows.rebalance, briefWindow)); err != nil {
+		return err
+	}
+	_, err := m.verify(ctx, c.goalInput())
+	return err
+}
+
+// replacePlan sets c.Plan to a new plan, and saves it. stop is the journal's entry about the stop, or nil.
+func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry) (err error) {
+	m := c.m
+	// A plan from the same second could have the digest of the one that it replaces.
+	if now := m.now(); c.Plan != nil && c.Plan.Body.CreatedAt.Equal(offsetmap.At(now).Time) {
+		if err := m.sleep(ctx, c.Plan.Body.CreatedAt.Add(time.Second).Sub(now)); err != nil {
+			return err
+		}
+	}
+	if stop != nil && m.flink == nil && !c.isFresh(stop.At) && c.req.StoppedAt == "" {
+		c.Savepoint = "" // the job may be copying
+		return hint.Fix(fmt.Errorf("the job was stopped at %s, and without Flink's REST API the cutover cannot see whether it was restarted since. "+
+			"If it is still stopped, pass %s as its final savepoint. Otherwise stop it, and pass its new savepoint",
+			offsetmap.At(stop.At), stop.Stop.Savepoint), passSavepoint)
+	}
+	c.Plan = nil
+	if c.prior.beforeStop == nil { // another process has stopped the job, or a rollback has deleted the connector
+		if err := c.createConnector(ctx); err != nil {
+			return err
+		}
+	}
+	req := c.planInput()
+	req.Judged = func(r preflight.Report) { c.saveResults(ctx, r) }
+	if c.Savepoint != "" {
+		if req.Snapshot == nil || req.Snapshot.Location != c.Savepoint {
+			if req.Snapshot, err = c.req.Read(ctx, c.Savepoint); err != nil {
+				return hint.Fix(fmt.Errorf("the final savepoint: %w", err), "if this program cannot read that location, "+
+					"copy the savepoint to a local directory with the same name, and pass the copy "+asFinalSavepoint)
+			}
+		}
+		if err := c.savePositions(ctx, req.Snapshot); err != nil {
+			return err
+		}
+	}
+	if justStopped := stop != nil && stop.Draft != "" && c.isFresh(stop.At); justStopped {
+		return c.planAfterStop(ctx, req, stop.Stop)
+	}
+	return c.makePlan(ctx, req)
+}
+
+// makePlan sets c.Plan to a new plan, and saves it.
+func (c *cutover) makePlan(ctx context.Context, req planInput) (err error) {
+	c.Plan, err = c.m.makePlan(ctx, req)
+	c.saving.Wait()
+	if err != nil {
+		return err
+	}
+	return ReplacePlan(c.path(statedir.Plan), c.Plan)
+}
+
+// briefWindow replaces a window that has already passed. A window of zero would skip its check.
+const briefWindow = time.Millisecond
+
+const (
+	asFinalSavepoint = "[[as CutoverRequest.StoppedAt or CutoverOptions.Savepoint||with --savepoint]]"
+	passSavepoint    = "pass the final savepoint " + asFinalSavepoint
+)
+
+// isPlanReusable reports whether a stored plan is for this stop of the job, and may still be applied.
+func (c *cutover) isPlanReusable(ctx context.Context, plan *offsetmap.Plan) bool {
+	if plan == nil || plan.CheckExpiry(c.m.now()) != nil || !slices.Equal(plan.Body.Acceptances, c.req.Acceptances) {
+		return false
+	}
+	sameStop := c.Savepoint == ""
+	if s := plan.Body.Savepoint; s != nil {
+		sameStop = sameLocation(c.Savepoint, s.Location)
+	}
+	return sameStop && !errors.Is(c.m.CheckApplicable(ctx, plan), ErrDrift)
+}
+
+// sameLocation reports whether two locations name one savepoint, or a savepoint and its copy.
+func sameLocation(reported, location string) bool {
+	return flinkrest.MatchLocation(reported, location) != flinkrest.MatchNone
+}
+
+// transientAfterStop lists the findings that a job which has just stopped resolves within moments.
+var transientAfterStop = []string{
+	checkid.FlinkJobRunning, checkid.FlinkSinkTransactions, checkid.FlinkSinkTransactionsOpen,
+	checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkid.SourceOffsetAboveStable,
+	checkid.BoundaryUnproven, checkid.AttestFlinkStopped, checkid.AttestSinkNone,
+}
+
+// planAfterStop is makePlan for a job that has just stopped. It waits for the transient findings to end.
+func (c *cutover) planAfterStop(ctx context.Context, req planInput, stop *journal.JobStop) error {
+	m := c.m
+	// The windows have passed before the stop.
+	req.windows = windows{observation: min(m.windows.observation, briefWindow), rebalance: min(m.windows.rebalance, briefWindow)}
+	lasts := func(f offsetmap.Finding) bool { return !slices.Contains(transientAfterStop, f.Check) }
+	deadline := m.now().Add(30 * time.Second)
+	for pause := 10 * time.Millisecond; m.now().Before(deadline); pause = min(2*pause, time.Second) {
+		// This is much faster than a plan, so an exactly-once sink does not cost a second one. A job
+		// was canceled only after these commits, and may have reused their transactional ids.
+		var err error
+		if stop.CancelAt == "" {
+			err = m.checkSinksCommitted(ctx, req.Snapshot)
+		}
+		if err == nil {
+			err = c.makePlan(ctx, req)
+		}
+		if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); !ok || slices.ContainsFunc(blocked.Findings, lasts) {
+			return err
+		}
+		m.log.DebugContext(ctx, "waiting for the stopped job to settle", "reason", err)
+		if err := m.sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+	return c.makePlan(ctx, req)
+}
+
+// checkSinksCommitted returns an error unless the transactions that a savepoint lists are committed.
+func (m *Migration) checkSinksCommitted(ctx context.Context, s *flinkstate.Snapshot) error {
+	return offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: s.Sinks}.SinksCommitted(ctx))
+}
