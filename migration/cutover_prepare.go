@@ -255,7 +255,7 @@ type trial struct {
 	entries   int    // the length of the journal when the job was found running
 	earlierID string // of a stop that was begun earlier, or ""
 	snapshot  *flinkstate.Snapshot
-	checked
+	checkResult
 	stop *journal.JobStop // the stop to send
 }
 
@@ -290,7 +290,7 @@ func (c *cutover) runTrial(ctx context.Context) (err error) {
 	if err := checkRecordable(t.snapshot.Location); err != nil {
 		return err
 	}
-	if t.checked, err = c.checkRunningJob(ctx); err != nil || !given {
+	if t.checkResult, err = c.checkRunningJob(ctx); err != nil || !given {
 		return err
 	}
 	return c.checkFinalIsReadable(ctx)
@@ -365,8 +365,8 @@ func (c *cutover) confirm(ctx context.Context) error {
 }
 
 // checkRunningJob runs the checks before the stop, and returns the plan that they allow.
-func (c *cutover) checkRunningJob(ctx context.Context) (checked, error) {
-	result, err := observedStep(ctx, c.m, "preflight", nil, func(ctx context.Context) (checked, error) {
+func (c *cutover) checkRunningJob(ctx context.Context) (checkResult, error) {
+	result, err := observedStep(ctx, c.m, "preflight", nil, func(ctx context.Context) (checkResult, error) {
 		return c.m.checkAndPlan(ctx, c.trialInput())
 	})
 	return result, prefixed("the job keeps running, because the cutover would fail", err)

@@ -75,7 +75,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	}
 	deadline := time.Now().Add(length)
 	var verdict error
-	var entered *Proof // the last proof in the journal
+	var journaled *Proof // the last proof in the journal
 	round := func(r proof.Report) error {
 		w.refresh(ctx)
 		ready, waiting, err := w.remaining(ctx, r.Partitions)
@@ -86,15 +86,15 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 		before := last
 		last, verdict = w.conclude(ctx, "follow", joinReports(r.Partitions, waiting, notCompared(ready)))
 		m.notifyProof(ctx, last)
-		if before != entered && before.Outcome == history.OutcomeProven && last.Outcome != history.OutcomeProven {
+		if before != journaled && before.Outcome == history.OutcomeProven && last.Outcome != history.OutcomeProven {
 			// This proof may be the one that is kept, for example after a rollback. An audit
 			// accepts only proofs that the journal records.
 			if lost := w.record(ctx, before, nil); lost != nil {
 				verdict = errors.Join(verdict, lost)
 			}
 		}
-		if entered == nil || differsForJournal(entered, last) {
-			entered, verdict = last, w.record(ctx, last, verdict)
+		if journaled == nil || differsForJournal(journaled, last) {
+			journaled, verdict = last, w.record(ctx, last, verdict)
 		}
 		if o.Round != nil {
 			if err := o.Round(last, verdict); err != nil {
@@ -121,7 +121,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	default:
 		err = fmt.Errorf("follow: %w", err)
 	}
-	if last != entered {
+	if last != journaled {
 		err = w.record(ctx, last, err)
 	}
 	return last, err
@@ -154,10 +154,10 @@ func (w *watcher) rounds(ctx context.Context, o FollowOptions, length time.Durat
 }
 
 // differsForJournal reports whether a later round changes what the journal must know.
-func differsForJournal(entered, later *Proof) bool {
-	moreDuplicates := later.Outcome == history.OutcomeTooManyRepeated && entered.Repeated != later.Repeated
-	return moreDuplicates || entered.Outcome != later.Outcome || len(entered.Partitions) != len(later.Partitions) ||
-		!slices.Equal(entered.Disruptions.causes(), later.Disruptions.causes())
+func differsForJournal(journaled, later *Proof) bool {
+	moreDuplicates := later.Outcome == history.OutcomeTooManyRepeated && journaled.Repeated != later.Repeated
+	return moreDuplicates || journaled.Outcome != later.Outcome || len(journaled.Partitions) != len(later.Partitions) ||
+		!slices.Equal(journaled.Disruptions.causes(), later.Disruptions.causes())
 }
 
 // errAdded ends the rounds so that they can start again with more partitions.

@@ -80,8 +80,8 @@ func (m *Migration) planInput(req PlanRequest) planInput {
 	return planInput{PlanRequest: req, windows: m.windows}
 }
 
-// checked is the result of the checks.
-type checked struct {
+// A checkResult is the result of the checks.
+type checkResult struct {
 	oldOffsets
 	facts  preflight.Facts
 	report preflight.Report
@@ -135,7 +135,7 @@ func (m *Migration) makePlan(ctx context.Context, req planInput) (*offsetmap.Pla
 }
 
 // checkAndPlan runs the checks, and builds the body of the plan. It fails if a finding blocks.
-func (m *Migration) checkAndPlan(ctx context.Context, req planInput) (checked, error) {
+func (m *Migration) checkAndPlan(ctx context.Context, req planInput) (checkResult, error) {
 	result, err := m.runChecks(ctx, req)
 	if err := cmp.Or(err, result.report.Err()); err != nil {
 		return result, err
@@ -145,7 +145,7 @@ func (m *Migration) checkAndPlan(ctx context.Context, req planInput) (checked, e
 }
 
 // runChecks reads the old job's offsets and the facts, and runs every check on them.
-func (m *Migration) runChecks(ctx context.Context, req planInput) (none checked, _ error) {
+func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkResult, _ error) {
 	if req.Group != "" {
 		if err := CheckGroup(req.Group); err != nil {
 			return none, err
@@ -210,7 +210,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checked,
 	if report.Err() != nil {
 		report.Rows = nil
 	}
-	return checked{oldOffsets: from, facts: facts, report: report}, nil
+	return checkResult{oldOffsets: from, facts: facts, report: report}, nil
 }
 
 // attestsStop reports whether the attestations say how the job has ended.
@@ -346,7 +346,7 @@ func earlierWaves(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.Earlie
 
 // planBody builds the plan from the observed facts. A missing fact is an error here, because
 // the report should already have blocked on it.
-func (m *Migration) planBody(c checked) (none offsetmap.Body, _ error) {
+func (m *Migration) planBody(c checkResult) (none offsetmap.Body, _ error) {
 	f, report, question := c.facts, c.report, c.question
 	from, sourceKnown := f.Source.Get()
 	to, targetKnown := f.Target.Get()
