@@ -123,7 +123,8 @@ func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store C
 	}
 	for _, p := range old.Partitions {
 		_, duplicate := k.at[p.TopicPartition]
-		if _, added := k.sources[p.Topic]; duplicate || !planned[p.TopicPartition] && !added {
+		_, added := k.sources[p.Topic]
+		if known := added || planned[p.TopicPartition]; duplicate || !known {
 			return nil, fmt.Errorf("%s is not a partition of the plan, or is listed twice", p.TopicPartition)
 		}
 		p.Trust()

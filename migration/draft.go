@@ -167,7 +167,7 @@ func statedAttestations(a offsetmap.Attestations) offsetmap.Attestations {
 }
 
 func unlessObserved[T any](a **offsetmap.Attestation[T]) {
-	if *a != nil && ((*a).By == offsetmap.ByObservation || (*a).By == "") {
+	if *a == nil || (*a).By == offsetmap.ByObservation || (*a).By == "" {
 		*a = nil
 	}
 }

@@ -67,7 +67,7 @@ func mergeLag(parts [][]LagPoint) []LagPoint {
 	for {
 		var next *LagPoint
 		for i, points := range parts {
-			if at[i] < len(points) && (next == nil || points[at[i]].At.Before(next.At.Time)) {
+			if earliest := at[i] < len(points) && (next == nil || points[at[i]].At.Before(next.At.Time)); earliest {
 				next = &points[at[i]]
 			}
 		}

@@ -29,7 +29,7 @@ func ParseShard(text string) (Shard, error) {
 	i, err := strconv.Atoi(index)
 	n, errOf := strconv.Atoi(of)
 	s := Shard{i, n}
-	if err != nil || errOf != nil || s.validate() != nil || n == 0 {
+	if err != nil || errOf != nil || !s.exists() {
 		return Shard{}, fmt.Errorf("shard %q: want INDEX/COUNT with INDEX from 0 to COUNT-1, such as 0/4", text)
 	}
 	return s, nil
@@ -43,8 +43,11 @@ func (s Shard) String() string {
 	return fmt.Sprintf("%d/%d", s.Index, s.Of)
 }
 
+// exists reports whether the index is one of the shards. That is not so for the zero value.
+func (s Shard) exists() bool { return s.Index >= 0 && s.Index < s.Of }
+
 func (s Shard) validate() error {
-	if outside := s.Index < 0 || s.Index >= s.Of; outside && s != (Shard{}) {
+	if s != (Shard{}) && !s.exists() {
 		return fmt.Errorf("there is no shard %d of %d: shards are numbered from 0", s.Index, s.Of)
 	}
 	return nil
@@ -118,7 +121,7 @@ func (p *Proof) Validate() error {
 	if sum != p.ProofCounts || lost != p.Lost {
 		return fmt.Errorf("the partitions add up to %+v and %d lost, but the proof's totals are %+v and %d lost", sum, lost, p.ProofCounts, p.Lost)
 	}
-	if p.Shard != nil && (p.Shard.Of == 0 || p.Shard.validate() != nil) {
+	if p.Shard != nil && !p.Shard.exists() {
 		return fmt.Errorf("shard: there is no shard %d of %d", p.Shard.Index, p.Shard.Of)
 	}
 	if len(p.Lag) > maxLagPoints {
