@@ -131,7 +131,7 @@ func auditsOfChanged(t *testing.T, p *packed) {
 		}), evidence.AuditStory, "started before the plan was applied"},
 		{"resumed without a record of the target's ends", drop(func(e journal.Entry) bool { return e.Act == "start" }), evidence.AuditStory, "resumed before the target end offsets were recorded"},
 		{"an end of the target lacks", change("start", func(e *journal.Entry) { e.Ends = e.Ends[1:] }), evidence.AuditStart, "orders-0: the start record has no target end offset"},
-		{"accepted without a name", change("resume", func(e *journal.Entry) { e.Accepted = []offsetmap.Finding{{Check: "continue/other-log"}} }), evidence.AuditStory, "no record of who accepted it"},
+		{"accepted without a name", change("resume", func(e *journal.Entry) { e.Accepted = []offsetmap.Finding{{Check: "continue/other-log"}} }), evidence.AuditStory, "no record of who waived it"},
 		{"approved without a name", change("resume", func(e *journal.Entry) { e.Approved = "" }), evidence.AuditStart, "has no approver"},
 		{"started after its end", change("resume", func(e *journal.Entry) { e.At = e.At.Add(48 * time.Hour) }), evidence.AuditStory, "but the plan expired at"},
 		{"forward after the rollback", p.rewritten(func(all []journal.Entry) []journal.Entry {
@@ -377,7 +377,7 @@ func TestAuditOfAResumedWave(t *testing.T) {
 			e.Accepted = []offsetmap.Finding{expired}
 		}
 	}, journal.PhaseBegin, journal.PhaseDone)
-	if s := story(); s.State != evidence.AuditShown || !strings.Contains(strings.Join(s.Evidence, "\n"), "despite continue/offset-expired orders-0:7, accepted by wu: the archive has them") {
+	if s := story(); s.State != evidence.AuditShown || !strings.Contains(strings.Join(s.Evidence, "\n"), "despite continue/offset-expired orders-0:7, waived by wu: the archive has them") {
 		t.Errorf("%+v", s)
 	}
 	entry("overtaken", func(e *journal.Entry) { e.Detail = "orders-0 Connect holds 30" }, journal.PhaseDone)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -55,7 +54,7 @@ func (m *Migration) RecordPositions(ctx context.Context, file []byte) error {
 	if head.APIVersion != offsetmap.APIVersion || head.Kind != PositionsKind {
 		return fmt.Errorf("record positions: the file is a %q of %q, want a %s of %s", head.Kind, head.APIVersion, PositionsKind, offsetmap.APIVersion)
 	}
-	return m.record(ctx, journal.Entry{Act: journal.OpPositions, File: jsonfile.SumText(sha256.Sum256(file))}, nil)
+	return m.record(ctx, journal.Entry{Act: journal.OpPositions, File: jsonfile.Sum(file)}, nil)
 }
 
 // request describes a Connect request about the connector, for the journal.
@@ -75,7 +74,7 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 	if err != nil {
 		return journal.Entry{}, err
 	}
-	e := journal.Entry{Act: journal.OpWatch, Plan: p.Plan, Outcome: p.Outcome, File: jsonfile.SumText(sha256.Sum256(text))}
+	e := journal.Entry{Act: journal.OpWatch, Plan: p.Plan, Outcome: p.Outcome, File: jsonfile.Sum(text)}
 	e.Detail = fmt.Sprintf("%s: %d of %d records copied; %d missing, %d altered, %d out of order, %d early, %d pending, %d repeated, %d foreign, %d unprovable",
 		p.Outcome, p.Copied, p.Records, p.Missing, p.Altered, p.OutOfOrder, p.Early, p.Pending, p.Repeated, p.Foreign, p.Unprovable)
 	e.Foreign, e.Limited = p.unexpectedForeign(), !p.ReachesEnd()

@@ -3,7 +3,6 @@ package migration
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -122,7 +121,7 @@ func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o 
 		}
 		var file []byte
 		file, err = out.Boundary.Encode()
-		end.File = jsonfile.SumText(sha256.Sum256(file))
+		end.File = jsonfile.Sum(file)
 	}
 	if err != nil {
 		end.Phase, end.Detail = journal.PhaseFailed, err.Error()

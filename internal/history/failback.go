@@ -1,17 +1,14 @@
 package history
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -149,9 +146,7 @@ func (v *View) Failbacks(digest string, to Destination) (h Failbacks) {
 			h.Others = append(h.Others, destinationOf(e))
 		}
 	}
-	slices.SortFunc(h.Others, func(a, b Destination) int {
-		return cmp.Or(strings.Compare(a.scope(), b.scope()), strings.Compare(a.Content, b.Content))
-	})
+	slices.SortStableFunc(h.Others, func(a, b Destination) int { return strings.Compare(a.scope(), b.scope()) })
 	h.Others = slices.CompactFunc(h.Others, func(a, b Destination) bool { return a.scope() == b.scope() })
 	var begun time.Time
 	for _, e := range v.own {
@@ -176,19 +171,16 @@ func (h Failbacks) ToGroup(id string) bool {
 
 // Findings returns a finding for each other destination that Flink was given. A job may be
 // running from each, and the journal cannot show whether one is.
-func (h Failbacks) Findings(to Destination) []offsetmap.Finding {
-	var out []offsetmap.Finding
-	for _, other := range h.Others {
-		out = append(out, offsetmap.Finding{
-			Check: checkid.RollbackAnotherForm, Severity: offsetmap.Block, Scope: other.scope(), Acceptable: offsetmap.Exact,
-			Detail: fmt.Sprintf("the plan was, or may have been, returned to Flink to resume %s; a second job that resumes %s would be a second writer", other, to),
-		})
+func (h Failbacks) Findings(to Destination) (out []offsetmap.Finding) {
+	add := func(scope, detail string) {
+		out = append(out, offsetmap.Finding{Check: checkid.RollbackAnotherForm, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Exact, Detail: detail})
 	}
-	for _, plan := range slices.Sorted(maps.Keys(h.Plans)) {
-		out = append(out, offsetmap.Finding{
-			Check: checkid.RollbackAnotherForm, Severity: offsetmap.Block, Scope: plan, Acceptable: offsetmap.Exact,
-			Detail: fmt.Sprintf("that plan was, or may have been, returned to Flink to resume %s; a second job that resumes from this plan would write to the same topic", h.Plans[plan]),
-		})
+	for _, other := range h.Others {
+		add(other.scope(), fmt.Sprintf("the plan was, or may have been, returned to Flink to resume %s; a second job that resumes %s would be a second writer", other, to))
+	}
+	for plan, other := range h.Plans {
+		add(plan, fmt.Sprintf("that plan was, or may have been, returned to Flink to resume %s; "+
+			"a second job that resumes from this plan would write to the same topic", other))
 	}
 	return out
 }
@@ -215,6 +207,5 @@ func SavepointID(s *offsetmap.Savepoint) string {
 		all = append(all, f.SHA256)
 	}
 	slices.Sort(all)
-	sum := sha256.Sum256([]byte(strings.Join(all, "\n")))
-	return "sha256:" + hex.EncodeToString(sum[:])
+	return jsonfile.Sum([]byte(strings.Join(all, "\n")))
 }

@@ -334,16 +334,18 @@ func Predecessor(b offsetmap.Body) string {
 	return b.Predecessor.String()
 }
 
-// WithBody adds the digest of the request's body.
-func WithBody(r *journal.Request, body any, partitions int) (*journal.Request, error) {
+// DigestOf returns the [offsetmap.Digest] of a value's JSON, such as the body of a request or of a file.
+func DigestOf(body any) (string, error) {
 	text, err := json.Marshal(body)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	r.BodyDigest, err = offsetmap.Digest(text)
-	if err != nil {
-		return nil, err
-	}
+	return offsetmap.Digest(text)
+}
+
+// WithBody adds the digest of the request's body.
+func WithBody(r *journal.Request, body any, partitions int) (_ *journal.Request, err error) {
 	r.Partitions = partitions
-	return r, nil
+	r.BodyDigest, err = DigestOf(body)
+	return r, err
 }

@@ -32,3 +32,6 @@ func IsNil(part any) bool {
 
 // SumText formats a digest as "sha256:" followed by hexadecimal digits.
 func SumText(sum [sha256.Size]byte) string { return "sha256:" + hex.EncodeToString(sum[:]) }
+
+// Sum returns the digest of a file's content, in the format of [SumText].
+func Sum(content []byte) string { return SumText(sha256.Sum256(content)) }

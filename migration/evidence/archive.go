@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash"
@@ -26,28 +25,22 @@ import (
 // comes first, and the other files follow in name order. The same files always give the
 // same bytes.
 func (e *Bundle) Encode(w io.Writer) error {
-	if e == nil {
-		return fmt.Errorf("evidence: %w", jsonfile.ErrNil)
-	}
-	head, err := json.MarshalIndent(e, "", "  ")
+	head, err := jsonfile.Encode(e)
 	if err != nil {
 		return fmt.Errorf("evidence: %w", err)
 	}
-	t := tar.NewWriter(w)
-	add := func(name string, content []byte) error {
-		// The header has no time or owner, so the archive does not depend on the machine.
-		h := &tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o600, Size: int64(len(content)), ModTime: time.Unix(0, 0), Format: tar.FormatUSTAR}
-		if err := t.WriteHeader(h); err != nil {
-			return err
-		}
-		_, err := t.Write(content)
-		return err
-	}
-	if err := add(evidenceHead, append(head, '\n')); err != nil {
-		return fmt.Errorf("evidence: %w", err)
-	}
+	files := []File{{evidenceHead, head}}
 	for _, f := range e.Body.Files {
-		if err := add(f.Name, e.contents[f.Name]); err != nil {
+		files = append(files, File{f.Name, e.contents[f.Name]})
+	}
+	t := tar.NewWriter(w)
+	for _, f := range files {
+		// The header has no time or owner, so the archive does not depend on the machine.
+		err := t.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: f.Name, Mode: 0o600, Size: int64(len(f.Content)), ModTime: time.Unix(0, 0), Format: tar.FormatUSTAR})
+		if err == nil {
+			_, err = t.Write(f.Content)
+		}
+		if err != nil {
 			return fmt.Errorf("evidence: %s: %w", f.Name, err)
 		}
 	}

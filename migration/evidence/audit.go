@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -86,12 +88,32 @@ func (e *Bundle) Audit() (*AuditReport, error) {
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w: %s: %w", migration.ErrEvidence, evidencePlan, err)
 	}
-	a := &audit{Bundle: e, plan: plan}
-	journal := a.journalPoint()
-	out := &AuditReport{APIVersion: offsetmap.APIVersion, Kind: AuditKind, Evidence: e.Digest, Plan: plan.Digest, Connector: plan.Body.Connector.Name}
-	out.Points = []AuditPoint{
-		journal, a.orderPoint(), a.positionsPoint(), a.backupPoint(), a.writesPoint(), a.startPoint(),
-		a.proofPoint(), a.acceptancePoint(), a.boundaryPoint(), a.reportPoint(),
+	a := &audit{Bundle: e, plan: plan, connector: plan.Body.Connector.Name}
+	out := &AuditReport{APIVersion: offsetmap.APIVersion, Kind: AuditKind, Evidence: e.Digest, Plan: plan.Digest, Connector: a.connector}
+	for _, p := range []struct {
+		id    AuditID
+		title string
+		check func() // the first two read the journal for the others
+	}{
+		{AuditJournal, "no line of the journal was altered", a.journalPoint},
+		{AuditStory, "the operations ran in a valid order from plan to start, and the cutover did not continue after a rollback began", a.orderPoint},
+		{AuditPositions, "every partition's cutover offset matches the old job's positions", a.positionsPoint},
+		{AuditBackup, "the Connect offsets were backed up before the first write", a.backupPoint},
+		{AuditWrites, "the offsets written to Connect match the plan", a.writesPoint},
+		{AuditStart, "a person approved the start of this plan, and the target end offsets were recorded first", a.startPoint},
+		{AuditProof, "a proof of this plan covers every partition from the cutover offset onward", a.proofPoint},
+		{AuditAcceptance, "every acceptance criterion is verified or attested", a.acceptancePoint},
+		{AuditBoundary, "the offsets at which " + history.Predecessor(plan.Body) + " resumes after a rollback are recorded", a.boundaryPoint},
+		{AuditReports, "the report belongs to this plan", a.reportPoint},
+	} {
+		a.point = AuditPoint{ID: p.id, Title: p.title, State: AuditShown, Evidence: []string{}, Open: []string{}, Against: []string{}}
+		p.check()
+		if !a.consistent() {
+			a.point.State = AuditContradicted
+		} else if len(a.point.Open) > 0 {
+			a.point.State = AuditNotShown
+		}
+		out.Points = append(out.Points, a.point)
 	}
 	return out, out.err()
 }
@@ -118,78 +140,79 @@ func (r *AuditReport) err() error {
 // Encode returns the report as a file.
 func (r *AuditReport) Encode() ([]byte, error) { return jsonfile.Encode(r) }
 
-// audit holds the input for evaluating the points.
+// audit holds the input for evaluating the points, and the point that is being evaluated.
 type audit struct {
 	*Bundle
-	plan     *offsetmap.Plan
-	entries  []journal.Entry // nil if the journal cannot be parsed
-	timeline timeline
+	timeline
+	plan      *offsetmap.Plan
+	connector string
+	entries   []journal.Entry // nil if the journal cannot be parsed
+	point     AuditPoint
 }
 
-// finding collects the results for one point.
-type finding struct{ point AuditPoint }
-
-func newFinding(id AuditID, title string) *finding {
-	return &finding{AuditPoint{ID: id, Title: title, Evidence: []string{}, Open: []string{}, Against: []string{}}}
-}
-
-func (f *finding) addEvidence(format string, args ...any) {
-	f.point.Evidence = append(f.point.Evidence, fmt.Sprintf(format, args...))
-}
-
-func (f *finding) addUnknown(format string, args ...any) {
-	f.point.Open = append(f.point.Open, fmt.Sprintf(format, args...))
-}
-
-func (f *finding) addViolation(format string, args ...any) {
-	f.point.Against = append(f.point.Against, fmt.Sprintf(format, args...))
-}
-
-// done closes the point.
-func (f *finding) done() AuditPoint {
-	switch {
-	case len(f.point.Against) > 0:
-		f.point.State = AuditContradicted
-	case len(f.point.Open) > 0:
-		f.point.State = AuditNotShown
-	default:
-		f.point.State = AuditShown
+// sentence is [fmt.Sprintf], with times written as in the files.
+func sentence(format string, args ...any) string {
+	for i, arg := range args {
+		if at, isTime := arg.(time.Time); isTime {
+			args[i] = offsetmap.At(at)
+		}
 	}
-	return f.point
+	return fmt.Sprintf(format, args...)
 }
 
-// notReached closes a point whose step was not performed.
-func (f *finding) notReached(why string) AuditPoint {
-	f.addEvidence("%s", why)
-	p := f.done()
-	if p.State == AuditShown {
-		p.State = AuditNotReached
+func (a *audit) addEvidence(format string, args ...any) {
+	a.point.Evidence = append(a.point.Evidence, sentence(format, args...))
+}
+
+func (a *audit) addUnknown(format string, args ...any) {
+	a.point.Open = append(a.point.Open, sentence(format, args...))
+}
+
+func (a *audit) addViolation(format string, args ...any) {
+	a.point.Against = append(a.point.Against, sentence(format, args...))
+}
+
+// consistent reports whether nothing contradicts the point so far.
+func (a *audit) consistent() bool { return len(a.point.Against) == 0 }
+
+// failed records an error about something as a contradiction, and reports whether there is one.
+func (a *audit) failed(what string, err error) bool {
+	if err != nil {
+		a.addViolation("%s: %v", what, err)
 	}
-	return p
+	return err != nil
 }
 
-// read strictly decodes the only file with a role. It returns nil and records missing
-// evidence if there is no such file. It returns nil and records a contradiction if the file
-// cannot be parsed.
-func read[T any](a *audit, f *finding, role Role, kind string) *T {
+// notReached records that the point's step was not performed.
+func (a *audit) notReached(why string) {
+	a.addEvidence("%s", why)
+	a.point.State = AuditNotReached
+}
+
+// require returns the only file with a role. If there is none, it records missing evidence and returns nil.
+func (a *audit) require(role Role, name string) []byte {
 	content := a.file(role)
 	if content == nil {
-		f.addUnknown("the bundle has no %s", role)
-		return nil
+		a.addUnknown("the bundle has no %s", name)
 	}
+	return content
+}
+
+// decode strictly decodes a file. It returns nil if content is nil, and also records a contradiction
+// if the file cannot be parsed.
+func decode[T any](a *audit, name, kind string, content []byte) *T {
 	v := new(T)
-	if err := offsetmap.DecodeKind(content, kind, v); err != nil {
-		f.addViolation("cannot parse the %s: %v", role, err)
+	if content == nil || a.failed("cannot parse "+name, offsetmap.DecodeKind(content, kind, v)) {
 		return nil
 	}
 	return v
 }
 
 // checkBelongsToPlan checks that a file belongs to the plan and its connector.
-func (a *audit) checkBelongsToPlan(f *finding, role Role, plan, connector string) bool {
-	if plan != a.plan.Digest || connector != a.plan.Body.Connector.Name {
-		f.addViolation("the %s belongs to plan %s and connector %q, but the bundle has plan %s and connector %q", role, plan, connector, a.plan.Digest, a.plan.Body.Connector.Name)
-		return false
+func (a *audit) checkBelongsToPlan(role Role, plan, connector string) bool {
+	belongs := plan == a.plan.Digest && connector == a.connector
+	if !belongs {
+		a.addViolation("the %s belongs to plan %s and connector %q, but the bundle has plan %s and connector %q", role, plan, connector, a.plan.Digest, a.connector)
 	}
-	return true
+	return belongs
 }

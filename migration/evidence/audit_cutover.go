@@ -14,30 +14,30 @@ func otherStop(plan *offsetmap.Plan, e *journal.Entry) bool {
 }
 
 // addStop checks that the job did not run between the plan and its rollback.
-func (s *timeline) addStop(f *finding, plan *offsetmap.Plan, n int, e *journal.Entry) {
+func (a *audit) addStop(n int, e *journal.Entry) {
 	switch {
 	case e.Stop == nil:
-		f.addViolation("entry %d: %s does not say which job was stopped", n, e.Act)
-	case s.planned == nil || s.rollback != nil || !otherStop(plan, e):
-	case s.resumed != nil:
-		f.addViolation("entry %d: the Flink job ran until %s, although the connector was resumed at %s", n, offsetmap.At(e.At), offsetmap.At(s.resumed.At))
+		a.addViolation("entry %d: %s does not say which job was stopped", n, e.Act)
+	case a.planned == nil || a.rollback != nil || !otherStop(a.plan, e):
+	case a.resumed != nil:
+		a.addViolation("entry %d: the Flink job ran until %s, although the connector was resumed at %s", n, e.At, a.resumed.At)
 	default:
-		s.laterStop = e
+		a.laterStop = e
 	}
 }
 
 // checkStops lists each attempt to stop the job before the plan was made. An interrupted attempt is
 // repeated with the same id, and a failed one with a new id. Neither leaves the point open,
 // because the plan's own checks require that the job has ended.
-func (a *audit) checkStops(f *finding) {
+func (a *audit) checkStops() {
 	var ids []string
 	last := map[string]*journal.Entry{}
 	for i := range a.entries {
 		e := &a.entries[i]
-		if e == a.timeline.planned {
+		if e == a.planned {
 			break
 		}
-		if e.Act != journal.OpStopJob || e.Stop == nil || e.Connector != a.plan.Body.Connector.Name {
+		if e.Act != journal.OpStopJob || e.Stop == nil || e.Connector != a.connector {
 			continue
 		}
 		if last[e.Stop.ID] == nil {
@@ -52,19 +52,19 @@ func (a *audit) checkStops(f *finding) {
 			if e.Stop.CancelAt != "" {
 				how = "canceled after"
 			}
-			f.addEvidence("the Flink job was %s savepoint %s at %s by %s", how, e.Stop.Savepoint, offsetmap.At(e.At), journal.Actor(e))
+			a.addEvidence("the Flink job was %s savepoint %s at %s by %s", how, e.Stop.Savepoint, e.At, journal.Actor(e))
 		case journal.PhaseFailed:
-			f.addEvidence("a stop of the Flink job failed at %s: %s", offsetmap.At(e.At), e.Detail)
+			a.addEvidence("a stop of the Flink job failed at %s: %s", e.At, e.Detail)
 		case journal.PhaseBegin, journal.PhaseUnknown:
-			f.addEvidence("a stop of the Flink job at %s has no recorded result; the plan records how the job ended", offsetmap.At(e.At))
+			a.addEvidence("a stop of the Flink job at %s has no recorded result; the plan records how the job ended", e.At)
 		}
 	}
 }
 
 // checkCoveredByDraft checks a start that was authorized by the approval of a draft. It repeats the
 // checks of [migration.Migration.Cutover].
-func (a *audit) checkCoveredByDraft(f *finding) {
-	start, made := a.timeline.start, false
+func (a *audit) checkCoveredByDraft() {
+	start, made := a.start, false
 	var spent *journal.Entry // what ended the draft's validity
 	for i := 0; &a.entries[i] != start; i++ {
 		switch e := &a.entries[i]; {
@@ -77,39 +77,36 @@ func (a *audit) checkCoveredByDraft(f *finding) {
 	}
 	switch {
 	case !made:
-		f.addViolation("the start refers to draft %s, but the journal does not record that this draft was made", start.Draft)
+		a.addViolation("the start refers to draft %s, but the journal does not record that this draft was made", start.Draft)
 	case spent != nil:
-		f.addViolation("draft %s belongs to an earlier cutover, which has a %s at %s", start.Draft, spent.Act, offsetmap.At(spent.At))
+		a.addViolation("draft %s belongs to an earlier cutover, which has a %s at %s", start.Draft, spent.Act, spent.At)
 	}
-	draft := a.draft(f, start.Draft)
+	draft := a.draft(start.Draft)
 	if draft == nil {
 		return
 	}
 	if expires := draft.Body.ExpiresAt; !start.At.Before(expires.Add(auditSkew)) {
-		f.addViolation("the start was at %s, but draft %s expired at %s", offsetmap.At(start.At), draft.Digest, expires)
+		a.addViolation("the start was at %s, but draft %s expired at %s", start.At, draft.Digest, expires)
 	}
 	if differs := draft.Difference(a.plan.Body); differs != "" {
-		f.addViolation("the approval of draft %s does not cover the plan: %s", draft.Digest, differs)
+		a.addViolation("the approval of draft %s does not cover the plan: %s", draft.Digest, differs)
 	}
-	if len(f.point.Against) == 0 {
-		f.addEvidence("%s approved draft %s, which covers the plan: only the offsets have moved forward, and there is no new finding", start.Approved, draft.Digest)
+	if a.consistent() {
+		a.addEvidence("%s approved draft %s, which covers the plan: only the offsets have moved forward, and there is no new finding", start.Approved, draft.Digest)
 	}
 }
 
 // draft returns the draft with the digest, or records why there is none.
-func (a *audit) draft(f *finding, digest string) *migration.Draft {
-	for _, m := range a.Body.Files {
-		if m.Role != RoleDraft {
-			continue
-		}
-		switch draft, err := migration.DecodeDraft(a.contents[m.Name]); {
+func (a *audit) draft(digest string) *migration.Draft {
+	for _, m := range a.files(RoleDraft) {
+		switch draft, err := migration.DecodeDraft(m.Content); {
 		case err != nil && m.Name == migration.DraftFile(digest):
-			f.addViolation("%s: %v", m.Name, err)
+			a.addViolation("%s: %v", m.Name, err)
 			return nil
 		case err == nil && draft.Digest == digest:
 			return draft
 		}
 	}
-	f.addUnknown("the bundle has no %s, which is the approved draft", migration.DraftFile(digest))
+	a.addUnknown("the bundle has no %s, which is the approved draft", migration.DraftFile(digest))
 	return nil
 }

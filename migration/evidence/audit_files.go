@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -18,27 +17,23 @@ import (
 )
 
 // checkNamedInJournal reports whether a journal entry has the hash of the file's content.
-func (a *audit) checkNamedInJournal(f *finding, role Role, content []byte) bool {
-	ok := a.timeline.fileHashes[jsonfile.SumText(sha256.Sum256(content))]
+func (a *audit) checkNamedInJournal(role Role, content []byte) bool {
+	ok := a.fileHashes[jsonfile.Sum(content)]
 	if !ok {
-		f.addUnknown("no journal entry has the SHA-256 of the %s", role)
+		a.addUnknown("no journal entry has the SHA-256 of the %s", role)
 	}
 	return ok
 }
 
 // positionsPoint compares each C in the plan with the positions file.
-func (a *audit) positionsPoint() AuditPoint {
-	f := newFinding(AuditPositions, "every partition's cutover offset matches the old job's positions")
+func (a *audit) positionsPoint() {
 	content := a.file(RolePositions)
 	exported := slices.ContainsFunc(a.entries, func(e journal.Entry) bool {
-		return e.Act == journal.OpPositions && e.Connector == a.plan.Body.Connector.Name
+		return e.Act == journal.OpPositions && e.Connector == a.connector
 	})
-	if content == nil && a.timeline.planned != nil && !exported {
-		return f.notReached("the positions were not exported, so only the plan records them")
-	}
-	if content == nil {
-		f.addUnknown("the bundle has no positions")
-		return f.done()
+	if content == nil && a.planned != nil && !exported {
+		a.notReached("the positions were not exported, so only the plan records them")
+		return
 	}
 	// Files from a group and from a savepoint have different fields, but the same positions.
 	var p struct {
@@ -49,14 +44,13 @@ func (a *audit) positionsPoint() AuditPoint {
 			Partitions []offsetmap.Position `json:"partitions"`
 		} `json:"sources"`
 	}
-	if err := json.Unmarshal(content, &p); err != nil {
-		f.addViolation("cannot parse the positions: %v", err)
-		return f.done()
+	if a.require(RolePositions, "positions") == nil || a.failed("cannot parse the positions", json.Unmarshal(content, &p)) {
+		return
 	}
 	body := a.plan.Body
 	if s := body.Savepoint; s != nil && (s.Location != p.Location || s.CheckpointID != p.CheckpointID) {
-		f.addViolation("the positions come from checkpoint %d at %s, but the plan was made from %d at %s", p.CheckpointID, p.Location, s.CheckpointID, s.Location)
-		return f.done()
+		a.addViolation("the positions come from checkpoint %d at %s, but the plan was made from %d at %s", p.CheckpointID, p.Location, s.CheckpointID, s.Location)
+		return
 	}
 	at := map[offsetmap.TopicPartition]offsetmap.Position{}
 	for _, s := range p.Sources {
@@ -65,7 +59,7 @@ func (a *audit) positionsPoint() AuditPoint {
 		}
 		for _, one := range s.Partitions {
 			if _, duplicate := at[one.TopicPartition]; duplicate {
-				f.addUnknown("the positions list %s twice, for several clusters or sources", one.TopicPartition)
+				a.addUnknown("the positions list %s twice, for several clusters or sources", one.TopicPartition)
 			}
 			at[one.TopicPartition] = one
 		}
@@ -80,69 +74,55 @@ func (a *audit) positionsPoint() AuditPoint {
 		case row.Found == nil && !ok:
 			rest++
 		case !ok:
-			f.addViolation("%s: the plan has a position, but the positions file has none", row.TopicPartition)
+			a.addViolation("%s: the plan has a position, but the positions file has none", row.TopicPartition)
 		case row.Found == nil || row.Found.Next != one.Next || row.Found.Unread != one.Unread || row.Found.State != one.State:
-			f.addViolation("%s: the plan's position differs from the positions file, which has offset %s", row.TopicPartition, one.Next)
+			a.addViolation("%s: the plan's position differs from the positions file, which has offset %s", row.TopicPartition, one.Next)
 		default:
 			equal++
 		}
 	}
 	for _, tp := range slices.SortedFunc(maps.Keys(at), offsetmap.TopicPartition.Compare) {
 		if topics[tp.Topic] {
-			f.addViolation("%s: the partition is in the positions file, but not in the plan", tp)
+			a.addViolation("%s: the partition is in the positions file, but not in the plan", tp)
 		}
 	}
-	if a.checkNamedInJournal(f, RolePositions, content) && len(f.point.Against) == 0 {
-		f.addEvidence("%s the positions file; %d are not listed in it", english.Phrase(equal, "partition matches", "partitions match"), rest)
+	if a.checkNamedInJournal(RolePositions, content) && a.consistent() {
+		a.addEvidence("%s the positions file; %d are not listed in it", english.Phrase(equal, "partition matches", "partitions match"), rest)
 	}
 	if s := body.Savepoint; s != nil {
 		for _, file := range s.Files {
-			f.addEvidence("savepoint file %s has SHA-256 %s", file.Name, file.SHA256)
+			a.addEvidence("savepoint file %s has SHA-256 %s", file.Name, file.SHA256)
 		}
 	}
-	return f.done()
 }
 
 // backupPoint compares the backup from before the first write with the plan.
-func (a *audit) backupPoint() AuditPoint {
-	f := newFinding(AuditBackup, "the Connect offsets were backed up before the first write")
-	if len(a.timeline.writes) == 0 {
-		return f.notReached("nothing was written")
+func (a *audit) backupPoint() {
+	if len(a.writes) == 0 {
+		a.notReached("nothing was written")
+		return
 	}
-	b := a.backup(f, a.timeline.writes[0].Backup)
-	if b == nil || !a.checkBelongsToPlan(f, RoleBackup, b.Body.Plan, b.Body.Connector) {
-		return f.done()
+	b := a.backup(a.writes[0].Backup)
+	if b == nil || !a.checkBelongsToPlan(RoleBackup, b.Body.Plan, b.Body.Connector) {
+		return
 	}
-	stored, err := b.Stored()
-	if err != nil {
-		f.addViolation("%v", err)
-		return f.done()
-	}
+	stored, _ := b.Stored() // Check has called it
 	for _, row := range a.plan.Body.Rows {
 		if stored[row.TopicPartition] != row.Backup {
-			f.addViolation("%s: the backup has %s, but the plan recorded %s", row.TopicPartition, stored[row.TopicPartition], row.Backup)
+			a.addViolation("%s: the backup has %s, but the plan recorded %s", row.TopicPartition, stored[row.TopicPartition], row.Backup)
 		}
 	}
-	if len(f.point.Against) == 0 {
-		f.addEvidence("%s with digest %s, saved before the write at %s", english.Phrase(len(b.Body.Offsets), "entry", "entries"), b.Digest, offsetmap.At(a.timeline.writes[0].At))
+	if a.consistent() {
+		a.addEvidence("%s with digest %s, saved before the write at %s", english.Phrase(len(b.Body.Offsets), "entry", "entries"), b.Digest, a.writes[0].At)
 	}
-	return f.done()
 }
 
 // backup returns the backup that the first write names.
-func (a *audit) backup(f *finding, digest string) *migration.OffsetsBackup {
+func (a *audit) backup(digest string) *migration.OffsetsBackup {
 	var is []string
-	for _, m := range a.Body.Files {
-		if m.Role != RoleBackup {
-			continue
-		}
-		b := new(migration.OffsetsBackup)
-		if err := offsetmap.DecodeKind(a.contents[m.Name], migration.OffsetsBackupKind, b); err != nil {
-			f.addViolation("cannot parse %s: %v", m.Name, err)
-			continue
-		}
-		if err := b.Check(); err != nil {
-			f.addViolation("%s: %v", m.Name, err)
+	for _, m := range a.files(RoleBackup) {
+		b := decode[migration.OffsetsBackup](a, m.Name, migration.OffsetsBackupKind, m.Content)
+		if b == nil || a.failed(m.Name, b.Check()) {
 			continue
 		}
 		if b.Digest == digest {
@@ -151,51 +131,49 @@ func (a *audit) backup(f *finding, digest string) *migration.OffsetsBackup {
 		is = append(is, b.Digest)
 	}
 	switch {
-	case len(f.point.Against) > 0:
+	case !a.consistent():
 	case len(is) == 0:
-		f.addUnknown("the bundle has no backup")
+		a.addUnknown("the bundle has no backup")
 	default:
-		f.addViolation("the first write refers to the backup %q, but the bundle has %s", digest, strings.Join(is, ", "))
+		a.addViolation("the first write refers to the backup %q, but the bundle has %s", digest, strings.Join(is, ", "))
 	}
 	return nil
 }
 
 // writesPoint compares the requests in the journal with the plan.
-func (a *audit) writesPoint() AuditPoint {
-	f := newFinding(AuditWrites, "the offsets written to Connect match the plan")
-	if len(a.timeline.writes) == 0 {
-		return f.notReached("nothing was written")
+func (a *audit) writesPoint() {
+	if len(a.writes) == 0 {
+		a.notReached("nothing was written")
+		return
 	}
 	entries, err := connectrest.MirrorSourceWrites(a.plan.Body.Connector.SourceAlias, changingWrites(a.plan))
-	if err != nil {
-		f.addViolation("the plan's writes: %v", err)
-		return f.done()
+	if a.failed("the plan's writes", err) {
+		return
 	}
 	want, err := history.WithBody(new(journal.Request), connectrest.OffsetsBody{Offsets: entries}, len(entries))
-	if err != nil {
-		f.addViolation("the plan's writes: %v", err)
-		return f.done()
+	if a.failed("the plan's writes", err) {
+		return
 	}
 	whole := false
-	for _, e := range a.timeline.writes {
+	for _, e := range a.writes {
 		switch r := e.Request; {
 		case r == nil:
-			f.addUnknown("the journal does not record the request of the write at %s", offsetmap.At(e.At))
+			a.addUnknown("the journal does not record the request of the write at %s", e.At)
 		case r.BodyDigest == want.BodyDigest && r.Partitions == want.Partitions:
 			whole = true
-			f.addEvidence("%s %s at %s with all %d offsets that the plan changes, digest %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest)
+			a.addEvidence("%s %s at %s with all %d offsets that the plan changes, digest %s", r.Method, r.Path, e.At, r.Partitions, r.BodyDigest)
 		case r.Partitions < want.Partitions && whole: // the rest of an earlier, partial write
-			f.addEvidence("%s %s at %s with %d of the planned offsets again", r.Method, r.Path, offsetmap.At(e.At), r.Partitions)
+			a.addEvidence("%s %s at %s with %d of the planned offsets again", r.Method, r.Path, e.At, r.Partitions)
 		default:
-			f.addViolation("%s %s at %s with %s and digest %s does not match the plan, which changes %s with digest %s", r.Method, r.Path, offsetmap.At(e.At), english.Count(r.Partitions, "offset"), r.BodyDigest, english.Count(want.Partitions, "offset"), want.BodyDigest)
+			a.addViolation("%s %s at %s with %s and digest %s does not match the plan, which changes %s with digest %s",
+				r.Method, r.Path, e.At, english.Count(r.Partitions, "offset"), r.BodyDigest, english.Count(want.Partitions, "offset"), want.BodyDigest)
 		}
 	}
-	if readBack := cmp.Or(a.timeline.applied, a.timeline.start); readBack == nil {
-		f.addUnknown("no apply completed with all offsets read back")
+	if readBack := cmp.Or(a.applied, a.start); readBack == nil {
+		a.addUnknown("no apply completed with all offsets read back")
 	} else {
-		f.addEvidence("all offsets were read back at %s", offsetmap.At(readBack.At))
+		a.addEvidence("all offsets were read back at %s", readBack.At)
 	}
-	return f.done()
 }
 
 // changingWrites returns the plan's writes that change a Connect offset.

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,7 +10,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // auditSkew is how far the clocks of a journal's writers may differ.
@@ -24,6 +24,7 @@ type timeline struct {
 	stoppedForWave                             bool           // stopped for another wave since the last resume
 	restored                                   *journal.Entry // a backup was restored, which supersedes the plan
 	laterStop                                  *journal.Entry // the job was stopped with another savepoint after the plan was made
+	startEnds                                  history.Ends
 	stopRecord                                 history.StopRecord
 	writes                                     []journal.Entry
 	unfinished                                 map[string]string // operations whose last entry has no outcome
@@ -33,17 +34,15 @@ type timeline struct {
 }
 
 // journalPoint reads the journal.
-func (a *audit) journalPoint() AuditPoint {
-	f := newFinding(AuditJournal, "no line of the journal was altered")
-	content := a.file(RoleJournal)
+func (a *audit) journalPoint() {
+	content := a.require(RoleJournal, "journal")
 	if content == nil {
-		f.addUnknown("the bundle has no journal")
-		return f.done()
+		return
 	}
 	entries, err := journal.Parse(content)
 	if err != nil {
-		f.addViolation("%v", err)
-		return f.done()
+		a.addViolation("%v", err)
+		return
 	}
 	a.entries = entries
 	unchained := 0
@@ -52,156 +51,159 @@ func (a *audit) journalPoint() AuditPoint {
 			unchained++
 		}
 		if i > 0 && entries[i-1].At.Sub(e.At) > auditSkew {
-			f.addUnknown("journal entry %d is %s earlier than the one before it: a clock was wrong", i+1, entries[i-1].At.Sub(e.At).Round(time.Second))
+			a.addUnknown("journal entry %d is %s earlier than the one before it: a clock was wrong", i+1, entries[i-1].At.Sub(e.At).Round(time.Second))
 		}
 	}
 	switch {
 	case len(entries) == 0:
-		f.addUnknown("the journal has no entry")
+		a.addUnknown("the journal has no entry")
 	case unchained > 0:
-		f.addUnknown("the first %d of %d entries cannot be verified: they have no digest of the preceding lines", unchained, len(entries))
+		a.addUnknown("the first %d of %d entries cannot be verified: they have no digest of the preceding lines", unchained, len(entries))
 	default:
-		f.addEvidence("%s from %s to %s, each with the digest of all preceding lines", english.Phrase(len(entries), "entry", "entries"), offsetmap.At(entries[0].At), offsetmap.At(entries[len(entries)-1].At))
+		a.addEvidence("%s from %s to %s, each with the digest of all preceding lines", english.Phrase(len(entries), "entry", "entries"), entries[0].At, entries[len(entries)-1].At)
 	}
 	if len(content) > 0 && content[len(content)-1] != '\n' {
-		f.addUnknown("the journal's last line was truncated by a crash")
+		a.addUnknown("the journal's last line was truncated by a crash")
 	}
-	return f.done()
 }
 
 // orderPoint checks that the plan's operations ran in an order that the engine allows.
-func (a *audit) orderPoint() AuditPoint {
-	f := newFinding(AuditStory, "the operations ran in a valid order from plan to start, and the cutover did not continue after a rollback began")
-	s := &a.timeline
-	s.unfinished, s.fileHashes = map[string]string{}, map[string]bool{}
+func (a *audit) orderPoint() {
+	a.unfinished, a.fileHashes = map[string]string{}, map[string]bool{}
 	for i := range a.entries {
 		e := &a.entries[i]
-		if e.Connector != a.plan.Body.Connector.Name {
+		if e.Connector != a.connector {
 			continue
 		}
 		if e.Act == journal.OpRollback && e.Plan == a.plan.Digest && e.File != "" {
-			delete(s.fileHashes, s.rollbackFile) // a later rollback may have found another C'
-			s.rollbackFile = e.File
+			delete(a.fileHashes, a.rollbackFile) // a later rollback may have found another C'
+			a.rollbackFile = e.File
 		}
 		if e.File != "" {
-			s.fileHashes[e.File] = true
+			a.fileHashes[e.File] = true
 		}
-		if e.Act == journal.OpRestoreBackup && s.planned != nil && (s.start == nil || !s.stopRecord.KeepsPlanValid(e, history.EndsOf(s.start.Ends))) {
-			s.restored = e // even a failed restore may have written some offsets
+		if e.Act == journal.OpRestoreBackup && a.planned != nil && !a.stopRecord.KeepsPlanValid(e, a.startEnds) {
+			a.restored = e // even a failed restore may have written some offsets
 		}
-		s.stopRecord.Add(e)
+		a.stopRecord.Add(e)
 		if e.Act == journal.OpStopJob {
-			s.addStop(f, a.plan, i+1, e)
+			a.addStop(i+1, e)
 		}
 		if e.Plan == a.plan.Digest {
-			s.add(f, a.plan, i+1, e)
-		} else if e.Act == journal.OpResume && e.Phase != journal.PhaseFailed && s.planned != nil && s.resumed == nil && s.rollback == nil {
-			f.addUnknown("journal entry %d resumed the connector for plan %s after this plan was made, so this plan cannot be started", i+1, e.Plan)
+			a.add(i+1, e)
+		} else if e.Act == journal.OpResume && e.Phase != journal.PhaseFailed && a.planned != nil && a.resumed == nil && a.rollback == nil {
+			a.addUnknown("journal entry %d resumed the connector for plan %s after this plan was made, so this plan cannot be started", i+1, e.Plan)
 		}
 	}
-	for _, op := range slices.Sorted(maps.Keys(s.unfinished)) {
-		f.addUnknown("%s: %s", op, s.unfinished[op])
+	for _, op := range slices.Sorted(maps.Keys(a.unfinished)) {
+		a.addUnknown("%s: %s", op, a.unfinished[op])
 	}
-	if s.planned == nil {
-		f.addUnknown("the journal does not record that the plan was made")
-	} else if want := history.SavepointID(a.plan.Body.Savepoint); s.planned.Savepoint != want {
-		f.addViolation("the journal says that the plan was made from savepoint %q, but the plan says %q", s.planned.Savepoint, want)
+	if a.planned == nil {
+		a.addUnknown("the journal does not record that the plan was made")
+	} else if want := history.SavepointID(a.plan.Body.Savepoint); a.planned.Savepoint != want {
+		a.addViolation("the journal says that the plan was made from savepoint %q, but the plan says %q", a.planned.Savepoint, want)
 	}
-	a.checkStops(f)
+	a.checkStops()
 	for _, step := range []struct {
 		what string
 		e    *journal.Entry
-	}{{"planned", s.planned}, {"applied", s.applied}, {"target end offsets recorded", s.start}, {"resumed", s.firstResume}, {"rolled back", s.rollback}} {
+	}{{"planned", a.planned}, {"applied", a.applied}, {"target end offsets recorded", a.start}, {"resumed", a.firstResume}, {"rolled back", a.rollback}} {
 		if step.e != nil {
-			f.addEvidence("%s at %s by %s", step.what, offsetmap.At(step.e.At), journal.Actor(step.e))
+			a.addEvidence("%s at %s by %s", step.what, step.e.At, journal.Actor(step.e))
 		}
 	}
-	return f.done()
 }
 
 // add checks the next operation against the earlier ones.
-func (s *timeline) add(f *finding, plan *offsetmap.Plan, n int, e *journal.Entry) {
+func (a *audit) add(n int, e *journal.Entry) {
 	switch e.Phase {
 	case journal.PhaseBegin:
-		s.unfinished[e.Act] = fmt.Sprintf("journal entry %d begins the operation, but no entry records its outcome", n)
+		a.unfinished[e.Act] = fmt.Sprintf("journal entry %d begins the operation, but no entry records its outcome", n)
 	case journal.PhaseUnknown:
-		s.unfinished[e.Act] = fmt.Sprintf("journal entry %d says that the outcome is unknown", n)
+		a.unfinished[e.Act] = fmt.Sprintf("journal entry %d says that the outcome is unknown", n)
 	default:
-		delete(s.unfinished, e.Act)
+		delete(a.unfinished, e.Act)
 	}
-	for _, accepted := range e.Accepted {
-		if accepted.Accepted == nil {
-			f.addViolation("entry %d: %s despite %s %s, with no record of who accepted it", n, e.Act, accepted.Check, accepted.Scope)
+	for _, waived := range e.Accepted {
+		if waived.Accepted == nil {
+			a.addViolation("entry %d: %s despite %s %s, with no record of who waived it", n, e.Act, waived.Check, waived.Scope)
 			continue
 		}
-		f.addEvidence("entry %d: %s at %s despite %s %s, accepted by %s: %s", n, e.Act, offsetmap.At(e.At), accepted.Check, accepted.Scope, accepted.Accepted.By, accepted.Accepted.Reason)
+		a.addEvidence("entry %d: %s at %s despite %s %s, waived by %s: %s", n, e.Act, e.At, waived.Check, waived.Scope, waived.Accepted.By, waived.Accepted.Reason)
 	}
 	if e.Act == journal.OpConflict {
-		f.addViolation("entry %d: the check after the resume found that another client had written first: %s", n, e.Detail)
+		a.addViolation("entry %d: the check after the resume found that another client had written first: %s", n, e.Detail)
 	}
-	if e.Act == journal.OpFirstCopy && s.resumed == nil {
-		f.addViolation("entry %d: the first copied record was seen before the connector was resumed", n)
+	if e.Act == journal.OpFirstCopy && a.resumed == nil {
+		a.addViolation("entry %d: the first copied record was seen before the connector was resumed", n)
 	}
-	if history.IsReadOnly(e.Act) && e.Act != journal.OpPlan || e.Phase == journal.PhaseFailed {
+	onlyReads := history.IsReadOnly(e.Act) && e.Act != journal.OpPlan
+	if onlyReads || e.Phase == journal.PhaseFailed {
 		return
 	}
 	forward := e.Act == journal.OpApply || e.Act == journal.OpStart || e.Act == journal.OpResume
+	partOfRollback := e.Act == journal.OpRestore || e.Act == journal.OpDelete
 	switch {
-	case e.Act != journal.OpPlan && s.planned == nil:
-		f.addViolation("entry %d: %s before the plan was made", n, e.Act)
-	case forward && s.rollback != nil:
-		f.addViolation("entry %d: %s after the rollback began at %s", n, e.Act, offsetmap.At(s.rollback.At))
-	case forward && s.restored != nil:
-		f.addViolation("entry %d: %s after a backup was restored at %s", n, e.Act, offsetmap.At(s.restored.At))
-	case forward && s.laterStop != nil:
-		f.addViolation("entry %d: %s, although the Flink job ran until %s, after the plan was made", n, e.Act, offsetmap.At(s.laterStop.At))
-	case forward && e.Phase == journal.PhaseBegin && !s.resumesStoppedWave(e) && !e.At.Before(plan.Body.ExpiresAt.Add(auditSkew)):
-		f.addViolation("entry %d: %s at %s, but the plan expired at %s", n, e.Act, offsetmap.At(e.At), plan.Body.ExpiresAt)
-	case e.Act == journal.OpApply && s.resumed != nil:
-		f.addViolation("entry %d: the plan was applied after the start at %s", n, offsetmap.At(s.resumed.At))
-	case e.Act == journal.OpStart && len(s.writes) == 0 && len(changingWrites(plan)) > 0:
-		f.addViolation("entry %d: the connector was started before the plan was applied", n)
-	case e.Act == journal.OpResume && s.start == nil:
-		f.addViolation("entry %d: the connector was resumed before the target end offsets were recorded", n)
-	case (e.Act == journal.OpRestore || e.Act == journal.OpDelete) && s.rollback == nil:
-		f.addViolation("entry %d: %s without a rollback", n, e.Act)
-	case history.IsFailback(e.Act) && (s.rollback == nil || s.rollback.Phase != journal.PhaseDone && e.Form != journal.FormOldSavepoint):
-		f.addViolation("entry %d: %s before the rollback completed", n, e.Act)
+	case e.Act != journal.OpPlan && a.planned == nil:
+		a.addViolation("entry %d: %s before the plan was made", n, e.Act)
+	case forward && a.rollback != nil:
+		a.addViolation("entry %d: %s after the rollback began at %s", n, e.Act, a.rollback.At)
+	case forward && a.restored != nil:
+		a.addViolation("entry %d: %s after a backup was restored at %s", n, e.Act, a.restored.At)
+	case forward && a.laterStop != nil:
+		a.addViolation("entry %d: %s, although the Flink job ran until %s, after the plan was made", n, e.Act, a.laterStop.At)
+	case forward && e.Phase == journal.PhaseBegin && !a.resumesStoppedWave(e) && !e.At.Before(a.plan.Body.ExpiresAt.Add(auditSkew)):
+		a.addViolation("entry %d: %s at %s, but the plan expired at %s", n, e.Act, e.At, a.plan.Body.ExpiresAt)
+	case e.Act == journal.OpApply && a.resumed != nil:
+		a.addViolation("entry %d: the plan was applied after the start at %s", n, a.resumed.At)
+	case e.Act == journal.OpStart && len(a.writes) == 0 && len(changingWrites(a.plan)) > 0:
+		a.addViolation("entry %d: the connector was started before the plan was applied", n)
+	case e.Act == journal.OpResume && a.start == nil:
+		a.addViolation("entry %d: the connector was resumed before the target end offsets were recorded", n)
+	case partOfRollback && a.rollback == nil:
+		a.addViolation("entry %d: %s without a rollback", n, e.Act)
+	case history.IsFailback(e.Act) && !a.mayReturnToFlink(e.Form):
+		a.addViolation("entry %d: %s before the rollback completed", n, e.Act)
 	}
 	switch e.Act {
 	case journal.OpPlan:
-		s.planned, s.laterStop = e, nil
+		a.planned, a.laterStop = e, nil
 	case journal.OpApply:
 		switch e.Phase {
 		case journal.PhaseBegin:
-			s.writes = append(s.writes, *e)
+			a.writes = append(a.writes, *e)
 		case journal.PhaseDone:
-			s.applied = e
+			a.applied = e
 		}
 	case journal.OpStart:
-		if s.start == nil { // a second start reuses the first record
-			s.start = e
+		if a.start == nil { // a second start reuses the first record
+			a.start, a.startEnds = e, history.EndsOf(e.Ends)
 		}
-		delete(s.unfinished, journal.OpApply) // a start requires that Connect stores the plan's offsets
+		delete(a.unfinished, journal.OpApply) // a start requires that Connect stores the plan's offsets
 	case journal.OpStop: // also for a connector that another client resumed
-		s.startedBefore = true
+		a.startedBefore = true
 	case journal.OpResume:
-		if s.firstResume == nil {
-			s.firstResume = e
-		}
-		s.resumed, s.stoppedForWave = e, s.stoppedForWave && e.Phase == journal.PhaseBegin
+		a.firstResume = cmp.Or(a.firstResume, e)
+		a.resumed = e
+		a.stoppedForWave = a.stoppedForWave && e.Phase == journal.PhaseBegin
 	case journal.OpReconfigureStop, journal.OpReconfigure:
-		s.stoppedForWave = true
+		a.stoppedForWave = true
 	case journal.OpRollback:
-		if s.rollback == nil {
-			s.startedBefore = s.resumed != nil
+		if a.rollback == nil {
+			a.startedBefore = a.resumed != nil
 		}
-		s.rollback = e
+		a.rollback = e
 	}
 }
 
 // resumesStoppedWave reports whether an entry resumes a stopped wave. The plan's expiry does not apply
 // then, because the wave has already run.
-func (s *timeline) resumesStoppedWave(e *journal.Entry) bool {
-	return e.Act == journal.OpResume && s.firstResume != nil && (s.stoppedForWave || len(e.From) > 0)
+func (a *audit) resumesStoppedWave(e *journal.Entry) bool {
+	return e.Act == journal.OpResume && a.firstResume != nil && (a.stoppedForWave || len(e.From) > 0)
+}
+
+// mayReturnToFlink reports whether the rollback has come far enough for a failback. The old savepoint needs
+// no rollback offsets.
+func (a *audit) mayReturnToFlink(form journal.FailbackMode) bool {
+	return a.rollback != nil && (a.rollback.Phase == journal.PhaseDone || form == journal.FormOldSavepoint)
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -107,7 +108,7 @@ func New(tool offsetmap.Tool, files ...File) (*Bundle, error) {
 		if other, duplicate := only[role]; duplicate {
 			return nil, fmt.Errorf("evidence: %s and %s are both a %s, but a bundle can have only one", other, f.Name, role)
 		}
-		if role.single() {
+		if !slices.Contains([]Role{RoleBackup, RolePreflight, RoleReport, RoleShardProof, RoleOtherPlan, RoleDraft}, role) {
 			only[role] = f.Name
 		}
 		e.contents[f.Name] = f.Content
@@ -119,24 +120,11 @@ func New(tool offsetmap.Tool, files ...File) (*Bundle, error) {
 		return nil, fmt.Errorf("evidence: %s: %w", evidencePlan, err)
 	}
 	e.Body.Plan, e.Body.Connector = plan.Digest, plan.Body.Connector.Name
-	body, err := json.Marshal(e.Body)
-	if err != nil {
-		return nil, fmt.Errorf("evidence: %w", err)
-	}
-	e.Digest, err = offsetmap.Digest(body)
+	e.Digest, err = history.DigestOf(e.Body)
 	if err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}
 	return e, nil
-}
-
-func (r Role) single() bool {
-	switch r {
-	case RoleBackup, RolePreflight, RoleReport, RoleShardProof, RoleOtherPlan, RoleDraft:
-		return false
-	default:
-		return true
-	}
 }
 
 // errNoEvidence is returned for a file that does not belong in a bundle.
@@ -166,7 +154,8 @@ func evidenceRole(f File) (Role, error) {
 		return "", fmt.Errorf("%w: apiVersion %q, want %q", errNoEvidence, is.APIVersion, offsetmap.APIVersion)
 	}
 	role, ok := map[string]Role{
-		offsetmap.PlanKind: RoleOtherPlan, migration.PositionsKind: RolePositions, migration.OffsetsBackupKind: RoleBackup, migration.BoundaryKind: RoleBoundary, migration.ProofKind: RoleProof,
+		offsetmap.PlanKind: RoleOtherPlan, migration.PositionsKind: RolePositions, migration.OffsetsBackupKind: RoleBackup,
+		migration.BoundaryKind: RoleBoundary, migration.ProofKind: RoleProof,
 		migration.RestartMarkKind: RoleRestartMark, migration.AcceptanceListKind: RoleAcceptance, preflightKind: RolePreflight, reportKind: RoleReport,
 		migration.DraftKind: RoleDraft,
 	}[is.Kind]
@@ -193,10 +182,18 @@ const (
 
 // file returns the content of the one file of a role, nil when there is none.
 func (e *Bundle) file(role Role) []byte {
-	for _, f := range e.Body.Files {
-		if f.Role == role {
-			return e.contents[f.Name]
-		}
+	if all := e.files(role); len(all) > 0 {
+		return all[0].Content
 	}
 	return nil
+}
+
+// files returns the files of a role, sorted by name.
+func (e *Bundle) files(role Role) (all []File) {
+	for _, m := range e.Body.Files {
+		if m.Role == role {
+			all = append(all, File{m.Name, e.contents[m.Name]})
+		}
+	}
+	return all
 }

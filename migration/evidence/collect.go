@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -56,19 +55,13 @@ func Collect(dir string) (files []File, left []Skipped, err error) {
 		if err != nil {
 			return nil, nil, fmt.Errorf("collect evidence: %w", err)
 		}
-		role, err := evidenceRole(f)
-		if errors.Is(err, errNoEvidence) {
+		if role, err := evidenceRole(f); err != nil {
 			left = append(left, Skipped{f.Name, err.Error()})
-			continue
-		}
-		if err != nil {
-			return nil, nil, fmt.Errorf("collect evidence: %s: %w", f.Name, err)
-		}
-		if of := planOf(role, f.Content); of != "" && of != digest {
+		} else if of := planOf(role, f.Content); of != "" && of != digest {
 			left = append(left, Skipped{f.Name, "belongs to another plan, " + of})
-			continue
+		} else {
+			files = append(files, f)
 		}
-		files = append(files, f)
 	}
 	return files, left, nil
 }
