@@ -11,52 +11,35 @@ func (d *decider) apply(goal Goal) Decision {
 	if goal == Apply {
 		d.checkExpiry()
 	}
-	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
-	switch {
-	case !journal:
-	case d.refuseIfRolledBack(h):
-	case h.StartEnds != nil || h.Resumed:
+	h, journal := d.history()
+	if started := h.StartEnds != nil || h.Resumed; !d.refuseIfRolledBack(h) && started {
 		d.find(Moved, checkid.JournalStarted, "", "the plan was already started; applying it again would rewind the connector's offsets")
 	}
-	if journal {
-		d.checkNoOtherPlan(h)
-	}
-	d.checkClusters()
-	d.checkVersions()
-	d.checkConfig()
-	tasks := d.checkStopped()
-	d.checkPartitions()
-	diff, read := d.checkStoredOffsets()
-	d.checkEarlierWaves()
+	tasks, diff := d.checkAsPlanned(h)
 	if journal && !h.Planned {
 		// Only the plan's own journal can show that the plan was not started. A connector that ran
 		// with C = log end leaves no trace in the offsets.
-		d.checkTargetEnds("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
+		d.checkTargetEnds("when the plan was made", plannedEnd)
 		d.checkNoNewActiveTopics()
-		d.dropAccepted()
+		d.dropWaived()
 	}
-	if d.refused() || !read {
+	pending := diff.Only(offsetmap.AsBackup)
+	switch {
+	case d.refused():
 		return d.refusal()
-	}
-	if tasks > 0 {
+	case tasks > 0:
 		return Decision{Action: AwaitTasks}
-	}
-	if diff.Equal() {
+	case diff.Equal():
 		return Decision{Action: Done}
-	}
-	if goal == Verify {
-		for _, r := range diff.Only(offsetmap.AsBackup) {
-			d.find(Moved, checkid.OffsetsNotApplied, r.TopicPartition.String(), "%s; the plan is not applied", r)
-		}
+	case goal == Verify:
+		d.findRows(checkid.OffsetsNotApplied, pending, "; the plan is not applied")
 		return d.refusal()
-	}
-	if d.everRan() && !d.seen.Settled {
+	case d.everRan() && !d.seen.Settled:
 		return Decision{Action: Settle}
 	}
-	writes := make([]Change, 0, len(d.plan.Body.Rows))
-	at := rowsByPartition(d.plan)
-	for _, r := range diff.Only(offsetmap.AsBackup) {
-		writes = append(writes, Change{r.TopicPartition, at[r.TopicPartition].Write})
+	var writes []Change
+	for _, r := range pending {
+		writes = append(writes, Change{r.TopicPartition, r.Planned.Restore()})
 	}
 	return Decision{Action: Write, Writes: writes}
 }
@@ -71,12 +54,4 @@ func (d *decider) checkNoNewActiveTopics() {
 	case len(fresh) > 0:
 		d.find(Moved, checkid.ConnectorActiveTopics, "", "the connector has written to %v since the plan was made, but the journal has no record of that run", fresh)
 	}
-}
-
-func rowsByPartition(p *offsetmap.Plan) map[offsetmap.TopicPartition]offsetmap.Row {
-	out := make(map[offsetmap.TopicPartition]offsetmap.Row, len(p.Body.Rows))
-	for _, r := range p.Body.Rows {
-		out[r.TopicPartition] = r
-	}
-	return out
 }

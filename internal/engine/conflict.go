@@ -14,8 +14,8 @@ import (
 // offset is a finding. A higher offset, or one for a partition that is not in the plan,
 // may be legitimate. Those are returned in ahead, and the caller checks whether the
 // records were copied.
-func CheckSinceResume(plan *offsetmap.Plan, stored Stored) (found []offsetmap.Finding, ahead map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
-	ahead = map[offsetmap.TopicPartition]offsetmap.SourceOffset{}
+func CheckSinceResume(plan *offsetmap.Plan, stored Stored) (found []offsetmap.Finding, ahead Offsets) {
+	ahead = Offsets{}
 	found = foreignSince(Start, plan, stored)
 	for _, r := range plan.Diff(stored.Offsets).Rows {
 		switch {
@@ -32,7 +32,7 @@ func CheckSinceResume(plan *offsetmap.Plan, stored Stored) (found []offsetmap.Fi
 
 // CheckSinceWaveResume is like [CheckSinceResume] for a resumed wave. It compares with was, the
 // offsets at the final check.
-func CheckSinceWaveResume(plan *offsetmap.Plan, was map[offsetmap.TopicPartition]offsetmap.SourceOffset, stored Stored) (found []offsetmap.Finding, ahead map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
+func CheckSinceWaveResume(plan *offsetmap.Plan, was Offsets, stored Stored) (found []offsetmap.Finding, ahead Offsets) {
 	ahead = maps.Clone(stored.Offsets)
 	found = foreignSince(Continue, plan, stored)
 	for tp, before := range was {
@@ -50,7 +50,8 @@ func CheckSinceWaveResume(plan *offsetmap.Plan, was map[offsetmap.TopicPartition
 
 func foreignSince(goal Goal, plan *offsetmap.Plan, stored Stored) (found []offsetmap.Finding) {
 	for _, f := range stored.Foreign {
-		found = append(found, StartConflict(goal, "", fmt.Sprintf("Connect stores an offset entry that does not belong to source alias %q: %s", plan.Body.Connector.SourceAlias, f)))
+		found = append(found, StartConflict(goal, "",
+			fmt.Sprintf("Connect stores an offset entry that does not belong to source alias %q: %s", plan.Body.Connector.SourceAlias, f)))
 	}
 	return found
 }
@@ -65,6 +66,7 @@ func StartConflict(goal Goal, scope, detail string) offsetmap.Finding {
 	}
 	return offsetmap.Finding{
 		Check: checkid.StartOvertaken, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never,
-		Detail: fmt.Sprintf("%s: the connector may not %s, which happens when another client writes between the final check and the resume; stop the connector now", detail, where),
+		Detail: fmt.Sprintf("%s: the connector may not %s, which happens when another client writes between the final check and the resume; stop the connector now",
+			detail, where),
 	}
 }

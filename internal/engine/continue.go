@@ -14,7 +14,7 @@ import (
 // resumeWave decides for Continue. A started wave that was stopped to add another wave resumes at
 // the offsets that it had reached.
 func (d *decider) resumeWave() Decision {
-	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
+	h, journal := d.history()
 	if journal {
 		d.checkWaveStarted(h, checkid.ContinueNotStarted, "the plan was never started, so there is no copying to resume: start the plan")
 	}
@@ -26,16 +26,17 @@ func (d *decider) resumeWave() Decision {
 	case h.ResumedSinceStop:
 		return Decision{Action: Done}
 	default:
-		d.find(Moved, checkid.ConnectorState, "", "connector %s is RUNNING, but the journal has no resume of the plan since the connector was stopped: another client resumed it, from offsets that were not checked", d.plan.Body.Connector.Name)
+		d.find(Moved, checkid.ConnectorState, "",
+			"connector %s is RUNNING, but the journal has no resume of the plan since the connector was stopped: another client resumed it, from offsets that were not checked", d.name())
 		return d.refusal()
 	}
-	if exists && c.State == "STOPPED" && !d.refused() && h.ResumedSinceStop && !d.seen.StayedStopped {
+	if exists && c.State == stateStopped && !d.refused() && h.ResumedSinceStop && !d.seen.StayedStopped {
 		return Decision{Action: AwaitResume}
 	}
 	tasks := d.checkStopped()
 	d.checkWaveOffsets()
 	d.checkReadable()
-	if stored, ok := d.seen.Stored.Get(); ok && journal {
+	if stored, ok := d.seen.Stored.Get(); ok {
 		d.checkOffsetsUnchanged(h.OffsetsAtStop, DigestByTopic(stored.Offsets))
 	}
 	d.checkTargetUnchanged(h)
@@ -45,7 +46,7 @@ func (d *decider) resumeWave() Decision {
 
 // checkTargetUnchanged compares the target end offsets with those recorded when the connector
 // stopped. A change may come from Flink, after a rollback in another journal. The check
-// does not apply where the plan accepts other writers.
+// does not apply where the plan waives other writers.
 func (d *decider) checkTargetUnchanged(h History) {
 	now, measured := MeasuredWaves(d.plan, d.seen).Get()
 	if !measured {
@@ -56,11 +57,12 @@ func (d *decider) checkTargetUnchanged(h History) {
 		switch {
 		case !recorded || was.IsNone() || m.TargetEnd == was || MayMove(d.plan, tp.String()):
 		case m.TargetEnd.IsNone():
-			d.find(Unknown, checkid.TargetEndsMoved, tp.String(), "could not read the end offset of target partition %s-%d", m.TargetTopic, tp.Partition)
+			d.findUnreadEnd(tp, m.TargetTopic)
 		default:
 			f := offsetmap.Finding{
 				Check: checkid.ContinueTargetMoved, Severity: offsetmap.Block, Scope: tp.String(), Acceptable: offsetmap.Exact,
-				Detail: fmt.Sprintf("the end offset of target partition %s-%d is %s, but was %s when the connector stopped: another producer is writing, possibly Flink after a rollback recorded in another journal", m.TargetTopic, tp.Partition, m.TargetEnd, was),
+				Detail: fmt.Sprintf("the end offset of target partition %s-%d is %s, but was %s when the connector stopped: "+
+					"another producer is writing, possibly Flink after a rollback recorded in another journal", m.TargetTopic, tp.Partition, m.TargetEnd, was),
 			}
 			if !d.waive(f) {
 				d.add(Moved, f)
@@ -70,15 +72,11 @@ func (d *decider) checkTargetUnchanged(h History) {
 }
 
 // checkFlinkForWave adds Flink's findings about running jobs. A job for other topics can be
-// accepted by name.
+// waived by name.
 func (d *decider) checkFlinkForWave() {
 	for _, f := range d.seen.Flink {
-		switch {
-		case accepts(d.plan, f) || d.waive(f):
-		case f.Unmade:
-			d.add(Unknown, f)
-		default:
-			d.add(Moved, f)
+		if !planWaives(d.plan, f) && !d.waive(f) {
+			d.addObserved(f)
 		}
 	}
 }
@@ -107,17 +105,13 @@ func (d *decider) checkReadable() {
 		at.Topics[r.Topic] = r.TopicID
 	}
 	for _, f := range at.Recheck(checkid.ContinueOtherLog, checkid.ContinueOffsetExpired, now) {
-		switch {
-		case d.waive(f):
-		case f.Unmade:
-			d.add(Unknown, f)
-		default:
-			d.add(Moved, f)
+		if !d.waive(f) {
+			d.addObserved(f)
 		}
 	}
 }
 
-// waive reports whether the caller's acceptances waive the finding.
+// waive reports whether the caller's waivers waive the finding.
 func (d *decider) waive(f offsetmap.Finding) bool {
 	if isWaived(d.seen.Acceptances, f) {
 		d.waived = append(d.waived, offsetmap.Accept([]offsetmap.Finding{f}, d.seen.Acceptances)[0])
@@ -128,7 +122,7 @@ func (d *decider) waive(f offsetmap.Finding) bool {
 
 // DigestByTopic returns a digest of each topic's stored offsets. The journal records these
 // digests for a stopped connector.
-func DigestByTopic(stored map[offsetmap.TopicPartition]offsetmap.SourceOffset) map[string]string {
+func DigestByTopic(stored Offsets) map[string]string {
 	order := slices.SortedFunc(maps.Keys(stored), offsetmap.TopicPartition.Compare)
 	out := map[string]string{}
 	for from := 0; from < len(order); {

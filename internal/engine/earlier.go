@@ -19,20 +19,18 @@ func (d *decider) checkEarlierWaves() {
 	}
 	resumePoints := EarlierResumePoints(d.plan)
 	if _, journal := d.seen.History.Get(); journal { // otherwise already reported
-		d.addAllUnlessAccepted(CheckEarlierHistories(d.plan.Body.Earlier, d.seen.Earlier))
+		d.addUnlessWaived(CheckEarlierHistories(d.plan.Body.Earlier, d.seen.Earlier))
 	}
 	if s, ok := d.seen.Stored.Get(); ok {
-		d.addAllUnlessAccepted(CheckEarlierOffsets(d.plan.Body.Earlier, resumePoints.Topics, d.seen.Earlier, s.Offsets))
-		for _, r := range d.plan.Diff(s.Offsets).Only(offsetmap.Raised) {
-			d.find(Moved, checkid.OffsetsEarlierRaised, r.TopicPartition.String(), "%s", r)
-		}
+		d.addUnlessWaived(CheckEarlierOffsets(d.plan.Body.Earlier, resumePoints.Topics, d.seen.Earlier, s.Offsets))
+		d.findRows(checkid.OffsetsEarlierRaised, d.plan.Diff(s.Offsets).Only(offsetmap.Raised), "")
 	}
 	if len(resumePoints.Topics) == 0 {
 		return
 	}
 	if now, ok := known(d, d.seen.MeasuredEarlier, checkid.SourceRangeUnknown, "measurement of the topics of earlier waves"); ok {
-		d.addAllUnlessAccepted(resumePoints.Recheck(checkid.EarlierOtherLog, checkid.EarlierOffsetExpired, now))
-		d.addAllUnlessAccepted(CheckEarlierTargetEnds(d.plan.Body.Earlier, d.seen.Earlier, now))
+		d.addUnlessWaived(resumePoints.Recheck(checkid.EarlierOtherLog, checkid.EarlierOffsetExpired, now))
+		d.addUnlessWaived(CheckEarlierTargetEnds(d.plan.Body.Earlier, d.seen.Earlier, now))
 		d.dropRewoundOfOtherLogs()
 	}
 }
@@ -47,17 +45,6 @@ func (d *decider) dropRewoundOfOtherLogs() {
 		}
 	}
 	d.findings = slices.DeleteFunc(d.findings, func(f reasoned) bool { return f.Check == checkid.OffsetsEarlierRewound && other[f.Scope] })
-}
-
-// addUnlessAccepted adds a finding unless the plan accepts it.
-func (d *decider) addUnlessAccepted(f offsetmap.Finding) {
-	switch {
-	case accepts(d.plan, f):
-	case f.Unmade:
-		d.add(Unknown, f)
-	default:
-		d.add(Moved, f)
-	}
 }
 
 // EarlierResumePoints returns the offsets from which earlier waves (topics that earlier
@@ -81,13 +68,16 @@ func CheckEarlierHistories(earlier []offsetmap.EarlierPlan, histories map[string
 		}
 		switch h := histories[e.Digest]; {
 		case !h.Planned && !h.Resumed && !h.RolledBack && !h.ReturnedToFlink && h.StartEnds == nil:
-			find(checkid.EarlierJournalMissing, offsetmap.Exact, "the journal has no entry for this plan, so it cannot show that MirrorMaker 2, and not Flink, copies the plan's topics")
+			find(checkid.EarlierJournalMissing, offsetmap.Exact,
+				"the journal has no entry for this plan, so it cannot show that MirrorMaker 2, and not Flink, copies the plan's topics")
 		case h.RolledBack || h.ReturnedToFlink:
 			find(checkid.EarlierGoneBack, offsetmap.Never, "the plan was rolled back or returned to Flink: resuming the connector would give the plan's topics two writers")
 		case h.OtherReturned != "":
-			find(checkid.EarlierGoneBack, offsetmap.Never, "plan %s gave Flink the savepoint that this plan was made from, or a rewritten copy; that savepoint includes this plan's topics, so they would have two writers", h.OtherReturned)
+			find(checkid.EarlierGoneBack, offsetmap.Never,
+				"plan %s gave Flink the savepoint that this plan was made from, or a rewritten copy; that savepoint includes this plan's topics, so they would have two writers", h.OtherReturned)
 		case h.StartEnds == nil || !h.Resumed:
-			find(checkid.EarlierNotStarted, offsetmap.Never, "the plan was never started: starting another plan would copy this plan's topics for the first time, without a proof for them")
+			find(checkid.EarlierNotStarted, offsetmap.Never,
+				"the plan was never started: starting another plan would copy this plan's topics for the first time, without a proof for them")
 		case h.StartConflict:
 			out = append(out, StartConflict(Start, e.Digest, "the check after this plan's resume found a conflict"))
 		}
@@ -98,7 +88,7 @@ func CheckEarlierHistories(earlier []offsetmap.EarlierPlan, histories map[string
 // CheckEarlierOffsets compares the Connect offsets of earlier waves with those that the journal
 // recorded at the stop. An offset that was moved forward skips records, even if that
 // happened before the later plan was made.
-func CheckEarlierOffsets(earlier []offsetmap.EarlierPlan, topics map[string]offsetmap.TopicID, histories map[string]History, stored map[offsetmap.TopicPartition]offsetmap.SourceOffset) []offsetmap.Finding {
+func CheckEarlierOffsets(earlier []offsetmap.EarlierPlan, topics map[string]offsetmap.TopicID, histories map[string]History, stored Offsets) []offsetmap.Finding {
 	is, seen := DigestByTopic(stored), map[string]bool{}
 	var out []offsetmap.Finding
 	for _, e := range earlier {
@@ -121,9 +111,9 @@ func CheckEarlierOffsets(earlier []offsetmap.EarlierPlan, topics map[string]offs
 // CheckEarlierTargetEnds compares the target end offsets of earlier waves with those recorded when
 // the connector stopped. A change may come from Flink, after a rollback in another journal.
 // The findings are sorted.
-func CheckEarlierTargetEnds(earlier []offsetmap.EarlierPlan, histories map[string]History, now map[offsetmap.TopicPartition]offsetmap.Measured) []offsetmap.Finding {
+func CheckEarlierTargetEnds(earlier []offsetmap.EarlierPlan, histories map[string]History, now Measurements) []offsetmap.Finding {
 	const check = checkid.EarlierTargetMoved
-	endsAtStop := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	endsAtStop := Ends{}
 	for _, e := range earlier {
 		maps.Copy(endsAtStop, histories[e.Digest].EndsAtStop)
 	}
@@ -137,7 +127,8 @@ func CheckEarlierTargetEnds(earlier []offsetmap.EarlierPlan, histories map[strin
 		case m.TargetEnd.IsNone():
 			f.Unmade, f.Detail = true, fmt.Sprintf("could not read the target end offset of %s", tp)
 		default:
-			f.Detail = fmt.Sprintf("the target end offset is %s, but was %s when the connector stopped: another producer is writing, possibly Flink after a rollback recorded in another journal", m.TargetEnd, was)
+			f.Detail = fmt.Sprintf("the target end offset is %s, but was %s when the connector stopped: "+
+				"another producer is writing, possibly Flink after a rollback recorded in another journal", m.TargetEnd, was)
 		}
 		out = append(out, f)
 	}
@@ -146,7 +137,7 @@ func CheckEarlierTargetEnds(earlier []offsetmap.EarlierPlan, histories map[strin
 }
 
 // MeasuredWaves merges the measurements of the plan's topics and its earlier waves' topics.
-func MeasuredWaves(plan *offsetmap.Plan, seen Observed) offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.Measured] {
+func MeasuredWaves(plan *offsetmap.Plan, seen Observed) offsetmap.Fact[Measurements] {
 	own, ok := seen.Measured.Get()
 	earlier, also := seen.MeasuredEarlier.Get()
 	switch {

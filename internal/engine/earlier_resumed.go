@@ -11,7 +11,8 @@ import (
 // one of its earlier waves. Such a wave copies none of this plan's topics, so this plan's
 // rollback offsets are still valid.
 func EarlierResumed(plan *offsetmap.Plan, h History) bool {
-	if h.Resumed && !h.RolledBack || !slices.ContainsFunc(plan.Body.Earlier, func(e offsetmap.EarlierPlan) bool { return e.Digest == h.OtherStarted }) {
+	stillStarted := h.Resumed && !h.RolledBack
+	if stillStarted || !slices.ContainsFunc(plan.Body.Earlier, func(e offsetmap.EarlierPlan) bool { return e.Digest == h.OtherStarted }) {
 		return false
 	}
 	earlier := EarlierTopics(plan)
@@ -24,10 +25,12 @@ func EarlierResumed(plan *offsetmap.Plan, h History) bool {
 // a working wave.
 func (d *decider) rollbackWithEarlierWave(c Connector, h History) Decision {
 	ran := h.Resumed || h.Stopped
-	if c.State != stateStopped && (h.ReturnedToFlink || h.OtherReturned != "") {
-		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s was resumed, and the plan was, or may have been, returned to Flink: to return the plan to Flink again, stop the connector first", h.OtherStarted)
+	returned := h.ReturnedToFlink || h.OtherReturned != ""
+	if c.State != stateStopped && returned {
+		d.find(Moved, checkid.JournalOtherPlan, "",
+			"plan %s was resumed, and the plan was, or may have been, returned to Flink: to return the plan to Flink again, stop the connector first", h.OtherStarted)
 	}
-	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
+	d.measured()
 	// The earlier wave writes to none of these topics, so a moved end offset may come from
 	// Flink.
 	d.checkTargetEnds("when the plan was aborted", func(r offsetmap.Row) offsetmap.NextOffset {
@@ -36,7 +39,7 @@ func (d *decider) rollbackWithEarlierWave(c Connector, h History) Decision {
 		}
 		return r.TargetEnd
 	})
-	d.dropAccepted()
+	d.dropWaived()
 	if d.refused() {
 		return d.refusal()
 	}
@@ -63,7 +66,8 @@ func (d *decider) refuseIfSuperseded(h History) bool {
 	case c.State == stateStopped && !d.seen.Earlier[h.OtherStarted].ResumedSinceStop: // else its resume may still arrive
 		return false
 	default:
-		d.find(Blocked, checkid.RollbackNotDone, "", "an earlier wave of topics (plan %s) was resumed after the rollback: roll back this plan again, which stops that wave, return this plan to Flink, then resume that wave", h.OtherStarted)
+		d.find(Blocked, checkid.RollbackNotDone, "",
+			"an earlier wave of topics (plan %s) was resumed after the rollback: roll back this plan again, which stops that wave, return this plan to Flink, then resume that wave", h.OtherStarted)
 	}
 	return true
 }

@@ -6,7 +6,7 @@ import "github.com/flinkmm2/flinkmm2/internal/checkid"
 // given the rollback offsets. It changes nothing and never stops the connector. A running
 // connector has moved past those offsets, and needs another rollback.
 func (d *decider) failback() Decision {
-	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
+	h, journal := d.history()
 	switch {
 	case !journal || d.refuseIfRestored(h) || d.refuseIfSuperseded(h):
 	case !h.RollbackDone:
@@ -17,8 +17,8 @@ func (d *decider) failback() Decision {
 	d.checkFlinkForFailback()
 	d.checkClusters()
 	tasks := d.checkStopped()
-	known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.plan.Body.Connector.Name)
-	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
+	d.stored()
+	d.measured()
 	return d.onceSettled(tasks, Reverse)
 }
 
@@ -26,10 +26,10 @@ func (d *decider) failback() Decision {
 // since then is duplicated, so C' and moving offsets do not matter, provided that only
 // Flink will write.
 func (d *decider) oldSavepoint() Decision {
-	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
+	h, journal := d.history()
 	switch {
 	case !journal || d.refuseIfSuperseded(h):
-	case !h.RolledBack || h.Resumed && !h.Stopped:
+	case !h.RolledBack, h.Resumed && !h.Stopped:
 		d.find(Blocked, checkid.RollbackNotDone, "", "the journal has no rollback since the plan was last started, so the connector could be started again while Flink runs")
 	}
 	d.checkFlinkForFailback()
@@ -38,7 +38,7 @@ func (d *decider) oldSavepoint() Decision {
 		d.checkClusters()
 		tasks = d.checkStopped()
 	}
-	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
+	d.measured()
 	switch {
 	case d.refused():
 		return d.refusal()
@@ -52,7 +52,7 @@ func (d *decider) oldSavepoint() Decision {
 // checkFlinkForFailback adds Flink's findings about running jobs.
 func (d *decider) checkFlinkForFailback() {
 	for _, f := range d.seen.Flink {
-		if !accepts(d.plan, f) {
+		if !planWaives(d.plan, f) {
 			d.add(Blocked, f)
 		}
 	}

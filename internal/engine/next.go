@@ -48,7 +48,7 @@ type decider struct {
 	plan     *offsetmap.Plan
 	seen     Observed
 	findings []reasoned
-	waived   []offsetmap.Finding // waived by the caller's acceptances
+	waived   []offsetmap.Finding // waived by the caller's waivers
 }
 
 type reasoned struct {
@@ -65,6 +65,27 @@ func (d *decider) find(r Reason, check, scope, format string, args ...any) {
 
 func (d *decider) add(r Reason, f offsetmap.Finding) {
 	d.findings = append(d.findings, reasoned{f, r})
+}
+
+// addObserved adds a finding about the live state, which has either changed or could not be read.
+func (d *decider) addObserved(f offsetmap.Finding) {
+	if f.Unmade {
+		d.add(Unknown, f)
+	} else {
+		d.add(Moved, f)
+	}
+}
+
+// findRows adds a finding for each partition whose offset is not as expected. more follows its description.
+func (d *decider) findRows(check string, rows []offsetmap.DiffRow, more string) {
+	for _, r := range rows {
+		d.find(Moved, check, r.TopicPartition.String(), "%s%s", r, more)
+	}
+}
+
+// findUnreadEnd adds the finding that the target end offset of a source partition is not known.
+func (d *decider) findUnreadEnd(tp offsetmap.TopicPartition, targetTopic string) {
+	d.find(Unknown, checkid.TargetEndsMoved, tp.String(), "could not read the end offset of target partition %s-%d", targetTopic, tp.Partition)
 }
 
 func (d *decider) refused() bool { return len(d.findings) > 0 }
@@ -111,6 +132,32 @@ func known[T any](d *decider, f offsetmap.Fact[T], check, what string) (T, bool)
 	return v, ok
 }
 
+// These methods return a fact that a decision requires.
+
+func (d *decider) history() (History, bool) {
+	return known(d, d.seen.History, checkid.JournalUnreadable, "journal")
+}
+
+func (d *decider) connector() (Connector, bool) {
+	return known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.name())
+}
+
+func (d *decider) config() (string, bool) {
+	return known(d, d.seen.Config, checkid.ConnectorConfig, "config of connector "+d.name())
+}
+
+func (d *decider) stored() (Stored, bool) {
+	return known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.name())
+}
+
+func (d *decider) measured() (Measurements, bool) {
+	return known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
+}
+
+func (d *decider) name() string { return d.plan.Body.Connector.Name }
+
+func plannedEnd(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd }
+
 // checkNoOtherPlan requires that no other plan is in progress on the connector. An operation also
 // begins only if the journal has not changed since the decision. Together these make two
 // plans with one journal mutually exclusive.
@@ -120,10 +167,13 @@ func (d *decider) checkNoOtherPlan(h History) {
 		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s was started on the connector after this plan was made", h.OtherStarted)
 	}
 	if h.OtherWriting != "" {
-		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s began an offset write that may still take effect: apply that plan again, roll it back, or make a new plan", h.OtherWriting)
+		d.find(Moved, checkid.JournalOtherPlan, "",
+			"plan %s began an offset write that may still take effect: apply that plan again, roll it back, or make a new plan", h.OtherWriting)
 	}
 	if h.OtherReturned != "" {
-		d.find(Moved, checkid.JournalHandedBack, "", "plan %s was returned to Flink after this plan or its savepoint was made, so Flink may be running: the target could have two writers, and the cutover offsets may be out of date", h.OtherReturned)
+		d.find(Moved, checkid.JournalHandedBack, "",
+			"plan %s was returned to Flink after this plan or its savepoint was made, so Flink may be running: "+
+				"the target could have two writers, and the cutover offsets may be out of date", h.OtherReturned)
 	}
 }
 
@@ -156,25 +206,40 @@ func (d *decider) checkVersions() {
 	v, ok := known(d, d.seen.Worker, checkid.WorkerVersion, "the versions of worker and plugin")
 	want := Versions{Worker: d.plan.Body.Worker.Version, Plugin: d.plan.Body.Worker.PluginVersion}
 	if ok && v != want {
-		d.find(Moved, checkid.WorkerVersion, "", "the worker is version %s with MirrorSourceConnector %s, but the plan was made on %s with %s", v.Worker, v.Plugin, want.Worker, want.Plugin)
+		d.find(Moved, checkid.WorkerVersion, "", "the worker is version %s with MirrorSourceConnector %s, but the plan was made on %s with %s",
+			v.Worker, v.Plugin, want.Worker, want.Plugin)
 	}
 }
 
 func (d *decider) checkConfig() {
-	if digest, ok := known(d, d.seen.Config, checkid.ConnectorConfig, "config of connector "+d.plan.Body.Connector.Name); ok && digest != d.plan.Body.Connector.Config {
+	if digest, ok := d.config(); ok && digest != d.plan.Body.Connector.Config {
 		d.find(Moved, checkid.ConnectorConfig, "", "the connector's config has changed: its digest is %s, but the plan has %s", digest, d.plan.Body.Connector.Config)
 	}
 	for _, f := range d.seen.OtherConfig {
 		d.add(Moved, f)
 	}
-	d.addAllUnlessAccepted(d.seen.Resource)
+	d.addUnlessWaived(d.seen.Resource)
+}
+
+// checkAsPlanned checks everything that must be as it was when the plan was made, both for a write of the
+// offsets and for the start. It returns the number of remaining tasks, and how Connect's offsets compare with the plan.
+func (d *decider) checkAsPlanned(h History) (tasks int, diff offsetmap.Diff) {
+	d.checkNoOtherPlan(h)
+	d.checkClusters()
+	d.checkVersions()
+	d.checkConfig()
+	tasks = d.checkStopped()
+	d.checkPartitions()
+	diff = d.checkStoredOffsets()
+	d.checkEarlierWaves()
+	return tasks, diff
 }
 
 // checkStopped requires the connector to be STOPPED, and returns the number of remaining tasks.
 func (d *decider) checkStopped() (tasks int) {
-	c, ok := known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.plan.Body.Connector.Name)
-	if ok && c.State != "STOPPED" {
-		d.find(Moved, checkid.ConnectorState, "", "connector %s is %s, but must be STOPPED (PAUSED is not enough)", d.plan.Body.Connector.Name, c.State)
+	c, ok := d.connector()
+	if ok && c.State != stateStopped {
+		d.find(Moved, checkid.ConnectorState, "", "connector %s is %s, but must be STOPPED (PAUSED is not enough)", d.name(), c.State)
 	}
 	return c.Tasks
 }
@@ -182,7 +247,7 @@ func (d *decider) checkStopped() (tasks int) {
 // checkPartitions checks the current source against the plan. It must have the same topics and
 // partitions, and each partition must still be readable at C.
 func (d *decider) checkPartitions() {
-	now, ok := known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of the source")
+	now, ok := d.measured()
 	if !ok {
 		return
 	}
@@ -195,11 +260,7 @@ func (d *decider) checkPartitions() {
 		}
 		delete(rest, r.TopicPartition)
 		for _, f := range r.Recheck(m) {
-			reason := Moved
-			if f.Unmade {
-				reason = Unknown
-			}
-			d.add(reason, f)
+			d.addObserved(f)
 		}
 	}
 	for tp := range rest {
@@ -220,34 +281,27 @@ func (d *decider) checkTargetEnds(since string, want func(offsetmap.Row) offsetm
 		switch {
 		case !exists || m.TargetEnd == w:
 		case m.TargetEnd.IsNone():
-			d.find(Unknown, checkid.TargetEndsMoved, r.String(), "could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
+			d.findUnreadEnd(r.TopicPartition, r.TargetTopic)
 		default:
-			d.find(Moved, checkid.TargetEndsMoved, r.String(), "the end offset of target partition %s-%d is %s, but %s it was %s: another producer is writing, or the connector has run", r.TargetTopic, r.Partition, m.TargetEnd, since, w)
+			d.find(Moved, checkid.TargetEndsMoved, r.String(),
+				"the end offset of target partition %s-%d is %s, but %s it was %s: another producer is writing, or the connector has run",
+				r.TargetTopic, r.Partition, m.TargetEnd, since, w)
 		}
 	}
 }
 
 // checkStoredOffsets compares Connect's offsets with the plan, and adds a finding for each entry that
 // the plan cannot explain.
-func (d *decider) checkStoredOffsets() (offsetmap.Diff, bool) {
-	s, ok := known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.plan.Body.Connector.Name)
+func (d *decider) checkStoredOffsets() offsetmap.Diff {
+	stored, ok := d.storedOffsets()
 	if !ok {
-		return offsetmap.Diff{}, false
+		return offsetmap.Diff{}
 	}
-	for _, f := range s.Foreign {
-		d.find(Moved, checkid.OffsetsForeign, "", "Connect stores an offset entry that does not belong to source alias %q: %s", d.plan.Body.Connector.SourceAlias, f)
-	}
-	diff := d.plan.Diff(s.Offsets)
-	for _, r := range diff.Only(offsetmap.Moved) {
-		d.find(Moved, checkid.OffsetsChanged, r.TopicPartition.String(), "%s; another client changed the offset, or the connector has run", r)
-	}
-	for _, r := range diff.Only(offsetmap.Unplanned) {
-		d.find(Moved, checkid.OffsetsUnplanned, r.TopicPartition.String(), "%s", r)
-	}
-	for _, r := range diff.Only(offsetmap.Rewound) {
-		d.find(Moved, checkid.OffsetsEarlierRewound, r.TopicPartition.String(), "%s", r)
-	}
-	return diff, true
+	diff := d.plan.Diff(stored)
+	d.findRows(checkid.OffsetsChanged, diff.Only(offsetmap.Moved), "; another client changed the offset, or the connector has run")
+	d.findRows(checkid.OffsetsUnplanned, diff.Only(offsetmap.Unplanned), "")
+	d.findRows(checkid.OffsetsEarlierRewound, diff.Only(offsetmap.Rewound), "")
+	return diff
 }
 
 // everRan reports whether the connector may have run before the plan, so that a

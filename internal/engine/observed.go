@@ -33,6 +33,13 @@ func (g Goal) IsFailback() bool {
 	return g == CommitToGroup || g == RewriteSavepoint || g == ManualFailback || g == OldSavepoint
 }
 
+// These hold one value for each source partition.
+type (
+	Offsets      = map[offsetmap.TopicPartition]offsetmap.SourceOffset
+	Ends         = map[offsetmap.TopicPartition]offsetmap.NextOffset
+	Measurements = map[offsetmap.TopicPartition]offsetmap.Measured
+)
+
 // Observed is the live state at one time.
 type Observed struct {
 	Now time.Time
@@ -61,10 +68,10 @@ type Observed struct {
 	StayedStopped bool
 
 	// Measured holds every partition of the plan's topics, measured freshly.
-	Measured offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.Measured]
+	Measured offsetmap.Fact[Measurements]
 	// MeasuredEarlier holds the partitions of the plan's earlier waves. It is absent if those
 	// waves have no topics other than the plan's own.
-	MeasuredEarlier offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.Measured]
+	MeasuredEarlier offsetmap.Fact[Measurements]
 	// Earlier holds the history of each earlier wave, by digest: see [CheckEarlierHistories]. It is
 	// read with History, and is meaningless if History is unknown.
 	Earlier map[string]History
@@ -73,7 +80,7 @@ type Observed struct {
 	Open []offsetmap.Finding
 	// Group holds the committed offsets of the plan's group. It is read only for a start, and
 	// only if the plan has a group. Absent means that the group is gone or has no offsets.
-	Group offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.NextOffset]
+	Group offsetmap.Fact[Ends]
 	// Flink has a finding for each fact about the old job that contradicts the plan or could
 	// not be read. It is empty if there is no Flink endpoint to ask.
 	Flink []offsetmap.Finding
@@ -83,7 +90,7 @@ type Observed struct {
 	Active offsetmap.Fact[[]string]
 
 	// The caller's input for Widen and Continue: the digest of the wanted config, the topics of
-	// aborted waves, and acceptances in addition to the plan's.
+	// aborted waves, and waivers in addition to the plan's.
 	WantedConfig  string
 	AbortedTopics []string
 	Acceptances   []offsetmap.Acceptance
@@ -111,7 +118,7 @@ func (c Connector) IsIdle() bool { return c.State == stateStopped && c.Tasks == 
 
 // Stored is the set of offsets that Connect stores under the connector's name.
 type Stored struct {
-	Offsets map[offsetmap.TopicPartition]offsetmap.SourceOffset
+	Offsets Offsets
 	Foreign []string // entries with another format or alias, as text
 }
 
@@ -125,7 +132,7 @@ type History struct {
 	Created bool // this migration created the connector, and no other plan has used it
 	// StartEnds holds the target end offsets recorded before the first resume. It is nil
 	// if no start was recorded.
-	StartEnds map[offsetmap.TopicPartition]offsetmap.NextOffset
+	StartEnds Ends
 	Resumed   bool // a resume was sent, or was about to be
 	// ResumePending: a resume has an unknown outcome, so it may still take effect, even after a
 	// stop.
@@ -163,13 +170,13 @@ type History struct {
 	ResumedSinceStop bool
 	// ResumedFrom holds Connect's offsets at the final check before the resume that ResumedSinceStop refers to.
 	// It is nil if that resume was a start.
-	ResumedFrom map[offsetmap.TopicPartition]offsetmap.SourceOffset
+	ResumedFrom Offsets
 	// OffsetsAtStop holds each topic's [DigestByTopic] digest from the connector's last stop. It omits topics
 	// for which the journal has none.
 	OffsetsAtStop map[string]string
 	// EndsAtStop holds the target end offsets that the first widen or rollback recorded after
 	// the connector last ran. It is nil if the journal has none.
-	EndsAtStop map[offsetmap.TopicPartition]offsetmap.NextOffset
+	EndsAtStop Ends
 	// Progress holds the progress recorded at stops since the plan was made. A later resume does
 	// not clear it.
 	Progress map[offsetmap.TopicPartition]offsetmap.CameTo

@@ -17,17 +17,17 @@ import (
 // Only the stored offsets matter, not whether the connector has run. Rewinding an offset
 // duplicates records and moving it forward skips records, whichever client changed it last.
 func (d *decider) restore() Decision {
-	_, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
+	d.history()
 	d.checkClusters()
 	tasks := d.checkStopped()
-	d.addAllUnlessAccepted(d.seen.Resource)
-	stored, read := d.storedOffsets()
-	if d.refused() || !journal || !read {
+	d.addUnlessWaived(d.seen.Resource)
+	stored, _ := d.storedOffsets()
+	if d.refused() {
 		return d.refusal()
 	}
 	writes := d.changesTo(stored)
 	if len(writes) > 0 {
-		if _, measured := known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of the source"); !measured {
+		if _, measured := d.measured(); !measured {
 			return d.refusal()
 		}
 	}
@@ -47,7 +47,7 @@ func (d *decider) restore() Decision {
 
 // changesTo returns the sorted changes to the stored offsets. It adds a finding for each
 // change that is not allowed.
-func (d *decider) changesTo(stored map[offsetmap.TopicPartition]offsetmap.SourceOffset) []Change {
+func (d *decider) changesTo(stored Offsets) []Change {
 	now, measured := d.seen.Measured.Get()
 	rest := maps.Clone(stored)
 	var writes []Change
@@ -73,8 +73,8 @@ func (d *decider) changesTo(stored map[offsetmap.TopicPartition]offsetmap.Source
 }
 
 // storedOffsets returns the stored offsets, and adds a finding for each entry of another alias.
-func (d *decider) storedOffsets() (map[offsetmap.TopicPartition]offsetmap.SourceOffset, bool) {
-	s, ok := known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.plan.Body.Connector.Name)
+func (d *decider) storedOffsets() (Offsets, bool) {
+	s, ok := d.stored()
 	for _, f := range s.Foreign {
 		d.find(Moved, checkid.OffsetsForeign, "", "Connect stores an offset entry that does not belong to source alias %q: %s", d.plan.Body.Connector.SourceAlias, f)
 	}
@@ -93,13 +93,8 @@ func (d *decider) checkRewind(tp offsetmap.TopicPartition, from, to offsetmap.So
 	if v, exists := to.Value(); exists {
 		by, where = uint64(m-v), fmt.Sprintf("M = %d", v)
 	}
-	f := offsetmap.Finding{
-		Check: checkid.RestoreRewind, Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, by), Acceptable: offsetmap.Exact,
-		Detail: fmt.Sprintf("Connect stores offset %s, but the backup has %s: %s would be copied again", from, where, english.Count(by, "offset")),
-	}
-	if !accepts(d.plan, f) {
-		d.add(Blocked, f)
-	}
+	d.findUnlessWaived(checkid.RestoreRewind, fmt.Sprintf("%s:%d", tp, by), "Connect stores offset %s, but the backup has %s: %s would be copied again",
+		from, where, english.Count(by, "offset"))
 }
 
 // checkSkip reports an offset that would be moved forward over records that the source still
@@ -112,14 +107,19 @@ func (d *decider) checkSkip(tp offsetmap.TopicPartition, from, to offsetmap.Sour
 	}
 	skipped, known := to.Next().Sub(next)
 	left, measured := to.Next().Sub(start)
-	if !known || skipped <= 0 || measured && left <= 0 {
+	allExpired := measured && left <= 0
+	if !known || skipped <= 0 || allExpired {
 		return
 	}
-	f := offsetmap.Finding{
-		Check: checkid.RestoreSkip, Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, skipped), Acceptable: offsetmap.Exact,
-		Detail: fmt.Sprintf("Connect stores %s, but the backup has offset %s: %s would be skipped, of which the source still has %s", where, to, english.Count(skipped, "offset"), formatRemaining(left, skipped, measured)),
-	}
-	if !accepts(d.plan, f) {
+	d.findUnlessWaived(checkid.RestoreSkip, fmt.Sprintf("%s:%d", tp, skipped),
+		"Connect stores %s, but the backup has offset %s: %s would be skipped, of which the source still has %s",
+		where, to, english.Count(skipped, "offset"), formatRemaining(left, skipped, measured))
+}
+
+// findUnlessWaived adds a blocking finding, unless the plan waives exactly its scope.
+func (d *decider) findUnlessWaived(check, scope, format string, args ...any) {
+	f := offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Exact, Detail: fmt.Sprintf(format, args...)}
+	if !planWaives(d.plan, f) {
 		d.add(Blocked, f)
 	}
 }
@@ -133,7 +133,7 @@ func formatRemaining(left, all int64, measured bool) string {
 
 // checkSameLog reports whether an offset to restore belongs to the current log, and adds a
 // finding if not.
-func (d *decider) checkSameLog(r offsetmap.Row, now map[offsetmap.TopicPartition]offsetmap.Measured) bool {
+func (d *decider) checkSameLog(r offsetmap.Row, now Measurements) bool {
 	const check = checkid.RestoreOtherLog
 	m, exists := now[r.TopicPartition]
 	next := r.Write.Result().Next()
@@ -141,11 +141,13 @@ func (d *decider) checkSameLog(r offsetmap.Row, now map[offsetmap.TopicPartition
 	case !exists:
 		d.find(Moved, check, r.String(), "the partition no longer exists on the source, so the Connect offset %s cannot be restored", r.Write.Result())
 	case m.TopicID != r.TopicID:
-		d.find(Moved, check, r.String(), "the topic was recreated after the backup: its id is %s but was %s, and the Connect offset %s belongs to the old topic", m.TopicID, r.TopicID, r.Write.Result())
+		d.find(Moved, check, r.String(), "the topic was recreated after the backup: its id is %s but was %s, and the Connect offset %s belongs to the old topic",
+			m.TopicID, r.TopicID, r.Write.Result())
 	case m.Range.End.IsNone():
 		d.find(Unknown, check, r.String(), "could not read the log end offset")
 	case next.IsNone() || m.Range.End.Compare(next) < 0:
-		d.find(Moved, check, r.String(), "the log end offset is %s, so the log does not contain the Connect offset %s: the log was truncated after the backup", m.Range.End, r.Write.Result())
+		d.find(Moved, check, r.String(), "the log end offset is %s, so the log does not contain the Connect offset %s: the log was truncated after the backup",
+			m.Range.End, r.Write.Result())
 	default:
 		return true
 	}

@@ -11,11 +11,8 @@ import (
 // the journal, the connector's state, the target end offsets and the active topics. It
 // refuses if one that it needs is unknown.
 func (d *decider) rollback() Decision {
-	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
-	if !journal {
-		return d.refusal()
-	}
-	if d.refuseIfRestored(h) {
+	h, journal := d.history()
+	if !journal || d.refuseIfRestored(h) {
 		return d.refusal()
 	}
 	earlierResumed := EarlierResumed(d.plan, h)
@@ -27,8 +24,8 @@ func (d *decider) rollback() Decision {
 		d.findings = nil // a deleted connector has no config to find the producer's cluster from
 		return Decision{Action: Done}
 	}
-	c, ok := known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.plan.Body.Connector.Name+" (the rollback needs its offsets)")
-	if !ok || d.refused() {
+	c, _ := known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.name()+" (the rollback needs its offsets)")
+	if d.refused() {
 		return d.refusal()
 	}
 	if earlierResumed {
@@ -36,7 +33,8 @@ func (d *decider) rollback() Decision {
 	}
 	// A stopped connector is UNASSIGNED while its worker rejoins the group. Without tasks,
 	// that is no sign of a run.
-	idle := c.State == "STOPPED" || c.State == "UNASSIGNED" && c.Tasks == 0
+	rejoining := c == Connector{State: "UNASSIGNED"}
+	idle := c.State == stateStopped || rejoining
 	if h.Resumed || h.Stopped || !idle || d.wroteSincePlan() {
 		return d.rollbackAfterStart(c, h)
 	}
@@ -46,7 +44,7 @@ func (d *decider) rollback() Decision {
 // wroteSincePlan reports whether the target or the active topics show that something was
 // written since the plan was made. It adds a finding for each required fact that is unknown.
 func (d *decider) wroteSincePlan() bool {
-	now, ok := known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
+	now, ok := d.measured()
 	if !ok {
 		return false
 	}
@@ -56,7 +54,7 @@ func (d *decider) wroteSincePlan() bool {
 		switch {
 		case MayMove(d.plan, r.String()):
 		case !exists || m.TargetEnd.IsNone():
-			d.find(Unknown, checkid.TargetEndsMoved, r.String(), "could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
+			d.findUnreadEnd(r.TopicPartition, r.TargetTopic)
 		case m.TargetEnd != r.TargetEnd:
 			moved = true
 		}
@@ -70,11 +68,11 @@ func (d *decider) wroteSincePlan() bool {
 
 // rollbackBeforeStart restores the offsets, and deletes the connector if this migration created it.
 func (d *decider) rollbackBeforeStart(c Connector, h History) Decision {
-	diff, read := d.checkStoredOffsets()
-	if d.refused() || !read {
+	diff := d.checkStoredOffsets()
+	if d.refused() {
 		return d.refusal()
 	}
-	if c.State != "STOPPED" || c.Tasks > 0 {
+	if !c.IsIdle() {
 		return Decision{Action: AwaitTasks}
 	}
 	switch writes := undoWrites(diff, h); {
@@ -109,10 +107,10 @@ func undoWrites(diff offsetmap.Diff, h History) []Change {
 // seconds were measured with a hanging source), and only a later stop overrides it.
 func (d *decider) rollbackAfterStart(c Connector, h History) Decision {
 	d.findings = nil // these findings matter only for a rollback before the start
-	if !h.StoppedNow || c.State != "STOPPED" {
+	if !h.StoppedNow || c.State != stateStopped {
 		return Decision{Action: Stop}
 	}
-	known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.plan.Body.Connector.Name)
-	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
+	d.stored()
+	d.measured()
 	return d.onceSettled(c.Tasks, Reverse)
 }

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"slices"
+
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -8,54 +10,41 @@ import (
 // start decides for Start. The live state must match the plan at this moment. That check,
 // and not a lock, ensures that at most one plan starts.
 func (d *decider) start() Decision {
-	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
-	if journal && d.refuseIfRolledBack(h) {
+	h, journal := d.history()
+	if d.refuseIfRolledBack(h) {
 		return d.refusal()
 	}
 	if h.StartConflict {
 		d.add(Moved, StartConflict(Start, "", "the check after the resume found a conflict"))
 		return d.refusal()
 	}
-	if c, ok := d.seen.Connector.Get(); ok && journal && h.OtherStarted == "" && h.Resumed && h.StartEnds != nil {
+	if c, ok := d.seen.Connector.Get(); ok && h.OtherStarted == "" && h.Resumed && h.StartEnds != nil {
 		switch {
 		case c.State == "RUNNING":
 			return Decision{Action: Done}
-		case c.State == "STOPPED" && !d.seen.StayedStopped:
+		case c.State == stateStopped && !d.seen.StayedStopped:
 			return Decision{Action: AwaitResume}
 		}
 	}
-	if journal {
-		d.checkNoOtherPlan(h)
-	}
 	d.checkExpiry()
-	d.checkClusters()
-	d.checkVersions()
-	d.checkConfig()
-	tasks := d.checkStopped()
-	d.checkPartitions()
-	diff, read := d.checkStoredOffsets()
-	d.checkEarlierWaves()
-	if read {
-		for _, r := range diff.Only(offsetmap.AsBackup) {
-			d.find(Moved, checkid.OffsetsNotApplied, r.TopicPartition.String(), "%s; the plan is not applied", r)
-		}
-	}
+	tasks, diff := d.checkAsPlanned(h)
+	d.findRows(checkid.OffsetsNotApplied, diff.Only(offsetmap.AsBackup), "; the plan is not applied")
 	switch {
 	case !journal:
 	case h.StartEnds != nil:
 		d.checkTargetEnds("when the start was recorded", func(r offsetmap.Row) offsetmap.NextOffset { return h.StartEnds[r.TopicPartition] })
 	default:
-		d.checkTargetEnds("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
+		d.checkTargetEnds("when the plan was made", plannedEnd)
 		if !h.Planned {
 			d.checkNoNewActiveTopics()
 		}
 	}
-	d.dropAccepted()
-	d.addAllUnlessAccepted(d.seen.Open)
-	d.addAllUnlessAccepted(d.seen.Flink)
+	d.dropWaived()
+	d.addUnlessWaived(d.seen.Open)
+	d.addUnlessWaived(d.seen.Flink)
 	d.checkGroup()
 	switch {
-	case d.refused() || !read:
+	case d.refused():
 		return d.refusal()
 	case tasks > 0:
 		return Decision{Action: AwaitTasks}
@@ -68,25 +57,23 @@ func (d *decider) start() Decision {
 	}
 }
 
-// dropAccepted removes the findings about moved target end offsets that the plan accepts.
+// dropWaived removes the findings about moved target end offsets that the plan waives.
 // It removes no other finding.
-func (d *decider) dropAccepted() {
-	kept := d.findings[:0]
-	for _, f := range d.findings {
-		if f.Check != checkid.TargetEndsMoved || f.Unmade || !MayMove(d.plan, f.Scope) {
-			kept = append(kept, f)
-		}
-	}
-	d.findings = kept
+func (d *decider) dropWaived() {
+	d.findings = slices.DeleteFunc(d.findings, func(f reasoned) bool {
+		return f.Check == checkid.TargetEndsMoved && !f.Unmade && MayMove(d.plan, f.Scope)
+	})
 }
 
-// addAllUnlessAccepted adds the findings that the plan does not accept. These checks are repeated at the
+// addUnlessWaived adds the findings that the plan does not waive. These checks are repeated at the
 // start because nothing else detects their problems. A new open transaction is invisible
 // where target end offsets may move, and only Flink knows of a restarted job that has not
 // copied yet.
-func (d *decider) addAllUnlessAccepted(findings []offsetmap.Finding) {
+func (d *decider) addUnlessWaived(findings []offsetmap.Finding) {
 	for _, f := range findings {
-		d.addUnlessAccepted(f)
+		if !planWaives(d.plan, f) {
+			d.addObserved(f)
+		}
 	}
 }
 
@@ -104,28 +91,29 @@ func (d *decider) checkGroup() {
 	}
 	for _, r := range d.plan.Body.Rows {
 		if c := now[r.TopicPartition]; !c.IsNone() && c != r.Group {
-			d.find(Moved, checkid.SourceGroupMoved, r.String(), "group %s has committed offset %s, but had %s when the plan was made: a consumer is still reading, possibly the old job", id, c, r.Group)
+			d.find(Moved, checkid.SourceGroupMoved, r.String(),
+				"group %s has committed offset %s, but had %s when the plan was made: a consumer is still reading, possibly the old job", id, c, r.Group)
 		}
 	}
 }
 
-// MayMove reports whether the plan accepts other producers on the target of the partition
+// MayMove reports whether the plan waives other producers on the target of the partition
 // with the given scope, so that its end offset may move.
 func MayMove(plan *offsetmap.Plan, scope string) bool {
-	return accepts(plan, offsetmap.Finding{Check: checkid.TargetEndsMoved, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.ByScope})
+	return planWaives(plan, offsetmap.Finding{Check: checkid.TargetEndsMoved, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.ByScope})
 }
 
-// accepts reports whether the plan's acceptances waive the finding.
-func accepts(plan *offsetmap.Plan, f offsetmap.Finding) bool {
+// planWaives reports whether the plan's waivers cover the finding.
+func planWaives(plan *offsetmap.Plan, f offsetmap.Finding) bool {
 	return isWaived(plan.Body.Acceptances, f)
 }
 
-func isWaived(acceptances []offsetmap.Acceptance, f offsetmap.Finding) bool {
-	var accepted []offsetmap.Acceptance
-	for _, a := range acceptances {
+func isWaived(waivers []offsetmap.Acceptance, f offsetmap.Finding) bool {
+	var matching []offsetmap.Acceptance
+	for _, a := range waivers {
 		if a.Check == f.Check {
-			accepted = append(accepted, a)
+			matching = append(matching, a)
 		}
 	}
-	return len(accepted) > 0 && offsetmap.Blocked(offsetmap.Accept([]offsetmap.Finding{f}, accepted)) == nil
+	return len(matching) > 0 && offsetmap.Blocked(offsetmap.Accept([]offsetmap.Finding{f}, matching)) == nil
 }

@@ -9,10 +9,9 @@ import (
 // [Start]. It ignores the clusters and the worker. It returns nil if there is none.
 func JournalRefusal(history offsetmap.Fact[History]) *Refusal {
 	d := &decider{seen: Observed{History: history}}
-	if h, ok := known(d, history, checkid.JournalUnreadable, "journal"); ok {
-		d.refuseIfRolledBack(h)
-		d.checkNoOtherPlan(h)
-	}
+	h, _ := d.history()
+	d.refuseIfRolledBack(h)
+	d.checkNoOtherPlan(h)
 	if !d.refused() {
 		return nil
 	}

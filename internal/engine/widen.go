@@ -14,21 +14,22 @@ import (
 // The stop is sent even if the connector shows STOPPED, because a pending resume would run
 // with the new config.
 func (d *decider) widen() Decision {
-	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
+	h, journal := d.history()
 	if journal {
 		d.checkWaveStarted(h, checkid.WidenNotStarted, "the plan was never started, so a second wave of topics cannot be added to it: make one plan for all topics")
 	}
 	d.checkClusters()
-	has, configured := known(d, d.seen.Config, checkid.ConnectorConfig, "config of connector "+d.plan.Body.Connector.Name)
-	c, exists := known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.plan.Body.Connector.Name)
-	if d.refused() || !configured || !exists {
+	has, _ := d.config()
+	c, _ := d.connector()
+	if d.refused() {
 		return d.refusal()
 	}
 	if has == d.seen.WantedConfig {
 		switch {
 		case has == d.plan.Body.Connector.Config:
-		case c.State != "STOPPED":
-			d.find(Moved, checkid.ConnectorTopicsWidened, "", "the connector already has the new config and is %s: topics that are not in the plan may now be copied from their first record; stop the connector immediately", c.State)
+		case c.State != stateStopped:
+			d.find(Moved, checkid.ConnectorTopicsWidened, "",
+				"the connector already has the new config and is %s: topics that are not in the plan may now be copied from their first record; stop the connector immediately", c.State)
 			return d.refusal()
 		case c.Tasks > 0:
 			return Decision{Action: AwaitTasks}
@@ -39,18 +40,12 @@ func (d *decider) widen() Decision {
 	switch {
 	case d.refused():
 		return d.refusal()
-	case !h.StoppedNow || c.State != "STOPPED":
+	case !h.StoppedNow || c.State != stateStopped:
 		return Decision{Action: Stop}
-	case c.Tasks > 0:
-		return Decision{Action: AwaitTasks}
+	case c.Tasks == 0:
+		d.measured() // without it nothing settles
 	}
-	if _, ok := known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target"); !ok {
-		return d.refusal() // without it nothing settles
-	}
-	if !d.seen.Settled {
-		return Decision{Action: Settle}
-	}
-	return Decision{Action: PutConfig}
+	return d.onceSettled(c.Tasks, PutConfig)
 }
 
 // checkWaveStarted checks that the plan and its earlier waves were started and not rolled back, and
@@ -66,8 +61,8 @@ func (d *decider) checkWaveStarted(h History, check, notStarted string) {
 		d.find(Blocked, check, "", "%s", notStarted)
 	}
 	for _, f := range CheckEarlierHistories(d.plan.Body.Earlier, d.seen.Earlier) {
-		if !d.waive(f) {
-			d.addUnlessAccepted(f)
+		if !d.waive(f) && !planWaives(d.plan, f) {
+			d.addObserved(f)
 		}
 	}
 }
@@ -86,9 +81,7 @@ func (d *decider) checkWaveOffsets() {
 	}
 	later.Body.Earlier = append(later.Body.Earlier, d.plan.AsEarlier(stored).InLogs(stored, now))
 	diff := later.Diff(stored)
-	for _, r := range diff.Only(offsetmap.Rewound) {
-		d.find(Moved, checkid.OffsetsEarlierRewound, r.TopicPartition.String(), "%s", r)
-	}
+	d.findRows(checkid.OffsetsEarlierRewound, diff.Only(offsetmap.Rewound), "")
 	for _, r := range diff.Only(offsetmap.Unplanned) {
 		if !slices.Contains(d.seen.AbortedTopics, r.Topic) {
 			d.find(Moved, checkid.OffsetsUnplanned, r.TopicPartition.String(), "%s", r)

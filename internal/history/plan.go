@@ -321,10 +321,10 @@ func EndsOf(list []journal.PartitionEnd) Ends {
 }
 
 // Offsets holds the stored MirrorMaker 2 offset of each partition.
-type Offsets = map[offsetmap.TopicPartition]offsetmap.SourceOffset
+type Offsets = engine.Offsets
 
 // Ends holds the end offset of each partition.
-type Ends = map[offsetmap.TopicPartition]offsetmap.NextOffset
+type Ends = engine.Ends
 
 // Predecessor names the previous replicator that a plan takes over from.
 func Predecessor(b offsetmap.Body) string {
