@@ -9,6 +9,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 )
 
 // Comparison holds the metrics of [compare.Run] or [compare.Follow]. It is safe for concurrent use.
@@ -24,29 +25,35 @@ type Comparison struct {
 	scraped bool       // scraped since the last proof
 }
 
-func gauges(name, help string, labels ...string) *prometheus.GaugeVec {
-	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "flinkmm2_" + name, Help: help}, labels)
+// gauges registers a gauge for each combination of the labels. One without labels is served once it is set.
+func gauges(registry *prometheus.Registry, name, help string, labels ...string) *prometheus.GaugeVec {
+	v := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "flinkmm2_" + name, Help: help}, labels)
+	registry.MustRegister(v)
+	return v
+}
+
+func set[N int | int64 | float64](v *prometheus.GaugeVec, value N, labels ...string) {
+	v.WithLabelValues(labels...).Set(float64(value))
 }
 
 // NewComparison returns the metrics for a comparison that has not begun. The argument is
 // the clock, such as [time.Now].
 func NewComparison(now func() time.Time) *Comparison {
-	m := &Comparison{
-		registry: prometheus.NewRegistry(), now: now,
-		records:    gauges("proof_records", "Records in the proof, by state.", "state"),
-		partitions: gauges("proof_partitions", "Partitions of the last proof by outcome.", "outcome"),
-		lastProof:  gauges("proof_timestamp_seconds", "When the last proof, or round of --follow, was made."),
-		decided:    gauges("decided_partitions", "Partitions that need no more reading."),
+	registry := prometheus.NewRegistry()
+	return &Comparison{
+		registry: registry, now: now,
+		records:    gauges(registry, "proof_records", "Records in the proof, by state.", "state"),
+		partitions: gauges(registry, "proof_partitions", "Partitions of the last proof by outcome.", "outcome"),
+		lastProof:  gauges(registry, "proof_timestamp_seconds", "When the last proof, or round of --follow, was made."),
+		decided:    gauges(registry, "decided_partitions", "Partitions that need no more reading."),
 	}
-	m.registry.MustRegister(m.records, m.partitions, m.lastProof, m.decided)
-	return m
 }
 
 // Running records the totals of a running comparison.
 func (m *Comparison) Running(p compare.Progress) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.decided.WithLabelValues().Set(float64(p.Decided))
+	set(m.decided, p.Decided)
 	m.total(p.Counts)
 }
 
@@ -56,7 +63,7 @@ func (m *Comparison) Report(r *compare.Report) {
 	defer m.mu.Unlock()
 	m.scraped = false
 	m.total(r.Counts)
-	m.lastProof.WithLabelValues().Set(float64(m.now().Unix()))
+	set(m.lastProof, m.now().Unix())
 	m.partitions.Reset()
 	for _, p := range r.Partitions {
 		m.partitions.WithLabelValues(string(p.Outcome)).Inc()
@@ -69,7 +76,7 @@ func (m *Comparison) total(c compare.Counts) {
 		"readable": c.Records, "copied": c.Copied, "missing": c.Missing, "altered": c.Altered, "out-of-order": c.Reordered,
 		"pending": c.Pending, "unprovable": c.Unprovable, "repeated": c.Duplicates, "foreign": c.Extra,
 	} {
-		m.records.WithLabelValues(state).Set(float64(n))
+		set(m.records, n, state)
 	}
 }
 
@@ -85,19 +92,12 @@ func (m *Comparison) Gather() ([]*dto.MetricFamily, error) {
 func (m *Comparison) AwaitScrape(ctx context.Context, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
 	for {
 		m.mu.Lock()
 		scraped := m.scraped
 		m.mu.Unlock()
-		if scraped {
+		if scraped || ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
 			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
 		}
 	}
 }

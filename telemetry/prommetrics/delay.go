@@ -14,8 +14,7 @@ import (
 func Delay(d delay.Sample, at time.Time) prometheus.Gatherer {
 	registry := prometheus.NewRegistry()
 	gauge := func(name, help string, labels ...string) func(*float64, ...string) {
-		v := gauges("delay_"+name, help, labels...)
-		registry.MustRegister(v)
+		v := gauges(registry, "delay_"+name, help, labels...)
 		return func(value *float64, labels ...string) {
 			if value != nil {
 				v.WithLabelValues(labels...).Set(*value)

@@ -46,19 +46,21 @@ type storedSince struct {
 // NewWatch returns the metrics for a watch that has not begun. The argument is the clock, such as
 // [time.Now].
 func NewWatch(now func() time.Time) *Watch {
+	c := NewComparison(now)
+	registry := c.registry
 	m := &Watch{
-		Comparison: NewComparison(now), changed: map[offsetmap.TopicPartition]storedSince{},
-		boundary:      gauges("boundary_offset", "The cutover offset: the first source offset that the connector has to copy.", "topic", "partition"),
-		first:         gauges("first_copied_offset", "Source offset of the first record that the target has from the cutover offset on.", "topic", "partition"),
-		stored:        gauges("stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
-		storedAge:     gauges("stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
-		lag:           gauges("lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
-		unread:        gauges("unread_offsets", "Number of source offsets that the last comparison did not read. They are not included in the lag.", "topic", "partition"),
-		lastPoll:      gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
-		plan:          gauges("plan_partitions", "Partitions of the plan that are watched."),
-		maxDuplicates: gauges("max_duplicates", "Number of duplicates that the plan's attestation allows."),
-		disrupted:     gauges("disrupted", "Whether the last proof found the cutover disrupted, by cause.", "cause"),
-		otherWriter:   gauges("other_writer_records", "Target records that an unknown producer wrote since the start, as of the last proof."),
+		Comparison: c, changed: map[offsetmap.TopicPartition]storedSince{},
+		boundary:      gauges(registry, "boundary_offset", "The cutover offset: the first source offset that the connector has to copy.", "topic", "partition"),
+		first:         gauges(registry, "first_copied_offset", "Source offset of the first record that the target has from the cutover offset on.", "topic", "partition"),
+		stored:        gauges(registry, "stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
+		storedAge:     gauges(registry, "stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
+		lag:           gauges(registry, "lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
+		unread:        gauges(registry, "unread_offsets", "Number of source offsets that the last comparison did not read. They are not included in the lag.", "topic", "partition"),
+		lastPoll:      gauges(registry, "stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
+		plan:          gauges(registry, "plan_partitions", "Partitions of the plan that are watched."),
+		maxDuplicates: gauges(registry, "max_duplicates", "Number of duplicates that the plan's attestation allows."),
+		disrupted:     gauges(registry, "disrupted", "Whether the last proof found the cutover disrupted, by cause.", "cause"),
+		otherWriter:   gauges(registry, "other_writer_records", "Target records that an unknown producer wrote since the start, as of the last proof."),
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "flinkmm2_connect_request_errors_total", Help: "Failed request attempts to Kafka Connect, by cause.",
 		}, []string{"meaning"}),
@@ -66,7 +68,7 @@ func NewWatch(now func() time.Time) *Watch {
 	for _, one := range causes {
 		m.errors.WithLabelValues(one.name) // start at 0, so that the first increase is visible
 	}
-	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastPoll, m.plan, m.maxDuplicates, m.disrupted, m.otherWriter, m.errors)
+	registry.MustRegister(m.errors)
 	return m
 }
 
@@ -74,8 +76,8 @@ func NewWatch(now func() time.Time) *Watch {
 func (m *Watch) Progress(p migration.WatchProgress) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.plan.WithLabelValues().Set(float64(p.Partitions))
-	m.decided.WithLabelValues().Set(float64(p.Decided))
+	set(m.plan, p.Partitions)
+	set(m.decided, p.Decided)
 	m.count(p.ProofCounts)
 }
 
@@ -84,7 +86,7 @@ func (m *Watch) count(c migration.ProofCounts) {
 		"readable": c.Records, "copied": c.Copied, "missing": c.Missing, "altered": c.Altered, "out-of-order": c.OutOfOrder, "early": c.Early,
 		"pending": c.Pending, "unprovable": c.Unprovable, "repeated": c.Repeated, "foreign": c.Foreign, "older": c.Older,
 	} {
-		m.records.WithLabelValues(state).Set(float64(n))
+		set(m.records, n, state)
 	}
 }
 
@@ -95,21 +97,21 @@ func (m *Watch) Proof(p *migration.Proof) {
 	m.scraped = false
 	m.count(p.ProofCounts)
 	if p.Bearable != nil {
-		m.maxDuplicates.WithLabelValues().Set(float64(p.Bearable.MaxDuplicates))
+		set(m.maxDuplicates, p.Bearable.MaxDuplicates)
 	}
 	for _, cause := range migration.DisruptionCauses() {
-		value := 0.0
+		value := 0
 		if p.Disruptions.Has(cause) {
 			value = 1
 		}
-		m.disrupted.WithLabelValues(string(cause)).Set(value)
+		set(m.disrupted, value, string(cause))
 	}
-	m.lastProof.WithLabelValues().Set(float64(p.CreatedAt.Unix()))
-	m.plan.WithLabelValues().Set(float64(len(p.Partitions)))
+	set(m.lastProof, p.CreatedAt.Unix())
+	set(m.plan, len(p.Partitions))
 	for _, v := range []*prometheus.GaugeVec{m.partitions, m.boundary, m.first, m.lag, m.unread} {
 		v.Reset()
 	}
-	m.otherWriter.WithLabelValues().Set(float64(p.OtherWriterRecords()))
+	set(m.otherWriter, p.OtherWriterRecords())
 	each := len(p.Partitions) <= maxPartitions
 	for _, one := range p.Partitions {
 		m.partitions.WithLabelValues(one.Outcome).Inc()
@@ -118,8 +120,8 @@ func (m *Watch) Proof(p *migration.Proof) {
 		if !each {
 			continue // the sum of offsets means nothing
 		}
-		set(m.boundary, one.TopicPartition, one.Next)
-		set(m.first, one.TopicPartition, one.First)
+		setOffset(m.boundary, one.TopicPartition, one.Next)
+		setOffset(m.first, one.TopicPartition, one.First)
 	}
 }
 
@@ -130,9 +132,9 @@ func labels(tp offsetmap.TopicPartition, each bool) []string {
 	return []string{tp.Topic, strconv.Itoa(int(tp.Partition))}
 }
 
-func set(v *prometheus.GaugeVec, tp offsetmap.TopicPartition, at offsetmap.NextOffset) {
+func setOffset(v *prometheus.GaugeVec, tp offsetmap.TopicPartition, at offsetmap.NextOffset) {
 	if n, ok := at.Value(); ok {
-		v.WithLabelValues(labels(tp, true)...).Set(float64(n))
+		set(v, n, labels(tp, true)...)
 	}
 }
 
@@ -149,29 +151,29 @@ func (m *Watch) readOffsets(ctx context.Context, connect *connectrest.Client, pl
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now, each := m.now(), len(plan.Body.Rows) <= maxPartitions
-	m.lastPoll.WithLabelValues().Set(float64(now.Unix()))
+	set(m.lastPoll, now.Unix())
 	m.stored.Reset()
 	m.storedAge.Reset()
 	oldest := map[string]time.Duration{}
 	for _, row := range plan.Body.Rows {
-		at, ok := view.Stored[row.TopicPartition]
+		at := view.Stored[row.TopicPartition]
 		n, some := at.Value()
-		if !ok || !some {
+		if !some {
 			continue
 		}
-		before, seen := m.changed[row.TopicPartition]
-		if !seen || before.offset != at {
+		before := m.changed[row.TopicPartition]
+		if before.offset != at {
 			before = storedSince{at, now}
 			m.changed[row.TopicPartition] = before
 		}
 		age := now.Sub(before.at)
 		if each {
-			m.stored.WithLabelValues(labels(row.TopicPartition, true)...).Set(float64(n))
-			m.storedAge.WithLabelValues(labels(row.TopicPartition, true)...).Set(age.Seconds())
+			set(m.stored, n, labels(row.TopicPartition, true)...)
+			set(m.storedAge, age.Seconds(), labels(row.TopicPartition, true)...)
 			continue
 		}
 		oldest[row.Topic] = max(oldest[row.Topic], age)
-		m.storedAge.WithLabelValues(row.Topic, "").Set(oldest[row.Topic].Seconds())
+		set(m.storedAge, oldest[row.Topic].Seconds(), row.Topic, "")
 	}
 	return nil
 }

@@ -36,12 +36,22 @@ type Observer struct {
 
 var _ migration.Observer = (*Observer)(nil)
 
+func gauges(name, help string, labels ...string) *prometheus.GaugeVec {
+	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
+}
+
+// oneIf is the value of a gauge that says whether something holds.
+func oneIf(holds bool) float64 {
+	if holds {
+		return 1
+	}
+	return 0
+}
+
 // New returns an observer that is not yet registered anywhere.
 func New() *Observer {
 	return &Observer{
-		running: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "flinkmm2_steps_running", Help: "Steps that have begun and not ended.",
-		}, []string{"connector", "step"}),
+		running: gauges("flinkmm2_steps_running", "Steps that have begun and not ended.", "connector", "step"),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "flinkmm2_step_duration_seconds", Help: "How long steps took.",
 			Buckets: []float64{0.1, 0.5, 2, 10, 30, 120, 600, 3600},
@@ -49,15 +59,9 @@ func New() *Observer {
 		entries: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "flinkmm2_journal_entries_total", Help: "Entries written to the journal.",
 		}, []string{"connector", "act", "phase"}),
-		proven: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "flinkmm2_last_proof_proven", Help: "Whether the last proof was proven, and found no disruption.",
-		}, []string{"connector", "plan", "shard"}),
-		records: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "flinkmm2_last_proof_records", Help: "Records as the last proof counted them.",
-		}, []string{"connector", "plan", "shard", "state"}),
-		disrupted: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "flinkmm2_last_proof_disrupted", Help: "Whether the last proof found the cutover disrupted, by cause.",
-		}, []string{"connector", "plan", "shard", "cause"}),
+		proven:    gauges("flinkmm2_last_proof_proven", "Whether the last proof was proven, and found no disruption.", "connector", "plan", "shard"),
+		records:   gauges("flinkmm2_last_proof_records", "Records as the last proof counted them.", "connector", "plan", "shard", "state"),
+		disrupted: gauges("flinkmm2_last_proof_disrupted", "Whether the last proof found the cutover disrupted, by cause.", "connector", "plan", "shard", "cause"),
 	}
 }
 
@@ -78,20 +82,13 @@ func (o *Observer) Journaled(_ context.Context, e journal.Entry) {
 
 // Compared sets the gauges for a comparison of source and target (a proof), by plan and shard.
 func (o *Observer) Compared(_ context.Context, p *migration.Proof) {
-	shard, proven := "", 0.0
+	shard := ""
 	if p.Shard != nil {
 		shard = p.Shard.String()
 	}
-	if p.Err() == nil {
-		proven = 1
-	}
-	o.proven.WithLabelValues(p.Connector, p.Plan, shard).Set(proven)
+	o.proven.WithLabelValues(p.Connector, p.Plan, shard).Set(oneIf(p.Err() == nil))
 	for _, cause := range migration.DisruptionCauses() {
-		value := 0.0
-		if p.Disruptions.Has(cause) {
-			value = 1
-		}
-		o.disrupted.WithLabelValues(p.Connector, p.Plan, shard, string(cause)).Set(value)
+		o.disrupted.WithLabelValues(p.Connector, p.Plan, shard, string(cause)).Set(oneIf(p.Disruptions.Has(cause)))
 	}
 	for state, n := range map[string]int64{
 		"copied": p.Copied, "missing": p.Missing, "altered": p.Altered, "out-of-order": p.OutOfOrder, "early": p.Early,
