@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -85,12 +83,7 @@ const (
 // be fully observed. Criteria that can always be observed, such as missing records and the
 // connector's state, cannot be attested.
 func (id AcceptanceID) Attestable() bool {
-	switch id {
-	case AcceptFirstRecord, AcceptOneWriter, AcceptImage, AcceptRestart, AcceptNoSynchronisation, AcceptAsBefore:
-		return true
-	default:
-		return false
-	}
+	return slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptOneWriter, AcceptImage, AcceptRestart, AcceptNoSynchronisation, AcceptAsBefore}, id)
 }
 
 // An AcceptanceRequest holds the inputs of an [AcceptanceList] that do not come from the
@@ -127,31 +120,28 @@ func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 	return observedStep(ctx, m, "accept", plan, func(ctx context.Context) (*AcceptanceList, error) { return m.acceptanceList(ctx, plan, r) })
 }
 
-func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r AcceptanceRequest) (*AcceptanceList, error) {
-	fail := func(err error) (*AcceptanceList, error) { return nil, fmt.Errorf("acceptance list: %w", err) }
-	if err := plan.Check(); err != nil {
-		return fail(err)
-	}
-	if err := m.checkPlanConnector(plan); err != nil {
-		return fail(err)
+func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r AcceptanceRequest) (_ *AcceptanceList, err error) {
+	defer addPrefix(&err, "acceptance list")
+	if err := m.checkPlan(plan); err != nil {
+		return nil, err
 	}
 	if err := r.check(plan); err != nil {
-		return fail(err)
+		return nil, err
 	}
 	past := m.readJournal(ctx)
 	if past.Err != nil {
-		return fail(fmt.Errorf("the journal could not be read: %w", past.Err))
+		return nil, prefixed("the journal could not be read", past.Err)
 	}
 	if u := past.Plan(plan.Digest).Undone; u != nil {
-		return fail(fmt.Errorf("%w: plan %s was rolled back (%s, %s): there is nothing to accept", ErrDrift, plan.Digest, u.Act, offsetmap.At(u.At)))
+		return nil, fmt.Errorf("%w: plan %s was rolled back (%s, %s): there is nothing to accept", ErrDrift, plan.Digest, u.Act, offsetmap.At(u.At))
 	}
 	seen := m.readAcceptanceFacts(ctx, plan, r, past)
 	if err := ctx.Err(); err != nil {
-		return fail(err)
+		return nil, err
 	}
 	list := &AcceptanceList{
 		APIVersion: offsetmap.APIVersion, Kind: AcceptanceListKind, CreatedAt: offsetmap.At(m.now()),
-		Plan: plan.Digest, Connector: plan.Body.Connector.Name, Complete: true, Points: []Criterion{},
+		Plan: plan.Digest, Connector: plan.Body.Connector.Name, Complete: true,
 	}
 	list.OtherWriterRecords, _ = seen.otherWriters()
 	var open []string
@@ -164,7 +154,7 @@ func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		}
 	}
 	if !list.Complete {
-		return list, errors.Join(fmt.Errorf("acceptance list: %w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions.Err())
+		return list, errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions.Err())
 	}
 	return list, nil
 }
@@ -179,10 +169,9 @@ func (r AcceptanceRequest) check(plan *offsetmap.Plan) error {
 	if r.AfterRestart != nil && r.AfterRestart.Restart == nil {
 		return errors.New("the proof given as the restart proof does not cover a restart")
 	}
-	known := criteria()
 	for id, a := range r.Attested {
 		switch {
-		case !slices.ContainsFunc(known, func(p criterion) bool { return p.id == id }):
+		case !slices.Contains(AcceptanceIDs(), id):
 			return fmt.Errorf("there is no criterion %q to attest", id)
 		case !id.Attestable():
 			return fmt.Errorf("criterion %s cannot be attested: it must be verified by observation", id)
@@ -207,10 +196,8 @@ type acceptanceFacts struct {
 	restart *Proof // after a restart
 	past    *history.Plan
 
-	covered      []coveredPartition
-	incomplete   error          // why covered may lack partitions
-	acknowledged *journal.Entry // the last acknowledgement of duplicates, or nil
-	foreign      int64          // the most records of an unknown producer that the journal's proofs have counted
+	covered    []coveredPartition
+	incomplete error // why covered may lack partitions
 
 	disruptions Disruptions
 	// sourceEnds were read after targetEnds, so they include every record that had been copied.
@@ -244,14 +231,10 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	}
 	f.first = m.sampleConnector(ctx, plan)
 	sampledAt := m.now()
-	f.connector = factOf(m.cfg.Connect.Connector(ctx, m.cfg.Connector))
+	f.connector = factOf(m.connectorInfo(ctx))
 	f.others = factOf(m.cfg.Connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
 	f.current = m.readBaselineValues(ctx, plan, priorReads{})
-	sources := map[string]bool{}
-	for _, row := range plan.Body.Rows {
-		sources[row.Topic] = true
-	}
-	f.source = partitionsOf(ctx, m.cfg.Source.Admin, plan.Body.Source.ID, slices.Sorted(maps.Keys(sources)))
+	f.source = partitionsOf(ctx, m.cfg.Source.Admin, plan.Body.Source.ID, topicsOf(plan))
 	f.target = partitionsOf(ctx, m.cfg.Target.Admin, plan.Body.Target.ID, targetTopics(plan))
 	if rest := f.sampleInterval - m.now().Sub(sampledAt); rest > 0 {
 		// Omit the connector attribute, which would mean that the connector is STOPPED.
@@ -262,13 +245,10 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	}
 	m.awaitFlush(ctx, f)
 	f.covered, f.incomplete = m.coveredPartitions(ctx, plan, f.past)
-	proofs := f.past.Proofs
-	f.acknowledged = proofs.Acknowledged
-	f.foreign, _ = proofs.OtherWriters()
 	f.later = m.sampleConnector(ctx, plan)
 	f.disruptions, _ = (&disruptionFinder{m: m, plan: plan}).find(ctx)
 	f.targetEnds = factOf(kafkaread.Ranges(ctx, m.cfg.Target.Admin, targetTopics(plan)...))
-	f.sourceEnds = factOf(kafkaread.Ranges(ctx, m.cfg.Source.Admin, slices.Sorted(maps.Keys(sources))...))
+	f.sourceEnds = factOf(kafkaread.Ranges(ctx, m.cfg.Source.Admin, topicsOf(plan)...))
 	return f
 }
 
@@ -288,7 +268,8 @@ func (m *Migration) awaitFlush(ctx context.Context, f acceptanceFacts) {
 		if !logged {
 			m.log.InfoContext(ctx, LogWait, "for", "Connect's next offset flush", "duration", left, "limit", true)
 		}
-		if logged = true; m.sleep(ctx, time.Second) != nil {
+		logged = true
+		if m.sleep(ctx, time.Second) != nil {
 			return
 		}
 		sample = m.sampleConnector(ctx, f.plan)
@@ -297,7 +278,7 @@ func (m *Migration) awaitFlush(ctx context.Context, f acceptanceFacts) {
 
 func (m *Migration) sampleConnector(ctx context.Context, plan *offsetmap.Plan) connectorSample {
 	return connectorSample{
-		status: factOf(m.cfg.Connect.Status(ctx, m.cfg.Connector)),
+		status: factOf(m.connectorStatus(ctx)),
 		stored: factOf(m.awaitPlannedOffsets(ctx, plan)),
 	}
 }
@@ -328,11 +309,7 @@ func (m *Migration) awaitPlannedOffsets(ctx context.Context, plan *offsetmap.Pla
 
 // isBelowPlanned reports whether the stored offset is lower than the planned one. If the plan cleared
 // the offset, any value is valid.
-func isBelowPlanned(stored, planned offsetmap.SourceOffset) bool {
-	want, given := planned.Value()
-	is, some := stored.Value()
-	return given && (!some || is < want)
-}
+func isBelowPlanned(stored, planned offsetmap.SourceOffset) bool { return stored.Compare(planned) < 0 }
 
 // partitionsOf reads which partitions each topic of a cluster has.
 func partitionsOf(ctx context.Context, admin Admin, cluster string, topics []string) offsetmap.Fact[map[string][]int32] {

@@ -34,12 +34,12 @@ type evaluation struct {
 }
 
 func (j *evaluation) addEvidence(format string, args ...any) {
-	j.evidence = append(j.evidence, redactedf(format, args))
+	j.evidence = append(j.evidence, redactedf(format, args...))
 }
 
 // addUnknown notes what could not be seen.
 func (j *evaluation) addUnknown(format string, args ...any) {
-	j.unverified = append(j.unverified, redactedf(format, args))
+	j.unverified = append(j.unverified, redactedf(format, args...))
 }
 
 // addViolation notes an observation that contradicts the criterion.
@@ -48,8 +48,24 @@ func (j *evaluation) addViolation(format string, args ...any) {
 	j.violated = true
 }
 
+// addPartitions calls add for a list that is not empty. The format gets the number of partitions, and then their names.
+func addPartitions(add func(string, ...any), list *english.ListBuilder, format string) {
+	if list.N > 0 {
+		add(format, english.Count(list.N, "partition"), list)
+	}
+}
+
+// require returns the value of a fact. If it is not known, require notes why.
+func require[T any](j *evaluation, fact offsetmap.Fact[T], unknown string) (T, bool) {
+	value, ok := fact.Get()
+	if !ok {
+		j.addUnknown("%s: %v", unknown, fact.Err())
+	}
+	return value, ok
+}
+
 // redactedf formats a message and redacts the credentials in any URLs.
-func redactedf(format string, args []any) string {
+func redactedf(format string, args ...any) string {
 	return offsetmap.RedactSetting("text", fmt.Sprintf(format, args...))
 }
 
@@ -59,22 +75,26 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	if a, given := r.Attested[p.id]; given {
 		j.attested = &a
 	}
-	out := Criterion{ID: p.id, Title: p.title, State: Verified, Evidence: append([]string{}, j.evidence...), Open: append([]string{}, j.unverified...)}
-	switch {
+	out := Criterion{ID: p.id, Title: p.title, State: NotProven, Evidence: append([]string{}, j.evidence...)}
+	switch a := j.attested; {
 	case len(j.unverified) == 0:
-		return out
-	case j.attested != nil && !j.violated:
-		out.State, out.Attested = Attested, j.attested
+		out.State = Verified
+	case a == nil:
+	case j.violated:
+		j.addUnknown("the attestation by %s cannot override what was observed", a.By)
+	default:
+		out.State, out.Attested = Attested, a
 		if j.idle.N > 1 { // the attestation is free text, and may mention fewer partitions
-			out.Open = append(out.Open, redactedf("the attestation by %s applies to %s, even if it names others: %s", []any{j.attested.By, english.Agree(j.idle.N, "this partition", fmt.Sprintf("all of these %d partitions", j.idle.N)), &j.idle}))
+			j.addUnknown("the attestation by %s applies to all of these %d partitions, even if it names others: %s", a.By, j.idle.N, &j.idle)
 		} else if j.idle.N == 1 {
-			out.Open = append(out.Open, redactedf("the attestation by %s applies to %s, even if it names another partition", []any{j.attested.By, &j.idle}))
+			j.addUnknown("the attestation by %s applies to %s, even if it names another partition", a.By, &j.idle)
 		}
-		return out
-	case j.attested != nil:
-		out.Open = append(out.Open, redactedf("the attestation by %s cannot override what was observed", []any{j.attested.By}))
 	}
-	out.State, out.Next = NotProven, cmp.Or(j.next, p.next)
+	out.Open = append([]string{}, j.unverified...)
+	if out.State != NotProven {
+		return out
+	}
+	out.Next = cmp.Or(j.next, p.next)
 	if next, final := f.proof.Next(); final && !j.disrupted && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
 		out.Next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(next.Command, " "), next.Why)
 	}
@@ -87,16 +107,43 @@ func criteria() []criterion {
 		back  = "; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
 	)
 	return []criterion{
-		{AcceptImported, "The offset of every planned partition was written to Connect and read back", "Start the plan, or find out who has changed the connector's offsets: `curl <WORKER>/connectors/<CONNECTOR>/offsets`" + back, checkOffsetsImported},
-		{AcceptFirstRecord, "MirrorMaker 2 reads each partition from the cutover offset, or from the first visible record after it", watch + ". If a partition receives no records, attest this criterion", checkFirstRecord},
+		{
+			AcceptImported, "The offset of every planned partition was written to Connect and read back",
+			"Start the plan, or find out who has changed the connector's offsets: `curl <WORKER>/connectors/<CONNECTOR>/offsets`" + back, checkOffsetsImported,
+		},
+		{
+			AcceptFirstRecord, "MirrorMaker 2 reads each partition from the cutover offset, or from the first visible record after it",
+			watch + ". If a partition receives no records, attest this criterion", checkFirstRecord,
+		},
 		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + back, checkNothingMissing},
-		{AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero", "Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, checkRunning},
+		{
+			AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero",
+			"Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, checkRunning,
+		},
 		{AcceptOneWriter, "The connector is the only producer on the target: the old job does not run again", watch, checkOneWriter},
-		{AcceptImage, "The workers' image and deployment are confirmed", "No API reports this. Attest it with attest.confirm.image and attest.confirm.kubernetes before planning, or attest the criterion image now", checkImage},
-		{AcceptRestart, "After a restart of the workers, copying resumes from Connect's offsets", "Run `flinkmm2 -f <MIGRATION> watch --mark-restart`, restart the workers one by one, then run `flinkmm2 -f <MIGRATION> watch --after-restart`. If the workers were already restarted without a mark, attest what you observed", checkRestart},
-		{AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector", "Delete the other connector: `curl -X DELETE <WORKER>/connectors/<OTHER>`", checkNoCompanions},
-		{AcceptNoSynchronisation, "No offset-sync, group offset, topic config or ACL was synchronised since the start", "Find out who made the change: `kafka-configs.sh --bootstrap-server <TARGET> --describe --topic <NAME>`, `kafka-acls.sh --bootstrap-server <TARGET> --list --topic <NAME>`, `kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>`. Then attest what you found", checkNoSync},
-		{AcceptAsBefore, "The target's topics, partitions and record format are the same as with the old job", "Compare a record from before the cutover offset with one from after it, inform the consumers' owners, and attest what you found", checkTopicLayout},
+		{
+			AcceptImage, "The workers' image and deployment are confirmed",
+			"No API reports this. Attest it with attest.confirm.image and attest.confirm.kubernetes before planning, or attest the criterion image now", checkImage,
+		},
+		{
+			AcceptRestart, "After a restart of the workers, copying resumes from Connect's offsets",
+			"Run `flinkmm2 -f <MIGRATION> watch --mark-restart`, restart the workers one by one, then run `flinkmm2 -f <MIGRATION> watch --after-restart`. " +
+				"If the workers were already restarted without a mark, attest what you observed", checkRestart,
+		},
+		{
+			AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector",
+			"Delete the other connector: `curl -X DELETE <WORKER>/connectors/<OTHER>`", checkNoCompanions,
+		},
+		{
+			AcceptNoSynchronisation, "No offset-sync, group offset, topic config or ACL was synchronised since the start",
+			"Find out who made the change: `kafka-configs.sh --bootstrap-server <TARGET> --describe --topic <NAME>`, " +
+				"`kafka-acls.sh --bootstrap-server <TARGET> --list --topic <NAME>`, " +
+				"`kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>`. Then attest what you found", checkNoSync,
+		},
+		{
+			AcceptAsBefore, "The target's topics, partitions and record format are the same as with the old job",
+			"Compare a record from before the cutover offset with one from after it, inform the consumers' owners, and attest what you found", checkTopicLayout,
+		},
 	}
 }
 
@@ -111,10 +158,10 @@ func checkOffsetsImported(f acceptanceFacts, j *evaluation) {
 	if a := f.past.Applied; a != nil {
 		j.addEvidence("the apply command wrote the offsets to Connect and read them back at %s: %s", offsetmap.At(a.At), a.Detail)
 	}
-	j.addEvidence("the offsets of %s matched the plan just before the start at %s, which %s approved", english.Count(len(f.plan.Body.Rows), "partition"), offsetmap.At(start.At), start.Approved)
-	stored, ok := f.later.stored.Get()
+	j.addEvidence("the offsets of %s matched the plan just before the start at %s, which %s approved",
+		english.Count(len(f.plan.Body.Rows), "partition"), offsetmap.At(start.At), start.Approved)
+	stored, ok := require(j, f.later.stored, "Connect's current offsets are not known")
 	if !ok {
-		j.addUnknown("Connect's current offsets are not known: %v", f.later.stored.Err())
 		return
 	}
 	var wrong english.ListBuilder
@@ -147,7 +194,8 @@ func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
 	}
 	switch {
 	case added.N > 0:
-		j.addViolation("the proof of %s has not compared %s after the start: %s", f.proof.CreatedAt, english.Phrase(added.N, "partition that was added", "partitions that were added"), &added)
+		j.addViolation("the proof of %s has not compared %s after the start: %s", f.proof.CreatedAt,
+			english.Phrase(added.N, "partition that was added", "partitions that were added"), &added)
 		return nil
 	case f.incomplete != nil:
 		j.addViolation("it is not known whether partitions were added after the start: %v", f.incomplete)
@@ -158,13 +206,13 @@ func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
 
 // coversPlan reports whether a proof covers all partitions of the plan.
 func (f acceptanceFacts) coversPlan(p *Proof, j *evaluation) bool {
-	got := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	got := history.Ends{}
 	for _, p := range p.Partitions {
 		got[p.TopicPartition] = p.Next
 	}
 	var lack english.ListBuilder
 	for _, r := range f.plan.Body.Rows {
-		if next, found := got[r.TopicPartition]; !found || next != r.Next {
+		if got[r.TopicPartition] != r.Next {
 			lack.Add("%s", r.TopicPartition)
 		}
 	}
@@ -177,11 +225,10 @@ func (f acceptanceFacts) coversPlan(p *Proof, j *evaluation) bool {
 // reachesSourceEnd reports whether a proof reaches the source's end offsets. A proof that is limited
 // to a number of records does not.
 func reachesSourceEnd(p *Proof, j *evaluation) bool {
-	if p.ReachesEnd() {
-		return true
+	if !p.ReachesEnd() {
+		j.addUnknown("the proof of %s was limited to %q, and does not cover later records", p.CreatedAt, p.Until)
 	}
-	j.addUnknown("the proof of %s was limited to %q, and does not cover later records", p.CreatedAt, p.Until)
-	return false
+	return p.ReachesEnd()
 }
 
 func checkFirstRecord(f acceptanceFacts, j *evaluation) {
@@ -204,17 +251,17 @@ func checkFirstRecord(f acceptanceFacts, j *evaluation) {
 		}
 	}
 	if right.N > 0 {
-		j.addEvidence("the proof of %s shows that the first copied record is the first visible record from the cutover offset onward, in %s: %s", p.CreatedAt, english.Count(right.N, "partition"), &right)
+		j.addEvidence("the proof of %s shows that the first copied record is the first visible record from the cutover offset onward, in %s: %s",
+			p.CreatedAt, english.Count(right.N, "partition"), &right)
 	}
-	if wrong.N > 0 {
-		j.addViolation("records from before the cutover offset were copied to the target, in %s: %s", english.Count(wrong.N, "partition"), &wrong)
-	}
+	addPartitions(j.addViolation, &wrong, "records from before the cutover offset were copied to the target, in %s: %s")
 	if open.N > 0 {
 		j.addViolation("%s proven: %s", english.Phrase(open.N, "partition is not", "partitions are not"), &open)
 	}
 	if quiet.N > 0 {
 		j.idle = quiet
-		j.addUnknown("%s starting offset cannot be verified: %s", english.Phrase(quiet.N, "partition has had no records since the cutover offset, so its", "partitions have had no records since the cutover offset, so their"), &quiet)
+		j.addUnknown("%s starting offset cannot be verified: %s",
+			english.Phrase(quiet.N, "partition has had no records since the cutover offset, so its", "partitions have had no records since the cutover offset, so their"), &quiet)
 	}
 }
 
@@ -224,31 +271,33 @@ func checkNothingMissing(f acceptanceFacts, j *evaluation) {
 		return
 	}
 	if p.Outcome == history.OutcomeTooManyRepeated {
-		j.addViolation("the proof of %s ended with %s: %v", p.CreatedAt, p.Outcome, &DuplicatesError{Counted: p.Repeated, Limit: *cmp.Or(p.Bearable, &DuplicateLimit{By: "the plan"})})
+		j.addViolation("the proof of %s ended with %s: %v", p.CreatedAt, p.Outcome,
+			&DuplicatesError{Counted: p.Repeated, Limit: *cmp.Or(p.Bearable, &DuplicateLimit{By: "the plan"})})
 		return
 	}
 	if !p.ShowsEveryRecord() {
-		j.addViolation("the proof of %s ended with %s: %d missing, %d altered, %d out of order, %s, %d pending, %d unprovable", p.CreatedAt, p.Outcome, p.Missing, p.Altered, p.OutOfOrder, english.Count(p.Repeated, "duplicate"), p.Pending, p.Unprovable)
+		j.addViolation("the proof of %s ended with %s: %d missing, %d altered, %d out of order, %s, %d pending, %d unprovable",
+			p.CreatedAt, p.Outcome, p.Missing, p.Altered, p.OutOfOrder, english.Count(p.Repeated, "duplicate"), p.Pending, p.Unprovable)
 		return
 	}
 	if !reachesSourceEnd(p, j) {
 		return
 	}
-	j.addEvidence("the proof of %s compared %s from the cutover offsets to the source's end offsets and found %d on the target: none missing, altered or out of order; %s", p.CreatedAt, english.Count(p.Records, "record"), p.Copied, english.Count(p.Repeated, "duplicate"))
+	j.addEvidence("the proof of %s compared %s from the cutover offsets to the source's end offsets and found %d on the target: "+
+		"none missing, altered or out of order; %s", p.CreatedAt, english.Count(p.Records, "record"), p.Copied, english.Count(p.Repeated, "duplicate"))
 	if limits := p.Limits(); len(limits) > 0 {
 		j.addEvidence("that proof has limits: %s", strings.Join(limits, "; "))
 	}
-	if a := f.acknowledged; a != nil {
+	if a := f.past.Proofs.Acknowledged; a != nil {
 		j.addEvidence("at %s %s acknowledged %s", offsetmap.At(a.At), a.Approved, a.Detail)
 	}
 	if p.Lost > 0 {
-		j.addEvidence("the loss of %s before the cutover offset was accepted in the plan", english.Count(p.Lost, "offset"))
+		j.addEvidence("the loss of %s before the cutover offset was waived in the plan", english.Count(p.Lost, "offset"))
 	}
 }
 
 // AcceptanceIDs returns the id of every criterion of an [AcceptanceList], in order.
-func AcceptanceIDs() []AcceptanceID {
-	var ids []AcceptanceID
+func AcceptanceIDs() (ids []AcceptanceID) {
 	for _, p := range criteria() {
 		ids = append(ids, p.id)
 	}
@@ -272,7 +321,9 @@ func checkOneWriter(f acceptanceFacts, j *evaluation) {
 	records, found := f.otherWriters()
 	if records > 0 {
 		j.addUnknown("%s", found)
-		j.next = cmp.Or(j.next, "Stop that producer, which may be the old job at another address. If an earlier version made the proof, compare again first: `flinkmm2 -f <MIGRATION> watch --until caught-up`. If the consumers tolerate its records, attest this criterion under acceptance.one-writer; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`")
+		j.next = cmp.Or(j.next, "Stop that producer, which may be the old job at another address. "+
+			"If an earlier version made the proof, compare again first: `flinkmm2 -f <MIGRATION> watch --until caught-up`. "+
+			"If the consumers tolerate its records, attest this criterion under acceptance.one-writer; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`")
 	}
 	if disrupted {
 		return
@@ -296,12 +347,13 @@ func checkOneWriter(f acceptanceFacts, j *evaluation) {
 // otherWriters counts and describes the records that an unknown producer wrote. The last proof may
 // not show them all, because it may be incomplete or limited.
 func (f acceptanceFacts) otherWriters() (records int64, found string) {
+	journaled, _ := f.past.Proofs.OtherWriters()
 	if p := f.proof; p != nil {
-		if records, where := withWaivers(p, f.plan).otherWriters(); records > 0 && records >= f.foreign {
+		if records, where := withWaivers(p, f.plan).otherWriters(); records > 0 && records >= journaled {
 			return records, fmt.Sprintf("the proof of %s found %s that another producer wrote, in %s", p.CreatedAt, english.Count(records, "record"), where)
 		}
 	}
-	return f.foreign, fmt.Sprintf("the journal has proofs that found %s that another producer wrote", english.Count(f.foreign, "record"))
+	return journaled, fmt.Sprintf("the journal has proofs that found %s that another producer wrote", english.Count(journaled, "record"))
 }
 
 // withWaivers marks the foreign records that the plan explains, because a proof of an earlier version does not.
@@ -342,11 +394,13 @@ func checkGrowthSince(f acceptanceFacts, p *Proof, j *evaluation) {
 		}
 	}
 	if grown.N > 0 {
-		j.addUnknown("since that proof, the target has grown by more offsets than the source, which only a new proof can explain as duplicates, transaction markers or another producer's records: %s", &grown)
+		j.addUnknown("since that proof, the target has grown by more offsets than the source, which only a new proof can explain as duplicates, "+
+			"transaction markers or another producer's records: %s", &grown)
 		return
 	}
 	if checked > 0 {
-		j.addEvidence("since that proof, the target has not grown by more offsets than the source, in the %d of %s whose offsets can be compared", checked, english.Count(len(p.Partitions), "partition"))
+		j.addEvidence("since that proof, the target has not grown by more offsets than the source, in the %d of %s whose offsets can be compared",
+			checked, english.Count(len(p.Partitions), "partition"))
 	}
 }
 
@@ -355,7 +409,8 @@ func notFlushed(plan *offsetmap.Plan, p *Proof, stored history.Offsets) *english
 	still := new(english.ListBuilder)
 	for _, r := range plan.Body.Rows {
 		is := stored[r.TopicPartition]
-		if one, _ := p.Partition(r.TopicPartition); one.Copied > 0 && (is == r.Write.Result() || is.IsNone()) {
+		asPlanned := is == r.Write.Result() || is.IsNone()
+		if one, _ := p.Partition(r.TopicPartition); one.Copied > 0 && asPlanned {
 			still.Add("%s (%s)", r.TopicPartition, is)
 		}
 	}
@@ -400,12 +455,11 @@ func checkRunning(f acceptanceFacts, j *evaluation) {
 			advanced++
 		}
 	}
-	if backwards.N > 0 {
-		j.addViolation("the offsets of %s were rewound between the two samples: %s", english.Count(backwards.N, "partition"), &backwards)
-	}
+	addPartitions(j.addViolation, &backwards, "the offsets of %s were rewound between the two samples: %s")
 	if still := notFlushed(f.plan, p, after); still.N > 0 {
 		j.next = "Wait for the workers' offset.flush.interval.ms, and run `flinkmm2 -f <MIGRATION> accept` again. If the offsets stay the same, search the worker's log for failed offset commits"
-		j.addUnknown("records of %s were copied, but Connect still has the planned offsets (it stores offsets every offset.flush.interval.ms): %s", english.Count(still.N, "partition"), still)
+		j.addUnknown("records of %s were copied, but Connect still has the planned offsets (it stores offsets every offset.flush.interval.ms): %s",
+			english.Count(still.N, "partition"), still)
 	}
 	if advanced > 0 {
 		j.addEvidence("Connect's offsets of %d of %d partitions have advanced beyond the plan", advanced, len(f.plan.Body.Rows))
@@ -445,10 +499,7 @@ func taskStates(s connectrest.Status) string {
 	for _, t := range s.Tasks {
 		all.Add("%d %s", t.ID, t.State)
 	}
-	if all.N == 0 {
-		return "none"
-	}
-	return all.String()
+	return cmp.Or(all.String(), "none")
 }
 
 func checkImage(f acceptanceFacts, j *evaluation) {
@@ -466,15 +517,13 @@ func checkImage(f acceptanceFacts, j *evaluation) {
 		}
 	}
 	c := f.plan.Body.Attestations.Confirm
-	for _, one := range []struct {
-		name        string
-		attestation *offsetmap.Attestation[string]
-	}{{"confirm.image", c.Image}, {"confirm.kubernetes", c.Kubernetes}} {
-		if one.attestation == nil {
-			continue
+	confirmed := func(name string, a *offsetmap.Attestation[string]) {
+		if a != nil {
+			j.addEvidence("%s of the plan, by %s: %s", name, a.By, a.Value)
 		}
-		j.addEvidence("%s of the plan, by %s: %s", one.name, one.attestation.By, one.attestation.Value)
 	}
+	confirmed("confirm.image", c.Image)
+	confirmed("confirm.kubernetes", c.Kubernetes)
 	if c.Image != nil && c.Kubernetes != nil {
 		j.attested = c.Image
 	}
@@ -524,13 +573,13 @@ func checkRestart(f acceptanceFacts, j *evaluation) {
 	case len(r.Open) == 0:
 		j.addUnknown("no task runs after the restart")
 	}
-	j.addEvidence("%s copied since the last check before the restart, none missing; %s (up to %d expected from the restart)", english.Phrase(r.Copied, "record was", "records were"), english.Count(r.Repeated, "duplicate"), r.Allowed)
+	j.addEvidence("%s copied since the last check before the restart, none missing; %s (up to %d expected from the restart)",
+		english.Phrase(r.Copied, "record was", "records were"), english.Count(r.Repeated, "duplicate"), r.Allowed)
 }
 
 func checkNoCompanions(f acceptanceFacts, j *evaluation) {
-	others, ok := f.others.Get()
+	others, ok := require(j, f.others, "the connectors of the workers are not known")
 	if !ok {
-		j.addUnknown("the connectors of the workers are not known: %v", f.others.Err())
 		return
 	}
 	if _, found := others[f.plan.Body.Connector.Name]; !found {
@@ -542,29 +591,25 @@ func checkNoCompanions(f acceptanceFacts, j *evaluation) {
 		all.Add("%s", name)
 		class, is := preflight.Companion(c.Info.Config)
 		a := slices.IndexFunc(f.plan.Body.Acceptances, func(a offsetmap.Acceptance) bool {
-			return a.Scope == name && (a.Check == checkid.ConnectorCheckpoint || a.Check == checkid.ConnectorHeartbeat)
+			ofCompanion := a.Check == checkid.ConnectorCheckpoint || a.Check == checkid.ConnectorHeartbeat
+			return a.Scope == name && ofCompanion
 		})
 		switch {
 		case !is:
 		case a < 0:
 			j.addViolation("connector %s is a %s", name, class)
 		default: // the plan's waiver says that it belongs to another flow
-			j.addEvidence("connector %s is a %s, which %s accepted in the plan: %s", name, class, f.plan.Body.Acceptances[a].By, f.plan.Body.Acceptances[a].Reason)
+			j.addEvidence("connector %s is a %s, which %s waived in the plan: %s", name, class, f.plan.Body.Acceptances[a].By, f.plan.Body.Acceptances[a].Reason)
 		}
 	}
 	j.addEvidence("these workers have %s: %s. Other Connect clusters were not checked", english.Count(all.N, "connector"), &all)
 }
 
 func checkTopicLayout(f acceptanceFacts, j *evaluation) {
-	source, ok := f.source.Get()
-	target, ok2 := f.target.Get()
-	switch {
-	case !ok:
-		j.addUnknown("the source's topics are not known: %v", f.source.Err())
-	case !ok2:
-		j.addUnknown("the target's topics are not known: %v", f.target.Err())
-	default:
-		samePartitions(f.plan, source, target, j)
+	if source, ok := require(j, f.source, "the source's topics are not known"); ok {
+		if target, ok := require(j, f.target, "the target's topics are not known"); ok {
+			samePartitions(f.plan, source, target, j)
+		}
 	}
 	checked := false
 	for _, found := range f.plan.Body.Findings {
@@ -575,7 +620,7 @@ func checkTopicLayout(f acceptanceFacts, j *evaluation) {
 		case found.Check == checkid.BoundaryNotCarried, found.Check == checkid.BoundaryReEncoded:
 			j.addUnknown("the record format changes at the cutover offset: topic %s: %s", found.Scope, found.Detail)
 		case found.Accepted != nil && slices.Contains([]string{checkid.BoundaryKeyOrder, checkid.BoundaryContentChanged}, found.Check):
-			j.addEvidence("%s accepted %s %s: %s", found.Accepted.By, found.Check, found.Scope, found.Detail)
+			j.addEvidence("%s waived %s %s: %s", found.Accepted.By, found.Check, found.Scope, found.Detail)
 		}
 	}
 	if !checked {
@@ -585,7 +630,8 @@ func checkTopicLayout(f acceptanceFacts, j *evaluation) {
 		if p.Altered > 0 || !p.ShowsEveryRecord() {
 			j.addViolation("the proof of %s ended with %s, %s altered", p.CreatedAt, p.Outcome, english.Count(p.Altered, "record"))
 		} else if reachesSourceEnd(p, j) {
-			j.addEvidence("the proof of %s shows that the %d records from the cutover offset onward have the same keys, values, headers and order as on the source", p.CreatedAt, p.Copied)
+			j.addEvidence("the proof of %s shows that the %d records from the cutover offset onward have the same keys, values, headers and order as on the source",
+				p.CreatedAt, p.Copied)
 		}
 	}
 }
@@ -604,14 +650,13 @@ func samePartitions(plan *offsetmap.Plan, source, target map[string][]int32, j *
 		}
 		topics[r.Topic] = true
 	}
-	if lack.N > 0 {
-		j.addViolation("the target lacks %s of the plan: %s", english.Count(lack.N, "partition"), &lack)
-	}
+	addPartitions(j.addViolation, &lack, "the target lacks %s of the plan: %s")
 	if differ.N > 0 {
 		j.addUnknown("the number of partitions differs in %s: %s", english.Count(differ.N, "topic"), &differ)
 	}
 	if lack.N == 0 && differ.N == 0 {
-		j.addEvidence("the %s plan's %s, and as many as the source", english.Phrase(len(topics), "target topic has the", "target topics have the"), english.Count(len(plan.Body.Rows), "partition"))
+		j.addEvidence("the %s plan's %s, and as many as the source", english.Phrase(len(topics), "target topic has the", "target topics have the"),
+			english.Count(len(plan.Body.Rows), "partition"))
 	}
 }
 
@@ -619,11 +664,11 @@ func samePartitions(plan *offsetmap.Plan, source, target map[string][]int32, j *
 func syncSettings(config connectrest.Config) string {
 	var all []string
 	for _, key := range []string{"emit.offset-syncs.enabled", "sync.topic.configs.enabled", "sync.topic.acls.enabled"} {
-		value := "not set"
-		if v, set := config[key]; set {
-			value = v
+		value, set := config[key]
+		if !set {
+			value = "not set"
 		}
-		all = append(all, fmt.Sprintf("%s: %s", key, value))
+		all = append(all, key+": "+value)
 	}
 	return strings.Join(all, ", ")
 }

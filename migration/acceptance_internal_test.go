@@ -46,7 +46,7 @@ func TestACompanionThatThePlanAcceptsIsNamed(t *testing.T) {
 		}}}
 		var j evaluation
 		checkNoCompanions(f, &j)
-		if j.violated != blockers || !blockers && !strings.Contains(strings.Join(j.evidence, "\n"), "which ana accepted in the plan: it is for the rollback") {
+		if j.violated != blockers || !blockers && !strings.Contains(strings.Join(j.evidence, "\n"), "which ana waived in the plan: it is for the rollback") {
 			t.Errorf("accepted for %s: seen %q, open %q", scope, j.evidence, j.unverified)
 		}
 	}

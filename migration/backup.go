@@ -2,18 +2,15 @@ package migration
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -63,7 +60,9 @@ func WithBackup(keep func(context.Context, *OffsetsBackup) error) Option {
 
 // backUp passes the observed offsets to saveBackup and returns the backup's digest. It returns
 // "" if no backup is configured, or if the plan has already written offsets.
-func (m *Migration) backUp(ctx context.Context, saveBackup func(context.Context, *OffsetsBackup) error, goal engine.Goal, plan *offsetmap.Plan, seen engine.Observed, f preflight.Facts) (string, error) {
+func (m *Migration) backUp(
+	ctx context.Context, saveBackup func(context.Context, *OffsetsBackup) error, goal engine.Goal, plan *offsetmap.Plan, seen engine.Observed, f preflight.Facts,
+) (string, error) {
 	if h, _ := seen.History.Get(); goal != engine.Apply || saveBackup == nil || h.Written {
 		return "", nil
 	}
@@ -86,22 +85,14 @@ func (m *Migration) backupOf(plan *offsetmap.Plan, f preflight.Facts) (*OffsetsB
 	p := plan.Body
 	b := BackupBody{
 		CreatedAt: offsetmap.At(f.At), Plan: plan.Digest, SourceID: p.Source.ID, TargetID: p.Target.ID, ProducerID: p.Worker.ProducerClusterID,
-		Connector: m.cfg.Connector, SourceAlias: p.Connector.SourceAlias, Topics: []BackupTopic{}, Offsets: []connectrest.Offset{},
-	}
-	for _, o := range stored {
-		if !o.IsNull() { // shown for an instant after a deletion
-			b.Offsets = append(b.Offsets, o)
-		}
+		Connector: m.cfg.Connector, SourceAlias: p.Connector.SourceAlias, Topics: []BackupTopic{},
+		Offsets: slices.DeleteFunc(slices.Clone(stored), connectrest.Offset.IsNull), // shown for an instant after a deletion
 	}
 	view, err := connectrest.MirrorSourceOffsets(b.SourceAlias, b.Offsets)
 	if err != nil {
 		return nil, err
 	}
-	topics := map[string]bool{}
-	for tp := range view.Stored {
-		topics[tp.Topic] = true
-	}
-	for _, name := range slices.Sorted(maps.Keys(topics)) {
+	for _, name := range distinct(sortedPartitions(view.Stored), func(tp offsetmap.TopicPartition) string { return tp.Topic }) {
 		b.Topics = append(b.Topics, BackupTopic{name, source.Topics[name].ID})
 	}
 	return sealBackup(b)
@@ -109,36 +100,20 @@ func (m *Migration) backupOf(plan *offsetmap.Plan, f preflight.Facts) (*OffsetsB
 
 // sealBackup sorts the entries and takes the digest.
 func sealBackup(b BackupBody) (*OffsetsBackup, error) {
-	type named struct {
-		name []byte
-		connectrest.Offset
-	}
-	all := make([]named, 0, len(b.Offsets))
+	canonical := map[string][]byte{}
 	for _, o := range b.Offsets {
 		name, err := offsetmap.Canonical(o.Partition)
 		if err != nil {
 			return nil, fmt.Errorf("the entry %s: %w", o.Partition, err)
 		}
-		all = append(all, named{name, o})
+		canonical[string(o.Partition)] = name
 	}
-	slices.SortFunc(all, func(a, b named) int { return bytes.Compare(a.name, b.name) })
-	b.Offsets = make([]connectrest.Offset, 0, len(all))
-	for _, o := range all {
-		b.Offsets = append(b.Offsets, o.Offset)
-	}
-	digest, err := b.digest()
-	if err != nil {
-		return nil, err
-	}
-	return &OffsetsBackup{APIVersion: offsetmap.APIVersion, Kind: OffsetsBackupKind, Digest: digest, Body: b}, nil
-}
-
-func (b BackupBody) digest() (string, error) {
-	raw, err := json.Marshal(b)
-	if err != nil {
-		return "", err
-	}
-	return offsetmap.Digest(raw)
+	b.Offsets = append([]connectrest.Offset{}, b.Offsets...)
+	slices.SortFunc(b.Offsets, func(x, y connectrest.Offset) int {
+		return bytes.Compare(canonical[string(x.Partition)], canonical[string(y.Partition)])
+	})
+	digest, err := history.DigestOf(b)
+	return &OffsetsBackup{APIVersion: offsetmap.APIVersion, Kind: OffsetsBackupKind, Digest: digest, Body: b}, err
 }
 
 // Encode returns the backup as JSON, with one offset on each line.
@@ -148,46 +123,21 @@ func (b *OffsetsBackup) Encode() ([]byte, error) {
 	}
 	head := *b
 	head.Body.Offsets = []connectrest.Offset{}
-	out, err := json.MarshalIndent(head, "", "  ")
-	if err != nil || len(b.Body.Offsets) == 0 {
-		return append(out, '\n'), err
-	}
-	const empty = `"offsets": []`
-	i := bytes.LastIndex(out, []byte(empty)) // this field is last, and inside a string the quotes would be escaped
-	file := bytes.NewBuffer(slices.Clone(out[:i]))
-	file.WriteString(`"offsets": [`)
-	for j, o := range b.Body.Offsets {
-		line, err := json.Marshal(o)
-		if err != nil {
-			return nil, err
-		}
-		if j > 0 {
-			file.WriteByte(',')
-		}
-		file.WriteString("\n      ")
-		file.Write(line)
-	}
-	file.WriteString("\n    ]")
-	file.Write(out[i+len(empty):])
-	file.WriteByte('\n')
-	return file.Bytes(), nil
+	var file bytes.Buffer
+	err := jsonfile.WriteWithRows(&file, head, b.Body.Offsets, bytes.Clone)
+	return file.Bytes(), err
 }
 
 // ReadOffsetsBackup reads an [OffsetsBackup] file. It returns an error for missing, repeated
 // or unknown fields, and if [OffsetsBackup.Check] fails.
 func ReadOffsetsBackup(path string) (*OffsetsBackup, error) {
-	raw, err := userfile.ReadStored(path)
-	if err != nil {
-		return nil, fmt.Errorf("read backup: %w", err)
-	}
-	b := &OffsetsBackup{}
-	if err := offsetmap.DecodeKind(raw, OffsetsBackupKind, b); err != nil {
-		return nil, fmt.Errorf("read backup %s: %w", path, err)
-	}
-	if err := b.Check(); err != nil {
-		return nil, fmt.Errorf("read backup %s: %w", path, err)
-	}
-	return b, nil
+	return readDocument(path, OffsetsBackupKind, func(text []byte) (*OffsetsBackup, error) {
+		b := &OffsetsBackup{}
+		if err := offsetmap.DecodeKind(text, OffsetsBackupKind, b); err != nil {
+			return nil, err
+		}
+		return b, b.Check()
+	})
 }
 
 // Check validates the backup's version, kind, digest and entries. The error wraps
@@ -225,7 +175,7 @@ func (b *OffsetsBackup) Stored() (map[offsetmap.TopicPartition]offsetmap.SourceO
 	}
 	ids := map[string]bool{}
 	for i, t := range b.Body.Topics {
-		if i > 0 && cmp.Compare(b.Body.Topics[i-1].Topic, t.Topic) >= 0 {
+		if i > 0 && b.Body.Topics[i-1].Topic >= t.Topic {
 			return nil, fmt.Errorf("topics[%d]: %s is listed after %s: topics must be sorted and unique", i, t.Topic, b.Body.Topics[i-1].Topic)
 		}
 		ids[t.Topic] = true
@@ -287,10 +237,7 @@ func (m *Migration) Restore(ctx context.Context, b *OffsetsBackup, o RestoreOpti
 }
 
 func (m *Migration) restoreLocked(ctx context.Context, b *OffsetsBackup, o RestoreOptions) (*Restored, error) {
-	if err := m.checkRestore(b, o); err != nil {
-		return nil, fmt.Errorf("%s: %w", engine.Restore, err)
-	}
-	plan, err := b.asPlan(o.Acceptances)
+	plan, err := m.restorePlan(b, o)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Restore, err)
 	}
@@ -305,23 +252,15 @@ func (m *Migration) restoreLocked(ctx context.Context, b *OffsetsBackup, o Resto
 	return out, nil
 }
 
-func (m *Migration) checkRestore(b *OffsetsBackup, o RestoreOptions) error {
-	switch err := b.Check(); {
-	case err != nil:
-		return err
-	case b.Body.Connector != m.cfg.Connector:
-		return fmt.Errorf("%w: the backup is for connector %q, but this migration is for %q", ErrDrift, b.Body.Connector, m.cfg.Connector)
-	default:
-		return o.Approval.checkDigest("backup", b.Digest)
-	}
-}
-
-// asPlan returns a plan that writes the backup, with one row for each offset.
-func (b *OffsetsBackup) asPlan(acceptances []offsetmap.Acceptance) (*offsetmap.Plan, error) {
-	stored, err := b.Stored()
-	if err != nil {
+// restorePlan checks a backup and its approval. It returns a plan that writes the backup, with one row for each offset.
+func (m *Migration) restorePlan(b *OffsetsBackup, o RestoreOptions) (*offsetmap.Plan, error) {
+	if err := b.Check(); err != nil {
 		return nil, err
 	}
+	if b.Body.Connector != m.cfg.Connector {
+		return nil, fmt.Errorf("%w: the backup is for connector %q, but this migration is for %q", ErrDrift, b.Body.Connector, m.cfg.Connector)
+	}
+	stored, _ := b.Stored() // Check has called it
 	ids := make(map[string]offsetmap.TopicID, len(b.Body.Topics))
 	for _, t := range b.Body.Topics {
 		ids[t.Topic] = t.ID
@@ -330,10 +269,10 @@ func (b *OffsetsBackup) asPlan(acceptances []offsetmap.Acceptance) (*offsetmap.P
 		Source: offsetmap.Cluster{ID: b.Body.SourceID}, Target: offsetmap.Cluster{ID: b.Body.TargetID},
 		Worker:      offsetmap.Worker{ProducerClusterID: b.Body.ProducerID},
 		Connector:   offsetmap.Connector{Name: b.Body.Connector, SourceAlias: b.Body.SourceAlias},
-		Acceptances: acceptances,
+		Acceptances: o.Acceptances,
 	}}
 	for tp, at := range stored {
 		p.Body.Rows = append(p.Body.Rows, offsetmap.Row{TopicPartition: tp, TopicID: ids[tp.Topic], Write: at.Restore()})
 	}
-	return p, nil
+	return p, o.Approval.checkDigest("backup", b.Digest)
 }

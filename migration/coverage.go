@@ -44,11 +44,9 @@ func (p coveredPartition) target() offsetmap.TopicPartition {
 // has the plan's partitions.
 func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan, past *history.Plan) ([]coveredPartition, error) {
 	out := make([]coveredPartition, 0, len(plan.Body.Rows))
-	planned := make(map[offsetmap.TopicPartition]bool, len(plan.Body.Rows))
-	targets := map[string]string{}
+	planned, targets := cutoverOffsets(plan), targetsOf(plan.Body.Rows)
 	for _, r := range plan.Body.Rows {
 		out = append(out, coveredPartition{TopicPartition: r.TopicPartition, TopicID: r.TopicID, TargetTopic: r.TargetTopic, Next: r.Next})
-		planned[r.TopicPartition], targets[r.Topic] = true, r.TargetTopic
 	}
 	source, err := kafkaread.Topics(ctx, m.cfg.Source.Admin)
 	if err != nil {
@@ -57,9 +55,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 	if !past.LaterWave {
 		var selected map[string]string
 		selected, err = m.newlySelected(ctx, plan, source)
-		if err != nil {
-			err = fmt.Errorf("find the topics that connector %s selects: %w", m.cfg.Connector, err)
-		}
+		err = prefixed("find the topics that connector "+m.cfg.Connector+" selects", err)
 		maps.Copy(targets, selected)
 	}
 	var old map[string]int
@@ -72,8 +68,12 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 			err = errors.Join(err, fmt.Errorf("list the partitions of source topic %s: %w", name, topic.Err))
 		}
 		for _, p := range topic.Partitions {
-			if tp := (offsetmap.TopicPartition{Topic: name, Partition: p}); !planned[tp] {
-				out = append(out, coveredPartition{TopicPartition: tp, TopicID: topic.ID, TargetTopic: target, Next: firstOffset(), Added: true, Old: int(p) < old[topic.ID.String()]})
+			tp := offsetmap.TopicPartition{Topic: name, Partition: p}
+			if _, inPlan := planned[tp]; !inPlan {
+				out = append(out, coveredPartition{
+					TopicPartition: tp, TopicID: topic.ID, TargetTopic: target, Next: firstOffset(), Added: true,
+					Old: int(p) < old[topic.ID.String()],
+				})
 			}
 		}
 	}
@@ -118,10 +118,11 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 	if err != nil {
 		return nil, ignoreDeleted(err)
 	}
-	copied, others := map[string]bool{}, map[string]bool{}
+	copied := map[string]bool{}
 	for tp := range stored {
-		copied[tp.Topic], others[tp.Topic] = true, true
+		copied[tp.Topic] = true
 	}
+	others := maps.Clone(copied)
 	for name := range source.Topics {
 		others[name] = true
 	}
@@ -129,7 +130,7 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 	if len(others) == 0 {
 		return nil, nil
 	}
-	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	info, err := m.connectorInfo(ctx)
 	if err != nil {
 		return nil, ignoreDeleted(err)
 	}
@@ -150,7 +151,8 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 		}
 	}
 	if len(unlisted) > 0 {
-		return out, fmt.Errorf("the connector has stored offsets of %s, which the source does not list: grant this login Describe and Read there, or, if a topic was deleted, add it to the connector's topics.exclude", strings.Join(unlisted, ", "))
+		return out, fmt.Errorf("the connector has stored offsets of %s, which the source does not list: "+
+			"grant this login Describe and Read there, or, if a topic was deleted, add it to the connector's topics.exclude", strings.Join(unlisted, ", "))
 	}
 	return out, nil
 }

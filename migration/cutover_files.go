@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -53,5 +54,5 @@ func (c *cutover) savePositions(ctx context.Context, s *flinkstate.Snapshot) err
 	if err := WriteFile(c.path(statedir.Positions), text); err != nil {
 		return err
 	}
-	return c.m.record(ctx, journal.Entry{Act: journal.OpPositions, File: fileDigest(text)}, nil)
+	return c.m.record(ctx, journal.Entry{Act: journal.OpPositions, File: jsonfile.Sum(text)}, nil)
 }

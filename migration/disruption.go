@@ -174,21 +174,25 @@ func (f impatientFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 func (f *disruptionFinder) ofConnector(ctx context.Context, resume *journal.Entry) Disruptions {
 	ctx, cancel := context.WithTimeout(ctx, connectorTimeout)
 	defer cancel()
-	workers, name := f.m.cfg.Connect, f.m.cfg.Connector
-	status, err := workers.Status(ctx, name)
-	if rest := min(resumeDelay, resumeDelay-f.m.now().Sub(resume.At)); status.Connector.State == connectrest.StateStopped && rest > 0 && f.m.sleep(ctx, rest) == nil {
-		status, err = workers.Status(ctx, name)
+	name := f.m.cfg.Connector
+	status, err := f.m.connectorStatus(ctx)
+	rest := min(resumeDelay, resumeDelay-f.m.now().Sub(resume.At))
+	if status.Connector.State == connectrest.StateStopped && rest > 0 && f.m.sleep(ctx, rest) == nil {
+		status, err = f.m.connectorStatus(ctx)
 	}
 	if errors.Is(err, connectrest.ErrNoStatus) { // a deleted connector gets this answer too
-		_, err = workers.Connector(ctx, name)
+		_, err = f.m.connectorInfo(ctx)
 	}
 	switch state := status.Connector.State; {
 	case errors.Is(err, connectrest.ErrNotFound):
 		return Disruptions{{CauseConnectorDeleted, fmt.Sprintf(
-			"connector %s has been deleted, so nothing is copied: create it again with the same name and config, and it continues from its stored offsets. An operator such as Strimzi deletes a connector that has no resource", name)}}
-	case err == nil && (state == connectrest.StateStopped || state == connectrest.StatePaused):
+			"connector %s has been deleted, so nothing is copied: create it again with the same name and config, and it continues from its stored offsets. "+
+				"An operator such as Strimzi deletes a connector that has no resource", name)}}
+	case err != nil:
+	case state == connectrest.StateStopped, state == connectrest.StatePaused:
 		return Disruptions{{CauseConnectorStopped, fmt.Sprintf(
-			"connector %s is %s, so nothing is copied: find out who changed its state, and resume it with PUT /connectors/%[1]s/resume, or through the resource of the operator that owns it", name, state)}}
+			"connector %s is %s, so nothing is copied: find out who changed its state, and resume it with PUT /connectors/%[1]s/resume, "+
+				"or through the resource of the operator that owns it", name, state)}}
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func sealDraft(body offsetmap.Body, checks []string) (*Draft, error) {
 	body.Earlier = nonNilCopy(body.Earlier)
 	digest, err := body.Digest()
 	if len(checks) > 0 {
-		digest = fileDigest([]byte(digest + "\n" + strings.Join(checks, "\n")))
+		digest = jsonfile.Sum([]byte(digest + "\n" + strings.Join(checks, "\n")))
 	}
 	return &Draft{APIVersion: offsetmap.APIVersion, Kind: DraftKind, Digest: digest, Body: body, Checks: checks}, err
 }

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,25 +51,27 @@ func (e *DuplicatesError) Command() []string { return stage.Acknowledge(e.Counte
 // reordered records, the error is an [ErrProofFailed]. If the value is not the counted
 // number, the error is a [DuplicatesError], or an [ErrNotProven] if no proof has counted
 // more duplicates than the limit.
-func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.Plan, counted offsetmap.Attestation[int64]) error {
-	if err := errors.Join(plan.Check(), m.checkPlanConnector(plan), counted.Check()); err != nil {
-		return fmt.Errorf("acknowledge duplicates: %w", err)
+func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.Plan, counted offsetmap.Attestation[int64]) (err error) {
+	defer addPrefix(&err, "acknowledge duplicates")
+	if err := errors.Join(m.checkPlan(plan), counted.Check()); err != nil {
+		return err
 	}
 	past := m.readJournal(ctx)
 	if past.Err != nil {
-		return fmt.Errorf("acknowledge duplicates: %w: the journal: %w", ErrNotKnown, past.Err)
+		return fmt.Errorf("%w: the journal: %w", ErrNotKnown, past.Err)
 	}
 	h := past.Plan(plan.Digest).Proofs
-	excess := excessDuplicates(h, plan)
+	limit := duplicateLimit(h, plan)
+	allowed := limit == nil || h.Counted() <= limit.MaxDuplicates
 	switch {
 	case len(h.Failed) > 0:
-		return fmt.Errorf("acknowledge duplicates: %w: only duplicates can be acknowledged, and %s", ErrProofFailed, h.Failure())
-	case excess == nil && h.Acknowledged != nil && h.Acknowledged.Duplicates == counted.Value:
+		return fmt.Errorf("%w: only duplicates can be acknowledged, and %s", ErrProofFailed, h.Failure())
+	case allowed && h.Acknowledged != nil && h.Acknowledged.Duplicates == counted.Value:
 		return nil
-	case excess == nil:
-		return fmt.Errorf("acknowledge duplicates: %w: the journal has no proof that found every record and more duplicates than the limit; watch the plan to count them", ErrNotProven)
-	case excess.Counted != counted.Value:
-		return fmt.Errorf("acknowledge duplicates: %d is not the number that was counted: %w", counted.Value, excess)
+	case allowed:
+		return fmt.Errorf("%w: the journal has no proof that found every record and more duplicates than the limit; watch the plan to count them", ErrNotProven)
+	case h.Counted() != counted.Value:
+		return fmt.Errorf("%d is not the number that was counted: %w", counted.Value, &DuplicatesError{Counted: h.Counted(), Limit: *limit})
 	}
 	return m.record(ctx, journal.Entry{
 		Act: journal.OpAcknowledge, Plan: plan.Digest, Approved: counted.By, Duplicates: counted.Value,
@@ -125,25 +128,13 @@ func (p *Proof) tooManyRepeated() error {
 			}
 		}
 	}
-	err := &DuplicatesError{Counted: p.Repeated, Limit: DuplicateLimit{By: "the plan"}, where: b.String()}
-	if p.Bearable != nil {
-		err.Limit = *p.Bearable
-	}
-	return err
+	return &DuplicatesError{Counted: p.Repeated, Limit: *cmp.Or(p.Bearable, &DuplicateLimit{By: "the plan"}), where: b.String()}
 }
 
 // duplicateLimit is how many duplicates are allowed, or nil if the plan sets no limit.
 func duplicateLimit(h history.Proofs, plan *offsetmap.Plan) *DuplicateLimit {
 	if most := h.DuplicateLimit(plan); most != nil {
 		return &DuplicateLimit{MaxDuplicates: most.Value, By: most.By}
-	}
-	return nil
-}
-
-// excessDuplicates is nil unless more duplicates were counted than the limit allows.
-func excessDuplicates(h history.Proofs, plan *offsetmap.Plan) *DuplicatesError {
-	if limit := duplicateLimit(h, plan); limit != nil && h.Counted() > limit.MaxDuplicates {
-		return &DuplicatesError{Counted: h.Counted(), Limit: *limit}
 	}
 	return nil
 }

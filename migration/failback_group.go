@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
@@ -205,11 +203,7 @@ func offsetsChangedFinding(scope, format string, args ...any) offsetmap.Finding 
 
 // topicsOf lists the topics of a plan.
 func topicsOf(plan *offsetmap.Plan) []string {
-	all := map[string]bool{}
-	for _, r := range plan.Body.Rows {
-		all[r.Topic] = true
-	}
-	return slices.Sorted(maps.Keys(all))
+	return distinct(plan.Body.Rows, func(r offsetmap.Row) string { return r.Topic })
 }
 
 // OffsetExpiry says when the brokers may delete the offsets of an idle group. For a group

@@ -15,7 +15,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -118,9 +117,11 @@ func (m *Migration) checkOffsetsCurrent(ctx context.Context, plan *offsetmap.Pla
 	for _, now := range m.readDelivered(ctx, plan, claimed, seen, TailBounds{Records: math.MaxInt64, Bytes: math.MaxInt64, Within: math.MaxInt64}) {
 		switch had := b.Next(now.TopicPartition); {
 		case had.Compare(now.Next) > 0 && now.Doubt != "":
-			out = append(out, offsetsChangedFinding(now.String(), "the rollback offsets say that the target has all records before %s, but that cannot be confirmed now: %s", had, now.Doubt))
+			out = append(out, offsetsChangedFinding(now.String(),
+				"the rollback offsets say that the target has all records before %s, but that cannot be confirmed now: %s", had, now.Doubt))
 		case had.Compare(now.Next) > 0:
-			out = append(out, offsetsChangedFinding(now.String(), "the rollback offsets say that the target has all records before %s, but only those before %s are confirmed", had, now.Next))
+			out = append(out, offsetsChangedFinding(now.String(),
+				"the rollback offsets say that the target has all records before %s, but only those before %s are confirmed", had, now.Next))
 		}
 	}
 	return out
@@ -224,15 +225,7 @@ func (b *FailbackOffsets) Encode() ([]byte, error) { return jsonfile.Encode(b) }
 // unique and each have a rollback offset. The file has no digest: each failback method
 // compares its contents with the clusters.
 func ReadFailbackOffsets(path string) (*FailbackOffsets, error) {
-	raw, err := userfile.ReadStored(path)
-	if err != nil {
-		return nil, fmt.Errorf("read boundary: %w", err)
-	}
-	b, err := DecodeFailbackOffsets(raw)
-	if err != nil {
-		return nil, fmt.Errorf("read boundary %s: %w", path, err)
-	}
-	return b, nil
+	return readDocument(path, BoundaryKind, DecodeFailbackOffsets)
 }
 
 // DecodeFailbackOffsets is [ReadFailbackOffsets] for the content of a file.
@@ -329,12 +322,7 @@ func (b *FailbackOffsets) TableOptions(topic string) (string, error) {
 
 // Topics returns the topics of the rollback offsets, sorted.
 func (b *FailbackOffsets) Topics() []string {
-	var out []string
-	for _, p := range b.Partitions {
-		out = append(out, p.Topic)
-	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return distinct(b.Partitions, func(p offsetmap.Reverse) string { return p.Topic })
 }
 
 // javaForm holds the parts that differ between the generated Java classes.

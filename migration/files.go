@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -50,9 +48,6 @@ func writeEncoded(path string, document interface{ Encode() ([]byte, error) }) e
 	}
 	return WriteFile(path, text)
 }
-
-// fileDigest returns the SHA-256 of a text, as the journal and the files write it.
-func fileDigest(text []byte) string { return jsonfile.SumText(sha256.Sum256(text)) }
 
 // ReplacePlan is like [WritePlan], but keeps the plan that it replaces in the same directory, as
 // plan-HASH.json. That plan holds the backup of the offsets that it overwrote in Connect.

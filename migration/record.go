@@ -19,7 +19,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
-	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -29,10 +28,7 @@ import (
 func (m *Migration) record(ctx context.Context, e journal.Entry, err error) error {
 	e.Phase = journal.PhaseDone
 	if err != nil {
-		e.Phase = journal.PhaseFailed
-		if e.Detail == "" {
-			e.Detail = err.Error()
-		}
+		e.Phase, e.Detail = journal.PhaseFailed, cmp.Or(e.Detail, err.Error())
 	}
 	// Record the outcome even if the caller has canceled.
 	if lost := m.journal(context.WithoutCancel(ctx), e); lost != nil {
@@ -86,16 +82,18 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 		e.Shard = p.Shard.String()
 	}
 	found := history.FoundEveryRecord(p.Outcome)
+	lacksNothing := found || p.Outcome == history.OutcomeNothingToCopy
 	for _, one := range p.Partitions {
-		switch {
-		case one.Outcome == string(proof.PartitionFailed), one.Outcome == string(proof.PartitionWithoutRecords):
-			e.Faults = append(e.Faults, journal.PartitionEnd{TopicPartition: one.TopicPartition, End: one.End})
-		case one.Outcome == string(proof.PartitionUnprovable):
-			e.Unprovable = append(e.Unprovable, journal.PartitionEnd{TopicPartition: one.TopicPartition, End: one.End})
+		end := journal.PartitionEnd{TopicPartition: one.TopicPartition, End: one.End}
+		switch one.Outcome {
+		case string(proof.PartitionFailed), string(proof.PartitionWithoutRecords):
+			e.Faults = append(e.Faults, end)
+		case string(proof.PartitionUnprovable):
+			e.Unprovable = append(e.Unprovable, end)
 		}
 		if one.Added {
 			added := journal.AddedPartition{TopicPartition: one.TopicPartition, TopicID: ids[one.Topic]}
-			if p.ReachesEnd() && (found || p.Outcome == history.OutcomeNothingToCopy) {
+			if p.ReachesEnd() && lacksNothing {
 				added.Proven = one.End
 			}
 			e.Added = append(e.Added, added)
@@ -252,12 +250,9 @@ func indexOfAppended(e journal.Entry, gained []journal.Entry) (int, error) {
 		if got.Prev, got.AfterTorn = e.Prev, e.AfterTorn; reflect.DeepEqual(got, e) { // much faster for a large entry
 			return i, nil
 		}
-		want, err := fieldsOf(e)
-		if err != nil {
-			return 0, err
-		}
-		has, err := fieldsOf(got)
-		if err != nil {
+		want, unwritable := fieldsOf(e)
+		has, unreadable := fieldsOf(got)
+		if err := cmp.Or(unwritable, unreadable); err != nil {
 			return 0, err
 		}
 		differ := otherFields(want, has)
@@ -318,7 +313,7 @@ func (m *Migration) journalEnd(ctx context.Context, end journal.Entry) error {
 }
 
 // describeEffect describes what an operation changed, and what to do if its outcome was not journaled.
-func (m *Migration) describeEffect(e journal.Entry) (describeEffect, next string) {
+func (m *Migration) describeEffect(e journal.Entry) (effect, next string) {
 	const again, beforeFlink = "run this again once the journal can be written", "run this again before Flink starts"
 	connector := "connector " + m.cfg.Connector
 	switch e.Act {
@@ -383,65 +378,4 @@ func (m *Migration) trackOtherOperators(ctx context.Context) func(context.Contex
 		}
 		return out
 	}
-}
-
-// WithLock adds the locks that every step that changes something must hold. Locks are taken
-// in the given order. A step that cannot take all of them does nothing. A step also checks
-// that it still holds them before each write.
-// By default, there are none.
-func WithLock(locks ...lock.Locker) Option {
-	return func(m *Migration) { m.locks = append(m.locks, locks...) }
-}
-
-// heldLocks are the locks that a call holds, in its context.
-type heldLocks []lock.Handle
-
-type heldKey struct{ m *Migration }
-
-// locked runs a step under the locks of the migration.
-func locked[T any](ctx context.Context, m *Migration, step string, do func(context.Context) (T, error)) (T, error) {
-	ctx, release, err := m.lock(ctx)
-	if err != nil {
-		var none T
-		return none, fmt.Errorf("%s: %w", step, err)
-	}
-	defer release()
-	return do(ctx)
-}
-
-// lock takes the locks, unless the context has them.
-func (m *Migration) lock(ctx context.Context) (context.Context, func(), error) {
-	if _, has := ctx.Value(heldKey{m}).(heldLocks); has || len(m.locks) == 0 {
-		return ctx, func() {}, nil
-	}
-	var all heldLocks
-	release := func() {
-		for _, held := range slices.Backward(all) {
-			// A failed release does not undo the operation, so it is only logged.
-			if err := held.Release(); err != nil {
-				m.log.WarnContext(ctx, "a lock could not be released", "connector", m.cfg.Connector, "error", err)
-			}
-		}
-	}
-	owner := lock.Owner{Connector: m.cfg.Connector, By: m.actor, Host: m.host, Job: m.job, Since: offsetmap.At(m.now())}
-	for _, l := range m.locks {
-		held, err := l.Acquire(ctx, owner)
-		if err != nil {
-			release()
-			return ctx, nil, fmt.Errorf("nothing was done: %w", err)
-		}
-		all = append(all, held)
-	}
-	return context.WithValue(ctx, heldKey{m}, all), release, nil
-}
-
-// checkLocksHeld checks that the call still holds all of its locks.
-func (m *Migration) checkLocksHeld(ctx context.Context) error {
-	all, _ := ctx.Value(heldKey{m}).(heldLocks)
-	for _, held := range all {
-		if err := held.Check(ctx); err != nil {
-			return fmt.Errorf("the request was not sent: %w", err)
-		}
-	}
-	return nil
 }

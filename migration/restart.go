@@ -11,7 +11,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -81,23 +80,24 @@ type RestartedTask struct {
 // MarkRestart proves that the target has caught up, and records the state before a planned
 // restart of the workers. It returns no mark if the proof does not succeed or a task is
 // not RUNNING. The errors are those of [Migration.Watch].
-func (m *Migration) MarkRestart(ctx context.Context, plan *offsetmap.Plan, o WatchOptions) (*RestartMark, *Proof, error) {
+func (m *Migration) MarkRestart(ctx context.Context, plan *offsetmap.Plan, o WatchOptions) (_ *RestartMark, _ *Proof, err error) {
+	defer addPrefix(&err, "mark restart")
 	o.Until = UntilCaughtUp()
 	if o.Shard != (Shard{}) {
-		return nil, nil, errors.New("mark restart: a restart affects all shards: mark the whole plan")
+		return nil, nil, errors.New("a restart affects all shards: mark the whole plan")
 	}
 	_, _ = m.runningTasks(ctx, plan) // the duplicates of a rebalance belong before the mark; the second call reports errors
 	p, err := m.Watch(ctx, plan, o)
 	if err != nil {
-		return nil, p, fmt.Errorf("mark restart: %w", err)
+		return nil, p, err
 	}
 	tasks, err := m.runningTasks(ctx, plan)
 	if err != nil {
-		return nil, p, fmt.Errorf("mark restart: %w", err)
+		return nil, p, err
 	}
 	stored, err := m.storedOffsets(ctx, plan)
 	if err != nil {
-		return nil, p, fmt.Errorf("mark restart: %w: the stored offsets: %w", ErrNotKnown, err)
+		return nil, p, fmt.Errorf("%w: the stored offsets: %w", ErrNotKnown, err)
 	}
 	mark := &RestartMark{
 		APIVersion: offsetmap.APIVersion, Kind: RestartMarkKind, CreatedAt: offsetmap.At(m.now()),
@@ -133,27 +133,28 @@ func (m *Migration) AfterRestart(ctx context.Context, plan *offsetmap.Plan, mark
 	})
 }
 
-func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, error) {
+func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (p *Proof, err error) {
+	defer addPrefix(&err, "after restart")
 	m, plan := w.m, w.plan
 	switch err := plan.Check(); {
 	case err != nil:
-		return nil, fmt.Errorf("after restart: %w", err)
+		return nil, err
 	case w.o.Shard != (Shard{}):
-		return nil, errors.New("after restart: a restart affects all shards: watch the whole plan")
+		return nil, errors.New("a restart affects all shards: watch the whole plan")
 	case mark.Plan != plan.Digest || mark.Connector != plan.Body.Connector.Name:
-		return nil, fmt.Errorf("after restart: %w: the state recorded before the restart is for plan %s and connector %q, not for plan %s and connector %q", ErrDrift, mark.Plan, mark.Connector, plan.Digest, plan.Body.Connector.Name)
+		return nil, fmt.Errorf("%w: the state recorded before the restart is for plan %s and connector %q, not for plan %s and connector %q",
+			ErrDrift, mark.Plan, mark.Connector, plan.Digest, plan.Body.Connector.Name)
 	}
 	if err := mark.checkPartitions(plan); err != nil {
-		return nil, fmt.Errorf("after restart: %w", err)
+		return nil, err
 	}
 	// A comparison proves nothing about a restart during or after it, so the tasks must be the same on both sides of it.
-	var p *Proof
-	var err, running error
+	var running error
 	tasks, _ := m.runningTasks(ctx, plan) // whether the tasks are running is checked after the comparison
 	for attempt := 1; ; attempt++ {
 		before := tasks
 		if p, err = w.watch(ctx); p == nil {
-			return nil, fmt.Errorf("after restart: %w", err)
+			return nil, err
 		}
 		if tasks, running = m.runningTasks(ctx, plan); running != nil || p.Outcome != history.OutcomeProven || slices.Equal(before, tasks) {
 			break
@@ -170,13 +171,11 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 	lacks = append(lacks, mark.restarted(tasks, p.Restart)...)
 	stored, unread := m.storedOffsets(ctx, plan)
 	if unread != nil {
-		lacks = append(lacks, fmt.Sprintf("the stored offsets are not known: %v", unread))
-	} else {
-		for _, was := range mark.Partitions {
-			before, some := was.Stored.Value()
-			if now, isStored := stored[was.TopicPartition].Value(); some && (!isStored || now < before) {
-				lacks = append(lacks, fmt.Sprintf("%s: Connect stores offset %s, but stored %s at the last check before the restart", was.TopicPartition, stored[was.TopicPartition], was.Stored))
-			}
+		lacks = append(lacks, "the stored offsets are not known: "+unread.Error())
+	}
+	for _, was := range mark.Partitions {
+		if now := stored[was.TopicPartition]; unread == nil && isBelowPlanned(now, was.Stored) {
+			lacks = append(lacks, fmt.Sprintf("%s: Connect stores offset %s, but stored %s at the last check before the restart", was.TopicPartition, now, was.Stored))
 		}
 	}
 	p.Restart.Open = append(p.Restart.Open, lacks...)
@@ -184,7 +183,7 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 		p.Outcome = history.OutcomeRestartNotProven
 		err = p.Err()
 	}
-	return p, prefixed("after restart", err)
+	return p, err
 }
 
 // compareWith fills in p.Restart, and returns the conditions that are not met.
@@ -210,9 +209,12 @@ func (r *RestartMark) compareWith(p *Proof) (lacks []string) {
 				copied = end - was.End
 			}
 		}
-		out.Copied, out.Repeated, out.Allowed = out.Copied+copied, out.Repeated+repeated, out.Allowed+allowed
+		out.Copied += copied
+		out.Repeated += repeated
+		out.Allowed += allowed
 		if repeated > allowed {
-			lacks = append(lacks, fmt.Sprintf("%s: %s since the last check before the restart (up to %d expected from one restart): the task did not resume from Connect's offset, or was restarted more than once", one.TopicPartition, english.Count(repeated, "duplicate"), allowed))
+			lacks = append(lacks, fmt.Sprintf("%s: %s since the last check before the restart (up to %d expected from one restart): "+
+				"the task did not resume from Connect's offset, or was restarted more than once", one.TopicPartition, english.Count(repeated, "duplicate"), allowed))
 		}
 	}
 	if out.Copied <= 0 {
@@ -225,20 +227,22 @@ func (r *RestartMark) compareWith(p *Proof) (lacks []string) {
 // restarted.
 func (r *RestartMark) restarted(now []MarkedTask, out *RestartProof) (lacks []string) {
 	for _, t := range now {
-		one := RestartedTask{ID: t.ID, After: t.Worker}
-		if i := slices.IndexFunc(r.Tasks, func(was MarkedTask) bool { return was.ID == t.ID }); i >= 0 {
-			was := r.Tasks[i]
-			one.Before = was.Worker
-			one.Restarted = was.Worker != t.Worker || was.Member != "" && t.Member != "" && was.Member != t.Member
-			switch {
-			case one.Restarted:
-			case was.Member == "" || t.Member == "":
-				lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, and it is unknown whether that worker restarted, because the worker group cannot be read or did not stop rebalancing", t.ID, t.Worker))
-			default:
-				lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, in the same process as at the last check before the restart", t.ID, t.Worker))
-			}
-		} else {
-			one.Restarted = true // it did not run at the mark
+		var was MarkedTask // zero if the task did not run at the mark
+		i := slices.IndexFunc(r.Tasks, func(marked MarkedTask) bool { return marked.ID == t.ID })
+		if i >= 0 {
+			was = r.Tasks[i]
+		}
+		one := RestartedTask{ID: t.ID, Before: was.Worker, After: t.Worker}
+		switch {
+		case i < 0 || was.Worker != t.Worker:
+			one.Restarted = true
+		case was.Member == "" || t.Member == "":
+			lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, and it is unknown whether that worker restarted, "+
+				"because the worker group cannot be read or did not stop rebalancing", t.ID, t.Worker))
+		case was.Member == t.Member:
+			lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, in the same process as at the last check before the restart", t.ID, t.Worker))
+		default:
+			one.Restarted = true
 		}
 		out.Tasks = append(out.Tasks, one)
 	}
@@ -265,7 +269,7 @@ func (m *Migration) runningTasks(ctx context.Context, plan *offsetmap.Plan) ([]M
 
 // readMarkedTasks reads the tasks and their workers once.
 func (m *Migration) readMarkedTasks(ctx context.Context, plan *offsetmap.Plan) (tasks []MarkedTask, rebalancing bool, err error) {
-	status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
+	status, err := m.connectorStatus(ctx)
 	if err != nil {
 		return nil, false, fmt.Errorf("%w: the status of connector %s: %w", ErrNotKnown, m.cfg.Connector, err)
 	}
@@ -274,12 +278,14 @@ func (m *Migration) readMarkedTasks(ctx context.Context, plan *offsetmap.Plan) (
 		for _, t := range status.Tasks {
 			rebalancing = rebalancing || t.State == connectrest.StateUnassigned
 		}
-		return nil, rebalancing, fmt.Errorf("%w: connector %s is %s, and not all of its %d tasks are RUNNING", ErrNotProven, m.cfg.Connector, status.Connector.State, len(status.Tasks))
+		return nil, rebalancing, fmt.Errorf("%w: connector %s is %s, and not all of its %d tasks are RUNNING",
+			ErrNotProven, m.cfg.Connector, status.Connector.State, len(status.Tasks))
 	}
 	members, readable := m.members(ctx, plan, status)
 	for _, t := range status.Tasks {
 		tasks = append(tasks, MarkedTask{ID: t.ID, Worker: t.WorkerID, Member: members[t.WorkerID]})
-		rebalancing = rebalancing || readable && members[t.WorkerID] == ""
+		notYetMember := readable && members[t.WorkerID] == ""
+		rebalancing = rebalancing || notYetMember
 	}
 	slices.SortFunc(tasks, func(a, b MarkedTask) int { return a.ID - b.ID })
 	return tasks, rebalancing, nil
@@ -323,13 +329,8 @@ func (r *RestartMark) Encode() ([]byte, error) { return jsonfile.Encode(r) }
 
 // ReadRestartMark reads a [RestartMark] file. Unknown or missing fields are an error.
 func ReadRestartMark(path string) (*RestartMark, error) {
-	text, err := userfile.ReadStored(path)
-	if err != nil {
-		return nil, err
-	}
-	r := new(RestartMark)
-	if err := offsetmap.DecodeKind(text, RestartMarkKind, r); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return r, nil
+	return readDocument(path, RestartMarkKind, func(text []byte) (*RestartMark, error) {
+		r := new(RestartMark)
+		return r, offsetmap.DecodeKind(text, RestartMarkKind, r)
+	})
 }

@@ -192,7 +192,7 @@ func unchangedTargetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.P
 }
 
 // reverseOffsets computes C' from offsets that are stable.
-func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, acceptances []offsetmap.Acceptance) ([]offsetmap.Reverse, []offsetmap.Finding) {
+func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, waivers []offsetmap.Acceptance) ([]offsetmap.Reverse, []offsetmap.Finding) {
 	past, _ := seen.History.Get()
 	stored, _ := seen.Stored.Get()
 	measured, _ := seen.Measured.Get()
@@ -202,7 +202,7 @@ func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, acceptances []of
 	}
 	return plan.Reverse(offsetmap.Return{
 		Stored: stored.Offsets, Measured: measured, Selected: selected, Ends: startEnds(plan, seen), CameTo: past.Progress,
-		Overtaken: past.StartConflict, ProofFailed: past.ProofFailed, Unrecorded: past.StartEnds == nil, Acceptances: acceptances,
+		Overtaken: past.StartConflict, ProofFailed: past.ProofFailed, Unrecorded: past.StartEnds == nil, Acceptances: waivers,
 	})
 }
 
@@ -282,12 +282,8 @@ type ChoicesOptions struct {
 // does not stop the connector or write anything, even to the journal, so it can be called
 // at any time after the start. The error wraps [ErrNotKnown] if the connector, the offsets
 // or the journal cannot be read.
-func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o ChoicesOptions) (*RollbackChoices, error) {
-	out, err := m.rollbackChoices(ctx, plan, o)
-	return out, prefixed("rollback choices", err)
-}
-
-func (m *Migration) rollbackChoices(ctx context.Context, plan *offsetmap.Plan, o ChoicesOptions) (*RollbackChoices, error) {
+func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o ChoicesOptions) (_ *RollbackChoices, err error) {
+	defer addPrefix(&err, "rollback choices")
 	if err := cmp.Or(m.checkPlan(plan), o.Tail.check()); err != nil {
 		return nil, err
 	}
@@ -315,7 +311,6 @@ func (m *Migration) rollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 		if c.IsIdle() {
 			tail = m.readDelivered(ctx, plan, rows, seen, o.Tail)
 		}
-		var err error
 		out.Partitions, err = m.countChoices(ctx, plan, rows, tail, measured, o)
 		if err != nil {
 			return nil, err
@@ -344,7 +339,9 @@ func waiversOf(findings []offsetmap.Finding) []offsetmap.Acceptance {
 }
 
 // countChoices counts the source's records between C, M + 1 and C'.
-func (m *Migration) countChoices(ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, tail []DeliveredPartition, measured measuredByPartition, o ChoicesOptions) ([]PartitionChoice, error) {
+func (m *Migration) countChoices(
+	ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, tail []DeliveredPartition, measured measuredByPartition, o ChoicesOptions,
+) ([]PartitionChoice, error) {
 	begin := cutoverOffsets(plan)
 	out := make([]PartitionChoice, 0, len(rows))
 	var spans []proof.Span
@@ -361,7 +358,8 @@ func (m *Migration) countChoices(ctx context.Context, plan *offsetmap.Plan, rows
 		}
 		expired, _ := measured[row.TopicPartition].Range.Start.Sub(from)
 		p.Expired = max(0, expired)
-		spans = append(spans, proof.Span{TopicPartition: row.TopicPartition, From: from, To: p.Committed}, proof.Span{TopicPartition: row.TopicPartition, From: p.Committed, To: p.Next})
+		spans = append(spans, proof.Span{TopicPartition: row.TopicPartition, From: from, To: p.Committed},
+			proof.Span{TopicPartition: row.TopicPartition, From: p.Committed, To: p.Next})
 		out = append(out, p)
 	}
 	counted, err := proof.Count(ctx, proof.Cluster{Options: m.cfg.Source.Options, Isolation: plan.Body.Isolation, Admin: m.cfg.Source.Admin},

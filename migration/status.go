@@ -131,7 +131,7 @@ type RollbackPath struct {
 // if the plan is invalid or for another connector, or if ctx is done.
 func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, error) {
 	if plan != nil {
-		if err := errors.Join(plan.Check(), m.checkPlanConnector(plan)); err != nil {
+		if err := m.checkPlan(plan); err != nil {
 			return nil, fmt.Errorf("status: %w", err)
 		}
 	}
@@ -220,10 +220,10 @@ func (r *statusReading) read(ctx context.Context) {
 // readUnplanned reads the connector's state. After a stop of the job, it also asks Flink.
 func (r *statusReading) readUnplanned(ctx context.Context) {
 	m := r.m
-	_, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector) // a new connector has no status yet
+	_, err := m.connectorInfo(ctx) // a new connector has no status yet
 	var status connectrest.Status
 	if err == nil {
-		status, err = m.cfg.Connect.Status(ctx, m.cfg.Connector)
+		status, err = m.connectorStatus(ctx)
 	}
 	r.Now, r.History = m.now(), r.past.History("")
 	r.Connector = factOf(engine.Connector{State: string(status.Connector.State), Tasks: len(status.Tasks)}, err)

@@ -36,8 +36,8 @@ type ReconfigureOptions struct {
 	// offsets of their topics, and why their rollback offsets were returned to Flink. They
 	// do not excuse restoring Flink from the savepoint that this wave was planned from.
 	GivenUp []*offsetmap.Plan
-	// Acceptances are waivers. Reconfigure accepts them for widen/other-setting and config/*.
-	// ResumeWave accepts them for continue/offset-expired, continue/other-log,
+	// Acceptances are waivers. Reconfigure takes them for widen/other-setting and config/*.
+	// ResumeWave takes them for continue/offset-expired, continue/other-log,
 	// continue/target-moved, continue/predecessor-moved and flink/*.
 	Acceptances []offsetmap.Acceptance
 }
@@ -79,12 +79,10 @@ type ReconfigureResult struct {
 // if the clusters or the connector no longer match the plan. The connector may already be
 // STOPPED after an error; the message says so.
 func (m *Migration) Reconfigure(ctx context.Context, plan *offsetmap.Plan, o ReconfigureOptions) (*ReconfigureResult, error) {
-	return lockedStep(ctx, m, string(engine.Widen), plan, func(ctx context.Context) (*ReconfigureResult, error) { return m.widenLocked(ctx, plan, o) })
-}
-
-func (m *Migration) widenLocked(ctx context.Context, plan *offsetmap.Plan, o ReconfigureOptions) (*ReconfigureResult, error) {
-	out, err := m.widen(ctx, plan, o)
-	return out, inOperation(engine.Widen, err)
+	return lockedStep(ctx, m, string(engine.Widen), plan, func(ctx context.Context) (*ReconfigureResult, error) {
+		out, err := m.widen(ctx, plan, o)
+		return out, inOperation(engine.Widen, err)
+	})
 }
 
 func (m *Migration) widen(ctx context.Context, plan *offsetmap.Plan, o ReconfigureOptions) (*ReconfigureResult, error) {
@@ -128,7 +126,7 @@ func (m *Migration) checkAborted(ctx context.Context, plan *offsetmap.Plan, late
 	topics := engine.WaveTopics(plan)
 	past := m.readJournal(ctx)
 	if past.Err != nil {
-		return preflight.Blocked([]offsetmap.Finding{unreadableJournalFinding(past.Err)})
+		return blockedBy(unreadableJournalFinding(past.Err))
 	}
 	for _, p := range later {
 		if err := m.checkPlan(p); err != nil {
@@ -151,7 +149,7 @@ func (m *Migration) checkAborted(ctx context.Context, plan *offsetmap.Plan, late
 
 // checkNewConfig validates the new config before the connector is stopped. It returns the topics
 // that the config adds, and the findings that the caller has waived.
-func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, config connectrest.Config, acceptances []offsetmap.Acceptance) (added []string, accepted []offsetmap.Finding, err error) {
+func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, config connectrest.Config, waivers []offsetmap.Acceptance) (added []string, waived []offsetmap.Finding, err error) {
 	topics := engine.WaveTopics(plan)
 	for _, t := range m.cfg.Topics {
 		topics[t] = true
@@ -170,16 +168,18 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 			findings = append(findings, f)
 		}
 	}
-	differences := facts.OtherConfig(config)
-	if info, ok := facts.Connector.Get(); ok && keepsTargets(plan, info.Config, config) {
-		differences = slices.DeleteFunc(differences, func(d offsetmap.Finding) bool { return mm2config.IsNamingKey(d.Scope) })
+	info, known := facts.Connector.Get()
+	sameTargets := known && keepsTargets(plan, info.Config, config)
+	for _, d := range facts.OtherConfig(config) {
+		selectsTopics := slices.Contains([]string{"topics", "topics.exclude", "topics.blacklist"}, d.Scope)
+		onlyNamesNewTopics := sameTargets && mm2config.IsNamingKey(d.Scope)
+		if !selectsTopics && !onlyNamesNewTopics && d.Scope != "tasks.max" {
+			findings = append(findings, waivable(checkid.WidenOtherSetting, d.Scope, "%s", d.Detail))
+		}
 	}
-	findings = append(findings, otherSettings(differences)...)
 	if alias := config["source.cluster.alias"]; alias != plan.Body.Connector.SourceAlias {
-		findings = append(findings, offsetmap.Finding{
-			Check: checkid.OffsetsForeign, Severity: offsetmap.Block, Scope: alias, Acceptable: offsetmap.Never,
-			Detail: fmt.Sprintf("the config has source.cluster.alias %q, but Connect's offsets are stored under %q, so no task would read them", alias, plan.Body.Connector.SourceAlias),
-		})
+		findings = append(findings, blocking(checkid.OffsetsForeign, alias,
+			"the config has source.cluster.alias %q, but Connect's offsets are stored under %q, so no task would read them", alias, plan.Body.Connector.SourceAlias))
 	}
 	added, err = facts.NewlyCopied(config)
 	if err != nil {
@@ -193,13 +193,13 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 			})
 		}
 	}
-	findings = offsetmap.Accept(findings, slices.Concat(plan.Body.Acceptances, acceptances))
+	findings = offsetmap.Accept(findings, slices.Concat(plan.Body.Acceptances, waivers))
 	for _, f := range findings {
-		if f.Accepted != nil && slices.Contains(acceptances, *f.Accepted) && !slices.Contains(plan.Body.Acceptances, *f.Accepted) {
-			accepted = append(accepted, f)
+		if f.Accepted != nil && slices.Contains(waivers, *f.Accepted) && !slices.Contains(plan.Body.Acceptances, *f.Accepted) {
+			waived = append(waived, f)
 		}
 	}
-	return added, accepted, preflight.Blocked(findings)
+	return added, waived, preflight.Blocked(findings)
 }
 
 // keepsTargets reports whether a change to the renamed topics leaves the targets of all topics
@@ -207,7 +207,8 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 func keepsTargets(plan *offsetmap.Plan, before, after connectrest.Config) bool {
 	was, errWas := mm2config.PolicyOf(mm2config.Settings{Config: before})
 	now, errNow := mm2config.PolicyOf(mm2config.Settings{Config: after})
-	if errors.Join(errWas, errNow, was.Opaque, now.Opaque) != nil || !was.HasRoutes() && !now.HasRoutes() || was.InternalSeparator != now.InternalSeparator {
+	renames := was.HasRoutes() || now.HasRoutes()
+	if errors.Join(errWas, errNow, was.Opaque, now.Opaque) != nil || !renames || was.InternalSeparator != now.InternalSeparator {
 		return false
 	}
 	copied := slices.Collect(maps.Keys(engine.WaveTopics(plan)))
@@ -217,18 +218,6 @@ func keepsTargets(plan *offsetmap.Plan, before, after connectrest.Config) bool {
 		}
 	}
 	return !slices.ContainsFunc(copied, func(topic string) bool { return was.Target(topic) != now.Target(topic) })
-}
-
-// otherSettings returns the config differences other than the topic selection and tasks.max.
-func otherSettings(differences []offsetmap.Finding) []offsetmap.Finding {
-	free := []string{"topics", "topics.exclude", "topics.blacklist", "tasks.max"}
-	var out []offsetmap.Finding
-	for _, d := range differences {
-		if !slices.Contains(free, d.Scope) {
-			out = append(out, offsetmap.Finding{Check: checkid.WidenOtherSetting, Severity: offsetmap.Block, Scope: d.Scope, Detail: d.Detail, Acceptable: offsetmap.Exact})
-		}
-	}
-	return out
 }
 
 // putConfig sets the config of the STOPPED connector, and reads back the config and state.
@@ -260,13 +249,10 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 		if err := m.stopConnector(ctx); err != nil {
 			stopped = fmt.Sprintf("and could not be stopped: %v", err)
 		}
-		return &RefusedError{
-			Act: string(engine.Widen), kind: ErrDrift, Before: []string{string(engine.Stop), string(engine.PutConfig)},
-			Findings: []offsetmap.Finding{{
-				Check: checkid.ConnectorTopicsWidened, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-				Detail: fmt.Sprintf("another process resumed connector %s: it was %s with the new config, %s; the added topics may have been copied from their first records", m.cfg.Connector, status.Connector.State, stopped),
-			}},
-		}
+		refusal := refused(engine.Widen, ErrDrift, blocking(checkid.ConnectorTopicsWidened, "", "another process resumed connector %s: it was %s with the new config, %s; "+
+			"the added topics may have been copied from their first records", m.cfg.Connector, status.Connector.State, stopped))
+		refusal.Before = []string{string(engine.Stop), string(engine.PutConfig)}
+		return refusal
 	})
 }
 
@@ -274,12 +260,13 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 func (m *Migration) awaitConfig(ctx context.Context, config connectrest.Config) error {
 	const pause = 100 * time.Millisecond
 	for deadline := m.now().Add(m.readBack); ; {
-		info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+		info, err := m.connectorInfo(ctx)
 		if err == nil && maps.Equal(info.Config.Redacted(), config.Redacted()) {
 			return nil
 		}
 		if !m.now().Before(deadline) {
-			return errors.Join(fmt.Errorf("%w: the worker accepted the config of connector %s, but still does not report it after %s", ErrOutcomeUnknown, m.cfg.Connector, m.readBack), err)
+			return errors.Join(fmt.Errorf("%w: the worker accepted the config of connector %s, but still does not report it after %s",
+				ErrOutcomeUnknown, m.cfg.Connector, m.readBack), err)
 		}
 		if err := m.sleep(ctx, pause); err != nil {
 			return err
@@ -290,7 +277,7 @@ func (m *Migration) awaitConfig(ctx context.Context, config connectrest.Config) 
 // earlierEnds returns the known target end offsets of earlier waves.
 func earlierEnds(seen engine.Observed) (ends []journal.PartitionEnd) {
 	earlier, _ := seen.MeasuredEarlier.Get()
-	for _, tp := range slices.SortedFunc(maps.Keys(earlier), offsetmap.TopicPartition.Compare) {
+	for _, tp := range sortedPartitions(earlier) {
 		if end := earlier[tp].TargetEnd; !end.IsNone() {
 			ends = append(ends, journal.PartitionEnd{TopicPartition: tp, End: end})
 		}
@@ -335,10 +322,11 @@ func (m *Migration) ResumeWave(ctx context.Context, plan *offsetmap.Plan, approv
 }
 
 func (m *Migration) continueWave(ctx context.Context, plan *offsetmap.Plan, approval Approval, o ReconfigureOptions) (*Started, error) {
-	if err := errors.Join(approval.check(plan), m.checkPlan(plan)); err != nil {
-		return nil, fmt.Errorf("%s: %w", engine.Continue, err)
+	err := errors.Join(approval.check(plan), m.checkPlan(plan))
+	if err == nil {
+		err = m.checkAborted(ctx, plan, o.GivenUp)
 	}
-	if err := m.checkAborted(ctx, plan, o.GivenUp); err != nil {
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Continue, err)
 	}
 	return locked(ctx, m, string(engine.Continue), func(ctx context.Context) (*Started, error) { return m.continueLocked(ctx, plan, approval, o) })

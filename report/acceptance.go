@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -59,7 +60,7 @@ func pointsOf(a *Acceptance) []shownPoint {
 	}
 	out := make([]shownPoint, 0, len(a.Points))
 	for _, p := range a.Points {
-		s := shownPoint{Criterion: p, Word: string(p.State)}
+		s := shownPoint{Criterion: p, Word: string(p.State), Seen: slices.Clone(p.Evidence)}
 		switch p.State {
 		case migration.Verified:
 			s.Tone = good
@@ -68,7 +69,6 @@ func pointsOf(a *Acceptance) []shownPoint {
 		default:
 			s.Tone, s.Word = open, "not proven"
 		}
-		s.Seen = append(s.Seen, p.Evidence...)
 		for _, o := range p.Open {
 			s.Seen = append(s.Seen, "open: "+o)
 		}

@@ -121,7 +121,7 @@ type Totals struct {
 	Set        int   `json:"set"`     // partitions whose M is written
 	Cleared    int   `json:"cleared"` // partitions with C = 0, which are cleared
 	ToCopy     int64 `json:"toCopy"`  // offsets from C to the log end, as they were when the plan was made
-	Lost       int64 `json:"lost"`    // offsets that a person accepted as lost
+	Lost       int64 `json:"lost"`    // offsets whose loss was waived
 	Warnings   int   `json:"warnings"`
 	Accepted   int   `json:"accepted"` // findings that were waived
 }
@@ -219,7 +219,7 @@ func (a Act) Tells() string {
 		if f.Accepted != nil {
 			by = f.Accepted.By + ": " + f.Accepted.Reason
 		}
-		parts = append(parts, clean(fmt.Sprintf("despite %s %s, accepted by %s", f.Check, f.Scope, by)))
+		parts = append(parts, clean(fmt.Sprintf("despite %s %s, waived by %s", f.Check, f.Scope, by)))
 	}
 	return strings.Join(parts, "; ")
 }

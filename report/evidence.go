@@ -1,11 +1,13 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -21,24 +23,21 @@ func (s Sources) sameHead(what, digest, connector string) error {
 	return nil
 }
 
-// samePartitions checks that a file has the plan's partitions, each with the same C.
-func (s Sources) samePartitions(what string, got map[offsetmap.TopicPartition]offsetmap.NextOffset) error {
-	planned := map[offsetmap.TopicPartition]bool{}
-	for _, r := range s.Plan.Body.Rows {
-		planned[r.TopicPartition] = true
+// samePartitions checks that a file has the plan's partitions, each with the same C. It changes got.
+func (s Sources) samePartitions(what string, got history.Ends) error {
+	listed, rows := len(got), s.Plan.Body.Rows
+	for _, r := range rows {
 		switch next, there := got[r.TopicPartition]; {
 		case !there:
-			return fmt.Errorf("%w: the %s has %d of the plan's %s and lacks %s", ErrSources, what, len(got), english.Count(len(s.Plan.Body.Rows), "partition"), r.TopicPartition)
+			return fmt.Errorf("%w: the %s has %d of the plan's %s and lacks %s", ErrSources, what, listed, english.Count(len(rows), "partition"), r.TopicPartition)
 		case next != r.Next:
 			return fmt.Errorf("%w: the %s has cutover offset %s for %s, but the plan has %s", ErrSources, what, next, r.TopicPartition, r.Next)
 		}
+		delete(got, r.TopicPartition)
 	}
-	if len(got) > len(planned) {
-		for _, tp := range slices.SortedFunc(maps.Keys(got), offsetmap.TopicPartition.Compare) {
-			if !planned[tp] {
-				return fmt.Errorf("%w: the %s has %s, which the plan does not have", ErrSources, what, tp)
-			}
-		}
+	if len(got) > 0 {
+		first := slices.MinFunc(slices.Collect(maps.Keys(got)), offsetmap.TopicPartition.Compare)
+		return fmt.Errorf("%w: the %s has %s, which the plan does not have", ErrSources, what, first)
 	}
 	return nil
 }
@@ -47,16 +46,13 @@ func (s Sources) checkProof() error {
 	if s.Proof == nil {
 		return nil
 	}
-	if err := s.sameHead("proof", s.Proof.Plan, s.Proof.Connector); err != nil {
-		return err
-	}
-	got := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	got := history.Ends{}
 	for _, p := range s.Proof.Partitions {
 		if !p.Added {
 			got[p.TopicPartition] = p.Next
 		}
 	}
-	return s.samePartitions("proof", got)
+	return cmp.Or(s.sameHead("proof", s.Proof.Plan, s.Proof.Connector), s.samePartitions("proof", got))
 }
 
 func (s Sources) checkPreflight() error {
@@ -66,7 +62,7 @@ func (s Sources) checkPreflight() error {
 	if err := s.Preflight.Report.Err(); err != nil {
 		return fmt.Errorf("%w: the preflight at %s was blocked, so the plan cannot have been made from it", ErrSources, s.Preflight.At)
 	}
-	got := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	got := history.Ends{}
 	for _, r := range s.Preflight.Report.Rows {
 		got[r.TopicPartition] = r.Next
 	}

@@ -24,7 +24,7 @@ func ExampleNew() {
 	fmt.Println(d.Summary)
 	fmt.Println(d.Totals.Topics, "topics,", d.Totals.Partitions, "partitions,", d.Totals.Accepted, "findings accepted")
 	// Output:
-	// Planned. Nothing has been written to Connect yet. 200 offsets before the cutover offset had expired and were accepted as lost.
+	// Planned. Nothing has been written to Connect yet. 200 offsets before the cutover offset had expired, and their loss was waived.
 	// 2 topics, 9 partitions, 4 findings accepted
 }
 

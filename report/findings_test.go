@@ -9,7 +9,7 @@ import (
 
 func TestAFindingWithoutAnAcceptanceIsShown(t *testing.T) {
 	action := report.Act{Accepted: []report.Finding{{}}}
-	if got := action.Tells(); !strings.HasSuffix(got, "accepted by nobody") {
+	if got := action.Tells(); !strings.HasSuffix(got, "waived by nobody") {
 		t.Error(got)
 	}
 }

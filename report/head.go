@@ -93,7 +93,7 @@ func (d *Document) headlines() []headline {
 	case d.Job != nil:
 		job.Value, job.Note = cmp.Or(d.Job.Name, "without a name"), d.Job.ID
 	}
-	topics := headline{"topics", "Topics", d.topicNames(), count(int64(d.Totals.Topics), "topic") + ", " + count(int64(d.Totals.Partitions), "partition")}
+	topics := headline{"topics", "Topics", d.topicNames(), count(d.Totals.Topics, "topic") + ", " + count(d.Totals.Partitions, "partition")}
 	pause := headline{"pause", "Pause", "not measured", "the journal does not record the first copied record"}
 	if p := d.Pause; p != nil {
 		pause.Value, pause.Note = seconds(p.To.Sub(p.From)), "from the stop request to the first copy of the slowest busy partition"

@@ -1,21 +1,22 @@
 package report
 
 import (
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// history returns a plan's operations, stage and approval from the journal. The operations
+// actsOf returns a plan's operations and stage from the journal. The operations
 // include those from before the plan had a digest.
-func history(plan *offsetmap.Plan, journal []journal.Entry) ([]Act, Stage, *Approval) {
+func actsOf(plan *offsetmap.Plan, entries []journal.Entry) ([]Act, Stage) {
 	actions := []Act{}
 	course := stageTracker{stage: Planned, open: map[string]bool{}}
-	var approval *Approval
 	planned := false
-	for _, e := range journal {
+	for _, e := range entries {
 		this := e.Plan == plan.Digest
-		if e.Connector != plan.Body.Connector.Name || !this && (e.Plan != "" || planned) {
+		beforePlan := e.Plan == "" && !planned
+		if shown := this || beforePlan; !shown || e.Connector != plan.Body.Connector.Name {
 			continue
 		}
 		actions = append(actions, Act{
@@ -26,12 +27,12 @@ func history(plan *offsetmap.Plan, journal []journal.Entry) ([]Act, Stage, *Appr
 			continue
 		}
 		planned = true
-		if e.Act == "start" && approval == nil { // once per plan: a second start reuses the first record
-			approval = &Approval{By: clean(e.Approved), At: offsetmap.At(e.At), Draft: clean(e.Draft)}
-		}
 		course.apply(e)
 	}
-	return actions, course.now(), approval
+	if len(course.open) > 0 {
+		return actions, Unknown
+	}
+	return actions, course.stage
 }
 
 // stageTracker tracks the stage of one plan through its operations.
@@ -41,39 +42,26 @@ type stageTracker struct {
 }
 
 func (c *stageTracker) apply(e journal.Entry) {
-	if e.Act == "rollback" { // after a rollback begins, the plan cannot go forward
+	done := e.Phase == journal.PhaseDone
+	switch {
+	case e.Act == journal.OpRollback && done: // the rollback has read everything back
+		c.stage = WentBack
+		clear(c.open)
+	case e.Act == journal.OpRollback: // after a rollback begins, the plan cannot go forward
 		c.stage = GoingBack
-		if e.Phase == journal.PhaseDone { // the rollback has read everything back
-			c.stage, c.open = WentBack, map[string]bool{}
-		}
-		return
-	}
-	switch e.Phase {
-	case journal.PhaseBegin, journal.PhaseUnknown:
+	case e.Phase == journal.PhaseBegin, e.Phase == journal.PhaseUnknown:
 		c.open[e.Act] = true
 		return
-	case journal.PhaseFailed: // the stage does not change
-		delete(c.open, e.Act)
-		return
-	case journal.PhaseDone:
-		delete(c.open, e.Act)
-	}
-	switch e.Act {
-	case "apply":
+	case !done: // the stage does not change
+	case e.Act == journal.OpApply:
 		c.stage = Applied
-	case "resume":
+	case e.Act == journal.OpResume:
 		c.stage = Started
-		delete(c.open, "apply") // a start requires that Connect stores the plan's offsets
-	case "stop", "restore", "delete": // parts of a rollback, whatever its outcome
+		delete(c.open, journal.OpApply) // a start requires that Connect stores the plan's offsets
+	case e.Act == journal.OpStop, e.Act == journal.OpRestore, e.Act == journal.OpDelete: // parts of a rollback, whatever its outcome
 		c.stage = GoingBack
-	case "hand-back", "commit-boundary", "rewrite-savepoint":
+	case history.IsFailback(e.Act):
 		c.stage = HandedBack
 	}
-}
-
-func (c *stageTracker) now() Stage {
-	if len(c.open) > 0 {
-		return Unknown
-	}
-	return c.stage
+	delete(c.open, e.Act)
 }

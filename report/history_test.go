@@ -92,7 +92,7 @@ func TestTheApprovalComesFromTheFirstStart(t *testing.T) {
 
 func TestTheSummaryGivesTheStatus(t *testing.T) {
 	t.Parallel()
-	const lost = " 200 offsets before the cutover offset had expired and were accepted as lost."
+	const lost = " 200 offsets before the cutover offset had expired, and their loss was waived."
 	proof := func(outcome string) func(*report.Sources) {
 		return func(s *report.Sources) {
 			s.Journal, s.Proof = journalOf(*s), proofOf(s.Plan)

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	_ "embed"
 	"encoding/base64"
@@ -28,15 +29,15 @@ var (
 // forbids network access. Without JavaScript the page shows only the first partitions, but
 // everything else.
 func (d *Document) WriteHTML(w io.Writer) error {
-	t, err := template.New("page").Funcs(template.FuncMap{"group": groupAny, "tool": program.Shown}).Parse(pageText)
-	if err != nil {
-		return fmt.Errorf("report: %w", err)
-	}
-	out := bufio.NewWriterSize(w, 1<<16) // the template writes each small part separately
-	if err := t.Execute(escapeControls{out}, pageOf(d)); err != nil {
-		return fmt.Errorf("report: %w", err)
-	}
-	if err := out.Flush(); err != nil {
+	functions := template.FuncMap{"group": func(count any) string { return withCommas(fmt.Sprint(count)) }, "tool": program.Shown}
+	t := template.Must(template.New("page").Funcs(functions).Parse(pageText))
+	return buffered(w, func(out *bufio.Writer) error { return t.Execute(escapeControls{out}, pageOf(d)) })
+}
+
+// buffered writes a report through a buffer, which keeps the first error of any write.
+func buffered(w io.Writer, write func(*bufio.Writer) error) error {
+	out := bufio.NewWriterSize(w, 1<<16)
+	if err := cmp.Or(write(out), out.Flush()); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	return nil
@@ -51,16 +52,6 @@ func (w escapeControls) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	return len(p), nil
-}
-
-func groupAny(n any) (string, error) {
-	switch n := n.(type) {
-	case int:
-		return group(int64(n)), nil
-	case int64:
-		return group(n), nil
-	}
-	return "", fmt.Errorf("%T is not a count", n)
 }
 
 // page is what the template shows.
@@ -102,15 +93,18 @@ func pageOf(d *Document) page {
 		// Both texts are embedded in this package, and the policy allows no others.
 		CSS: template.CSS(styleText), Script: template.JS(scriptText), //nolint:gosec // not a text of anybody else
 		Policy: fmt.Sprintf("default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'; base-uri 'none'; form-action 'none'", hashOf(styleText), hashOf(scriptText)),
-		Tone:   d.tone(), Table: t, First: t.first(), Columns: t.columns(), FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d), Points: pointsOf(d.Acceptance),
+		Tone:   d.tone(), Table: t, First: t.first(), Columns: t.columns(),
+		FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d), Points: pointsOf(d.Acceptance), Duplicates: d.duplicates(),
 	}
-	p.Duplicates = d.duplicates()
 	p.Twice, p.TwiceLeft = duplicatesOf(d.Forecast)
 	p.Faults, p.FaultsLeft = faultsOf(d.compared())
-	counts := t.flagCounts()
-	for _, f := range []filter{{Name: "not proven", Flag: flagNotProven}, {Name: "with offsets lost", Flag: flagLost}, {Name: "with a finding", Flag: flagFinding}, {Name: "cleared, C = 0", Flag: flagCleared}} {
-		f.Count = counts[f.Flag]
-		if f.Count > 0 {
+	for _, f := range []filter{
+		{"not proven", flagNotProven, 0},
+		{"with offsets lost", flagLost, 0},
+		{"with a finding", flagFinding, 0},
+		{"cleared, C = 0", flagCleared, 0},
+	} {
+		if f.Count = t.flagged(f.Flag); f.Count > 0 {
 			p.Filters = append(p.Filters, f)
 		}
 	}
@@ -164,7 +158,7 @@ func (t table) first() []shownTopic {
 			one.Rows = append(one.Rows, t.row(topic.Name, r))
 		}
 		if rest := len(topic.Partitions) - len(here); len(here) > 0 && rest > 0 {
-			one.More = fmt.Sprintf("Show %s more of %s", group(int64(min(t.Rows, rest))), group(int64(len(topic.Partitions))))
+			one.More = fmt.Sprintf("Show %s more of %s", group(min(t.Rows, rest)), group(len(topic.Partitions)))
 		}
 		out = append(out, one)
 	}

@@ -50,7 +50,8 @@ func (s Sources) lag(c cutover) []LagPoint {
 		return out
 	}
 	add := func(at time.Time, lag int64) {
-		if n := len(out); !at.IsZero() && lag >= 0 && (n == 0 || !at.Before(out[n-1].MeasuredAt)) { // clocks may differ
+		inOrder := len(out) == 0 || !at.Before(out[len(out)-1].MeasuredAt) // clocks may differ
+		if !at.IsZero() && lag >= 0 && inOrder {
 			out = append(out, LagPoint{At: offsetmap.At(at), MeasuredAt: at.UTC(), Lag: lag})
 		}
 	}
@@ -127,6 +128,6 @@ func chartOf(d *Document) *chart {
 		c.PauseAt, c.PauseWidth = fmt.Sprintf("%.1f", x(p.From)), fmt.Sprintf("%.1f", max(1, x(p.To)-x(p.From)))
 	}
 	c.Label = fmt.Sprintf("Replication lag, the source records that were not on the target yet: the highest of %s was %s, and the last was %s at %s.",
-		count(int64(len(lag)), "measurement"), group(c.Most), group(last.most()), last.At)
+		count(len(lag), "measurement"), group(c.Most), group(last.most()), last.At)
 	return c
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -15,30 +16,32 @@ import (
 // WriteMarkdown writes the document as GitHub-flavored Markdown, for a review or a ticket.
 // It includes every partition.
 func (d *Document) WriteMarkdown(w io.Writer) error {
-	m := &markdown{w: bufio.NewWriterSize(w, 1<<16)}
-	m.text("# %s", m.esc(d.title()))
-	m.text("**%s**", m.esc(d.Summary))
+	return buffered(w, func(out *bufio.Writer) error {
+		markdown{out}.document(d)
+		return nil
+	})
+}
+
+func (m markdown) document(d *Document) {
+	m.text("# %s", d.title())
+	m.text("**%s**", d.Summary)
 	for _, h := range d.headlines() {
 		if h.Note != "" {
 			h.Note = " (" + h.Note + ")"
 		}
-		_, _ = fmt.Fprintf(m.w, "- %s: **%s**%s\n", h.Label, m.esc(h.Value), m.esc(h.Note))
+		m.printf("- %s: **%s**%s\n", h.Label, h.Value, h.Note)
 	}
 	m.timeline(d)
 	m.proof(d)
 	m.approval(d)
 	m.heading("Attestations")
 	for _, s := range statementsOf(d) {
-		m.text("### %s", m.esc(s.Title))
+		m.text("### %s", s.Title)
 		m.table(s.Columns...)
 		for _, row := range s.Rows {
-			cells := make([]any, len(row))
-			for i, cell := range row {
-				cells[i] = cell
-			}
-			m.row(cells...)
+			m.cells(row)
 		}
-		_ = m.w.WriteByte('\n')
+		m.printf("\n")
 	}
 	m.findings(d)
 	m.acceptance(d)
@@ -50,10 +53,6 @@ func (d *Document) WriteMarkdown(w io.Writer) error {
 	}
 	m.partitions(d)
 	m.text("\nReport created at %s. All times are UTC.", d.CreatedAt)
-	if err := m.w.Flush(); err != nil {
-		return fmt.Errorf("report: %w", err)
-	}
-	return nil
 }
 
 // markdown writes a report. A write error is reported by Flush.
@@ -69,30 +68,60 @@ var addresses = strings.NewReplacer("http://", `http:\/\/`, "https://", `https:\
 
 // esc escapes untrusted text so that it is shown literally, on one line. URLs do not become
 // links, because they may come from a broker.
-func (m *markdown) esc(s string) string {
-	return addresses.Replace(special.Replace(escape.Line(s)))
-}
+func esc(s string) string { return addresses.Replace(special.Replace(escape.Line(s))) }
 
-func (m *markdown) text(format string, args ...any) {
-	_, _ = fmt.Fprintf(m.w, format+"\n\n", args...)
-}
+// formatted is text that is already Markdown.
+type formatted string
 
-func (m *markdown) heading(s string) { _, _ = fmt.Fprintf(m.w, "\n## %s\n\n", s) }
-
-func (m *markdown) table(columns ...string) {
-	_, _ = m.w.WriteString("| " + strings.Join(columns, " | ") + " |\n|" + strings.Repeat(" --- |", len(columns)) + "\n")
-}
-
-func (m *markdown) row(cells ...any) {
-	for _, c := range cells {
-		_, _ = m.w.WriteString("| ")
-		_, _ = m.w.WriteString(m.esc(fmt.Sprint(c)))
-		_ = m.w.WriteByte(' ')
+// printf escapes each argument of type string, and formats each count with commas.
+func (m markdown) printf(format string, args ...any) {
+	for i, arg := range args {
+		switch arg := arg.(type) {
+		case string:
+			args[i] = esc(arg)
+		case int, int64:
+			args[i] = withCommas(fmt.Sprint(arg))
+		}
 	}
-	_, _ = m.w.WriteString("|\n")
+	_, _ = fmt.Fprintf(m.w, format, args...)
 }
 
-func (m *markdown) timeline(d *Document) {
+func (m markdown) text(format string, args ...any) { m.printf(format+"\n\n", args...) }
+
+func (m markdown) heading(s string) { m.text("\n## %s", s) }
+
+func (m markdown) table(columns ...string) {
+	m.cells(columns)
+	m.printf("|%s\n", formatted(strings.Repeat(" --- |", len(columns))))
+}
+
+func (m markdown) cells(row []string) {
+	for _, cell := range row {
+		m.printf("| %s ", cell)
+	}
+	m.printf("|\n")
+}
+
+// row is like cells for values of any type.
+func (m markdown) row(values ...any) {
+	var row []string
+	for _, v := range values {
+		if n, isCount := v.(int64); isCount {
+			v = group(n)
+		}
+		row = append(row, fmt.Sprint(v))
+	}
+	m.cells(row)
+}
+
+// more refers to the JSON report for what a table has left out, if anything.
+func (m markdown) more(left int, what string) {
+	if left > 0 {
+		m.text("\n%v %s are in the JSON report.", left, what)
+	}
+}
+
+func (m markdown) timeline(d *Document) {
 	m.heading("Timeline")
 	m.table("Time (UTC)", "Since the stop", "Event")
 	for _, e := range shownEvents(d.Timeline) {
@@ -103,12 +132,12 @@ func (m *markdown) timeline(d *Document) {
 	}
 }
 
-func (m *markdown) approval(d *Document) {
+func (m markdown) approval(d *Document) {
 	m.heading("Approval")
 	if a := d.Approval; a != nil && a.Draft != "" {
-		m.text("Approved by **%s** as draft %s. At %s, that approval started the plan with this digest:", m.esc(a.By), m.esc(a.Draft), a.At)
+		m.text("Approved by **%s** as draft %s. At %s, that approval started the plan with this digest:", a.By, a.Draft, a.At)
 	} else if a != nil {
-		m.text("Approved by **%s** at %s, for the plan with this digest:", m.esc(a.By), a.At)
+		m.text("Approved by **%s** at %s, for the plan with this digest:", a.By, a.At)
 	} else {
 		m.text("Not approved: this plan has not been started. Starting it requires this digest:")
 	}
@@ -116,9 +145,9 @@ func (m *markdown) approval(d *Document) {
 	m.text("C is the next offset to read. M = C − 1 is the last offset handled, which Connect stores.")
 	m.table("Fact", "Value")
 	t, p := d.Totals, d.Plan
-	m.row("set to M, cleared (C = 0)", fmt.Sprintf("%s, %s", group(int64(t.Set)), group(int64(t.Cleared))))
-	m.row("offsets from C to the log end, when planned", group(t.ToCopy))
-	m.row("offsets accepted as lost", group(t.Lost))
+	m.row("set to M, cleared (C = 0)", group(t.Set)+", "+group(t.Cleared))
+	m.row("offsets from C to the log end, when planned", t.ToCopy)
+	m.row("offsets lost with a waiver", t.Lost)
 	m.row("connector", fmt.Sprintf("%s, source alias %s, config %s", p.Connector, p.SourceAlias, p.ConfigDigest))
 	m.row("source cluster, target cluster", p.Source+", "+p.Target)
 	m.row("worker", fmt.Sprintf("Kafka %s, MirrorSourceConnector %s, on cluster %s", p.Worker, p.Plugin, p.WorkerCluster))
@@ -142,34 +171,33 @@ func (m *markdown) approval(d *Document) {
 }
 
 // duplicates lists the partitions with expected duplicates, after the approval's facts.
-func (m *markdown) duplicates(d *Document) {
+func (m markdown) duplicates(d *Document) {
 	twice, left := duplicatesOf(d.Forecast)
 	if len(twice) == 0 {
 		return
 	}
-	_ = m.w.WriteByte('\n')
+	m.printf("\n")
 	m.table("Partition", "Records found", "Bytes", "At most", "Why")
 	for _, p := range twice {
-		m.row(p.TopicPartition, group(p.Records), group(p.Bytes), group(p.AtMost), p.Why)
+		m.row(p.TopicPartition, p.Records, p.Bytes, p.AtMost, p.Why)
 	}
-	if left > 0 {
-		m.text("\n%s more partitions are in the JSON report.", group(int64(left)))
-	}
+	m.more(left, "more partitions")
 }
 
-func (m *markdown) proof(d *Document) {
+func (m markdown) proof(d *Document) {
 	m.heading("Proof")
 	p := d.Proof
 	if p == nil {
 		m.text("There is no proof yet.")
 	} else {
-		m.text("**%s**, verified at %s.", m.esc(p.Outcome), p.CreatedAt)
-		m.table("Records since the cutover", "Copied", "Missing", "Altered", "Out of order", "From before the cutover", "Pending", "Unprovable", "Duplicates", "From other producers", "Not counted", "Lag", "Offsets not read")
-		m.row(group(p.Records), group(p.Copied), group(p.Missing), group(p.Altered), group(p.OutOfOrder), group(p.Early), group(p.Pending), group(p.Unprovable), group(p.Repeated), group(p.Foreign), group(p.Older), group(p.Lag), group(p.Unread))
+		m.text("**%s**, verified at %s.", p.Outcome, p.CreatedAt)
+		m.table("Records since the cutover", "Copied", "Missing", "Altered", "Out of order", "From before the cutover", "Pending", "Unprovable",
+			"Duplicates", "From other producers", "Not counted", "Lag", "Offsets not read")
+		m.row(p.Records, p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Early, p.Pending, p.Unprovable, p.Repeated, p.Foreign, p.Older, p.Lag, p.Unread)
 	}
 	if r := d.Return; r != nil {
-		m.text("\nRolled back at %s: %s %s copied from the cutover offsets (C) to the rollback offsets (C'), %s had expired.",
-			r.CreatedAt, count(r.Copied, "offset"), english.Agree(r.Copied, "was", "were"), group(r.Lost))
+		m.text("\nRolled back at %s: %s %s copied from the cutover offsets (C) to the rollback offsets (C'), %v had expired.",
+			r.CreatedAt, count(r.Copied, "offset"), english.Agree(r.Copied, "was", "were"), r.Lost)
 		for _, a := range r.Added {
 			m.text("%s was added after the start, and resumes at %s.", a.TopicPartition, a.Next)
 		}
@@ -178,17 +206,15 @@ func (m *markdown) proof(d *Document) {
 	if len(faults) == 0 {
 		return
 	}
-	_ = m.w.WriteByte('\n')
+	m.printf("\n")
 	m.table("Partition", "Outcome", "Fault", "Source offset", "Target offset", "Differs in")
 	for _, f := range faults {
 		m.row(f.Partition, f.Outcome, f.Fault, f.Source, f.Target, f.Differs)
 	}
-	if left > 0 {
-		m.text("\n%s more partitions are in the JSON report.", group(int64(left)))
-	}
+	m.more(left, "more partitions")
 }
 
-func (m *markdown) acceptance(d *Document) {
+func (m markdown) acceptance(d *Document) {
 	m.heading("Acceptance")
 	a := d.Acceptance
 	if a == nil {
@@ -206,58 +232,52 @@ func (m *markdown) acceptance(d *Document) {
 	}
 }
 
-func (m *markdown) findings(d *Document) {
+func (m markdown) findings(d *Document) {
 	m.heading("Findings")
 	groups := findingGroups(d.Findings)
 	if len(groups) == 0 {
 		m.text("The plan has no findings.")
 	}
 	for _, g := range groups {
-		m.text("### %s %s", g.Word, m.esc(g.Check))
-		m.text("Requirement: %s", m.esc(g.Title))
+		m.text("### %s %s", g.Word, g.Check)
+		m.text("Requirement: %s", g.Title)
 		for _, r := range g.Remedies {
 			of := ""
 			if len(g.Remedies) > 1 {
-				of = " for " + m.esc(r.For())
+				of = " for " + r.For()
 			}
-			m.text("Remedy%s: %s", of, m.remedy(r))
+			m.text("Remedy%s: %s", of, markdownOf(r))
 		}
 		if g.RemediesLeft > 0 {
-			m.text("Remedies for %s more findings are in the JSON report.", group(int64(g.RemediesLeft)))
+			m.text("Remedies for %v more findings are in the JSON report.", g.RemediesLeft)
 		}
-		m.table("Scope", "Finding", "Accepted by", "Reason")
+		m.table("Scope", "Finding", "Waived by", "Reason")
 		for _, f := range g.Shown {
 			by, reason := "", ""
 			if f.Accepted != nil {
 				by, reason = f.Accepted.By, f.Accepted.Reason
 			}
-			scope := f.Scope
-			if scope == "" {
-				scope = "the migration"
-			}
-			m.row(scope, f.Detail, by, reason)
+			m.row(cmp.Or(f.Scope, "the migration"), f.Detail, by, reason)
 		}
-		if g.Left > 0 {
-			m.text("\n%s more are in the JSON report.", group(int64(g.Left)))
-		}
-		_ = m.w.WriteByte('\n')
+		m.more(g.Left, "more")
+		m.printf("\n")
 	}
 }
 
-// remedy formats a remedy, with its commands as code spans.
-func (m *markdown) remedy(r remedy) string {
+// markdownOf formats a remedy, with its commands as code spans.
+func markdownOf(r remedy) formatted {
 	var b strings.Builder
 	for _, p := range r.Parts {
 		if p.Command {
 			b.WriteString("`" + escape.Line(p.Text) + "`")
 		} else {
-			b.WriteString(m.esc(p.Text))
+			b.WriteString(esc(p.Text))
 		}
 	}
-	return b.String()
+	return formatted(b.String())
 }
 
-func (m *markdown) checks(d *Document) {
+func (m markdown) checks(d *Document) {
 	m.heading("Checks")
 	if d.Checks == nil {
 		m.text("The check results were not saved when this plan was made.")
@@ -270,7 +290,7 @@ func (m *markdown) checks(d *Document) {
 	}
 }
 
-func (m *markdown) partitions(d *Document) {
+func (m markdown) partitions(d *Document) {
 	m.heading("Partitions")
 	t := tableOf(d)
 	columns := []string{"Partition", "Log start", "C", "Last stable", "Log end", "M before", "M after"}
@@ -288,18 +308,14 @@ func (m *markdown) partitions(d *Document) {
 	for _, topic := range t.Topics {
 		for _, r := range topic.Partitions {
 			s := t.row(topic.Name, r)
-			cells := []any{s.Name}
-			for _, o := range s.Offsets {
-				cells = append(cells, o)
-			}
-			cells = append(cells, s.Rule, s.Lost)
+			cells := slices.Concat([]string{s.Name}, s.Offsets, []string{s.Rule, s.Lost})
 			if s.Outcome != nil {
 				cells = append(cells, s.Outcome.Name+": "+s.Note)
 			}
 			if t.Returned {
 				cells = append(cells, s.Returned)
 			}
-			m.row(cells...)
+			m.cells(cells)
 		}
 	}
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -68,16 +70,19 @@ func New(s Sources) (*Document, error) {
 	}
 	s.Proof = s.Proof.WithJournal(s.Plan, s.Journal)
 	b := s.Plan.Body
-	actions, stage, approval := history(s.Plan, s.Journal)
+	actions, stage := actsOf(s.Plan, s.Journal)
 	c := cutoverOf(s.Plan, s.Journal)
 	d := &Document{
 		APIVersion: offsetmap.APIVersion, Kind: Kind, CreatedAt: offsetmap.At(s.At), Tool: s.Tool,
 		Job: jobOf(s.Plan, c.stop), Topics: topicsOf(b.Rows), Pause: pauseOf(c.entries), Timeline: c.timeline(),
-		Stage: stage, Approval: approval, Acts: actions,
+		Stage: stage, Acts: actions,
 		Plan: headOf(s.Plan), Attestations: attestationsOf(b.Attestations), Findings: findingsOf(b.Findings, s.names()),
-		Forecast: forecastOf(s.Preflight), Checks: checksOf(s.Preflight), LatestStart: latestOf(s.Preflight, start), LatestRollback: latestOf(s.Preflight, rollback), Lag: s.lag(c),
-		Partitions: make([]Partition, 0, len(b.Rows)),
+		Lag: s.lag(c), Partitions: make([]Partition, 0, len(b.Rows)),
 	}
+	if start := history.Of(s.Journal, b.Connector.Name).Plan(s.Plan.Digest).Start; start != nil {
+		d.Approval = &Approval{By: clean(start.Approved), At: offsetmap.At(start.At), Draft: clean(start.Draft)}
+	}
+	d.addPreflight(s.Preflight)
 	proofs := proofsOf(s.Proof)
 	for _, r := range b.Rows {
 		d.Partitions = append(d.Partitions, Partition{
@@ -130,13 +135,10 @@ func headOf(p *offsetmap.Plan) Plan {
 	return out
 }
 
-// catalogue holds the checks by id, for documents that have many findings.
-func catalogue() map[string]preflight.Check {
-	all := map[string]preflight.Check{}
-	for _, c := range preflight.Checks() {
-		all[c.ID] = c
-	}
-	return all
+// titleOf returns the requirement of a check. It is empty for a custom check.
+func titleOf(id string) string {
+	c, _ := catalog.Lookup(id)
+	return c.Title
 }
 
 // names returns s.Names, completed from the plan.
@@ -153,7 +155,6 @@ func (s Sources) names() preflight.Names {
 }
 
 func findingsOf(findings []offsetmap.Finding, n preflight.Names) []Finding {
-	known := catalogue()
 	type remedyKey struct{ check, scope string }
 	remedies := map[remedyKey]string{}
 	for _, r := range preflight.RemediesFor(findings, n) {
@@ -169,7 +170,7 @@ func findingsOf(findings []offsetmap.Finding, n preflight.Names) []Finding {
 			a.By, a.Reason = clean(a.By), clean(a.Reason)
 			f.Accepted = &a
 		}
-		one := Finding{Finding: f, Title: known[f.Check].Title}
+		one := Finding{Finding: f, Title: titleOf(f.Check)}
 		if f.Severity != offsetmap.Info {
 			one.Remedy = remedies[remedyKey{f.Check, f.Scope}]
 		}
@@ -179,51 +180,37 @@ func findingsOf(findings []offsetmap.Finding, n preflight.Names) []Finding {
 	return out
 }
 
-func checksOf(p *Preflight) *Checks {
+// addPreflight adds the results of the checks, the deadlines and the forecast. p may be nil.
+func (d *Document) addPreflight(p *Preflight) {
 	if p == nil {
-		return nil
+		d.LatestStart.Unknown = "the check results were not saved when this plan was made"
+		d.LatestRollback = d.LatestStart
+		return
 	}
-	known := catalogue()
-	out := &Checks{At: p.At, Results: make([]Check, 0, len(p.Report.Results))}
+	d.Checks = &Checks{At: p.At, Results: []Check{}}
 	for _, r := range p.Report.Results {
 		r.Saw = cleanAll(r.Saw)
-		out.Results = append(out.Results, Check{Result: r, Title: known[r.Check].Title})
+		d.Checks.Results = append(d.Checks.Results, Check{Result: r, Title: titleOf(r.Check)})
 	}
-	return out
+	d.LatestStart, d.LatestRollback = latestOf(p.Report.LatestStart), latestOf(p.Report.LatestRollback)
+	if p.Report.Forecast != nil {
+		d.Forecast = new(*p.Report.Forecast)
+		d.Forecast.Partitions = slices.Clone(d.Forecast.Partitions)
+		for i, one := range d.Forecast.Partitions {
+			d.Forecast.Partitions[i].Why = clean(one.Why)
+		}
+	}
 }
 
-func start(r preflight.Report) offsetmap.Fact[preflight.Deadline]    { return r.LatestStart }
-func rollback(r preflight.Report) offsetmap.Fact[preflight.Deadline] { return r.LatestRollback }
-
-// latestOf converts a deadline of the preflight for the document.
-func latestOf(p *Preflight, which func(preflight.Report) offsetmap.Fact[preflight.Deadline]) preflight.Latest {
-	if p == nil {
-		return preflight.Latest{Unknown: "the check results were not saved when this plan was made"}
-	}
-	out := preflight.LatestOf(which(p.Report))
+func latestOf(deadline offsetmap.Fact[preflight.Deadline]) preflight.Latest {
+	out := preflight.LatestOf(deadline)
 	out.Why, out.Unknown = clean(out.Why), clean(out.Unknown)
 	return out
 }
 
-// forecastOf converts the preflight's forecast for the document.
-func forecastOf(p *Preflight) *preflight.Forecast {
-	if p == nil || p.Report.Forecast == nil {
-		return nil
-	}
-	out := *p.Report.Forecast
-	out.Partitions = slices.Clone(out.Partitions)
-	for i := range out.Partitions {
-		out.Partitions[i].Why = clean(out.Partitions[i].Why)
-	}
-	return &out
-}
-
 func totalsOf(d *Document) Totals {
-	t := Totals{Partitions: len(d.Partitions)}
-	for i, p := range d.Partitions {
-		if i == 0 || d.Partitions[i-1].Topic != p.Topic {
-			t.Topics++
-		}
+	t := Totals{Topics: len(d.Topics), Partitions: len(d.Partitions)}
+	for _, p := range d.Partitions {
 		if p.After.IsNone() {
 			t.Cleared++
 		} else {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -21,31 +22,27 @@ type findingGroup struct {
 	Check, Title   string
 	Remedies       []remedy // the first few distinct remedies
 	RemediesLeft   int
-	Word, Class    string
+	severity       offsetmap.Severity
+	Word           string
 	Accepted, Open bool
 	Count, Left    int
 	Shown          []Finding
 }
 
-// findingGroups groups sorted findings by check. Accepted findings come first, because a
+// findingGroups groups sorted findings by check. Waived findings come first, because a
 // person is responsible for them.
 func findingGroups(findings []Finding) []findingGroup {
-	type key struct {
-		check    string
-		severity offsetmap.Severity
-		accepted bool
-	}
-	at := map[key]int{}
 	var out []findingGroup
 	for _, f := range findings {
-		k := key{f.Check, f.Severity, f.Accepted != nil}
-		i, known := at[k]
-		if !known {
+		waived := f.Accepted != nil
+		i := slices.IndexFunc(out, func(g findingGroup) bool {
+			return g.Check == f.Check && g.severity == f.Severity && g.Accepted == waived
+		})
+		if i < 0 {
 			i = len(out)
-			at[k] = i
-			g := findingGroup{Check: f.Check, Title: f.Title, Word: string(f.Severity), Class: string(f.Severity), Accepted: k.accepted, Open: f.Severity != offsetmap.Info}
-			if k.accepted {
-				g.Word, g.Class = "accepted", "accepted"
+			g := findingGroup{Check: f.Check, Title: f.Title, severity: f.Severity, Word: string(f.Severity), Accepted: waived, Open: f.Severity != offsetmap.Info}
+			if waived {
+				g.Word = "waived"
 			}
 			out = append(out, g)
 		}
@@ -58,22 +55,16 @@ func findingGroups(findings []Finding) []findingGroup {
 			g.Left++
 		}
 	}
-	rank := func(g findingGroup) int {
-		if g.Accepted {
-			return 0
-		}
-		return 1 + slices.Index([]string{"block", "warn", "info"}, g.Word)
-	}
+	rank := func(g findingGroup) int { return slices.Index([]string{"waived", "block", "warn", "info"}, g.Word) }
 	slices.SortStableFunc(out, func(a, b findingGroup) int { return cmp.Compare(rank(a), rank(b)) })
 	return out
 }
 
 // remedy says how to fix some findings.
 type remedy struct {
-	text  string
-	About []string // the first scopes
-	More  int      // the number of other scopes
-	Parts []remedyPart
+	text   string
+	scopes []string
+	Parts  []remedyPart
 }
 
 // remedyPart is prose, or a command.
@@ -103,13 +94,7 @@ func (g *findingGroup) addRemedy(f Finding) {
 		i = len(g.Remedies)
 		g.Remedies = append(g.Remedies, remedy{text: f.Remedy, Parts: partsOf(f.Remedy)})
 	}
-	r := &g.Remedies[i]
-	switch {
-	case len(r.About) < maxScopes:
-		r.About = append(r.About, cmp.Or(f.Scope, "the migration"))
-	default:
-		r.More++
-	}
+	g.Remedies[i].scopes = append(g.Remedies[i].scopes, cmp.Or(f.Scope, "the migration"))
 }
 
 func partsOf(text string) []remedyPart {
@@ -123,13 +108,7 @@ func partsOf(text string) []remedyPart {
 }
 
 // For lists the scopes that a remedy applies to, for groups with several remedies.
-func (r remedy) For() string {
-	text := strings.Join(r.About, ", ")
-	if r.More > 0 {
-		text += " and " + group(int64(r.More)) + " more"
-	}
-	return text
-}
+func (r remedy) For() string { return english.List(r.scopes, maxScopes) }
 
 // duplicates describes the expected number of duplicates.
 func (d *Document) duplicates() string {
@@ -154,7 +133,11 @@ type fault struct{ Partition, Outcome, Fault, Source, Target, Differs string }
 // faultsOf lists the first faults, and counts the partitions whose faults are left out.
 func faultsOf(partitions []Partition) (out []fault, left int) {
 	for _, p := range partitions {
-		if p.Proof == nil || toneOf(p.Proof.Outcome) == plain || toneOf(p.Proof.Outcome) == good && len(p.Proof.Examples) == 0 {
+		if p.Proof == nil {
+			continue
+		}
+		tone := toneOf(p.Proof.Outcome)
+		if faultless := tone == good && len(p.Proof.Examples) == 0; faultless || tone == plain {
 			continue
 		}
 		if len(out)+max(1, len(p.Proof.Examples)) > maxFaults {
@@ -193,13 +176,11 @@ func areasOf(c *Checks) []area {
 		return nil
 	}
 	var out []area
-	at := map[string]int{}
 	for _, r := range c.Results {
 		name, _, _ := strings.Cut(r.Check, "/")
-		i, known := at[name]
-		if !known {
+		i := slices.IndexFunc(out, func(a area) bool { return a.Name == name })
+		if i < 0 {
 			i = len(out)
-			at[name] = i
 			out = append(out, area{Name: name})
 		}
 		out[i].Checks = append(out[i].Checks, shownCheck{r, stateTone(r.Result), stateWord(r.Result)})

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -27,9 +26,9 @@ func (t tone) Sign() string {
 		return "✗"
 	case open:
 		return "?"
-	case plain:
+	default:
+		return "–"
 	}
-	return "–"
 }
 
 // toneOf returns the tone for the outcome of a proof or partition. An unknown outcome is
@@ -48,22 +47,16 @@ func toneOf(outcome string) tone {
 
 // tone returns the tone of the whole document.
 func (d *Document) tone() tone {
-	switch d.Stage {
-	case Unknown:
-		return bad
-	case GoingBack:
+	switch started := d.Stage == Started; {
+	case d.Stage == GoingBack, started && d.Proof == nil:
 		return open
-	case Started:
-		if d.Proof == nil {
-			return open
-		}
-		if len(d.Proof.Disruptions) > 0 {
-			return bad
-		}
+	case d.Stage == Unknown, started && len(d.Proof.Disruptions) > 0:
+		return bad
+	case started:
 		return toneOf(d.Proof.Outcome)
-	case Planned, Applied, WentBack, HandedBack:
+	default:
+		return plain
 	}
-	return plain
 }
 
 func (d *Document) summary() string {
@@ -101,7 +94,7 @@ func (d *Document) summary() string {
 		s += " " + d.Proof.addedSentence()
 	}
 	if d.Totals.Lost > 0 {
-		s += fmt.Sprintf(" %s before the cutover offset had expired and were accepted as lost.", count(d.Totals.Lost, "offset"))
+		s += fmt.Sprintf(" %s before the cutover offset had expired, and their loss was waived.", count(d.Totals.Lost, "offset"))
 	}
 	return s
 }
@@ -112,12 +105,13 @@ func (p *Proof) addedSentence() string {
 	for _, a := range p.Added {
 		names = append(names, fmt.Sprintf("%s (%s)", a.TopicPartition, a.Proof.Outcome))
 	}
-	return fmt.Sprintf("The proof includes %s added after the start: %s.", count(int64(len(p.Added)), "partition"), english.List(names, 10))
+	return fmt.Sprintf("The proof includes %s added after the start: %s.", count(len(p.Added), "partition"), english.List(names, 10))
 }
 
 func (p *Proof) sentence() string {
 	counts := fmt.Sprintf("%s of %s copied; missing %s, altered %s, out of order %s, duplicates %s%s.",
-		group(p.Copied), count(p.Records, "record"), group(p.Missing), group(p.Altered), group(p.OutOfOrder), group(p.Repeated), strings.Join(append([]string{""}, p.Limits...), "; "))
+		group(p.Copied), count(p.Records, "record"), group(p.Missing), group(p.Altered), group(p.OutOfOrder), group(p.Repeated),
+		strings.Join(append([]string{""}, p.Limits...), "; "))
 	switch p.Outcome {
 	case "proven":
 		return "Proven: " + counts
@@ -162,20 +156,17 @@ func (p *PartitionProof) note() string {
 }
 
 // count is [english.Count] with thousands separators.
-func count(n int64, noun string) string {
+func count[N english.Integer](n N, noun string) string {
 	return group(n) + " " + english.Agree(n, noun, noun+"s")
 }
 
 // group formats a count with commas. Offsets are shown without commas, so that they can be
 // searched for.
-func group(n int64) string {
-	s := strconv.FormatInt(n, 10)
-	sign := ""
-	if s[0] == '-' {
-		sign, s = "-", s[1:]
+func group[N english.Integer](n N) string { return withCommas(fmt.Sprint(n)) }
+
+func withCommas(number string) string {
+	for i := len(number) - 3; i > 0 && number[i-1] != '-'; i -= 3 {
+		number = number[:i] + "," + number[i:]
 	}
-	for i := len(s) - 3; i > 0; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return sign + s
+	return number
 }

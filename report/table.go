@@ -1,9 +1,11 @@
 package report
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -69,11 +71,14 @@ type partitionRow struct {
 
 // tableOf makes the table of a document.
 func tableOf(d *Document) table {
-	t := table{Returned: d.Return != nil, Proof: d.Proof != nil, Topics: []topicRow{}, Rules: []string{}, Outcomes: []outcome{}, Width: barWidth, Page: topicsAPage, Rows: rowsAPage}
+	t := table{
+		Returned: d.Return != nil, Proof: d.Proof != nil, Topics: []topicRow{}, Rules: []string{}, Outcomes: []outcome{}, Width: barWidth,
+		Page: topicsAPage, Rows: rowsAPage,
+	}
 	found := scopes(d.Findings)
 	for i, p := range d.Partitions {
 		if i == 0 || d.Partitions[i-1].Topic != p.Topic {
-			t.Topics = append(t.Topics, topicRow{Name: p.Topic, Partitions: []partitionRow{}})
+			t.Topics = append(t.Topics, topicRow{Name: p.Topic})
 		}
 		topic := &t.Topics[len(t.Topics)-1]
 		row := partitionRow{
@@ -145,7 +150,7 @@ func place(p Partition, at offsetmap.NextOffset) int {
 
 // about summarizes a topic's partitions.
 func about(partitions []Partition) string {
-	all := []string{count(int64(len(partitions)), "partition")}
+	all := []string{count(len(partitions), "partition")}
 	if p := partitions[0]; p.TargetTopic != p.Topic {
 		all = append(all, "target topic "+p.TargetTopic)
 	}
@@ -157,7 +162,7 @@ func about(partitions []Partition) string {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(outcomes)) {
-		all = append(all, fmt.Sprintf("%s %s", group(outcomes[name]), name))
+		all = append(all, group(outcomes[name])+" "+name)
 	}
 	if lost > 0 {
 		all = append(all, "lost "+group(lost))
@@ -165,17 +170,37 @@ func about(partitions []Partition) string {
 	return strings.Join(all, " · ")
 }
 
-// flagCounts is how many rows have each flag.
-func (t table) flagCounts() map[int]int {
-	out := map[int]int{}
+// flagged counts the rows that have a flag.
+func (t table) flagged(flag int) (n int) {
 	for _, topic := range t.Topics {
 		for _, r := range topic.Partitions {
-			for f := flagNotProven; f <= flagFinding; f <<= 1 {
-				if r.Flags&f != 0 {
-					out[f]++
-				}
+			if r.Flags&flag != 0 {
+				n++
 			}
 		}
 	}
-	return out
+	return n
+}
+
+// MarshalJSON writes the cells in the order in which the script reads them.
+func (r partitionRow) MarshalJSON() ([]byte, error) {
+	return json.Marshal([]any{
+		r.Partition, cell(r.LogStart.Value()), cell(r.C.Value()), cell(r.Stable.Value()), cell(r.LogEnd.Value()), r.CAt, r.StableAt,
+		cell(r.Before.Value()), cell(r.After.Value()), cell(r.Group.Value()), r.Rule, cell(r.Lost, true), r.Outcome, cell(r.Returned.Value()),
+		r.Flags, r.Note,
+	})
+}
+
+// cell returns the JSON of a number that is not negative, or null if it is not known. A number that
+// JavaScript would round becomes a string, because the script only displays it.
+func cell(n int64, known bool) json.RawMessage {
+	const maxExact = 1<<53 - 1
+	switch {
+	case !known:
+		return nil
+	case n > maxExact:
+		return fmt.Appendf(nil, `"%d"`, n)
+	default:
+		return strconv.AppendInt(nil, n, 10)
+	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -31,25 +31,32 @@ type cutover struct {
 // have no plan digest, so they are told apart by the savepoint.
 func cutoverOf(plan *offsetmap.Plan, all []journal.Entry) (c cutover) {
 	all = slices.DeleteFunc(slices.Clone(all), func(e journal.Entry) bool { return e.Connector != plan.Body.Connector.Name })
-	first := slices.IndexFunc(all, func(e journal.Entry) bool { return e.Plan == plan.Digest })
-	created, stopped := -1, -1
+	if savepoint := plan.Body.Savepoint; savepoint != nil {
+		c.stop = history.Of(all, "").AnyStopOf(savepoint.Location)
+	}
+	created, stopped, planned := -1, -1, false
 	for i, e := range all {
-		switch {
-		case e.Phase != journal.PhaseDone:
-		case e.Act == journal.OpCreate && (first < 0 || i < first):
+		planned = planned || e.Plan == plan.Digest
+		if &all[i] == c.stop {
+			stopped = i
+		} else if e.Act == journal.OpCreate && e.Phase == journal.PhaseDone && !planned {
 			created = i
-		case e.Act == journal.OpStopJob && e.Stop != nil && plan.Body.Savepoint != nil &&
-			flinkrest.MatchLocation(e.Stop.Savepoint, plan.Body.Savepoint.Location) != flinkrest.MatchNone:
-			stopped, c.stop = i, &all[i]
 		}
 	}
 	for i, e := range all {
-		led := i <= stopped && (e.Stop != nil && e.Stop.ID == c.stop.Stop.ID || e.Draft != "" && e.Draft == c.stop.Draft)
-		if i == created || e.Plan == plan.Digest || e.Plan == "" && led {
+		ledToPlan := e.Plan == "" && i <= stopped && belongsTo(c.stop, e)
+		if i == created || e.Plan == plan.Digest || ledToPlan {
 			c.entries = append(c.entries, e)
 		}
 	}
 	return c
+}
+
+// belongsTo reports whether an entry is about a stop of the job, or about the draft that was approved for it.
+func belongsTo(stop *journal.Entry, e journal.Entry) bool {
+	sameStop := e.Stop != nil && e.Stop.ID == stop.Stop.ID
+	sameDraft := e.Draft != "" && e.Draft == stop.Draft
+	return sameStop || sameDraft
 }
 
 // steps has the name of each operation on the timeline, and what it means when it is done.
@@ -75,11 +82,12 @@ func (c cutover) timeline() (out []Event) {
 	outcome := ""
 	for _, e := range c.entries {
 		event := Event{At: e.At.UTC(), Act: e.Act, Phase: e.Phase, What: describe(e)}
+		draftShown := c.stop != nil && c.stop.Draft == e.Draft
 		switch {
 		case e.Act == journal.OpWatch && e.Shard == "" && outcomeOf(e.ProofOutcome(), e.Limited) != outcome:
 			outcome = outcomeOf(e.ProofOutcome(), e.Limited)
 			event.What = "Records compared: " + outcome
-		case e.Act == journal.OpDraft, e.Act == journal.OpStart && (c.stop == nil || c.stop.Draft != e.Draft):
+		case e.Act == journal.OpDraft, e.Act == journal.OpStart && !draftShown:
 			event.Digest = clean(e.Draft)
 		case e.Act == journal.OpPlan:
 			event.Digest = e.Plan
@@ -92,7 +100,7 @@ func (c cutover) timeline() (out []Event) {
 		if e.Pause != nil { // a record can arrive before the resume is confirmed
 			event.At = e.Pause.To.UTC()
 			if e.Pause.Stalled > 0 {
-				event.What = "No copy yet in " + count(int64(e.Pause.Stalled), "busy partition")
+				event.What = "No copy yet in " + count(e.Pause.Stalled, "busy partition")
 			}
 			if at > 0 && out[at-1].Act == journal.OpResume && out[at-1].At.After(event.At) {
 				at--

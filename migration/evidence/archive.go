@@ -100,7 +100,8 @@ func decodeEvidence(in *recorder, source io.Reader) (*Bundle, error) {
 	var total, reserved int64
 	for t := tar.NewReader(in); ; {
 		h, err := t.Next()
-		if said.Kind == "" && (err != nil || h.Name != evidenceHead) {
+		isManifest := err == nil && h.Name == evidenceHead
+		if said.Kind == "" && !isManifest {
 			return nil, fmt.Errorf("the file is not a tar archive that begins with %s: give the archive as it was packed, and decompress it if it was compressed", evidenceHead)
 		}
 		if errors.Is(err, io.EOF) {
@@ -127,7 +128,7 @@ func decodeEvidence(in *recorder, source io.Reader) (*Bundle, error) {
 			return nil, fmt.Errorf("%q: %w", h.Name, err)
 		}
 		content := buffer.Bytes()
-		if h.Name != evidenceHead {
+		if !isManifest {
 			files = append(files, File{h.Name, content})
 			continue
 		}
@@ -155,7 +156,8 @@ func decodeEvidence(in *recorder, source io.Reader) (*Bundle, error) {
 		case !ok:
 			return nil, fmt.Errorf("%s is not listed in the manifest", f.Name)
 		case was != f:
-			return nil, fmt.Errorf("%s is a %s of %d bytes with SHA-256 %s, but the manifest lists a %s of %d bytes with %s", f.Name, f.Role, f.Size, f.SHA256, was.Role, was.Size, was.SHA256)
+			return nil, fmt.Errorf("%s is a %s of %d bytes with SHA-256 %s, but the manifest lists a %s of %d bytes with %s",
+				f.Name, f.Role, f.Size, f.SHA256, was.Role, was.Size, was.SHA256)
 		}
 		delete(listed, f.Name)
 	}

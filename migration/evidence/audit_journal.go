@@ -60,7 +60,8 @@ func (a *audit) journalPoint() {
 	case unchained > 0:
 		a.addUnknown("the first %d of %d entries cannot be verified: they have no digest of the preceding lines", unchained, len(entries))
 	default:
-		a.addEvidence("%s from %s to %s, each with the digest of all preceding lines", english.Phrase(len(entries), "entry", "entries"), entries[0].At, entries[len(entries)-1].At)
+		a.addEvidence("%s from %s to %s, each with the digest of all preceding lines",
+			english.Phrase(len(entries), "entry", "entries"), entries[0].At, entries[len(entries)-1].At)
 	}
 	if len(content) > 0 && content[len(content)-1] != '\n' {
 		a.addUnknown("the journal's last line was truncated by a crash")

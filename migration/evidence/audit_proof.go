@@ -68,7 +68,8 @@ func (a *audit) proofPoint() {
 	}
 	limited := p.WithJournal(a.plan, a.entries)
 	if p.ShowsEveryRecord() && !limited.ShowsEveryRecord() {
-		a.addViolation("the proof says %s, but it counted %s, and %s attested a limit of %d", p.Outcome, english.Count(p.Repeated, "duplicate"), limited.Bearable.By, limited.Bearable.MaxDuplicates)
+		a.addViolation("the proof says %s, but it counted %s, and %s attested a limit of %d",
+			p.Outcome, english.Count(p.Repeated, "duplicate"), limited.Bearable.By, limited.Bearable.MaxDuplicates)
 	}
 	if !p.ShowsEveryRecord() && !limited.ShowsEveryRecord() { // the restart is a criterion of the acceptance list
 		a.addUnknown("the proof's outcome is %s", p.Outcome)
@@ -149,7 +150,8 @@ func (a *audit) checkMerged(whole *migration.Proof) bool {
 		a.addViolation("the proof does not match the merged proofs of its %d shards", len(parts))
 		return true
 	}
-	a.addEvidence("merged from %s: %s, %d of %d records copied, %s", english.Count(len(parts), "shard"), whole.Outcome, whole.Copied, whole.Records, english.Count(whole.Repeated, "duplicate"))
+	a.addEvidence("merged from %s: %s, %d of %d records copied, %s", english.Count(len(parts), "shard"), whole.Outcome, whole.Copied, whole.Records,
+		english.Count(whole.Repeated, "duplicate"))
 	return true
 }
 
@@ -259,7 +261,5 @@ func (a *audit) reportPoint() {
 			a.addEvidence("%s belongs to plan %s", m.Name, r.Plan.Digest)
 		}
 	}
-	if len(a.point.Evidence) + a.consistent() {
-		a.addUnknown("the bundle has no report")
-	}
+	a.require(RoleReport, "report")
 }

@@ -53,17 +53,19 @@ type Entry struct {
 	Host      string          `json:"host,omitempty"` // the host name of the machine that did it
 	Job       *JobIdentity    `json:"job,omitempty"`  // the Kubernetes Job that did it
 	Tool      *offsetmap.Tool `json:"tool,omitempty"`
-	Approved  string          `json:"approvedBy,omitempty"` // start, resume, restore-backup: who approved it; hand-back: who attested that Flink had stopped; acknowledge-duplicates: who acknowledged them
-	Form      FailbackMode    `json:"form,omitempty"`       // hand-back: what Flink resumes from
-	Group     string          `json:"group,omitempty"`      // hand-back to a group: the group id
-	Savepoint string          `json:"savepoint,omitempty"`  // plan, hand-back: "sha256:" and the hash of the _metadata that the plan was made from
-	Rewritten string          `json:"rewritten,omitempty"`  // hand-back by a rewritten savepoint: the same hash for the new savepoint
-	Content   string          `json:"content,omitempty"`    // hand-back by a rewritten savepoint: "sha256:" and a digest of all changes, including files other than _metadata
-	Backup    string          `json:"backup,omitempty"`     // apply: the digest of the OffsetsBackup saved before it; restore-backup: the digest of the restored backup
-	Request   *Request        `json:"request,omitempty"`    // begin entries: the request to Connect or Kafka
-	File      string          `json:"file,omitempty"`       // positions, watch, the end of a rollback with rollback offsets: "sha256:" and the SHA-256 of the result file
-	Shard     string          `json:"shard,omitempty"`      // watch: the shard of the plan's partitions that was compared; empty for all
-	Outcome   string          `json:"outcome,omitempty"`    // watch: the proof's outcome; older journals lack it, so use ProofOutcome
+	// Approved says who approved a start, a resume or a restore-backup. For a hand-back, it says who attested
+	// that Flink had stopped, and for acknowledge-duplicates, who acknowledged them.
+	Approved  string       `json:"approvedBy,omitempty"`
+	Form      FailbackMode `json:"form,omitempty"`      // hand-back: what Flink resumes from
+	Group     string       `json:"group,omitempty"`     // hand-back to a group: the group id
+	Savepoint string       `json:"savepoint,omitempty"` // plan, hand-back: "sha256:" and the hash of the _metadata that the plan was made from
+	Rewritten string       `json:"rewritten,omitempty"` // hand-back by a rewritten savepoint: the same hash for the new savepoint
+	Content   string       `json:"content,omitempty"`   // hand-back by a rewritten savepoint: "sha256:" and a digest of all changes, including files other than _metadata
+	Backup    string       `json:"backup,omitempty"`    // apply: the digest of the OffsetsBackup saved before it; restore-backup: the digest of the restored backup
+	Request   *Request     `json:"request,omitempty"`   // begin entries: the request to Connect or Kafka
+	File      string       `json:"file,omitempty"`      // positions, watch, the end of a rollback with rollback offsets: "sha256:" and the SHA-256 of the result file
+	Shard     string       `json:"shard,omitempty"`     // watch: the shard of the plan's partitions that was compared; empty for all
+	Outcome   string       `json:"outcome,omitempty"`   // watch: the proof's outcome; older journals lack it, so use ProofOutcome
 	// Faults are the partitions in which a watch found a fault, each with the source
 	// offset up to which it was compared.
 	Faults []PartitionEnd `json:"faults,omitempty"`
@@ -75,7 +77,7 @@ type Entry struct {
 	// that the plan does not have, by topic id.
 	OtherTopics map[string]int `json:"otherTopics,omitempty"`
 	// Duplicates and Supersedes are set by a watch that found every record. Duplicates is the
-	// number that was counted, or that an acknowledge-duplicates accepts. Supersedes has the
+	// number that was counted, or that an acknowledge-duplicates allows. Supersedes has the
 	// File of each failed or unprovable proof whose records were all compared again.
 	Duplicates int64    `json:"duplicates,omitempty"`
 	Supersedes []string `json:"supersedes,omitempty"`
@@ -97,12 +99,14 @@ type Entry struct {
 	CameTo  []offsetmap.CameTo `json:"cameTo,omitempty"`
 	Earlier []string           `json:"earlier,omitempty"` // plan: the digests of its earlier waves
 	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted
-	// Accepted lists the findings that were waived by acceptances outside the plan. It is set
+	// Accepted lists the findings that were waived outside the plan. It is set
 	// by a widen and by the resume of a stopped wave.
 	Accepted []offsetmap.Finding `json:"accepted,omitempty"`
 	Detail   string              `json:"detail,omitempty"`
-	Ends     []PartitionEnd      `json:"targetEnds,omitempty"` // the target end offsets; start: before the first resume; widen: while stopped; the end of a rollback: those of earlier waves, while stopped
-	Baseline *Baseline           `json:"baseline,omitempty"`   // start: the synced state before the first resume
+	// Ends has target end offsets. A start has those before the first resume, and a widen those while the
+	// connector is stopped. The end of a rollback has those of the earlier waves.
+	Ends     []PartitionEnd `json:"targetEnds,omitempty"`
+	Baseline *Baseline      `json:"baseline,omitempty"` // start: the synced state before the first resume
 	// Draft is the digest of a cutover's draft. It is set by the draft's own entry, by the stop
 	// of the job, and by a start that the draft's approval authorized.
 	Draft string `json:"draft,omitempty"`
