@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
@@ -124,5 +125,22 @@ func TestRunReportsWhatTheTargetLacks(t *testing.T) {
 	o.Topics["orders"] = "absent"
 	if err := run(t, o, compare.NotProven).Err(); !errors.Is(err, compare.ErrNoTopic) {
 		t.Errorf("got %v, want ErrNoTopic", err)
+	}
+}
+
+func TestRunAdvisesAGoCallerInTheTermsOfOptions(t *testing.T) {
+	t.Parallel()
+	source := start(t, 2).write(changed(orders(0, 1), func(_ int, r *kgo.Record) { r.Partition = 1 }))
+	o := options(source, start(t, 1))
+	for _, tt := range []struct{ source, target, want string }{
+		{"orders", "orders", "add the partition to the target topic, and compare again"},
+		{"orders", "absent", "give it in Options.Topics"},
+		{"absent", "orders", "check Options.Source"},
+	} {
+		o.Topics = map[string]string{tt.source: tt.target}
+		_, err := compare.Run(t.Context(), o)
+		if next := advice.Of(err).Next; !strings.Contains(next, tt.want) {
+			t.Errorf("%v: the next step is %q, want %q", err, next, tt.want)
+		}
 	}
 }

@@ -111,7 +111,7 @@ type Comparer struct {
 	faultsAreAmbiguous bool // a fault may be due to equal records that are further apart than the window
 
 	firstSkip firstSkip
-	// faultsAreFinal says that no skip is noted, because the rule cannot be applied again.
+	// faultsAreFinal says that no skip is noted, because no recheck could refute it; see [firstSkip].
 	faultsAreFinal  bool
 	hasEarlierStart bool // see [copyStart]
 	// hasUnreadEarlier says that the copier may have read records before the first one that was added.
@@ -181,16 +181,14 @@ func (c *Comparer) Source(p Print) {
 		c.skipToMatch()
 		return
 	}
-	// The first queued target record waits until the head is read, an equal source record
-	// is read, or the window is full.
-	if c.queue.len() > 0 && c.endsWait(p) {
+	if c.queue.len() == 0 {
+		return
+	}
+	// The first queued target record waits until the head is read, the window is full, or an
+	// equal source record is read.
+	if c.head == c.src.len()-1 || c.src.len() == c.windowEnd() || c.queue.front().record.sum == p.sum {
 		c.drain()
 	}
-}
-
-// endsWait reports whether the first queued target record may be classified, now that p is added.
-func (c *Comparer) endsWait(p Print) bool {
-	return c.head == c.src.len()-1 || c.src.len() == c.windowEnd() || c.queue.front().record.sum == p.sum
 }
 
 // Removed says that n source offsets after the records so far may have held records
