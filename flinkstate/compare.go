@@ -128,16 +128,6 @@ func (c Compared) MarshalJSON() ([]byte, error) {
 	}{c.Topic, c.Partition, c.Next, c.Committed, c.Relation, c.By, c.Between})
 }
 
-// countWithoutRecords counts the partitions with relation r that have no record between the offsets.
-func (c Comparison) countWithoutRecords(r Relation) (n int) {
-	for _, p := range c {
-		if p.Relation == r && p.Between.Hollow() {
-			n++
-		}
-	}
-	return n
-}
-
 // Count returns the number of partitions with relation r, and the largest distance in
 // offsets among them.
 func (c Comparison) Count(r Relation) (partitions int, most int64) {
@@ -168,22 +158,26 @@ func (c Comparison) Lacking() []Compared {
 func (c Comparison) String() string {
 	var parts []string
 	for _, r := range []Relation{Equal, Behind, Ahead, Missing, Unread} {
-		switch n, most := c.Count(r); {
-		case n == 0:
-		case most > 0:
-			part := fmt.Sprintf("%d %s by at most %d", n, r, most)
-			if hollow := c.countWithoutRecords(r); hollow > 0 {
+		n, most := c.Count(r)
+		if n == 0 {
+			continue
+		}
+		part := fmt.Sprintf("%d %s", n, r)
+		if most > 0 {
+			part += fmt.Sprintf(" by at most %d", most)
+			hollow := 0
+			for _, p := range c {
+				if p.Relation == r && p.Between.Hollow() {
+					hollow++
+				}
+			}
+			if hollow > 0 {
 				part += fmt.Sprintf(" (%d only by transaction markers or aborted records)", hollow)
 			}
-			parts = append(parts, part)
-		default:
-			parts = append(parts, fmt.Sprintf("%d %s", n, r))
 		}
+		parts = append(parts, part)
 	}
-	if len(parts) == 0 {
-		return "no partition"
-	}
-	return strings.Join(parts, ", ")
+	return cmp.Or(strings.Join(parts, ", "), "no partition")
 }
 
 // Between says what the source partition contains between the Flink state's next offset and the
@@ -244,7 +238,15 @@ func (c Comparison) Explain(ctx context.Context, client *kgo.Client, isolation o
 	ctx, cancel := context.WithTimeout(ctx, e.within)
 	defer cancel()
 	failed := &UnexplainedError{Reasons: map[offsetmap.TopicPartition]error{}}
-	err := e.isolate(isolation)
+	var err error
+	switch isolation {
+	case offsetmap.ReadCommitted:
+		e.isolation = kgo.ReadCommitted()
+	case offsetmap.ReadUncommitted:
+		e.isolation = kgo.ReadUncommitted()
+	default:
+		err = fmt.Errorf("isolation level %q is neither %s nor %s", isolation, offsetmap.ReadCommitted, offsetmap.ReadUncommitted)
+	}
 	if err == nil {
 		e.fetcher = kafkaread.NewFetcher(client)
 		e.fetcher.Prepare(ctx, slices.Compact(topics)...)
@@ -318,22 +320,12 @@ const fetchBytes = 1 << 20
 // explainReaders is how many partitions are read at once. Their fetches share requests.
 const explainReaders = 32
 
-func (e *explainer) isolate(isolation offsetmap.Isolation) error {
-	switch isolation {
-	case offsetmap.ReadCommitted:
-		e.isolation = kgo.ReadCommitted()
-	case offsetmap.ReadUncommitted:
-		e.isolation = kgo.ReadUncommitted()
-	default:
-		return fmt.Errorf("isolation level %q is neither %s nor %s", isolation, offsetmap.ReadCommitted, offsetmap.ReadUncommitted)
-	}
-	return nil
-}
-
 // explain reads the offsets between C and the committed offset, up to the first visible
 // record.
 func (e *explainer) explain(ctx context.Context, p *Compared) (Between, error) {
-	from, goal := p.bounds()
+	next, _ := p.Next.Value()
+	committed, _ := p.Committed.Value()
+	from, goal := min(next, committed), max(next, committed)
 	var hidden, aborted int64
 	var shown bool
 	_, err := e.fetcher.Read(ctx, p.TopicPartition, from, goal, kafkaread.Reading{
@@ -354,11 +346,4 @@ func (e *explainer) explain(ctx context.Context, p *Compared) (Between, error) {
 	default:
 		return BetweenMarkers, nil
 	}
-}
-
-// bounds returns the range between the two offsets. to is exclusive.
-func (c Compared) bounds() (from, to int64) {
-	n, _ := c.Next.Value()
-	m, _ := c.Committed.Value()
-	return min(n, m), max(n, m)
 }

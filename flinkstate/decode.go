@@ -2,9 +2,10 @@ package flinkstate
 
 import (
 	"encoding/binary"
-	"encoding/hex"
 	"fmt"
 	"math/bits"
+	"slices"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -23,7 +24,7 @@ type cursor struct {
 	// What is being read, for the error only.
 	operator string // id, empty outside an operator
 	subtask  int    // -1 outside a subtask
-	within   string // structure around the one that failed
+	within   string // the structures around the one that failed, each followed by a comma
 }
 
 func newCursor(file string, base int64, buf []byte) *cursor {
@@ -32,40 +33,31 @@ func newCursor(file string, base int64, buf []byte) *cursor {
 
 func (c *cursor) left() int { return len(c.buf) - c.off }
 
-func (c *cursor) structure(what string) string {
-	return structure(c.operator, c.subtask, c.within, what)
+// spot names a part of what is being read.
+func (c *cursor) spot(at int, what string) spot {
+	return spot{c.file, c.base + int64(at), structure(c.operator, c.subtask, c.within+what)}
 }
 
 // structure names a place in the state from the operator down.
-func structure(operator string, subtask int, within, what string) string {
-	s := ""
-	if operator != "" {
-		s = "operator " + operator + ", "
-	}
+func structure(operator string, subtask int, what string) string {
 	if subtask >= 0 {
-		s += fmt.Sprintf("subtask %d, ", subtask)
+		what = fmt.Sprintf("subtask %d, %s", subtask, what)
 	}
-	if within != "" {
-		s += within + ", "
+	if operator != "" {
+		what = "operator " + operator + ", " + what
 	}
-	return s + what
+	return what
 }
 
 func (c *cursor) corrupt(at int, what, format string, args ...any) {
 	if c.err == nil {
-		c.err = &CorruptError{
-			File: c.file, Offset: c.base + int64(at),
-			Structure: c.structure(what), Reason: fmt.Sprintf(format, args...),
-		}
+		c.err = c.spot(at, what).corrupt(format, args...)
 	}
 }
 
 func (c *cursor) unsupported(at int, what, format string, args ...any) {
 	if c.err == nil {
-		c.err = &UnsupportedError{
-			File: c.file, Offset: c.base + int64(at),
-			Structure: c.structure(what), What: fmt.Sprintf(format, args...),
-		}
+		c.err = c.spot(at, what).unsupported(format, args...)
 	}
 }
 
@@ -113,26 +105,51 @@ func (c *cursor) i64(what string) int64 {
 }
 
 // count reads an i32 count of items that each take at least size bytes.
-func (c *cursor) count(size int, what string) int {
-	at := c.off
+func (c *cursor) count(size int, what string) int { return c.fitting("count", size, what) }
+
+// fitting reads an i32 number of items, and returns 0 unless the remaining bytes can hold them.
+func (c *cursor) fitting(noun string, size int, what string) int {
 	n := int(c.i32(what))
-	if c.err == nil && (n < 0 || n > c.left()/size) {
-		c.corrupt(at, what, "a count of %d does not fit into the remaining %s", n, english.Count(c.left(), "byte"))
-	}
-	if c.err != nil {
+	if n < 0 || n > c.left()/size {
+		c.corrupt(c.off-4, what, "a %s of %d does not fit into the remaining %s", noun, n, english.Count(c.left(), "byte"))
 		return 0
 	}
 	return n
 }
 
 // sized reads an i32 length and that many bytes.
-func (c *cursor) sized(what string) []byte {
-	at := c.off
-	n := int(c.i32(what))
-	if c.err == nil && (n < 0 || n > c.left()) {
-		c.corrupt(at, what, "a length of %d does not fit into the remaining %s", n, english.Count(c.left(), "byte"))
+func (c *cursor) sized(what string) []byte { return c.take(c.fitting("length", 1, what), what) }
+
+// nested reads what sized reads, and returns a cursor over those bytes. The caller passes the
+// error of the new cursor on to c.
+func (c *cursor) nested(what string) cursor {
+	b := c.sized(what)
+	in := *c
+	in.buf, in.off, in.base = b, 0, c.base+int64(c.off-len(b))
+	return in
+}
+
+// exhausted requires that no byte is left after the structure that last names.
+func (c *cursor) exhausted(what, last string) {
+	if c.left() > 0 {
+		c.corrupt(c.off, what, "%s %s", english.Phrase(c.left(), "byte follows", "bytes follow"), last)
 	}
-	return c.take(n, what)
+}
+
+// flag reads a boolean.
+func (c *cursor) flag(what string) bool {
+	b := c.i8(what)
+	if b != 0 && b != 1 {
+		c.corrupt(c.off-1, what, "%d is neither 0 nor 1", b)
+	}
+	return b == 1
+}
+
+// magic reads a number that identifies a structure.
+func (c *cursor) magic(want uint32, what string) {
+	if v := uint32(c.i32(what)); v != want {
+		c.corrupt(c.off-4, what, "%#08x is not its magic number", v)
+	}
 }
 
 // raw reads a string of DataOutput.writeUTF without decoding it.
@@ -155,37 +172,20 @@ func (c *cursor) utf(what string) string {
 // decodeUTF decodes modified UTF-8 (java.io.DataInput): NUL is C0 80, and a
 // character beyond the basic plane is a pair of surrogates of three bytes each.
 func decodeUTF(b []byte) (string, bool) {
-	plain := true
-	for _, x := range b {
-		if x >= utf8.RuneSelf {
-			plain = false
-			break
-		}
-	}
-	if plain {
+	if !slices.ContainsFunc(b, func(x byte) bool { return x >= utf8.RuneSelf }) {
 		return string(b), true
 	}
-	out := make([]byte, 0, len(b))
-	for i := 0; i < len(b); {
-		u, n := utf16Unit(b[i:])
+	units := make([]uint16, 0, len(b))
+	for len(b) > 0 {
+		unit, n := utf16Unit(b)
 		if n == 0 {
 			return "", false
 		}
-		i += n
-		r := rune(u)
-		if 0xd800 <= u && u < 0xdc00 {
-			low, m := utf16Unit(b[i:])
-			if m == 0 || low < 0xdc00 || low >= 0xe000 {
-				return "", false
-			}
-			i += m
-			r = (rune(u)-0xd800)<<10 + rune(low) - 0xdc00 + 0x10000
-		} else if 0xdc00 <= u && u < 0xe000 {
-			return "", false
-		}
-		out = utf8.AppendRune(out, r)
+		units = append(units, unit)
+		b = b[n:]
 	}
-	return string(out), true
+	runes := utf16.Decode(units) // an unpaired surrogate becomes U+FFFD
+	return string(runes), slices.Equal(utf16.Encode(runes), units)
 }
 
 // utf16Unit decodes one Java char and returns its length in bytes, or 0 if b is
@@ -193,8 +193,6 @@ func decodeUTF(b []byte) (string, bool) {
 func utf16Unit(b []byte) (uint16, int) {
 	follows := func(i int) bool { return i < len(b) && b[i]&0xc0 == 0x80 }
 	switch {
-	case len(b) == 0:
-		return 0, 0
 	case b[0] < 0x80:
 		return uint16(b[0]), 1
 	case b[0]&0xe0 == 0xc0 && follows(1):
@@ -235,10 +233,7 @@ func uidHash(uid string) string {
 	h1 += h2
 	h2 += h1
 
-	var sum [16]byte
-	binary.LittleEndian.PutUint64(sum[:], h1)
-	binary.LittleEndian.PutUint64(sum[8:], h2)
-	return hex.EncodeToString(sum[:])
+	return fmt.Sprintf("%016x%016x", bits.ReverseBytes64(h1), bits.ReverseBytes64(h2)) // both are little-endian
 }
 
 func murmurFinal(k uint64) uint64 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -77,6 +78,21 @@ func (e *UnsupportedError) Error() string {
 // Is reports whether target is ErrUnsupported.
 func (e *UnsupportedError) Is(target error) bool { return target == ErrUnsupported }
 
+// A spot is a structure in a file, about which an error may be reported.
+type spot struct {
+	file      string
+	offset    int64
+	structure string
+}
+
+func (s spot) corrupt(format string, args ...any) error {
+	return &CorruptError{s.file, s.offset, s.structure, fmt.Sprintf(format, args...)}
+}
+
+func (s spot) unsupported(format string, args ...any) error {
+	return &UnsupportedError{s.file, s.offset, s.structure, fmt.Sprintf(format, args...)}
+}
+
 // A MissingFilesError lists every required state file that does not exist. It matches
 // [ErrMissingFiles].
 type MissingFilesError struct {
@@ -103,24 +119,27 @@ type MissingFile struct {
 }
 
 func (e *MissingFilesError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%v (%d of those named in %s)", ErrMissingFiles, len(e.Files), escape.Name(e.Metadata))
-	for i, f := range e.Files {
-		b.WriteString([]string{": ", "; "}[min(i, 1)])
-		b.WriteString(escape.Name(f.Name))
-		switch {
-		case f.Path != "":
-			fmt.Fprintf(&b, " (looked for at %s", escape.Name(f.Path))
-		default:
-			b.WriteString(" (an absolute path that matches no path map entry")
+	var files []string
+	for _, f := range e.Files {
+		where := "an absolute path that matches no path map entry"
+		if f.Path != "" {
+			where = "looked for at " + escape.Name(f.Path)
 		}
-		fmt.Fprintf(&b, ", needed by operator %s", f.OperatorID)
+		found := ""
 		if f.From != "" {
-			fmt.Fprintf(&b, "; a file of that name is found when %s is mapped to %s", escape.Name(f.From), escape.Name(f.To))
+			found = fmt.Sprintf("; a file of that name is found when %s is mapped to %s", escape.Name(f.From), escape.Name(f.To))
 		}
-		b.WriteByte(')')
+		files = append(files, fmt.Sprintf("%s (%s, needed by operator %s%s)", escape.Name(f.Name), where, f.OperatorID, found))
 	}
-	return b.String()
+	return fmt.Sprintf("%v (%d of those named in %s)%s", ErrMissingFiles, len(e.Files), escape.Name(e.Metadata), listed(files, "; "))
+}
+
+// listed returns the items after a colon, or "" if there are none.
+func listed(items []string, separator string) string {
+	if len(items) == 0 {
+		return ""
+	}
+	return ": " + strings.Join(items, separator)
 }
 
 // Is reports whether target is ErrMissingFiles.
@@ -141,21 +160,22 @@ type NoPositionError struct {
 }
 
 func (e *NoPositionError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%v in %s: it has %s, and no Kafka source with a partition", ErrNoPosition, escape.Name(e.Metadata), english.Count(len(e.Operators), "operator"))
-	fmt.Fprintf(&b, " (supported: %s, %s and %s of flink-connector-kafka, metadata versions %d to %d)", KafkaSource, DynamicKafkaSource, FlinkKafkaConsumer, oldestMetadata, newestMetadata)
-	for i, o := range e.Operators {
-		b.WriteString([]string{": ", "; "}[min(i, 1)])
-		b.WriteString(label(o.ID, o.UID, o.Name))
-		for i, s := range o.States {
-			b.WriteString([]string{" [", ", "}[min(i, 1)] + escape.Name(s.Name))
+	var operators []string
+	for _, o := range e.Operators {
+		var states []string
+		for _, s := range o.States {
+			states = append(states, escape.Name(s.Name))
 		}
-		if len(o.States) > 0 {
-			b.WriteByte(']')
+		text := label(o.ID, o.UID, o.Name)
+		if len(states) > 0 {
+			text += " [" + strings.Join(states, ", ") + "]"
 		}
-		b.WriteString(" " + escape.Line(o.Skipped))
+		operators = append(operators, text+" "+escape.Line(o.Skipped))
 	}
-	return b.String()
+	return fmt.Sprintf(
+		"%v in %s: it has %s, and no Kafka source with a partition (supported: %s, %s and %s of flink-connector-kafka, metadata versions %d to %d)%s",
+		ErrNoPosition, escape.Name(e.Metadata), english.Count(len(operators), "operator"),
+		KafkaSource, DynamicKafkaSource, FlinkKafkaConsumer, oldestMetadata, newestMetadata, listed(operators, "; "))
 }
 
 // Is reports whether target is ErrNoPosition.
@@ -183,17 +203,15 @@ type SelectorError struct {
 }
 
 func (e *SelectorError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%v: %s", ErrSelector, escape.Line(e.Reason))
+	text := fmt.Sprintf("%v: %s", ErrSelector, escape.Line(e.Reason))
 	if len(e.Clusters) > 0 || len(e.Choices) == 0 {
-		return b.String()
+		return text
 	}
-	b.WriteString("; choose one by operator id, uid or name")
-	for i, s := range e.Choices {
-		b.WriteString([]string{": ", ", "}[min(i, 1)])
-		b.WriteString(label(s.OperatorID, s.UID, s.Name))
+	var choices []string
+	for _, s := range e.Choices {
+		choices = append(choices, label(s.OperatorID, s.UID, s.Name))
 	}
-	return b.String()
+	return text + "; choose one by operator id, uid or name" + listed(choices, ", ")
 }
 
 // Is reports whether target is ErrSelector.
@@ -210,15 +228,13 @@ func (e *SelectorError) Is(target error) bool {
 
 // label describes an operator by its id, and by its uid and name if known.
 func label(id, uid, name string) string {
-	var b strings.Builder
-	b.WriteString(id)
 	if uid != "" {
-		fmt.Fprintf(&b, " uid %q", uid)
+		id += " uid " + strconv.Quote(uid)
 	}
 	if name != "" {
-		fmt.Fprintf(&b, " name %q", name)
+		id += " name " + strconv.Quote(name)
 	}
-	return b.String()
+	return id
 }
 
 // escapeError escapes untrusted names in the text of err. errors.Is and errors.As still

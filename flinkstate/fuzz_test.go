@@ -111,7 +111,7 @@ func FuzzOperatorState(f *testing.F) {
 	seedOperators(f, func(op *operator) {
 		for _, h := range op.readers {
 			if h.stream.kind == streamBytes {
-				f.Add(h.stream.inline, h.offsets, []byte(nil))
+				f.Add(h.stream.inline, []byte(h.offsets), []byte(nil))
 			}
 		}
 	})
@@ -132,7 +132,7 @@ func FuzzOperatorState(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream, offsets, others []byte) {
 		h := stateHandle{offsets: offsets[:len(offsets)&^7]}
 		if others = others[:len(others)&^7]; len(others) > 0 {
-			h.others = [][]byte{others}
+			h.others = []offsetList{others}
 		}
 		n, size := 0, 0
 		err := h.elements("id", bytesAt{"f", 0, stream}, func(b []byte, at int64, i int) {
@@ -166,7 +166,7 @@ func FuzzSplit(f *testing.F) {
 		op := operator{Operator: Operator{ID: "id", Parallelism: 1}, file: "f", readers: []stateHandle{{}}}
 		r := newSourceReader(&op)
 		r.element(b, "f", 0, 0, 0)
-		switch src, _, err := r.source(&metadata{version: newestMetadata}); {
+		switch src, err := r.source(&metadata{version: newestMetadata}); {
 		case src != nil:
 			checkPositions(t, src.Partitions)
 			var cluster []byte
@@ -227,7 +227,7 @@ func FuzzEnumerator(f *testing.F) {
 			id, _ := r.topics.id([]byte("orders"))
 			r.splits.add(&split{topic: id, start: 7, stop: math.MinInt64, state: splitHeld})
 		}
-		switch src, _, err := r.source(&metadata{version: newestMetadata}); {
+		switch src, err := r.source(&metadata{version: newestMetadata}); {
 		case src != nil:
 			checkPositions(t, src.Partitions)
 			if held && len(src.Partitions) != r.splits.len() {
@@ -261,10 +261,10 @@ func FuzzLegacyElement(f *testing.F) {
 		r := newSourceReader(&op)
 		r.legacyElement(b, "f", 0, 0, 0)
 		var e legacyElement
-		if whole := e.parse(b); whole != (legacySize(b) == len(b)) || legacySize(b) > len(b) {
-			t.Errorf("an element of %d bytes is %d long", len(b), legacySize(b))
+		if whole := e.parse(b); whole != (e.read(b) == len(b)) || e.read(b) > len(b) {
+			t.Errorf("an element of %d bytes is %d long", len(b), e.read(b))
 		}
-		switch src, _, err := r.source(&metadata{version: newestMetadata}); {
+		switch src, err := r.source(&metadata{version: newestMetadata}); {
 		case src != nil:
 			checkPositions(t, src.Partitions)
 			if v, ok := src.Partitions[0].Next.Value(); ok && v != e.last+1 {
@@ -283,8 +283,8 @@ func FuzzSinkState(f *testing.F) {
 	names := []string{writerState, committerState, producerState}
 	n := 0
 	seedOperators(f, func(op *operator) {
-		for i := range op.sinks {
-			h := &op.sinks[i]
+		for i := range op.optional {
+			h := &op.optional[i]
 			which := slices.Index(names, h.name)
 			if h.stream.kind == streamBytes && which >= 0 {
 				_ = h.elements(op.ID, bytesAt{"f", 0, h.stream.inline}, func(b []byte, _ int64, _ int) { n++; f.Add(byte(which), b) })
@@ -387,7 +387,7 @@ func FuzzJavaStream(f *testing.F) {
 				t.Errorf("kind %q, reason %q", kind, reason)
 			}
 		})
-		if class := javaClassOf(b); class != "" && !isJavaClass([]byte(class)) {
+		if class := beamClassOf(b); len(class) > 512 || strings.ContainsFunc(class, func(r rune) bool { return r <= ' ' || r > '~' }) {
 			t.Errorf("%q is no name of a class", class)
 		}
 	})
@@ -420,7 +420,7 @@ func FuzzDynamicEnumerator(f *testing.F) {
 		r.splits.add(&split{topic: id, start: 7, stop: noStop, state: splitHeld})
 		r.dynamic = 1
 		bounded(t, len(b), func() {
-			switch src, _, err := r.source(&metadata{version: newestMetadata}); {
+			switch src, err := r.source(&metadata{version: newestMetadata}); {
 			case src != nil:
 				checkPositions(t, src.Partitions)
 				if src.Kind != DynamicKafkaSource || len(src.Partitions) != r.splits.len() {

@@ -1,6 +1,7 @@
 package flinkstate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -91,6 +93,10 @@ func (g *Group) Committed() map[offsetmap.TopicPartition]offsetmap.NextOffset {
 	return out
 }
 
+func (g *Group) warn(code WarningCode, format string, args ...any) {
+	g.Warnings = append(g.Warnings, Warning{Code: code, Text: fmt.Sprintf(format, args...)})
+}
+
 // ReadGroup calls [GroupReader.Read] with the default options.
 func ReadGroup(ctx context.Context, admin GroupAdmin, group string, topics ...string) (*Group, error) {
 	return NewGroupReader(admin).Read(ctx, group, topics...)
@@ -145,22 +151,26 @@ func (r *GroupReader) read(ctx context.Context, group string, topics []string) (
 // pollUntilStable polls until no offset is pending in an open transaction.
 func (r *GroupReader) pollUntilStable(ctx context.Context, group string, topics []string) (*groupRead, error) {
 	for started := r.now(); ; {
-		read := &groupRead{reader: r, named: len(topics) > 0, group: Group{GroupDescription: GroupDescription{ID: group}, At: r.now(), Warnings: []Warning{}}}
+		read := &groupRead{
+			reader: r, named: len(topics) > 0,
+			group:     Group{GroupDescription: GroupDescription{ID: group}, At: r.now(), Warnings: []Warning{}},
+			committed: map[offsetmap.TopicPartition]offsetmap.NextOffset{},
+			unstable:  map[offsetmap.TopicPartition]bool{},
+		}
 		if err := read.read(ctx, topics); err != nil {
 			return nil, fmt.Errorf("consumer group %s: %w", group, err)
 		}
 		if len(read.unstable) == 0 {
 			return read, nil
 		}
-		waited := r.now().Sub(started)
-		over := waited+unstablePause > r.stableTimeout
+		over := r.now().Sub(started)+unstablePause > r.stableTimeout
 		var err error
 		if !over {
 			err = r.sleep(ctx, unstablePause)
-			waited = r.now().Sub(started)
 		}
 		if over || err != nil {
-			return nil, &UnstableOffsetsError{Group: group, Partitions: read.unstable, Waited: waited, Cause: err}
+			pending := slices.SortedFunc(maps.Keys(read.unstable), offsetmap.TopicPartition.Compare)
+			return nil, &UnstableOffsetsError{Group: group, Partitions: pending, Waited: r.now().Sub(started), Cause: err}
 		}
 	}
 }
@@ -172,53 +182,37 @@ type groupRead struct {
 	group  Group
 
 	committed map[offsetmap.TopicPartition]offsetmap.NextOffset
-	others    int                        // number of entries for other topics
-	unstable  []offsetmap.TopicPartition // sorted
-	topics    []string                   // topics that were requested or have an offset; sorted
+	others    int // number of entries for other topics
+	unstable  map[offsetmap.TopicPartition]bool
 }
 
 func (l *groupRead) read(ctx context.Context, topics []string) error {
 	fetched, err := l.reader.admin.FetchOffsets(kadm.RequireStable(ctx), l.group.ID)
-	switch {
-	case errors.Is(err, kerr.GroupIDNotFound): // Describe says more
-	case err != nil:
+	if unlessNoGroup(err) != nil {
 		return err
 	}
 	wanted := map[string]bool{}
 	for _, t := range topics {
 		wanted[t] = true
 	}
-	if err := l.take(fetched, func(topic string) bool { return !l.named || wanted[topic] }); err != nil {
+	var bad []error // every wanted partition that could not be read
+	for _, o := range fetched.Sorted() {
+		if !l.named || wanted[o.Topic] {
+			bad = append(bad, l.put(offsetmap.TopicPartition{Topic: o.Topic, Partition: o.Partition}, o.At, o.Err))
+		} else if o.Err != nil || o.At != noOffset {
+			l.others++
+		}
+	}
+	if err := errors.Join(bad...); err != nil {
 		return err
 	}
 	for tp := range l.committed {
 		wanted[tp.Topic] = true
 	}
-	l.topics = slices.Sorted(maps.Keys(wanted))
-	if err := l.addMissing(ctx); err != nil {
+	if err := l.addMissing(ctx, slices.Sorted(maps.Keys(wanted))); err != nil {
 		return err
 	}
 	return l.fetchMissing(ctx)
-}
-
-// take records the offsets of the wanted topics, and only counts the entries of other
-// topics. Its error lists every wanted partition that could not be read.
-func (l *groupRead) take(fetched kadm.OffsetResponses, wanted func(topic string) bool) error {
-	l.committed = map[offsetmap.TopicPartition]offsetmap.NextOffset{}
-	var bad []error
-	for _, o := range fetched.Sorted() {
-		tp := offsetmap.TopicPartition{Topic: o.Topic, Partition: o.Partition}
-		if !wanted(o.Topic) {
-			if o.Err != nil || o.At != noOffset {
-				l.others++
-			}
-			continue
-		}
-		if err := l.put(tp, o.At, o.Err); err != nil {
-			bad = append(bad, err)
-		}
-	}
-	return errors.Join(bad...)
 }
 
 // noOffset is what brokers answer for a partition without a committed offset.
@@ -228,39 +222,32 @@ const noOffset = -1
 func (l *groupRead) put(tp offsetmap.TopicPartition, at int64, err error) error {
 	switch {
 	case errors.Is(err, kerr.UnstableOffsetCommit):
-		l.unstable = append(l.unstable, tp)
-	case err != nil:
+		l.unstable[tp] = true
+		return nil
+	case err == nil && at != noOffset:
+		l.committed[tp], err = offsetmap.Next(at)
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", tp, err)
-	case at != noOffset:
-		next, err := offsetmap.Next(at)
-		if err != nil {
-			return fmt.Errorf("%s: %w", tp, err)
-		}
-		l.committed[tp] = next
 	}
 	return nil
 }
 
 // addMissing finds the partitions of the topics without a committed offset.
-func (l *groupRead) addMissing(ctx context.Context) error {
-	if len(l.topics) == 0 { // kadm would ask for all
+func (l *groupRead) addMissing(ctx context.Context, topics []string) error {
+	if len(topics) == 0 { // kadm would ask for all
 		return nil
 	}
-	metadata, err := l.reader.admin.Metadata(ctx, l.topics...)
+	metadata, err := l.reader.admin.Metadata(ctx, topics...)
 	if err != nil {
 		return fmt.Errorf("listing its topics: %w", err)
 	}
-	unstable := make(map[offsetmap.TopicPartition]bool, len(l.unstable))
-	for _, tp := range l.unstable {
-		unstable[tp] = true
-	}
-	for _, topic := range l.topics {
+	for _, topic := range topics {
 		detail, ok := metadata.Topics[topic]
 		switch {
 		case ok && detail.Err == nil:
 		case !l.named && (!ok || errors.Is(detail.Err, kerr.UnknownTopicOrPartition)):
-			l.group.Warnings = append(l.group.Warnings, Warning{Code: CommitWithoutTopic, Text: fmt.Sprintf(
-				"the group has committed offsets for topic %s, which does not exist or which the client may not describe", topic)})
+			l.group.warn(CommitWithoutTopic, "the group has committed offsets for topic %s, which does not exist or which the client may not describe", topic)
 			continue
 		case !ok:
 			return fmt.Errorf("topic %s: missing from the brokers' response", topic)
@@ -269,7 +256,7 @@ func (l *groupRead) addMissing(ctx context.Context) error {
 		}
 		for _, p := range slices.Sorted(maps.Keys(detail.Partitions)) {
 			tp := offsetmap.TopicPartition{Topic: topic, Partition: p}
-			if _, there := l.committed[tp]; !there && !unstable[tp] {
+			if _, there := l.committed[tp]; !there && !l.unstable[tp] {
 				l.group.Missing = append(l.group.Missing, tp)
 			}
 		}
@@ -289,102 +276,85 @@ func (l *groupRead) finish(topics []string) (*Group, error) {
 	for tp, next := range l.committed {
 		g.Positions = append(g.Positions, offsetmap.Position{TopicPartition: tp, Next: next})
 	}
-	slices.SortFunc(g.Positions, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) })
-	for rest := g.Missing; len(rest) > 0; {
-		topic, n := rest[0].Topic, 1
-		for n < len(rest) && rest[n].Topic == topic {
-			n++
-		}
-		g.Warnings = append(g.Warnings, Warning{Code: CommitMissing, Text: fmt.Sprintf(
-			"the group has no committed offset for %s (never read, never committed, or expired): %s", joined(rest[:n]), OffsetExpiry)})
-		rest = rest[n:]
+	slices.SortFunc(g.Positions, comparePositions)
+	for _, partitions := range byTopic(g.Missing) {
+		g.warn(CommitMissing, "the group has no committed offset for %s (never read, never committed, or expired): %s", english.Join(partitions), OffsetExpiry)
 	}
-	slices.SortStableFunc(g.Warnings, func(a, b Warning) int { return strings.Compare(string(a.Code), string(b.Code)) })
+	slices.SortStableFunc(g.Warnings, func(a, b Warning) int { return cmp.Compare(a.Code, b.Code) })
 	if g.joined() {
-		g.Warnings = append(g.Warnings, Warning{Code: GroupJoined, Text: fmt.Sprintf(
-			"%s; a KafkaSource never joins its group, so another consumer commits to this group or did so earlier", g.GroupDescription)})
+		g.warn(GroupJoined, "%s; a KafkaSource never joins its group, so another consumer commits to this group or did so earlier", g.GroupDescription)
 	}
 	return g, nil
 }
 
-func joined(partitions []offsetmap.TopicPartition) string {
-	names := make([]string, len(partitions))
-	for i, tp := range partitions {
-		names[i] = tp.String()
-	}
-	return strings.Join(names, ", ")
-}
-
-// namedOffset is a broker's answer for one partition.
-type namedOffset struct {
-	at  int64
-	err error
-}
-
-// fetchNamed fetches the offsets of the named partitions in one request. A fetch of all
+// fetchMissing fetches, by name, the partitions for which no offset was found. A fetch of all
 // offsets checks for open transactions only on partitions that already have an offset
 // (OffsetMetadataManager.fetchAllOffsets, earlier GroupMetadataManager.getOffsets).
 // Only a fetch by name reveals a pending first commit.
-func (r *GroupReader) fetchNamed(ctx context.Context, group string, partitions []offsetmap.TopicPartition) (map[offsetmap.TopicPartition]namedOffset, error) {
+func (l *groupRead) fetchMissing(ctx context.Context) error {
+	missing := l.group.Missing
+	if l.reader.requestor == nil || len(missing) == 0 {
+		return nil
+	}
 	asked := kmsg.NewOffsetFetchRequestGroup()
-	asked.Group = group
-	for _, tp := range partitions { // sorted
-		if n := len(asked.Topics); n == 0 || asked.Topics[n-1].Topic != tp.Topic {
-			topic := kmsg.NewOffsetFetchRequestGroupTopic()
-			topic.Topic = tp.Topic
-			asked.Topics = append(asked.Topics, topic)
-		}
-		last := &asked.Topics[len(asked.Topics)-1]
-		last.Partitions = append(last.Partitions, tp.Partition)
-	}
-	req := kmsg.NewPtrOffsetFetchRequest()
-	req.RequireStable = true
-	req.Groups = append(req.Groups, asked)
-	resp, err := req.RequestWith(ctx, r.requestor)
-	if err != nil {
-		return nil, err
-	}
-	if len(resp.Groups) != 1 || resp.Groups[0].Group != group {
-		return nil, errors.New("the group is missing from the brokers' response")
-	}
-	out := make(map[offsetmap.TopicPartition]namedOffset, len(partitions))
-	switch err := kerr.ErrorForCode(resp.Groups[0].ErrorCode); {
-	case errors.Is(err, kerr.GroupIDNotFound): // Describe says more
+	asked.Group = l.group.ID
+	for _, partitions := range byTopic(missing) {
+		topic := kmsg.OffsetFetchRequestGroupTopic{Topic: partitions[0].Topic}
 		for _, tp := range partitions {
-			out[tp] = namedOffset{at: noOffset}
+			topic.Partitions = append(topic.Partitions, tp.Partition)
 		}
-		return out, nil
-	case err != nil:
-		return nil, err
+		asked.Topics = append(asked.Topics, topic)
 	}
+	req := kmsg.OffsetFetchRequest{RequireStable: true, Groups: []kmsg.OffsetFetchRequestGroup{asked}}
+	resp, err := req.RequestWith(ctx, l.reader.requestor)
+	if err != nil {
+		return err
+	}
+	if len(resp.Groups) != 1 || resp.Groups[0].Group != asked.Group {
+		return errors.New("the group is missing from the brokers' response")
+	}
+	if err := kerr.ErrorForCode(resp.Groups[0].ErrorCode); err != nil {
+		return unlessNoGroup(err)
+	}
+	answered := map[offsetmap.TopicPartition]kmsg.OffsetFetchResponseGroupTopicPartition{}
 	for _, t := range resp.Groups[0].Topics {
 		for _, p := range t.Partitions {
-			out[offsetmap.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = namedOffset{p.Offset, kerr.ErrorForCode(p.ErrorCode)}
+			answered[offsetmap.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p
 		}
 	}
-	return out, nil
-}
-
-// takeNamed classifies the missing partitions by the response of fetchNamed.
-func (l *groupRead) takeNamed(answered map[offsetmap.TopicPartition]namedOffset) error {
 	var bad []error
-	var missing []offsetmap.TopicPartition
-	for _, tp := range l.group.Missing {
-		o, there := answered[tp]
-		switch {
+	l.group.Missing = nil
+	for _, tp := range missing {
+		switch p, there := answered[tp]; {
 		case !there:
 			bad = append(bad, fmt.Errorf("%s: missing from the brokers' response", tp))
-		case o.err == nil && o.at == noOffset:
-			missing = append(missing, tp)
+		case p.ErrorCode == 0 && p.Offset == noOffset:
+			l.group.Missing = append(l.group.Missing, tp)
 		default:
-			if err := l.put(tp, o.at, o.err); err != nil {
-				bad = append(bad, err)
-			}
+			bad = append(bad, l.put(tp, p.Offset, kerr.ErrorForCode(p.ErrorCode)))
 		}
 	}
-	l.group.Missing = missing
-	slices.SortFunc(l.unstable, offsetmap.TopicPartition.Compare)
 	return errors.Join(bad...)
+}
+
+// unlessNoGroup drops the error for a group that does not exist, because Describe says more about it.
+func unlessNoGroup(err error) error {
+	if errors.Is(err, kerr.GroupIDNotFound) {
+		return nil
+	}
+	return err
+}
+
+// byTopic splits a sorted list into the partitions of each topic.
+func byTopic(sorted []offsetmap.TopicPartition) (topics [][]offsetmap.TopicPartition) {
+	from := 0
+	for i, tp := range sorted {
+		if i+1 == len(sorted) || sorted[i+1].Topic != tp.Topic {
+			topics = append(topics, sorted[from:i+1])
+			from = i + 1
+		}
+	}
+	return topics
 }
 
 // A GroupReader reads the consumer groups of one cluster. It caches nothing.
@@ -458,7 +428,7 @@ type UnstableOffsetsError struct {
 // Error names the partitions and the time waited.
 func (e *UnstableOffsetsError) Error() string {
 	text := fmt.Sprintf("consumer group %s: %s after a wait of %s: an open transaction has pending offsets for %s",
-		e.Group, kerr.UnstableOffsetCommit.Message, e.Waited.Round(time.Millisecond), joined(e.Partitions))
+		e.Group, kerr.UnstableOffsetCommit.Message, e.Waited.Round(time.Millisecond), english.Join(e.Partitions))
 	if e.Cause != nil {
 		text += fmt.Sprintf(" (the wait was interrupted: %v)", e.Cause)
 	}
@@ -471,16 +441,4 @@ func (e *UnstableOffsetsError) Unwrap() []error {
 		return []error{kerr.UnstableOffsetCommit, e.Cause}
 	}
 	return []error{kerr.UnstableOffsetCommit}
-}
-
-// fetchMissing fetches, by name, the partitions for which no offset was found.
-func (l *groupRead) fetchMissing(ctx context.Context) error {
-	if l.reader.requestor == nil || len(l.group.Missing) == 0 {
-		return nil
-	}
-	answered, err := l.reader.fetchNamed(ctx, l.group.ID, l.group.Missing)
-	if err != nil {
-		return err
-	}
-	return l.takeNamed(answered)
 }

@@ -1,6 +1,7 @@
 package flinkstate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -65,11 +67,7 @@ func (d GroupDescription) String() string {
 	text := fmt.Sprintf("%s group %s is %s", d.Type, d.ID, d.State)
 	switch {
 	case len(d.Members) > 0:
-		var clients []string
-		for _, m := range d.Members {
-			clients = append(clients, m.String())
-		}
-		return text + ", with members " + strings.Join(clients, ", ")
+		return text + ", with members " + english.Join(d.Members)
 	case d.Type == ClassicGroup && d.ProtocolType == "":
 		return text + ", without members or protocol"
 	default:
@@ -117,6 +115,17 @@ func (r *GroupReader) Describe(ctx context.Context, group string) (GroupDescript
 	if group == "" {
 		return GroupDescription{}, errNoGroupName
 	}
+	d, err := r.describe(ctx, group)
+	if err != nil {
+		return GroupDescription{}, fmt.Errorf("consumer group %s: %w", group, err)
+	}
+	slices.SortFunc(d.Members, func(a, b GroupMember) int {
+		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.Host, b.Host))
+	})
+	return d, nil
+}
+
+func (r *GroupReader) describe(ctx context.Context, group string) (d GroupDescription, err error) {
 	described, err := r.admin.DescribeGroups(ctx, group)
 	one, there := described[group]
 	if err == nil {
@@ -126,63 +135,45 @@ func (r *GroupReader) Describe(ctx context.Context, group string) (GroupDescript
 	case errors.Is(err, kerr.GroupIDNotFound), err == nil && there && one.State == groupDead:
 		return r.describeOther(ctx, group)
 	case err != nil:
-		return GroupDescription{}, fmt.Errorf("consumer group %s: %w", group, err)
+		return d, err
 	case !there || one.State == "":
-		return GroupDescription{}, fmt.Errorf("consumer group %s: the brokers did not report its state", group)
+		return d, errors.New("the brokers did not report its state")
 	}
-	d := GroupDescription{ID: group, Type: ClassicGroup, State: one.State, ProtocolType: one.ProtocolType, Protocol: one.Protocol}
+	d = GroupDescription{ID: group, Type: ClassicGroup, State: one.State, ProtocolType: one.ProtocolType, Protocol: one.Protocol}
 	for _, m := range one.Members {
 		d.Members = append(d.Members, GroupMember{m.ClientID, m.ClientHost})
 	}
-	sortMembers(d.Members)
 	return d, nil
 }
 
 func (r *GroupReader) describeOther(ctx context.Context, group string) (GroupDescription, error) {
-	var none GroupDescription
 	listed, err := r.admin.ListGroups(ctx)
 	one, there := listed[group]
-	switch {
-	case there: // found, so failures of other brokers do not matter
-	case err != nil:
-		return none, fmt.Errorf("consumer group %s: cannot check whether it is another type of group: %w", group, err)
-	default:
-		return none, fmt.Errorf("consumer group %s: %w", group, ErrNoGroup)
-	}
 	d := GroupDescription{ID: group, Type: GroupType(strings.ToLower(one.GroupType)), State: one.State, ProtocolType: one.ProtocolType}
 	switch {
+	case !there && err != nil: // if it was found, failures of other brokers do not matter
+		return d, fmt.Errorf("cannot check whether it is another type of group: %w", err)
+	case !there, d.Type == ClassicGroup && d.State == groupDead:
+		return d, ErrNoGroup
 	case d.Type == "" || d.State == "":
-		return none, fmt.Errorf("group %s: cannot tell whether it is a consumer group: the brokers list it without its type and state (Kafka 3.8 and later report both)", group)
-	case d.Type == ClassicGroup && d.State == groupDead:
-		return none, fmt.Errorf("consumer group %s: %w", group, ErrNoGroup)
+		return d, errors.New("cannot tell whether it is a consumer group: the brokers list it without its type and state (Kafka 3.8 and later report both)")
 	case d.Type == ClassicGroup:
-		return none, fmt.Errorf("consumer group %s: the brokers list it as a %s classic group but cannot describe it: the group is changing, try again", group, d.State)
+		return d, fmt.Errorf("the brokers list it as a %s classic group but cannot describe it: the group is changing, try again", d.State)
 	case d.Type != ConsumerGroup:
 		return d, nil
 	}
 	described, err := r.admin.DescribeConsumerGroups(ctx, group)
 	next := described[group]
 	if err = errors.Join(err, next.Err); err != nil {
-		return none, fmt.Errorf("consumer group %s: reading its members: %w", group, err)
+		return d, fmt.Errorf("reading its members: %w", err)
 	}
-	if next.State != "" {
-		d.State = next.State
-	}
+	d.State = cmp.Or(next.State, d.State)
 	d.Protocol = next.AssignorName
 	for _, m := range next.Members {
 		d.Members = append(d.Members, GroupMember{m.ClientID, m.ClientHost})
 	}
-	sortMembers(d.Members)
-	return d, nil
-}
 
-func sortMembers(members []GroupMember) {
-	slices.SortFunc(members, func(a, b GroupMember) int {
-		if n := strings.Compare(a.ClientID, b.ClientID); n != 0 {
-			return n
-		}
-		return strings.Compare(a.Host, b.Host)
-	})
+	return d, nil
 }
 
 // Stillness says whether a group's offsets changed while they were observed.
@@ -240,10 +231,9 @@ func (m Move) String() string {
 //
 // The group's state is ignored, because the group is Empty while a KafkaSource runs.
 func MovementOver(window time.Duration, samples ...*Group) Movement {
-	m := Movement{Window: window}
+	m := Movement{Verdict: StillnessNotProven, Window: window}
 	for i := 1; i < len(samples); i++ {
-		moved, gone := changes(samples[i-1], samples[i])
-		m.Moved, m.Gone = append(m.Moved, moved...), append(m.Gone, gone...)
+		addChanges(&m, samples[i-1], samples[i])
 	}
 	if n := len(samples); n > 1 {
 		m.Covered = samples[n-1].At.Sub(samples[0].At)
@@ -255,44 +245,39 @@ func MovementOver(window time.Duration, samples ...*Group) Movement {
 	case len(m.Moved) > 0:
 		m.Verdict = Moving
 	case len(samples) == 0:
-		m.Verdict, m.Reason = StillnessNotProven, "the group's offsets were not read"
+		m.Reason = "the group's offsets were not read"
 	case len(samples) == 1:
-		m.Verdict, m.Reason = StillnessNotProven, "the group's offsets were read only once"
+		m.Reason = "the group's offsets were read only once"
 	case window <= 0:
-		m.Verdict, m.Reason = StillnessNotProven, "no observation window was set"
+		m.Reason = "no observation window was set"
 	case m.Covered < window:
-		m.Verdict, m.Reason = StillnessNotProven, fmt.Sprintf("the samples cover %s, but the window is %s", m.Covered, window)
+		m.Reason = fmt.Sprintf("the samples cover %s, but the window is %s", m.Covered, window)
 	default:
 		m.Verdict = StoodStill
 	}
 	return m
 }
 
-// changes returns the differences between two samples, unsorted.
-func changes(earlier, later *Group) (moved []Move, gone []offsetmap.TopicPartition) {
+// addChanges adds the differences between two samples to m, unsorted.
+func addChanges(m *Movement, earlier, later *Group) {
 	before, after := earlier.Committed(), later.Committed()
 	for tp, to := range after {
 		if from := before[tp]; from != to {
-			moved = append(moved, Move{TopicPartition: tp, From: from, To: to, FromAt: earlier.At, ToAt: later.At})
+			m.Moved = append(m.Moved, Move{TopicPartition: tp, From: from, To: to, FromAt: earlier.At, ToAt: later.At})
 		}
 	}
 	for tp := range before {
 		if after[tp].IsNone() {
-			gone = append(gone, tp)
+			m.Gone = append(m.Gone, tp)
 		}
 	}
-	return moved, gone
 }
 
 // String returns the verdict with its reason or the observed moves.
 func (m Movement) String() string {
 	switch m.Verdict {
 	case Moving:
-		moves := make([]string, len(m.Moved))
-		for i, move := range m.Moved {
-			moves[i] = move.String()
-		}
-		return "a consumer is committing to the group: " + strings.Join(moves, ", ")
+		return "a consumer is committing to the group: " + english.Join(m.Moved)
 	case StoodStill:
 		return fmt.Sprintf("no offset moved over %s", m.Window)
 	default:

@@ -1,5 +1,7 @@
 package flinkstate
 
+import "encoding/binary"
+
 const (
 	// readerState is SourceOperator.SPLITS_STATE_DESC.
 	readerState = "SourceReaderState"
@@ -57,21 +59,32 @@ type stream struct {
 	size   int64
 }
 
+// offsetList says where in a stream each element of a state starts. It points into the metadata,
+// which has an i64 for each element.
+type offsetList []byte
+
+func (l offsetList) len() int { return len(l) / 8 }
+
+func (l offsetList) at(i int) int64 { return int64(binary.BigEndian.Uint64(l[8*i:])) }
+
+func (c *cursor) offsets(what string) offsetList { return c.take(8*c.count(8, what), what) }
+
 // stateHandle is one state of one subtask.
 type stateHandle struct {
 	name    string
 	subtask int
-	at      int64    // byte of the metadata file at which it is described
-	offsets []byte   // i64 each: where in the stream an element starts
-	others  [][]byte // likewise for each other state of the stream that has elements
+	at      int64 // byte of the metadata file at which it is described
+	offsets offsetList
+	others  []offsetList // of each other state of the stream that has elements
 	stream  stream
+	content *optionalState // set for an optional state
 }
 
 // opState is one state of an operator state handle.
 type opState struct {
 	name    string
 	mode    int8
-	offsets []byte
+	offsets offsetList
 	at      int
 }
 
@@ -89,12 +102,20 @@ type handlePlace struct {
 }
 
 func (p *metadataParser) streamHandle(what string, depth int) stream {
-	from := p.off
-	s := p.stream(what, depth)
+	return p.visited(handlePlace{what: what, from: p.off}, depth)
+}
+
+// visited reads the stream with which a handle ends, and reports the handle.
+func (p *metadataParser) visited(h handlePlace, depth int) stream {
+	h.stream = p.stream(h.what, depth)
 	if p.visit != nil && p.err == nil {
-		p.visit(handlePlace{what: what, operator: p.operator, subtask: p.subtask, from: from, to: p.off, stream: s})
+		h.operator, h.subtask, h.to = p.operator, p.subtask, p.off
+		if h.rest > 0 {
+			h.states = append([]opState{}, p.states...)
+		}
+		p.visit(h)
 	}
-	return s
+	return h.stream
 }
 
 func (p *metadataParser) stream(what string, depth int) stream {
@@ -119,7 +140,7 @@ func (p *metadataParser) stream(what string, depth int) stream {
 			return s
 		}
 		p.i32(what)
-		p.take(8*p.count(8, what), what)
+		p.offsets(what)
 		p.streamHandle(what, depth+1)
 	case streamSegment:
 		s.start = p.i64(what)
@@ -130,7 +151,7 @@ func (p *metadataParser) stream(what string, depth int) stream {
 	default:
 		p.unsupported(at, what, "stream handle type %d", s.kind)
 	}
-	if p.err == nil && (s.size < 0 || s.start < 0) {
+	if s.size < 0 || s.start < 0 {
 		p.corrupt(at, what, "start %d and size %d of %s: neither can be negative", s.start, s.size, s.path)
 		return s
 	}
@@ -160,10 +181,10 @@ func (p *metadataParser) operatorHandle(what string) stream {
 	for range n {
 		s := opState{at: p.off}
 		s.name, s.mode = p.stateName(what), p.i8(what)
-		if p.err == nil && (s.mode < splitDistribute || s.mode > broadcast) {
+		if s.mode < splitDistribute || s.mode > broadcast {
 			p.corrupt(p.off-1, what, "state %q has distribution mode %d", s.name, s.mode)
 		}
-		s.offsets = p.take(8*p.count(8, what), what)
+		s.offsets = p.offsets(what)
 		for _, o := range p.states {
 			if o.name == s.name {
 				p.corrupt(s.at, what, "state %q appears twice", s.name)
@@ -180,14 +201,7 @@ func (p *metadataParser) operatorHandle(what string) stream {
 		p.raw(what) // shared directory
 		p.i8(what)  // whether it is empty, which the stream's type says too
 	}
-	s := p.stream(what, 0)
-	if p.visit != nil && p.err == nil {
-		p.visit(handlePlace{
-			what: what, operator: p.operator, subtask: p.subtask, from: at, to: p.off, stream: s,
-			states: append([]opState{}, p.states...), rest: rest,
-		})
-	}
-	return s
+	return p.visited(handlePlace{what: what, from: at, rest: rest}, 0)
 }
 
 // stateName keeps one string for each name: a job has few names and may have
@@ -224,7 +238,7 @@ func (p *metadataParser) keyedHandle(what string, depth int) bool {
 	switch kind {
 	case 3, 7, 12: // KeyGroupsStateHandle, KeyGroupsSavepointStateHandle
 		p.i32(what)
-		p.take(8*p.count(8, what), what)
+		p.offsets(what)
 		p.streamHandle(what, 0)
 		if kind == 12 {
 			p.raw(what)
@@ -294,7 +308,7 @@ func (p *metadataParser) channelHandle(what string) int64 {
 	switch kind {
 	case 1, 2: // input channel, result subpartition
 		p.take(12, what)
-		p.take(8*p.count(8, what), what)
+		p.offsets(what)
 		size = p.i64(what)
 		p.streamHandle(what, 0)
 	case 3, 4: // the same, merged
@@ -305,7 +319,7 @@ func (p *metadataParser) channelHandle(what string) int64 {
 	default:
 		p.unsupported(at, what, "channel state handle type %d", kind)
 	}
-	if p.err == nil && size < 0 {
+	if size < 0 {
 		p.corrupt(at, what, "size %d is negative", size)
 	}
 	return size

@@ -22,28 +22,11 @@ const (
 // javaObject is a parsed object of a Java serialization stream. No Java code is run and no class
 // is looked up: names and values are only bytes.
 type javaObject struct {
-	class  string // of an object or an enum constant; empty for a string
-	text   string // of a string, or the name of an enum constant
-	fields []javaField
-}
-
-// javaField is a field that holds an object. Those that hold numbers or null
-// are left out.
-type javaField struct {
-	name  string
-	value *javaObject
-}
-
-// field returns the object that a field holds, or nil. If a class hides a field of its
-// superclass, the class's own field is read last.
-func (o *javaObject) field(name string) *javaObject {
-	var value *javaObject
-	for _, f := range o.fields {
-		if f.name == name {
-			value = f.value
-		}
-	}
-	return value
+	class string // of an object or an enum constant; empty for a string
+	text  string // of a string, or the name of an enum constant
+	// fields holds the fields that are objects, by name. If a class hides a field of its superclass,
+	// the class's own field counts.
+	fields map[string]*javaObject
 }
 
 // javaClass is a class description: its own fields and its superclass.
@@ -126,7 +109,7 @@ func (r *javaReader) content(depth int) *javaObject {
 		}
 		return o
 	case javaObjectCode:
-		o := &javaObject{}
+		o := &javaObject{fields: map[string]*javaObject{}}
 		class := r.classDesc(depth + 1)
 		r.handles = append(r.handles, javaHandle{object: o})
 		if class == nil {
@@ -217,7 +200,7 @@ func (r *javaReader) fields(o *javaObject, class *javaClass, depth int) {
 			r.take(8, r.what)
 		case 'L', '[':
 			if v := r.content(depth + 1); v != nil {
-				o.fields = append(o.fields, javaField{f.name, v})
+				o.fields[f.name] = v
 			}
 		default:
 			r.markUnknown()

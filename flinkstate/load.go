@@ -1,6 +1,7 @@
 package flinkstate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,42 +14,51 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
-// want pairs the state of one subtask with its reader.
+// want is the state of one subtask that is to be read.
 type want struct {
 	op     *operator
 	handle *stateHandle
-	reader stateReader
-	// optional says that reading can succeed without this state.
-	optional bool
+	// source takes the elements. It is nil for an optional state, which holds no positions. What is
+	// found out about such a state goes to handle.content.
+	source *sourceReader
 }
 
-// read hands the elements of the state, whose stream is src, to a reader.
-func (w want) read(r stateReader, src bytesAt) error {
-	if err := r.read(w.handle, src); err != nil {
-		return r.fail(w.handle, err)
+// read reads the elements of the state, whose stream is src.
+func (w want) read(src bytesAt) error {
+	if w.source == nil {
+		return w.fail(w.handle.inspect(w.op.ID, src))
 	}
+	return w.source.read(w.handle, src)
+}
+
+// fail returns err if the state is required. For an optional state, it only records err.
+func (w want) fail(err error) error {
+	if w.source != nil {
+		return err
+	}
+	w.handle.content.err = err
 	return nil
 }
 
-// wants adds the states that may hold positions.
-func (r *sourceReader) wants(all []want) []want {
-	for _, of := range [][]stateHandle{r.op.readers, r.op.legacy} {
-		for i := range of {
-			all = append(all, want{op: r.op, handle: &of[i], reader: r})
-		}
-	}
-	return all
+func (w want) spot(file string, at int64) spot {
+	return spot{file, at, structure(w.op.ID, w.handle.subtask, w.handle.name)}
 }
 
-// wants adds the states of a sink that are small enough to be read.
-func (r *sinkReader) wants(all []want) []want {
-	for i := range r.op.sinks {
-		h := &r.op.sinks[i]
-		if size := h.stream.size; size > maxSinkState {
-			_ = r.fail(h, tooLarge(size))
-			continue
+// wants adds the operator's states that may hold positions, and the optional ones that are small enough to be read.
+func (r *sourceReader) wants(all []want) []want {
+	for _, required := range [][]stateHandle{r.op.readers, r.op.legacy} {
+		for i := range required {
+			all = append(all, want{r.op, &required[i], r})
 		}
-		all = append(all, want{op: r.op, handle: h, reader: r, optional: true})
+	}
+	for i := range r.op.optional {
+		h := &r.op.optional[i]
+		h.content = &optionalState{}
+		if size := h.stream.size; size > maxSinkState {
+			h.content.err = fmt.Errorf("the state has %d bytes; the limit for sink state is %d", size, maxSinkState)
+		} else {
+			all = append(all, want{op: r.op, handle: h})
+		}
 	}
 	return all
 }
@@ -58,118 +68,104 @@ type wantedFile struct {
 	file  file
 	name  string // in the state
 	wants []want
+
+	// The result of reading the file:
+	read   *File // nil if it could not be read
+	err    error
+	failed want // the state that caused err
 }
 
 // optional reports whether nothing in the file must be read.
 func (f *wantedFile) optional() bool {
-	return !slices.ContainsFunc(f.wants, func(w want) bool { return !w.optional })
-}
-
-// most returns the number of bytes to read from the file, up to limit.
-func (f *wantedFile) most(limit int64) int64 {
-	if f.optional() {
-		return min(limit, maxSinkState)
-	}
-	return limit
-}
-
-func (f *wantedFile) miss(err error) {
-	for _, w := range f.wants {
-		_ = w.reader.fail(w.handle, err)
-	}
+	return !slices.ContainsFunc(f.wants, func(w want) bool { return w.source != nil })
 }
 
 // fill passes every element of every wanted state to its reader. Each file is opened
 // once, even if it holds the state of several subtasks (file merging). All missing
 // files are reported together.
 func (s *store) fill(metadata string, wants []want) error {
-	var (
-		wanted  = map[string]*wantedFile{}
-		missing = map[string]MissingFile{}
-	)
+	wanted := map[string]*wantedFile{}
+	missing := map[string]MissingFile{}
 	for _, w := range wants {
 		h := w.handle
-		if h.count() == 0 {
-			continue // no part of it is needed
+		var err error
+		switch kind := h.stream.kind; {
+		case h.count() == 0: // no part of it is needed
+		case kind == streamBytes:
+			err = w.read(bytesAt{metadata, h.stream.at, h.stream.inline})
+		case kind == streamNull, kind == streamEmptySegment:
+			err = w.fail(w.spot(metadata, h.at).corrupt(
+				"%s, but the stream that should hold them is empty", english.Count(h.count(), "element")))
+		case kind == streamKeyGroups:
+			err = w.fail(w.spot(metadata, h.at).unsupported("stream handle type %d for operator state", kind))
+		default:
+			err = s.assign(w, wanted, missing)
 		}
-		inFile, err := w.readInline(metadata)
 		if err != nil {
 			return err
-		}
-		if !inFile {
-			continue
-		}
-		f, err := s.locate(&h.stream)
-		switch {
-		case err != nil && w.optional:
-			_ = w.reader.fail(h, fmt.Errorf("state file %s: %w", escape.Name(h.stream.path), err))
-		case errors.Is(err, errUnmapped):
-			missing[h.stream.path] = s.missing(&h.stream, f, w.op.ID)
-		case err != nil:
-			return &CorruptError{File: metadata, Offset: h.stream.at, Structure: structure(w.op.ID, h.subtask, "", "state file "+escape.Name(h.stream.path)), Reason: err.Error()}
-		case wanted[f.path] == nil:
-			wanted[f.path] = &wantedFile{file: f, name: h.stream.path, wants: []want{w}}
-		default:
-			wanted[f.path].wants = append(wanted[f.path].wants, w)
 		}
 	}
 	var files []*wantedFile
 	for _, path := range slices.Sorted(maps.Keys(wanted)) {
 		f := wanted[path]
 		err := f.disjoint()
-		switch {
-		case f.optional() && !s.sinkFiles:
-			f.miss(errNotOpened)
-		case f.optional() && err != nil:
-			f.miss(err)
-		case err != nil:
-			return err
-		default:
+		if f.optional() && !s.sinkFiles {
+			err = errNotOpened
+		}
+		if err == nil {
 			files = append(files, f)
+			continue
+		}
+		for _, w := range f.wants {
+			if w.fail(err) != nil {
+				return err
+			}
 		}
 	}
+	s.readAll(files)
 	var first error
-	for i, o := range s.readAll(files) {
-		if o.file != nil {
-			s.files = append(s.files, o.file)
+	for _, f := range files {
+		if f.read != nil {
+			s.files = append(s.files, f.read)
 		}
-		switch {
-		case errors.Is(o.err, fs.ErrNotExist):
-			missing[files[i].name] = s.missing(&o.want.handle.stream, files[i].file, o.want.op.ID)
-		case o.err != nil && first == nil:
-			first = o.err
+		if errors.Is(f.err, fs.ErrNotExist) {
+			missing[f.name] = s.missing(&f.failed.handle.stream, f.file, f.failed.op.ID)
 		}
+		first = cmp.Or(first, f.err)
 	}
-	if len(missing) > 0 {
-		e := &MissingFilesError{Metadata: metadata}
-		for _, name := range slices.Sorted(maps.Keys(missing)) {
-			e.Files = append(e.Files, missing[name])
-		}
-		return e
-	}
-	return first
+	return cmp.Or(missingFiles(metadata, slices.Collect(maps.Values(missing))), first)
 }
 
-// readInline reads elements that are stored inline in the metadata, or reports that
-// they are in a file.
-func (w want) readInline(metadata string) (inFile bool, err error) {
-	h := w.handle
-	switch h.stream.kind {
-	case streamBytes:
-		return false, w.read(w.reader, bytesAt{metadata, h.stream.at, h.stream.inline})
-	case streamFile, streamRelative, streamSegment:
-		return true, nil
-	case streamNull, streamEmptySegment:
-		return false, w.reader.fail(h, &CorruptError{
-			File: metadata, Offset: h.at, Structure: structure(w.op.ID, h.subtask, "", h.name),
-			Reason: fmt.Sprintf("%s, but the stream that should hold them is empty", english.Count(h.count(), "element")),
-		})
-	default:
-		return false, w.reader.fail(h, &UnsupportedError{
-			File: metadata, Offset: h.at, Structure: structure(w.op.ID, h.subtask, "", h.name),
-			What: fmt.Sprintf("stream handle type %d for operator state", h.stream.kind),
-		})
+// assign adds a state to the file that holds it, or records that no path map entry leads to the file.
+func (s *store) assign(w want, wanted map[string]*wantedFile, missing map[string]MissingFile) error {
+	st := &w.handle.stream
+	f, err := s.locate(st)
+	switch {
+	case err != nil && w.source == nil:
+		return w.fail(stateFileError(st.path, err))
+	case errors.Is(err, errUnmapped):
+		missing[st.path] = s.missing(st, f, w.op.ID)
+		return nil
+	case err != nil:
+		return spot{w.op.file, st.at, structure(w.op.ID, w.handle.subtask, "state file "+escape.Name(st.path))}.corrupt("%v", err)
+	case wanted[f.path] == nil:
+		wanted[f.path] = &wantedFile{file: f, name: st.path}
 	}
+	wanted[f.path].wants = append(wanted[f.path].wants, w)
+	return nil
+}
+
+func stateFileError(name string, err error) error {
+	return fmt.Errorf("state file %s: %w", escape.Name(name), err)
+}
+
+// missingFiles returns a [*MissingFilesError], or nil if no file is missing.
+func missingFiles(metadata string, files []MissingFile) error {
+	if len(files) == 0 {
+		return nil
+	}
+	slices.SortFunc(files, func(a, b MissingFile) int { return cmp.Compare(a.Name, b.Name) })
+	return &MissingFilesError{metadata, files}
 }
 
 // part returns the bytes of the stream out of its whole file.
@@ -195,121 +191,86 @@ const defaultReaders = 4
 // more goroutines than processors do not help.
 func localReaders() int { return min(defaultReaders, runtime.GOMAXPROCS(0)) }
 
-// stateReader collects the contents of one operator's states with a given name.
-type stateReader interface {
-	// read takes the elements of the state of one subtask.
-	read(h *stateHandle, src bytesAt) error
-	// fail records a state that could not be read. It returns the error if the state is
-	// required.
-	fail(h *stateHandle, err error) error
-	// fork returns an empty reader for the same operator, sized for the given number of
-	// elements.
-	fork(elements int) stateReader
-	// join adds the results of a fork. The fork's files come after this reader's files.
-	join(fork stateReader)
-}
-
-// lane reads, parses and hashes a run of files in sequence. Lanes run in parallel and
-// do not communicate, because waking another processor takes longer than reading a
-// small file.
-type lane struct {
-	store    *store
-	files    []*wantedFile
-	outcomes []outcome
-	own      map[stateReader]stateReader // forks, keyed by their parent reader; nil for the first lane
-	buf      []byte
-}
-
-// outcome is the result of reading a file.
-type outcome struct {
-	file *File // nil when it could not be read
-	want want  // the state that caused err
-	err  error
-}
-
-// readAll reads the files and returns an outcome for each. The result is deterministic:
-// each lane reads a contiguous part of the list, and lanes are joined in list order.
-func (s *store) readAll(files []*wantedFile) []outcome {
-	lanes := make([]lane, min(s.readers, len(files)))
-	outcomes := make([]outcome, len(files))
+// readAll reads the files in lanes. Lanes run in parallel and do not communicate, because waking
+// another processor takes longer than reading a small file. The result is deterministic: each lane
+// reads a contiguous part of the list, and lanes are joined in list order.
+func (s *store) readAll(files []*wantedFile) {
+	lanes := min(s.readers, len(files))
+	forks := make([]map[*sourceReader]*sourceReader, lanes)
 	var others sync.WaitGroup
-	for i := range lanes {
-		from, to := i*len(files)/len(lanes), (i+1)*len(files)/len(lanes)
-		lanes[i] = lane{store: s, files: files[from:to], outcomes: outcomes[from:to]}
-		if i > 0 {
-			others.Go(lanes[i].forkAndRun)
-		}
-	}
-	if len(lanes) > 0 {
-		lanes[0].run()
-	}
-	others.Wait()
-	for i := range lanes {
-		lanes[i].join()
-	}
-	return outcomes
-}
-
-func (l *lane) forkAndRun() {
-	elements := map[stateReader]int{}
-	for _, f := range l.files {
-		for _, w := range f.wants {
-			elements[w.reader] += w.handle.count()
-		}
-	}
-	l.own = make(map[stateReader]stateReader, len(elements))
-	for r, n := range elements {
-		l.own[r] = r.fork(n)
-	}
-	l.run()
-}
-
-func (l *lane) run() {
-	for i, f := range l.files {
-		l.outcomes[i] = l.next(f)
-	}
-}
-
-func (l *lane) next(f *wantedFile) outcome {
-	b, err := readWhole(f.file, l.buf, f.most(l.store.maxBytes), nil)
-	var o outcome
-	if err == nil {
-		l.buf = b
-		o.file = &File{Name: f.name, Size: int64(len(b))}
-		l.store.hash(o.file, b)
-	}
-	for _, w := range f.wants {
-		o.err = l.take(f, w, b, err)
-		if o.err != nil {
-			o.want = w
+	for i := range slices.Backward(forks) {
+		part := files[i*len(files)/lanes : (i+1)*len(files)/lanes]
+		if i == 0 {
+			s.readLane(part)
 			break
 		}
-	}
-	return o
-}
-
-// take passes the wanted part of a file to its reader. b is the file's content, unless
-// err is set.
-func (l *lane) take(f *wantedFile, w want, b []byte, err error) error {
-	r := w.reader
-	if l.own != nil {
-		r = l.own[r]
-	}
-	if err != nil {
-		return r.fail(w.handle, fmt.Errorf("state file %s of operator %s: %w", f.file.path, w.op.ID, err))
-	}
-	part, wrong := w.handle.stream.part(b)
-	if wrong != nil {
-		return r.fail(w.handle, &CorruptError{
-			File: f.file.path, Offset: int64(len(b)),
-			Structure: structure(w.op.ID, w.handle.subtask, "", w.handle.name), Reason: wrong.Error(),
+		others.Go(func() {
+			forks[i] = forkReaders(part)
+			s.readLane(part)
 		})
 	}
-	return w.read(r, bytesAt{f.file.path, w.handle.stream.start, part})
+	others.Wait()
+	for _, lane := range forks {
+		for r, fork := range lane {
+			r.join(fork)
+		}
+	}
 }
 
-func (l *lane) join() {
-	for r, own := range l.own {
-		r.join(own)
+// forkReaders gives the required states of the files new, empty readers. It returns them by the reader that they replace.
+func forkReaders(files []*wantedFile) map[*sourceReader]*sourceReader {
+	shares := map[*sourceReader][]*want{}
+	for _, f := range files {
+		for i, w := range f.wants {
+			shares[w.source] = append(shares[w.source], &f.wants[i])
+		}
 	}
+	delete(shares, nil)
+	forks := map[*sourceReader]*sourceReader{}
+	for r, wants := range shares {
+		fork := &sourceReader{op: r.op, topics: newTopicTable()}
+		elements := 0
+		for _, w := range wants {
+			elements += w.handle.count()
+			w.source = fork
+		}
+		fork.splits = newSplitList(elements)
+		forks[r] = fork
+	}
+	return forks
+}
+
+// readLane reads, hashes and parses files in sequence.
+func (s *store) readLane(files []*wantedFile) {
+	var buf []byte
+	for _, f := range files {
+		most := s.maxBytes
+		if f.optional() {
+			most = min(most, maxSinkState)
+		}
+		b, err := readWhole(f.file, buf, most, nil)
+		if err == nil {
+			buf = b
+			f.read = &File{Name: f.name, Size: int64(len(b))}
+			s.hash(f.read, b)
+		}
+		for _, w := range f.wants {
+			if f.err = w.take(f.file.path, b, err); f.err != nil {
+				f.failed = w
+				break
+			}
+		}
+	}
+}
+
+// take reads the wanted part of a file. b is the file's content, unless err is set.
+func (w want) take(file string, b []byte, err error) error {
+	if err != nil {
+		return w.fail(fmt.Errorf("state file %s of operator %s: %w", file, w.op.ID, err))
+	}
+	part, err := w.handle.stream.part(b)
+	if err != nil {
+		return w.fail(w.spot(file, int64(len(b))).corrupt("%v", err))
+	}
+	return w.read(bytesAt{file, w.handle.stream.start, part})
 }

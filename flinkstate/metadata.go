@@ -38,12 +38,12 @@ type operator struct {
 	coordinatorAt int64  // byte of the metadata file at which it starts
 	readers       []stateHandle
 	legacy        []stateHandle // of a FlinkKafkaConsumer
-	legacyOld     int           // elements of legacyOldState
-	defaults      []stateHandle // likewise; the states that a Beam reader may have stored
-	beam          string        // the class name, if the state is a Beam reader's
-	sinks         []stateHandle // states that a Kafka sink may have stored
-	raw           bool          // raw operator state
-	channels      int
+
+	beam     string        // the class name, if the state is a Beam reader's
+	optional []stateHandle // states that a Kafka sink or a Beam reader may have stored
+	raw      bool          // raw operator state
+	channels int
+	warnings []Warning
 }
 
 // headSize is one tar block, which is enough to recognize every format of archives.
@@ -91,7 +91,6 @@ func visitMetadata(file string, b []byte, visit func(handlePlace)) (*metadata, e
 	}
 	m := &metadata{version: c.i32("version")}
 	switch {
-	case c.err != nil:
 	case m.version < oldestMetadata:
 		c.unsupported(4, "version", "metadata version %d, which Flink 1.3 and later also reject (versions %d to %d are supported)", m.version, oldestMetadata, newestMetadata)
 	case m.version > newestMetadata:
@@ -102,20 +101,14 @@ func visitMetadata(file string, b []byte, visit func(handlePlace)) (*metadata, e
 		c.corrupt(c.off-8, "checkpoint id", "%d is negative", m.checkpointID)
 	}
 	for range c.count(8, "master states") {
-		if v := uint32(c.i32("master state")); c.err == nil && v != masterStateMagic {
-			c.corrupt(c.off-4, "master state", "%#08x is not its magic number", v)
-		}
+		c.magic(masterStateMagic, "master state")
 		c.sized("master state")
 	}
 	n := c.count(28, "operators")
 	m.operators = make([]operator, 0, n)
 	p := metadataParser{cursor: c, version: m.version, visit: visit}
-	for range n {
-		op := p.operatorState()
-		if c.err != nil {
-			break
-		}
-		m.operators = append(m.operators, op)
+	for i := 0; i < n && c.err == nil; i++ {
+		m.operators = append(m.operators, p.operatorState())
 	}
 	c.operator = ""
 	m.kind, m.kindReason = p.end()
@@ -139,9 +132,7 @@ func (p *metadataParser) end() (kind SnapshotKind, reason string) {
 	if p.err == nil && p.version >= KindVersion {
 		kind, reason = snapshotKind(p.javaStream("checkpoint properties"))
 	}
-	if p.err == nil && p.left() > 0 {
-		p.corrupt(p.off, "end of the metadata", "%s", english.Phrase(p.left(), "unexpected byte follows", "unexpected bytes follow"))
-	}
+	p.exhausted("end of the metadata", "the last structure")
 	return kind, reason
 }
 
@@ -164,12 +155,10 @@ func (p *metadataParser) operatorState() operator {
 		op.Name = p.utf("operator name")
 		op.UID = p.utf("operator uid")
 	}
-	if id := p.take(16, "operator id"); id != nil {
-		op.ID = hex.EncodeToString(id)
-	}
+	op.ID = hex.EncodeToString(p.take(16, "operator id"))
 	p.operator = op.ID
 	op.Parallelism = int(p.i32("parallelism"))
-	if p.err == nil && (op.Parallelism < 0 || op.Parallelism > maxParallelism) {
+	if op.Parallelism < 0 || op.Parallelism > maxParallelism {
 		p.corrupt(p.off-4, "parallelism", "%d is not between 0 and %d", op.Parallelism, maxParallelism)
 	}
 	op.MaxParallelism = int(p.i32("max parallelism"))
@@ -197,11 +186,8 @@ func (p *metadataParser) operatorState() operator {
 	if more := op.Parallelism - len(p.seen); more > 0 {
 		p.seen = append(p.seen, make([]uint32, more)...)
 	}
-	for range n {
+	for i := 0; i < n && p.err == nil; i++ {
 		p.subtaskState(&op)
-		if p.err != nil {
-			break
-		}
 	}
 	p.subtask = -1
 	slices.Sort(op.FinishedSubtasks)
@@ -236,10 +222,9 @@ func (p *metadataParser) subtaskState(op *operator) {
 	if finished {
 		i = -(i + 1)
 	}
-	if p.err != nil {
-		return
-	}
 	switch {
+	case p.err != nil:
+		return
 	case i < 0 || int(i) >= op.Parallelism:
 		p.corrupt(at, "subtask index", "subtask %d is not one of the %d subtasks", i, op.Parallelism)
 		return
@@ -303,34 +288,45 @@ func (p *metadataParser) managedState(op *operator) {
 			p.unsupported(s.at, s.name, "more than %d states in one operator", maxStates)
 			return
 		}
+		var kept *[]stateHandle
 		switch s.name {
 		case readerState:
 			p.mode(s, splitDistribute, "the splits of a source are SPLIT_DISTRIBUTE")
-			op.readers = append(op.readers, p.stateHandle(i, stream))
+			kept = &op.readers
 		case legacyState:
 			p.mode(s, union, "the offsets of a FlinkKafkaConsumer are UNION")
-			op.legacy = append(op.legacy, p.stateHandle(i, stream))
-		case legacyOldState:
-			op.legacyOld += len(s.offsets) / 8
-			op.defaults = append(op.defaults, p.stateHandle(i, stream))
-		case writerState, committerState, endOfInputState:
-			op.sinks = append(op.sinks, p.stateHandle(i, stream))
+			kept = &op.legacy
+		case legacyOldState, writerState, committerState, endOfInputState:
+			kept = &op.optional
 		case producerHint, producerOldHint, producerState:
 			if hint {
-				op.sinks = append(op.sinks, p.stateHandle(i, stream))
+				kept = &op.optional
 			}
+		}
+		if kept != nil {
+			*kept = append(*kept, p.stateHandle(i, stream))
 		}
 	}
 }
 
 // list adds one subtask's part of a state to the inventory.
 func (op *operator) list(s opState) {
-	i := slices.IndexFunc(op.States, func(o State) bool { return o.Name == s.name })
-	if i < 0 {
-		i = len(op.States)
-		op.States = append(op.States, State{Name: s.name, Kind: stateKinds[s.mode]})
+	if listed := op.state(s.name); listed.Kind != "" {
+		listed.Elements += s.offsets.len()
+		return
 	}
-	op.States[i].Elements += len(s.offsets) / 8
+	op.States = append(op.States, State{Name: s.name, Kind: stateKinds[s.mode], Elements: s.offsets.len()})
+}
+
+// state returns the entry of a state in the inventory. For a state that the operator lacks, it
+// returns an empty entry that is not stored.
+func (op *Operator) state(name string) *State {
+	for i := range op.States {
+		if op.States[i].Name == name {
+			return &op.States[i]
+		}
+	}
+	return &State{}
 }
 
 var stateKinds = [...]StateKind{splitDistribute: ListState, union: UnionListState, broadcast: BroadcastState}
@@ -366,15 +362,8 @@ func (p *metadataParser) stateHandle(i int, stream stream) stateHandle {
 // source, or nil.
 func (op *operator) completeInventory(src *Source) {
 	if src != nil {
-		for i := range op.States {
-			s := &op.States[i]
-			switch s.Name {
-			case readerState:
-				s.Holds = "splits of a " + string(src.Kind)
-			case legacyState:
-				s.Holds = "offsets of a " + string(src.Kind)
-			}
-		}
+		op.state(readerState).Holds = "splits of a " + string(src.Kind)
+		op.state(legacyState).Holds = "offsets of a " + string(src.Kind)
 	}
 	note := func(format string, args ...any) {
 		op.BeyondCopying = append(op.BeyondCopying, fmt.Sprintf(format, args...))

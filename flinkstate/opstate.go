@@ -30,16 +30,28 @@ type bytesAt struct {
 // in the subtask.
 type elementFunc func(b []byte, at int64, i int)
 
-func (h *stateHandle) elementWhat() string { return h.name + " element" }
-
 // framed reports whether each element has a length prefix, as in states with a
 // BytePrimitiveArraySerializer. Other elements end where the next one starts.
 func (h *stateHandle) framed() bool {
-	switch h.name {
-	case readerState, writerState, committerState:
-		return true
-	default:
-		return false
+	return h.name == readerState || h.name == writerState || h.name == committerState
+}
+
+// elementReader finds the elements of one state in its stream.
+type elementReader struct {
+	*cursor
+	h    *stateHandle
+	each elementFunc
+}
+
+// bad reports that the elements are corrupt.
+func (r elementReader) bad(at int, format string, args ...any) {
+	r.corrupt(at, r.h.name+" element", format, args...)
+}
+
+// last requires that the stream ends after the last element, unless other states share it.
+func (r elementReader) last() {
+	if len(r.h.others) == 0 {
+		r.exhausted(r.h.name+" element", "the last element")
 	}
 }
 
@@ -53,65 +65,57 @@ func (h *stateHandle) elements(operator string, src bytesAt, each elementFunc) e
 	}
 	c := newCursor(src.file, src.base, src.data)
 	c.operator, c.subtask = operator, h.subtask
-	compressed := int8(0)
+	compressed := false
 	switch v := c.i32(headerWhat); {
-	case c.err != nil:
 	case backendOldest <= v && v <= backendPlain:
 	case v == backendCompressed:
-		compressed = c.i8(headerWhat)
+		compressed = c.flag("operator state header, compression flag")
 	case v < 0 || v > 1<<8:
 		c.corrupt(0, headerWhat, "%d is not a valid operator state version", v)
 	default:
 		c.unsupported(0, headerWhat, "operator state version %d (versions %d to %d are supported)", v, backendOldest, backendCompressed)
 	}
-	switch {
+	switch r := (elementReader{c, h, each}); {
 	case c.err != nil:
-	case compressed == 0 && h.framed():
-		h.plain(c, each)
-	case compressed == 0:
-		h.unframed(c, each)
-	case compressed == 1:
-		h.compressed(c, each)
+	case compressed:
+		r.compressed()
+	case h.framed():
+		r.plain()
 	default:
-		c.corrupt(4, headerWhat, "compression flag %d is neither 0 nor 1", compressed)
+		r.extents(func(i, from, to int) { each(c.buf[from:to:to], c.base+int64(from), i) })
 	}
 	return c.err
 }
 
-func (h *stateHandle) count() int { return len(h.offsets) / 8 }
-
-func (h *stateHandle) offset(i int) int64 {
-	return int64(binary.BigEndian.Uint64(h.offsets[8*i:]))
-}
+func (h *stateHandle) count() int { return h.offsets.len() }
 
 // plain reads uncompressed elements. Flink writes the states of a stream without gaps, so a gap
 // would be an element that is missing from the metadata. plain checks for gaps wherever no other
 // state is between the elements.
-func (h *stateHandle) plain(c *cursor, each elementFunc) {
-	b := c.buf
+func (r elementReader) plain() {
+	b := r.buf
 	end := 0
-	for i := range h.count() {
-		off := h.offset(i)
-		if off < int64(c.off) || off > int64(len(b)-4) {
-			c.corrupt(0, h.elementWhat(), "element %d starts at %d, outside the %s of the stream", i, off, english.Count(len(b), "byte"))
+	for i := range r.h.count() {
+		off := r.h.offsets.at(i)
+		if off < int64(r.off) || off > int64(len(b)-4) {
+			r.bad(0, "element %d starts at %d, outside the %s of the stream", i, off, english.Count(len(b), "byte"))
 			return
 		}
 		at := int(off)
 		if end != 0 && at != end {
-			c.corrupt(at, h.elementWhat(), "element %d starts here, but the one before ends at byte %d", i, c.base+int64(end))
+			r.bad(at, "element %d starts here, but the one before ends at byte %d", i, r.base+int64(end))
 			return
 		}
 		n := int(int32(binary.BigEndian.Uint32(b[at:])))
 		if n < 0 || n > len(b)-at-4 {
-			c.corrupt(at, h.elementWhat(), "a length of %d does not fit into the remaining %s", n, english.Count(len(b)-at-4, "byte"))
+			r.bad(at, "a length of %d does not fit into the remaining %s", n, english.Count(len(b)-at-4, "byte"))
 			return
 		}
 		end = at + 4 + n
-		each(b[at+4:end:end], c.base+int64(at), i)
+		r.each(b[at+4:end:end], r.base+int64(at), i)
 	}
-	if len(h.others) == 0 && end != len(b) {
-		c.corrupt(end, h.elementWhat(), "%s the last element", english.Phrase(len(b)-end, "byte follows", "bytes follow"))
-	}
+	r.off = end
+	r.last()
 }
 
 // compressed reads elements from a Snappy framing stream.
@@ -119,33 +123,31 @@ func (h *stateHandle) plain(c *cursor, each elementFunc) {
 // Usually each element starts a chunk. Flink 1.18.0 and 1.18.1 did not flush before
 // recording an offset (FLINK-34063). Their offsets repeat, so only the count is usable,
 // and the elements are read in sequence from the decompressed data.
-func (h *stateHandle) compressed(c *cursor, each elementFunc) {
-	first := h.offset(0)
-	for _, o := range h.others {
-		first = min(first, int64(binary.BigEndian.Uint64(o)))
+func (r elementReader) compressed() {
+	first := r.h.offsets.at(0)
+	for _, o := range r.h.others {
+		first = min(first, o.at(0))
 	}
 	const id = len(snappyStreamID)
-	if first < int64(c.off+id) || first > int64(len(c.buf)) || string(c.buf[first-int64(id):first]) != snappyStreamID {
-		c.corrupt(0, h.elementWhat(), "no Snappy framing stream starts before the first offset, %d of %d", first, len(c.buf))
+	if first < int64(r.off+id) || first > int64(len(r.buf)) || string(r.buf[first-int64(id):first]) != snappyStreamID {
+		r.bad(0, "no Snappy framing stream starts before the first offset, %d of %d", first, len(r.buf))
 		return
 	}
-	switch flushed := h.flushed(); {
-	case flushed && h.framed():
-		h.chunks(c, each)
-		return
+	const unflushed = "compressed by Flink 1.18.0 or 1.18.1 (FLINK-34063)"
+	switch flushed := r.h.flushed(); {
+	case flushed && r.h.framed():
+		r.chunks()
 	case flushed:
-		h.unframedChunks(c, each)
-		return
-	case !h.framed() && h.name != legacyState:
-		c.unsupported(0, h.elementWhat(), "compressed by Flink 1.18.0 or 1.18.1 (FLINK-34063), and the elements do not store their length")
-		return
+		r.unframedChunks()
+	case !r.h.framed() && r.h.name != legacyState:
+		r.unsupported(0, r.h.name+" element", "%s, and the elements do not store their length", unflushed)
+	case len(r.h.others) > 0 && !r.firstInHeader():
+		r.unsupported(0, r.h.name+" element",
+			"%s after another state in the same stream, so the start of the elements cannot be found", unflushed)
+	default:
+		r.off = int(first)
+		r.sequence()
 	}
-	if len(h.others) > 0 && !h.firstInHeader(c) {
-		c.unsupported(0, h.elementWhat(), "compressed by Flink 1.18.0 or 1.18.1 (FLINK-34063) after another state in the same stream, so the start of the elements cannot be found")
-		return
-	}
-	c.off = int(first)
-	h.sequence(c, each)
 }
 
 // flushed reports whether each offset is the start of a chunk. In that case, no two elements of
@@ -153,14 +155,14 @@ func (h *stateHandle) compressed(c *cursor, each elementFunc) {
 func (h *stateHandle) flushed() bool {
 	n := h.count()
 	for i := 1; i < n; i++ {
-		if h.offset(i) <= h.offset(i-1) {
+		if h.offsets.at(i) <= h.offsets.at(i-1) {
 			return false
 		}
 	}
 	for _, o := range h.others {
-		for ; len(o) > 0; o = o[8:] {
-			v := int64(binary.BigEndian.Uint64(o))
-			if i := sort.Search(n, func(i int) bool { return h.offset(i) >= v }); i < n && h.offset(i) == v {
+		for j := range o.len() {
+			v := o.at(j)
+			if i := sort.Search(n, func(i int) bool { return h.offsets.at(i) >= v }); i < n && h.offsets.at(i) == v {
 				return false
 			}
 		}
@@ -170,64 +172,62 @@ func (h *stateHandle) flushed() bool {
 
 // firstInHeader reports whether the header lists this state first. The header lists
 // states in stream order, and the first name comes before any field of unknown length.
-func (h *stateHandle) firstInHeader(c *cursor) bool {
-	return c.i16(headerWhat) > 0 && string(c.raw(headerWhat)) == h.name && c.err == nil
+func (r elementReader) firstInHeader() bool {
+	return r.i16(headerWhat) > 0 && string(r.raw(headerWhat)) == r.h.name && r.err == nil
 }
 
 // chunks reads elements that each start and end at a chunk boundary.
-func (h *stateHandle) chunks(c *cursor, each elementFunc) {
+func (r elementReader) chunks() {
 	var b []byte
-	for i := range h.count() {
-		off := h.offset(i)
-		if off < 0 || off > int64(len(c.buf)) || i > 0 && int(off) != c.off {
-			c.corrupt(c.off, h.elementWhat(), "element %d starts at byte %d, but the one before ends at %d of %d", i, off, c.off, len(c.buf))
+	for i := range r.h.count() {
+		off := r.h.offsets.at(i)
+		if off < 0 || off > int64(len(r.buf)) || i > 0 && int(off) != r.off {
+			r.bad(r.off, "element %d starts at byte %d, but the one before ends at %d of %d", i, off, r.off, len(r.buf))
 			return
 		}
-		c.off = int(off)
-		b = c.snappyChunk(b[:0])
-		for c.err == nil && (len(b) < 4 || len(b)-4 < int(binary.BigEndian.Uint32(b))) {
-			b = c.snappyChunk(b)
+		r.off = int(off)
+		b = r.snappyChunk(b[:0])
+		for r.err == nil && (len(b) < 4 || len(b)-4 < int(binary.BigEndian.Uint32(b))) {
+			b = r.snappyChunk(b)
 		}
-		if c.err != nil {
+		if r.err != nil {
 			return
 		}
 		if n := binary.BigEndian.Uint32(b); len(b)-4 != int(n) {
-			c.corrupt(int(off), h.elementWhat(), "element %d is %s long, but its chunks hold %d", i, english.Count(n, "byte"), len(b)-4)
+			r.bad(int(off), "element %d is %s long, but its chunks hold %d", i, english.Count(n, "byte"), len(b)-4)
 			return
 		}
-		each(b[4:], c.base+off, i)
+		r.each(b[4:], r.base+off, i)
 	}
-	if len(h.others) == 0 && c.left() > 0 {
-		c.corrupt(c.off, h.elementWhat(), "%s the last element", english.Phrase(c.left(), "byte follows", "bytes follow"))
-	}
+	r.last()
 }
 
 // sequence decompresses all chunks from the cursor on and reads the elements in order.
-func (h *stateHandle) sequence(c *cursor, each elementFunc) {
-	at := c.off
+func (r elementReader) sequence() {
+	at := r.off
 	// Growing the buffer step by step would use several times as much memory.
-	b := make([]byte, 0, snappySize(c.buf[at:]))
-	for c.err == nil && c.left() > 0 {
-		b = c.snappyChunk(b)
+	b := make([]byte, 0, snappySize(r.buf[at:]))
+	for r.err == nil && r.left() > 0 {
+		b = r.snappyChunk(b)
 	}
-	if c.err != nil {
+	if r.err != nil {
 		return
 	}
-	for i := range h.count() {
-		n := h.size(b)
+	for i := range r.h.count() {
+		n := r.h.size(b)
 		if n < 0 {
-			c.corrupt(at, h.elementWhat(), "the decompressed data ends inside element %d of %d, or that element is invalid", i, h.count())
+			r.bad(at, "the decompressed data ends inside element %d of %d, or that element is invalid", i, r.h.count())
 			return
 		}
 		body := b[:n:n]
-		if h.framed() {
+		if r.h.framed() {
 			body = body[4:]
 		}
-		each(body, c.base+int64(at), i)
+		r.each(body, r.base+int64(at), i)
 		b = b[n:]
 	}
-	if len(h.others) == 0 && len(b) > 0 {
-		c.corrupt(at, h.elementWhat(), "%s the last of %s in the decompressed data", english.Phrase(len(b), "byte follows", "bytes follow"), english.Count(h.count(), "element"))
+	if len(r.h.others) == 0 && len(b) > 0 {
+		r.bad(at, "%s the last of %s in the decompressed data", english.Phrase(len(b), "byte follows", "bytes follow"), english.Count(r.h.count(), "element"))
 	}
 }
 
@@ -236,7 +236,7 @@ func (h *stateHandle) sequence(c *cursor, each elementFunc) {
 func (h *stateHandle) size(b []byte) int {
 	switch {
 	case !h.framed():
-		return legacySize(b)
+		return new(legacyElement).read(b)
 	case len(b) < 4 || uint64(binary.BigEndian.Uint32(b)) > uint64(len(b)-4):
 		return -1
 	default:
@@ -247,13 +247,12 @@ func (h *stateHandle) size(b []byte) int {
 // ends returns, in order, every byte offset at which an element may end: the start of another
 // element of any state, or the end of the stream.
 func (h *stateHandle) ends(size int) []int64 {
-	var ends []int64
-	for _, o := range append([][]byte{h.offsets}, h.others...) {
-		for ; len(o) > 0; o = o[8:] {
-			ends = append(ends, int64(binary.BigEndian.Uint64(o)))
+	ends := []int64{int64(size)}
+	for _, o := range append([]offsetList{h.offsets}, h.others...) {
+		for i := range o.len() {
+			ends = append(ends, o.at(i))
 		}
 	}
-	ends = append(ends, int64(size))
 	slices.Sort(ends)
 	return ends
 }
@@ -261,48 +260,41 @@ func (h *stateHandle) ends(size int) []int64 {
 // extents calls each with the byte range of every element, for a state without length
 // prefixes. Flink leaves no gaps between elements, so the parser must reject an element
 // that does not fill its range.
-func (h *stateHandle) extents(c *cursor, each func(i, from, to int)) {
-	ends := h.ends(len(c.buf))
-	last := int64(c.off) - 1
-	for i := range h.count() {
-		from := h.offset(i)
-		if from <= last || from >= int64(len(c.buf)) {
-			c.corrupt(0, h.elementWhat(), "element %d starts at %d, outside the %s of the stream or before the previous element", i, from, english.Count(len(c.buf), "byte"))
+func (r elementReader) extents(each func(i, from, to int)) {
+	ends := r.h.ends(len(r.buf))
+	last := int64(r.off) - 1
+	for i := range r.h.count() {
+		from := r.h.offsets.at(i)
+		if from <= last || from >= int64(len(r.buf)) {
+			r.bad(0, "element %d starts at %d, outside the %s of the stream or before the previous element", i, from, english.Count(len(r.buf), "byte"))
 			return
 		}
 		last = from
 		next, _ := slices.BinarySearch(ends, from+1)
 		to := ends[next]
-		if to > int64(len(c.buf)) {
-			c.corrupt(int(from), h.elementWhat(), "the element after it starts at %d, outside the %s of the stream", to, english.Count(len(c.buf), "byte"))
+		if to > int64(len(r.buf)) {
+			r.bad(int(from), "the element after it starts at %d, outside the %s of the stream", to, english.Count(len(r.buf), "byte"))
 			return
 		}
-		if each(i, int(from), int(to)); c.err != nil {
+		if each(i, int(from), int(to)); r.err != nil {
 			return
 		}
 	}
 }
 
-// unframed reads uncompressed elements that have no length prefix.
-func (h *stateHandle) unframed(c *cursor, each elementFunc) {
-	h.extents(c, func(i, from, to int) {
-		each(c.buf[from:to:to], c.base+int64(from), i)
-	})
-}
-
 // unframedChunks reads such elements where each starts a chunk.
-func (h *stateHandle) unframedChunks(c *cursor, each elementFunc) {
+func (r elementReader) unframedChunks() {
 	var b []byte
-	h.extents(c, func(i, from, to int) {
-		b, c.off = b[:0], from
-		for c.err == nil && c.off < to {
-			b = c.snappyChunk(b)
+	r.extents(func(i, from, to int) {
+		b, r.off = b[:0], from
+		for r.err == nil && r.off < to {
+			b = r.snappyChunk(b)
 		}
-		if c.err == nil && c.off != to {
-			c.corrupt(from, h.elementWhat(), "the chunks of element %d end at %d, but the next element starts at %d", i, c.off, to)
+		if r.off != to {
+			r.bad(from, "the chunks of element %d end at %d, but the next element starts at %d", i, r.off, to)
 		}
-		if c.err == nil {
-			each(b, c.base+int64(from), i)
+		if r.err == nil {
+			r.each(b, r.base+int64(from), i)
 		}
 	})
 }

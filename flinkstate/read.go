@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -92,8 +93,11 @@ func Read(fsys fs.FS, dir string, opts ...Option) (snap *Snapshot, err error) {
 	return snap, escapeError(err)
 }
 
+// A storeUser gets an open store, and the name of the metadata file in it.
+type storeUser func(s *store, name string) error
+
 // inFS calls use with the store and the name of the metadata file.
-func inFS(fsys fs.FS, dir string, opts []Option, use func(s *store, name string) error) error {
+func inFS(fsys fs.FS, dir string, opts []Option, use storeUser) error {
 	dir = path.Clean(strings.TrimRight(dir, "/"))
 	if !fs.ValidPath(dir) {
 		return fmt.Errorf("%q is not a path inside an fs.FS: it is absolute or leads outside the file system", dir)
@@ -144,7 +148,7 @@ func ReadDir(dir string, opts ...Option) (snap *Snapshot, err error) {
 }
 
 // inDir is inFS for a local directory, which is open while use runs.
-func inDir(dir string, opts []Option, use func(s *store, name string) error) error {
+func inDir(dir string, opts []Option, use storeUser) error {
 	var dirs []localfs.Dir
 	defer func() {
 		for _, d := range dirs {
@@ -208,8 +212,8 @@ func newOptions(opts []Option, readers int, open func(string) (place, error)) (o
 	for _, opt := range opts {
 		opt(&o)
 	}
-	if o.maxBytes <= 0 || o.maxBytes > maxInt-1 {
-		return o, nil, fmt.Errorf("a file size limit of %d bytes is not between 1 and %d", o.maxBytes, maxInt-1)
+	if o.maxBytes <= 0 || o.maxBytes > math.MaxInt-1 {
+		return o, nil, fmt.Errorf("a file size limit of %d bytes is not between 1 and %d", o.maxBytes, math.MaxInt-1)
 	}
 	if o.readers < 1 {
 		return o, nil, fmt.Errorf("the number of readers is %d, it must be at least 1 (WithReaders)", o.readers)
@@ -217,8 +221,6 @@ func newOptions(opts []Option, readers int, open func(string) (place, error)) (o
 	maps, err := newMappings(o.pathMap, open)
 	return o, maps, err
 }
-
-const maxInt = int64(^uint(0) >> 1)
 
 // read does what Read and ReadDir have in common. It also returns what the metadata
 // file holds.
@@ -239,7 +241,7 @@ func read(s *store, name string) (*Snapshot, []byte, error) {
 	s.hashing.Go(func() { s.hash(meta, b) })
 	snap, err := s.snapshot(f.path, b)
 	files := s.done()
-	if none := (*NoPositionError)(nil); errors.As(err, &none) {
+	if none, ok := errors.AsType[*NoPositionError](err); ok {
 		none.Snapshot.Files = files
 	}
 	if err != nil {
@@ -256,24 +258,10 @@ func (s *store) snapshot(file string, b []byte) (*Snapshot, error) {
 		return nil, err
 	}
 	readers := make([]*sourceReader, len(m.operators))
-	var sinks []*sinkReader
-	var beams []*beamReader
 	var wants []want
 	for i := range m.operators {
-		op := &m.operators[i]
-		r := newSourceReader(op)
-		readers[i] = r
-		wants = r.wants(wants)
-		if len(op.sinks) > 0 {
-			s := newSinkReader(op)
-			sinks = append(sinks, s)
-			wants = s.wants(wants)
-		}
-		if len(op.defaults) > 0 {
-			beam := &beamReader{op: op}
-			beams = append(beams, beam)
-			wants = beam.wants(wants)
-		}
+		readers[i] = newSourceReader(&m.operators[i])
+		wants = readers[i].wants(wants)
 	}
 	if err := s.fill(file, wants); err != nil {
 		return nil, err
@@ -288,23 +276,17 @@ func (s *store) snapshot(file string, b []byte) (*Snapshot, error) {
 		Operators:       make([]Operator, 0, len(m.operators)),
 		Warnings:        []Warning{},
 	}
-	for _, r := range sinks {
-		if sink := r.done(); sink != nil {
+	for _, r := range readers {
+		if sink := r.op.summarize(); sink != nil {
 			snap.Sinks = append(snap.Sinks, *sink)
 		}
-	}
-	for _, r := range beams {
-		r.done()
-	}
-	for _, r := range readers {
-		src, ws, err := r.source(m)
+		src, err := r.source(m)
 		if err != nil {
 			errs = append(errs, err)
 		}
 		if src != nil {
 			snap.Sources = append(snap.Sources, *src)
 		}
-		snap.Warnings = append(snap.Warnings, ws...)
 		r.op.completeInventory(src)
 		snap.add(r.op)
 	}
@@ -319,17 +301,15 @@ func (s *store) snapshot(file string, b []byte) (*Snapshot, error) {
 	return snap, nil
 }
 
-// add records an operator and its in-flight records.
+// add records an operator with its in-flight records and its warnings.
 func (s *Snapshot) add(op *operator) {
-	s.Operators = append(s.Operators, op.Operator)
-	if op.channels == 0 {
-		return
+	if size := op.Bytes.Channels; op.channels > 0 {
+		s.InFlight = append(s.InFlight, InFlight{OperatorID: op.ID, UID: op.UID, Name: op.Name, Handles: op.channels, Bytes: size})
+		op.warn(RecordsInFlight,
+			"an unaligned checkpoint: %d bytes of in-flight records were read by the sources but not written to the target", size)
 	}
-	s.InFlight = append(s.InFlight, InFlight{
-		OperatorID: op.ID, UID: op.UID, Name: op.Name, Handles: op.channels, Bytes: op.Bytes.Channels,
-	})
-	s.Warnings = append(s.Warnings, op.warn(RecordsInFlight, fmt.Sprintf(
-		"an unaligned checkpoint: %d bytes of in-flight records were read by the sources but not written to the target", op.Bytes.Channels)))
+	s.Operators = append(s.Operators, op.Operator)
+	s.Warnings = append(s.Warnings, op.warnings...)
 }
 
 // sourceReader collects the splits of one operator's readers. The kind of source is known only
@@ -381,19 +361,15 @@ func (r *sourceReader) read(h *stateHandle, src bytesAt) error {
 	return h.elements(r.op.ID, src, each)
 }
 
-// fail returns the error, because positions are unknown if any subtask's state is missing.
-func (r *sourceReader) fail(_ *stateHandle, err error) error { return err }
-
-func (r *sourceReader) fork(elements int) stateReader {
-	return &sourceReader{op: r.op, topics: newTopicTable(), splits: newSplitList(elements)}
-}
-
-func (r *sourceReader) join(fork stateReader) {
-	f := fork.(*sourceReader)
+// join adds the results of a fork, whose files come after those of r.
+func (r *sourceReader) join(f *sourceReader) {
 	r.splits.join(&f.splits, r.topics.join(f.topics))
-	r.dynamic, r.other, r.hybrid = r.dynamic+f.dynamic, r.other+f.other, r.hybrid || f.hybrid
+	r.dynamic += f.dynamic
+	r.other += f.other
+	r.hybrid = r.hybrid || f.hybrid
 	r.seaTunnel = r.seaTunnel || f.seaTunnel
-	r.first, r.newer = cmp.Or(r.first, f.first), cmp.Or(r.newer, f.newer)
+	r.first = cmp.Or(r.first, f.first)
+	r.newer = cmp.Or(r.newer, f.newer)
 }
 
 // element takes one element: a version, a length and a split
@@ -443,9 +419,7 @@ func (r *sourceReader) usual(b []byte, subtask int32) bool {
 }
 
 func (r *sourceReader) foreign(f *foreign, b []byte) {
-	if r.first == nil {
-		r.first = f
-	}
+	r.first = cmp.Or(r.first, f)
 	r.other++
 	r.hybrid = r.hybrid || hybridWrapsKafka(f.version, b)
 	r.seaTunnel = r.seaTunnel || bytes.Contains(b, []byte(seaTunnelSplit))
@@ -454,87 +428,9 @@ func (r *sourceReader) foreign(f *foreign, b []byte) {
 	}
 }
 
-func (f *foreign) structure(op *operator) string {
-	return structure(op.ID, f.subtask, "", fmt.Sprintf("%s element %d", f.state, f.index))
+func (f *foreign) spot(op *operator) spot {
+	return spot{f.file, f.at, structure(op.ID, f.subtask, elementName(f.state, f.index))}
 }
 
-func (f *foreign) corrupt(op *operator, reason string) error {
-	return &CorruptError{File: f.file, Offset: f.at, Structure: f.structure(op), Reason: reason}
-}
-
-func (f *foreign) unsupported(op *operator, what string) error {
-	return &UnsupportedError{File: f.file, Offset: f.at, Structure: f.structure(op), What: what}
-}
-
-// beamReader inspects the elements of an operator's default state. Apache Beam's reader
-// stores its positions there, as pairs of a Java-serialized source and its progress
-// (org.apache.beam.runners.flink UnboundedSourceWrapper.stateForCheckpoint). Only the
-// class name is read, because the rest is specific to Beam and the job.
-type beamReader struct {
-	op    *operator
-	class string
-}
-
-// wants adds the states that may belong to a Beam reader. Unreadable states are
-// ignored.
-func (r *beamReader) wants(all []want) []want {
-	for i := range r.op.defaults {
-		h := &r.op.defaults[i]
-		if h.stream.size <= maxSinkState {
-			all = append(all, want{op: r.op, handle: h, reader: r, optional: true})
-		}
-	}
-	return all
-}
-
-func (r *beamReader) read(h *stateHandle, src bytesAt) error {
-	return h.elements(r.op.ID, src, func(b []byte, _ int64, _ int) {
-		if class := javaClassOf(b); strings.HasPrefix(class, "org.apache.beam.") {
-			r.class = class
-		}
-	})
-}
-
-func (r *beamReader) fail(*stateHandle, error) error { return nil }
-
-func (r *beamReader) fork(int) stateReader { return &beamReader{op: r.op} }
-
-func (r *beamReader) join(fork stateReader) { r.class = cmp.Or(fork.(*beamReader).class, r.class) }
-
-// done records what the state holds in the operator's list of states.
-func (r *beamReader) done() {
-	r.op.beam = r.class
-	if r.op.beam == "" {
-		return
-	}
-	for i := range r.op.States {
-		if s := &r.op.States[i]; s.Name == legacyOldState {
-			s.Holds = fmt.Sprintf("positions of %s, an Apache Beam reader", r.op.beam)
-		}
-	}
-}
-
-// isJavaClass reports whether a name is a plausible Java class name.
-func isJavaClass(name []byte) bool {
-	for _, c := range name {
-		if ('a' > c || c > 'z') && ('A' > c || c > 'Z') && ('0' > c || c > '9') && c != '_' && c != '.' && c != '$' {
-			return false
-		}
-	}
-	return 0 < len(name) && len(name) <= 512
-}
-
-// javaClassOf returns the class of the object with which b starts, "" when it
-// starts with none (ObjectStreamConstants: magic, version, TC_OBJECT,
-// TC_CLASSDESC, then the name).
-func javaClassOf(b []byte) string {
-	rest, ok := strings.CutPrefix(string(b[:min(len(b), 1<<10)]), "\xac\xed\x00\x05sr")
-	if !ok {
-		return ""
-	}
-	name := newCursor("", 0, []byte(rest)).raw("class")
-	if !isJavaClass(name) {
-		return ""
-	}
-	return string(name)
-}
+// elementName names an element of a state for an error.
+func elementName(state string, i int) string { return fmt.Sprintf("%s element %d", state, i) }

@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -93,10 +92,6 @@ type SplitChange struct {
 	Subtask int `json:"subtask"`
 }
 
-func (c *SplitChange) compare(o *SplitChange) int {
-	return cmp.Or(c.TopicPartition.Compare(o.TopicPartition), cmp.Compare(c.Subtask, o.Subtask))
-}
-
 // A PreparedRewrite is a validated new savepoint that has not been written yet.
 type PreparedRewrite struct {
 	snapshot *Snapshot
@@ -108,7 +103,7 @@ type PreparedRewrite struct {
 	home     string          // local directory of the old savepoint, empty for an fs.FS
 	maxBytes int64
 	// reopen opens the old savepoint's store again and passes it to use.
-	reopen func(use func(*store) error) error
+	reopen func(storeUser) error
 }
 
 // sourceChanges are the changes to one source.
@@ -128,12 +123,12 @@ type sourceChanges struct {
 // If the rewrite could lose or duplicate records, or its result is uncertain, the error
 // is a [*RewriteError] that lists every problem. Other errors are those of [Read].
 func PrepareRewrite(fsys fs.FS, dir string, r Rewrite, opts ...Option) (*PreparedRewrite, error) {
-	return prepare(func(use func(*store, string) error) error { return inFS(fsys, dir, opts, use) }, r)
+	return prepare(func(use storeUser) error { return inFS(fsys, dir, opts, use) }, r)
 }
 
 // PrepareRewriteDir is like [PrepareRewrite] for a local directory: see [ReadDir].
 func PrepareRewriteDir(dir string, r Rewrite, opts ...Option) (*PreparedRewrite, error) {
-	p, err := prepare(func(use func(*store, string) error) error { return inDir(dir, opts, use) }, r)
+	p, err := prepare(func(use storeUser) error { return inDir(dir, opts, use) }, r)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +136,7 @@ func PrepareRewriteDir(dir string, r Rewrite, opts ...Option) (*PreparedRewrite,
 	return p, nil
 }
 
-func prepare(open func(use func(*store, string) error) error, r Rewrite) (p *PreparedRewrite, err error) {
+func prepare(open func(use storeUser) error, r Rewrite) (p *PreparedRewrite, err error) {
 	err = open(func(s *store, name string) (err error) {
 		s.noHashes = false // the copied files are verified against the hashes
 		p, err = s.prepare(name, r)
@@ -150,9 +145,7 @@ func prepare(open func(use func(*store, string) error) error, r Rewrite) (p *Pre
 	if err != nil {
 		return nil, escapeError(err)
 	}
-	p.reopen = func(use func(*store) error) error {
-		return open(func(s *store, _ string) error { return use(s) })
-	}
+	p.reopen = open
 	return p, nil
 }
 
@@ -165,7 +158,9 @@ func (p *PreparedRewrite) Changes() []SplitChange {
 	for _, source := range p.sources {
 		all = append(all, source.changes...)
 	}
-	slices.SortFunc(all, func(a, b SplitChange) int { return a.compare(&b) })
+	slices.SortFunc(all, func(a, b SplitChange) int {
+		return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(a.Subtask, b.Subtask))
+	})
 	return all
 }
 
@@ -177,21 +172,25 @@ func (p *PreparedRewrite) Committables() []Transaction { return slices.Clone(p.d
 // equals that of the old _metadata: use [PreparedRewrite.Digest] to tell the savepoints
 // apart.
 func (p *PreparedRewrite) SHA256() string {
-	sum := sha256.Sum256(p.metadata)
-	return hex.EncodeToString(sum[:])
+	return fmt.Sprintf("%x", sha256.Sum256(p.metadata))
 }
 
 // Digest returns a SHA-256, in lower-case hex, of the new _metadata and all changed
 // files. Rewrites of a savepoint to different positions have different digests.
 func (p *PreparedRewrite) Digest() string {
 	h := sha256.New()
-	for _, f := range append([]copiedFile{{name: metadataName, content: p.metadata}}, p.files...) {
+	for _, f := range p.allFiles() {
 		if f.content != nil {
 			_, _ = fmt.Fprintf(h, "%q %d\n", f.name, len(f.content)) // writing to a hash never fails
 			h.Write(f.content)
 		}
 	}
 	return hex.EncodeToString(h.Sum(nil))
+}
+
+// allFiles returns the files of the new savepoint, the metadata first.
+func (p *PreparedRewrite) allFiles() []copiedFile {
+	return append([]copiedFile{{name: metadataName, content: p.metadata}}, p.files...)
 }
 
 func (s *store) prepare(name string, r Rewrite) (*PreparedRewrite, error) {
@@ -210,7 +209,7 @@ func (s *store) prepare(name string, r Rewrite) (*PreparedRewrite, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := newRewriting(s, whole, b, r.WithoutCommittables)
+	w, err := newRewriting(s, whole, b)
 	if err != nil {
 		return nil, err
 	}
@@ -222,9 +221,10 @@ func (s *store) prepare(name string, r Rewrite) (*PreparedRewrite, error) {
 			return nil, err
 		}
 		sources[w.src.OperatorID] = sourceChanges{w.cluster, w.changes}
-		w.rewritten = append(w.rewritten, w.states...)
 	}
-	w.dropCommittables()
+	if r.WithoutCommittables {
+		w.dropCommittables()
+	}
 	if err := w.rewriteHandles(); err != nil {
 		return nil, err
 	}
@@ -302,28 +302,31 @@ const (
 const maxProblems = 10
 
 func (e *RewriteError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%v: %s", ErrRewrite, escape.Name(e.Metadata))
-	for i, p := range e.Problems[:min(len(e.Problems), maxProblems)] {
-		b.WriteString([]string{": ", "; "}[min(i, 1)])
-		b.WriteString(string(p.Code) + " ")
+	var problems []string
+	for _, p := range e.Problems[:min(len(e.Problems), maxProblems)] {
+		where := ""
 		if p.Partition.Topic != "" {
-			b.WriteString(p.Partition.String() + ": ")
+			where = p.Partition.String() + ": "
 		}
-		b.WriteString(escape.Line(p.Text))
+		problems = append(problems, fmt.Sprintf("%s %s%s", p.Code, where, escape.Line(p.Text)))
 	}
 	if more := len(e.Problems) - maxProblems; more > 0 {
-		fmt.Fprintf(&b, "; and %d more", more)
+		problems = append(problems, fmt.Sprintf("and %d more", more))
 	}
-	return b.String()
+	return fmt.Sprintf("%v: %s%s", ErrRewrite, escape.Name(e.Metadata), listed(problems, "; "))
 }
 
 // Is reports whether target is ErrRewrite.
 func (e *RewriteError) Is(target error) bool { return target == ErrRewrite }
 
-// problem records a problem. tp is zero if the problem affects the whole savepoint.
+// problem records a problem with one partition.
 func (w *rewriting) problem(code RewriteCode, tp offsetmap.TopicPartition, format string, args ...any) {
 	w.problems = append(w.problems, RewriteProblem{code, tp, fmt.Sprintf(format, args...)})
+}
+
+// refuse records a problem that affects the whole savepoint.
+func (w *rewriting) refuse(code RewriteCode, format string, args ...any) {
+	w.problem(code, offsetmap.TopicPartition{}, format, args...)
 }
 
 func (w *rewriting) refusal() error {
@@ -339,46 +342,31 @@ func (w *rewriting) refusal() error {
 func (p *PreparedRewrite) Check(ctx context.Context, dir string) error {
 	dir, err := localPath(dir)
 	if err == nil {
-		err = p.reopen(func(s *store) error { return p.check(ctx, s, dir) })
+		err = p.reopen(func(s *store, _ string) error { return p.check(ctx, s, dir) })
 	}
 	return escapeError(err)
 }
 
 func (p *PreparedRewrite) check(ctx context.Context, s *store, dir string) error {
-	files := append([]copiedFile{{name: metadataName, content: p.metadata}}, p.files...)
-	for i := range files {
-		f := &files[i]
-		want, done := io.Reader(bytes.NewReader(f.content)), func() error { return nil }
-		if f.content == nil {
-			var err error
-			if want, done, err = s.part(ctx, *f, File{}); err != nil {
-				return fmt.Errorf("state file %s: %w", escape.Name(f.from), err)
-			}
-		}
-		wanted, err := sumOf(want)
-		if err := errors.Join(err, done()); err != nil {
-			return fmt.Errorf("state file %s: %w", escape.Name(f.from), err)
+	for _, f := range p.allFiles() {
+		want, got := sha256.New(), sha256.New()
+		if err := s.writeContent(ctx, want, f, ""); err != nil {
+			return err
 		}
 		name := filepath.Join(dir, filepath.FromSlash(f.name))
-		is, err := os.Open(name)
+		file, err := os.Open(name)
 		if err != nil {
 			return err
 		}
-		got, err := sumOf(&counted{in: is, ctx: ctx, sum: sha256.New()})
-		if err := errors.Join(err, is.Close()); err != nil {
+		_, err = io.Copy(got, contextReader{ctx, file})
+		if err := errors.Join(err, file.Close()); err != nil {
 			return err
 		}
-		if got != wanted {
+		if !bytes.Equal(got.Sum(nil), want.Sum(nil)) {
 			return fmt.Errorf("%s differs from the expected content", escape.Name(name))
 		}
 	}
 	return nil
-}
-
-func sumOf(in io.Reader) (sum [sha256.Size]byte, err error) {
-	h := sha256.New()
-	_, err = io.Copy(h, in)
-	return [sha256.Size]byte(h.Sum(nil)), err
 }
 
 // compare verifies the new savepoint against the old one and the planned changes, and
@@ -387,10 +375,11 @@ func (p *PreparedRewrite) compare(is *Snapshot, err error) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(is.Sources) != len(p.snapshot.Sources) || is.Kind != p.snapshot.Kind || is.CheckpointID != p.snapshot.CheckpointID || is.MetadataVersion != p.snapshot.MetadataVersion {
+	was := p.snapshot
+	if len(is.Sources) != len(was.Sources) || is.Kind != was.Kind || is.CheckpointID != was.CheckpointID || is.MetadataVersion != was.MetadataVersion {
 		return nil, errors.New("the snapshot kind, checkpoint id or sources differ")
 	}
-	for i, old := range p.snapshot.Sources {
+	for i, old := range was.Sources {
 		now := is.Sources[i]
 		changes, rewritten := p.sources[old.OperatorID]
 		if now.OperatorID != old.OperatorID || !rewritten && !reflect.DeepEqual(old, now) {
@@ -411,35 +400,24 @@ func (p *PreparedRewrite) compare(is *Snapshot, err error) ([]File, error) {
 
 // compareStates verifies the number of elements in every operator's states.
 func (p *PreparedRewrite) compareStates(is *Snapshot) error {
-	type key struct{ operator, state string }
-	want := map[key]int{}
-	for _, op := range p.snapshot.Operators {
-		for _, s := range op.States {
-			k := key{op.ID, s.Name}
-			want[k] = s.Elements
-			if s.Name == committerState && p.dropping[op.ID] {
-				want[k] = 0
-			}
-			if s.Name == readerState || s.Name == legacyState {
-				for _, change := range p.sources[op.ID].changes {
-					if change.How == SplitAdded {
-						want[k]++
-					}
-				}
+	if len(is.Operators) != len(p.snapshot.Operators) {
+		return errors.New("the number of operators differs")
+	}
+	for i, op := range p.snapshot.Operators {
+		op.States = slices.Clone(op.States)
+		if p.dropping[op.ID] {
+			op.state(committerState).Elements = 0
+		}
+		for _, change := range p.sources[op.ID].changes {
+			if change.How == SplitAdded { // a source has only one of the two states
+				op.state(readerState).Elements++
+				op.state(legacyState).Elements++
 			}
 		}
-	}
-	for _, op := range is.Operators {
-		for _, s := range op.States {
-			k := key{op.ID, s.Name}
-			if n, there := want[k]; !there || n != s.Elements {
-				return fmt.Errorf("operator %s: state %q has %s, not %d", op.ID, s.Name, english.Count(s.Elements, "element"), n)
-			}
-			delete(want, k)
+		now := is.Operators[i]
+		if now.ID != op.ID || !slices.EqualFunc(now.States, op.States, func(a, b State) bool { return a.Name == b.Name && a.Elements == b.Elements }) {
+			return fmt.Errorf("operator %s has the states %+v, not %+v", op.ID, now.States, op.States)
 		}
-	}
-	for k := range want {
-		return fmt.Errorf("operator %s: state %q is missing", k.operator, k.state)
 	}
 	return nil
 }
@@ -453,22 +431,19 @@ func (p sourceChanges) appliedTo(old []offsetmap.Position) []offsetmap.Position 
 			at[ps[i].TopicPartition] = i
 		}
 	}
-	for i := range p.changes {
-		c := &p.changes[i]
+	for _, c := range p.changes {
 		j, there := at[c.TopicPartition]
 		held := offsetmap.Position{TopicPartition: c.TopicPartition, Cluster: c.Cluster, Next: c.To, Stop: c.Stop}
 		switch {
 		case c.How == SplitKept || c.How == SplitUnchanged:
 		case c.How == SplitFromEnumerator:
-			ps[j].Start, ps[j].Unread = c.To, offsetmap.Marker(0)
+			ps[j].Start, ps[j].Unread = c.To, 0
 		case there:
 			ps[j] = held
 		default:
 			ps = append(ps, held)
 		}
 	}
-	slices.SortFunc(ps, func(a, b offsetmap.Position) int {
-		return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(a.Cluster, b.Cluster))
-	})
+	slices.SortFunc(ps, comparePositions)
 	return ps
 }

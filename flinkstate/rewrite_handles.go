@@ -2,10 +2,8 @@ package flinkstate
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -19,10 +17,10 @@ import (
 
 // copiedFile is a file of the new savepoint.
 type copiedFile struct {
-	name     string // relative to the new metadata
-	from     string // the file's name in the old state
+	name string // relative to the new metadata
+
 	operator string // one operator that needs the file
-	stream   stream
+	stream   stream // in the old state
 	content  []byte // set if it differs from the old file
 }
 
@@ -32,23 +30,21 @@ const oldestRelative = 3
 
 // placeOf finds the operator state handle that contains a state.
 func (w *rewriting) placeOf(h *stateHandle) *handlePlace {
-	i := sort.Search(len(w.handles), func(i int) bool { return w.places[w.handles[i]].to > int(h.at) })
-	return &w.places[w.handles[i]]
+	return w.handles[sort.Search(len(w.handles), func(i int) bool { return w.handles[i].to > int(h.at) })]
 }
 
 // streamOf reads the bytes that a state is in.
-func (w *rewriting) streamOf(s *rewrittenState) (bytesAt, error) {
-	st := &s.handle.stream
+func (w *rewriting) streamOf(st *stream) (bytesAt, error) {
 	if st.kind == streamBytes {
 		return bytesAt{w.snapshot.Location, st.at, st.inline}, nil
 	}
 	f, err := w.store.locate(st)
 	if err != nil {
-		return bytesAt{}, fmt.Errorf("state file %s: %w", escape.Name(st.path), err)
+		return bytesAt{}, stateFileError(st.path, err)
 	}
 	b, err := readWhole(f, nil, w.store.maxBytes, nil)
 	if err != nil {
-		return bytesAt{}, fmt.Errorf("state file %s: %w", f.path, err)
+		return bytesAt{}, stateFileError(f.path, err)
 	}
 	part, err := st.part(b)
 	return bytesAt{f.path, st.start, part}, err
@@ -60,12 +56,6 @@ func (w *rewriting) rewriteHandles() error {
 	if len(w.problems) > 0 {
 		return nil
 	}
-	changed := map[*handlePlace]*rewrittenState{}
-	for _, s := range w.rewritten {
-		if s.changed {
-			changed[s.place] = s
-		}
-	}
 	handles := map[copyKey]int{}
 	for i := range w.places {
 		if key, ok := w.places[i].key(); ok {
@@ -75,21 +65,14 @@ func (w *rewriting) rewriteHandles() error {
 	copied := map[copyKey]string{}
 	for i := range w.places {
 		p := &w.places[i]
-		s := changed[p]
-		if key, ok := p.key(); ok && s != nil && handles[key] > 1 { // the other handles would keep stale offsets
-			w.problem(FormNotWritten, offsetmap.TopicPartition{}, "operator %s, subtask %d: state file %q is referenced by several handles", p.operator, p.subtask, p.stream.path)
-			continue
-		}
-		switch {
-		case s != nil && p.stream.kind == streamBytes:
-			content, offsets := s.rewritten()
-			w.offsets(p, offsets)
-			at := int(p.stream.at)
-			w.splices = append(w.splices, edit{at - 4, at + len(p.stream.inline), lengthAnd(content)})
-		case p.stream.kind == streamRelative:
-			w.relative(p, s, copied)
-		case p.stream.kind == streamFile, p.stream.kind == streamSegment:
-			w.movable(p, s, copied)
+		s := w.changed[p]
+		switch key, inFile := p.key(); {
+		case inFile && s != nil && handles[key] > 1: // the other handles would keep stale offsets
+			w.refuse(FormNotWritten, "operator %s, subtask %d: state file %q is referenced by several handles", p.operator, p.subtask, p.stream.path)
+		case inFile:
+			w.copyFile(p, key, copied)
+		case s != nil:
+			w.replaceInline(p.stream.at, p.stream.inline, w.restate(s))
 		}
 	}
 	return w.missing()
@@ -97,29 +80,22 @@ func (w *rewriting) rewriteHandles() error {
 
 // missing checks that all files to copy exist, and reports all missing ones together.
 func (w *rewriting) missing() error {
-	e := &MissingFilesError{Metadata: w.snapshot.Location}
-	for i := range w.files {
-		f := &w.files[i]
+	var missing []MissingFile
+	for _, f := range w.files {
 		if f.content != nil {
 			continue
 		}
 		at, err := w.store.locate(&f.stream)
 		if err == nil {
 			_, err = fs.Stat(at.fsys, at.name)
-			if err == nil {
-				continue // copying the file will reveal the problem
-			}
 		}
-		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errUnmapped) {
-			return fmt.Errorf("state file %s: %w", escape.Name(f.from), err)
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errUnmapped) {
+			missing = append(missing, w.store.missing(&f.stream, at, f.operator))
+		} else if err != nil {
+			return stateFileError(f.stream.path, err)
 		}
-		e.Files = append(e.Files, w.store.missing(&f.stream, at, f.operator))
 	}
-	if len(e.Files) == 0 {
-		return nil
-	}
-	slices.SortFunc(e.Files, func(a, b MissingFile) int { return cmp.Compare(a.Name, b.Name) })
-	return e
+	return missingFiles(w.snapshot.Location, missing)
 }
 
 // copyKey identifies the data to copy, because a file may hold several segments.
@@ -142,64 +118,54 @@ func (p *handlePlace) key() (copyKey, bool) {
 	}
 }
 
-// relative copies a file that the old savepoint has in its own directory.
-func (w *rewriting) relative(p *handlePlace, s *rewrittenState, copied map[copyKey]string) {
+// copyFile gives the new directory the file, or file segment, of a handle, and makes the handle relative.
+// A file of the old savepoint's own directory keeps its name.
+func (w *rewriting) copyFile(p *handlePlace, key copyKey, copied map[copyKey]string) {
 	st := p.stream
-	key, _ := p.key()
-	_, there := copied[key]
+	relative := st.kind == streamRelative
 	switch {
-	case !fs.ValidPath(key.path) || key.path == metadataName:
-		w.problem(FormNotWritten, offsetmap.TopicPartition{}, "operator %s: state file %q is not in the savepoint's directory", p.operator, st.path)
+	case relative && (!fs.ValidPath(key.path) || key.path == metadataName):
+		w.refuse(FormNotWritten, "operator %s: state file %q is not in the savepoint's directory", p.operator, st.path)
 		return
-	case !there:
-		copied[key] = key.path
-		w.files = append(w.files, copiedFile{name: key.path, from: st.path, operator: p.operator, stream: st})
-	}
-	if s == nil {
+	case !relative && w.snapshot.MetadataVersion < oldestRelative:
+		w.refuse(HandleNotMovable,
+			"operator %s, subtask %d: %s is referenced by an absolute URI, and metadata version %d (Flink 1.10 and older) does not support relative paths: %s",
+			p.operator, p.subtask, escape.Name(st.path), w.snapshot.MetadataVersion, inAnotherForm)
+		return
+	case !relative && p.states == nil:
+		w.refuse(HandleNotMovable,
+			"operator %s: its %s is stored in a file that other checkpoints share: %s, or restore the checkpoint in Flink and take a savepoint in canonical format",
+			p.operator, p.what, inAnotherForm)
 		return
 	}
-	content, offsets := s.rewritten()
-	w.offsets(p, offsets)
-	w.files[len(w.files)-1].content = content
-	if int64(len(content)) != st.size { // the size is the handle's last field
-		w.splices = append(w.splices, edit{p.to - 8, p.to, binary.BigEndian.AppendUint64(nil, uint64(len(content)))})
+	name, there := copied[key]
+	if !there {
+		name = key.path
+		if !relative {
+			name = w.newName(path.Base(canonicalURI(st.path)))
+		}
+		copied[key] = name
+		w.files = append(w.files, copiedFile{name: name, operator: p.operator, stream: st})
+	}
+	size := st.size
+	if s := w.changed[p]; s != nil {
+		content := w.restate(s)
+		w.files[len(w.files)-1].content = content
+		size = int64(len(content))
+	}
+	sizeField := binary.BigEndian.AppendUint64(nil, uint64(size)) // the last field of a relative handle
+	switch handle := append(appendUTF([]byte{streamRelative}, name), sizeField...); st.kind {
+	case streamRelative:
+		w.replace(p.to-8, p.to, sizeField)
+	case streamSegment: // no FileMergingOperatorStreamStateHandle any more
+		w.replace(p.from, p.from+1, []byte{operatorStream})
+		w.replace(p.rest, p.to, handle)
+	default:
+		w.replace(int(st.at), p.to, handle)
 	}
 }
 
-// movable creates a file in the new directory from a file, or file segment, that the old
-// savepoint references by absolute URI.
-func (w *rewriting) movable(p *handlePlace, s *rewrittenState, copied map[copyKey]string) {
-	st := p.stream
-	whole := offsetmap.TopicPartition{}
-	switch {
-	case w.snapshot.MetadataVersion < oldestRelative:
-		w.problem(HandleNotMovable, whole, "operator %s, subtask %d: %s is referenced by an absolute URI, and metadata version %d (Flink 1.10 and older) does not support relative paths: give Flink the rollback offsets in another form", p.operator, p.subtask, escape.Name(st.path), w.snapshot.MetadataVersion)
-		return
-	case p.states == nil:
-		w.problem(HandleNotMovable, whole, "operator %s: its %s is stored in a file that other checkpoints share: give Flink the rollback offsets in another form, or restore the checkpoint in Flink and take a savepoint in canonical format", p.operator, p.what)
-		return
-	}
-	key, _ := p.key()
-	name, there := copied[key]
-	if !there {
-		name = w.newName(path.Base(canonicalURI(st.path)))
-		copied[key] = name
-		w.files = append(w.files, copiedFile{name: name, from: st.path, operator: p.operator, stream: st})
-	}
-	size := st.size
-	if s != nil {
-		content, offsets := s.rewritten()
-		w.offsets(p, offsets)
-		w.files[len(w.files)-1].content, size = content, int64(len(content))
-	}
-	handle := appendUTF([]byte{streamRelative}, name)
-	handle = binary.BigEndian.AppendUint64(handle, uint64(size))
-	if st.kind == streamSegment { // no FileMergingOperatorStreamStateHandle any more
-		w.splices = append(w.splices, edit{p.from, p.from + 1, []byte{operatorStream}}, edit{p.rest, p.to, handle})
-		return
-	}
-	w.splices = append(w.splices, edit{int(st.at), p.to, handle})
-}
+const inAnotherForm = "give Flink the rollback offsets in another form"
 
 // newName returns a name that no file of the new directory has.
 func (w *rewriting) newName(base string) string {
@@ -214,26 +180,25 @@ func (w *rewriting) newName(base string) string {
 	return name
 }
 
-// offsets writes the new element offsets of each state in a handle.
-func (w *rewriting) offsets(p *handlePlace, offsets [][]int64) {
-	for i, state := range p.states {
-		if w.drops(p, state) {
-			continue
-		}
-		list := binary.BigEndian.AppendUint32(nil, uint32(len(offsets[i])))
-		for _, o := range offsets[i] {
-			list = binary.BigEndian.AppendUint64(list, uint64(o))
-		}
-		w.splices = append(w.splices, w.offsetsOf(state, list))
-	}
+// replace replaces a range of the metadata.
+func (w *rewriting) replace(from, to int, with []byte) {
+	w.splices = append(w.splices, edit{from, to, with})
 }
 
-// offsetsOf returns the edit that replaces a state's element offsets, which follow
-// their count.
-func (w *rewriting) offsetsOf(state opState, with []byte) edit {
+// replaceInline replaces a state that is stored in the metadata at a byte, after its length.
+func (w *rewriting) replaceInline(at int64, old, with []byte) {
+	w.replace(int(at)-4, int(at)+len(old), lengthAnd(with))
+}
+
+// replaceOffsets replaces the element offsets of a state, and their count.
+func (w *rewriting) replaceOffsets(state opState, offsets []int64) {
+	list := binary.BigEndian.AppendUint32(nil, uint32(len(offsets)))
+	for _, o := range offsets {
+		list = binary.BigEndian.AppendUint64(list, uint64(o))
+	}
 	// The state's name and mode come first.
 	at := state.at + 2 + int(binary.BigEndian.Uint16(w.metadata[state.at:])) + 1
-	return edit{at, at + 4 + len(state.offsets), with}
+	w.replace(at, at+4+len(state.offsets), list)
 }
 
 func lengthAnd(b []byte) []byte {
@@ -265,14 +230,13 @@ type rewrittenState struct {
 	handle   *stateHandle
 	place    *handlePlace
 	src      bytesAt
+	form     form
 	elements []stateElement
-	changed  bool
-	added    [][]byte // elements
 }
 
 // stateElement is one element of a list state, without the length before it.
 type stateElement struct {
-	from, to int // bytes of the stream
+	from, to int // the bytes of the stream that it replaces
 	body     []byte
 	changed  bool
 }
@@ -286,120 +250,83 @@ const (
 	unflushedForm      // like chunkForm, but the start offsets are not stored (FLINK-34063)
 )
 
-func (h *stateHandle) form(stream []byte) form {
-	switch {
-	case binary.BigEndian.Uint32(stream) != backendCompressed || stream[4] == 0:
-		return plainForm
-	case h.flushed():
-		return chunkForm
-	default:
-		return unflushedForm
-	}
-}
-
 // load reads the elements of a state, with their byte ranges.
-func (s *rewrittenState) load(operator string) error {
-	h := s.handle
-	s.elements = make([]stateElement, 0, h.count())
-	err := h.elements(operator, s.src, func(b []byte, at int64, _ int) {
-		s.elements = append(s.elements, stateElement{from: int(at - s.src.base), body: bytes.Clone(b)})
-	})
-	if err != nil || h.form(s.src.data) == unflushedForm {
-		return err
+func (w *rewriting) load(h *stateHandle) (*rewrittenState, error) {
+	src, err := w.streamOf(&h.stream)
+	if err != nil {
+		return nil, err
 	}
-	ends := h.ends(len(s.src.data))
+	s := &rewrittenState{handle: h, place: w.placeOf(h), src: src, elements: make([]stateElement, 0, h.count())}
+	ends := h.ends(len(src.data))
+	err = h.elements(w.op.ID, src, func(b []byte, _ int64, i int) {
+		s.elements = append(s.elements, stateElement{from: int(h.offsets.at(i)), body: bytes.Clone(b)})
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case binary.BigEndian.Uint32(src.data) != backendCompressed || src.data[4] == 0:
+		s.form = plainForm
+	case h.flushed():
+		s.form = chunkForm
+	default:
+		s.form = unflushedForm
+	}
 	for i := range s.elements {
 		e := &s.elements[i]
-		next, _ := slices.BinarySearch(ends, int64(e.from)+1)
-		e.to = int(ends[next])
+		if s.form != unflushedForm {
+			next, _ := slices.BinarySearch(ends, int64(e.from)+1)
+			e.to = int(ends[next])
+			continue
+		}
+		// Such a stream is written as later releases write it, with separate chunks for each element.
+		// The first element replaces all old chunks, and the others follow it.
+		e.to, e.changed = len(src.data), true
+		if i > 0 {
+			e.from = e.to
+		}
 	}
-	return nil
+	return s, nil
 }
 
-// rewritten returns the stream with all changes and additions. It also returns the new
-// element offsets of each state, in the order of the handle.
-func (s *rewrittenState) rewritten() (stream []byte, offsets [][]int64) {
-	h, f := s.handle, s.handle.form(s.src.data)
-	if f == unflushedForm {
-		return s.flush()
-	}
+// restate returns the stream of a state with all changes and additions. It updates the element
+// offsets of all states in that stream.
+func (w *rewriting) restate(s *rewrittenState) []byte {
 	var edits []edit
-	var grown []int64 // total growth of the stream after each edit
-	sum := int64(0)
-	add := func(e edit) {
-		sum += int64(len(e.with) - (e.to - e.from))
-		edits, grown = append(edits, e), append(grown, sum)
-	}
+	var own []int64
+	grown := []int64{0} // how much the stream has grown after each number of edits
 	for _, e := range s.elements {
+		before := grown[len(edits)]
+		own = append(own, int64(e.from)+before)
 		if e.changed {
-			add(edit{e.from, e.to, h.encode(f, e.body)})
+			with := s.encode(e.body)
+			edits = append(edits, edit{e.from, e.to, with})
+			grown = append(grown, before+int64(len(with)-(e.to-e.from)))
 		}
-	}
-	moved := func(o int64) int64 { // maps an old byte offset to the new one
-		i := sort.Search(len(edits), func(i int) bool { return int64(edits[i].to) > o })
-		if i == 0 {
-			return o
-		}
-		return o + grown[i-1]
-	}
-	var more []int64
-	if len(s.added) > 0 {
-		end := s.elements[len(s.elements)-1].to
-		at := moved(int64(end))
-		var with []byte
-		for _, body := range s.added {
-			more = append(more, at+int64(len(with)))
-			with = append(with, h.encode(f, body)...)
-		}
-		add(edit{end, end, with})
 	}
 	for _, state := range s.place.states {
-		var list []int64
-		for o := state.offsets; len(o) > 0; o = o[8:] {
-			list = append(list, moved(int64(binary.BigEndian.Uint64(o))))
-		}
-		if state.name == h.name {
-			list = append(list, more...)
-		}
-		offsets = append(offsets, list)
-	}
-	return splice(s.src.data, edits), offsets
-}
-
-// flush re-encodes a stream from Flink 1.18.0 or 1.18.1 as later releases write it,
-// with separate chunks for each element. No other state of the handle has elements.
-func (s *rewrittenState) flush() (stream []byte, offsets [][]int64) {
-	h := s.handle
-	stream = bytes.Clone(s.src.data[:h.offset(0)])
-	var list []int64
-	for _, e := range s.elements {
-		list = append(list, int64(len(stream)))
-		stream = append(stream, h.encode(chunkForm, e.body)...)
-	}
-	for _, body := range s.added {
-		list = append(list, int64(len(stream)))
-		stream = append(stream, h.encode(chunkForm, body)...)
-	}
-	for _, state := range s.place.states {
-		if state.name == h.name {
-			offsets = append(offsets, list)
-		} else {
-			offsets = append(offsets, nil)
+		if state.name == s.handle.name {
+			w.replaceOffsets(state, own)
+		} else if !w.drops(s.place, state) {
+			moved := make([]int64, state.offsets.len())
+			for i := range moved {
+				old := state.offsets.at(i)
+				moved[i] = old + grown[sort.Search(len(edits), func(j int) bool { return int64(edits[j].to) > old })]
+			}
+			w.replaceOffsets(state, moved)
 		}
 	}
-	return stream, offsets
+	return splice(s.src.data, edits)
 }
 
 // encode returns an element as it is stored in a stream.
-func (h *stateHandle) encode(f form, body []byte) []byte {
-	b := body
-	if h.framed() {
-		b = lengthAnd(body)
+func (s *rewrittenState) encode(body []byte) []byte {
+	if s.handle.framed() {
+		body = lengthAnd(body)
 	}
-	if f == plainForm {
-		return b
+	if s.form == plainForm {
+		return body
 	}
-	return snappyChunks(b)
+	return snappyChunks(body)
 }
 
 // rewriteSource gives the splits of the source their new offsets.
@@ -413,12 +340,8 @@ func (w *rewriting) rewriteSource() error {
 		if h.count() == 0 {
 			continue
 		}
-		s := &rewrittenState{handle: h, place: w.placeOf(h)}
-		var err error
-		if s.src, err = w.streamOf(s); err != nil {
-			return err
-		}
-		if err := s.load(w.op.ID); err != nil {
+		s, err := w.load(h)
+		if err != nil {
 			return err
 		}
 		for j := range s.elements {
@@ -432,12 +355,13 @@ func (w *rewriting) rewriteSource() error {
 		return err
 	}
 	for _, s := range w.states { // an addition also changes a state
-		if h := s.handle; s.changed && len(h.others) > 0 && h.form(s.src.data) == unflushedForm {
-			w.problem(FormNotWritten, offsetmap.TopicPartition{}, "subtask %d: the elements of several states were compressed by Flink 1.18.0 or 1.18.1 (FLINK-34063), so they cannot be located", h.subtask)
+		if h := s.handle; w.changed[s.place] != nil && len(h.others) > 0 && s.form == unflushedForm {
+			w.refuse(FormNotWritten, "subtask %d: the elements of several states were compressed by Flink 1.18.0 or 1.18.1 (FLINK-34063), so they cannot be located", h.subtask)
 		}
 	}
 	if tps := w.notFound(); len(tps) > 0 && len(w.problems) == 0 {
-		return w.op.corrupt(fmt.Sprintf("%d of its partitions %s missing when the state was read again; the first is %v", len(tps), english.Agree(len(tps), "was", "were"), tps[0]))
+		return w.op.spot().corrupt("%s missing when the state was read again; the first is %v",
+			english.Phrase(len(tps), "of its partitions was", "of its partitions were"), tps[0])
 	}
 	return nil
 }
@@ -446,7 +370,7 @@ func (w *rewriting) rewriteSource() error {
 func (w *rewriting) rewriteElement(s *rewrittenState, e *stateElement) error {
 	tp, cluster, at, ok := w.splitOf(e.body)
 	if !ok {
-		return w.op.corrupt(fmt.Sprintf("subtask %d: an element was not a valid split when the state was read again", s.handle.subtask))
+		return w.op.spot().corrupt("subtask %d: an element was not a valid split when the state was read again", s.handle.subtask)
 	}
 	if cluster != w.cluster {
 		return nil
@@ -459,7 +383,8 @@ func (w *rewriting) rewriteElement(s *rewrittenState, e *stateElement) error {
 		to-- // it stores the last offset that was read
 	}
 	binary.BigEndian.PutUint64(e.body[at:], uint64(to))
-	e.changed, s.changed = true, true
+	e.changed = true
+	w.changed[s.place] = s
 	return nil
 }
 

@@ -4,10 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"maps"
-	"math"
 	"path"
 	"slices"
-	"unicode/utf16"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -15,23 +13,21 @@ import (
 // rewriting holds the state of one savepoint rewrite.
 type rewriting struct {
 	sourceRewriting
-	store               *store
-	snapshot            *Snapshot
-	withoutCommittables bool
-
+	store     *store
+	snapshot  *Snapshot
 	metadata  []byte
 	operators []operator
 	places    []handlePlace
-	handles   []int // the operator state handles among them
+	handles   []*handlePlace // the operator state handles among them
 	topics    *topicTable
 
-	rewritten []*rewrittenState // of the sources that are done
-	problems  []RewriteProblem
-	splices   []edit // of the metadata
-	files     []copiedFile
-	names     map[string]bool // file names in the new directory
-	dropped   []Transaction
-	dropping  map[string]bool // operators whose committables are left out
+	changed  map[*handlePlace]*rewrittenState
+	problems []RewriteProblem
+	splices  []edit // of the metadata
+	files    []copiedFile
+	names    map[string]bool // file names in the new directory
+	dropped  []Transaction
+	dropping map[string]bool // operators whose committables are left out
 }
 
 // sourceRewriting is the part of a rewrite that concerns the current source.
@@ -49,11 +45,12 @@ type sourceRewriting struct {
 	changes []SplitChange
 }
 
-func newRewriting(s *store, snap *Snapshot, b []byte, withoutCommittables bool) (*rewriting, error) {
+func newRewriting(s *store, snap *Snapshot, b []byte) (*rewriting, error) {
 	w := &rewriting{
-		store: s, snapshot: snap, metadata: b, withoutCommittables: withoutCommittables,
-		names:  map[string]bool{metadataName: true},
-		topics: newTopicTable(),
+		store: s, snapshot: snap, metadata: b,
+		names:   map[string]bool{metadataName: true},
+		topics:  newTopicTable(),
+		changed: map[*handlePlace]*rewrittenState{},
 	}
 	m, err := visitMetadata(snap.Location, b, func(p handlePlace) { w.places = append(w.places, p) })
 	if err != nil {
@@ -62,7 +59,7 @@ func newRewriting(s *store, snap *Snapshot, b []byte, withoutCommittables bool) 
 	for i := range w.places {
 		p := &w.places[i]
 		if p.states != nil {
-			w.handles = append(w.handles, i)
+			w.handles = append(w.handles, p)
 		}
 		if p.stream.kind == streamRelative { // it keeps its name
 			w.names[path.Clean(p.stream.path)] = true
@@ -104,7 +101,8 @@ func (w *rewriting) divide(r Rewrite, sources Selection) []Rewrite {
 		case len(readers[tp.Topic]) == 1:
 			return readers[tp.Topic][0]
 		}
-		w.problem(PartitionNotInState, tp, "the state has no split for this partition, and does not show which of the job's sources would read it: name that source in Rewrite.Readers, or give Flink the rollback offsets in another form")
+		w.problem(PartitionNotInState, tp,
+			"the state has no split for this partition, and does not show which of the job's sources would read it: name that source in Rewrite.Readers, or %s", inAnotherForm)
 		return &Rewrite{Next: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
 	}
 	for tp, next := range r.Next {
@@ -124,12 +122,11 @@ func (w *rewriting) divide(r Rewrite, sources Selection) []Rewrite {
 // decide plans the change to each split, or records why it is impossible.
 func (w *rewriting) decide() {
 	kept, addable := w.named()
-	whole := offsetmap.TopicPartition{}
 	for _, f := range w.snapshot.InFlight {
-		w.problem(StateInFlight, whole, "operator %s has %d bytes of in-flight records that the sources have already read: rewrite a savepoint or an aligned checkpoint instead", label(f.OperatorID, f.UID, f.Name), f.Bytes)
+		w.refuse(StateInFlight, "operator %s has %d bytes of in-flight records that the sources have already read: rewrite a savepoint or an aligned checkpoint instead", label(f.OperatorID, f.UID, f.Name), f.Bytes)
 	}
 	if w.src.Discovery == DiscoveryUnfinished {
-		w.problem(DiscoveryNotOver, whole, "the initial partition discovery had not finished, so the restored job would treat each partition missing from the state as new and read it from its first record")
+		w.refuse(DiscoveryNotOver, "the initial partition discovery had not finished, so the restored job would treat each partition missing from the state as new and read it from its first record")
 	}
 	there := map[offsetmap.TopicPartition]bool{}
 	for _, p := range w.src.Partitions {
@@ -170,7 +167,7 @@ func (w *rewriting) named() (kept, addable map[offsetmap.TopicPartition]bool) {
 	kept, addable = set(w.request.Kept), set(w.request.Added)
 	for tp, c := range w.request.Next {
 		if err := tp.Validate(); err != nil {
-			w.problem(RewriteContradicts, offsetmap.TopicPartition{}, "Next: %v", err)
+			w.refuse(RewriteContradicts, "Next: %v", err)
 		}
 		if c.IsNone() {
 			w.problem(RewriteContradicts, tp, "Rewrite.Next has no offset for this partition: list the partition in Rewrite.Kept to leave it unchanged")
@@ -189,33 +186,31 @@ func (w *rewriting) named() (kept, addable map[offsetmap.TopicPartition]bool) {
 
 // position plans the change to a partition that is in the state.
 func (w *rewriting) position(p offsetmap.Position, kept, addable bool) {
-	to, named := w.request.Next[p.TopicPartition]
+	tp := p.TopicPartition
+	to, named := w.request.Next[tp]
 	from := p.Next
 	if !p.State.IsNone() {
 		from = p.Start // the offset that the enumerator stores
 	}
-	change := &SplitChange{TopicPartition: p.TopicPartition, Cluster: p.Cluster, From: from, Marker: p.Unread, To: to, Stop: p.Stop, Subtask: fromEnumerator}
+	change := &SplitChange{TopicPartition: tp, Cluster: p.Cluster, From: from, Marker: p.Unread, To: to, Stop: p.Stop, Subtask: fromEnumerator}
 	switch {
 	case named && to.IsNone():
 		return // already reported
 	case !named && !kept:
-		w.problem(PartitionNotNamed, p.TopicPartition, "the source has this partition (%s): give its next offset, or list it in Rewrite.Kept", describe(p))
+		w.problem(PartitionNotNamed, tp, "the source has this partition (%s): give its next offset, or list it in Rewrite.Kept", describe(p))
 		return
 	case !named:
 		change.How, change.To = SplitKept, from
 	case !from.IsNone() && to.Compare(from) < 0:
-		w.problem(PositionRewound, p.TopicPartition, "the state is at offset %v, which is after the rollback offset %v: the rollback offset does not belong to a migration that started from this savepoint", from, to)
+		w.problem(PositionRewound, tp, "the state is at offset %v, which is after the rollback offset %v: the rollback offset does not belong to a migration that started from this savepoint", from, to)
 		return
 	case p.State == offsetmap.Unassigned && w.enumeratorKeepsOffsets():
 		change.How = SplitFromEnumerator
-	case p.State == offsetmap.Unassigned:
-		w.added = append(w.added, p.TopicPartition)
-		return
-	case !p.State.IsNone() && addable:
-		w.added = append(w.added, p.TopicPartition)
+	case p.State == offsetmap.Unassigned, !p.State.IsNone() && addable:
+		w.added = append(w.added, tp)
 		return
 	case !p.State.IsNone():
-		w.problem(SplitFinishedAlready, p.TopicPartition, "the enumerator had assigned this partition and no reader holds it, so it was finished or never started: list it in Rewrite.Added to make the job read it from offset %v", to)
+		w.problem(SplitFinishedAlready, tp, "the enumerator had assigned this partition and no reader holds it, so it was finished or never started: list it in Rewrite.Added to make the job read it from offset %v", to)
 		return
 	case p.Next.IsNone():
 		change.How = SplitFromMarker
@@ -225,9 +220,9 @@ func (w *rewriting) position(p offsetmap.Position, kept, addable bool) {
 		change.How = SplitMoved
 	}
 	if named && !p.Stop.IsNone() && p.Stop.Compare(to) <= 0 {
-		w.problem(SplitStops, p.TopicPartition, "the job stops reading this partition at its stopping offset %v, which is not above the rollback offset %v", p.Stop, to)
+		w.problem(SplitStops, tp, "the job stops reading this partition at its stopping offset %v, which is not above the rollback offset %v", p.Stop, to)
 	}
-	w.splits[p.TopicPartition] = change
+	w.splits[tp] = change
 }
 
 func describe(p offsetmap.Position) string {
@@ -284,36 +279,37 @@ func (w *rewriting) notFound() []offsetmap.TopicPartition {
 // splits of a KafkaSource, and each subtask of a FlinkKafkaConsumer selects its
 // partitions from the whole list.
 func (w *rewriting) addToReaders() bool {
-	whole := offsetmap.TopicPartition{}
 	switch {
 	case w.src.Kind == DynamicKafkaSource:
-		w.problem(FormNotWritten, whole, "partitions cannot be added to a DynamicKafkaSource: %d requested, the first is %v", len(w.added), w.added[0])
+		w.refuse(FormNotWritten, "partitions cannot be added to a DynamicKafkaSource: %d requested, the first is %v", len(w.added), w.added[0])
 		return false
 	case w.src.Kind == KafkaSource && w.op.coordinator == nil:
-		w.problem(FormNotWritten, whole, "there is no enumerator state in which to record the added partitions")
+		w.refuse(FormNotWritten, "there is no enumerator state in which to record the added partitions")
 		return false
 	case w.src.Kind == KafkaSource && w.enumVersion() == enumBySubtask:
-		w.problem(FormNotWritten, whole, "partitions cannot be added to enumerator state version 0 (Flink 1.12), which stores splits by subtask")
+		w.refuse(FormNotWritten, "partitions cannot be added to enumerator state version 0 (Flink 1.12), which stores splits by subtask")
 		return false
 	}
 	var to *rewrittenState
 	for _, s := range w.states {
-		if to == nil || len(s.elements)+len(s.added) < len(to.elements)+len(to.added) {
+		if to == nil || len(s.elements) < len(to.elements) {
 			to = s
 		}
 	}
 	if to == nil {
-		w.problem(FormNotWritten, whole, "partitions cannot be added because no reader holds a split")
+		w.refuse(FormNotWritten, "partitions cannot be added because no reader holds a split")
 		return false
 	}
+	end := to.elements[len(to.elements)-1].to
+	w.changed[to.place] = to
 	for _, tp := range w.added {
 		next := w.request.Next[tp]
-		body := framedSplit(tp, next)
+		// A split has a version and a length (SimpleVersionedSerialization.writeVersionAndSerialize).
+		body := append(make([]byte, 4), lengthAnd(splitBytes(tp, next))...)
 		if w.src.Kind == FlinkKafkaConsumer {
 			body = legacyBytes(to.elements[0].body, tp, next)
 		}
-		to.added = append(to.added, body)
-		to.changed = true
+		to.elements = append(to.elements, stateElement{from: end, to: end, body: body, changed: true})
 		w.changes = append(w.changes, SplitChange{TopicPartition: tp, Cluster: w.cluster, How: SplitAdded, To: next, Subtask: to.handle.subtask})
 	}
 	return true
@@ -327,56 +323,32 @@ func appendUTF(b []byte, s string) []byte { // names of topics are ASCII
 // version 0 writes it.
 func splitBytes(tp offsetmap.TopicPartition, next offsetmap.NextOffset) []byte {
 	start, _ := next.Value()
-	b := appendUTF(nil, tp.Topic)
-	b = binary.BigEndian.AppendUint32(b, uint32(tp.Partition))
-	b = binary.BigEndian.AppendUint64(b, uint64(start))
-	stop := int64(noStop)
-	return binary.BigEndian.AppendUint64(b, uint64(stop))
+	b, _ := binary.Append(partitionBytes(tp), binary.BigEndian, []int64{start, noStop}) // numbers of a fixed size cannot fail
+	return b
 }
 
-// framedSplit is splitBytes with a version and length prefix
-// (SimpleVersionedSerialization.writeVersionAndSerialize).
-func framedSplit(tp offsetmap.TopicPartition, next offsetmap.NextOffset) []byte {
-	s := splitBytes(tp, next)
-	b := binary.BigEndian.AppendUint32(make([]byte, 4), uint32(len(s)))
-	return append(b, s...)
+func partitionBytes(tp offsetmap.TopicPartition) []byte {
+	return binary.BigEndian.AppendUint32(appendUTF(nil, tp.Topic), uint32(tp.Partition))
 }
 
 // legacyBytes encodes an element of a FlinkKafkaConsumer's list. It copies the class
 // prefix from an existing element, because the class id depends on what else the job
 // registered.
 func legacyBytes(sibling []byte, tp offsetmap.TopicPartition, next offsetmap.NextOffset) []byte {
-	k := kryoReader{b: sibling}
-	if k.varint() == 1 { // the class by name
-		k.varint()
-		k.str()
+	k := kryoReader{rest: sibling}
+	k.class()
+	b := slices.Clone(sibling[:len(sibling)-len(k.rest)])
+	var hash int32 // String.hashCode of the topic, which is ASCII
+	for _, c := range tp.Topic {
+		hash = 31*hash + c
 	}
-	b := append([]byte(nil), sibling[:k.off]...)
 	b = append(b, 1)
-	b = appendZigzag(b, 31*javaHash(tp.Topic)+tp.Partition) // KafkaTopicPartition.cachedHash
-	b = appendZigzag(b, tp.Partition)
+	b = binary.AppendVarint(b, int64(31*hash+tp.Partition)) // KafkaTopicPartition.cachedHash
+	b = binary.AppendVarint(b, int64(tp.Partition))
 	b = append(b, 1)
 	b = appendKryoString(b, tp.Topic)
 	c, _ := next.Value()
 	return binary.BigEndian.AppendUint64(b, uint64(c-1))
-}
-
-func javaHash(s string) int32 {
-	h := int32(0)
-	for _, u := range utf16.Encode([]rune(s)) {
-		h = 31*h + int32(u)
-	}
-	return h
-}
-
-func appendZigzag(b []byte, v int32) []byte { return appendVarint(b, uint32(v)<<1^uint32(v>>31)) }
-
-func appendVarint(b []byte, v uint32) []byte {
-	for v > math.MaxInt8 {
-		b = append(b, byte(v)|0x80)
-		v >>= 7
-	}
-	return append(b, byte(v))
 }
 
 // appendKryoString writes ASCII as Kryo 2.24 does (Output.writeString).
@@ -386,28 +358,13 @@ func appendKryoString(b []byte, s string) []byte {
 		b[len(b)-1] |= 0x80
 		return b
 	}
-	n := uint32(len(s) + 1)
+	n := uint64(len(s) + 1)
 	if n < 1<<6 {
 		return append(append(b, byte(n)|0x80), s...)
 	}
 	b = append(b, byte(n&0x3f)|0xc0)
-	b = appendVarint(b, n>>6)
+	b = binary.AppendUvarint(b, n>>6)
 	return append(b, s...)
-}
-
-// enumPlaces locates the partitions of a KafkaSource's enumerator in coordinator state
-// that has already been validated (KafkaSourceEnumStateSerializer).
-type enumPlaces struct {
-	version int32
-	body    int // first byte of the enumerator's state, after its length
-	count   int // byte of the number of partitions
-	entries map[offsetmap.TopicPartition]enumEntry
-	end     int // first byte after the last partition
-}
-
-type enumEntry struct {
-	start  int // byte of the starting offset, -1 where there is none
-	status int // byte of the assignment, -1 where there is none
 }
 
 // The enumerator state versions that are written differently.
@@ -419,7 +376,7 @@ const (
 )
 
 func (w *rewriting) enumVersion() int32 {
-	if len(w.op.coordinator) < 12 {
+	if len(w.op.coordinator) < enumCountAt {
 		return -1
 	}
 	return int32(binary.BigEndian.Uint32(w.op.coordinator[4:]))
@@ -431,52 +388,36 @@ func (w *rewriting) enumeratorKeepsOffsets() bool {
 	return w.src.Kind == KafkaSource && w.enumVersion() == enumSplits
 }
 
-// enumerator locates the entries in the state of a KafkaSource's enumerator.
-func (w *rewriting) enumerator() (*enumPlaces, error) {
-	c := newCursor(w.op.file, w.op.coordinatorAt, w.op.coordinator)
-	c.operator, c.within = w.op.ID, enumWhat
-	c.i32("coordinator version")
-	p := &enumPlaces{version: c.i32("enumerator version"), entries: map[offsetmap.TopicPartition]enumEntry{}}
-	c.i32("length")
-	p.body, p.count = c.off, c.off
-	n := c.count(6, "partitions")
-	if p.version == enumSplits {
-		c.i32("split version")
-	}
-	for range n {
-		e := enumEntry{-1, -1}
-		if p.version == enumSplits {
-			c.i32("split length")
-		}
-		tp := offsetmap.TopicPartition{Topic: c.utf("topic"), Partition: c.i32("partition")}
-		if p.version == enumSplits {
-			e.start = c.off
-			c.i64("starting offset")
-			c.i64("stopping offset")
-		}
-		if p.version != enumPartitions {
-			e.status = c.off
-			c.i32("assignment")
-		}
-		p.entries[tp] = e
-	}
-	p.end = c.off
-	return p, c.err
-}
+// The bytes of a KafkaSource's coordinator state at which the length of the enumerator's state and
+// its number of partitions are stored (KafkaSourceEnumStateSerializer).
+const (
+	enumLengthAt = 8
+	enumCountAt  = 12
+)
 
-// entry returns the enumerator's entry for a partition that a reader holds.
-func (p *enumPlaces) entry(tp offsetmap.TopicPartition, split []byte) []byte {
-	o := appendUTF(nil, tp.Topic)
-	o = binary.BigEndian.AppendUint32(o, uint32(tp.Partition))
-	switch p.version {
-	case enumPartitions:
-		return o
+// enumEntries returns the byte at which each partition's entry ends in the state of a KafkaSource's
+// enumerator, and the end of the last entry. The state has already been validated. An entry ends with
+// the starting and stopping offsets, if it has them, and then the assignment, if it has one.
+func (w *rewriting) enumEntries() (ends map[offsetmap.TopicPartition]int, end int, err error) {
+	c := newCursor(w.op.file, w.op.coordinatorAt, w.op.coordinator)
+	c.operator, c.within, c.off = w.op.ID, enumWhat+", ", enumCountAt
+	n := c.count(6, "partitions")
+	before, after := 0, 0 // the bytes of an entry around its partition
+	switch w.enumVersion() {
 	case enumStatus:
-		return append(o, 0, 0, 0, 0)
-	default:
-		o = binary.BigEndian.AppendUint32(nil, uint32(len(split)))
-		return append(append(o, split...), 0, 0, 0, 0)
+		after = 4
+	case enumSplits:
+		c.i32("split version")
+		before, after = 4, 8+8+4
 	}
+	ends = map[offsetmap.TopicPartition]int{}
+	for range n {
+		c.take(before, "split length")
+		tp := offsetmap.TopicPartition{Topic: c.utf("topic"), Partition: c.i32("partition")}
+		c.take(after, "offsets and assignment")
+		ends[tp] = c.off
+	}
+	return ends, c.off, c.err
 }
 
 // rewriteEnumerator sets the offsets that the enumerator stores, and records the
@@ -502,35 +443,39 @@ func (w *rewriting) rewriteEnumerator() error {
 	if w.src.Kind != KafkaSource {
 		return nil
 	}
-	p, err := w.enumerator()
+	ends, end, err := w.enumEntries()
 	if err != nil {
 		return err
 	}
 	state := slices.Clone(w.op.coordinator)
 	for _, change := range fromHere {
 		to, _ := change.To.Value()
-		binary.BigEndian.PutUint64(state[p.entries[change.TopicPartition].start:], uint64(to))
+		binary.BigEndian.PutUint64(state[ends[change.TopicPartition]-(8+8+4):], uint64(to))
 	}
 	var more []byte
 	n := 0
+	assigned := make([]byte, 4)
 	for _, tp := range w.added {
-		e, there := p.entries[tp]
-		switch {
-		case !there:
-			more = append(more, p.entry(tp, splitBytes(tp, w.request.Next[tp]))...)
+		entry, assignment := partitionBytes(tp), assigned
+		switch w.enumVersion() {
+		case enumPartitions:
+			assignment = nil
+		case enumSplits:
+			entry = lengthAnd(splitBytes(tp, w.request.Next[tp]))
+		}
+		if at, there := ends[tp]; there {
+			copy(state[at-len(assignment):], assignment)
+		} else {
+			more = append(append(more, entry...), assignment...)
 			n++
-		case e.status >= 0:
-			binary.BigEndian.PutUint32(state[e.status:], 0) // assigned
 		}
 	}
 	grow := func(at, by int) {
 		binary.BigEndian.PutUint32(state[at:], binary.BigEndian.Uint32(state[at:])+uint32(by))
 	}
-	grow(p.count, n)
-	grow(p.body-4, len(more))
-	state = slices.Insert(state, p.end, more...)
-	at := int(w.op.coordinatorAt)
-	w.splices = append(w.splices, edit{at - 4, at + len(w.op.coordinator), lengthAnd(state)})
+	grow(enumCountAt, n)
+	grow(enumLengthAt, len(more))
+	w.replaceInline(w.op.coordinatorAt, w.op.coordinator, slices.Insert(state, end, more...))
 	return nil
 }
 
@@ -545,52 +490,32 @@ func (w *rewriting) onlyInEnumerator(tp offsetmap.TopicPartition) bool {
 // dropCommittables removes the prepared transactions from KafkaSink committers. Only
 // the element offsets are removed: the bytes stay in their files.
 func (w *rewriting) dropCommittables() {
-	if !w.withoutCommittables {
-		return
-	}
 	w.dropping = map[string]bool{}
-	for i := range w.places {
-		p := &w.places[i]
+	for _, p := range w.handles {
 		for _, state := range p.states {
 			if state.name != committerState || len(state.offsets) == 0 || w.dropping[p.operator] {
 				continue
 			}
 			at := slices.IndexFunc(w.snapshot.Sinks, func(s Sink) bool { return s.OperatorID == p.operator && s.Kind == KafkaSink })
 			if at < 0 {
-				w.problem(FormNotWritten, offsetmap.TopicPartition{}, "operator %s: the committer state is not recognized as KafkaSink state, so it cannot be removed", p.operator)
+				w.refuse(FormNotWritten, "operator %s: the committer state is not recognized as KafkaSink state, so it cannot be removed", p.operator)
 				continue
 			}
-			if why := w.notRead(p.operator, state.name); why != "" {
-				w.problem(FormNotWritten, offsetmap.TopicPartition{}, "operator %s: part of the committer state could not be read, so its transactions cannot be confirmed as committed: %s", p.operator, why)
+			if why := w.snapshot.operator(p.operator).state(state.name).NotRead; why != "" {
+				w.refuse(FormNotWritten, "operator %s: part of the committer state could not be read, so its transactions cannot be confirmed as committed: %s", p.operator, why)
 				continue
 			}
 			w.dropping[p.operator] = true
 			w.dropped = append(w.dropped, w.snapshot.Sinks[at].Transactions...)
 		}
 	}
-	none := make([]byte, 4)
-	for i := range w.places {
-		for _, state := range w.places[i].states {
-			if w.drops(&w.places[i], state) {
-				w.splices = append(w.splices, w.offsetsOf(state, none))
+	for _, p := range w.handles {
+		for _, state := range p.states {
+			if w.drops(p, state) {
+				w.replaceOffsets(state, nil)
 			}
 		}
 	}
-}
-
-// notRead says why a state could not be read completely, or returns "".
-func (w *rewriting) notRead(operator, state string) string {
-	for _, op := range w.snapshot.Operators {
-		if op.ID != operator {
-			continue
-		}
-		for _, s := range op.States {
-			if s.Name == state {
-				return s.NotRead
-			}
-		}
-	}
-	return ""
 }
 
 func (w *rewriting) drops(p *handlePlace, state opState) bool {

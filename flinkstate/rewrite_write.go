@@ -1,17 +1,17 @@
 package flinkstate
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -69,7 +69,7 @@ func (p *PreparedRewrite) writeDir(ctx context.Context, to string) (*Rewritten, 
 	if err := os.Chmod(temp, 0o755); err != nil { //nolint:gosec // as Flink makes it
 		return nil, err
 	}
-	if err := p.reopen(func(s *store) error { return p.copy(ctx, s, temp) }); err != nil {
+	if err := p.reopen(func(s *store, _ string) error { return p.copy(ctx, s, temp) }); err != nil {
 		return nil, err
 	}
 	files, err := p.compare(ReadDir(temp, WithSinkFiles(), WithMaxFileSize(p.maxBytes)))
@@ -117,36 +117,22 @@ func (p *PreparedRewrite) outside(parent string) error {
 
 // copy writes all files, the metadata last.
 func (p *PreparedRewrite) copy(ctx context.Context, s *store, dir string) error {
-	known := map[string]File{}
+	hashes := map[string]string{}
 	for _, f := range p.snapshot.Files {
-		known[f.Name] = f
+		hashes[f.Name] = f.SHA256
 	}
-	for _, f := range p.files {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
+	for _, f := range append(slices.Clip(p.files), copiedFile{name: metadataName, content: p.metadata}) {
 		name := filepath.Join(dir, filepath.FromSlash(f.name))
-		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // as Flink makes it
+		if err := cmp.Or(ctx.Err(), os.MkdirAll(filepath.Dir(name), 0o755)); err != nil { //nolint:gosec // as Flink makes it
 			return err
 		}
-		in := io.Reader(bytes.NewReader(f.content))
-		if f.content == nil {
-			var done func() error
-			var err error
-			if in, done, err = s.part(ctx, f, known[f.from]); err != nil {
-				return fmt.Errorf("state file %s: %w", escape.Name(f.from), err)
-			}
-			if err := errors.Join(writeSynced(name, in), done()); err != nil {
-				return fmt.Errorf("state file %s: %w", escape.Name(f.from), err)
-			}
-			continue
-		}
-		if err := writeSynced(name, in); err != nil {
+		out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) //nolint:gosec // Flink reads it
+		if err != nil {
 			return err
 		}
-	}
-	if err := writeSynced(filepath.Join(dir, metadataName), bytes.NewReader(p.metadata)); err != nil {
-		return err
+		if err := errors.Join(s.writeContent(ctx, out, f, hashes[f.stream.path]), out.Sync(), out.Close()); err != nil {
+			return err
+		}
 	}
 	return filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
@@ -156,67 +142,62 @@ func (p *PreparedRewrite) copy(ctx context.Context, s *store, dir string) error 
 	})
 }
 
-// part opens the part of a file that a handle references. done verifies that all of it
-// was read, and that it has not changed since the savepoint was read.
-func (s *store) part(ctx context.Context, f copiedFile, known File) (in io.Reader, done func() error, err error) {
-	at, err := s.locate(&f.stream)
-	if err != nil {
-		return nil, nil, err
+// writeContent writes what a file of the new savepoint holds. known is the hash that the old file
+// had when the savepoint was read, or "".
+func (s *store) writeContent(ctx context.Context, out io.Writer, f copiedFile, known string) error {
+	if f.content != nil {
+		_, err := out.Write(f.content)
+		return err
 	}
-	file, err := at.fsys.Open(at.name)
-	if err != nil {
-		return nil, nil, err
+	if err := s.copyStream(ctx, out, &f.stream, known); err != nil {
+		return stateFileError(f.stream.path, err)
 	}
-	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil, nil, errors.Join(err, file.Close(), errors.New("it is not a regular file"))
-	}
-	if _, err := io.CopyN(io.Discard, file, f.stream.start); err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("it ends before byte %d", f.stream.start), file.Close())
-	}
-	part := &counted{in: io.LimitReader(file, f.stream.size), ctx: ctx, sum: sha256.New()}
-	return part, func() error {
-		more, _ := file.Read(make([]byte, 1))
-		err := file.Close()
-		sum := hex.EncodeToString(part.sum.Sum(nil))
-		switch {
-		case part.n != f.stream.size:
-			return fmt.Errorf("only %s could be read, but the metadata says %d", english.Count(part.n, "byte"), f.stream.size)
-		case f.stream.kind != streamSegment && more > 0: // Flink reads a file to its end
-			return fmt.Errorf("the file is longer than the %s that the metadata says", english.Count(f.stream.size, "byte"))
-		case f.stream.kind != streamSegment && known.SHA256 != "" && known.SHA256 != sum:
-			return errors.New("the file has changed since the savepoint was read")
-		default:
-			return err
-		}
-	}, nil
+	return nil
 }
 
-// counted counts and hashes the bytes that are read.
-type counted struct {
-	in  io.Reader
-	ctx context.Context //nolint:containedctx // of one copy, which it ends
-	sum hash.Hash
-	n   int64
-}
-
-func (c *counted) Read(b []byte) (int, error) {
-	if err := c.ctx.Err(); err != nil {
-		return 0, err
-	}
-	n, err := c.in.Read(b)
-	c.n += int64(n)
-	c.sum.Write(b[:n])
-	return n, err
-}
-
-func writeSynced(name string, in io.Reader) error {
-	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) //nolint:gosec // Flink reads it
+// copyStream copies the part of a file that a handle references. It verifies that all of it was
+// read, and that it has not changed since the savepoint was read.
+func (s *store) copyStream(ctx context.Context, out io.Writer, st *stream, known string) error {
+	at, err := s.locate(st)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(out, in)
-	if err == nil {
-		err = out.Sync()
+	file, err := at.fsys.Open(at.name)
+	if err != nil {
+		return err
 	}
-	return errors.Join(err, out.Close())
+	defer file.Close()
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return errors.Join(err, errors.New("it is not a regular file"))
+	}
+	if _, err := io.CopyN(io.Discard, file, st.start); err != nil {
+		return fmt.Errorf("it ends before byte %d", st.start)
+	}
+	sum := sha256.New()
+	switch n, err := io.CopyN(io.MultiWriter(out, sum), contextReader{ctx, file}, st.size); {
+	case errors.Is(err, io.EOF):
+		return fmt.Errorf("only %s could be read, but the metadata says %d", english.Count(n, "byte"), st.size)
+	case err != nil, st.kind == streamSegment:
+		return err
+	}
+	if more, _ := file.Read(make([]byte, 1)); more > 0 { // Flink reads a file to its end
+		return fmt.Errorf("the file is longer than the %s that the metadata says", english.Count(st.size, "byte"))
+	}
+	if known != "" && known != hex.EncodeToString(sum.Sum(nil)) {
+		return errors.New("the file has changed since the savepoint was read")
+	}
+	return nil
+}
+
+// contextReader fails when its context has ended.
+type contextReader struct {
+	ctx context.Context //nolint:containedctx // of one copy, which it ends
+	in  io.Reader
+}
+
+func (r contextReader) Read(b []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return r.in.Read(b)
 }

@@ -1,10 +1,11 @@
 package flinkstate
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
+	"regexp"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -69,118 +70,122 @@ type Transaction struct {
 // few hundred bytes per subtask. Other sinks may store gigabytes under the same names.
 const maxSinkState = 1 << 20
 
-// sinkReader collects the sink state of one operator's subtasks. Sink state holds no
+// optionalState is what was found in the optional state of one subtask. Such a state holds no
 // positions, so a failure to read it is only noted in the inventory.
-type sinkReader struct {
-	op   *operator
-	sink Sink
-	good map[string]bool   // states with at least one parsed element
-	bad  map[string]string // states that could not be parsed, and why
+type optionalState struct {
+	prefixes     []string
+	ids          []string // of a FlinkKafkaProducer's pool
+	transactions []Transaction
+	beam         string // the class of an Apache Beam reader
+	parsed       bool   // at least one element is valid
+	err          error
 }
 
-func newSinkReader(op *operator) *sinkReader {
-	return &sinkReader{
-		op: op, good: map[string]bool{}, bad: map[string]string{},
-		sink: Sink{OperatorID: op.ID, UID: op.UID, Name: op.Name, Kind: KafkaSink},
-	}
+func (s *optionalState) add(more optionalState) {
+	s.prefixes = append(s.prefixes, more.prefixes...)
+	s.ids = append(s.ids, more.ids...)
+	s.transactions = append(s.transactions, more.transactions...)
+	s.beam = cmp.Or(more.beam, s.beam)
 }
 
-// fail records why a state could not be parsed. It keeps the first reason for each state.
-func (r *sinkReader) fail(h *stateHandle, err error) error {
-	if _, known := r.bad[h.name]; !known {
-		r.bad[h.name] = err.Error()
+// javaObjectStart precedes the class name of a serialized object (ObjectStreamConstants: magic, version,
+// TC_OBJECT and TC_CLASSDESC).
+const javaObjectStart = "\xac\xed\x00\x05sr"
+
+var beamClass = regexp.MustCompile(`^org\.apache\.beam\.[\w.$]{0,496}$`)
+
+// beamClassOf returns the class of the Apache Beam object with which b starts, or "". Beam's reader
+// stores its positions in the default state, as pairs of a serialized source and its progress
+// (org.apache.beam.runners.flink UnboundedSourceWrapper.stateForCheckpoint). Only the class name
+// is read, because the rest is specific to Beam and the job.
+func beamClassOf(b []byte) string {
+	rest, ok := bytes.CutPrefix(b, []byte(javaObjectStart))
+	if !ok {
+		return ""
 	}
-	return nil
+	return string(beamClass.Find(newCursor("", 0, rest).raw("class")))
 }
 
-func (r *sinkReader) fork(int) stateReader { return newSinkReader(r.op) }
-
-func (r *sinkReader) join(fork stateReader) {
-	f := fork.(*sinkReader)
-	for state, why := range f.bad {
-		if _, known := r.bad[state]; !known {
-			r.bad[state] = why
-		}
-	}
-	maps.Copy(r.good, f.good)
-	if f.sink.Kind != KafkaSink {
-		r.sink.Kind = f.sink.Kind
-	}
-	r.sink.TransactionalIDPrefixes = append(r.sink.TransactionalIDPrefixes, f.sink.TransactionalIDPrefixes...)
-	r.sink.TransactionalIDs = append(r.sink.TransactionalIDs, f.sink.TransactionalIDs...)
-	r.sink.Transactions = append(r.sink.Transactions, f.sink.Transactions...)
-}
-
-// read takes the elements of one state of one subtask.
-func (r *sinkReader) read(h *stateHandle, src bytesAt) error {
+// inspect reads the elements of an optional state into h.content.
+func (h *stateHandle) inspect(operator string, src bytesAt) error {
 	if isProducerHint(h.name) {
-		r.good[h.name] = true // only counters, which do not need to be parsed
+		h.content.parsed = true // only counters, which do not need to be parsed
 		return nil
 	}
 	var failed error
-	err := h.elements(r.op.ID, src, func(b []byte, at int64, i int) {
-		c := newCursor(src.file, at, b)
-		c.operator, c.subtask, c.within = r.op.ID, h.subtask, elementOf(h, i)
-		s := parseSink(h.name, c)
-		if c.err != nil {
-			failed = cmp.Or(failed, c.err)
+	err := h.elements(operator, src, func(b []byte, at int64, i int) {
+		if h.name == legacyOldState {
+			h.content.add(optionalState{beam: beamClassOf(b)})
 			return
 		}
-		r.take(h.name, s)
+		c := newCursor(src.file, at, b)
+		c.operator, c.subtask, c.within = operator, h.subtask, elementName(h.name, i)+", "
+		if s := parseSink(h.name, c); c.err == nil {
+			h.content.add(s)
+			h.content.parsed = true
+		}
+		failed = cmp.Or(failed, c.err)
 	})
 	return cmp.Or(err, failed)
 }
 
-func (r *sinkReader) take(state string, s sinkState) {
-	r.good[state] = true
-	if state == producerState {
-		r.sink.Kind = FlinkKafkaProducer
-	}
-	if s.prefix != "" {
-		r.sink.TransactionalIDPrefixes = append(r.sink.TransactionalIDPrefixes, s.prefix)
-	}
-	r.sink.TransactionalIDs = append(r.sink.TransactionalIDs, s.ids...)
-	r.sink.Transactions = append(r.sink.Transactions, s.transactions...)
+// sinkContents says what the states of Kafka sinks hold.
+var sinkContents = map[string]string{
+	writerState:     "writers of a KafkaSink",
+	committerState:  "transactions that a KafkaSink has prepared",
+	producerState:   "transactions of a FlinkKafkaProducer",
+	producerHint:    "transactional id counters of a FlinkKafkaProducer",
+	producerOldHint: "transactional id counters of a FlinkKafkaProducer",
+	endOfInputState: "whether the input of a sink has ended",
 }
 
-// done returns the sink after all states are read, or nil if nothing is known about it.
-// It also records in the inventory what each state holds.
-func (r *sinkReader) done() *Sink {
-	holds := map[string]string{
-		writerState: "writers of a KafkaSink", committerState: "transactions that a KafkaSink has prepared",
-		producerState: "transactions of a FlinkKafkaProducer", producerHint: "transactional id counters of a FlinkKafkaProducer",
-		producerOldHint: "transactional id counters of a FlinkKafkaProducer", endOfInputState: "whether the input of a sink has ended",
-	}
-	for i := range r.op.States {
-		s := &r.op.States[i]
-		s.NotRead = r.bad[s.Name]
-		if s.NotRead == "" && r.good[s.Name] {
-			s.Holds = holds[s.Name]
+// summarize records in the inventory what the optional states hold, after all of them are read.
+// It returns the operator's sink, or nil if nothing is known about one.
+func (op *operator) summarize() *Sink {
+	var all optionalState
+	kind := KafkaSink
+	failures := map[string]error{} // by state
+	for _, h := range op.optional {
+		all.add(*h.content)
+		if h.name == producerState && h.content.parsed {
+			kind = FlinkKafkaProducer
+		}
+		switch state := op.state(h.name); {
+		case h.name == legacyOldState:
+		case h.content.err != nil:
+			if earlier := failures[h.name]; earlier == nil || errors.Is(earlier, errNotOpened) { // any other reason says more
+				failures[h.name] = h.content.err
+				state.NotRead = h.content.err.Error()
+				state.Holds = ""
+			}
+		case h.content.parsed && state.NotRead == "":
+			state.Holds = sinkContents[h.name]
 		}
 	}
-	sink := &r.sink
-	slices.Sort(sink.TransactionalIDPrefixes)
-	sink.TransactionalIDPrefixes = slices.Compact(sink.TransactionalIDPrefixes)
-	slices.Sort(sink.TransactionalIDs)
-	sink.TransactionalIDs = slices.Compact(sink.TransactionalIDs)
-	slices.SortFunc(sink.Transactions, func(a, b Transaction) int {
+	if op.beam = all.beam; op.beam != "" {
+		op.state(legacyOldState).Holds = fmt.Sprintf("positions of %s, an Apache Beam reader", op.beam)
+	}
+	if len(all.prefixes)+len(all.ids)+len(all.transactions) == 0 {
+		return nil
+	}
+	slices.SortFunc(all.transactions, func(a, b Transaction) int {
 		return cmp.Or(cmp.Compare(a.TransactionalID, b.TransactionalID), cmp.Compare(a.ProducerID, b.ProducerID),
 			cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.CheckpointID, b.CheckpointID), cmp.Compare(a.Subtask, b.Subtask))
 	})
-	sink.Transactions = slices.Compact(sink.Transactions)
-	if len(sink.TransactionalIDPrefixes)+len(sink.TransactionalIDs)+len(sink.Transactions) == 0 {
-		return nil
+	return &Sink{
+		OperatorID: op.ID, UID: op.UID, Name: op.Name, Kind: kind,
+		TransactionalIDPrefixes: sortedSet(all.prefixes), TransactionalIDs: sortedSet(all.ids), Transactions: slices.Compact(all.transactions),
 	}
-	return sink
+}
+
+// sortedSet sorts names in place, and removes duplicates.
+func sortedSet(names []string) []string {
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // errNotOpened explains why a sink's state is not read by default.
 var errNotOpened = errors.New("the state is in a separate file, which was not opened (WithSinkFiles)")
-
-// tooLarge explains why a large sink state is not opened.
-func tooLarge(size int64) error {
-	return fmt.Errorf("the state has %d bytes; the limit for sink state is %d", size, maxSinkState)
-}
 
 // The state names of a FlinkKafkaProducer. Every TwoPhaseCommitSinkFunction uses
 // producerState, so a hint state is also needed to identify the producer.
@@ -201,16 +206,9 @@ const endOfInputState = "end_of_input_state"
 
 const committerMagic = 0xb91f252c // CommittableCollectorSerializer.MAGIC_NUMBER
 
-// sinkState is the content of one element of a sink's state.
-type sinkState struct {
-	prefix       string
-	transactions []Transaction
-	ids          []string // of a FlinkKafkaProducer's pool
-}
-
-// parseSink parses one complete element of the state named by h.
-func parseSink(name string, c *cursor) sinkState {
-	var s sinkState
+// parseSink parses one complete element of a sink's state.
+func parseSink(name string, c *cursor) optionalState {
+	var s optionalState
 	switch name {
 	case writerState:
 		s = c.writer()
@@ -221,9 +219,7 @@ func parseSink(name string, c *cursor) sinkState {
 	case endOfInputState:
 		c.flag("end of input")
 	}
-	if c.err == nil && c.left() > 0 {
-		c.corrupt(c.off, "end", "%s", english.Phrase(c.left(), "byte follows", "bytes follow"))
-	}
+	c.exhausted("end", "the element")
 	return s
 }
 
@@ -231,7 +227,7 @@ func parseSink(name string, c *cursor) sinkState {
 func (c *cursor) versioned(what string) int32 {
 	v := c.i32(what)
 	at := c.off
-	if n := int(c.i32(what)); c.err == nil && n != c.left() {
+	if n := int(c.i32(what)); n != c.left() {
 		c.corrupt(at, what, "a length of %d, but %s left", n, english.Phrase(c.left(), "byte is", "bytes are"))
 	}
 	return v
@@ -241,19 +237,19 @@ func (c *cursor) versioned(what string) int32 {
 func (c *cursor) transactionalID(what string) string {
 	at := c.off
 	id := c.utf(what)
-	if c.err == nil && id == "" {
+	if id == "" {
 		c.corrupt(at, what, "it is empty")
 	}
 	return id
 }
 
 // writer reads the state of a KafkaSink's writer (KafkaWriterStateSerializer).
-func (c *cursor) writer() (s sinkState) {
+func (c *cursor) writer() (s optionalState) {
 	v := c.versioned("writer state")
 	if v != 1 && v != 2 {
 		c.unsupported(0, "writer state", "version %d (1 and 2 are supported)", v)
 	}
-	s.prefix = c.transactionalID("prefix of transactional ids")
+	s.prefixes = []string{c.transactionalID("prefix of transactional ids")}
 	if v != 2 {
 		return s
 	}
@@ -271,16 +267,14 @@ func (c *cursor) writer() (s sinkState) {
 
 // committer reads what a sink's committer holds, version 1 of Flink 1.14 and 2
 // of later ones (CommittableCollectorSerializer).
-func (c *cursor) committer() (s sinkState) {
+func (c *cursor) committer() (s optionalState) {
 	v := c.versioned("committer state")
-	if magic := uint32(c.i32("committer state")); c.err == nil && magic != committerMagic {
-		c.corrupt(c.off-4, "committer state", "%#08x is not its magic number", magic)
-	}
+	c.magic(committerMagic, "committer state")
 	switch v {
 	case 1:
 		version := c.i32("version of committables")
 		for range c.count(4, "committables") {
-			s.transactions = append(s.transactions, c.committable(version, c.sized("committable")))
+			s.transactions = append(s.transactions, c.committable(version))
 		}
 	case 2:
 		c.list("checkpoints", 1, func(version int32, c *cursor) {
@@ -300,18 +294,10 @@ func (c *cursor) list(what string, newest int32, each func(version int32, c *cur
 		c.unsupported(c.off-4, what, "version %d (0 to %d are supported)", version, newest)
 	}
 	for range c.count(4, what) {
-		at := c.off + 4
-		in := *c
-		in.buf, in.off, in.base = c.sized(what), 0, c.base+int64(at)
-		in.err = c.err
-		if in.err == nil {
-			each(version, &in)
-		}
-		if in.err == nil && in.left() > 0 {
-			in.corrupt(in.off, what, "%s", english.Phrase(in.left(), "byte follows", "bytes follow"))
-		}
-		c.err = in.err
-		if c.err != nil {
+		in := c.nested(what)
+		each(version, &in)
+		in.exhausted(what, "the entry")
+		if c.err = in.err; c.err != nil {
 			return
 		}
 	}
@@ -329,8 +315,7 @@ func (c *cursor) checkpoint(version int32) (all []Transaction) {
 			subtask = int(c.i32("subtask"))
 		}
 		c.list("requests", 0, func(_ int32, c *cursor) {
-			version := c.i32("version of the committable")
-			t := c.committable(version, c.sized("committable"))
+			t := c.committable(c.i32("version of the committable"))
 			t.CheckpointID, t.Subtask = id, subtask
 			all = append(all, t)
 			c.i32("retries")
@@ -347,14 +332,13 @@ func (c *cursor) checkpoint(version int32) (all []Transaction) {
 
 // committable reads a transaction that is prepared and not committed
 // (KafkaCommittableSerializer).
-func (c *cursor) committable(version int32, b []byte) Transaction {
-	in := *c
-	in.buf, in.off, in.base = b, 0, c.base+int64(c.off-len(b))
+func (c *cursor) committable(version int32) Transaction {
+	in := c.nested("committable")
 	if version != 1 {
 		in.unsupported(0, "committable", "version %d (1 is supported)", version)
 	}
 	t := Transaction{Epoch: in.i16("epoch"), ProducerID: in.i64("producer id"), TransactionalID: in.transactionalID("transactional id"), Subtask: unknownSubtask}
-	if in.err == nil && (t.Epoch < 0 || t.ProducerID < 0 || in.left() > 0) {
+	if t.Epoch < 0 || t.ProducerID < 0 || in.left() > 0 {
 		in.corrupt(0, "committable", "not a valid KafkaSink committable")
 	}
 	c.err = in.err
@@ -363,7 +347,7 @@ func (c *cursor) committable(version int32, b []byte) Transaction {
 
 // producer reads the state of a FlinkKafkaProducer (TwoPhaseCommitSinkFunction.StateSerializer).
 // From Flink 1.15 on, a leading byte says whether a transaction is open.
-func (c *cursor) producer() sinkState {
+func (c *cursor) producer() optionalState {
 	older := *c
 	s := c.producerState(true)
 	if c.err != nil || c.left() > 0 {
@@ -375,7 +359,7 @@ func (c *cursor) producer() sinkState {
 	return s
 }
 
-func (c *cursor) producerState(optional bool) (s sinkState) {
+func (c *cursor) producerState(optional bool) (s optionalState) {
 	if !optional || c.flag("open transaction") {
 		c.producerTransaction(&s, true)
 	}
@@ -393,7 +377,7 @@ func (c *cursor) producerState(optional bool) (s sinkState) {
 
 // producerTransaction reads a transaction and when it began. A producer without
 // transactions has neither id.
-func (c *cursor) producerTransaction(s *sinkState, open bool) {
+func (c *cursor) producerTransaction(s *optionalState, open bool) {
 	t := Transaction{Subtask: unknownSubtask, Open: open}
 	if c.flag("transactional id") {
 		t.TransactionalID = c.transactionalID("transactional id")
@@ -405,14 +389,3 @@ func (c *cursor) producerTransaction(s *sinkState, open bool) {
 		s.transactions = append(s.transactions, t)
 	}
 }
-
-func (c *cursor) flag(what string) bool {
-	b := c.i8(what)
-	if c.err == nil && b != 0 && b != 1 {
-		c.corrupt(c.off-1, what, "%d is neither 0 nor 1", b)
-	}
-	return b == 1
-}
-
-// elementOf names an element for an error.
-func elementOf(h *stateHandle, i int) string { return fmt.Sprintf("%s element %d", h.name, i) }

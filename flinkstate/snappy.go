@@ -3,6 +3,7 @@ package flinkstate
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 
 	"github.com/klauspost/compress/snappy"
 
@@ -108,25 +109,18 @@ func snappySize(b []byte) int {
 
 // snappyChunks compresses b into chunks, like xerial's SnappyFramedOutputStream, but
 // without the stream identifier.
-func snappyChunks(b []byte) []byte {
-	var out []byte
-	for len(b) > 0 {
-		n := min(len(b), snappyBlock)
-		out = appendSnappyChunk(out, b[:n])
-		b = b[n:]
+func snappyChunks(b []byte) (out []byte) {
+	for block := range slices.Chunk(b, snappyBlock) {
+		kind, body := byte(chunkCompressed), snappy.Encode(nil, block)
+		if len(body) >= len(block) {
+			kind, body = chunkUncompressed, block
+		}
+		n := len(body) + 4
+		out = append(out, kind, byte(n), byte(n>>8), byte(n>>16))
+		out = binary.LittleEndian.AppendUint32(out, snappySum(block))
+		out = append(out, body...)
 	}
 	return out
-}
-
-func appendSnappyChunk(out, b []byte) []byte {
-	kind, body := byte(chunkCompressed), snappy.Encode(nil, b)
-	if len(body) >= len(b) {
-		kind, body = chunkUncompressed, b
-	}
-	n := len(body) + 4
-	out = append(out, kind, byte(n), byte(n>>8), byte(n>>16))
-	out = binary.LittleEndian.AppendUint32(out, snappySum(b))
-	return append(out, body...)
 }
 
 // snappySum returns the checksum of a chunk's content, masked as the format requires.

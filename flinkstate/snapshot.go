@@ -269,7 +269,7 @@ func snapshotKind(properties *javaObject) (kind SnapshotKind, reason string) {
 	if properties.class != classProperties {
 		return unknown("the checkpoint properties are of class %q, not %s", properties.class, classProperties)
 	}
-	t := properties.field("checkpointType")
+	t := properties.fields["checkpointType"]
 	if t == nil {
 		return unknown("the checkpoint properties have no field checkpointType")
 	}
@@ -280,7 +280,7 @@ func snapshotKind(properties *javaObject) (kind SnapshotKind, reason string) {
 	default:
 		return unknown("the checkpoint type is of class %q, neither %s nor %s", t.class, classCheckpoint, classSavepoint)
 	}
-	action := t.field("postCheckpointAction")
+	action := t.fields["postCheckpointAction"]
 	if action == nil || action.class != classAction {
 		return unknown("the savepoint type has no post-checkpoint action")
 	}
@@ -315,7 +315,7 @@ func (s *Snapshot) Source(selector string) (Source, error) {
 		if len(s.Sources) == 1 {
 			return s.Sources[0], nil
 		}
-		return Source{}, s.selectorError("", fmt.Sprintf("the job has %d sources and none was selected", len(s.Sources)))
+		return Source{}, s.selectorError("", "the job has %d sources and none was selected", len(s.Sources))
 	}
 	hash, digits := uidHash(selector), strings.ToLower(selector)
 	identifies := func(id, uid, _ string) bool { return id == digits || id == hash || uid == selector }
@@ -325,18 +325,18 @@ func (s *Snapshot) Source(selector string) (Source, error) {
 	} {
 		found := s.sources(fits)
 		if len(found) > 1 {
-			return Source{}, s.selectorError(selector, fmt.Sprintf("%q matches %d sources", selector, len(found)))
+			return Source{}, s.selectorError(selector, "%q matches %d sources", selector, len(found))
 		}
 		for _, op := range s.Operators {
 			if op.Skipped != "" && (identifies(op.ID, op.UID, op.Name) || len(found) == 0 && fits(op.ID, op.UID, op.Name)) {
-				return Source{}, s.selectorError(selector, fmt.Sprintf("%q is operator %s, which %s", selector, label(op.ID, op.UID, op.Name), op.Skipped))
+				return Source{}, s.selectorError(selector, "%q is operator %s, which %s", selector, label(op.ID, op.UID, op.Name), op.Skipped)
 			}
 		}
 		if len(found) == 1 {
 			return *found[0], nil
 		}
 	}
-	return Source{}, s.selectorError(selector, fmt.Sprintf("%q matches no source", selector))
+	return Source{}, s.selectorError(selector, "%q matches no source", selector)
 }
 
 // Select is like [Snapshot.Source], but an empty selector matches all sources. That fails if two
@@ -353,7 +353,7 @@ func (s *Snapshot) Select(selector string) (Selection, error) {
 		return nil, s.selectorError("", "the job has no sources")
 	}
 	if shared := sharedPartitions(s.Sources); len(shared) > 0 {
-		return nil, s.selectorError("", fmt.Sprintf("two of the job's %d sources read the same partition, and none was selected", len(s.Sources)))
+		return nil, s.selectorError("", "two of the job's %d sources read the same partition, and none was selected", len(s.Sources))
 	}
 	return s.Sources, nil
 }
@@ -395,8 +395,8 @@ func (s *Snapshot) sources(fits func(id, uid, name string) bool) []*Source {
 	return found
 }
 
-func (s *Snapshot) selectorError(selector, reason string) *SelectorError {
-	e := &SelectorError{Selector: selector, Reason: reason}
+func (s *Snapshot) selectorError(selector, format string, args ...any) *SelectorError {
+	e := &SelectorError{Selector: selector, Reason: fmt.Sprintf(format, args...)}
 	for _, src := range s.Sources {
 		src.Partitions = nil
 		e.Choices = append(e.Choices, src)

@@ -27,83 +27,97 @@ const seaTunnelSplit = "org.apache.seatunnel.connectors.seatunnel.kafka.source.K
 
 // source classifies the operator after all its elements are read. If the operator is
 // not a Kafka source, it returns nil and sets op.Skipped.
-func (r *sourceReader) source(m *metadata) (*Source, []Warning, error) {
+func (r *sourceReader) source(m *metadata) (*Source, error) {
 	op := r.op
-	switch {
+	switch plain := len(op.readers) == 0 && op.coordinator == nil; {
 	case op.FullyFinished:
-		op.Skipped = skippedFinished
-		return nil, []Warning{op.warn(OperatorFinished, "all subtasks have finished and no state is stored; if the operator was a source, its positions are lost")}, nil
+		op.warn(OperatorFinished, "all subtasks have finished and no state is stored; if the operator was a source, its positions are lost")
+		return op.skip(skippedFinished)
 	case len(op.legacy) > 0:
 		return r.legacySource(m)
-	case len(op.readers) == 0 && op.coordinator == nil && op.beam != "":
-		op.Skipped = fmt.Sprintf(skippedBeam, op.beam)
-		return nil, nil, nil
-	case len(op.readers) == 0 && op.coordinator == nil:
-		op.Skipped = skippedNoSource
-		return nil, nil, nil
+	case plain && op.beam != "":
+		return op.skip(fmt.Sprintf(skippedBeam, op.beam))
+	case plain:
+		return op.skip(skippedNoSource)
 	}
 	kafka := r.splits.len() - r.dynamic
 	switch {
 	case kafka > 0 && r.dynamic+r.other > 0:
-		return nil, nil, r.first.corrupt(op, fmt.Sprintf("not a valid KafkaSource split, although %s of the operator %s", english.Count(kafka, "other element"), english.Agree(kafka, "is", "are")))
+		return nil, r.notLikeTheOthers("KafkaSource split", kafka)
 	case r.dynamic > 0 && r.other > 0:
-		return nil, nil, op.corrupt(fmt.Sprintf("%d of its splits %s, but %d %s not",
-			r.dynamic, english.Agree(r.dynamic, "is a valid DynamicKafkaSource split", "are valid DynamicKafkaSource splits"), r.other, english.Agree(r.other, "is", "are")))
+		return nil, op.spot().corrupt("%s, but %s not",
+			english.Phrase(r.dynamic, "of its splits is a valid DynamicKafkaSource split", "of its splits are valid DynamicKafkaSource splits"),
+			english.Phrase(r.other, "is", "are"))
 	}
 	ix, err := r.index()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if r.other == 0 { // the operator is a source, unless its enumerator state shows otherwise
 		ix.begin()
-		defer ix.wait()
+		defer ix.filling.Wait()
 	}
 	e := r.enumerator(ix)
-	known := e.kind == enumKafka || e.kind == enumDynamic
 	switch {
-	case r.newer != nil:
-		return nil, nil, r.newer.unsupported(op, fmt.Sprintf("split serializer version %d, in an element that looks like a Kafka split (version 0 of the KafkaSource and 1 of the DynamicKafkaSource are supported)", r.newer.version))
-	case r.other > 0 && known:
-		return nil, nil, r.first.corrupt(op, fmt.Sprintf("unknown split format, version %d, although the enumerator belongs to a Kafka source", r.first.version))
-	case r.other > 0 && r.hybrid:
-		op.Skipped = skippedHybrid
-		return nil, []Warning{op.warn(SourceUnidentified, "the operator "+skippedHybrid)}, nil
-	case r.other > 0 && r.seaTunnel:
-		op.Skipped = skippedSeaTunnel
-		return nil, []Warning{op.warn(SourceUnidentified, "the operator "+skippedSeaTunnel)}, nil
 	case r.other > 0:
-		op.Skipped = skippedOther
-		return nil, nil, nil
+		return r.foreignSource(e)
 	case r.splits.len() > 0 && e.err != nil:
-		return nil, nil, e.err
+		return nil, e.err
 	case kafka > 0 && e.kind == enumDynamic, r.dynamic > 0 && e.kind == enumKafka:
-		return nil, nil, op.corrupt("the readers' splits and the enumerator belong to different types of source")
+		return nil, op.spot().corrupt("the readers' splits and the enumerator belong to different types of source")
 	case r.dynamic > 0, e.kind == enumDynamic && len(e.splits) > 0:
 		return r.enumeratedSource(DynamicKafkaSource, e, ix)
 	case kafka > 0, e.kind == enumKafka:
 		return r.enumeratedSource(KafkaSource, e, ix)
 	case len(op.readers) == 0:
-		op.Skipped = skippedNoSource
-		return nil, nil, nil
+		return op.skip(skippedNoSource)
+	case e.kind == enumNone:
+		return op.unidentified(skippedNoEnum)
+	case e.kind == enumDynamic:
+		return op.unidentified(skippedDynamic)
+	case e.kind == enumOther:
+		return op.unidentified(skippedUnknownEnum)
+	case e.discovery == DiscoveryUnfinished:
+		return op.unidentified(skippedUnidentified + "; if it is a KafkaSource, its initial discovery had not finished")
+	default:
+		return op.unidentified(skippedUnidentified)
 	}
-	return nil, []Warning{r.unidentified(e)}, nil
 }
 
-// unidentified is for a source that has found nothing to read.
-func (r *sourceReader) unidentified(e enumState) Warning {
+// foreignSource classifies an operator whose readers hold only splits of an unknown format.
+func (r *sourceReader) foreignSource(e enumState) (*Source, error) {
 	switch {
-	case e.kind == enumNone:
-		r.op.Skipped = skippedNoEnum
-	case e.kind == enumDynamic:
-		r.op.Skipped = skippedDynamic
-	case e.kind == enumOther:
-		r.op.Skipped = skippedUnknownEnum
-	case e.discovery == DiscoveryUnfinished:
-		r.op.Skipped = skippedUnidentified + "; if it is a KafkaSource, its initial discovery had not finished"
+	case r.newer != nil:
+		return nil, r.newer.spot(r.op).unsupported(
+			"split serializer version %d, in an element that looks like a Kafka split (version 0 of the KafkaSource and 1 of the DynamicKafkaSource are supported)",
+			r.newer.version)
+	case e.kind == enumKafka, e.kind == enumDynamic:
+		return nil, r.first.spot(r.op).corrupt("unknown split format, version %d, although the enumerator belongs to a Kafka source", r.first.version)
+	case r.hybrid:
+		return r.op.unidentified(skippedHybrid)
+	case r.seaTunnel:
+		return r.op.unidentified(skippedSeaTunnel)
 	default:
-		r.op.Skipped = skippedUnidentified
+		return r.op.skip(skippedOther)
 	}
-	return r.op.warn(SourceUnidentified, "the operator "+r.op.Skipped)
+}
+
+// notLikeTheOthers returns the error for the first element that is invalid among valid ones.
+func (r *sourceReader) notLikeTheOthers(what string, valid int) error {
+	return r.first.spot(r.op).corrupt("not a valid %s, although %s",
+		what, english.Phrase(valid, "other element of the operator is", "other elements of the operator are"))
+}
+
+// skip records why the operator is not among the sources, and returns no source.
+func (op *operator) skip(why string) (*Source, error) {
+	op.Skipped = why
+	return nil, nil
+}
+
+// unidentified is like skip, with a warning: the operator may read Kafka.
+func (op *operator) unidentified(why string) (*Source, error) {
+	op.warn(SourceUnidentified, "the operator %s", why)
+	return op.skip(why)
 }
 
 // enumerator reads the coordinator's state, omitting the partitions that a reader holds.
@@ -117,7 +131,7 @@ func (r *sourceReader) enumerator(ix *splitIndex) enumState {
 }
 
 // enumeratedSource combines the readers' partitions with those that only the enumerator knows.
-func (r *sourceReader) enumeratedSource(kind Kind, e enumState, ix *splitIndex) (*Source, []Warning, error) {
+func (r *sourceReader) enumeratedSource(kind Kind, e enumState, ix *splitIndex) (*Source, error) {
 	held := r.splits.len()
 	if len(e.splits) > 0 {
 		for i := range e.splits {
@@ -125,13 +139,13 @@ func (r *sourceReader) enumeratedSource(kind Kind, e enumState, ix *splitIndex) 
 		}
 		var err error
 		if ix, err = r.index(); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	op := r.op
-	s := op.source(kind, ix)
+	s := r.op.source(kind, ix)
 	s.Discovery, s.Clusters = e.discovery, e.clusters
-	return s, r.warnings(e, held), nil
+	r.warnAbout(e, held)
+	return s, nil
 }
 
 func (op *operator) source(kind Kind, ix *splitIndex) *Source {
@@ -147,13 +161,9 @@ func (op *operator) source(kind Kind, ix *splitIndex) *Source {
 	}
 }
 
-// warnings returns the warnings about a source that has an enumerator.
-func (r *sourceReader) warnings(e enumState, held int) []Warning {
+// warnAbout records the warnings about a source that has an enumerator.
+func (r *sourceReader) warnAbout(e enumState, held int) {
 	op := r.op
-	var ws []Warning
-	add := func(code WarningCode, format string, args ...any) {
-		ws = append(ws, op.warn(code, fmt.Sprintf(format, args...)))
-	}
 	gone, bounded := 0, 0
 	for _, state := range r.splits.states {
 		if state == splitAssigned {
@@ -171,38 +181,33 @@ func (r *sourceReader) warnings(e enumState, held int) []Warning {
 	}
 	switch {
 	case gone > 0 && held == 0:
-		add(SourceFinished, "no reader holds a split; partitions that the enumerator had assigned: %d; they reached their stopping offsets, or their readers finished, and their last offsets are not stored", gone)
+		op.warn(SourceFinished, "no reader holds a split; partitions that the enumerator had assigned: %d; they reached their stopping offsets, or their readers finished, and their last offsets are not stored", gone)
 	case gone > 0:
-		add(SplitsFinished, "partitions that the enumerator had assigned and no reader holds: %d; they reached their stopping offsets, or their readers finished, and their last offsets are not stored%s", gone, foreign)
+		op.warn(SplitsFinished, "partitions that the enumerator had assigned and no reader holds: %d; they reached their stopping offsets, or their readers finished, and their last offsets are not stored%s", gone, foreign)
 	}
 	if bounded > 0 {
-		add(SplitsBounded, "splits with a stopping offset, at which the job would have ended: %d", bounded)
+		op.warn(SplitsBounded, "splits with a stopping offset, at which the job would have ended: %d", bounded)
 	}
 	if n := len(op.FinishedSubtasks); n > 0 {
-		add(SubtasksFinished, "finished subtasks, which hold no split any more: %d of %d", n, op.Parallelism)
+		op.warn(SubtasksFinished, "finished subtasks, which hold no split any more: %d of %d", n, op.Parallelism)
 	}
 	if n := op.Parallelism - len(op.FinishedSubtasks) - len(op.readers); n > 0 {
-		add(SubtaskMissing, "subtasks that have neither finished nor stored their splits: %d of %d", n, op.Parallelism)
+		op.warn(SubtaskMissing, "subtasks that have neither finished nor stored their splits: %d of %d", n, op.Parallelism)
 	}
 	switch {
 	case e.kind == enumNone:
-		add(EnumeratorMissing, "there is no enumerator state, so partitions that no reader holds are not known")
+		op.warn(EnumeratorMissing, "there is no enumerator state, so partitions that no reader holds are not known")
 	case e.discovery == DiscoveryUnfinished:
-		add(DiscoveryNotFinished, "the initial partition discovery had not finished, so the state may not list all partitions")
+		op.warn(DiscoveryNotFinished, "the initial partition discovery had not finished, so the state may not list all partitions")
 	}
-	return ws
 }
 
-func (op *operator) warn(code WarningCode, text string) Warning {
-	return Warning{Code: code, OperatorID: op.ID, UID: op.UID, Name: op.Name, Text: text}
+func (op *operator) warn(code WarningCode, format string, args ...any) {
+	op.warnings = append(op.warnings, Warning{code, op.ID, op.UID, op.Name, fmt.Sprintf(format, args...)})
 }
 
-func (op *operator) unsupported(what string) error {
-	return &UnsupportedError{File: op.file, Offset: op.at, Structure: "operator " + label(op.ID, op.UID, op.Name), What: what}
-}
-
-func (op *operator) corrupt(reason string) error {
-	return &CorruptError{File: op.file, Offset: op.at, Structure: "operator " + label(op.ID, op.UID, op.Name), Reason: reason}
+func (op *operator) spot() spot {
+	return spot{op.file, op.at, "operator " + label(op.ID, op.UID, op.Name)}
 }
 
 const enumWhat = "enumerator state"
@@ -241,34 +246,27 @@ type knownFunc func(topic uint32, partition int32) bool
 func parseEnumerator(c *cursor, topics *topicTable, known knownFunc, dynamic bool) enumState {
 	serde := c.i32("coordinator version")
 	version := c.i32("enumerator version")
-	e := enumState{discovery: DiscoveryUnknown}
-	at := c.off + 4
-	body := c.sized(enumWhat)
-	if c.err == nil && (serde < 0 || serde > 1) {
+	in := c.nested(enumWhat)
+	switch serde {
+	case 0: // the state of Flink's own split assignment tracker follows, which repeats what the readers hold
+	case 1:
+		c.exhausted("coordinator state", "the enumerator state")
+	default:
 		c.unsupported(0, "coordinator version", "version %d (0 and 1 are supported)", serde)
 	}
-	// Version 0 has the state of Flink's own split assignment tracker at the
-	// end, which repeats what the readers hold.
-	if c.err == nil && serde == 1 && c.left() > 0 {
-		c.corrupt(c.off, "coordinator state", "%s the enumerator state", english.Phrase(c.left(), "byte follows", "bytes follow"))
+	if c.err != nil {
+		return enumState{kind: enumOther, discovery: DiscoveryUnknown, err: c.err}
 	}
-	e.err = c.err
-	if e.err != nil {
-		e.kind = enumOther
-		return e
-	}
-	in := *c
-	in.buf, in.off, in.base = body, 0, c.base+int64(at)
-	in.within = fmt.Sprintf("%s version %d", enumWhat, version)
-	plain := func() enumState {
+	in.within = fmt.Sprintf("%s version %d, ", enumWhat, version)
+	first := func() enumState {
 		topics.in(nil)
 		return kafkaEnumerator(in, version, topics, known)
 	}
-	first, second := plain, func() enumState { return dynamicEnumerator(in, version, topics, known) }
+	second := func() enumState { return dynamicEnumerator(in, version, topics, known) }
 	if dynamic {
 		first, second = second, first
 	}
-	e = first()
+	e := first()
 	if e.err == nil {
 		return e
 	}
@@ -281,18 +279,19 @@ func parseEnumerator(c *cursor, topics *topicTable, known knownFunc, dynamic boo
 // kafkaEnumerator reads the state of a KafkaSource's enumerator to its last byte
 // (KafkaSourceEnumStateSerializer).
 func kafkaEnumerator(c cursor, version int32, topics *topicTable, known knownFunc) enumState {
-	e := enumState{discovery: DiscoveryUnknown}
-	p := enumParser{cursor: &c, topics: topics, known: known, enum: &e}
+	p := enumParser{cursor: &c, topics: topics, known: known, enum: enumState{discovery: DiscoveryUnknown}}
 	p.state(version)
-	if p.err == nil && p.left() > 0 {
-		p.corrupt(p.off, "end", "%s", english.Phrase(p.left(), "byte follows", "bytes follow"))
-	}
-	e.err = p.err
-	switch {
+	return p.enum.finished(&c, enumKafka, p.enum.listed)
+}
+
+// finished completes a state that c has read. The state is of the given kind if it is valid and has entries.
+func (e enumState) finished(c *cursor, kind enumKind, entries int) enumState {
+	c.exhausted("end", "the state")
+	switch e.err = c.err; {
 	case e.err != nil:
 		e.kind = enumOther
-	case p.seen > 0:
-		e.kind, e.listed = enumKafka, p.seen
+	case entries > 0:
+		e.kind = kind
 	default:
 		e.kind = enumEmpty
 	}
@@ -306,8 +305,7 @@ type enumParser struct {
 	*cursor
 	topics *topicTable
 	known  knownFunc
-	enum   *enumState
-	seen   int
+	enum   enumState
 }
 
 // state reads what KafkaSourceEnumStateSerializer writes.
@@ -354,14 +352,9 @@ func (p *enumParser) splitVersion() {
 }
 
 func (p *enumParser) discovery() {
-	switch b := p.i8("initial discovery"); {
-	case p.err != nil:
-	case b == 0:
-		p.enum.discovery = DiscoveryUnfinished
-	case b == 1:
+	p.enum.discovery = DiscoveryUnfinished
+	if p.flag("initial discovery") {
 		p.enum.discovery = DiscoveryFinished
-	default:
-		p.corrupt(p.off-1, "initial discovery", "%d is neither 0 nor 1", b)
 	}
 }
 
@@ -386,7 +379,7 @@ func (p *enumParser) usual(stored bool) bool {
 		return false
 	}
 	p.off += end
-	p.seen++
+	p.enum.listed++
 	return true
 }
 
@@ -396,9 +389,7 @@ func (p *enumParser) partition(st splitState) {
 	at := p.off
 	name := p.raw("partition")
 	partition := p.i32("partition")
-	if st == splitStored {
-		st = p.assignment()
-	}
+	st = p.assignment(st)
 	if p.err != nil {
 		return
 	}
@@ -414,9 +405,7 @@ func (p *enumParser) partition(st splitState) {
 func (p *enumParser) split(st splitState) {
 	at := p.off
 	b := p.sized("split")
-	if st == splitStored {
-		st = p.assignment()
-	}
+	st = p.assignment(st)
 	if p.err != nil {
 		return
 	}
@@ -429,7 +418,11 @@ func (p *enumParser) split(st splitState) {
 	p.keep(s)
 }
 
-func (p *enumParser) assignment() splitState {
+// assignment reads the state of a split if it is stored, and returns the given one otherwise.
+func (p *enumParser) assignment(given splitState) splitState {
+	if given != splitStored {
+		return given
+	}
 	switch v := p.i32("assignment"); v {
 	case 0:
 		return splitAssigned
@@ -442,10 +435,9 @@ func (p *enumParser) assignment() splitState {
 }
 
 func (p *enumParser) keep(s split) {
-	p.seen++
-	held := p.known(s.topic, s.partition)
+	p.enum.listed++
 	switch {
-	case !held:
+	case !p.known(s.topic, s.partition):
 		p.enum.splits = append(p.enum.splits, s)
 	case s.state == splitUnassigned:
 		p.corrupt(p.off, "assignment", "%s-%d is unassigned, yet a reader holds it", p.topics.names[s.topic], s.partition)
@@ -542,7 +534,7 @@ func hybridWrapsKafka(version int32, b []byte) bool {
 	c.i32("index of the source")
 	c.raw("split id")
 	kafka := c.i32("wrapped version") == 0
-	wrapped := c.take(c.count(1, "wrapped split"), "wrapped split")
+	wrapped := c.sized("wrapped split")
 	if version == 1 {
 		c.i8("finished")
 	}

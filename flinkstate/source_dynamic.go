@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -51,19 +51,8 @@ func dynamicEnumerator(c cursor, version int32, topics *topicTable, known knownF
 	default:
 		p.unsupported(0, "version", "state version %d of a DynamicKafkaSource's enumerator (1 and 2 are supported)", version)
 	}
-	if p.err == nil && p.left() > 0 {
-		p.corrupt(p.off, "end", "%s", english.Phrase(p.left(), "byte follows", "bytes follow"))
-	}
-	e.err = p.err
-	switch {
-	case e.err != nil:
-		e.kind = enumOther
-	case len(p.clusters) > 0:
-		e.kind, e.clusters = enumDynamic, p.sorted()
-	default:
-		e.kind = enumEmpty
-	}
-	return e
+	e.clusters = p.sorted()
+	return e.finished(&c, enumDynamic, len(e.clusters))
 }
 
 type dynamicParser struct {
@@ -107,12 +96,8 @@ func (p *dynamicParser) streams() {
 
 // initializer skips a starting or stopping offsets initializer, which is a Java object.
 func (p *dynamicParser) initializer() {
-	switch b := p.i8("offsets initializer"); {
-	case p.err != nil || b == 0:
-	case b == 1:
+	if p.flag("offsets initializer") {
 		p.sized("offsets initializer")
-	default:
-		p.corrupt(p.off-1, "offsets initializer", "%d is neither 0 nor 1", b)
 	}
 }
 
@@ -122,20 +107,18 @@ func (p *dynamicParser) states(e *enumState, topics *topicTable, known knownFunc
 	seen := map[Discovery]int{}
 	for range p.count(6, "states") {
 		name := p.raw("cluster")
-		at := p.off + 4
-		body := p.sized("state")
+		at := p.off
+		in := p.nested("state")
 		id, ok := decodeUTF(name)
 		if !ok {
-			p.corrupt(at-4, "cluster", "not modified UTF-8")
+			p.corrupt(at, "cluster", "not modified UTF-8")
 		}
 		if p.err != nil {
 			return
 		}
 		p.cluster(id)
 		topics.in(name)
-		in := *p.cursor
-		in.buf, in.off, in.base = body, 0, p.base+int64(at)
-		in.within += fmt.Sprintf(", cluster %q, %s version %d", id, enumWhat, version)
+		in.within += fmt.Sprintf("cluster %q, %s version %d, ", id, enumWhat, version)
 		one := kafkaEnumerator(in, version, topics, known)
 		p.err = one.err
 		if p.err != nil {
@@ -156,12 +139,8 @@ func (p *dynamicParser) states(e *enumState, topics *topicTable, known knownFunc
 // duplicates.
 func (p *dynamicParser) sorted() []Cluster {
 	slices.SortFunc(p.clusters, func(a, b Cluster) int { return strings.Compare(a.ID, b.ID) })
-	for i := range p.clusters {
-		c := &p.clusters[i]
-		slices.Sort(c.Topics)
-		c.Topics = slices.Compact(c.Topics)
-		slices.Sort(c.BootstrapServers)
-		c.BootstrapServers = slices.Compact(c.BootstrapServers)
+	for i, c := range p.clusters {
+		p.clusters[i] = Cluster{c.ID, sortedSet(c.BootstrapServers), sortedSet(c.Topics)}
 	}
 	return p.clusters
 }
@@ -180,10 +159,10 @@ func (s *Snapshot) InCluster(id string) (*Snapshot, error) {
 	for _, src := range s.Sources {
 		if src.Kind == DynamicKafkaSource {
 			others := slices.DeleteFunc(src.clusterIDs(), func(other string) bool { return other == id })
-			out.OtherClusters = slices.Compact(slices.Sorted(slices.Values(slices.Concat(out.OtherClusters, others))))
+			out.OtherClusters = sortedSet(slices.Concat(out.OtherClusters, others))
 			src = src.in(id)
 			if len(src.Partitions) == 0 {
-				out.leaveOut(src.OperatorID, fmt.Sprintf("is a DynamicKafkaSource without partitions of cluster %q", id))
+				out.operator(src.OperatorID).Skipped = fmt.Sprintf("is a DynamicKafkaSource without partitions of cluster %q", id)
 				continue
 			}
 			found = true
@@ -218,29 +197,28 @@ func (s *Source) in(id string) Source {
 	return out
 }
 
-// leaveOut records why an operator is not among the sources.
-func (s *Snapshot) leaveOut(operator, why string) {
+// operator returns the operator with an id. For an unknown id, it returns an empty one that is not stored.
+func (s *Snapshot) operator(id string) *Operator {
 	for i := range s.Operators {
-		if s.Operators[i].ID == operator {
-			s.Operators[i].Skipped = why
+		if s.Operators[i].ID == id {
+			return &s.Operators[i]
 		}
 	}
+	return &Operator{}
 }
 
 func (s *Snapshot) noCluster(id string) error {
-	e := s.selectorError(id, fmt.Sprintf("no DynamicKafkaSource holds partitions of cluster %q", id))
 	var ids []string
 	for i := range s.Sources {
 		ids = append(ids, s.Sources[i].clusterIDs()...)
 	}
-	slices.Sort(ids)
-	ids = slices.Compact(ids)
-	if len(ids) == 0 {
-		e.Reason = fmt.Sprintf("cluster %q was requested, but only a DynamicKafkaSource has clusters and the job has none", id)
-		e.Choices = nil
-		return e
+	if ids = sortedSet(ids); len(ids) == 0 {
+		return &SelectorError{
+			Selector: id,
+			Reason:   fmt.Sprintf("cluster %q was requested, but only a DynamicKafkaSource has clusters and the job has none", id),
+		}
 	}
-	e.Reason += fmt.Sprintf(" (the clusters are %q)", ids)
+	e := s.selectorError(id, "no DynamicKafkaSource holds partitions of cluster %q (the clusters are %q)", id, ids)
 	e.Clusters = ids
 	return e
 }
@@ -251,15 +229,10 @@ func (s *Source) clusterIDs() []string {
 		return nil
 	}
 	seen := map[string]bool{}
-	var ids []string
 	for i := range s.Partitions {
-		if id := s.Partitions[i].Cluster; !seen[id] {
-			seen[id] = true
-			ids = append(ids, id)
-		}
+		seen[s.Partitions[i].Cluster] = true
 	}
-	slices.Sort(ids)
-	return ids
+	return slices.Sorted(maps.Keys(seen))
 }
 
 // disjoint checks that no byte of a file belongs to two subtasks. Flink never writes
@@ -275,16 +248,14 @@ func (f *wantedFile) disjoint() error {
 	})
 	last := byStart[0]
 	for _, w := range byStart[1:] {
-		if w.op == last.op && w.handle.subtask == last.handle.subtask && w.handle.stream.sameAs(&last.handle.stream) {
-			continue
-		}
-		if st := &w.handle.stream; st.start < last.handle.stream.end() {
-			return &CorruptError{
-				File: w.op.file, Offset: w.handle.at, Structure: structure(w.op.ID, w.handle.subtask, "", w.handle.name),
-				Reason: fmt.Sprintf("bytes %d to %d of %q also belong to the state of subtask %d of operator %s", st.start, st.end(), st.path, last.handle.subtask, last.op.ID),
-			}
-		}
-		if w.handle.stream.end() > last.handle.stream.end() {
+		st, before := &w.handle.stream, &last.handle.stream
+		sameStream := st.kind == before.kind && st.start == before.start && st.size == before.size
+		switch {
+		case sameStream && w.op == last.op && w.handle.subtask == last.handle.subtask:
+		case st.start < before.end():
+			return w.spot(w.op.file, w.handle.at).corrupt("bytes %d to %d of %q also belong to the state of subtask %d of operator %s",
+				st.start, st.end(), st.path, last.handle.subtask, last.op.ID)
+		case st.end() > before.end():
 			last = w
 		}
 	}
@@ -293,10 +264,6 @@ func (f *wantedFile) disjoint() error {
 
 // end returns the first byte after the stream in its file. It saturates on overflow.
 func (st *stream) end() int64 { return saturate(st.start, st.size) }
-
-func (st *stream) sameAs(o *stream) bool {
-	return st.kind == o.kind && st.start == o.start && st.size == o.size
-}
 
 // topicTable numbers topic names, so that each is validated and stored once. It is a custom hash
 // table because each split needs two lookups, which are most of the cost of a split.

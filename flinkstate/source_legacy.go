@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
@@ -31,38 +32,26 @@ type legacyElement struct {
 }
 
 // parse reports whether b is exactly one element.
-func (e *legacyElement) parse(b []byte) bool {
-	k := kryoReader{b: b}
-	e.read(&k)
-	return k.ok() && k.off == len(b)
-}
+func (e *legacyElement) parse(b []byte) bool { return e.read(b) == len(b) }
 
-// legacySize returns the length of the element that b starts with, -1 when it
-// starts with none.
-func legacySize(b []byte) int {
-	var e legacyElement
-	k := kryoReader{b: b}
-	if e.read(&k); !k.ok() {
-		return -1
-	}
-	return k.off
-}
-
-// read reads the fields in the order of Kryo's FieldSerializer, which is that of
-// their names: cachedHash, partition, topic.
-func (e *legacyElement) read(k *kryoReader) {
-	// The id of the class depends on what else the job has registered.
-	if class := k.varint(); class < 2 {
-		if class != 1 || k.varint() != 0 || string(k.str()) != legacyClass {
-			k.fail()
-		}
-	}
+// read reads the element that b starts with, and returns its length, or -1 if there is none. The
+// fields are in the order of Kryo's FieldSerializer, which is that of their names: cachedHash,
+// partition, topic.
+func (e *legacyElement) read(b []byte) int {
+	k := kryoReader{rest: b}
+	k.class()
 	k.notNull()
 	k.varint() // cachedHash
-	e.partition = k.zigzag()
+	zigzag := k.varint()
+	e.partition = int32(zigzag>>1) ^ -int32(zigzag&1)
 	k.notNull()
 	e.topic = k.str()
-	e.last = k.i64()
+	last := k.take(8)
+	if k.failed {
+		return -1
+	}
+	e.last = int64(binary.BigEndian.Uint64(last))
+	return len(b) - len(k.rest)
 }
 
 // next returns C, which is the offset of the last record read plus one, or the
@@ -88,55 +77,50 @@ func (e *legacyElement) next() (int64, bool) {
 	}
 }
 
-// kryoReader reads the format of Kryo 2.24, the version that Flink uses. It keeps the first
-// error.
+// kryoReader reads the format of Kryo 2.24, the version that Flink uses. After a failure, it has no bytes left.
 type kryoReader struct {
-	b      []byte
-	off    int
+	rest   []byte
 	failed bool
 }
 
-func (k *kryoReader) ok() bool { return !k.failed }
+func (k *kryoReader) fail() { k.rest, k.failed = nil, true }
 
-func (k *kryoReader) fail() { k.failed = true }
-
-func (k *kryoReader) byte() byte {
-	if k.failed || k.off == len(k.b) {
-		k.failed = true
-		return 0
+func (k *kryoReader) take(n int) (taken []byte) {
+	if n < 1 || n > len(k.rest) {
+		k.fail()
+		return nil
 	}
-	k.off++
-	return k.b[k.off-1]
+	taken, k.rest = k.rest[:n], k.rest[n:]
+	return taken
+}
+
+// class reads the class of a partition. Its id depends on what else the job has registered.
+func (k *kryoReader) class() {
+	const null, byName = 0, 1
+	switch k.varint() {
+	case null:
+		k.fail()
+	case byName:
+		if k.varint() != 0 || string(k.str()) != legacyClass {
+			k.fail()
+		}
+	}
 }
 
 // varint reads an int of one to five bytes, the lowest seven bits first.
 func (k *kryoReader) varint() uint32 {
-	var v uint64
-	for shift := 0; shift < 35; shift += 7 {
-		x := k.byte()
-		v |= uint64(x&0x7f) << shift
-		if x < 0x80 {
-			if v > math.MaxUint32 {
-				k.failed = true
-			}
-			return uint32(v)
-		}
+	v, n := binary.Uvarint(k.rest)
+	if k.take(n); n > binary.MaxVarintLen32 || v > math.MaxUint32 {
+		k.fail()
 	}
-	k.failed = true
-	return 0
-}
-
-// zigzag reads an int that may be negative.
-func (k *kryoReader) zigzag() int32 {
-	v := k.varint()
-	return int32(v>>1) ^ -int32(v&1)
+	return uint32(v)
 }
 
 // notNull reads the marker for an object's first occurrence. Each element starts a new stream,
 // so no object occurs twice.
 func (k *kryoReader) notNull() {
-	if k.byte() != 1 {
-		k.failed = true
+	if string(k.take(1)) != "\x01" {
+		k.fail()
 	}
 }
 
@@ -144,50 +128,27 @@ func (k *kryoReader) notNull() {
 // to 63 characters directly, with bit 7 set on the last. Other strings are prefixed
 // with their length plus one.
 func (k *kryoReader) str() []byte {
-	first := k.byte()
-	if k.failed {
+	marked := func(x byte) bool { return x >= 0x80 }
+	switch last := slices.IndexFunc(k.rest, marked); {
+	case last < 0:
+		k.fail()
 		return nil
-	}
-	if first < 0x80 {
-		from := k.off - 1
-		for x := first; x < 0x80; {
-			x = k.byte()
-			if k.failed {
-				return nil
-			}
-		}
-		s := append([]byte(nil), k.b[from:k.off]...)
-		s[len(s)-1] &= 0x7f
+	case last > 0:
+		s := slices.Clone(k.take(last + 1))
+		s[last] &= 0x7f
 		return s
 	}
-	// Six bits of the number are in the first byte, whose bit 6 says that more
-	// follow.
+	// Six bits of the number are in the first byte, whose bit 6 says that more follow.
+	first := k.take(1)[0]
 	n := int(first & 0x3f)
 	if first&0x40 != 0 {
 		n |= int(k.varint()) << 6
 	}
-	n--
-	if k.failed || n < 1 || n > len(k.b)-k.off {
-		k.failed = true
-		return nil
-	}
-	s := k.b[k.off : k.off+n]
-	k.off += n
-	for _, x := range s {
-		if x >= 0x80 {
-			k.failed = true
-		}
+	s := k.take(n - 1)
+	if slices.ContainsFunc(s, marked) {
+		k.fail()
 	}
 	return s
-}
-
-func (k *kryoReader) i64() int64 {
-	if k.failed || len(k.b)-k.off < 8 {
-		k.failed = true
-		return 0
-	}
-	k.off += 8
-	return int64(binary.BigEndian.Uint64(k.b[k.off-8:]))
 }
 
 const (
@@ -216,30 +177,36 @@ func (r *sourceReader) legacyElement(b []byte, file string, at int64, subtask, i
 
 // legacySource classifies an operator with FlinkKafkaConsumer state. That source has no
 // enumerator, so partitions missing from its list are unknown.
-func (r *sourceReader) legacySource(m *metadata) (*Source, []Warning, error) {
+func (r *sourceReader) legacySource(m *metadata) (*Source, error) {
 	op := r.op
-	switch held := r.splits.len(); {
+	switch held, old := r.splits.len(), op.state(legacyOldState).Elements; {
 	case len(op.readers) > 0:
-		return nil, nil, op.corrupt(fmt.Sprintf("the operator has both FlinkKafkaConsumer state (%s) and the state of another source (%s)", legacyState, readerState))
-	case op.legacyOld > 0:
-		return nil, nil, op.unsupported(fmt.Sprintf("offsets of a FlinkKafkaConsumer as Flink 1.2 stored them: %s of state %s", english.Count(op.legacyOld, "element"), legacyOldState))
+		return nil, op.spot().corrupt("the operator has both FlinkKafkaConsumer state (%s) and the state of another source (%s)", legacyState, readerState)
+	case old > 0:
+		return nil, op.spot().unsupported("offsets of a FlinkKafkaConsumer as Flink 1.2 stored them: %s of state %s",
+			english.Count(old, "element"), legacyOldState)
 	case held > 0 && r.other > 0:
-		return nil, nil, r.first.corrupt(op, fmt.Sprintf("not a valid FlinkKafkaConsumer offset, although %s of the operator %s", english.Count(held, "other element"), english.Agree(held, "is", "are")))
+		return nil, r.notLikeTheOthers("FlinkKafkaConsumer offset", held)
 	case r.other > 0:
-		op.Skipped = fmt.Sprintf(skippedNotLegacy, legacyState, r.first.at, r.first.file)
-		return nil, []Warning{op.warn(SourceUnidentified, "the operator "+op.Skipped)}, nil
+		return op.unidentified(fmt.Sprintf(skippedNotLegacy, legacyState, r.first.at, r.first.file))
 	case held == 0:
-		op.Skipped = skippedEmpty
-		return nil, []Warning{op.warn(OffsetsEmpty, "this FlinkKafkaConsumer has an empty list of offsets, so its positions are unknown: from Flink 1.15 on, a stop with savepoint leaves the list empty if no checkpoint was taken before it")}, nil
+		op.warn(OffsetsEmpty, "this FlinkKafkaConsumer has an empty list of offsets, so its positions are unknown: "+
+			"from Flink 1.15 on, a stop with savepoint leaves the list empty if no checkpoint was taken before it")
+		return op.skip(skippedEmpty)
 	}
 	if err := r.mergeUnion(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	ix, err := r.index()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return op.source(FlinkKafkaConsumer, ix), r.legacyWarnings(m), nil
+	op.warnIfStale(m)
+	if n := op.Parallelism - len(op.legacy); n > 0 {
+		op.warn(SubtaskMissing, "subtasks that have not stored which partitions they read: %d of %d, of which %d had finished",
+			n, op.Parallelism, len(op.FinishedSubtasks))
+	}
+	return op.source(FlinkKafkaConsumer, ix), nil
 }
 
 // mergeUnion removes duplicate partitions, which several subtasks may hold because the
@@ -261,11 +228,11 @@ func (r *sourceReader) mergeUnion() error {
 			first[k] = len(kept)
 			kept = append(kept, s)
 		case kept[i].subtask == s.subtask:
-			return r.op.corrupt(fmt.Sprintf("%s: partition %s-%d appears twice in subtask %d, %s and %s",
-				legacyState, r.topics.names[s.topic], s.partition, s.subtask, describeStart(kept[i].start), describeStart(s.start)))
+			return r.op.spot().corrupt("%s: partition %s-%d appears twice in subtask %d, %s and %s",
+				legacyState, r.topics.names[s.topic], s.partition, s.subtask, describeStart(kept[i].start), describeStart(s.start))
 		case kept[i].start != s.start:
-			return r.op.corrupt(fmt.Sprintf("%s: partition %s-%d appears with different offsets: subtask %d says %s, subtask %d says %s",
-				legacyState, r.topics.names[s.topic], s.partition, kept[i].subtask, describeStart(kept[i].start), s.subtask, describeStart(s.start)))
+			return r.op.spot().corrupt("%s: partition %s-%d appears with different offsets: subtask %d says %s, subtask %d says %s",
+				legacyState, r.topics.names[s.topic], s.partition, kept[i].subtask, describeStart(kept[i].start), s.subtask, describeStart(s.start))
 		}
 	}
 	r.splits = newSplitList(len(kept))
@@ -283,34 +250,19 @@ func describeStart(start int64) string {
 	return fmt.Sprintf("next offset %d", start)
 }
 
-func (r *sourceReader) legacyWarnings(m *metadata) []Warning {
-	op := r.op
-	var ws []Warning
-	if why := staleReason(m); why != "" {
-		ws = append(ws, op.warn(OffsetsMayBeStale, why))
-	}
-	n := op.Parallelism - len(op.legacy)
-	if n > 0 {
-		ws = append(ws, op.warn(SubtaskMissing, fmt.Sprintf("subtasks that have not stored which partitions they read: %d of %d, of which %d had finished", n, op.Parallelism, len(op.FinishedSubtasks))))
-	}
-	return ws
-}
-
 // oldestStaleMetadata is the oldest metadata version that Flink 1.15 writes. From Flink
 // 1.15 on, a stop with savepoint cancels the FlinkKafkaConsumer before its state is
 // written.
 const oldestStaleMetadata = 3
 
-// staleReason says why a FlinkKafkaConsumer's offsets may be older than what the job
-// had copied. It returns "" if they are current.
-func staleReason(m *metadata) string {
+// warnIfStale warns if a FlinkKafkaConsumer's offsets may be older than what the job had copied.
+func (op *operator) warnIfStale(m *metadata) {
 	const stop = "a stop with savepoint cancels this source before its state is written, so the offsets may come from the last checkpoint and be older than the data on the target"
 	switch {
 	case m.version < oldestStaleMetadata, m.kind == KindCheckpoint, m.kind == KindSavepoint:
-		return ""
 	case m.kind.Stopped():
-		return "from Flink 1.15 on " + stop
+		op.warn(OffsetsMayBeStale, "from Flink 1.15 on %s", stop)
 	default:
-		return fmt.Sprintf("if this savepoint comes from a stop on Flink 1.15 or later: %s; the snapshot kind is unknown: %s", stop, m.kindReason)
+		op.warn(OffsetsMayBeStale, "if this savepoint comes from a stop on Flink 1.15 or later: %s; the snapshot kind is unknown: %s", stop, m.kindReason)
 	}
 }

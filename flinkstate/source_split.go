@@ -316,10 +316,8 @@ func (r *sourceReader) duplicate(a, b int) error {
 		return fmt.Sprintf("in subtask %d with starting offset %d", subtask, r.splits.fixed[i].start)
 	}
 	s := &r.splits.fixed[a]
-	return &CorruptError{
-		File: r.op.file, Offset: r.op.at, Structure: "operator " + r.op.ID + ", " + readerState,
-		Reason: fmt.Sprintf("partition %s-%d appears twice, %s and %s", r.topics.names[s.topic], s.partition, where(a), where(b)),
-	}
+	return spot{r.op.file, r.op.at, structure(r.op.ID, -1, readerState)}.corrupt(
+		"partition %s-%d appears twice, %s and %s", r.topics.names[s.topic], s.partition, where(a), where(b))
 }
 
 // of returns a topic's part of order.
@@ -341,18 +339,16 @@ func (ix *splitIndex) holds(topic uint32, partition int32) bool {
 }
 
 // begin starts filling the positions in the background if there are many. The caller
-// must then call positions or wait.
+// must then call positions, or wait for filling.
 func (ix *splitIndex) begin() {
 	if len(ix.order) >= 2*fewPositions {
 		ix.filling.Go(func() { ix.filled = ix.fillAll() })
 	}
 }
 
-func (ix *splitIndex) wait() { ix.filling.Wait() }
-
 // positions returns the splits by topic and partition.
 func (ix *splitIndex) positions() []offsetmap.Position {
-	ix.wait()
+	ix.filling.Wait()
 	if ix.filled == nil {
 		ix.filled = ix.fillAll()
 	}
@@ -379,11 +375,14 @@ func (ix *splitIndex) fillAll() []offsetmap.Position {
 	ix.fill(ps[:n], topics[:half])
 	second.Wait()
 	if ix.clusters != nil {
-		slices.SortFunc(ps, func(a, b offsetmap.Position) int {
-			return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(a.Cluster, b.Cluster))
-		})
+		slices.SortFunc(ps, comparePositions)
 	}
 	return ps
+}
+
+// comparePositions orders by topic, partition and cluster.
+func comparePositions(a, b offsetmap.Position) int {
+	return cmp.Or(a.Compare(b.TopicPartition), cmp.Compare(a.Cluster, b.Cluster))
 }
 
 // fewPositions is the number of positions below which a goroutine is not worth
@@ -417,9 +416,7 @@ func (ix *splitIndex) fill(ps []offsetmap.Position, topics []uint32) {
 				}
 				s := ix.splits.whole(&few[j], int(place)-1)
 				s.position(p, topic)
-				if cluster != "" {
-					p.Cluster = cluster
-				}
+				p.Cluster = cluster
 			}
 			places = places[n:]
 		}
@@ -429,13 +426,8 @@ func (ix *splitIndex) fill(ps []offsetmap.Position, topics []uint32) {
 // position fills the empty position p from the split.
 func (s *split) position(p *offsetmap.Position, topic string) {
 	p.Topic, p.Partition = topic, s.partition
-	if s.stop >= 0 {
-		p.Stop, _ = offsetmap.Next(s.stop)
-	}
-	start, err := offsetmap.Next(max(s.start, 0))
-	if s.start < 0 || err != nil {
-		start = offsetmap.NextOffset{}
-	}
+	p.Stop = offsetOf(s.stop)
+	start := offsetOf(s.start)
 	switch s.state {
 	case splitHeld:
 		p.Next = start
@@ -450,4 +442,12 @@ func (s *split) position(p *offsetmap.Position, topic string) {
 	default:
 		p.State, p.Start = offsetmap.FinishedOrUnassigned, start
 	}
+}
+
+// offsetOf returns none for a negative number.
+func offsetOf(v int64) (offset offsetmap.NextOffset) {
+	if v >= 0 {
+		offset, _ = offsetmap.Next(v)
+	}
+	return offset
 }

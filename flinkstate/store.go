@@ -13,6 +13,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -47,7 +48,7 @@ func (s *store) locate(st *stream) (file, error) {
 	}
 	uri := canonicalURI(st.path)
 	for _, m := range s.maps {
-		if rest, ok := m.rest(uri); ok {
+		if rest, ok := strings.CutPrefix(uri, m.prefix+"/"); ok {
 			return m.to.at(rest)
 		}
 	}
@@ -186,59 +187,50 @@ func (s *store) noMetadata(f file, err error) error {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read %s: %w", escape.Name(f.path), err)
 	}
+	full := s.full(f.path)
+	absent := fmt.Errorf("%w: %s", ErrNoMetadata, escape.Name(full))
 	entries, err := fs.ReadDir(s.home.fsys, s.home.dir)
 	if err != nil {
-		return fmt.Errorf("%w: %s: the directory cannot be listed: %w", ErrNoMetadata, escape.Name(s.full(f.path)), err)
-	}
-	if hold := s.dirsWithMetadata(entries); len(hold) > 0 {
-		return fmt.Errorf("%w: %s does not exist; a metadata file was found in the subdirectory %s", ErrNoMetadata, escape.Name(s.full(f.path)), strings.Join(escape.Names(hold), ", "))
+		return fmt.Errorf("%w: the directory cannot be listed: %w", absent, err)
 	}
 	var names []string
+	var savepoints []string // subdirectories with metadata: the user usually meant one of them
+	dirs := 0
 	for _, e := range entries {
 		name := e.Name()
 		if e.IsDir() {
 			name += "/"
+			if dirs++; dirs <= maxListed && s.hasMetadata(name) {
+				savepoints = append(savepoints, escape.Name(name))
+			}
 		}
 		names = append(names, escape.Name(name))
 	}
-	if len(names) == 0 {
-		names = []string{"nothing"}
+	if len(savepoints) > 0 {
+		return fmt.Errorf("%w does not exist; a metadata file was found in the subdirectory %s", absent, english.Join(savepoints))
 	}
-	return fmt.Errorf("%w: %s does not exist%s; the directory contains %s", ErrNoMetadata, escape.Name(s.full(f.path)), uncompleted(s.full(f.path)), english.List(names, maxListed))
+	return fmt.Errorf("%w does not exist%s; the directory contains %s", absent, uncompleted(full), cmp.Or(english.List(names, maxListed), "nothing"))
+}
+
+func (s *store) hasMetadata(subdirectory string) bool {
+	_, err := fs.Stat(s.home.fsys, path.Join(s.home.dir, subdirectory, metadataName))
+	return err == nil
 }
 
 // uncompleted explains a checkpoint directory without metadata. Flink writes that file
 // last and deletes it first.
 func uncompleted(metadata string) string {
-	if number, ok := strings.CutPrefix(path.Base(path.Dir(metadata)), "chk-"); ok && number != "" && strings.Trim(number, "0123456789") == "" {
+	if checkpointDir.MatchString(path.Base(path.Dir(metadata))) {
 		return ", so this checkpoint was not completed, or is not retained"
 	}
 	return ""
 }
 
+var checkpointDir = regexp.MustCompile(`^chk-[0-9]+$`)
+
 // maxListed limits how many directory entries an error lists or inspects. In a bucket,
 // each inspection is a request.
 const maxListed = 20
-
-// dirsWithMetadata returns the entries that are savepoint or checkpoint directories. The user
-// usually meant one of them.
-func (s *store) dirsWithMetadata(entries []fs.DirEntry) []string {
-	var hold []string
-	looked := 0
-	for _, e := range entries {
-		if !e.IsDir() {
-			continue
-		}
-		looked++
-		if looked > maxListed {
-			break
-		}
-		if _, err := fs.Stat(s.home.fsys, path.Join(s.home.dir, e.Name(), metadataName)); err == nil {
-			hold = append(hold, e.Name()+"/")
-		}
-	}
-	return hold
-}
 
 // place is a directory that files are read from.
 type place struct {
@@ -257,24 +249,16 @@ type file struct {
 // at returns the file that rel names under the directory. It refuses a path outside the
 // directory.
 func (p place) at(rel string) (file, error) {
-	var clean []string
-	for s := range strings.SplitSeq(rel, "/") {
-		switch s {
-		case "", ".":
-		case "..":
-			return file{}, errors.New("the path leads outside the directory")
-		default:
-			clean = append(clean, s)
-		}
-	}
-	if len(clean) == 0 {
+	name := path.Join(p.dir, rel)
+	switch {
+	case strings.Contains("/"+rel+"/", "/../"):
+		return file{}, errors.New("the path leads outside the directory")
+	case name == p.dir:
 		return file{}, errors.New("the path has no file name")
-	}
-	name := path.Join(append([]string{p.dir}, clean...)...)
-	if !fs.ValidPath(name) {
+	case !fs.ValidPath(name):
 		return file{}, errors.New("the path is not valid")
 	}
-	return file{place: p, name: name, path: path.Join(append([]string{p.shown}, clean...)...)}, nil
+	return file{place: p, name: name, path: path.Join(p.shown, rel)}, nil
 }
 
 // mapping says where the files of a prefix of absolute URIs are now.
@@ -310,25 +294,13 @@ func newMappings(m map[string]string, open func(target string) (place, error)) (
 	return ms, nil
 }
 
-// rest returns the part of a canonical URI after the prefix, or false if the URI is not
-// under the prefix.
-func (m mapping) rest(uri string) (string, bool) {
-	rest, ok := strings.CutPrefix(uri, m.prefix)
-	return rest, ok && strings.HasPrefix(rest, "/")
-}
-
 // canonicalURI normalizes the forms of a local path: Flink writes file:/a, other programs
 // file:///a, and users /a. Other URIs are not changed.
 func canonicalURI(s string) string {
-	rest, ok := strings.CutPrefix(s, "file:")
-	switch {
-	case ok:
+	if rest, ok := strings.CutPrefix(s, "file:"); ok || strings.HasPrefix(s, "/") {
 		return "file:/" + strings.TrimLeft(rest, "/")
-	case strings.HasPrefix(s, "/"):
-		return "file:/" + strings.TrimLeft(s, "/")
-	default:
-		return s
 	}
+	return s
 }
 
 // withoutUser redacts the user-info of a URI, where s3n: URIs hold the bucket's keys.
@@ -342,16 +314,7 @@ func withoutUser(uri string) string {
 }
 
 // isAbsolute reports whether s is a URI with a scheme, or an absolute path.
-func isAbsolute(s string) bool { return strings.HasPrefix(s, "/") || scheme(s) != "" }
-
-// scheme returns the scheme of a URI. A single letter is a Windows drive, not a scheme.
-func scheme(s string) string {
-	before, _, ok := strings.Cut(s, ":")
-	if !ok || len(before) < 2 || strings.ContainsAny(before, `/\`) {
-		return ""
-	}
-	return before
-}
+func isAbsolute(s string) bool { return strings.HasPrefix(s, "/") || localfs.Scheme(s) != "" }
 
 // localPath returns the path of a local directory that may be given as a file: URI.
 func localPath(s string) (string, error) {
@@ -362,7 +325,7 @@ func localPath(s string) (string, error) {
 		}
 		return p, nil
 	}
-	if sc := scheme(s); sc != "" {
+	if sc := localfs.Scheme(s); sc != "" {
 		return "", fmt.Errorf("%w: %q: only local paths and file: URIs can be read here, not %s: (make a local copy; in Go, package stores opens HDFS and object stores, and Read takes any fs.FS)", ErrUnsupported, s, sc)
 	}
 	return filepath.Clean(s), nil

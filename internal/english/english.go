@@ -39,6 +39,9 @@ func List[T any](items []T, limit int) string {
 	return join(first, len(items))
 }
 
+// Join returns all items, separated by commas.
+func Join[T any](items []T) string { return List(items, len(items)) }
+
 // Few is a [List] of at most five distinct names, sorted.
 func Few(names []string) string {
 	return List(slices.Compact(slices.Sorted(slices.Values(names))), 5)

@@ -13,6 +13,16 @@ var scheme = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
 // HasScheme reports whether s begins like s3://bucket or hdfs:/path. A single letter is a Windows drive.
 func HasScheme(s string) bool { return scheme.MatchString(s) }
 
+// Scheme returns what Flink takes for the scheme of a location, or "" for a plain path. A single
+// letter is a Windows drive.
+func Scheme(location string) string {
+	before, _, ok := strings.Cut(location, ":")
+	if !ok || len(before) < 2 || strings.ContainsAny(before, `/\`) {
+		return ""
+	}
+	return before
+}
+
 // IsURI reports whether s is a file: URI.
 func IsURI(s string) bool { return len(s) >= 5 && strings.EqualFold(s[:5], "file:") }
 
