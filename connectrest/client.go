@@ -22,23 +22,12 @@ import (
 //
 // When a Client is printed, logged or written as JSON, only its base URLs appear.
 type Client struct {
+	// settings is a pointer, so that printing a copy of the Client shows nothing of it.
+	*settings
 	workers *workers
 	http    *http.Client
 	traced  bool // we created http's transport, so it reports connections
-	log     *slog.Logger
 	retry   RetryPolicy
-	clock   Clock
-
-	jitter    func() float64
-	userAgent string
-	assumed   Version
-	maxList   int64
-	// askCapability is WithCapabilityQuestions.
-	askCapability bool
-
-	// Both hold secrets in closures: see restapi.NewScrubber.
-	authorize authorizer
-	headers   authorizer
 }
 
 // New returns a client for the worker at baseURL, such as
@@ -63,7 +52,7 @@ func NewCluster(baseURLs []string, opts ...Option) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := settings{
+	s := &settings{
 		log:            slog.New(slog.DiscardHandler),
 		attemptTimeout: DefaultAttemptTimeout,
 		clock:          restapi.SystemClock{},
@@ -76,7 +65,7 @@ func NewCluster(baseURLs []string, opts ...Option) (*Client, error) {
 		if o == nil {
 			return nil, refuse(fmt.Errorf("option %d is nil", i+1))
 		}
-		if err := o(&s); err != nil {
+		if err := o(s); err != nil {
 			return nil, refuse(err)
 		}
 	}
@@ -90,23 +79,10 @@ func NewCluster(baseURLs []string, opts ...Option) (*Client, error) {
 	if s.tls != nil && s.tls.InsecureSkipVerify {
 		s.log.Warn("TLS certificate verification is disabled for Kafka Connect", "url", w.String())
 	}
-	return &Client{
-		workers:   w,
-		http:      hc,
-		traced:    s.httpClient == nil && s.transport == nil,
-		log:       s.log,
-		retry:     s.retry.withDefaults(),
-		clock:     s.clock,
-		jitter:    s.jitter,
-		userAgent: s.userAgent,
-		assumed:   s.assumed,
-		maxList:   s.maxList,
-
-		askCapability: s.askCapability,
-
-		authorize: s.authorize,
-		headers:   s.headers(),
-	}, nil
+	retry := s.policy
+	retry.Budget = cmp.Or(retry.Budget, 2*time.Minute)
+	retry.ReadBack = cmp.Or(retry.ReadBack, 30*time.Second)
+	return &Client{settings: s, workers: w, http: hc, traced: s.httpClient == nil && s.transport == nil, retry: retry}, nil
 }
 
 func (s *settings) client() (*http.Client, error) {
@@ -140,12 +116,11 @@ func (s *settings) client() (*http.Client, error) {
 	return c, nil
 }
 
-func (p RetryPolicy) withDefaults() RetryPolicy {
-	p.MinPause = cmp.Or(p.MinPause, restapi.DefaultMinPause)
-	p.MaxPause = cmp.Or(p.MaxPause, restapi.DefaultMaxPause)
-	p.Budget = cmp.Or(p.Budget, 2*time.Minute)
-	p.ReadBack = cmp.Or(p.ReadBack, 30*time.Second)
-	return p
+// withoutRetries returns a client that sends each request once. It is for callers that poll.
+func (c *Client) withoutRetries() *Client {
+	single := *c
+	single.retry.Budget = -1
+	return &single
 }
 
 // CloseIdleConnections closes the connections that are not in use. A Client needs no
@@ -181,45 +156,31 @@ func (c *Client) MarshalText() ([]byte, error) { return []byte(c.String()), nil 
 // Kafka 4.x workers (Jetty 12) reject a path with "%" or "\" in a name. Calls report
 // that rejection as [ErrName] too.
 func CheckName(name string) error {
+	var why string
 	switch {
 	case name == "":
 		return fmt.Errorf("%w: it is empty", ErrName)
 	case name == "." || name == "..":
-		return fmt.Errorf("%w: %q has a special meaning in a URL path", ErrName, name)
+		why = "has a special meaning in a URL path"
 	case !utf8.ValidString(name):
-		return fmt.Errorf("%w: %q is not valid UTF-8", ErrName, name)
+		why = "is not valid UTF-8"
 	case strings.Contains(name, "/"):
-		return fmt.Errorf("%w: %q contains a slash", ErrName, name)
+		why = "contains a slash"
 	case strings.ContainsAny(name, ";{}"):
-		return fmt.Errorf("%w: %q contains one of ; { }, which a worker misreads when it forwards a request", ErrName, name)
+		why = "contains one of ; { }, which a worker misreads when it forwards a request"
 	case percentEscape.MatchString(name):
-		return fmt.Errorf("%w: %q contains %% followed by two hexadecimal digits, which a worker decodes when it forwards a request", ErrName, name)
+		why = "contains % followed by two hexadecimal digits, which a worker decodes when it forwards a request"
 	case strings.TrimSpace(name) != name:
-		return fmt.Errorf("%w: %q begins or ends with white space, which a worker trims", ErrName, name)
-	}
-	for i, r := range name {
-		if unicode.IsControl(r) {
-			return fmt.Errorf("%w: %q has control character %U at byte %d", ErrName, name, r, i)
+		why = "begins or ends with white space, which a worker trims"
+	default:
+		for i, r := range name {
+			if unicode.IsControl(r) {
+				return fmt.Errorf("%w: %q has control character %U at byte %d", ErrName, name, r, i)
+			}
 		}
+		return nil
 	}
-	return nil
+	return fmt.Errorf("%w: %q %s", ErrName, name, why)
 }
 
 var percentEscape = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
-
-// escapeSegment escapes every character of a path segment except RFC 3986's unreserved
-// ones. url.PathEscape keeps "+" and others, which some gateways decode as if they were
-// in a query.
-func escapeSegment(s string) string {
-	const hex = "0123456789ABCDEF"
-	var b strings.Builder
-	for i := range len(s) {
-		c := s[i]
-		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("-._~", c) >= 0 {
-			b.WriteByte(c)
-			continue
-		}
-		b.Write([]byte{'%', hex[c>>4], hex[c&15]})
-	}
-	return b.String()
-}

@@ -13,9 +13,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -45,9 +45,7 @@ func (w *workers) current() (int64, *worker) {
 
 // failOver switches to the next worker, unless another request has already done so.
 func (w *workers) failOver(at int64) {
-	if len(w.list) > 1 {
-		w.at.CompareAndSwap(at, at+1)
-	}
+	w.at.CompareAndSwap(at, at+1)
 }
 
 // parseWorkers parses the base URLs and rejects duplicates.
@@ -103,10 +101,7 @@ func sameAddress(a, b string) bool {
 		if err != nil {
 			return base
 		}
-		port := u.Port()
-		if port == "" {
-			port = map[string]string{"http": "80", "https": "443"}[u.Scheme]
-		}
+		port := cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
 		return u.Scheme + "://" + strings.ToLower(u.Hostname()) + ":" + port + u.EscapedPath()
 	}
 	return plain(a) == plain(b)
@@ -243,11 +238,7 @@ func (r ProbeReport) Err() error {
 		errs = append(errs, fmt.Errorf("%w: %s", ErrProbe, f))
 	}
 	for _, w := range r.Workers {
-		for _, err := range []error{w.Err, w.ForwardErr} {
-			if err != nil {
-				errs = append(errs, err)
-			}
-		}
+		errs = append(errs, w.Err, w.ForwardErr)
 	}
 	return errors.Join(errs...)
 }
@@ -277,9 +268,7 @@ func forwards(ctx context.Context, one *Client) error {
 	name := "flinkmm2-probe-" + rand.Text()
 	var last error
 	err := one.poll(ctx, one.retry.ReadBack, func(ctx context.Context) (bool, error) {
-		last = one.do(ctx, request{
-			method: http.MethodDelete, path: []string{"connectors", name, "offsets"}, connector: name, needs: featureAlter, single: true,
-		})
+		last = one.do(ctx, request{method: http.MethodDelete, needs: featureAlter, harmless: true}.on(name, "offsets"))
 		if errors.Is(last, ErrRebalance) || errors.Is(last, ErrStaleConfig) || errors.Is(last, ErrNotReady) {
 			return false, last
 		}
@@ -297,17 +286,8 @@ func forwards(ctx context.Context, one *Client) error {
 
 func (c *Client) probe(ctx context.Context, forward func(context.Context, *Client) error) (ProbeReport, error) {
 	views := make([]WorkerView, len(c.workers.list))
-	clients := make([]*Client, len(views))
-	for i := range views {
-		clients[i] = c.pinTo(i)
-		clients[i].retry.Budget = -1
-	}
 	each := func(do func(one *Client, v *WorkerView)) {
-		var all sync.WaitGroup
-		for i := range views {
-			all.Go(func() { do(clients[i], &views[i]) })
-		}
-		all.Wait()
+		parallel.Each(len(views), len(views), func(i int) { do(c.pinTo(i).withoutRetries(), &views[i]) })
 	}
 	each(func(one *Client, v *WorkerView) { *v = one.view(ctx) })
 	var differ string
@@ -354,16 +334,9 @@ func (c *Client) view(ctx context.Context) WorkerView {
 // difference describes the first connector on which two workers disagree. It returns ""
 // if they all agree.
 func difference(views []WorkerView) string {
-	var first *WorkerView
-	for i := range views {
-		v := &views[i]
-		if v.Connectors == nil {
-			continue
-		}
-		if first == nil {
-			first = v
-			continue
-		}
+	views = slices.DeleteFunc(slices.Clone(views), func(v WorkerView) bool { return v.Connectors == nil })
+	for i := 1; i < len(views); i++ {
+		first, v := views[0], views[i]
 		for name, one := range first.Connectors.Sorted() {
 			other, ok := v.Connectors[name]
 			switch {
@@ -371,7 +344,7 @@ func difference(views []WorkerView) string {
 				return fmt.Sprintf("connector %q is known at %s and not at %s", name, first.URL, v.URL)
 			case !sameStatus(one.Status, other.Status):
 				return fmt.Sprintf("connector %q is %s at %s and %s at %s", name, describeStatus(one.Status), first.URL, describeStatus(other.Status), v.URL)
-			case !sameConfig(one.Info.Config, other.Info.Config):
+			case !maps.Equal(one.Info.Config, other.Info.Config):
 				return fmt.Sprintf("connector %q has a different configuration at %s than at %s", name, first.URL, v.URL)
 			}
 		}
@@ -406,15 +379,11 @@ const (
 	hintProbeView    = "check group.id and the internal topics of these workers, and check that each worker can read the config topic and the status topic"
 )
 
-func sameConfig(a, b Config) bool { return maps.Equal(a, b) }
-
 // judgeViews turns the views into a report. differ is the last result of difference.
 func judgeViews(views []WorkerView, differ string) ProbeReport {
 	r := ProbeReport{Workers: views, Advertised: advertised(views)}
 	add := func(kind ProbeKind, urls []string, detail, hint string) {
-		urls = slices.Clone(urls)
-		slices.Sort(urls)
-		r.Findings = append(r.Findings, ProbeFinding{kind, urls, detail, hint})
+		r.Findings = append(r.Findings, ProbeFinding{kind, slices.Sorted(slices.Values(urls)), detail, hint})
 	}
 	clusters, versions := map[string][]string{}, map[string][]string{}
 	var answering, all []string
@@ -459,7 +428,7 @@ func judgeViews(views []WorkerView, differ string) ProbeReport {
 		}
 	}
 	slices.SortStableFunc(r.Findings, func(a, b ProbeFinding) int {
-		return cmp.Or(strings.Compare(string(a.Kind), string(b.Kind)), slices.Compare(a.Workers, b.Workers))
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), slices.Compare(a.Workers, b.Workers))
 	})
 	return r
 }
@@ -503,7 +472,7 @@ func IsLoopback(hostPort string) bool {
 	if err != nil {
 		host = hostPort
 	}
-	if strings.EqualFold(host, "localhost") || strings.HasSuffix(strings.ToLower(host), ".localhost") {
+	if strings.HasSuffix("."+strings.ToLower(host), ".localhost") {
 		return true
 	}
 	ip, err := netip.ParseAddr(strings.Trim(host, "[]"))

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -74,16 +73,11 @@ func (c Config) Scrub(text string) string { return restapi.NewScrubber(c.secrets
 
 // String returns the redacted configuration, sorted by key.
 func (c Config) String() string {
-	var b strings.Builder
-	b.WriteString("{")
-	for i, k := range slices.Sorted(maps.Keys(c)) {
-		if i > 0 {
-			b.WriteString(" ")
-		}
-		fmt.Fprintf(&b, "%s=%q", k, offsetmap.RedactSetting(k, c[k]))
+	var pairs []string
+	for k, v := range sorted(c.Redacted()) {
+		pairs = append(pairs, fmt.Sprintf("%s=%q", k, v))
 	}
-	b.WriteString("}")
-	return b.String()
+	return "{" + strings.Join(pairs, " ") + "}"
 }
 
 // GoString returns the same text as [Config.String].
@@ -153,7 +147,7 @@ func (p ConfigPatch) LogValue() slog.Value {
 }
 
 // body returns the request body: the values to set, and null for each removed key.
-func (p ConfigPatch) body() (map[string]*string, error) {
+func (p ConfigPatch) body(name string) (map[string]*string, error) {
 	body := make(map[string]*string, len(p.Set)+len(p.Remove))
 	for k, v := range p.Set {
 		body[k] = &v
@@ -166,6 +160,9 @@ func (p ConfigPatch) body() (map[string]*string, error) {
 	}
 	if len(body) == 0 {
 		return nil, errors.New("the patch changes nothing")
+	}
+	if to, changed := body["name"]; changed && (to == nil || *to != name) {
+		return nil, errors.New("the name cannot be changed")
 	}
 	return body, p.Set.checkValues()
 }
@@ -183,18 +180,12 @@ func (p ConfigPatch) apply(to Config) Config {
 // keys (Kafka 3.8, KIP-477). It returns [ErrUnsupported] for an older worker. In all
 // other respects it behaves like [Client.ReplaceConfig].
 func (c *Client) PatchConfig(ctx context.Context, name string, patch ConfigPatch) (ConnectorInfo, error) {
-	refuse := func(err error) (ConnectorInfo, error) {
-		return ConnectorInfo{}, fmt.Errorf("%w: patch of connector %q: %w", ErrBadRequest, name, err)
-	}
 	if err := CheckName(name); err != nil {
 		return ConnectorInfo{}, err
 	}
-	body, err := patch.body()
+	body, err := patch.body(name)
 	if err != nil {
-		return refuse(err)
-	}
-	if named, ok := patch.Set["name"]; ok && named != name || slices.Contains(patch.Remove, "name") {
-		return refuse(errors.New("the name cannot be changed"))
+		return ConnectorInfo{}, fmt.Errorf("%w: patch of connector %q: %w", ErrBadRequest, name, err)
 	}
 	if err := c.require(ctx, featurePatchConfig); err != nil {
 		return ConnectorInfo{}, err
@@ -209,10 +200,9 @@ func (c *Client) PatchConfig(ctx context.Context, name string, patch ConfigPatch
 func (c *Client) change(ctx context.Context, name string, r request, want func(Config) Config, config Config) (ConnectorInfo, error) {
 	var out ConnectorInfo
 	code := 0
-	r.path, r.mode, r.connector = []string{"connectors", name, "config"}, write, name
-	r.out, r.valid = &out, func() error { return out.check(name) }
+	r.out = &out
 	r.answered = func(status int) { code = status }
-	err := c.settle(ctx, 2, r, func(ctx context.Context, _ time.Duration) (err error) {
+	err := c.settle(ctx, 2, r.on(name, "config"), func(ctx context.Context, _ time.Duration) (err error) {
 		code = 0
 		if out, err = c.Connector(ctx, name); err != nil {
 			return err
@@ -256,35 +246,24 @@ func (c *Config) UnmarshalJSON(b []byte) error {
 	}
 	read := make(Config, len(raw))
 	var errs []error
-	for _, k := range slices.Sorted(maps.Keys(raw)) {
-		v := raw[k]
-		kind := ""
-		switch v[0] {
-		case '"':
-			var s string
-			if err := json.Unmarshal(v, &s); err != nil {
-				return fmt.Errorf("configuration of a connector: key %q: %w", k, err)
-			}
-			read[k] = s
-		case '{':
-			kind = "an object"
-		case '[':
-			kind = "an array"
-		case 'n':
-			kind = "null"
-		default:
-			read[k] = string(v)
-		}
-		if kind != "" {
+	for k, v := range sorted(raw) {
+		text := string(v)
+		if kind := invalidValues[v[0]]; kind != "" {
 			errs = append(errs, fmt.Errorf("configuration of a connector: the value of %q is %s, want a string, a number or a boolean", k, kind))
+		} else if v[0] == '"' {
+			errs = append(errs, json.Unmarshal(v, &text))
 		}
+		read[k] = text
 	}
-	if len(errs) > 0 {
-		return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return err
 	}
 	*c = read
 	return nil
 }
+
+// invalidValues names the JSON values that a configuration cannot have, by their first byte.
+var invalidValues = map[byte]string{'{': "an object", '[': "an array", 'n': "null"}
 
 // storedConfig is a configuration in a worker's answer. A connector may give its
 // tasks a null, which reads as empty.
@@ -347,54 +326,55 @@ type ConfigKey struct {
 
 // keyDefinition is Kafka's ConfigKeyInfo.
 type keyDefinition struct {
-	Name     string  `json:"name"`
-	Type     string  `json:"type"`
-	Required bool    `json:"required"`
-	Default  *string `json:"default_value"`
+	Name     string   `json:"name"`
+	Type     string   `json:"type"`
+	Required bool     `json:"required"`
+	Default  *string  `json:"default_value"`
+	Errors   []string `json:"-"`
 }
 
 // Validate asks the worker to validate a configuration for a connector class, given by
 // its full or short name. It creates nothing.
 func (c *Client) Validate(ctx context.Context, class string, config Config) (Validation, error) {
-	if err := CheckName(class); err != nil {
-		return Validation{}, fmt.Errorf("connector class: %w", err)
-	}
-	var out struct {
-		ErrorCount *int `json:"error_count"`
-		Configs    []struct {
-			Definition keyDefinition `json:"definition"`
-			Value      struct {
-				// The definition is missing for a key that the plugin does not define,
-				// such as a client override that the worker's policy rejects.
-				Name   string   `json:"name"`
-				Errors []string `json:"errors"`
-			} `json:"value"`
-		} `json:"configs"`
-	}
-	err := c.do(ctx, request{
-		// A PUT that changes nothing, so it may be sent again.
-		method: http.MethodPut, path: []string{"connector-plugins", class, "config", "validate"}, mode: read,
-		body: map[string]string(config), secrets: config.secrets(), part: class, out: &out,
-		valid: func() error { return missing(out.ErrorCount == nil || out.Configs == nil, "error_count or configs") },
-		clean: func(scrub func(string) string) {
-			for i := range out.Configs {
-				cleanAll(out.Configs[i].Value.Errors, scrub)
-			}
-		},
+	out, err := fetch[validated](ctx, c, request{
+		method: http.MethodPut, path: []string{"connector-plugins", class, "config", "validate"}, harmless: true,
+		body: map[string]string(config), secrets: config.secrets(), part: class, invalid: checkPart("connector class", class),
 	})
 	if err != nil {
 		return Validation{}, err
 	}
 	v := Validation{ErrorCount: *out.ErrorCount, Keys: make([]ConfigKey, 0, len(out.Configs))}
 	for _, k := range out.Configs {
-		d := k.Definition
-		v.Keys = append(v.Keys, ConfigKey{Name: cmp.Or(d.Name, k.Value.Name), Type: d.Type, Required: d.Required, Default: d.Default, Errors: k.Value.Errors})
+		key := ConfigKey(k.Definition)
+		key.Name = cmp.Or(key.Name, k.Value.Name)
+		key.Errors = k.Value.Errors
+		v.Keys = append(v.Keys, key)
 	}
 	return v, nil
 }
 
-func cleanAll(texts []string, scrub func(string) string) {
-	for i := range texts {
-		texts[i] = plainText(scrub(texts[i]))
+// validated is the response to a validation (Kafka's ConfigInfos).
+type validated struct {
+	ErrorCount *int `json:"error_count"`
+	Configs    []struct {
+		Definition keyDefinition `json:"definition"`
+		Value      struct {
+			// The definition is missing for a key that the plugin does not define,
+			// such as a client override that the worker's policy rejects.
+			Name   string   `json:"name"`
+			Errors []string `json:"errors"`
+		} `json:"value"`
+	} `json:"configs"`
+}
+
+func (v *validated) check(string) error {
+	return missing(v.ErrorCount == nil || v.Configs == nil, "error_count or configs")
+}
+
+func (v *validated) clean(scrub func(string) string) {
+	for _, k := range v.Configs {
+		for i, text := range k.Value.Errors {
+			k.Value.Errors[i] = plainText(scrub(text))
+		}
 	}
 }

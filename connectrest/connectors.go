@@ -1,6 +1,7 @@
 package connectrest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -53,56 +55,35 @@ func (t TaskInfo) LogValue() slog.Value {
 	return slog.GroupValue(slog.String("connector", t.ID.Connector), slog.Int("task", t.ID.Task), slog.Any("config", t.Config))
 }
 
-// get reads a part of a connector. A name that cannot be addressed is refused
-// before any request.
-func (c *Client) get(ctx context.Context, name string, r request, under ...string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	r.method, r.connector = http.MethodGet, name
-	r.path = append([]string{"connectors", name}, under...)
-	return c.do(ctx, r)
-}
-
 // Connectors lists the names of all connectors, sorted.
 func (c *Client) Connectors(ctx context.Context) ([]string, error) {
-	var out []string
-	err := c.do(ctx, request{
-		method: http.MethodGet, path: []string{"connectors"}, out: &out,
-		valid: func() error { return missing(out == nil, "list") },
-	})
-	slices.Sort(out)
-	return out, err
+	names, err := fetch[[]string](ctx, c, request{path: []string{"connectors"}})
+	slices.Sort(names)
+	return names, err
 }
 
 // Connector returns a connector's configuration and task ids. Use it to check whether a
 // connector exists: it returns [ErrNotFound] if the worker confirms that the connector
 // does not.
 func (c *Client) Connector(ctx context.Context, name string) (ConnectorInfo, error) {
-	return c.connectorInfo(ctx, name, request{})
-}
-
-func (c *Client) connectorInfo(ctx context.Context, name string, r request) (ConnectorInfo, error) {
-	var out ConnectorInfo
-	r.out, r.valid = &out, func() error { return out.check(name) }
-	err := c.get(ctx, name, r)
-	return out, err
+	return fetch[ConnectorInfo](ctx, c, request{}.on(name))
 }
 
 func (c ConnectorInfo) check(name string) error {
-	if c.Name != name {
-		return fmt.Errorf("the response is for connector %q, not %q", c.Name, name)
+	// A missing list of tasks would read as none.
+	return cmp.Or(sameConnector(c.Name, name), missing(c.Config == nil, "config"), missing(c.Tasks == nil, "list of tasks"))
+}
+
+func sameConnector(got, want string) error {
+	if got != want {
+		return fmt.Errorf("the response is for connector %q, not %q", got, want)
 	}
-	if err := missing(c.Config == nil, "config"); err != nil {
-		return err
-	}
-	return missing(c.Tasks == nil, "list of tasks") // which would read as none
+	return nil
 }
 
 // Config returns a connector's configuration.
 func (c *Client) Config(ctx context.Context, name string) (Config, error) {
-	var out storedConfig
-	err := c.get(ctx, name, request{out: &out, valid: func() error { return missing(out == nil, "object") }}, "config")
+	out, err := fetch[storedConfig](ctx, c, request{}.on(name, "config"))
 	return Config(out), err
 }
 
@@ -111,53 +92,40 @@ func (c *Client) Config(ctx context.Context, name string) (Config, error) {
 // worker restarted, and also if the connector does not exist. Use [Client.Connector] to
 // check for existence.
 func (c *Client) Status(ctx context.Context, name string) (Status, error) {
-	return c.status(ctx, name, request{})
+	return fetch[Status](ctx, c, request{}.on(name, "status"))
 }
 
-func (c *Client) status(ctx context.Context, name string, r request) (Status, error) {
-	var out Status
-	r.out, r.valid, r.clean = &out, func() error { return out.check(name) }, cleanStatus(&out)
-	err := c.get(ctx, name, r, "status")
-	return out, err
-}
-
-func (s Status) check(name string) error {
-	if s.Name != name {
-		return fmt.Errorf("the response is for connector %q, not %q", s.Name, name)
-	}
-	if err := missing(s.Connector.State == "", "connector state"); err != nil {
-		return err
-	}
-	return missing(s.Tasks == nil, "list of tasks") // which would read as none
+func (s *Status) check(name string) error {
+	return cmp.Or(sameConnector(s.Name, name), missing(s.Connector.State == "", "connector state"), missing(s.Tasks == nil, "list of tasks"))
 }
 
 // TaskStatus returns the state of one task, as last seen by the worker that responds.
 // It returns [ErrNoStatus] if the connector or the task has no status.
 func (c *Client) TaskStatus(ctx context.Context, name string, task int) (TaskStatus, error) {
-	if task < 0 {
-		return TaskStatus{}, fmt.Errorf("%w: task %d of connector %q: task ids start at 0", ErrBadRequest, task, name)
-	}
 	var out TaskStatus
-	err := c.get(ctx, name, request{
-		out: &out,
-		valid: func() error {
-			if err := missing(out.State == "", "state"); err != nil || out.ID == task {
-				return err
-			}
+	err := c.do(ctx, request{out: &out, valid: func() error {
+		if out.State != "" && out.ID != task {
 			return fmt.Errorf("the response is for task %d, not %d", out.ID, task)
-		},
-		clean: out.clean,
-	}, "tasks", strconv.Itoa(task), "status")
+		}
+		return missing(out.State == "", "state")
+	}}.onTask(name, task, "status"))
 	return out, err
+}
+
+// onTask directs the request to a path under one task.
+func (r request) onTask(name string, task int, under string) request {
+	r = r.on(name, "tasks", strconv.Itoa(task), under)
+	if task < 0 && r.invalid == nil {
+		r.invalid = fmt.Errorf("%w: task %d of connector %q: task ids start at 0", ErrBadRequest, task, name)
+	}
+	return r
 }
 
 // Tasks returns the configurations of a connector's tasks. For a
 // MirrorSourceConnector they say which partitions are copied: see
 // [MirrorSourceAssigned].
 func (c *Client) Tasks(ctx context.Context, name string) ([]TaskInfo, error) {
-	var out []TaskInfo
-	err := c.get(ctx, name, request{out: &out, valid: func() error { return missing(out == nil, "list") }}, "tasks")
-	return out, err
+	return fetch[[]TaskInfo](ctx, c, request{}.on(name, "tasks"))
 }
 
 // ActiveTopics returns the sorted topics that a connector has written to since it was
@@ -168,9 +136,9 @@ func (c *Client) ActiveTopics(ctx context.Context, name string) ([]string, error
 	var out map[string]struct {
 		Topics []string `json:"topics"`
 	}
-	err := c.get(ctx, name, request{out: &out, valid: func() error {
+	err := c.do(ctx, request{out: &out, valid: func() error {
 		return missing(out[name].Topics == nil, "topics of "+name)
-	}}, "topics")
+	}}.on(name, "topics"))
 	topics := out[name].Topics
 	slices.Sort(topics)
 	return topics, err
@@ -216,36 +184,25 @@ func (c *Client) ListConnectors(ctx context.Context, expand ...Expansion) (Conne
 		query.Add("expand", string(e))
 	}
 	var out ConnectorList
-	err := c.do(ctx, request{
-		method: http.MethodGet, path: []string{"connectors"}, query: query, out: &out, list: true,
-		valid: func() error { return out.check(expand) },
-		clean: func(scrub func(string) string) {
-			for name, one := range out {
-				cleanStatus(&one.Status)(scrub)
-				out[name] = one
+	err := c.do(ctx, request{path: []string{"connectors"}, query: query, out: &out, list: true, valid: func() error {
+		for name, one := range out.Sorted() {
+			if err := one.Status.check(name); err != nil && slices.Contains(expand, ExpandStatus) {
+				return err
 			}
-		},
-	})
+			if err := one.Info.check(name); err != nil && slices.Contains(expand, ExpandInfo) {
+				return err
+			}
+		}
+		return missing(out == nil, "object")
+	}})
 	return out, err
 }
 
-func (l ConnectorList) check(expand []Expansion) error {
-	if l == nil {
-		return missing(true, "object")
+func (l ConnectorList) clean(scrub func(string) string) {
+	for name, one := range l {
+		one.Status.clean(scrub)
+		l[name] = one
 	}
-	for name, one := range l.Sorted() {
-		if slices.Contains(expand, ExpandStatus) {
-			if err := one.Status.check(name); err != nil {
-				return err
-			}
-		}
-		if slices.Contains(expand, ExpandInfo) {
-			if err := one.Info.check(name); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // sorted iterates over m in the order of its keys.
@@ -285,40 +242,27 @@ type StartedError struct {
 // Error describes the observed state, what may have been copied, and whether the stop
 // request succeeded.
 func (e *StartedError) Error() string {
-	var b strings.Builder
 	how := "was created " + string(e.Asked)
 	if e.Asked == "" {
 		how = "had been deleted, was recreated by the configuration update,"
 	}
-	seen := string(e.Status.Connector.State)
-	if seen == "" {
-		seen = "in no state yet"
-	}
-	fmt.Fprintf(&b, "%v: connector %q %s and was seen %s with %s; records of topics %q may have been copied from the beginning",
-		ErrStartedAnyway, e.Name, how, seen, describeTasks(e.Status.Tasks, nil), e.Topics)
+	text := fmt.Sprintf("%v: connector %q %s and was seen %s with %s; records of topics %q may have been copied from the beginning",
+		ErrStartedAnyway, e.Name, how, cmp.Or(e.Status.Connector.State, "in no state yet"), describeTasks(e.Status.Tasks, nil), e.Topics)
 	switch {
 	case e.WrittenErr != nil:
-		fmt.Fprintf(&b, "; could not read which topics the connector wrote to: %v", e.WrittenErr)
+		text += "; could not read which topics the connector wrote to: " + e.WrittenErr.Error()
 	case len(e.Written) > 0:
-		fmt.Fprintf(&b, "; the worker reports writes to these topics: %s", restapi.Bound(strings.Join(e.Written, ", "), 512))
+		text += "; the worker reports writes to these topics: " + restapi.Bound(english.Join(e.Written), 512)
 	}
 	if e.StopErr != nil {
-		fmt.Fprintf(&b, "; STOP THE CONNECTOR MANUALLY, the stop request failed: %v", e.StopErr)
-	} else {
-		b.WriteString("; a stop request was sent")
+		return text + "; STOP THE CONNECTOR MANUALLY, the stop request failed: " + e.StopErr.Error()
 	}
-	return b.String()
+	return text + "; a stop request was sent"
 }
 
 // Unwrap returns ErrStartedAnyway and the failures.
 func (e *StartedError) Unwrap() []error {
-	all := []error{ErrStartedAnyway}
-	for _, err := range []error{e.WrittenErr, e.StopErr} {
-		if err != nil {
-			all = append(all, err)
-		}
-	}
-	return all
+	return restapi.NonNil(ErrStartedAnyway, e.WrittenErr, e.StopErr)
 }
 
 // Create creates a connector. If req has an InitialState, Create waits until the status
@@ -370,24 +314,25 @@ func (r CreateRequest) check() error {
 	if err := CheckName(r.Name); err != nil {
 		return err
 	}
-	refuse := func(format string, args ...any) error {
-		return fmt.Errorf("%w: connector %q: %s", ErrBadRequest, r.Name, fmt.Sprintf(format, args...))
-	}
 	if r.Config["connector.class"] == "" {
-		return refuse("the configuration has no connector.class")
+		return r.refuse("the configuration has no connector.class")
 	}
 	if name, ok := r.Config["name"]; ok && name != r.Name {
-		return refuse("the configuration sets name to %q", name)
+		return r.refuse("the configuration sets name to %q", name)
 	}
 	if err := r.Config.checkValues(); err != nil {
-		return refuse("%v", err)
+		return r.refuse("%v", err)
 	}
 	switch r.InitialState {
 	case "", StateRunning, StatePaused, StateStopped:
 		return nil
 	default:
-		return refuse("%q is not a valid initial state: want STOPPED, PAUSED or RUNNING", r.InitialState)
+		return r.refuse("%q is not a valid initial state: want STOPPED, PAUSED or RUNNING", r.InitialState)
 	}
+}
+
+func (r CreateRequest) refuse(format string, args ...any) error {
+	return fmt.Errorf("%w: connector %q: %s", ErrBadRequest, r.Name, fmt.Sprintf(format, args...))
 }
 
 func (c *Client) create(ctx context.Context, req CreateRequest) (ConnectorInfo, error) {
@@ -398,9 +343,8 @@ func (c *Client) create(ctx context.Context, req CreateRequest) (ConnectorInfo, 
 	}
 	lost := false
 	err := c.settle(ctx, 2, request{
-		method: http.MethodPost, path: []string{"connectors"}, mode: write, connector: req.Name,
-		body: createBody{req.Name, req.Config, req.InitialState}, secrets: req.Config.secrets(), needs: needs,
-		out: &out, valid: func() error { return out.check(req.Name) },
+		method: http.MethodPost, path: []string{"connectors"}, connector: req.Name,
+		body: createBody{req.Name, req.Config, req.InitialState}, secrets: req.Config.secrets(), needs: needs, out: &out,
 	}, func(ctx context.Context, _ time.Duration) (err error) {
 		lost = true
 		out, err = c.createdSeen(ctx, req)
@@ -410,10 +354,10 @@ func (c *Client) create(ctx context.Context, req CreateRequest) (ConnectorInfo, 
 		// The second request was rejected. The first, whose response was lost, may have
 		// taken effect after the read-back.
 		var seenErr error
-		if out, seenErr = c.createdSeen(ctx, req); seenErr != nil {
-			return ConnectorInfo{}, fmt.Errorf("%w; read back: %w", err, seenErr)
+		if out, seenErr = c.createdSeen(ctx, req); seenErr == nil {
+			return out, nil
 		}
-		return out, nil
+		err = fmt.Errorf("%w; read back: %w", err, seenErr)
 	}
 	if err != nil {
 		return ConnectorInfo{}, err
@@ -424,30 +368,22 @@ func (c *Client) create(ctx context.Context, req CreateRequest) (ConnectorInfo, 
 // createdSeen reads back whether the connector exists as it was asked for.
 func (c *Client) createdSeen(ctx context.Context, req CreateRequest) (ConnectorInfo, error) {
 	info, err := c.Connector(ctx, req.Name)
-	if errors.Is(err, ErrNotFound) {
-		return info, fmt.Errorf("%w: %w", errNotSeen, err)
+	switch {
+	case errors.Is(err, ErrNotFound):
+		err = fmt.Errorf("%w: %w", errNotSeen, err)
+	case err == nil && !maps.Equal(named(req.Config, req.Name), info.Config):
+		err = errors.New("a connector with that name exists with a different configuration")
 	}
-	if err != nil {
-		return info, err
-	}
-	if !maps.Equal(named(req.Config, req.Name), info.Config) {
-		return info, errors.New("a connector with that name exists with a different configuration")
-	}
-	return info, nil
+	return info, err
 }
 
 // proveInitialState polls the status until it shows the requested state. The response
 // to the create request does not include the state.
 func (c *Client) proveInitialState(ctx context.Context, req CreateRequest) error {
-	var last Status
 	idle := req.InitialState != StateRunning
-	err := c.poll(ctx, c.retry.ReadBack, func(ctx context.Context) (bool, error) {
-		s, err := c.status(ctx, req.Name, request{single: true})
-		if err != nil {
-			return false, err
-		}
-		last = s
-		if idle && (len(s.Tasks) > 0 || s.Connector.State == StateRunning || s.Connector.State == StateRestarting) {
+	last, err := c.pollStatus(ctx, req.Name, c.retry.ReadBack, func(_ context.Context, s Status) (bool, error) {
+		running := len(s.Tasks) > 0 || s.Connector.State == StateRunning || s.Connector.State == StateRestarting
+		if idle && running {
 			return false, ErrStartedAnyway
 		}
 		return s.Connector.State == req.InitialState, nil
@@ -459,7 +395,7 @@ func (c *Client) proveInitialState(ctx context.Context, req CreateRequest) error
 		return c.stopStarted(ctx, req, last)
 	case last.Connector.Trace != "":
 		line, _, _ := strings.Cut(last.Connector.Trace, "\n")
-		err = fmt.Errorf("its state is %s (%s): %w", last.Connector.State, plainText(restapi.NewScrubber(req.Config.secrets()...)(line)), err)
+		err = fmt.Errorf("its state is %s (%s): %w", last.Connector.State, plainText(req.Config.Scrub(line)), err)
 	case last.Connector.State != "":
 		err = fmt.Errorf("its state is %s: %w", last.Connector.State, err)
 	}
@@ -472,7 +408,7 @@ func (c *Client) stopStarted(ctx context.Context, req CreateRequest, seen Status
 		"connector", req.Name, "state", string(seen.Connector.State), "tasks", len(seen.Tasks))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), DefaultAttemptTimeout)
 	defer cancel()
-	cleanStatus(&seen)(req.Config.Scrub) // a trace may repeat a value of the configuration
+	seen.clean(req.Config.Scrub) // a trace may repeat a value of the configuration
 	e := &StartedError{Name: req.Name, Asked: req.InitialState, Status: seen, Topics: req.Config["topics"]}
 	e.StopErr = c.Stop(ctx, req.Name)
 	e.Written, e.WrittenErr = c.ActiveTopics(ctx, req.Name)
@@ -494,11 +430,10 @@ func IsMirrorSource(class string) bool { return slices.Contains(mirrorSourceClas
 //
 // Other connector classes may not be idle with these keys: see [IsMirrorSource].
 func MirrorSourceIdle(config Config) Config {
-	idle := maps.Clone(config)
-	if idle == nil {
-		idle = Config{}
-	}
-	idle["enabled"], idle["topics"] = "false", "/"
+	idle := Config{}
+	maps.Copy(idle, config)
+	idle["enabled"] = "false"
+	idle["topics"] = "/"
 	return idle
 }
 
@@ -531,11 +466,11 @@ func (c *Client) CreateThenStop(ctx context.Context, req CreateRequest, idle Con
 	}
 	switch {
 	case req.InitialState != StateStopped:
-		return ConnectorInfo{}, fmt.Errorf("%w: connector %q: initial state %q: only STOPPED is supported with an idle configuration", ErrBadRequest, req.Name, req.InitialState)
+		return ConnectorInfo{}, req.refuse("initial state %q: only STOPPED is supported with an idle configuration", req.InitialState)
 	case maps.Equal(named(idle, req.Name), named(req.Config, req.Name)):
-		return ConnectorInfo{}, fmt.Errorf("%w: connector %q: the idle configuration equals the real configuration, so the connector would copy records", ErrBadRequest, req.Name)
+		return ConnectorInfo{}, req.refuse("the idle configuration equals the real configuration, so the connector would copy records")
 	case idle["connector.class"] != req.Config["connector.class"]:
-		return ConnectorInfo{}, fmt.Errorf("%w: connector %q: the idle configuration is of class %q, not %q", ErrBadRequest, req.Name, idle["connector.class"], req.Config["connector.class"])
+		return ConnectorInfo{}, req.refuse("the idle configuration is of class %q, not %q", idle["connector.class"], req.Config["connector.class"])
 	}
 	first := req
 	if err := c.require(ctx, featureInitialState); err != nil {
@@ -543,8 +478,8 @@ func (c *Client) CreateThenStop(ctx context.Context, req CreateRequest, idle Con
 		switch {
 		case !ok || !old.Found.Known():
 			return ConnectorInfo{}, err
-		case !old.Found.AtLeast(featureStop.major, featureStop.minor):
-			return ConnectorInfo{}, &UnsupportedError{Feature: featureStop.name, Needed: KafkaVersion(featureStop.major, featureStop.minor), Found: old.Found}
+		case !featureStop.in(old.Found):
+			return ConnectorInfo{}, featureStop.unsupported(old.Found, nil)
 		}
 		first = way
 	}
@@ -595,18 +530,12 @@ func (c *Client) stopIdle(ctx context.Context, way CreateRequest) error {
 	if err := c.Stop(ctx, way.Name); err != nil {
 		return fmt.Errorf("connector %q exists with its idle configuration, and may be running: %w", way.Name, err)
 	}
-	var last Status
-	err := c.poll(ctx, c.retry.ReadBack, func(ctx context.Context) (bool, error) {
-		s, err := c.status(ctx, way.Name, request{single: true})
-		if err != nil {
-			return false, err
-		}
-		last = s
+	last, err := c.pollStatus(ctx, way.Name, c.retry.ReadBack, func(ctx context.Context, s Status) (bool, error) {
 		if len(s.Tasks) > 0 {
 			ran = s
 		}
-		info, err := c.connectorInfo(ctx, way.Name, request{single: true})
-		return err == nil && s.Connector.State == StateStopped && len(s.Tasks) == 0 && len(info.Tasks) == 0, err
+		info, err := c.withoutRetries().Connector(ctx, way.Name)
+		return stoppedWithoutTasks(s, info), err
 	})
 	if err != nil {
 		return fmt.Errorf("connector %q exists with its idle configuration: %w", way.Name,

@@ -96,12 +96,11 @@ type Error struct {
 
 // Error returns the sentinel errors, the request, the response, the cause and the hint.
 func (e *Error) Error() string {
-	var b strings.Builder
+	var text string
 	for _, m := range e.meanings {
-		b.WriteString(m.Error())
-		b.WriteString(": ")
+		text += m.Error() + ": "
 	}
-	return b.String() + restapi.Failure{
+	return text + restapi.Failure{
 		Method: e.Method, URL: e.URL, Status: e.StatusCode, Message: e.Message, Cause: e.cause, Attempts: e.Attempts, Hint: e.Hint,
 	}.String()
 }
@@ -110,13 +109,7 @@ func (e *Error) Error() string {
 func (e *Error) GoString() string { return e.Error() }
 
 // Unwrap returns the matching sentinel errors and the cause.
-func (e *Error) Unwrap() []error {
-	all := append([]error(nil), e.meanings...)
-	if e.cause != nil {
-		all = append(all, e.cause)
-	}
-	return all
-}
+func (e *Error) Unwrap() []error { return append(slices.Clone(e.meanings), restapi.NonNil(e.cause)...) }
 
 // An UnsupportedError reports that a worker is too old for a call, or that its version
 // is unknown. It wraps [ErrUnsupported].
@@ -145,12 +138,7 @@ func (e *UnsupportedError) Error() string {
 }
 
 // Unwrap returns [ErrUnsupported] and the worker's error, if any.
-func (e *UnsupportedError) Unwrap() []error {
-	if e.Err == nil {
-		return []error{ErrUnsupported}
-	}
-	return []error{ErrUnsupported, e.Err}
-}
+func (e *UnsupportedError) Unwrap() []error { return restapi.NonNil(ErrUnsupported, e.Err) }
 
 // transient reports whether the same request may succeed a moment later.
 func transient(err error) bool {
@@ -167,12 +155,18 @@ type ErrorBody struct {
 
 // answer is the classification of a response, or of a missing response.
 type answer struct {
-	meanings []error
-	effect   effect
-	retry    restapi.Retry
-	hint     string
+	meaning error
+	detail  error // a second sentinel error, or nil
+	effect  effect
+	retry   restapi.Retry
+	hint    string
 	// tryOtherWorker means that another worker may succeed.
 	tryOtherWorker bool
+}
+
+// refused is the answer to a request that had no effect, and is not worth repeating.
+func refused(meaning error, hint string) answer {
+	return answer{meaning: meaning, effect: nothing, hint: hint}
 }
 
 // effect says what a request may have done.
@@ -199,50 +193,54 @@ const (
 // 3.4 to 4.3.
 func judgeAnswer(status int, isConnect bool, text string, r request) answer {
 	has := func(parts ...string) bool {
-		for _, p := range parts {
-			if strings.Contains(text, p) {
-				return true
-			}
+		return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(text, p) })
+	}
+	switch status {
+	case http.StatusUnauthorized, http.StatusProxyAuthRequired:
+		return refused(ErrUnauthorized, hintCredential)
+	case http.StatusForbidden:
+		if isConnect && has("Topic tracking") {
+			return refused(ErrUnsupported, "see topic.tracking.enable and topic.tracking.allow.reset of the worker")
 		}
-		return false
-	}
-	refused := func(meaning error) answer { return answer{meanings: []error{meaning}, effect: nothing} }
-	switch {
-	case status == http.StatusUnauthorized || status == http.StatusProxyAuthRequired:
-		return answer{meanings: []error{ErrUnauthorized}, effect: nothing, hint: hintCredential}
-	case status == http.StatusForbidden && isConnect && has("Topic tracking"):
-		return answer{meanings: []error{ErrUnsupported}, effect: nothing, hint: "see topic.tracking.enable and topic.tracking.allow.reset of the worker"}
-	case status == http.StatusForbidden:
-		return answer{meanings: []error{ErrForbidden}, effect: nothing, hint: "the server accepted the credentials, but they lack the permission for this request"}
-	case status == http.StatusNotFound:
+		return refused(ErrForbidden, "the server accepted the credentials, but they lack the permission for this request")
+	case http.StatusNotFound:
 		return judgeNotFound(isConnect, text, r)
-	case status == http.StatusMethodNotAllowed && isConnect:
-		return refused(ErrUnsupported)
-	case status == http.StatusConflict && isConnect:
-		return judgeConflict(has)
-	case status == http.StatusBadRequest && isConnect && has("must be in the STOPPED state"):
-		return refused(ErrNotStopped)
-	case status == http.StatusBadRequest && has("Ambiguous URI", "Suspicious Path"):
-		return answer{meanings: []error{ErrBadRequest, ErrName}, effect: nothing, hint: hintJetty}
-	case status == http.StatusBadRequest, status == http.StatusNotAcceptable, status == http.StatusRequestEntityTooLarge,
-		status == http.StatusRequestURITooLong, status == http.StatusUnsupportedMediaType, status == http.StatusUnprocessableEntity:
-		return refused(ErrBadRequest)
-	case status == http.StatusTooManyRequests:
-		return answer{meanings: []error{ErrNotReady}, effect: nothing, retry: restapi.Patiently, tryOtherWorker: true}
-	case status == http.StatusMethodNotAllowed, status == http.StatusMovedPermanently, status == http.StatusFound,
-		status == http.StatusTemporaryRedirect, status == http.StatusPermanentRedirect:
-		return refused(ErrUnexpected)
-	case status == http.StatusInternalServerError && isConnect:
-		return judgeServerError(text, has)
-	case status == http.StatusBadGateway, status == http.StatusServiceUnavailable, status == http.StatusGatewayTimeout,
-		status == http.StatusRequestTimeout:
+	case http.StatusMethodNotAllowed:
+		if isConnect {
+			return refused(ErrUnsupported, "")
+		}
+		return refused(ErrUnexpected, "")
+	case http.StatusConflict:
+		if isConnect {
+			return judgeConflict(has)
+		}
+	case http.StatusBadRequest:
+		if isConnect && has("must be in the STOPPED state") {
+			return refused(ErrNotStopped, "")
+		}
+		if has("Ambiguous URI", "Suspicious Path") {
+			return answer{meaning: ErrBadRequest, detail: ErrName, effect: nothing, hint: hintJetty}
+		}
+		return refused(ErrBadRequest, "")
+	case http.StatusNotAcceptable, http.StatusRequestEntityTooLarge, http.StatusRequestURITooLong,
+		http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:
+		return refused(ErrBadRequest, "")
+	case http.StatusTooManyRequests:
+		return answer{meaning: ErrNotReady, effect: nothing, retry: restapi.Patiently, tryOtherWorker: true}
+	case http.StatusMovedPermanently, http.StatusFound, http.StatusTemporaryRedirect, http.StatusPermanentRedirect:
+		return refused(ErrUnexpected, "")
+	case http.StatusInternalServerError:
+		if isConnect {
+			return judgeServerError(text, has)
+		}
+	case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout, http.StatusRequestTimeout:
 		// A gateway does not know whether the worker processed the request.
-		return answer{meanings: []error{ErrNotReady}, retry: restapi.Patiently, tryOtherWorker: true}
-	case status >= 500:
-		return answer{meanings: []error{ErrUnexpected}, retry: restapi.Quickly}
-	default:
-		return answer{meanings: []error{ErrUnexpected}}
+		return answer{meaning: ErrNotReady, retry: restapi.Patiently, tryOtherWorker: true}
 	}
+	if status >= 500 {
+		return answer{meaning: ErrUnexpected, retry: restapi.Quickly}
+	}
+	return answer{meaning: ErrUnexpected}
 }
 
 // judgeNotFound distinguishes a missing connector from the other causes of a 404.
@@ -253,21 +251,21 @@ func judgeNotFound(isConnect bool, text string, r request) answer {
 	switch {
 	case !isConnect:
 		// While a worker starts, Jetty returns this for every path.
-		return answer{meanings: []error{ErrNotReady}, effect: nothing, retry: restapi.Patiently, tryOtherWorker: true, hint: hintBase}
+		return answer{meaning: ErrNotReady, effect: nothing, retry: restapi.Patiently, tryOtherWorker: true, hint: hintBase}
 	case about(r.connector, "Connector * not found", "Unknown connector *", "Unknown connector: *"),
 		about(r.part, "Unknown task: *", "Unknown task *", "Unknown plugin *.", "Logger * not found."):
-		return answer{meanings: []error{ErrNotFound}, effect: nothing}
+		return refused(ErrNotFound, "")
 	case strings.HasPrefix(text, "No status found for connector"), strings.HasPrefix(text, "No status found for task"),
 		about(r.connector, "Status for connector * not found"):
-		return answer{meanings: []error{ErrNoStatus}, effect: nothing}
+		return refused(ErrNoStatus, "")
 	case strings.HasPrefix(text, "invalid log level"):
-		return answer{meanings: []error{ErrBadRequest}, effect: nothing}
+		return refused(ErrBadRequest, "")
 	case text == "HTTP 404 Not Found":
-		return answer{meanings: []error{ErrUnsupported}, effect: nothing, hint: "the worker has no such endpoint: the worker is too old, or the base URL has an extra path"}
+		return refused(ErrUnsupported, "the worker has no such endpoint: the worker is too old, or the base URL has an extra path")
 	case strings.HasPrefix(text, "Connector ") || strings.HasPrefix(text, "Unknown connector"):
-		return answer{meanings: []error{ErrUnexpected}, effect: nothing, hint: "the response names a different connector: the request path was changed before it reached the worker"}
+		return refused(ErrUnexpected, "the response names a different connector: the request path was changed before it reached the worker")
 	default:
-		return answer{meanings: []error{ErrUnexpected}, effect: nothing}
+		return refused(ErrUnexpected, "")
 	}
 }
 
@@ -276,50 +274,49 @@ func judgeNotFound(isConnect bool, text string, r request) answer {
 func judgeConflict(has func(...string) bool) answer {
 	switch {
 	case has("already exists"):
-		return answer{meanings: []error{ErrExists}, effect: nothing}
+		return refused(ErrExists, "")
 	case has("stale configuration"):
-		return answer{meanings: []error{ErrStaleConfig}, effect: nothing, retry: restapi.UntilEnd}
+		return answer{meaning: ErrStaleConfig, effect: nothing, retry: restapi.UntilEnd}
 	case has("rebalance", "conflicting operation", "no known leader"):
-		return answer{meanings: []error{ErrRebalance}, effect: nothing, retry: restapi.UntilEnd}
+		return answer{meaning: ErrRebalance, effect: nothing, retry: restapi.UntilEnd}
 	default:
-		return answer{meanings: []error{ErrUnexpected}}
+		return answer{meaning: ErrUnexpected}
 	}
 }
 
 // judgeServerError classifies a worker's 500. Forwarding errors are checked first,
 // because their text contains the text of another error.
 func judgeServerError(text string, has func(...string) bool) answer {
-	refused := func(meaning error) answer { return answer{meanings: []error{meaning}, effect: nothing} }
 	switch {
 	case has("forward REST request", "handling forwarded request", "Failed to start RestClient"):
 		// The text does not reveal whether the request reached the leader.
-		return answer{meanings: []error{ErrForwarding}, retry: restapi.Quickly, hint: hintAdvertised, tryOtherWorker: true}
+		return answer{meaning: ErrForwarding, retry: restapi.Quickly, hint: hintAdvertised, tryOtherWorker: true}
 	case has("a rebalance is expected"):
 		// During a rebalance, reads of a connector get this response and writes get a
 		// 409 (RebalanceNeededException, seen from 3.5 on).
-		return answer{meanings: []error{ErrRebalance}, effect: nothing, retry: restapi.UntilEnd}
+		return answer{meaning: ErrRebalance, effect: nothing, retry: restapi.UntilEnd}
 	case has("Request timed out"):
-		return answer{meanings: []error{ErrTimedOut}, retry: restapi.Quickly}
+		return answer{meaning: ErrTimedOut, retry: restapi.Quickly}
 	case has("Request interrupted"):
-		return answer{meanings: []error{ErrNotReady}, retry: restapi.Quickly, tryOtherWorker: true}
+		return answer{meaning: ErrNotReady, retry: restapi.Quickly, tryOtherWorker: true}
 	case has("Failed to read to end of config topic"):
 		// The worker returns this before it writes anything.
-		return answer{meanings: []error{ErrNotReady}, effect: nothing, retry: restapi.Patiently}
+		return answer{meaning: ErrNotReady, effect: nothing, retry: restapi.Patiently}
 	case has("Failed to retrieve offsets"):
-		return answer{meanings: []error{ErrNotReady}, retry: restapi.Patiently}
+		return answer{meaning: ErrNotReady, retry: restapi.Patiently}
 	case has("external modification of offsets"):
-		return answer{meanings: []error{ErrUnsupported}, effect: nothing, hint: "the connector's class cannot alter offsets"}
+		return refused(ErrUnsupported, "the connector's class cannot alter offsets")
 	case has(`Unrecognized field "initial_state"`):
-		return refused(ErrUnsupported)
+		return refused(ErrUnsupported, "")
 	case strings.HasPrefix(text, "Source offset"), strings.HasPrefix(text, "Source partition"),
 		strings.HasPrefix(text, "Offsets may only contain primitive types"):
-		return refused(ErrRejected)
+		return refused(ErrRejected, "")
 	case has("[Source: ") && has("Unrecognized", "Unexpected ", "Cannot deserialize", "Cannot construct"),
 		has("No enum constant ", "ConnectorOffsets.offsets()", "Failed to find any class that implements Connector"):
 		// The first group are Jackson errors: the body was not fully parsed.
-		return refused(ErrBadRequest)
+		return refused(ErrBadRequest, "")
 	default:
-		return answer{meanings: []error{ErrUnexpected}, retry: restapi.Quickly}
+		return answer{meaning: ErrUnexpected, retry: restapi.Quickly}
 	}
 }
 
@@ -343,30 +340,31 @@ func refusedByProxy(_ context.Context, _ *url.URL, _ *http.Request, resp *http.R
 // only if it is certain that no connection was made, so that nothing was sent.
 func judgeFailure(ctx context.Context, err error, connected bool) answer {
 	if _, ok := errors.AsType[*restapi.AnswerError](err); ok {
-		return answer{meanings: []error{ErrUnexpected}, hint: hintBase}
+		return answer{meaning: ErrUnexpected, hint: hintBase}
 	}
 	if retry, hint, ok := restapi.NotConnected(err, "worker"); ok {
-		return answer{meanings: []error{unreachable(err)}, effect: notSent, retry: retry, hint: hint, tryOtherWorker: retry != restapi.Never}
+		return answer{meaning: unreachable(err), effect: notSent, retry: retry, hint: hint, tryOtherWorker: retry != restapi.Never}
 	}
 	if proxy, ok := errors.AsType[*proxyError](err); ok {
 		if proxy.status == http.StatusProxyAuthRequired {
-			return answer{meanings: []error{ErrUnauthorized}, effect: notSent, hint: "the proxy requires credentials: give them in the URL of HTTPS_PROXY"}
+			return answer{meaning: ErrUnauthorized, effect: notSent, hint: "the proxy requires credentials: give them in the URL of HTTPS_PROXY"}
 		}
-		a := answer{meanings: []error{ErrUnreachable}, effect: notSent, retry: restapi.Quickly, tryOtherWorker: true}
+		a := answer{meaning: ErrUnreachable, effect: notSent, retry: restapi.Quickly, tryOtherWorker: true}
 		if proxy.status >= 500 {
 			a.retry = restapi.Patiently // it cannot reach the worker, which may start
 		}
 		return a
 	}
-	a := answer{meanings: []error{ErrNoAnswer}, retry: restapi.Patiently, tryOtherWorker: true}
+	a := answer{meaning: ErrNoAnswer, retry: restapi.Patiently, tryOtherWorker: true}
 	if !connected {
-		a.meanings, a.effect = []error{ErrUnreachable}, notSent
+		a.meaning, a.effect = ErrUnreachable, notSent
 	}
 	switch timeout, ok := errors.AsType[net.Error](err); {
 	case ctx.Err() != nil:
 		a.retry, a.tryOtherWorker = restapi.Never, false
 	case ok && timeout.Timeout():
-		a.meanings = append([]error{ErrTimedOut}, a.meanings...)
+		a.detail = a.meaning
+		a.meaning = ErrTimedOut
 		a.retry = restapi.Quickly
 		if errors.Is(err, context.DeadlineExceeded) { // and not a bound of the transport's own
 			a.hint = "the attempt timed out (WithAttemptTimeout)"

@@ -33,7 +33,7 @@ func reference(raw []byte) (string, bool) {
 }
 
 // The fast path must agree with encoding/json: on the value, on whether it is an object
-// without duplicate keys, and on whether it belongs to a MirrorSourceConnector.
+// without duplicate keys, and on its members.
 func FuzzCanonicalFormIsThatOfEncodingJSON(f *testing.F) {
 	for _, s := range []string{
 		`{}`, ` { } `, "{}\x00", "{\x00}", `{"cluster":"source","topic":"orders","partition":0}`, `{"b":1,"a":-0,"c":null}`, `{"a":1,"a":1}`,
@@ -41,24 +41,29 @@ func FuzzCanonicalFormIsThatOfEncodingJSON(f *testing.F) {
 		`{"a":trueX}`, `{"a":[1]}`, `{"a":{"b":1}}`, `{"a":1}{}`, `{"a":1,}`, `{,}`, `{"a"}`, `[]`, `null`, `"x"`, "", `{"a":"` + "\x7f" + `"}`,
 		`{"1":1,"2":2,"3":3,"4":4,"5":5,"6":6,"7":7,"8":8,"9":9}`, "{\"a\" :\t1 ,\r\n\"b\": 2}", "\v{}",
 		`{"offset":9223372036854775807}`, `{"offset":-1}`, `{"offset":null}`, `{"cluster":"s","topic":"bad topic","partition":1}`, `{"cluster":"s","topic":"a","partition":-0}`,
-		`{"cluster":"s","topic":"a","partition":2147483648}`, `{"cluster":1,"topic":"a","partition":1}`,
+		`{"cluster":"s","topic":"a","partition":2147483648}`, `{"cluster":1,"topic":"a","partition":1}`, "{\"cluster\":\"\xff\"}",
 	} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		want, valid := reference(raw)
-		got, err := canonicalJSON(raw)
-		if (err == nil) != valid || valid && got != want {
+		got, err := appendCanonical(nil, raw)
+		if (err == nil) != valid || valid && string(got) != want {
 			t.Errorf("%q: got %q, %v; want %q, %v", raw, got, err, want, valid)
 		}
-		if got, plain := plainMirrorPartition(raw); plain {
-			if want, err := anyMirrorPartition(raw); err != nil || got != want {
-				t.Errorf("%q: got %v, want %v, %v", raw, got, want, err)
-			}
+		members, err := membersOf(make([]plainMember, 0, maxPlain), raw)
+		all, wantErr := objectMembers(raw)
+		if (err == nil) != (wantErr == nil) || len(members) != len(all) {
+			t.Errorf("%q: got %q, %v; want %s, %v", raw, members, err, all, wantErr)
 		}
-		if got, plain := plainMirrorOffset(raw); plain {
-			if want, err := objectMembers(raw); err != nil || !bytes.Equal(got, want[mirrorOffset]) {
-				t.Errorf("%q: got %s, want %s, %v", raw, got, want, err)
+		for key, want := range all {
+			if got := valueOf(members, key); !bytes.Equal(got, want) {
+				t.Errorf("%q: %q is %s, want %s", raw, key, got, want)
+			}
+			var wantText string
+			isText := want[0] == '"' && json.Unmarshal(want, &wantText) == nil
+			if got, err := stringMember(members, key); (err == nil) != isText || got != wantText {
+				t.Errorf("%q: %q is %q, %v; want %q", raw, key, got, err, wantText)
 			}
 		}
 		if _, plain := appendPlain(nil, raw); plain {

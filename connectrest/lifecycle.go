@@ -8,8 +8,8 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -20,14 +20,9 @@ import (
 // request. Tasks may keep running for a moment: see [Client.AwaitStopped]. Stop
 // succeeds if the connector is already stopped.
 func (c *Client) Stop(ctx context.Context, name string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	seen := c.stateSeen(name, func(s Status) bool { return s.Connector.State == StateStopped })
-	return c.settle(ctx, 2*stopsInReadBack, request{
-		method: http.MethodPut, path: []string{"connectors", name, "stop"}, mode: write,
-		connector: name, needs: featureStop,
-	}, func(ctx context.Context, within time.Duration) error { return seen(ctx, within/stopsInReadBack) })
+	seen := c.stateSeen(name, StateStopped)
+	r := request{method: http.MethodPut, needs: featureStop}.on(name, "stop")
+	return c.settle(ctx, 2*stopsInReadBack, r, func(ctx context.Context, within time.Duration) error { return seen(ctx, within/stopsInReadBack) })
 }
 
 // stopsInReadBack is how often a stop is sent within one read-back period. The
@@ -39,12 +34,7 @@ const stopsInReadBack = 6
 // paused connector keeps its tasks, so its offsets cannot be altered: use [Client.Stop]
 // for that. Pause also moves a STOPPED connector to PAUSED.
 func (c *Client) Pause(ctx context.Context, name string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	return c.settle(ctx, 2, request{
-		method: http.MethodPut, path: []string{"connectors", name, "pause"}, mode: write, connector: name,
-	}, c.stateSeen(name, func(s Status) bool { return s.Connector.State == StatePaused }))
+	return c.settle(ctx, 2, request{method: http.MethodPut}.on(name, "pause"), c.stateSeen(name, StatePaused))
 }
 
 // Resume requests state RUNNING and returns when the worker has accepted the request.
@@ -54,52 +44,47 @@ func (c *Client) Pause(ctx context.Context, name string) error {
 // Resume reads the status. If the status does not show a start, Resume returns
 // [ErrOutcomeUnknown], and the connector may still start later.
 func (c *Client) Resume(ctx context.Context, name string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	return c.settle(ctx, 1, request{
-		method: http.MethodPut, path: []string{"connectors", name, "resume"}, mode: sendOnce, connector: name, noReadBack: true,
-	}, c.stateSeen(name, started))
-}
-
-// started reports whether s shows that the connector was resumed. Tasks are no
-// evidence: a PAUSED connector keeps them, and they remain briefly after a stop.
-// RESTARTING is no evidence either, because a restart also sets it on a STOPPED
-// connector.
-func started(s Status) bool {
-	return s.Connector.State == StateRunning || s.Connector.State == StateFailed
+	// Only these states show that the connector was resumed. Tasks are no evidence: a PAUSED
+	// connector keeps them, and they remain briefly after a stop. RESTARTING is no evidence either,
+	// because a restart also sets it on a STOPPED connector.
+	seen := c.stateSeen(name, StateRunning, StateFailed)
+	return c.settle(ctx, 1, request{method: http.MethodPut, once: true, noReadBack: true}.on(name, "resume"), seen)
 }
 
 // stateSeen is the read-back of a change of state, which is asynchronous.
-func (c *Client) stateSeen(name string, is func(Status) bool) func(context.Context, time.Duration) error {
+func (c *Client) stateSeen(name string, states ...State) func(context.Context, time.Duration) error {
 	return func(ctx context.Context, within time.Duration) error {
-		var last State
-		err := c.poll(ctx, within, func(ctx context.Context) (bool, error) {
-			s, err := c.status(ctx, name, request{single: true})
-			if err != nil {
-				return false, err
-			}
-			last = s.Connector.State
-			return is(s), nil
+		last, err := c.pollStatus(ctx, name, within, func(_ context.Context, s Status) (bool, error) {
+			return slices.Contains(states, s.Connector.State), nil
 		})
-		if errors.Is(err, errExpired) && last != "" {
-			return fmt.Errorf("%w: the state is %s", errNotSeen, last)
+		if errors.Is(err, errExpired) && last.Connector.State != "" {
+			return fmt.Errorf("%w: the state is %s", errNotSeen, last.Connector.State)
 		}
 		return err
 	}
+}
+
+// pollStatus polls a connector's status until done reports true. It returns the last status that it has read.
+func (c *Client) pollStatus(
+	ctx context.Context, name string, within time.Duration, done func(context.Context, Status) (bool, error),
+) (last Status, err error) {
+	err = c.poll(ctx, within, func(ctx context.Context) (bool, error) {
+		s, err := c.withoutRetries().Status(ctx, name)
+		if err != nil {
+			return false, err
+		}
+		last = s
+		return done(ctx, s)
+	})
+	return last, err
 }
 
 // Delete deletes a connector. Its offsets remain, and a new connector with the same
 // name resumes from them. To remove the offsets, call [Client.ResetOffsets] before
 // Delete.
 func (c *Client) Delete(ctx context.Context, name string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
 	lost := false
-	err := c.settle(ctx, 2, request{
-		method: http.MethodDelete, path: []string{"connectors", name}, mode: write, connector: name,
-	}, func(ctx context.Context, within time.Duration) error {
+	err := c.settle(ctx, 2, request{method: http.MethodDelete}.on(name), func(ctx context.Context, within time.Duration) error {
 		lost = true
 		return c.absenceSeen(ctx, name, within)
 	})
@@ -113,7 +98,7 @@ func (c *Client) Delete(ctx context.Context, name string) error {
 func (c *Client) absenceSeen(ctx context.Context, name string, within time.Duration) error {
 	seen := false
 	err := c.poll(ctx, within, func(ctx context.Context) (bool, error) {
-		_, err := c.connectorInfo(ctx, name, request{single: true})
+		_, err := c.withoutRetries().Connector(ctx, name)
 		if errors.Is(err, ErrNotFound) {
 			return true, nil
 		}
@@ -129,12 +114,7 @@ func (c *Client) absenceSeen(ctx context.Context, name string, within time.Durat
 // ResetActiveTopics clears the list of [Client.ActiveTopics]. It returns
 // [ErrUnsupported] if the worker does not allow the reset.
 func (c *Client) ResetActiveTopics(ctx context.Context, name string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	return c.settle(ctx, 2, request{
-		method: http.MethodPut, path: []string{"connectors", name, "topics", "reset"}, mode: write, connector: name,
-	}, func(ctx context.Context, _ time.Duration) error {
+	return c.settle(ctx, 2, request{method: http.MethodPut}.on(name, "topics", "reset"), func(ctx context.Context, _ time.Duration) error {
 		topics, err := c.ActiveTopics(ctx, name)
 		if err == nil && len(topics) > 0 {
 			err = fmt.Errorf("%w: %s still listed", errNotSeen, english.Phrase(len(topics), "topic is", "topics are"))
@@ -162,39 +142,22 @@ type RestartRequest struct {
 // The status cannot show whether a restart happened. If the response is lost, Restart
 // therefore returns [ErrOutcomeUnknown] immediately.
 func (c *Client) Restart(ctx context.Context, name string, r RestartRequest) (Status, error) {
-	if err := CheckName(name); err != nil {
-		return Status{}, err
-	}
-	req := request{method: http.MethodPost, path: []string{"connectors", name, "restart"}, mode: write, connector: name, noReadBack: true}
-	if r == (RestartRequest{}) {
+	req := request{method: http.MethodPost, noReadBack: true}.on(name, "restart")
+	if r == (RestartRequest{}) || req.invalid != nil {
 		return Status{}, c.do(ctx, req)
 	}
 	if err := c.require(ctx, featureRestart); err != nil {
 		return Status{}, err
 	}
-	var out Status
-	req.out, req.valid = &out, func() error { return out.check(name) }
-	req.clean = cleanStatus(&out)
 	req.query = url.Values{"includeTasks": {strconv.FormatBool(r.IncludeTasks)}, "onlyFailed": {strconv.FormatBool(r.OnlyFailed)}}
-	err := c.do(ctx, req)
-	return out, err
+	return fetch[Status](ctx, c, req)
 }
 
 // RestartTask restarts one task and returns when the worker has accepted the request.
 // It returns [ErrNotFound] if the task does not exist, and [ErrOutcomeUnknown] if the
 // response is lost.
 func (c *Client) RestartTask(ctx context.Context, name string, task int) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	if task < 0 {
-		return fmt.Errorf("%w: task %d of connector %q: task ids start at 0", ErrBadRequest, task, name)
-	}
-	id := strconv.Itoa(task)
-	return c.do(ctx, request{
-		method: http.MethodPost, path: []string{"connectors", name, "tasks", id, "restart"}, mode: write,
-		connector: name, part: name + "-" + id, noReadBack: true,
-	})
+	return c.do(ctx, request{method: http.MethodPost, part: fmt.Sprintf("%s-%d", name, task), noReadBack: true}.onTask(name, task, "restart"))
 }
 
 // State is a state of a connector or of a task (Kafka's AbstractStatus.State).
@@ -222,21 +185,24 @@ type Status struct {
 	Type string `json:"type"`
 }
 
-// cleanStatus redacts the client's credentials in the traces, and sanitizes the fields
+// clean redacts the client's credentials in the traces, and sanitizes the fields
 // that errors quote. Traces may still contain configuration secrets: see
 // [Config.Scrub].
-func cleanStatus(s *Status) func(scrub func(string) string) {
-	return func(scrub func(string) string) {
-		c := &s.Connector
-		c.State, c.WorkerID, c.Trace = State(sanitizeValue(scrub(string(c.State)))), sanitizeValue(c.WorkerID), scrub(c.Trace)
-		for i := range s.Tasks {
-			s.Tasks[i].clean(scrub)
-		}
+func (s *Status) clean(scrub func(string) string) {
+	cleanState(scrub, &s.Connector.State, &s.Connector.WorkerID, &s.Connector.Trace)
+	for i := range s.Tasks {
+		s.Tasks[i].clean(scrub)
 	}
 }
 
 func (t *TaskStatus) clean(scrub func(string) string) {
-	t.State, t.WorkerID, t.Trace = State(sanitizeValue(scrub(string(t.State)))), sanitizeValue(t.WorkerID), scrub(t.Trace)
+	cleanState(scrub, &t.State, &t.WorkerID, &t.Trace)
+}
+
+func cleanState(scrub func(string) string, state *State, worker, trace *string) {
+	*state = State(sanitizeValue(scrub(string(*state))))
+	*worker = sanitizeValue(*worker)
+	*trace = scrub(*trace)
 }
 
 // ConnectorStatus is the state of the connector itself.
@@ -343,10 +309,7 @@ type NotStoppedError struct {
 
 // Error names the state and the tasks that are left.
 func (e *NotStoppedError) Error() string {
-	state := e.State
-	if state == "" {
-		state = "unknown"
-	}
+	state := cmp.Or(e.State, "unknown")
 	return fmt.Sprintf("%v: connector %q has state %s and %s: %v", ErrNotStopped, e.Name, state, describeTasks(e.Tasks, e.Configured), e.Err)
 }
 
@@ -363,10 +326,7 @@ func describeTasks(tasks []TaskStatus, configured []TaskID) string {
 			parts = append(parts, fmt.Sprintf("task %d configured", t.Task))
 		}
 	}
-	if len(parts) == 0 {
-		return "no task"
-	}
-	return restapi.Bound(strings.Join(parts, ", "), 512)
+	return restapi.Bound(cmp.Or(english.Join(parts), "no task"), 512)
 }
 
 // AwaitStopped waits until the connector is STOPPED and has no tasks in either its
@@ -387,33 +347,28 @@ func (c *Client) awaitStopped(ctx context.Context, name string, within time.Dura
 	var status Status
 	var info ConnectorInfo
 	err := c.poll(ctx, within, func(ctx context.Context) (bool, error) {
-		s, err := c.status(ctx, name, request{single: true})
-		if err != nil {
-			if !errors.Is(err, ErrNoStatus) {
-				return false, err
-			}
-			// A missing status does not show whether the connector exists.
-			if _, existsErr := c.connectorInfo(ctx, name, request{single: true}); existsErr != nil {
-				err = existsErr
-			}
-			return false, err
+		s, statusErr := c.withoutRetries().Status(ctx, name)
+		if statusErr == nil {
+			status = s
+		} else if !errors.Is(statusErr, ErrNoStatus) {
+			return false, statusErr
 		}
-		status = s
-		i, err := c.connectorInfo(ctx, name, request{single: true})
-		if err != nil {
+		// A missing status does not show whether the connector exists, so its error counts second.
+		i, err := c.withoutRetries().Connector(ctx, name)
+		if err := cmp.Or(err, statusErr); err != nil {
 			return false, err
 		}
 		info = i
-		return status.Connector.State == StateStopped && len(status.Tasks) == 0 && len(info.Tasks) == 0, nil
+		return stoppedWithoutTasks(status, info), nil
 	})
-	switch {
-	case err == nil:
-		return status, nil
-	case ctx.Err() == nil && !errors.Is(err, errExpired):
-		return status, err
-	default:
-		return status, &NotStoppedError{Name: name, State: status.Connector.State, Tasks: status.Tasks, Configured: info.Tasks, Err: err}
+	if outOfTime := ctx.Err() != nil || errors.Is(err, errExpired); err != nil && outOfTime {
+		err = &NotStoppedError{Name: name, State: status.Connector.State, Tasks: status.Tasks, Configured: info.Tasks, Err: err}
 	}
+	return status, err
+}
+
+func stoppedWithoutTasks(s Status, info ConnectorInfo) bool {
+	return s.Connector.State == StateStopped && len(s.Tasks) == 0 && len(info.Tasks) == 0
 }
 
 // errNotSeen means that a read-back succeeded but did not show the change.

@@ -1,6 +1,7 @@
 package connectrest
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -73,9 +75,9 @@ func mirrorSourceOffsets(alias string, offsets []Offset) (MirrorOffsets, error) 
 	seen := make(map[mirrorKey]bool, len(offsets))
 	var others []Offset // entries whose partition is not this mirror's
 	for i, o := range offsets {
-		key, keyErr := mirrorPartitionOf(o.Partition)
+		key, err := mirrorPartitionOf(o.Partition)
 		switch {
-		case keyErr != nil:
+		case err != nil:
 			others = append(others, o)
 		case seen[key]:
 			return m, fmt.Errorf("offsets of a MirrorSourceConnector: entry %d: %w: %s", i, ErrDuplicatePartition, entryText(o.Partition))
@@ -85,7 +87,10 @@ func mirrorSourceOffsets(alias string, offsets []Offset) (MirrorOffsets, error) 
 		if o.IsNull() {
 			continue
 		}
-		offset, err := mirrorEntry(alias, key, keyErr, o)
+		var offset offsetmap.SourceOffset
+		if err == nil {
+			offset, err = mirrorOffsetOf(alias, key, o)
+		}
 		if err != nil {
 			m.Foreign = append(m.Foreign, ForeignOffset{Offset: o, Reason: err.Error()})
 			continue
@@ -95,7 +100,7 @@ func mirrorSourceOffsets(alias string, offsets []Offset) (MirrorOffsets, error) 
 	if _, err := newOffsetTable(others); err != nil {
 		return m, fmt.Errorf("offsets of a MirrorSourceConnector: %w", err)
 	}
-	slices.SortFunc(m.Foreign, func(a, b ForeignOffset) int { return strings.Compare(string(a.Partition), string(b.Partition)) })
+	slices.SortFunc(m.Foreign, func(a, b ForeignOffset) int { return bytes.Compare(a.Partition, b.Partition) })
 	return m, nil
 }
 
@@ -107,122 +112,74 @@ type mirrorKey struct {
 	offsetmap.TopicPartition
 }
 
-func mirrorPartitionOf(raw json.RawMessage) (mirrorKey, error) {
-	if k, ok := plainMirrorPartition(raw); ok {
-		return k, nil
-	}
-	return anyMirrorPartition(raw)
-}
-
-func anyMirrorPartition(raw json.RawMessage) (mirrorKey, error) {
-	var none, k mirrorKey
-	p, err := objectMembers(raw)
+func mirrorPartitionOf(raw json.RawMessage) (k mirrorKey, err error) {
+	var buffer [maxPlain]plainMember
+	members, err := membersOf(buffer[:0], raw)
 	if err != nil {
-		return none, fmt.Errorf("the partition %w", err)
+		return k, fmt.Errorf("the partition %w", err)
 	}
-	if k.cluster, err = stringMember(p, mirrorCluster); err != nil {
-		return none, err
+	if k.cluster, err = stringMember(members, mirrorCluster); err != nil {
+		return k, err
 	}
-	if k.Topic, err = stringMember(p, mirrorTopic); err != nil {
-		return none, err
+	if k.Topic, err = stringMember(members, mirrorTopic); err != nil {
+		return k, err
 	}
-	number, ok := p[mirrorPartition]
-	if !ok {
-		return none, fmt.Errorf("the partition has no %q", mirrorPartition)
+	number := valueOf(members, mirrorPartition)
+	if number == nil {
+		return k, fmt.Errorf("the partition has no %q", mirrorPartition)
 	}
 	n, err := strconv.ParseInt(string(number), 10, 32)
 	if err != nil || n < 0 {
-		return none, fmt.Errorf("%q is %s, not an integer from 0 to %d", mirrorPartition, restapi.Bound(string(number), 64), math.MaxInt32)
+		return k, wrongValue(mirrorPartition, number, fmt.Sprint("an integer from 0 to ", math.MaxInt32))
 	}
 	k.Partition = int32(n)
-	for _, key := range slices.Sorted(maps.Keys(p)) {
-		if key != mirrorCluster && key != mirrorTopic && key != mirrorPartition {
-			return none, fmt.Errorf("the partition has the extra key %q, so no task reads this offset", key)
+	var extra []string
+	for _, m := range members {
+		if key := string(m.key); key != mirrorCluster && key != mirrorTopic && key != mirrorPartition {
+			extra = append(extra, string(m.key))
 		}
+	}
+	if len(extra) > 0 {
+		return k, fmt.Errorf("the partition has the extra key %q, so no task reads this offset", slices.Min(extra))
 	}
 	return k, k.Validate()
 }
 
-// plainMirrorPartition is the fast path of mirrorPartitionOf for typical entries. It
-// returns false for all others.
-func plainMirrorPartition(raw json.RawMessage) (k mirrorKey, ok bool) {
-	var members [maxPlain]plainMember
-	m, ok := plainMembers(members[:0], raw)
-	if !ok || len(m) != 3 || repeated(m) {
-		return k, false
-	}
-	for _, one := range m {
-		switch v := one.value; string(one.key) {
-		case mirrorCluster, mirrorTopic:
-			if v[0] != '"' {
-				return k, false
-			}
-			text := string(v[1 : len(v)-1])
-			if string(one.key) == mirrorCluster {
-				k.cluster = text
-			} else {
-				k.Topic = text
-			}
-		case mirrorPartition:
-			n, err := strconv.ParseInt(string(v), 10, 32)
-			if err != nil || n < 0 {
-				return k, false
-			}
-			k.Partition = int32(n)
-		default:
-			return k, false
-		}
-	}
-	return k, k.Validate() == nil
+func wrongValue(key string, value []byte, want string) error {
+	return fmt.Errorf("%q is %s, not %s", key, restapi.Bound(string(value), 64), want)
 }
 
-// plainMirrorOffset returns the value of an offset that is {"offset": N} and no more.
-func plainMirrorOffset(raw json.RawMessage) (json.RawMessage, bool) {
-	var members [maxPlain]plainMember
-	m, ok := plainMembers(members[:0], raw)
-	if !ok || len(m) != 1 || string(m[0].key) != mirrorOffset {
-		return nil, false
-	}
-	return m[0].value, true
-}
-
-// mirrorEntry returns the offset of an entry. key and keyErr are the result of parsing
-// its partition.
-func mirrorEntry(alias string, key mirrorKey, keyErr error, o Offset) (offsetmap.SourceOffset, error) {
-	var offset offsetmap.SourceOffset
-	if keyErr != nil {
-		return offset, keyErr
-	}
+// mirrorOffsetOf returns the offset of an entry whose partition is key.
+func mirrorOffsetOf(alias string, key mirrorKey, o Offset) (offset offsetmap.SourceOffset, err error) {
 	if key.cluster != alias {
 		return offset, fmt.Errorf("%q is %q, not %q", mirrorCluster, restapi.Bound(key.cluster, maxEntryText), alias)
 	}
-	raw, ok := plainMirrorOffset(o.Offset)
-	if !ok {
-		v, err := objectMembers(o.Offset)
-		if err != nil {
-			return offset, fmt.Errorf("the offset %w", err)
-		}
-		raw, ok = v[mirrorOffset]
-		if !ok {
-			return offset, fmt.Errorf("the offset has no %q", mirrorOffset)
-		}
+	var buffer [maxPlain]plainMember
+	members, err := membersOf(buffer[:0], o.Offset)
+	switch raw := valueOf(members, mirrorOffset); {
+	case err != nil:
+		err = fmt.Errorf("the offset %w", err)
+	case raw == nil:
+		err = fmt.Errorf("the offset has no %q", mirrorOffset)
+	case offset.UnmarshalJSON(raw) != nil || offset.IsNone():
+		err = wrongValue(mirrorOffset, raw, fmt.Sprint("an integer from 0 to ", int64(math.MaxInt64)))
 	}
-	if err := offset.UnmarshalJSON(raw); err != nil || offset.IsNone() {
-		return offset, fmt.Errorf("%q is %s, not an integer from 0 to %d", mirrorOffset, restapi.Bound(string(raw), 64), int64(math.MaxInt64))
-	}
-	return offset, nil
+	return offset, err
 }
 
-func stringMember(members map[string]json.RawMessage, key string) (string, error) {
-	raw, ok := members[key]
-	if !ok {
+func stringMember(members []plainMember, key string) (string, error) {
+	switch raw := valueOf(members, key); {
+	case raw == nil:
 		return "", fmt.Errorf("the partition has no %q", key)
+	case raw[0] != '"':
+		return "", wrongValue(key, raw, "a string")
+	case bytes.IndexByte(raw, '\\') < 0 && utf8.Valid(raw): // nothing to decode
+		return string(raw[1 : len(raw)-1]), nil
+	default:
+		var s string
+		err := json.Unmarshal(raw, &s)
+		return s, err
 	}
-	var s *string
-	if err := json.Unmarshal(raw, &s); err != nil || s == nil {
-		return "", fmt.Errorf("%q is %s, not a string", key, restapi.Bound(string(raw), 64))
-	}
-	return *s, nil
 }
 
 // MirrorSourceWrites converts writes into entries for [Client.AlterOffsets], sorted by
@@ -238,9 +195,7 @@ func MirrorSourceWrites(alias string, writes map[offsetmap.TopicPartition]offset
 		errs = append(errs, errNoAlias)
 	}
 	cluster, err := json.Marshal(alias)
-	if err != nil {
-		errs = append(errs, err)
-	}
+	errs = append(errs, err)
 	entries := make([]Offset, 0, len(writes))
 	for _, tp := range slices.SortedFunc(maps.Keys(writes), offsetmap.TopicPartition.Compare) {
 		if err := tp.Validate(); err != nil {

@@ -2,6 +2,7 @@ package connectrest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -92,23 +93,15 @@ func countKeys(object []byte) int {
 // For a few seconds after a write, workers of every version may return status 200 with
 // an incomplete list: see [Client.AwaitOffsets] and [Client.AwaitStableOffsets].
 func (c *Client) Offsets(ctx context.Context, name string) ([]Offset, error) {
-	return c.offsets(ctx, name, request{})
-}
-
-func (c *Client) offsets(ctx context.Context, name string, r request) ([]Offset, error) {
 	var all offsetList
-	if err := c.streamOffsets(ctx, name, &all, r); err != nil {
+	if err := c.streamOffsets(ctx, name, &all); err != nil {
 		return nil, err
 	}
 	return all.list(), nil
 }
 
-func (c *Client) streamOffsets(ctx context.Context, name string, sink offsetSink, r request) error {
-	out := offsetStream{sink: sink}
-	r.out, r.needs, r.list = &out, featureOffsets, true
-	// An answer without the list must not read as "nothing is stored".
-	r.valid = func() error { return missing(!out.found, "list of offsets") }
-	return c.get(ctx, name, r, "offsets")
+func (c *Client) streamOffsets(ctx context.Context, name string, sink offsetSink) error {
+	return c.do(ctx, request{out: &offsetStream{sink: sink}, needs: featureOffsets, list: true}.on(name, "offsets"))
 }
 
 // AlterOffsets stores the given offsets and deletes those that are null. Other
@@ -125,10 +118,7 @@ func (c *Client) streamOffsets(ctx context.Context, name string, sink offsetSink
 //     object, or a partition appears twice. Nothing is sent.
 //   - [ErrOutcomeUnknown] if some or all of the offsets may have been stored.
 func (c *Client) AlterOffsets(ctx context.Context, name string, offsets []Offset) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	if err := writable(name, offsets); err != nil {
+	if err := cmp.Or(CheckName(name), writable(name, offsets)); err != nil {
 		return err
 	}
 	return c.alter(ctx, name, offsets)
@@ -139,37 +129,31 @@ type changedOffsets struct {
 	Message string `json:"message"`
 }
 
-func (c *changedOffsets) check() error { return missing(c.Message == "", "message") }
+func (c *changedOffsets) check(string) error { return missing(c.Message == "", "message") }
 
 // writable refuses offsets that cannot be written.
-func writable(name string, offsets []Offset) error {
-	err := errors.New("there is nothing to alter")
-	switch {
-	case len(offsets) == 0:
-	case plainAscending(offsets):
-		return nil
-	default:
+func writable(name string, offsets []Offset) (err error) {
+	if len(offsets) == 0 {
+		err = errors.New("there is nothing to alter")
+	} else if !plainAscending(offsets) {
 		_, err = newWritableTable(offsets)
-		if err == nil {
-			return nil
-		}
+	}
+	return badOffsets(name, err)
+}
+
+// badOffsets marks a problem with a list of offsets as [ErrBadRequest]. It returns nil if err is nil.
+func badOffsets(name string, err error) error {
+	if err == nil {
+		return nil
 	}
 	return fmt.Errorf("%w: offsets of connector %q: %w", ErrBadRequest, name, err)
 }
 
 // alter sends offsets that were found writable.
 func (c *Client) alter(ctx context.Context, name string, offsets []Offset) error {
-	var done changedOffsets
-	return c.settle(ctx, 2, request{
-		method: http.MethodPatch, path: []string{"connectors", name, "offsets"}, mode: write,
-		connector: name, body: sendOffsets(offsets), needs: featureAlter,
-		out: &done, valid: done.check,
-	}, func(ctx context.Context, within time.Duration) error {
-		want, err := newOffsetTable(offsets)
-		if err != nil {
-			return err
-		}
-		_, err = c.awaitStored(ctx, name, want, within)
+	r := request{method: http.MethodPatch, body: sendOffsets(offsets), needs: featureAlter, out: &changedOffsets{}}
+	return c.settle(ctx, 2, r.on(name, "offsets"), func(ctx context.Context, within time.Duration) error {
+		_, err := c.awaitStored(ctx, name, offsets, within)
 		if e, ok := errors.AsType[*ReadBackError](err); ok && e.Reads > 0 {
 			return fmt.Errorf("%w: %w", errNotSeen, err)
 		}
@@ -196,12 +180,14 @@ func (c *Client) AlterOffsetsOnceStopped(ctx context.Context, name string, offse
 			return err
 		}
 		left = within - c.clock.Now().Sub(start)
-		if left <= 0 {
-			return &NotStoppedError{Name: name, State: status.Connector.State, Tasks: status.Tasks, Err: err}
+		if left > 0 {
+			sleepErr := c.clock.Sleep(ctx, min(pause, left))
+			if sleepErr == nil {
+				continue
+			}
+			err = ended(sleepErr, err)
 		}
-		if sleepErr := c.clock.Sleep(ctx, min(pause, left)); sleepErr != nil {
-			return &NotStoppedError{Name: name, State: status.Connector.State, Tasks: status.Tasks, Err: ended(sleepErr, err)}
-		}
+		return &NotStoppedError{Name: name, State: status.Connector.State, Tasks: status.Tasks, Err: err}
 	}
 }
 
@@ -211,14 +197,8 @@ func (c *Client) AlterOffsetsOnceStopped(ctx context.Context, name string, offse
 // A worker resets only the partitions that it has already read, which may not be all of
 // them just after a large write. Check the result with [Client.AwaitStableOffsets].
 func (c *Client) ResetOffsets(ctx context.Context, name string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	var done changedOffsets
-	return c.settle(ctx, 2, request{
-		method: http.MethodDelete, path: []string{"connectors", name, "offsets"}, mode: write,
-		connector: name, needs: featureAlter, out: &done, valid: done.check,
-	}, func(ctx context.Context, within time.Duration) error {
+	r := request{method: http.MethodDelete, needs: featureAlter, out: &changedOffsets{}}
+	return c.settle(ctx, 2, r.on(name, "offsets"), func(ctx context.Context, within time.Duration) error {
 		offsets, err := c.AwaitStableOffsets(ctx, name, resetQuiet, within)
 		if err == nil && slices.ContainsFunc(offsets, func(o Offset) bool { return !o.IsNull() }) {
 			err = fmt.Errorf("%w: %s still stored", errNotSeen, english.Phrase(len(offsets), "offset is", "offsets are"))
@@ -264,36 +244,34 @@ func (e *ReadBackError) Unwrap() []error { return []error{ErrReadBack, e.Err} }
 // [*ReadBackError]. A permanent error ends the wait immediately.
 func (c *Client) AwaitOffsets(ctx context.Context, name string, want func([]Offset) error, within time.Duration) ([]Offset, error) {
 	var last []Offset
-	var lacks error
-	reads := 0
-	err := c.poll(ctx, within, func(ctx context.Context) (bool, error) {
-		got, err := c.offsets(ctx, name, request{single: true})
+	err := c.readBack(ctx, name, within, func(ctx context.Context) (lacks, err error) {
+		got, err := c.withoutRetries().Offsets(ctx, name)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
-		reads++
-		last, lacks = got, want(got)
-		return lacks == nil, nil
+		last = got
+		return want(got), nil
 	})
-	return last, readBack(name, reads, lacks, err)
+	return last, err
 }
 
 // awaitStored is like AwaitOffsets for the entries of want, but does not keep the
 // stored list in memory. equal says which entries the last complete response matched.
 // It is nil if there was no such response.
-func (c *Client) awaitStored(ctx context.Context, name string, want *offsetTable, within time.Duration) (equal []bool, err error) {
-	var lacks error
-	reads := 0
-	err = c.poll(ctx, within, func(ctx context.Context) (bool, error) {
-		check := storedCheck{want: want}
-		if err := c.streamOffsets(ctx, name, &check, request{single: true}); err != nil {
-			return false, err
+func (c *Client) awaitStored(ctx context.Context, name string, want []Offset, within time.Duration) (equal []bool, err error) {
+	table, err := newOffsetTable(want)
+	if err != nil {
+		return nil, badOffsets(name, err)
+	}
+	err = c.readBack(ctx, name, within, func(ctx context.Context) (lacks, err error) {
+		check := storedCheck{want: table}
+		if err := c.withoutRetries().streamOffsets(ctx, name, &check); err != nil {
+			return nil, err
 		}
-		reads++
-		lacks, equal = check.lacks(), check.equal
-		return lacks == nil, nil
+		equal = check.equal
+		return check.lacks(), nil
 	})
-	return equal, readBack(name, reads, lacks, err)
+	return equal, err
 }
 
 // AwaitStableOffsets polls the offsets until two successive complete responses, at least the
@@ -305,35 +283,47 @@ func (c *Client) awaitStored(ctx context.Context, name string, want *offsetTable
 // offset.flush.timeout.ms (5 s by default). The results and errors are those of
 // [Client.AwaitOffsets].
 func (c *Client) AwaitStableOffsets(ctx context.Context, name string, quiet, within time.Duration) ([]Offset, error) {
-	var last []Offset
-	var lacks error
+	var last []Offset // not nil after a complete response
 	var since time.Time
-	reads := 0
-	err := c.poll(ctx, within, func(ctx context.Context) (bool, error) {
+	err := c.readBack(ctx, name, within, func(ctx context.Context) (lacks, err error) {
 		now := c.clock.Now()
-		if reads > 0 && now.Sub(since) < quiet {
-			return false, nil
+		if last != nil && now.Sub(since) < quiet {
+			return nil, errNotDue
 		}
-		got, err := c.offsets(ctx, name, request{single: true})
+		got, err := c.withoutRetries().Offsets(ctx, name)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
-		reads++
-		if reads == 1 {
-			last, since, lacks = got, now, fmt.Errorf("only one response within %v", within)
-			return false, nil
-		}
-		diff := DiffOffsets(last, got)
-		if diff != nil {
+		if last == nil {
+			lacks = fmt.Errorf("only one response within %v", within)
+		} else if diff := DiffOffsets(last, got); diff != nil {
 			lacks = fmt.Errorf("the offsets are still changing: %w", diff)
 		}
 		last, since = got, now
-		return diff == nil, nil
+		return lacks, nil
 	})
-	return last, readBack(name, reads, lacks, err)
+	return last, err
 }
 
-func readBack(name string, reads int, lacks, err error) error {
+// errNotDue means that it is too early for the next read.
+var errNotDue = errors.New("the next read is not due")
+
+// readBack polls until read gets a complete response that lacks nothing.
+func (c *Client) readBack(ctx context.Context, name string, within time.Duration, read func(context.Context) (lacks, err error)) error {
+	var lacks error
+	reads := 0
+	err := c.poll(ctx, within, func(ctx context.Context) (bool, error) {
+		mismatch, err := read(ctx)
+		switch {
+		case errors.Is(err, errNotDue):
+			return false, nil
+		case err != nil:
+			return false, err
+		}
+		reads++
+		lacks = mismatch
+		return lacks == nil, nil
+	})
 	switch {
 	case err == nil:
 		return nil

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -95,28 +94,23 @@ func (e *PartsError) In(state PartState) []Part {
 
 // Error names the failed part, the cause and the state of all parts.
 func (e *PartsError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "offsets of connector %q: ", e.Name)
+	what := fmt.Sprintf("all offsets were sent, in %d parts", len(e.Parts))
 	switch {
 	case e.Failed > 0 && e.Failed <= len(e.Parts):
-		fmt.Fprintf(&b, "%v: %v", e.Parts[e.Failed-1], e.Err)
+		what = e.Parts[e.Failed-1].String()
 	case len(e.Parts) == 1:
-		fmt.Fprintf(&b, "%v: sent: %v", e.Parts[0], e.Err)
-	default:
-		fmt.Fprintf(&b, "all offsets were sent, in %d parts: %v", len(e.Parts), e.Err)
+		what = e.Parts[0].String() + ": sent"
 	}
+	text := fmt.Sprintf("offsets of connector %q: %s: %v", e.Name, what, e.Err)
 	if errors.Is(e.Err, ErrTimedOut) {
-		b.WriteString(" (the worker stores smaller parts faster: see WithPartSize)")
-	}
-	if len(e.Parts) == 1 {
-		return b.String() // which says it all
+		text += " (the worker stores smaller parts faster: see WithPartSize)"
 	}
 	for _, state := range []PartState{PartWritten, PartUnknown, PartNotWritten} {
-		if s := describeParts(e.In(state)); s != "" {
-			fmt.Fprintf(&b, "; %s: %s", state, s)
+		if parts := e.In(state); len(parts) > 0 && len(e.Parts) > 1 {
+			text += fmt.Sprintf("; %s: %s", state, describeParts(parts))
 		}
 	}
-	return b.String()
+	return text
 }
 
 // Unwrap returns the underlying error.
@@ -124,31 +118,21 @@ func (e *PartsError) Unwrap() error { return e.Err }
 
 // describeParts lists parts by runs of their numbers: "parts 1 to 6, 9 (6,012 …)".
 func describeParts(parts []Part) string {
-	if len(parts) == 0 {
-		return ""
-	}
 	var runs []string
-	partitions := 0
-	for i := 0; i < len(parts); {
-		j := i
-		for j+1 < len(parts) && parts[j+1].Number == parts[j].Number+1 {
-			j++
+	first, partitions := 0, 0
+	for i, p := range parts {
+		partitions += len(p.Offsets)
+		if i+1 < len(parts) && parts[i+1].Number == p.Number+1 {
+			continue
 		}
-		run := strconv.Itoa(parts[i].Number)
-		if j > i {
-			run += fmt.Sprintf(" to %d", parts[j].Number)
+		run := strconv.Itoa(p.Number)
+		if i > first {
+			run = fmt.Sprintf("%d to %d", parts[first].Number, p.Number)
 		}
 		runs = append(runs, run)
-		i = j + 1
+		first = i + 1
 	}
-	for _, p := range parts {
-		partitions += len(p.Offsets)
-	}
-	word := "part"
-	if len(parts) > 1 {
-		word = "parts"
-	}
-	return fmt.Sprintf("%s %s (%s)", word, restapi.Bound(strings.Join(runs, ", "), 512), english.Count(partitions, "partition"))
+	return fmt.Sprintf("%s %s (%s)", english.Agree(len(parts), "part", "parts"), restapi.Bound(english.Join(runs), 512), english.Count(partitions, "partition"))
 }
 
 // PartsOption changes how [Client.AlterOffsetsInParts] works.
@@ -229,7 +213,7 @@ func (c *Client) AlterOffsetsInParts(ctx context.Context, name string, offsets [
 	}
 	parts, err := cutParts(offsets, s.entries, s.bytes)
 	if err != nil {
-		return fmt.Errorf("%w: offsets of connector %q: %w", ErrBadRequest, name, err)
+		return badOffsets(name, err)
 	}
 	return c.sendParts(ctx, &PartsError{Name: name, Parts: parts}, offsets, s)
 }
@@ -275,24 +259,25 @@ func (c *Client) readUnknown(ctx context.Context, e *PartsError, s partsSettings
 	if len(unknown) == 0 {
 		return nil
 	}
-	want, err := newOffsetTable(list)
-	if err != nil {
-		return fmt.Errorf("%w: offsets of connector %q: %w", ErrBadRequest, e.Name, err)
-	}
-	equal, err := c.awaitStored(ctx, e.Name, want, s.within)
-	if err != nil && (equal == nil || ctx.Err() != nil || !errors.Is(err, ErrReadBack)) {
+	equal, err := c.awaitStored(ctx, e.Name, list, s.within)
+	if onlyDiffers := equal != nil && ctx.Err() == nil && errors.Is(err, ErrReadBack); err != nil && !onlyDiffers {
 		e.Failed, e.Err = unknown[0].Number, fmt.Errorf("%w: reading the part back before resending it: %w", ErrOutcomeUnknown, err)
 		return e
 	}
-	first := 0
 	for _, p := range unknown {
-		n := len(p.Offsets)
-		if !slices.Contains(equal[first:first+n], false) {
-			p.State = PartWritten
-		}
-		first += n
+		p.State, equal = stateOf(*p, equal)
 	}
 	return nil
+}
+
+// stateOf returns the state that a read-back shows for a part. equal begins with the part's
+// entries, and rest is what follows them.
+func stateOf(p Part, equal []bool) (state PartState, rest []bool) {
+	n := len(p.Offsets)
+	if slices.Contains(equal[:n], false) {
+		return PartUnknown, equal[n:]
+	}
+	return PartWritten, equal[n:]
 }
 
 func (c *Client) partsSettings(name string, opts []PartsOption) (partsSettings, error) {
@@ -302,7 +287,7 @@ func (c *Client) partsSettings(name string, opts []PartsOption) (partsSettings, 
 	}
 	for _, o := range opts {
 		if err := o(&s); err != nil {
-			return s, fmt.Errorf("%w: offsets of connector %q: %w", ErrBadRequest, name, err)
+			return s, badOffsets(name, err)
 		}
 	}
 	return s, nil
@@ -373,23 +358,12 @@ func (c *Client) sendParts(ctx context.Context, e *PartsError, all []Offset, s p
 
 // readParts reads all offsets back. A part that is not fully visible becomes unknown.
 func (c *Client) readParts(ctx context.Context, e *PartsError, all []Offset, s partsSettings) error {
-	want, err := newOffsetTable(all)
-	if err != nil {
-		return fmt.Errorf("%w: offsets of connector %q: %w", ErrBadRequest, e.Name, err)
-	}
-	equal, err := c.awaitStored(ctx, e.Name, want, s.within)
+	equal, err := c.awaitStored(ctx, e.Name, all, s.within)
 	if err == nil {
 		return nil
 	}
-	if equal != nil {
-		first := 0
-		for i := range e.Parts {
-			n := len(e.Parts[i].Offsets)
-			if slices.Contains(equal[first:first+n], false) {
-				e.Parts[i].State = PartUnknown
-			}
-			first += n
-		}
+	for i := 0; equal != nil && i < len(e.Parts); i++ {
+		e.Parts[i].State, equal = stateOf(e.Parts[i], equal)
 	}
 	e.Err = err
 	return e

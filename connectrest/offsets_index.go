@@ -2,6 +2,7 @@ package connectrest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,9 +12,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -30,7 +30,7 @@ type offsetTable struct {
 	// Each slot holds half of a canonical partition's hash in its high bits, and the
 	// entry's index plus 1 in its low bits. An empty slot is 0.
 	slots []uint64
-	a, b  []byte // scratch of a lookup
+	b     []byte // scratch of a lookup
 }
 
 // newOffsetTable fails if a partition is invalid JSON or appears twice.
@@ -78,11 +78,8 @@ func appendObject(dst []byte, raw json.RawMessage) ([]byte, error) {
 
 // checkObject reports what appendObject would.
 func checkObject(raw json.RawMessage) error {
-	var members [maxPlain]plainMember
-	if m, ok := plainMembers(members[:0], raw); ok && !repeated(m) {
-		return nil
-	}
-	_, err := objectMembers(raw)
+	var buffer [maxPlain]plainMember
+	_, err := membersOf(buffer[:0], raw)
 	return err
 }
 
@@ -94,23 +91,16 @@ func checkObject(raw json.RawMessage) error {
 // Large lists are checked in parallel, because nothing is sent until the check ends.
 func plainAscending(offsets []Offset) bool {
 	const enough = 10_000 // for a goroutine to be worth it
-	stretch := max(enough, (len(offsets)+runtime.GOMAXPROCS(0)-1)/runtime.GOMAXPROCS(0))
+	stretch := max(enough, len(offsets)/runtime.GOMAXPROCS(0)+1)
 	if len(offsets) <= stretch {
 		return ascends(offsets)
 	}
-	var wg sync.WaitGroup
-	var not atomic.Bool
-	for start := 0; start < len(offsets); start += stretch {
+	ascending := make([]bool, (len(offsets)+stretch-1)/stretch)
+	parallel.Each(len(ascending), len(ascending), func(i int) {
 		// Each stretch begins with the last entry of the one before.
-		part := offsets[max(start-1, 0):min(start+stretch, len(offsets))]
-		wg.Go(func() {
-			if !ascends(part) {
-				not.Store(true)
-			}
-		})
-	}
-	wg.Wait()
-	return !not.Load()
+		ascending[i] = ascends(offsets[max(i*stretch-1, 0):min((i+1)*stretch, len(offsets))])
+	})
+	return !slices.Contains(ascending, false)
 }
 
 func ascends(offsets []Offset) bool {
@@ -119,11 +109,13 @@ func ascends(offsets []Offset) bool {
 	for i, o := range offsets {
 		var ok bool
 		next, ok = plainMembers(next[:0], o.Partition)
-		if !ok || repeated(next) {
+		if !ok {
 			return false
 		}
 		sortMembers(next)
-		if i > 0 && !after(next, last) || len(o.Offset) == 0 || !o.IsNull() && checkObject(o.Offset) != nil {
+		inOrder := i == 0 || after(next, last)
+		hasOffset := len(o.Offset) > 0 && (o.IsNull() || checkObject(o.Offset) == nil)
+		if !inOrder || !hasOffset {
 			return false
 		}
 		last, next = next, last
@@ -192,40 +184,6 @@ func (t *offsetTable) at(p []byte, hash uint64) (entry, slot int) {
 	}
 }
 
-// offsetOf returns this table's offset for the partition of entry i of another table,
-// formatted as by offsetText. It returns "null" if there is none.
-func (t *offsetTable) offsetOf(other *offsetTable, i int) (text []byte, err error) {
-	found := t.entryOf(other, i)
-	if found < 0 {
-		return []byte("null"), nil
-	}
-	return t.offsetText(t.a[:0], found)
-}
-
-// offsetText appends the canonical offset of entry i.
-func (t *offsetTable) offsetText(dst []byte, i int) ([]byte, error) {
-	if t.offsets[i].IsNull() {
-		return append(dst, "null"...), nil
-	}
-	b, err := appendCanonical(dst, t.offsets[i].Offset)
-	if err != nil {
-		return dst, fmt.Errorf("entry %d: partition %s: offset: %w", i, entryText(t.offsets[i].Partition), err)
-	}
-	return b, nil
-}
-
-// entryOf returns the entry for the partition of entry i of another table, or -1.
-func (t *offsetTable) entryOf(other *offsetTable, i int) int {
-	t.a, _ = appendCanonical(t.a[:0], other.offsets[i].Partition)
-	return t.find(t.a)
-}
-
-// find returns the entry of a canonical partition, or -1.
-func (t *offsetTable) find(p []byte) int {
-	i, _ := t.at(p, maphash.Bytes(t.seed, p))
-	return i
-}
-
 // DiffOffsets compares two sets of offsets and returns nil if they are equal. The order
 // of entries and keys is ignored, and a null offset counts as absent. Each partition
 // may appear only once. The error counts the missing, unexpected and different
@@ -239,44 +197,24 @@ func DiffOffsets(want, got []Offset) error {
 	if err != nil {
 		return fmt.Errorf("wanted offsets: %w", err)
 	}
-	g, err := newOffsetTable(got)
-	if err != nil {
+	if _, err := newOffsetTable(got); err != nil {
 		return fmt.Errorf("stored offsets: %w", err)
 	}
-	var d differences
-	var text []byte
-	for i := range want {
-		if text, err = w.offsetText(text[:0], i); err != nil {
-			return fmt.Errorf("wanted offsets: %w", err)
-		}
-		stored, err := g.offsetOf(w, i)
-		switch {
-		case err != nil:
-			return fmt.Errorf("stored offsets: %w", err)
-		case bytes.Equal(stored, text):
-		case string(text) == "null":
-			d.add(want[i], " is %s, want none", stored)
-		case string(stored) == "null":
-			d.add(want[i], " is missing, want %s", text)
-		default:
-			d.add(want[i], " is %s, want %s", stored, text)
+	check := storedCheck{want: w, exact: true}
+	check.reset()
+	for _, o := range got {
+		if err := check.take(o); err != nil {
+			return err
 		}
 	}
-	for i := range got {
-		if text, err = g.offsetText(text[:0], i); err != nil {
-			return fmt.Errorf("stored offsets: %w", err)
-		}
-		if string(text) != "null" && w.entryOf(g, i) < 0 {
-			d.add(got[i], " is %s, want none", text)
-		}
-	}
-	return d.err()
+	return check.lacks()
 }
 
 // storedCheck compares what is stored with what is wanted, entry by entry, so that
-// no list of what is stored need be kept. What else is stored does not matter.
+// no list of what is stored need be kept.
 type storedCheck struct {
-	want *offsetTable
+	want  *offsetTable
+	exact bool // an offset that want does not list is a difference
 	// seen marks the entries of want that have a stored offset, equal or not.
 	seen, equal []bool
 	diff        differences
@@ -286,57 +224,64 @@ type storedCheck struct {
 
 func (c *storedCheck) reset() {
 	n := len(c.want.offsets)
-	*c = storedCheck{want: c.want, seen: make([]bool, n), equal: make([]bool, n)}
+	*c = storedCheck{want: c.want, exact: c.exact, seen: make([]bool, n), equal: make([]bool, n)}
 }
 
-func (c *storedCheck) take(o Offset) error {
-	var err error
+func (c *storedCheck) take(o Offset) (err error) {
 	if c.a, err = appendCanonical(c.a[:0], o.Partition); err != nil {
 		return fmt.Errorf("%w: partition: %w", restapi.ErrShape, err)
 	}
-	i := c.want.find(c.a)
+	i, _ := c.want.at(c.a, maphash.Bytes(c.want.seed, c.a))
 	switch {
+	case i < 0 && c.exact:
+		_, err = c.compare(o, o.Clear())
 	case i < 0:
-		return nil
 	case c.seen[i]:
 		c.twice = fmt.Errorf("%w: %s", ErrDuplicatePartition, entryText(c.a))
 		c.equal[i] = false // whichever of them counts
-		return nil
+	default:
+		c.seen[i] = true
+		c.equal[i], err = c.compare(o, c.want.offsets[i])
 	}
-	c.seen[i] = true
-	stored := []byte("null")
-	if !o.IsNull() {
-		if c.a, err = appendCanonical(c.a[:0], o.Offset); err != nil {
-			return fmt.Errorf("%w: offset: %w", restapi.ErrShape, err)
-		}
-		stored = c.a
-	}
-	return c.compare(i, stored)
+	return err
 }
 
-func (c *storedCheck) compare(i int, stored []byte) error {
-	var err error
-	if c.b, err = c.want.offsetText(c.b[:0], i); err != nil {
-		return err
+// compare reports whether two entries of one partition have the same offset, and records the difference otherwise.
+func (c *storedCheck) compare(stored, want Offset) (equal bool, err error) {
+	if c.a, err = appendOffset(c.a[:0], stored); err != nil {
+		return false, fmt.Errorf("stored offsets: %w", err)
 	}
-	c.equal[i] = bytes.Equal(stored, c.b)
-	if !c.equal[i] {
-		c.diff.add(c.want.offsets[i], " is %s, want %s", stored, c.b)
+	if c.b, err = appendOffset(c.b[:0], want); err != nil {
+		return false, fmt.Errorf("wanted offsets: %w", err)
 	}
-	return nil
+	if equal = bytes.Equal(c.a, c.b); !equal {
+		c.diff.add(want.Partition, c.a, c.b)
+	}
+	return equal, nil
+}
+
+// appendOffset appends the canonical form of an entry's offset, or nothing if it is null.
+func appendOffset(dst []byte, o Offset) ([]byte, error) {
+	if o.IsNull() {
+		return dst, nil
+	}
+	b, err := appendCanonical(dst, o.Offset)
+	if err != nil {
+		return dst, fmt.Errorf("partition %s: offset: %w: %w", entryText(o.Partition), restapi.ErrShape, err)
+	}
+	return b, nil
 }
 
 // lacks describes the entries that are not stored as wanted. Call it after the last stored entry.
-func (c *storedCheck) lacks() error {
+func (c *storedCheck) lacks() (err error) {
 	if c.twice != nil {
 		return c.twice
 	}
-	for i, seen := range c.seen {
-		if seen {
+	for i, want := range c.want.offsets {
+		if c.seen[i] {
 			continue
 		}
-		c.seen[i] = true
-		if err := c.compare(i, []byte("null")); err != nil {
+		if c.equal[i], err = c.compare(Offset{}, want); err != nil {
 			return err
 		}
 	}
@@ -358,24 +303,18 @@ type differences struct {
 
 // add records a difference. Only the first few of possibly 100,000 are shown, so add
 // does not format one whose partition sorts after those.
-func (d *differences) add(o Offset, format string, entries ...[]byte) {
+func (d *differences) add(partition json.RawMessage, stored, want []byte) {
 	const shown = 5
 	d.n++
-	p, _ := appendCanonical(d.partition[:0], o.Partition) // cannot fail for an entry of a table
+	p, _ := appendCanonical(d.partition[:0], partition) // cannot fail for an entry of a table
 	d.partition = p
 	if len(d.first) == shown && len(p) <= maxEntryText && string(p) > d.first[shown-1] {
 		return
 	}
-	texts := make([]any, len(entries))
-	for i, e := range entries {
-		texts[i] = entryText(e)
-	}
-	line := entryText(p) + fmt.Sprintf(format, texts...)
-	at, _ := slices.BinarySearch(d.first, line)
-	if at == shown {
-		return
-	}
-	d.first = slices.Insert(d.first[:min(len(d.first), shown-1)], min(at, len(d.first)), line)
+	line := fmt.Sprintf("%s is %s, want %s", entryText(p), cmp.Or(entryText(stored), "missing"), cmp.Or(entryText(want), "none"))
+	d.first = append(d.first, line)
+	slices.Sort(d.first)
+	d.first = d.first[:min(len(d.first), shown)]
 }
 
 func (d *differences) err() error {

@@ -39,19 +39,16 @@ func bodySize(offsets []Offset) int {
 // offsetsBody streams the JSON of an OffsetsBody, so that the whole body is never in
 // memory. The entries are already validated.
 type offsetsBody struct {
-	entries []Offset // that come next
-	first   bool     // nothing was written yet
-	done    bool
+	entries []Offset // that come after text
+	text    *bytes.Buffer
 	left    int // bytes
-	buffer  []byte
-	rest    []byte // of the buffer
 }
 
 // sendOffsets is the body of a request, which may be sent more than once.
 func sendOffsets(offsets []Offset) retryablehttp.ReaderFunc {
 	size := bodySize(offsets)
 	return func() (io.Reader, error) {
-		return &offsetsBody{entries: offsets, first: true, left: size}, nil
+		return &offsetsBody{offsets, bytes.NewBufferString(bodyOpens), size}, nil
 	}
 }
 
@@ -60,49 +57,20 @@ func (b *offsetsBody) Len() int { return b.left }
 
 // Read writes into p what comes next.
 func (b *offsetsBody) Read(p []byte) (int, error) {
-	n := 0
-	for n < len(p) {
-		if len(b.rest) == 0 && !b.fill() {
-			break
+	for b.text.Len() < len(p) && len(b.entries) > 0 {
+		b.text.WriteString(entryOpens)
+		b.text.Write(b.entries[0].Partition)
+		b.text.WriteString(entryMiddle)
+		b.text.Write(b.entries[0].Offset)
+		if b.entries = b.entries[1:]; len(b.entries) > 0 {
+			b.text.WriteString(entryCloses + ",")
+		} else {
+			b.text.WriteString(entryCloses + bodyCloses)
 		}
-		c := copy(p[n:], b.rest)
-		b.rest = b.rest[c:]
-		n += c
 	}
+	n, err := b.text.Read(p)
 	b.left -= n
-	if n == 0 && len(p) > 0 {
-		return 0, io.EOF
-	}
-	return n, nil
-}
-
-func (b *offsetsBody) fill() bool {
-	if b.done {
-		return false
-	}
-	text := b.buffer[:0]
-	if b.first {
-		text = append(text, bodyOpens...)
-	}
-	if len(b.entries) > 0 {
-		if !b.first {
-			text = append(text, ',')
-		}
-		o := b.entries[0]
-		text = append(text, entryOpens...)
-		text = append(text, o.Partition...)
-		text = append(text, entryMiddle...)
-		text = append(text, o.Offset...)
-		text = append(text, entryCloses...)
-		b.entries = b.entries[1:]
-	}
-	b.first = false
-	if len(b.entries) == 0 {
-		text = append(text, bodyCloses...)
-		b.done = true
-	}
-	b.buffer, b.rest = text, text
-	return true
+	return n, err
 }
 
 // offsetStream decodes an OffsetsBody entry by entry, so that the JSON text of 100,000
@@ -120,6 +88,9 @@ type offsetSink interface {
 	take(o Offset) error
 }
 
+// check refuses an answer without the list, which must not read as "nothing is stored".
+func (s *offsetStream) check(string) error { return missing(!s.found, "list of offsets") }
+
 // DecodeFrom decodes the body, discarding the entries of any earlier attempt.
 func (s *offsetStream) DecodeFrom(d *json.Decoder) error {
 	s.found = false
@@ -132,17 +103,15 @@ func (s *offsetStream) DecodeFrom(d *json.Decoder) error {
 		if err != nil {
 			return err
 		}
-		if key != "offsets" {
-			var skipped json.RawMessage
-			if err := d.Decode(&skipped); err != nil {
-				return err
-			}
-			continue
+		switch {
+		case key != "offsets":
+			err = d.Decode(new(json.RawMessage))
+		case s.found:
+			err = fmt.Errorf("%w: the key offsets appears twice", restapi.ErrShape)
+		default:
+			err = s.entries(d)
 		}
-		if s.found {
-			return fmt.Errorf("%w: the key offsets appears twice", restapi.ErrShape)
-		}
-		if err := s.entries(d); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -175,25 +144,15 @@ func (s *offsetStream) entries(d *json.Decoder) error {
 }
 
 func opening(d *json.Decoder, want json.Delim, what string) error {
-	switch t, err := d.Token(); {
-	case err != nil:
-		return err
-	case t != want:
+	t, err := d.Token()
+	if err == nil && t != want {
 		return fmt.Errorf("%w: want %s, got %v", restapi.ErrShape, what, t)
-	default:
-		return nil
 	}
+	return err
 }
 
-// canonicalJSON writes raw with its keys sorted and without white space. The
-// digits of numbers stay as they are.
-func canonicalJSON(raw json.RawMessage) (string, error) {
-	b, err := appendCanonical(nil, raw)
-	return string(b), err
-}
-
-// appendCanonical appends the output of canonicalJSON. It falls back to encoding/json
-// for input that is not a plain object.
+// appendCanonical appends raw with its keys sorted and without white space. The digits of numbers
+// stay as they are. It falls back to encoding/json for input that is not a plain object.
 func appendCanonical(dst []byte, raw json.RawMessage) ([]byte, error) {
 	if b, ok := appendPlain(dst, raw); ok {
 		return b, nil
@@ -227,7 +186,7 @@ const maxPlain = 8
 func appendPlain(dst []byte, raw []byte) ([]byte, bool) {
 	var members [maxPlain]plainMember
 	m, ok := plainMembers(members[:0], raw)
-	if !ok || repeated(m) {
+	if !ok {
 		return dst, false
 	}
 	sortMembers(m)
@@ -259,18 +218,30 @@ func sortMembers(m []plainMember) {
 	}
 }
 
-// repeated reports whether a key appears twice.
-func repeated(m []plainMember) bool {
-	for i := range m {
-		for j := range i {
-			if bytes.Equal(m[i].key, m[j].key) {
-				return true
-			}
+// valueOf returns the value of a member, or nil if there is none.
+func valueOf(members []plainMember, key string) []byte {
+	for _, m := range members {
+		if string(m.key) == key {
+			return m.value
 		}
 	}
-	return false
+	return nil
 }
 
+// membersOf returns the members of any JSON object without duplicate keys. Those of a plain object are stored in buffer.
+func membersOf(buffer []plainMember, raw json.RawMessage) ([]plainMember, error) {
+	if m, ok := plainMembers(buffer, raw); ok {
+		return m, nil
+	}
+	all, err := objectMembers(raw)
+	var m []plainMember
+	for key, value := range all {
+		m = append(m, plainMember{[]byte(key), value})
+	}
+	return m, err
+}
+
+// plainMembers appends the members of a plain object to m, and reports whether raw is one.
 func plainMembers(m []plainMember, raw []byte) ([]plainMember, bool) {
 	p := plainReader{raw, 0}
 	if p.next() != '{' {
@@ -288,11 +259,12 @@ func plainMembers(m []plainMember, raw []byte) ([]plainMember, bool) {
 		if !ok || p.next() != ':' {
 			return nil, false
 		}
+		key = key[1 : len(key)-1]
 		value, ok := p.value()
-		if !ok {
+		if !ok || valueOf(m, string(key)) != nil {
 			return nil, false
 		}
-		m = append(m, plainMember{key[1 : len(key)-1], value})
+		m = append(m, plainMember{key, value})
 		switch p.next() {
 		case ',':
 		case '}':

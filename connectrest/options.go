@@ -25,17 +25,18 @@ import (
 type Option func(*settings) error
 
 type settings struct {
-	httpClient     *http.Client
-	transport      http.RoundTripper
-	tls            *tls.Config
-	caFiles        []string
-	certFile       string
-	keyFile        string
+	httpClient *http.Client
+	transport  http.RoundTripper
+	tls        *tls.Config
+	caFiles    []string
+	certFile   string
+	keyFile    string
+	// Credentials and headers hold their secrets in closures: see restapi.NewScrubber.
 	authorize      authorizer
-	extra          []header
+	headers        []authorizer
 	log            *slog.Logger
 	attemptTimeout time.Duration
-	retry          RetryPolicy
+	policy         RetryPolicy
 	clock          Clock
 	jitter         func() float64
 	userAgent      string
@@ -143,7 +144,7 @@ func WithRetry(p RetryPolicy) Option {
 		if p.MinPause < 0 || p.MaxPause < 0 || p.ReadBack < 0 {
 			return errors.New("the retry policy has a negative pause between attempts")
 		}
-		s.retry = p
+		s.policy = p
 		return nil
 	}
 }
@@ -313,13 +314,6 @@ func bearer(r *http.Request, token string) []string {
 	return []string{token}
 }
 
-// header is an extra request header. Its value is held in a closure, so that printing
-// the struct does not reveal it.
-type header struct {
-	name  string
-	value func() string
-}
-
 const (
 	belongsToTransport   = "the transport controls it"
 	reasonMethodOverride = "the header could turn a read request into a write request"
@@ -361,7 +355,7 @@ var reserved = map[string]string{
 func WithHeader(name, value string) Option {
 	return func(s *settings) error {
 		canonical := textproto.CanonicalMIMEHeaderKey(name)
-		if name == "" || strings.ContainsFunc(name, func(r rune) bool { return !isTokenRune(r) }) {
+		if !headerName.MatchString(name) {
 			return fmt.Errorf("header %q: not a valid header name", name)
 		}
 		if why, ok := reserved[canonical]; ok {
@@ -370,28 +364,17 @@ func WithHeader(name, value string) Option {
 		if value == "" || hasControl(value) {
 			return fmt.Errorf("header %s: its value is empty or contains a control character", canonical)
 		}
-		s.extra = append(s.extra, header{canonical, func() string { return value }})
+		s.headers = append(s.headers, func(r *http.Request) ([]string, error) {
+			r.Header.Add(canonical, value)
+			return []string{value}, nil
+		})
+
 		return nil
 	}
 }
 
-// isTokenRune reports whether r is allowed in a header name (RFC 9110, section 5.6.2).
-func isTokenRune(r rune) bool {
-	return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("!#$%&'*+-.^_`|~", r)
-}
-
-// headers returns a function that adds the extra headers to a request.
-func (s *settings) headers() authorizer {
-	extra := s.extra
-	return func(r *http.Request) ([]string, error) {
-		secrets := make([]string, 0, len(extra))
-		for _, h := range extra {
-			secrets = append(secrets, h.value())
-			r.Header.Add(h.name, h.value())
-		}
-		return secrets, nil
-	}
-}
+// headerName matches a token (RFC 9110, section 5.6.2).
+var headerName = regexp.MustCompile("^[\\w!#$%&'*+.^`|~-]+$")
 
 // WithTLSConfig sets the TLS configuration: use RootCAs for a private CA and
 // Certificates for client certificates. It cannot be combined with [WithHTTPClient] or

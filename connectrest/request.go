@@ -2,6 +2,7 @@ package connectrest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,8 +19,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/go-retryablehttp"
-
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -33,19 +32,22 @@ const (
 
 // request is one call of the API, as the methods of Client describe it.
 type request struct {
-	method string
+	method string   // GET if empty
 	path   []string // segments, escaped here and nowhere else
 	query  url.Values
-	mode   mode
-	// body is sent as JSON, nil for none. A retryablehttp.ReaderFunc is sent as
-	// it is, and asked again for each attempt.
+	// invalid, if not nil, is returned instead of sending the request.
+	invalid error
+	// harmless says that the request changes nothing, although it is not a GET. A write may be
+	// repeated only when nothing was done.
+	harmless bool
+	// once says that a write may be repeated only when nothing was sent.
+	once bool
+	// body is nil for none: see restapi.NewRequest.
 	body any
-	// out takes the JSON of the answer, nil to ignore it: see restapi.Decode.
+	// out takes the JSON of the answer, nil to ignore it: see restapi.Decode, checker and cleaner.
 	out any
-	// valid validates a decoded response. It may be nil.
+	// valid, if not nil, validates the decoded response.
 	valid func() error
-	// clean takes secrets out of an answer's texts; nil where it has none.
-	clean func(scrub func(string) string)
 	// answered, if not nil, receives the status of a decoded response.
 	answered func(status int)
 	// alsoOK is a status that counts as success if the response can be decoded.
@@ -59,26 +61,58 @@ type request struct {
 	secrets []string
 	// list says that the answer is a list of offsets or of connectors.
 	list bool
-	// single disables retries. The caller handles them.
-	single bool
 	// noReadBack means that no read-back can confirm the outcome.
 	noReadBack bool
 }
 
-// mode says what sending a request twice would do.
-type mode int
+// on directs the request to a connector, or to a path under it. A name that cannot be addressed
+// makes the request invalid.
+func (r request) on(name string, under ...string) request {
+	r.connector = name
+	r.path = append([]string{"connectors", name}, under...)
+	r.invalid = CheckName(name)
+	return r
+}
 
-const (
-	read     mode = iota // changes nothing
-	write                // may be repeated only when nothing was done
-	sendOnce             // may be repeated only when nothing was sent
-)
+// A checker is a response that validates itself. name is the connector that was requested, if any.
+type checker interface{ check(name string) error }
+
+// A cleaner is a response with texts from which secrets must be removed.
+type cleaner interface {
+	clean(scrub func(string) string)
+}
+
+// validate checks the decoded response. A list or an object without a check of its own must not be null.
+func (r request) validate() error {
+	if r.valid != nil {
+		return r.valid()
+	}
+	if out, ok := r.out.(checker); ok {
+		return out.check(r.connector)
+	}
+	return missing(reflect.ValueOf(r.out).Elem().IsZero(), "list or object")
+}
+
+// fetch sends r and returns its decoded response.
+func fetch[T any](ctx context.Context, c *Client, r request) (T, error) {
+	var out T
+	r.out = &out
+	err := c.do(ctx, r)
+	return out, err
+}
 
 // feature is what a worker must have for a call.
 type feature struct {
 	name         string
 	major, minor int
 }
+
+// unsupported returns the error for a worker that lacks the feature.
+func (f feature) unsupported(found Version, err error) *UnsupportedError {
+	return &UnsupportedError{Feature: f.name, Needed: KafkaVersion(f.major, f.minor), Found: found, Err: err}
+}
+
+func (f feature) in(v Version) bool { return v.AtLeast(f.major, f.minor) }
 
 var (
 	featureRestart      = feature{"restarting a connector with its tasks (KIP-745)", 3, 0}
@@ -95,11 +129,16 @@ var (
 // do sends r and retries it until it succeeds, a retry is unsafe, the context ends or
 // the policy is used up.
 func (c *Client) do(ctx context.Context, r request) error {
+	if r.invalid != nil {
+		return r.invalid
+	}
+	r.method = cmp.Or(r.method, http.MethodGet)
+	r.harmless = r.harmless || r.method == http.MethodGet
 	if err := ctx.Err(); err != nil {
 		// Nothing was sent, so even a write has a known outcome.
 		return fmt.Errorf("%s of Kafka Connect at %s: %w", r.method, c, err)
 	}
-	k := &call{client: c, request: r}
+	k := &call{client: c, request: r, tried: map[*worker]bool{}}
 	k.sender = restapi.Sender{
 		HTTP:   c.http,
 		Policy: restapi.Policy{MinPause: c.retry.MinPause, MaxPause: c.retry.MaxPause, Budget: c.retry.Budget},
@@ -107,30 +146,13 @@ func (c *Client) do(ctx context.Context, r request) error {
 		Check: k.check, Decode: k.decode, Prepare: k.prepare,
 	}
 	k.selectWorker()
-	var body any // retryablehttp takes bytes as they are and rewinds them by itself
-	switch b := r.body.(type) {
-	case nil:
-	case retryablehttp.ReaderFunc:
-		body = b
-	default:
-		marshaled, err := json.Marshal(b)
-		if err != nil {
-			return fmt.Errorf("%w: %s %s: %w", ErrBadRequest, r.method, k.url, err)
-		}
-		body = marshaled
-	}
 	traced := ctx
 	if c.traced {
 		traced = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { k.connected.Store(true) }})
 	}
-	req, err := retryablehttp.NewRequestWithContext(traced, r.method, k.target(), body)
+	req, err := restapi.NewRequest(traced, r.method, k.target(), c.userAgent, r.body)
 	if err != nil {
 		return fmt.Errorf("%w: %s %s: %w", ErrBadRequest, r.method, k.url, err)
-	}
-	req.Header.Set("Accept", "application/json")
-	req.Header.Set("User-Agent", c.userAgent)
-	if r.body != nil {
-		req.Header.Set("Content-Type", "application/json")
 	}
 	k.plain = req.Header
 	if err := k.addCredentials(req.Request); err != nil {
@@ -160,10 +182,10 @@ func (c *Client) explain(ctx context.Context, r request, err error) error {
 		return err
 	}
 	info, infoErr := c.Info(ctx)
-	if infoErr != nil || info.Version.AtLeast(r.needs.major, r.needs.minor) {
+	if infoErr != nil || r.needs.in(info.Version) {
 		return err
 	}
-	return &UnsupportedError{Feature: r.needs.name, Needed: KafkaVersion(r.needs.major, r.needs.minor), Found: info.Version, Err: err}
+	return r.needs.unsupported(info.Version, err)
 }
 
 // decode reads a successful response.
@@ -179,11 +201,11 @@ func (k *call) decode(resp *http.Response) error {
 	if !k.list {
 		most = min(most, maxAnswer)
 	}
-	if err := restapi.Decode(resp, most, k.out, k.valid); err != nil {
+	if err := restapi.Decode(resp, most, k.out, k.validate); err != nil {
 		return err
 	}
-	if k.clean != nil {
-		k.clean(k.scrub)
+	if out, ok := k.out.(cleaner); ok {
+		out.clean(k.scrub)
 	}
 	if k.answered != nil {
 		k.answered(resp.StatusCode)
@@ -200,41 +222,25 @@ func (k *call) decodeNothing(resp *http.Response) error {
 		return err
 	}
 	resp.Body = io.NopCloser(bytes.NewReader(b))
-	var ignored any
-	return restapi.Decode(resp, restapi.MaxErrorBody, &ignored, nil)
+	return restapi.Decode(resp, restapi.MaxErrorBody, new(any), nil)
 }
 
 var htmlTitle = regexp.MustCompile(`(?is)<title>(.*?)</title>`)
 
-// foreignText returns the text of a body that is not from Kafka Connect: the title of a
-// web page, or else the whole body.
-func foreignText(b []byte) string {
-	if m := htmlTitle.FindSubmatch(b); m != nil {
-		return html.UnescapeString(string(m[1]))
-	}
-	return string(b)
-}
-
-// message prepares an error response's text for display. Secrets are redacted first,
-// because the scrubber cannot match them after truncation or changes to white space.
-func (k *call) message(isConnect bool, text string) string {
-	text = k.scrub(text)
-	if !isConnect {
-		text = restapi.Bound(strings.Join(strings.Fields(text), " "), maxForeign)
-	}
-	return plainText(text)
-}
-
-// refusal parses the body of an error response.
-func refusal(b []byte) (body ErrorBody, isConnect bool, text string) {
+// refusal parses the body of an error response. If it is not from Kafka Connect, the text is the title
+// of a web page, or else the whole body.
+func refusal(b []byte) (code int, text string, isConnect bool) {
 	var read struct {
 		Code    *int    `json:"error_code"`
 		Message *string `json:"message"`
 	}
-	if err := json.Unmarshal(b, &read); err != nil || read.Code == nil || read.Message == nil {
-		return ErrorBody{}, false, foreignText(b)
+	if json.Unmarshal(b, &read) == nil && read.Code != nil && read.Message != nil {
+		return *read.Code, *read.Message, true
 	}
-	return ErrorBody{Code: *read.Code, Message: *read.Message}, true, *read.Message
+	if m := htmlTitle.FindSubmatch(b); m != nil {
+		return 0, html.UnescapeString(string(m[1])), false
+	}
+	return 0, string(b), false
 }
 
 // call holds the state of one request across its attempts.
@@ -262,22 +268,15 @@ type call struct {
 // selectWorker selects the worker for the next attempt.
 func (k *call) selectWorker() {
 	k.at, k.worker = k.client.workers.current()
-	if k.tried == nil {
-		k.tried = make(map[*worker]bool, 1)
-	}
 	k.tried[k.worker] = true
 	k.connected.Store(false)
 	k.scrub = restapi.NewScrubber(k.secrets...)
-	var u strings.Builder
-	u.WriteString(k.worker.base)
+	// url.PathEscape keeps "+" and others, which some gateways decode as if they were in a query.
+	var escaped []string
 	for _, s := range k.path {
-		u.WriteByte('/')
-		u.WriteString(escapeSegment(s))
+		escaped = append(escaped, strings.ReplaceAll(url.QueryEscape(s), "+", "%20"))
 	}
-	if len(k.path) == 0 {
-		u.WriteByte('/')
-	}
-	k.url = u.String()
+	k.url = k.worker.base + "/" + strings.Join(escaped, "/")
 }
 
 // target is the URL with the query, which no error shows.
@@ -299,7 +298,7 @@ func (k *call) addCredentials(req *http.Request) error {
 	}
 	k.authorized = authorize != nil
 	secrets := k.secrets
-	for _, put := range []authorizer{authorize, k.client.headers} {
+	for _, put := range append([]authorizer{authorize}, k.client.headers...) {
 		if put == nil {
 			continue
 		}
@@ -309,7 +308,7 @@ func (k *call) addCredentials(req *http.Request) error {
 		if err != nil {
 			k.failed = &Error{
 				Method: k.method, URL: k.url, Attempts: k.sender.Attempt() - 1,
-				meanings: []error{ErrUnauthorized}, cause: scrubError(err, k.scrub), retry: restapi.Never,
+				meanings: []error{ErrUnauthorized}, cause: scrubError(err, k.scrub),
 				Hint: "the credentials could not be obtained, so this attempt was not sent",
 			}
 			return k.failed
@@ -338,27 +337,29 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		k.failed = nil
 		return false
 	default:
-		body, isConnect, text := refusal(k.sender.ReadError(resp))
+		code, text, isConnect := refusal(k.sender.ReadError(resp))
 		// Classify before redacting, because a secret may equal a word of the message.
 		a = judgeAnswer(resp.StatusCode, isConnect, text, k.request)
-		e.StatusCode, e.Code, e.Message = resp.StatusCode, body.Code, k.message(isConnect, text)
-		if resp.StatusCode/100 == 3 {
-			e.Message = "" // the body repeats the address with its query
-		}
+		// Redact first, because the scrubber cannot match a secret after truncation or changes to white space.
+		text = k.scrub(text)
 		if !isConnect {
+			text = restapi.Bound(strings.Join(strings.Fields(text), " "), maxForeign)
 			e.Hint = restapi.ProxyHint(resp, "worker", k.scrub)
+		}
+		e.StatusCode, e.Code = resp.StatusCode, code
+		if resp.StatusCode/100 != 3 { // the body of a redirect repeats the address with its query
+			e.Message = plainText(text)
 		}
 		asked = restapi.RetryAfter(resp)
 	}
-	e.meanings, e.retry = a.meanings, a.retry
-	if e.Hint == "" {
-		e.Hint = a.hint
-		if a.hint == hintCredential && k.authorized {
-			e.Hint = hintRefused
-		}
+	if a.hint == hintCredential && k.authorized {
+		a.hint = hintRefused
 	}
-	if k.mode != read && a.effect == unknown {
-		e.meanings = append([]error{ErrOutcomeUnknown}, e.meanings...)
+	e.Hint = cmp.Or(e.Hint, a.hint)
+	e.retry = a.retry
+	e.meanings = restapi.NonNil(a.meaning, a.detail)
+	if !k.harmless && a.effect == unknown {
+		e.meanings = slices.Insert(e.meanings, 0, ErrOutcomeUnknown)
 	}
 	k.failed = e
 	if a.tryOtherWorker {
@@ -369,9 +370,9 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 
 func (k *call) mayRepeat(ctx context.Context, a answer, asked time.Duration) bool {
 	switch {
-	case k.single || a.retry == restapi.Never || k.client.retry.Budget < 0:
+	case a.retry == restapi.Never || k.client.retry.Budget < 0:
 		return false
-	case k.mode == write && a.effect == unknown, k.mode == sendOnce && a.effect != notSent:
+	case !k.harmless && a.effect == unknown, k.once && a.effect != notSent:
 		return false
 	}
 	var pause time.Duration

@@ -52,12 +52,10 @@ func ParseVersion(s string) (Version, error) {
 	if m == nil {
 		return v, fmt.Errorf("%w: %q", ErrVersion, s)
 	}
-	// At most four digits each, so Atoi cannot fail.
+	// Each has at most four digits. A missing patch number gives 0.
 	v.major, _ = strconv.Atoi(m[1])
 	v.minor, _ = strconv.Atoi(m[2])
-	if m[3] != "" {
-		v.patch, _ = strconv.Atoi(m[3])
-	}
+	v.patch, _ = strconv.Atoi(m[3])
 	if confluentMark.MatchString(s) {
 		switch v.major {
 		case 5:
@@ -101,10 +99,7 @@ func (v Version) Compare(o Version) int {
 // String returns the text as the worker reported it, or "unknown" where it
 // reported none.
 func (v Version) String() string {
-	if v.text == "" {
-		return "unknown"
-	}
-	return v.text
+	return cmp.Or(v.text, "unknown")
 }
 
 // MarshalText writes the text as the worker reported it.
@@ -143,10 +138,7 @@ func (c *Client) capable(ctx context.Context, f feature) (bool, error) {
 		return c.knowsInitialState(ctx, name)
 	case featurePatchConfig:
 		// 3.8 and later look for the connector, older ones have no such method.
-		err := c.do(ctx, request{
-			method: http.MethodPatch, path: []string{"connectors", name, "config"}, mode: write, connector: name,
-			body: map[string]string{},
-		})
+		err := c.do(ctx, request{method: http.MethodPatch, body: Config{}}.on(name, "config"))
 		switch {
 		case errors.Is(err, ErrNotFound):
 			return true, nil
@@ -167,7 +159,7 @@ func (c *Client) capable(ctx context.Context, f feature) (bool, error) {
 // configuration.
 func (c *Client) knowsInitialState(ctx context.Context, name string) (bool, error) {
 	err := c.do(ctx, request{
-		method: http.MethodPost, path: []string{"connectors"}, mode: write, connector: name,
+		method: http.MethodPost, path: []string{"connectors"}, connector: name,
 		body: createBody{Name: name, Config: map[string]string{}, InitialState: "NONE_SUCH"},
 	})
 	e, ok := errors.AsType[*Error](err)

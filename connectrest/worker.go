@@ -55,14 +55,14 @@ type PluginInfo struct {
 // Info returns the worker's version and Kafka cluster id. A worker serves this request
 // even when it is not ready, so use [Client.Connectors] to check readiness.
 func (c *Client) Info(ctx context.Context) (WorkerInfo, error) {
-	var out WorkerInfo
-	err := c.do(ctx, request{
-		method: http.MethodGet, out: &out,
-		valid: func() error { return missing(out.Version.text == "", "version") },
-		// Error messages include this value.
-		clean: func(scrub func(string) string) { out.Version.text = sanitizeValue(scrub(out.Version.text)) },
-	})
-	return out, err
+	return fetch[WorkerInfo](ctx, c, request{})
+}
+
+func (w *WorkerInfo) check(string) error { return missing(w.Version.text == "", "version") }
+
+// clean sanitizes the version, which error messages include.
+func (w *WorkerInfo) clean(scrub func(string) string) {
+	w.Version.text = sanitizeValue(scrub(w.Version.text))
 }
 
 // Health returns the worker's health (Kafka 3.9, KIP-1017). A starting or unhealthy
@@ -70,20 +70,19 @@ func (c *Client) Info(ctx context.Context) (WorkerInfo, error) {
 // is unhealthy. For an older worker, Health returns [ErrUnsupported]: use
 // [Client.Connectors] instead.
 func (c *Client) Health(ctx context.Context) (Health, error) {
-	var out Health
-	err := c.do(ctx, request{
-		method: http.MethodGet, path: []string{"health"}, out: &out, needs: featureHealth,
-		alsoOK: []int{http.StatusInternalServerError, http.StatusServiceUnavailable},
-		valid:  func() error { return missing(out.Status == "", "status") },
-		clean:  func(scrub func(string) string) { out.Message = plainText(scrub(out.Message)) },
+	return fetch[Health](ctx, c, request{
+		path: []string{"health"}, needs: featureHealth, alsoOK: []int{http.StatusInternalServerError, http.StatusServiceUnavailable},
 	})
-	return out, err
 }
+
+func (h *Health) check(string) error { return missing(h.Status == "", "status") }
+
+func (h *Health) clean(scrub func(string) string) { h.Message = plainText(scrub(h.Message)) }
 
 // Plugins lists the connector classes that the worker can run, in its order.
 // Their versions may differ from the worker's.
 func (c *Client) Plugins(ctx context.Context) ([]PluginInfo, error) {
-	return c.plugins(ctx, nil)
+	return fetch[[]PluginInfo](ctx, c, request{path: []string{"connector-plugins"}})
 }
 
 // AllPlugins lists connectors, converters, transformations and predicates (Kafka 3.2,
@@ -93,34 +92,19 @@ func (c *Client) AllPlugins(ctx context.Context) ([]PluginInfo, error) {
 	if err := c.require(ctx, featurePlugins); err != nil {
 		return nil, err
 	}
-	return c.plugins(ctx, url.Values{"connectorsOnly": {"false"}})
-}
-
-func (c *Client) plugins(ctx context.Context, query url.Values) ([]PluginInfo, error) {
-	var out []PluginInfo
-	err := c.do(ctx, request{
-		method: http.MethodGet, path: []string{"connector-plugins"}, query: query, out: &out,
-		valid: func() error { return missing(out == nil, "list") },
-	})
-	return out, err
+	return fetch[[]PluginInfo](ctx, c, request{path: []string{"connector-plugins"}, query: url.Values{"connectorsOnly": {"false"}}})
 }
 
 // PluginConfig lists the keys that a plugin defines, in the worker's order (Kafka 3.2,
 // KIP-769). Keys common to all connectors are omitted. It returns [ErrNotFound] if the
 // worker does not have the class.
 func (c *Client) PluginConfig(ctx context.Context, class string) ([]ConfigKey, error) {
-	if err := CheckName(class); err != nil {
-		return nil, fmt.Errorf("plugin class: %w", err)
-	}
-	var out []keyDefinition
-	err := c.do(ctx, request{
-		method: http.MethodGet, path: []string{"connector-plugins", class, "config"}, out: &out,
-		needs: featurePlugins, part: class,
-		valid: func() error { return missing(out == nil, "list") },
+	out, err := fetch[[]keyDefinition](ctx, c, request{
+		path: []string{"connector-plugins", class, "config"}, needs: featurePlugins, part: class, invalid: checkPart("plugin class", class),
 	})
 	keys := make([]ConfigKey, 0, len(out))
 	for _, d := range out {
-		keys = append(keys, ConfigKey{Name: d.Name, Type: d.Type, Required: d.Required, Default: d.Default})
+		keys = append(keys, ConfigKey(d))
 	}
 	return keys, err
 }
@@ -148,19 +132,16 @@ func (c *Client) require(ctx context.Context, f feature) error {
 	if err != nil && !errors.Is(err, ErrVersion) {
 		return err
 	}
-	if v.AtLeast(f.major, f.minor) {
+	if f.in(v) {
 		return nil
 	}
-	refusal := &UnsupportedError{Feature: f.name, Needed: KafkaVersion(f.major, f.minor), Found: v}
 	if v.Known() || !c.askCapability {
-		return refusal
+		return f.unsupported(v, nil)
 	}
-	has, err := c.capable(ctx, f)
-	if has {
-		return nil
+	if has, err := c.capable(ctx, f); !has {
+		return f.unsupported(v, err)
 	}
-	refusal.Err = err
-	return refusal
+	return nil
 }
 
 func missing(is bool, what string) error {
@@ -208,27 +189,16 @@ const (
 // if the admin API is disabled or uses a separate port (admin.listeners). For a
 // separate port, create a client for that port.
 func (c *Client) Loggers(ctx context.Context) (LoggerLevels, error) {
-	var out LoggerLevels
-	err := c.do(ctx, request{
-		method: http.MethodGet, path: []string{"admin", "loggers"}, out: &out,
-		valid: func() error { return missing(out == nil, "object") },
-	})
-	return out, err
+	return fetch[LoggerLevels](ctx, c, request{path: []string{"admin", "loggers"}})
 }
 
 // Logger returns the level of one logger on one worker. The root logger is named
 // "root". It returns [ErrNotFound] if the worker has never used the logger.
 func (c *Client) Logger(ctx context.Context, logger string) (LoggerLevel, error) {
-	var out LoggerLevel
-	if err := checkLogger(logger); err != nil {
-		return out, err
-	}
-	err := c.do(ctx, request{
-		method: http.MethodGet, path: []string{"admin", "loggers", logger}, out: &out, part: logger,
-		valid: func() error { return missing(out.Level == "", "level") },
-	})
-	return out, err
+	return fetch[LoggerLevel](ctx, c, request{path: []string{"admin", "loggers", logger}, part: logger, invalid: checkPart("logger", logger)})
 }
+
+func (l LoggerLevel) check(string) error { return missing(l.Level == "", "level") }
 
 // SetLogger sets the level of a logger and its descendants until the worker exits.
 //
@@ -237,7 +207,7 @@ func (c *Client) Logger(ctx context.Context, logger string) (LoggerLevel, error)
 // returns nil, and the workers apply the change a moment later. A worker before Kafka
 // 3.7 would silently ignore that scope, so SetLogger returns [ErrUnsupported].
 func (c *Client) SetLogger(ctx context.Context, logger, level string, scope LoggerScope) ([]string, error) {
-	if err := checkLogger(logger); err != nil {
+	if err := checkPart("logger", logger); err != nil {
 		return nil, err
 	}
 	if !slices.Contains([]string{"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF"}, level) {
@@ -245,7 +215,7 @@ func (c *Client) SetLogger(ctx context.Context, logger, level string, scope Logg
 	}
 	var changed []string
 	r := request{
-		method: http.MethodPut, path: []string{"admin", "loggers", logger}, mode: write, part: logger,
+		method: http.MethodPut, path: []string{"admin", "loggers", logger}, part: logger,
 		body: map[string]string{"level": level},
 	}
 	switch scope {
@@ -255,7 +225,7 @@ func (c *Client) SetLogger(ctx context.Context, logger, level string, scope Logg
 			return nil, err
 		}
 		c = one // so that the write and the read-back use the same worker
-		r.out, r.valid = &changed, func() error { return missing(changed == nil, "list") }
+		r.out = &changed
 	case ScopeCluster:
 		if err := c.require(ctx, featureLogScope); err != nil {
 			return nil, err
@@ -275,9 +245,10 @@ func (c *Client) SetLogger(ctx context.Context, logger, level string, scope Logg
 	return changed, err
 }
 
-func checkLogger(name string) error {
+// checkPart is [CheckName] for the name of a plugin or a logger.
+func checkPart(what, name string) error {
 	if err := CheckName(name); err != nil {
-		return fmt.Errorf("logger: %w", err)
+		return fmt.Errorf("%s: %w", what, err)
 	}
 	return nil
 }

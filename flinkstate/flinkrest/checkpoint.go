@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -127,7 +128,8 @@ func (c *Client) Checkpoints(ctx context.Context, id JobID) (*Checkpoints, error
 		if len(out.History) > 0 {
 			newest := out.History[0]
 			restarted := out.Latest.Restored != nil && out.Latest.Restored.At >= newest.Triggered
-			cp.Stopping = newest.Type == string(SyncSavepoint) && (newest.Status == "IN_PROGRESS" || newest.Status == "COMPLETED" && !restarted)
+			succeeded := newest.Status == "COMPLETED" && !restarted
+			cp.Stopping = newest.Type == SyncSavepoint && (newest.Status == "IN_PROGRESS" || succeeded)
 		}
 		return nil
 	})
@@ -160,7 +162,7 @@ func (c *Client) CheckpointConfig(ctx context.Context, id JobID) (*CheckpointCon
 		}
 		// Without periodic checkpoints it is Long.MAX_VALUE, or -1
 		// (CheckpointCoordinatorConfiguration.DISABLED_CHECKPOINT_INTERVAL).
-		const disabled = int64(^uint64(0) >> 1)
+		const disabled = math.MaxInt64
 		if n := *out.Interval; n > 0 && n < disabled {
 			if n > disabled/int64(time.Millisecond) {
 				return fmt.Errorf("the interval of %d ms is out of range", n)
@@ -177,31 +179,29 @@ func (c *Client) CheckpointConfig(ctx context.Context, id JobID) (*CheckpointCon
 
 // restartStrategy returns Flink's description of the job's restart strategy. The rest
 // of the job's configuration may contain secrets and is not decoded.
-func (c *Client) restartStrategy(ctx context.Context, id JobID) (offsetmap.Fact[string], error) {
+func (c *Client) restartStrategy(ctx context.Context, id JobID) offsetmap.Fact[string] {
 	var out struct {
-		Config *struct {
+		Config struct {
 			Restart string `json:"restart-strategy"`
 		} `json:"execution-config"`
 	}
-	if err := c.getJob(ctx, id, "/config", &out, func() error { return nil }); err != nil {
-		return offsetmap.Fact[string]{}, err
+	err := c.getJob(ctx, id, "/config", &out, nil)
+	if err == nil && out.Config.Restart == "" {
+		return offsetmap.Absent[string]()
 	}
-	if out.Config == nil || out.Config.Restart == "" {
-		return offsetmap.Absent[string](), nil
-	}
-	return offsetmap.Known(plainText(c.scrub(out.Config.Restart))), nil
+	return fact(plainText(c.scrub(out.Config.Restart)), err)
 }
 
 type checkpointJSON struct {
-	ID           *int64 `json:"id"`
-	Status       string `json:"status"`
-	IsSavepoint  *bool  `json:"is_savepoint"`
-	Type         string `json:"checkpoint_type"`
-	Triggered    int64  `json:"trigger_timestamp"`
-	Acknowledged int64  `json:"latest_ack_timestamp"`
-	Path         string `json:"external_path"`
-	Discarded    bool   `json:"discarded"`
-	Failure      string `json:"failure_message"`
+	ID           *int64         `json:"id"`
+	Status       string         `json:"status"`
+	IsSavepoint  *bool          `json:"is_savepoint"`
+	Type         CheckpointType `json:"checkpoint_type"`
+	Triggered    int64          `json:"trigger_timestamp"`
+	Acknowledged int64          `json:"latest_ack_timestamp"`
+	Path         string         `json:"external_path"`
+	Discarded    bool           `json:"discarded"`
+	Failure      string         `json:"failure_message"`
 }
 
 func (j *checkpointJSON) completed() (offsetmap.Fact[CompletedCheckpoint], error) {
@@ -214,8 +214,8 @@ func (j *checkpointJSON) completed() (offsetmap.Fact[CompletedCheckpoint], error
 		return offsetmap.Fact[CompletedCheckpoint]{}, fmt.Errorf("%d has the status %q", *j.ID, j.Status)
 	}
 	return offsetmap.Known(CompletedCheckpoint{
-		ID: *j.ID, Type: CheckpointType(j.Type), IsSavepoint: *j.IsSavepoint, Path: pathOf(j.Path),
-		Triggered: time.UnixMilli(j.Triggered).UTC(), Acknowledged: time.UnixMilli(j.Acknowledged).UTC(), Discarded: j.Discarded,
+		ID: *j.ID, Type: j.Type, IsSavepoint: *j.IsSavepoint, Path: pathOf(j.Path),
+		Triggered: timeOf(j.Triggered), Acknowledged: timeOf(j.Acknowledged), Discarded: j.Discarded,
 	}), nil
 }
 
@@ -227,8 +227,8 @@ func (j *checkpointJSON) failed(scrub func(string) string) offsetmap.Fact[Failed
 		return offsetmap.NotKnown[FailedCheckpoint](errors.New(`the latest failed checkpoint has no "id" and "is_savepoint"`))
 	}
 	return offsetmap.Known(FailedCheckpoint{
-		ID: *j.ID, Type: CheckpointType(j.Type), IsSavepoint: *j.IsSavepoint,
-		Triggered: time.UnixMilli(j.Triggered).UTC(), Reason: firstLine(scrub(j.Failure)),
+		ID: *j.ID, Type: j.Type, IsSavepoint: *j.IsSavepoint,
+		Triggered: timeOf(j.Triggered), Reason: firstLine(scrub(j.Failure)),
 	})
 }
 
@@ -243,7 +243,7 @@ func (j *restoredJSON) restored() offsetmap.Fact[Restored] {
 	if j == nil {
 		return offsetmap.Absent[Restored]()
 	}
-	return offsetmap.Known(Restored{ID: j.ID, IsSavepoint: j.IsSavepoint, Path: pathOf(j.Path), At: time.UnixMilli(j.At).UTC()})
+	return offsetmap.Known(Restored{ID: j.ID, IsSavepoint: j.IsSavepoint, Path: pathOf(j.Path), At: timeOf(j.At)})
 }
 
 func pathOf(s string) offsetmap.Fact[string] {

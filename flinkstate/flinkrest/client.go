@@ -2,7 +2,6 @@ package flinkrest
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -18,16 +17,11 @@ import (
 //
 // When a Client is printed, logged or written as JSON, only its base URL appears.
 type Client struct {
-	base   string // without user-info, query and trailing slash
-	http   *http.Client
-	log    *slog.Logger
-	retry  RetryPolicy
-	clock  Clock
-	jitter func() float64
-
-	// In closures, so that nothing that prints a Client prints the credentials.
-	authorize func(*http.Request)
-	scrub     func(string) string
+	// settings is a pointer, so that printing a copy of the Client shows nothing of it.
+	*settings
+	base  string // without user-info, query and trailing slash
+	http  *http.Client
+	retry RetryPolicy
 }
 
 // New returns a client for the server at baseURL, such as "http://jobmanager:8081". A
@@ -35,11 +29,12 @@ type Client struct {
 // "https://gateway.example/flink/copy-orders". User-info in the URL is used for basic
 // authentication. New sends no request. It fails if the URL or an option is invalid.
 func New(baseURL string, opts ...Option) (*Client, error) {
-	s := settings{
+	s := &settings{
 		log:            slog.New(slog.DiscardHandler),
 		attemptTimeout: DefaultAttemptTimeout,
 		clock:          restapi.SystemClock{},
 		jitter:         rand.Float64,
+		scrub:          restapi.NewScrubber(),
 	}
 	u, err := restapi.ParseBase(baseURL, " (if you copied the URL from Flink's web UI, use the part before /#/)")
 	if err != nil {
@@ -51,44 +46,25 @@ func New(baseURL string, opts ...Option) (*Client, error) {
 		u.User = nil
 	}
 	for _, o := range opts {
-		if err := o(&s); err != nil {
+		if err := o(s); err != nil {
 			return nil, fmt.Errorf("cannot create a Flink client for %s: %w", u, err)
 		}
 	}
-	transport, err := s.roundTripper()
-	if err != nil {
-		return nil, fmt.Errorf("cannot create a Flink client for %s: %w", u, err)
+	if s.transport == nil {
+		s.transport = restapi.Transport(s.tls)
+	} else if s.tls != nil {
+		return nil, fmt.Errorf("cannot create a Flink client for %s: only one of WithTransport and WithTLSConfig can be used", u)
 	}
 	if s.tls != nil && s.tls.InsecureSkipVerify {
 		s.log.Warn("TLS certificate verification is disabled for Flink", "url", u.String())
 	}
+	s.policy.Budget = cmp.Or(s.policy.Budget, 30*time.Second)
 	return &Client{
-		base:      strings.TrimRight(u.String(), "/"),
-		http:      &http.Client{Transport: transport, Timeout: s.attemptTimeout, CheckRedirect: restapi.CheckRedirect},
-		log:       s.log,
-		retry:     s.retry.withDefaults(),
-		clock:     s.clock,
-		jitter:    s.jitter,
-		authorize: s.authorize,
-		scrub:     restapi.NewScrubber(s.secrets...),
+		settings: s,
+		base:     strings.TrimRight(u.String(), "/"),
+		http:     &http.Client{Transport: s.transport, Timeout: s.attemptTimeout, CheckRedirect: restapi.CheckRedirect},
+		retry:    s.policy,
 	}, nil
-}
-
-func (s *settings) roundTripper() (http.RoundTripper, error) {
-	switch {
-	case s.transport != nil && s.tls != nil:
-		return nil, errors.New("only one of WithTransport and WithTLSConfig can be used")
-	case s.transport != nil:
-		return s.transport, nil
-	}
-	return restapi.Transport(s.tls), nil
-}
-
-func (p RetryPolicy) withDefaults() RetryPolicy {
-	p.MinPause = cmp.Or(p.MinPause, restapi.DefaultMinPause)
-	p.MaxPause = cmp.Or(p.MaxPause, restapi.DefaultMaxPause)
-	p.Budget = cmp.Or(p.Budget, 30*time.Second)
-	return p
 }
 
 // CloseIdleConnections closes the connections that are not in use. A Client needs no

@@ -18,8 +18,8 @@ func (c *Client) Config(ctx context.Context) (Config, error) {
 		Key   string `json:"key"`
 		Value string `json:"value"`
 	}
-	if err := c.get(ctx, "/jobmanager/config", &out, func() error { return nil }); err != nil {
-		return nil, exported(err)
+	if err := c.get(ctx, "/jobmanager/config", &out, nil); err != nil {
+		return nil, err
 	}
 	config := make(Config, len(out))
 	for _, setting := range out {

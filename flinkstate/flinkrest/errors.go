@@ -70,12 +70,7 @@ func (e *Error) Error() string {
 func (e *Error) GoString() string { return e.Error() }
 
 // Unwrap returns the sentinel error and the cause.
-func (e *Error) Unwrap() []error {
-	if e.cause == nil {
-		return []error{e.meaning}
-	}
-	return []error{e.meaning, e.cause}
-}
+func (e *Error) Unwrap() []error { return restapi.NonNil(e.meaning, e.cause) }
 
 // An AmbiguousError lists the jobs that share a name. It matches [ErrAmbiguous].
 type AmbiguousError struct {
@@ -107,34 +102,29 @@ const hintBase = "check that the base URL points to Flink's REST API (rest.port 
 
 // judgeAnswer classifies an error response. The texts come from
 // org.apache.flink.runtime.rest.handler and HistoryServerStaticFileServerHandler.
-func judgeAnswer(status int, isFlink bool, text string) answer {
-	switch {
-	case status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusProxyAuthRequired:
+func judgeAnswer(status int, isFlink, ofJob bool, text string) answer {
+	switch status {
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusProxyAuthRequired:
 		return answer{meaning: ErrUnauthorized}
-	case status == http.StatusNotFound && isFlink && strings.Contains(text, "Job ") && strings.Contains(text, "not found"),
-		status == http.StatusNotFound && isFlink && strings.Contains(text, "FlinkJobNotFoundException"):
-		return answer{meaning: ErrJobNotFound}
-	case status == http.StatusNotFound && isFlink && text == historyNotFound:
-		return answer{meaning: errNoFile}
-	case status == http.StatusNotFound:
+	case http.StatusNotFound:
+		noJob := strings.Contains(text, "Job ") && strings.Contains(text, "not found")
+		noArchive := ofJob && text == historyNotFound
+		if isFlink && (noJob || noArchive || strings.Contains(text, "FlinkJobNotFoundException")) {
+			return answer{meaning: ErrJobNotFound}
+		}
 		return answer{meaning: ErrUnexpected, hint: hintBase}
-	case status == http.StatusServiceUnavailable, status == http.StatusBadGateway,
-		status == http.StatusGatewayTimeout, status == http.StatusTooManyRequests:
+	case http.StatusServiceUnavailable, http.StatusBadGateway, http.StatusGatewayTimeout, http.StatusTooManyRequests:
 		return answer{meaning: ErrNotReady, retry: restapi.Patiently}
-	case status >= 500:
-		return answer{meaning: ErrUnexpected, retry: restapi.Quickly}
-	default:
-		return answer{meaning: ErrUnexpected}
 	}
+	if status >= 500 {
+		return answer{meaning: ErrUnexpected, retry: restapi.Quickly}
+	}
+	return answer{meaning: ErrUnexpected}
 }
 
 // historyNotFound is a history server's message for both an unknown job and an unknown
 // path.
 const historyNotFound = "File not found."
-
-// errNoFile is internal, because only the caller knows whether it means that a job is
-// missing.
-var errNoFile = errors.New("file not found")
 
 // judgeFailure classifies an attempt that got no complete response.
 func judgeFailure(ctx context.Context, err error) answer {

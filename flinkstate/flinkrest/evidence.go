@@ -1,6 +1,7 @@
 package flinkrest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -111,28 +112,30 @@ type Evidence struct {
 //
 // The result is unknown if the job list could not be read, if a job's state is neither
 // [State.Alive] nor [State.Ended], or if the server may be a history server.
-func (e Evidence) Running() offsetmap.Fact[[]JobSummary] {
+func (e Evidence) Running() offsetmap.Fact[[]JobSummary] { return fact(e.running()) }
+
+func (e Evidence) running() ([]JobSummary, error) {
 	server, ok := e.Server.Get()
 	if !ok {
-		return offsetmap.NotKnown[[]JobSummary](fmt.Errorf("cannot tell whether the server is a JobManager: %w", reason(e.Server)))
+		return nil, fmt.Errorf("cannot tell whether the server is a JobManager: %w", reason(e.Server))
 	}
 	switch server.Kind {
 	case JobManager:
 	case HistoryServer:
-		return offsetmap.NotKnown[[]JobSummary](errors.New("a history server does not list running jobs"))
+		return nil, errors.New("a history server does not list running jobs")
 	default:
-		return offsetmap.NotKnown[[]JobSummary](errors.New("the server may be a history server, which does not list running jobs"))
+		return nil, errors.New("the server may be a history server, which does not list running jobs")
 	}
 	all, ok := e.Namesakes.Get()
 	if !ok {
-		return offsetmap.NotKnown[[]JobSummary](fmt.Errorf("other jobs with the same name: %w", reason(e.Namesakes)))
+		return nil, fmt.Errorf("other jobs with the same name: %w", reason(e.Namesakes))
 	}
 	job, ok := e.Job.Get()
 	switch {
 	case ok:
 		all = append([]JobSummary{job}, all...)
 	case !e.Job.IsAbsent() && !errors.Is(e.Job.Err(), ErrAmbiguous):
-		return offsetmap.NotKnown[[]JobSummary](e.Job.Err())
+		return nil, e.Job.Err()
 	}
 	running := []JobSummary{}
 	for _, j := range all {
@@ -140,10 +143,10 @@ func (e Evidence) Running() offsetmap.Fact[[]JobSummary] {
 		case j.State.Alive():
 			running = append(running, j)
 		case !j.State.Ended():
-			return offsetmap.NotKnown[[]JobSummary](fmt.Errorf("job %s is %s, so it is not known whether the job has ended", j.ID, j.State))
+			return nil, fmt.Errorf("job %s is %s, so it is not known whether the job has ended", j.ID, j.State)
 		}
 	}
-	return offsetmap.Known(running)
+	return running, nil
 }
 
 // StoppedWithSavepoint returns the savepoint with which the job was stopped. The result
@@ -161,10 +164,8 @@ func (e Evidence) StoppedWithSavepoint() offsetmap.Fact[CompletedCheckpoint] {
 	notKnown := offsetmap.NotKnown[CompletedCheckpoint]
 	job, ok := e.Job.Get()
 	switch {
-	case e.Job.IsAbsent():
-		return notKnown(ErrJobNotFound)
 	case !ok:
-		return notKnown(e.Job.Err())
+		return notKnown(reason(e.Job))
 	case job.State.Alive(), job.State == Canceled, job.State == Failed:
 		return offsetmap.Absent[CompletedCheckpoint]()
 	case job.State != Finished:
@@ -175,17 +176,15 @@ func (e Evidence) StoppedWithSavepoint() offsetmap.Fact[CompletedCheckpoint] {
 		return notKnown(reason(e.Checkpoints))
 	}
 	savepoint, ok := cp.Savepoint.Get()
-	if !ok {
-		if !cp.Savepoint.IsAbsent() {
-			return notKnown(cp.Savepoint.Err())
-		}
-		return offsetmap.Absent[CompletedCheckpoint]()
-	}
-	completed, ok := cp.Completed.Get()
+	completed, hasCompleted := cp.Completed.Get()
 	switch {
-	case !ok && !cp.Completed.IsAbsent():
+	case cp.Savepoint.IsAbsent():
+		return offsetmap.Absent[CompletedCheckpoint]()
+	case !ok:
+		return notKnown(cp.Savepoint.Err())
+	case cp.Completed.Err() != nil:
 		return notKnown(cp.Completed.Err())
-	case ok && completed.ID > savepoint.ID:
+	case hasCompleted && completed.ID > savepoint.ID:
 		// The job kept running after that savepoint. A stop can fail after its
 		// savepoint is complete.
 		return offsetmap.Absent[CompletedCheckpoint]()
@@ -199,12 +198,7 @@ func (e Evidence) StoppedWithSavepoint() offsetmap.Fact[CompletedCheckpoint] {
 }
 
 // reason says why a fact has no value, whether it is unknown or absent.
-func reason[T any](f offsetmap.Fact[T]) error {
-	if err := f.Err(); err != nil {
-		return err
-	}
-	return ErrJobNotFound
-}
+func reason[T any](f offsetmap.Fact[T]) error { return cmp.Or(f.Err(), ErrJobNotFound) }
 
 // maxRefresh limits the wait for a server's cache to expire.
 const maxRefresh = time.Minute
@@ -218,29 +212,26 @@ func (c *Client) Evidence(ctx context.Context, job Job) (Evidence, error) {
 	}
 	job.ID = JobID(strings.ToLower(string(job.ID)))
 	e := Evidence{From: c.base, Server: fact(c.Server(ctx))}
-	if err := e.Server.Err(); errors.Is(err, ErrUnreachable) || errors.Is(err, ErrUnauthorized) {
-		// Further requests would only repeat the same retries and fail too.
-		e.Job, e.Namesakes = offsetmap.NotKnown[JobSummary](err), offsetmap.NotKnown[[]JobSummary](err)
-	} else if jobs, err := c.Jobs(ctx); err != nil {
-		e.Job = offsetmap.NotKnown[JobSummary](err)
-		e.Namesakes = offsetmap.NotKnown[[]JobSummary](err)
-	} else {
-		e.Job, e.Namesakes = job.pick(jobs)
+	var jobs []JobSummary
+	err := e.Server.Err()
+	// After these two errors, further requests would only repeat the same retries and fail too.
+	if !errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrUnauthorized) {
+		jobs, err = c.Jobs(ctx)
+	}
+	e.Job, e.Namesakes = job.pick(jobs)
+	if err != nil {
+		setNoValue(&e.Job, err)
+		setNoValue(&e.Namesakes, err)
 	}
 	if listed, ok := e.Job.Get(); ok {
 		c.details(ctx, &e, listed)
 		c.rereadJobs(ctx, &e, job, listed)
-	} else if e.Job.IsAbsent() {
-		e.Vertices = offsetmap.Absent[[]Vertex]()
-		e.Checkpoints = offsetmap.Absent[Checkpoints]()
-		e.CheckpointConfig = offsetmap.Absent[CheckpointConfig]()
-		e.RestartStrategy = offsetmap.Absent[string]()
 	} else {
 		err := e.Job.Err()
-		e.Vertices = offsetmap.NotKnown[[]Vertex](err)
-		e.Checkpoints = offsetmap.NotKnown[Checkpoints](err)
-		e.CheckpointConfig = offsetmap.NotKnown[CheckpointConfig](err)
-		e.RestartStrategy = offsetmap.NotKnown[string](err)
+		setNoValue(&e.Vertices, err)
+		setNoValue(&e.Checkpoints, err)
+		setNoValue(&e.CheckpointConfig, err)
+		setNoValue(&e.RestartStrategy, err)
 	}
 	e.At = c.clock.Now()
 	return e, nil
@@ -287,16 +278,14 @@ func (job Job) pick(jobs []JobSummary) (offsetmap.Fact[JobSummary], offsetmap.Fa
 func (c *Client) details(ctx context.Context, e *Evidence, listed JobSummary) {
 	d, err := c.settled(ctx, e, listed)
 	if err != nil {
-		e.Vertices = offsetmap.NotKnown[[]Vertex](err)
-		e.Checkpoints = offsetmap.NotKnown[Checkpoints](err)
+		setNoValue(&e.Vertices, err)
+		setNoValue(&e.Checkpoints, err)
 	} else {
 		e.Vertices = offsetmap.Known(d.Vertices)
-		e.Checkpoints = fact(deref(c.Checkpoints(ctx, listed.ID)))
+		e.Checkpoints = factAt(c.Checkpoints(ctx, listed.ID))
 	}
-	e.CheckpointConfig = fact(deref(c.CheckpointConfig(ctx, listed.ID)))
-	if e.RestartStrategy, err = c.restartStrategy(ctx, listed.ID); err != nil {
-		e.RestartStrategy = offsetmap.NotKnown[string](err)
-	}
+	e.CheckpointConfig = factAt(c.CheckpointConfig(ctx, listed.ID))
+	e.RestartStrategy = c.restartStrategy(ctx, listed.ID)
 }
 
 // settled returns job details that are not older than the end of the job. When it
@@ -337,16 +326,16 @@ func (c *Client) settled(ctx context.Context, e *Evidence, listed JobSummary) (*
 func (c *Client) rereadJobs(ctx context.Context, e *Evidence, job Job, listed JobSummary) {
 	jobs, err := c.Jobs(ctx)
 	if err != nil {
-		e.Job = offsetmap.NotKnown[JobSummary](err)
-		e.Namesakes = offsetmap.NotKnown[[]JobSummary](err)
+		setNoValue(&e.Job, err)
+		setNoValue(&e.Namesakes, err)
 		return
 	}
 	// Select by id now, so that a new job with the same name goes into Namesakes.
 	e.Job, e.Namesakes = Job{ID: listed.ID, Name: job.Name}.pick(jobs)
 	if now, ok := e.Job.Get(); !ok || now.State.Ended() != listed.State.Ended() {
 		err := fmt.Errorf("%w: job %s was %s and changed while it was being read: try again", ErrContradiction, listed.ID, listed.State)
-		e.Vertices = offsetmap.NotKnown[[]Vertex](err)
-		e.Checkpoints = offsetmap.NotKnown[Checkpoints](err)
+		setNoValue(&e.Vertices, err)
+		setNoValue(&e.Checkpoints, err)
 	}
 }
 
@@ -355,7 +344,7 @@ func (c *Client) Server(ctx context.Context) (Server, error) {
 	var out struct {
 		Version  string `json:"flink-version"`
 		Refresh  *int64 `json:"refresh-interval"`
-		Features *struct {
+		Features struct {
 			History *bool `json:"web-history"`
 			Submit  *bool `json:"web-submit"`
 		} `json:"features"`
@@ -373,15 +362,15 @@ func (c *Client) Server(ctx context.Context) (Server, error) {
 	})
 	switch {
 	case err != nil:
-		return Server{}, exported(err)
-	case out.Features != nil && out.Features.History != nil && *out.Features.History:
-		s.Kind = HistoryServer
-	case out.Features != nil && out.Features.History != nil:
-		s.Kind = JobManager
-	default:
+		return Server{}, err
+	case out.Features.History == nil:
 		s.Kind, err = c.olderKind(ctx)
+	case *out.Features.History:
+		s.Kind = HistoryServer
+	default:
+		s.Kind = JobManager
 	}
-	s.NoSubmission = s.Kind == JobManager && out.Features != nil && out.Features.Submit != nil && !*out.Features.Submit
+	s.NoSubmission = s.Kind == JobManager && out.Features.Submit != nil && !*out.Features.Submit
 	return s, err
 }
 
@@ -389,7 +378,7 @@ func (c *Client) Server(ctx context.Context) (Server, error) {
 // none.
 func (c *Client) olderKind(ctx context.Context) (ServerKind, error) {
 	var out struct {
-		TaskManagers *[]struct{} `json:"taskmanagers"`
+		TaskManagers []struct{} `json:"taskmanagers"`
 	}
 	err := c.get(ctx, "/taskmanagers", &out, func() error {
 		if out.TaskManagers == nil {
@@ -406,12 +395,11 @@ func (c *Client) olderKind(ctx context.Context) (ServerKind, error) {
 	return JobManager, nil
 }
 
-func deref[T any](v *T, err error) (T, error) {
+func factAt[T any](v *T, err error) offsetmap.Fact[T] {
 	if err != nil {
-		var none T
-		return none, err
+		return offsetmap.NotKnown[T](err)
 	}
-	return *v, nil
+	return offsetmap.Known(*v)
 }
 
 func fact[T any](v T, err error) offsetmap.Fact[T] {
@@ -419,4 +407,12 @@ func fact[T any](v T, err error) offsetmap.Fact[T] {
 		return offsetmap.NotKnown[T](err)
 	}
 	return offsetmap.Known(v)
+}
+
+// setNoValue makes a fact unknown because of err, or absent if err is nil.
+func setNoValue[T any](f *offsetmap.Fact[T], err error) {
+	*f = offsetmap.Absent[T]()
+	if err != nil {
+		*f = offsetmap.NotKnown[T](err)
+	}
 }

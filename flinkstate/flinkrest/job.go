@@ -98,20 +98,22 @@ type Vertex struct {
 	ReadRecords, WriteRecords offsetmap.Fact[int64]
 }
 
+const overviewPath = "/jobs/overview"
+
 // Jobs returns the running and ended jobs that the server knows, newest first. A
 // history server returns its archived jobs.
 func (c *Client) Jobs(ctx context.Context) ([]JobSummary, error) {
 	var out struct {
-		Jobs *[]jobJSON `json:"jobs"`
+		Jobs []jobJSON `json:"jobs"`
 	}
 	var jobs []JobSummary
-	err := c.get(ctx, "/jobs/overview", &out, func() error {
+	err := c.get(ctx, overviewPath, &out, func() error {
 		if out.Jobs == nil {
 			return errors.New(`it has no "jobs"`)
 		}
-		jobs = make([]JobSummary, 0, len(*out.Jobs))
+		jobs = make([]JobSummary, 0, len(out.Jobs))
 		seen := map[JobID]bool{}
-		for i, j := range *out.Jobs {
+		for i, j := range out.Jobs {
 			s, err := j.summary()
 			if err != nil {
 				return fmt.Errorf("job %d: %w", i, err)
@@ -125,10 +127,10 @@ func (c *Client) Jobs(ctx context.Context) ([]JobSummary, error) {
 		return nil
 	})
 	if err != nil {
-		return nil, exported(err)
+		return nil, err
 	}
 	slices.SortFunc(jobs, func(a, b JobSummary) int {
-		return cmp.Or(b.Start.Compare(a.Start), strings.Compare(string(a.ID), string(b.ID)))
+		return cmp.Or(b.Start.Compare(a.Start), cmp.Compare(a.ID, b.ID))
 	})
 	return jobs, nil
 }
@@ -138,9 +140,9 @@ func (c *Client) Jobs(ctx context.Context) ([]JobSummary, error) {
 func (c *Client) Job(ctx context.Context, id JobID) (*JobDetails, error) {
 	var out struct {
 		jobJSON
-		Now      int64         `json:"now"`
-		Vertices *[]vertexJSON `json:"vertices"`
-		Plan     planJSON      `json:"plan"`
+		Now      int64        `json:"now"`
+		Vertices []vertexJSON `json:"vertices"`
+		Plan     planJSON     `json:"plan"`
 	}
 	d := new(JobDetails)
 	err := c.getJob(ctx, id, "", &out, func() (err error) {
@@ -153,17 +155,15 @@ func (c *Client) Job(ctx context.Context, id JobID) (*JobDetails, error) {
 		if out.Vertices == nil {
 			return errors.New(`it has no "vertices"`)
 		}
-		d.now = time.UnixMilli(out.Now).UTC()
-		d.Vertices = make([]Vertex, 0, len(*out.Vertices))
-		for i, v := range *out.Vertices {
+		d.now = timeOf(out.Now)
+		d.Vertices = make([]Vertex, 0, len(out.Vertices))
+		for i, v := range out.Vertices {
 			// Users copy this id to waive a finding, so it must be printable on one
 			// line.
 			if v.ID == "" || strings.ContainsFunc(v.ID, func(r rune) bool { return r <= ' ' || r > '~' }) {
 				return fmt.Errorf("vertex %d has the invalid id %q", i, v.ID)
 			}
-			d.Vertices = append(d.Vertices, v.vertex())
-			d.Vertices[i].OnlySelects = out.Plan.onlySelects(v.ID)
-			d.Vertices[i].Where = out.Plan.where(v.ID)
+			d.Vertices = append(d.Vertices, v.vertex(out.Plan.operators(v.ID)))
 		}
 		return nil
 	})
@@ -178,19 +178,7 @@ func (c *Client) getJob(ctx context.Context, id JobID, below string, out any, va
 	if _, err := ParseJobID(string(id)); err != nil {
 		return err
 	}
-	err := c.get(ctx, "/jobs/"+string(id)+below, out, valid)
-	if e, ok := errors.AsType[*Error](err); ok && errors.Is(e.meaning, errNoFile) {
-		e.meaning = ErrJobNotFound
-	}
-	return err
-}
-
-// exported converts a history server's 404 for a request that is not about one job.
-func exported(err error) error {
-	if e, ok := errors.AsType[*Error](err); ok && errors.Is(e.meaning, errNoFile) {
-		e.meaning, e.Hint = ErrUnexpected, hintBase
-	}
-	return err
+	return c.get(ctx, "/jobs/"+string(id)+below, out, valid)
 }
 
 type jobJSON struct {
@@ -212,12 +200,12 @@ func (j jobJSON) summary() (JobSummary, error) {
 	case strings.Trim(j.State, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "": // allow unknown states of newer Flink versions
 		return JobSummary{}, fmt.Errorf("job %s has the invalid state %q", id, j.State)
 	}
-	s := JobSummary{ID: id, Name: j.Name, State: State(j.State), Start: time.UnixMilli(j.Start).UTC()}
+	s := JobSummary{ID: id, Name: j.Name, State: State(j.State), Start: timeOf(j.Start)}
 	// -1 while there is none (AccessExecutionGraph.getStatusTimestamp gives 0 for
 	// a state that was not reached).
 	s.End = offsetmap.Absent[time.Time]()
 	if j.End > 0 {
-		s.End = offsetmap.Known(time.UnixMilli(j.End).UTC())
+		s.End = offsetmap.Known(timeOf(j.End))
 	}
 	return s, nil
 }
@@ -234,7 +222,8 @@ type vertexJSON struct {
 	} `json:"metrics"`
 }
 
-func (v vertexJSON) vertex() Vertex {
+// vertex completes the vertex with the descriptions of its operators in the job's plan.
+func (v vertexJSON) vertex(operators []string) Vertex {
 	count := func(n *int64, complete bool) offsetmap.Fact[int64] {
 		switch {
 		case n == nil:
@@ -246,7 +235,10 @@ func (v vertexJSON) vertex() Vertex {
 		}
 	}
 	return Vertex{
-		ID: v.ID, Name: v.Name, Parallelism: v.Parallelism,
+		ID: v.ID, Name: v.Name, Parallelism: v.Parallelism, OnlySelects: onlySelects(operators), Where: where(operators),
 		ReadRecords: count(v.Metrics.Read, v.Metrics.ReadAll), WriteRecords: count(v.Metrics.Write, v.Metrics.WriteAll),
 	}
 }
+
+// timeOf converts one of Flink's timestamps.
+func timeOf(milliseconds int64) time.Time { return time.UnixMilli(milliseconds).UTC() }

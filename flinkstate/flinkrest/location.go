@@ -5,6 +5,8 @@ import (
 	"path"
 	"regexp"
 	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
 )
 
 // A Match is the result of [MatchLocation].
@@ -53,11 +55,10 @@ func directoryOf(canonical string) string {
 }
 
 func canonical(s string) string {
-	scheme, rest, ok := strings.Cut(s, ":")
-	if !ok || len(scheme) < 2 || strings.ContainsAny(scheme, `/\`) {
-		scheme, rest = "file", s
+	scheme, rest := "file", s
+	if given := localfs.Scheme(s); given != "" {
+		scheme, rest = strings.ToLower(given), s[len(given)+1:]
 	}
-	scheme = strings.ToLower(scheme)
 	switch scheme {
 	case "file":
 		rest = strings.TrimPrefix(rest, "//localhost/")

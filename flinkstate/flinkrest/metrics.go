@@ -2,7 +2,6 @@ package flinkrest
 
 import (
 	"context"
-	"errors"
 	"net/url"
 	"slices"
 	"strings"
@@ -27,7 +26,7 @@ func (c *Client) MetricNames(ctx context.Context, id JobID, vertex string) ([]st
 	var out []struct {
 		ID string `json:"id"`
 	}
-	if err := c.getJob(ctx, id, metricsPath(vertex), &out, func() error { return nil }); err != nil {
+	if err := c.getJob(ctx, id, metricsPath(vertex), &out, nil); err != nil {
 		return nil, err
 	}
 	names := make([]string, len(out))
@@ -54,10 +53,7 @@ func (c *Client) Metrics(ctx context.Context, id JobID, vertex string, names ...
 			Max float64 `json:"max"`
 			Sum float64 `json:"sum"`
 		}
-		if err := c.getJob(ctx, id, metricsPath(vertex)+query, &out, func() error { return nil }); err != nil {
-			if e, ok := errors.AsType[*Error](err); ok {
-				e.URL = strings.TrimSuffix(e.URL, query)
-			}
+		if err := c.getJob(ctx, id, metricsPath(vertex)+query, &out, nil); err != nil {
 			return nil, err
 		}
 		for _, metric := range out {

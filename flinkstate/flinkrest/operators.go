@@ -64,12 +64,14 @@ func splitChain(chain, brackets string) (names []string, closed bool) {
 func (v Vertex) Intermediate() []string {
 	var out []string
 	for _, name := range v.Operators() {
-		if !ofSourceOrSink(name) && !v.isSinkOf114(name) {
+		if !sourceOrSink.MatchString(name) && !v.isSinkOf114(name) {
 			out = append(out, name)
 		}
 	}
 	return out
 }
+
+var sourceOrSink = regexp.MustCompile(`^(?:Source|Sink|Sink (?:Writer|Committer|Global Committer)): |: (?:Writer|Committer|Global Committer)$`)
 
 // The operators that Flink adds to a job that only copies. SQL operators are named "Calc[2]", or
 // "Calc(select=[a])" before Flink 1.15, or "[2]:Calc(select=[a])" if
@@ -139,18 +141,4 @@ func (v Vertex) isSinkOf114(operator string) bool {
 	}
 	_, next, chained := strings.Cut(v.Name, operator+" -> ")
 	return !chained || strings.HasPrefix(next, "Sink Committer: "+sink) || strings.HasPrefix(next, "Sink Global Committer: "+sink)
-}
-
-func ofSourceOrSink(name string) bool {
-	for _, prefix := range []string{"Source: ", "Sink: ", "Sink Writer: ", "Sink Committer: ", "Sink Global Committer: "} {
-		if strings.HasPrefix(name, prefix) {
-			return true
-		}
-	}
-	for _, suffix := range []string{": Writer", ": Committer", ": Global Committer"} {
-		if strings.HasSuffix(name, suffix) {
-			return true
-		}
-	}
-	return false
 }

@@ -71,7 +71,7 @@ func TestThePlanShowsWhatANumberedCalcDoes(t *testing.T) {
 			{"other", "[9]:Calc(select=[id])"},
 			{"v", "[1]:TableSourceScan(table=[[c, d, t]], fields=[id, name])<br/>+- " + calc + "<br/>   +- u[3]: Writer<br/>"},
 		}}
-		v := Vertex{Name: "Source: t[1] -> Calc[2] -> u[3]: Writer", OnlySelects: plan.onlySelects("v")}
+		v := Vertex{Name: "Source: t[1] -> Calc[2] -> u[3]: Writer", OnlySelects: onlySelects(plan.operators("v"))}
 		if got := v.BeyondCopying(); (got != nil) != beyond {
 			t.Errorf("%q: beyond copying %q, want %t", calc, got, beyond)
 		}
@@ -87,7 +87,7 @@ func TestExplainCalcSaysWhetherThePlanHasAWhereClause(t *testing.T) {
 		"": "and WHERE clauses",
 	} {
 		plan := planJSON{Nodes: []nodeJSON{{"other", "[9]:Calc(select=[id], where=[paid])"}, {"v", "[1]:TableSourceScan()<br/>+- " + calc}}}
-		v := Vertex{Where: plan.where("v")}
+		v := Vertex{Where: where(plan.operators("v"))}
 		if got := v.ExplainCalc("Map", "Calc[2]"); !strings.HasSuffix(got, want) || strings.Contains(got, "secret") {
 			t.Errorf("%q: got %q, want it to end with %q and to have no literal", calc, got, want)
 		}

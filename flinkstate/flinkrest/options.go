@@ -16,13 +16,14 @@ import (
 type Option func(*settings) error
 
 type settings struct {
-	transport      http.RoundTripper
-	tls            *tls.Config
+	transport http.RoundTripper
+	tls       *tls.Config
+	// The credentials are held only in closures.
 	authorize      func(*http.Request)
-	secrets        []string
+	scrub          func(string) string
 	log            *slog.Logger
 	attemptTimeout time.Duration
-	retry          RetryPolicy
+	policy         RetryPolicy
 	clock          Clock
 	jitter         func() float64
 }
@@ -88,7 +89,7 @@ func WithBasicAuth(user, password string) Option {
 			return errTwoCredentials
 		}
 		s.authorize = func(r *http.Request) { r.SetBasicAuth(user, password) }
-		s.secrets = restapi.BasicAuthSecrets(user, password)
+		s.scrub = restapi.NewScrubber(restapi.BasicAuthSecrets(user, password)...)
 		return nil
 	}
 }
@@ -104,7 +105,7 @@ func WithBearerToken(token string) Option {
 			return fmt.Errorf("bearer token: %w", err)
 		}
 		s.authorize = func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) }
-		s.secrets = []string{token}
+		s.scrub = restapi.NewScrubber(token)
 		return nil
 	}
 }
@@ -143,7 +144,7 @@ func WithRetry(p RetryPolicy) Option {
 		if p.MinPause < 0 || p.MaxPause < 0 {
 			return errors.New("the retry policy has a negative pause between attempts")
 		}
-		s.retry = p
+		s.policy = p
 		return nil
 	}
 }

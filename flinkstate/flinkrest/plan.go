@@ -20,29 +20,28 @@ type nodeJSON struct {
 	Description string `json:"description"`
 }
 
-// operators returns the description of each operator.
-func (n nodeJSON) operators() []string {
-	// Flink before 1.15 joins a chain's operators with an arrow instead of a line break.
-	lines := strings.Split(strings.ReplaceAll(n.Description, " -&gt; ", "<br/>"), "<br/>")
-	for i, line := range lines {
-		lines[i] = strings.TrimLeft(html.UnescapeString(line), " +-:") // the branches of the tree
+// operators returns the description of each operator of a vertex, or of all vertices if the id is empty.
+func (p planJSON) operators(vertex string) (all []string) {
+	for _, n := range p.Nodes {
+		if vertex != "" && n.ID != vertex {
+			continue
+		}
+		// Flink before 1.15 joins a chain's operators with an arrow instead of a line break.
+		for line := range strings.SplitSeq(strings.ReplaceAll(n.Description, " -&gt; ", "<br/>"), "<br/>") {
+			all = append(all, strings.TrimLeft(html.UnescapeString(line), " +-:")) // the branches of the tree
+		}
 	}
-	return lines
+	return all
 }
 
 // onlySelects reports whether the vertex has a Calc, and every Calc of it only selects columns.
-func (p planJSON) onlySelects(vertex string) bool {
+func onlySelects(operators []string) bool {
 	found := false
-	for _, node := range p.Nodes {
-		if node.ID != vertex {
-			continue
-		}
-		for _, operator := range node.operators() {
-			if selectingCalc.MatchString(operator) {
-				found = true
-			} else if strings.Contains(operator, "Calc(") {
-				return false
-			}
+	for _, operator := range operators {
+		if selectingCalc.MatchString(operator) {
+			found = true
+		} else if strings.Contains(operator, "Calc(") {
+			return false
 		}
 	}
 	return found
@@ -58,22 +57,17 @@ const (
 	WherePresent              // a Calc has a WHERE clause
 )
 
-func (p planJSON) where(vertex string) Where {
+func where(operators []string) Where {
 	found := WhereUnknown
-	for _, node := range p.Nodes {
-		if node.ID != vertex {
-			continue
-		}
-		for _, operator := range node.operators() {
-			switch {
-			case !strings.Contains(operator, "Calc("):
-			case whereClause.MatchString(operator):
-				return WherePresent
-			case !strings.HasSuffix(operator, "])"):
-				return WhereUnknown
-			default:
-				found = WhereAbsent
-			}
+	for _, operator := range operators {
+		switch {
+		case !strings.Contains(operator, "Calc("):
+		case whereClause.MatchString(operator):
+			return WherePresent
+		case !strings.HasSuffix(operator, "])"):
+			return WhereUnknown
+		default:
+			found = WhereAbsent
 		}
 	}
 	return found
@@ -96,11 +90,9 @@ func (c *Client) WhereClauses(ctx context.Context, id JobID) ([]string, error) {
 		return nil, err
 	}
 	var clauses []string
-	for _, node := range out.Plan.Nodes {
-		for _, operator := range node.operators() {
-			if match := whereClause.FindStringSubmatch(operator); match != nil {
-				clauses = append(clauses, plainText(c.scrub(match[1])))
-			}
+	for _, operator := range out.Plan.operators("") {
+		if match := whereClause.FindStringSubmatch(operator); match != nil {
+			clauses = append(clauses, plainText(c.scrub(match[1])))
 		}
 	}
 	return clauses, nil

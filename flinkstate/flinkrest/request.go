@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-retryablehttp"
-
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -19,33 +17,24 @@ import (
 // operator, which takes megabytes at most.
 const maxAnswer = 64 << 20
 
-// get reads path into out. path begins with a slash and needs no escaping. valid
-// validates the decoded response.
+// get reads path into out. path begins with a slash and needs no escaping. valid,
+// if not nil, validates the decoded response.
 func (c *Client) get(ctx context.Context, path string, out any, valid func() error) error {
 	return c.send(ctx, http.MethodGet, path, nil, out, valid)
 }
 
 // send is get with another method, and a JSON body. The request may be repeated.
-func (c *Client) send(ctx context.Context, method, path string, body []byte, out any, valid func() error) error {
-	k := &call{client: c, method: method, url: c.base + path}
+func (c *Client) send(ctx context.Context, method, path string, body, out any, valid func() error) error {
+	k := &call{client: c, method: method, url: c.base + path, ofJob: strings.HasPrefix(path, "/jobs/") && path != overviewPath}
 	k.sender = restapi.Sender{
 		HTTP: c.http, Policy: restapi.Policy(c.retry), Sleep: c.clock.Sleep, Jitter: c.jitter,
 		Check:  k.check,
 		Decode: func(resp *http.Response) error { return restapi.Decode(resp, maxAnswer, out, valid) },
 	}
-	if err := ctx.Err(); err != nil {
+	req, err := restapi.NewRequest(ctx, method, k.url, "flinkmm2-flinkrest", body)
+	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return fmt.Errorf("%s %s: %w", method, k.url, err)
 	}
-	req, err := retryablehttp.NewRequestWithContext(ctx, method, k.url, nil)
-	if err == nil && body != nil {
-		req.Header.Set("Content-Type", "application/json")
-		err = req.SetBody(body)
-	}
-	if err != nil {
-		return fmt.Errorf("%s %s: %w", method, k.url, err)
-	}
-	req.Header.Set("Accept", "application/json")
-	req.Header.Set("User-Agent", "flinkmm2-flinkrest")
 	if c.authorize != nil {
 		c.authorize(req.Request)
 	}
@@ -65,6 +54,7 @@ type call struct {
 	client *Client
 	method string
 	url    string
+	ofJob  bool // the path is under that of one job
 	sender restapi.Sender
 	failed *Error // the last attempt's, nil once one succeeded
 }
@@ -72,12 +62,14 @@ type call struct {
 // check is the [restapi.Sender.Check] of the call.
 func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 	var a answer
-	e := &Error{URL: k.url, Attempts: k.sender.Attempt(), method: k.method}
+	shown, _, _ := strings.Cut(k.url, "?")
+	e := &Error{URL: shown, Attempts: k.sender.Attempt(), method: k.method}
 	var asked time.Duration
 	switch {
 	case err != nil:
 		a = judgeFailure(ctx, err)
-		e.cause = scrubError(restapi.WithoutURL(err), k.client.scrub)
+		err = restapi.WithoutURL(err)
+		e.cause = restapi.WithText(err, plainText(k.client.scrub(err.Error())))
 		if resp != nil {
 			e.StatusCode, e.Hint = resp.StatusCode, restapi.ProxyHint(resp, "JobManager", k.client.scrub)
 		}
@@ -86,7 +78,7 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		return false
 	default:
 		text, isFlink := refusal(k.sender.ReadError(resp))
-		a = judgeAnswer(resp.StatusCode, isFlink, text)
+		a = judgeAnswer(resp.StatusCode, isFlink, k.ofJob, text)
 		e.StatusCode, e.Message = resp.StatusCode, plainText(k.client.scrub(text))
 		if resp.StatusCode/100 == 3 {
 			e.Message = "" // the body repeats the address with its query
@@ -128,11 +120,6 @@ const maxMessage = 1 << 10
 
 // plainText makes a server's text safe for one line of an error or a log.
 func plainText(s string) string { return restapi.Line(s, maxMessage) }
-
-// scrubError redacts secrets in the text of err and keeps its identity.
-func scrubError(err error, scrub func(string) string) error {
-	return restapi.WithText(err, plainText(scrub(err.Error())))
-}
 
 // firstLine removes the stack trace from a message.
 func firstLine(s string) string {

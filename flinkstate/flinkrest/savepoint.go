@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -57,14 +56,10 @@ func (c *Client) trigger(ctx context.Context, id JobID, below string, request an
 	if _, err := ParseJobID(string(id)); err != nil {
 		return "", err
 	}
-	body, err := json.Marshal(request)
-	if err != nil {
-		return "", err
-	}
 	var out struct {
 		ID string `json:"request-id"`
 	}
-	err = c.send(ctx, http.MethodPost, "/jobs/"+string(id)+below, body, &out, func() error {
+	err := c.send(ctx, http.MethodPost, "/jobs/"+string(id)+below, request, &out, func() error {
 		if _, err := ParseJobID(out.ID); err != nil {
 			return errors.New(`the response has no valid "request-id"`)
 		}

@@ -179,7 +179,7 @@ func (c *Client) Cancel(ctx context.Context, id JobID, application bool) error {
 	if _, err := ParseJobID(string(id)); err != nil {
 		return err
 	}
-	err := c.send(ctx, http.MethodPatch, "/jobs/"+string(id), []byte("{}"), &struct{}{}, func() error { return nil })
+	err := c.send(ctx, http.MethodPatch, "/jobs/"+string(id), struct{}{}, &struct{}{}, nil)
 	switch {
 	case isRefusal(err):
 		return fmt.Errorf("%w: %w", ErrCancelRefused, err)

@@ -1,6 +1,7 @@
 package restapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,45 +33,41 @@ var ErrShape = errors.New("the JSON has an unexpected structure")
 // [*AnswerError] unless the response was incomplete. The body is left open.
 func Decode(resp *http.Response, limit int64, out any, valid func() error) error {
 	body := &io.LimitedReader{R: resp.Body, N: limit + 1}
-	var dec *json.Decoder
-	var err error
-	if s, ok := out.(Streamed); ok {
-		dec = json.NewDecoder(&squeeze{r: body})
-		err = s.DecodeFrom(dec)
-	} else {
-		dec = json.NewDecoder(body)
-		err = dec.Decode(out)
-	}
-	if err == nil {
-		_, err = dec.Token()
-		if errors.Is(err, io.EOF) {
-			err = nil
-		} else if err == nil {
-			err = &AnswerError{errors.New("unexpected data after the JSON value")}
-		}
-	}
-	if err == nil && valid != nil {
-		if err = valid(); err != nil {
-			err = &AnswerError{err}
-		}
-	}
+	err := decodeOne(body, out)
+	_, isSyntax := errors.AsType[*json.SyntaxError](err)
+	_, isType := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case body.N <= 0:
 		return &AnswerError{fmt.Errorf("the response is longer than %d bytes", limit)}
-	case err != nil && isJSONError(err):
+	case isSyntax || isType || errors.Is(err, ErrShape):
 		return &AnswerError{fmt.Errorf("the response of type %q is not the expected JSON: %w", resp.Header.Get("Content-Type"), err)}
 	case errors.Is(err, io.EOF):
 		// The body is empty: it came from a gateway, or was truncated before its first
 		// byte.
 		return io.ErrUnexpectedEOF
+	case err != nil || valid == nil:
+		return err
 	}
-	return err
+	if err := valid(); err != nil {
+		return &AnswerError{err}
+	}
+	return nil
 }
 
-func isJSONError(err error) bool {
-	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return true
+// decodeOne reads a body that holds exactly one JSON value.
+func decodeOne(body io.Reader, out any) (err error) {
+	dec := json.NewDecoder(body)
+	if s, ok := out.(Streamed); ok {
+		dec = json.NewDecoder(&squeeze{r: body})
+		err = s.DecodeFrom(dec)
+	} else {
+		err = dec.Decode(out)
 	}
-	_, ok := errors.AsType[*json.UnmarshalTypeError](err)
-	return ok || errors.Is(err, ErrShape)
+	if err != nil {
+		return err
+	}
+	if _, err = dec.Token(); errors.Is(err, io.EOF) {
+		return nil
+	}
+	return cmp.Or[error](err, &AnswerError{errors.New("unexpected data after the JSON value")})
 }

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"strings"
+	"slices"
 )
 
 // A Failure holds the parts of the error text of a failed request.
@@ -22,24 +22,28 @@ type Failure struct {
 
 // String names the request, the response, the cause and the hint, in that order.
 func (f Failure) String() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s", f.Method, f.URL)
+	text := f.Method + " " + f.URL
 	if f.Status != 0 {
-		fmt.Fprintf(&b, ": status %d", f.Status)
+		text += fmt.Sprintf(": status %d", f.Status)
 		if f.Message != "" {
-			fmt.Fprintf(&b, ": %s", f.Message)
+			text += ": " + f.Message
 		}
 	}
 	if f.Cause != nil {
-		fmt.Fprintf(&b, ": %v", f.Cause)
+		text += ": " + f.Cause.Error()
 	}
 	if f.Attempts > 1 {
-		fmt.Fprintf(&b, " (after %d attempts)", f.Attempts)
+		text += fmt.Sprintf(" (after %d attempts)", f.Attempts)
 	}
 	if f.Hint != "" {
-		fmt.Fprintf(&b, "; %s", f.Hint)
+		text += "; " + f.Hint
 	}
-	return b.String()
+	return text
+}
+
+// NonNil returns the errors that are not nil, for an Unwrap method.
+func NonNil(errs ...error) []error {
+	return slices.DeleteFunc(errs, func(err error) bool { return err == nil })
 }
 
 // AddCause appends err to cause, which may be nil.
@@ -80,24 +84,24 @@ func NotConnected(err error, peer string) (retry Retry, hint string, ok bool) {
 // RefusesHandshake reports whether the server has ended the TLS handshake.
 func RefusesHandshake(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
-	return ok && op.Op == "remote error" && handshakeAlert[op.Err.Error()]
+	return ok && op.Op == "remote error" && slices.Contains(handshakeAlerts, op.Err.Error())
 }
 
-// handshakeAlert lists the alerts that end a connection before any request is handled
-// (RFC 8446, section 6.2). The keys are crypto/tls's error texts, because its alert type is
+// handshakeAlerts lists the alerts that end a connection before any request is handled
+// (RFC 8446, section 6.2). They are crypto/tls's error texts, because its alert type is
 // not exported.
-var handshakeAlert = map[string]bool{
-	"tls: handshake failure":              true,
-	"tls: bad certificate":                true,
-	"tls: unsupported certificate":        true,
-	"tls: revoked certificate":            true,
-	"tls: expired certificate":            true,
-	"tls: unknown certificate":            true,
-	"tls: unknown certificate authority":  true,
-	"tls: access denied":                  true,
-	"tls: protocol version not supported": true,
-	"tls: insufficient security level":    true,
-	"tls: unrecognized name":              true,
-	"tls: certificate required":           true,
-	"tls: no application protocol":        true,
+var handshakeAlerts = []string{
+	"tls: handshake failure",
+	"tls: bad certificate",
+	"tls: unsupported certificate",
+	"tls: revoked certificate",
+	"tls: expired certificate",
+	"tls: unknown certificate",
+	"tls: unknown certificate authority",
+	"tls: access denied",
+	"tls: protocol version not supported",
+	"tls: insufficient security level",
+	"tls: unrecognized name",
+	"tls: certificate required",
+	"tls: no application protocol",
 }

@@ -30,8 +30,7 @@ func NewScrubber(secrets ...string) func(string) string {
 		if s == "" {
 			continue
 		}
-		quoted, err := json.Marshal(s)
-		if err == nil {
+		if quoted, err := json.Marshal(s); err == nil {
 			forms = append(forms, strings.Trim(string(quoted), `"`))
 		}
 		// Unlike Go's, most JSON encoders do not escape & < >.

@@ -1,7 +1,9 @@
 package restapi
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"io"
 	"math"
 	"net/http"
@@ -12,8 +14,8 @@ import (
 
 // The defaults for the pauses of a [Policy].
 const (
-	DefaultMinPause = 200 * time.Millisecond
-	DefaultMaxPause = 5 * time.Second
+	defaultMinPause = 200 * time.Millisecond
+	defaultMaxPause = 5 * time.Second
 )
 
 // MaxErrorBody is the number of bytes that are read of an error response.
@@ -42,7 +44,7 @@ func WithoutRetries(ctx context.Context) context.Context {
 	return context.WithValue(ctx, withoutRetries{}, true)
 }
 
-// A Policy bounds the pauses between the attempts of one request.
+// A Policy bounds the pauses between the attempts of one request. A pause of zero takes its default.
 type Policy struct {
 	// MinPause is the first pause. Each later pause doubles, up to MaxPause.
 	MinPause, MaxPause time.Duration
@@ -84,6 +86,26 @@ type Sender struct {
 	paused  time.Duration
 	next    time.Duration  // the pause before the next attempt
 	refused *http.Response // the last response given to ReadError
+}
+
+// NewRequest returns a request for a JSON response. A body that is not nil is sent as JSON. A
+// [retryablehttp.ReaderFunc] is sent as it is, and asked again for each attempt.
+func NewRequest(ctx context.Context, method, url, userAgent string, body any) (*retryablehttp.Request, error) {
+	header := http.Header{"Accept": {"application/json"}, "User-Agent": {userAgent}}
+	if body != nil {
+		header.Set("Content-Type", "application/json")
+	}
+	if _, streamed := body.(retryablehttp.ReaderFunc); body != nil && !streamed {
+		var err error
+		if body, err = json.Marshal(body); err != nil {
+			return nil, err
+		}
+	}
+	req, err := retryablehttp.NewRequestWithContext(ctx, method, url, body)
+	if err == nil {
+		req.Header = header
+	}
+	return req, err
 }
 
 // Send sends req. It returns nil after an error response that is not retried, because
@@ -147,17 +169,20 @@ func (s *Sender) ReadError(resp *http.Response) []byte {
 // and if so schedules and returns the pause before it. retryAfter is the pause that the
 // server asked for, or 0. If Check asks for a retry without Backoff, there is no pause.
 func (s *Sender) Backoff(ctx context.Context, kind Retry, retryAfter time.Duration) (time.Duration, bool) {
-	if kind == Never || kind == Quickly && s.quick == quickRetries || ctx.Value(withoutRetries{}) != nil {
+	usedUp := kind == Quickly && s.quick == quickRetries
+	if kind == Never || usedUp || ctx.Value(withoutRetries{}) != nil {
 		return 0, false
 	}
 	if kind == Quickly {
 		s.quick++
 	}
+	s.Policy.MinPause = cmp.Or(s.Policy.MinPause, defaultMinPause)
+	s.Policy.MaxPause = cmp.Or(s.Policy.MaxPause, defaultMaxPause)
 	pause := s.Policy.pause(s.Attempt())
 	pause = pause/2 + time.Duration(s.Jitter()*float64(pause/2))
 	pause = max(pause, min(retryAfter, s.Policy.MaxPause))
 	_, hasDeadline := ctx.Deadline()
-	if s.paused+pause > s.Policy.Budget && (kind != UntilEnd || !hasDeadline) {
+	if unbounded := kind == UntilEnd && hasDeadline; !unbounded && s.paused+pause > s.Policy.Budget {
 		return 0, false
 	}
 	s.next = pause
