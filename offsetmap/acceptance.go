@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // An Acceptance waives the blocking findings of one check. It has no effect unless it names
@@ -40,7 +41,7 @@ func TopicScope(topic string) string {
 	return topic
 }
 
-// scopes lists the scopes under which f can be accepted.
+// scopes lists the scopes under which f can be waived.
 func (f Finding) scopes() []string {
 	switch f.Acceptable {
 	case Exact:
@@ -56,12 +57,12 @@ func (f Finding) scopes() []string {
 	}
 }
 
-// acceptanceIndex finds acceptances by check and scope, since there may be as
+// waiverIndex finds waivers by check and scope, since there may be as
 // many as partitions.
-type acceptanceIndex map[[2]string][]int
+type waiverIndex map[[2]string][]int
 
-func indexAcceptances(list []Acceptance) acceptanceIndex {
-	index := make(acceptanceIndex, len(list))
+func indexWaivers(list []Acceptance) waiverIndex {
+	index := make(waiverIndex, len(list))
 	for i, a := range list {
 		if len(a.problems()) == 0 {
 			key := [2]string{a.Check, a.Scope}
@@ -71,8 +72,8 @@ func indexAcceptances(list []Acceptance) acceptanceIndex {
 	return index
 }
 
-// covering returns the indexes of the acceptances that waive f, in order.
-func (x acceptanceIndex) covering(f Finding) []int {
+// covering returns the indexes of the waivers that cover f, in order.
+func (x waiverIndex) covering(f Finding) []int {
 	var out []int
 	for _, scope := range f.scopes() {
 		out = append(out, x[[2]string{f.Check, scope}]...)
@@ -81,33 +82,34 @@ func (x acceptanceIndex) covering(f Finding) []int {
 	return out
 }
 
-// Accept applies acceptances to findings. It returns a sorted list and does not change its
+// Accept applies waivers to findings. It returns a sorted list and does not change its
 // input.
 //
-//   - A blocking finding that an acceptance covers becomes a warning that names the
-//     acceptance.
-//   - An acceptance that covers nothing adds a warning: it may have a typing error or an
+//   - A blocking finding that a waiver covers becomes a warning that names the
+//     waiver.
+//   - A waiver that covers nothing adds a warning: it may have a typing error or an
 //     outdated count.
-//   - An acceptance without a name or a reason adds a blocking finding.
+//   - A waiver without a name or a reason adds a blocking finding.
 //
 // The result may be passed to Accept again, together with other findings. Each call
-// evaluates every finding with only that call's acceptances.
+// evaluates every finding with only that call's waivers.
 func Accept(findings []Finding, acceptances []Acceptance) []Finding {
-	out := make([]Finding, 0, len(findings))
-	index, used := indexAcceptances(acceptances), make([]bool, len(acceptances))
+	out := make(blocks, 0, len(findings))
+	index, used := indexWaivers(acceptances), make([]bool, len(acceptances))
 	for _, f := range findings {
 		if f.Check == checkid.PlanAcceptanceUnused || f.Check == checkid.PlanAcceptanceIncomplete {
 			continue
 		}
 		if f.Accepted != nil {
-			f.Severity, f.Accepted = Block, nil
+			f.Severity = Block
+			f.Accepted = nil
 		}
 		if f.Severity == Block {
 			for _, i := range index.covering(f) {
 				used[i] = true
 				if f.Accepted == nil {
-					a := acceptances[i]
-					f.Severity, f.Accepted = Warn, &a
+					f.Severity = Warn
+					f.Accepted = new(acceptances[i])
 				}
 			}
 		}
@@ -118,28 +120,23 @@ func Accept(findings []Finding, acceptances []Acceptance) []Finding {
 		bad := a.problems()
 		switch {
 		case len(bad) > 0:
-			out = append(out, Finding{
-				Check: checkid.PlanAcceptanceIncomplete, Severity: Block, Scope: a.Scope, Acceptable: Never,
-				Detail: fmt.Sprintf("the acceptance of %q for %q is not valid: %s", a.Check, a.Scope, strings.Join(bad, ", ")),
-			})
+			out.block(checkid.PlanAcceptanceIncomplete, a.Scope, "the waiver of %q for %q is not valid: %s", a.Check, a.Scope, english.Join(bad))
 		case !used[i]:
-			out = append(out, Finding{
-				Check: checkid.PlanAcceptanceUnused, Severity: Warn, Scope: a.Scope, Acceptable: Never,
-				Detail: fmt.Sprintf("the acceptance of %s for %q by %s matches no finding", a.Check, a.Scope, a.By) + nearest(a),
-			})
+			out.warn(checkid.PlanAcceptanceUnused, a.Scope, "the waiver of %s for %q by %s matches no finding%s", a.Check, a.Scope, a.By, nearest(a))
 		}
 	}
 	slices.SortStableFunc(out, Finding.Compare)
 	return out
 }
 
-// nearestFinding returns a function that names the blocking finding that an unused acceptance
+// nearestFinding returns a function that names the blocking finding that an unused waiver
 // was probably meant for, or returns "".
 func nearestFinding(findings []Finding) func(Acceptance) string {
 	scopes, checks := map[string][]string{}, map[string]string{} // by check, and by scope
 	for _, f := range findings {
 		if f.Severity == Block && len(f.scopes()) > 0 {
-			scopes[f.Check], checks[f.Scope] = append(scopes[f.Check], f.Scope), max(checks[f.Scope], f.Check)
+			scopes[f.Check] = append(scopes[f.Check], f.Scope)
+			checks[f.Scope] = max(checks[f.Scope], f.Check)
 		}
 	}
 	for _, list := range scopes {
@@ -152,7 +149,8 @@ func nearestFinding(findings []Finding) func(Acceptance) string {
 			if i == len(list) || i > 0 && commonPrefix(list[i-1], a.Scope) >= commonPrefix(list[i], a.Scope) {
 				i--
 			}
-			check, scope = a.Check, list[i]
+			check = a.Check
+			scope = list[i]
 		}
 		if check == "" {
 			return ""

@@ -95,33 +95,23 @@ const CheckSinkNone = checkid.AttestSinkNone
 // These findings cannot be waived.
 func (a Attestations) Check() []Finding {
 	var out blocks
-	require(&out, checkid.AttestCopyOnly, a.CopyOnly, func(v bool) string {
-		return problem(!v, "a job that does more than copy cannot be replaced by MirrorMaker 2")
-	})
-	require(&out, checkid.AttestFlinkStopped, a.FlinkStopped, func(v FlinkEnd) string {
-		return oneOf(v, StoppedWithSavepoint, Canceled, Failed)
-	})
-	require(&out, checkid.AttestAutoRestartOff, a.AutoRestartOff, func(v bool) string {
-		return problem(!v, "if the job can restart automatically, the target can have two writers")
-	})
-	require(&out, checkid.AttestSinkGuarantee, a.SinkGuarantee, func(v SinkGuarantee) string {
-		return oneOf(v, sinkGuarantees...)
-	})
+	require(&out, checkid.AttestCopyOnly, a.CopyOnly, isTrue("a job that does more than copy cannot be replaced by MirrorMaker 2"))
+	require(&out, checkid.AttestFlinkStopped, a.FlinkStopped, oneOf(StoppedWithSavepoint, Canceled, Failed))
+	require(&out, checkid.AttestAutoRestartOff, a.AutoRestartOff, isTrue("if the job can restart automatically, the target can have two writers"))
+	require(&out, checkid.AttestSinkGuarantee, a.SinkGuarantee, oneOf(sinkGuarantees...))
 	if a.SinkGuarantee != nil && a.SinkGuarantee.Value == SinkNone {
-		out.add(checkid.AttestSinkNone, "with the sink guarantee none, the job's positions may be ahead of the target; this blocks until the records before C are found on the target")
+		out.block(checkid.AttestSinkNone, "",
+			"with the sink guarantee none, the job's positions may be ahead of the target; this blocks until the records before C are found on the target")
 	}
-	require(&out, checkid.AttestIsolation, a.Isolation, func(v Isolation) string {
-		return oneOf(v, isolations...)
-	})
+	require(&out, checkid.AttestIsolation, a.Isolation, oneOf(isolations...))
 	optional(&out, checkid.AttestCheckpointing, a.Checkpointing, func(v string) string {
 		if v == "off" {
 			return ""
 		}
 		return duration(v)
 	})
-	optional(&out, checkid.AttestPredecessorStopped, a.PredecessorStopped, func(v bool) string {
-		return problem(!v, "while the previous replicator runs, the target would have two writers")
-	})
+	optional(&out, checkid.AttestPredecessorStopped, a.PredecessorStopped, isTrue(
+		"while the previous replicator runs, the target would have two writers"))
 	optional(&out, checkid.AttestRollbackWindow, a.RollbackWindow, duration)
 	optional(&out, checkid.AttestMaxDuplicates, a.MaxDuplicates, func(v int64) string {
 		return problem(v < 0, "the number of records must not be negative")
@@ -134,20 +124,15 @@ func (a Attestations) Check() []Finding {
 func (a Attestations) CheckGroupPlan() []Finding {
 	var out blocks
 	if a.Checkpointing == nil {
-		out.add(checkid.AttestCheckpointing, "not attested; a plan from a consumer group needs the checkpoint interval, or off: without checkpoints the group's offsets are ahead of the target")
+		out.block(checkid.AttestCheckpointing, "",
+			"not attested; a plan from a consumer group needs the checkpoint interval, or off: without checkpoints the group's offsets are ahead of the target")
 	}
 	return out
 }
 
-type blocks []Finding
-
-func (b *blocks) add(check, format string, args ...any) {
-	*b = append(*b, Finding{Check: check, Severity: Block, Detail: fmt.Sprintf(format, args...), Acceptable: Never})
-}
-
 func require[T any](out *blocks, check string, a *Attestation[T], wrong func(T) string) {
 	if a == nil {
-		out.add(check, "not attested; no API can verify this, so a person must attest it")
+		out.block(check, "", "not attested; no API can verify this, so a person must attest it")
 		return
 	}
 	optional(out, check, a, wrong)
@@ -157,10 +142,10 @@ func optional[T any](out *blocks, check string, a *Attestation[T], wrong func(T)
 	switch {
 	case a == nil:
 	case a.Check() != nil:
-		out.add(check, "%v", a.Check())
+		out.block(check, "", "%v", a.Check())
 	default:
 		if w := wrong(a.Value); w != "" {
-			out.add(check, "attested %v by %s: %s", a.Value, a.By, w)
+			out.block(check, "", "attested %v by %s: %s", a.Value, a.By, w)
 		}
 	}
 }
@@ -172,8 +157,12 @@ func problem(wrong bool, text string) string {
 	return ""
 }
 
-func oneOf[T ~string](v T, values ...T) string {
-	return problem(!slices.Contains(values, v), fmt.Sprintf("want one of %q", values))
+func isTrue(otherwise string) func(bool) string {
+	return func(v bool) string { return problem(!v, otherwise) }
+}
+
+func oneOf[T ~string](values ...T) func(T) string {
+	return func(v T) string { return problem(!slices.Contains(values, v), fmt.Sprintf("want one of %q", values)) }
 }
 
 func duration(v string) string {

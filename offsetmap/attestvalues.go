@@ -44,7 +44,7 @@ func oneOfWithHint[T ~string](words ...T) func(T) string {
 		if i >= 0 && words[i] != v {
 			return "write " + string(words[i])
 		}
-		return oneOf(v, words...)
+		return oneOf(words...)(v)
 	}
 }
 

@@ -43,16 +43,6 @@ func Digest(src []byte) (string, error) {
 	return digestText(sum[:]), nil
 }
 
-func syntaxError(src []byte) error {
-	var v any
-	err := json.Unmarshal(src, &v)
-	line := 1
-	if s, ok := errors.AsType[*json.SyntaxError](err); ok {
-		line += bytes.Count(src[:min(int(s.Offset), len(src))], []byte("\n"))
-	}
-	return fmt.Errorf("line %d: not valid JSON: %w", line, err)
-}
-
 // canonicalizer walks a text that is known to be valid JSON. Reusing one saves allocations.
 type canonicalizer struct {
 	src     []byte
@@ -74,15 +64,23 @@ func checkSyntax(src []byte) error {
 	if !utf8.Valid(src) {
 		return errors.New("not valid UTF-8")
 	}
-	if !json.Valid(src) {
-		return syntaxError(src)
+	if json.Valid(src) {
+		return nil
 	}
-	return nil
+	err := json.Unmarshal(src, new(any))
+	line := 1
+	if s, ok := errors.AsType[*json.SyntaxError](err); ok {
+		line += bytes.Count(src[:min(int(s.Offset), len(src))], []byte("\n"))
+	}
+	return fmt.Errorf("line %d: not valid JSON: %w", line, err)
 }
 
 // appendValid is like append, for a text that has passed checkSyntax.
 func (c *canonicalizer) appendValid(dst, src []byte) ([]byte, error) {
-	c.src, c.pos, c.place, c.members = src, 0, c.place[:0], c.members[:0]
+	c.src = src
+	c.pos = 0
+	c.place = c.place[:0]
+	c.members = c.members[:0]
 	return c.value(dst)
 }
 
@@ -150,21 +148,10 @@ func (c *canonicalizer) number(dst []byte) ([]byte, error) {
 	return append(dst, text...), nil
 }
 
-// token returns the string token at pos, quotes included.
-func (c *canonicalizer) token() []byte {
-	start := c.pos
-	for c.pos++; c.src[c.pos] != '"'; c.pos++ {
-		if c.src[c.pos] == '\\' {
-			c.pos++
-		}
-	}
-	c.pos++
-	return c.src[start:c.pos]
-}
-
 // text appends the string token at pos.
 func (c *canonicalizer) text(dst []byte) ([]byte, error) {
-	token := c.token()
+	token := c.src[c.pos : c.pos+stringLength(c.src[c.pos:])]
+	c.pos += len(token)
 	dst, ok := appendString(dst, token)
 	if !ok {
 		return nil, c.errorf("the string %.60s has an unpaired surrogate", token)
@@ -176,10 +163,8 @@ func (c *canonicalizer) array(dst []byte) ([]byte, error) {
 	dst = append(dst, '[')
 	c.pos++
 	for i := 0; c.space() != ']'; i++ {
-		if c.src[c.pos] == ',' {
-			c.pos++
-		}
 		if i > 0 {
+			c.pos++ // the comma
 			dst = append(dst, ',')
 		}
 		c.place = append(c.place, step{index: i})
@@ -198,11 +183,9 @@ func (c *canonicalizer) object(dst []byte) ([]byte, error) {
 	c.pos++
 	first, sorted := len(c.members), true
 	for c.space() != '}' {
-		if c.src[c.pos] == ',' {
-			c.pos++
-			c.space()
-		}
 		if len(c.members) > first {
+			c.pos++ // the comma
+			c.space()
 			dst = append(dst, ',')
 		}
 		m := member{start: len(dst)}

@@ -2,6 +2,7 @@ package offsetmap
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -43,17 +44,15 @@ func appendString(dst, token []byte) ([]byte, bool) {
 	}
 	dst = append(dst, '"')
 	for s := token[1 : len(token)-1]; len(s) > 0; {
-		r, n := rune(s[0]), 1
-		switch {
-		case r == '\\':
+		r, n := utf8.DecodeRune(s)
+		if r == '\\' {
 			r, n = unescape(s)
-		case r >= utf8.RuneSelf:
-			r, n = utf8.DecodeRune(s)
 		}
 		if utf16.IsSurrogate(r) {
 			return dst, false
 		}
-		dst, s = appendRune(dst, r), s[n:]
+		dst = appendRune(dst, r)
+		s = s[n:]
 	}
 	return append(dst, '"'), true
 }
@@ -89,15 +88,9 @@ func appendRune(dst []byte, r rune) []byte {
 		return append(dst, '\\', byte(r))
 	case r >= 0x20 && r <= 0x7e:
 		return append(dst, byte(r))
-	case r > 0xffff:
-		hi, lo := utf16.EncodeRune(r)
-		return appendUnit(appendUnit(dst, hi), lo)
-	default:
-		return appendUnit(dst, r)
 	}
-}
-
-func appendUnit(dst []byte, u rune) []byte {
-	const hexDigits = "0123456789abcdef"
-	return append(dst, '\\', 'u', hexDigits[u>>12], hexDigits[u>>8&15], hexDigits[u>>4&15], hexDigits[u&15])
+	for _, unit := range utf16.AppendRune(make([]uint16, 0, 2), r) {
+		dst = hex.AppendEncode(append(dst, '\\', 'u'), []byte{byte(unit >> 8), byte(unit)})
+	}
+	return dst
 }

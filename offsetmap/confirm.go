@@ -50,13 +50,11 @@ func (a Attestations) unconfirmed() []Finding {
 	confirm(&out, checkid.ConfirmFlinkVersions, c.FlinkVersions, "the versions of Flink and its Kafka connector, and how those versions commit group offsets after a checkpoint", said)
 	confirm(&out, checkid.ConfirmSinkEvidence, c.SinkEvidence, "the evidence that the sink flushed or committed all its records", said)
 	confirm(&out, checkid.ConfirmClustersAndTopics, c.ClustersAndTopics, "the ids of both clusters, and the topics", said)
-	confirm(&out, checkid.ConfirmTargetNames, c.TargetNames, "how topics are named on the target", func(v TargetNames) string {
-		return oneOf(v, SameNames, PrefixedNames, RenamedNames)
-	})
+	confirm(&out, checkid.ConfirmTargetNames, c.TargetNames, "how topics are named on the target", oneOf(SameNames, PrefixedNames, RenamedNames))
 	confirm(&out, checkid.ConfirmImage, c.Image, "the worker's build, the number of workers, and how the internal topics are replicated", said)
 	confirm(&out, checkid.ConfirmKubernetes, c.Kubernetes, "how the workers are deployed, get their secrets and are monitored", said)
 	if c.Limits != nil && c.Limits.By == ByApprover && a.RollbackWindow != nil && a.MaxDuplicates == nil {
-		out.add(checkid.AttestMaxDuplicates, "not attested; a person must state how many duplicates the consumers tolerate")
+		out.block(checkid.AttestMaxDuplicates, "", "not attested; a person must state how many duplicates the consumers tolerate")
 		return out
 	}
 	confirm(&out, checkid.ConfirmLimits, c.Limits, "the pause and the retention that the cutover assumes", func(v string) string {
@@ -78,7 +76,7 @@ func (a Attestations) unconfirmed() []Finding {
 // confirm is like require, with the description of a checklist item.
 func confirm[T any](out *blocks, check string, a *Attestation[T], what string, wrong func(T) string) {
 	if a == nil {
-		out.add(check, "not confirmed: %s", what)
+		out.block(check, "", "not confirmed: %s", what)
 	}
 	optional(out, check, a, wrong)
 }

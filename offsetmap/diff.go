@@ -47,7 +47,9 @@ func (d DiffRow) String() string {
 	case Rewound:
 		return fmt.Sprintf("%s: stored %s, but an earlier plan had reached %s: the offset was rewound, so records would be copied again", d.TopicPartition, d.Stored, d.Planned)
 	case Raised:
-		return fmt.Sprintf("%s: stored %s, but an earlier plan had reached %s: either the connector has run since, or another client moved the offset and the records in between are never copied", d.TopicPartition, d.Stored, d.Planned)
+		return fmt.Sprintf(
+			"%s: stored %s, but an earlier plan had reached %s: either the connector has run since, or another client moved the offset and the records in between are never copied",
+			d.TopicPartition, d.Stored, d.Planned)
 	case Unplanned:
 		return fmt.Sprintf("%s: stored %s, but no plan covers the partition", d.TopicPartition, d.Stored)
 	default:
@@ -89,7 +91,7 @@ func (p *Plan) Diff(stored map[TopicPartition]SourceOffset) Diff {
 		topics[r.Topic] = true
 		delete(rest, r.TopicPartition)
 	}
-	for tp, m := range highest(p.Body.Earlier) {
+	for tp, m := range EarlierOffsets(p.Body.Earlier) {
 		if topics[tp.Topic] {
 			continue // this plan covers the topic, whole
 		}
@@ -108,19 +110,6 @@ func (p *Plan) Diff(stored map[TopicPartition]SourceOffset) Diff {
 	}
 	slices.SortFunc(rows, func(a, b DiffRow) int { return a.Compare(b.TopicPartition) })
 	return Diff{Rows: rows}
-}
-
-// highest returns the highest offset that the earlier plans reached in each partition.
-func highest(plans []EarlierPlan) map[TopicPartition]SourceOffset {
-	out := map[TopicPartition]SourceOffset{}
-	for _, e := range plans {
-		for _, p := range e.Partitions {
-			if m, known := out[p.TopicPartition]; !known || m.Compare(p.Offset) < 0 {
-				out[p.TopicPartition] = p.Offset
-			}
-		}
-	}
-	return out
 }
 
 // Equal reports whether Connect stores exactly the offsets that the plan writes.

@@ -1,10 +1,12 @@
 package offsetmap
 
 import (
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -13,33 +15,29 @@ import (
 // difference returns the first place where the file differs from its decoded and re-encoded
 // form. Both texts are canonical.
 func difference(file, understood []byte) *PlaceError {
-	if e := compareAny(nil, decodeAny(file), decodeAny(understood)); e != nil {
-		return e
-	}
-	return &PlaceError{Problem: "the file has content that this version does not support"}
+	return cmp.Or(
+		compareAny(nil, decodeAny(file), decodeAny(understood)),
+		&PlaceError{Problem: "the file has content that this version does not support"})
 }
 
 func compareAny(place []string, file, understood any) *PlaceError {
-	at := func(seg, problem string) *PlaceError {
-		return &PlaceError{joinPlace(append(slices.Clone(place), seg)), problem}
-	}
 	switch f := file.(type) {
 	case map[string]any:
 		u, ok := understood.(map[string]any)
 		if !ok {
 			break
 		}
-		for _, k := range sortedKeys(f) {
+		for _, k := range slices.Sorted(maps.Keys(f)) {
 			if _, known := u[k]; !known {
-				return at(k, "unknown")
+				return &PlaceError{joinPlace(append(place, k)), "unknown"}
 			}
 			if e := compareAny(append(place, k), f[k], u[k]); e != nil {
 				return e
 			}
 		}
-		for _, k := range sortedKeys(u) {
+		for _, k := range slices.Sorted(maps.Keys(u)) {
 			if _, there := f[k]; !there {
-				return at(k, "missing")
+				return &PlaceError{joinPlace(append(place, k)), "missing"}
 			}
 		}
 		return nil
@@ -100,7 +98,7 @@ func locate(place []string, t reflect.Type, raw json.RawMessage) *PlaceError {
 			if name == "" || members[name] == nil {
 				continue
 			}
-			if e := locate(append(slices.Clone(place), name), f.Type, members[name]); e != nil {
+			if e := locate(append(place, name), f.Type, members[name]); e != nil {
 				return e
 			}
 		}
@@ -111,7 +109,7 @@ func locate(place []string, t reflect.Type, raw json.RawMessage) *PlaceError {
 			return here(shorten(raw) + " is not an array")
 		}
 		for i, raw := range elements {
-			if e := locate(append(slices.Clone(place), fmt.Sprintf("[%d]", i)), t.Elem(), raw); e != nil {
+			if e := locate(append(place, fmt.Sprintf("[%d]", i)), t.Elem(), raw); e != nil {
 				return e
 			}
 		}

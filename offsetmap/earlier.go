@@ -42,7 +42,8 @@ func (e EarlierPlan) CameTo(stored map[TopicPartition]SourceOffset) EarlierPlan 
 	topics, named := map[string]TopicID{}, make(map[TopicPartition]bool, len(e.Partitions))
 	e.Partitions = cloneNonNil(e.Partitions)
 	for i, p := range e.Partitions {
-		topics[p.Topic], named[p.TopicPartition] = p.TopicID, true
+		topics[p.Topic] = p.TopicID
+		named[p.TopicPartition] = true
 		if m := stored[p.TopicPartition]; m.Compare(p.Offset) > 0 {
 			e.Partitions[i].Offset = m
 		}

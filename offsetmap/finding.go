@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -28,10 +29,10 @@ const (
 	// built-in check that is Never could not run, its finding is Exact: see Reporter.Unmade in
 	// package preflight.
 	Never Acceptable = "never"
-	// Exact means that the acceptance must repeat the finding's whole scope, including any
+	// Exact means that the waiver must repeat the finding's whole scope, including any
 	// count. A finding that can lose records can be waived only in this way.
 	Exact Acceptable = "exact"
-	// ByScope means that the acceptance may name the scope, its topic (see [TopicScope]), or "*".
+	// ByScope means that the waiver may name the scope, its topic (see [TopicScope]), or "*".
 	ByScope Acceptable = "scope"
 )
 
@@ -44,7 +45,7 @@ type Finding struct {
 	Acceptable Acceptable `json:"acceptable"`
 	// Unmade is true if the check could not run. Such a check blocks like a failed one.
 	Unmade bool `json:"unmade"`
-	// Accepted is the acceptance that waived a blocking finding, or nil. A waived finding has
+	// Accepted is the waiver that covers a blocking finding, or nil. A waived finding has
 	// the severity Warn.
 	Accepted *Acceptance `json:"accepted"`
 }
@@ -65,14 +66,13 @@ func severityRank(s Severity) int { return slices.Index([]Severity{Block, Warn, 
 // compareScope orders partitions by number. A scope that is not a partition parses to the
 // zero value, which sorts first.
 func compareScope(a, b string) int {
-	ta, _ := ParseTopicPartition(withoutCount(a))
-	tb, _ := ParseTopicPartition(withoutCount(b))
-	return cmp.Or(ta.Compare(tb), strings.Compare(a, b))
+	return cmp.Or(partitionOf(a).Compare(partitionOf(b)), strings.Compare(a, b))
 }
 
-func withoutCount(scope string) string {
-	s, _, _ := strings.Cut(scope, ":")
-	return s
+func partitionOf(scope string) TopicPartition {
+	withoutCount, _, _ := strings.Cut(scope, ":")
+	tp, _ := ParseTopicPartition(withoutCount)
+	return tp
 }
 
 // String returns one line: "block source/offset-expired orders-0:200: detail".
@@ -83,7 +83,7 @@ func (f Finding) String() string {
 	}
 	s += ": " + f.Detail
 	if f.Accepted != nil {
-		s += fmt.Sprintf(" (accepted by %s: %s)", f.Accepted.By, f.Accepted.Reason)
+		s += fmt.Sprintf(" (waived by %s: %s)", f.Accepted.By, f.Accepted.Reason)
 	}
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
@@ -93,36 +93,67 @@ func (f Finding) String() string {
 	}, s)
 }
 
+// blocks collects findings, most of which block.
+type blocks []Finding
+
+func (b *blocks) add(f Finding, format string, args ...any) {
+	f.Detail = fmt.Sprintf(format, args...)
+	*b = append(*b, f)
+}
+
+// block records a finding that cannot be waived.
+func (b *blocks) block(check, scope, format string, args ...any) {
+	b.waivable(check, scope, Never, format, args...)
+}
+
+// waivable records a finding that blocks unless a waiver covers it.
+func (b *blocks) waivable(check, scope string, how Acceptable, format string, args ...any) {
+	b.add(Finding{Check: check, Severity: Block, Scope: scope, Acceptable: how}, format, args...)
+}
+
+// couldNotRun records a measurement that is missing or contradicts itself.
+func (b *blocks) couldNotRun(check, scope, format string, args ...any) {
+	b.add(Finding{Check: check, Severity: Block, Scope: scope, Acceptable: Never, Unmade: true}, format, args...)
+}
+
+// rangeUnknown records that a log start or a log end is missing.
+func (b *blocks) rangeUnknown(scope string, log Range) {
+	b.couldNotRun(checkid.SourceRangeUnknown, scope, "log start %s and log end %s could not both be measured", log.Start, log.End)
+}
+
+func (b *blocks) warn(check, scope, format string, args ...any) {
+	b.add(Finding{Check: check, Severity: Warn, Scope: scope, Acceptable: Never}, format, args...)
+}
+
 // A BlockedError lists every finding that blocks an operation. Use [errors.AsType] to get
 // it from an error.
 type BlockedError struct {
 	Findings []Finding // sorted, all of Severity Block
 	// Remedies maps a check id to its fix. It may be nil.
 	Remedies map[string]string
-	// Unused holds the warnings about acceptances that match no finding. It may be nil.
+	// Unused holds the warnings about waivers that match no finding. It may be nil.
 	Unused []Finding
 }
 
 // Blocked returns a [*BlockedError] with the blocking findings, or nil if there are none.
 func Blocked(findings []Finding) error {
-	var blocks []Finding
+	var blocking []Finding
 	for _, f := range findings {
 		if f.Severity == Block {
-			blocks = append(blocks, f)
+			blocking = append(blocking, f)
 		}
 	}
-	if len(blocks) == 0 {
+	if len(blocking) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(blocks, Finding.Compare)
-	return &BlockedError{Findings: blocks}
+	slices.SortStableFunc(blocking, Finding.Compare)
+	return &BlockedError{Findings: blocking}
 }
 
-// Error returns the number of findings, followed by [BlockedError.List] and the unused acceptances.
+// Error returns the number of findings, followed by [BlockedError.List] and the unused waivers.
 func (e *BlockedError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "blocked by %s", english.Count(len(e.Findings), "finding"))
-	b.WriteString(e.List())
+	fmt.Fprintf(&b, "blocked by %s%s", english.Count(len(e.Findings), "finding"), e.List())
 	for _, f := range e.Unused {
 		b.WriteString("\n  " + f.String())
 	}

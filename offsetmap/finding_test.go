@@ -127,7 +127,7 @@ func TestFindingIsOneLine(t *testing.T) {
 		Check: "source/x", Severity: offsetmap.Warn, Scope: "orders-0:7", Detail: "gone\nfor good",
 		Accepted: &offsetmap.Acceptance{By: "ana", Reason: "yes\x1b[2J"},
 	}
-	if got, want := f.String(), "warn source/x orders-0:7: gone for good (accepted by ana: yes [2J)"; got != want {
+	if got, want := f.String(), "warn source/x orders-0:7: gone for good (waived by ana: yes [2J)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -31,6 +31,7 @@ func golden(t testing.TB) []byte {
 // file was stored, so that rewording a message changes neither the file nor its digest.
 func goldenBody() offsetmap.Body {
 	stored := strings.NewReplacer(
+		"the waiver of", "the acceptance of",
 		"matches no finding", "covers no finding",
 		"the cutover offset C = ", "C = ",
 		"the job was set to ", "the job was to ",

@@ -37,12 +37,15 @@ func takeLists(text []byte, v reflect.Value, place []string) (head []byte, lists
 				if options == "" {
 					first = nil
 				}
-				short, inner = slices.Concat([]byte("["), first, []byte("]")), []list{{at, field, value}}
+				short = slices.Concat([]byte("["), first, []byte("]"))
+				inner = []list{{at, field, value}}
 				break
 			}
 		}
 		if len(inner) > 0 {
-			head, done, lists = append(append(head, text[done:m.start]...), short...), m.end, append(lists, inner...)
+			head = append(append(head, text[done:m.start]...), short...)
+			done = m.end
+			lists = append(lists, inner...)
 		}
 	}
 	if len(lists) == 0 {

@@ -3,8 +3,6 @@ package offsetmap
 import (
 	"bytes"
 	"encoding/json"
-	"maps"
-	"slices"
 	"strings"
 )
 
@@ -40,8 +38,4 @@ func decodeAny(canonical []byte) any {
 	var v any
 	_ = d.Decode(&v)
 	return v
-}
-
-func sortedKeys(m map[string]any) []string {
-	return slices.Sorted(maps.Keys(m))
 }

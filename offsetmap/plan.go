@@ -40,7 +40,7 @@ type Body struct {
 	Isolation    Isolation    `json:"isolation"` // the old job's
 	Attestations Attestations `json:"attestations"`
 	Acceptances  []Acceptance `json:"acceptances"`
-	Findings     []Finding    `json:"findings"` // warnings and accepted findings; never a blocking one
+	Findings     []Finding    `json:"findings"` // warnings and waived findings; never a blocking one
 	// Earlier lists the earlier plans of the same connector. Connect also stores offsets for
 	// their partitions.
 	Earlier []EarlierPlan `json:"earlier"`

@@ -93,11 +93,11 @@ func (a Attestations) checkWithoutFlink() []Finding {
 	} {
 		out = slices.DeleteFunc(out, func(f Finding) bool { return f.Check == ofFlink.check })
 		if ofFlink.stated {
-			out.add(checkid.AttestPredecessorStopped, "%s applies to a Flink job, but the positions do not come from Flink: remove it", ofFlink.field)
+			out.block(checkid.AttestPredecessorStopped, "", "%s applies to a Flink job, but the positions do not come from Flink: remove it", ofFlink.field)
 		}
 	}
 	if a.PredecessorStopped == nil {
-		out.add(checkid.AttestPredecessorStopped, "not attested; a person must attest that every instance of the previous replicator has stopped")
+		out.block(checkid.AttestPredecessorStopped, "", "not attested; a person must attest that every instance of the previous replicator has stopped")
 	}
 	return out
 }

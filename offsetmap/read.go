@@ -2,6 +2,7 @@ package offsetmap
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -178,10 +179,7 @@ func DecodeStrictly[T any](text []byte, v *T) error {
 // text. This finds every field that is unknown, missing or misspelled.
 func decodeStrictly(e *encoder, text []byte, v any, tidy func()) *PlaceError {
 	if err := json.Unmarshal(text, v); err != nil {
-		if e := locate(nil, reflect.TypeOf(v).Elem(), text); e != nil {
-			return e
-		}
-		return &PlaceError{Problem: err.Error()}
+		return cmp.Or(locate(nil, reflect.TypeOf(v).Elem(), text), &PlaceError{Problem: err.Error()})
 	}
 	tidy()
 	again, err := e.canonical(v)

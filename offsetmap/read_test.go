@@ -272,7 +272,7 @@ func TestAPlanThatBreaksARuleIsRefusedWithARightDigest(t *testing.T) {
 		"negative":          {func(b map[string]any) { b["savepoint"].(map[string]any)["checkpointId"] = -1 }, "checkpoint id -1"},
 		"list of null":      {func(b map[string]any) { b["earlier"] = nil }, "body.earlier: null is not in the expected form"},
 		"another rule":      {func(b map[string]any) { row(b, 1)["rule"] = "latest" }, `rule "latest"`},
-		"no acceptances":    {func(b map[string]any) { b["acceptances"] = []any{} }, "no acceptance in the plan covers"},
+		"no acceptances":    {func(b map[string]any) { b["acceptances"] = []any{} }, "no waiver in the plan covers"},
 		"unsorted findings": {func(b map[string]any) { f := b["findings"].([]any); f[0], f[1] = f[1], f[0] }, "body.findings[1]: not sorted"},
 		"the source":        {func(b map[string]any) { b["target"] = b["source"] }, "the same cluster as the source"},
 	} {

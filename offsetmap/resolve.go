@@ -20,22 +20,22 @@ type Input struct {
 // Resolve decides the cutover offset C for every partition, using only these rules:
 //
 //   - A stored C between the log start and the log end is used unchanged. A C above the
-//     last stable offset needs an acceptance, and always blocks if the job used
+//     last stable offset needs a waiver, and always blocks if the job used
 //     read_committed.
 //   - A marker on an empty partition gives C = log end. The marker [Unknown] blocks,
 //     because Flink never writes such a number.
 //   - A partition that the state does not list, or that only the enumerator knows, gives C
 //     = 0 if log start = log end = 0.
-//   - With an acceptance, the marker [Earliest] or an unlisted partition gives C = log
+//   - With a waiver, the marker [Earliest] or an unlisted partition gives C = log
 //     start.
-//   - With an acceptance, a C below the log start gives C = log start, and the lost offsets
+//   - With a waiver, a C below the log start gives C = log start, and the lost offsets
 //     are counted.
 //
 // Anything else blocks. If any partition blocks, the rows are nil, and [Blocked] of the
 // findings returns an error that lists every blocking finding. The rows are sorted by topic
-// and partition. The findings are sorted, and include warnings and accepted findings.
+// and partition. The findings are sorted, and include warnings and waived findings.
 func Resolve(in Input) ([]Row, []Finding) {
-	r := resolver{in: in, positions: make(map[TopicPartition]Position, len(in.Positions)), accepted: indexAcceptances(in.Acceptances)}
+	r := resolver{in: in, positions: make(map[TopicPartition]Position, len(in.Positions)), waivers: indexWaivers(in.Acceptances)}
 	r.collect()
 	measured := slices.Clone(in.Measured)
 	slices.SortStableFunc(measured, func(a, b Measured) int { return a.Compare(b.TopicPartition) })
@@ -61,7 +61,7 @@ func Resolve(in Input) ([]Row, []Finding) {
 	if len(measured) == 0 {
 		r.block(checkid.SourceNoPartition, "", "no topic of the migration has a partition")
 	}
-	findings := Accept(r.findings, in.Acceptances)
+	findings := Accept(r.blocks, in.Acceptances)
 	if Blocked(findings) != nil {
 		return nil, findings
 	}
@@ -71,30 +71,15 @@ func Resolve(in Input) ([]Row, []Finding) {
 type resolver struct {
 	in        Input
 	positions map[TopicPartition]Position
-	accepted  acceptanceIndex
-	findings  []Finding
+	waivers   waiverIndex
+	blocks
 }
 
-func (r *resolver) find(f Finding, format string, args ...any) {
-	f.Detail = fmt.Sprintf(format, args...)
-	r.findings = append(r.findings, f)
-}
-
-// block records a finding that cannot be waived.
-func (r *resolver) block(check, scope, format string, args ...any) {
-	r.find(Finding{Check: check, Severity: Block, Scope: scope, Acceptable: Never}, format, args...)
-}
-
-// couldNotRun records a measurement that is missing or contradicts itself.
-func (r *resolver) couldNotRun(check, scope, format string, args ...any) {
-	r.find(Finding{Check: check, Severity: Block, Scope: scope, Acceptable: Never, Unmade: true}, format, args...)
-}
-
-// requireAcceptance records that the row needs an acceptance, and reports whether the row has one.
-func (r *resolver) requireAcceptance(row *Row, format string, args ...any) bool {
+// requireWaiver records that the row needs a waiver, and reports whether the row has one.
+func (r *resolver) requireWaiver(row *Row, format string, args ...any) bool {
 	f, _ := row.needs()
-	r.find(f, format, args...)
-	return len(r.accepted.covering(f)) > 0
+	r.add(f, format, args...)
+	return len(r.waivers.covering(f)) > 0
 }
 
 // collect validates the input as a whole, and indexes the positions.
@@ -155,7 +140,7 @@ func (r *resolver) row(m Measured) (Row, bool) {
 
 // measured reports whether everything that the rules need was measured.
 func (r *resolver) measured(m Measured) bool {
-	scope, before := m.String(), len(r.findings)
+	scope, before := m.String(), len(r.blocks)
 	if err := m.Validate(); err != nil {
 		r.block(checkid.PlanPartitionInvalid, scope, "%v", err)
 	}
@@ -169,20 +154,23 @@ func (r *resolver) measured(m Measured) bool {
 	case rg.Start.IsNone() || rg.End.IsNone() || rg.Stable.IsNone():
 		r.couldNotRun(checkid.SourceRangeUnknown, scope, "log start %s, log end %s, last stable offset %s could not all be measured", rg.Start, rg.End, rg.Stable)
 	case rg.Start.Compare(rg.End) > 0 || rg.Start.Compare(rg.Stable) > 0:
-		r.couldNotRun(checkid.SourceRangeInconsistent, scope, "the log start %s is above the log end %s or the last stable offset %s: the offsets changed while they were read; try again", rg.Start, rg.End, rg.Stable)
+		r.couldNotRun(checkid.SourceRangeInconsistent, scope,
+			"the log start %s is above the log end %s or the last stable offset %s: the offsets changed while they were read; try again",
+			rg.Start, rg.End, rg.Stable)
 	}
-	return len(r.findings) == before
+	return len(r.blocks) == before
 }
 
 func (r *resolver) stored(row *Row) bool {
 	c := row.Found.Next
-	row.Rule, row.Next = RuleStored, c
+	row.Rule = RuleStored
+	row.Next = c
 	if row.Origin == FromGroup && row.Group != c {
 		r.block(checkid.SourceGroupMoved, row.String(), "the cutover offset C = %s was read from the group, but its committed offset is now %s: a consumer is still committing", c, row.Group)
 		return false
 	}
 	if stop := row.Found.Stop; !stop.IsNone() {
-		r.find(Finding{Check: checkid.SourceSplitBounded, Severity: Warn, Scope: row.String(), Acceptable: Never},
+		r.warn(checkid.SourceSplitBounded, row.String(),
 			"the job was set to stop before offset %s; MirrorMaker 2 will copy past that offset", stop)
 	}
 	if c.Compare(row.LogEnd) > 0 {
@@ -191,12 +179,17 @@ func (r *resolver) stored(row *Row) bool {
 		return false
 	}
 	if n, _ := row.LogStart.Sub(c); n > 0 {
-		row.Rule, row.Next, row.Lost = RuleExpiredAccepted, row.LogStart, n
-		return r.requireAcceptance(row, "the cutover offset C = %s is below the log start %s: %s expired and cannot be copied", c, row.LogStart, english.Phrase(n, "offset has", "offsets have"))
+		row.Rule = RuleExpiredAccepted
+		row.Next = row.LogStart
+		row.Lost = n
+		return r.requireWaiver(row, "the cutover offset C = %s is below the log start %s: %s expired and cannot be copied",
+			c, row.LogStart, english.Phrase(n, "offset has", "offsets have"))
 	}
 	if c.Compare(row.LastStable) > 0 {
 		if r.in.Isolation == ReadUncommitted {
-			return r.requireAcceptance(row, "the cutover offset C = %s is above the last stable offset %s: the job copied records of a transaction that is still open", c, row.LastStable)
+			return r.requireWaiver(row,
+				"the cutover offset C = %s is above the last stable offset %s: the job copied records of a transaction that is still open",
+				c, row.LastStable)
 		}
 		r.block(checkid.SourceOffsetAboveStable, row.String(),
 			"the cutover offset C = %s is above the last stable offset %s, which a %s job cannot have passed", c, row.LastStable, r.in.Isolation)
@@ -215,13 +208,17 @@ func (r *resolver) marked(row *Row) bool {
 		r.block(checkid.SourceMarkerUnknown, row.String(), "the split stores a negative number that Flink never writes: the state cannot be interpreted")
 		return false
 	case row.Range().Empty():
-		row.Rule, row.Next = RuleMarkedEmpty, row.LogEnd
+		row.Rule = RuleMarkedEmpty
+		row.Next = row.LogEnd
 		r.expiredUnread(row)
 		return true
 	case marker == Earliest:
-		row.Rule, row.Next = RuleEarliestAccepted, row.LogStart
+		row.Rule = RuleEarliestAccepted
+		row.Next = row.LogStart
 		r.expiredUnread(row)
-		return r.requireAcceptance(row, "the job was set to start at the earliest offset and had read nothing; an earlier run may already have copied records between the log start %s and the log end %s", row.LogStart, row.LogEnd)
+		return r.requireWaiver(row,
+			"the job was set to start at the earliest offset and had read nothing; an earlier run may already have copied records between the log start %s and the log end %s",
+			row.LogStart, row.LogEnd)
 	default:
 		r.block(checkid.SourceUnread, row.String(),
 			"the split has the marker %q instead of an offset, but the partition has records (log start %s, log end %s)", marker, row.LogStart, row.LogEnd)
@@ -241,14 +238,14 @@ func (r *resolver) unnamed(row *Row) bool {
 	if row.Found != nil {
 		what = fmt.Sprintf("only the enumerator knows the partition (%s)", row.Found.State)
 	}
-	return r.requireAcceptance(row, "%s; log start %s, log end %s; copying would begin at the log start", what, row.LogStart, row.LogEnd)
+	return r.requireWaiver(row, "%s; log start %s, log end %s; copying would begin at the log start", what, row.LogStart, row.LogEnd)
 }
 
 // expiredUnread warns if the log start is above 0. There is no way to know whether the
 // expired records were copied.
 func (r *resolver) expiredUnread(row *Row) {
 	if row.LogStart != offset0 {
-		r.find(Finding{Check: checkid.SourceUnreadExpired, Severity: Warn, Scope: row.String(), Acceptable: Never},
+		r.warn(checkid.SourceUnreadExpired, row.String(),
 			"the job's state shows no record read, and the log start is %s, not 0: records may have expired unread", row.LogStart)
 	}
 }

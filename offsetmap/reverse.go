@@ -23,7 +23,7 @@ type Reverse struct {
 	// based on Connect's offset, which may lack the last flush of a killed worker.
 	Copied int64 `json:"copied"`
 	// Lost is the number of offsets that expired before they were copied, and that a person
-	// accepted as lost.
+	// has waived as lost.
 	Lost int64 `json:"lost"`
 }
 
@@ -70,15 +70,15 @@ type Return struct {
 //     from offset 0, and its target partition began at 0.
 //   - A partition without a stored offset has C' = 0, if the plan cleared it (C = 0) or it
 //     was added later. No copied record was committed for it.
-//   - A topic in [Return.Selected] is treated like added partitions, unless an acceptance
+//   - A topic in [Return.Selected] is treated like added partitions, unless a waiver
 //     of rollback/unplanned leaves it out.
 //
-// These cases need an acceptance:
+// These cases need a waiver:
 //
-//   - Records from C' onward have expired. C' becomes the log start. The acceptance names
+//   - Records from C' onward have expired. C' becomes the log start. The waiver names
 //     the partition and the count ("orders-0:200").
 //   - M does not show that all earlier records were copied: copying may not have started at
-//     C, the offsets advanced without a recorded start, or a proof failed. The acceptance
+//     C, the offsets advanced without a recorded start, or a proof failed. The waiver
 //     names the connector.
 //   - Connect stores an offset for a topic that is in neither the plan nor an earlier wave.
 //     The topic gets no row.
@@ -96,7 +96,8 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 	r := reverser{now: now}
 	planned, topics := make(map[TopicPartition]bool, len(p.Body.Rows)), now.selectedTopics()
 	for _, row := range p.Body.Rows {
-		planned[row.TopicPartition], topics[row.Topic] = true, row.TopicID
+		planned[row.TopicPartition] = true
+		topics[row.Topic] = row.TopicID
 		r.rollbackOffset(stateAtResume{
 			TopicPartition: row.TopicPartition, id: row.TopicID, logEnd: row.LogEnd,
 			next: row.Next, wrote: row.Write.Result(), end: now.Ends[row.TopicPartition],
@@ -107,31 +108,34 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 			r.rollbackOffset(stateAtResume{TopicPartition: tp, id: id, logEnd: offset0, next: offset0, end: offset0, added: true})
 		}
 	}
-	earlier := map[string]bool{} // partitions added to these topics belong to their own wave
-	for tp := range highest(p.Body.Earlier) {
-		earlier[tp.Topic] = true
-	}
+	earlier := EarlierTopics(p.Body.Earlier) // partitions added to these topics belong to their own wave
 	for _, d := range p.Diff(now.Stored).Only(Unplanned) {
 		_, ours := topics[d.Topic]
+		_, ofEarlierWave := earlier[d.Topic]
 		_, measured := now.Measured[d.TopicPartition]
 		switch {
-		case !ours && earlier[d.Topic]:
+		case !ours && ofEarlierWave:
 		case !ours:
-			r.requireAcceptance(checkid.RollbackUnplanned, d.TopicPartition.String(), ByScope, "%s; the topic is not in the plan, so the rollback does not include it", d)
+			r.waivable(checkid.RollbackUnplanned, d.TopicPartition.String(), ByScope,
+				"%s; the topic is not in the plan, so the rollback does not include it", d)
 		case !measured:
 			r.block(checkid.SourcePartitionMissing, d.TopicPartition.String(), "%s, and the source has no such partition", d)
 		}
 	}
 	if now.Unrecorded && r.hasRun {
-		r.requireAcceptance(checkid.RollbackStartUnrecorded, p.Body.Connector.Name, Exact, "the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, perhaps not at the cutover offset, so records before the rollback offset may never have been copied")
+		r.waivable(checkid.RollbackStartUnrecorded, p.Body.Connector.Name, Exact,
+			"the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, "+
+				"perhaps not at the cutover offset, so records before the rollback offset may never have been copied")
 	}
 	if now.Overtaken {
-		r.requireAcceptance(checkid.RollbackOvertaken, p.Body.Connector.Name, Exact, "another client changed the offsets before the connector was resumed, so it may not have started at the cutover offset: records before the rollback offset may never have been copied")
+		r.waivable(checkid.RollbackOvertaken, p.Body.Connector.Name, Exact,
+			"another client changed the offsets before the connector was resumed, so it may not have started at the cutover offset: records before the rollback offset may never have been copied")
 	}
 	if now.ProofFailed {
-		r.requireAcceptance(checkid.RollbackProofFailed, p.Body.Connector.Name, Exact, "a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
+		r.waivable(checkid.RollbackProofFailed, p.Body.Connector.Name, Exact,
+			"a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
 	}
-	findings := Accept(r.findings, now.Acceptances)
+	findings := Accept(r.blocks, now.Acceptances)
 	if Blocked(findings) != nil {
 		return nil, findings
 	}
@@ -139,11 +143,11 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 	return r.rows, findings
 }
 
-// selectedTopics returns the Selected topics that no acceptance leaves out.
+// selectedTopics returns the Selected topics that no waiver leaves out.
 func (now Return) selectedTopics() map[string]TopicID {
 	out := map[string]TopicID{}
 	maps.Copy(out, now.Selected)
-	waivers := indexAcceptances(now.Acceptances)
+	waivers := indexWaivers(now.Acceptances)
 	for tp := range now.Measured {
 		if len(waivers.covering(Finding{Check: checkid.RollbackUnplanned, Scope: tp.String(), Acceptable: ByScope})) > 0 {
 			delete(out, tp.Topic)
@@ -164,24 +168,10 @@ type stateAtResume struct {
 }
 
 type reverser struct {
-	now      Return
-	hasRun   bool // Connect holds an offset above the plan's
-	rows     []Reverse
-	findings []Finding
-}
-
-func (r *reverser) block(check, scope, format string, args ...any) {
-	r.findings = append(r.findings, Finding{Check: check, Severity: Block, Scope: scope, Detail: fmt.Sprintf(format, args...), Acceptable: Never})
-}
-
-func (r *reverser) couldNotRun(check, scope, format string, args ...any) {
-	r.block(check, scope, format, args...)
-	r.findings[len(r.findings)-1].Unmade = true
-}
-
-func (r *reverser) requireAcceptance(check, scope string, a Acceptable, format string, args ...any) {
-	r.block(check, scope, format, args...)
-	r.findings[len(r.findings)-1].Acceptable = a
+	now    Return
+	hasRun bool // Connect holds an offset above the plan's
+	rows   []Reverse
+	blocks
 }
 
 // rollbackOffset computes the rollback offset of one partition, if a run that began at b can explain
@@ -200,15 +190,20 @@ func (r *reverser) rollbackOffset(b stateAtResume) {
 	case !there:
 		r.block(checkid.SourcePartitionMissing, scope, "the partition no longer exists: its topic was deleted or recreated")
 	case now.TopicID != b.id && b.added:
-		r.block(checkid.SourceTopicRecreated, scope, "the topic was recreated: its id is %s, but was %s when the connector copied it, so Connect's offset may belong to the old topic; if the topic is not in the plan, accept %s for %s to leave it out", now.TopicID, b.id, checkid.RollbackUnplanned, b.Topic)
+		r.block(checkid.SourceTopicRecreated, scope,
+			"the topic was recreated: its id is %s, but was %s when the connector copied it, "+
+				"so Connect's offset may belong to the old topic; if the topic is not in the plan, waive %s for %s to leave it out",
+			now.TopicID, b.id, checkid.RollbackUnplanned, b.Topic)
 	case now.TopicID != b.id:
 		r.block(checkid.SourceTopicRecreated, scope, "the topic was recreated: its id is %s, but the plan has %s, and the old offsets are not valid in the new topic", now.TopicID, b.id)
 	case log.Start.IsNone() || log.End.IsNone():
-		r.couldNotRun(checkid.SourceRangeUnknown, scope, "log start %s and log end %s could not both be measured", log.Start, log.End)
+		r.rangeUnknown(scope, log)
 	case log.Start.Compare(log.End) > 0:
 		r.couldNotRun(checkid.SourceRangeInconsistent, scope, "the log start %s is above the log end %s: the offsets changed while they were read; try again", log.Start, log.End)
 	case log.End.Compare(b.logEnd) < 0:
-		r.block(checkid.SourceLogTruncated, scope, "the log end is %s, but was %s when the plan was made: the log was truncated, so offsets up to the Connect offset %s may now hold different records", log.End, b.logEnd, m)
+		r.block(checkid.SourceLogTruncated, scope,
+			"the log end is %s, but was %s when the plan was made: the log was truncated, so offsets up to the Connect offset %s may now hold different records",
+			log.End, b.logEnd, m)
 	case m.IsNone() && !b.wrote.IsNone():
 		r.block(checkid.RollbackOffsetAbsent, scope, "Connect has no offset, but the plan wrote %s: the offset was cleared later", b.wrote)
 	case m.Compare(b.wrote) < 0:
@@ -216,11 +211,15 @@ func (r *reverser) rollbackOffset(b stateAtResume) {
 	case m != b.wrote && (now.TargetEnd.IsNone() || b.end.IsNone()):
 		r.couldNotRun(checkid.RollbackTargetUnknown, scope, "cannot tell whether anything was copied: the target end offset was %s before the start, and is %s now", b.end, now.TargetEnd)
 	case m != b.wrote && now.TargetEnd.Compare(b.end) <= 0:
-		r.block(checkid.RollbackOffsetWithoutRecords, scope, "the Connect offset moved from %s to %s, but the target end offset was %s before the start, and is %s now: the offset was set manually, or the copied records are gone", b.wrote, m, b.end, now.TargetEnd)
+		r.block(checkid.RollbackOffsetWithoutRecords, scope,
+			"the Connect offset moved from %s to %s, but the target end offset was %s before the start, and is %s now: the offset was set manually, or the copied records are gone",
+			b.wrote, m, b.end, now.TargetEnd)
 	case next.IsNone() || next.Compare(log.End) > 0:
 		r.block(checkid.RollbackOffsetBeyondEnd, scope, "the Connect offset M = %s points beyond the log end %s: the offset was set manually, or the log was truncated", m, log.End)
 	case noted && now.TargetEnd == progress.TargetEnd && m.Compare(progress.Offset) > 0:
-		r.block(checkid.RollbackOffsetWithoutRecords, scope, "the Connect offset moved from %s to %s after the connector stopped, but the target end offset is still %s: the records in between were never copied", progress.Offset, m, now.TargetEnd)
+		r.block(checkid.RollbackOffsetWithoutRecords, scope,
+			"the Connect offset moved from %s to %s after the connector stopped, but the target end offset is still %s: the records in between were never copied",
+			progress.Offset, m, now.TargetEnd)
 	default:
 		r.row(b, next, m, log)
 	}
@@ -231,8 +230,9 @@ func (r *reverser) row(b stateAtResume, next NextOffset, m SourceOffset, log Ran
 	row := Reverse{TopicPartition: b.TopicPartition, TopicID: b.id, Next: next, Stored: m, Added: b.added}
 	row.Copied, _ = next.Sub(b.next)
 	if n, _ := log.Start.Sub(next); n > 0 {
-		row.Next, row.Lost = log.Start, n
-		r.requireAcceptance(checkid.RollbackOffsetExpired, fmt.Sprintf("%s:%d", b, n), Exact,
+		row.Next = log.Start
+		row.Lost = n
+		r.waivable(checkid.RollbackOffsetExpired, fmt.Sprintf("%s:%d", b, n), Exact,
 			"the rollback offset %s is below the log start %s: %s expired, and Connect has no record that %s copied",
 			next, log.Start, english.Phrase(n, "offset has", "offsets have"), english.Agree(n, "it was", "they were"))
 	}

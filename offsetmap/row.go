@@ -1,8 +1,6 @@
 package offsetmap
 
 import (
-	"fmt"
-
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
@@ -27,7 +25,7 @@ type Row struct {
 	// none, and a restore then clears the offset.
 	Backup SourceOffset `json:"backup"`
 	// Lost is the number of expired offsets, from the stored C to the log start, that a person
-	// accepted as lost.
+	// has waived as lost.
 	Lost int64 `json:"lost"`
 }
 
@@ -64,12 +62,12 @@ const (
 	RuleMarkedEmpty Rule = "marked-empty"
 	// RuleUnnamedEmpty applies to an unlisted partition with log start = log end = 0: C = 0.
 	RuleUnnamedEmpty Rule = "unnamed-empty"
-	// RuleEarliestAccepted applies to the marker earliest, with an acceptance: C = log start.
+	// RuleEarliestAccepted applies to the marker earliest, with a waiver: C = log start.
 	RuleEarliestAccepted Rule = "earliest-accepted"
-	// RuleUnnamedAccepted applies to an unlisted partition that was accepted as unread: C = log
+	// RuleUnnamedAccepted applies to an unlisted partition with a waiver: C = log
 	// start.
 	RuleUnnamedAccepted Rule = "unnamed-accepted"
-	// RuleExpiredAccepted applies to a C below the log start, if the loss was accepted: C = log
+	// RuleExpiredAccepted applies to a C below the log start, if the loss was waived: C = log
 	// start, and Lost > 0.
 	RuleExpiredAccepted Rule = "expired-accepted"
 )
@@ -83,31 +81,28 @@ func (r Row) Range() Range { return Range{Start: r.LogStart, End: r.LogEnd, Stab
 // the topic was recreated, the cutover offset is no longer readable, the log was
 // truncated, or the measurement is incomplete. No findings means that the row is still valid.
 func (r Row) Recheck(now Measured) []Finding {
-	var out []Finding
-	block := func(check, format string, args ...any) {
-		out = append(out, Finding{Check: check, Severity: Block, Scope: r.String(), Detail: fmt.Sprintf(format, args...), Acceptable: Never})
-	}
-	rg := now.Range
+	var out blocks
+	scope, rg := r.String(), now.Range
 	switch {
 	case now.TopicPartition != r.TopicPartition:
-		block(checkid.SourceRangeUnknown, "%s was measured instead", now)
-		out[0].Unmade = true
+		out.couldNotRun(checkid.SourceRangeUnknown, scope, "%s was measured instead", now)
 		return out
 	case now.TopicID != r.TopicID:
-		block(checkid.SourceTopicRecreated, "the topic was recreated after the plan was made: its id is %s, but the plan has %s", now.TopicID, r.TopicID)
+		out.block(checkid.SourceTopicRecreated, scope, "the topic was recreated after the plan was made: its id is %s, but the plan has %s",
+			now.TopicID, r.TopicID)
 		return out // the offsets refer to a different log
 	case rg.Start.IsNone() || rg.End.IsNone():
-		block(checkid.SourceRangeUnknown, "log start %s and log end %s could not both be measured", rg.Start, rg.End)
-		out[0].Unmade = true
+		out.rangeUnknown(scope, rg)
 		return out
 	}
 	if n, _ := rg.Start.Sub(r.Next); n > 0 {
 		last, _ := rg.Start.Value()
-		block(checkid.SourceOffsetExpired, "%s from the cutover offset %s to %d %s deleted after the plan was made: the log start is %s, but was %s",
+		out.block(checkid.SourceOffsetExpired, scope,
+			"%s from the cutover offset %s to %d %s deleted after the plan was made: the log start is %s, but was %s",
 			english.Count(n, "offset"), r.Next, last-1, english.Agree(n, "was", "were"), rg.Start, r.LogStart)
 	}
 	if rg.End.Compare(r.LogEnd) < 0 {
-		block(checkid.SourceLogTruncated, "the log was truncated: the log end is %s, but was %s when the plan was made", rg.End, r.LogEnd)
+		out.block(checkid.SourceLogTruncated, scope, "the log was truncated: the log end is %s, but was %s when the plan was made", rg.End, r.LogEnd)
 	}
 	return out
 }

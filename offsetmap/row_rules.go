@@ -8,14 +8,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 )
 
-// needs returns the finding that must be accepted for the row to be valid. It returns false
-// if the row's rule needs no acceptance.
+// needs returns the finding that must be waived for the row to be valid. It returns false
+// if the row's rule needs no waiver.
 func (r Row) needs() (Finding, bool) {
 	f := Finding{Severity: Block, Scope: r.String(), Acceptable: ByScope}
 	switch {
 	case r.Rule == RuleExpiredAccepted:
-		// The count is part of the scope, so accepting the loss of 200 offsets does not accept 300.
-		f.Check, f.Scope, f.Acceptable = checkid.SourceOffsetExpired, fmt.Sprintf("%s:%d", r, r.Lost), Exact
+		// The count is part of the scope, so a waiver for 200 lost offsets does not cover 300.
+		f.Check = checkid.SourceOffsetExpired
+		f.Scope = fmt.Sprintf("%s:%d", r, r.Lost)
+		f.Acceptable = Exact
 	case r.Rule == RuleEarliestAccepted:
 		f.Check = checkid.SourceUnreadEarliest
 	case r.Rule == RuleUnnamedAccepted:

@@ -55,7 +55,8 @@ func normalize(b *Body) {
 		s.Files = cloneNonNil(s.Files)
 		b.Savepoint = &s
 	}
-	b.CreatedAt, b.ExpiresAt = At(b.CreatedAt.Time), At(b.ExpiresAt.Time)
+	b.CreatedAt = At(b.CreatedAt.Time)
+	b.ExpiresAt = At(b.ExpiresAt.Time)
 }
 
 // cloneNonNil returns a copy that is never nil, since nil would become null.

@@ -24,7 +24,9 @@ func (c *topicChecker) next(topic string, id TopicID, target string) string {
 		}
 		return ""
 	}
-	c.topic, c.id, c.target = topic, id, target
+	c.topic = topic
+	c.id = id
+	c.target = target
 	other, shared := c.targets[target]
 	if shared {
 		return fmt.Sprintf("target topic %q is also the target of source topic %q: their records would mix", target, other)

@@ -48,6 +48,13 @@ func (v *validator) need(place, s string) {
 	}
 }
 
+// wholeSeconds refuses a fraction, which the digest would not cover.
+func (v *validator) wholeSeconds(place string, t Time) {
+	if t.Nanosecond() != 0 {
+		v.bad(place, "%s and a fraction of a second", t)
+	}
+}
+
 // validate checks the body against the rules that Resolve follows, so that plans from other
 // sources obey them too. The error wraps ErrPlan and lists the first problems.
 func (b *Body) validate() error {
@@ -95,14 +102,8 @@ func (v *validator) head(b *Body) {
 	if b.Worker.ProducerClusterID != b.Target.ID {
 		v.bad("worker.producerClusterId", "the data producer reaches cluster %q, the target is %q", b.Worker.ProducerClusterID, b.Target.ID)
 	}
-	for _, t := range []struct {
-		place string
-		time  Time
-	}{{"createdAt", b.CreatedAt}, {"expiresAt", b.ExpiresAt}} {
-		if t.time.Nanosecond() != 0 { // the digest would not cover the fraction
-			v.bad(t.place, "%s and a fraction of a second", t.time)
-		}
-	}
+	v.wholeSeconds("createdAt", b.CreatedAt)
+	v.wholeSeconds("expiresAt", b.ExpiresAt)
 	if b.CreatedAt.Year() < 1970 {
 		v.bad("createdAt", "%s is not a valid creation time", b.CreatedAt)
 	}
@@ -153,7 +154,7 @@ func (v *validator) attestations(b *Body) {
 	}
 }
 
-// findings checks that no finding blocks, and that each waived finding has an acceptance in
+// findings checks that no finding blocks, and that each waived finding has a waiver in
 // this plan.
 func (v *validator) findings(b *Body) {
 	for i, a := range b.Acceptances {
@@ -163,7 +164,7 @@ func (v *validator) findings(b *Body) {
 		}
 		v.text(place, a.Check, a.Scope, a.By, a.Reason)
 	}
-	index := indexAcceptances(b.Acceptances)
+	index := indexWaivers(b.Acceptances)
 	for i, f := range b.Findings {
 		place := fmt.Sprintf("findings[%d]", i)
 		if i > 0 && b.Findings[i-1].Compare(f) > 0 {
@@ -176,13 +177,14 @@ func (v *validator) findings(b *Body) {
 		}
 		switch {
 		case f.Severity == Block:
-			v.bad(place, "%s blocks, and was not accepted", f.Check)
+			v.bad(place, "%s blocks, and was not waived", f.Check)
 		case f.Severity != Warn && f.Severity != Info:
 			v.bad(place+".severity", "%q", f.Severity)
 		case f.Accepted == nil && f.Unmade:
-			v.bad(place, "%s could not run, and was not accepted", f.Check)
-		case f.Accepted != nil && (f.Severity != Warn || !slices.ContainsFunc(index.covering(f), func(i int) bool { return b.Acceptances[i] == *f.Accepted })):
-			v.bad(place+".accepted", "no acceptance in the plan covers %s for %q", f.Check, f.Scope)
+			v.bad(place, "%s could not run, and was not waived", f.Check)
+		case f.Accepted == nil:
+		case f.Severity != Warn, !slices.ContainsFunc(index.covering(f), func(i int) bool { return b.Acceptances[i] == *f.Accepted }):
+			v.bad(place+".accepted", "no waiver in the plan covers %s for %q", f.Check, f.Scope)
 		}
 	}
 }
@@ -246,7 +248,7 @@ func (v *validator) rows(b *Body) {
 			bad("the cutover offset C = %s is above the last stable offset %s, which a %s job cannot have passed", r.Next, r.LastStable, b.Isolation)
 		}
 		if f, needed := r.needs(); needed && !accepted[[2]string{f.Check, f.Scope}] {
-			bad("the rule %s needs an acceptance of %s for %q, which is not among the findings", r.Rule, f.Check, f.Scope)
+			bad("the rule %s needs a waiver of %s for %q, which is not among the findings", r.Rule, f.Check, f.Scope)
 		}
 	}
 }

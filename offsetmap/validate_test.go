@@ -13,7 +13,7 @@ import (
 
 // TestSealRefuses changes one thing of a good body at a time.
 func TestSealRefuses(t *testing.T) {
-	const accepted = "needs an acceptance of "
+	const accepted = "needs a waiver of "
 	drop := func(check string) func(*offsetmap.Body) {
 		return func(b *offsetmap.Body) {
 			var kept []offsetmap.Finding
@@ -105,16 +105,16 @@ func TestSealRefuses(t *testing.T) {
 		"acceptance in halves":         {func(b *offsetmap.Body) { b.Acceptances[4].Reason, b.Acceptances[4].By = "x\xc3", "\xa9y" }, "body.acceptances[4]: "},
 		"acceptance in other halves":   {func(b *offsetmap.Body) { b.Acceptances[4].Scope, b.Acceptances[4].By = "x\xc3", "\xa9y" }, "body.acceptances[4]: "},
 		"finding in halves":            {func(b *offsetmap.Body) { b.Findings[0].Scope, b.Findings[0].Detail = "x\xc3", "\xa9y" }, "is not UTF-8"},
-		"a finding that blocks":        {func(b *offsetmap.Body) { b.Findings[0].Severity = offsetmap.Block }, "blocks, and was not accepted"},
+		"a finding that blocks":        {func(b *offsetmap.Body) { b.Findings[0].Severity = offsetmap.Block }, "blocks, and was not waived"},
 		"a finding of no severity":     {func(b *offsetmap.Body) { b.Findings[0].Severity = "" }, ".severity: "},
 		"a finding of no check":        {func(b *offsetmap.Body) { b.Findings[0].Check = "" }, ".check: empty"},
 		"a finding not UTF-8":          {func(b *offsetmap.Body) { b.Findings[0].Detail = "\xff" }, "is not UTF-8"},
 		"a finding not acceptable":     {func(b *offsetmap.Body) { b.Findings[0].Acceptable = "" }, ".acceptable: "},
-		"a check that was not made":    {func(b *offsetmap.Body) { b.Findings[0].Unmade = true }, "could not run, and was not accepted"},
-		"accepted by nobody here":      {func(b *offsetmap.Body) { b.Acceptances = b.Acceptances[1:] }, `no acceptance in the plan covers source/unread-earliest for "orders-4"`},
-		"accepted by somebody else":    {func(b *offsetmap.Body) { find(b, "source/position-missing").Accepted.By = "bo" }, "no acceptance in the plan covers source/position-missing"},
-		"accepted as information":      {func(b *offsetmap.Body) { find(b, "source/position-missing").Severity = offsetmap.Info }, "no acceptance in the plan covers source/position-missing"},
-		"accepted what never can be":   {func(b *offsetmap.Body) { find(b, "source/position-missing").Acceptable = offsetmap.Never }, "no acceptance in the plan covers source/position-missing"},
+		"a check that was not made":    {func(b *offsetmap.Body) { b.Findings[0].Unmade = true }, "could not run, and was not waived"},
+		"accepted by nobody here":      {func(b *offsetmap.Body) { b.Acceptances = b.Acceptances[1:] }, `no waiver in the plan covers source/unread-earliest for "orders-4"`},
+		"accepted by somebody else":    {func(b *offsetmap.Body) { find(b, "source/position-missing").Accepted.By = "bo" }, "no waiver in the plan covers source/position-missing"},
+		"accepted as information":      {func(b *offsetmap.Body) { find(b, "source/position-missing").Severity = offsetmap.Info }, "no waiver in the plan covers source/position-missing"},
+		"accepted what never can be":   {func(b *offsetmap.Body) { find(b, "source/position-missing").Acceptable = offsetmap.Never }, "no waiver in the plan covers source/position-missing"},
 		"loss without its finding":     {drop("source/offset-expired"), accepted + `source/offset-expired for "orders-6:200"`},
 		"unread without its finding":   {drop("source/unread-earliest"), accepted + `source/unread-earliest for "orders-4"`},
 		"unnamed without its finding":  {drop("source/position-missing"), accepted + `source/position-missing for "orders-5"`},
