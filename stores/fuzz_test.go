@@ -39,7 +39,7 @@ func FuzzLocation(f *testing.F) {
 
 func TestAPathThatLooksLikeCredentialsCanBeEscaped(t *testing.T) {
 	const directory = "webhdfs:/nn:9870/li@A.TEST/a?b=c"
-	s := &Store{ctx: t.Context(), mounts: []mount{{"webhdfs:/nn:9870", fstest.MapFS{"li@A.TEST/a?b=c/_metadata": {}}}}}
+	s := &Store{ctx: t.Context(), mounts: map[string]fs.FS{"webhdfs:/nn:9870": fstest.MapFS{"li@A.TEST/a?b=c/_metadata": {}}}}
 	if dir, err := s.Mount("webhdfs://nn:9870/li%40A.TEST/a%3Fb=c"); err != nil || dir != directory {
 		t.Errorf("%q, %v", dir, err)
 	}

@@ -33,7 +33,8 @@ func newGCS(ctx context.Context, o *options, bucket string) (objects, func(), er
 	// Google's clients accept this address with or without a scheme, and send no
 	// credentials to it.
 	if emulator := o.getenv("STORAGE_EMULATOR_HOST"); o.gcsEndpoint == "" && emulator != "" {
-		endpoint, anonymous = emulator, true
+		endpoint = emulator
+		anonymous = true
 		if !strings.Contains(emulator, "://") {
 			endpoint = "http://" + emulator
 		}
@@ -58,7 +59,10 @@ func newGCS(ctx context.Context, o *options, bucket string) (objects, func(), er
 	}
 	return &gcsBucket{
 		// A redirect would carry the token to wherever it points.
-		rest: rest{http: &http.Client{Transport: transport, CheckRedirect: noRedirect}, explain: gcsError, scrub: known.scrub},
+		rest: rest{
+			http:    &http.Client{Transport: transport, CheckRedirect: noRedirect},
+			explain: gcsError, foreign: "the response is not from Google Cloud Storage", scrub: known.scrub,
+		},
 		base: u, name: bucket,
 	}, closeIdle, nil
 }
@@ -68,7 +72,8 @@ func (b *gcsBucket) url(key string, query url.Values) *url.URL {
 	path, raw := "/storage/v1/b/"+b.name+"/o", "/storage/v1/b/"+url.PathEscape(b.name)+"/o"
 	if key != "" {
 		// The slashes of a key are escaped, too.
-		path, raw = path+"/"+key, raw+"/"+url.PathEscape(key)
+		path = path + "/" + key
+		raw = raw + "/" + url.PathEscape(key)
 	}
 	return &url.URL{Scheme: b.base.Scheme, Host: b.base.Host, Path: b.base.Path + path, RawPath: b.base.Path + raw, RawQuery: query.Encode()}
 }
@@ -119,19 +124,13 @@ func (b *gcsBucket) open(ctx context.Context, o object, offset, length int64) (i
 }
 
 func (b *gcsBucket) list(ctx context.Context, key string, limit int) ([]object, error) {
-	prefix := key
-	if prefix != "" {
-		prefix += "/"
-	}
+	prefix := prefixOf(key)
 	var all []object
-	for token := ""; ; {
-		q := url.Values{
-			"prefix": {prefix}, "delimiter": {"/"}, "maxResults": {strconv.Itoa(min(limit, 1000))},
-			"fields": {"prefixes,items(name,size,updated,generation),nextPageToken"},
-		}
-		if token != "" {
-			q.Set("pageToken", token)
-		}
+	q := url.Values{
+		"prefix": {prefix}, "delimiter": {"/"}, "maxResults": {strconv.Itoa(min(limit, 1000))},
+		"fields": {"prefixes,items(name,size,updated,generation),nextPageToken"},
+	}
+	for {
 		var page struct {
 			Prefixes []string    `json:"prefixes"`
 			Items    []gcsObject `json:"items"`
@@ -163,7 +162,7 @@ func (b *gcsBucket) list(ctx context.Context, key string, limit int) ([]object, 
 		if len(all) >= limit || page.Next == "" {
 			return all[:min(limit, len(all))], nil
 		}
-		token = page.Next
+		q.Set("pageToken", page.Next)
 	}
 }
 
@@ -176,10 +175,5 @@ func gcsError(status int, body []byte, line func(text string) string) error {
 	if err := json.Unmarshal(body, &out); err == nil && out.Error.Message != "" {
 		return meaning(status, fmt.Errorf("google cloud storage says %q", line(out.Error.Message)))
 	}
-	// A response that is not from GCS does not prove that the object is missing.
-	err := fmt.Errorf("the response is not from Google Cloud Storage: %q", line(string(body)))
-	if status == http.StatusNotFound {
-		return err
-	}
-	return meaning(status, err)
+	return nil
 }

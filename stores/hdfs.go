@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"io/fs"
 	"net"
 	"path"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -89,7 +91,8 @@ func newHDFS(ctx context.Context, o *options, authority string) (objects, func()
 		}
 		return &boundConn{conn, context.AfterFunc(ctx, func() { _ = conn.Close() })}, nil
 	}
-	h.options.NamenodeDialFunc, h.options.DatanodeDialFunc = dial, dial
+	h.options.NamenodeDialFunc = dial
+	h.options.DatanodeDialFunc = dial
 	return h, func() {
 		cancel()
 		h.mu.Lock()
@@ -101,6 +104,11 @@ func newHDFS(ctx context.Context, o *options, authority string) (objects, func()
 func hasPort(address string) bool {
 	_, _, err := net.SplitHostPort(address)
 	return err == nil
+}
+
+func isDialError(err error) bool {
+	e, ok := errors.AsType[*net.OpError](err)
+	return ok && e.Op == "dial"
 }
 
 // boundConn is a connection that ends with a context, or when the server stays silent.
@@ -200,10 +208,9 @@ func (h *hdfsCluster) connectTo(ctx context.Context, address string) error {
 	var failure error
 	for _, principal := range servicePrincipals(ctx, h.dns, h.options.KerberosServicePrincipleName, address) {
 		err := h.connectAs(ctx, address, principal)
-		if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" || err == nil || errors.Is(err, errStandby) {
-			return err
-		}
 		switch {
+		case err == nil, isDialError(err), errors.Is(err, errStandby):
+			return err
 		case failure == nil:
 			failure = err
 		case failure.Error() != err.Error():
@@ -219,7 +226,8 @@ func (h *hdfsCluster) connectTo(ctx context.Context, address string) error {
 // connectAs connects to a NameNode that has the given principal, which is empty without Kerberos.
 func (h *hdfsCluster) connectAs(ctx context.Context, address, principal string) (err error) {
 	options := h.options
-	options.Addresses, options.KerberosServicePrincipleName = []string{address}, principal
+	options.Addresses = []string{address}
+	options.KerberosServicePrincipleName = principal
 	if h.login != nil {
 		if options.KerberosClient, err = h.login.Client(ctx, principal); err != nil {
 			return err
@@ -239,7 +247,7 @@ func (h *hdfsCluster) connectAs(ctx context.Context, address, principal string) 
 	// The client reports these failures only as text.
 	text := err.Error()
 	// A NameNode that refuses a connection answers and closes it, and the client may notice either first.
-	refused := strings.Contains(text, "unexpected sequence number") || strings.Contains(text, "broken pipe") || strings.Contains(text, "connection reset")
+	refused := refusedConnection.MatchString(text)
 	switch {
 	case strings.Contains(text, "StandbyException"):
 		return errStandby
@@ -248,6 +256,8 @@ func (h *hdfsCluster) connectAs(ctx context.Context, address, principal string) 
 	}
 	return explainRPC(err)
 }
+
+var refusedConnection = regexp.MustCompile(`unexpected sequence number|broken pipe|connection reset`)
 
 // checkRPCPort makes sure that a Hadoop RPC server listens at an address. The client would take the
 // first bytes of any other reply, such as "HTTP", for a length, and allocate that many bytes.
@@ -281,7 +291,7 @@ type rpcError interface {
 func explainRPC(err error) error {
 	if e, ok := errors.AsType[rpcError](err); ok {
 		text, _, _ := strings.Cut(e.Message(), "\n")
-		return fmt.Errorf("hdfs says %s: %s", oneLine([]byte(e.Exception())), oneLine([]byte(text)))
+		return fmt.Errorf("hdfs says %s: %s", oneLine(e.Exception()), oneLine(text))
 	}
 	if text, ok := strings.CutPrefix(err.Error(), "no available namenodes: "); ok {
 		return errors.New(text)
@@ -350,11 +360,12 @@ func (h *hdfsCluster) open(ctx context.Context, o object, offset, _ int64) (io.R
 		if e, ok := errors.AsType[rpcError](err); ok && strings.HasSuffix(e.Exception(), ".AccessControlException") {
 			return fs.ErrPermission
 		}
-		if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" {
+		if isDialError(err) {
 			return fmt.Errorf("no DataNode can be reached: %w; check dfs.client.use.datanode.hostname and the firewall", err)
 		}
 		// The client loses bytes between the frames of SASL, which AES does not use.
-		if p := h.options.DataTransferProtection; p == "integrity" || p == "privacy" && h.conf.get("dfs.encrypt.data.transfer.cipher.suites") == "" {
+		p := h.options.DataTransferProtection
+		if withoutAES := p == "privacy" && h.conf.get("dfs.encrypt.data.transfer.cipher.suites") == ""; withoutAES || p == "integrity" {
 			return fmt.Errorf("%w: the data may be protected (dfs.data.transfer.protection: %s) without AES%s", err, p, readInstead)
 		}
 		return err
@@ -362,7 +373,7 @@ func (h *hdfsCluster) open(ctx context.Context, o object, offset, _ int64) (io.R
 	if err != nil {
 		return nil, err
 	}
-	return &hdfsStream{h, f, io.MultiReader(strings.NewReader(string(first[:])), f)}, nil
+	return &hdfsStream{h, f, io.MultiReader(bytes.NewReader(first[:]), f)}, nil
 }
 
 const readInstead = ", which this client cannot read: make a local copy with `hdfs dfs -get`, or use webhdfs://"

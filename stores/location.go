@@ -32,25 +32,25 @@ func (l location) aliases() []string {
 var s3Schemes = []string{"s3", "s3a", "s3p", "s3n"}
 
 func parseLocation(s string) (location, error) {
-	before, rest, ok := strings.Cut(s, ":")
-	// A single letter is a Windows drive.
-	if !ok || len(before) < 2 || strings.ContainsAny(before, `/\`) || localfs.IsURI(s) {
-		if s == "" {
-			return location{}, errors.New("the location is empty")
-		}
-		return location{path: s}, nil
-	}
-	l := location{scheme: strings.ToLower(before)}
+	l := location{scheme: strings.ToLower(localfs.Scheme(s))}
 	switch {
+	case s == "":
+		return l, errors.New("the location is empty")
+	case l.isLocal(), localfs.IsURI(s):
+		return location{path: s}, nil
 	case slices.Contains(s3Schemes, l.scheme):
 		l.scheme = "s3"
 	case l.isBucket(), l.scheme == "hdfs", l.scheme == "webhdfs", l.scheme == "swebhdfs":
 	default:
-		return location{}, fmt.Errorf("%w: savepoints are read from local paths and from file:, hdfs:, webhdfs:, s3:, gs:, oss:, cosn: and obs: locations, not from %s:; make a local copy with `hadoop fs -get` or the store's own tool, and give its path (in Go, flinkstate.Read takes any fs.FS)", flinkstate.ErrUnsupported, l.scheme)
+		return location{}, fmt.Errorf(
+			"%w: savepoints are read from local paths and from file:, hdfs:, webhdfs:, s3:, gs:, oss:, cosn: and obs: locations, not from %s:; "+
+				"make a local copy with `hadoop fs -get` or the store's own tool, and give its path (in Go, flinkstate.Read takes any fs.FS)",
+			flinkstate.ErrUnsupported, l.scheme)
 	}
 	if restapi.HoldsCredentials(s) {
 		return location{}, fmt.Errorf("%s: the location must not contain credentials (its text is withheld); in a path, write @ as %%40 and ? as %%3F", l.scheme)
 	}
+	_, rest, _ := strings.Cut(s, ":")
 	return l.at(s, rest)
 }
 
@@ -61,8 +61,9 @@ func (l location) at(s, rest string) (location, error) {
 	}
 	rest, ok := strings.CutPrefix(rest, "//")
 	l.authority, l.path, _ = strings.Cut(rest, "/")
+	defaultHDFS := l.scheme == "hdfs" && rest != ""
 	switch {
-	case !ok || l.authority == "" && (l.scheme != "hdfs" || rest == "") || l.authority == "." || l.authority == "..":
+	case !ok, l.authority == "" && !defaultHDFS, l.authority == ".", l.authority == "..":
 		return location{}, fmt.Errorf("%q: want %s://%s/path", s, l.scheme, map[bool]string{true: "bucket", false: "host"}[l.isBucket()])
 	case l.isBucket() && strings.ContainsAny(l.authority, `:\?#%`):
 		return location{}, fmt.Errorf("%q: %q is not the name of a bucket", s, l.authority)
@@ -70,18 +71,13 @@ func (l location) at(s, rest string) (location, error) {
 	if !utf8.ValidString(l.authority) || !utf8.ValidString(l.path) {
 		return location{}, fmt.Errorf("%q: the location is not UTF-8", s)
 	}
-	var elements []string
 	for e := range strings.SplitSeq(l.path, "/") {
-		switch e {
-		case "":
-			// Flink's own paths do not hold two slashes in a row (Path.normalizePath).
-		case ".", "..":
+		if e == "." || e == ".." {
 			return location{}, fmt.Errorf("%q: the path must not contain the element %q", s, e)
-		default:
-			elements = append(elements, e)
 		}
 	}
-	l.path = strings.Join(elements, "/")
+	// Flink's own paths do not hold two slashes in a row (Path.normalizePath).
+	l.path = path.Clean("/" + l.path)[1:]
 	return l, nil
 }
 

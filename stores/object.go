@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"strings"
 	"time"
 )
 
@@ -74,6 +75,9 @@ func key(name string) string {
 	}
 	return name
 }
+
+// prefixOf returns what the keys in a directory of a bucket begin with.
+func prefixOf(dir string) string { return strings.TrimPrefix(dir+"/", "/") }
 
 // find determines whether a name is an object or a directory, or does not exist.
 func (f objectFS) find(op, name string) (object, error) {
@@ -161,17 +165,15 @@ func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
 		if err != nil {
 			return nil, err
 		}
-		d.rest, d.read = all, true
+		d.rest = all
+		d.read = true
 	}
-	if n <= 0 {
-		all := d.rest
-		d.rest = nil
-		return all, nil
-	}
-	if len(d.rest) == 0 {
+	if n > 0 && len(d.rest) == 0 {
 		return nil, io.EOF
 	}
-	n = min(n, len(d.rest))
+	if n <= 0 || n > len(d.rest) {
+		n = len(d.rest)
+	}
 	part := d.rest[:n]
 	d.rest = d.rest[n:]
 	return part, nil

@@ -108,7 +108,8 @@ func WithS3Keys(access, secret string) Option {
 		if access == "" || secret == "" {
 			return errors.New("an S3 key is empty")
 		}
-		o.s3Access, o.s3Secret = access, secret
+		o.s3Access = access
+		o.s3Secret = secret
 		return nil
 	}
 }
@@ -184,7 +185,8 @@ func endpointURL(of, s string) (*url.URL, error) {
 	case u.RawQuery != "" || u.Fragment != "":
 		return nil, fmt.Errorf("%s endpoint: %s: the URL must not have a query or fragment", of, u.Host)
 	}
-	u.Path, u.RawPath = strings.TrimRight(u.Path, "/"), ""
+	u.Path = strings.TrimRight(u.Path, "/")
+	u.RawPath = ""
 	return u, nil
 }
 

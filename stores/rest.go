@@ -2,7 +2,6 @@ package stores
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,7 +9,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -29,20 +27,25 @@ const (
 // rest sends the reads of a store that has a plain HTTP interface.
 type rest struct {
 	http *http.Client
-	// explain extracts the store's message from an error response. Text quoted from the
-	// response is passed through line.
+	// explain extracts the store's message from an error response, and returns nil if the response
+	// is not the store's own. Text quoted from the response is passed through line.
 	explain func(status int, body []byte, line func(text string) string) error
+	// foreign says that a response is not the store's own.
+	foreign string
 	// scrub removes secrets from a text.
 	scrub func(text string) string
 }
 
-// get returns the body of an answer with status 200 or 206. What is shown in
-// errors is the URL without its query, which may hold a token.
+// getError returns the error of a request. It shows the URL without its query, which may hold a token.
+func getError(u *url.URL, format string, args ...any) error {
+	return fmt.Errorf("GET %s: %w", &url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}, fmt.Errorf(format, args...))
+}
+
+// get returns the body of an answer with status 200 or 206.
 func (r rest) get(ctx context.Context, u *url.URL, header http.Header) (*http.Response, error) {
-	shown := (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 	req, err := retryablehttp.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
-		return nil, fmt.Errorf("GET %s: %w", shown, restapi.WithoutURL(err))
+		return nil, getError(u, "%w", restapi.WithoutURL(err))
 	}
 	maps.Copy(req.Header, header)
 	req.Header.Set("User-Agent", "flinkmm2-stores")
@@ -61,25 +64,30 @@ func (r rest) get(ctx context.Context, u *url.URL, header http.Header) (*http.Re
 	}
 	resp, err := sender.Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("GET %s: %w", shown, restapi.WithoutURL(err))
+		return nil, getError(u, "%w", restapi.WithoutURL(err))
 	}
+	hint := restapi.ProxyHint(resp, "store", r.scrub)
 	// An object in Google Cloud Storage may be marked as a web page.
-	if hint := restapi.ProxyHint(resp, "store", r.scrub); hint != "" && resp.Header.Get("X-Goog-Generation") == "" {
-		_ = resp.Body.Close()
-		err = errors.New(hint)
-		if resp.StatusCode != http.StatusNotFound { // a proxy's 404 does not prove that a file is missing
-			err = meaning(resp.StatusCode, err)
-		}
-		return nil, fmt.Errorf("GET %s: status %d: %w", shown, resp.StatusCode, err)
-	}
-	if resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusPartialContent {
+	ofProxy := hint != "" && resp.Header.Get("X-Goog-Generation") == ""
+	status := resp.StatusCode
+	if succeeded := status == http.StatusOK || status == http.StatusPartialContent; succeeded && !ofProxy {
 		return resp, nil
 	}
-	body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-	_ = resp.Body.Close()
-	// Scrub before truncating, because a truncated secret would no longer be recognized.
-	line := func(text string) string { return oneLine([]byte(r.scrub(text))) }
-	return nil, fmt.Errorf("GET %s: status %d: %w", shown, resp.StatusCode, r.explain(resp.StatusCode, body, line))
+	defer resp.Body.Close()
+	if !ofProxy {
+		body, _ := io.ReadAll(io.LimitReader(resp.Body, restapi.MaxErrorBody))
+		// Scrub before truncating, because a truncated secret would no longer be recognized.
+		line := func(text string) string { return oneLine(r.scrub(text)) }
+		if err := r.explain(status, body, line); err != nil {
+			return nil, getError(u, "status %d: %w", status, err)
+		}
+		hint = fmt.Sprintf("%s: %q", r.foreign, line(string(body)))
+	}
+	err = errors.New(hint)
+	if status != http.StatusNotFound { // only the store's own 404 proves that a file is missing
+		err = meaning(status, err)
+	}
+	return nil, getError(u, "status %d: %w", status, err)
 }
 
 // meaning maps an HTTP status to the matching error of package fs.
@@ -103,16 +111,8 @@ func (r rest) json(ctx context.Context, u *url.URL, header http.Header, out any)
 		return err
 	}
 	defer resp.Body.Close()
-	body := &io.LimitedReader{R: resp.Body, N: maxJSON + 1}
-	err = json.NewDecoder(body).Decode(out)
-	switch {
-	case body.N <= 0:
-		err = fmt.Errorf("the response is longer than %d bytes", maxJSON)
-	case errors.Is(err, io.EOF):
-		err = io.ErrUnexpectedEOF
-	}
-	if err != nil {
-		return fmt.Errorf("GET %s://%s%s: %w", u.Scheme, u.Host, u.Path, err)
+	if err := restapi.Decode(resp, maxJSON, out, nil); err != nil {
+		return getError(u, "%w", err)
 	}
 	return nil
 }
@@ -121,47 +121,53 @@ func (r rest) json(ctx context.Context, u *url.URL, header http.Header, out any)
 // server may answer with all of it.
 func (r rest) content(ctx context.Context, u *url.URL, header http.Header, offset, length int64) (*http.Response, error) {
 	want := http.StatusOK
-	if offset > 0 || length >= 0 {
+	if byteRange := rangeOf(offset, length); byteRange != "" {
 		want = http.StatusPartialContent
-		last := ""
-		if length >= 0 {
-			last = strconv.FormatInt(offset+length-1, 10)
-		}
-		header.Set("Range", fmt.Sprintf("bytes=%d-%s", offset, last))
+		header.Set("Range", byteRange)
 	}
 	resp, err := r.get(ctx, u, header)
 	if err != nil {
 		return nil, err
 	}
+	err = checkRange(resp.Header, offset, length)
 	if resp.StatusCode != want {
-		_ = resp.Body.Close()
-		return nil, fmt.Errorf("GET %s://%s%s: status %d, expected %d: the server does not support range requests", u.Scheme, u.Host, u.Path, resp.StatusCode, want)
+		err = fmt.Errorf("status %d, expected %d: the server does not support range requests", resp.StatusCode, want)
 	}
-	if want == http.StatusPartialContent {
-		if err := checkRange(resp.Header, offset, length); err != nil {
-			_ = resp.Body.Close()
-			return nil, fmt.Errorf("GET %s://%s%s: %w", u.Scheme, u.Host, u.Path, err)
-		}
+	if err != nil {
+		_ = resp.Body.Close()
+		return nil, getError(u, "%w", err)
 	}
 	return resp, nil
 }
 
-// checkRange verifies that a response holds the requested range, which extends to the end
-// if length is negative. Otherwise, bytes from another position could be used unnoticed.
+// rangeOf returns the Range header for a part of a file, which extends to the end if length is
+// negative. It returns "" for the whole file.
+func rangeOf(offset, length int64) string {
+	switch {
+	case length > 0:
+		return fmt.Sprintf("bytes=%d-%d", offset, offset+length-1)
+	case offset > 0:
+		return fmt.Sprintf("bytes=%d-", offset)
+	}
+	return ""
+}
+
+// checkRange verifies that a response holds the requested range. Otherwise, bytes
+// from another position could be used unnoticed.
 func checkRange(header http.Header, offset, length int64) error {
-	want := fmt.Sprintf("bytes %d-", offset)
+	want := strings.Replace(rangeOf(offset, length), "=", " ", 1)
 	if length > 0 {
-		want += fmt.Sprintf("%d/", offset+length-1)
+		want += "/"
 	}
 	if got := header.Get("Content-Range"); !strings.HasPrefix(got, want) {
-		return fmt.Errorf("the response has Content-Range %q, expected %q: the server does not support range requests", oneLine([]byte(got)), want)
+		return fmt.Errorf("the response has Content-Range %q, expected %q: the server does not support range requests", oneLine(got), want)
 	}
 	return nil
 }
 
 // oneLine returns the beginning of a server's text, as one line.
-func oneLine(b []byte) string {
-	return restapi.Bound(strings.ToValidUTF8(strings.Join(strings.Fields(string(b)), " "), "\uFFFD"), 300)
+func oneLine(text string) string {
+	return restapi.Bound(strings.ToValidUTF8(strings.Join(strings.Fields(text), " "), "\uFFFD"), 300)
 }
 
 // errRedirect says that a redirect is not followed.

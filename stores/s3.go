@@ -54,7 +54,8 @@ func newS3(o *options, s s3Service, bucket string) (objects, func(), error) {
 	opts := &minio.Options{Creds: s.creds, Secure: u.Scheme == "https", Transport: proxyCheck{known}, MaxRetries: s3Attempts, Region: s.region}
 	if s.virtualHost {
 		// The consoles show the endpoint with the bucket in front, too.
-		opts.BucketLookup, u.Host = minio.BucketLookupDNS, strings.TrimPrefix(u.Host, bucket+".")
+		opts.BucketLookup = minio.BucketLookupDNS
+		u.Host = strings.TrimPrefix(u.Host, bucket+".")
 	}
 	c, err := minio.New(u.Host, opts)
 	if err != nil {
@@ -115,39 +116,26 @@ func (b *s3Bucket) open(ctx context.Context, o object, offset, length int64) (io
 			return nil, err
 		}
 	}
-	var err error
-	switch {
-	case length > 0:
-		err = opts.SetRange(offset, offset+length-1)
-	case offset > 0:
-		err = opts.SetRange(offset, 0)
-	}
-	if err != nil {
-		return nil, err
+	if byteRange := rangeOf(offset, length); byteRange != "" {
+		opts.Set("Range", byteRange)
 	}
 	body, info, header, err := b.core.GetObject(ctx, b.name, o.key, opts)
 	if err != nil {
 		return nil, b.fail(err)
 	}
-	if offset > 0 || length > 0 {
-		if err := checkRange(header, offset, length); err != nil {
-			_ = body.Close()
-			return nil, err
-		}
+	err = checkRange(header, offset, length)
+	if err == nil && info.ETag != o.version { // not every S3-compatible store supports the precondition
+		err = errReplaced
 	}
-	// Not every S3-compatible store supports the precondition.
-	if info.ETag != o.version {
+	if err != nil {
 		_ = body.Close()
-		return nil, errReplaced
+		return nil, err
 	}
 	return body, nil
 }
 
 func (b *s3Bucket) list(ctx context.Context, key string, limit int) ([]object, error) {
-	prefix := key
-	if prefix != "" {
-		prefix += "/"
-	}
+	prefix := prefixOf(key)
 	// Canceling the context ends the iterator's remaining work after an early exit.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -179,12 +167,12 @@ func (b *s3Bucket) fail(err error) error {
 	if !ok {
 		return restapi.WithoutURL(err)
 	}
-	text := fmt.Errorf("%s says %s: %s", b.scheme, oneLine([]byte(b.scrub(r.Code))), oneLine([]byte(b.scrub(r.Message))))
+	text := fmt.Errorf("%s says %s: %s", b.scheme, oneLine(b.scrub(r.Code)), oneLine(b.scrub(r.Message)))
 	switch {
 	case r.Code == codeProxy:
 		return errors.New(restapi.Line(b.scrub(r.Message), 1<<10))
 	case r.Region != "" && b.region != "" && r.Region != b.region && r.StatusCode != http.StatusNotFound && !b.virtualHost:
-		region := oneLine([]byte(b.scrub(r.Region)))
+		region := oneLine(b.scrub(r.Region))
 		return fmt.Errorf("the bucket %s is in the region %s, not in %s: set %s=%[2]s (%[5]w)", b.name, region, b.region, b.regionSetting, text)
 	case r.StatusCode == http.StatusMovedPermanently, strings.Contains(r.Message, "using the specified endpoint"):
 		return fmt.Errorf("the bucket %s is in another region than %s: correct %s (%w)", b.name, b.core.EndpointURL().Host, b.regionSetting, text)
@@ -193,19 +181,15 @@ func (b *s3Bucket) fail(err error) error {
 	case r.Code == "NoSuchBucket":
 		// Not an fs.ErrNotExist: it is not the file that is missing.
 		return fmt.Errorf("s3 has no bucket %s", b.name)
-	case r.Code == "NoSuchKey", r.StatusCode == http.StatusNotFound:
-		return fmt.Errorf("%w: %w", fs.ErrNotExist, text)
-	case r.StatusCode == http.StatusForbidden, r.StatusCode == http.StatusUnauthorized:
-		if b.chain != nil && b.chain.anonymous.Load() != nil {
-			return fmt.Errorf("%w: %w; the request was anonymous: %w", fs.ErrPermission, text, *b.chain.anonymous.Load())
-		}
-		if r.Code != "AccessDenied" { // such as a wrong key or an expired token
-			return fmt.Errorf("%w: %w", fs.ErrPermission, text)
-		}
-		return fmt.Errorf("%w: %w; without permission to list the bucket, a missing object gives this error too", fs.ErrPermission, text)
-	case r.StatusCode == http.StatusPreconditionFailed:
-		return errReplaced
-	default:
-		return text
+	case r.Code == "NoSuchKey":
+		return meaning(http.StatusNotFound, text)
 	}
+	switch err = meaning(r.StatusCode, text); {
+	case !errors.Is(err, fs.ErrPermission):
+	case b.chain != nil && b.chain.anonymous.Load() != nil:
+		err = fmt.Errorf("%w; the request was anonymous: %w", err, *b.chain.anonymous.Load())
+	case r.Code == "AccessDenied": // and not a wrong key or an expired token
+		err = fmt.Errorf("%w; without permission to list the bucket, a missing object gives this error too", err)
+	}
+	return err
 }

@@ -22,9 +22,11 @@ func awsService(ctx context.Context, o *options) s3Service {
 	}
 	switch access, secret := o.getenv("AWS_ACCESS_KEY_ID"), o.getenv("AWS_SECRET_ACCESS_KEY"); {
 	case o.s3Access != "":
-		s.creds, s.secret = credentials.NewStaticV4(o.s3Access, o.s3Secret, ""), o.s3Secret
+		s.creds = credentials.NewStaticV4(o.s3Access, o.s3Secret, "")
+		s.secret = o.s3Secret
 	case access != "" && secret != "": // the chain does not see the variables of WithEnv
-		s.creds, s.secret = credentials.NewStaticV4(access, secret, o.getenv("AWS_SESSION_TOKEN")), secret
+		s.creds = credentials.NewStaticV4(access, secret, o.getenv("AWS_SESSION_TOKEN"))
+		s.secret = secret
 	default:
 		s.chain = &chainProvider{ctx: ctx}
 		if o.transport != nil {

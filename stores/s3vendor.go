@@ -68,13 +68,15 @@ func vendorService(o *options, scheme string) (s3Service, error) {
 			return s, err
 		}
 		if s.endpoint == "" {
-			s.endpoint, s.region = get(source.names.endpoint), get(source.names.region)
+			s.endpoint = get(source.names.endpoint)
+			s.region = get(source.names.region)
 			if s.endpoint == "" && s.region != "" {
 				s.endpoint = fmt.Sprintf(v.byRegion, strings.TrimPrefix(s.region, "oss-"))
 			}
 		}
 		if access, secret := get(source.names.access), get(source.names.secret); s.creds == nil && access != "" && secret != "" {
-			s.creds, s.secret = credentials.NewStaticV4(access, secret, get(source.names.token)), secret
+			s.creds = credentials.NewStaticV4(access, secret, get(source.names.token))
+			s.secret = secret
 		}
 		if s.endpoint == "" || s.creds == nil {
 			continue

@@ -28,16 +28,11 @@ type Store struct {
 	//nolint:containedctx // the methods of fs.FS take none
 	ctx    context.Context
 	opts   *options
-	mounts []mount
+	mounts map[string]fs.FS // by path in the Store
 	closes []func()
 
 	dir  string
 	home location
-}
-
-type mount struct {
-	prefix string
-	fsys   fs.FS
 }
 
 var (
@@ -55,7 +50,7 @@ func Open(ctx context.Context, at string, opts ...Option) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("store of a savepoint: %w", err)
 	}
-	s := &Store{ctx: ctx, opts: o}
+	s := &Store{ctx: ctx, opts: o, mounts: map[string]fs.FS{}}
 	if s.dir, s.home, err = s.mount(at); err != nil {
 		s.Close()
 		return nil, err
@@ -102,13 +97,13 @@ func (s *Store) mount(at string) (string, location, error) {
 			return "", l, fmt.Errorf("%s: %w", l, err)
 		}
 	}
-	if s.find(l.mount()) == nil {
+	if s.mounts[l.mount()] == nil {
 		in, closeIt, err := s.connect(l)
 		if err != nil {
 			return "", l, fmt.Errorf("%s: %w", l, err)
 		}
 		s.closes = append(s.closes, closeIt)
-		s.mounts = append(s.mounts, mount{l.mount(), objectFS{s.ctx, in, l.mount()}})
+		s.mounts[l.mount()] = objectFS{s.ctx, in, l.mount()}
 	}
 	return s.decoded(l)
 }
@@ -134,22 +129,18 @@ func (s *Store) connect(l location) (objects, func(), error) {
 
 // decoded chooses between a location as it is written and percent-decoded.
 func (s *Store) decoded(l location) (string, location, error) {
-	readings := []location{l}
+	var readings []location // none if there is only one
 	if plain, err := url.PathUnescape(l.path); err == nil && plain != l.path {
 		if other, err := l.at(l.String(), "//"+l.authority+"/"+plain); err == nil {
-			readings = append(readings, other)
+			readings = []location{l, other}
 		}
 	}
-	if len(readings) > 1 {
-		for _, one := range readings {
-			name := one.name()
-			_, err := fs.Stat(s, name)
-			if err == nil {
-				return name, one, nil
-			}
-			if !errors.Is(err, fs.ErrNotExist) {
-				return "", l, err
-			}
+	for _, one := range readings {
+		switch _, err := fs.Stat(s, one.name()); {
+		case err == nil:
+			return one.name(), one, nil
+		case !errors.Is(err, fs.ErrNotExist):
+			return "", l, err
 		}
 	}
 	return l.name(), l, nil
@@ -171,8 +162,8 @@ func (s *Store) mountLocal(at string) (string, error) {
 	}
 	s.closes = append(s.closes, func() { _ = root.Close() })
 	prefix := path.Join("file:", filepath.ToSlash(filepath.Clean(dir)))
-	if s.find(prefix) == nil {
-		s.mounts = append(s.mounts, mount{prefix, root.FS()})
+	if s.mounts[prefix] == nil {
+		s.mounts[prefix] = root.FS()
 	}
 	return path.Join(prefix, name), nil
 }
@@ -189,79 +180,36 @@ func localPath(at string) (string, error) {
 	return filepath.Abs(at)
 }
 
-// find returns the mount of exactly this prefix, nil for none.
-func (s *Store) find(prefix string) fs.FS {
-	for _, m := range s.mounts {
-		if m.prefix == prefix {
-			return m.fsys
-		}
-	}
-	return nil
-}
-
-// at finds the mount of a path, the longest prefix first.
-func (s *Store) at(op, name string) (fs.FS, string, error) {
+// inMount runs an operation on a path in its mount, the one with the longest prefix. An error names the path in the Store.
+func inMount[T any](s *Store, op, name string, do func(fs.FS, string) (T, error)) (result T, err error) {
 	if !fs.ValidPath(name) {
-		return nil, "", &fs.PathError{Op: op, Path: name, Err: fs.ErrInvalid}
+		return result, &fs.PathError{Op: op, Path: name, Err: fs.ErrInvalid}
 	}
-	var best mount
-	rest := ""
-	for _, m := range s.mounts {
-		if len(m.prefix) < len(best.prefix) {
-			continue
+	prefix, rest := name, "."
+	for s.mounts[prefix] == nil {
+		if prefix == "." {
+			return result, &fs.PathError{Op: op, Path: name, Err: fs.ErrNotExist}
 		}
-		if name == m.prefix {
-			best, rest = m, "."
-		} else if r, ok := strings.CutPrefix(name, m.prefix+"/"); ok {
-			best, rest = m, r
-		}
+		rest = path.Join(path.Base(prefix), rest)
+		prefix = path.Dir(prefix)
 	}
-	if best.fsys == nil {
-		return nil, "", &fs.PathError{Op: op, Path: name, Err: fs.ErrNotExist}
-	}
-	return best.fsys, rest, nil
-}
-
-// renamed puts the path in the Store into an error.
-func renamed(err error, name string) error {
+	found, err := do(s.mounts[prefix], rest)
 	if e, ok := errors.AsType[*fs.PathError](err); ok {
-		return &fs.PathError{Op: e.Op, Path: name, Err: e.Err}
+		return result, &fs.PathError{Op: e.Op, Path: name, Err: e.Err}
 	}
-	return err
+	return found, err
 }
 
 // Open implements [fs.FS].
-func (s *Store) Open(name string) (fs.File, error) {
-	in, rest, err := s.at("open", name)
-	if err != nil {
-		return nil, err
-	}
-	f, err := in.Open(rest)
-	if err != nil {
-		return nil, renamed(err, name)
-	}
-	return f, nil
-}
+func (s *Store) Open(name string) (fs.File, error) { return inMount(s, "open", name, fs.FS.Open) }
 
 // Stat implements [fs.StatFS].
-func (s *Store) Stat(name string) (fs.FileInfo, error) {
-	in, rest, err := s.at("stat", name)
-	if err != nil {
-		return nil, err
-	}
-	info, err := fs.Stat(in, rest)
-	return info, renamed(err, name)
-}
+func (s *Store) Stat(name string) (fs.FileInfo, error) { return inMount(s, "stat", name, fs.Stat) }
 
 // ReadDir implements [fs.ReadDirFS]. It fails for a directory in a bucket or HDFS that has
 // more than 10,000 entries.
 func (s *Store) ReadDir(name string) ([]fs.DirEntry, error) {
-	in, rest, err := s.at("readdir", name)
-	if err != nil {
-		return nil, err
-	}
-	all, err := fs.ReadDir(in, rest)
-	return all, renamed(err, name)
+	return inMount(s, "readdir", name, fs.ReadDir)
 }
 
 // ReadSavepoint reads the savepoint or checkpoint at a location, as [flinkstate.ReadDir]
@@ -300,11 +248,7 @@ func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, op
 		if err != nil {
 			return nil, fmt.Errorf("path map: target of %q: %w", from, err)
 		}
-		for own := range mapped {
-			if strings.TrimRight(from, "/") == own {
-				delete(mapped, own)
-			}
-		}
+		delete(mapped, strings.TrimRight(from, "/"))
 		mapped[from] = dir
 	}
 	snap, err := flinkstate.Read(s, s.Dir(), append(o.read, flinkstate.WithPathMap(mapped))...)
@@ -321,7 +265,9 @@ func (s *Store) locate(err error) {
 	if e, ok := errors.AsType[*flinkstate.MissingFilesError](err); ok {
 		e.Metadata = s.Location(e.Metadata)
 		for i := range e.Files {
-			e.Files[i].Path, e.Files[i].To = s.Location(e.Files[i].Path), s.Location(e.Files[i].To)
+			file := &e.Files[i]
+			file.Path = s.Location(file.Path)
+			file.To = s.Location(file.To)
 		}
 	}
 	if e, ok := errors.AsType[*flinkstate.NoPositionError](err); ok {
@@ -350,14 +296,14 @@ func allLocal(at string, pathMap map[string]string) bool {
 // the Store has only one slash after the scheme.
 type shownError struct {
 	err    error
-	mounts []mount
+	mounts map[string]fs.FS
 }
 
 func (e *shownError) Error() string {
 	text := e.err.Error()
-	for _, m := range e.mounts {
-		text = strings.ReplaceAll(text, m.prefix, uri(m.prefix))
-		text = strings.ReplaceAll(text, escape.Line(m.prefix), escape.Line(uri(m.prefix)))
+	for _, prefix := range slices.Sorted(maps.Keys(e.mounts)) {
+		text = strings.ReplaceAll(text, prefix, uri(prefix))
+		text = strings.ReplaceAll(text, escape.Line(prefix), escape.Line(uri(prefix)))
 	}
 	return text
 }

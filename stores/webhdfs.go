@@ -8,12 +8,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/http"
 	"net/url"
 	"path"
 	"strconv"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -25,8 +26,7 @@ type webHDFS struct {
 	bases []*url.URL
 	query url.Values
 
-	mu     sync.Mutex
-	active int // of bases: the one that answered last
+	active atomic.Int64 // of bases: the one that answered last
 }
 
 func newWebHDFS(o *options, l location) (objects, func(), error) {
@@ -58,7 +58,7 @@ func newWebHDFS(o *options, l location) (objects, func(), error) {
 		// the data node needs.
 		rest: rest{
 			http:    &http.Client{Transport: known, CheckRedirect: guardRedirect},
-			explain: explainHDFS, scrub: known.scrub,
+			explain: explainHDFS, foreign: "the response is not from WebHDFS (is this the NameNode's HTTP port?)", scrub: known.scrub,
 		},
 		bases: bases, query: q,
 	}, closeIdle, nil
@@ -67,14 +67,9 @@ func newWebHDFS(o *options, l location) (objects, func(), error) {
 // try asks the last active name node, and then the others if that one is no longer active.
 func (h *webHDFS) try(key, op string, more url.Values, ask func(u *url.URL, header http.Header) error) error {
 	q := url.Values{"op": {op}}
-	for _, v := range []url.Values{h.query, more} {
-		for k := range v {
-			q.Set(k, v.Get(k))
-		}
-	}
-	h.mu.Lock()
-	first := h.active
-	h.mu.Unlock()
+	maps.Copy(q, h.query)
+	maps.Copy(q, more)
+	first := int(h.active.Load())
 	var errs []error
 	for i := range h.bases {
 		n := (first + i) % len(h.bases)
@@ -88,9 +83,7 @@ func (h *webHDFS) try(key, op string, more url.Values, ask func(u *url.URL, head
 		}
 		err := ask(u, header)
 		if err == nil {
-			h.mu.Lock()
-			h.active = n
-			h.mu.Unlock()
+			h.active.Store(int64(n))
 			return nil
 		}
 		errs = append(errs, err)
@@ -112,7 +105,8 @@ func (s fileStatus) object(key string) (object, error) {
 	o := object{key: key, size: s.Length, mod: time.UnixMilli(s.Modified).UTC()}
 	switch {
 	case s.Type == "DIRECTORY":
-		o.isDir, o.size = true, 0
+		o.isDir = true
+		o.size = 0
 	case s.Type != "FILE":
 		return object{}, fmt.Errorf("webhdfs reports that %s has the unsupported type %q", key, s.Type)
 	case s.Length < 0:
@@ -130,7 +124,7 @@ func (h *webHDFS) stat(ctx context.Context, key string) (o object, err error) {
 			return err
 		}
 		if out.Status == nil {
-			return fmt.Errorf("GET %s://%s%s: the response has no FileStatus", u.Scheme, u.Host, u.Path)
+			return getError(u, "the response has no FileStatus")
 		}
 		o, err = out.Status.object(key)
 		return err
@@ -140,12 +134,10 @@ func (h *webHDFS) stat(ctx context.Context, key string) (o object, err error) {
 
 func (h *webHDFS) open(ctx context.Context, o object, offset, length int64) (body io.ReadCloser, err error) {
 	q := url.Values{"offset": {strconv.FormatInt(offset, 10)}}
+	want := o.size - offset
 	if length >= 0 {
+		want = length
 		q.Set("length", strconv.FormatInt(length, 10))
-	}
-	want := length
-	if length < 0 {
-		want = o.size - offset
 	}
 	err = h.try(o.key, "OPEN", q, func(u *url.URL, header http.Header) error {
 		// net/http drops the length of what it unpacks.
@@ -156,7 +148,7 @@ func (h *webHDFS) open(ctx context.Context, o object, offset, length int64) (bod
 		}
 		if err := checkLength(resp.ContentLength, offset, want); err != nil {
 			_ = resp.Body.Close()
-			return fmt.Errorf("GET %s://%s%s: %w", u.Scheme, u.Host, u.Path, err)
+			return getError(u, "%w", err)
 		}
 		body = resp.Body
 		return nil
@@ -189,7 +181,7 @@ func (h *webHDFS) list(ctx context.Context, key string, limit int) (all []object
 			return err
 		}
 		if out.Statuses == nil {
-			return fmt.Errorf("GET %s://%s%s: the response has no FileStatuses", u.Scheme, u.Host, u.Path)
+			return getError(u, "the response has no FileStatuses")
 		}
 		all = all[:0]
 		for _, s := range out.Statuses.Status[:min(limit, len(out.Statuses.Status))] {
@@ -221,7 +213,7 @@ func (e *hdfsError) Is(target error) bool {
 	}
 }
 
-func explainHDFS(status int, body []byte, line func(text string) string) error {
+func explainHDFS(_ int, body []byte, line func(text string) string) error {
 	var out struct {
 		Remote struct {
 			Exception string `json:"exception"`
@@ -232,10 +224,5 @@ func explainHDFS(status int, body []byte, line func(text string) string) error {
 		text, _, _ := strings.Cut(out.Remote.Message, "\n")
 		return &hdfsError{line(out.Remote.Exception), line(text)}
 	}
-	// A response that is not from WebHDFS does not prove that the file is missing.
-	err := fmt.Errorf("the response is not from WebHDFS (is this the NameNode's HTTP port?): %q", line(string(body)))
-	if status == http.StatusNotFound {
-		return err
-	}
-	return meaning(status, err)
+	return nil
 }
