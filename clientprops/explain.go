@@ -44,7 +44,8 @@ func (p Props) Explain(err error) string {
 	case errors.Is(err, kerr.IllegalSaslState):
 		return fmt.Sprintf("the listener does not use SASL: security.protocol is %s, but the listener uses %s", p.Protocol(), p.without())
 	case errors.As(err, &host):
-		return "the broker's certificate does not match the host in bootstrap.servers or advertised.listeners: use a name from the certificate's subjectAltName (the CN is ignored), or set ssl.endpoint.identification.algorithm= (empty) to skip host name verification"
+		return "the broker's certificate does not match the host in bootstrap.servers or advertised.listeners: " +
+			"use a name from the certificate's subjectAltName (the CN is ignored), or set ssl.endpoint.identification.algorithm= (empty) to skip host name verification"
 	case errors.As(err, &authority), errors.As(err, &roots):
 		return "ssl.truststore.* does not contain the CA that signed the broker's certificate; without a trust store, this machine's CAs are used"
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
@@ -54,7 +55,8 @@ func (p Props) Explain(err error) string {
 	case errors.As(err, &record), overTLS(p.protocol) && errors.As(err, &first) && strings.Contains(err.Error(), "after a dial"):
 		return fmt.Sprintf("the server does not use TLS: security.protocol is %s, but the listener uses PLAINTEXT or SASL_PLAINTEXT, or the port is wrong", p.Protocol())
 	case errors.As(err, &alert) && alert.Op == "remote error": // of crypto/tls
-		return "the broker refused the TLS connection: if the broker requires a client certificate (ssl.client.auth), ssl.keystore.* must contain one that the broker trusts; otherwise check ssl.enabled.protocols"
+		return "the broker refused the TLS connection: if the broker requires a client certificate (ssl.client.auth), " +
+			"ssl.keystore.* must contain one that the broker trusts; otherwise check ssl.enabled.protocols"
 	case strings.Contains(err.Error(), "appear to be a tls alert"): // which has no type in franz-go
 		return fmt.Sprintf("the listener uses TLS: security.protocol is %s, but the listener uses SSL or SASL_SSL", p.Protocol())
 	case errors.As(err, &first):
@@ -76,13 +78,18 @@ func (p Props) explainLogin() string {
 	case oauthBearer:
 		return "the broker rejected the token: check clientId, and compare the issuer, audience and scope with the broker's sasl.oauthbearer.expected.*"
 	case gssapi:
-		return fmt.Sprintf("the broker rejected the ticket that the KDC issued for %s/HOST: compare %s with the listener's principal, and check the clocks; otherwise the broker's keytab is out of date, or its sasl.kerberos.principal.to.local.rules have no rule for the user", p.service, keyService)
+		return fmt.Sprintf(
+			"the broker rejected the ticket that the KDC issued for %s/HOST: compare %s with the listener's principal, and check the clocks; "+
+				"otherwise the broker's keytab is out of date, or its sasl.kerberos.principal.to.local.rules have no rule for the user",
+			p.service, keyService)
 	case awsIAM:
 		return "the broker rejected the AWS credentials: they need kafka-cluster:Connect on the cluster, and must not have expired"
 	case "":
 		return "the broker rejected the login"
 	default:
-		return fmt.Sprintf("the broker rejected %s with %s: the username or password in sasl.jaas.config is wrong, or the user has no credentials for %s", strings.TrimPrefix(p.principal, "User:"), p.mechanism, p.mechanism)
+		return fmt.Sprintf(
+			"the broker rejected %s with %s: the username or password in sasl.jaas.config is wrong, or the user has no credentials for %s",
+			strings.TrimPrefix(p.principal, "User:"), p.mechanism, p.mechanism)
 	}
 }
 
@@ -104,7 +111,8 @@ func explainToken(e *TokenError) string {
 	case e.Code == "invalid_scope":
 		return "no OAuth token: the server does not grant the scope in sasl.jaas.config to this client"
 	case e.Status == 400 || e.Status == 401 || e.Status == 403:
-		return "no OAuth token: clientId or clientSecret in sasl.jaas.config is wrong; set sasl.oauthbearer.header.urlencode=true if they contain characters other than letters and digits and the server decodes them"
+		return "no OAuth token: clientId or clientSecret in sasl.jaas.config is wrong; " +
+			"set sasl.oauthbearer.header.urlencode=true if they contain characters other than letters and digits and the server decodes them"
 	default:
 		return "no OAuth token: see the log of the server at sasl.oauthbearer.token.endpoint.url"
 	}

@@ -182,7 +182,8 @@ func (r *reader) ticketCache(options map[string]string) string {
 	name, from, remedy := options["ticketCache"], "the option ticketCache", `set ticketCache="`+byDefault+`"`
 	if name == "" {
 		name, _ = r.lookup("KRB5CCNAME")
-		from, remedy = "KRB5CCNAME", "`export KRB5CCNAME=FILE:"+byDefault+"`"
+		from = "KRB5CCNAME"
+		remedy = "`export KRB5CCNAME=FILE:" + byDefault + "`"
 	}
 	if m := cacheType.FindStringSubmatch(name); m != nil {
 		if !strings.EqualFold(m[1], "FILE") {

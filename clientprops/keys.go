@@ -38,12 +38,13 @@ func (r *reader) checkUnreadKeys() {
 		}
 		why, refused := refusedKeys[key]
 		if strings.HasPrefix(key, "sasl.oauthbearer.assertion.") {
-			why, refused = refusedKeys["sasl.oauthbearer.assertion.*"], true
+			why = refusedKeys["sasl.oauthbearer.assertion.*"]
+			refused = true
 		}
+		unusedTLS := strings.HasPrefix(key, "ssl.") && !overTLS(r.out.protocol)
+		unusedSASL := strings.HasPrefix(key, "sasl.") && !withLogin(r.out.protocol)
 		switch {
-		case strings.HasPrefix(key, "ssl.") && !overTLS(r.out.protocol) && known[key]:
-			r.warn(key, "ignored, because security.protocol is %s", r.out.protocol)
-		case strings.HasPrefix(key, "sasl.") && !withLogin(r.out.protocol) && known[key]:
+		case known[key] && (unusedTLS || unusedSASL):
 			r.warn(key, "ignored, because security.protocol is %s", r.out.protocol)
 		case refused:
 			r.fail(r.name(key), "%s", why)

@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
@@ -58,7 +59,8 @@ func (r *reader) bearer(options map[string]string) sasl.Mechanism {
 		return nil
 	}
 	source := &tokens{endpoint: r.endpoint(), turn: make(chan struct{}, 1), backoff: 100 * time.Millisecond, retryFor: 10 * time.Second}
-	source.id, source.secret = r.credential(options, "clientId", keyClientID), r.credential(options, "clientSecret", keySecret)
+	source.id = r.credential(options, "clientId", keyClientID)
+	source.secret = r.credential(options, "clientSecret", keySecret)
 	source.scope = r.keyOrOption(options, "scope", keyScope)
 	if d, ok := r.millis("sasl.login.retry.backoff.ms", time.Millisecond, time.Hour); ok {
 		source.backoff = d
@@ -144,7 +146,8 @@ func (r *reader) tokenTLS(options map[string]string) *tls.Config {
 		r.fail(keyJAAS, "option %w", p)
 	}
 	for _, n := range inner.out.notes {
-		n.Text, n.Key = "option "+n.String(), keyJAAS
+		n.Text = "option " + n.String()
+		n.Key = keyJAAS
 		r.out.notes = append(r.out.notes, n)
 	}
 	return config
@@ -207,7 +210,8 @@ func (s *tokens) get(ctx context.Context) (string, error) {
 		asked := time.Now()
 		token, lasts, err := s.ask(ctx)
 		if err == nil {
-			s.token, s.until = token, asked.Add(lasts*4/5)
+			s.token = token
+			s.until = asked.Add(lasts * 4 / 5)
 			return token, nil
 		}
 		if left := time.Until(end); left <= 0 || !err.temporary() || ctxtime.Sleep(ctx, min(pause, left)) != nil {
@@ -242,17 +246,15 @@ func (s *tokens) ask(ctx context.Context) (string, time.Duration, *TokenError) {
 	}
 	id, secret := s.id, s.secret
 	if s.encode {
-		id, secret = url.QueryEscape(id), url.QueryEscape(secret)
+		id = url.QueryEscape(id)
+		secret = url.QueryEscape(secret)
 	}
 	req.SetBasicAuth(id, secret)
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	req.Header.Set("Accept", "application/json")
 	resp, err := s.client.Do(req)
 	if err != nil {
-		if wrapped, is := errors.AsType[*url.Error](err); is {
-			err = wrapped.Err // without the URL a second time
-		}
-		return "", 0, &TokenError{URL: s.endpoint, Err: err}
+		return "", 0, &TokenError{URL: s.endpoint, Err: restapi.WithoutURL(err)}
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
@@ -264,15 +266,18 @@ func (s *tokens) ask(ctx context.Context) (string, time.Duration, *TokenError) {
 	if err == nil {
 		err = json.Unmarshal(body, &answer)
 	}
-	switch code := errorCode.FindString(answer.Error); {
+	failure := &TokenError{URL: s.endpoint, Status: resp.StatusCode, Code: errorCode.FindString(answer.Error)}
+	switch {
 	case resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated:
-		return "", 0, &TokenError{URL: s.endpoint, Status: resp.StatusCode, Code: code}
 	case err != nil:
-		return "", 0, &TokenError{URL: s.endpoint, Status: resp.StatusCode, Err: errors.New("the response is not a JSON object with an access_token")}
+		failure.Code = ""
+		failure.Err = errors.New("the response is not a JSON object with an access_token")
 	case answer.Token == "":
-		return "", 0, &TokenError{URL: s.endpoint, Status: resp.StatusCode, Code: code, Err: errors.New("the response has no access_token")}
+		failure.Err = errors.New("the response has no access_token")
+	default:
+		return answer.Token, lifetime(answer.Token, answer.Expires), nil
 	}
-	return answer.Token, lifetime(answer.Token, answer.Expires), nil
+	return "", 0, failure
 }
 
 // lifetime returns a token's lifetime, from expires_in or else from the exp claim. It returns 0

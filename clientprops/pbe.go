@@ -20,12 +20,12 @@ import (
 
 // The schemes of password-based encryption (RFC 8018, and RFC 7292, appendix C). go-pkcs12 has
 // them, but does not export them.
-var (
-	oidPBES2          = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 13}
-	oidPBKDF2         = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 12}
-	oidPBESHA13DES    = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 1, 3}
-	oidPBESHA1RC2Long = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 1, 5}
-	oidPBESHA1RC2     = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 1, 6}
+const (
+	oidPBES2          = "1.2.840.113549.1.5.13"
+	oidPBKDF2         = "1.2.840.113549.1.5.12"
+	oidPBESHA13DES    = "1.2.840.113549.1.12.1.3"
+	oidPBESHA1RC2Long = "1.2.840.113549.1.12.1.5"
+	oidPBESHA1RC2     = "1.2.840.113549.1.12.1.6"
 )
 
 var (
@@ -49,7 +49,7 @@ var errParameters = errors.New("the parameters of the encryption are invalid")
 // gives no error, but bytes that do not parse.
 func decrypt(scheme pkix.AlgorithmIdentifier, data []byte, password string) ([]byte, error) {
 	newCipher := pkcs12Cipher
-	if scheme.Algorithm.Equal(oidPBES2) {
+	if scheme.Algorithm.String() == oidPBES2 {
 		newCipher = pbes2Cipher
 	}
 	block, iv, err := newCipher(scheme, password)
@@ -76,7 +76,7 @@ func pbes2Cipher(scheme pkix.AlgorithmIdentifier, password string) (block cipher
 		return nil, nil, errParameters
 	}
 	newHash, size := pbkdf2Hashes[kdf.Hash.Algorithm.String()], aesCBCKeySizes[p.Cipher.Algorithm.String()]
-	if !p.KDF.Algorithm.Equal(oidPBKDF2) || newHash == nil || size == 0 {
+	if p.KDF.Algorithm.String() != oidPBKDF2 || newHash == nil || size == 0 {
 		return nil, nil, errors.New("PBES2 is supported only with PBKDF2 and AES-CBC")
 	}
 	key, err := pbkdf2.Key(newHash, password, kdf.Salt, kdf.Iterations, size)
@@ -96,12 +96,12 @@ func pkcs12Cipher(scheme pkix.AlgorithmIdentifier, password string) (block ciphe
 		return nil, nil, errParameters
 	}
 	key := func(size int) []byte { return derive(1, size, password, p.Salt, p.Iterations) }
-	switch id := scheme.Algorithm; {
-	case id.Equal(oidPBESHA13DES):
+	switch id := scheme.Algorithm.String(); id {
+	case oidPBESHA13DES:
 		block, err = des.NewTripleDESCipher(key(24)) //nolint:gosec // to read existing keys and stores
-	case id.Equal(oidPBESHA1RC2Long):
+	case oidPBESHA1RC2Long:
 		block = newRC2(key(16))
-	case id.Equal(oidPBESHA1RC2):
+	case oidPBESHA1RC2:
 		block = newRC2(key(5))
 	default:
 		return nil, nil, fmt.Errorf("the encryption scheme %s is not supported", id)
@@ -125,7 +125,7 @@ func derive(purpose byte, size int, password string, salt []byte, iterations int
 	fill := func(b []byte) []byte { return bytes.Repeat(b, v)[:(len(b)+v-1)/v*v] }
 	var wide []byte
 	for _, c := range utf16.Encode([]rune(password + "\x00")) {
-		wide = append(wide, byte(c>>8), byte(c&0xff))
+		wide = append(wide, byte(c>>8), byte(c))
 	}
 	if password == nullPassword {
 		wide = nil
@@ -142,7 +142,8 @@ func derive(purpose byte, size int, password string, salt []byte, iterations int
 			carry := 1
 			for i := v - 1; i >= 0; i-- {
 				carry += int(block[i]) + int(sum[i%sha1.Size])
-				block[i], carry = byte(carry&0xff), carry>>8
+				block[i] = byte(carry & 0xff)
+				carry = carry >> 8
 			}
 		}
 	}

@@ -57,14 +57,14 @@ func decryptKey(der []byte, password string) (key any, err error) {
 		Data   []byte
 	}
 	_, err = asn1.Unmarshal(der, &info)
-	switch scheme := info.Scheme.Algorithm; {
+	switch scheme := info.Scheme.Algorithm.String(); {
 	case err != nil:
 		return nil, errors.New("the key is damaged")
 	case password == "":
 		return nil, errors.New("the key is encrypted, but ssl.key.password is not set")
-	case scheme.Equal(oidPBES2):
+	case scheme == oidPBES2:
 		key, err = decryptPBES2(der, password)
-	case scheme.Equal(oidPBESHA13DES):
+	case scheme == oidPBESHA13DES:
 		var plain []byte
 		if plain, err = decrypt(info.Scheme, info.Data, password); err == nil {
 			key, err = x509.ParsePKCS8PrivateKey(plain)

@@ -13,14 +13,14 @@ import (
 )
 
 // The content types, bags and attributes of RFC 7292, and Java's attribute for a trusted entry.
-var (
-	oidData          = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 1}
-	oidEncryptedData = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 6}
-	oidShroudedKey   = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 10, 1, 2}
-	oidCertificate   = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 10, 1, 3}
-	oidFriendlyName  = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 20}
-	oidLocalKeyID    = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 21}
-	oidTrustedUsage  = asn1.ObjectIdentifier{2, 16, 840, 1, 113894, 746875, 1, 1}
+const (
+	oidData          = "1.2.840.113549.1.7.1"
+	oidEncryptedData = "1.2.840.113549.1.7.6"
+	oidShroudedKey   = "1.2.840.113549.1.12.10.1.2"
+	oidCertificate   = "1.2.840.113549.1.12.10.1.3"
+	oidFriendlyName  = "1.2.840.113549.1.9.20"
+	oidLocalKeyID    = "1.2.840.113549.1.9.21"
+	oidTrustedUsage  = "2.16.840.1.113894.746875.1.1"
 )
 
 var errDamagedPKCS12 = errors.New("the PKCS12 store is damaged")
@@ -98,7 +98,7 @@ func entriesOf(safes [][]safeBag) (keys, certificates []pkcs12Entry, err error) 
 	seenKeys := 0
 	for _, bags := range safes {
 		for i, bag := range bags {
-			isKey := bag.Type.Equal(oidShroudedKey)
+			isKey := bag.Type.String() == oidShroudedKey
 			if isKey {
 				seenKeys++
 			}
@@ -109,7 +109,7 @@ func entriesOf(safes [][]safeBag) (keys, certificates []pkcs12Entry, err error) 
 			switch {
 			case isKey && e.keyID != nil:
 				keys = append(keys, e)
-			case bag.Type.Equal(oidCertificate):
+			case bag.Type.String() == oidCertificate:
 				var value dataContent
 				if !parses(bag.Value.Bytes, &value) {
 					return nil, nil, errDamagedPKCS12
@@ -142,12 +142,12 @@ type bagAttribute struct {
 // entry reads the attributes. One that does not parse counts as absent.
 func (b safeBag) entry() (e pkcs12Entry) {
 	for _, a := range b.Attributes {
-		switch {
-		case a.Type.Equal(oidFriendlyName):
+		switch a.Type.String() {
+		case oidFriendlyName:
 			parses(a.Values.Bytes, &e.alias)
-		case a.Type.Equal(oidLocalKeyID):
+		case oidLocalKeyID:
 			parses(a.Values.Bytes, &e.keyID)
-		case a.Type.Equal(oidTrustedUsage):
+		case oidTrustedUsage:
 			e.trusted = true
 		}
 	}
@@ -172,9 +172,9 @@ func readSafes(data []byte, password string) ([][]safeBag, error) {
 		var plain []byte
 		var err error
 		switch {
-		case c.Type.Equal(oidEncryptedData):
+		case c.Type.String() == oidEncryptedData:
 			safes[i], err = decryptSafe(c.Content.Bytes, password)
-		case !c.Type.Equal(oidData), !parses(c.Content.Bytes, &plain), !parses(plain, &safes[i]):
+		case c.Type.String() != oidData, !parses(c.Content.Bytes, &plain), !parses(plain, &safes[i]):
 			err = errDamagedPKCS12
 		}
 		if err != nil {

@@ -38,7 +38,8 @@ func newReader(text []byte, opts []Option) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.values, r.shown = file.Values, mm2config.Printable(file)
+	r.values = file.Values
+	r.shown = mm2config.Printable(file)
 	r.withhold()
 	for _, w := range file.Warnings {
 		r.warn(r.printable(w.Key), "%s", w)
@@ -228,7 +229,8 @@ const envProvider = "org.apache.kafka.common.config.provider.EnvVarConfigProvide
 
 // expand resolves references to config providers.
 func (r *reader) expand() {
-	for _, name := range func() []string { all, _ := r.list("config.providers"); return all }() {
+	providers, _ := r.list("config.providers")
+	for _, name := range providers {
 		key := "config.providers." + name + ".class"
 		switch class, set := r.get(key); {
 		case !set:

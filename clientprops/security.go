@@ -8,6 +8,9 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 const (
@@ -38,11 +41,8 @@ func (r *reader) security() {
 	}
 }
 
-// tlsVersions are Java's names of the TLS versions, oldest first.
-var tlsVersions = []struct {
-	name    string
-	version uint16
-}{{"TLSv1", tls.VersionTLS10}, {"TLSv1.1", tls.VersionTLS11}, {"TLSv1.2", tls.VersionTLS12}, {"TLSv1.3", tls.VersionTLS13}}
+// tlsVersions are Java's names of the TLS versions, oldest first. Their numbers are consecutive, from [tls.VersionTLS10].
+var tlsVersions = []string{"TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"}
 
 // tls makes the configuration of SslConfigs and DefaultSslEngineFactory.
 func (r *reader) tls() *tls.Config {
@@ -74,10 +74,7 @@ func withoutHostName(config *tls.Config) {
 		if len(state.PeerCertificates) == 0 {
 			return errors.New("the broker presented no certificate")
 		}
-		between := x509.NewCertPool()
-		for _, c := range state.PeerCertificates[1:] {
-			between.AddCert(c)
-		}
+		between := credfile.Pool(state.PeerCertificates[1:])
 		_, err := state.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between})
 		if err != nil {
 			return &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}
@@ -88,11 +85,7 @@ func withoutHostName(config *tls.Config) {
 
 func (r *reader) versions(config *tls.Config) {
 	const enabled, protocol = "ssl.enabled.protocols", "ssl.protocol"
-	names := []string{"TLS"}
-	for _, v := range tlsVersions {
-		names = append(names, v.name)
-	}
-	r.choice(protocol, "", names...) // the enabled ones decide
+	r.choice(protocol, "", append([]string{"TLS"}, tlsVersions...)...) // the enabled ones decide
 	all, set := r.list(enabled)
 	if !set {
 		return
@@ -101,25 +94,24 @@ func (r *reader) versions(config *tls.Config) {
 		r.fail(enabled, "the value is empty")
 		return
 	}
-	on := make([]bool, len(tlsVersions))
+	var on []uint16
 	for _, name := range all {
-		at := slices.Index(names[1:], name)
+		at := slices.Index(tlsVersions, name)
 		if at < 0 {
-			r.fail(enabled, "%q is not one of %s", name, strings.Join(names[1:], ", "))
+			r.fail(enabled, "%q is not one of %s", name, english.Join(tlsVersions))
 			return
 		}
-		on[at] = true
+		on = append(on, tls.VersionTLS10+uint16(at))
 	}
-	from := slices.Index(on, true)
-	to := len(on) - 1
-	for !on[to] {
-		to--
-	}
-	if slices.Contains(on[from:to+1], false) {
+	slices.Sort(on)
+	on = slices.Compact(on)
+	oldest, newest := on[0], on[len(on)-1]
+	if int(newest-oldest) >= len(on) {
 		r.fail(enabled, "the list skips a TLS version, but Go's crypto/tls supports only a continuous range")
 		return
 	}
-	config.MinVersion, config.MaxVersion = tlsVersions[from].version, tlsVersions[to].version
+	config.MinVersion = oldest
+	config.MaxVersion = newest
 	if config.MinVersion < tls.VersionTLS12 {
 		r.warn(enabled, "TLS versions before 1.2 are insecure (RFC 8996)")
 	}

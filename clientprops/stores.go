@@ -63,11 +63,7 @@ func (r *reader) trusted() *x509.CertPool {
 		r.fail(key, "%w", withPasswordHint(err, secret))
 		return nil
 	}
-	pool := x509.NewCertPool()
-	for _, c := range all {
-		pool.AddCert(c)
-	}
-	return pool
+	return credfile.Pool(all)
 }
 
 func readStore(path string) ([]byte, error) {
@@ -103,9 +99,9 @@ func withPasswordHint(err error, password string) error {
 // binary detects whether a binary store is PKCS12 or JKS.
 func binary(data []byte) (string, error) {
 	switch {
-	case bytes.HasPrefix(data, []byte{0xfe, 0xed, 0xfe, 0xed}):
+	case bytes.HasPrefix(data, []byte("\xfe\xed\xfe\xed")):
 		return storeJKS, nil
-	case bytes.HasPrefix(data, []byte{0xce, 0xce, 0xce, 0xce}):
+	case bytes.HasPrefix(data, []byte("\xce\xce\xce\xce")):
 		return "", errors.New("JCEKS stores are not supported: convert the store to PKCS12 with keytool -importkeystore")
 	case bytes.HasPrefix(data, []byte("/u3+7Q")), bytes.HasPrefix(data, []byte("MI")):
 		return "", errors.New("the file is in base64: decode it with base64 -d")
@@ -248,9 +244,13 @@ func clientCertificatesIn(data []byte, kind, password, keyPassword string, hasPa
 // identity pairs a key with its certificate and that certificate's issuers. A store may list
 // them in any order, and among unrelated certificates.
 func identity(key any, all []*x509.Certificate) ([]tls.Certificate, error) {
-	at, err := indexOfKey(key, all)
-	if err != nil {
-		return nil, err
+	signer, canSign := key.(crypto.Signer)
+	at := slices.IndexFunc(all, func(c *x509.Certificate) bool {
+		public, ok := c.PublicKey.(interface{ Equal(x crypto.PublicKey) bool })
+		return ok && canSign && public.Equal(signer.Public())
+	})
+	if at < 0 {
+		return nil, errors.New("no certificate in the store belongs to the private key")
 	}
 	own := tls.Certificate{PrivateKey: key, Leaf: all[at]}
 	for at >= 0 {
@@ -260,18 +260,6 @@ func identity(key any, all []*x509.Certificate) ([]tls.Certificate, error) {
 		at = slices.IndexFunc(all, func(c *x509.Certificate) bool { return issued(c, last) })
 	}
 	return []tls.Certificate{own}, nil
-}
-
-func indexOfKey(key any, all []*x509.Certificate) (int, error) {
-	signer, canSign := key.(crypto.Signer)
-	at := slices.IndexFunc(all, func(c *x509.Certificate) bool {
-		public, ok := c.PublicKey.(interface{ Equal(x crypto.PublicKey) bool })
-		return ok && canSign && public.Equal(signer.Public())
-	})
-	if at < 0 {
-		return 0, errors.New("no certificate in the store belongs to the private key")
-	}
-	return at, nil
 }
 
 // issued reports whether c names ca as its issuer.

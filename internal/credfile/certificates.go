@@ -28,6 +28,15 @@ func Authorities(text []byte) ([]*x509.Certificate, error) {
 	})
 }
 
+// Pool returns a pool of the certificates.
+func Pool(all []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, c := range all {
+		pool.AddCert(c)
+	}
+	return pool
+}
+
 func certificates(text []byte, leaveOut func(der []byte) bool) (all []*x509.Certificate, err error) {
 	text = Text(text)
 	var left []error

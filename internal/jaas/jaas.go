@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -48,7 +49,7 @@ func (s *scanner) login(module token) (Login, error) {
 	switch {
 	case flag.is("{") && !s.file:
 		return Login{}, s.wrong(flag, "this is the syntax of a JAAS file: keep only the text between the braces")
-	case flag.kind != word || login.Flag != "required" && login.Flag != "requisite" && login.Flag != "sufficient" && login.Flag != "optional":
+	case flag.kind != word, !slices.Contains([]string{"required", "requisite", "sufficient", "optional"}, login.Flag):
 		return Login{}, s.wrong(flag, `a control flag such as "required" is expected after the login module`)
 	}
 	for key := s.next(); !key.is(";"); key = s.next() {
