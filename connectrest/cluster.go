@@ -424,7 +424,8 @@ func judgeViews(views []WorkerView, differ string) ProbeReport {
 		}
 		if len(answering) > 1 && len(r.Advertised) == 1 && tasks > len(answering) {
 			add(ProbeSharedAddress, answering, fmt.Sprintf("%d workers respond, but all %d connectors and tasks are reported to run on %s", len(answering), tasks, r.Advertised[0]),
-				"give each worker its own rest.advertised.host.name that the other workers can reach, not the name of a load balancer or a service; if one worker really has all the work, wait for the rebalance (scheduled.rebalance.max.delay.ms)")
+				"give each worker its own rest.advertised.host.name that the other workers can reach, not the name of a load balancer or a service; "+
+					"if one worker really has all the work, wait for the rebalance (scheduled.rebalance.max.delay.ms)")
 		}
 	}
 	slices.SortStableFunc(r.Findings, func(a, b ProbeFinding) int {

@@ -492,7 +492,8 @@ func (c *Client) CreateThenStop(ctx context.Context, req CreateRequest, idle Con
 		case !maps.Equal(left.Config, named(idle, req.Name)):
 			return ConnectorInfo{}, err
 		}
-		first, err = way, nil
+		first = way
+		err = nil
 	}
 	if err != nil || first.InitialState != "" {
 		return info, err

@@ -96,11 +96,11 @@ type Error struct {
 
 // Error returns the sentinel errors, the request, the response, the cause and the hint.
 func (e *Error) Error() string {
-	var text string
+	var b strings.Builder
 	for _, m := range e.meanings {
-		text += m.Error() + ": "
+		b.WriteString(m.Error() + ": ")
 	}
-	return text + restapi.Failure{
+	return b.String() + restapi.Failure{
 		Method: e.Method, URL: e.URL, Status: e.StatusCode, Message: e.Message, Cause: e.cause, Attempts: e.Attempts, Hint: e.Hint,
 	}.String()
 }
@@ -357,11 +357,13 @@ func judgeFailure(ctx context.Context, err error, connected bool) answer {
 	}
 	a := answer{meaning: ErrNoAnswer, retry: restapi.Patiently, tryOtherWorker: true}
 	if !connected {
-		a.meaning, a.effect = ErrUnreachable, notSent
+		a.meaning = ErrUnreachable
+		a.effect = notSent
 	}
 	switch timeout, ok := errors.AsType[net.Error](err); {
 	case ctx.Err() != nil:
-		a.retry, a.tryOtherWorker = restapi.Never, false
+		a.retry = restapi.Never
+		a.tryOtherWorker = false
 	case ok && timeout.Timeout():
 		a.detail = a.meaning
 		a.meaning = ErrTimedOut

@@ -299,7 +299,8 @@ func (c *Client) AwaitStableOffsets(ctx context.Context, name string, quiet, wit
 		} else if diff := DiffOffsets(last, got); diff != nil {
 			lacks = fmt.Errorf("the offsets are still changing: %w", diff)
 		}
-		last, since = got, now
+		last = got
+		since = now
 		return lacks, nil
 	})
 	return last, err
@@ -377,7 +378,8 @@ func (l *offsetList) list() []Offset {
 	}
 	for i, z := range l.sizes {
 		if n := int(z.partition) + int(z.offset); n > 0 && at+n > len(l.blocks[block]) {
-			block, at = block+1, 0
+			block = block + 1
+			at = 0
 		}
 		list[i] = Offset{Partition: text(z.partition), Offset: text(z.offset)}
 	}

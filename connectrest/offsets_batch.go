@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -105,12 +106,13 @@ func (e *PartsError) Error() string {
 	if errors.Is(e.Err, ErrTimedOut) {
 		text += " (the worker stores smaller parts faster: see WithPartSize)"
 	}
+	clauses := []string{text}
 	for _, state := range []PartState{PartWritten, PartUnknown, PartNotWritten} {
 		if parts := e.In(state); len(parts) > 0 && len(e.Parts) > 1 {
-			text += fmt.Sprintf("; %s: %s", state, describeParts(parts))
+			clauses = append(clauses, fmt.Sprintf("%s: %s", state, describeParts(parts)))
 		}
 	}
-	return text
+	return strings.Join(clauses, "; ")
 }
 
 // Unwrap returns the underlying error.
@@ -132,7 +134,8 @@ func describeParts(parts []Part) string {
 		runs = append(runs, run)
 		first = i + 1
 	}
-	return fmt.Sprintf("%s %s (%s)", english.Agree(len(parts), "part", "parts"), restapi.Bound(english.Join(runs), 512), english.Count(partitions, "partition"))
+	return fmt.Sprintf("%s %s (%s)",
+		english.Agree(len(parts), "part", "parts"), restapi.Bound(english.Join(runs), 512), english.Count(partitions, "partition"))
 }
 
 // PartsOption changes how [Client.AlterOffsetsInParts] works.
@@ -152,7 +155,8 @@ func WithPartSize(partitions, bytes int) PartsOption {
 		if partitions < 1 || bytes < 1 {
 			return fmt.Errorf("the size of a part is %d partitions and %d bytes, both must be positive", partitions, bytes)
 		}
-		s.entries, s.bytes = partitions, bytes
+		s.entries = partitions
+		s.bytes = bytes
 		return nil
 	}
 }
@@ -177,7 +181,8 @@ func WithPartsReadBack(within time.Duration) PartsOption {
 		if within <= 0 {
 			return fmt.Errorf("the read-back timeout is %v, it must be positive", within)
 		}
-		s.within, s.skipReadBack = within, false
+		s.within = within
+		s.skipReadBack = false
 		return nil
 	}
 }
@@ -253,7 +258,8 @@ func (c *Client) readUnknown(ctx context.Context, e *PartsError, s partsSettings
 	var list []Offset
 	for i := range e.Parts {
 		if p := &e.Parts[i]; p.State == PartUnknown {
-			unknown, list = append(unknown, p), append(list, p.Offsets...)
+			unknown = append(unknown, p)
+			list = append(list, p.Offsets...)
 		}
 	}
 	if len(unknown) == 0 {
@@ -261,7 +267,8 @@ func (c *Client) readUnknown(ctx context.Context, e *PartsError, s partsSettings
 	}
 	equal, err := c.awaitStored(ctx, e.Name, list, s.within)
 	if onlyDiffers := equal != nil && ctx.Err() == nil && errors.Is(err, ErrReadBack); err != nil && !onlyDiffers {
-		e.Failed, e.Err = unknown[0].Number, fmt.Errorf("%w: reading the part back before resending it: %w", ErrOutcomeUnknown, err)
+		e.Failed = unknown[0].Number
+		e.Err = fmt.Errorf("%w: reading the part back before resending it: %w", ErrOutcomeUnknown, err)
 		return e
 	}
 	for _, p := range unknown {
@@ -300,7 +307,8 @@ func cutParts(offsets []Offset, entries, bytes int) ([]Part, error) {
 	start, size := 0, frame
 	end := func(i int) {
 		parts = append(parts, Part{Number: len(parts) + 1, Offsets: offsets[start:i:i], State: PartNotWritten})
-		start, size = i, frame
+		start = i
+		size = frame
 	}
 	for i, o := range offsets {
 		n := entrySize(o)
@@ -339,7 +347,8 @@ func (c *Client) sendParts(ctx context.Context, e *PartsError, all []Offset, s p
 			if errors.Is(err, ErrOutcomeUnknown) {
 				p.State = PartUnknown
 			}
-			e.Failed, e.Err = p.Number, err
+			e.Failed = p.Number
+			e.Err = err
 			return e
 		}
 		p.State = PartWritten

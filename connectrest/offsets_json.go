@@ -125,7 +125,8 @@ func (s *offsetStream) entries(d *json.Decoder) error {
 	}
 	var o Offset // its memory is reused for each entry
 	for d.More() {
-		o.Partition, o.Offset = o.Partition[:0], o.Offset[:0]
+		o.Partition = o.Partition[:0]
+		o.Offset = o.Offset[:0]
 		if err := d.Decode(&o); err != nil {
 			return err
 		}

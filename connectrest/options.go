@@ -410,7 +410,8 @@ func WithClientCertificate(certFile, keyFile string) Option {
 		if certFile == "" || keyFile == "" {
 			return errors.New("the client certificate needs a certificate file and a key file")
 		}
-		s.certFile, s.keyFile = certFile, keyFile
+		s.certFile = certFile
+		s.keyFile = keyFile
 		return nil
 	}
 }

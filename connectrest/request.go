@@ -327,7 +327,8 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		a = judgeFailure(ctx, err, resp != nil || k.connected.Load() || !k.client.traced)
 		e.cause = scrubError(restapi.WithoutURL(err), k.scrub)
 		if resp != nil {
-			e.StatusCode, e.Hint = resp.StatusCode, restapi.ProxyHint(resp, "worker", k.scrub)
+			e.StatusCode = resp.StatusCode
+			e.Hint = restapi.ProxyHint(resp, "worker", k.scrub)
 			if resp.StatusCode/100 != 2 {
 				// The status is in alsoOK, but the body could not be decoded.
 				a = judgeAnswer(resp.StatusCode, false, "", k.request)
@@ -346,7 +347,8 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 			text = restapi.Bound(strings.Join(strings.Fields(text), " "), maxForeign)
 			e.Hint = restapi.ProxyHint(resp, "worker", k.scrub)
 		}
-		e.StatusCode, e.Code = resp.StatusCode, code
+		e.StatusCode = resp.StatusCode
+		e.Code = code
 		if resp.StatusCode/100 != 3 { // the body of a redirect repeats the address with its query
 			e.Message = plainText(text)
 		}
@@ -396,7 +398,8 @@ func (k *call) prepare(req *http.Request) error {
 	if err != nil {
 		return err
 	}
-	req.URL, req.Host = u, u.Host
+	req.URL = u
+	req.Host = u.Host
 	return k.addCredentials(req)
 }
 

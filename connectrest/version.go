@@ -61,7 +61,8 @@ func ParseVersion(s string) (Version, error) {
 		case 5:
 			v.major = 2
 		case 6:
-			v.major, v.minor = 2, v.minor+6
+			v.major = 2
+			v.minor = v.minor + 6
 		case 7, 8:
 			v.major -= 4
 		default:

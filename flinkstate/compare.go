@@ -87,9 +87,11 @@ func compare(tp offsetmap.TopicPartition, next, committed offsetmap.NextOffset) 
 	case !both:
 		c.Relation = Unread
 	case n < 0:
-		c.Relation, c.By = Behind, -n
+		c.Relation = Behind
+		c.By = -n
 	case n > 0:
-		c.Relation, c.By = Ahead, n
+		c.Relation = Ahead
+		c.By = n
 	default:
 		c.Relation = Equal
 	}
@@ -229,7 +231,8 @@ func (c Comparison) Explain(ctx context.Context, client *kgo.Client, isolation o
 	var topics []string
 	for i := range out {
 		if p := &out[i]; p.By > 0 && p.By <= e.most {
-			asked, topics = append(asked, p), append(topics, p.Topic)
+			asked = append(asked, p)
+			topics = append(topics, p.Topic)
 		}
 	}
 	if len(asked) == 0 {

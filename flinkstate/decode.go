@@ -125,7 +125,9 @@ func (c *cursor) sized(what string) []byte { return c.take(c.fitting("length", 1
 func (c *cursor) nested(what string) cursor {
 	b := c.sized(what)
 	in := *c
-	in.buf, in.off, in.base = b, 0, c.base+int64(c.off-len(b))
+	in.buf = b
+	in.off = 0
+	in.base = c.base + int64(c.off-len(b))
 	return in
 }
 
@@ -229,7 +231,8 @@ func uidHash(uid string) string {
 	h2 ^= uint64(len(uid))
 	h1 += h2
 	h2 += h1
-	h1, h2 = murmurFinal(h1), murmurFinal(h2)
+	h1 = murmurFinal(h1)
+	h2 = murmurFinal(h2)
 	h1 += h2
 	h2 += h1
 

@@ -247,7 +247,8 @@ func escapeError(err error) error {
 		var all []error
 		var texts []string
 		for _, e := range joined.Unwrap() {
-			all, texts = append(all, escapeError(e)), append(texts, e.Error())
+			all = append(all, escapeError(e))
+			texts = append(texts, e.Error())
 		}
 		if err.Error() == strings.Join(texts, "\n") {
 			return errors.Join(all...)

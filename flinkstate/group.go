@@ -55,7 +55,8 @@ const (
 // OffsetExpiry is a message that explains why a committed offset may be missing, and
 // what to use instead. In a group without members, each offset expires relative to its
 // own last commit (KIP-211, ClassicGroup.offsetExpirationCondition).
-const OffsetExpiry = "a broker drops each offset of a group without members offsets.retention.minutes (by default 7 days) after that offset's own last commit; the savepoint, which does not expire, is the better source"
+const OffsetExpiry = "a broker drops each offset of a group without members offsets.retention.minutes (by default " +
+	"7 days) after that offset's own last commit; the savepoint, which does not expire, is the better source"
 
 const listGroups = "`kafka-consumer-groups.sh --bootstrap-server {the:source} --list` shows the groups; the offsets may also have expired: " + OffsetExpiry
 
@@ -278,7 +279,8 @@ func (l *groupRead) finish(topics []string) (*Group, error) {
 	}
 	slices.SortFunc(g.Positions, comparePositions)
 	for _, partitions := range byTopic(g.Missing) {
-		g.warn(CommitMissing, "the group has no committed offset for %s (never read, never committed, or expired): %s", english.Join(partitions), OffsetExpiry)
+		g.warn(CommitMissing, "the group has no committed offset for %s (never read, never committed, or expired): %s",
+			english.Join(partitions), OffsetExpiry)
 	}
 	slices.SortStableFunc(g.Warnings, func(a, b Warning) int { return cmp.Compare(a.Code, b.Code) })
 	if g.joined() {

@@ -109,7 +109,9 @@ func (p *metadataParser) streamHandle(what string, depth int) stream {
 func (p *metadataParser) visited(h handlePlace, depth int) stream {
 	h.stream = p.stream(h.what, depth)
 	if p.visit != nil && p.err == nil {
-		h.operator, h.subtask, h.to = p.operator, p.subtask, p.off
+		h.operator = p.operator
+		h.subtask = p.subtask
+		h.to = p.off
 		if h.rest > 0 {
 			h.states = append([]opState{}, p.states...)
 		}
@@ -180,7 +182,8 @@ func (p *metadataParser) operatorHandle(what string) stream {
 	}
 	for range n {
 		s := opState{at: p.off}
-		s.name, s.mode = p.stateName(what), p.i8(what)
+		s.name = p.stateName(what)
+		s.mode = p.i8(what)
 		if s.mode < splitDistribute || s.mode > broadcast {
 			p.corrupt(p.off-1, what, "state %q has distribution mode %d", s.name, s.mode)
 		}

@@ -128,7 +128,8 @@ func visitMetadata(file string, b []byte, visit func(handlePlace)) (*metadata, e
 // end reads what follows the operators. From version 4 on, that is the checkpoint's properties,
 // which give the kind. Earlier versions have nothing there.
 func (p *metadataParser) end() (kind SnapshotKind, reason string) {
-	kind, reason = KindUnknown, fmt.Sprintf("metadata version %d does not store the snapshot kind (it is stored from Flink 1.16, version %d)", p.version, KindVersion)
+	kind = KindUnknown
+	reason = fmt.Sprintf("metadata version %d does not store the snapshot kind (it is stored from Flink 1.16, version %d)", p.version, KindVersion)
 	if p.err == nil && p.version >= KindVersion {
 		kind, reason = snapshotKind(p.javaStream("checkpoint properties"))
 	}
@@ -333,7 +334,8 @@ var stateKinds = [...]StateKind{splitDistribute: ListState, union: UnionListStat
 
 // addBytes adds the declared sizes of the handles read since the last call to a total.
 func (p *metadataParser) addBytes(to *int64) {
-	*to, p.bytes = saturate(*to, p.bytes), 0
+	*to = saturate(*to, p.bytes)
+	p.bytes = 0
 }
 
 // saturate adds two sizes without overflow, because a crafted file can declare any size.

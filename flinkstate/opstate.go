@@ -64,7 +64,8 @@ func (h *stateHandle) elements(operator string, src bytesAt, each elementFunc) e
 		return nil
 	}
 	c := newCursor(src.file, src.base, src.data)
-	c.operator, c.subtask = operator, h.subtask
+	c.operator = operator
+	c.subtask = h.subtask
 	compressed := false
 	switch v := c.i32(headerWhat); {
 	case backendOldest <= v && v <= backendPlain:
@@ -227,7 +228,8 @@ func (r elementReader) sequence() {
 		b = b[n:]
 	}
 	if len(r.h.others) == 0 && len(b) > 0 {
-		r.bad(at, "%s the last of %s in the decompressed data", english.Phrase(len(b), "byte follows", "bytes follow"), english.Count(r.h.count(), "element"))
+		r.bad(at, "%s the last of %s in the decompressed data",
+			english.Phrase(len(b), "byte follows", "bytes follow"), english.Count(r.h.count(), "element"))
 	}
 }
 
@@ -286,7 +288,8 @@ func (r elementReader) extents(each func(i, from, to int)) {
 func (r elementReader) unframedChunks() {
 	var b []byte
 	r.extents(func(i, from, to int) {
-		b, r.off = b[:0], from
+		b = b[:0]
+		r.off = from
 		for r.err == nil && r.off < to {
 			b = r.snappyChunk(b)
 		}

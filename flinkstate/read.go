@@ -348,7 +348,8 @@ func newSourceReader(op *operator) *sourceReader {
 			n += handles[i].count()
 		}
 	}
-	r.topics, r.splits = newTopicTable(), newSplitList(n)
+	r.topics = newTopicTable()
+	r.splits = newSplitList(n)
 	return r
 }
 

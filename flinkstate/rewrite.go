@@ -172,7 +172,8 @@ func (p *PreparedRewrite) Committables() []Transaction { return slices.Clone(p.d
 // equals that of the old _metadata: use [PreparedRewrite.Digest] to tell the savepoints
 // apart.
 func (p *PreparedRewrite) SHA256() string {
-	return fmt.Sprintf("%x", sha256.Sum256(p.metadata))
+	sum := sha256.Sum256(p.metadata)
+	return hex.EncodeToString(sum[:])
 }
 
 // Digest returns a SHA-256, in lower-case hex, of the new _metadata and all changed
@@ -437,7 +438,8 @@ func (p sourceChanges) appliedTo(old []offsetmap.Position) []offsetmap.Position 
 		switch {
 		case c.How == SplitKept || c.How == SplitUnchanged:
 		case c.How == SplitFromEnumerator:
-			ps[j].Start, ps[j].Unread = c.To, 0
+			ps[j].Start = c.To
+			ps[j].Unread = 0
 		case there:
 			ps[j] = held
 		default:

@@ -280,7 +280,8 @@ func (w *rewriting) load(h *stateHandle) (*rewrittenState, error) {
 		}
 		// Such a stream is written as later releases write it, with separate chunks for each element.
 		// The first element replaces all old chunks, and the others follow it.
-		e.to, e.changed = len(src.data), true
+		e.to = len(src.data)
+		e.changed = true
 		if i > 0 {
 			e.from = e.to
 		}
@@ -356,7 +357,9 @@ func (w *rewriting) rewriteSource() error {
 	}
 	for _, s := range w.states { // an addition also changes a state
 		if h := s.handle; w.changed[s.place] != nil && len(h.others) > 0 && s.form == unflushedForm {
-			w.refuse(FormNotWritten, "subtask %d: the elements of several states were compressed by Flink 1.18.0 or 1.18.1 (FLINK-34063), so they cannot be located", h.subtask)
+			w.refuse(FormNotWritten,
+				"subtask %d: the elements of several states were compressed by Flink 1.18.0 or 1.18.1 (FLINK-34063), so they cannot be located",
+				h.subtask)
 		}
 	}
 	if tps := w.notFound(); len(tps) > 0 && len(w.problems) == 0 {

@@ -102,7 +102,8 @@ func (w *rewriting) divide(r Rewrite, sources Selection) []Rewrite {
 			return readers[tp.Topic][0]
 		}
 		w.problem(PartitionNotInState, tp,
-			"the state has no split for this partition, and does not show which of the job's sources would read it: name that source in Rewrite.Readers, or %s", inAnotherForm)
+			"the state has no split for this partition, and does not show which of the job's sources would read it: name that source in Rewrite.Readers, or %s",
+			inAnotherForm)
 		return &Rewrite{Next: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
 	}
 	for tp, next := range r.Next {
@@ -123,10 +124,13 @@ func (w *rewriting) divide(r Rewrite, sources Selection) []Rewrite {
 func (w *rewriting) decide() {
 	kept, addable := w.named()
 	for _, f := range w.snapshot.InFlight {
-		w.refuse(StateInFlight, "operator %s has %d bytes of in-flight records that the sources have already read: rewrite a savepoint or an aligned checkpoint instead", label(f.OperatorID, f.UID, f.Name), f.Bytes)
+		w.refuse(StateInFlight,
+			"operator %s has %d bytes of in-flight records that the sources have already read: rewrite a savepoint or an aligned checkpoint instead",
+			label(f.OperatorID, f.UID, f.Name), f.Bytes)
 	}
 	if w.src.Discovery == DiscoveryUnfinished {
-		w.refuse(DiscoveryNotOver, "the initial partition discovery had not finished, so the restored job would treat each partition missing from the state as new and read it from its first record")
+		w.refuse(DiscoveryNotOver,
+			"the initial partition discovery had not finished, so the restored job would treat each partition missing from the state as new and read it from its first record")
 	}
 	there := map[offsetmap.TopicPartition]bool{}
 	for _, p := range w.src.Partitions {
@@ -134,7 +138,8 @@ func (w *rewriting) decide() {
 			w.problem(RewriteContradicts, p.TopicPartition, "the source has this partition in several clusters: set Rewrite.Cluster to one of them")
 			return
 		}
-		there[p.TopicPartition], w.cluster = true, p.Cluster
+		there[p.TopicPartition] = true
+		w.cluster = p.Cluster
 		w.position(p, kept[p.TopicPartition], addable[p.TopicPartition])
 	}
 	for tp := range w.request.Next {
@@ -164,7 +169,8 @@ func (w *rewriting) named() (kept, addable map[offsetmap.TopicPartition]bool) {
 		}
 		return m
 	}
-	kept, addable = set(w.request.Kept), set(w.request.Added)
+	kept = set(w.request.Kept)
+	addable = set(w.request.Added)
 	for tp, c := range w.request.Next {
 		if err := tp.Validate(); err != nil {
 			w.refuse(RewriteContradicts, "Next: %v", err)
@@ -200,9 +206,12 @@ func (w *rewriting) position(p offsetmap.Position, kept, addable bool) {
 		w.problem(PartitionNotNamed, tp, "the source has this partition (%s): give its next offset, or list it in Rewrite.Kept", describe(p))
 		return
 	case !named:
-		change.How, change.To = SplitKept, from
+		change.How = SplitKept
+		change.To = from
 	case !from.IsNone() && to.Compare(from) < 0:
-		w.problem(PositionRewound, tp, "the state is at offset %v, which is after the rollback offset %v: the rollback offset does not belong to a migration that started from this savepoint", from, to)
+		w.problem(PositionRewound, tp,
+			"the state is at offset %v, which is after the rollback offset %v: the rollback offset does not belong to a migration that started from this savepoint",
+			from, to)
 		return
 	case p.State == offsetmap.Unassigned && w.enumeratorKeepsOffsets():
 		change.How = SplitFromEnumerator
@@ -210,7 +219,8 @@ func (w *rewriting) position(p offsetmap.Position, kept, addable bool) {
 		w.added = append(w.added, tp)
 		return
 	case !p.State.IsNone():
-		w.problem(SplitFinishedAlready, tp, "the enumerator had assigned this partition and no reader holds it, so it was finished or never started: list it in Rewrite.Added to make the job read it from offset %v", to)
+		w.problem(SplitFinishedAlready, tp,
+			"the enumerator had assigned this partition and no reader holds it, so it was finished or never started: list it in Rewrite.Added to make the job read it from offset %v", to)
 		return
 	case p.Next.IsNone():
 		change.How = SplitFromMarker
@@ -400,7 +410,9 @@ const (
 // the starting and stopping offsets, if it has them, and then the assignment, if it has one.
 func (w *rewriting) enumEntries() (ends map[offsetmap.TopicPartition]int, end int, err error) {
 	c := newCursor(w.op.file, w.op.coordinatorAt, w.op.coordinator)
-	c.operator, c.within, c.off = w.op.ID, enumWhat+", ", enumCountAt
+	c.operator = w.op.ID
+	c.within = enumWhat + ", "
+	c.off = enumCountAt
 	n := c.count(6, "partitions")
 	before, after := 0, 0 // the bytes of an entry around its partition
 	switch w.enumVersion() {
@@ -408,7 +420,8 @@ func (w *rewriting) enumEntries() (ends map[offsetmap.TopicPartition]int, end in
 		after = 4
 	case enumSplits:
 		c.i32("split version")
-		before, after = 4, 8+8+4
+		before = 4
+		after = 8 + 8 + 4
 	}
 	ends = map[offsetmap.TopicPartition]int{}
 	for range n {
@@ -502,7 +515,9 @@ func (w *rewriting) dropCommittables() {
 				continue
 			}
 			if why := w.snapshot.operator(p.operator).state(state.name).NotRead; why != "" {
-				w.refuse(FormNotWritten, "operator %s: part of the committer state could not be read, so its transactions cannot be confirmed as committed: %s", p.operator, why)
+				w.refuse(FormNotWritten,
+					"operator %s: part of the committer state could not be read, so its transactions cannot be confirmed as committed: %s",
+					p.operator, why)
 				continue
 			}
 			w.dropping[p.operator] = true

@@ -119,7 +119,9 @@ func (h *stateHandle) inspect(operator string, src bytesAt) error {
 			return
 		}
 		c := newCursor(src.file, at, b)
-		c.operator, c.subtask, c.within = operator, h.subtask, elementName(h.name, i)+", "
+		c.operator = operator
+		c.subtask = h.subtask
+		c.within = elementName(h.name, i) + ", "
 		if s := parseSink(h.name, c); c.err == nil {
 			h.content.add(s)
 			h.content.parsed = true
@@ -316,7 +318,8 @@ func (c *cursor) checkpoint(version int32) (all []Transaction) {
 		}
 		c.list("requests", 0, func(_ int32, c *cursor) {
 			t := c.committable(c.i32("version of the committable"))
-			t.CheckpointID, t.Subtask = id, subtask
+			t.CheckpointID = id
+			t.Subtask = subtask
 			all = append(all, t)
 			c.i32("retries")
 			c.i32("state of the request")

@@ -113,7 +113,8 @@ func snappyChunks(b []byte) (out []byte) {
 	for block := range slices.Chunk(b, snappyBlock) {
 		kind, body := byte(chunkCompressed), snappy.Encode(nil, block)
 		if len(body) >= len(block) {
-			kind, body = chunkUncompressed, block
+			kind = chunkUncompressed
+			body = block
 		}
 		n := len(body) + 4
 		out = append(out, kind, byte(n), byte(n>>8), byte(n>>16))

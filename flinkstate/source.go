@@ -143,7 +143,8 @@ func (r *sourceReader) enumeratedSource(kind Kind, e enumState, ix *splitIndex) 
 		}
 	}
 	s := r.op.source(kind, ix)
-	s.Discovery, s.Clusters = e.discovery, e.clusters
+	s.Discovery = e.discovery
+	s.Clusters = e.clusters
 	r.warnAbout(e, held)
 	return s, nil
 }
@@ -181,9 +182,12 @@ func (r *sourceReader) warnAbout(e enumState, held int) {
 	}
 	switch {
 	case gone > 0 && held == 0:
-		op.warn(SourceFinished, "no reader holds a split; partitions that the enumerator had assigned: %d; they reached their stopping offsets, or their readers finished, and their last offsets are not stored", gone)
+		op.warn(SourceFinished,
+			"no reader holds a split; partitions that the enumerator had assigned: %d; they reached their stopping offsets, or their readers finished, and their last offsets are not stored", gone)
 	case gone > 0:
-		op.warn(SplitsFinished, "partitions that the enumerator had assigned and no reader holds: %d; they reached their stopping offsets, or their readers finished, and their last offsets are not stored%s", gone, foreign)
+		op.warn(SplitsFinished,
+			"partitions that the enumerator had assigned and no reader holds: %d; they reached their stopping offsets, or their readers finished, and their last offsets are not stored%s",
+			gone, foreign)
 	}
 	if bounded > 0 {
 		op.warn(SplitsBounded, "splits with a stopping offset, at which the job would have ended: %d", bounded)
@@ -414,7 +418,8 @@ func (p *enumParser) split(st splitState) {
 		p.corrupt(at, "split", "not a valid KafkaSource split")
 		return
 	}
-	s.subtask, s.state = fromEnumerator, st
+	s.subtask = fromEnumerator
+	s.state = st
 	p.keep(s)
 }
 
@@ -493,7 +498,8 @@ func commonPartitions(a, b []offsetmap.Position) (n int, first offsetmap.TopicPa
 					first = a[0].TopicPartition
 				}
 			}
-			a, b = a[k:], b[l:]
+			a = a[k:]
+			b = b[l:]
 		}
 	}
 	return n, first

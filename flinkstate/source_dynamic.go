@@ -183,7 +183,8 @@ func (s *Snapshot) InCluster(id string) (*Snapshot, error) {
 // in returns the source restricted to one cluster.
 func (s *Source) in(id string) Source {
 	out := *s
-	out.Partitions, out.Clusters = nil, nil
+	out.Partitions = nil
+	out.Clusters = nil
 	for _, p := range s.Partitions {
 		if p.Cluster == id {
 			out.Partitions = append(out.Partitions, p)
@@ -345,7 +346,8 @@ func (t *topicTable) in(cluster []byte) {
 	case t.clusters == nil:
 		t.clusters = make([]string, len(t.names))
 	}
-	t.cluster, t.salt = string(cluster), 0
+	t.cluster = string(cluster)
+	t.salt = 0
 	if len(cluster) > 0 {
 		t.salt = uint64(t.hash(keyOf(cluster), cluster))
 	}
@@ -375,7 +377,8 @@ func (t *topicTable) id(name []byte) (uint32, bool) {
 	}
 	n, ok := t.lookup(k, name)
 	if ok {
-		t.after[t.last], t.last = n, n
+		t.after[t.last] = n
+		t.last = n
 	}
 	return n, ok
 }

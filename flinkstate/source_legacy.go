@@ -90,7 +90,8 @@ func (k *kryoReader) take(n int) (taken []byte) {
 		k.fail()
 		return nil
 	}
-	taken, k.rest = k.rest[:n], k.rest[n:]
+	taken = k.rest[:n]
+	k.rest = k.rest[n:]
 	return taken
 }
 

@@ -410,7 +410,8 @@ func (ix *splitIndex) fill(ps []offsetmap.Position, topics []uint32) {
 				p := &ps[i]
 				i++
 				if f := &few[j]; usual && f.start >= 0 {
-					p.Topic, p.Partition = topic, f.partition
+					p.Topic = topic
+					p.Partition = f.partition
 					p.Next, _ = offsetmap.Next(f.start)
 					continue
 				}
@@ -425,7 +426,8 @@ func (ix *splitIndex) fill(ps []offsetmap.Position, topics []uint32) {
 
 // position fills the empty position p from the split.
 func (s *split) position(p *offsetmap.Position, topic string) {
-	p.Topic, p.Partition = topic, s.partition
+	p.Topic = topic
+	p.Partition = s.partition
 	p.Stop = offsetOf(s.stop)
 	start := offsetOf(s.start)
 	switch s.state {
@@ -435,12 +437,14 @@ func (s *split) position(p *offsetmap.Position, topic string) {
 			p.Unread = marker(s.start)
 		}
 	case splitUnassigned:
-		p.State, p.Start = offsetmap.Unassigned, start
+		p.State = offsetmap.Unassigned
+		p.Start = start
 		if start.IsNone() && s.start != noStart {
 			p.Unread = marker(s.start)
 		}
 	default:
-		p.State, p.Start = offsetmap.FinishedOrUnassigned, start
+		p.State = offsetmap.FinishedOrUnassigned
+		p.Start = start
 	}
 }
 

@@ -174,7 +174,8 @@ func (s *store) missing(st *stream, f file, operator string) MissingFile {
 				continue
 			}
 			if info, err := fs.Stat(p.fsys, at.name); err == nil && info.Mode().IsRegular() {
-				m.From, m.To = prefix, p.shown
+				m.From = prefix
+				m.To = p.shown
 				break
 			}
 		}
@@ -326,7 +327,9 @@ func localPath(s string) (string, error) {
 		return p, nil
 	}
 	if sc := localfs.Scheme(s); sc != "" {
-		return "", fmt.Errorf("%w: %q: only local paths and file: URIs can be read here, not %s: (make a local copy; in Go, package stores opens HDFS and object stores, and Read takes any fs.FS)", ErrUnsupported, s, sc)
+		return "", fmt.Errorf(
+			"%w: %q: only local paths and file: URIs can be read here, not %s: (make a local copy; in Go, package stores opens HDFS and object stores, and Read takes any fs.FS)",
+			ErrUnsupported, s, sc)
 	}
 	return filepath.Clean(s), nil
 }

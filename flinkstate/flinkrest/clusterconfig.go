@@ -73,7 +73,9 @@ func (c Config) Deployment() Deployment {
 	operator := cluster != "" && namespace != "" && (c["$internal.flink.version"] != "" || stays)
 	owner := c.ownerName()
 	if owner != "" {
-		operator, cluster, namespace = true, owner, cmp.Or(namespace, "default")
+		operator = true
+		cluster = owner
+		namespace = cmp.Or(namespace, "default")
 	}
 	d := Deployment{Application: target == "embedded" || target == "yarn-per-job" || strings.HasSuffix(target, "-application") || operator && stays}
 	d.ExitsWithJob = d.Application && !stays

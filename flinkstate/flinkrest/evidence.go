@@ -357,7 +357,8 @@ func (c *Client) Server(ctx context.Context) (Server, error) {
 		case *out.Refresh < 0 || *out.Refresh > int64(24*time.Hour/time.Millisecond):
 			return fmt.Errorf("invalid refresh interval of %d ms", *out.Refresh)
 		}
-		s.FlinkVersion, s.Refresh = plainText(out.Version), time.Duration(*out.Refresh)*time.Millisecond
+		s.FlinkVersion = plainText(out.Version)
+		s.Refresh = time.Duration(*out.Refresh) * time.Millisecond
 		return nil
 	})
 	switch {

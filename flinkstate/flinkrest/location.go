@@ -34,7 +34,8 @@ var (
 // as equal, and hdfs:/path matches that path under any NameNode.
 func MatchLocation(flink, location string) Match {
 	if defaultHDFS.MatchString(flink) || defaultHDFS.MatchString(location) {
-		flink, location = hdfsAuthority.ReplaceAllString(flink, "hdfs:"), hdfsAuthority.ReplaceAllString(location, "hdfs:")
+		flink = hdfsAuthority.ReplaceAllString(flink, "hdfs:")
+		location = hdfsAuthority.ReplaceAllString(location, "hdfs:")
 	}
 	a, b := canonical(flink), canonical(location)
 	switch {
@@ -57,7 +58,8 @@ func directoryOf(canonical string) string {
 func canonical(s string) string {
 	scheme, rest := "file", s
 	if given := localfs.Scheme(s); given != "" {
-		scheme, rest = strings.ToLower(given), s[len(given)+1:]
+		scheme = strings.ToLower(given)
+		rest = s[len(given)+1:]
 	}
 	switch scheme {
 	case "file":

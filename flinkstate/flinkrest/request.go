@@ -71,7 +71,8 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		err = restapi.WithoutURL(err)
 		e.cause = restapi.WithText(err, plainText(k.client.scrub(err.Error())))
 		if resp != nil {
-			e.StatusCode, e.Hint = resp.StatusCode, restapi.ProxyHint(resp, "JobManager", k.client.scrub)
+			e.StatusCode = resp.StatusCode
+			e.Hint = restapi.ProxyHint(resp, "JobManager", k.client.scrub)
 		}
 	case resp.StatusCode == http.StatusOK, resp.StatusCode == http.StatusAccepted && k.method != http.MethodGet:
 		k.failed = nil
@@ -79,7 +80,8 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 	default:
 		text, isFlink := refusal(k.sender.ReadError(resp))
 		a = judgeAnswer(resp.StatusCode, isFlink, k.ofJob, text)
-		e.StatusCode, e.Message = resp.StatusCode, plainText(k.client.scrub(text))
+		e.StatusCode = resp.StatusCode
+		e.Message = plainText(k.client.scrub(text))
 		if resp.StatusCode/100 == 3 {
 			e.Message = "" // the body repeats the address with its query
 		}
@@ -88,7 +90,8 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		}
 		asked = restapi.RetryAfter(resp)
 	}
-	e.meaning, e.Hint = a.meaning, cmp.Or(e.Hint, a.hint)
+	e.meaning = a.meaning
+	e.Hint = cmp.Or(e.Hint, a.hint)
 	k.failed = e
 	if ctx.Err() != nil {
 		return false

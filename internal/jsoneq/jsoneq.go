@@ -55,7 +55,8 @@ func (w *writer) next() byte {
 
 // pass copies n bytes unchanged.
 func (w *writer) pass(n int) {
-	w.out, w.rest = append(w.out, w.rest[:n]...), w.rest[n:]
+	w.out = append(w.out, w.rest[:n]...)
+	w.rest = w.rest[n:]
 }
 
 func (w *writer) value(depth int) (ok bool) {
@@ -125,7 +126,8 @@ func (w *writer) text() bool {
 	n, escaped := 1, false
 	for ; w.rest[n] != '"'; n++ {
 		if w.rest[n] == '\\' {
-			n, escaped = n+1, true
+			n = n + 1
+			escaped = true
 		}
 	}
 	if !escaped {
@@ -136,7 +138,8 @@ func (w *writer) text() bool {
 	if json.Unmarshal(w.rest[:n+1], &decoded) != nil || w.strict && strings.Contains(decoded, "\uFFFD") {
 		return false
 	}
-	w.out, w.rest = append(w.out, '"'), w.rest[n+1:]
+	w.out = append(w.out, '"')
+	w.rest = w.rest[n+1:]
 	for _, c := range []byte(decoded) {
 		if c == '"' || c == '\\' {
 			w.out = append(w.out, '\\')

@@ -47,10 +47,12 @@ type cacheReader struct {
 
 func (r *cacheReader) take(n uint32) (taken []byte) {
 	if uint64(n) > uint64(len(r.rest)) {
-		r.rest, r.short = nil, true
+		r.rest = nil
+		r.short = true
 		return nil
 	}
-	taken, r.rest = r.rest[:n:n], r.rest[n:]
+	taken = r.rest[:n:n]
+	r.rest = r.rest[n:]
 	return taken
 }
 

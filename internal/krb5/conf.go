@@ -67,7 +67,8 @@ func (c *Conf) read(file string, depth int) error {
 	for n, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimSpace(line)
 		name, value, isRelation := strings.Cut(line, "=")
-		name, value = strings.TrimSpace(name), firstWord(value)
+		name = strings.TrimSpace(name)
+		value = firstWord(value)
 		switch include := includeLine.FindStringSubmatch(line); {
 		case line == "" || line[0] == '#' || line[0] == ';':
 		case include != nil && include[1] == "":

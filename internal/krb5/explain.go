@@ -54,7 +54,9 @@ func (s *Login) garbled() error {
 }
 
 func (s *Login) keytabHint() string {
-	return fmt.Sprintf("%s does not have the KDC's current key for %s; a password change or a later export replaces the key: run `klist -ke %s` to see the key version (KVNO)", s.Settings.Keytab, s.User, escape.Argument(s.Keytab))
+	return fmt.Sprintf(
+		"%s does not have the KDC's current key for %s; a password change or a later export replaces the key: run `klist -ke %s` to see the key version (KVNO)",
+		s.Settings.Keytab, s.User, escape.Argument(s.Keytab))
 }
 
 func (s *Login) cacheHint() string {

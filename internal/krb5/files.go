@@ -68,7 +68,8 @@ func readKeytab(files *credfile.Rereader, file string, user Principal) (*keytab.
 			continue
 		}
 		if e.KVNO > newest { // gokrb5 would use the entry's time, which ktutil resets in a merge
-			newest, own.Entries = e.KVNO, nil
+			newest = e.KVNO
+			own.Entries = nil
 		}
 		own.Entries = append(own.Entries, e)
 	}

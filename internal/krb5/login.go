@@ -163,7 +163,8 @@ func (s *Login) login() (Principal, ticket, error) {
 // ticket not yet valid and contact the KDC.
 func (s *Login) holder(held heldTicket) (*client.Client, error) {
 	var cache credentials.CCache
-	cache.DefaultPrincipal.Realm, cache.DefaultPrincipal.PrincipalName = held.user.Realm, held.user.parts()
+	cache.DefaultPrincipal.Realm = held.user.Realm
+	cache.DefaultPrincipal.PrincipalName = held.user.parts()
 	for _, t := range []ticket{held.tgt, held.service} {
 		data, err := t.Marshal()
 		if err != nil {

@@ -65,9 +65,11 @@ func cgroupLimit(swap int64) int64 {
 			}
 			switch fields[1] {
 			case "": // version 2
-				memory, swap = min(memory, value("", "memory.max")), min(swap, value("", "memory.swap.max"))
+				memory = min(memory, value("", "memory.max"))
+				swap = min(swap, value("", "memory.swap.max"))
 			case "memory":
-				memory, both = min(memory, value("memory", "memory.limit_in_bytes")), min(both, value("memory", "memory.memsw.limit_in_bytes"))
+				memory = min(memory, value("memory", "memory.limit_in_bytes"))
+				both = min(both, value("memory", "memory.memsw.limit_in_bytes"))
 			}
 			if dir == "/" {
 				break

@@ -36,7 +36,8 @@ func (s *squeeze) keep(p []byte) int {
 			if s.space {
 				continue
 			}
-			s.space, c = true, ' '
+			s.space = true
+			c = ' '
 			p[kept] = c
 			kept++
 			continue

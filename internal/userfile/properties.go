@@ -93,7 +93,8 @@ func Properties(data []byte) (PropertyFile, error) {
 		if before, set := f.Values[key]; set && before != value {
 			f.warn(Repeated, number, key, fmt.Sprintf("the key has another value in line %d; the last value counts, as in Kafka's own tools", f.Lines[key]))
 		}
-		f.Values[key], f.Lines[key] = value, number
+		f.Values[key] = value
+		f.Lines[key] = number
 		if len(f.Values) > PropertyKeys {
 			return PropertyFile{}, fmt.Errorf("%w: the limit for a properties file is %d keys", ErrTooLarge, PropertyKeys)
 		}
@@ -191,7 +192,8 @@ func unescape(s string) (string, error) {
 				if err != nil || len(digits) < 4 {
 					return "", errors.New(`\u needs four hexadecimal digits: write a backslash as \\`)
 				}
-				c, i = uint16(n), i+4
+				c = uint16(n)
+				i = i + 4
 			}
 		}
 		out = append(out, c)

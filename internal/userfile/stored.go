@@ -69,7 +69,8 @@ func asWritten(data, out []byte) []byte {
 		if out = append(out, line...); !found {
 			return out
 		}
-		out, data = append(out, '\n'), rest
+		out = append(out, '\n')
+		data = rest
 	}
 }
 
