@@ -80,6 +80,36 @@ func (f *wantedFile) optional() bool {
 	return !slices.ContainsFunc(f.wants, func(w want) bool { return w.source != nil })
 }
 
+// disjoint checks that no byte of a file belongs to two subtasks. Flink never writes
+// that, and a crafted small file could otherwise be parsed many times. States of the
+// same subtask do share a stream.
+func (f *wantedFile) disjoint() error {
+	if len(f.wants) < 2 {
+		return nil
+	}
+	byStart := slices.Clone(f.wants)
+	slices.SortStableFunc(byStart, func(a, b want) int {
+		return cmp.Compare(a.handle.stream.start, b.handle.stream.start)
+	})
+	last := byStart[0]
+	for _, w := range byStart[1:] {
+		st, before := &w.handle.stream, &last.handle.stream
+		sameStream := st.kind == before.kind && st.start == before.start && st.size == before.size
+		switch {
+		case sameStream && w.op == last.op && w.handle.subtask == last.handle.subtask:
+		case st.start < before.end():
+			return w.spot(w.op.file, w.handle.at).corrupt("bytes %d to %d of %q also belong to the state of subtask %d of operator %s",
+				st.start, st.end(), st.path, last.handle.subtask, last.op.ID)
+		case st.end() > before.end():
+			last = w
+		}
+	}
+	return nil
+}
+
+// end returns the first byte after the stream in its file. It saturates on overflow.
+func (st *stream) end() int64 { return saturate(st.start, st.size) }
+
 // fill passes every element of every wanted state to its reader. Each file is opened
 // once, even if it holds the state of several subtasks (file merging). All missing
 // files are reported together.

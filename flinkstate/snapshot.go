@@ -403,3 +403,13 @@ func (s *Snapshot) selectorError(selector, format string, args ...any) *Selector
 	}
 	return e
 }
+
+// operator returns the operator with an id. For an unknown id, it returns an empty one that is not stored.
+func (s *Snapshot) operator(id string) *Operator {
+	for i := range s.Operators {
+		if s.Operators[i].ID == id {
+			return &s.Operators[i]
+		}
+	}
+	return &Operator{}
+}
