@@ -199,7 +199,7 @@ func (a *app) writeReport(out string) error {
 			return err
 		}
 	}
-	return a.print(document.Bytes(), func(w io.Writer) { fmt.Fprintf(w, "%s\nplan %s\n", escape.Line(d.Summary), d.Plan.Digest) })
+	return a.print(document.Bytes(), textf("%s\nplan %s\n", escape.Line(d.Summary), d.Plan.Digest))
 }
 
 func (a *app) evidenceCommand() *cobra.Command {

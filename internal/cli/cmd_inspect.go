@@ -216,11 +216,12 @@ func operatorLines(w io.Writer, o flinkstate.Operator) {
 
 // listed names as many topics as fit on a table line.
 func listed(w io.Writer, topics []string) string {
-	most := tables.Limit(w, 10)
-	if len(topics) <= most {
-		return strings.Join(escape.Names(topics), ", ")
+	shown, more := tables.First(w, topics, 10)
+	text := strings.Join(escape.Names(shown), ", ")
+	if more > 0 {
+		text += fmt.Sprintf(" and %s (-o json names all)", english.Count(more, "more topic"))
 	}
-	return fmt.Sprintf("%s and %s (-o json names all)", strings.Join(escape.Names(topics[:most]), ", "), english.Count(len(topics)-most, "more topic"))
+	return text
 }
 
 func called(id, name string) string {

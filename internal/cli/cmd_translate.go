@@ -129,9 +129,7 @@ func (a *app) keepRecording(ctx context.Context, t *translation, groups []string
 				a.note("warning: %s", f.Detail)
 			}
 		}
-		err := a.printValue(s, func(w io.Writer) {
-			fmt.Fprintf(w, "recorded at %s: groups %d, offsets %d, offset syncs %d\n", s.At, s.Groups, s.Offsets, s.Syncs)
-		})
+		err := a.printValue(s, textf("recorded at %s: groups %d, offsets %d, offset syncs %d\n", s.At, s.Groups, s.Offsets, s.Syncs))
 		if err != nil || every == 0 {
 			return err
 		}
@@ -250,9 +248,7 @@ func (a *app) printCommitted(plan *translate.Plan, which string, written int) er
 		Plan    string `json:"plan"`
 		Offsets int    `json:"offsets"`
 		Written int    `json:"written"`
-	}{plan.Digest, len(plan.Body.Rows), written}, func(w io.Writer) {
-		fmt.Fprintf(w, "the target's groups hold %s: %d read back, %d written\n", which, len(plan.Body.Rows), written)
-	})
+	}{plan.Digest, len(plan.Body.Rows), written}, textf("the target's groups hold %s: %d read back, %d written\n", which, len(plan.Body.Rows), written))
 }
 
 // translation is a migration whose groups are moved. Its clients connect only when they
