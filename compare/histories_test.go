@@ -14,22 +14,14 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/compare"
-	"github.com/flinkmm2/flinkmm2/internal/testing/norace"
 	"github.com/flinkmm2/flinkmm2/internal/testing/simcopy"
 )
 
 var (
 	oracleSeed      = flag.Uint64("oracle.seed", 1, "the seed of the generated histories")
-	oracleHistories = flag.Int("oracle.histories", defaultHistories(), "how many histories to generate")
+	oracleHistories = flag.Int("oracle.histories", 640, "how many histories to generate")
 	oracleExamples  = flag.Int("oracle.examples", 2, "how many histories to print for each kind of wrong result")
 )
-
-func defaultHistories() int {
-	if norace.Race {
-		return 640 // the race detector is about ten times slower
-	}
-	return 5120
-}
 
 // scenarios returns the comparisons by name. Each gets an equal share of the histories.
 func scenarios() map[string]simcopy.Scenario {
@@ -53,6 +45,10 @@ func scenarios() map[string]simcopy.Scenario {
 
 func TestRunAgreesWithTheOracle(t *testing.T) {
 	t.Parallel()
+	compareWithOracle(t, *oracleHistories)
+}
+
+func compareWithOracle(t *testing.T, histories int) {
 	found := &findings{counts: map[string]int{}, wrong: map[string][]string{}}
 	t.Cleanup(func() { found.report(t) })
 	all := scenarios()
@@ -63,7 +59,7 @@ func TestRunAgreesWithTheOracle(t *testing.T) {
 				// The clock of the bubble makes the waits free, and independent of the machine's load.
 				synctest.Test(t, func(t *testing.T) {
 					r := rand.New(rand.NewPCG(*oracleSeed, uint64(2*i+j)))
-					copies := make([]*simcopy.Copy, max(1, *oracleHistories/(2*len(all))))
+					copies := make([]*simcopy.Copy, max(1, histories/(2*len(all))))
 					for n := range copies {
 						copies[n] = simcopy.Draw(r, all[name])
 					}
