@@ -138,7 +138,7 @@ func endWrites(s *Surroundings, q Question) {
 // endTransactions ends the open transactions of the target, except those that are hanging.
 func endTransactions(f *Facts) {
 	// target/hanging-transaction reports the error.
-	all, _ := (&Case{Facts: *f}).hung(f.TargetOpen, f.Surroundings.TargetOwners, &Reporter{})
+	all, _ := f.hung(f.TargetOpen, f.Surroundings.TargetOwners, &Reporter{})
 	var hanging []OpenTransaction
 	for _, h := range all {
 		hanging = append(hanging, h.OpenTransaction)

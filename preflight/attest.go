@@ -17,7 +17,7 @@ func (f Facts) Attest(q Question) offsetmap.Attestations {
 	a := q.Attestations.WithChecklist()
 	clusters := fmt.Sprintf("from cluster %s to cluster %s: %s", valueOf(f.Source).ClusterID, valueOf(f.Target).ClusterID, strings.Join(f.Topics, ", "))
 	observe(&a.Confirm.ClustersAndTopics, clusters, "the brokers' metadata")
-	observe(&a.Confirm.TargetNames, f.targetNames(), "the connector's config")
+	observe(&a.Confirm.TargetNames, targetNames(valueOf(f.namingPolicy()), f.Topics), "the connector's config")
 	if q.Origin == offsetmap.FromPredecessor {
 		return a
 	}
@@ -57,11 +57,6 @@ func (f Facts) observeSinkEvidence(a *offsetmap.Attestations) {
 		observe(&a.Confirm.SinkEvidence, "the target was searched for the last records before each cutover offset, and for open transactions",
 			"the boundary/ checks and target/open-transaction")
 	}
-}
-
-func (f Facts) targetNames() offsetmap.TargetNames {
-	policy, _ := (&Case{Facts: f}).namingPolicy().Get()
-	return targetNames(policy, f.Topics)
 }
 
 // observe sets an attestation unless a person has made it.

@@ -1,7 +1,7 @@
 package preflight
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
@@ -43,7 +43,7 @@ func (c *Case) linted(s mm2config.Settings, r *Reporter) *lint.Connector {
 func (c *Case) describeConnector() *lint.Connector {
 	f := c.Facts
 	out := &lint.Connector{
-		Options: c.lint, Policy: c.policy, Topics: f.Topics, Earlier: slices.Sorted(maps.Keys(c.earlierTopics())),
+		Options: c.lint, Policy: c.policy, Topics: f.Topics, Earlier: c.earlierTopics(),
 		WorkerVersion: valueOf(f.Worker).Version, Partitions: len(c.measured), Cleared: c.clearedPartitions,
 	}
 	_, selector, err := f.selectorOf(f.config())
@@ -123,21 +123,10 @@ func (c *Case) clearedPartitions() []offsetmap.TopicPartition {
 		}
 		return out
 	}
-	at := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
-	for _, p := range c.Question.Positions {
-		at[p.TopicPartition] = p.Next
-	}
-	for tp, rg := range c.Facts.Ranges {
-		next := at[tp]
-		if next.IsNone() {
-			next = rg.Start
-		}
-		if next == offset0 {
-			out = append(out, tp)
-		}
-	}
-	slices.SortFunc(out, offsetmap.TopicPartition.Compare)
-	return out
+	planned := c.planned()
+	return without(sortedPartitions(c.Facts.Ranges), func(tp offsetmap.TopicPartition) bool {
+		return cmp.Or(planned[tp], c.Facts.Ranges[tp].Start) != offset0
+	})
 }
 
 func topicsUnplanned(c *Case, s mm2config.Settings, r *Reporter) {
@@ -158,15 +147,4 @@ func topicsUnplanned(c *Case, s mm2config.Settings, r *Reporter) {
 			r.Block(name, "the connector would copy the topic %s, which is not in the migration: %s", name, v.Reason)
 		}
 	}
-}
-
-// earlierTopics returns the topics of the earlier plans.
-func (c *Case) earlierTopics() map[string]bool {
-	out := map[string]bool{}
-	for _, e := range c.Question.Earlier {
-		for _, p := range e.Partitions {
-			out[p.Topic] = true
-		}
-	}
-	return out
 }

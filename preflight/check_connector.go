@@ -147,7 +147,7 @@ func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
 	}
 	var changed []string
 	if keys := differentKeys(before.Config, after.Config); len(keys) > 0 {
-		changed = append(changed, fmt.Sprintf("its config keys %s", strings.Join(escape.Names(keys), ", ")))
+		changed = append(changed, "its config keys "+english.Join(escape.Names(keys)))
 	}
 	first, known := c.Facts.Status.Get()
 	second, _ := reading.Status.Get()
@@ -179,7 +179,7 @@ func (c *Case) reportOtherOperators(r *Reporter) {
 	const scope = "journal"
 	var meanwhile, before []string
 	for _, a := range c.Question.OtherActs {
-		text := fmt.Sprintf("%s by %s at %s", a.Act, escape.Name(a.By), a.At.UTC().Format(time.RFC3339))
+		text := fmt.Sprintf("%s by %s at %s", a.Act, escape.Name(a.By), offsetmap.At(a.At))
 		if a.Meanwhile {
 			meanwhile = append(meanwhile, text)
 		} else {

@@ -77,16 +77,13 @@ func (f Facts) ResourceFindings() []offsetmap.Finding {
 }
 
 func connectorGitOps(c *Case, r *Reporter) {
-	if c.Facts.Resource == nil {
+	if c.Facts.Resource == nil || !isKnown(*c.Facts.Resource) { // connector/resource blocks on an unknown resource
 		r.NotAsked()
 		return
 	}
-	switch res, ok := c.Facts.Resource.Get(); {
-	case !ok:
-		r.NotAsked() // connector/resource blocks
-	case res.GitOps != "":
+	if res := valueOf(*c.Facts.Resource); res.GitOps != "" {
 		r.Block(res.Name, "%s manages the resource, and would stop the connector again after the start", res.GitOps)
-	default:
+	} else {
 		r.Saw(res.Name, "the metadata shows no such tool")
 	}
 }

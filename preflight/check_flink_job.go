@@ -137,10 +137,7 @@ func jobRunning(c *Case, r *Reporter) {
 }
 
 func sameNameRunning(c *Case, r *Reporter) {
-	e, asked := c.Facts.Flink.Get()
-	if !asked {
-		return
-	}
+	e := c.flink()
 	others, known := e.Namesakes.Get()
 	for _, other := range others {
 		if !other.State.Ended() {
@@ -244,11 +241,9 @@ func last(e flinkrest.Evidence) offsetmap.Fact[flinkrest.CompletedCheckpoint] {
 }
 
 func lastText(e flinkrest.Evidence) string {
-	f := last(e)
-	cp, ok := f.Get()
-	switch {
-	case ok:
-		return "its latest snapshot is " + checkpointText(cp)
+	switch f := last(e); {
+	case isKnown(f):
+		return "its latest snapshot is " + checkpointText(valueOf(f))
 	case f.IsAbsent():
 		return "the job has completed no checkpoint and no savepoint"
 	default:
@@ -261,10 +256,7 @@ func checkpointText(cp flinkrest.CompletedCheckpoint) string {
 	if cp.IsSavepoint {
 		what = "savepoint"
 	}
-	path, ok := cp.Path.Get()
-	if !ok {
-		path = "path unknown"
-	}
+	path := cmp.Or(valueOf(cp.Path), "path unknown")
 	if cp.ID != flinkrest.UnknownCheckpoint {
 		what = fmt.Sprintf("%s %d", what, cp.ID)
 	}
@@ -329,9 +321,9 @@ func verticesBeyondCopying(c *Case, r *Reporter) {
 		if beyond == nil {
 			continue
 		}
-		names := make([]string, len(beyond))
-		for i, name := range beyond {
-			names[i] = strconv.Quote(name)
+		var names []string
+		for _, name := range beyond {
+			names = append(names, strconv.Quote(name))
 		}
 		text := fmt.Sprintf("%s %s may filter or change records (vertex %q)",
 			english.Agree(len(names), "operator", "operators"), strings.Join(names, ", "), v.Name)

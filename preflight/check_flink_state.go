@@ -163,9 +163,15 @@ func stateEvidence(c *Case, r *Reporter) {
 	case q.MetadataVersion < flinkstate.KindVersion:
 		kind = "snapshot type not stored"
 	}
+	var clusters []string
+	for _, p := range q.Positions {
+		if p.Cluster != "" {
+			clusters = append(clusters, "cluster "+p.Cluster)
+		}
+	}
 	of := ""
-	if clusters := clustersOf(q.Positions); len(clusters) > 0 {
-		of = "; the positions belong to " + english.List(clusters, 5) // migration.DiffPlan compares this text with that of a stored plan
+	if clusters != nil {
+		of = "; the positions belong to " + english.Few(clusters) // migration.DiffPlan compares this text with that of a stored plan
 	}
 	r.Info("", "checkpoint %d, metadata version %d, %s; %s%s", q.CheckpointID, q.MetadataVersion, kind, operatorsText(q.Operators), of)
 }
@@ -183,18 +189,6 @@ func operatorsText(all []flinkstate.Operator) string {
 		text += ": " + english.List(names, maxListed)
 	}
 	return text
-}
-
-// clustersOf returns the DynamicKafkaSource clusters that the positions belong to, by the
-// names that the job uses.
-func clustersOf(positions []offsetmap.Position) []string {
-	var out []string
-	for _, p := range positions {
-		if p.Cluster != "" {
-			out = append(out, "cluster "+p.Cluster)
-		}
-	}
-	return sortedUnique(out)
 }
 
 // stateWarning reports the warnings whose code the check is named after. Codes that make the

@@ -57,11 +57,16 @@ func (c *Case) leaveOutUnplanned() (topics map[string]bool) {
 
 // plannedTopics returns the topics of the migration and of earlier plans.
 func (c *Case) plannedTopics() map[string]bool {
-	planned := c.earlierTopics()
-	for _, topic := range c.Facts.Topics {
+	planned := map[string]bool{}
+	for _, topic := range slices.Concat(c.Facts.Topics, c.earlierTopics()) {
 		planned[topic] = true
 	}
 	return planned
+}
+
+// earlierTopics returns the topics of earlier plans, sorted.
+func (c *Case) earlierTopics() []string {
+	return slices.Sorted(maps.Keys(offsetmap.EarlierTopics(c.Question.Earlier)))
 }
 
 func notReplaced(c *Case, r *Reporter) {

@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -16,8 +15,8 @@ import (
 var offsetChecks = judges{
 	checkid.OffsetsUnknown:        withConfig(offsetsUnknown),
 	checkid.OffsetsForeign:        offsetsForeign,
-	checkid.OffsetsUnplanned:      offsetsUnplanned,
-	checkid.OffsetsEarlierRewound: offsetsRewound,
+	checkid.OffsetsUnplanned:      blockStored(offsetmap.Unplanned),
+	checkid.OffsetsEarlierRewound: blockStored(offsetmap.Rewound),
 	checkid.OffsetsRewind:         offsetsRewind,
 	checkid.OffsetsSkip:           offsetsSkip,
 }.observing(sawStored)
@@ -86,15 +85,12 @@ func (c *Case) earlierCanResume() []offsetmap.Finding {
 	return at.Recheck(checkid.EarlierOtherLog, checkid.EarlierOffsetExpired, now)
 }
 
-func offsetsUnplanned(c *Case, r *Reporter) {
-	for _, row := range c.storedDiff.Only(offsetmap.Unplanned) {
-		r.Block(row.TopicPartition.String(), "%s", row)
-	}
-}
-
-func offsetsRewound(c *Case, r *Reporter) {
-	for _, row := range c.storedDiff.Only(offsetmap.Rewound) {
-		r.Block(row.TopicPartition.String(), "%s", row)
+// blockStored returns the check that blocks on each stored offset with the given relation to the migration's.
+func blockStored(kind offsetmap.Standing) func(*Case, *Reporter) {
+	return func(c *Case, r *Reporter) {
+		for _, row := range c.storedDiff.Only(kind) {
+			r.Block(row.TopicPartition.String(), "%s", row)
+		}
 	}
 }
 
@@ -118,7 +114,7 @@ func (c *Case) planned() map[offsetmap.TopicPartition]offsetmap.NextOffset {
 func (c *Case) eachMoved(f func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64)) {
 	planned := c.planned()
 	stored := valueOf(c.stored).Stored
-	for _, tp := range slices.SortedFunc(maps.Keys(stored), offsetmap.TopicPartition.Compare) {
+	for _, tp := range sortedPartitions(stored) {
 		next, ok := planned[tp].Value()
 		m, there := stored[tp].Value()
 		if by := next - 1 - m; ok && there && by != 0 {

@@ -138,16 +138,15 @@ func predecessorContradicted(c *Case, now predecessor.Reading, r *Reporter) {
 }
 
 func topicsNotMigrated(c *Case, now predecessor.Reading, r *Reporter) {
-	earlier := offsetmap.EarlierTopics(c.Question.Earlier)
+	planned := c.plannedTopics()
 	var left []string
 	for _, p := range now.Positions {
-		_, before := earlier[p.Topic]
-		if _, taken := slices.BinarySearch(c.Facts.Topics, p.Topic); !taken && !before {
+		if !planned[p.Topic] {
 			left = append(left, p.Topic)
 		}
 	}
 	if left != nil {
-		r.Warn("", "%s also has offsets for %s, which this migration does not copy", now.Of, english.List(sortedUnique(left), maxListed))
+		r.Warn("", "%s also has offsets for %s, which this migration does not copy", now.Of, english.Few(left))
 	}
 }
 

@@ -33,7 +33,7 @@ var sourceSurveyChecks = judges{
 	checkid.SourceStillWritten:       needsMovement(stillWritten),
 	checkid.SourcePartitionsMoved:    needsMovement(partitionsMoved),
 	checkid.SourceHangingTransaction: needsFacts(Facts.sourceKnown, sourceHanging),
-	checkid.SourceRights:             needsSurroundingsAndConfig(sourceRights),
+	checkid.SourceRights:             needsFacts(Facts.connectorAndClustersKnown, sourceRights),
 }
 
 func topicMissing(c *Case, r *Reporter) {
@@ -87,7 +87,7 @@ func sourceOpen(c *Case, r *Reporter) {
 }
 
 func sourceHanging(c *Case, s *Surroundings, r *Reporter) {
-	all, err := c.hung(c.Facts.Open, s.SourceOwners, r)
+	all, err := c.Facts.hung(c.Facts.Open, s.SourceOwners, r)
 	commit, unknown := c.readsCommitted()
 	mayWait := commit || unknown != nil
 	if err != nil && mayWait {

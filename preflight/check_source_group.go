@@ -230,19 +230,15 @@ func groupMissing(c *Case, r *Reporter) {
 		return
 	}
 	compared, _ := c.comparison()
-	if gone := compared.Lacking(); len(gone) > 0 {
+	var gone []offsetmap.TopicPartition
+	for _, p := range compared.Lacking() {
+		gone = append(gone, p.TopicPartition)
+	}
+	if gone != nil {
 		r.Info(c.Facts.GroupID, "group %s has no offset for %d of the savepoint's partitions: %s; the offsets were never committed or have expired; "+
 			"the cutover offset comes from the savepoint",
-			c.Facts.GroupID, len(gone), english.List(partitionsOf(gone), maxListed))
+			c.Facts.GroupID, len(gone), english.List(gone, maxListed))
 	}
-}
-
-func partitionsOf(compared []flinkstate.Compared) []offsetmap.TopicPartition {
-	out := make([]offsetmap.TopicPartition, len(compared))
-	for i, p := range compared {
-		out[i] = p.TopicPartition
-	}
-	return out
 }
 
 func groupActive(c *Case, r *Reporter) {

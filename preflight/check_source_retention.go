@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -59,17 +60,7 @@ func sourceRetention(c *Case, s *Surroundings, r *Reporter) {
 			return err
 		}
 		r.Saw(name, "cleanup.policy is %q, retention.ms %d, retention.bytes %d", rule.policy, rule.ms, rule.bytes)
-		var notes []string
-		if left, soon := c.countdown(s, name, rule, r); soon != "" {
-			notes = append(notes, soon)
-		} else if left != "" {
-			r.Saw(name, "%s", left)
-		}
-		if rule.bytes >= 0 {
-			if soon := c.sizeCountdown(s, name, rule.bytes, r); soon != "" {
-				notes = append(notes, soon)
-			}
-		}
+		notes := slices.Concat(c.countdown(s, name, rule.ms, r), c.sizeCountdown(s, name, rule.bytes, r))
 		if len(notes) > 0 {
 			r.Warn(name, "%s", strings.Join(notes, "; "))
 		}
@@ -82,8 +73,11 @@ func sourceRetention(c *Case, s *Surroundings, r *Reporter) {
 const scopeSize = ":size"
 
 // sizeCountdown blocks the partitions in which retention.bytes is estimated to delete the
-// record at C within StartMargin. It returns a note about those within planMargin.
-func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Reporter) (soon string) {
+// record at C within StartMargin. It returns a warning about those within planMargin.
+func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Reporter) (warnings []string) {
+	if limit < 0 {
+		return nil
+	}
 	var first []offsetmap.TopicPartition
 	var nearest sizeLeft
 	var errs error
@@ -106,19 +100,18 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 	if errs != nil {
 		r.unmadef(topic+scopeSize, "estimating when retention.bytes = %d deletes the records from the cutover offset onward: %w", limit, errs)
 	}
-	if len(first) > 0 {
-		soon = fmt.Sprintf("%s: %s", nearest.describeDeletion(planMargin), english.List(first, maxListed))
+	if len(first) == 0 {
+		return nil
 	}
-	return soon
+	return []string{nearest.describeDeletion(planMargin) + ": " + english.List(first, maxListed)}
 }
 
 // countdown blocks the partitions in which the record at C expires within StartMargin. It
-// returns a note about the minimum time left, and a note about the partitions in which the
-// record expires within planMargin.
-func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporter) (left, soon string) {
-	retention := rule.ms
+// returns a warning about the partitions in which the record expires within planMargin, or
+// else observes the minimum time left.
+func (c *Case) countdown(s *Surroundings, topic string, retention int64, r *Reporter) (warnings []string) {
 	if _, ends := probe.Before(c.Facts.surveyedAt(), retention); !ends {
-		return "", ""
+		return nil
 	}
 	least := len(margins)
 	var first []offsetmap.TopicPartition
@@ -141,13 +134,13 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 		}
 	}
 	if len(first) > 0 {
-		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of retention.ms = %s: %s",
-			formatDuration(planMargin), formatMillis(retention), english.List(first, maxListed))
+		return []string{fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of retention.ms = %s: %s",
+			formatDuration(planMargin), formatMillis(retention), english.List(first, maxListed))}
 	}
 	if least > 0 {
-		left = "the records from the cutover offset onward are retained for at least " + formatDuration(margins[least-1]) + " more"
+		r.Saw(topic, "the records from the cutover offset onward are retained for at least %s more", formatDuration(margins[least-1]))
 	}
-	return left, soon
+	return nil
 }
 
 // expiry returns the index of the first span within which a record from C onward expires,
@@ -206,12 +199,10 @@ func (s *Surroundings) localLogStart(at startPosition) (offsetmap.NextOffset, er
 }
 
 func tiered(c *Case, s *Surroundings, r *Reporter) {
-	none := true
 	c.eachSource(s, r, c.Facts.Topics, func(name string, config Settings) error {
 		if !config.tiered() {
 			return nil
 		}
-		none = false
 		var remote []offsetmap.TopicPartition
 		var records int64
 		for _, at := range c.startPositions(name) {
@@ -232,7 +223,7 @@ func tiered(c *Case, s *Surroundings, r *Reporter) {
 		}
 		return nil
 	})
-	if none {
+	if len(r.observations) == 0 {
 		r.Saw("", "no topic has remote.storage.enable")
 	}
 }
@@ -283,10 +274,8 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 			from = first.Offset
 		}
 		until, old, err := s.ages.Older(at.TopicPartition, from, moment)
-		switch {
-		case err != nil:
-			errs = errors.Join(errs, err)
-		case old:
+		errs = errors.Join(errs, err)
+		if old {
 			r.Block(at.String(), "the records from offset %s to %s are older than delete.retention.ms = %s: a tombstone in that range may already be removed, "+
 				"so its deleted key would stay on the target",
 				from, until, formatMillis(keeps))

@@ -48,7 +48,7 @@ var targetSurveyChecks = judges{
 	checkid.TargetMinInSyncReplicas:  eachPair(minInSync),
 	checkid.TargetOtherWriters:       otherWriters,
 	checkid.TargetHangingTransaction: needsSurroundings(targetHanging),
-	checkid.TargetRights:             needsSurroundingsAndConfig(targetRights),
+	checkid.TargetRights:             needsFacts(Facts.connectorAndClustersKnown, targetRights),
 }
 
 // clusters returns both clusters. It returns false if either is unknown, which another check
@@ -105,31 +105,21 @@ func partitionCount(c *Case, r *Reporter) {
 }
 
 func nameCollision(c *Case, r *Reporter) {
-	_, target, ok := c.clusters()
-	if !ok {
-		return
-	}
-	byMetric := map[string][]string{} // Topic.unifyCollisionChars
-	add := func(name string) {
-		key := strings.ReplaceAll(name, ".", "_")
-		byMetric[key] = append(byMetric[key], name)
-	}
-	for name, t := range target.Topics {
+	metric := strings.NewReplacer(".", "_").Replace // Topic.unifyCollisionChars
+	byMetric := map[string][]string{}
+	add := func(name string) { byMetric[metric(name)] = append(byMetric[metric(name)], name) }
+	for name, t := range valueOf(c.Facts.Target).Topics {
 		if t.Err == nil {
 			add(name)
 		}
 	}
-	var ours []string
+	c.eachTarget(func(_, _ Topic, name string) { add(name) })
 	c.eachTarget(func(_, _ Topic, name string) {
-		add(name)
-		ours = append(ours, name)
-	})
-	for _, name := range ours {
-		others := slices.DeleteFunc(sortedUnique(byMetric[strings.ReplaceAll(name, ".", "_")]), func(o string) bool { return o == name })
+		others := without(sortedUnique(byMetric[metric(name)]), func(o string) bool { return o == name })
 		if len(others) > 0 {
 			r.Warn(name, "the target topic %s collides with %q in Kafka's metrics; brokers refuse to create one if the other exists", name, others)
 		}
-	}
+	})
 }
 
 const keyMinISR = "min.insync.replicas"
@@ -236,7 +226,7 @@ func targetHanging(c *Case, s *Surroundings, r *Reporter) {
 		r.NotAsked() // target/unknown
 		return
 	}
-	all, err := c.hung(c.Facts.TargetOpen, s.TargetOwners, r)
+	all, err := c.Facts.hung(c.Facts.TargetOpen, s.TargetOwners, r)
 	if err != nil { // target/open-transaction already blocks every open transaction
 		r.Warn("", "it is unknown whether the open transactions are hanging: %v", err)
 	}

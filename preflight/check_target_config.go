@@ -114,11 +114,10 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 		}
 		return nil
 	})(c, r)
-	info, ok := c.Facts.Connector.Get()
-	if !ok || largestOf == "" {
+	if !isKnown(c.Facts.Connector) || largestOf == "" {
 		return
 	}
-	text, set, err := mm2config.Settings{Config: info.Config}.Get(keyMaxRequest)
+	text, set, err := c.Facts.settings().Get(keyMaxRequest)
 	if !r.ran(keyMaxRequest, err) {
 		return
 	}
@@ -148,11 +147,10 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 // max.message.bytes is limit. It returns "" if nothing does.
 func (c *Case) oversized(p pair, limit int64) string {
 	sizes := c.Question.LargestRecords[p.source.Name]
-	info, ok := c.Facts.Connector.Get()
-	if !ok || sizes == nil {
+	if !isKnown(c.Facts.Connector) || sizes == nil {
 		return ""
 	}
-	s, size := mm2config.Settings{Config: info.Config}, sizes["none"]
+	s, size := c.Facts.settings(), sizes["none"]
 	var fixes []string
 	for key, usual := range map[string]int{keyMaxRequest: defaultMaxRequest, mm2config.KeyBufferMemory: mm2config.DefaultBufferMemory} {
 		text, _ := s.GetOr(key, strconv.Itoa(usual)) // only the worker knows the value of a reference
@@ -206,12 +204,11 @@ func compression(c *Case, _ *Surroundings, p pair, r *Reporter) error {
 	if err != nil {
 		return err
 	}
-	info, ok := c.Facts.Connector.Get()
-	if !ok {
+	if !isKnown(c.Facts.Connector) {
 		r.NotAsked()
 		return nil
 	}
-	producer, err := mm2config.Settings{Config: info.Config}.GetOr(mm2config.KeyProducerCodec, "none")
+	producer, err := c.Facts.settings().GetOr(mm2config.KeyProducerCodec, "none")
 	if err != nil {
 		producer = "set by a config provider"
 	}
@@ -257,9 +254,7 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	}
 	for _, at := range c.unreadPositions(p.source.Name) {
 		until, old, err := s.ages.Older(at.TopicPartition, at.next, limit)
-		switch {
-		case !r.ran(p.onTarget(at), err):
-		case old:
+		if r.ran(p.onTarget(at), err) && old {
 			r.Block(p.onTarget(at), "the source's records from the cutover offset %s to %s are older than the target's retention.ms = %s, so their copies would be deleted immediately",
 				at.next, until, formatMillis(to.ms))
 		}
@@ -315,20 +310,19 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 // reportFuture reports a record from C onward whose timestamp is later than the given time.
 func reportFuture(ages probe.Ages, at startPosition, moment, limit int64, scope string, r *Reporter) {
 	first, err := ages[moment].Of(at.TopicPartition)
+	stamp := offsetmap.At(time.UnixMilli(first.Timestamp))
 	switch {
 	case !r.ran(scope, err):
 	case first.Timestamp < 0: // kadm's answer if no record is that late
 	case first.Offset.Compare(at.next) >= 0:
 		r.Block(scope, "the source's record %s has the timestamp %s, which is further ahead than message.timestamp.after.max.ms = %s allows",
-			first.Offset, stampOf(first.Timestamp), formatMillis(limit))
+			first.Offset, stamp, formatMillis(limit))
 	default:
 		r.Block(scope, "the source's record %s, before the cutover offset %s, has the timestamp %s, "+
 			"which is further ahead than message.timestamp.after.max.ms = %s allows; it is unknown whether records from the cutover offset onward have such timestamps too",
-			first.Offset, at.next, stampOf(first.Timestamp), formatMillis(limit))
+			first.Offset, at.next, stamp, formatMillis(limit))
 	}
 }
-
-func stampOf(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
 func orAny(ms int64) string {
 	if ms < 0 {

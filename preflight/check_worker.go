@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -38,7 +39,7 @@ const mirrorSource = mm2config.SourceClass
 
 func workerVersion(c *Case, r *Reporter) {
 	c.Facts.reportWorkerVersion(r)
-	if isKnown(c.Facts.Plugins) && c.hasPlugin() {
+	if c.hasPlugin() {
 		v, err := c.Facts.MirrorVersion()
 		tooOld(r, "plugin", "the plugin MirrorSourceConnector", v, err)
 	}
@@ -93,9 +94,9 @@ func workerPlugin(c *Case, r *Reporter) {
 		r.Block("", "the worker has no plugin %s", mirrorSource)
 		return
 	}
-	w, ok := c.Facts.Worker.Get()
+	w := valueOf(c.Facts.Worker)
 	v, err := c.Facts.MirrorVersion()
-	if ok && err == nil && w.Version.Known() && v.Compare(w.Version) != 0 {
+	if err == nil && w.Version.Known() && v.Compare(w.Version) != 0 {
 		r.Warn("", "the plugin is %s, but the worker is %s: MirrorMaker 2 behaves as %s", v, w.Version, v)
 	}
 }
@@ -120,14 +121,8 @@ func producerOverride(c *Case, s mm2config.Settings, r *Reporter) {
 	if s.Config[mm2config.KeyProducerBootstrap] == "" {
 		return
 	}
-	own := "unknown"
-	if w, ok := c.Facts.Worker.Get(); ok {
-		own = w.KafkaClusterID
-	}
-	id, ok := c.Facts.ProducerReached.Get()
-	if !ok {
-		id = "an unknown cluster"
-	}
+	own := cmp.Or(valueOf(c.Facts.Worker).KafkaClusterID, "unknown")
+	id := cmp.Or(valueOf(c.Facts.ProducerReached), "an unknown cluster")
 	r.Info(mm2config.KeyProducerBootstrap, "the data producer writes to %s; the worker's own cluster, which stores offsets and configs, is %s. "+
 		"The worker's connector.client.config.override.policy must allow this override", id, own)
 }
@@ -200,59 +195,46 @@ func advertised(_ *Case, s *Surroundings, r *Reporter) {
 			r.Block(address, format, args...)
 		}
 	}
-	samples, ok := s.ConnectGroup.Get()
-	if all, known := s.Workers.Get(); known {
-		for _, f := range all.Findings {
-			switch f.Kind {
-			case connectrest.ProbeLoopback:
-				for _, a := range all.Advertised {
-					if connectrest.IsLoopback(a) {
-						block(a, "%s", f)
-					}
+	group := valueOf(s.ConnectGroup).First
+	all := valueOf(s.Workers)
+	for _, f := range all.Findings {
+		switch f.Kind {
+		case connectrest.ProbeLoopback:
+			for _, a := range all.Advertised {
+				if connectrest.IsLoopback(a) {
+					block(a, "%s", f)
 				}
-			case connectrest.ProbeSharedAddress: // it may also be that one worker has all the work
-				if len(samples.First.Members) < 2 { // otherwise the members' addresses decide
-					r.Warn(strings.Join(all.Advertised, ","), "%s", f)
-				}
+			}
+		case connectrest.ProbeSharedAddress: // it may also be that one worker has all the work
+			if len(group.Members) < 2 { // otherwise the members' addresses decide
+				r.Warn(strings.Join(all.Advertised, ","), "%s", f)
 			}
 		}
 	}
-	if !ok {
-		return // worker/rebalancing reports that the group is unknown
-	}
-	if samples.First.State != groupStable {
-		return // brokers return member metadata only for a stable group; worker/rebalancing blocks
+	if group.State != groupStable {
+		return // brokers return member metadata only for a stable group; worker/rebalancing reports an unknown or unstable group
 	}
 	byAddress := map[string][]string{}
-	for _, m := range samples.First.Members {
+	allLoopback := true // the workers run on one machine, where a loopback address is right
+	for _, m := range group.Members {
 		a := hostPort(m.URL)
+		allLoopback = allLoopback && connectrest.IsLoopback(a)
 		byAddress[a] = append(byAddress[a], m.ID)
-		r.Saw(a, "member of group %s", samples.First.ID)
+		r.Saw(a, "member of group %s", group.ID)
 	}
-	if len(samples.First.Members) < 2 {
+	if len(group.Members) < 2 {
 		return
 	}
 	for a, members := range inOrder(byAddress) {
 		switch {
 		case a == "":
-			block("", "members %q of group %s advertise no address", members, samples.First.ID)
+			block("", "members %q of group %s advertise no address", members, group.ID)
 		case len(members) > 1:
-			block(a, "%d workers of group %s advertise the same address", len(members), samples.First.ID)
-		case connectrest.IsLoopback(a) && !allLoopback(byAddress):
-			block(a, "a worker of group %s advertises this loopback address, which other hosts cannot reach", samples.First.ID)
+			block(a, "%d workers of group %s advertise the same address", len(members), group.ID)
+		case connectrest.IsLoopback(a) && !allLoopback:
+			block(a, "a worker of group %s advertises this loopback address, which other hosts cannot reach", group.ID)
 		}
 	}
-}
-
-// allLoopback reports whether the workers all run on one machine, where a loopback
-// address is right.
-func allLoopback(byAddress map[string][]string) bool {
-	for a := range byAddress {
-		if !connectrest.IsLoopback(a) {
-			return false
-		}
-	}
-	return true
 }
 
 // needsWorkers wraps a check that needs the workers. The check is skipped if no worker

@@ -53,3 +53,8 @@ func firstClauses(clauses []string) string {
 
 // maxListed is the number of names that a finding lists before it counts the rest.
 const maxListed = 5
+
+// sortedPartitions returns the keys of a map, sorted by topic and partition.
+func sortedPartitions[V any](m map[offsetmap.TopicPartition]V) []offsetmap.TopicPartition {
+	return slices.SortedFunc(maps.Keys(m), offsetmap.TopicPartition.Compare)
+}

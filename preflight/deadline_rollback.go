@@ -59,7 +59,7 @@ func (c *Case) addGroup(d *deadlines) {
 		return
 	}
 	d.add(OffsetsKeptUntil(end, minutes), "", fmt.Sprintf("the offsets of group %s may expire: offsets.retention.minutes is %d, and the job ended at %s",
-		c.Facts.GroupID, minutes, end.UTC().Format(time.RFC3339)), false)
+		c.Facts.GroupID, minutes, offsetmap.At(end)), false)
 }
 
 // addTransactionalIDs adds the expiry of an exactly-once sink's transactional ids. A restored
@@ -86,5 +86,5 @@ func (c *Case) addTransactionalIDs(d *deadlines) {
 		return
 	}
 	d.add(at, "", fmt.Sprintf("the sink's transactional ids may expire on the target: transactional.id.expiration.ms is %s, and the job ended at %s",
-		formatMillis(ms), end.UTC().Format(time.RFC3339)), false)
+		formatMillis(ms), offsetmap.At(end)), false)
 }

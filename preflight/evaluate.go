@@ -150,7 +150,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		f, q = c.Facts, c.Question
 	}
 	c.leftOut = c.leaveOutUnplanned()
-	c.policy = c.namingPolicy()
+	c.policy = f.namingPolicy()
 	c.stored = c.mirrorOffsets()
 	c.measured = c.measure()
 	c.storedDiff = c.diff()
@@ -268,13 +268,11 @@ func (f Facts) Explain(findings []offsetmap.Finding, target func(topic string) s
 // ownReporter returns the reporter for a custom check. A check that does not set Acceptable
 // cannot be waived, because the user who requests a plan also writes its waivers.
 func ownReporter(check Check) *Reporter {
-	switch check.Acceptable {
-	case offsetmap.Exact, offsetmap.ByScope:
-		return &Reporter{check: check}
-	default:
+	waivable := check.Acceptable == offsetmap.Exact || check.Acceptable == offsetmap.ByScope
+	if !waivable {
 		check.Acceptable = offsetmap.Never
-		return &Reporter{check: check, unwaivable: true}
 	}
+	return &Reporter{check: check, unwaivable: !waivable}
 }
 
 // misnamed reports custom checks that have no id, no Judge function, or a duplicate id. One
@@ -297,8 +295,7 @@ func misnamed(own []Check) []offsetmap.Finding {
 }
 
 // namingPolicy works out the connector's policy.
-func (c *Case) namingPolicy() offsetmap.Fact[mm2config.Policy] {
-	f := c.Facts
+func (f Facts) namingPolicy() offsetmap.Fact[mm2config.Policy] {
 	switch {
 	case isKnown(f.Connector), f.config() != nil:
 		return fact(mm2config.PolicyOfConfig(f.config()))
@@ -325,8 +322,7 @@ func (c *Case) endsMovedFindings() []offsetmap.Finding {
 
 // newCase returns a case with what the connector's config says about names and stored offsets.
 func newCase(f Facts, q Question) *Case {
-	c := &Case{Facts: f, Question: q}
-	c.policy = c.namingPolicy()
+	c := &Case{Facts: f, Question: q, policy: f.namingPolicy()}
 	c.stored = c.mirrorOffsets()
 	return c
 }

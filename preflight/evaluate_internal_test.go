@@ -19,15 +19,15 @@ import (
 
 func TestTheNamingIsThatOfTheConnectorElseOfTheGivenConfig(t *testing.T) {
 	given := connectrest.Config{"replication.policy.class": mm2config.PolicyPackage + "IdentityReplicationPolicy", "source.cluster.alias": "s", "target.cluster.alias": "t"}
-	if got := (&Case{Facts: Facts{Connector: offsetmap.Absent[connectrest.ConnectorInfo]()}}).namingPolicy(); !got.IsAbsent() {
+	if got := (Facts{Connector: offsetmap.Absent[connectrest.ConnectorInfo]()}).namingPolicy(); !got.IsAbsent() {
 		t.Errorf("no connector, no config: %+v", got)
 	}
-	got, ok := (&Case{Facts: Facts{Connector: offsetmap.Absent[connectrest.ConnectorInfo](), given: given}}).namingPolicy().Get()
+	got, ok := (Facts{Connector: offsetmap.Absent[connectrest.ConnectorInfo](), given: given}).namingPolicy().Get()
 	if !ok || !got.Identity {
 		t.Errorf("no connector, a config: %+v %v", got, ok)
 	}
 	down := errors.New("down")
-	if got := (&Case{Facts: Facts{Connector: offsetmap.NotKnown[connectrest.ConnectorInfo](down), given: given}}).namingPolicy(); !errors.Is(got.Err(), down) {
+	if got := (Facts{Connector: offsetmap.NotKnown[connectrest.ConnectorInfo](down), given: given}).namingPolicy(); !errors.Is(got.Err(), down) {
 		t.Errorf("a connector that is not known: %+v", got)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
@@ -101,6 +102,11 @@ func (f Facts) config() connectrest.Config {
 		return f.given
 	}
 	return nil
+}
+
+// settings returns the config of the existing connector. It is empty if the connector is absent or unknown.
+func (f Facts) settings() mm2config.Settings {
+	return mm2config.Settings{Config: valueOf(f.Connector).Config}
 }
 
 // Tail holds the end offsets of one partition, as [offsetmap.NextOffset] values. End is the high

@@ -98,19 +98,20 @@ func (f Facts) ahead(p offsetmap.Position, level offsetmap.Isolation) int64 {
 
 // String summarizes the forecast in one sentence.
 func (f *Forecast) String() string {
-	switch {
-	case f == nil:
+	if f == nil {
 		return "not known: the target was not searched for records from the cutover offset onward"
+	}
+	records := fmt.Sprintf("%s (%s)", english.Count(f.Records, "record"), english.Count(f.Bytes, "byte"))
+	partitions := english.Count(len(f.Partitions), "partition")
+	switch {
 	case f.AtMost == 0:
 		return "none; no record from the cutover offset onward is on the target"
 	case f.AtLeast && f.Records == 0:
 		return fmt.Sprintf("not known: at most %s in %s %s already on the target and will be duplicated",
-			english.Count(f.AtMost, "record"), english.Count(len(f.Partitions), "partition"), english.Agree(f.AtMost, "is", "are"))
+			english.Count(f.AtMost, "record"), partitions, english.Agree(f.AtMost, "is", "are"))
 	case f.AtLeast:
-		return fmt.Sprintf("at least %s (%s) and at most %d, in %s, are already on the target and will be duplicated",
-			english.Count(f.Records, "record"), english.Count(f.Bytes, "byte"), f.AtMost, english.Count(len(f.Partitions), "partition"))
+		return fmt.Sprintf("at least %s and at most %d, in %s, are already on the target and will be duplicated", records, f.AtMost, partitions)
 	default:
-		return fmt.Sprintf("%s (%s) in %s %s already on the target and will be duplicated",
-			english.Count(f.Records, "record"), english.Count(f.Bytes, "byte"), english.Count(len(f.Partitions), "partition"), english.Agree(f.Records, "is", "are"))
+		return fmt.Sprintf("%s in %s %s already on the target and will be duplicated", records, partitions, english.Agree(f.Records, "is", "are"))
 	}
 }

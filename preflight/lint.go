@@ -52,11 +52,10 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 	if o.Keys != nil {
 		f.Surroundings = &Surroundings{KnownKeys: offsetmap.Known(o.Keys)}
 	}
-	c := &Case{Facts: f, lint: lint.Options{
+	c := &Case{Facts: f, policy: f.namingPolicy(), lint: lint.Options{
 		Offline: true, Mirror: o.Mirror, Checkpoints: o.Checkpoints, CheckpointsByDefault: o.checkpointsByDefault, WorkerConfig: o.workerConfig,
 	}}
-	c.policy = c.namingPolicy()
-	checks := join(builtIn, lintJudges(lint.OfflineChecks))
+	checks := maps.Clone(allJudges)
 	maps.DeleteFunc(checks, func(id string, _ func(*Case, *Reporter)) bool { return !o.applies(id, config) })
 	findings := checks.run(c)
 	for i, f := range findings {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -121,14 +122,10 @@ func (p Probe) wait(ctx context.Context, d time.Duration) error {
 	if p.Sleep != nil {
 		return p.Sleep(ctx, d)
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
+	if ctxtime.Sleep(ctx, d) != nil {
 		return context.Cause(ctx)
-	case <-timer.C:
-		return nil
 	}
+	return nil
 }
 
 func topicsOf[T any](m map[offsetmap.TopicPartition]T) []string {
@@ -202,15 +199,12 @@ func needsMovement(judge func(Movement, *Reporter)) func(*Case, *Reporter) {
 // growthByTopic returns, for each topic, the number of offsets written and of partitions written to.
 func growthByTopic(partitions map[offsetmap.TopicPartition]Moved) map[string]growth {
 	out := map[string]growth{}
-	for tp, m := range partitions {
+	for _, tp := range sortedPartitions(partitions) {
 		g := out[tp.Topic]
-		n, _ := m.To.Sub(m.From)
+		n, _ := partitions[tp].To.Sub(partitions[tp].From)
 		g.offsets += n
 		g.partitions = append(g.partitions, tp)
 		out[tp.Topic] = g
-	}
-	for _, g := range out {
-		slices.SortFunc(g.partitions, offsetmap.TopicPartition.Compare)
 	}
 	return out
 }
@@ -236,13 +230,12 @@ func (m Movement) describeProducers(topic string) string {
 	}
 	var ids []string
 	for _, w := range all {
-		if id := fmt.Sprintf("%d (epoch %d)", w.ProducerID, w.Epoch); w.Topic == topic && !slices.Contains(ids, id) {
-			ids = append(ids, id)
+		if w.Topic == topic {
+			ids = append(ids, fmt.Sprintf("%d (epoch %d)", w.ProducerID, w.Epoch))
 		}
 	}
 	if len(ids) == 0 {
 		return "no producer is listed, so the writer is not idempotent"
 	}
-	slices.Sort(ids)
-	return "the partition leaders list the producer ids " + english.List(ids, maxListed)
+	return "the partition leaders list the producer ids " + english.Few(ids)
 }

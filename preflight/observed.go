@@ -76,7 +76,7 @@ func sawTarget(c *Case) string {
 	if !known {
 		return ""
 	}
-	return fmt.Sprintf("cluster %s: %s with %s", target.ClusterID, topicsCounted(len(c.Facts.targetTopics())), english.Count(len(c.Facts.TargetTails), "partition"))
+	return fmt.Sprintf("cluster %s: %s with %s", target.ClusterID, topicsCounted(len(topicsOf(c.Facts.TargetTails))), english.Count(len(c.Facts.TargetTails), "partition"))
 }
 
 func topicsCounted(n int) string {
@@ -129,30 +129,27 @@ func sawOthers(c *Case) string {
 }
 
 func sawConnector(c *Case) string {
-	info, there := c.Facts.Connector.Get()
-	status, told := c.Facts.Status.Get()
+	f := c.Facts
 	switch {
-	case c.Facts.Connector.IsAbsent():
-		return "no connector " + c.Facts.Name
-	case !there:
+	case f.Connector.IsAbsent():
+		return "no connector " + f.Name
+	case !isKnown(f.Connector):
 		return ""
-	case !told:
-		return fmt.Sprintf("connector %s: %s", c.Facts.Name, english.Count(len(info.Config), "setting"))
-	default:
-		return fmt.Sprintf("connector %s: %s, %s with %s",
-			c.Facts.Name, english.Count(len(info.Config), "setting"), status.Connector.State, english.Count(len(status.Tasks), "task"))
 	}
+	text := fmt.Sprintf("connector %s: %s", f.Name, english.Count(len(f.config()), "setting"))
+	if status, known := f.Status.Get(); known {
+		text += fmt.Sprintf(", %s with %s", status.Connector.State, english.Count(len(status.Tasks), "task"))
+	}
+	return text
 }
 
 // sawBothConfigs needs the connector's intended config.
 func sawBothConfigs(c *Case) string {
-	if c.Question.Config == nil {
+	text := sawConnector(c)
+	if text == "" || c.Question.Config == nil {
 		return ""
 	}
-	if text := sawConnector(c); text != "" {
-		return fmt.Sprintf("%s; %s of the migration", text, english.Count(len(c.Question.Config), "setting"))
-	}
-	return ""
+	return fmt.Sprintf("%s; %s of the migration", text, english.Count(len(c.Question.Config), "setting"))
 }
 
 func sawStored(c *Case) string {

@@ -48,19 +48,9 @@ func readACLs(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster]) offse
 	return fact(out, err)
 }
 
-// needsSurroundingsAndConfig wraps a check that needs the environment, both clusters and the connector's
-// config.
-func needsSurroundingsAndConfig(judge func(c *Case, s mm2config.Settings, around *Surroundings, source, target Cluster, r *Reporter)) func(*Case, *Reporter) {
-	return needsSurroundings(func(c *Case, sur *Surroundings, r *Reporter) {
-		info, ok := c.Facts.Connector.Get()
-		source, target, known := c.clusters()
-		if !ok || !known {
-			r.NotAsked() // connector/absent, source/unknown, target/unknown
-			return
-		}
-		judge(c, mm2config.Settings{Config: info.Config}, sur, source, target, r)
-	})
-}
+// connectorAndClustersKnown reports whether the connector's config and both clusters were read.
+// Otherwise connector/absent, connector/unknown, source/unknown or target/unknown blocks.
+func (f Facts) connectorAndClustersKnown() bool { return isKnown(f.Connector) && f.bothKnown() }
 
 const (
 	// keyAuthorizer is the broker setting that names the authorizer class.
@@ -165,17 +155,19 @@ func (c *Case) offsetSyncPermissions(s mm2config.Settings, side string, cluster 
 	return out
 }
 
-func sourceRights(c *Case, s mm2config.Settings, around *Surroundings, source, _ Cluster, r *Reporter) {
+func sourceRights(c *Case, around *Surroundings, r *Reporter) {
+	s := c.Facts.settings()
 	audit := acl.Audit{
 		Side: "source", ACLs: around.SourceACLs, Authorizer: authorizerOf(around.SourceBrokers), Open: around.sourceUnreported[keyOpen],
-		Principal: around.Principals.Source, Needed: append(c.sourcePermissions(s, source), c.workerPermissions(around, c.Facts.Source)...),
+		Principal: around.Principals.Source, Needed: append(c.sourcePermissions(s, valueOf(c.Facts.Source)), c.workerPermissions(around, c.Facts.Source)...),
 	}
 	audit.Servers, _ = s.Bootstrap(mm2config.SourceAdmin)
 	audit.Judge(s, r)
 }
 
-func targetRights(c *Case, s mm2config.Settings, around *Surroundings, _, target Cluster, r *Reporter) {
-	needed, incomplete := c.targetPermissions(s, around, target)
+func targetRights(c *Case, around *Surroundings, r *Reporter) {
+	s := c.Facts.settings()
+	needed, incomplete := c.targetPermissions(s, around, valueOf(c.Facts.Target))
 	creating := c.leftToCreate()
 	audit := acl.Audit{
 		Side: "target", ACLs: around.TargetACLs, Authorizer: authorizerOf(around.TargetBrokers), Open: around.targetUnreported[keyOpen],

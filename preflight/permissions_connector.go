@@ -146,11 +146,11 @@ type Principals struct {
 // Check returns an error for a principal that has no type or no name.
 func (p Principals) Check() error {
 	var errs []error
-	for _, one := range []struct{ side, name string }{{"source", p.Source}, {"target", p.Target}} {
-		kind, name, _ := strings.Cut(one.name, ":")
+	for side, principal := range inOrder(map[string]string{"source": p.Source, "target": p.Target}) {
+		kind, name, _ := strings.Cut(principal, ":")
 		complete := kind != "" && name != ""
-		if one.name != "" && !complete {
-			errs = append(errs, fmt.Errorf("the principal on the %s is %q, which is not TYPE:NAME, such as User:mm2", one.side, one.name))
+		if principal != "" && !complete {
+			errs = append(errs, fmt.Errorf("the principal on the %s is %q, which is not TYPE:NAME, such as User:mm2", side, principal))
 		}
 	}
 	return errors.Join(errs...)

@@ -73,7 +73,7 @@ func TestWhatIsAroundTheConfigNeedsTheConnectorAndBothClusters(t *testing.T) {
 		c := pairCase(nil, nil, nil)
 		change(&c.Facts)
 		r := Reporter{check: Check{ID: "a/b", Acceptable: offsetmap.Exact}}
-		needsSurroundingsAndConfig(func(*Case, mm2config.Settings, *Surroundings, Cluster, Cluster, *Reporter) {
+		needsFacts(Facts.connectorAndClustersKnown, func(*Case, *Surroundings, *Reporter) {
 			t.Errorf("%s: it was judged", name)
 		})(c, &r)
 		if !r.skipped {

@@ -112,11 +112,7 @@ const unknownConnectGroup = "<CONNECT-GROUP>"
 
 // String returns the operations and the resource, such as "Describe and Read on topic:orders".
 func (r ToolRight) String() string {
-	ops := make([]string, len(r.Operations))
-	for i, op := range r.Operations {
-		ops[i] = acl.Operations[op]
-	}
-	text := strings.Join(ops, " and ") + " on " + acl.Scope(r.Resource, r.Name)
+	text := acl.Names(r.Operations) + " on " + acl.Scope(r.Resource, r.Name)
 	if r.Prefixed {
 		text += "*"
 	}
@@ -127,11 +123,7 @@ func (r ToolRight) String() string {
 // side is "source" or "target". The cluster address is a placeholder for [Names.Fill].
 func (r ToolRight) Allow(side, principal string) string {
 	principal = cmp.Or(principal, UnknownPrincipal)
-	pattern := kadm.ACLPatternLiteral
-	if r.Prefixed {
-		pattern = kadm.ACLPatternPrefixed
-	}
-	line := acl.Audit{Side: side}.Command("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, pattern)
+	line := acl.Audit{Side: side}.Command("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, r.Prefixed)
 	for _, word := range []string{principal, r.Name} { // a placeholder is not quoted, so that a shell does not run the command
 		if rest := remedy.Placeholder.ReplaceAllString(word, "x"); rest != word && escape.Argument(rest) == rest {
 			line = strings.ReplaceAll(line, escape.Argument(word), word)

@@ -334,18 +334,8 @@ func (p Probe) observeTarget(ctx context.Context, f *Facts, config connectrest.C
 	if !ok {
 		return
 	}
-	var tails map[offsetmap.TopicPartition]kafkaread.Tail
-	tails, f.unfinishedStates = measured(kafkaread.TailsOf(ctx, p.Target, target.described(names)))
-	f.TargetTails = make(map[offsetmap.TopicPartition]Tail, len(tails))
-	for tp, t := range tails {
-		f.TargetTails[tp] = Tail(t)
-	}
+	f.TargetTails, f.unfinishedStates = measured(kafkaread.TailsOf(ctx, p.Target, target.described(names)))
 	f.TargetOpen = describeHeld(ctx, p.Target, setOf(f.TargetTails, func(t Tail) bool { return isHeld(t.Stable, t.End) }))
-}
-
-// targetTopics returns the target names of the migration's topics that exist.
-func (f Facts) targetTopics() []string {
-	return topicsOf(f.TargetTails)
 }
 
 // ReachedBy returns a resolver that connects to the addresses under the config's

@@ -16,7 +16,7 @@ import (
 
 // surveyBrokers reads the facts about the settings of brokers and topics, the ACLs and the age of records.
 func (p Probe) surveyBrokers(ctx context.Context, f Facts, s *Surroundings) {
-	sources, targets := slices.Concat(f.Topics, p.Earlier), f.targetTopics()
+	sources, targets := slices.Concat(f.Topics, p.Earlier), topicsOf(f.TargetTails)
 	s.SourceConfigs = topicSettings(ctx, p.Source, f.Source, sources)
 	s.TargetConfigs = topicSettings(ctx, p.Target, f.Target, targets)
 	s.sourceDenied = deniedForProof(ctx, p.Source, f.Source, sources, s.SourceConfigs)
@@ -30,17 +30,15 @@ func (p Probe) surveyBrokers(ctx context.Context, f Facts, s *Surroundings) {
 		s.targetCapsMinISR = CapsMinISR(ctx, p.Target)
 	}
 
-	from, _ := s.SourceConfigs.Get()
-	to, _ := s.TargetConfigs.Get()
-	config := f.config()
+	from := valueOf(s.SourceConfigs)
 	wanted := probe.Queries{}
 	var remote []string
 	for topic, settings := range from {
 		retentionTimestamps(f.At, topic, settings, wanted)
 		compactionTimestamps(f.At, topic, settings, wanted)
 		growthTimestamps(f.At, topic, settings, wanted)
-		if name, err := TargetTopic(config, topic); err == nil {
-			limitTimestamps(f.At, topic, to[name], wanted)
+		if name, err := TargetTopic(f.config(), topic); err == nil {
+			limitTimestamps(f.At, topic, valueOf(s.TargetConfigs)[name], wanted)
 		}
 		if settings.tiered() {
 			remote = append(remote, topic)

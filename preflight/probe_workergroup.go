@@ -208,14 +208,13 @@ func FindConnectGroup(ctx context.Context, admin Admin, addresses ...string) (Co
 // new id whenever its process starts. A killed worker stays in the group until its session
 // times out, so two members can share an address. Such an address is omitted.
 func (g ConnectGroup) MemberIDs() map[string]string {
-	out, twice := map[string]string{}, map[string]bool{}
+	out, members := map[string]string{}, map[string]int{}
 	for _, m := range g.Members {
 		at := hostPort(m.URL)
-		_, there := out[at]
-		twice[at] = twice[at] || there
+		members[at]++
 		out[at] = m.ID
 	}
-	maps.DeleteFunc(out, func(at, _ string) bool { return at == "" || twice[at] })
+	maps.DeleteFunc(out, func(at, _ string) bool { return at == "" || members[at] > 1 })
 	return out
 }
 

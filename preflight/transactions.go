@@ -140,29 +140,19 @@ func of(tp offsetmap.TopicPartition, all []OpenTransaction) []OpenTransaction {
 
 // heldBy says which transactions hold the last stable offset of a partition.
 func heldBy(tp offsetmap.TopicPartition, stable, end offsetmap.NextOffset, all offsetmap.Fact[[]OpenTransaction], owners offsetmap.Fact[TransactionOwners], now time.Time) string {
-	who := undescribed(all.Err())
-	if open, described := all.Get(); described {
-		who = unlisted
-		open = of(tp, open)
-		if len(open) > 0 {
-			who = describe(open, owners, now)
-		}
+	var producers []string
+	for _, o := range of(tp, valueOf(all)) {
+		producers = append(producers, o.describe(now)+describeOwner(o, owners, now))
+	}
+	who := cmp.Or(firstClauses(producers), unlisted)
+	if !isKnown(all) {
+		who = undescribed(all.Err())
 	}
 	return below(stable, end) + ": " + who
 }
 
 // scope returns the scope of a finding about this one transaction.
 func (o OpenTransaction) scope() string { return fmt.Sprintf("%s:%d", o.TopicPartition, o.ProducerID) }
-
-// describe names each transaction: several subtasks of a sink can write to one
-// partition.
-func describe(open []OpenTransaction, owners offsetmap.Fact[TransactionOwners], now time.Time) string {
-	var parts []string
-	for _, o := range open {
-		parts = append(parts, o.describe(now)+describeOwner(o, owners, now))
-	}
-	return firstClauses(parts)
-}
 
 func (o OpenTransaction) describe(now time.Time) string {
 	text := fmt.Sprintf("producer id %d, epoch %d, has a transaction open from offset %s, and its last record has %s",
@@ -190,8 +180,8 @@ func timestamp(at, now time.Time) string {
 // uses the Flink job's level, because config/isolation requires the two to match.
 func (c *Case) readsCommitted() (committed bool, err error) {
 	level := c.Question.isolation()
-	if info, ok := c.Facts.Connector.Get(); ok {
-		level, err = mm2config.Settings{Config: info.Config}.Isolation()
+	if isKnown(c.Facts.Connector) {
+		level, err = c.Facts.settings().Isolation()
 	}
 	return strings.EqualFold(string(level), string(offsetmap.ReadCommitted)), err
 }

@@ -122,7 +122,7 @@ func (t TransactionOwner) describe(now time.Time) string {
 	if t.Start.IsZero() {
 		return text
 	}
-	return fmt.Sprintf("%s since %s (%s), with a timeout of %s", text, t.Start.UTC().Format(time.RFC3339), now.Sub(t.Start).Round(time.Second), formatDuration(t.Timeout))
+	return fmt.Sprintf("%s since %s (%s), with a timeout of %s", text, offsetmap.At(t.Start), now.Sub(t.Start).Round(time.Second), formatDuration(t.Timeout))
 }
 
 // describeOwner describes the owner of a transaction. It returns "" if the coordinators were not
@@ -140,16 +140,6 @@ func describeOwner(o OpenTransaction, owners offsetmap.Fact[TransactionOwners], 
 	default:
 		return "; " + owner.describe(now)
 	}
-}
-
-// whyHanging says why an open transaction on a partition will never end. It returns "" if the
-// coordinator will still end the transaction.
-func (all TransactionOwners) whyHanging(o OpenTransaction, now time.Time) (why string, err error) {
-	why, err = all.neverEnds(o, now)
-	if !all.stillOpen[o.key()] {
-		why = ""
-	}
-	return why, err
 }
 
 // neverEnds decides like kafka-transactions.sh find-hanging
@@ -190,7 +180,7 @@ func (h hung) text(now time.Time, brokers string) string {
 }
 
 // hung returns the hanging transactions. The error names those that could not be checked.
-func (c *Case) hung(open offsetmap.Fact[[]OpenTransaction], owners offsetmap.Fact[TransactionOwners], r *Reporter) ([]hung, error) {
+func (f Facts) hung(open offsetmap.Fact[[]OpenTransaction], owners offsetmap.Fact[TransactionOwners], r *Reporter) ([]hung, error) {
 	if open.IsAbsent() {
 		r.Saw("", "no partition has a last stable offset below its end offset")
 		return nil, nil
@@ -206,10 +196,10 @@ func (c *Case) hung(open offsetmap.Fact[[]OpenTransaction], owners offsetmap.Fac
 	var out []hung
 	var errs error
 	for _, o := range valueOf(open) {
-		r.Saw(o.String(), "producer id %d from offset %s%s", o.ProducerID, o.Start, describeOwner(o, owners, c.Facts.At))
-		why, err := all.whyHanging(o, c.Facts.At)
+		r.Saw(o.String(), "producer id %d from offset %s%s", o.ProducerID, o.Start, describeOwner(o, owners, f.At))
+		why, err := all.neverEnds(o, f.At)
 		errs = errors.Join(errs, err)
-		if why != "" {
+		if why != "" && all.stillOpen[o.key()] { // the transaction may have ended between the requests
 			out = append(out, hung{o, why})
 		}
 	}

@@ -125,7 +125,7 @@ func (on Audit) checkPermissions(all *ACLs, s mm2config.Settings, r Reporter) {
 			scope = escape.Name(principal)
 			unnamed[scope] = true
 		}
-		lacking[scope] = on.add(lacking[scope], need, principal, p)
+		lacking[scope] = addMissing(lacking[scope], need, principal, p)
 	}
 	for _, who := range slices.Sorted(maps.Keys(counts)) {
 		r.Saw("", "%s of %s", english.Count(counts[who], "permission"), who)
@@ -162,8 +162,8 @@ type missingPermissions struct {
 	clients   []string
 }
 
-// add records a permission that a principal lacks.
-func (on Audit) add(all []missingPermissions, need Permission, principal string, p Permit) []missingPermissions {
+// addMissing records a permission that a principal lacks.
+func addMissing(all []missingPermissions, need Permission, principal string, p Permit) []missingPermissions {
 	i := slices.IndexFunc(all, func(l missingPermissions) bool {
 		same := reflect.DeepEqual(l.permit.deny, p.deny)
 		return same && l.principal == principal && l.Scope() == need.Scope() && l.permit.refusedFromAllHosts() == p.refusedFromAllHosts()
@@ -212,11 +212,7 @@ func (on Audit) report(scope string, unnamed bool, lacking []missingPermissions,
 }
 
 func (on Audit) text(l missingPermissions) string {
-	ops := make([]string, 0, len(l.ops))
-	for _, op := range l.ops {
-		ops = append(ops, Operations[op])
-	}
-	what := fmt.Sprintf("%s on %s for %s (%s)", strings.Join(ops, " and "), l.Scope(), escape.Name(l.principal), strings.Join(l.clients, ", "))
+	what := fmt.Sprintf("%s on %s for %s (%s)", Names(l.ops), l.Scope(), escape.Name(l.principal), strings.Join(l.clients, ", "))
 	switch p := l.permit; {
 	case p.refusedFromAllHosts() && p.deny != nil:
 		return fmt.Sprintf("%s is denied; remove the denial with %s", what, on.remove(*p.deny))
@@ -232,7 +228,7 @@ func (on Audit) text(l missingPermissions) string {
 }
 
 func hosts(names []string) string {
-	out := make([]string, 0, len(names))
+	var out []string
 	for _, name := range names {
 		if name == Any {
 			name = "any other"

@@ -82,7 +82,7 @@ func TestThreeMissingACLsAreListed(t *testing.T) {
 func TestACommandNamesTheServersWhereTheyAreKnown(t *testing.T) {
 	for servers, want := range map[string]string{"": "<SOURCE>", "${env:SERVERS}": "<SOURCE>", "kafka:9092": "kafka:9092"} {
 		on := Audit{Side: "source", Servers: servers}
-		if got := on.Command("--add", nil, nil, kmsg.ACLResourceTypeTopic, "t", kadm.ACLPatternLiteral); !strings.Contains(got, "--bootstrap-server "+want+" ") {
+		if got := on.Command("--add", nil, nil, kmsg.ACLResourceTypeTopic, "t", false); !strings.Contains(got, "--bootstrap-server "+want+" ") {
 			t.Errorf("%q: %s", servers, got)
 		}
 	}
@@ -156,7 +156,7 @@ func TestACLsThatOneCommandGrantsAreReportedTogether(t *testing.T) {
 	} {
 		var all []missingPermissions
 		for _, one := range c.all {
-			all = Audit{}.add(all, one.need, one.describeProducers, one.p)
+			all = addMissing(all, one.need, one.describeProducers, one.p)
 		}
 		if len(all) != c.want {
 			t.Errorf("%s: %d lines, want %d: %+v", name, len(all), c.want, all)

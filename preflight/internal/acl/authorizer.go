@@ -140,17 +140,13 @@ func covers(a kadm.DescribedACL, op kmsg.ACLOperation) bool {
 	if a.Operation == kmsg.ACLOperationAll || a.Operation == op {
 		return true
 	}
-	if a.Permission != kmsg.ACLPermissionTypeAllow {
-		return false
-	}
-	switch op {
-	case kmsg.ACLOperationDescribe:
-		return slices.Contains([]kmsg.ACLOperation{kmsg.ACLOperationRead, kmsg.ACLOperationWrite, kmsg.ACLOperationDelete, kmsg.ACLOperationAlter}, a.Operation)
-	case kmsg.ACLOperationDescribeConfigs:
-		return a.Operation == kmsg.ACLOperationAlterConfigs
-	default:
-		return false
-	}
+	return a.Permission == kmsg.ACLPermissionTypeAllow && slices.Contains(impliedBy[op], a.Operation)
+}
+
+// impliedBy lists, for an operation, the other operations whose permission includes it.
+var impliedBy = map[kmsg.ACLOperation][]kmsg.ACLOperation{
+	kadm.OpDescribe:        {kadm.OpRead, kadm.OpWrite, kadm.OpDelete, kadm.OpAlter},
+	kadm.OpDescribeConfigs: {kadm.OpAlterConfigs},
 }
 
 // permitsPermission is like Permits, but also accepts Create on the cluster for creating a topic.

@@ -1,6 +1,7 @@
 package acl
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -12,20 +13,17 @@ import (
 
 // allow returns the command that grants the missing permissions.
 func (on Audit) allow(l missingPermissions) string {
-	pattern, name := kadm.ACLPatternLiteral, l.Name
-	if l.Prefix != "" {
-		pattern, name = kadm.ACLPatternPrefixed, l.Prefix
-	}
-	return on.Command("--add", []string{"--allow-principal", l.principal}, l.ops, l.Kind, name, pattern)
+	return on.Command("--add", []string{"--allow-principal", l.principal}, l.ops, l.Kind, cmp.Or(l.Prefix, l.Name), l.Prefix != "")
 }
 
 // remove returns the command that removes a DENY ACL.
 func (on Audit) remove(a kadm.DescribedACL) string {
-	return on.Command("--remove", []string{"--deny-principal", a.Principal, "--deny-host", a.Host}, []kmsg.ACLOperation{a.Operation}, a.Type, a.Name, a.Pattern)
+	who := []string{"--deny-principal", a.Principal, "--deny-host", a.Host}
+	return on.Command("--remove", who, []kmsg.ACLOperation{a.Operation}, a.Type, a.Name, a.Pattern == kadm.ACLPatternPrefixed)
 }
 
 // Command returns a kafka-acls.sh command, between backticks.
-func (on Audit) Command(verb string, who []string, ops []kmsg.ACLOperation, kind kmsg.ACLResourceType, name string, pattern kadm.ACLPattern) string {
+func (on Audit) Command(verb string, who []string, ops []kmsg.ACLOperation, kind kmsg.ACLResourceType, name string, prefixed bool) string {
 	servers := escape.Argument(on.Servers)
 	if on.Servers == "" || mm2config.Reference(on.Servers) != "" {
 		servers = "<" + strings.ToUpper(on.Side) + ">" // package remedy fills it
@@ -34,13 +32,11 @@ func (on Audit) Command(verb string, who []string, ops []kmsg.ACLOperation, kind
 	for _, op := range ops {
 		args = append(args, "--operation", Operations[op])
 	}
-	switch kind {
-	case kmsg.ACLResourceTypeCluster:
-		args = append(args, "--cluster")
-	default:
-		args = append(args, "--"+resources[kind], name)
+	args = append(args, "--"+resources[kind])
+	if kind != kmsg.ACLResourceTypeCluster {
+		args = append(args, name)
 	}
-	if pattern == kadm.ACLPatternPrefixed {
+	if prefixed {
 		args = append(args, "--resource-pattern-type", "prefixed")
 	}
 	for i, arg := range args {
@@ -61,3 +57,12 @@ var (
 		kmsg.ACLOperationDescribeConfigs: "DescribeConfigs", kmsg.ACLOperationAlter: "Alter",
 	}
 )
+
+// Names returns the names of operations, joined with "and".
+func Names(ops []kmsg.ACLOperation) string {
+	var names []string
+	for _, op := range ops {
+		names = append(names, Operations[op])
+	}
+	return strings.Join(names, " and ")
+}

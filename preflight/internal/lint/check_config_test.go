@@ -1,7 +1,6 @@
 package lint
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -61,15 +60,19 @@ func TestWhatIsQuotedInARegexIsLeftOut(t *testing.T) {
 	for entry, want := range map[string]string{
 		"a.b": "a.b", `a\.b`: "ab", `\Qa.b\Ec.`: "c.", `\Qa.b`: "", `x\Qa.b`: "x", `a\Q\Eb`: "ab", "[a.]b": "b", `[\]]b`: "b", `a\\Qb`: "aQb", `a\`: "a", "[a": "",
 	} {
-		var got strings.Builder
-		eachByte(entry, func(c byte, rest string) {
-			got.WriteByte(c)
-			if !strings.HasSuffix(entry, rest) {
-				t.Errorf("%q: the rest behind %q is %q", entry, c, rest)
-			}
-		})
-		if got.String() != want {
-			t.Errorf("%q: %q, want %q", entry, got.String(), want)
+		if got := literalParts.ReplaceAllString(entry, ""); got != want {
+			t.Errorf("%q: %q, want %q", entry, got, want)
+		}
+	}
+}
+
+func TestQuotedDotsEscapesOnlyDotsThatMatchOneCharacter(t *testing.T) {
+	for entry, want := range map[string]string{
+		"a.b.": `a\.b\.`, "a..*": `a\..*`, "a.+.?.{2}": "a.+.?.{2}", `a\.b`: `a\.b`, `a\\.b`: `a\\\.b`,
+		`\Qa.b\E.`: `\Qa.b\E\.`, `[\].].`: `[\].]\.`, `[\Q]\E.].`: `[\Q]\E.]\.`, "[a.": "[a.",
+	} {
+		if got := quotedDots(entry); got != want {
+			t.Errorf("%q: %q, want %q", entry, got, want)
 		}
 	}
 }

@@ -94,37 +94,22 @@ func topicsWide(c *Connector) {
 
 // unboundedQuantifier returns the first unbounded quantifier in a regex, or "".
 func unboundedQuantifier(entry string) string {
-	found := ""
-	eachByte(entry, func(c byte, rest string) {
-		if found == "" && strings.ContainsRune("*+", rune(c)) {
-			found = string(c)
-		}
-	})
-	return found
+	return unbounded.FindString(literalParts.ReplaceAllString(entry, ""))
 }
 
-// eachByte calls do for each byte of a regex that is neither quoted nor in a character class,
-// and passes the text that follows the byte.
-func eachByte(entry string, do func(c byte, rest string)) {
-	for i, inClass := 0, false; i < len(entry); i++ {
-		switch c := entry[i]; {
-		case c == '\\' && strings.HasPrefix(entry[i+1:], "Q"):
-			end := strings.Index(entry[i:], `\E`)
-			if end < 0 {
-				return
-			}
-			i += end + 1
-		case c == '\\':
-			i++
-		case inClass:
-			inClass = c != ']'
-		case c == '[':
-			inClass = true
-		default:
-			do(c, entry[i+1:])
-		}
-	}
-}
+// These patterns match the parts of a regex in which a dot or a quantifier has no special meaning.
+// A part that is not closed reaches to the end.
+const (
+	quotedText  = `\\Q.*?(?:\\E|$)|\\.?`
+	literalPart = `(?s)` + quotedText + `|\[(?:` + quotedText + `|[^\]])*\]?`
+)
+
+var (
+	literalParts = regexp.MustCompile(literalPart)
+	// literalPartsAndDots also matches each dot, together with the start of its quantifier.
+	literalPartsAndDots = regexp.MustCompile(literalPart + `|\.[*+?{]?`)
+	unbounded           = regexp.MustCompile(`[*+]`)
+)
 
 func topicsUnquotedDot(c *Connector) {
 	for _, key := range topicLists {
@@ -138,16 +123,12 @@ func topicsUnquotedDot(c *Connector) {
 
 // quotedDots returns an entry in which each dot without a quantifier is escaped.
 func quotedDots(entry string) string {
-	var at []int
-	eachByte(entry, func(c byte, rest string) {
-		if c == '.' && !hasPrefix(rest, "*", "+", "?", "{") {
-			at = append(at, len(entry)-len(rest)-1)
+	return literalPartsAndDots.ReplaceAllStringFunc(entry, func(part string) string {
+		if part == "." {
+			return `\.`
 		}
+		return part
 	})
-	for _, i := range slices.Backward(at) {
-		entry = entry[:i] + `\` + entry[i:]
-	}
-	return entry
 }
 
 // splitQuantifier matches what remains of a quantifier after a list is split at its comma.

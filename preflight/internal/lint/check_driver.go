@@ -145,14 +145,8 @@ func (d *Driver) commonTopic(there, back DriverFlow, p, q mm2config.Policy) (str
 
 // example returns a name that a simple regex matches, such as order for order.*.
 func example(entry string) string {
-	entry = strings.Trim(entry, "^$")
-	for _, open := range []string{".*", ".+", `\`} {
-		entry = strings.ReplaceAll(entry, open, "")
-	}
-	if !topicText.MatchString(entry) {
-		return ""
-	}
-	return entry
+	name := strings.NewReplacer(".*", "", ".+", "", `\`, "").Replace(strings.Trim(entry, "^$"))
+	return topicText.FindString(name)
 }
 
 func driverDefaults(d *Driver, r Reporter) {
@@ -186,16 +180,12 @@ func driverUnknownKeys(d *Driver, r Reporter) {
 		case name == key && isClient(key):
 			r.Warn(key, "dedicated mode reads client settings only with an alias prefix: ALIAS.%s", key)
 		default:
-			if advice := d.suggest(strings.TrimSuffix(key, name), name); advice != "" {
-				r.Warn(key, "nothing reads %s; %s", key, advice)
-				continue
-			}
-			r.Warn(key, "nothing reads %s%s", key, describeLookalike(key))
+			r.Warn(key, "nothing reads %s%s", key, cmp.Or(d.suggest(strings.TrimSuffix(key, name), name), describeLookalike(key)))
 		}
 	}
 }
 
-// suggest says what to write instead of an unread property, or returns "". It names only keys
+// suggest returns a clause with what to write instead of an unread property, or "". It names only keys
 // that are read. A key keeps the prefix, which is an alias or a flow, if it is read there.
 func (d *Driver) suggest(prefix, name string) string {
 	var read []mm2config.Suggestion
@@ -212,10 +202,10 @@ func (d *Driver) suggest(prefix, name string) string {
 		}
 	}
 	if len(read) > 0 {
-		return didYouMean(read)
+		return "; " + didYouMean(read)
 	}
 	if _, exists := d.defined.Source[name]; exists {
-		return "this version of MirrorMaker 2 does not have the key"
+		return "; this version of MirrorMaker 2 does not have the key"
 	}
 	return ""
 }
