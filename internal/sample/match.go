@@ -103,8 +103,12 @@ func Matches(originals, targets []*Record, by Parts) []Match {
 }
 
 // Pair pairs the original with the first candidate that differs in the fewest parts. There must be a candidate.
+// A new timestamp counts least, because another record's copy may have the original's timestamp by chance.
 func (m Match) Pair() Pair {
-	distance := func(r *Record) int { return bits.OnesCount(uint(Pair{m.Original, r}.Changed())) }
+	distance := func(r *Record) int {
+		changed := Pair{m.Original, r}.Changed()
+		return bits.OnesCount(uint(changed)) + bits.OnesCount(uint(changed&^Timestamp))
+	}
 	return Pair{m.Original, slices.MinFunc(m.Candidates, func(a, b *Record) int { return distance(a) - distance(b) })}
 }
 

@@ -71,6 +71,17 @@ func TestKeptAndCompareAgreeOnWhatACopierChanges(t *testing.T) {
 	}
 }
 
+func TestPairPrefersTheKeyToATimestampThatMatchesByChance(t *testing.T) {
+	t.Parallel()
+	source := copies(originals(false), func(_ int, r *sample.Record) { r.Headers = 0 })
+	target := copies(source, func(_ int, r *sample.Record) { r.Time++ })
+	for i, m := range sample.Matches(source, target, sample.ValueOnly) {
+		if got := m.Pair().Copy; got != target[i] {
+			t.Errorf("record %d has the copy %+v, want %+v", i, got, target[i])
+		}
+	}
+}
+
 func TestKeptJudgesAPartByTheRecordsThatHaveIt(t *testing.T) {
 	t.Parallel()
 	source := copies(originals(true), func(i int, r *sample.Record) {
