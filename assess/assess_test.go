@@ -85,6 +85,23 @@ func TestWhatAJobDoes(t *testing.T) {
 	}
 }
 
+func TestAReencodedJSONNumberIsACopy(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.topic("orders", 1)
+	records := s.records("orders", 1, 30)
+	for i, r := range records {
+		r.Value = fmt.Appendf(nil, "%d.50", i)
+	}
+	s.run(records, func(_ int, r *kgo.Record) bool {
+		r.Value = bytes.TrimSuffix(r.Value, []byte("0"))
+		return true
+	})
+	if got := s.expect(assess.Ready).Topics[0]; !got.Reencodes {
+		t.Errorf("got %+v, want re-encoded values", got)
+	}
+}
+
 func TestTheJobsFactsAndDottedTopics(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)

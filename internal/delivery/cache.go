@@ -21,8 +21,8 @@ const maxCached = 256
 // A logView is a partition, and everything that decides which records a read of it returns.
 type logView struct {
 	offsetmap.TopicPartition
-	epoch                    kafkaread.Epoch
-	uncommitted, anyEncoding bool
+	epoch               kafkaread.Epoch
+	uncommitted, asJSON bool
 }
 
 // A cachedLog is what is known of one partition.
@@ -42,7 +42,7 @@ type run struct {
 func (t *topic) view(partition int32) (logView, bool) {
 	tp := offsetmap.TopicPartition{Topic: t.Name, Partition: partition}
 	epoch, known := t.cluster.epochs[tp]
-	return logView{tp, epoch, t.Uncommitted, t.AnyEncoding}, known && !t.compacted && t.ExcerptBytes == 0
+	return logView{tp, epoch, t.Uncommitted, t.AsJSON}, known && !t.compacted && t.ExcerptBytes == 0
 }
 
 // cached returns what was read ahead of a partition.

@@ -15,7 +15,7 @@ import (
 // A topicCheck is the check of one topic, with one way to compare values.
 type topicCheck struct {
 	*pass
-	anyEncoding bool // see sample.Options
+	asJSON      bool // see sample.Options
 	budget      *budget
 	sourceTopic *topic
 	targetName  string
@@ -28,9 +28,9 @@ type topicCheck struct {
 }
 
 // startCheck reads the source around each C of a topic, and begins the search on the target.
-func (p *pass) startCheck(ctx context.Context, name string, anyEncoding bool) *topicCheck {
+func (p *pass) startCheck(ctx context.Context, name string, asJSON bool) *topicCheck {
 	positions := p.positions[name]
-	c := &topicCheck{pass: p, anyEncoding: anyEncoding, targetName: p.TargetTopic(name), parts: make([]*partition, len(positions))}
+	c := &topicCheck{pass: p, asJSON: asJSON, targetName: p.TargetTopic(name), parts: make([]*partition, len(positions))}
 	width := int64(max(len(positions), p.target.Partitions(c.targetName)))
 	c.budget = &budget{
 		records: orDefault(p.bounds.Records, max(minRecords, recordsPerPartition*width)),

@@ -26,8 +26,8 @@
 // # Re-encoded values
 //
 // Values are compared as bytes first. If that leaves JSON records unexplained, the topic is
-// searched again, with limits of its own, for values that are equal as JSON, with headers in any
-// order. The second result counts only if it finds a copy whose bytes differ from the source's.
+// searched again, with limits of its own, for values that are equal as JSON. The second result
+// counts only if it finds a copy whose bytes differ from the source's.
 //
 // # Results
 //

@@ -114,7 +114,7 @@ func (c *topicCheck) open(in *cluster, name string, compacted bool) (*topic, err
 		return nil, fmt.Errorf("%s topic %s: %w", in.Side, name, described.Err)
 	}
 	t := in.NewTopic(name, in.Logs(name, in.Partitions(name), in.ranges))
-	t.AnyEncoding = c.anyEncoding
+	t.AsJSON = c.asJSON
 	return &topic{t, in, c.budget, compacted}, nil
 }
 

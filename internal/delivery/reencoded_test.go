@@ -70,3 +70,20 @@ func TestTheLastRecordsOfAReencodingJobAreLost(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestAJobThatKeepsHeadersInAMapIsReportedAndLosesNoRecord(t *testing.T) {
+	t.Parallel()
+	a, b := kgo.RecordHeader{Key: "a"}, kgo.RecordHeader{Key: "b"}
+	all := records(0, 0, 30)
+	source := changed(asJSON(all), func(r *kgo.Record) { r.Headers = []kgo.RecordHeader{b, a} })
+	source[28].Headers = []kgo.RecordHeader{b, a, a} // a map has each name once
+	env := newTestEnv(t, 1)
+	env.source.write(source...)
+	env.target.write(changed(all, func(r *kgo.Record) {
+		reencode(r)
+		r.Headers = []kgo.RecordHeader{a, b}
+	})...)
+	if got := env.one(30); got.Outcome != preflight.Delivered || !slices.Equal(got.NotCarried, []string{"headers"}) {
+		t.Errorf("got %+v, want delivered without the headers", got)
+	}
+}

@@ -36,10 +36,11 @@ type Options struct {
 	MarkAborted bool
 	// SpanBytes, if positive, ends a span of [Topic.Read] when its keys and values have this size.
 	SpanBytes int64
-	// AnyEncoding hashes records alike if they differ only in what Flink SQL rewrites: the notation of
-	// a JSON object or array (see jsoneq.Canonical), and the order of headers.
+	// AsJSON hashes JSON objects and arrays alike if they differ only in their notation: see jsoneq.Canonical.
+	AsJSON bool
+	// AnyEncoding is like AsJSON for every JSON value, such as a number. It also ignores the order of headers.
 	AnyEncoding bool
-	// Detailed sets [Record.Detail], and extends AnyEncoding to JSON strings, numbers and literals.
+	// Detailed sets [Record.Detail].
 	Detailed bool
 	// ExcerptBytes, if positive, sets [Record.Excerpt] and limits its length.
 	ExcerptBytes int

@@ -77,7 +77,7 @@ type Position struct {
 type Record struct {
 	Content
 	Position
-	// Bytes is the hash of the value's bytes. It differs from Value only with [Options.AnyEncoding].
+	// Bytes is the hash of the value's bytes. It differs from Value only with [Options.AsJSON] or [Options.AnyEncoding].
 	Bytes uint64
 	// Detail is nil without [Options.Detailed], and Excerpt without [Options.ExcerptBytes].
 	Detail  *Detail
@@ -129,8 +129,7 @@ func (c *Cluster) record(in *kgo.Record) *Record {
 		Stamped:       peek.Stamped(in),
 		Transactional: in.Attrs.IsTransactional(),
 	}
-	mayBeJSON := r.JSON || c.Detailed
-	if c.AnyEncoding && mayBeJSON {
+	if isDocument := c.AsJSON && r.JSON; isDocument || c.AnyEncoding {
 		canonical, _ := c.hash.JSON(in.Value) // zero for a value that is not JSON
 		r.Value = cmp.Or(canonical, raw)
 	}
