@@ -268,6 +268,10 @@ func TestCutoverRefusesACallerThatLacksACheckOfTheDraft(t *testing.T) {
 	if !slices.Equal(draft.Checks, []string{"acme/freeze"}) {
 		t.Fatalf("the draft has the checks %q, want acme/freeze", draft.Checks)
 	}
+	var page strings.Builder
+	if tables.Draft(&page, draft); !strings.Contains(page.String(), "acme/freeze (custom)") {
+		t.Errorf("want the custom check on the page that is approved:\n%s", &page)
+	}
 	_, err := j.process().cutover(draft.Digest)
 	j.wantError(err, migration.ErrApproval, "the job keeps running", "acme/freeze")
 	j.wantUntouched(0)

@@ -167,6 +167,9 @@ func Draft(w io.Writer, d *migration.Draft) {
 			Line(w, "change", f.Detail)
 		}
 	}
+	for _, id := range d.Checks {
+		Line(w, "check", id+" (custom)")
+	}
 	Attestations(w, b.Attestations)
 	warnings := slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 	others := waivers(w, b.Acceptances, warnings)
