@@ -124,11 +124,6 @@ func (m *Migration) checkPlan(plan *offsetmap.Plan) error {
 	if err := plan.Check(); err != nil {
 		return err
 	}
-	return m.checkPlanConnector(plan)
-}
-
-// checkPlanConnector checks that the plan is for the migration's connector.
-func (m *Migration) checkPlanConnector(plan *offsetmap.Plan) error {
 	if is := plan.Body.Connector.Name; is != m.cfg.Connector {
 		return fmt.Errorf("%w: the plan is for connector %q, this migration is for %q", ErrDrift, is, m.cfg.Connector)
 	}

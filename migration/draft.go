@@ -2,6 +2,7 @@ package migration
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -84,23 +85,20 @@ func (d *Draft) Difference(plan offsetmap.Body) string {
 			return fmt.Sprintf("the number of partitions of topic %s has changed from %d to %d since the draft", topic, before[topic], after[topic])
 		}
 	}
-	for _, part := range []struct {
-		what string
-		same bool
-	}{
-		{"the source or target cluster", was.Source == plan.Source && was.Target == plan.Target},
-		{"the connector or its config", sameConnector(was.Connector, plan.Connector)},
-		{"the workers' version or cluster", was.Worker == plan.Worker},
-		{"the Flink job", checkedJobs(was) == checkedJobs(plan)},
-		{"the job's source operator", was.Savepoint != nil && plan.Savepoint != nil && was.Savepoint.OperatorID == plan.Savepoint.OperatorID},
-		{"the consumer group", groupName(was.Group) == groupName(plan.Group)},
-		{"an attestation", reflect.DeepEqual(statedAttestations(was.Attestations), statedAttestations(plan.Attestations))},
-		{"a waiver", slices.Equal(was.Acceptances, plan.Acceptances)},
-		{"the number of partitions", len(was.Rows) == len(plan.Rows)},
-	} {
-		if !part.same {
-			return part.what + " has changed since the draft"
-		}
+	sameOperator := was.Savepoint != nil && plan.Savepoint != nil && was.Savepoint.OperatorID == plan.Savepoint.OperatorID
+	changed := cmp.Or(
+		unless(was.Source == plan.Source && was.Target == plan.Target, "the source or target cluster"),
+		unless(sameConnector(was.Connector, plan.Connector), "the connector or its config"),
+		unless(was.Worker == plan.Worker, "the workers' version or cluster"),
+		unless(checkedJobs(was) == checkedJobs(plan), "the Flink job"),
+		unless(sameOperator, "the job's source operator"),
+		unless(groupName(was.Group) == groupName(plan.Group), "the consumer group"),
+		unless(reflect.DeepEqual(statedAttestations(was.Attestations), statedAttestations(plan.Attestations)), "an attestation"),
+		unless(slices.Equal(was.Acceptances, plan.Acceptances), "a waiver"),
+		unless(len(was.Rows) == len(plan.Rows), "the number of partitions"),
+	)
+	if changed != "" {
+		return changed + " has changed since the draft"
 	}
 	for i, now := range plan.Rows {
 		switch r := was.Rows[i]; {

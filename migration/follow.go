@@ -89,9 +89,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 		if before != journaled && before.Outcome == history.OutcomeProven && last.Outcome != history.OutcomeProven {
 			// This proof may be the one that is kept, for example after a rollback. An audit
 			// accepts only proofs that the journal records.
-			if lost := w.record(ctx, before, nil); lost != nil {
-				verdict = errors.Join(verdict, lost)
-			}
+			verdict = errors.Join(verdict, w.record(ctx, before, nil))
 		}
 		if journaled == nil || differsForJournal(journaled, last) {
 			journaled, verdict = last, w.record(ctx, last, verdict)

@@ -95,21 +95,15 @@ func (o *observer) observeAfter(ctx context.Context, past *history.View) engine.
 	return seen
 }
 
-// measured returns the current ranges of the partitions of the plan and of earlier waves.
-func (o *observer) measured(ctx context.Context) offsetmap.Fact[measuredByPartition] {
-	return engine.MeasuredWaves(o.plan, o.m.readState(ctx, o))
-}
-
 // readClusterState reads the clusters, the worker and Flink. It does not fill in History.
 func (o *observer) readClusterState(ctx context.Context) engine.Observed {
-	targetOf := targetsOf(o.plan.Body.Rows)
-	o.targets = targetOf
+	o.targets = targetsOf(o.plan.Body.Rows)
 	if undoes(o.goal) {
-		maps.Copy(targetOf, o.addedTopics(ctx))
+		o.addLaterTopics(ctx)
 	}
 	starts := o.goal == engine.Start || o.prior.recent != nil               // the start may use this observation
 	askOldJob := starts || o.goal == engine.Continue || o.goal.IsFailback() // a rollback must not wait for Flink
-	probe := o.m.probeAfter(o.prior, slices.Sorted(maps.Keys(targetOf)), askOldJob)
+	probe := o.m.probeAfter(o.prior, slices.Sorted(maps.Keys(o.targets)), askOldJob)
 	if o.needsEarlierWaves() {
 		probe.Earlier = slices.Sorted(maps.Keys(engine.EarlierResumePoints(o.plan).Topics))
 	}
@@ -149,7 +143,7 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 		Group:       facts.Group,
 		Flink:       o.flinkFindings(),
 		Measured: mapFact(facts.Source, func(preflight.Cluster) (measuredByPartition, error) {
-			return facts.Measured(func(topic string) string { return targetOf[topic] })
+			return facts.Measured(o.targetOf)
 		}),
 		MeasuredEarlier: facts.Earlier,
 	}
@@ -164,22 +158,22 @@ func targetsOf(rows []offsetmap.Row) map[string]string {
 	return targets
 }
 
-// addedTopics returns the target names of the topics with added partitions, once the plan
+func (o *observer) targetOf(topic string) string { return o.targets[topic] }
+
+// addLaterTopics adds to o.targets the topics with added partitions, once the plan
 // has been started. If they cannot be found, a rollback still stops the connector, and
 // reports the offsets of such topics as rollback/unplanned.
-func (o *observer) addedTopics(ctx context.Context) map[string]string {
+func (o *observer) addLaterTopics(ctx context.Context) {
 	past := o.m.readJournal(ctx).Plan(o.plan.Digest)
 	if past.Start == nil {
-		return nil
+		return
 	}
 	covered, _ := o.m.coveredPartitions(ctx, o.plan, past)
-	out := map[string]string{}
 	for _, p := range covered {
 		if p.Added {
-			out[p.Topic] = p.TargetTopic
+			o.targets[p.Topic] = p.TargetTopic
 		}
 	}
-	return out
 }
 
 // needsEarlierWaves reports whether the goal needs the state of the earlier waves' topics. A

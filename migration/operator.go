@@ -55,7 +55,8 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 		job = state.Job
 	}
 	var e flinkrest.Evidence
-	switch resource := m.operator.Ref.String(); {
+	resource := m.operator.Ref.String()
+	switch {
 	case job.Check() != nil:
 		return e, cmp.Or(err, fmt.Errorf("%s has no job yet", resource))
 	case state.JobManagerGone && isStopOf(stop, job):
@@ -73,7 +74,7 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 			return e, invalid
 		}
 	}
-	e.Owner = &flinkrest.Owner{Resource: m.operator.Ref.String(), State: factOf(state.OwnerState, err)}
+	e.Owner = &flinkrest.Owner{Resource: resource, State: factOf(state.OwnerState, err)}
 	return e, nil
 }
 

@@ -34,12 +34,6 @@ func (m *Migration) DiffPlan(ctx context.Context, plan *offsetmap.Plan, req Plan
 
 // difference describes the first difference between two plans.
 func difference(was, now offsetmap.Body) string {
-	changed := func(same bool, what string) string {
-		if same {
-			return ""
-		}
-		return what + " have changed"
-	}
 	return cmp.Or(
 		contrast("the plan was made with source cluster %s, which is now %s", was.Source.ID, now.Source.ID),
 		contrast("the plan was made with target cluster %s, which is now %s", was.Target.ID, now.Target.ID),
@@ -51,21 +45,26 @@ func difference(was, now offsetmap.Body) string {
 		contrast("the plan was made with the connector's producer writing to cluster %s, which is now %s",
 			was.Worker.ProducerClusterID, now.Worker.ProducerClusterID),
 		stateDifference(was, now),
-		changed(reflect.DeepEqual(was.Attestations, now.Attestations), "the attestations"),
-		changed(slices.Equal(was.Acceptances, now.Acceptances), "the waivers"),
+		unless(reflect.DeepEqual(was.Attestations, now.Attestations), "the attestations have changed"),
+		unless(slices.Equal(was.Acceptances, now.Acceptances), "the waivers have changed"),
 		contrast("the plan was compared with %s, and would now be compared with %s", groupName(was.Group), groupName(now.Group)),
 		contrast("the plan checked %s in Flink, and would now check %s", checkedJobs(was), checkedJobs(now)),
-		changed(slices.Equal(earlierDigests(was.Earlier), earlierDigests(now.Earlier)), "the earlier plans"),
+		unless(slices.Equal(earlierDigests(was.Earlier), earlierDigests(now.Earlier)), "the earlier plans have changed"),
 		rowDifference(was, now),
 	)
 }
 
 // contrast formats two values, or returns "" if they are equal.
 func contrast(format, was, now string) string {
-	if was == now {
+	return unless(was == now, fmt.Sprintf(format, was, now))
+}
+
+// unless returns the description of a difference, or "" if there is none.
+func unless(same bool, description string) string {
+	if same {
 		return ""
 	}
-	return fmt.Sprintf(format, was, now)
+	return description
 }
 
 // stateDifference compares what the positions come from.
@@ -94,8 +93,9 @@ func stateDifference(was, now offsetmap.Body) string {
 // clustersInEvidence matches both wordings that stored plans have.
 var clustersInEvidence = regexp.MustCompile(`; the positions (?:are of|belong to) (.*)$`)
 
-// dynamicClusters returns the DynamicKafkaSource clusters that a state evidence names. The
-// rest of its text follows from the savepoint's files, and its wording may change.
+// dynamicClusters returns the DynamicKafkaSource clusters that a state evidence names. A plan stores
+// them only in this sentence: neither its savepoint nor its rows have a field for them. The rest of
+// the text follows from the savepoint's files, and its wording may change.
 func dynamicClusters(f offsetmap.Finding) string {
 	if m := clustersInEvidence.FindStringSubmatch(f.Detail); m != nil {
 		return m[1]

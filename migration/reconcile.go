@@ -300,7 +300,7 @@ func (r *reconciler) deleteConnector(ctx context.Context) error {
 }
 
 func (r *reconciler) refusedError(refusal *engine.Refusal) error {
-	r.observer.facts.Explain(refusal.Findings, func(topic string) string { return r.observer.targets[topic] })
+	r.observer.facts.Explain(refusal.Findings, r.observer.targetOf)
 	return newRefusedError(r.goal, refusal, r.performed)
 }
 

@@ -178,16 +178,14 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (_ *Proof, err error) {
 
 // mergedDisruptions returns each disruption that a part has, whatever the order of the parts.
 func mergedDisruptions(whole *Proof, parts []*Proof) (out Disruptions) {
-	var all Disruptions
 	for _, p := range slices.SortedFunc(slices.Values(parts), func(a, b *Proof) int { return a.Shard.Index - b.Shard.Index }) {
-		all = append(all, p.Disruptions...)
-	}
-	for _, d := range all {
-		if d.Cause == CauseOtherWriter {
-			d = otherWriter(whole.otherWriters())
-		}
-		if !out.Has(d.Cause) {
-			out = append(out, d)
+		for _, d := range p.Disruptions {
+			if d.Cause == CauseOtherWriter {
+				d = otherWriter(whole.otherWriters())
+			}
+			if !out.Has(d.Cause) {
+				out = append(out, d)
+			}
 		}
 	}
 	return out

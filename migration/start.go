@@ -347,7 +347,8 @@ func (m *Migration) copiedRequest(ctx context.Context, r resumeCheck, config con
 			targets[topic] = name
 		}
 	}
-	measured, ok := (&observer{m: m, plan: r.plan, goal: r.goal}).measured(ctx).Get()
+	seen := m.readState(ctx, &observer{m: m, plan: r.plan, goal: r.goal})
+	measured, ok := engine.MeasuredWaves(r.plan, seen).Get()
 	if !ok {
 		return preflight.DeliveryRequest{}, errors.New("the source's offsets could not be read")
 	}

@@ -235,10 +235,7 @@ func (w *watcher) begin(ctx context.Context) error {
 	w.refresh(ctx)
 	var err error
 	w.marks, err = m.loadMarks(ctx, plan, w.o.Checkpoint, w.partitions)
-	if err != nil {
-		return fmt.Errorf("checkpoint: %w", err)
-	}
-	return nil
+	return prefixed("checkpoint", err)
 }
 
 // refresh reads the journal and the covered partitions again.
@@ -374,12 +371,11 @@ func (w *watcher) options(ctx context.Context, partitions []proof.Partition, wit
 			}
 		},
 	}
-	if w.marks != nil {
-		if err := w.marks.attach(ctx, &options, w.partitions); err != nil {
-			return options, fmt.Errorf("checkpoint: %w", err)
-		}
+	if w.marks == nil {
+		return options, nil
 	}
-	return options, nil
+	err := w.marks.attach(ctx, &options, w.partitions)
+	return options, prefixed("checkpoint", err)
 }
 
 // checkTasks warns of a task that does not run, because the watch may wait long for its records.
