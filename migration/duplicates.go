@@ -32,10 +32,13 @@ func (e *DuplicatesError) Error() string {
 		ErrTooManyDuplicates, english.Phrase(e.Counted, "duplicate was", "duplicates were"), e.Limit.By, e.Limit.MaxDuplicates, e.where)
 }
 
-// Unwrap returns an error that matches [ErrTooManyDuplicates].
-func (e *DuplicatesError) Unwrap() error {
+// Unwrap returns [ErrTooManyDuplicates].
+func (e *DuplicatesError) Unwrap() error { return ErrTooManyDuplicates }
+
+// Is matches nothing. It gives the next step to package advice.
+func (e *DuplicatesError) Is(target error) bool {
 	const next = "%s, if the old job does not run again and the consumers tolerate the duplicates; otherwise {run:rollback}"
-	return hint.Usually(ErrTooManyDuplicates, next, hint.Step(e.Command()))
+	return hint.Offer(target, hint.Hint{Kind: hint.ProofFailed, Usual: hint.Textf(next, hint.Step(e.Command()))})
 }
 
 // Command returns the arguments of the flinkmm2 command that acknowledges the duplicates.

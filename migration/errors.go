@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -84,13 +83,13 @@ func (e *RefusedError) Error() string {
 	}
 }
 
-// Unwrap returns an error that matches the sentinel error that classifies the refusal, and that carries its advice.
-func (e *RefusedError) Unwrap() error {
-	return hint.Usually(cmp.Or(e.kind, errRefused), "%s", e.next())
-}
+// Unwrap returns the sentinel error that classifies the refusal.
+func (e *RefusedError) Unwrap() error { return e.kind }
 
-// errRefused classifies a [RefusedError] that another package has made.
-var errRefused = errors.New("refused")
+// Is matches nothing. It gives the next step to package advice.
+func (e *RefusedError) Is(target error) bool {
+	return hint.Offer(target, hint.Hint{Kind: hint.Of(e.kind).Kind, Usual: e.next()})
+}
 
 func newRefusedError(goal engine.Goal, r *engine.Refusal, before []string) error {
 	if r.Reason == engine.Blocked {

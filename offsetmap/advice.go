@@ -1,7 +1,6 @@
 package offsetmap
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
@@ -16,12 +15,10 @@ var nextSteps = []struct{ check, next string }{
 	{checkid.JournalStarted, "{run:status}: this plan was already started"},
 }
 
-// Unwrap returns an error that carries the exit status and the advice. See package advice.
-func (e *BlockedError) Unwrap() error {
-	return hint.With(errBlocked, hint.Hint{Kind: hint.Finding, Usual: e.next()})
+// Is matches nothing. It gives the exit status and the next step to package advice.
+func (e *BlockedError) Is(target error) bool {
+	return hint.Offer(target, hint.Hint{Kind: hint.Finding, Usual: e.next()})
 }
-
-var errBlocked = errors.New("a finding blocks")
 
 func (e *BlockedError) next() hint.Text {
 	for _, row := range nextSteps {

@@ -50,4 +50,17 @@ func TestExitStatus_KnowsTheErrorsOfEveryPackage(t *testing.T) {
 	}
 }
 
+func TestUnwrap_ReturnsTheSentinelItself(t *testing.T) {
+	t.Parallel()
+	for err, want := range map[error]error{
+		&migration.DuplicatesError{}: migration.ErrTooManyDuplicates,
+		&migration.RefusedError{}:    nil,
+		&offsetmap.BlockedError{}:    nil,
+	} {
+		if got := errors.Unwrap(err); got != want { //nolint:errorlint // released programs may compare it
+			t.Errorf("%T unwraps to %#v, want %v", err, got, want)
+		}
+	}
+}
+
 const exitUsage = 2

@@ -61,7 +61,7 @@ type Hint struct {
 	message Text // the error's text, if it was made from a format
 }
 
-// hintError is the one error type that carries advice.
+// hintError adds advice to any error.
 type hintError struct {
 	err  error
 	hint Hint
@@ -72,9 +72,13 @@ func (e *hintError) Unwrap() error { return e.err }
 
 // Is matches nothing. It lets [Of] visit each error in a tree, also below a wrapper that hides
 // a secret and therefore has no Unwrap method.
-func (e *hintError) Is(target error) bool {
+func (e *hintError) Is(target error) bool { return Offer(target, e.hint) }
+
+// Offer is the body of an Is method that carries advice, for an error type whose Unwrap method must
+// return a sentinel itself. It returns false.
+func Offer(target error, h Hint) bool {
 	if c, ok := target.(*visitorError); ok {
-		c.hints = append(c.hints, e.hint)
+		c.hints = append(c.hints, h)
 	}
 	return false
 }
