@@ -182,7 +182,7 @@ func TestRemediesNameNoGoAPI(t *testing.T) {
 func TestTenThousandBadPartitionsFitOnAScreen(t *testing.T) {
 	t.Parallel()
 	findings := []offsetmap.Finding{{Check: "target/other-writers", Severity: offsetmap.Block, Detail: "the odd one"}}
-	proof := migration.Proof{Outcome: "failed"}
+	proof := migration.Proof{Outcome: "failed", Causes: []string{"a transform drops records"}}
 	var names []string
 	for p := range int32(10_000) {
 		tp := offsetmap.TopicPartition{Topic: "orders", Partition: p}
@@ -198,7 +198,7 @@ func TestTenThousandBadPartitionsFitOnAScreen(t *testing.T) {
 	}{
 		"findings":       {preflight.Blocked(findings), []string{"blocked by 10001 findings", "and 9999 more of source/offset-expired\n    -> Recover", "the odd one"}},
 		"behind a table": {shownError{preflight.Blocked(findings[9900:])}, []string{"blocked by 101 findings"}},
-		"proof":          {proof.Err(), []string{"orders-0: failed: 0 missing\n    missing: ", "and 19991 more lines"}},
+		"proof":          {proof.Err(), []string{"orders-0: failed: 0 missing\n    missing: ", "[19987 lines left out]", "cause: a transform drops records"}},
 		"one line":       {fmt.Errorf("%s: the cause", strings.Join(names, ", ")), []string{"orders-0, orders-1, ", "characters left out", "orders-9999: the cause"}},
 		"no known form":  {fmt.Errorf("%s: the cause", strings.Join(names, "; ")), []string{"characters left out", ": the cause"}},
 	} {
@@ -236,7 +236,7 @@ func TestALongErrorIsNeverLost(t *testing.T) {
 	text := strings.Join(lines, "\n  ")
 	err, dir := errors.New(text), t.TempDir()
 	t.Setenv("TMPDIR", dir)
-	if got := new(app).fitted(err); !strings.Contains(got, "and 91 more lines\nfull list: "+dir) {
+	if got := new(app).fitted(err); !strings.Contains(got, "[86 lines left out]") || !strings.Contains(got, lines[100]+"\nfull list: "+dir) {
 		t.Errorf("without state.dir: %s", got)
 	}
 	if got := (&app{wide: true}).fitted(err); got != text {

@@ -44,7 +44,7 @@ func (a *app) fitted(err error) string {
 	if !shown {
 		text = a.message(err, a.firstFindings)
 	}
-	return firstLines(text) + "\nfull list: " + escape.Argument(path)
+	return abridged(text) + "\nfull list: " + escape.Argument(path)
 }
 
 // message words an error for this run of the program. list gives the lines for its findings.
@@ -144,13 +144,12 @@ func (a *app) keepError(text []byte) (string, error) {
 	return f.Name(), errors.Join(err, f.Close())
 }
 
-// firstLines keeps the lines of a text that fit on a screen, and counts the others. It cuts a long
-// line in the middle, because the cause comes last.
-func firstLines(text string) string {
-	const mostLines, linesOfAList, end = 22, 10, 400
+// abridged cuts the middle out of a long text, and out of each long line, because the cause comes last.
+func abridged(text string) string {
+	const mostLines, head, tail, end = 22, 10, 5, 400
 	lines := strings.Split(text, "\n")
 	if len(lines) > mostLines {
-		lines = append(lines[:linesOfAList], fmt.Sprintf("  and %d more lines", len(lines)-linesOfAList))
+		lines = slices.Replace(lines, head, len(lines)-tail, fmt.Sprintf("  [%d lines left out]", len(lines)-head-tail))
 	}
 	for i, line := range lines {
 		if r := []rune(line); len(r) > 3*end {
