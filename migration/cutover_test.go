@@ -23,6 +23,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -220,7 +221,7 @@ func TestDraftSaysThatRecordsWithoutKeysWillChangePartitions(t *testing.T) {
 		cfg.Change = func(r *kgo.Record) bool { r.Key, r.Partition = nil, 0; return true }
 	})
 	var page strings.Builder
-	tables.Draft(&page, j.process().reach(migration.StageDrafted, "", until(migration.StageDrafted)).Draft)
+	tables.Draft(&page, j.process().reach(migration.StageDrafted, "", until(migration.StageDrafted)).Draft, hint.Go)
 	if want := "the job moves records of orders to other partitions"; !strings.Contains(page.String(), want) {
 		t.Errorf("want %q in the draft:\n%s", want, &page)
 	}
@@ -269,7 +270,7 @@ func TestCutoverRefusesACallerThatLacksACheckOfTheDraft(t *testing.T) {
 		t.Fatalf("the draft has the checks %q, want acme/freeze", draft.Checks)
 	}
 	var page strings.Builder
-	if tables.Draft(&page, draft); !strings.Contains(page.String(), "acme/freeze (custom)") {
+	if tables.Draft(&page, draft, hint.Go); !strings.Contains(page.String(), "acme/freeze (custom)") {
 		t.Errorf("want the custom check on the page that is approved:\n%s", &page)
 	}
 	_, err := j.process().cutover(draft.Digest)

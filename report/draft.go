@@ -4,6 +4,8 @@ import (
 	"io"
 	"text/tabwriter"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
@@ -12,6 +14,6 @@ import (
 // topics, the attestations, the checklist, the waivers and every warning. Show it to the approver.
 func WriteDraft(w io.Writer, d *migration.Draft) error {
 	aligned := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	tables.Draft(tables.Wide{Writer: aligned}, d)
+	tables.Draft(tables.Wide{Writer: aligned}, d, hint.Program(program.Name, ""))
 	return aligned.Flush()
 }

@@ -198,8 +198,7 @@ func (a *app) step(name, short, long, next string, do func(context.Context) erro
 }
 
 // note prints a message that is not data. Its format may have the references of package hint.
-// --quiet suppresses messages with a routine
-// label. Any other message may be a warning, and is always printed.
+// --quiet suppresses messages with a routine label. Any other message may be a warning, and is always printed.
 func (a *app) note(format string, args ...any) {
 	message := a.findingsReader(a.allFindings).Sprintf(format, args...)
 	switch label, _, _ := strings.Cut(message, ": "); {

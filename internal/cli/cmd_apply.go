@@ -41,9 +41,9 @@ connector.
 
 With --verify it then runs verify, for a Job that does both.`,
 		"{program} -f migration.yaml verify",
-		func(ctx context.Context) error {
-			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error { return a.apply(ctx, s, plan, verify) })
-		})
+		a.withPlan(func(ctx context.Context, s *session.Session, plan *offsetmap.Plan) error {
+			return a.apply(ctx, s, plan, verify)
+		}))
 	cmd.Flags().BoolVar(&verify, "verify", false, "run verify afterwards")
 	return cmd
 }
@@ -76,15 +76,13 @@ cutover offsets on. It does not compare records: watch does that after the start
 
 It writes only one line, to state.dir/journal.jsonl.`,
 		"{program} -f migration.yaml show, to review the plan; then start --digest DIGEST",
-		func(ctx context.Context) error {
-			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
-				verified, err := s.Steps.Verify(ctx, plan)
-				if err != nil {
-					return err
-				}
-				return a.printVerified(verified, "", verified)
-			})
-		})
+		a.withPlan(func(ctx context.Context, s *session.Session, plan *offsetmap.Plan) error {
+			verified, err := s.Steps.Verify(ctx, plan)
+			if err != nil {
+				return err
+			}
+			return a.printVerified(verified, "", verified)
+		}))
 }
 
 // printVerified prints the result of the read-back, after the text before. It does not offer a
@@ -135,21 +133,19 @@ server, start also checks that the job is not running.
 start first records the target's end offsets in state.dir/journal.jsonl, because the
 proof needs them. A RUNNING connector does not prove that records arrive: run watch.`,
 		"{program} -f migration.yaml watch",
-		func(ctx context.Context) error {
-			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
-				started, err := s.Steps.Start(ctx, plan, approval)
-				if err != nil {
-					return err
+		a.withPlan(func(ctx context.Context, s *session.Session, plan *offsetmap.Plan) error {
+			started, err := s.Steps.Start(ctx, plan, approval)
+			if err != nil {
+				return err
+			}
+			return a.conclude(started, func(w io.Writer) {
+				fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n",
+					s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(approval.By))
+				for _, f := range started.Doubts {
+					tables.Line(w, f)
 				}
-				return a.conclude(started, func(w io.Writer) {
-					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n",
-						s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(approval.By))
-					for _, f := range started.Doubts {
-						tables.Line(w, f)
-					}
-				}, "watch")
-			})
-		})
+			}, "watch")
+		}))
 	return withApproval(cmd, &approval, "digest of the plan that you approve", "plan", program.Name+" show prints it")
 }
 

@@ -78,12 +78,7 @@ finds none or several, name the topic with --rename.`,
 func jobFlags(flags *pflag.FlagSet, flink *config.FlinkSection, rename *[]string) {
 	flags.StringVar(&flink.Job, "job", "", "the name or id of a running job")
 	flags.StringSliceVar(rename, "rename", nil, "SOURCE=TARGET: the topic that the job copies a topic to (default found by its records)")
-	flags.StringVar(&flink.User, "flink-user", "", "the user name for basic authentication with Flink")
-	flags.StringVar(&flink.PasswordFile, "flink-password-file", "", "a file with that user's password")
-	flags.StringVar(&flink.TokenFile, "flink-token-file", "", "a file with a bearer token for Flink")
-	flags.StringVar(&flink.CAFile, "flink-ca-file", "", "the CAs of Flink's certificate, in PEM (default the system's)")
-	flags.StringVar(&flink.CertFile, "flink-cert-file", "", "a client certificate for Flink, in PEM")
-	flags.StringVar(&flink.KeyFile, "flink-key-file", "", "that certificate's key, in PEM")
+	accessFlags(flags, "flink", "Flink", &flink.Access)
 }
 
 func clusterFlags(flags *pflag.FlagSet, side string, section *config.ClusterSection) {
@@ -174,11 +169,11 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 
 // assessFile assesses the job of the migration file.
 func (a *app) assessFile(ctx context.Context) error {
-	m, err := config.Read(a.file, func(m *config.Migration) { m.NoPositions = true })
+	err := a.readFile(withoutPositions)
 	if err != nil {
 		return err
 	}
-	a.read = m
+	m := a.read
 	if !m.Flink.Configured() {
 		return config.InFile(m.Path, errors.New("flink.rest: missing: assess needs the URL of the JobManager, and flink.job"))
 	}

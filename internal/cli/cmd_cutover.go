@@ -168,7 +168,7 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 		if a.chart != nil || a.wide { // the approver of a chart has no file to read it in
 			configLines(w, s.Config)
 		}
-		tables.Draft(w, draft)
+		tables.Draft(w, draft, a.reader())
 	}); err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 		if a.chart != nil { // the log must offer only the plan's digest
 			return migration.Approval{}, nil
 		}
-		if err := a.printPage(func(w io.Writer) { tables.Draft(w, d) }); err != nil || f.in == nil {
+		if err := a.printPage(func(w io.Writer) { tables.Draft(w, d, a.reader()) }); err != nil || f.in == nil {
 			return migration.Approval{}, err
 		}
 		const question = "\nTo stop Flink and then review the final plan while copying pauses, type stop"

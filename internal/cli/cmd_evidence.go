@@ -58,7 +58,7 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 	if between <= 0 {
 		return hint.Usagef("--between %s: want a duration above 0", between)
 	}
-	return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) (err error) {
+	return a.withPlan(func(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (err error) {
 		request := migration.AcceptanceRequest{Between: between}
 		if proofPath != "" {
 			if request.Proof, err = migration.ReadProof(proofPath); err != nil {
@@ -83,7 +83,7 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 			return verdict
 		}
 		return notSignedOff(list, verdict)
-	})
+	})(ctx)
 }
 
 // notProven returns the criteria that are not proven.
@@ -129,7 +129,7 @@ func notSignedOff(list *migration.AcceptanceList, verdict error) error {
 	}
 	switch next := hint.Of(verdict).Next; {
 	case disrupted:
-		return hint.Next(err, "{run:watch --until caught-up}%s", afterDisruption)
+		return hint.Next(err, "{run:watch --until caught-up}, after you fix what disrupts the cutover")
 	case !next.IsZero():
 		return hint.Next(err, "%s", next)
 	case open[0].ID == migration.AcceptImported && len(open[0].Evidence) == 0:
@@ -240,7 +240,7 @@ func (a *app) packEvidence(out string) error {
 	}); err != nil {
 		return err
 	}
-	a.note("next: %s", a.command("audit", cmp.Or(out, s.PathOf(statedir.Evidence)), "--digest", e.Digest))
+	a.note("next: %s", hint.Step{"audit", cmp.Or(out, s.PathOf(statedir.Evidence)), "--digest", e.Digest})
 	return nil
 }
 

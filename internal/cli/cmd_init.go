@@ -80,7 +80,7 @@ init changes nothing on the clusters and overwrites no file.`,
 		flags.StringArrayVar(&f.connector.security[i], side+"-security", nil, "how the connector connects to the "+side+": security.protocol, ssl.* or sasl.*, as KEY=VALUE (repeatable)")
 	}
 	flags.StringSliceVar(&f.setup.Connect, "connect", nil, "URLs of the workers of one Connect cluster (required)")
-	connectLoginFlags(flags, &f.connectLogin)
+	accessFlags(flags, "connect", "the workers", &f.connectLogin)
 	flags.StringVar(&f.setup.ConnectPrincipal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
 	flags.StringVar(&f.setup.Savepoint, "savepoint", "", "a savepoint of the job: a directory, or a URI such as hdfs:// or s3://")
 	flags.StringSliceVar(&f.setup.Topics, "topics", nil, "the topics that the job copies, if there is no savepoint (default the topics of --group)")
@@ -99,14 +99,15 @@ init changes nothing on the clusters and overwrites no file.`,
 	return cmd
 }
 
-// connectLoginFlags defines the flags for the workers' TLS settings and credentials.
-func connectLoginFlags(flags *pflag.FlagSet, x *config.Access) {
-	flags.StringVar(&x.User, "connect-user", "", "the user name for basic authentication with the workers")
-	flags.StringVar(&x.PasswordFile, "connect-password-file", "", "a file with that user's password")
-	flags.StringVar(&x.TokenFile, "connect-token-file", "", "a file with a bearer token for the workers")
-	flags.StringVar(&x.CAFile, "connect-ca-file", "", "the CAs of the workers' certificates, in PEM (default the system's)")
-	flags.StringVar(&x.CertFile, "connect-cert-file", "", "a client certificate for the workers, in PEM")
-	flags.StringVar(&x.KeyFile, "connect-key-file", "", "that certificate's key, in PEM")
+// accessFlags defines the flags for the TLS settings and the credentials of a REST API. Their names
+// begin with prefix.
+func accessFlags(flags *pflag.FlagSet, prefix, server string, x *config.Access) {
+	flags.StringVar(&x.User, prefix+"-user", "", "the user name for basic authentication with "+server)
+	flags.StringVar(&x.PasswordFile, prefix+"-password-file", "", "a file with that user's password")
+	flags.StringVar(&x.TokenFile, prefix+"-token-file", "", "a file with a bearer token for "+server)
+	flags.StringVar(&x.CAFile, prefix+"-ca-file", "", "the CAs to trust for "+server+", in PEM (default the system's)")
+	flags.StringVar(&x.CertFile, prefix+"-cert-file", "", "a client certificate for "+server+", in PEM")
+	flags.StringVar(&x.KeyFile, prefix+"-key-file", "", "that certificate's key, in PEM")
 }
 
 // parsed returns the setup that the flags describe.

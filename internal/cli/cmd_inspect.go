@@ -103,7 +103,7 @@ func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) e
 		}
 		mapped = m.Positions.PathMap
 		if savepoint == "" {
-			return hint.Usagef("%s: positions.savepoint is not set, so there is nothing to inspect", a.file)
+			return hint.Usagef("%s: positions.savepoint is not set, so there is nothing to inspect", hint.File(a.file))
 		}
 	}
 	snapshot, err := stores.ReadSavepoint(ctx, savepoint, mapped, stores.WithReadOptions(flinkstate.WithSinkFiles()))

@@ -15,7 +15,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -295,7 +294,7 @@ func (a *app) explainWarnings(all []flinkstate.Warning) {
 	}
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
-		a.note("hint: %s explain %s", program.Name, id)
+		a.note("hint: %s", hint.Explain(id))
 	}
 }
 

@@ -517,7 +517,7 @@ type keptAnswer struct {
 	Answer string         `json:"answer"`
 	By     string         `json:"by"`
 	At     offsetmap.Time `json:"at"`
-	Setup  string         `json:"setup"` // see setupOf
+	Setup  string         `json:"setup"` // see session.SetupOf
 }
 
 // ask returns one of the wanted answers. Any other input stops the run, including a line that

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
@@ -36,12 +38,7 @@ determined. In the stage failed, it says what failed and what to do. It then exi
 status 7 after a failed proof or too many duplicates, or with status 6 if the connector
 or a task is FAILED.`,
 		"the command that it prints",
-		func(ctx context.Context) error {
-			s, err := a.open(ctx)
-			if err != nil {
-				return err
-			}
-			defer s.Close()
+		a.inSession(func(ctx context.Context, s *session.Session) error {
 			status, err := workspaceOf(s).Status(ctx)
 			if err != nil {
 				return err
@@ -53,23 +50,15 @@ or a task is FAILED.`,
 				a.next(status.Next.Command...)
 			}
 			return status.Err()
-		})
+		}))
 }
 
-// rollbackLabel describes a [migration.RollbackPath.Way] in plain words.
-func rollbackLabel(way string) string {
-	switch way {
-	case "savepoint":
-		return "rollback to the old savepoint"
-	case "committed offsets":
-		return "rollback to the cutover offsets"
-	case "boundary":
-		return "rollback to Connect's offsets"
-	case "rollbackWindow":
-		return "rollback window"
-	default:
-		return "rollback to " + way
-	}
+// rollbackLabels describes each [migration.RollbackPath.Way] in plain words.
+var rollbackLabels = map[string]string{
+	"savepoint":         "rollback to the old savepoint",
+	"committed offsets": "rollback to the cutover offsets",
+	"boundary":          "rollback to Connect's offsets",
+	"rollbackWindow":    "rollback window",
 }
 
 func (a *app) statusTable(w io.Writer, s *migration.Status) {
@@ -98,7 +87,7 @@ func (a *app) statusTable(w io.Writer, s *migration.Status) {
 		tables.Line(w, "start", *s.LatestStart)
 	}
 	for _, path := range s.LatestRollback {
-		tables.Line(w, rollbackLabel(path.Way), path.Latest)
+		tables.Line(w, cmp.Or(rollbackLabels[path.Way], "rollback to "+path.Way), path.Latest)
 	}
 	if len(s.Against) > 0 {
 		fmt.Fprintf(w, "\nWhat blocks the next step:\n\n")

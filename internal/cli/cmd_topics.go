@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -65,14 +64,13 @@ func (a *app) connectTopics(ctx context.Context, create bool, sizes migration.Co
 	if sizes.ReplicationFactor < 0 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
 		return hint.Usagef("--replication-factor, --offset-partitions and --status-partitions: want a number above 0")
 	}
-	m, err := config.Read(a.file)
-	if err != nil {
+	if err := a.readFile(); err != nil {
 		return err
 	}
-	a.read = m
+	m := a.read
 	names := preflight.ConnectTopics(m.Connect.Topics)
 	if names == (preflight.ConnectTopics{}) {
-		return hint.Usagef("%s: connect.topics is not set: set it to the names of the workers' config, offset and status topics", a.file)
+		return hint.Usagef("%s: connect.topics is not set: set it to the names of the workers' config, offset and status topics", hint.File(a.file))
 	}
 	a.options().LogProperties(m.TargetCluster)
 	client, err := m.TargetCluster.Dial(ctx)

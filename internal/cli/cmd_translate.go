@@ -270,12 +270,10 @@ func withoutPositions(m *config.Migration) { m.NoPositions = true }
 
 func (a *app) translating(do func(context.Context, *translation) error) func(context.Context) error {
 	return func(ctx context.Context) error {
-		m, err := config.Read(a.file, withoutPositions)
-		if err != nil {
+		if err := a.readFile(withoutPositions); err != nil {
 			return err
 		}
-		a.read = m
-		t := &translation{session.New(m, a.options()), translationStore(m)}
+		t := &translation{session.New(a.read, a.options()), translationStore(a.read)}
 		defer t.Close()
 		if err := t.OpenKafka(); err != nil {
 			return err

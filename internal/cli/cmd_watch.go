@@ -109,7 +109,7 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 	if f.metricsAddr != "" {
 		a.metrics = prommetrics.NewWatch(time.Now)
 	}
-	return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
+	return a.withPlan(func(ctx context.Context, s *session.Session, plan *offsetmap.Plan) error {
 		if f.duplicates.Value > 0 {
 			if err := s.Steps.AcknowledgeDuplicates(ctx, plan, f.duplicates); err != nil {
 				return err
@@ -140,7 +140,7 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 			a.awaitScrape(ctx, a.metrics.Comparison)
 		}
 		return a.afterWatch(o, proof, a.printProof(proof, err))
-	})
+	})(ctx)
 }
 
 // printRound prints one line for a round of watch --follow.

@@ -12,7 +12,7 @@ import (
 // flagWords holds the shell completions of flags, by flag name.
 var flagWords = map[string][]string{
 	"output":        {"table", "wide", "json", "yaml"},
-	"form":          {"initializer", "legacy", "sql", "old-savepoint"},
+	"form":          forms,
 	"flink-stopped": {"stopped-with-savepoint", "canceled", "failed"},
 	"isolation":     {"read_committed", "read_uncommitted"},
 	"naming":        {"keep", "alias"},

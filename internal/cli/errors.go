@@ -22,11 +22,9 @@ import (
 
 // notStarted points to show, not to a start command that could be pasted. Typing the digest
 // confirms that the operator has reviewed the plan.
-func notStarted(err error) error { return hint.Next(err, "{run:show}: "+readFirst) }
-
-const readFirst = "review the plan, then start it with the digest that the show command prints"
-
-const afterDisruption = ", after you fix what disrupts the cutover"
+func notStarted(err error) error {
+	return hint.Next(err, "{run:show}: review the plan, then start it with the digest that the show command prints")
+}
 
 // errInterrupted reports that a signal ended a command. It does not change the exit status, which
 // still distinguishes a write with an unknown outcome from an interrupted read.

@@ -67,9 +67,9 @@ func workspaceOf(s *session.Session) *workspace.Workspace {
 }
 
 // inSession returns a step that runs on the open migration.
-func (a *app) inSession(do func(context.Context, *session.Session) error, more ...migration.Option) func(context.Context) error {
+func (a *app) inSession(do func(context.Context, *session.Session) error) func(context.Context) error {
 	return func(ctx context.Context) error {
-		s, err := a.open(ctx, more...)
+		s, err := a.open(ctx)
 		if err != nil {
 			return err
 		}
@@ -78,15 +78,15 @@ func (a *app) inSession(do func(context.Context, *session.Session) error, more .
 	}
 }
 
-// withPlan runs a step on the open migration and its plan.
-func (a *app) withPlan(ctx context.Context, do func(*session.Session, *offsetmap.Plan) error) error {
-	return a.inSession(func(_ context.Context, s *session.Session) error {
+// withPlan returns a step that runs on the open migration and its plan.
+func (a *app) withPlan(do func(context.Context, *session.Session, *offsetmap.Plan) error) func(context.Context) error {
+	return a.inSession(func(ctx context.Context, s *session.Session) error {
 		plan, err := session.ReadPlan(s.Dir)
 		if err != nil {
 			return err
 		}
-		return do(s, plan)
-	})(ctx)
+		return do(ctx, s, plan)
+	})
 }
 
 // ignoreExportedFile is for a command that needs no migration file, or whose flags replace it. A variable

@@ -10,7 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -144,17 +144,17 @@ func waivers(w io.Writer, all []offsetmap.Acceptance, findings []offsetmap.Findi
 	return others
 }
 
-// Draft prints everything that the approval of a draft covers.
-func Draft(w io.Writer, d *migration.Draft) {
+// Draft prints everything that the approval of a draft covers. r words the step that explains a finding.
+func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 	b := d.Body
 	if id, name := JobOf(b); id != "" {
 		Line(w, "job", fmt.Sprintf("%s (%s)", id, escape.Name(name)))
 	}
 	Line(w, "connector", fmt.Sprintf("%s on MirrorMaker 2 of Kafka %s", b.Connector.Name, b.Worker.PluginVersion))
 	targets, partitions := map[string]string{}, map[string]int{}
-	for _, r := range b.Rows {
-		targets[r.Topic] = r.TargetTopic
-		partitions[r.Topic]++
+	for _, row := range b.Rows {
+		targets[row.Topic] = row.TargetTopic
+		partitions[row.Topic]++
 	}
 	for _, topic := range slices.Sorted(maps.Keys(targets)) {
 		Line(w, "topic", fmt.Sprintf("%s -> %s (partitions: %d)", topic, targets[topic], partitions[topic]))
@@ -178,7 +178,7 @@ func Draft(w io.Writer, d *migration.Draft) {
 		FoldedFindings(w, others)
 	}
 	if len(warnings) > 0 {
-		fmt.Fprintf(w, "%s explain CHECK describes a finding.\n", program.Name)
+		fmt.Fprintln(w, r.Expand("{run:explain CHECK} describes a finding."))
 	}
 	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, the waivers and the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
 }

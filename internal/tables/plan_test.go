@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -23,12 +24,13 @@ func TestDraftGroupsItsRowsAndShowsEachWaiverOnce(t *testing.T) {
 			{Severity: offsetmap.Warn, Check: "a/b", Scope: "orders-0", Detail: "waived", Accepted: &waiver},
 			{Severity: offsetmap.Warn, Check: "e/f", Scope: "pay", Detail: "not waived"},
 		},
-	}})
+	}}, hint.Reader{Audience: hint.ForChart, Command: func(s hint.Step) string { return "helm step=" + strings.Join(s, " ") }})
 	for _, want := range []string{
 		"attested\tmaxDuplicates: 5, by li: agreed\nassumed\tThe checks assume that the sink has no delivery guarantee, because Flink does not show whether it is at-least-once.\nchecklist\tThe job only copies.",
 		"attested\tisolation: read_uncommitted, by li: stated in the migration file (please check: ",
 		"for 72h. That is the default, which attest.rollbackWindow changes.\n",
 		"waiver\ta/b for orders, by li: agreed\n\t  orders-0: waived\nwaiver\tc/d for pay, by li: for later\n\n",
+		"\nhelm step=explain CHECK describes a finding.\n",
 		"WHAT\nwarn\te/f\tpay\tnot waived\n",
 	} {
 		if !strings.Contains(page.String(), want) {
