@@ -30,7 +30,8 @@ func (w *Workspace) Accept(ctx context.Context, req migration.AcceptanceRequest)
 		return nil, err
 	}
 	if req.Proof != nil && req.Proof.Plan != plan.Digest {
-		return nil, fmt.Errorf("accept: the proof belongs to plan %s, not to %s", req.Proof.Plan, plan.Digest)
+		err := fmt.Errorf("accept: the proof belongs to plan %s, not to %s", req.Proof.Plan, plan.Digest)
+		return nil, hint.Next(err, "{run:watch --until caught-up}, then accept without [[AcceptanceRequest.Proof||--proof]]")
 	}
 	if req.Proof, err = orStored(s, plan, req.Proof, statedir.Proof); err != nil {
 		return nil, err

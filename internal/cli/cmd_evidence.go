@@ -58,15 +58,11 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 	if between <= 0 {
 		return hint.Usagef("--between %s: want a duration above 0", between)
 	}
-	return a.withPlan(func(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (err error) {
+	return a.withPlan(func(ctx context.Context, s *session.Session, _ *offsetmap.Plan) (err error) {
 		request := migration.AcceptanceRequest{Between: between}
 		if proofPath != "" {
 			if request.Proof, err = migration.ReadProof(proofPath); err != nil {
 				return err
-			}
-			if request.Proof.Plan != plan.Digest {
-				err := fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", proofPath, request.Proof.Plan, plan.Digest)
-				return hint.Next(err, "{run:watch --until caught-up}, then accept without --proof")
 			}
 		}
 		list, verdict := workspaceOf(s).Accept(ctx, request)
@@ -92,11 +88,11 @@ func notProven(list *migration.AcceptanceList) []migration.Criterion {
 }
 
 // remainingSteps says what each open criterion needs.
-func remainingSteps(open []migration.Criterion) string {
+func remainingSteps(list *migration.AcceptanceList, verdict error) string {
 	var steps, attestations strings.Builder
-	for _, p := range open {
+	for _, p := range notProven(list) {
 		fmt.Fprintf(&steps, "\n  %s: %s\n    -> %s", p.ID, escape.Line(p.Open[0]), escape.Line(p.Next))
-		if p.ID.Attestable() && strings.Contains(p.Next, "attest") {
+		if attestationHelps(p.ID, list, verdict) {
 			fmt.Fprintf(&attestations, "\n  %s: {value: \"\", by: \"\", reason: \"\"}", p.ID)
 		}
 	}
@@ -104,6 +100,18 @@ func remainingSteps(open []migration.Criterion) string {
 		steps.WriteString("\nto attest a criterion, add its line under acceptance and fill it in:\nacceptance:" + attestations.String())
 	}
 	return steps.String()
+}
+
+// attestationHelps reports whether an attestation is the way to settle an open criterion.
+func attestationHelps(id migration.AcceptanceID, list *migration.AcceptanceList, verdict error) bool {
+	switch id {
+	case migration.AcceptOneWriter: // otherwise a proof is missing, or the old job must be stopped
+		return list.OtherWriterRecords > 0 && !errors.Is(verdict, migration.ErrDisrupted)
+	case migration.AcceptFirstRecord: // otherwise the verdict names the step that the proof needs
+		return hint.Of(verdict).Next.IsZero()
+	default:
+		return id.Attestable()
+	}
 }
 
 // notSignedOff words the verdict about a list with open criteria. Its next step is the missing command,
@@ -125,7 +133,7 @@ func notSignedOff(list *migration.AcceptanceList, verdict error) error {
 	disrupted := errors.Is(verdict, migration.ErrDisrupted)
 	// Without a proof of every record, most criteria are open for that one reason, which the next step names.
 	if disrupted || !isOpen[migration.AcceptNothingMissing] {
-		err = fmt.Errorf("%w%s", err, remainingSteps(open))
+		err = fmt.Errorf("%w%s", err, remainingSteps(list, verdict))
 	}
 	switch next := hint.Of(verdict).Next; {
 	case disrupted:
