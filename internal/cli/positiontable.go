@@ -17,19 +17,19 @@ var positionHeads = []any{"PARTITION", "NEXT (C)", "COMMENT", "STOPS AT"}
 // positionRows writes positions in columns. It avoids tabwriter, which holds every cell in memory.
 // With hundreds of thousands of partitions, tabwriter takes longer than reading the savepoint.
 func positionRows(w io.Writer, rows []offsetmap.Position) {
-	var line []byte
-	var widths [3]int // in characters, with the gap; the last column is not padded
-	for column := range widths {
-		head := fmt.Sprint(positionHeads[column])
-		width := len(head)
-		for i := range rows {
-			line = appendCell(line[:0], &rows[i], column)
-			width = max(width, utf8.RuneCount(line))
+	var widths [3]int // in characters; the last column is not padded
+	for i := range rows {
+		for column, width := range cellWidths(&rows[i]) {
+			widths[column] = max(widths[column], width)
 		}
-		widths[column] = width + 2
+	}
+	for column, width := range widths {
+		head := fmt.Sprint(positionHeads[column])
+		widths[column] = max(width, len(head)) + 2
 		fmt.Fprintf(w, "%-*s", widths[column], head)
 	}
 	fmt.Fprintln(w, positionHeads[len(widths)])
+	var line []byte
 	for i := range rows {
 		line = line[:0]
 		for column, width := range widths {
@@ -42,6 +42,25 @@ func positionRows(w io.Writer, rows []offsetmap.Position) {
 		line = append(appendOffset(line, rows[i].Stop), '\n')
 		_, _ = w.Write(line) // w keeps the error
 	}
+}
+
+// cellWidths measures the padded columns of a row. It does not format the usual row, which is faster.
+func cellWidths(r *offsetmap.Position) [3]int {
+	partition := len(r.Topic) + len("-") + digits(int64(r.Partition))
+	if r.Cluster != "" {
+		partition = utf8.RuneCount(appendCell(nil, r, 0))
+	}
+	next, _ := r.Next.Value()
+	return [3]int{partition, digits(next), len(positionComment(r))}
+}
+
+// digits returns the number of decimal digits in a number that is not negative.
+func digits(v int64) int {
+	n := 1
+	for ; v >= 10; v /= 10 {
+		n++
+	}
+	return n
 }
 
 // appendCell appends one of the padded columns. It does not escape the topic: every source of positions
