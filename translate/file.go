@@ -92,7 +92,8 @@ var errUnusable = errors.New("not a usable recording")
 // ReadRecording reads a recording strictly, and refuses one that was changed.
 func ReadRecording(raw []byte) (*Recording, error) {
 	var f file[recorded]
-	if err := cmp.Or(offsetmap.DecodeKind(raw, RecordingKind, &f), f.Body.Flow.check()); err != nil {
+	err := offsetmap.DecodeKind(raw, RecordingKind, &f)
+	if err := cmp.Or(err, f.Body.Flow.check()); err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnusable, err)
 	}
 	if digest, err := digestOf(f.Body); err != nil || digest != f.Digest {
