@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -85,11 +86,8 @@ func (a *app) selectCopy(ctx context.Context, f *copyFlags, o *compare.Options) 
 // explainLogin names the setting of a properties file because of which a cluster does not answer.
 // It returns other errors unchanged.
 func (f *copyFlags) explainLogin(err error) error {
-	if failed, ok := errors.AsType[*compare.ClusterError](err); ok {
-		c := f.clusters[failed.Side]
-		if hint := c.Props.Explain(failed); hint != "" && c.File != "" {
-			return &config.ConnectError{Cluster: c, Err: failed.Err, Hint: hint}
-		}
+	if failed, ok := errors.AsType[*compare.ClusterError](err); ok && f.clusters[failed.Side].File != "" {
+		return cmp.Or(f.clusters[failed.Side].Refusal(failed.Err), err)
 	}
 	return err
 }

@@ -113,7 +113,7 @@ func comparedTable(w io.Writer, p session.ComparedPositions, snapshot *flinkstat
 	source := p.Sources[0]
 	positionsHead(w, p.Positions, snapshot)
 	fmt.Fprintf(w, "group %s on %s: %s\n", p.Comparison.Group, p.Comparison.Location, p.Comparison.Partitions)
-	groupLines(w, p.Comparison.Description(), p.Comparison.Movement)
+	groupLines(w, p.Comparison.Description, p.Comparison.Movement)
 	sourceHead(w, source)
 	saved := map[offsetmap.TopicPartition]offsetmap.Position{}
 	for _, one := range source.Partitions {

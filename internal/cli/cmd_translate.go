@@ -92,7 +92,14 @@ func (a *app) translateCommand() *cobra.Command {
 				return hint.Next(hint.Blockedf("there is no recording in %s; a recording can only be made while the source is available", t.store.Dir),
 					"{run:translate --record}")
 			}
-			return a.planTranslation(ctx, t, recording, o)
+			plan, err := translate.MakePlan(ctx, t.TargetClient, recording, o)
+			if err != nil {
+				return err
+			}
+			if err := t.store.SavePlan(ctx, plan); err != nil {
+				return err
+			}
+			return a.showTranslation(plan)
 		}))
 	f := cmd.Flags()
 	f.StringArrayVar(&o.Groups, "group", nil, "a group on the source; repeatable (default all groups with offsets for the topics)")
@@ -137,17 +144,6 @@ func (a *app) keepRecording(ctx context.Context, t *translation, groups []string
 			return nil //nolint:nilerr // a signal is the normal end
 		}
 	}
-}
-
-func (a *app) planTranslation(ctx context.Context, t *translation, recording *translate.Recording, o translate.PlanOptions) error {
-	plan, err := translate.MakePlan(ctx, t.TargetClient, recording, o)
-	if err != nil {
-		return err
-	}
-	if err := t.store.SavePlan(ctx, plan); err != nil {
-		return err
-	}
-	return a.showTranslation(plan)
 }
 
 func (a *app) showTranslation(plan *translate.Plan) error {

@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/url"
@@ -109,10 +108,7 @@ func (x Access) tls() (*tls.Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("caFile: %s: %w", x.CAFile, err)
 		}
-		config.RootCAs = x509.NewCertPool()
-		for _, c := range all {
-			config.RootCAs.AddCert(c)
-		}
+		config.RootCAs = credfile.Pool(all)
 	}
 	if x.CertFile == "" {
 		return config, nil

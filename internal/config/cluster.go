@@ -119,15 +119,13 @@ func (c Cluster) Ask(ctx context.Context, do func(*kadm.Client) error) error {
 	return nil
 }
 
-// ConnectError reports that a cluster refused the TLS or SASL settings.
-type ConnectError struct {
-	Cluster
-	Err  error
-	Hint string
+// Refusal returns err with its fix, if the TLS or SASL settings explain it. Otherwise it returns nil.
+func (c Cluster) Refusal(err error) error {
+	if fix := c.Props.Explain(err); fix != "" {
+		return hint.Fix(fmt.Errorf("%s: %w", c.Side, err), "%s; the file is %s", fix, c.File)
+	}
+	return nil
 }
-
-func (e *ConnectError) Error() string { return e.Side + ": " + e.Err.Error() }
-func (e *ConnectError) Unwrap() error { return hint.Fix(e.Err, "%s; the file is %s", e.Hint, e.File) }
 
 // Reach sends one request to a cluster that has a properties file, so that a wrong setting
 // is named before a step begins. Each step reports other failures itself.
@@ -136,8 +134,5 @@ func (c Cluster) Reach(ctx context.Context, client *kgo.Client) error {
 		return nil
 	}
 	_, err := kadm.NewClient(client).ListBrokers(ctx)
-	if fix := c.Props.Explain(err); fix != "" {
-		return &ConnectError{c, err, fix}
-	}
-	return nil
+	return c.Refusal(err)
 }

@@ -168,11 +168,8 @@ func (c ClusterACLs) ask(ctx context.Context, do func(context.Context, *kgo.Clie
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	err = do(ctx, client)
-	if cause := c.Props.Explain(err); cause != "" {
-		return &config.ConnectError{Cluster: c.Cluster, Err: err, Hint: cause}
-	} else if err != nil {
-		return fmt.Errorf("%s: read the permissions: %w", c.Side, err)
+	if err := do(ctx, client); err != nil {
+		return cmp.Or(c.Refusal(err), fmt.Errorf("%s: read the permissions: %w", c.Side, err))
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func (q GroupQuery) Compare(ctx context.Context, client *kgo.Client, source flin
 	}
 	c.Type = group.Type
 	c.State = group.State
-	c.description = group.GroupDescription
+	c.Description = group.GroupDescription
 	c.Movement = movementOf(movement)
 	if c.Partitions, err = flinkstate.Compare(source.Partitions, group.Committed()).Explain(ctx, client, q.Isolation); err != nil {
 		warn(flinkstate.DifferenceUnexplained, "%v", err)
@@ -99,11 +99,8 @@ type GroupComparison struct {
 	Movement   Movement              `json:"movement"`
 	Warnings   []flinkstate.Warning  `json:"warnings"`
 
-	description flinkstate.GroupDescription
+	Description flinkstate.GroupDescription `json:"-"` // the JSON form shortens it to Type and State
 }
-
-// Description returns what the JSON form shortens to Type and State.
-func (c GroupComparison) Description() flinkstate.GroupDescription { return c.description }
 
 // clustersOf returns the clusters in which a DynamicKafkaSource has partitions.
 func clustersOf(source flinkstate.Source) []string {

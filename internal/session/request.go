@@ -68,11 +68,8 @@ func (s *Session) EarlyRequest(ctx context.Context) (migration.PlanRequest, erro
 	return request, err
 }
 
-// FinalSavepoint returns the savepoint that the migration file names, or else the one that stopped the job.
+// FinalSavepoint returns the savepoint that stopped the job, for a migration file that names none.
 func (s *Session) FinalSavepoint(ctx context.Context) (string, error) {
-	if s.Positions.Savepoint != "" {
-		return s.Positions.Savepoint, nil
-	}
 	switch state, err := s.Steps.JobState(ctx); {
 	case err != nil:
 		return "", err
