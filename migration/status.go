@@ -24,7 +24,7 @@ const StatusKind = "Status"
 // statusTimeout limits how long Status reads. Anything not read by then is unknown.
 const statusTimeout = 2 * time.Minute
 
-// statusAttempts limits how often Status reads while another process keeps adding to the journal.
+// statusAttempts limits how often Status reads while another process keeps changing the migration.
 const statusAttempts = 10
 
 // A Stage says how far a migration has progressed.
@@ -124,8 +124,9 @@ type RollbackPath struct {
 // stage and the next step. It changes nothing and takes at most two minutes. Pass a nil
 // plan if there is none yet.
 //
-// Status may be called while a cutover runs. If the journal grows while the clusters are read, both are
-// read again. If it keeps growing, the journal is listed in [Status.Unknown], and the stage of a plan is [StageUnknown].
+// Status may be called while a cutover runs. If the journal records a change to the job or the connector
+// while the clusters are read, both are read again. If that keeps happening, the journal is listed in
+// [Status.Unknown], and the stage of a plan is [StageUnknown].
 //
 // Any state that cannot be read is listed in [Status.Unknown]. Status returns an error only
 // if the plan is invalid or for another connector, or if ctx is done.
@@ -164,15 +165,17 @@ type statusReading struct {
 	addedErr    error // why partitions may have been added that are not known
 }
 
-// readConsistently returns a reading during which the journal has not grown. An operation is journaled
-// before it begins, so the journal then explains everything that this migration has done to the clusters.
+// readConsistently returns a reading during which no operation has changed the job or the connector. An operation
+// is journaled before it begins, so the journal then explains everything that this migration has done to the clusters.
+// Proofs and the entries of other connectors do not invalidate a reading. Nor does a journal that cannot
+// be read again, as when a silent cluster has used up the time.
 func (m *Migration) readConsistently(ctx context.Context, plan *offsetmap.Plan) *statusReading {
 	past := m.readJournal(ctx)
 	for attempt := 1; ; attempt++ {
 		r := &statusReading{observer: observer{m: m, plan: plan, goal: engine.Start}, past: past} // this goal reads every fact
 		r.read(ctx)
 		past = m.readJournal(ctx)
-		if len(past.Entries) == len(r.past.Entries) {
+		if !past.Since(len(r.past.Entries)).Conflicts() {
 			return r
 		}
 		if attempt == statusAttempts {

@@ -221,11 +221,22 @@ func TestStatusReadsAgainIfAStartComesBetweenTheJournalAndTheClusters(t *testing
 		t.Errorf("got %v and no copying since %v, want a healthy copy", s.Err(), s.NotCopyingSince)
 	}
 
-	w.steps = w.migrationWith(w.source.admin, afterRead{w.journal, func() {
-		if err := w.journal.Append(t.Context(), journal.Entry{Act: journal.OpVerify, Phase: journal.PhaseDone, Connector: "other"}); err != nil {
-			t.Error(err)
-		}
-	}})
+	keepAdding := func(e journal.Entry) {
+		w.steps = w.migrationWith(w.source.admin, afterRead{w.journal, func() {
+			if err := w.journal.Append(t.Context(), e); err != nil {
+				t.Error(err)
+			}
+		}})
+	}
+	connector := w.plan.Body.Connector.Name
+	for _, harmless := range []journal.Entry{
+		{Act: journal.OpWatch, Phase: journal.PhaseDone, Connector: connector, Plan: w.plan.Digest, Outcome: "proven", Shard: "1/40"},
+		{Act: journal.OpResume, Phase: journal.PhaseBegin, Connector: "other"},
+	} {
+		keepAdding(harmless)
+		w.wantStatus(w.plan, migration.StageRunning, "watch")
+	}
+	keepAdding(journal.Entry{Act: journal.OpCreate, Phase: journal.PhaseBegin, Connector: connector})
 	if s := w.wantStatus(w.plan, migration.StageUnknown, "status"); !hasUnknownFact(s, "journal/unreadable") {
 		t.Errorf("with a journal that keeps growing, unknown is %v", s.Unknown)
 	}

@@ -54,7 +54,7 @@ func (j *judge) cutoverPending() bool {
 	if v.Draft != nil || v.StopIsNew {
 		return true
 	}
-	paused := v.Stop != nil && v.Progress.Stop > 0 && !v.Progress.Started
+	paused := v.Stop != nil && v.Progress.Stop > 0 && !v.Progress.Started && !v.ReturnedSinceStop()
 	hasLastPlan := j.Plan != nil && v.LastOfPlan != nil && v.LastOfPlan.Plan == j.Plan.Digest
 	return paused && !hasLastPlan
 }

@@ -189,6 +189,7 @@ func TestOf_InACutover(t *testing.T) {
 		"the stop has failed":       {"draft done, stop-job begin, stop-job failed", unplanned, Created, "cutover", false},
 		"stopped":                   {stopped, unplanned, Created, same, true},
 		"the plan is not saved yet": {planned, unplanned, Created, same, true},
+		"returned to Flink":         {planned + ", rollback begin, " + journal.OpFailback + " begin", unplanned, Created, "plan", true},
 		"the job was restarted":     {stopped, func(f *Facts) { f.Plan, f.Live.JobRuns = nil, true }, Created, "cutover --dry-run", false},
 		"applied":                   {planned, func(*Facts) {}, Applied, same, true},
 		"the approval is not valid": {planned, func(f *Facts) { f.Files = &Files{} }, Applied, "show", true},
