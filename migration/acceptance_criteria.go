@@ -206,13 +206,9 @@ func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
 
 // coversPlan reports whether a proof covers all partitions of the plan.
 func (f acceptanceFacts) coversPlan(p *Proof, j *evaluation) bool {
-	got := history.Ends{}
-	for _, p := range p.Partitions {
-		got[p.TopicPartition] = p.Next
-	}
 	var lack english.ListBuilder
 	for _, r := range f.plan.Body.Rows {
-		if got[r.TopicPartition] != r.Next {
+		if one, _ := p.Partition(r.TopicPartition); one.Next != r.Next {
 			lack.Add("%s", r.TopicPartition)
 		}
 	}

@@ -147,11 +147,6 @@ func (f *failback) toStartingOffsets(ctx context.Context, h Failback) (*Failback
 	return out, f.checkStillStopped(ctx, "the journal records that Flink resumes "+f.to.String(), "")
 }
 
-func (m *Migration) failbackDestination(ctx context.Context, digest string, to history.Destination) (history.Failbacks, error) {
-	past := m.readJournal(ctx)
-	return past.Failbacks(digest, to), past.Err
-}
-
 // checkSavepointRestorable returns the findings against restoring the plan's savepoint that do not depend
 // on the clusters. A restored job reads every partition of the savepoint from its old offset.
 func (f *failback) checkSavepointRestorable(ctx context.Context, h Failback) (kept []offsetmap.Finding, err error) {

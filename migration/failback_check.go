@@ -45,10 +45,11 @@ type failbackSample struct {
 }
 
 func (f *failback) sample(ctx context.Context) (s failbackSample, err error) {
-	s.earlier, err = f.m.failbackDestination(ctx, f.plan.Digest, f.to)
-	if err != nil {
-		return s, refused(f.goal, ErrNotKnown, unreadableJournalFinding(err))
+	past := f.m.readJournal(ctx)
+	if past.Err != nil {
+		return s, refused(f.goal, ErrNotKnown, unreadableJournalFinding(past.Err))
 	}
+	s.earlier = past.Failbacks(f.plan.Digest, f.to)
 	offsets := f.offsets.flinkOffsets()
 	if f.to.Group != "" {
 		s.destination = f.m.sampleGroup(ctx, f.to.Group, f.offsets.Topics())

@@ -98,7 +98,8 @@ func TestSinceWhenTheGroupHoldsTheRollbackOffsets(t *testing.T) {
 	} {
 		m := &Migration{cfg: Config{Connector: "mm2", Journal: journalOf(c.performed...)}}
 		for group, want := range map[string]int64{"g": c.want, "another": -1} {
-			h, err := m.failbackDestination(t.Context(), "a", history.Destination{Form: journal.FormGroup, Group: group})
+			past := m.readJournal(t.Context())
+			h, err := past.Failbacks("a", history.Destination{Form: journal.FormGroup, Group: group}), past.Err
 			at := h.Since
 			if err != nil || (want < 0) != at.IsZero() || want >= 0 && at.Unix() != want {
 				t.Errorf("%v: group %s since %v, %v, want %d", c.performed, group, at, err, want)
@@ -175,7 +176,8 @@ func TestAnotherSavepointWithTheSameMetadataIsDetected(t *testing.T) {
 	m := &Migration{cfg: Config{Journal: j, Connector: "mm2"}}
 	for content, other := range map[string]int{"sha256:1": 0, "sha256:2": 1} {
 		to := history.Destination{Form: journal.FormSavepoint, Savepoint: "sha256:m", Content: content}
-		h, err := m.failbackDestination(t.Context(), "a", to)
+		past := m.readJournal(t.Context())
+		h, err := past.Failbacks("a", to), past.Err
 		if err != nil || h.Sent != (other == 0) || len(h.Findings(to)) != other {
 			t.Errorf("%s: %+v, %v", content, h, err)
 		}

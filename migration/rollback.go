@@ -287,14 +287,15 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	if err := cmp.Or(m.checkPlan(plan), o.Tail.check()); err != nil {
 		return nil, err
 	}
-	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).observe(ctx)
+	past := m.readJournal(ctx)
+	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).observeAfter(ctx, past)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	c, read := seen.Connector.Get()
 	_, stored := seen.Stored.Get()
 	measured, known := seen.Measured.Get()
-	if err := errors.Join(seen.Connector.Err(), seen.Stored.Err(), seen.Measured.Err()); err != nil {
+	if err := errors.Join(prefixed("the journal", past.Err), seen.Connector.Err(), seen.Stored.Err(), seen.Measured.Err()); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotKnown, err)
 	}
 	if !read || !stored || !known {
@@ -316,11 +317,7 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 			return nil, err
 		}
 	}
-	earlier, err := m.failbackDestination(ctx, plan.Digest, history.Destination{})
-	if err != nil {
-		return nil, fmt.Errorf("%w: the journal: %w", ErrNotKnown, err)
-	}
-	out.Forms = formChoices(plan, out.Partitions, measured, earlier)
+	out.Forms = formChoices(plan, out.Partitions, measured, past.Failbacks(plan.Digest, history.Destination{}))
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}

@@ -76,12 +76,8 @@ func (s Sources) checkBoundary() error {
 	if err := s.sameHead("boundary", s.Boundary.Plan, s.Boundary.Connector); err != nil {
 		return err
 	}
-	back := map[offsetmap.TopicPartition]bool{}
-	for _, p := range s.Boundary.Partitions {
-		back[p.TopicPartition] = true
-	}
 	for _, r := range s.Plan.Body.Rows {
-		if !back[r.TopicPartition] {
+		if s.Boundary.Next(r.TopicPartition).IsNone() {
 			return fmt.Errorf("%w: the rollback offsets lack %s, which is in the plan", ErrSources, r.TopicPartition)
 		}
 	}

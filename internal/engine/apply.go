@@ -47,11 +47,17 @@ func (d *decider) apply(goal Goal) Decision {
 // checkNoNewActiveTopics requires that the connector has written to no new topic since the plan was made,
 // if the worker tracks active topics.
 func (d *decider) checkNoNewActiveTopics() {
-	fresh, unknown := newlyActive(d.plan, d.seen)
-	switch {
-	case unknown != nil:
-		d.find(Unknown, checkid.ConnectorActiveTopics, "", "could not read the connector's active topics: %v", unknown)
-	case len(fresh) > 0:
+	if fresh := d.newlyActive(); len(fresh) > 0 {
 		d.find(Moved, checkid.ConnectorActiveTopics, "", "the connector has written to %v since the plan was made, but the journal has no record of that run", fresh)
 	}
+}
+
+// newlyActive returns the topics that the connector has first written since the plan was made. It adds a
+// finding if they could not be read.
+func (d *decider) newlyActive() []string {
+	fresh, unknown := newlyActive(d.plan, d.seen)
+	if unknown != nil {
+		d.find(Unknown, checkid.ConnectorActiveTopics, "", "could not read the connector's active topics: %v", unknown)
+	}
+	return fresh
 }

@@ -59,10 +59,7 @@ func (d *decider) wroteSincePlan() bool {
 			moved = true
 		}
 	}
-	fresh, unknown := newlyActive(d.plan, d.seen)
-	if unknown != nil {
-		d.find(Unknown, checkid.ConnectorActiveTopics, "", "could not read the connector's active topics: %v", unknown)
-	}
+	fresh := d.newlyActive()
 	return moved || len(fresh) > 0
 }
 

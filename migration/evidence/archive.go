@@ -67,10 +67,8 @@ func Read(r io.Reader) (*Bundle, error) {
 		e, err = decodeEvidence(in, r)
 	}
 	switch {
-	case in.err != nil:
-		return nil, fmt.Errorf("read evidence: %w", in.err)
-	case errors.Is(err, migration.ErrMemory):
-		return nil, fmt.Errorf("read evidence: %w", err)
+	case in.err != nil, errors.Is(err, migration.ErrMemory):
+		return nil, fmt.Errorf("read evidence: %w", cmp.Or(in.err, err))
 	case err != nil:
 		return nil, fmt.Errorf("read evidence: %w: %w", migration.ErrEvidence, err)
 	}
