@@ -23,7 +23,7 @@ func (l sampler) checkRecreated(ctx context.Context, p *Partition, topic peek.To
 	if p.SkippedUnknown = err != nil; err != nil {
 		p.note("the check for a recreated source topic could not run: %v", err)
 	}
-	if s.end == 0 {
+	if s == nil {
 		return nil
 	}
 	offsets := fmt.Sprintf("%d-%d", s.start, s.end-1)
@@ -38,7 +38,7 @@ func (l sampler) checkRecreated(ctx context.Context, p *Partition, topic peek.To
 	return errors.New("the delay is not measured while records are skipped")
 }
 
-// skip is the source offsets start..end-1 that the target lacks. The zero value is none.
+// skip is the source offsets start..end-1 that the target lacks.
 type skip struct {
 	start, end int64
 	resumed    bool // the flow has already copied the record at end
@@ -46,22 +46,23 @@ type skip struct {
 
 // findSkip looks for the trace that a recreated source topic leaves on the target: records
 // that are older than the whole topic, followed by nothing or by the middle of the source's log.
+// It returns nil if there is no such trace.
 //
 // A record that is merely absent from the target shows nothing. The flow may have begun after
 // it, retention or compaction may have removed it, and an earlier copier may have changed it
 // or written it to another partition. None of these puts older records on the target.
-func findSkip(ctx context.Context, topic peek.Topic, partition int32, target peek.Log, reached int64) (skip, error) {
+func findSkip(ctx context.Context, topic peek.Topic, partition int32, target peek.Log, reached int64) (*skip, error) {
 	source := topic.Log(partition)
 	if target.Err != nil || target.High == 0 || source.Start > 0 {
-		return skip{}, target.Err
+		return nil, target.Err
 	}
 	first, err := source.First(ctx, 0)
 	if err != nil || first == nil {
-		return skip{}, err
+		return nil, err
 	}
 	older, newer, err := splitAt(ctx, target, first)
 	if err != nil || older == nil || older.Timestamp.UnixMilli() < 0 {
-		return skip{}, err
+		return nil, err
 	}
 	content := peek.Content(proof.Kept)
 	if peek.Stamped(older) {
@@ -72,17 +73,17 @@ func findSkip(ctx context.Context, topic peek.Topic, partition int32, target pee
 		return func(r *kgo.Record) bool { return content(r) == digest }
 	}
 
-	s, newerAt := skip{start: first.Offset, end: reached}, target.End
+	s, newerAt := &skip{start: first.Offset, end: reached}, target.End
 	if newer != nil {
 		from := s.start
 		if !peek.Stamped(newer) {
 			if from, err = source.Since(ctx, newer); err != nil {
-				return skip{}, err
+				return nil, err
 			}
 		}
 		original, err := search(ctx, source, from, equalTo(newer))
 		if err != nil || original == nil {
-			return skip{}, err
+			return nil, err
 		}
 		s.end, s.resumed, newerAt = original.Offset, true, newer.Offset
 	}
@@ -91,19 +92,19 @@ func findSkip(ctx context.Context, topic peek.Topic, partition int32, target pee
 	source.End = min(source.End, s.end)
 	last, err := newest(ctx, source)
 	if err != nil || last == nil || equalTo(last)(older) || !older.Timestamp.Before(last.Timestamp) {
-		return skip{}, err
+		return nil, err
 	}
 	// Compaction leaves an unused offset on the target for each record that it removes.
 	unused := newerAt - older.Offset - 1
 	if surplus, err := search(ctx, source, 0, func(*kgo.Record) bool { unused--; return unused < 0 }); err != nil || surplus == nil {
-		return skip{}, err
+		return nil, err
 	}
 	// The flow may have been rewound since.
 	if copied, err := search(ctx, target, newerAt, equalTo(first)); err != nil || copied != nil {
-		return skip{}, err
+		return nil, err
 	}
 	if ok, err := predates(ctx, older, topic); err != nil || !ok {
-		return skip{}, err
+		return nil, err
 	}
 	return s, nil
 }

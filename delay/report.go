@@ -186,7 +186,8 @@ func (t *Topic) sum() {
 		if slices.Index(order, p.State) > slices.Index(order, t.State) {
 			t.State = p.State
 		}
-		if p.Seconds == nil || t.Seconds != nil && *p.Seconds > *t.Seconds {
+		larger := p.Seconds != nil && t.Seconds != nil && *p.Seconds > *t.Seconds
+		if p.Seconds == nil || larger {
 			t.Seconds = p.Seconds
 		}
 	}

@@ -113,12 +113,6 @@ func (p *Partition) note(format string, args ...any) {
 	p.Notes = append(p.Notes, fmt.Sprintf(format, args...))
 }
 
-// offsetOf converts an offset that a broker gave, which is never negative.
-func offsetOf(offset int64) offsetmap.NextOffset {
-	c, _ := offsetmap.Next(offset)
-	return c
-}
-
 func age(now, then time.Time) *float64 {
 	return new(float64(now.UnixMilli()-then.UnixMilli()) / 1000)
 }
@@ -128,9 +122,9 @@ func (l sampler) measure(ctx context.Context, p *Partition, topic peek.Topic, ta
 	if source.Err != nil {
 		return source.Err
 	}
-	p.End = offsetOf(source.End)
+	p.End, _ = offsetmap.Next(source.End) // a broker's offset is never negative
 	if target.Err == nil {
-		p.TargetEnd = offsetOf(target.End)
+		p.TargetEnd, _ = offsetmap.Next(target.End)
 	}
 	if p.Held = source.High - source.End; p.Held > 0 {
 		p.note("an open transaction holds back %s of the source", english.Count(p.Held, "offset"))
@@ -162,7 +156,7 @@ func (l sampler) measure(ctx context.Context, p *Partition, topic peek.Topic, ta
 		p.note("the connector may be up to one offset.flush.interval.ms ahead of this position: %v", doubt)
 	}
 	p.State = Behind
-	p.Next = offsetOf(first.Offset)
+	p.Next, _ = offsetmap.Next(first.Offset)
 	p.Backlog = source.End - first.Offset
 	p.NextBytes = len(first.Key) + len(first.Value)
 	p.waitsSince(l.at, first)

@@ -20,7 +20,7 @@ const (
 	CheckSkipped = "delay/skipped"
 )
 
-// accepts reports whether a finding about exactly these offsets is waived. It adds a note
+// waived reports whether a finding about exactly these offsets is waived. It adds a note
 // with the finding, and with who waived it or how to waive it.
 func (l sampler) waived(p *Partition, check, offsets, doubt, when string) bool {
 	scope := fmt.Sprintf("%s/%s:%s", l.clusters, p.TopicPartition, offsets)

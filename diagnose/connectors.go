@@ -145,10 +145,14 @@ func (f measured) withoutTask(ctx context.Context) (map[offsetmap.TopicPartition
 	var unassigned, down []string
 	for _, t := range f.delay.Topics {
 		for _, p := range t.Partitions {
-			switch id, ok := assigned[p.TopicPartition]; {
+			id, ok := assigned[p.TopicPartition]
+			running := slices.ContainsFunc(f.Status.Tasks, func(t connectrest.TaskStatus) bool {
+				return t.ID == id && t.State == connectrest.StateRunning
+			})
+			switch {
 			case !ok:
 				unassigned = append(unassigned, p.String())
-			case f.Held() || !slices.ContainsFunc(f.Status.Tasks, func(t connectrest.TaskStatus) bool { return t.ID == id && t.State == connectrest.StateRunning }):
+			case f.Held() || !running:
 				down = append(down, p.String())
 			default:
 				continue

@@ -242,12 +242,11 @@ func targetHealth(ctx context.Context, c *flow.Cluster, name string) string {
 // minInSync is 0 where the setting cannot be read: it only adds to the evidence.
 func minInSync(ctx context.Context, admin *kadm.Client, topic string) int {
 	described, _ := admin.DescribeTopicConfigs(ctx, topic)
-	for _, one := range described {
-		for _, c := range one.Configs {
-			if c.Key == "min.insync.replicas" {
-				n, _ := strconv.Atoi(c.MaybeValue())
-				return n
-			}
+	one, _ := described.On(topic, nil)
+	for _, c := range one.Configs {
+		if c.Key == "min.insync.replicas" {
+			n, _ := strconv.Atoi(c.MaybeValue())
+			return n
 		}
 	}
 	return 0

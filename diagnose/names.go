@@ -41,13 +41,14 @@ func (r *run) loops(findings []offsetmap.Finding) {
 		if f.Check == loops.SharedSyncs {
 			row = r.rows[GroupsNotSynced]
 		}
-		switch {
-		case f.Unmade:
+		verdict := Noted
+		if f.Severity == offsetmap.Block && f.Check != loops.Alias {
+			verdict = Found
+		}
+		if f.Unmade {
 			row.unknown(f.Scope, f.Detail)
-		case f.Severity == offsetmap.Block && f.Check != loops.Alias:
-			row.add(Found, f.Scope, loops.Remedy(f.Check), "%s: %s", f.Check, f.Detail)
-		default:
-			row.add(Noted, f.Scope, loops.Remedy(f.Check), "%s: %s", f.Check, f.Detail)
+		} else {
+			row.add(verdict, f.Scope, loops.Remedy(f.Check), "%s: %s", f.Check, f.Detail)
 		}
 	}
 }

@@ -86,7 +86,8 @@ func (s *Set) AddDriver(properties map[string]string, version connectrest.Versio
 	flows, findings := preflight.LintDriver(properties, version)
 	for _, f := range findings {
 		// A driver/flow finding whose scope is not a key means only that no flow is enabled.
-		if f.Check == checkid.DriverClusters || f.Check == checkid.DriverFlow && f.Scope != "" {
+		ignoredFlow := f.Check == checkid.DriverFlow && f.Scope != ""
+		if f.Check == checkid.DriverClusters || ignoredFlow {
 			s.unread(cmp.Or(f.Scope, "mm2.properties"), f.Detail)
 		}
 	}
@@ -170,9 +171,12 @@ func (s *Set) ClusterAt(config connectrest.Config, key string) (*Cluster, error)
 	var found *Cluster
 	for address := range strings.SplitSeq(config[key], ",") {
 		address = userfile.Trim(address)
-		_, bare, prefixed := strings.Cut(address, "://") // Java clients accept SSL://host:port
+		bare := address
+		if _, rest, prefixed := strings.Cut(address, "://"); prefixed { // Java clients accept SSL://host:port
+			bare = rest
+		}
 		for _, c := range s.Clusters {
-			if !slices.Contains(c.Addresses, address) && (!prefixed || !slices.Contains(c.Addresses, bare)) {
+			if !slices.Contains(c.Addresses, address) && !slices.Contains(c.Addresses, bare) {
 				continue
 			}
 			if found != nil && found.ID != c.ID {

@@ -171,7 +171,9 @@ func mostRepeated(ctx context.Context, log peek.Log, oldEnd int64, records []*kg
 	var most []int64
 	old := map[proof.Print]bool{}
 	err := log.Read(ctx, from, records[0].Offset, func(r *kgo.Record) bool {
-		if c := content(r); offsets[c] != nil && (r.Offset < oldEnd || old[c]) {
+		c := content(r)
+		isOld := r.Offset < oldEnd || old[c]
+		if offsets[c] != nil && isOld {
 			old[c], offsets[c] = true, append(offsets[c], r.Offset)
 			if len(offsets[c]) > len(most) {
 				most = offsets[c]

@@ -179,7 +179,8 @@ func separatorOf(text string) rune {
 	for line := range strings.Lines(text[:min(len(text), 16<<10)]) {
 		for _, separator := range ",;\t| " {
 			for _, fields := range rows(line, separator) {
-				if isHeader(fields) || separator != ' ' && isRow(fields) {
+				plainRow := separator != ' ' && isRow(fields)
+				if isHeader(fields) || plainRow {
 					return separator
 				}
 			}

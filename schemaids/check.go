@@ -217,6 +217,9 @@ func framings(r *kgo.Record, only Part) []framing {
 	var out []framing
 	var wire sr.ConfluentHeader
 	for part, data := range map[Part][]byte{Key: r.Key, Value: r.Value} {
+		if only != "" && only != part {
+			continue
+		}
 		var id schemaID
 		id.number, _, _ = wire.DecodeID(data) // zero if the data is not framed; no registry assigns id 0
 		for _, h := range r.Headers {
@@ -228,7 +231,7 @@ func framings(r *kgo.Record, only Part) []framing {
 			}
 		}
 		// Ids are positive 32-bit integers.
-		if (int32(id.number) > 0 || id.guid != "") && (only == "" || only == part) {
+		if int32(id.number) > 0 || id.guid != "" {
 			out = append(out, framing{part, id})
 		}
 	}

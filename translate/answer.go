@@ -68,7 +68,7 @@ func (part *partition) locate(p *position, target log) (answer, error) {
 	switch {
 	case p.Committed > part.End:
 		return answer{}.withNote("offset %d is beyond the source's end offset %d: the topic was truncated or recreated", p.Committed, part.End), nil
-	case part.Began != nil && p.Committed == part.Began.Up:
+	case part.beganAt(p):
 		return answer{method: BySyncs, offset: part.Began.Down}.withNote("the connector started at this offset"), nil
 	case part.Start == part.End && nothingUnread && noCopies:
 		return answer{method: LogStart, offset: target.start}.withNote("the source partition is empty"), nil
@@ -79,7 +79,8 @@ func (part *partition) locate(p *position, target log) (answer, error) {
 	}
 	sound := p.Anchor.Down < target.watermark && p.Anchor.Up < part.End
 	if err := target.read(p.Anchor.Down, p.Anchor.Down+1, func(f fingerprint) bool {
-		sound = sound && (p.AnchorRecord == nil || f.copies(*p.AnchorRecord))
+		matches := p.AnchorRecord == nil || f.copies(*p.AnchorRecord)
+		sound = sound && matches
 		return false
 	}); err != nil {
 		return answer{}, err
@@ -152,7 +153,8 @@ func (part *partition) fromSync(p *position, target log) (answer, error) {
 func (p *position) judge(f found, r *probe, past int64) answer {
 	a := answer{method: ByContent, offset: f.first + past, repeats: f.spread}
 	even := p.Following != nil && p.Following.Up-p.Anchor.Up == p.Following.Down-p.Anchor.Down
-	if (even || r.Offset == p.Anchor.Up) && f.first-p.Anchor.Down == r.Offset-p.Anchor.Up {
+	predictable := even || r.Offset == p.Anchor.Up
+	if predictable && f.first-p.Anchor.Down == r.Offset-p.Anchor.Up {
 		a.method = BySyncs
 	}
 	if f.open {

@@ -100,10 +100,12 @@ func (p *Plan) checkAndReadGroups(ctx context.Context, client *kgo.Client, want 
 	}
 	var moved []string
 	for _, row := range p.Body.Rows {
-		switch r, at := s.partition(row.Target), want(row).at; {
+		r, at := s.partition(row.Target), want(row).at
+		outside := number(at) < r.Start || number(at) > r.High
+		switch {
 		case s.Topics[row.Target.Topic].ID != row.TargetID:
 			moved = append(moved, "topic "+row.Target.Topic+" was recreated")
-		case at == row.Translated && (number(at) < r.Start || number(at) > r.High):
+		case at == row.Translated && outside:
 			// The consumer would fall back on auto.offset.reset. A backup is restored without this check.
 			moved = append(moved, fmt.Sprintf("group %s, %s: %s is outside the log, %d to %d", row.TargetGroup, row.Target, at, r.Start, r.High))
 		}

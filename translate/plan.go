@@ -159,6 +159,10 @@ func (b *Body) translate(ctx context.Context, client *kgo.Client, r recorded, o 
 	return err
 }
 
+func (b *Body) block(check string, how offsetmap.Acceptable, scope, format string, args ...any) {
+	b.Findings = append(b.Findings, block(check, how, scope, format, args...))
+}
+
 // addRows adds a row for each group at a position. A row with a blocking finding shows what
 // happens if the finding is waived.
 func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition, target log, o PlanOptions) error {
@@ -190,7 +194,7 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 		}
 		for _, why := range []string{p.Unchecked, a.doubt} {
 			if why != "" {
-				b.Findings = append(b.Findings, block(CheckMaySkip, offsetmap.Exact, group+"/"+part.Topic, "partition %d: %s", part.Partition, why))
+				b.block(CheckMaySkip, offsetmap.Exact, group+"/"+part.Topic, "partition %d: %s", part.Partition, why)
 			}
 		}
 		row := Row{
@@ -200,15 +204,15 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 		}
 		if a.method == "" {
 			row.Method, row.Translated, row.RepeatsAtMost = LogStart, place(target.start), max(target.watermark-target.start, p.Committed)
-			b.Findings = append(b.Findings, block(CheckUntranslated, offsetmap.ByScope, row.scope(), "%s", strings.Join(a.notes, "; ")))
+			b.block(CheckUntranslated, offsetmap.ByScope, row.scope(), "%s", strings.Join(a.notes, "; "))
 			// The log start is safe only if the unread records are still there.
 			a.offset = unread
 		}
 		if gone := target.start - a.offset; gone > 0 {
 			row.Method, row.Translated = LogStart, place(target.start)
-			b.Findings = append(b.Findings, block(CheckExpired, offsetmap.Exact, fmt.Sprintf("%s:%d", row.scope(), gone),
+			b.block(CheckExpired, offsetmap.Exact, fmt.Sprintf("%s:%d", row.scope(), gone),
 				"the translated offset is %d, but the target's log starts at %d: up to %s expired there",
-				a.offset, target.start, english.Phrase(gone, "unread record has", "unread records have")))
+				a.offset, target.start, english.Phrase(gone, "unread record has", "unread records have"))
 		}
 		b.Rows = append(b.Rows, row)
 	}
@@ -228,12 +232,11 @@ func (b *Body) accountForGroups(r recorded, o PlanOptions) {
 	}
 	for _, group := range o.Groups {
 		if !mentioned[group] {
-			b.Findings = append(b.Findings, block(CheckGroupUnread, offsetmap.ByScope, group, "the group had no offset for these topics at %s", r.At))
+			b.block(CheckGroupUnread, offsetmap.ByScope, group, "the group had no offset for these topics at %s", r.At)
 		}
 	}
 	if len(b.Rows) == 0 {
-		b.Findings = append(b.Findings,
-			block(CheckGroupUnread, offsetmap.Never, "", "no group has an offset to translate for %s", strings.Join(r.Flow.sources(), ", ")))
+		b.block(CheckGroupUnread, offsetmap.Never, "", "no group has an offset to translate for %s", strings.Join(r.Flow.sources(), ", "))
 	}
 }
 
@@ -249,8 +252,8 @@ func (b *Body) backUp(ctx context.Context, client *kgo.Client) error {
 			held := g.committed[row.Target]
 			row.Backup, row.BackupMetadata = held.at, held.metadata
 			if row.Backup.Compare(row.Translated) > 0 {
-				b.Findings = append(b.Findings, block(CheckRewind, offsetmap.ByScope, row.scope(),
-					"on the target, group %s would be rewound from %s to %s", g.name, row.Backup, row.Translated))
+				b.block(CheckRewind, offsetmap.ByScope, row.scope(),
+					"on the target, group %s would be rewound from %s to %s", g.name, row.Backup, row.Translated)
 			}
 		}
 	}

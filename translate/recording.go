@@ -161,7 +161,8 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 		return nil, fmt.Errorf("source: %w", err)
 	}
 	r.Source, r.Target = from.ClusterID, to.ClusterID
-	if o.Previous != nil && (before.Source != r.Source || before.Target != r.Target) {
+	otherClusters := before.Source != r.Source || before.Target != r.Target
+	if o.Previous != nil && otherClusters {
 		return nil, fmt.Errorf("%w: the previous recording is from cluster %s to %s, this one from %s to %s",
 			ErrMoved, before.Source, before.Target, r.Source, r.Target)
 	}

@@ -110,8 +110,9 @@ func (part *partition) markFirstCopies(missing []fingerprint, more bool, target 
 	if more {
 		end = part.Readable
 	}
+	unsearchable := below-from > searchLimit || below > target.end
 	switch {
-	case from < below && (below-from > searchLimit || below > target.end):
+	case from < below && unsearchable:
 		part.markBefore(end, replay{from, fmt.Sprintf("offsets %d to %d of the target are too many to search, or not all readable", from, below)})
 		return nil
 	case more && floor < target.start && from <= target.start:

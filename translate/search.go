@@ -66,7 +66,8 @@ func (part *partition) search(p *position, target log, r *probe) (found, error) 
 		if f.copies(r.fingerprint) && twins >= r.Twins && inRange {
 			all.add(f.Offset, passed)
 			present.add(f.Offset, passed)
-			settled = counted && (r.Twins == 0 || !holes)
+			twinsCertain := r.Twins == 0 || !holes
+			settled = counted && twinsCertain
 		}
 		if f.Content == r.Content {
 			twins++
@@ -87,7 +88,8 @@ func (part *partition) search(p *position, target log, r *probe) (found, error) 
 	}
 	// A record that cannot be a later twin takes precedence over the gaps before it. The gaps after
 	// it do not matter either: an earlier twin would have been removed before the copy.
-	if present.n > 0 && (present.first == all.first || present.first < noTwinBelow) {
+	preferred := present.first == all.first || present.first < noTwinBelow
+	if present.n > 0 && preferred {
 		return found{candidates: present, open: open, partial: partial}, err
 	}
 	return found{candidates: all, removed: true, open: open, partial: partial}, err

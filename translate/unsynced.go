@@ -25,10 +25,15 @@ type unsynced struct {
 	passed    int    // how many precede a record that was certainly copied
 }
 
+// beganAt reports whether the connector was started at exactly a position, which then needs no sync.
+func (part *partition) beganAt(p *position) bool {
+	return part.Began != nil && p.Committed == part.Began.Up
+}
+
 func (part *partition) unsyncedPositions() (all []*position) {
 	for i := range part.Positions {
 		p := &part.Positions[i]
-		if p.Anchor == nil && p.Committed <= part.End && (part.Began == nil || p.Committed != part.Began.Up) {
+		if p.Anchor == nil && p.Committed <= part.End && !part.beganAt(p) {
 			all = append(all, p)
 		}
 	}
