@@ -33,13 +33,9 @@ func CompileJavaList(value string) (JavaList, error) {
 		slices.Sort(entries)
 		return JavaList{names: entries}, nil
 	}
-	joined := strings.Join(entries, "|")
-	if err := portable(joined); err != nil {
-		return JavaList{}, err
-	}
-	re, err := regexp.Compile(joined)
+	re, err := compileJava(strings.Join(entries, "|"))
 	if err != nil {
-		return JavaList{}, fmt.Errorf("the regex %q cannot be evaluated here: %w", joined, err)
+		return JavaList{}, err
 	}
 	re.Longest()
 	return JavaList{re: re}, nil
@@ -70,48 +66,41 @@ func SplitList(value string) []string {
 	return entries
 }
 
-// portable checks that java.util.regex and Go's regexp interpret a pattern in the same way
-// for ASCII names.
-func portable(p string) error {
-	bad := func(i int, what string) error {
-		return fmt.Errorf("the regex %q has %s at byte %d, which is not supported", p, what, i)
-	}
-	for i := 0; i < len(p); {
-		switch c := p[i]; {
-		case c < ' ' || c > '~':
-			return bad(i, "a character that is not printable ASCII")
-		case c == '\\':
-			n := escapeSequence(p[i:])
-			if n == 0 {
-				return bad(i, "an escape other than \\d \\w \\s \\b \\Q...\\E or escaped punctuation")
-			}
-			i += n
-		case c == '[':
-			n, what := class(p[i:])
-			if n == 0 {
-				return bad(i, what)
-			}
-			i += n
-		case c == '(' && strings.HasPrefix(p[i+1:], "?"):
-			n := len(plainGroup.FindString(p[i:]))
-			if n == 0 {
-				return bad(i, "a group other than (...), (?:...), (?i) and (?i:...)")
-			}
-			i += n
-			if p[i-1] == ')' && i < len(p) && strings.IndexByte("*+?{", p[i]) >= 0 {
-				return bad(i, "a quantifier after (?i)")
-			}
-		case c == '{':
-			n := len(counted.FindString(p[i:]))
-			if n == 0 {
-				return bad(i, "a brace that is not part of a quantifier {n}")
-			}
-			i += n
-		default:
-			i++
+// compileJava compiles a regex if java.util.regex and Go's regexp interpret it in the same way for
+// ASCII names.
+func compileJava(p string) (*regexp.Regexp, error) {
+	for i, previous := 0, ""; i < len(p); i += len(previous) {
+		n, what := element(p[i:], previous)
+		if n == 0 {
+			return nil, fmt.Errorf("the regex %q has %s at byte %d, which is not supported", p, what, i)
 		}
+		previous = p[i : i+n]
 	}
-	return nil
+	re, err := regexp.Compile(p)
+	if err != nil {
+		return nil, fmt.Errorf("the regex %q cannot be evaluated here: %w", p, err)
+	}
+	return re, nil
+}
+
+// element returns the length of the element that p begins with. The length is 0 if Java and Go may
+// interpret the element differently, and the text then names the construct at fault.
+func element(p, previous string) (int, string) {
+	switch c := p[0]; {
+	case previous == "(?i)" && strings.IndexByte("*+?{", c) >= 0:
+		return 0, "a quantifier after (?i)"
+	case c < ' ' || c > '~':
+		return 0, "a character that is not printable ASCII"
+	case c == '\\':
+		return escapeSequence(p), "an escape other than \\d \\w \\s \\b \\Q...\\E or escaped punctuation"
+	case c == '[':
+		return class(p)
+	case strings.HasPrefix(p, "(?"):
+		return len(plainGroup.FindString(p)), "a group other than (...), (?:...), (?i) and (?i:...)"
+	case c == '{':
+		return len(counted.FindString(p)), "a brace that is not part of a quantifier {n}"
+	}
+	return 1, ""
 }
 
 // escapeSequence returns the length of the escape that p begins with, or 0 if Java and Go

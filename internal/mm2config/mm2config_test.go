@@ -1,29 +1,42 @@
 package mm2config
 
 import (
-	"strings"
+	"strconv"
 	"testing"
 )
 
-func TestSourceIsReadStrictly(t *testing.T) {
-	good := strings.Split(strings.TrimSpace(sourceTable), "\n")
-	for _, bad := range []string{
-		"too\tfew",
-		strings.Replace(good[1], "\t1\t", "\tone\t", 1),
-		strings.Replace(good[1], "\t-\t-\tnull", "\t3.x\t-\tnull", 1),
-		strings.Replace(good[1], "\t-\t-\tnull", "\t-\t4\tnull", 1),
-	} {
-		if _, err := parseSource(good[0] + "\n" + bad); err == nil || !strings.Contains(err.Error(), "line 2") {
-			t.Errorf("%q was read, or the error names no line: %v", bad, err)
+// checkTable checks the number of cells in each row, and the two versions that begin at a cell.
+func checkTable(t *testing.T, table string, cells, since int) {
+	t.Helper()
+	for i, f := range rows(table) {
+		if len(f) != cells {
+			t.Fatalf("line %d has %d cells, want %d", i+2, len(f), cells)
+		}
+		for _, cell := range f[since : since+2] {
+			if cell != "-" && cell != parseVersion(cell).String() {
+				t.Errorf("line %d has the version %q, want three numbers or -", i+2, cell)
+			}
 		}
 	}
 }
 
-func TestNamesAreReadStrictly(t *testing.T) {
-	for _, bad := range []string{"consumer\tgroup.id\t-", "broker\tport\t-\t-", "consumer\tgroup.id\t3\t-", "consumer\tx\t-\t-\nconsumer\tx\t-\t-"} {
-		if _, err := parseNames("definition\tname\tsince\tuntil\n" + bad); err == nil || !strings.Contains(err.Error(), "keys.tsv line ") {
-			t.Errorf("%q was read, or the error names no line: %v", bad, err)
+func TestSourceTableIsWellFormed(t *testing.T) {
+	checkTable(t, sourceTable, 11, 8)
+	for i, f := range rows(sourceTable) {
+		if _, err := strconv.Atoi(f[5]); err != nil {
+			t.Errorf("line %d: want a number as the order: %v", i+2, err)
 		}
+	}
+}
+
+func TestNamesTableIsWellFormed(t *testing.T) {
+	checkTable(t, namesTable, 4, 2)
+	distinct := 0
+	for _, names := range Names() { // it panics for an unknown definition
+		distinct += len(names)
+	}
+	if want := len(rows(namesTable)); distinct != want {
+		t.Errorf("the table has %d distinct keys, want %d: one is listed twice", distinct, want)
 	}
 }
 

@@ -2,7 +2,6 @@ package mm2config
 
 import (
 	_ "embed"
-	"fmt"
 	"sync"
 )
 
@@ -28,19 +27,10 @@ var namesTable string
 // Names returns the names of the keys of each definition, with the versions that
 // have them.
 // The maps are shared by all callers, who must not change them.
-var Names = sync.OnceValue(func() map[Definition]map[string]Span { return mustParse(parseNames(namesTable)) })
-
-func parseNames(table string) (map[Definition]map[string]Span, error) {
+var Names = sync.OnceValue(func() map[Definition]map[string]Span {
 	all := map[Definition]map[string]Span{Consumer: {}, Producer: {}, Admin: {}, Worker: {}, Driver: {}, Checkpoint: {}, Heartbeat: {}}
-	return all, eachRow("keys.tsv", table, 4, func(f []string) (err error) {
-		of, known := all[Definition(f[0])]
-		if !known {
-			return fmt.Errorf("there is no definition %q", f[0])
-		}
-		if _, twice := of[f[1]]; twice {
-			return fmt.Errorf("%s is listed twice", f[1])
-		}
-		of[f[1]], err = parseSpan(f[2], f[3])
-		return err
-	})
-}
+	for _, f := range rows(namesTable) {
+		all[Definition(f[0])][f[1]] = Span{parseVersion(f[2]), parseVersion(f[3])}
+	}
+	return all
+})

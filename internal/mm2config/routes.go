@@ -50,12 +50,9 @@ func compileName(regex string) (namePattern, error) {
 	if ref := Reference(regex); ref != "" {
 		return namePattern{}, fmt.Errorf("the regex refers to a config provider (%s), which only the worker resolves", ref)
 	}
-	if err := portable(regex); err != nil {
-		return namePattern{}, err
-	}
-	first, err := regexp.Compile(regex)
+	first, err := compileJava(regex)
 	if err != nil {
-		return namePattern{}, fmt.Errorf("the regex %q cannot be evaluated here: %w", regex, err)
+		return namePattern{}, err
 	}
 	whole := first.Copy() //nolint:staticcheck // Copy remains the way to get different Longest settings
 	whole.Longest()

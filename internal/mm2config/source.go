@@ -1,7 +1,6 @@
 package mm2config
 
 import (
-	"cmp"
 	_ "embed"
 	"fmt"
 	"slices"
@@ -31,52 +30,33 @@ var sourceTable string
 // Source returns the keys of MirrorSourceConnector, in the order of its
 // ConfigDef. A key whose definition changed is listed once for each version range ([Span]).
 // The slice is shared by all callers, who must not change it.
-var Source = sync.OnceValue(func() []Key { return mustParse(parseSource(sourceTable)) })
-
-// mustParse panics if an embedded table is malformed, which this package's tests rule out.
-func mustParse[T any](table T, err error) T {
-	if err != nil {
-		panic(err)
+var Source = sync.OnceValue(func() (keys []Key) {
+	for _, f := range rows(sourceTable) {
+		k := Key{
+			Name: f[0], Kind: f[1], Required: f[2] == "required", Importance: f[3],
+			Group: f[4], Width: f[6], DisplayName: f[7], Span: Span{parseVersion(f[8]), parseVersion(f[9])},
+		}
+		k.Order, _ = strconv.Atoi(f[5])
+		if v, ok := strings.CutPrefix(f[10], "string:"); ok {
+			k.Default = &v
+		}
+		keys = append(keys, k)
 	}
-	return table
-}
+	return keys
+})
 
 // SourceAt returns the keys that a version has.
 func SourceAt(v Version) []Key {
 	return slices.DeleteFunc(slices.Clone(Source()), func(k Key) bool { return !k.Holds(v) })
 }
 
-// eachRow calls read with the cells of each line of a table after its header.
-func eachRow(file, table string, cells int, read func([]string) error) error {
-	for i, line := range strings.Split(strings.TrimSpace(table), "\n")[1:] {
-		f := strings.Split(line, "\t")
-		if len(f) != cells {
-			return fmt.Errorf("%s line %d: %d fields, want %d", file, i+2, len(f), cells)
-		}
-		if err := read(f); err != nil {
-			return fmt.Errorf("%s line %d: %w", file, i+2, err)
-		}
+// rows returns the cells of each line of an embedded table after its header. This package's tests
+// check that the tables are well-formed.
+func rows(table string) (all [][]string) {
+	for _, line := range strings.Split(strings.TrimSpace(table), "\n")[1:] {
+		all = append(all, strings.Split(line, "\t"))
 	}
-	return nil
-}
-
-// parseSource reads the table, which has one line for each definition of each key, with the
-// versions that have it.
-func parseSource(table string) (keys []Key, err error) {
-	err = eachRow("source.tsv", table, 11, func(f []string) error {
-		order, errOrder := strconv.Atoi(f[5])
-		span, errSpan := parseSpan(f[8], f[9])
-		k := Key{
-			Name: f[0], Kind: f[1], Required: f[2] == "required", Importance: f[3],
-			Group: f[4], Order: order, Width: f[6], DisplayName: f[7], Span: span,
-		}
-		if v, ok := strings.CutPrefix(f[10], "string:"); ok {
-			k.Default = &v
-		}
-		keys = append(keys, k)
-		return cmp.Or(errOrder, errSpan)
-	})
-	return keys, err
+	return all
 }
 
 // Wants describes the values that the key accepts, or returns "" if the given value is valid.

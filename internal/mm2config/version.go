@@ -1,7 +1,6 @@
 package mm2config
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 )
@@ -28,12 +27,9 @@ type Release interface {
 }
 
 // parseVersion reads a version such as 4.3.1, or "-" for no bound.
-func parseVersion(s string) (v Version, err error) {
-	_, _ = fmt.Sscanf(s, "%d.%d.%d", &v[0], &v[1], &v[2]) // the comparison finds every error
-	if s != "-" && s != v.String() {
-		err = fmt.Errorf("version %q: want three numbers, as in 4.3.1", s)
-	}
-	return v, err
+func parseVersion(s string) (v Version) {
+	_, _ = fmt.Sscanf(s, "%d.%d.%d", &v[0], &v[1], &v[2]) // "-" leaves the zero value
+	return v
 }
 
 // Span is the range of versions that have a key.
@@ -46,11 +42,4 @@ type Span struct {
 func (s Span) Holds(v Version) bool {
 	notRemoved := s.Until == Version{} || v.Compare(s.Until) < 0
 	return v.Compare(s.Since) >= 0 && notRemoved
-}
-
-// parseSpan reads two cells of a table.
-func parseSpan(since, until string) (Span, error) {
-	first, errSince := parseVersion(since)
-	last, errUntil := parseVersion(until)
-	return Span{first, last}, cmp.Or(errSince, errUntil)
 }
