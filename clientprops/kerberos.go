@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/kerberos"
 
 	"github.com/flinkmm2/flinkmm2/internal/krb5"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 )
 
 const keyService = "sasl.kerberos.service.name"
@@ -121,10 +122,11 @@ func (r *reader) knownOptions(options map[string]string) bool {
 // flag rejects values that Java would silently treat as false.
 func (r *reader) flag(options map[string]string, name string) bool {
 	value, set := options[name]
-	if set && !strings.EqualFold(value, "true") && !strings.EqualFold(value, "false") {
+	on, err := mm2config.ParseFlag(name, value)
+	if set && err != nil {
 		r.fail(keyJAAS, "the option %s must be true or false", name)
 	}
-	return strings.EqualFold(value, "true")
+	return on
 }
 
 // serviceName follows Kafka's KerberosLogin, which rejects two conflicting service names.

@@ -44,7 +44,7 @@ func (r *reader) checkUnreadKeys() {
 		unusedTLS := strings.HasPrefix(key, "ssl.") && !overTLS(r.out.protocol)
 		unusedSASL := strings.HasPrefix(key, "sasl.") && !withLogin(r.out.protocol)
 		switch {
-		case known[key] && (unusedTLS || unusedSASL):
+		case known[key] && unusedTLS, known[key] && unusedSASL:
 			r.warn(key, "ignored, because security.protocol is %s", r.out.protocol)
 		case refused:
 			r.fail(r.name(key), "%s", why)
@@ -115,7 +115,8 @@ func (r *reader) missedSecurityKey(key string) string {
 	var missing []string
 	for known := range clientKeys() {
 		_, set := r.values[known]
-		if group, _, _ := strings.Cut(known, "."); !set && (known == keyProtocol || group == "ssl" || group == "sasl") {
+		group, _, _ := strings.Cut(known, ".")
+		if secures := known == keyProtocol || group == "ssl" || group == "sasl"; secures && !set {
 			missing = append(missing, known)
 		}
 	}
@@ -125,7 +126,8 @@ func (r *reader) missedSecurityKey(key string) string {
 	slices.Sort(missing)
 	dotted := strings.Trim(separators.ReplaceAllString(strings.ToLower(key[:min(len(key), 200)]), "."), ".")
 	for _, known := range missing {
-		if strings.HasSuffix("."+dotted, "."+known) || !ordinaryKey.MatchString(key) && strings.Contains(dotted, known) {
+		inOddKey := !ordinaryKey.MatchString(key) && strings.Contains(dotted, known)
+		if inOddKey || strings.HasSuffix("."+dotted, "."+known) {
 			return known
 		}
 	}
@@ -134,7 +136,11 @@ func (r *reader) missedSecurityKey(key string) string {
 
 // misspelled returns the candidate that differs from a key only by typos or in style, if any.
 func misspelled(key string, candidates []string) string {
-	if near := mm2config.Suggest(key, candidates); len(near) > 0 && (near[0].Typos <= mm2config.MostTypos || near[0].Words == 0) {
+	near := mm2config.Suggest(key, candidates)
+	if len(near) == 0 {
+		return ""
+	}
+	if near[0].Typos <= mm2config.MostTypos || near[0].Words == 0 {
 		return near[0].Key
 	}
 	return ""

@@ -120,7 +120,7 @@ func (r *reader) endpoint() string {
 	switch {
 	case !set || text == "":
 		r.fail(keyTokenURL, "missing: set the URL of the token endpoint, such as https://auth.example.com/token")
-	case err != nil || at.Host == "" || at.Scheme != "http" && at.Scheme != "https":
+	case err != nil || at.Host == "", at.Scheme != "http" && at.Scheme != "https":
 		r.fail(keyTokenURL, "the value is not an http or https URL")
 	case at.User != nil:
 		r.fail(keyTokenURL, "a user name in the URL has no effect: use clientId and clientSecret")

@@ -103,7 +103,7 @@ func entriesOf(safes [][]safeBag) (keys, certificates []pkcs12Entry, err error) 
 				seenKeys++
 			}
 			e := bag.entry()
-			if e.keyID == nil && seenKeys == 1 && (isKey || i == 0) {
+			if mayPair := isKey || i == 0; mayPair && e.keyID == nil && seenKeys == 1 {
 				e.keyID = []byte("01")
 			}
 			switch {

@@ -1,6 +1,9 @@
 package clientprops
 
-import "math/bits"
+import (
+	"encoding/binary"
+	"math/bits"
+)
 
 // rc2 decrypts with RC2 (RFC 2268), which Go's libraries do not export. Java 8 and OpenSSL 1
 // encrypt the certificates of a PKCS12 store with it. The value is the expanded key.
@@ -29,9 +32,7 @@ func newRC2(key []byte) *rc2 {
 		l[i] = rc2Table[l[i+1]^l[i+n]]
 	}
 	var k rc2
-	for i := range k {
-		k[i] = uint16(l[2*i]) | uint16(l[2*i+1])<<8
-	}
+	_, _ = binary.Decode(l[:], binary.LittleEndian, k[:]) // the sizes are equal
 	return &k
 }
 
@@ -42,9 +43,7 @@ func (*rc2) Encrypt(_, _ []byte) { panic("clientprops: RC2 is only for decryptio
 
 func (k *rc2) Decrypt(dst, src []byte) {
 	var r [4]uint16
-	for i := range r {
-		r[i] = uint16(src[2*i]) | uint16(src[2*i+1])<<8
-	}
+	_, _ = binary.Decode(src, binary.LittleEndian, r[:]) // src and dst hold a block
 	for round := 15; round >= 0; round-- {
 		for i := 3; i >= 0; i-- {
 			a, b, c := r[(i+3)%4], r[(i+2)%4], r[(i+1)%4]
@@ -56,7 +55,5 @@ func (k *rc2) Decrypt(dst, src []byte) {
 			}
 		}
 	}
-	for i, word := range r {
-		dst[2*i], dst[2*i+1] = byte(word&0xff), byte(word>>8)
-	}
+	_, _ = binary.Encode(dst, binary.LittleEndian, r[:])
 }

@@ -161,7 +161,7 @@ func (r *reader) millis(key string, least, most time.Duration) (time.Duration, b
 		return 0, false
 	}
 	n, err := strconv.ParseInt(v, 10, 64)
-	if err != nil || n < 0 && key != keyIdle {
+	if wronglyNegative := n < 0 && key != keyIdle; err != nil || wronglyNegative {
 		r.fail(key, "%q is not a number of milliseconds%s", v, likelyMistake(v))
 		return 0, false
 	}
@@ -188,7 +188,7 @@ func (r *reader) bootstrap() {
 		r.fail(key, "the value is empty")
 	}
 	prefix, _, has := strings.Cut(strings.ToUpper(value), "://")
-	if has && prefix != r.out.protocol && (overTLS(prefix) || withLogin(prefix)) {
+	if secure := overTLS(prefix) || withLogin(prefix); has && secure && prefix != r.out.protocol {
 		r.warn(key, "the prefix %s:// is ignored, as in Kafka's own tools: %s is %s", prefix, keyProtocol, r.out.protocol)
 	}
 }

@@ -200,10 +200,11 @@ const iamHandler = "software.amazon.msk.auth.iam.IAMClientCallbackHandler"
 
 // classes rejects handler classes that change how the mechanism works.
 func (r *reader) classes(mechanism string) {
-	if class, set := r.get(keyLogin); set && mechanism != oauthBearer && class != "" {
+	if class, _ := r.get(keyLogin); mechanism != oauthBearer && class != "" {
 		r.fail(keyLogin, "a Java class cannot be loaded, and %s needs none: remove this setting", mechanism)
 	}
-	if class, set := r.get(keyClient); set && class != "" && (mechanism != awsIAM || unshaded(class) != iamHandler) {
+	class, _ := r.get(keyClient)
+	if supported := mechanism == awsIAM && unshaded(class) == iamHandler; class != "" && !supported {
 		r.fail(keyClient, "a Java class cannot be loaded, and only %s with %s is supported: remove this setting", iamHandler, awsIAM)
 	}
 }

@@ -96,8 +96,8 @@ func withPasswordHint(err error, password string) error {
 	return err
 }
 
-// binary detects whether a binary store is PKCS12 or JKS.
-func binary(data []byte) (string, error) {
+// binaryType detects whether a binary store is PKCS12 or JKS.
+func binaryType(data []byte) (string, error) {
 	switch {
 	case bytes.HasPrefix(data, []byte("\xfe\xed\xfe\xed")):
 		return storeJKS, nil
@@ -120,7 +120,7 @@ func trustedIn(data []byte, kind, password string, hasPassword bool) ([]*x509.Ce
 	if kind == storePEM {
 		return credfile.Authorities(unfold(data))
 	}
-	kind, err := binary(data)
+	kind, err := binaryType(data)
 	if err != nil {
 		return nil, err
 	}
@@ -179,26 +179,21 @@ func (r *reader) clientCertificates() []tls.Certificate {
 	if !hasKeySecret {
 		keySecret = storeSecret
 	}
+	hasInline := hasKey || hasChain
 	var own []tls.Certificate
 	var err error
 	at := location
 	switch {
 	case kind == "":
-		return nil
-	case fromFile && (hasKey || hasChain):
+	case fromFile && hasInline:
 		r.fail(inlineKey, "%s is also set: remove one of the two", location)
-		return nil
-	case (hasKey || hasChain) && kind != storePEM:
+	case hasInline && kind != storePEM:
 		r.fail(inlineKey, "a key in the properties needs ssl.keystore.type=PEM")
-		return nil
 	case hasKey != hasChain:
 		r.fail(inlineKey, "%s and %s must be set together", inlineKey, inlineChain)
-		return nil
 	case !fromFile && !hasKey:
-		return nil
 	case kind == storePEM && hasSecret:
 		r.fail(password, "a PEM store has no password: set the key's password in %s", keyPassword)
-		return nil
 	case hasKey:
 		at = inlineKey
 		own, err = fromPEM([]byte(key), []byte(chain), keySecret)
@@ -211,7 +206,6 @@ func (r *reader) clientCertificates() []tls.Certificate {
 	}
 	if err != nil {
 		r.fail(at, "%w", withPasswordHint(err, storeSecret))
-		return nil
 	}
 	return own
 }
@@ -220,7 +214,7 @@ func clientCertificatesIn(data []byte, kind, password, keyPassword string, hasPa
 	if kind == storePEM {
 		return fromPEM(data, data, keyPassword)
 	}
-	kind, err := binary(data)
+	kind, err := binaryType(data)
 	if err != nil {
 		return nil, err
 	}
@@ -264,6 +258,6 @@ func identity(key any, all []*x509.Certificate) ([]tls.Certificate, error) {
 
 // issued reports whether c names ca as its issuer.
 func issued(ca, c *x509.Certificate) bool {
-	return bytes.Equal(ca.RawSubject, c.RawIssuer) &&
-		(len(ca.SubjectKeyId) == 0 || len(c.AuthorityKeyId) == 0 || bytes.Equal(ca.SubjectKeyId, c.AuthorityKeyId))
+	keyFits := len(ca.SubjectKeyId) == 0 || len(c.AuthorityKeyId) == 0 || bytes.Equal(ca.SubjectKeyId, c.AuthorityKeyId)
+	return keyFits && bytes.Equal(ca.RawSubject, c.RawIssuer)
 }

@@ -100,12 +100,7 @@ func (c *cluster) readSettings(ctx context.Context) (err error) {
 
 // measure reads the bounds of every partition. One that cannot be measured is not in logs.
 func (c *cluster) measure(ctx context.Context, since time.Time) error {
-	var all []offsetmap.TopicPartition
-	for name, t := range c.Topics {
-		for _, partition := range t.Partitions {
-			all = append(all, offsetmap.TopicPartition{Topic: name, Partition: partition})
-		}
-	}
+	all := c.AllPartitions()
 	c.engine.Ranges, c.unmeasured = kafkaread.Bounds(ctx, c.client, all...)
 	c.logs = make(map[offsetmap.TopicPartition]span, len(all))
 	for tp, r := range c.engine.Ranges {

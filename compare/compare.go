@@ -61,8 +61,7 @@ func Follow(ctx context.Context, o Options, every time.Duration, round func(*Rep
 			last = last.interrupted(err)
 			err = nil
 		case errors.Is(err, ErrInvalid): // the earlier rounds may be about a topic that no longer exists
-			last = last.interrupted(err)
-			return last, err
+			return last.interrupted(err), err
 		}
 		if err == nil && round != nil {
 			err = round(last)

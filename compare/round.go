@@ -291,18 +291,11 @@ func (p *Partition) excuseCleanedStart() {
 	p.missing = nil
 }
 
-// saved returns the place of a partition's progress in the checkpoint.
-func (r *round) saved(tp offsetmap.TopicPartition) **partitionProgress {
-	return &r.progress.Topics[tp.Topic].Partitions[tp.Partition]
-}
-
 // inOrder describes a partition to the engine, with the progress of earlier rounds.
 func (r *round) inOrder(p *Partition, source span, copied offsetmap.TopicPartition, target span) proof.Partition {
-	saved := r.saved(p.source())
-	if *saved == nil {
-		*saved = &partitionProgress{Start: proof.Alignment{Source: source.from}}
-	}
-	at := *saved
+	saved := r.progress.Topics[p.Topic].Partitions
+	at := cmp.Or(saved[p.Partition], &partitionProgress{Start: proof.Alignment{Source: source.from}})
+	saved[p.Partition] = at
 	if at.Mark == nil {
 		// The source offset of an earlier round is kept, so that records that have expired since are not left out.
 		at.Start = proof.Alignment{Source: min(source.from, at.Start.Source), Target: target.from}
@@ -332,7 +325,8 @@ func (r *round) compareInOrder(ctx context.Context) error {
 	}
 	var unsaved error
 	o := r.engineOptions(ctx, sources)
-	o.Partitions, o.Marks = r.ordered, func(marks []proof.PartitionMark) {
+	o.Partitions = r.ordered
+	o.Marks = func(marks []proof.PartitionMark) {
 		r.progress.note(marks)
 		unsaved = r.progress.save()
 	}

@@ -28,7 +28,7 @@ type gcsBucket struct {
 
 const gcsScope = "https://www.googleapis.com/auth/devstorage.read_only"
 
-func newGCS(ctx context.Context, o *options, bucket string) (objects, func(), error) {
+func newGCS(ctx context.Context, o *options, bucket string) (objects, error) {
 	endpoint, anonymous := cmp.Or(o.gcsEndpoint, "https://storage.googleapis.com"), o.gcsAnonymous
 	// Google's clients accept this address with or without a scheme, and send no
 	// credentials to it.
@@ -41,19 +41,17 @@ func newGCS(ctx context.Context, o *options, bucket string) (objects, func(), er
 	}
 	u, err := endpointURL("GCS", endpoint)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if u.User != nil {
-		return nil, nil, fmt.Errorf("GCS endpoint: %s: the URL must not contain credentials", u.Host)
+		return nil, fmt.Errorf("GCS endpoint: %s: the URL must not contain credentials", u.Host)
 	}
-	transport, closeIdle := o.httpTransport()
-	known := newSecrets(transport)
-	transport = known
+	known := o.httpTransport()
+	var transport http.RoundTripper = known
 	if !anonymous {
 		c, err := google.FindDefaultCredentials(context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: transport}), gcsScope)
 		if err != nil {
-			closeIdle()
-			return nil, nil, fmt.Errorf("find Google Cloud Storage credentials: %w (for a public bucket, use WithGCSAnonymous)", err)
+			return nil, fmt.Errorf("find Google Cloud Storage credentials: %w (for a public bucket, use WithGCSAnonymous)", err)
 		}
 		transport = &oauth2.Transport{Source: c.TokenSource, Base: transport}
 	}
@@ -64,7 +62,7 @@ func newGCS(ctx context.Context, o *options, bucket string) (objects, func(), er
 			explain: gcsError, foreign: "the response is not from Google Cloud Storage", scrub: known.scrub,
 		},
 		base: u, name: bucket,
-	}, closeIdle, nil
+	}, nil
 }
 
 // url returns the URL of an object, or of the object list if key is empty.

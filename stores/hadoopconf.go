@@ -119,7 +119,8 @@ func (c *hadoopConf) read(file string) error {
 			if !filepath.IsAbs(included) {
 				included = filepath.Join(filepath.Dir(file), included)
 			}
-			if err := c.read(included); err != nil && (e.Fallback == nil || !errors.Is(err, fs.ErrNotExist)) {
+			err := c.read(included)
+			if fallsBack := e.Fallback != nil && errors.Is(err, fs.ErrNotExist); err != nil && !fallsBack {
 				return err
 			}
 		}

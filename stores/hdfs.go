@@ -47,14 +47,14 @@ const (
 
 var errStandby = errors.New("it is on standby")
 
-func newHDFS(ctx context.Context, o *options, authority string) (objects, func(), error) {
+func newHDFS(ctx context.Context, o *options, authority string) (objects, error) {
 	conf, err := o.hadoop()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	h := &hdfsCluster{conf: conf, dns: o.dns}
 	if h.addresses, err = conf.nameNodes(authority); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if h.addresses == nil {
 		h.addresses = []string{authority}
@@ -75,11 +75,11 @@ func newHDFS(ctx context.Context, o *options, authority string) (objects, func()
 	h.options.User = cmp.Or(o.getenv("HADOOP_USER_NAME"), osuser.Name())
 	if strings.EqualFold(conf.get("hadoop.security.authentication"), "kerberos") {
 		if h.login, err = hdfsLogin(o.getenv); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		h.options.KerberosServicePrincipleName, _, _ = strings.Cut(conf.get(keyNameNodePrincipal), "@")
 		if h.options.KerberosServicePrincipleName == "" {
-			return nil, nil, fmt.Errorf("the cluster uses Kerberos, but %s is not set: %s", keyNameNodePrincipal, conf.advice())
+			return nil, fmt.Errorf("the cluster uses Kerberos, but %s is not set: %s", keyNameNodePrincipal, conf.advice())
 		}
 	}
 	// The client takes no context, so its connections are closed when the context ends.
@@ -93,12 +93,13 @@ func newHDFS(ctx context.Context, o *options, authority string) (objects, func()
 	}
 	h.options.NamenodeDialFunc = dial
 	h.options.DatanodeDialFunc = dial
-	return h, func() {
+	o.closes = append(o.closes, func() {
 		cancel()
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.disconnect()
-	}, nil
+	})
+	return h, nil
 }
 
 func hasPort(address string) bool {

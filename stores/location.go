@@ -21,14 +21,6 @@ type location struct {
 	path      string // without leading and trailing slashes; the full path if local
 }
 
-// aliases are the schemes of one store.
-func (l location) aliases() []string {
-	if l.scheme == "s3" {
-		return s3Schemes
-	}
-	return []string{l.scheme}
-}
-
 var s3Schemes = []string{"s3", "s3a", "s3p", "s3n"}
 
 func parseLocation(s string) (location, error) {

@@ -91,8 +91,8 @@ func (f objectFS) find(op, name string) (object, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		// Buckets have no directories. A directory exists as long as it contains an object.
 		inside, listErr := f.in.list(f.ctx, key(name), 1)
-		switch {
-		case listErr == nil && (len(inside) > 0 || name == "."):
+		switch exists := len(inside) > 0 || name == "."; {
+		case listErr == nil && exists:
 			return object{key: name, isDir: true}, nil
 		case listErr != nil && !errors.Is(listErr, fs.ErrNotExist):
 			err = listErr

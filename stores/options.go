@@ -34,13 +34,16 @@ type options struct {
 	hdfs      []*url.URL
 	hdfsUser  string
 	hdfsToken string
+
+	// closes releases the directories and connections that were opened with these options.
+	closes []func()
 }
 
 func newOptions(opts []Option) (*options, error) {
 	o := &options{getenv: os.Getenv, dns: net.DefaultResolver}
 	for _, opt := range opts {
 		if err := opt(o); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("store of a savepoint: %w", err)
 		}
 	}
 	o.hadoop = sync.OnceValues(func() (*hadoopConf, error) { return readHadoopConf(o.getenv) })
@@ -180,7 +183,7 @@ func endpointURL(of, s string) (*url.URL, error) {
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s endpoint: not a valid URL (its text is withheld, since it may contain a password)", of)
-	case u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+	case u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
 		return nil, fmt.Errorf("%s endpoint: want http://host:port or https://host:port", of)
 	case u.RawQuery != "" || u.Fragment != "":
 		return nil, fmt.Errorf("%s endpoint: %s: the URL must not have a query or fragment", of, u.Host)
@@ -190,14 +193,14 @@ func endpointURL(of, s string) (*url.URL, error) {
 	return u, nil
 }
 
-// httpTransport returns the transport of one client, and a function that closes its idle
-// connections.
-func (o *options) httpTransport() (http.RoundTripper, func()) {
+// httpTransport returns the transport of one client, which has the given secrets.
+func (o *options) httpTransport(given ...string) *secrets {
 	if o.transport != nil {
-		return o.transport, func() {}
+		return &secrets{in: o.transport, given: given}
 	}
 	t := restapi.Transport(nil)
 	// Only the context limits the time to read a response body, because a file may be large.
 	t.ResponseHeaderTimeout = time.Minute
-	return t, t.CloseIdleConnections
+	o.closes = append(o.closes, t.CloseIdleConnections)
+	return &secrets{in: t, given: given}
 }

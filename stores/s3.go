@@ -40,17 +40,16 @@ type s3Bucket struct {
 // s3Attempts bounds how often minio-go sends one request, with growing pauses.
 const s3Attempts = 4
 
-func newS3(o *options, s s3Service, bucket string) (objects, func(), error) {
+func newS3(o *options, s s3Service, bucket string) (objects, error) {
 	of := strings.ToUpper(s.scheme)
 	u, err := endpointURL(of, s.endpoint)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if u.Path != "" || u.User != nil {
-		return nil, nil, fmt.Errorf("%s endpoint: %s: the URL must not contain a path or credentials", of, u.Host)
+		return nil, fmt.Errorf("%s endpoint: %s: the URL must not contain a path or credentials", of, u.Host)
 	}
-	transport, closeIdle := o.httpTransport()
-	known := newSecrets(transport, s.secret, o.getenv("AWS_SECRET_ACCESS_KEY"))
+	known := o.httpTransport(s.secret, o.getenv("AWS_SECRET_ACCESS_KEY"))
 	opts := &minio.Options{Creds: s.creds, Secure: u.Scheme == "https", Transport: proxyCheck{known}, MaxRetries: s3Attempts, Region: s.region}
 	if s.virtualHost {
 		// The consoles show the endpoint with the bucket in front, too.
@@ -59,10 +58,9 @@ func newS3(o *options, s s3Service, bucket string) (objects, func(), error) {
 	}
 	c, err := minio.New(u.Host, opts)
 	if err != nil {
-		closeIdle()
-		return nil, nil, fmt.Errorf("%s endpoint: %w", of, err)
+		return nil, fmt.Errorf("%s endpoint: %w", of, err)
 	}
-	return &s3Bucket{s, minio.Core{Client: c}, bucket, known.scrub}, closeIdle, nil
+	return &s3Bucket{s, minio.Core{Client: c}, bucket, known.scrub}, nil
 }
 
 // proxyCheck turns a proxy's response into an S3 error with the code codeProxy. minio-go would

@@ -23,10 +23,6 @@ type secrets struct {
 // requests, because each S3 request has its own signature.
 const maxSent = 64
 
-func newSecrets(in http.RoundTripper, given ...string) *secrets {
-	return &secrets{in: in, given: given}
-}
-
 // RoundTrip is that of [http.RoundTripper].
 func (s *secrets) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.mu.Lock()

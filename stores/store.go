@@ -29,7 +29,6 @@ type Store struct {
 	ctx    context.Context
 	opts   *options
 	mounts map[string]fs.FS // by path in the Store
-	closes []func()
 
 	dir  string
 	home location
@@ -48,7 +47,7 @@ var (
 func Open(ctx context.Context, at string, opts ...Option) (*Store, error) {
 	o, err := newOptions(opts)
 	if err != nil {
-		return nil, fmt.Errorf("store of a savepoint: %w", err)
+		return nil, err
 	}
 	s := &Store{ctx: ctx, opts: o, mounts: map[string]fs.FS{}}
 	if s.dir, s.home, err = s.mount(at); err != nil {
@@ -73,10 +72,13 @@ func (s *Store) Mount(at string) (dir string, err error) {
 
 // Close releases directories and connections. Close all open files first.
 func (s *Store) Close() {
-	for _, c := range s.closes {
+	if s.opts == nil {
+		return
+	}
+	for _, c := range s.opts.closes {
 		c()
 	}
-	s.closes = nil
+	s.opts.closes = nil
 }
 
 func (s *Store) mount(at string) (string, location, error) {
@@ -98,17 +100,16 @@ func (s *Store) mount(at string) (string, location, error) {
 		}
 	}
 	if s.mounts[l.mount()] == nil {
-		in, closeIt, err := s.connect(l)
+		in, err := s.connect(l)
 		if err != nil {
 			return "", l, fmt.Errorf("%s: %w", l, err)
 		}
-		s.closes = append(s.closes, closeIt)
 		s.mounts[l.mount()] = objectFS{s.ctx, in, l.mount()}
 	}
 	return s.decoded(l)
 }
 
-func (s *Store) connect(l location) (objects, func(), error) {
+func (s *Store) connect(l location) (objects, error) {
 	switch {
 	case l.scheme == "s3":
 		return newS3(s.opts, awsService(s.ctx, s.opts), l.authority)
@@ -117,7 +118,7 @@ func (s *Store) connect(l location) (objects, func(), error) {
 	case l.isBucket():
 		service, err := vendorService(s.opts, l.scheme)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		return newS3(s.opts, service, l.authority)
 	case l.scheme == "hdfs" && len(s.opts.hdfs) == 0:
@@ -153,14 +154,15 @@ func (s *Store) mountLocal(at string) (string, error) {
 		return "", err
 	}
 	dir, name := local, "."
-	if info, err := os.Stat(local); err == nil && !info.IsDir() || filepath.Base(local) == "_metadata" {
+	info, err := os.Stat(local)
+	if isFile := err == nil && !info.IsDir(); isFile || filepath.Base(local) == "_metadata" {
 		dir, name = filepath.Split(local)
 	}
 	root, err := localfs.Open(filepath.Clean(dir))
 	if err != nil {
 		return "", err
 	}
-	s.closes = append(s.closes, func() { _ = root.Close() })
+	s.opts.closes = append(s.opts.closes, func() { _ = root.Close() })
 	prefix := path.Join("file:", filepath.ToSlash(filepath.Clean(dir)))
 	if s.mounts[prefix] == nil {
 		s.mounts[prefix] = root.FS()
@@ -222,7 +224,7 @@ func (s *Store) ReadDir(name string) ([]fs.DirEntry, error) {
 func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, opts ...Option) (*flinkstate.Snapshot, error) {
 	o, err := newOptions(opts)
 	if err != nil {
-		return nil, fmt.Errorf("store of a savepoint: %w", err)
+		return nil, err
 	}
 	if allLocal(at, pathMap) {
 		return flinkstate.ReadDir(at, append(o.read, flinkstate.WithPathMap(pathMap))...)
@@ -233,8 +235,12 @@ func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, op
 	}
 	defer s.Close()
 	mapped := map[string]string{}
+	schemes := []string{s.home.scheme}
+	if s.home.scheme == "s3" {
+		schemes = s3Schemes
+	}
 	if !s.home.isLocal() {
-		for _, scheme := range s.home.aliases() {
+		for _, scheme := range schemes {
 			mapped[scheme+"://"+s.home.authority] = s.home.mount()
 		}
 	}

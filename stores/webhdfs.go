@@ -29,17 +29,16 @@ type webHDFS struct {
 	active atomic.Int64 // of bases: the one that answered last
 }
 
-func newWebHDFS(o *options, l location) (objects, func(), error) {
+func newWebHDFS(o *options, l location) (objects, error) {
 	bases := o.hdfs
 	if l.scheme != "hdfs" {
 		scheme := map[string]string{"webhdfs": "http", "swebhdfs": "https"}[l.scheme]
 		u, err := endpointURL("WebHDFS", scheme+"://"+l.authority)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		bases = []*url.URL{u}
 	}
-	transport, closeIdle := o.httpTransport()
 	q := url.Values{}
 	if o.hdfsToken != "" {
 		q.Set("delegation", o.hdfsToken)
@@ -52,7 +51,7 @@ func newWebHDFS(o *options, l location) (objects, func(), error) {
 			given = append(given, restapi.BasicAuthSecrets(b.User.Username(), password)...)
 		}
 	}
-	known := newSecrets(transport, given...)
+	known := o.httpTransport(given...)
 	return &webHDFS{
 		// The name node redirects a read to a data node by design. The query carries what
 		// the data node needs.
@@ -61,7 +60,7 @@ func newWebHDFS(o *options, l location) (objects, func(), error) {
 			explain: explainHDFS, foreign: "the response is not from WebHDFS (is this the NameNode's HTTP port?)", scrub: known.scrub,
 		},
 		bases: bases, query: q,
-	}, closeIdle, nil
+	}, nil
 }
 
 // try asks the last active name node, and then the others if that one is no longer active.

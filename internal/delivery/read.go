@@ -64,12 +64,7 @@ func (c *cluster) describe(ctx context.Context, names []string) error {
 // measure reads the bounds of every described partition. A partition that fails has none. If the
 // tails have the end offsets of all partitions, only the log start offsets are read.
 func (c *cluster) measure(ctx context.Context, tails map[offsetmap.TopicPartition]kafkaread.Tail) {
-	var all []offsetmap.TopicPartition
-	for name, t := range c.Metadata.Topics {
-		for _, partition := range t.Partitions {
-			all = append(all, offsetmap.TopicPartition{Topic: name, Partition: partition})
-		}
-	}
+	all := c.Metadata.AllPartitions()
 	if slices.ContainsFunc(all, func(tp offsetmap.TopicPartition) bool { return tails[tp].End.IsNone() || tails[tp].Stable.IsNone() }) {
 		c.ranges, _ = kafkaread.Bounds(ctx, c.Client, all...)
 		return

@@ -50,11 +50,6 @@ type partition struct {
 // isSought reports whether the partition has records to search for.
 func (p *partition) isSought() bool { return p.err == nil && len(p.before)+len(p.after) > 0 }
 
-// noSamples records why there is no record before C to search for.
-func (p *partition) noSamples(outcome Outcome, format string, args ...any) {
-	p.withoutSamples = Result{Outcome: outcome, Reason: fmt.Sprintf(format, args...)}
-}
-
 // readAround reads the records around a position.
 func (c *topicCheck) readAround(ctx context.Context, p *partition, position offsetmap.Position) error {
 	t := c.sourceTopic
@@ -67,17 +62,17 @@ func (c *topicCheck) readAround(ctx context.Context, p *partition, position offs
 	switch {
 	case !hasRead && position.Unread != offsetmap.Earliest && position.Unread != 0:
 		p.c = log.Start
-		p.noSamples(NothingBefore, "the job's starting offset is not known")
+		p.withoutSamples.conclude(NothingBefore, "the job's starting offset is not known")
 		return nil
 	case !hasRead:
 		p.c = log.Start // the C that a plan would use after a waiver
-		p.noSamples(NothingBefore, "the job has read no record from this partition")
+		p.withoutSamples.conclude(NothingBefore, "the job has read no record from this partition")
 	case p.c == 0:
-		p.noSamples(NothingBefore, "C is 0")
+		p.withoutSamples.conclude(NothingBefore, "C is 0")
 	case p.c > log.End:
 		return fmt.Errorf("the cutover offset C = %d is beyond the readable end offset %d", p.c, log.End)
 	case p.c < log.Start:
-		p.noSamples(CannotTell, "the source no longer has any record before the cutover offset C = %d: the log start is %d", p.c, log.Start)
+		p.withoutSamples.conclude(CannotTell, "the source no longer has any record before the cutover offset C = %d: the log start is %d", p.c, log.Start)
 		return nil
 	}
 	p.next = p.c
@@ -93,11 +88,11 @@ func (c *topicCheck) readAround(ctx context.Context, p *partition, position offs
 	switch {
 	case p.withoutSamples.Outcome != "" || len(p.before) > 0:
 	case bounded && p.c <= from:
-		p.noSamples(NothingBefore, "there are no records between offset %d and the cutover offset", from)
+		p.withoutSamples.conclude(NothingBefore, "there are no records between offset %d and the cutover offset", from)
 	case nothingDeleted:
-		p.noSamples(NothingBefore, "there are only transaction markers and aborted records before the cutover offset")
+		p.withoutSamples.conclude(NothingBefore, "there are only transaction markers and aborted records before the cutover offset")
 	default:
-		p.noSamples(CannotTell, "the source has no readable record between its log start %d and the cutover offset C = %d", start, p.c)
+		p.withoutSamples.conclude(CannotTell, "the source has no readable record between its log start %d and the cutover offset C = %d", start, p.c)
 	}
 	if c.Running {
 		return nil

@@ -6,7 +6,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -213,22 +215,18 @@ func (s *scanner) escaped(b *strings.Builder) {
 		return
 	}
 	s.at++
-	c := s.line[s.at]
-	if c < '0' || c > '7' {
-		if i := strings.IndexByte("abfnrtv", c); i >= 0 {
-			c = "\a\b\f\n\r\t\v"[i]
-		}
-		b.WriteByte(c)
+	if digits := octal.FindString(s.line[s.at:]); digits != "" {
+		value, _ := strconv.ParseUint(digits, 8, 8)
+		b.WriteRune(rune(value))
+		s.at += len(digits) - 1
 		return
 	}
-	value, most := 0, 3 // \377 is the last
-	if c > '3' {
-		most = 2
+	c := s.line[s.at]
+	if i := strings.IndexByte("abfnrtv", c); i >= 0 {
+		c = "\a\b\f\n\r\t\v"[i]
 	}
-	for n := 0; n < most && s.at < len(s.line) && s.line[s.at] >= '0' && s.line[s.at] <= '7'; n++ {
-		value = value*8 + int(s.line[s.at]-'0')
-		s.at++
-	}
-	s.at--
-	b.WriteRune(rune(value))
+	b.WriteByte(c)
 }
+
+// octal matches the digits of an escape from \0 to \377.
+var octal = regexp.MustCompile(`^[0-3]?[0-7]{1,2}`)

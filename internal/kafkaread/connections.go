@@ -49,11 +49,10 @@ const (
 
 // connection is a connection for fetches. A broker answers the requests of one connection one
 // after the other, and a client has only one to each broker, so an extra connection has its own
-// client. The Stream's mutex guards ready and flying.
+// client. The Stream's mutex guards broker and flying.
 type connection struct {
-	broker  *kgo.Broker
+	broker  *kgo.Broker // nil until the connection is ready
 	extra   *kgo.Client // nil for the Fetcher's client
-	ready   bool
 	flying  int
 	closing sync.Once
 }
@@ -79,7 +78,7 @@ func (c *connection) failed(err error) error {
 func (s *Stream) connection(ctx context.Context, l *lane) *connection {
 	best := l.conns[0]
 	for _, c := range l.conns {
-		if c.ready && c.flying < best.flying {
+		if c.broker != nil && c.flying < best.flying {
 			best = c
 		}
 	}
@@ -113,7 +112,6 @@ func (s *Stream) open(ctx context.Context, l *lane, c *connection) {
 	defer s.mu.Unlock()
 	c.broker = broker
 	c.extra = client
-	c.ready = true
 }
 
 // disconnect closes the extra connections, once no request is in flight.

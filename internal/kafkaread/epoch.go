@@ -30,11 +30,7 @@ func (f *Fetcher) confirm(ctx context.Context, broker int32, calls []call, moved
 		if !asked {
 			continue
 		}
-		if _, named := at[c.tp.Topic]; !named {
-			at[c.tp.Topic] = len(req.Topics)
-			req.Topics = append(req.Topics, kmsg.OffsetForLeaderEpochRequestTopic{Topic: c.tp.Topic})
-		}
-		t := &req.Topics[at[c.tp.Topic]]
+		t := topicIn(&req.Topics, at, c.tp.Topic, kmsg.OffsetForLeaderEpochRequestTopic{Topic: c.tp.Topic})
 		t.Partitions = append(t.Partitions, kmsg.OffsetForLeaderEpochRequestTopicPartition{Partition: c.tp.Partition, CurrentLeaderEpoch: c.route.epoch, LeaderEpoch: read.epoch})
 	}
 	offered, err := f.offersEpochs(ctx, broker)

@@ -429,14 +429,10 @@ func (q query) request(partitions []offsetmap.TopicPartition) *kmsg.ListOffsetsR
 	req.IsolationLevel = q.isolationLevel
 	at := map[string]int{}
 	for _, tp := range partitions {
-		if _, named := at[tp.Topic]; !named {
-			at[tp.Topic] = len(req.Topics)
-			req.Topics = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: tp.Topic})
-		}
 		part := kmsg.NewListOffsetsRequestTopicPartition()
 		part.Partition = tp.Partition
 		part.Timestamp = cmp.Or(q.timestamp, q.timestamps[tp])
-		t := &req.Topics[at[tp.Topic]]
+		t := topicIn(&req.Topics, at, tp.Topic, kmsg.ListOffsetsRequestTopic{Topic: tp.Topic})
 		t.Partitions = append(t.Partitions, part)
 	}
 	return req

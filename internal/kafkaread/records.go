@@ -438,7 +438,9 @@ func headersAt(b []byte, from int, n int64) ([]byte, int) {
 			return nil, invalid
 		}
 		padded := start > at+1 && (b[start-1] == 0 || start > at+binary.MaxVarintLen32)
-		usual = usual && !padded && (length >= 0 || length == -1 && i%2 == 1)
+		nullValue := length == -1 && i%2 == 1
+		usualLength := length >= 0 || nullValue
+		usual = usual && !padded && usualLength
 		at = start + int(max(length, 0))
 	}
 	if usual {

@@ -69,23 +69,28 @@ func (r *request) message(isolation kgo.IsolationLevel) kmsg.Request {
 	}
 	at := map[string]int{}
 	for _, c := range r.calls {
-		i, named := at[c.tp.Topic]
-		if !named {
-			i = len(req.Topics)
-			at[c.tp.Topic] = i
-			req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: c.tp.Topic, TopicID: c.route.topicID})
-		}
 		part := kmsg.NewFetchRequestTopicPartition()
 		part.Partition = c.tp.Partition
 		part.FetchOffset = c.span.asked
 		part.PartitionMaxBytes = int32(c.maxBytes)
 		part.CurrentLeaderEpoch = c.route.epoch // without it, a former leader would answer as a follower
-		req.Topics[i].Partitions = append(req.Topics[i].Partitions, part)
+		t := topicIn(&req.Topics, at, c.tp.Topic, kmsg.FetchRequestTopic{Topic: c.tp.Topic, TopicID: c.route.topicID})
+		t.Partitions = append(t.Partitions, part)
 	}
 	if r.lane.byName {
 		return fetchByName{req}
 	}
 	return req
+}
+
+// topicIn returns the topic of a request that has a name, and appends fresh if there is none yet. The
+// map holds the index of each name.
+func topicIn[T any](topics *[]T, at map[string]int, name string, fresh T) *T {
+	if _, named := at[name]; !named {
+		at[name] = len(*topics)
+		*topics = append(*topics, fresh)
+	}
+	return &(*topics)[at[name]]
 }
 
 // send sends a request, and gives each of its spans the answer or the failure.
@@ -286,10 +291,11 @@ func partitionsOf(resp *kmsg.FetchResponse) (parts partitions, size int) {
 
 // failure is nil only if a partition's part of a response reflects the contents of the log.
 func failure(resp *kmsg.FetchResponse, got *kmsg.FetchResponseTopicPartition) error {
+	hasContent := got != nil && (got.ErrorCode != 0 || len(got.RecordBatches) > 0)
 	switch {
 	case resp.ErrorCode != 0:
 		return kerr.ErrorForCode(resp.ErrorCode)
-	case got != nil && (got.ErrorCode != 0 || len(got.RecordBatches) > 0):
+	case hasContent:
 		return kerr.ErrorForCode(got.ErrorCode)
 	case resp.ThrottleMillis > 0:
 		return errThrottled

@@ -120,7 +120,10 @@ func (s *Stream) schedule(ctx context.Context) (pollAt time.Time) {
 	}
 	z, now := s.sizes(), time.Now()
 	// The lanes take turns, because the room may not suffice for all of them.
-	for quiet := 0; quiet < len(s.lanes) && (s.Wait == nil || s.flying == 0); quiet++ {
+	for quiet := 0; quiet < len(s.lanes); quiet++ {
+		if s.Wait != nil && s.flying > 0 {
+			break
+		}
 		s.turn = (s.turn + 1) % len(s.lanes)
 		l := s.lanes[s.turn]
 		if isFull := l.flying >= distantFlying || !z.distant && l.flying >= nearFlying; isFull {
@@ -297,7 +300,8 @@ func (s *Stream) makeRoom() bool {
 			}
 		}
 	}
-	return s.buffered < evictAt || s.flying == 0 && s.busy == 0
+	noneWillFreeRoom := s.flying == 0 && s.busy == 0
+	return s.buffered < evictAt || noneWillFreeRoom
 }
 
 // launch gives the cursors their spans, and sends the request.

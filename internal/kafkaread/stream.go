@@ -211,17 +211,15 @@ func (s *Stream) Run(ctx context.Context) {
 
 // repeat calls step at once, after each signal, and at the time that it returns, if any.
 func repeat(ctx context.Context, wake <-chan struct{}, step func(context.Context) time.Time) {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	for ctx.Err() == nil {
-		timer.Stop()
+		var due <-chan time.Time
 		if next := step(ctx); !next.IsZero() {
-			timer.Reset(time.Until(next))
+			due = time.After(time.Until(next))
 		}
 		select {
 		case <-ctx.Done():
 		case <-wake:
-		case <-timer.C:
+		case <-due:
 		}
 	}
 }
@@ -279,7 +277,7 @@ func (s *Stream) place(c *Cursor) {
 	i := slices.IndexFunc(s.lanes, func(l *lane) bool { return l.laneKey == key })
 	if i < 0 {
 		i = len(s.lanes)
-		s.lanes = append(s.lanes, &lane{laneKey: key, conns: []*connection{{broker: s.fetcher.Client.Broker(int(key.broker)), ready: true}}})
+		s.lanes = append(s.lanes, &lane{laneKey: key, conns: []*connection{{broker: s.fetcher.Client.Broker(int(key.broker))}}})
 	}
 	c.lane = s.lanes[i]
 	c.lane.cursors = append(c.lane.cursors, c)

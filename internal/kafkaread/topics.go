@@ -28,6 +28,16 @@ type Cluster struct {
 	Topics map[string]Topic
 }
 
+// AllPartitions returns the partitions of all topics, in no order.
+func (c Cluster) AllPartitions() (all []offsetmap.TopicPartition) {
+	for name, t := range c.Topics {
+		for _, partition := range t.Partitions {
+			all = append(all, offsetmap.TopicPartition{Topic: name, Partition: partition})
+		}
+	}
+	return all
+}
+
 // Topic is one topic of a Cluster.
 type Topic struct {
 	Name string
