@@ -354,7 +354,7 @@ func offsetSyncsExpected(plan *offsetmap.Plan) string {
 		case found.Check == checkid.ConfigOffsetSyncsUnavoidable:
 			return found.Detail
 		case found.Check == checkid.ConfigOffsetSyncs && found.Accepted != nil:
-			return redactedf("%s accepted that %s", []any{found.Accepted.By, found.Detail})
+			return redactedf("%s waived the finding that %s", found.Accepted.By, found.Detail)
 		}
 	}
 	return ""
