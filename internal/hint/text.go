@@ -18,7 +18,12 @@ type Text struct {
 }
 
 // Textf returns a [Text]. The format must be the product's own, and never a user's text.
-func Textf(format string, args ...any) Text { return Text{format, args} }
+func Textf(format string, args ...any) Text {
+	if false {
+		_ = fmt.Errorf(format, args...) // makes go vet check the formats of all callers
+	}
+	return Text{format, args}
+}
 
 // String words the text for a Go caller.
 func (t Text) String() string { return Go.Text(t) }
