@@ -44,7 +44,7 @@ func CreateConnectTopics(
 		return state, nil, fmt.Errorf("read the workers' internal topics: %w", err)
 	}
 	if len(state.Missing()) == 0 || offsetmap.Blocked(state.Findings) != nil {
-		return state, nil, nil //nolint:nilerr // the state has the blocking findings
+		return state, nil, nil // the state has the blocking findings
 	}
 	if sizes.ReplicationFactor == 0 {
 		brokers, err := admin.ListBrokers(ctx)

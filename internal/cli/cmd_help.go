@@ -37,7 +37,7 @@ Commands, in the order of a migration:
 
 More help:
   {program} help COMMAND   the description and the flags of a command
-  {program} help all       all commands, the global flags and the exit statuses
+  {program} help all       every command, the global flags and the exit statuses
 `
 
 // shortenHelp makes the overview the help of root, and moves the list of all commands to "help all".

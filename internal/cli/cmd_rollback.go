@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -206,7 +207,7 @@ func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) 
 		beyond, _ := next.Sub(r.Next) // copied, but not committed
 		copied += r.Copied + beyond
 		lost += r.Lost
-		loss := either(allUnknown || unknown[r.TopicPartition], "unknown", fmt.Sprint(r.Lost))
+		loss := either(allUnknown || unknown[r.TopicPartition], "unknown", strconv.FormatInt(r.Lost, 10))
 		tables.Line(w, r.TopicPartition, next, r.Copied+beyond, loss, atLeast(b.Delivered[i].Beyond, b.Delivered[i].Doubt != ""))
 	}
 	return copied, lost
@@ -320,7 +321,7 @@ SINCE M + 1: records that were copied but not committed by Connect, which C' ski
 
 // atLeast is a count that may be too low.
 func atLeast(n int64, more bool) string {
-	return fmt.Sprint(n) + either(more, " or more", "")
+	return strconv.FormatInt(n, 10) + either(more, " or more", "")
 }
 
 // printPredecessorRollback prints how to resume the previous replicator after a rollback.

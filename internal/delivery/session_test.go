@@ -46,9 +46,7 @@ func (env *testEnv) measureTails() {
 	tails, err := kafkaread.TailsOf(env.t.Context(), admin, []kafkaread.Topic{described.Topics[orders]})
 	env.target.must(err)
 	env.tails = map[offsetmap.TopicPartition]preflight.Tail{}
-	for tp, tail := range tails {
-		env.tails[tp] = tail
-	}
+	maps.Copy(env.tails, tails)
 }
 
 // watchReads returns a function that lists the partitions that were fetched, or looked up by

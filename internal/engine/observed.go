@@ -33,7 +33,7 @@ func (g Goal) IsFailback() bool {
 	return g == CommitToGroup || g == RewriteSavepoint || g == ManualFailback || g == OldSavepoint
 }
 
-// These hold one value for each source partition.
+// Offsets, Ends and Measurements hold one value for each source partition.
 type (
 	Offsets      = map[offsetmap.TopicPartition]offsetmap.SourceOffset
 	Ends         = map[offsetmap.TopicPartition]offsetmap.NextOffset

@@ -1,8 +1,9 @@
 package sample_test
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -155,20 +156,20 @@ func TestTopicRead(t *testing.T) {
 		must(err)
 		read, err := topic.Read(t.Context(), sample.Span{To: topic.Log(0).High})
 		must(err)
-		got := fmt.Sprint(read.Records[0].Offset)
+		words := []string{strconv.FormatInt(read.Records[0].Offset, 10)}
 		for _, r := range read.Records[1:] {
-			got += fmt.Sprint(" ", r.Offset)
+			words = append(words, strconv.FormatInt(r.Offset, 10))
 			if r.Aborted {
-				got += " aborted"
+				words = append(words, "aborted")
 			}
 			if r.Content == read.Records[0].Content {
-				got += " equal"
+				words = append(words, "equal")
 			}
 		}
 		if read.Partial {
-			got += " partial"
+			words = append(words, "partial")
 		}
-		if got != tt.want {
+		if got := strings.Join(words, " "); got != tt.want {
 			t.Errorf("%+v: read %q, want %q", tt.options, got, tt.want)
 		}
 	}
