@@ -105,7 +105,7 @@ func TestWhatCannotBeComparedIsReportedAsUncertain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := formatOffsets(back.Boundary); !strings.HasPrefix(got, "40>40 32>32 0>0 0 come again orders-0: source: ") {
+	if got := formatOffsets(back.Boundary); !strings.HasPrefix(got, "40>40 32>32 0>0 0 come again orders-0: describe the configs of the source topics") {
 		t.Error(got)
 	}
 	if _, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{Tail: migration.TailBounds{Bytes: -1}}); err == nil || !strings.Contains(err.Error(), "must not be negative") {

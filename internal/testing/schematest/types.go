@@ -96,7 +96,7 @@ func (s Schema) sameObject(t testing.TB, place string, typ reflect.Type, n Objec
 	t.Helper()
 	var members, always []string
 	for _, f := range reflect.VisibleFields(typ) {
-		if f.Anonymous || !f.IsExported() {
+		if f.Anonymous || !f.IsExported() || f.Tag.Get("json") == "-" {
 			continue
 		}
 		name, option, _ := strings.Cut(f.Tag.Get("json"), ",")
