@@ -361,7 +361,7 @@ func (n *initializer) checkJob(p *config.Problems) {
 		locations = append(locations, strings.Replace(from, offsetmap.SecretMark+"@", "", 1), to)
 	}
 	if slices.ContainsFunc(locations, restapi.HoldsCredentials) {
-		p.Add("Setup.Savepoint", "this location, or one in {set:Setup.PathMap}, contains credentials, which init does not write to a file: "+
+		p.Add("Setup.Savepoint", "here or in {set:Setup.PathMap}, a location contains credentials, which init does not write to a file: "+
 			"put them in the environment, as for the store's own clients")
 	}
 	switch {
