@@ -153,9 +153,9 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 		return "", found, err
 	}
 	if fresh && progress.Created != "" && !stopped && !progress.Planned {
-		err = d.reconfigure(ctx, path, progress)
+		return path, found, d.reconfigure(ctx, path, progress)
 	}
-	return path, found, err
+	return path, found, nil
 }
 
 // progress returns how far the migration in the state directory has come.
