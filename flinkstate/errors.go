@@ -216,14 +216,14 @@ func (e *SelectorError) Error() string {
 
 // Is reports whether target is ErrSelector.
 func (e *SelectorError) Is(target error) bool {
-	next := "{again}, after you set {set:positions.operator} to one of these[[||; {the:inspect} shows what each source has read]]"
+	err := hint.Usually(ErrSelector, "{again}, after you set {set:positions.operator} to one of these[[||; {the:inspect} shows what each source has read]]")
 	switch {
 	case len(e.Choices) == 0:
-		next = "{again}, after you remove {set:positions.cluster}"
+		err = hint.Usually(ErrSelector, "{again}, after you remove {set:positions.cluster}")
 	case len(e.Clusters) > 0:
-		next = "{again}, after you set {set:positions.cluster} to one of these"
+		err = hint.Usually(ErrSelector, "{again}, after you set {set:positions.cluster} to one of these")
 	}
-	return errors.Is(hint.Usually(ErrSelector, next), target)
+	return errors.Is(err, target)
 }
 
 // label describes an operator by its id, and by its uid and name if known.

@@ -23,7 +23,7 @@ func (e *BlockedError) Is(target error) bool {
 func (e *BlockedError) next() hint.Text {
 	for _, row := range nextSteps {
 		if slices.ContainsFunc(e.Findings, func(f Finding) bool { return f.Check == row.check }) {
-			return hint.Textf(row.next)
+			return hint.Plain(row.next)
 		}
 	}
 	if len(e.Findings) > 0 && e.Remedies[e.Findings[0].Check] != "" { // a built-in check

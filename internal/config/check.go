@@ -77,10 +77,10 @@ func each(err error) []error {
 	return []error{err}
 }
 
-// Require records a problem if the value is empty. what is a format without verbs.
+// Require records a problem if the value is empty. what may have references.
 func (p *Problems) Require(field, value, what string) {
 	if value == "" {
-		p.Add(field, "missing: %s", hint.Textf(what))
+		p.Add(field, "missing: %s", hint.Plain(what))
 	}
 }
 

@@ -33,10 +33,12 @@ func (g Goal) IsFailback() bool {
 	return g == CommitToGroup || g == RewriteSavepoint || g == ManualFailback || g == OldSavepoint
 }
 
-// Offsets, Ends and Measurements hold one value for each source partition.
 type (
-	Offsets      = map[offsetmap.TopicPartition]offsetmap.SourceOffset
-	Ends         = map[offsetmap.TopicPartition]offsetmap.NextOffset
+	// Offsets holds Connect's offset for each source partition.
+	Offsets = map[offsetmap.TopicPartition]offsetmap.SourceOffset
+	// Ends holds an end offset for each source partition.
+	Ends = map[offsetmap.TopicPartition]offsetmap.NextOffset
+	// Measurements holds the measured offsets for each source partition.
 	Measurements = map[offsetmap.TopicPartition]offsetmap.Measured
 )
 

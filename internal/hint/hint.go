@@ -77,7 +77,7 @@ func (e *hintError) Is(target error) bool { return Offer(target, e.hint) }
 // Offer is the body of an Is method that carries advice, for an error type whose Unwrap method must
 // return a sentinel itself. It returns false.
 func Offer(target error, h Hint) bool {
-	if c, ok := target.(*visitorError); ok {
+	if c, ok := target.(*visitorError); ok { //nolint:errorlint // the target of an Is method is not wrapped
 		c.hints = append(c.hints, h)
 	}
 	return false

@@ -25,6 +25,9 @@ func Textf(format string, args ...any) Text {
 	return Text{format, args}
 }
 
+// Plain returns a [Text] without arguments. As with [Textf], the text must be the product's own.
+func Plain(text string) Text { return Text{format: strings.ReplaceAll(text, "%", "%%")} }
+
 // String words the text for a Go caller.
 func (t Text) String() string { return Go.Text(t) }
 
@@ -148,7 +151,7 @@ func Program(name, file string) Reader {
 }
 
 // Expand replaces the references in a text of the product that has no arguments, such as a check's remedy.
-func (r Reader) Expand(text string) string { return r.Sprintf(strings.ReplaceAll(text, "%", "%%")) }
+func (r Reader) Expand(text string) string { return r.Text(Plain(text)) }
 
 // format replaces the references in a format, and keeps its verbs.
 func (r Reader) format(format string) string {
