@@ -37,10 +37,7 @@ type comparison struct {
 	// copiesAborted and skipsAborted mean that an aborted record has a copy, and that one between two
 	// copied records has none.
 	copiesAborted, skipsAborted bool
-	// newestTwice is the newest copied original, if the newest ones have several copies.
-	newestTwice *sample.Record
-	// alternating means that the order of the copies is that of two copiers.
-	alternating bool
+	repeats
 }
 
 // lagging reports whether too many of the records that the job has read have no copy yet.

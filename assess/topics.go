@@ -175,8 +175,12 @@ func (s *topicStudy) run(ctx context.Context) error {
 	if err == nil && s.Target == "" {
 		err = s.findTarget(ctx)
 	}
-	if err != nil || s.Target == "" {
+	if err != nil {
 		return err
+	}
+	if s.Target == "" {
+		s.findRepeatsInCandidates(ctx)
+		return nil
 	}
 	s.TargetPartitions = s.target.Partitions(s.Target)
 	s.Renames = s.Target != s.Source

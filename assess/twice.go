@@ -22,6 +22,26 @@ const leastRepeats = 3
 // producerMetric matches the metrics of a Kafka sink.
 var producerMetric = regexp.MustCompile(`\.KafkaProducer\.`)
 
+// repeats describes the originals that have several copies.
+type repeats struct {
+	// newestTwice is the newest copied original, if the newest ones have several copies in the target topic repeatedIn.
+	newestTwice *sample.Record
+	repeatedIn  string
+	// alternating means that the order of the copies is that of two copiers.
+	alternating bool
+}
+
+// findRepeatsInCandidates looks for a second copier although the target topic is not certain.
+func (s *topicStudy) findRepeatsInCandidates(ctx context.Context) {
+	for _, candidate := range s.candidates {
+		trial := *s
+		trial.Target = candidate
+		if trial.compareCopies(ctx) == nil && trial.newestTwice != nil {
+			s.repeats = trial.repeats
+		}
+	}
+}
+
 // findRepeats notes which originals have more than one copy. A restart repeats a whole run of
 // records, as in ABCABC. Two copiers take turns, as in AABCBC.
 func (s *topicStudy) findRepeats(matches []sample.Match) {
@@ -59,6 +79,7 @@ func (s *topicStudy) findRepeats(matches []sample.Match) {
 	repeated = slices.DeleteFunc(repeated, func(r *sample.Record) bool { return r.Time < newestSingle })
 	if len(repeated) >= leastRepeats {
 		s.newestTwice = slices.MaxFunc(repeated, sample.ByTime)
+		s.repeatedIn = s.Target
 	}
 }
 
@@ -126,7 +147,7 @@ func (r *Result) judgeSecondCopier(s *topicStudy, job *flinkJob) bool {
 		fix += " If there is no second copier any more, waive target/other-writers."
 	}
 	r.needDecision(Reason{
-		Topic: s.Source, Check: checkid.TargetOtherWriters, Scope: s.Target, Unwaivable: active, Fix: fix,
+		Topic: s.Source, Check: checkid.TargetOtherWriters, Scope: s.repeatedIn, Unwaivable: active, Fix: fix,
 		Text: fmt.Sprintf("The latest records of topic %s are on the target twice. %s", s.Source, who),
 	})
 	return true

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 )
@@ -60,6 +62,27 @@ func TestJob_FindsASecondCopier(t *testing.T) {
 				t.Errorf("got %+v, want it to block the cutover", got)
 			}
 		})
+	}
+}
+
+func TestJob_FindsASecondCopierAlthoughTheTargetTopicIsNotCertain(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.source.create("orders", 1)
+	s.target.create("archive", 1)
+	s.target.create("orders_dr", 1)
+	to := func(topic string) job {
+		return func(_ int, r *kgo.Record) bool {
+			r.Topic = topic
+			return true
+		}
+	}
+	records := s.records("orders", 1, 20)
+	s.run(records, to("archive"))
+	s.copy(records, to("orders_dr"))
+	s.copy(records, to("orders_dr"))
+	if got := s.expect(assess.NeedsDecision, "any of these topics", "on the target twice").Reasons[1]; got.Scope != "orders_dr" {
+		t.Errorf("got %+v, want the scope orders_dr", got)
 	}
 }
 

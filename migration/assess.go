@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/assess"
-	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -27,7 +27,7 @@ type assessment struct {
 }
 
 // assessRunningJob compares the input and the output of the running job. It needs a Flink server that reports metrics.
-func (m *Migration) assessRunningJob(ctx context.Context, job flinkrest.Job, req PlanRequest, probe preflight.Probe) assessment {
+func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe preflight.Probe) assessment {
 	config, topics := probe.Config, probe.Topics
 	var found []offsetmap.Finding
 	add := func(check string, severity offsetmap.Severity, scope, format string, args ...any) {
@@ -42,10 +42,11 @@ func (m *Migration) assessRunningJob(ctx context.Context, job flinkrest.Job, req
 	if server, ok := m.flink.(assess.Flink); result == nil && ok {
 		names := map[string]string{}
 		for _, topic := range topics {
-			if name, err := preflight.TargetTopic(config, topic); err == nil {
+			if name, err := preflight.TargetTopic(config, topic); err == nil && !slices.Contains(req.prior.unknownTargets, topic) {
 				names[topic] = name
 			}
 		}
+		job := cmp.Or(req.prior.job, m.selectedJob(ctx))
 		request := assess.Request{Flink: server, Job: job, Source: m.cfg.Source.Options, Target: m.cfg.Target.Options, Topics: names}
 		var err error
 		if result, err = assess.Job(ctx, request); err != nil {

@@ -31,6 +31,11 @@ func (m *Migration) Foresee(ctx context.Context, req CutoverRequest) ([]offsetma
 	c.prior.job = state.Job
 	hasOlderRecords := func(t assess.Topic) bool { return len(t.UnreadBelow) > 0 }
 	if req.Assessment != nil && slices.ContainsFunc(req.Assessment.Topics, hasOlderRecords) {
+		for _, t := range req.Assessment.Topics {
+			if t.Target == "" {
+				c.prior.unknownTargets = append(c.prior.unknownTargets, t.Source)
+			}
+		}
 		c.req.Assessment = nil // only an assessment from after the savepoint shows that the job has still not read them
 	}
 	failure := c.checkSuspend(ctx)

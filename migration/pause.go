@@ -23,6 +23,8 @@ type priorReads struct {
 	delivery   preflight.DeliveryReader // holds the records that were read ahead
 	connect    Connect                  // a client that remembers the last offsets
 	recent     *recentFacts
+	// unknownTargets are the source topics whose target an earlier assessment has not found. The config only guesses it.
+	unknownTargets []string
 }
 
 // probeAfter returns a probe that leaves out what was read before. With askOldJob, the probe also

@@ -181,7 +181,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	stop := past.StopOf(question.Location)
 	var assessed assessment
 	if req.Running && req.prior.beforeStop == nil {
-		assessed = m.assessRunningJob(ctx, cmp.Or(req.prior.job, m.selectedJob(ctx)), req.PlanRequest, probe)
+		assessed = m.assessRunningJob(ctx, req, probe)
 	}
 	if stop != nil {
 		assessed.sample = stop.Stop.Sample
