@@ -335,3 +335,11 @@ func TestOfferedCommandsCanBeTyped(t *testing.T) {
 		}
 	}
 }
+
+func TestRemediesNameTheTargetTopicAlthoughTheFileIsNotComplete(t *testing.T) {
+	a := &app{topics: map[string]string{"orders": "east.orders"}}
+	found := offsetmap.Finding{Check: "target/retention", Severity: offsetmap.Block, Scope: "east.orders"}
+	if got := a.remedies([]offsetmap.Finding{found})[0].Text; !strings.Contains(got, "--entity-name east.orders ") {
+		t.Errorf("got %q, want the topic's name", got)
+	}
+}

@@ -21,7 +21,7 @@ import (
 // names returns the names from the migration file and its plan, if the file was read.
 func (a *app) names() preflight.Names {
 	if a.read == nil {
-		return preflight.Names{Program: program.Name}
+		return preflight.Names{Program: program.Name, Topics: a.topics}
 	}
 	if a.topics == nil {
 		if plan, err := session.ReadPlan(a.read.State.Dir); err == nil { // otherwise use the migration file's names

@@ -150,3 +150,13 @@ func TestReadConnectorsNamesAFileThatDeploysTheMirror(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesHasTheTargetsThatThePolicyGives(t *testing.T) {
+	t.Parallel()
+	m := Migration{Config: connectrest.Config{"source.cluster.alias": "east"}}
+	m.Connect.URLs = []string{"http://connect:8083"}
+	m.Topics = []string{"orders"}
+	if got := m.Names(nil).Topics["orders"]; got != "east.orders" {
+		t.Errorf("got the target %q, want east.orders", got)
+	}
+}

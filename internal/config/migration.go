@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
@@ -228,8 +229,12 @@ func (m *Migration) Names(topics map[string]string) preflight.Names {
 	}
 	if topics == nil {
 		n.Topics = map[string]string{}
+		policy, err := mm2config.PolicyOfConfig(m.Config)
 		for _, topic := range m.Topics {
-			n.Topics[topic] = m.Rename[topic] // if empty, the connector's policy names it
+			n.Topics[topic] = m.Rename[topic]
+			if err == nil {
+				n.Topics[topic] = policy.Target(topic)
+			}
 		}
 	}
 	return n
