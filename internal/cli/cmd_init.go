@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -31,7 +30,7 @@ type initFlags struct {
 	setup            workspace.Setup
 	connector        generateFlags // only the security settings
 	pathMap, renames []string
-	given            *pflag.FlagSet
+	all              *pflag.FlagSet
 }
 
 func (a *app) initCommand() *cobra.Command {
@@ -77,11 +76,11 @@ the SASL mechanism and the Kerberos service name are copied from the properties.
 
 init changes nothing in Kafka or Connect, and overwrites no file.`,
 		"{program} -f migration.yaml cutover --dry-run",
-		func(ctx context.Context) error { return a.initialize(ctx, f) })
+		func(ctx context.Context) error { return a.initialize(ctx, &f) })
 	cmd.Example = "  {program} init --flink http://jobmanager:8081 --job copy-orders --connect http://connect-1:8083 \\\n" +
 		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
 	flags := cmd.Flags()
-	f.given = flags
+	f.all = flags
 	flags.StringVar(&f.setup.Flink, "flink", "", "the URL of the JobManager's REST API")
 	flags.StringVar(&f.setup.FlinkResource, "flink-resource", "", "the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME (default detected)")
 	jobFlags(flags, &f.setup.Job, (*config.Access)(&f.setup.FlinkLogin), &f.renames)
@@ -123,7 +122,7 @@ func accessFlags(flags *pflag.FlagSet, prefix, server string, x *config.Access) 
 }
 
 // parsed returns the setup that the flags describe.
-func (f initFlags) parsed() (workspace.Setup, error) {
+func (f *initFlags) parsed() (workspace.Setup, error) {
 	s := f.setup
 	t, err := f.connector.template()
 	if err != nil {
@@ -138,7 +137,7 @@ func (f initFlags) parsed() (workspace.Setup, error) {
 	return s, err
 }
 
-func (a *app) initialize(ctx context.Context, f initFlags) error {
+func (a *app) initialize(ctx context.Context, f *initFlags) error {
 	setup, err := f.parsed()
 	if err != nil {
 		return err
@@ -215,37 +214,35 @@ const groupSteps = `The remaining steps:
   3. Cancel the job, and uncomment flinkStopped. Copying pauses.
   4. Run {run:cutover}, review the plan, and approve its digest.`
 
-// groupCommands returns the command line of each setup: the flags that were given, without those for Flink.
-func (f initFlags) groupCommands(setups []workspace.Setup) (commands []string) {
-	kept := hint.Step{"init"}
-	f.given.Visit(func(flag *pflag.Flag) {
-		replaced := slices.Contains([]string{"job", "savepoint", "savepoint-dir", "cluster", "group", "tasks", "name"}, flag.Name)
-		if replaced || strings.HasPrefix(flag.Name, "flink") {
-			return
-		}
-		values := []string{flag.Value.String()}
-		if list, ok := flag.Value.(pflag.SliceValue); ok {
-			values = list.GetSlice()
-		}
-		for _, value := range values {
-			if key, setting, _ := strings.Cut(value, "="); strings.HasSuffix(flag.Name, "-security") {
-				value = key + "=" + offsetmap.RedactSetting(key, setting)
-			}
-			if flag.NoOptDefVal == "" {
-				kept = append(kept, "--"+flag.Name, offsetmap.RedactSetting("location", value))
-			} else if value == flag.NoOptDefVal {
-				kept = append(kept, "--"+flag.Name)
-			}
-		}
-	})
-	for _, s := range setups {
-		step := append(slices.Clone(kept), "--group", s.Group, "--topics", strings.Join(s.Topics, ","), "--tasks", strconv.Itoa(s.Tasks))
-		if s.Connector != "" {
-			step = append(step, "--name", s.Connector)
-		}
+// groupCommands returns the command line of each setup. It overwrites f.setup, from which the flags read their values.
+func (f *initFlags) groupCommands(setups []workspace.Setup) (commands []string) {
+	for _, f.setup = range setups {
+		step := hint.Step{"init"}
+		f.all.VisitAll(func(flag *pflag.Flag) { step = append(step, argumentsOf(flag)...) })
 		commands = append(commands, hint.Program(program.Name, "").Command(step))
 	}
 	return commands
+}
+
+// argumentsOf returns the arguments that give a flag its value, without secrets.
+func argumentsOf(flag *pflag.Flag) (args []string) {
+	values := []string{flag.Value.String()}
+	if values[0] == flag.DefValue {
+		return nil
+	}
+	if flag.NoOptDefVal != "" {
+		return []string{"--" + flag.Name}
+	}
+	if list, ok := flag.Value.(pflag.SliceValue); ok {
+		values = list.GetSlice()
+	}
+	for _, value := range values {
+		if key, setting, _ := strings.Cut(value, "="); strings.HasSuffix(flag.Name, "-security") {
+			value = key + "=" + offsetmap.RedactSetting(key, setting)
+		}
+		args = append(args, "--"+flag.Name, offsetmap.RedactSetting("location", value))
+	}
+	return args
 }
 
 func groupCommandsText(w io.Writer, commands []string) {

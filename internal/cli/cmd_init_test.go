@@ -46,7 +46,7 @@ func TestInit_PrintsACommandThatWorksForAJobInARestartLoop(t *testing.T) {
 		"-f", path, "init", "--flink", flink.URL, "--job", "copy", "--connect", env.Connect,
 		"--source-bootstrap", env.Source[0], "--target-bootstrap", env.Target[0],
 	}, &out, &out)
-	command := regexp.MustCompile(`(?m)^  \S+ (init .* --group copier --topics orders --tasks 2 --name copy)$`).FindStringSubmatch(out.String())
+	command := regexp.MustCompile(`(?m)^  \S+ (init .* --group copier --name copy .* --tasks 2 --topics orders)$`).FindStringSubmatch(out.String())
 	if status != 3 || command == nil || strings.Contains(out.String(), "Verdict") {
 		t.Fatalf("status %d, want 3 and the command for the group, without a verdict:\n%s", status, &out)
 	}
