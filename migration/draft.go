@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"iter"
 	"maps"
 	"path/filepath"
 	"reflect"
@@ -129,7 +128,7 @@ var comeAndGo = []string{
 
 // describeNew describes the first finding of a plan that the draft lacks and that matters, or returns "".
 func (d *Draft) describeNew(plan offsetmap.Body, matters func(offsetmap.Finding) bool) string {
-	for f := range d.newFindings(plan) {
+	for _, f := range d.newFindings(plan) {
 		if matters(*f) {
 			return "there is a new finding: " + f.String()
 		}
@@ -137,8 +136,8 @@ func (d *Draft) describeNew(plan offsetmap.Body, matters func(offsetmap.Finding)
 	return ""
 }
 
-// newFindings yields the warnings of a plan that the draft lacks.
-func (d *Draft) newFindings(plan offsetmap.Body) iter.Seq[*offsetmap.Finding] {
+// newFindings returns the warnings of a plan that the draft lacks.
+func (d *Draft) newFindings(plan offsetmap.Body) (found []*offsetmap.Finding) {
 	approved := map[[2]string]bool{}
 	for _, f := range d.Body.Findings {
 		if f.Severity != offsetmap.Info {
@@ -146,15 +145,14 @@ func (d *Draft) newFindings(plan offsetmap.Body) iter.Seq[*offsetmap.Finding] {
 		}
 	}
 	duplicates := slices.ContainsFunc(d.Body.Findings, preflight.AnnouncesDuplicates)
-	return func(yield func(*offsetmap.Finding) bool) {
-		for i, f := range plan.Findings {
-			announced := duplicates && f.Check == checkid.BoundaryDeliveredBeyond // within maxDuplicates, or it would block
-			known := f.Severity == offsetmap.Info || approved[subjectOf(f)] || announced || needsNoApproval(f)
-			if isNew := !known || isBlocking(f); isNew && !yield(&plan.Findings[i]) {
-				return
-			}
+	for i, f := range plan.Findings {
+		announced := duplicates && f.Check == checkid.BoundaryDeliveredBeyond // within maxDuplicates, or it would block
+		known := f.Severity == offsetmap.Info || approved[subjectOf(f)] || announced || needsNoApproval(f)
+		if !known || isBlocking(f) {
+			found = append(found, &plan.Findings[i])
 		}
 	}
+	return found
 }
 
 // admit marks the new warnings of a plan that was checked for the draft's approval. If that approval does
@@ -163,7 +161,7 @@ func (d *Draft) admit(plan offsetmap.Body) error {
 	if differs := d.Difference(plan); differs != "" {
 		return prefixed("the approval does not cover the plan, because "+differs, checkNothingTolerated(plan))
 	}
-	for f := range d.newFindings(plan) {
+	for _, f := range d.newFindings(plan) {
 		f.SinceDraft = cmp.Or(f.SinceDraft, offsetmap.Warn)
 	}
 	return nil

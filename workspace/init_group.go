@@ -20,12 +20,9 @@ import (
 // checkRestarts refuses a job in a restart loop, which may be RUNNING at any one moment. Such a job
 // completes no checkpoint between its restarts. failure is the error of a request that needs a running job, or nil.
 func (n *initializer) checkRestarts(ctx context.Context, failure error) error {
-	job, checkpoint, known := n.LastCheckpoint(ctx, n.m)
-	if !known {
-		return nil
-	}
+	job := n.JobHealth(ctx, n.m)
 	sinceRestart := time.Since(job.Restarted)
-	noCheckpointSince := checkpoint.Before(job.Restarted)
+	noCheckpointSince := job.Checkpoint.Before(job.Restarted)
 	restarting := job.State == flinkrest.Restarting || job.State == flinkrest.Failing
 	justRestarted := sinceRestart < time.Minute && (noCheckpointSince || failure != nil)
 	stuck := sinceRestart < 15*time.Minute && noCheckpointSince && failure != nil // a sink can block for minutes before it fails
@@ -34,7 +31,7 @@ func (n *initializer) checkRestarts(ctx context.Context, failure error) error {
 	}
 	// One restart is not a loop. But Flink's count lags, so a failure just after a restart outweighs it.
 	mayHaveRecovered := failure == nil || sinceRestart >= time.Minute
-	if mayHaveRecovered && job.State == flinkrest.Running && n.RestartedOnce(ctx, n.m, job.ID) {
+	if mayHaveRecovered && job.State == flinkrest.Running && job.Restarts == 1 {
 		return nil
 	}
 	return n.offerGroups(ctx, hint.Textf("job %q keeps restarting, so it cannot be stopped with a savepoint unless it recovers", job.Name))
@@ -61,7 +58,7 @@ func (n *initializer) fromSavepoint(ctx context.Context) (err error) {
 
 // offerGroups sets [Discovery.FromGroup], and returns the error that ends Init.
 func (n *initializer) offerGroups(ctx context.Context, why hint.Text) error {
-	job, _, _ := n.LastCheckpoint(ctx, n.m)
+	job := n.JobHealth(ctx, n.m)
 	base := n.Setup
 	base.Flink = ""
 	base.Job = ""

@@ -65,16 +65,16 @@ func (c *Client) Metrics(ctx context.Context, id JobID, vertex string, names ...
 	return metrics, nil
 }
 
-// Restarts returns how often a job has restarted since its submission. known is false if Flink has no such
+// Restarts returns how often a job has restarted since its submission. It returns 0 if Flink has no such
 // number, or cannot be asked. The number may be old: see [Client.MetricNames].
-func (c *Client) Restarts(ctx context.Context, id JobID) (count int, known bool) {
+func (c *Client) Restarts(ctx context.Context, id JobID) int {
 	var out []struct {
 		Value int `json:"value,string"`
 	}
 	if c.getJob(ctx, id, "/metrics?get=numRestarts", &out, nil) != nil || len(out) != 1 {
-		return 0, false
+		return 0
 	}
-	return out[0].Value, true
+	return out[0].Value
 }
 
 // MetricPrefix returns what the names of an operator's metrics begin with, including the

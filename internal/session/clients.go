@@ -102,12 +102,20 @@ func (o Options) openJob(ctx context.Context, m *config.Migration) (*flinkrest.C
 	return client, job, nil
 }
 
-// LastCheckpoint returns the job of a migration, and when its last completed checkpoint began. That
-// time is zero if there is none. known is false if the job has ended, or if Flink cannot be asked.
-func (o Options) LastCheckpoint(ctx context.Context, m *config.Migration) (job flinkrest.JobDetails, at time.Time, known bool) {
+// JobHealth shows whether a job keeps restarting.
+type JobHealth struct {
+	flinkrest.JobDetails
+	// Checkpoint is when the last completed checkpoint began. It is zero if there is none.
+	Checkpoint time.Time
+	// Restarts is zero if Flink does not report the number.
+	Restarts int
+}
+
+// JobHealth returns the health of a migration's job. It is zero if the job has ended, or if Flink cannot be asked.
+func (o Options) JobHealth(ctx context.Context, m *config.Migration) (h JobHealth) {
 	client, which, err := o.openJob(ctx, m)
 	if err != nil {
-		return job, at, false
+		return h
 	}
 	defer client.CloseIdleConnections()
 	jobs, _ := client.Jobs(ctx)
@@ -120,25 +128,16 @@ func (o Options) LastCheckpoint(ctx context.Context, m *config.Migration) (job f
 		if err != nil {
 			break
 		}
+		h.JobDetails = *details
+		h.JobSummary = j                                                   // Flink caches the details, but not the list
 		if checkpoints, err := client.Checkpoints(ctx, j.ID); err == nil { // a job without checkpoints may answer 404
 			completed, _ := checkpoints.Completed.Get()
-			at = completed.Triggered
+			h.Checkpoint = completed.Triggered
 		}
-		details.JobSummary = j // Flink caches the details, but not the list
-		return *details, at, true
+		h.Restarts = client.Restarts(ctx, j.ID)
+		break
 	}
-	return job, at, false
-}
-
-// RestartedOnce reports whether a job is known to have restarted exactly once.
-func (o Options) RestartedOnce(ctx context.Context, m *config.Migration, id flinkrest.JobID) bool {
-	client, _, err := o.openJob(ctx, m)
-	if err != nil {
-		return false
-	}
-	defer client.CloseIdleConnections()
-	count, _ := client.Restarts(ctx, id)
-	return count == 1
+	return h
 }
 
 // TrialSavepoint takes a savepoint of a running job, and returns its location.
