@@ -124,7 +124,7 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 	}
 	a.findings = found
 	// If the caller's assessment is older than the snapshot, the job may have read the old records since.
-	// The start offsets are stored in the journal's stop entry, which a plan from a group does not have.
+	// The start offsets are stored with a draft and its stop, which a plan from a group does not have.
 	mayBeOlder := req.Assessment != nil && req.Snapshot != nil
 	if !mayBeOlder && req.Origin != offsetmap.FromGroup {
 		a.sample.Starts = startOffsets(result, probe.Positions)

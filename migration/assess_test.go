@@ -233,3 +233,21 @@ func TestCutover_NeedsAWaiverForASinkWithoutRecordsOnTheTarget(t *testing.T) {
 		t.Errorf("the plan has %s, want it to say that no record shows where the sink writes", got)
 	}
 }
+
+func TestCutover_ExcusesOlderRecordsAfterAStopByHand(t *testing.T) {
+	t.Parallel()
+	for name, given := range map[string]bool{"Flink shows the savepoint": false, "the user names it": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			j := newRunningJob(t, startAtLatest)
+			j.send(0, 2, nil)
+			draft := j.draft()
+			final, err := j.flink.Stop(j.savepoints)
+			j.must(err)
+			if given {
+				j.request.StoppedAt = final
+			}
+			j.process().reach(migration.StageStarted, draft, until(migration.StageStarted))
+		})
+	}
+}

@@ -194,8 +194,8 @@ func (c *cutover) stopJob(ctx context.Context) error {
 	}
 	stop := c.trial.stop
 	repeated := c.trial.earlierID != "" && !stop.IsOwn()
+	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Sample: c.trial.sample, Approved: c.req.Approval.By}
 	c.trial = &trial{} // its facts are large with 100,000 partitions
-	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
 	return c.m.performAfter(ctx, len(past.Entries), intent, func(ctx context.Context) error {
 		err := c.m.sendStop(ctx, stop, c.req.Stopper, repeated)
 		c.Savepoint = stop.Savepoint
@@ -340,7 +340,6 @@ func (c *cutover) newStop(ctx context.Context) error {
 	evidence, _ := c.trial.facts.Flink.Get()
 	stop := c.m.describeStop(ctx, evidence)
 	c.trial.stop = stop
-	stop.Sample = c.trial.sample
 	stop.ID = cmp.Or(c.trial.earlierID, stop.ID)
 	switch {
 	case c.req.Stopper != nil:
@@ -427,7 +426,9 @@ func (c *cutover) saveDraft(ctx context.Context) error {
 		return err
 	}
 	c.Draft = draft
-	return c.m.record(ctx, journal.Entry{Act: journal.OpDraft, Draft: draft.Digest, Detail: fmt.Sprintf("%d partitions", len(draft.Body.Rows))}, nil)
+	return c.m.record(ctx, journal.Entry{
+		Act: journal.OpDraft, Draft: draft.Digest, Sample: c.trial.sample, Detail: fmt.Sprintf("%d partitions", len(draft.Body.Rows)),
+	}, nil)
 }
 
 // readApprovedDraft sets c.approved to the draft of the approval, and fails unless it can still be approved.

@@ -183,8 +183,8 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	if req.Running && req.prior.beforeStop == nil {
 		assessed = m.assessRunningJob(ctx, req, probe)
 	}
-	if stop != nil {
-		assessed.sample = stop.Stop.Sample
+	if stoppedByCutover := stop != nil && stop.Draft != ""; stoppedByCutover || req.approved != nil {
+		assessed.sample = past.Sample
 	}
 	question.Assessed = assessed.findings
 	question.LargestRecords = assessed.largest

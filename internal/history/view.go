@@ -38,6 +38,8 @@ type View struct {
 	// StopIsNew is true if no draft and no operation of a plan came after Stop.
 	StopIsNew bool
 	Progress  Progress
+	// Sample is the last one that a cutover has taken of the running job.
+	Sample journal.JobSample
 	// IdleSince is when the job or the connector was stopped, if the journal shows nothing after that
 	// which copies records. Otherwise it is zero. A stop of the job whose outcome is unknown counts.
 	IdleSince time.Time
@@ -112,6 +114,7 @@ func (v *View) add(e *journal.Entry, i int) {
 		v.Create, v.Progress.Created = e, e.Connector
 	case e.Act == journal.OpDraft: // the job is running
 		v.Draft, v.StopIsNew = e, false
+		v.Sample = e.Sample
 		v.Progress.Stop = 0
 		v.IdleSince = time.Time{}
 	case e.Act == journal.OpStopJob:
@@ -148,6 +151,7 @@ func (v *View) addStop(e *journal.Entry, i int) {
 	}
 	if e.Phase == journal.PhaseBegin {
 		v.StopRequest = e
+		v.Sample = e.Sample
 	} else if v.StopRequest != nil && v.StopRequest.Stop.ID != e.Stop.ID {
 		v.StopRequest = nil
 	}

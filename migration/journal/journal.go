@@ -112,6 +112,8 @@ type Entry struct {
 	Draft string `json:"draft,omitempty"`
 	// Stop describes the Flink job and its stop. It is set by [OpStopJob].
 	Stop *JobStop `json:"stop,omitempty"`
+	// Sample is what a large sample of the running job has shown. It is set by a draft, and by a stop that a cutover begins.
+	Sample JobSample `json:"sample,omitzero"`
 	// Lag counts the source offsets from C on. It is set by a start, just before the first resume.
 	// Older journals also have it in [OpFirstCopy], for the end of the pause.
 	Lag *int64 `json:"lag,omitempty"`
@@ -186,8 +188,6 @@ type JobStop struct {
 	Inputs map[string]string `json:"inputs,omitempty"`
 	// OnlySelects lists the vertices whose SQL Calc operators only select columns.
 	OnlySelects []string `json:"onlySelects,omitempty"`
-	// Sample is what a large sample of the running job has shown.
-	Sample JobSample `json:"sample,omitzero"`
 	// Application is true if the cluster has only this job, and may be gone after the stop.
 	Application bool `json:"application,omitempty"`
 	// ExitsWithJob is true if the cluster is configured to exit as soon as the job has ended.
