@@ -9,9 +9,9 @@
 // # Evidence
 //
 //   - The source topics and offsets come from Flink's metrics.
-//   - The target topic is the one that holds the source's values: the topic with the same name,
-//     or else one of up to 500 others. If there is none or more than one, the caller must name
-//     it.
+//   - The target topic is the one that holds the source's values. If there is none or more than
+//     one, the caller must name it. Up to 500 topics are searched for each source topic, similar
+//     names first. Source topics that have copies under their own name share 2,000 searches.
 //   - The sample has about 1,000 of the records that the job read last, or about four for each
 //     partition if that is more.
 //   - Filtering shows as a record without a copy between two records with a copy, as a SQL
@@ -24,7 +24,7 @@
 //   - Records that are older than the job do not count as lost if the job was started without
 //     state, and its metrics show that it has not read them.
 //
-// Reading ends after one minute for each job.
+// Reading ends after one minute for each job, and those shared searches after another 20 seconds.
 package assess
 
 import (
@@ -180,7 +180,7 @@ type Topic struct {
 }
 
 // Job assesses a running job. It usually takes a few seconds. It waits up to 12 seconds for the
-// metrics of a job that has just started, and reads records for at most a minute.
+// metrics of a job that has just started, and reads records for at most 80 seconds.
 //
 // An error means that Flink or a cluster could not be asked, or is [ErrNotRunning],
 // [ErrSameCluster], [flinkrest.ErrJobNotFound] or [flinkrest.ErrAmbiguous]. A topic that could

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -21,6 +22,11 @@ const (
 	maxCandidates, concurrentCandidates = 500, 16
 	// lastRecords is how many of a partition's records are read whatever their age, in the second attempt.
 	lastRecords = 20
+	// rivalSearches is how many target topics [findRivals] searches for a whole job, and leastRivals is the
+	// smallest share of one source topic.
+	rivalSearches, leastRivals = 2000, 4
+	// rivalTime limits that search.
+	rivalTime = 20 * time.Second
 )
 
 // findTarget sets the target topic, or lists the candidates if there are several. The second attempt
@@ -43,7 +49,7 @@ func (s *topicStudy) findTarget(ctx context.Context) error {
 }
 
 // findCandidates looks for the source's values in the topic with the same name, and then in the
-// other topics of the target. It reads the sampled period, and at least the last records of each partition.
+// other topics of the target. If the first has copies, it leaves the others to [findRivals].
 func (s *topicStudy) findCandidates(ctx context.Context, last int64) error {
 	if len(s.originals.Records) == 0 {
 		return nil
@@ -52,36 +58,60 @@ func (s *topicStudy) findCandidates(ctx context.Context, last int64) error {
 		_ = ctxtime.Sleep(ctx, rereadPause) // the reads report a canceled context
 	}
 	originals := sample.NewIndex(s.originals.Records, sample.ValueOnly)
-	holdsCopies := func(topic string) (found, active bool, err error) {
-		w, err := openWindow(ctx, s.target, topic, s.sampleStart)
-		if err != nil {
-			return false, false, err
-		}
-		spans := w.Spans(func(log peek.Log) (from, to int64) {
-			active = active || w.begin(log) < log.High
-			return min(w.begin(log), log.High-last), log.High
-		})
-		got, err := w.Read(ctx, sample.Shorten(spread(spans, 16), sampleSize/2)...)
-		var copies sample.Tally
-		for _, r := range got.Records {
-			copies.Add(r, r.Value != 0 && originals.Has(r))
-		}
-		return copies.Reaches(5), active, err // unrelated topics can share a few trivial values
-	}
 	sameNameIsActive := false
 	if s.target.Partitions(s.Source) > 0 {
-		found, active, err := holdsCopies(s.Source)
+		found, active, err := s.holdsCopies(ctx, originals, s.Source, last)
 		if err != nil || found {
 			s.candidates = []string{s.Source}
 			return err
 		}
 		sameNameIsActive = active
 	}
-	others := s.otherTopics()
-	searched := others[:min(len(others), maxCandidates)]
+	s.search(ctx, s.otherTopics(), maxCandidates, last)
+	// The job may transform the records into the topic with the same name, while another
+	// program copies them.
+	if len(s.candidates) > 0 && sameNameIsActive {
+		s.candidates = append(s.candidates, s.Source)
+	}
+	return ctx.Err()
+}
+
+// findRivals searches the other target topics for each topic whose copies were found under its own name, because
+// something else may have made those copies. If another topic has copies too, the target is unknown: no
+// record shows who wrote it. The search has its own time limit, so it takes no time from the comparisons.
+func findRivals(ctx context.Context, studies []*topicStudy) {
+	ctx, cancel := context.WithTimeout(ctx, rivalTime)
+	defer cancel()
+	var guessed []*topicStudy
+	taken := map[string]bool{}
+	for _, s := range studies {
+		taken[s.Target] = true
+		if s.err == nil && slices.Equal(s.candidates, []string{s.Source}) {
+			guessed = append(guessed, s)
+		}
+	}
+	parallel.Each(len(guessed), 4, func(i int) {
+		s := guessed[i]
+		others := slices.DeleteFunc(s.otherTopics(), func(topic string) bool { return taken[topic] })
+		s.search(ctx, others, max(rivalSearches/len(guessed), leastRivals), lastRecords)
+		if len(s.candidates) > 1 { // the comparison may describe the records of another copier
+			s.Target = ""
+			s.TargetPartitions = 0
+			s.Compression = ""
+			s.Foreign = 0
+			s.unexplained = 0
+			s.comparison = comparison{repeats: s.repeats}
+		}
+	})
+}
+
+// search adds the topics that hold copies to the candidates. It reads only the first limit topics.
+func (s *topicStudy) search(ctx context.Context, topics []string, limit int, last int64) {
+	originals := sample.NewIndex(s.originals.Records, sample.ValueOnly)
+	searched := topics[:min(len(topics), limit)]
 	found, failed := make([]bool, len(searched)), make([]error, len(searched))
-	parallel.Each(len(searched), concurrentCandidates, func(i int) { found[i], _, failed[i] = holdsCopies(searched[i]) })
-	s.unsearched = len(others) - len(searched)
+	parallel.Each(len(searched), concurrentCandidates, func(i int) { found[i], _, failed[i] = s.holdsCopies(ctx, originals, searched[i], last) })
+	s.unsearched = len(topics) - len(searched)
 	for i, topic := range searched {
 		if failed[i] != nil {
 			s.unsearched++
@@ -89,12 +119,25 @@ func (s *topicStudy) findCandidates(ctx context.Context, last int64) error {
 			s.candidates = append(s.candidates, topic)
 		}
 	}
-	// The job may transform the records into the topic with the same name, while another
-	// program copies them.
-	if len(s.candidates) > 0 && sameNameIsActive {
-		s.candidates = append(s.candidates, s.Source)
+}
+
+// holdsCopies reports whether a target topic has values of the originals, and whether it has any record in
+// the sampled period. It reads that period, and at least the last records of each partition.
+func (s *topicStudy) holdsCopies(ctx context.Context, originals *sample.Index, topic string, last int64) (found, active bool, err error) {
+	w, err := openWindow(ctx, s.target, topic, s.sampleStart)
+	if err != nil {
+		return false, false, err
 	}
-	return ctx.Err()
+	spans := w.Spans(func(log peek.Log) (from, to int64) {
+		active = active || w.begin(log) < log.High
+		return min(w.begin(log), log.High-last), log.High
+	})
+	got, err := w.Read(ctx, sample.Shorten(spread(spans, 16), sampleSize/2)...)
+	var copies sample.Tally
+	for _, r := range got.Records {
+		copies.Add(r, r.Value != 0 && originals.Has(r))
+	}
+	return copies.Reaches(5), active, err // unrelated topics can share a few trivial values
 }
 
 // otherTopics lists the target's other topics. Names that resemble the source's come first.

@@ -105,6 +105,7 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 			s.locateStart(reading)
 		}
 	})
+	findRivals(ctx, studies)
 	if err := ctx.Err(); err != nil {
 		return err
 	}

@@ -115,3 +115,29 @@ func TestJob_DoesNotTakeARepeatedValueForASecondCopy(t *testing.T) {
 	s.run(records, exact)
 	s.expect(assess.Ready)
 }
+
+func TestJob_AsksForTheTargetIfAnotherTopicHasCopiesToo(t *testing.T) {
+	t.Parallel()
+	for _, other := range []string{"logs_f", "archive"} {
+		t.Run(other, func(t *testing.T) {
+			t.Parallel()
+			s := newStage(t)
+			s.topic("logs", 2)
+			s.target.create(other, 2)
+			records := s.records("logs", 2, 20)
+			s.run(records, exact)
+			s.expect(assess.Ready)
+			s.copy(records, func(_ int, r *kgo.Record) bool {
+				r.Topic = other
+				return true
+			})
+			if got := s.expect(assess.NeedsDecision, "any of these topics").Topics[0]; got.Target != "" || got.Compared > 0 {
+				t.Errorf("got %+v, want no target and no comparison", got)
+			}
+			for _, target := range []string{"logs", other} {
+				s.known = map[string]string{"logs": target}
+				s.expect(assess.Ready)
+			}
+		})
+	}
+}

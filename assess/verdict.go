@@ -152,12 +152,15 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 	plainSQL := passive && len(job.where) == 0 && job.isSQL()
 	sources := map[string][]string{}
 	levels := map[offsetmap.Isolation]bool{}
-	var fitting []string
+	var fitting, partlySearched []string
 	for _, s := range studies {
 		unmatched := len(s.originals.Records) > 0 && s.found == 0
 		explained = explained && s.err == nil && !unmatched && s.missing == 0
 		if s.found > 0 {
 			sources[s.Target] = append(sources[s.Target], s.Source)
+		}
+		if s.found > 0 && s.unsearched > 0 {
+			partlySearched = append(partlySearched, s.Source)
 		}
 		if s.logs != nil {
 			fitting = append(fitting, s.Source)
@@ -166,6 +169,10 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 			levels[level] = true
 			r.Isolation = level
 		}
+	}
+	if len(partlySearched) > 0 {
+		r.note("Not every target topic was searched for copies of %s. If something else copies such a topic too, check which target topic this job writes.",
+			english.Few(partlySearched))
 	}
 	if len(levels) > 1 {
 		r.Isolation = ""

@@ -77,7 +77,7 @@ func (e *RefusedError) Error() string {
 	case e.Act == "":
 		return reasons
 	case len(e.Before) == 0:
-		return fmt.Sprintf("%s refused, nothing was written: %s", e.Act, reasons)
+		return fmt.Sprintf("%s refused, and this step wrote nothing: %s", e.Act, reasons)
 	default:
 		return fmt.Sprintf("%s refused after %s: %s", e.Act, strings.Join(e.Before, ", "), reasons)
 	}

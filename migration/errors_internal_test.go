@@ -70,7 +70,7 @@ func TestRefusalListsEveryReason(t *testing.T) {
 		{Check: "source/offset-expired", Severity: offsetmap.Block, Scope: "orders-0", Detail: "200 offsets are gone"},
 		{Check: "connector/state", Severity: offsetmap.Block, Detail: "PAUSED"},
 	}}, nil)
-	for _, part := range []string{"start refused, nothing was written", "source/offset-expired orders-0: 200 offsets are gone", "connector/state: PAUSED"} {
+	for _, part := range []string{"start refused, and this step wrote nothing", "source/offset-expired orders-0: 200 offsets are gone", "connector/state: PAUSED"} {
 		if !strings.Contains(err.Error(), part) {
 			t.Errorf("%q is not in %q", part, err)
 		}

@@ -54,6 +54,8 @@ type Case struct {
 	storedDiff offsetmap.Diff                                  // stored offsets compared with the migration's
 	connector  *lint.Connector                                 // see linted
 	byTopic    map[string][]startPosition                      // see startPositions
+	// writers names, by target topic, another connector that keeps writing after the stop.
+	writers map[string]string
 }
 
 // A Reporter collects the findings of one check.

@@ -204,8 +204,12 @@ func deliveredBeyond(c *Case, all []partitionDelivery, r *Reporter) {
 			total = most
 			bound = "at most "
 		}
-		text := fmt.Sprintf("%s the first %s from the cutover offset onward (%s) of %s are already on the target and would be duplicated",
-			many, english.Count(d.Ahead, "record"), english.Count(d.BeyondBytes, "byte"), d.TopicPartition)
+		which := many + " the first " + english.Count(d.Ahead, "record")
+		if d.Ahead == 1 {
+			which = "the first record"
+		}
+		text := fmt.Sprintf("%s from the cutover offset onward (%s) of %s %s already on the target and would be duplicated",
+			which, english.Count(d.BeyondBytes, "byte"), d.TopicPartition, english.Agree(d.Beyond, "is", "are"))
 		if scope := withCount(d, d.Beyond); allowed == nil {
 			r.Block(scope, "%s; maxDuplicates is not attested", text)
 		} else {

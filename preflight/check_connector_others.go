@@ -88,7 +88,8 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 				continue
 			}
 			if len(selects) > 0 {
-				o.report(r, "it copies to %s%s", english.List(selects, maxListed), where)
+				o.report(r, "the other connector copies to %s%s", english.List(selects, maxListed), where)
+				c.noteWriter(o, selects)
 				continue
 			}
 		}
@@ -96,12 +97,22 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 		active = without(active, func(t string) bool { return !ours[t] })
 		switch {
 		case len(active) > 0:
-			o.report(r, "it has written to %s%s", english.List(active, maxListed), where)
+			o.report(r, "the other connector has written to %s%s", english.List(active, maxListed), where)
+			c.noteWriter(o, active)
 		case tracked || o.mirrors():
 		case o.Active.Err() != nil:
 			r.unmadef(o.Name, "cannot tell which topics the other connector has written to: %w", o.Active.Err())
 		default:
 			r.Warn(o.Name, "not proven: the workers do not track which topics the other connector writes (topic.tracking.enable)")
+		}
+	}
+}
+
+// noteWriter records the target topics that another connector will still write to after the stop.
+func (c *Case) noteWriter(o OtherConnector, targets []string) {
+	if c.Question.Running && isKnown(o.Writes) && !o.idle() && o.Name != c.Question.Predecessor.Name {
+		for _, target := range targets {
+			c.writers[target] = o.Name
 		}
 	}
 }

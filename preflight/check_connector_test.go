@@ -97,7 +97,7 @@ func TestWhatOtherClassesHaveWritten(t *testing.T) {
 		kind, topics string // the body of GET /connectors/jdbc/topics
 		want         string
 	}{
-		"one of ours":    {"source", `{"jdbc":{"topics":["orders","invoices"]}}`, "block connector/double-writer: it has written to orders, and is RUNNING with 1 task"},
+		"one of ours":    {"source", `{"jdbc":{"topics":["orders","invoices"]}}`, "block connector/double-writer: the other connector has written to orders, and is RUNNING with 1 task"},
 		"others":         {"source", `{"jdbc":{"topics":["invoices"]}}`, ""},
 		"a sink's":       {"sink", `{"jdbc":{"topics":["orders"]}}`, ""},
 		"not told":       {"source", "", "block connector/double-writer: could not be checked: cannot tell which topics the other connector has written to"},
@@ -457,4 +457,27 @@ func TestTheConnectorIsNotComparedIfNoConfigIsGiven(t *testing.T) {
 	l := newLab(t, setup{})
 	l.set("tasks.max", "7")
 	l.want(l.judge())
+}
+
+func TestAnotherConnectorsWritesBlockWhileTheJobRuns(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	defer l.mirror("other", connectrest.StateRunning, "topics", "orders")()
+	l.question.Running = true
+	blocks := func(check string) bool {
+		return slices.ContainsFunc(found(l.judge(), check), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Block })
+	}
+	for _, waiver := range []offsetmap.Acceptance{
+		{Check: "connector/double-writer", Scope: "other", By: "ann", Reason: "by design"},
+		{Check: "target/other-writers", Scope: "orders", By: "ann", Reason: "by design"},
+		{Check: "target/ends-moved", Scope: "orders", By: "ann", Reason: "by design"},
+	} {
+		if !blocks(waiver.Check) {
+			t.Errorf("%s does not block, want it to block until it is waived", waiver.Check)
+		}
+		l.question.Acceptances = append(l.question.Acceptances, waiver)
+		if blocks(waiver.Check) {
+			t.Errorf("%s blocks, want its waiver to cover it", waiver.Check)
+		}
+	}
 }

@@ -157,6 +157,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	c.stored = c.mirrorOffsets()
 	c.measured = c.measure()
 	c.storedDiff = c.diff()
+	c.writers = map[string]string{}
 
 	var findings []offsetmap.Finding
 	var results []Result
@@ -195,8 +196,18 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	if q.Running {
 		findings = append(q.whileRunning(findings), q.Assessed...)
 	}
-	findings = offsetmap.Accept(append(findings, c.endsMovedFindings()...), q.acceptances(findings))
-	findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkid.TargetEndsMoved })
+	findings = append(findings, c.endsMovedFindings()...)
+	for target, writer := range c.writers { // the observation after the stop may see one of its records
+		findings = append(findings, offsetmap.Finding{
+			Check: checkid.TargetOtherWriters, Severity: offsetmap.Block, Acceptable: offsetmap.Exact, Scope: target,
+			Detail: "connector " + writer + " also writes to topic " + target + " on the target",
+		})
+	}
+	findings = offsetmap.Accept(findings, q.acceptances(findings))
+	findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
+		foreseen := f.Detail != "" && f.Severity == offsetmap.Block
+		return f.Check == checkid.TargetEndsMoved && !foreseen
+	})
 	q.tolerate(findings)
 	report := Report{
 		Rows: c.Rows, Findings: findings, Results: countAndSort(append(results, c.ruleResults()...), findings),
@@ -307,17 +318,18 @@ func (f Facts) namingPolicy() offsetmap.Fact[mm2config.Policy] {
 	return offsetmap.NotKnown[mm2config.Policy](f.Connector.Err())
 }
 
-// endsMovedFindings returns a target/ends-moved finding for every partition, if the input has any
-// waiver of that check. Only later steps report the check, so planning needs these
-// findings to tell which of the waivers are unused.
+// endsMovedFindings returns a target/ends-moved finding for each partition that another connector writes to,
+// because the start would refuse it after the stop. If the input has any waiver of that check, the other
+// partitions get a finding without a detail, which only tells which of the waivers are unused.
 func (c *Case) endsMovedFindings() []offsetmap.Finding {
-	of := func(a offsetmap.Acceptance) bool { return a.Check == checkid.TargetEndsMoved }
-	if !slices.ContainsFunc(c.Question.Acceptances, of) {
-		return nil
-	}
+	hasWaiver := slices.ContainsFunc(c.Question.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == checkid.TargetEndsMoved })
 	r := reporterOf(checkid.TargetEndsMoved)
-	for tp := range c.measured {
-		r.Block(tp.String(), "")
+	for tp, m := range c.measured {
+		if writer := c.writers[m.TargetTopic]; writer != "" {
+			r.Block(tp.String(), "connector %s also writes to topic %s on the target, so the cutover would halt after the stop", writer, m.TargetTopic)
+		} else if hasWaiver {
+			r.Block(tp.String(), "")
+		}
 	}
 	return r.findings
 }

@@ -280,3 +280,16 @@ func TestOnlyTheFirstWordOfACommandBecomesTheInvokedName(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
+
+func TestRemedies_GiveOnlyThePartForTheScope(t *testing.T) {
+	t.Parallel()
+	parts := map[string]string{"sinks": "two clusters", "unproven": "only if it writes to the target", "orders": "gained the topic"}
+	for scope := range parts {
+		got := preflight.Remedies([]offsetmap.Finding{{Check: preflight.CheckNotReplaced, Scope: scope}})[preflight.CheckNotReplaced]
+		for other, part := range parts {
+			if strings.Contains(got, part) != (other == scope) {
+				t.Errorf("the remedy for the scope %s is %q, want %q only for the scope %s", scope, got, part, other)
+			}
+		}
+	}
+}

@@ -43,7 +43,7 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 	case needsNewDraft, approved && refusedBeforeStop: // a fix can change the draft
 		return hint.Next(err, "{run:cutover --dry-run}, which prints a new draft")
 	case refused && errors.Is(err, migration.ErrDrift):
-		return hint.Next(err, "{run:cutover}, after you fix the cause and run {run:plan --replace}")
+		return hint.Next(err, "{run:plan --replace}, after you fix the cause; then {run:cutover}")
 	}
 	return hint.Next(err, "%s, after you fix the cause", again)
 }

@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -35,5 +36,14 @@ func TestAdviseCutover_ContinuesTheCutover(t *testing.T) {
 	}
 	if err := adviseCutover(t.Context(), again, &migration.CutoverResult{}, nil); err != nil {
 		t.Errorf("a success became %v", err)
+	}
+}
+
+func TestAdviseCutover_ReplacesADriftedPlanFirst(t *testing.T) {
+	t.Parallel()
+	err := errors.Join(&migration.RefusedError{}, migration.ErrDrift)
+	got := advice.Of(adviseCutover(t.Context(), CutoverOptions{}.step(), &migration.CutoverResult{Savepoint: "file:/sp"}, err))
+	if strings.Join(got.Command, " ") != "plan --replace" {
+		t.Errorf("the next step is %q, want plan --replace", got.Command)
 	}
 }

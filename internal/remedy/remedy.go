@@ -3,12 +3,14 @@
 package remedy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -32,6 +34,10 @@ func ByCheck(findings []offsetmap.Finding, reader hint.Reader) map[string]string
 	out := map[string]string{}
 	for i, text := range worded(findings, reader) {
 		f := findings[i]
+		if earlier := out[f.Check]; f.Check == checkid.FlinkNotReplaced && earlier != "" && earlier != text {
+			entry, _ := catalog.Lookup(f.Check) // it covers every scope
+			text = reader.Expand(entry.Remedy)
+		}
 		replaces := out[f.Check] == "" || !f.Unmade
 		if text != "" && replaces {
 			out[f.Check] = text
@@ -83,6 +89,8 @@ func worded(findings []offsetmap.Finding, reader hint.Reader) []string {
 			continue
 		case f.Unmade && slices.Contains(abortingChecks, f.Check):
 			entry.Remedy = retryRemedy
+		case f.Check == checkid.FlinkNotReplaced:
+			entry.Remedy = cmp.Or(sinkRemedies[f.Scope], sourceRemedy)
 		}
 		if expanded[entry.Remedy] == "" {
 			expanded[entry.Remedy] = reader.Expand(entry.Remedy)
@@ -102,6 +110,17 @@ var abortingChecks = []string{
 const retryRemedy = `The transactions could not be read, so do not change them or the job yet. ` +
 	`If a broker or a coordinator is unavailable, wait for it or restore it. ` +
 	"If access is denied, grant the ACLs that `{run:acls}` lists. Then run the step again."
+
+// sinkRemedies holds the parts of the remedy of flink/not-replaced by scope. sourceRemedy is the part for all other scopes.
+var sinkRemedies = map[string]string{
+	"sinks": "Check in the job's code or SQL where each sink writes. If a source is written to two clusters, make a migration for each. " +
+		"If something else takes over the other sinks, if nobody needs them, or if the sinks only divide the topics among themselves, waive the finding.",
+	jobgraph.Unproven: "Check in the job's code or SQL where the sink writes, and waive the finding only if it writes to the target.",
+}
+
+const sourceRemedy = "Migrate all sources, and list each topic both in the migration's topics and in the connector's. " +
+	"If the job has gained the topic since init, run init again in a new directory, with the job's topic pattern if it has one. " +
+	"If something else takes over that part of the job, or if nobody needs it, waive the finding by its scope."
 
 // WithCommands gives another command line to each step in a stored text, which has the form that
 // [Program] writes. It returns the text unchanged if command is nil.

@@ -54,9 +54,14 @@ func (j *judge) cutoverPending() bool {
 	if v.Draft != nil || v.StopIsNew {
 		return true
 	}
-	paused := v.Stop != nil && v.Progress.Stop > 0 && !v.Progress.Started && !v.ReturnedSinceStop()
 	hasLastPlan := j.Plan != nil && v.LastOfPlan != nil && v.LastOfPlan.Plan == j.Plan.Digest
-	return paused && !hasLastPlan
+	return j.paused() && !hasLastPlan
+}
+
+// paused reports whether a cutover has stopped the job, and nothing has resumed copying since.
+func (j *judge) paused() bool {
+	v := j.Journal
+	return v.Stop != nil && v.Progress.Stop > 0 && !v.Progress.Started && !v.ReturnedSinceStop()
 }
 
 // The stage.
@@ -264,6 +269,8 @@ func (j *judge) stageBeforeResume() Status {
 		return status(Drifted, "", "Connect stores an offset entry that does not belong to source alias %q: %s", j.Plan.Body.Connector.SourceAlias, stored.Foreign[0])
 	case grown != "" && j.cutoverPending():
 		return status(Superseded, "", "the Flink job has run since the plan was made: %s", grown)
+	case grown != "" && j.paused(): // a new plan continues the cutover, and its checks notice a run of the connector
+		return status(Drifted, "", "another producer has written to the target since the plan was made: %s", grown)
 	case grown != "":
 		return status(Drifted, engine.Rollback, "%s; the journal has no resume of the plan", grown)
 	}

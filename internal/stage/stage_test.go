@@ -198,11 +198,12 @@ func TestOf_InACutover(t *testing.T) {
 		"the worker is silent": {planned, func(f *Facts) {
 			f.Live.Connector = offsetmap.NotKnown[engine.Connector](errLost)
 		}, Unknown, "status", true},
-		"no worker has the connector": {planned, is("UNASSIGNED"), Unknown, "status", true},
-		"the resume has not arrived":  {resumed, func(*Facts) {}, Started, same, true},
-		"the worker's state is late":  {resumed, func(f *Facts) { grown(f); f.Live.JustResumed = true }, Unknown, "status", false},
-		"resumed":                     {resumed, is("RUNNING"), Running, "watch", false},
-		"a new draft after a halt":    {planned + ", draft done", grown, Superseded, "cutover", false},
+		"no worker has the connector":  {planned, is("UNASSIGNED"), Unknown, "status", true},
+		"the resume has not arrived":   {resumed, func(*Facts) {}, Started, same, true},
+		"the worker's state is late":   {resumed, func(f *Facts) { grown(f); f.Live.JustResumed = true }, Unknown, "status", false},
+		"resumed":                      {resumed, is("RUNNING"), Running, "watch", false},
+		"a new draft after a halt":     {planned + ", draft done", grown, Superseded, "cutover", false},
+		"another producer has written": {planned, grown, Drifted, "plan --replace", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := plan(t, offsetmap.SourceOffset{})
