@@ -122,7 +122,8 @@ func notReplaced(c *Case, r *Reporter) {
 			unproven = append(unproven, graph.Sinks[i])
 		case copiesMissing:
 			unexplained = append(unexplained, fmt.Sprintf(
-				"the target has none of the last records that sink %s got, so the connector does not replace that sink", graph.Sinks[i]))
+				"the topics that the connector would write have none of the last records that sink %s got, "+
+					"so the sink writes to another cluster or to other topics", graph.Sinks[i]))
 		}
 	}
 	if len(unexplained) > 0 {

@@ -12,7 +12,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -111,10 +110,6 @@ func (n *initializer) runChecks(ctx context.Context) (_ []offsetmap.Finding, err
 func (n *initializer) concernsUnknownTarget(f offsetmap.Finding) bool {
 	if strings.HasPrefix(f.Check, "source/") { // these checks do not use the target's name
 		return false
-	}
-	aboutSinks := f.Scope == "sinks" || f.Scope == jobgraph.Unproven
-	if f.Check == checkid.FlinkNotReplaced && aboutSinks { // a sink's records may have been searched for in the wrong topic
-		return len(n.unknownTargets) > 0
 	}
 	topic, _, _ := strings.Cut(f.Scope, ":")
 	if tp, err := offsetmap.ParseTopicPartition(topic); err == nil && !slices.Contains(n.m.Topics, topic) {
