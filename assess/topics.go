@@ -105,7 +105,6 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 			s.locateStart(reading)
 		}
 	})
-	findRivals(ctx, studies)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -132,8 +131,9 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 	for _, s := range studies {
 		s.findUnread(job, onlyNewer)
 	}
+	findRivals(ctx, studies) // last, so that it does not come between the samples and the metrics
 	r.judgeTopics(studies, job)
-	return nil
+	return ctx.Err()
 }
 
 // positionsByTopic sorts the positions, and groups them.
