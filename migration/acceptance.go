@@ -235,7 +235,7 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	sampledAt := m.now()
 	f.connector = factOf(m.connectorInfo(ctx))
 	f.others = factOf(m.cfg.Connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
-	f.current = m.readBaselineValues(ctx, plan, priorReads{})
+	f.current = m.readBaselineValues(ctx, plan)
 	f.source = partitionsOf(ctx, m.cfg.Source.Admin, plan.Body.Source.ID, topicsOf(plan))
 	f.target = partitionsOf(ctx, m.cfg.Target.Admin, plan.Body.Target.ID, targetTopics(plan))
 	if rest := f.sampleInterval - m.now().Sub(sampledAt); rest > 0 {

@@ -42,7 +42,7 @@ type baselineValues struct {
 
 // baseline captures the baseline of a plan. It never fails: a part that cannot be read
 // records the reason.
-func (m *Migration) baseline(ctx context.Context, plan *offsetmap.Plan, prior priorReads) *journal.Baseline {
+func (m *Migration) baseline(ctx context.Context, plan *offsetmap.Plan) *journal.Baseline {
 	hash := func(part namedValues) journal.Fingerprints {
 		contents, ok := part.Get()
 		f := newFingerprints(contents, len(contents) > mostFingerprints)
@@ -51,27 +51,25 @@ func (m *Migration) baseline(ctx context.Context, plan *offsetmap.Plan, prior pr
 		}
 		return f
 	}
-	now := m.readBaselineValues(ctx, plan, prior)
+	now := m.readBaselineValues(ctx, plan)
 	return &journal.Baseline{
 		TopicConfigs: hash(now.topicConfigs), ACLs: hash(now.acls), Groups: hash(now.groups),
 		SourceFlowTopics: hash(now.sourceFlowTopics), TargetFlowTopics: hash(now.targetFlowTopics),
 	}
 }
 
-func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan, prior priorReads) baselineValues {
+func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan) baselineValues {
 	ctx, cancel := context.WithTimeout(ctx, baselineTimeout)
 	defer cancel()
 	topics := targetTopics(plan)
 	source, target := m.cfg.Source.Admin, m.cfg.Target.Admin
-	var v baselineValues
-	prior.readAll(
-		func() { v.topicConfigs = factOf(topicConfigs(ctx, target, topics)) },
-		func() { v.acls = factOf(topicACLs(ctx, target, topics)) },
-		func() { v.groups = factOf(idleGroups(ctx, target)) },
-		func() { v.sourceFlowTopics = factOf(flowTopics(ctx, source)) },
-		func() { v.targetFlowTopics = factOf(flowTopics(ctx, target)) },
-	)
-	return v
+	return baselineValues{
+		topicConfigs:     factOf(topicConfigs(ctx, target, topics)),
+		acls:             factOf(topicACLs(ctx, target, topics)),
+		groups:           factOf(idleGroups(ctx, target)),
+		sourceFlowTopics: factOf(flowTopics(ctx, source)),
+		targetFlowTopics: factOf(flowTopics(ctx, target)),
+	}
 }
 
 // targetTopics are the target's topics of a plan, sorted.

@@ -111,12 +111,10 @@ func (m *Migration) describeSkipped(ctx context.Context, reasons map[string]stri
 }
 
 // otherTopics returns the number of partitions of each source topic that the plan does not
-// have, by topic id. A topic that it cannot list or identify later counts as a new one,
-// which is the stricter case, so an error does not stop the start.
-func (m *Migration) otherTopics(ctx context.Context, plan *offsetmap.Plan) map[string]int {
-	ctx, cancel := context.WithTimeout(ctx, baselineTimeout)
-	defer cancel()
-	source, _ := kafkaread.Topics(ctx, m.cfg.Source.Admin)
+// have, by topic id. A topic that the facts do not list or identify later counts as a new one,
+// which is the stricter case.
+func otherTopics(plan *offsetmap.Plan, facts preflight.Facts) map[string]int {
+	source, _ := facts.Source.Get()
 	planned := engine.WaveTopics(plan)
 	out := map[string]int{}
 	for name, t := range source.Topics {

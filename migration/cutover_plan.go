@@ -26,6 +26,7 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	}
 	if before := c.prior.beforeStop; before != nil && !c.isFresh(before.At) { // the stop has taken long
 		c.prior.beforeStop = nil
+		c.prior.baseline = nil
 	}
 	var approved *Draft
 	if c.req.Approval.Digest != "" && c.readApprovedDraft(past) == nil { // the start reports an approval that is not valid

@@ -386,6 +386,9 @@ func (c *cutover) createAndRecheck(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("the job keeps running: %w", err)
 	}
+	if c.req.Approval.Digest != "" { // this call will start the connector, and the baseline cannot halt it
+		c.prior.baseline = c.m.baseline(ctx, &offsetmap.Plan{Body: c.Draft.Body})
+	}
 	if c.isFresh(c.trial.facts.At) {
 		c.prior.beforeStop = &c.trial.facts
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -20,6 +20,7 @@ import (
 type priorReads struct {
 	job        flinkrest.Job            // the job that was found running, with its id and name
 	beforeStop *preflight.Facts         // from just before the stop
+	baseline   *journal.Baseline        // also from just before the stop
 	delivery   preflight.DeliveryReader // holds the records that were read ahead
 	connect    Connect                  // a client that remembers the last offsets
 	recent     *recentFacts
@@ -50,15 +51,6 @@ func (m *Migration) connectAfter(prior priorReads) Connect {
 func (p priorReads) allowConcurrency() bool {
 	const mostPartitions = 20_000
 	return p.beforeStop != nil && len(p.beforeStop.Ranges) <= mostPartitions
-}
-
-// readAll runs independent reads.
-func (p priorReads) readAll(reads ...func()) {
-	atOnce := 1
-	if p.allowConcurrency() {
-		atOnce = len(reads)
-	}
-	parallel.Each(len(reads), atOnce, func(i int) { reads[i]() })
 }
 
 // recentFacts lets consecutive steps of a cutover share one observation. Planning and the check

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -32,5 +33,31 @@ func TestCutoverReadsTheJobsLastRecordsBeforeTheStop(t *testing.T) {
 	}
 	if !slices.ContainsFunc(done.Plan.Body.Findings, func(f offsetmap.Finding) bool { return f.Check == "boundary/delivered-evidence" }) {
 		t.Errorf("want evidence of the delivery among the findings %v", done.Plan.Body.Findings)
+	}
+}
+
+func TestCutoverReadsTheBaselineBeforeTheStop(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	draft := j.draft()
+	var paused atomic.Bool
+	var requests atomic.Int64
+	for _, key := range []kmsg.Key{kmsg.DescribeConfigs, kmsg.DescribeACLs, kmsg.ListGroups} {
+		j.target.ControlKey(int16(key), func(kmsg.Request) (kmsg.Response, error, bool) {
+			if paused.Load() {
+				requests.Add(1)
+			}
+			return nil, nil, false
+		})
+	}
+	p := j.process().on(beforeStop, func() { paused.Store(true) }).on(afterResume, func() { paused.Store(false) })
+	p.reach(migration.StageStarted, draft, until(migration.StageStarted))
+	if n := requests.Load(); n > 0 {
+		t.Errorf("the pause includes %d requests for the target's configs, ACLs or groups, want none", n)
+	}
+	entries, err := j.journal.Read(t.Context())
+	hasBaseline := func(e journal.Entry) bool { return e.Baseline != nil && len(e.Baseline.TopicConfigs.Of) > 0 }
+	if err != nil || !slices.ContainsFunc(entries, hasBaseline) {
+		t.Errorf("want a baseline with the topics' configs in the journal, got %v, %v", entries, err)
 	}
 }

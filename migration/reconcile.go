@@ -430,11 +430,11 @@ func (r *reconciler) recordStart(ctx context.Context) error {
 	e := journal.Entry{
 		Act: journal.OpStart, Phase: journal.PhaseDone, Plan: r.plan.Digest, Approved: r.approvedBy, Draft: r.approvedDraft,
 		Ends: targetEnds(r.plan, r.seen), Lag: lagBeforeStart(r.plan, measured),
+		Baseline: r.prior.baseline, OtherTopics: otherTopics(r.plan, r.observer.facts),
 	}
-	r.prior.readAll(
-		func() { e.Baseline = r.m.baseline(ctx, r.plan, r.prior) },
-		func() { e.OtherTopics = r.m.otherTopics(ctx, r.plan) },
-	)
+	if e.Baseline == nil {
+		e.Baseline = r.m.baseline(ctx, r.plan)
+	}
 	return r.m.journal(ctx, e)
 }
 

@@ -243,7 +243,8 @@ type AddedPartition struct {
 }
 
 // A Baseline records the state that MirrorMaker 2 can sync besides records: topic configs,
-// ACLs and group offsets. It is captured just before the connector first resumes.
+// ACLs and group offsets. It is captured before the connector first resumes: by an approved
+// cutover just before it stops the job, and otherwise just before the resume.
 // Migration.AcceptanceList compares the current state with it.
 type Baseline struct {
 	// TopicConfigs covers the config overrides of each of the plan's target topics.
