@@ -168,7 +168,11 @@ func (o *owner) answer() {
 	}
 	edits := []string{"# isolation: {value: LEVEL}", "isolation: {value: " + level + "}", "\n# accept:", "\naccept:", "\n#   - {check:", "\n  - {check:"}
 	for _, t := range o.topics() {
-		edits = append(edits, fmt.Sprintf(`  %q: ""`, t.from), fmt.Sprintf("  %q: %q", t.from, t.to))
+		line := fmt.Sprintf("  %q: %q", t.from, t.to)
+		if t.to == t.from { // the file says to remove the line
+			line = ""
+		}
+		edits = append(edits, fmt.Sprintf(`  %q: ""`, t.from), line)
 	}
 	o.edit("migration.yaml", edits...)
 	if o.second == copies { // nobody wants every record twice
