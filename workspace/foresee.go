@@ -108,7 +108,9 @@ func (n *initializer) runChecks(ctx context.Context) (_ []offsetmap.Finding, err
 
 // concernsUnknownTarget reports whether a finding is about a topic that was checked under a name that is only a guess.
 func (n *initializer) concernsUnknownTarget(f offsetmap.Finding) bool {
-	if strings.HasPrefix(f.Check, "source/") { // these checks do not use the target's name
+	seenInRecords := func(r assess.Reason) bool { return r.Check == f.Check && r.Scope == f.Scope }
+	// The checks of the source do not use the target's name.
+	if strings.HasPrefix(f.Check, "source/") || slices.ContainsFunc(n.found.Assessment.Reasons, seenInRecords) {
 		return false
 	}
 	topic, _, _ := strings.Cut(f.Scope, ":")
