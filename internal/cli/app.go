@@ -43,6 +43,7 @@ type app struct {
 	brief   bool               // the files that were written or left out are not listed
 
 	fileExported bool // file comes from the environment
+	isSet        bool // file is a directory of migrations
 
 	chart *chartJob // nil unless the program runs as a Job of the Helm chart
 }
@@ -287,6 +288,7 @@ func (a *app) settleFlags(cmd *cobra.Command, _ []string) error {
 	if err := checkValues(cmd); err != nil {
 		return err
 	}
+	a.settleFile()
 	if !slices.Contains(flagWords["output"], a.output) {
 		return hint.Usagef("-o %s: want table, wide, json or yaml", a.output)
 	}

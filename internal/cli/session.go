@@ -55,6 +55,9 @@ func (a *app) openFiles(more ...migration.Option) (*session.Session, error) {
 
 // readFile reads migration.yaml into a.read. The adjustments apply before the file is validated.
 func (a *app) readFile(adjustments ...func(*config.Migration)) error {
+	if a.isSet {
+		return a.errIsSet()
+	}
 	m, err := config.Read(a.file, adjustments...)
 	if err == nil {
 		a.read = m

@@ -24,6 +24,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
+// FileName is the name of a migration file in a directory of migrations.
+const FileName = "migration.yaml"
+
 // ConnectorFileName is the name of the connector config that is generated next to the migration file.
 const ConnectorFileName = "connector.json"
 

@@ -21,7 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// JobName is the name of every job.
+// JobName is the default name of a job.
 const JobName = "copy-orders"
 
 // Config describes a cluster and its job.
@@ -30,6 +30,8 @@ type Config struct {
 	Source, Target []string
 	// SinkOptions are added to the options of the job's producer, for example to compress large records.
 	SinkOptions []kgo.Opt
+	// Name is the name of the job. By default, [JobName].
+	Name string
 	// Topics are the topics of the job's source. At least one is required, and each must exist on both clusters.
 	Topics []string
 	// Pattern makes that source also read the topics that it matches, including later ones.

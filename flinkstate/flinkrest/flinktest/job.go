@@ -1,6 +1,7 @@
 package flinktest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -36,7 +37,7 @@ type offsets = map[offsetmap.TopicPartition]int64
 
 // A job copies records. Cluster.mu guards the fields from state to stopping.
 type job struct {
-	id        string
+	id, name  string
 	start     time.Time
 	cancel    context.CancelFunc
 	discovers bool       // new topics and partitions
@@ -86,7 +87,7 @@ func (c *Cluster) startJob(ctx context.Context, next, ends offsets) (*job, error
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	j := &job{
-		id: randomHex(16), start: time.Now(), cancel: cancel, more: c.cfg.MoreSources, discovers: c.cfg.Pattern != nil,
+		id: randomHex(16), name: cmp.Or(c.cfg.Name, JobName), start: time.Now(), cancel: cancel, more: c.cfg.MoreSources, discovers: c.cfg.Pattern != nil,
 		release: c.release, legacy: c.cfg.LegacySource, state: running, next: offsets{}, fetched: offsets{}, emitted: offsets{},
 	}
 	for tp, offset := range next {

@@ -133,7 +133,7 @@ func (j *job) summary() object {
 	if j.state != running {
 		end = j.end.UnixMilli()
 	}
-	return object{"jid": j.id, "name": JobName, "state": j.state, "start-time": j.start.UnixMilli(), "end-time": end}
+	return object{"jid": j.id, "name": j.name, "state": j.state, "start-time": j.start.UnixMilli(), "end-time": end}
 }
 
 func (c *Cluster) metrics(j *job, r *http.Request) any {
