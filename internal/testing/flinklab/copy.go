@@ -52,6 +52,8 @@ type Copy struct {
 	SecondTarget string
 	// From is the source topic, and To is the target topic. By default, To equals From.
 	From, To string
+	// AlsoTo gives an [Exact] job a second sink, which copies From to this topic of the target.
+	AlsoTo string
 	// Topics replaces From and To. An [Exact] job reads all of them with one source. A SQL job is a
 	// statement set with one INSERT, and so one source and one sink, for each topic.
 	Topics []string
@@ -106,6 +108,8 @@ func (c Copy) arguments() ([]string, error) {
 		return nil, errors.New("flinklab.Copy.FromLatest requires a DataStream kind without Legacy")
 	case (kind == Union) != (c.SecondTarget != ""):
 		return nil, errors.New("flinklab.Copy.SecondTarget and the kind Union require each other")
+	case c.AlsoTo != "" && (kind != Exact || c.From == ""):
+		return nil, errors.New("flinklab.Copy.AlsoTo requires the kind Exact and From")
 	case c.Pattern != "":
 		if kind != Exact || c.Name == "" || c.From != "" || c.To != "" || len(from) > 0 {
 			return nil, errors.New("flinklab.Copy.Pattern requires the kind Exact and a Name, and none of From, To and Topics")
@@ -125,7 +129,7 @@ func (c Copy) arguments() ([]string, error) {
 		"guarantee=" + string(cmp.Or(c.Guarantee, offsetmap.SinkAtLeastOnce)),
 		"interval=" + strconv.FormatInt(cmp.Or(c.CheckpointInterval, time.Second).Milliseconds(), 10),
 		"parallelism=" + strconv.Itoa(cmp.Or(c.Parallelism, 2)),
-		"latest=" + strconv.FormatBool(c.FromLatest), "second=" + c.SecondTarget,
+		"latest=" + strconv.FormatBool(c.FromLatest), "second=" + c.SecondTarget, "also=" + c.AlsoTo,
 	}
 	if c.To != "" {
 		args = append(args, "to."+c.From+"="+c.To)

@@ -29,7 +29,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  *
  * <p>Arguments are NAME=VALUE: kind, legacy (true or false), name, source, target, from (a,b) or pattern, to.TOPIC (the
  * topic's name on the target), source.KEY and target.KEY (client properties), group, guarantee, parallelism, interval
- * (of checkpoints, ms), restore (a savepoint, or empty), latest (true or false) and second (another target, or empty).
+ * (of checkpoints, ms), restore (a savepoint, or empty), latest (true or false), second (another target, or empty) and
+ * also (the topic of a second sink, or empty).
  */
 public final class Copies implements Serializable {
     private static final long serialVersionUID = 1;
@@ -91,7 +92,11 @@ public final class Copies implements Serializable {
             case "exact" -> {
                 // Kryo cannot copy a ConsumerRecord between chained operators.
                 env.getConfig().enableObjectReuse();
-                out.records(in.records(env, this), this);
+                DataStream<ConsumerRecord<byte[], byte[]>> records = in.records(env, this);
+                out.records(records, this);
+                if (!get("also").isEmpty()) {
+                    out.records(records, with("to." + get("from"), get("also")).with("group", get("group") + "-also"));
+                }
             }
             case "union" -> ((Union) load("Sinks")).union(env, this);
             case "poisoned" -> out.values(in.values(env, this).map(Copies::refusePoison), this);
