@@ -192,7 +192,7 @@ func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req m
 	}
 	unsigned := s.Attest.Isolation == nil || s.Attest.Isolation.By == ""
 	if by := s.Attest.By; unsigned && by != nil && strings.TrimSpace(*by) == "" { // as init leaves it
-		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also fill in the other lines that are marked TODO"))
+		return req, config.InFile(s.SignedIn, errors.New("attest.by: missing: your name; also fill in the other lines that are marked TODO"))
 	}
 	req = migration.CutoverRequest{
 		Dir: s.Dir, Names: s.Names(nil), SavepointDir: savepointDirOf(s.Flink.StopCommand, s.Flink.SavepointDir),

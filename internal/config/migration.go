@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,8 @@ import (
 
 // File is migration.yaml. docs/configuration.md describes each field.
 type File struct {
+	// Shared names a file with the same fields, for the values that this file leaves out.
+	Shared    string           `json:"shared"`
 	Source    ClusterSection   `json:"source"`
 	Target    ClusterSection   `json:"target"`
 	Connect   ConnectSection   `json:"connect"`
@@ -122,6 +125,7 @@ type StateSection struct {
 type Migration struct {
 	File
 	Path              string // as the user wrote it, for messages
+	SignedIn          string // the file that has attest.by, for messages: Path or the shared file
 	Job               flinkrest.Job
 	FlushTimeout      time.Duration
 	GroupWindow       time.Duration
@@ -159,20 +163,49 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 		return nil, err
 	}
 	m := &Migration{Path: path, abs: abs}
-	if err := Decode(path, &m.File); err != nil {
+	files, err := m.Decode()
+	if err != nil {
 		return nil, err
 	}
 	if err := m.resolve(m.FileDir()); err != nil {
-		return nil, InFile(path, err)
+		return nil, InFile(files, err)
 	}
 	m.sign()
 	for _, do := range adjust {
 		do(m)
 	}
 	if err := m.check(); err != nil {
-		return nil, InFile(path, err)
+		return nil, InFile(files, err)
 	}
 	return m, nil
+}
+
+// Decode reads the file at Path and its shared file, and validates nothing else. It returns the names of both, for messages.
+//
+// Sections are merged field by field, and the waivers of both files apply. Any other list, map or attestation of
+// the migration replaces the shared one. A relative path counts from the migration file, whichever file has it.
+func (m *Migration) Decode() (files string, err error) {
+	m.SignedIn = m.Path
+	if err := Decode(m.Path, &m.File); err != nil || m.Shared == "" {
+		return m.Path, err
+	}
+	own := m.File
+	shared := own.Shared
+	resolveIn(filepath.Dir(m.Path), &shared)
+	m.File = File{}
+	if err := Decode(shared, &m.File); err != nil {
+		return "", InFile(m.Path, fmt.Errorf("shared: %w", err))
+	}
+	if m.Shared != "" {
+		return "", InFile(shared, errors.New("shared: a shared file cannot name another one"))
+	}
+	if own.Attest.By == nil {
+		m.SignedIn = shared
+	}
+	waivers := slices.Concat(m.Accept, own.Accept)
+	err = Decode(m.Path, &m.File)
+	m.Accept = waivers
+	return m.Path + " with " + shared, err
 }
 
 // Decode reads a migration file strictly into each of the values, and validates nothing else.

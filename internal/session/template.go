@@ -14,8 +14,8 @@ import (
 // CompleteTemplate fills in the empty values of a template from a migration file and its workers.
 // The file may be incomplete, because its connector config is being generated.
 func (o Options) CompleteTemplate(ctx context.Context, file string, t *preflight.Template) error {
-	var m config.File
-	if err := config.Decode(file, &m); err != nil {
+	m := config.Migration{Path: file}
+	if _, err := m.Decode(); err != nil {
 		return err
 	}
 	orElse := func(list *[]string, ofFile []string) {
