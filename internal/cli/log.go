@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -24,12 +26,20 @@ type router struct {
 	*app
 	sentences bool // the messages are sentences for the operator
 	changes   bool // each change that a cutover makes is printed too
+
+	name string // of the migration, in a directory of migrations
+	// shared limits the retry warnings of all migrations of a directory together. Its mutex keeps their lines apart.
+	shared *patience
 }
 
 func (router) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelInfo }
 func (r router) WithGroup(string) slog.Handler              { return r }
 
 func (r router) Handle(_ context.Context, record slog.Record) error {
+	if r.name != "" {
+		r.printNamed(record)
+		return nil
+	}
 	if r.changes {
 		printChange(r.asides(), record)
 	}
@@ -42,17 +52,37 @@ func (r router) Handle(_ context.Context, record slog.Record) error {
 	return nil
 }
 
-func (r router) WithAttrs(attrs []slog.Attr) slog.Handler {
-	client := &patience{to: r.errs, now: time.Now}
-	switch from := attrs[0].Value.String(); {
-	case attrs[0].Key != session.From:
-		return router{app: r.app} // the changes of a rehearsal are not those of the cutover
-	case from == session.FromWorkspace:
-		return router{app: r.app, sentences: true}
-	case from == session.FromConnect && r.metrics != nil:
-		client.failed = r.metrics.Failed
+// printNamed prints only warnings, requests to the operator, and the beginning and the end of a pause.
+// Routine lines of many migrations would hide those.
+func (r router) printNamed(record slog.Record) {
+	r.shared.mu.Lock()
+	defer r.shared.mu.Unlock()
+	label, _, _ := strings.Cut(record.Message, ": ")
+	switch change := fmt.Sprint(attrsOf(record)["name"]); {
+	case record.Level >= slog.LevelWarn:
+		r.note("warning: %s: %s", r.name, sentence(record))
+	case change == journal.OpStopJob, change == journal.OpResume:
+		term.Tell(r.asides(), r.name+": "+cutoverChanges[change])
+	case r.sentences && !slices.Contains([]string{"note", "written", "left out"}, label):
+		term.Tell(r.errs, r.name+": "+record.Message)
 	}
-	return client
+}
+
+func (r router) WithAttrs(attrs []slog.Attr) slog.Handler {
+	client := cmp.Or(r.shared, &patience{to: r.errs, now: time.Now})
+	r.changes = false // the changes of a rehearsal are not those of the cutover
+	switch value := attrs[0].Value.String(); {
+	case attrs[0].Key == "migration":
+		r.name = escape.Name(value)
+		r.shared = client
+	case attrs[0].Key != session.From, value == session.FromWorkspace:
+		r.sentences = attrs[0].Key == session.From
+	case value == session.FromConnect && r.metrics != nil:
+		return &patience{to: r.errs, now: time.Now, failed: r.metrics.Failed}
+	default:
+		return client
+	}
+	return r
 }
 
 func (a *app) withCutoverLog() migration.Option {

@@ -13,7 +13,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
 func TestDocumentsHoldNoRawControlCharacters(t *testing.T) {
@@ -96,5 +98,22 @@ func TestPrintAligned_EscapesEveryControlCharacter(t *testing.T) {
 	})
 	if want := escape.Text(string(text)); err != nil || out.String() != want {
 		t.Errorf("got %d bytes and %v, want the %d bytes of the escaped text", out.Len(), err, len(want))
+	}
+}
+
+func TestRouter_NamesTheMigrationAndLeavesOutRoutineLines(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	log := (&app{errs: &out}).set().Options.Logger.With("migration", "orders")
+	s := session.Options{Logger: log}
+	s.Notef("written: plan.json")
+	s.Notef("note: comparing both clusters")
+	log.Info(migration.LogWait, "for", "the workers", "duration", time.Second) //nolint:sloglint // it is a constant, of another package
+	s.Warnf("a task is late")
+	log.Info(migration.LogAct, "name", journal.OpStopJob) //nolint:sloglint // it is a constant, of another package
+	s.Notef("stop the job now: flink stop")
+	const want = "warning: orders: a task is late\norders: stopping the Flink job; copying pauses\norders: stop the job now: flink stop\n"
+	if got := out.String(); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -1,13 +1,19 @@
 package cli
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -30,7 +36,11 @@ func (a *app) settleFile() {
 }
 
 // set returns the directory of -f.
-func (a *app) set() workspace.Set { return workspace.Set{Dir: a.file, Options: a.workspaceOptions()} }
+func (a *app) set() workspace.Set {
+	o := a.workspaceOptions()
+	o.Logger = slog.New(router{app: a, shared: &patience{to: a.errs, now: time.Now}})
+	return workspace.Set{Dir: a.file, Options: o}
+}
 
 // errIsSet refuses a directory for a command that works on one migration.
 func (a *app) errIsSet() error {
@@ -69,18 +79,41 @@ func documentsOf[T any](a *app, results []workspace.Result[T]) []resultDocument[
 }
 
 // explainEach prints the error of each result with its fixes and its next step, as a command on that migration would.
+// If several migrations fail for one cause, it prints only the error of the first.
 func explainEach[T any](a *app, w io.Writer, results []workspace.Result[T]) {
+	var causes []string
+	names, texts := map[string][]string{}, map[string]string{}
 	for _, r := range results {
 		if r.Err == nil {
 			continue
 		}
-		var text strings.Builder
-		one := a.about(r.Path)
-		one.errs = &text
-		one.report(a.running, r.Err)
-		fmt.Fprintf(w, "\n%s:\n", escape.Name(r.Name))
-		for line := range strings.Lines(text.String()) {
+		cause := causeOf(r.Err, filepath.Dir(r.Path))
+		if names[cause] == nil {
+			var text strings.Builder
+			one := a.about(r.Path)
+			one.errs = &text
+			_ = one.readFile() // for the names in the fixes; if it fails, that is the error
+			one.report(a.running, r.Err)
+			causes = append(causes, cause)
+			texts[cause] = text.String()
+		}
+		names[cause] = append(names[cause], escape.Name(r.Name))
+	}
+	for _, cause := range causes {
+		fmt.Fprintf(w, "\n%s:\n", english.List(names[cause], 5))
+		for line := range strings.Lines(texts[cause]) {
 			fmt.Fprint(w, "  ", line)
 		}
 	}
+}
+
+// causeOf returns a key that the errors of two migrations share if one fix ends both. dir is the migration's directory.
+func causeOf(err error, dir string) (key string) {
+	if unreached, ok := errors.AsType[*net.OpError](err); ok {
+		return unreached.Error()
+	}
+	for _, f := range blocking(err) {
+		key += either(f.Unmade, f.Check, f.String())
+	}
+	return cmp.Or(key, strings.ReplaceAll(err.Error(), dir+string(filepath.Separator), ""))
 }
