@@ -25,6 +25,7 @@ type Cluster struct {
 	SavepointDir string
 
 	settings     []string
+	s3           bool
 	lineProtocol *lineProtocol
 }
 
@@ -36,6 +37,17 @@ func WithoutSavepointDir() ClusterOption { return func(c *Cluster) { c.Savepoint
 
 // WithSavepointDir sets the cluster's default savepoint directory, as a file: URI.
 func WithSavepointDir(uri string) ClusterOption { return func(c *Cluster) { c.SavepointDir = uri } }
+
+// WithS3 gives the cluster Flink's S3 file system, as a plugin, and directs it to a server. The
+// default savepoint directory is then s3://savepoints/flink. It works with [Flink1Tables] and [Flink2].
+func WithS3(server lab.S3) ClusterOption {
+	return func(c *Cluster) {
+		c.s3 = true
+		c.SavepointDir = "s3://" + lab.S3Bucket + "/flink"
+		c.settings = append(c.settings, "s3.endpoint="+server.Endpoint, "s3.path.style.access=true",
+			"s3.access-key="+lab.S3AccessKey, "s3.secret-key="+lab.S3SecretKey)
+	}
+}
 
 // WithSetting sets a key of the cluster's Flink configuration.
 func WithSetting(key, value string) ClusterOption {
@@ -169,9 +181,22 @@ func startCluster(t testing.TB, version, mode string, job []string, options []Cl
 	if c.SavepointDir != "" {
 		args = append(args, savepoints+"="+c.SavepointDir)
 	}
-	c.lineProtocol = start(t, "flink-"+mode+"-"+version, "READY", slices.Concat(args, c.settings, job)...)
+	program := lab.Program{Name: "flink-" + mode + "-" + version, Args: slices.Concat(args, c.settings, job)}
+	if c.s3 {
+		program.Env = []string{"FLINK_PLUGINS_DIR=" + s3Plugins(t, version), "AWS_EC2_METADATA_DISABLED=true", "AWS_REGION=" + lab.S3Region}
+	}
+	c.lineProtocol = startProgram(t, program, "READY")
 	c.URL = c.lineProtocol.await(t, answerWithin, "REST")
 	return c
+}
+
+// s3Plugins returns the S3 file system for a release. That of the first release of a line serves the whole line.
+func s3Plugins(t testing.TB, version string) string {
+	t.Helper()
+	if version != Flink1Tables && version != Flink2 {
+		t.Fatalf("flink version %q: S3 needs %s or %s", version, Flink1Tables, Flink2)
+	}
+	return lab.FlinkS3Plugins(t, version[:strings.LastIndex(version, ".")]+".0")
 }
 
 // awaitRunning returns a job's id when all its subtasks run, because Flink refuses a savepoint

@@ -23,11 +23,13 @@ type lineProtocol struct {
 // start returns when the program has said ready.
 func start(t testing.TB, name, ready string, args ...string) *lineProtocol {
 	t.Helper()
-	c := &lineProtocol{}
-	c.process = lab.StartProgram(t, lab.Program{
-		Name: name, Args: args,
-		Ready: func(log string) bool { return strings.Contains(log, mark+ready+"\n") },
-	})
+	return startProgram(t, lab.Program{Name: name, Args: args}, ready)
+}
+
+func startProgram(t testing.TB, p lab.Program, ready string) *lineProtocol {
+	t.Helper()
+	p.Ready = func(log string) bool { return strings.Contains(log, mark+ready+"\n") }
+	c := &lineProtocol{process: lab.StartProgram(t, p)}
 	c.await(t, answerWithin, ready)
 	return c
 }

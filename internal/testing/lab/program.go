@@ -13,6 +13,8 @@ type Program struct {
 	Name string
 	// Args follow the launcher and the flags that every JVM of the lab has: more flags, the main class, its arguments.
 	Args []string
+	// Env holds more environment variables, as NAME=VALUE.
+	Env []string
 	// Ready reports, from the program's output, whether the program can be used.
 	Ready func(log string) bool
 }
@@ -27,7 +29,7 @@ func StartProgram(t testing.TB, p Program) *Process {
 	}
 	dir := t.TempDir()
 	proc := &Process{
-		name: p.Name, argv: slices.Concat([]string{java, tempDirFlag(dir)}, jvmFlags(), p.Args), readsStdin: true,
+		name: p.Name, argv: slices.Concat([]string{"env"}, p.Env, []string{java, tempDirFlag(dir)}, jvmFlags(), p.Args), readsStdin: true,
 		log: logFile(filepath.Join(dir, p.Name+".log")), configure: func() error { return nil },
 	}
 	proc.probe = func(context.Context) bool { return p.Ready(proc.log.from(proc.since)) }

@@ -8,6 +8,7 @@ import java.util.List;
 import org.apache.flink.client.deployment.application.ApplicationClusterEntryPoint;
 import org.apache.flink.client.program.PackagedProgram;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.core.fs.FileSystem;
 import org.apache.flink.core.plugin.PluginUtils;
 import org.apache.flink.runtime.entrypoint.ClusterEntrypoint;
 import org.apache.flink.runtime.minicluster.MiniCluster;
@@ -67,6 +68,7 @@ public final class Cluster {
     }
 
     private static void session(Configuration conf) throws Exception {
+        FileSystem.initialize(conf, PluginUtils.createPluginManagerFromRootFolder(conf)); // a MiniCluster loads no plugins
         MiniCluster cluster = new MiniCluster(new MiniClusterConfiguration.Builder().setConfiguration(conf).setNumSlotsPerTaskManager(SLOTS).build());
         cluster.start();
         URI rest = cluster.getRestAddress().get();
