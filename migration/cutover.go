@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/turn"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -234,6 +235,9 @@ func (c *cutover) run(ctx context.Context) error {
 	if c.req.Until == StageDrafted {
 		return c.endAtDraft(resumed)
 	}
+	if err := turn.Wait(ctx); err != nil && c.trial != nil { // a pause is never abandoned
+		return err
+	}
 
 	// The locks are kept from before the stop until the start, so that the pause includes no wait for one.
 	ctx, release, err := c.m.lock(ctx)
@@ -382,7 +386,7 @@ func (c *cutover) start(ctx context.Context) error {
 	default:
 		return nil
 	}
-	first := &firstCopies{m: m, plan: c.Plan}
+	first := &firstCopies{m: m, plan: c.Plan, idle: turn.From(ctx) != nil && c.approved.hasOffsetsOf(c.Plan)}
 	defer first.stop()
 	if !sent {
 		in.onResume = func(measured measuredByPartition) { first.begin(ctx, measured) }

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -16,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/turn"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -180,10 +182,14 @@ func (c *cutover) prepareStop(ctx context.Context, job flinkrest.Job, past *hist
 
 // stopJob creates the connector, repeats the checks, and stops the job. The caller holds the locks.
 func (c *cutover) stopJob(ctx context.Context) error {
+	stop := &turn.Stop{}
+	if gate := turn.From(ctx); gate != nil {
+		stop = gate.Stop
+	}
 	recheckErr := c.createAndRecheck(ctx)
 	if recheckErr == nil {
 		c.readAhead(ctx) // first, because the job duplicates what it copies after the next savepoint
-		recheckErr = c.saveLegacyOffsets(ctx)
+		recheckErr = c.shareStop(ctx, stop)
 	}
 	past := c.m.readJournal(ctx)
 	if past.Since(c.trial.entries).Stop != nil { // this wins, because recheckErr says that the job keeps running
@@ -192,15 +198,32 @@ func (c *cutover) stopJob(ctx context.Context) error {
 	if err := cmp.Or(recheckErr, past.Err); err != nil {
 		return err
 	}
-	stop := c.trial.stop
-	repeated := c.trial.earlierID != "" && !stop.IsOwn()
-	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Sample: c.trial.sample, Approved: c.req.Approval.By}
+	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop.JobStop, Sample: c.trial.sample, Approved: c.req.Approval.By}
 	c.trial = &trial{} // its facts are large with 100,000 partitions
 	return c.m.performAfter(ctx, len(past.Entries), intent, func(ctx context.Context) error {
-		err := c.m.sendStop(ctx, stop, c.req.Stopper, repeated)
+		err := turn.Wait(ctx)
+		if err == nil {
+			err = stop.Send()
+		}
 		c.Savepoint = stop.Savepoint
 		return err
 	})
+}
+
+// shareStop waits until the other migrations of the job are checked too, and makes the trial's stop the one that
+// all of them record. If another one was first, its stop counts.
+func (c *cutover) shareStop(ctx context.Context, shared *turn.Stop) error {
+	if err := turn.Wait(ctx); err != nil {
+		return err
+	}
+	if shared.JobStop != nil {
+		return c.awaitCancelable(ctx, shared.CancelAt)
+	}
+	stop := c.trial.stop
+	repeated := c.trial.earlierID != "" && !stop.IsOwn()
+	shared.JobStop = stop
+	shared.Send = sync.OnceValue(func() error { return c.m.sendStop(ctx, stop, c.req.Stopper, repeated) })
+	return c.saveLegacyOffsets(ctx)
 }
 
 // checkApproval reads the draft that the request approves, if it has an approval.
@@ -386,8 +409,14 @@ func (c *cutover) createAndRecheck(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("the job keeps running: %w", err)
 	}
-	if c.req.Approval.Digest != "" { // this call will start the connector, and the baseline cannot halt it
-		c.prior.baseline = c.m.baseline(ctx, &offsetmap.Plan{Body: c.Draft.Body})
+	if err := turn.Wait(ctx); err != nil {
+		return err
+	}
+	if c.req.Approval.Digest != "" { // this call will start the connector
+		if err := c.readApprovedDraft(c.m.readJournal(ctx)); err != nil { // it may have expired meanwhile
+			return err
+		}
+		c.prior.baseline = c.m.baseline(ctx, &offsetmap.Plan{Body: c.Draft.Body}) // the baseline cannot halt the cutover
 	}
 	if c.isFresh(c.trial.facts.At) {
 		c.prior.beforeStop = &c.trial.facts

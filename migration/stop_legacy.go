@@ -2,7 +2,6 @@ package migration
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -55,16 +54,21 @@ func (c *cutover) saveLegacyOffsets(ctx context.Context) error {
 	case err != nil, method == preflight.StopByREST:
 		return err
 	}
-	snapshot, err := c.req.Read(ctx, location)
-	if err == nil {
-		err = m.awaitCommits(ctx, snapshot, t.facts)
-	}
-	if err != nil {
-		return fmt.Errorf("the job keeps running, because it cannot be canceled at savepoint %s: %w", withoutUser(location), err)
-	}
 	stop.Directory = ""
 	stop.CancelAt = withoutUser(location)
-	return nil
+	return c.awaitCancelable(ctx, location)
+}
+
+// awaitCancelable waits until the job can be canceled at a savepoint. The location is empty if the job is stopped instead.
+func (c *cutover) awaitCancelable(ctx context.Context, location string) error {
+	if location == "" {
+		return nil
+	}
+	snapshot, err := c.req.Read(ctx, location)
+	if err == nil {
+		err = c.m.awaitCommits(ctx, snapshot, c.trial.facts)
+	}
+	return prefixed("the job keeps running, because it cannot be canceled at savepoint "+withoutUser(location), err)
 }
 
 // awaitCommits waits until the sink has committed the transactions of a savepoint. The next

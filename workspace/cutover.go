@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/turn"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
 	"github.com/flinkmm2/flinkmm2/report"
@@ -127,7 +128,11 @@ func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (result *Cuto
 		compared = true
 		noteDoubts(s, started)
 		s.Notef("note: connector %s has been started; comparing both clusters", s.Connector.Name)
-		return w.Watch(ctx, WatchOptions{Within: o.Within, VisibleOnly: true, Progress: o.Progress})
+		watch := WatchOptions{Within: o.Within, VisibleOnly: true, Progress: o.Progress}
+		if turn.From(ctx) != nil {
+			return w.proveInSet(ctx, started.Plan, watch)
+		}
+		return w.Watch(ctx, watch)
 	}
 	done, err := advance(ctx, s, req, o.ConfirmPlan)
 	result.CutoverResult = *done

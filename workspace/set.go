@@ -124,5 +124,5 @@ func failure[T any](results []Result[T]) error {
 		return nil
 	}
 	text := fmt.Sprintf("%s attention: %s", english.Phrase(len(names), "migration needs", "migrations need"), english.Few(names))
-	return restapi.WithText(errors.Join(all...), text)
+	return hint.Fix(restapi.WithText(errors.Join(all...), text), "%s", "") // a fix would be that of only one migration
 }

@@ -26,7 +26,7 @@ var layers = []string{
 	"internal/tables telemetry/internal/series",
 	"compare migration delay loops schemaids translate",
 	"kube/flinkoperator kube/strimzi",
-	"kube internal/stage internal/statedir",
+	"kube internal/stage internal/statedir internal/turn",
 	"migration/lock internal/history flow",
 	"assess migration/journal preflight",
 	"preflight/internal/acl preflight/internal/lint preflight/internal/probe",

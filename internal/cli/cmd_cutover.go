@@ -66,7 +66,14 @@ a record, the exit status is 8.
 
 You can interrupt cutover at any point and run it again. It continues from the journal,
 and never sends a second, different stop. If it cannot continue after the stop, it prints
-how to restart the job.`,
+how to restart the job.
+
+If -f is a directory of migrations, --dry-run prints a line for each, and one digest for
+those that are ready. Blocked jobs are listed and keep running. The exit status is 0 if
+there is a digest, or if every job is cut over. --approve replaces the ready jobs one after
+another, so that only one is paused at a time. The migrations of one job share one stop.
+It ends at the first job that fails, with that job's exit status. An idle source is no
+failure there. After a failure or a kill, the same command continues.`,
 		"keep the savepoint and state.dir until the rollback window has passed",
 		func(ctx context.Context) error {
 			if term.IsTerminal(os.Stdin) && a.output == "table" {
@@ -74,7 +81,8 @@ how to restart the job.`,
 			}
 			return a.cutover(ctx, f)
 		})
-	cmd.Example = "  {program} -f migration.yaml cutover --dry-run\n  {program} -f migration.yaml cutover --approve sha256:..."
+	cmd.Example = "  {program} -f migration.yaml cutover --dry-run\n  {program} -f migration.yaml cutover --approve sha256:...\n" +
+		"  {program} -f migrations cutover --dry-run"
 	flags := cmd.Flags()
 	flags.BoolVar(&f.dryRun, "dry-run", false, "only run the checks and print the draft, with the connector's config under -o wide; the job keeps running")
 	flags.StringVar(&f.approve, "approve", "", "the digest of the draft or the plan that you approve")
@@ -100,6 +108,24 @@ type cutoverDocument struct {
 	NewFindings []offsetmap.Finding `json:"newFindings,omitempty"`
 }
 
+// documentOfCutover describes a result, which may be nil.
+func documentOfCutover(done *workspace.CutoverResult) (d cutoverDocument) {
+	if done == nil {
+		return d
+	}
+	d = cutoverDocument{
+		Stage: done.Stage, Savepoint: done.Savepoint, Unapproved: done.Unapproved,
+		NotReplaced: done.NotReplaced(), NewFindings: done.NewFindings(),
+	}
+	if done.Plan != nil {
+		d.Plan = done.Plan.Digest
+	}
+	if p := done.Pause; p != nil {
+		d.PauseMillis = p.To.Sub(p.From).Milliseconds()
+	}
+	return d
+}
+
 func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	approves := f.approve != "" || f.in != nil
 	switch {
@@ -109,6 +135,19 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 		return hint.Usagef("--by is required: give the approver's name")
 	}
 	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) // a lost terminal must not prolong the pause
+	o := workspace.CutoverOptions{Savepoint: f.savepoint, Within: f.within}
+	if f.approve != "" {
+		o.Approval = migration.Approval{Digest: f.approve, By: f.by}
+	}
+	if f.noStart {
+		o.Until = migration.StageApplied
+	}
+	switch {
+	case a.isSet && f.dryRun:
+		return a.dryRunSet(ctx)
+	case a.isSet:
+		return a.cutoverSet(ctx, o)
+	}
 	s, err := a.open(ctx, a.withCutoverLog())
 	if err != nil {
 		return err
@@ -119,15 +158,9 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	}
 	a.brief = !a.wide
 	progress := a.progress()
-	o := workspace.CutoverOptions{Savepoint: f.savepoint, Within: f.within, Progress: progress.Show}
+	o.Progress = progress.Show
 	if a.chart != nil && a.chart.proving != nil {
 		o.Progress = func(p migration.WatchProgress) { a.chart.proving(); progress.Show(p) }
-	}
-	if f.approve != "" {
-		o.Approval = migration.Approval{Digest: f.approve, By: f.by}
-	}
-	if f.noStart {
-		o.Until = migration.StageApplied
 	}
 	a.addQuestions(&o, f)
 	done, err := workspaceOf(s).Cutover(ctx, o)
@@ -226,14 +259,7 @@ func (a *app) printCutover(s *session.Session, f cutoverFlags, done *workspace.C
 	if !halted && done.Stage != migration.StageStarted && done.Stage != migration.StageProven {
 		return nil
 	}
-	document := cutoverDocument{
-		Stage: done.Stage, Savepoint: done.Savepoint, Plan: done.Plan.Digest, Unapproved: done.Unapproved,
-		NotReplaced: done.NotReplaced(), NewFindings: done.NewFindings(),
-	}
-	if p := done.Pause; p != nil {
-		document.PauseMillis = p.To.Sub(p.From).Milliseconds()
-	}
-	return a.printValue(document, func(w io.Writer) {
+	return a.printValue(documentOfCutover(done), func(w io.Writer) {
 		switch {
 		case halted && f.noStart:
 			a.showTable(w, done.Plan)
@@ -259,14 +285,8 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 			targets[p.Topic] = p.TargetTopic
 		}
 	}
-	topics := slices.Sorted(maps.Keys(targets))
-	for i, topic := range topics {
-		if targets[topic] != topic {
-			topics[i] += " (as " + targets[topic] + ")"
-		}
-	}
 	state := either(done.Stage == migration.StageProven, "is copying", "was started for")
-	fmt.Fprintf(w, "\nConnector %s %s %s: %s.\n", escape.Name(b.Connector.Name), state, english.Count(len(topics), "topic"), english.Few(topics))
+	fmt.Fprintf(w, "\nConnector %s %s %s: %s.\n", escape.Name(b.Connector.Name), state, english.Count(len(targets), "topic"), topicList(targets))
 	if later := preflight.LaterTopics(b.Findings); later != "" {
 		fmt.Fprintln(w, later)
 	}
@@ -280,19 +300,7 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 	}
 	fmt.Fprintln(w)
 
-	verdict := "The cutover is not proven."
-	switch {
-	case done.Proof != nil && len(done.Proof.Disruptions) > 0:
-		verdict = "The cutover is disrupted."
-	case isIdle(done.Proof):
-		verdict = "The source has had no new records since the stop, so the cutover is not proven yet."
-	case done.Stage == migration.StageProven:
-		verdict = either(len(done.NotReplaced()) == 0, "The cutover is done and proven.", "The copy is proven, but only part of the job is replaced.")
-	}
-	if p := done.Pause; p != nil {
-		verdict += fmt.Sprintf(" Copying paused for %s%.1f s.", either(p.AtLeast, "at least ", ""), p.To.Sub(p.From).Seconds())
-	}
-	fmt.Fprintln(w, verdict)
+	fmt.Fprintln(w, verdictOf(done))
 	var expected *preflight.Forecast
 	if done.Report != nil {
 		expected = done.Report.Forecast
@@ -314,6 +322,39 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 	if why != "" {
 		fmt.Fprintln(w, why)
 	}
+	printCaveats(w, done)
+}
+
+// topicList names the first source topics, with their targets if those have other names.
+func topicList(targets map[string]string) string {
+	topics := slices.Sorted(maps.Keys(targets))
+	for i, topic := range topics {
+		if targets[topic] != topic {
+			topics[i] += " (as " + targets[topic] + ")"
+		}
+	}
+	return english.Few(topics)
+}
+
+// verdictOf says what the proof of a started cutover has found, and how long its pause was.
+func verdictOf(done *workspace.CutoverResult) string {
+	verdict := "The cutover is not proven."
+	switch {
+	case done.Proof != nil && len(done.Proof.Disruptions) > 0:
+		verdict = "The cutover is disrupted."
+	case isIdle(done.Proof):
+		verdict = "The source has had no new records since the stop, so the cutover is not proven yet."
+	case done.Stage == migration.StageProven:
+		verdict = either(len(done.NotReplaced()) == 0, "The cutover is done and proven.", "The copy is proven, but only part of the job is replaced.")
+	}
+	if p := done.Pause; p != nil {
+		verdict += fmt.Sprintf(" Copying paused for %s%.1f s.", either(p.AtLeast, "at least ", ""), p.To.Sub(p.From).Seconds())
+	}
+	return verdict
+}
+
+// printCaveats names the parts of the job that nothing replaces, and the findings that the approver has not seen.
+func printCaveats(w io.Writer, done *workspace.CutoverResult) {
 	for _, part := range done.NotReplaced() {
 		tables.Line(w, part)
 	}

@@ -67,6 +67,11 @@ func folded(findings []offsetmap.Finding, most int) (shown []offsetmap.Finding, 
 
 // Attestations lists who has stated or observed what, and then the checklist for the approver.
 func Attestations(w io.Writer, a offsetmap.Attestations) {
+	attestations(w, a, "attested", "observed", "assumed", "checklist")
+}
+
+// attestations lists the attestations of some kinds.
+func attestations(w io.Writer, a offsetmap.Attestations, kinds ...string) {
 	rows := map[string][]string{}
 	addRow(rows, "copyOnly", a.CopyOnly)
 	addRow(rows, "flinkStopped", a.FlinkStopped)
@@ -85,7 +90,7 @@ func Attestations(w io.Writer, a offsetmap.Attestations) {
 	addRow(rows, "confirm.image", c.Image)
 	addRow(rows, "confirm.kubernetes", c.Kubernetes)
 	addRow(rows, "confirm.limits", c.Limits)
-	for _, kind := range []string{"attested", "observed", "assumed", "checklist"} {
+	for _, kind := range kinds {
 		for _, text := range rows[kind] {
 			Line(w, kind, text)
 		}
@@ -168,7 +173,27 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 	for _, line := range append(sinks, SinkLines(b, jobgraph.Unproven)...) {
 		Line(w, "sink", line)
 	}
-	for _, f := range b.Findings {
+	changes(w, d)
+	Attestations(w, b.Attestations)
+	warnings := warningsOf(b)
+	others := waivers(w, b.Acceptances, warnings)
+	fmt.Fprintln(w)
+	if len(others) > 0 || len(warnings) == 0 {
+		FoldedFindings(w, others)
+	}
+	if len(warnings) > 0 {
+		fmt.Fprintln(w, r.Expand("{run:explain CHECK} describes a finding."))
+	}
+	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, the waivers and the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
+}
+
+func warningsOf(b offsetmap.Body) []offsetmap.Finding {
+	return slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
+}
+
+// changes lists how the connector's copy will differ from the job's, and the custom checks.
+func changes(w io.Writer, d *migration.Draft) {
+	for _, f := range d.Body.Findings {
 		if f.Check == preflight.CheckNotACopy && f.Severity == offsetmap.Info {
 			Line(w, "change", f.Detail)
 		}
@@ -179,17 +204,38 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 	for _, id := range d.Checks {
 		Line(w, "check", id+" (custom)")
 	}
-	Attestations(w, b.Attestations)
-	warnings := slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
-	others := waivers(w, b.Acceptances, warnings)
+}
+
+// Drafts prints what a person must decide about several drafts, which are given by name, and the digest that covers
+// them. A line that several drafts have is printed once, with their names.
+func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
+	var lines []string
+	names := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(drafts)) {
+		b := drafts[name].Body
+		page := &strings.Builder{}
+		attestations(page, b.Attestations, "attested", "assumed", "checklist")
+		changes(page, drafts[name])
+		for _, f := range waivers(page, b.Acceptances, warningsOf(b)) {
+			Fieldf(page, "warning", "%s for %s: %s", f.Check, Dash(f.Scope), f.Detail)
+		}
+		for line := range strings.Lines(page.String()) {
+			if names[line] == nil {
+				lines = append(lines, line)
+			}
+			names[line] = append(names[line], name)
+		}
+	}
 	fmt.Fprintln(w)
-	if len(others) > 0 || len(warnings) == 0 {
-		FoldedFindings(w, others)
+	for _, line := range lines {
+		who := english.List(names[line], Limit(w, 3))
+		if len(names[line]) == len(drafts) {
+			who = "all"
+		}
+		fmt.Fprint(w, who, "\t", line)
 	}
-	if len(warnings) > 0 {
-		fmt.Fprintln(w, r.Expand("{run:explain CHECK} describes a finding."))
-	}
-	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, the waivers and the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
+	fmt.Fprintf(w, "\n%s ready. An approval confirms the checklist, the waivers and the warnings, and is valid for at most 24 hours.\ndraft %s\n",
+		english.Phrase(len(drafts), "migration is", "migrations are"), digest)
 }
 
 // SinkLines returns what a plan or a draft says about the sinks of the job, in the findings with the scope.

@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+// This file holds cutover for a directory of migrations.
+
+// setDocument is the JSON output of cutover for a directory.
+type setDocument[T any] struct {
+	Digest     string              `json:"digest,omitempty"`
+	Migrations []resultDocument[T] `json:"migrations"`
+}
+
+func (a *app) dryRunSet(ctx context.Context) error {
+	a.note("note: checking every job; all keep running")
+	results, digest, failure := a.set().DryRun(ctx)
+	if results == nil || ctx.Err() != nil {
+		return failure
+	}
+	err := a.printValue(setDocument[*migration.Draft]{digest, documentsOf(a, results)}, func(w io.Writer) {
+		drafts := map[string]*migration.Draft{}
+		tables.Line(w, "MIGRATION", "STATE", "JOB", "TOPICS")
+		for _, r := range results {
+			if r.Value == nil {
+				tables.Line(w, escape.Name(r.Name), either(r.Err == nil, "cut over", "blocked"), "-", "-")
+				continue
+			}
+			drafts[escape.Name(r.Name)] = r.Value
+			_, job := tables.JobOf(r.Value.Body)
+			tables.Line(w, escape.Name(r.Name), "ready", named(job), topicList(session.TargetsOf(&offsetmap.Plan{Body: r.Value.Body})))
+		}
+		explainEach(a, w, results)
+		if digest != "" {
+			tables.Drafts(w, drafts, digest)
+		}
+	})
+	switch {
+	case err != nil:
+		return err
+	case failure != nil:
+		return hint.Next(failure, "{again}, after you fix the cause")
+	case digest == "":
+		a.note("note: every migration is cut over")
+		a.next("status")
+	default:
+		a.next("cutover", "--approve", digest)
+	}
+	return nil
+}
+
+func (a *app) cutoverSet(ctx context.Context, o workspace.CutoverOptions) error {
+	results, failure := a.set().Cutover(ctx, o)
+	if results == nil {
+		return failure
+	}
+	explainEach(a, a.errs, results)
+	documents := make([]workspace.Result[cutoverDocument], len(results))
+	for i, r := range results {
+		documents[i] = workspace.Result[cutoverDocument]{Name: r.Name, Path: r.Path, Value: documentOfCutover(r.Value), Err: r.Err}
+	}
+	err := a.printValue(setDocument[cutoverDocument]{Migrations: documentsOf(a, documents)}, func(w io.Writer) {
+		fmt.Fprintln(w)
+		for _, r := range results {
+			switch name := escape.Name(r.Name); {
+			case r.Err != nil:
+				tables.Line(w, name, "FAILED. Its error above says what is copying.")
+			case r.Value == nil:
+				tables.Line(w, name, "Not replaced. Its job was not stopped.")
+			case r.Value.Plan == nil:
+				tables.Line(w, name, "It was cut over earlier.")
+			default:
+				tables.Line(w, name, verdictOf(r.Value))
+				printCaveats(w, r.Value)
+			}
+		}
+	})
+	if failure != nil {
+		return hint.Next(failure, "{again}, which continues after you fix the cause; if the fix changes a draft, or you roll back, {run:cutover --dry-run}")
+	}
+	a.note("note: the replaced jobs must stay stopped; to be able to roll back, keep %s and the final savepoints", a.file)
+	a.next("status")
+	return err
+}

@@ -1,0 +1,235 @@
+package workspace_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/migration/lock"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+// setEvents lists the checks and the journal entries of all migrations, such as "orders create done", in their order.
+type setEvents struct {
+	mu    sync.Mutex
+	seen  []string
+	after func(event string)
+}
+
+func observeSet(e *settest.Env) *setEvents {
+	events := &setEvents{after: func(string) {}}
+	e.Set.Options.Steps = []migration.Option{migration.WithObserver(events)}
+	return events
+}
+
+func (s *setEvents) add(event string) {
+	s.mu.Lock()
+	s.seen = append(s.seen, event)
+	s.mu.Unlock()
+	s.after(event)
+}
+
+func (s *setEvents) BeginStep(ctx context.Context, step migration.Step) (context.Context, func(migration.StepResult)) {
+	return ctx, func(migration.StepResult) { s.add(step.Connector + " ended " + step.Name) }
+}
+
+func (s *setEvents) Journaled(_ context.Context, e journal.Entry) {
+	s.add(eventOf(e.Connector, e.Act, e.Phase))
+}
+
+func (*setEvents) Compared(context.Context, *migration.Proof) {}
+
+func eventOf(connector, act string, phase journal.Phase) string {
+	return fmt.Sprint(connector, " ", act, " ", phase)
+}
+
+// wantOrder requires that the events have first occurred in this order.
+func (s *setEvents) wantOrder(t *testing.T, events ...string) {
+	t.Helper()
+	last := -1
+	for _, event := range events {
+		at := slices.Index(s.seen, event)
+		if at <= last {
+			t.Fatalf("want the order %q, but %q is missing or early in:\n%s", events, event, strings.Join(s.seen, "\n"))
+		}
+		last = at
+	}
+}
+
+func approveSet(t *testing.T, e *settest.Env) workspace.CutoverOptions {
+	t.Helper()
+	results, digest, err := e.Set.DryRun(t.Context())
+	for _, r := range results {
+		if r.Err != nil {
+			t.Logf("%s: %v", r.Name, r.Err)
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return workspace.CutoverOptions{Approval: migration.Approval{Digest: digest, By: "li"}}
+}
+
+// wantStages compares the results with a text such as "a:proven b:failed c:running".
+func wantStages(t *testing.T, results []workspace.Result[*workspace.CutoverResult], want string) {
+	t.Helper()
+	var got []string
+	var failures error
+	for _, r := range results {
+		switch {
+		case r.Err != nil:
+			got = append(got, r.Name+":failed")
+			failures = errors.Join(failures, r.Err)
+		case r.Value == nil:
+			got = append(got, r.Name+":running")
+		default:
+			got = append(got, r.Name+":"+string(r.Value.Stage))
+		}
+	}
+	if strings.Join(got, " ") != want {
+		t.Fatalf("the results are %s, want %s; errors: %v", got, want, failures)
+	}
+}
+
+// killAt runs the cutover until an event, and then removes the journal entries that a killed process would not have written.
+func killAt(t *testing.T, e *settest.Env, events *setEvents, o workspace.CutoverOptions, at string) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	journals := map[string][]byte{}
+	events.after = func(event string) {
+		if event != at || ctx.Err() != nil {
+			return
+		}
+		cancel()
+		paths, _ := filepath.Glob(filepath.Join(e.Set.Dir, "*", "state", "journal.jsonl"))
+		for _, path := range paths {
+			journals[path], _ = os.ReadFile(path)
+		}
+	}
+	if _, err := e.Set.Cutover(ctx, o); len(journals) == 0 {
+		t.Fatalf("the cutover has ended before %q: %v", at, err)
+	}
+	for path, text := range journals {
+		if err := os.WriteFile(path, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	events.after = func(string) {}
+	events.seen = nil
+}
+
+func TestSet_Cutover_PausesOneJobAtATime(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	e.AddMigration("a")
+	idle, _ := e.AddMigration("b")
+	e.AddMigration("c")
+	blocked, path := e.AddMigration("blocked")
+	e.Edit(path, blocked.JobID(), strings.Repeat("0", 31)+"f")
+	if err := os.CopyFS(filepath.Join(e.Set.Dir, "broken"), os.DirFS(filepath.Dir(path))); err != nil {
+		t.Fatal(err)
+	}
+	e.Edit(filepath.Join(e.Set.Dir, "broken", "migration.yaml"), "\nflink:\n", "\nflink: [\n")
+	e.Idle("b")
+	if err := idle.CatchUp(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	o := approveSet(t, e)
+
+	events := observeSet(e)
+	events.after = func(event string) {
+		if event != eventOf("a", journal.OpStopJob, journal.PhaseDone) {
+			return
+		}
+		if _, err := e.Set.Cutover(t.Context(), o); !errors.Is(err, lock.ErrLocked) {
+			t.Errorf("a second cutover during the pause: %v, want a held lock", err)
+		}
+	}
+	results, err := e.Set.Cutover(t.Context(), o)
+	wantStages(t, results, "a:proven b:started blocked:running broken:running c:proven")
+	if err != nil || !blocked.Running() {
+		t.Errorf("error %v, blocked job runs: %t; want no error, and a running job", err, blocked.Running())
+	}
+	events.wantOrder(t, "c ended preflight", eventOf("a", journal.OpCreate, journal.PhaseBegin))
+	events.wantOrder(t, "c ended create",
+		eventOf("a", journal.OpStopJob, journal.PhaseBegin), "a ended watch",
+		eventOf("b", journal.OpStopJob, journal.PhaseBegin), "b ended watch",
+		eventOf("c", journal.OpStopJob, journal.PhaseBegin))
+	for _, topic := range []string{"a", "b", "c"} {
+		e.CheckCopy(topic, e.Target, topic)
+	}
+
+	drafts, digest, err := e.Set.DryRun(t.Context())
+	if digest != "" || err == nil || drafts[0].Value != nil || drafts[0].Err != nil || drafts[2].Err == nil {
+		t.Errorf("a later dry run: digest %q, error %v, results %+v; want no digest, a cut over, and the blocked job named", digest, err, drafts)
+	}
+}
+
+func TestSet_Cutover_EndsAtTheFirstFailureAndContinuesAfterAKill(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	e.AddMigration("a")
+	b, _ := e.AddMigration("b")
+	c, _ := e.AddMigration("c")
+	o := approveSet(t, e)
+	events := observeSet(e)
+
+	b.FailNextStop()
+	results, err := e.Set.Cutover(t.Context(), o)
+	wantStages(t, results, "a:proven b:failed c:running")
+	if !errors.Is(err, migration.ErrNotStopped) || !c.Running() {
+		t.Fatalf("error %v, c runs: %t; want the failed stop, and a running job", err, c.Running())
+	}
+
+	killAt(t, e, events, o, eventOf("b", journal.OpStopJob, journal.PhaseDone))
+	if _, digest, err := e.Set.DryRun(t.Context()); digest != "" || migration.ExitStatus(err) != migration.ExitBlocked {
+		t.Errorf("a dry run during a pause: digest %q, error %v; want a refusal", digest, err)
+	}
+	events.seen = nil
+	results, _ = e.Set.Cutover(t.Context(), o)
+	wantStages(t, results, "a:proven b:proven c:proven")
+	events.wantOrder(t, "b ended watch", "c ended preflight")
+	if slices.Contains(events.seen, "a ended watch") {
+		t.Error("the proof of a was repeated, although it had passed")
+	}
+	for _, topic := range []string{"a", "b", "c"} {
+		e.CheckCopy(topic, e.Target, topic)
+	}
+}
+
+func TestSet_Cutover_StopsNoJobUnlessTheApprovalIsIntact(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	a, _ := e.AddMigration("a")
+	_, path := e.AddMigration("b")
+	o := approveSet(t, e)
+	refuses := func(what string, o workspace.CutoverOptions, status int) {
+		t.Helper()
+		if _, err := e.Set.Cutover(t.Context(), o); migration.ExitStatus(err) != status || !a.Running() {
+			t.Errorf("%s: error %v, a runs: %t; want status %d, and a running job", what, err, a.Running(), status)
+		}
+	}
+	refuses("no approval", workspace.CutoverOptions{}, 2)
+	refuses("another digest", workspace.CutoverOptions{Approval: migration.Approval{Digest: o.Approval.Digest[:70] + "x", By: "li"}}, migration.ExitDrift)
+	e.Edit(filepath.Join(filepath.Dir(path), "connector.json"), `"tasks.max"`, `"producer.override.linger.ms": "7", "tasks.max"`)
+	refuses("a changed config", o, migration.ExitDrift)
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	refuses("a removed migration", o, migration.ExitBlocked)
+}
+
+var _ = []any{kgo.Record{}, flinktest.Config{}}
