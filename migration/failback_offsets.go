@@ -189,7 +189,11 @@ func (b *FailbackOffsets) flinkOffsets() (out []StartingOffset) {
 	for _, p := range b.Partitions {
 		out = append(out, StartingOffset{p.TopicPartition, b.Next(p.TopicPartition)})
 	}
-	return out
+	for _, sibling := range b.Siblings {
+		out = append(out, sibling.flinkOffsets()...)
+	}
+	slices.SortFunc(out, func(x, y StartingOffset) int { return cmp.Or(x.Compare(y.TopicPartition), x.Next.Compare(y.Next)) })
+	return slices.CompactFunc(out, func(x, y StartingOffset) bool { return x.TopicPartition == y.TopicPartition })
 }
 
 // firstOffset is the start offset of a log from which nothing was ever deleted.
@@ -216,6 +220,9 @@ type FailbackOffsets struct {
 	Partitions []offsetmap.Reverse `json:"partitions"` // sorted
 	// Delivered has the same partitions. It is nil if the target was not read.
 	Delivered []DeliveredPartition `json:"delivered,omitempty"`
+	// Siblings holds the rollback offsets of the job's other connectors, which must be stopped too. Flink
+	// then resumes each partition of any of them at the lowest of the offsets. They are not stored.
+	Siblings []*FailbackOffsets `json:"-"`
 }
 
 // Encode returns the offsets as JSON, in the format that [ReadFailbackOffsets] reads.
@@ -299,9 +306,9 @@ func (b *FailbackOffsets) LegacyOffsets(w io.Writer) error {
 // read only one topic. SpecificOffsets returns an error if b does not have the topic.
 func (b *FailbackOffsets) SpecificOffsets(topic string) (string, error) {
 	var out []string
-	for _, p := range b.Partitions {
+	for _, p := range b.flinkOffsets() {
 		if p.Topic == topic {
-			out = append(out, fmt.Sprintf("partition:%d,offset:%s", p.Partition, b.Next(p.TopicPartition)))
+			out = append(out, fmt.Sprintf("partition:%d,offset:%s", p.Partition, p.Next))
 		}
 	}
 	if len(out) == 0 {
@@ -323,7 +330,7 @@ func (b *FailbackOffsets) TableOptions(topic string) (string, error) {
 
 // Topics returns the topics of the rollback offsets, sorted.
 func (b *FailbackOffsets) Topics() []string {
-	return distinct(b.Partitions, func(p offsetmap.Reverse) string { return p.Topic })
+	return distinct(b.flinkOffsets(), func(p StartingOffset) string { return p.Topic })
 }
 
 // javaForm holds the parts that differ between the generated Java classes.
@@ -335,7 +342,7 @@ type javaForm struct {
 
 func (b *FailbackOffsets) java(w io.Writer, f javaForm) error {
 	err := b.check()
-	for _, p := range b.Partitions {
+	for _, p := range b.flinkOffsets() {
 		err = cmp.Or(err, p.Validate()) // the name becomes a Java string literal
 	}
 	if err != nil {
@@ -354,7 +361,7 @@ public final class FlinkMM2Boundary {
     private FlinkMM2Boundary() {}
 
 %s`, javaCommentText(b.SourceID), javaCommentText(b.Plan), f.method)
-	chunks := slices.Collect(slices.Chunk(b.Partitions, partitionsPerClass))
+	chunks := slices.Collect(slices.Chunk(b.flinkOffsets(), partitionsPerClass))
 	fmt.Fprintf(&out, "    public static Map<%[1]s, Long> next() {\n        Map<%[1]s, Long> next = new HashMap<>();\n", f.key)
 	for i := range chunks {
 		fmt.Fprintf(&out, "        Part%d.put(next);\n", i)
@@ -363,7 +370,7 @@ public final class FlinkMM2Boundary {
 	for i, chunk := range chunks {
 		fmt.Fprintf(&out, "\n    private static final class Part%d {\n        static void put(Map<%s, Long> next) {\n", i, f.key)
 		for _, p := range chunk {
-			fmt.Fprintf(&out, "            next.put(new %s(\"%s\", %d), %sL);\n", f.key, p.Topic, p.Partition, b.Next(p.TopicPartition))
+			fmt.Fprintf(&out, "            next.put(new %s(\"%s\", %d), %sL);\n", f.key, p.Topic, p.Partition, p.Next)
 		}
 		fmt.Fprint(&out, "        }\n    }\n")
 	}

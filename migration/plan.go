@@ -53,6 +53,10 @@ type PlanRequest struct {
 	Assessment *assess.Result
 	// Acceptances are waivers, each for a named finding.
 	Acceptances []offsetmap.Acceptance
+	// Copies is set by package workspace for the migrations of one job that share a stop. It names, by source
+	// topic, those that each copy the topic to a different target. The key "" has all of them. flink/not-replaced
+	// counts these copies, but looks only for its own, so every one of them must pass its checks before the stop.
+	Copies map[string][]string
 	// Earlier holds the plans of earlier waves that use the same connector.
 	Earlier []*offsetmap.Plan
 	// Judged, if not nil, receives the preflight report before the plan is sealed. The
@@ -183,9 +187,11 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	if req.Running && req.prior.beforeStop == nil {
 		assessed = m.assessRunningJob(ctx, req, probe)
 	}
+	assessed.sample.Copies = req.Copies
 	if stoppedByCutover := stop != nil && stop.Draft != ""; stoppedByCutover || req.approved != nil {
 		assessed.sample = past.Sample
 	}
+	question.Job.Copies = assessed.sample.Copies
 	question.Assessed = assessed.findings
 	question.LargestRecords = assessed.largest
 	if probe.Delivery != nil {

@@ -125,7 +125,8 @@ func isStopOf(e *journal.Entry, job flinkrest.Job) bool {
 }
 
 // askFlink asks Flink about the job. stop is the journal's last completed stop, or nil.
-func (m *Migration) askFlink(ctx context.Context, job flinkrest.Job, stop *journal.Entry) (flinkrest.Evidence, error) {
+func (m *Migration) askFlink(ctx context.Context, job flinkrest.Job, stop *journal.Entry) (e flinkrest.Evidence, _ error) {
+	defer m.dropOtherJobs(ctx, &e)
 	if !isStopOf(stop, job) {
 		return m.flink.Evidence(ctx, job)
 	}

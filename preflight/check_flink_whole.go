@@ -42,6 +42,8 @@ type JobExtent struct {
 	// Whole means that the migration must replace all of it, as a cutover must. Otherwise the
 	// sources that were not selected may be left for another migration.
 	Whole bool
+	// Copies is as in the PlanRequest of package migration.
+	Copies map[string][]string
 }
 
 // leaveOutUnplanned removes the positions of the topics that no plan has, and returns those topics.
@@ -85,6 +87,9 @@ func notReplaced(c *Case, r *Reporter) {
 		report = r.Warn
 	}
 	planned, graph := c.plannedTopics(), c.jobGraph()
+	for topic := range job.Copies {
+		planned[topic] = true
+	}
 	// unreplaced names the sinks that a source of the given kind reaches, and that get no planned topic.
 	unreplaced := func(kind func(*jobgraph.Source) bool) string {
 		sinks := without(graph.Sinks, func(s jobgraph.Sink) bool {
@@ -99,8 +104,10 @@ func notReplaced(c *Case, r *Reporter) {
 		readsIt := func(s *jobgraph.Source) bool { return slices.Contains(s.Topics, topic) }
 		return fmt.Sprintf("the job reads topic %s, which this migration does not copy%s", topic, unreplaced(readsIt))
 	}
-	for _, topic := range slices.Sorted(maps.Keys(c.leftOut)) {
-		r.Block(topic, "%s", unread(topic))
+	for topic := range c.leftOut {
+		if !planned[topic] {
+			r.Block(topic, "%s", unread(topic))
+		}
 	}
 	for _, topic := range job.Topics {
 		if !planned[topic] && !c.leftOut[topic] {
@@ -141,7 +148,9 @@ func notReplaced(c *Case, r *Reporter) {
 }
 
 func (c *Case) jobGraph() *jobgraph.Graph {
-	return jobgraph.Of(valueOf(c.flink().Vertices), c.Question.Job.SourceTopics)
+	graph := jobgraph.Of(valueOf(c.flink().Vertices), c.Question.Job.SourceTopics)
+	graph.Copies = c.Question.Job.Copies
+	return graph
 }
 
 // copyEvidence is what the search of the target shows about some records. A higher value overrides a lower one.
@@ -204,17 +213,29 @@ func describeSinks(c *Case, r *Reporter) {
 	if len(sinks) == 0 {
 		r.Info(jobgraph.Unproven, "the job's graph is not known, so check yourself that the job writes only to the target")
 	}
+	var unreplaced Reporter
+	notReplaced(c, &unreplaced)
+	siblings := graph.Copies[jobgraph.Siblings]
+	together := siblings != nil && unreplaced.findings == nil
+	if together {
+		r.Info(jobgraph.Together, "The job is replaced whole by the migrations %s together, so all of them must be cut over.",
+			strings.Join(siblings, ", "))
+	}
 	for i, copies := range c.copiesOf(sinks) {
 		sources := cmp.Or(english.List(sinks[i].Sources, maxListed), "a source that Flink does not show")
 		scope, found := "", "the target has records that this sink received"
 		switch copies {
 		case copiesFound:
 			if graph.SharesInput(i) {
-				found = "the target has records of this input, but the input reaches several sinks, and at most one of them is replaced"
+				found = "the target has records of this input, but the input reaches several sinks, and this migration replaces at most one of them"
 			}
 		case copiesMissing:
 			found = "the target has none of the last records that this sink received"
 		case copiesUnknown, copiesUnseen:
+			isOwn := func(topic string) bool { return slices.Contains(c.Facts.Topics, topic) }
+			if topics := sinks[i].Topics(); together && topics != nil && !slices.ContainsFunc(topics, isOwn) {
+				continue // the migration that copies the sink's topics describes it
+			}
 			scope = jobgraph.Unproven
 			found = "no record shows that this sink writes to the target, so check that yourself"
 		}

@@ -132,7 +132,7 @@ func TestSinksSaysThatAtMostOneSinkOfAnInputIsReplaced(t *testing.T) {
 		t.Fatalf("findings %v, want one for each of 3 sinks", got)
 	}
 	for _, f := range got {
-		if want := !strings.Contains(f.Detail, "Sink: alone"); strings.Contains(f.Detail, "at most one of them is replaced") != want {
+		if want := !strings.Contains(f.Detail, "Sink: alone"); strings.Contains(f.Detail, "replaces at most one of them") != want {
 			t.Errorf("%q: want it to say that at most one sink is replaced: %t", f.Detail, want)
 		}
 	}

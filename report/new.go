@@ -10,6 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -108,6 +109,9 @@ func New(s Sources) (*Document, error) {
 	}
 	if len(sinceDraft) > 0 {
 		d.Summary += " Findings that are new since the approved draft: " + strings.Join(sinceDraft, ", ") + "."
+	}
+	for _, whole := range tables.SinkLines(b, jobgraph.Together) {
+		d.Summary += " " + clean(whole)
 	}
 	if parts := preflight.NotReplaced(b.Findings); len(parts) > 0 {
 		d.Summary += " Only part of the job is replaced. " + clean(strings.Join(parts, " "))

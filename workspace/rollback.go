@@ -75,6 +75,9 @@ type RollbackResult struct {
 // stops the connector, waits for its last commit, and computes the offsets at which Flink resumes.
 // It can be interrupted and called again. The result is never nil.
 //
+// If a [Set] has cut the migration over together with others of its job, Rollback undoes all of them,
+// because the restarted job writes to all their targets. The job then resumes at the lowest of their offsets.
+//
 // Rollback never starts Flink: you do that. If the result of the chosen way has ResumePending set, a
 // request to start the connector may still arrive, so delete the connector first.
 //
@@ -88,7 +91,7 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 	r := &rollback{RollbackOptions: o, s: s, plan: plan}
 	switch ways := len(slices.DeleteFunc([]string{o.NewSavepoint, o.Group, string(o.Form)}, func(way string) bool { return way == "" })); {
 	case errors.Is(err, ErrNoPlan):
-		err = w.session().WithoutPlan(ctx, err)
+		err = cmp.Or(r.undoSiblings(ctx), w.session().WithoutPlan(ctx, err))
 	case err != nil:
 	case ways > 1:
 		err = hint.Usagef("RollbackOptions: set only one of NewSavepoint, Group and Form")
@@ -101,7 +104,9 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 	case o.Form != "":
 		err = r.toForm(ctx)
 	default:
-		err = r.undo(ctx)
+		if err = r.undoSiblings(ctx); err == nil {
+			err = r.undo(ctx)
+		}
 	}
 	canResume := err == nil || r.neverRan()
 	if canResume && s.Operator != nil {
@@ -136,6 +141,8 @@ type rollback struct {
 	s      *session.Session
 	plan   *offsetmap.Plan
 	result RollbackResult
+	// siblings is set by undoSiblings. An element is nil if its connector never ran.
+	siblings []*migration.FailbackOffsets
 }
 
 func (r *rollback) waivers() []offsetmap.Acceptance { return r.s.Waivers(config.OfRollback) }
@@ -321,7 +328,7 @@ func (r *rollback) toSavepoint(ctx context.Context) error {
 	if _, err := flinkstate.ReadDir(from, append(request.Read, flinkstate.WithoutHashes())...); err != nil {
 		return fmt.Errorf("nothing was changed, because the final savepoint cannot be read: %w", err)
 	}
-	if err := r.findOffsets(ctx, "no savepoint was written"); err != nil {
+	if err := r.findLowestOffsets(ctx, "no savepoint was written"); err != nil {
 		return err
 	}
 	r.result.Savepoint, err = r.s.Steps.RewriteSavepoint(ctx, r.plan, r.result.Offsets, request)
@@ -365,7 +372,7 @@ func (r *rollback) toGroup(ctx context.Context) (err error) {
 	if err := request.Check(); err != nil {
 		return refused(err)
 	}
-	if err := r.findOffsets(ctx, "nothing was committed to group "+r.Group); err != nil {
+	if err := r.findLowestOffsets(ctx, "nothing was committed to group "+r.Group); err != nil {
 		return err
 	}
 	r.result.Committed, err = r.s.Steps.CommitBoundary(ctx, r.plan, r.result.Offsets, request)
@@ -381,7 +388,7 @@ func (r *rollback) toForm(ctx context.Context) (err error) {
 		request.Cluster = r.s.Positions.Cluster
 		request.Savepoint, err = r.prepareOldSavepoint(ctx)
 	} else {
-		err = r.findOffsets(ctx, "there are no starting offsets")
+		err = r.findLowestOffsets(ctx, "there are no starting offsets")
 	}
 	if err != nil {
 		return err
@@ -405,8 +412,9 @@ func (r *rollback) prepareOldSavepoint(ctx context.Context) (*flinkstate.Snapsho
 	if err != nil { // Failback reports a finding
 		r.s.Notef("the savepoint of the plan could not be read: %v", err)
 	}
+	err = r.undoSiblings(ctx)
 	past := session.History(r.s.Dir)
-	err = past.Err
+	err = cmp.Or(err, past.Err)
 	if err == nil && !past.Plan(r.plan.Digest).RolledBack {
 		err = r.undo(ctx)
 	}

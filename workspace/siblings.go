@@ -2,9 +2,22 @@ package workspace
 
 import (
 	"cmp"
+	"context"
+	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file holds what the migrations of one job do together. They are called siblings.
@@ -26,10 +39,116 @@ func (w *Workspace) siblingsIn(members []member) []member {
 	})
 }
 
-// neighbors opens the migrations of the directory that holds this migration's directory. They have no connections yet.
-func (w *Workspace) neighbors() []member {
+// setAround returns the directory that holds a migration's directory.
+func setAround(s *session.Session) Set {
+	return Set{filepath.Dir(s.FileDir()), Options{s.Logger, s.Tool, s.StepsWith, s.OpenKubernetes, s.SourceKafka, s.TargetKafka}}
+}
+
+// noteSiblings gives the directory's command to a person who cuts over one of several siblings.
+func (w *Workspace) noteSiblings() {
 	s := w.session()
-	set := Set{filepath.Dir(s.FileDir()), Options{Kubernetes: s.OpenKubernetes, SourceKafka: s.SourceKafka, TargetKafka: s.TargetKafka}}
-	members, _ := set.open() // a migration need not be in a set
-	return members
+	if s.Copies == nil {
+		set := setAround(s)
+		members, _ := Set{Dir: set.Dir}.open() // a migration need not be in a set
+		for _, m := range w.siblingsIn(members) {
+			s.Warnf("%s migrates the same job. To replace the job whole, cut both over: flinkmm2 -f %s cutover", m.Path, escape.Argument(set.Dir))
+		}
+	}
+}
+
+// join lets the checks of each migration of one job count the copies of the others. A migration's own
+// checks look for its records on its target, so the job may be stopped only if all of them pass.
+// join fails if two would write the same copy.
+func join(ctx context.Context, group []member) error {
+	copies, writers := map[string][]string{}, map[[3]string]string{}
+	for _, m := range group {
+		s := m.Value.session()
+		s.Copies = copies
+		if len(group) == 1 {
+			break
+		}
+		copies[jobgraph.Siblings] = append(copies[jobgraph.Siblings], m.Name)
+		var target kadm.Metadata
+		err := errors.Join(s.ReadConnectorConfig(ctx, s.Migration), s.TargetCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
+			target, err = admin.BrokerMetadata(ctx)
+			return err
+		}))
+		// With this waiver, a migration passes its checks although no sink writes to its target.
+		waivesSinks := slices.ContainsFunc(s.Accept, func(a offsetmap.Acceptance) bool {
+			return a.Check == preflight.CheckNotReplaced && a.Scope == "sinks"
+		})
+		if err != nil || waivesSinks { // its own checks report the error
+			continue
+		}
+		topics := s.Topics
+		if len(topics) == 0 {
+			topics = []string{jobgraph.EveryTopic}
+		}
+		for _, topic := range topics {
+			name, _ := preflight.TargetTopic(s.Config, topic) // config/replication-policy reports the error
+			written := [3]string{topic, target.Cluster, name}
+			if other := writers[written]; other != "" {
+				return hint.Blockedf("the migrations %s and %s both copy %s to topic %s of the same cluster: remove one, or correct its target",
+					other, m.Name, topic, name)
+			}
+			writers[written] = m.Name
+			copies[topic] = append(copies[topic], m.Name)
+		}
+	}
+	return nil
+}
+
+// undoSiblings rolls back all migrations that were cut over together, if this is one of them. They are
+// stopped at the same time, because the job repeats what one has copied beyond another.
+func (r *rollback) undoSiblings(ctx context.Context) error {
+	const why = "the restarted job also writes to the target of migration %s, which must be rolled back too: %w"
+	set := setAround(r.s)
+	var group []member
+	for _, name := range session.History(r.s.Dir).Sample.Copies[jobgraph.Siblings] {
+		m := set.locate(name)
+		if m.Value, m.Err = Open(m.Path, set.optionsOf(name)); m.Err != nil {
+			return refused(fmt.Errorf(why, name, m.Err))
+		}
+		group = append(group, m)
+	}
+	for _, one := range each(group, len(group), func(w *Workspace) (*migration.FailbackOffsets, error) {
+		s, plan, err := w.planned(ctx)
+		sibling := rollback{s: s, plan: plan}
+		if err == nil {
+			err = sibling.undo(ctx)
+		}
+		return sibling.result.Offsets, err
+	}) {
+		if one.Err != nil && !errors.Is(one.Err, ErrNoPlan) {
+			return fmt.Errorf("do not start Flink yet: "+why, one.Name, one.Err)
+		}
+		r.siblings = append(r.siblings, one.Value)
+	}
+	return nil
+}
+
+// findLowestOffsets is findOffsets for the whole job, which must not skip a record that any target lacks.
+func (r *rollback) findLowestOffsets(ctx context.Context, missing string) error {
+	if err := r.undoSiblings(ctx); err != nil {
+		return err
+	}
+	if slices.Contains(r.siblings, nil) {
+		return hint.Next(hint.Blockedf("the job's migrations are rolled back, and %s: one of their connectors never ran, "+
+			"so start Flink from its final savepoint, which duplicates what the others have copied: %s", missing, r.plannedSavepoint()),
+			"{run:rollback --form old-savepoint}")
+	}
+	if err := r.findOffsets(ctx, missing); err != nil {
+		return err
+	}
+	r.result.Offsets.Siblings = r.siblings
+	for _, sibling := range r.siblings {
+		var ahead int64
+		for _, lowest := range r.result.Offsets.Positions() {
+			n, _ := sibling.Next(lowest.TopicPartition).Sub(lowest.Next) // 0 if it does not copy the partition
+			ahead += n
+		}
+		r.s.Warnf("connector %s is STOPPED. The job resumes at the lowest offsets of its connectors, and repeats the last %d offsets that this one has copied",
+			sibling.Connector, ahead)
+	}
+	return nil
 }

@@ -355,7 +355,7 @@ func verdictOf(done *workspace.CutoverResult) string {
 
 // printCaveats names the parts of the job that nothing replaces, and the findings that the approver has not seen.
 func printCaveats(w io.Writer, done *workspace.CutoverResult) {
-	for _, part := range done.NotReplaced() {
+	for _, part := range append(done.NotReplaced(), tables.SinkLines(done.Plan.Body, jobgraph.Together)...) {
 		tables.Line(w, part)
 	}
 	if found := done.NewFindings(); len(found) > 0 {

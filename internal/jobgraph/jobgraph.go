@@ -19,10 +19,24 @@ import (
 // Unproven is the scope of a finding of flink/sinks or flink/not-replaced that cannot say where the job writes.
 const Unproven = "unproven"
 
+// Together is the scope of the finding of flink/sinks that several migrations replace the whole job.
+const Together = "together"
+
+// These keys of [Graph.Copies] are not topics of the job.
+const (
+	// Siblings has all migrations of the job, whatever they copy.
+	Siblings = ""
+	// EveryTopic has the migrations without a list of topics. It is a valid name, so that it has a target topic.
+	EveryTopic = "__every_topic"
+)
+
 // A Graph holds the sources and the sinks of a job, in the order of their vertices' ids.
 type Graph struct {
 	Sources []*Source
 	Sinks   []Sink
+	// Copies names, by source topic, the migrations that are cut over together, and that each copy the topic to
+	// a different target. By default, a topic has one copy.
+	Copies map[string][]string
 
 	// incomplete means that the inputs of a vertex are not known.
 	incomplete bool
@@ -131,7 +145,7 @@ func (g *Graph) InSink(vertex, operator string) bool {
 	return g.sinkOperators[[2]string{vertex, operator}] || fileCommitter.MatchString(operator)
 }
 
-// Surplus returns a clause for each set of sinks that one copy of each topic cannot replace: the sinks
+// Surplus returns a clause for each set of sinks that the copies of their topics cannot replace: the sinks
 // that one source reaches, or that get the same topic from several sources. Flink does not show which
 // of them writes to the target, so the clause names all. If edges are missing, the sinks are also counted.
 func (g *Graph) Surplus() (clauses []string) {
@@ -143,16 +157,30 @@ func (g *Graph) Surplus() (clauses []string) {
 	sourcesOf := map[string][]*Source{} // by the description of the sinks
 	for _, source := range g.Sources {
 		sinks := slices.DeleteFunc(slices.Clone(g.Sinks), func(s Sink) bool { return !slices.ContainsFunc(s.Sources, source.overlaps) })
-		if len(sinks) > 1 && !source.Other {
-			described := fmt.Sprintf("%d sinks (%s)", len(sinks), english.List(sinks, maxNamed))
+		if copies := g.fewestCopies(source); len(sinks) > copies && !source.Other {
+			replaced := oneCopy + ", so it replaces at most one of these sinks"
+			if copies > 1 {
+				replaced = fmt.Sprintf("and the job's migrations replace at most %d of them", copies)
+			}
+			described := fmt.Sprintf("%d sinks (%s), %s", len(sinks), english.List(sinks, maxNamed), replaced)
 			sourcesOf[described] = append(sourcesOf[described], source)
 		}
 	}
 	for _, sinks := range slices.Sorted(maps.Keys(sourcesOf)) {
-		clauses = append(clauses, fmt.Sprintf("the records of %s reach %s, %s, so it replaces at most one of these sinks",
-			english.List(sourcesOf[sinks], maxNamed), sinks, oneCopy))
+		clauses = append(clauses, "the records of "+english.List(sourcesOf[sinks], maxNamed)+" reach "+sinks)
 	}
 	return clauses
+}
+
+// fewestCopies returns the number of copies that every topic of a source has.
+func (g *Graph) fewestCopies(source *Source) (fewest int) {
+	for i, topic := range source.Topics {
+		if copies := len(g.Copies[topic]); i == 0 || copies < fewest {
+			fewest = copies
+		}
+	}
+	// The two counts are not added, because they can include the same target.
+	return max(1, fewest, len(g.Copies[EveryTopic]))
 }
 
 // SharesInput reports whether another sink gets Kafka records that the sink with the given index gets too.

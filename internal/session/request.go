@@ -88,7 +88,7 @@ func (s *Session) StatedRequest() (migration.PlanRequest, error) {
 		return migration.PlanRequest{}, config.InFile(s.Path, errors.Join(wrong...))
 	}
 	p := s.Positions
-	request := migration.PlanRequest{Group: p.Group, Source: p.Operator, Attestations: s.Attest.Attestations, Observe: s.Attest.By != nil}
+	request := migration.PlanRequest{Group: p.Group, Source: p.Operator, Attestations: s.Attest.Attestations, Observe: s.Attest.By != nil, Copies: s.Copies}
 	if p.OfPredecessor() {
 		request.Group = "" // it is the predecessor's, not that of a Flink job
 	} else if p.From == "group" {

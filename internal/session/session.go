@@ -31,6 +31,8 @@ type Session struct {
 	*config.Migration
 	Options
 	Dir string // state.dir
+	// Copies is nil unless the migration is cut over in a set: see [migration.PlanRequest].
+	Copies map[string][]string
 
 	// Dial sets these.
 	Steps        *migration.Migration

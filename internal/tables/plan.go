@@ -170,7 +170,7 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 	if more > 0 {
 		sinks = append(sinks, fmt.Sprintf("and %d more (-o wide lists them)", more))
 	}
-	for _, line := range append(sinks, SinkLines(b, jobgraph.Unproven)...) {
+	for _, line := range slices.Concat(sinks, SinkLines(b, jobgraph.Unproven), SinkLines(b, jobgraph.Together)) {
 		Line(w, "sink", line)
 	}
 	changes(w, d)

@@ -203,6 +203,8 @@ type JobSample struct {
 	KeysStay []string `json:"keysStay,omitempty"`
 	// DropsTombstones lists the topics whose tombstones the job does not copy.
 	DropsTombstones []string `json:"dropsTombstones,omitempty"`
+	// Copies is that of the PlanRequest, if several migrations of the job are cut over together.
+	Copies map[string][]string `json:"copies,omitempty"`
 }
 
 // IsOwn reports whether the cutover has sent the stop itself, and not through a command or a person.

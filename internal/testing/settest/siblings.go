@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -80,17 +82,28 @@ func (e *Env) AddJobWithSinks(topic string, more ...Sink) *flinktest.Cluster {
 	return flink
 }
 
-// AddSibling writes the migration of one sink of a job into the set, and returns its file.
+// AddSibling writes the migration of one sink of a job into the set, and returns its file. It leaves out the job's other topics.
 func (e *Env) AddSibling(name string, flink *flinktest.Cluster, sink Sink) string {
 	e.t.Helper()
 	setup, path := e.Setup(), filepath.Join(e.Set.Dir, name, "migration.yaml")
 	setup.Flink, setup.Job, setup.Connector, setup.SourceAlias = flink.URL, flink.JobID(), name, name
 	setup.Target.Bootstrap, setup.Connect = sink.Cluster.ListenAddrs(), []string{sink.Worker.URL}
 	setup.Rename = map[string]string{sink.From: sink.Topic}
-	_, err := workspace.Init(e.t.Context(), path, setup, workspace.Options{})
+	found, err := workspace.Init(e.t.Context(), path, setup, workspace.Options{})
 	e.must(err)
+	if len(found.Topics) > 1 {
+		e.rewrite(path, `(?m)^topics: .*`, fmt.Sprintf("topics: [%q]", sink.From))
+		e.rewrite(path, `(?m)^  ".*": "" # TODO.*\n`, "")
+		e.rewrite(filepath.Join(filepath.Dir(path), "connector.json"), `"topics": ".*"`, fmt.Sprintf(`"topics": %q`, sink.From))
+	}
 	e.Edit(path, "\nflink:\n", "\nwindow: 100ms\nflink:\n")
 	return path
+}
+
+func (e *Env) rewrite(path, pattern, replacement string) {
+	text, err := os.ReadFile(path)
+	e.must(err)
+	e.must(os.WriteFile(path, regexp.MustCompile(pattern).ReplaceAllLiteral(text, []byte(replacement)), 0o600))
 }
 
 // ShareCluster makes jobs look like those of one session cluster: each gets the same URL, which lists them all.

@@ -1,0 +1,60 @@
+package migration
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file tells a restart of the job from another job that has the same name.
+
+// dropOtherJobs removes the namesakes that are known not to be runs of the migration's job.
+func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence) {
+	namesakes, _ := e.Namesakes.Get()
+	if len(namesakes) == 0 {
+		return
+	}
+	job, _ := e.Job.Get()
+	end, _ := job.End.Get()
+	stop := m.readJournal(ctx).StopRequest
+	e.Namesakes = offsetmap.Known(slices.DeleteFunc(slices.Clone(namesakes), func(other flinkrest.JobSummary) bool {
+		// The checks before the stop have judged such a job, which may have no metrics now. The end is
+		// compared too, because only that time is from Flink's clock.
+		judged := stop != nil && stop.Stop.Job == string(job.ID) && other.Start.Before(stop.At) && other.Start.Before(end)
+		return judged || m.readsOtherTopics(ctx, other)
+	}))
+}
+
+// readsOtherTopics reports whether the metrics of a job show Kafka partitions, and none of the migration's topics.
+func (m *Migration) readsOtherTopics(ctx context.Context, other flinkrest.JobSummary) bool {
+	server, hasMetrics := m.flink.(assess.Flink)
+	if !hasMetrics || other.State.Ended() || len(m.cfg.Topics) == 0 {
+		return false
+	}
+	var metrics string
+	hasOffsets := false
+	// The first request only makes Flink refresh its metrics.
+	_ = m.poll(ctx, 250*time.Millisecond, 2*time.Second, func() (bool, error) {
+		job, err := server.Job(ctx, other.ID)
+		if err != nil {
+			return true, err
+		}
+		for _, v := range job.Vertices {
+			names, err := server.MetricNames(ctx, other.ID, v.ID)
+			if err != nil {
+				return true, err
+			}
+			metrics += strings.Join(names, " ")
+		}
+		hasOffsets = strings.Contains(metrics, ".currentOffset")
+		return hasOffsets, nil
+	})
+	return hasOffsets && !slices.ContainsFunc(m.cfg.Topics, func(topic string) bool {
+		return strings.Contains(metrics, ".topic."+strings.ReplaceAll(topic, ".", "_")+".partition.")
+	})
+}
