@@ -130,7 +130,7 @@ func (s Set) openJobs(ctx context.Context) (members []member, jobs [][]int, unlo
 			continue
 		}
 		siblings := append([]member{first}, first.Value.siblingsIn(members)...)
-		var conflict error
+		conflict := join(ctx, siblings)
 		var job []int
 		for _, sibling := range siblings {
 			i := slices.IndexFunc(members, func(m member) bool { return m.Name == sibling.Name })
