@@ -55,7 +55,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 	for _, r := range plan.Body.Rows {
 		out = append(out, coveredPartition{TopicPartition: r.TopicPartition, TopicID: r.TopicID, TargetTopic: r.TargetTopic, Next: r.Next})
 	}
-	source, err := kafkaread.Topics(ctx, m.cfg.Source.Admin)
+	source, err := allTopics(ctx, m.cfg.Source, m.servers.Source)
 	if err != nil {
 		return out, skipped, fmt.Errorf("list the source's topics to find added partitions: %w", err)
 	}
@@ -145,9 +145,13 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 	known := accountedTopics(plan)
 	ctx, cancel := context.WithTimeout(ctx, storedOffsetsTimeout)
 	defer cancel()
-	stored, err := m.storedOffsets(ctx, plan)
-	if err != nil {
-		return nil, nil, ignoreDeleted(err)
+	var stored history.Offsets
+	var err error
+	// An overview saves a request for each connector whose config says what it selects.
+	if listed := m.servers.Connector; listed == nil || selectorOf(plan, listed.Info.Config) == nil {
+		if stored, err = m.storedOffsets(ctx, plan); err != nil {
+			return nil, nil, ignoreDeleted(err)
+		}
 	}
 	copied := map[string]bool{}
 	for tp := range stored {

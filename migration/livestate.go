@@ -30,10 +30,16 @@ func (m *Migration) probe(topics []string) preflight.Probe {
 }
 
 func (m *Migration) connectorInfo(ctx context.Context) (connectrest.ConnectorInfo, error) {
+	if listed := m.servers.Connector; listed != nil {
+		return listed.Info, m.servers.ConnectErr
+	}
 	return m.cfg.Connect.Connector(ctx, m.cfg.Connector)
 }
 
 func (m *Migration) connectorStatus(ctx context.Context) (connectrest.Status, error) {
+	if listed := m.servers.Connector; listed != nil {
+		return listed.Status, m.servers.ConnectErr
+	}
 	return m.cfg.Connect.Status(ctx, m.cfg.Connector)
 }
 
@@ -112,7 +118,7 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 	if g := o.plan.Body.Group; g != nil && starts {
 		probe.Group, probe.GroupLook.Sleep = g.ID, o.m.sleep
 	}
-	if o.replaced && probe.Flink != nil {
+	if mayBeGone := o.replaced || o.m.servers.FlinkErr != nil; mayBeGone && probe.Flink != nil {
 		probe.Flink = impatientFlink{probe.Flink}
 	}
 	facts := o.m.gatherFacts(ctx, probe, o.prior.recent)

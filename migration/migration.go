@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -142,6 +143,9 @@ type Migration struct {
 	deliveryBounds preflight.DeliveryBounds
 
 	partOfJob bool
+
+	// servers is what the caller of Status has already read. It is set only in the copy that Status makes.
+	servers stage.Servers
 }
 
 const defaultStartWait = time.Minute

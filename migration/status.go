@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -43,7 +44,7 @@ const (
 	StageStarted     = Stage(stage.Started)     // a start began, but there is no sign that the connector ran
 	StageRunning     = Stage(stage.Running)     // started, and neither stopped nor rolled back
 	StageProven      = Stage(stage.Proven)      // running, and a proof since the resume found every record
-	StageFailed      = Stage(stage.Failed)      // started, and a proof, the connector or a task has failed: see Status.Failure
+	StageFailed      = Stage(stage.Failed)      // started, and a proof, the connector or a task has failed, or a topic stalls: see Status.Failure
 	StageConflict    = Stage(stage.Conflict)    // started, but another process wrote offsets just before the resume
 	StageStopped     = Stage(stage.Stopped)     // started, and now STOPPED
 	StageAdopted     = Stage(stage.Adopted)     // started, and a later wave now includes the plan's topics
@@ -63,6 +64,7 @@ type Failure string
 const (
 	FailureProof      Failure = stage.FailureProof      // records are missing, altered or out of order
 	FailureConnector  Failure = stage.FailureConnector  // the connector or one of its tasks is FAILED
+	FailureStalled    Failure = stage.FailureStalled    // the target lacks a partition that the connector does not create
 	FailureDuplicates Failure = stage.FailureDuplicates // more duplicates were counted than are allowed
 )
 
@@ -86,6 +88,27 @@ type Status struct {
 	// in the journal counts, unless Flink reports the job as running. Without [WithFlink], a job that was
 	// restarted without a rollback or a new draft is not noticed.
 	NotCopyingSince *offsetmap.Time `json:"notCopyingSince,omitempty"`
+	// Copying says what copies the records now: "flink", "mirrormaker2", "both", "nothing" or "unknown".
+	// MirrorMaker 2 counts if any of the connector's tasks is RUNNING.
+	Copying string `json:"copying"`
+	// ConnectorState is the state that the workers report. It is empty if they report none.
+	ConnectorState string `json:"connectorState,omitempty"`
+	// Tasks counts the connector's tasks by state.
+	Tasks map[string]int `json:"tasks,omitempty"`
+	// Topics maps the source topics of the plan, and those that the connector has selected since, to their
+	// target topics. It is nil unless the journal says that the connector should be copying.
+	Topics map[string]string `json:"topics,omitempty"`
+	// LagSeconds is the age of the oldest record of Topics that is not copied yet, by its timestamp. It is
+	// 0 if there is no such record, and nil if it is unknown. Only the status of a directory measures it.
+	LagSeconds *float64 `json:"lagSeconds,omitempty"`
+	// LastProof is the outcome of the plan's last proof, and LastProofAt is its time. Both are zero without one.
+	LastProof   string    `json:"lastProof,omitempty"`
+	LastProofAt time.Time `json:"lastProofAt,omitzero"`
+	// DriftedKeys lists the keys in which the running connector's config differs from the approved one, sorted.
+	DriftedKeys []string `json:"driftedKeys,omitempty"`
+	// Down describes each server that the migration needs, and that has not answered within seconds.
+	// Only package workspace sets it.
+	Down []string `json:"down,omitempty"`
 	// Next is the step to run next.
 	Next NextStep `json:"next"`
 	// Against lists the findings that would block Next now, sorted.
@@ -139,8 +162,11 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	}
 	readCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	r := m.readConsistently(readCtx, plan)
-	verdict := stage.Of(stage.Facts{Connector: m.cfg.Connector, Plan: plan, Journal: r.past, Live: &r.Live, Files: stage.ReadFiles(ctx, r.past)})
+	informed := *m
+	informed.servers = stage.ServersOf(ctx)
+	r := informed.readConsistently(readCtx, plan)
+	files := stage.ReadFiles(ctx, r.past)
+	verdict := stage.Of(stage.Facts{Connector: m.cfg.Connector, Plan: plan, Journal: r.past, Live: &r.Live, Files: files})
 	s := &Status{
 		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.cfg.Connector,
 		Stage: Stage(verdict.Stage), Why: verdict.Why, Failure: Failure(verdict.Failure), Disruptions: r.disruptions, Next: NextStep(verdict.Next),
@@ -149,8 +175,12 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	if !verdict.IdleSince.IsZero() {
 		s.NotCopyingSince = new(offsetmap.At(verdict.IdleSince))
 	}
+	r.fillOverview(s, files)
 	if plan != nil {
-		s.Plan, s.Earlier = plan.Digest, append(s.Earlier, earlierDigests(plan.Body.Earlier)...)
+		s.Plan = plan.Digest
+		s.Earlier = append(s.Earlier, earlierDigests(plan.Body.Earlier)...)
+	}
+	if r.complete {
 		r.fillDeadlines(readCtx, s)
 	}
 	return s, ctx.Err()
@@ -162,7 +192,9 @@ type statusReading struct {
 	observer    // its plan may be nil
 	past        *history.View
 	disruptions Disruptions
-	addedErr    error // why partitions may have been added that are not known
+	topics      map[string]string // see Status.Topics
+	complete    bool              // every fact about the plan was asked for
+	addedErr    error             // why partitions may have been added that are not known
 }
 
 // readConsistently returns a reading during which no operation has changed the job or the connector. An operation
@@ -196,25 +228,43 @@ func (r *statusReading) read(ctx context.Context) {
 	m, plan := r.m, r.plan
 	past := r.past.Plan(plan.Digest)
 	if run, copying := r.past.CurrentRun(plan.Digest); copying {
-		r.disruptions, r.replaced = (&disruptionFinder{m: m, plan: plan}).during(ctx, run)
+		finder := disruptionFinder{m: m, plan: plan}
+		if r.jobIsGone(ctx) {
+			finder.skip = 1
+		}
+		r.disruptions, r.replaced = finder.during(ctx, run)
 	}
 	if records, writing := past.Proofs.OtherWriters(); r.replaced && writing {
 		r.disruptions = append(r.disruptions, otherWriter(records, ""))
 	}
 	r.wave.aborted = r.past.AbortedAfter(plan.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(plan))))
-	r.Observed = r.observeAfter(ctx, r.past)
+	down := len(m.servers.Down) > 0
+	listedAsCopying := r.replaced && m.servers.Connector != nil
+	if r.complete = !down && !listedAsCopying; r.complete {
+		r.Observed = r.observeAfter(ctx, r.past)
+	} else {
+		r.readConnector(ctx)
+		r.History = r.past.WithoutFailbacks(plan.Digest, r.wave.aborted.Has).History(plan.Digest)
+		r.Unread = !r.replaced
+	}
 	r.FlinkForWave, r.Disruptions = r.waveFindings, r.disruptions.details()
 	r.JobRuns = r.disruptions.Has(CauseJobRunning) || slices.ContainsFunc(r.Flink, preflight.JobRuns)
 	r.JustResumed = r.past.LastResume != nil && m.now().Sub(r.past.LastResume.At) < m.startWait
 	status, _ := r.facts.Status.Get()
 	r.TaskFailure = m.failure(ctx, status)
-	copies := r.replaced && r.Stored.Err() == nil // a silent worker is not asked again
+	if r.replaced {
+		r.topics = targetsOf(plan.Body.Rows)
+	}
+	copies := listedAsCopying || r.replaced && r.Stored.Err() == nil // a silent worker is not asked again
 	started := past.Proven || copies
-	if !started || past.RolledBack {
+	if !started || past.RolledBack || down {
 		return
 	}
 	covered, skipped, err := m.coveredPartitions(ctx, plan, past)
 	r.Skipped, r.SkippedRecords = skipped.details, skipped.haveRecords
+	if copies {
+		r.readStalls(ctx, covered)
+	}
 	if !past.Proven {
 		return
 	}
@@ -229,34 +279,47 @@ func (r *statusReading) read(ctx context.Context) {
 // readUnplanned reads the connector's state. After a stop of the job, it also asks Flink.
 func (r *statusReading) readUnplanned(ctx context.Context) {
 	m := r.m
-	_, err := m.connectorInfo(ctx) // a new connector has no status yet
-	var status connectrest.Status
-	if err == nil {
-		status, err = m.connectorStatus(ctx)
-	}
-	r.Now, r.History = m.now(), r.past.History("")
-	r.Connector = factOf(engine.Connector{State: string(status.Connector.State), Tasks: len(status.Tasks)}, err)
-	if errors.Is(err, connectrest.ErrNotFound) {
-		r.Connector = offsetmap.Absent[engine.Connector]()
-	}
-	if m.flink != nil && !r.past.IdleSince.IsZero() {
+	r.readConnector(ctx)
+	r.History = r.past.History("")
+	if r.past.IdleSince.IsZero() {
+		r.JobRuns = r.jobIsListed(ctx)
+	} else if m.flink != nil && m.servers.FlinkErr == nil {
 		evidence, _ := impatientFlink{m.flinkServer()}.Evidence(ctx, m.flinkJob) // the cluster may be gone
 		running, _ := evidence.Running().Get()
 		r.JobRuns = len(running) > 0
 	}
 }
 
+// readConnector reads only the connector's state.
+func (r *statusReading) readConnector(ctx context.Context) {
+	_, err := r.m.connectorInfo(ctx) // a new connector has no status yet
+	var status connectrest.Status
+	if err == nil {
+		status, err = r.m.connectorStatus(ctx)
+	}
+	r.Now = r.m.now()
+	r.facts.Status = factOf(status, err)
+	r.Connector = factOf(engine.Connector{State: string(status.Connector.State), Tasks: len(status.Tasks)}, err)
+	if errors.Is(err, connectrest.ErrNotFound) {
+		r.Connector = offsetmap.Absent[engine.Connector]()
+	}
+}
+
 // Err returns nil if the migration can continue. Otherwise the error wraps:
 //
-//   - [ErrNotKnown] if state that the next step needs could not be read;
+//   - [ErrNotKnown] if state that the next step needs could not be read, or if [Status.Down] is not empty;
 //   - [ErrDrift] if the plan cannot continue as it is;
 //   - [ErrDisrupted] if [Status.Disruptions] is not empty;
 //   - [ErrProofFailed], [ErrNoProgress] or [ErrTooManyDuplicates] in [StageFailed].
 func (s *Status) Err() error {
-	if len(s.Disruptions) > 0 && s.Failure == "" {
-		return s.Disruptions.Err()
+	var down, ofStage error
+	if len(s.Down) > 0 {
+		down = restapi.WithText(ErrNotKnown, strings.Join(s.Down, "\n"))
 	}
-	return errors.Join(s.Disruptions.Err(), s.stageErr())
+	if explained := len(s.Disruptions) > 0 || down != nil; !explained || s.Failure != "" {
+		ofStage = s.stageErr()
+	}
+	return errors.Join(s.Disruptions.Err(), ofStage, down)
 }
 
 func (s *Status) stageErr() error {
@@ -265,7 +328,7 @@ func (s *Status) stageErr() error {
 	switch {
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
-	case s.Failure == FailureConnector:
+	case s.Failure == FailureConnector, s.Failure == FailureStalled:
 		return fmt.Errorf("%w: %s", ErrNoProgress, why)
 	case s.Failure == FailureDuplicates:
 		return fmt.Errorf("%w: %s", ErrTooManyDuplicates, why)
@@ -295,7 +358,7 @@ func (r *statusReading) unknownFindings() []offsetmap.Finding {
 	}
 	add(checkid.ConnectorState, "the state of the connector", r.Connector.Err())
 	add(checkid.JournalUnreadable, "the journal", r.History.Err())
-	if r.plan != nil {
+	if r.complete {
 		add(checkid.SourceCluster, "the id of the source cluster", r.SourceID.Err())
 		add(checkid.TargetCluster, "the id of the target cluster", r.TargetID.Err())
 		add(checkid.WorkerProducerCluster, "the id of the cluster that the connector's producer writes to", r.ProducerID.Err())

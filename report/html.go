@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/style"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -19,8 +20,6 @@ import (
 var (
 	//go:embed page.html
 	pageText string
-	//go:embed page.css
-	styleText string
 	//go:embed page.js
 	scriptText string
 )
@@ -88,9 +87,9 @@ func pageOf(d *Document) page {
 	t := tableOf(d)
 	p := page{
 		Document: d, Title: d.title(), Headlines: d.headlines(), Events: shownEvents(d.Timeline), Statements: statementsOf(d),
-		// Both texts are embedded in this package, and the policy allows no others.
-		CSS: template.CSS(styleText), Script: template.JS(scriptText), //nolint:gosec // not a text of anybody else
-		Policy: fmt.Sprintf("default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'; base-uri 'none'; form-action 'none'", hashOf(styleText), hashOf(scriptText)),
+		// Both texts are embedded in the program, and the policy allows no others.
+		CSS: template.CSS(style.CSS), Script: template.JS(scriptText), //nolint:gosec // not a text of anybody else
+		Policy: fmt.Sprintf("default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'; base-uri 'none'; form-action 'none'", hashOf(style.CSS), hashOf(scriptText)),
 		Tone:   d.tone(), Table: t,
 		FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d), Points: pointsOf(d.Acceptance), Duplicates: d.duplicates(),
 	}

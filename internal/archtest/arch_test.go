@@ -41,7 +41,7 @@ var layers = []string{
 	"advice",
 	"internal/hint",
 	"internal/english internal/escape internal/userfile",
-	"internal/checkid internal/memory",
+	"internal/checkid internal/memory internal/style",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.

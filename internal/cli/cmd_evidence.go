@@ -181,11 +181,26 @@ with their authors, the plan, the check results and the journal.
 It writes report.html, report.md and report.json into state.dir, or into the directory
 given by --out. The HTML page is a single printable file that needs no network and can
 hold 100,000 partitions. report contacts no cluster and changes nothing else. It skips,
-with a note, any proof, acceptance list or rollback offsets of an earlier plan.`,
+with a note, any proof, acceptance list or rollback offsets of an earlier plan.
+
+If -f is a directory of migrations, report writes the report of each one that has a plan.
+It also writes state/index.html in that directory, with the overview that status prints
+and a link to each report. For that page, it reads the servers as status does.`,
 		"open report.html; before the start, give it to the person who approves the plan",
-		func(context.Context) error { return a.writeReport(out) })
-	cmd.Flags().StringVar(&out, "out", "", "the directory for the three files (default state.dir)")
+		func(ctx context.Context) error {
+			if a.isSet && out == "" {
+				return a.writeReports(ctx)
+			}
+			return a.writeReport(out)
+		})
+	cmd.Flags().StringVar(&out, "out", "", "the directory for the three files (default state.dir); only for one migration")
 	return cmd
+}
+
+func (a *app) writeReports(ctx context.Context) error {
+	results, verdict := a.set().Report(ctx)
+	err := a.printValue(documentsOf(a, results), func(w io.Writer) { explainEach(a, w, results) })
+	return cmp.Or(err, verdict)
 }
 
 func (a *app) writeReport(out string) error {

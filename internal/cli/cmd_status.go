@@ -5,11 +5,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
@@ -36,9 +37,27 @@ status writes nothing and starts nothing. It exits with status 0 if the next com
 proceed, 4 if the live state no longer matches the plan, and 1 if the stage cannot be
 determined. In the stage failed, it says what failed and what to do. It then exits with
 status 7 after a failed proof or too many duplicates, or with status 6 if the connector
-or a task is FAILED.`,
+or a task is FAILED, or if a topic stalls because its target lacks a partition.
+
+A Kafka cluster or Connect cluster that does not answer is named within seconds. So is
+Flink, until its job has been stopped.
+
+If -f is a directory of migrations, status prints a line for each: the stage, what is
+copying, the lag, the last proof and the next command. Details follow only for those that
+need attention. The lag is the age of the oldest record that is not copied yet, by its
+timestamp; status reads about two records of each partition to find it. The exit status
+is 0 if every migration is healthy and no server is down. Otherwise it is that of the most
+serious problem. A high lag alone does not change it.`,
 		"the command that it prints",
-		a.inSession(func(ctx context.Context, s *session.Session) error {
+		func(ctx context.Context) error {
+			if a.isSet {
+				return a.statusOfSet(ctx)
+			}
+			s, err := a.openUnconnected()
+			if err != nil {
+				return err
+			}
+			defer s.Close()
 			status, err := workspaceOf(s).Status(ctx)
 			if err != nil {
 				return err
@@ -50,7 +69,29 @@ or a task is FAILED.`,
 				a.next(status.Next.Command...)
 			}
 			return status.Err()
-		}))
+		})
+}
+
+func (a *app) statusOfSet(ctx context.Context) error {
+	results, verdict := a.set().Status(ctx)
+	if results == nil {
+		return cmp.Or(verdict, hint.Usagef("%s has no migration: write them with {run:init --all}", a.file))
+	}
+	var next []string
+	err := a.printValue(documentsOf(a, results), func(w io.Writer) {
+		tables.Line(w, "NAME", "STAGE", "COPYING", "LAG", "LAST PROOF", "NEXT")
+		for _, r := range results {
+			tables.Line(w, tables.Overview(r.Name, r.Value)...)
+			if s := r.Value; s != nil && s.NotCopyingSince == nil && slices.Contains(s.Next.Command, "cutover") {
+				next = s.Next.Command
+			}
+		}
+		explainEach(a, w, results)
+	})
+	if next != nil {
+		a.next(next...)
+	}
+	return cmp.Or(err, verdict)
 }
 
 // rollbackLabels describes each [migration.RollbackPath.Way] in plain words.

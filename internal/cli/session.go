@@ -34,14 +34,20 @@ func (a *app) workspaceOptions() workspace.Options {
 // open reads migration.yaml and creates the clients. It tests the connection to each cluster
 // that has a properties file.
 func (a *app) open(ctx context.Context, more ...migration.Option) (*session.Session, error) {
-	s, err := a.openFiles(more...)
+	s, err := a.openUnconnected(more...)
 	if err != nil {
 		return nil, err
 	}
-	if session.RehearsalLeft(s.Migration) {
+	return s, s.Dial(ctx)
+}
+
+// openUnconnected is like open, for a command that connects by itself.
+func (a *app) openUnconnected(more ...migration.Option) (*session.Session, error) {
+	s, err := a.openFiles(more...)
+	if err == nil && session.RehearsalLeft(s.Migration) {
 		a.note("warning: a rehearsal is running, or was killed and may still be copying: {run:rehearse --cleanup} removes what it left")
 	}
-	return s, s.Dial(ctx)
+	return s, err
 }
 
 // openFiles reads migration.yaml, and contacts no server.

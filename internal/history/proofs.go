@@ -37,6 +37,8 @@ type Proofs struct {
 	writing map[string]string
 	// Acknowledged is the last acknowledgement of duplicates, or nil.
 	Acknowledged *journal.Entry
+	// Last is the last proof, or nil.
+	Last *journal.Entry
 }
 
 func newProofs() Proofs {
@@ -58,6 +60,7 @@ func (h *Proofs) add(e *journal.Entry) {
 			h.Acknowledged = e
 		}
 	case journal.OpWatch:
+		h.Last = e
 		h.addForeign(e)
 		h.addOpen(e)
 		h.addVerdict(e)

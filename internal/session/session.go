@@ -44,6 +44,7 @@ type Session struct {
 	TargetClient *kgo.Client
 
 	closers []func() // of the clients
+	reached bool     // a Round tests the connections to Kafka
 }
 
 // A Handle holds a Session, and shows nothing of it. The public type Workspace is defined as a
@@ -122,6 +123,9 @@ func (s *Session) OpenKafka() (err error) {
 
 // ReachKafka tests the TLS and SASL settings of the clients from [Session.OpenKafka].
 func (s *Session) ReachKafka(ctx context.Context) error {
+	if s.reached {
+		return nil
+	}
 	return errors.Join(s.SourceCluster.Reach(ctx, s.SourceClient), s.TargetCluster.Reach(ctx, s.TargetClient))
 }
 

@@ -13,9 +13,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Status returns the stage of the migration, with what package migration does not know: the migration
-// file, and the files in the state directory.
-func (s *Session) Status(ctx context.Context) (*migration.Status, error) {
+// status returns the stage of the migration, with what package migration does not know: the migration
+// file, the files in the state directory, and the servers' first answers. It also returns the plan, which may be nil.
+func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool) (*migration.Status, *offsetmap.Plan, error) {
+	ctx = stage.WithServers(ctx, servers)
 	var status *migration.Status
 	for { // a cutover may save a plan while the clusters are read
 		plan, err := ReadPlan(s.Dir)
@@ -23,14 +24,17 @@ func (s *Session) Status(ctx context.Context) (*migration.Status, error) {
 		if err == nil {
 			digest = plan.Digest
 		} else if !errors.Is(err, ErrNoPlan) {
-			return nil, err
+			return nil, nil, err
 		}
 		if status != nil && status.Plan == digest {
-			return status, nil
+			if status.Failure == migration.FailureConnector {
+				status.Next.Why = s.Names(nil).Fill(status.Next.Why)
+			}
+			return status, plan, nil
 		}
-		status, err = s.Steps.Status(stage.WithFiles(ctx, func(past *history.View) *stage.Files { return s.filesFor(plan, past) }), plan)
+		status, err = s.Steps.Status(stage.WithFiles(ctx, func(past *history.View) *stage.Files { return s.filesFor(plan, past, inSet) }), plan)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 }
@@ -41,8 +45,8 @@ func AfterReview(dir string, plan *offsetmap.Plan) []string {
 }
 
 // filesFor reads what the files add to the journal. The plan may be nil.
-func (s *Session) filesFor(plan *offsetmap.Plan, past *history.View) *stage.Files {
-	f := &stage.Files{StopAttested: s.StopAttested(), FromSavepoint: s.Positions.From == "savepoint", Strimzi: s.Connector.Resource != ""}
+func (s *Session) filesFor(plan *offsetmap.Plan, past *history.View, inSet bool) *stage.Files {
+	f := &stage.Files{StopAttested: s.StopAttested(), FromSavepoint: s.Positions.From == "savepoint", Strimzi: s.Connector.Resource != "", InSet: inSet}
 	_, f.Rehearsed = Rehearsed(s.Migration)
 	_, f.RestartAttested = s.Acceptance[migration.AcceptRestart]
 	f.DraftValid = s.validDraft(past.Draft) != nil

@@ -35,6 +35,10 @@ type Live struct {
 	JustResumed bool
 	Disruptions []string // what has undone the cutover since the start
 	TaskFailure string   // describes a FAILED connector or task; empty if there is none
+	// Stalls describes each topic whose target lacks a partition that the connector does not create.
+	Stalls []string
+	// Unread is true if a server is down that the stage depends on. Observed then has only the journal and the connector.
+	Unread bool
 	// Unproven lists the partitions that were added after the start, and that no proof has compared.
 	Unproven []offsetmap.TopicPartition
 	// Skipped describes each topic that matches the connector's pattern and is never copied. SkippedRecords
@@ -50,6 +54,7 @@ type Files struct {
 	FromSavepoint bool // the offsets come from a savepoint
 	Strimzi       bool // a KafkaConnector resource owns the connector
 	Rehearsed     bool // the migration, as it is set up now, has passed a rehearsal
+	InSet         bool // the step is for a directory of migrations, which has no rehearsal
 
 	// DraftValid is true if the draft in [history.View.Draft] has not expired.
 	DraftValid bool
@@ -112,6 +117,7 @@ const (
 const (
 	FailureProof      = "proof"
 	FailureConnector  = "connector"
+	FailureStalled    = "stalled"
 	FailureDuplicates = "duplicates"
 )
 

@@ -80,6 +80,8 @@ func (j *judge) stage() Status {
 		return status(Unknown, "", "the journal could not be read: %v", j.Live.History.Err())
 	case j.Live.Connector.Err() != nil:
 		return status(Unknown, "", "could not read the connector's state: %v", j.Live.Connector.Err())
+	case j.Live.Unread:
+		return status(Unknown, "", "a Kafka cluster could not be read")
 	case h.OtherStarted != "":
 		return j.stageAfterOtherPlan()
 	case absent && h.Deleted && h.RolledBack && h.ReturnedToFlink:
@@ -197,6 +199,7 @@ func (j *judge) failures() (first string, why []string) {
 	proofs := &j.past.Proofs
 	add(FailureProof, proofs.Failure())
 	add(FailureConnector, j.Live.TaskFailure)
+	add(FailureStalled, strings.Join(j.Live.Stalls, "; "))
 	if limit := proofs.DuplicateLimit(j.Plan); limit != nil && proofs.Counted() > limit.Value {
 		counted := english.Phrase(proofs.Counted(), "duplicate was", "duplicates were")
 		add(FailureDuplicates, fmt.Sprintf("%s counted, and %s allowed %d", counted, escape.Line(limit.By), limit.Value))
@@ -374,6 +377,8 @@ func (j *judge) next(s Status) Step {
 	case s.Failure == FailureConnector:
 		return step("watch", "first fix the cause and restart what failed with "+
 			"`curl -X POST <WORKER>/connectors/<CONNECTOR>/restart?includeTasks=true&onlyFailed=true`; or roll back")
+	case s.Failure == FailureStalled:
+		return step("watch", "after you have added the missing partitions to the target")
 	case s.Failure == FailureDuplicates:
 		return Acknowledge(j.past.Proofs.Counted())
 	case j.awaitsCutover(s):
@@ -442,6 +447,8 @@ func (j *judge) nextWithoutConnector() Step {
 		return step("create", "then make a new plan, because the plan's connector no longer exists")
 	case files == nil || files.StopAttested:
 		return step("create", "to create the connector in the STOPPED state")
+	case files.InSet && files.FromSavepoint:
+		return step("cutover --dry-run", "to draft the cutover of every job that still runs")
 	case files.Strimzi:
 		return step("preflight", "the checks can run while the old job runs")
 	case !files.Rehearsed:

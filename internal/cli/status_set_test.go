@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+)
+
+func TestStatus_OfADirectory(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	_, orders := e.AddMigration("orders")
+	e.AddMigration("payments")
+	e.ReplaceUntil(orders, "")
+	e.Idle("payments")
+
+	out, errs, status := typeIn(t, "-f "+e.Set.Dir+" status")
+	t.Log(out, errs)
+	table := regexp.MustCompile(`^NAME +STAGE +COPYING +LAG +LAST PROOF +NEXT\n` +
+		`orders +proven +mirrormaker2 +[\d.]+ s +proven \S+Z +accept\npayments +no-connector +flink +- +- +cutover --dry-run\n$`)
+	if status != 0 || !table.MatchString(out) || !strings.Contains(errs, e.Set.Dir+" cutover --dry-run") {
+		t.Errorf("status %d, want 0, only the table, and the directory's next command:\n%s%s", status, out, errs)
+	}
+
+	out, errs, status = typeIn(t, "-f "+e.Set.Dir+" report")
+	if status != 0 || !strings.Contains(errs, "written: "+filepath.Join(e.Set.Dir, "state", "index.html")) {
+		t.Errorf("report: status %d, want 0 and the index:\n%s%s", status, out, errs)
+	}
+
+	e.Worker.Kill()
+	out, errs, status = typeIn(t, "-f "+e.Set.Dir+" status")
+	t.Log(out, errs)
+	if status != 1 || strings.Count(out+errs, "cannot be read") != 1 || !strings.Contains(out, "Kafka Connect cannot be read") {
+		t.Errorf("status %d, want 1 and the workers named once:\n%s%s", status, out, errs)
+	}
+	out, errs, status = typeIn(t, "-f "+orders+" status")
+	t.Log(out, errs)
+	if status != 1 || strings.Count(out+errs, "cannot be read") != 1 || strings.Contains(out, "cluster") {
+		t.Errorf("one migration: status %d, want 1 and only the workers named:\n%s%s", status, out, errs)
+	}
+}

@@ -1,0 +1,27 @@
+package tables
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Overview returns the cells of a migration in the overview of a directory: the name, the stage, what
+// is copying, the lag, the last proof and the next step. The status is nil if the migration cannot be read.
+func Overview(name string, s *migration.Status) []any {
+	if s == nil {
+		return []any{name, "unreadable", "unknown", "-", "-", "-"}
+	}
+	lag, proof := "-", "-"
+	if s.LagSeconds != nil {
+		lag = fmt.Sprintf("%.1f s", *s.LagSeconds)
+	} else if s.Topics != nil {
+		lag = "unknown"
+	}
+	if s.LastProof != "" {
+		proof = fmt.Sprint(s.LastProof, " ", offsetmap.At(s.LastProofAt))
+	}
+	return []any{name, s.Stage, s.Copying, lag, proof, Dash(strings.Join(s.Next.Command, " "))}
+}

@@ -1,0 +1,90 @@
+package migration
+
+import (
+	"context"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/stage"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file holds the parts of a status that say whether records are being copied.
+
+// fillOverview fills in the fields that a line about the migration needs. Only a caller with files has asked Flink first.
+func (r *statusReading) fillOverview(s *Status, files *stage.Files) {
+	status, _ := r.facts.Status.Get()
+	s.ConnectorState = string(status.Connector.State)
+	s.Tasks = map[string]int{}
+	for _, task := range status.Tasks {
+		s.Tasks[string(task.State)]++
+	}
+	s.Topics = r.topics
+	s.Down = r.m.servers.Down
+	if r.plan != nil {
+		if last := r.past.Plan(r.plan.Digest).Proofs.Last; last != nil {
+			s.LastProof = last.ProofOutcome()
+			s.LastProofAt = last.At
+		}
+	} else if err := r.m.servers.FlinkErr; err != nil && r.past.IdleSince.IsZero() && !files.StopAttested { // after the stop, the cluster may be removed
+		s.Down = append(slices.Clip(s.Down), err.Error())
+	}
+	switch mirrors := s.Tasks[string(connectrest.StateRunning)] > 0; {
+	case mirrors && r.JobRuns:
+		s.Copying = "both"
+	case mirrors:
+		s.Copying = "mirrormaker2"
+	case r.JobRuns:
+		s.Copying = "flink"
+	case s.NotCopyingSince != nil, r.replaced && r.Connector.Err() == nil:
+		s.Copying = "nothing"
+	default: // the job may run with another id, or on another cluster
+		s.Copying = "unknown"
+	}
+}
+
+// jobIsListed reports whether Flink's first answer has the job, or one with its name, as alive.
+func (r *statusReading) jobIsListed(ctx context.Context) bool {
+	job := r.m.selectedJob(ctx)
+	if stop := r.past.Stop; stop != nil {
+		job.Name = stop.Stop.Name
+	}
+	return slices.ContainsFunc(r.m.servers.Jobs, func(j flinkrest.JobSummary) bool {
+		same := j.ID == job.ID || j.Name == job.Name
+		return same && j.State.Alive()
+	})
+}
+
+// jobIsGone reports whether Flink's first answer makes it needless to ask about a job that was replaced.
+func (r *statusReading) jobIsGone(ctx context.Context) bool {
+	listSuffices := r.m.servers.Connector != nil && r.past.Stop != nil // the journal has the job's name
+	return r.m.servers.FlinkErr != nil || listSuffices && !r.jobIsListed(ctx)
+}
+
+// readStalls notes the topics of the added partitions, and finds those that stall the connector.
+// The partitions must be sorted.
+func (r *statusReading) readStalls(ctx context.Context, covered []coveredPartition) {
+	for i, p := range covered {
+		isLast := i+1 == len(covered) || covered[i+1].Topic != p.Topic
+		if !p.Added || !isLast {
+			continue
+		}
+		r.topics[p.Topic] = p.TargetTopic
+		target, err := allTopics(ctx, r.m.cfg.Target, r.m.servers.Target)
+		info, _ := r.m.connectorInfo(ctx) // without a config, no topic is renamed
+		stall := preflight.MissingPartitions(info.Config, p.Topic, int(p.Partition)+1, len(target.Topics[p.TargetTopic].Partitions))
+		if err == nil && stall != "" {
+			r.Stalls = append(r.Stalls, stall)
+		}
+	}
+}
+
+// allTopics lists a cluster's topics, unless they are known.
+func allTopics(ctx context.Context, c Cluster, known kafkaread.Cluster) (kafkaread.Cluster, error) {
+	if known.Topics != nil {
+		return known, nil
+	}
+	return kafkaread.Topics(ctx, c.Admin)
+}
