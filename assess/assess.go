@@ -132,6 +132,8 @@ type Topic struct {
 	Target           string `json:"target,omitempty"`
 	SourcePartitions int    `json:"sourcePartitions"`
 	TargetPartitions int    `json:"targetPartitions"`
+	// Candidates lists the topics that the search for copies has found, and that may therefore be the target.
+	Candidates []string `json:"candidates,omitempty"`
 	// Compared is the number of source records whose copy was found and compared.
 	Compared int `json:"compared"`
 	// LargestRecord holds the size in bytes of the largest sampled source record, for each value of a

@@ -33,13 +33,13 @@ const (
 // waits for records in flight, and also reads topics without a timestamp in the sampled period.
 func (s *topicStudy) findTarget(ctx context.Context) error {
 	err := s.findCandidates(ctx, 0)
-	if err == nil && len(s.candidates) == 0 {
+	if err == nil && len(s.Candidates) == 0 {
 		err = s.findCandidates(ctx, lastRecords)
 	}
 	switch {
-	case len(s.candidates) == 1:
-		s.Target = s.candidates[0]
-	case err != nil || len(s.candidates) > 1:
+	case len(s.Candidates) == 1:
+		s.Target = s.Candidates[0]
+	case err != nil || len(s.Candidates) > 1:
 	case s.target.Partitions(s.Source) > 0:
 		s.Target = s.Source
 	default:
@@ -62,7 +62,7 @@ func (s *topicStudy) findCandidates(ctx context.Context, last int64) error {
 	if s.target.Partitions(s.Source) > 0 {
 		found, active, err := s.holdsCopies(ctx, originals, s.Source, last)
 		if err != nil || found {
-			s.candidates = []string{s.Source}
+			s.Candidates = []string{s.Source}
 			return err
 		}
 		sameNameIsActive = active
@@ -70,8 +70,8 @@ func (s *topicStudy) findCandidates(ctx context.Context, last int64) error {
 	s.search(ctx, s.otherTopics(), maxCandidates, last)
 	// The job may transform the records into the topic with the same name, while another
 	// program copies them.
-	if len(s.candidates) > 0 && sameNameIsActive {
-		s.candidates = append(s.candidates, s.Source)
+	if len(s.Candidates) > 0 && sameNameIsActive {
+		s.Candidates = append(s.Candidates, s.Source)
 	}
 	return ctx.Err()
 }
@@ -86,7 +86,7 @@ func findRivals(ctx context.Context, studies []*topicStudy) {
 	taken := map[string]bool{}
 	for _, s := range studies {
 		taken[s.Target] = true
-		if s.err == nil && slices.Equal(s.candidates, []string{s.Source}) {
+		if s.err == nil && slices.Equal(s.Candidates, []string{s.Source}) {
 			guessed = append(guessed, s)
 		}
 	}
@@ -94,7 +94,7 @@ func findRivals(ctx context.Context, studies []*topicStudy) {
 		s := guessed[i]
 		others := slices.DeleteFunc(s.otherTopics(), func(topic string) bool { return taken[topic] })
 		s.search(ctx, others, max(rivalSearches/len(guessed), leastRivals), lastRecords)
-		if len(s.candidates) > 1 { // the comparison may describe the records of another copier
+		if len(s.Candidates) > 1 { // the comparison may describe the records of another copier
 			s.Target = ""
 			s.TargetPartitions = 0
 			s.Compression = ""
@@ -116,7 +116,7 @@ func (s *topicStudy) search(ctx context.Context, topics []string, limit int, las
 		if failed[i] != nil {
 			s.unsearched++
 		} else if found[i] {
-			s.candidates = append(s.candidates, topic)
+			s.Candidates = append(s.Candidates, topic)
 		}
 	}
 }

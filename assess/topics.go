@@ -37,8 +37,6 @@ type topicStudy struct {
 	sampleStart int64
 	window      window
 	originals   sample.Sample
-	// candidates lists the topics that may be the target.
-	candidates []string
 	// unsearched counts the target topics that the search skipped or could not read.
 	unsearched int
 	// targetHidden means that no target was found, and that ACLs hide some of the target's topics.

@@ -33,7 +33,7 @@ type repeats struct {
 
 // findRepeatsInCandidates looks for a second copier although the target topic is not certain.
 func (s *topicStudy) findRepeatsInCandidates(ctx context.Context) {
-	for _, candidate := range s.candidates {
+	for _, candidate := range s.Candidates {
 		trial := *s
 		trial.Target = candidate
 		if trial.compareCopies(ctx) == nil && trial.newestTwice != nil {

@@ -41,7 +41,7 @@ type Reason struct {
 	// Fix says what to do. It may be empty.
 	Fix string `json:"fix,omitempty"`
 	// Check and Scope name the blocking finding that a cutover reports for this reason. They are
-	// empty if the reason does not block, or if the cutover finds the cause without the assessment.
+	// empty if the reason does not block, and may be empty if the cutover finds the cause without the assessment.
 	Check string `json:"check,omitempty"`
 	Scope string `json:"scope,omitempty"`
 	// Unwaivable means that no waiver covers that finding.
@@ -266,8 +266,8 @@ func (r *Result) judgeComparison(s *topicStudy, fitting []string, plainSQL bool)
 	case empty:
 		r.decide(topic, readCode+" Check that it writes to topic "+s.Target+".",
 			"Topic %s has no records that the job has read, so nothing was compared.", topic)
-	case len(s.candidates) > 1:
-		r.decide(topic, nameTarget, "The job may write the records of topic %s to any of these topics: %s.", topic, english.Few(s.candidates))
+	case len(s.Candidates) > 1:
+		r.decide(topic, nameTarget, "The job may write the records of topic %s to any of these topics: %s.", topic, english.Few(s.Candidates))
 	case differs && plainSQL:
 		r.needDecision(Reason{
 			Topic: topic, Check: checkid.BoundaryContentChanged, Scope: topic + sample.FormatScope,
@@ -357,8 +357,11 @@ func (r *Result) judgeJob(job *flinkJob) {
 	}
 	r.judgeSources(job)
 	if surplus := graph.Surplus(); len(surplus) > 0 && len(job.shared) == 0 {
-		r.decide("", "Check that nothing depends on the other sinks, because the cutover stops the whole job. Then waive flink/not-replaced.",
-			"One connector cannot replace all of the job's sinks: %s.", strings.Join(surplus, "; "))
+		r.needDecision(Reason{
+			Check: checkid.FlinkNotReplaced, Text: "One connector cannot replace all of the job's sinks: " + strings.Join(surplus, "; ") + ".",
+			Fix: "Give each copy a migration, as init --all does for each target. Or check that nothing depends on the other sinks, " +
+				"because the cutover stops the whole job. Then waive flink/not-replaced.",
+		})
 	}
 }
 

@@ -32,7 +32,11 @@ const defaultConnector = "flink-to-mm2"
 // fromRunningJob assesses the job, and completes the migration and the template from the result.
 func (n *initializer) fromRunningJob(ctx context.Context) error {
 	m, t := n.m, &n.template
-	r, err := n.Assess(ctx, m, n.Rename)
+	var err error
+	r := n.found.Assessment // a set has assessed most jobs already
+	if r == nil {
+		r, err = n.Assess(ctx, m, n.Rename)
+	}
 	if errors.Is(err, assess.ErrNotRunning) {
 		return cmp.Or(n.checkRestarts(ctx, err), err)
 	}
@@ -41,6 +45,9 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	}
 	describedTwice := n.Savepoint != "" || n.Naming != ""
 	n.found.Assessment = r
+	r.Topics = slices.DeleteFunc(r.Topics, func(topic assess.Topic) bool { // a sibling has it
+		return n.copies != nil && !slices.Contains(n.copies[topic.Source], n.Connector)
+	})
 	for _, topic := range r.Topics {
 		m.Topics = append(m.Topics, topic.Source)
 		if topic.Target == "" {

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -39,6 +40,12 @@ func (n *initializer) foresee(ctx context.Context) error {
 		}
 	}
 	r := d.Assessment
+	if slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Scope == jobgraph.Together }) {
+		r.Reasons = slices.DeleteFunc(r.Reasons, func(reason assess.Reason) bool { return reason.Check == checkid.FlinkNotReplaced })
+		if len(r.Reasons) == 0 {
+			r.Verdict = assess.Ready
+		}
+	}
 	decide := func(text, fix string) {
 		r.Verdict = assess.NeedsDecision
 		r.Reasons = append(r.Reasons, assess.Reason{Verdict: r.Verdict, Text: text, Fix: fix})
@@ -101,7 +108,7 @@ func (n *initializer) runChecks(ctx context.Context) (_ []offsetmap.Finding, err
 		MaxDuplicates:  offsetmap.Attest(duplicates, by, reason),
 	}
 	return s.Steps.Foresee(ctx, migration.CutoverRequest{
-		PlanRequest:  migration.PlanRequest{Group: n.Group, Attestations: attested, Assessment: n.found.Assessment},
+		PlanRequest:  migration.PlanRequest{Group: n.Group, Attestations: attested, Assessment: n.found.Assessment, Copies: n.copies},
 		SavepointDir: m.Flink.SavepointDir, Read: s.ReadSavepoint,
 	})
 }

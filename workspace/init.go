@@ -112,12 +112,6 @@ func (c Cluster) section() config.ClusterSection {
 	return config.ClusterSection{Bootstrap: c.Bootstrap, Properties: c.Properties}
 }
 
-func (c Cluster) require(field string, p *config.Problems) {
-	if len(c.Bootstrap) == 0 && c.Properties == "" {
-		p.Add(field+".Bootstrap", "missing: the brokers, or %s", hint.Field(field+".Properties"))
-	}
-}
-
 // A Login holds the credentials and TLS settings of a REST API. Secrets are read from files, and
 // certificates are in PEM. The zero value has no credentials, and trusts the system's CAs.
 type Login struct {
@@ -204,10 +198,13 @@ type generatedConfig = struct {
 // job in a restart loop, and one whose offsets neither metrics nor a savepoint show: see [Discovery.FromGroup].
 // If the job was assessed, the result has that assessment even with an error.
 func Init(ctx context.Context, path string, setup Setup, o Options) (*Discovery, error) {
-	if err := checkUnused(path); err != nil {
+	return newInitializer(path, setup, o.internal()).run(ctx)
+}
+
+func (n *initializer) run(ctx context.Context) (*Discovery, error) {
+	if err := checkUnused(n.m.Path); err != nil {
 		return nil, err
 	}
-	n := newInitializer(path, setup, o.internal())
 	found, err := n.discover(ctx)
 	if err != nil {
 		return found, err
@@ -266,6 +263,8 @@ type initializer struct {
 	found    *Discovery
 	// declared means that the setup comes from a [Declaration], so no person edits the result.
 	declared bool
+	// copies names the job's migrations in a set, by source topic: see [migration.PlanRequest].
+	copies map[string][]string
 	// unknownTargets are the source topics whose target a person must name. asksIsolation means that a
 	// person must state the isolation level.
 	unknownTargets []string
@@ -306,12 +305,10 @@ func newInitializer(path string, s Setup, o session.Options) *initializer {
 func (n *initializer) check() error {
 	m, t := n.m, &n.template
 	var p config.Problems
-	n.Source.require("Setup.Source", &p)
-	n.Target.require("Setup.Target", &p)
+	m.CheckClusters(&p)
+	n.ExtendClusters(m)
+	m.CheckConnect(&p)
 	m.CheckConnectorResource(&p)
-	if len(m.Connect.URLs) == 0 {
-		p.Add("Setup.Connect", "missing: a worker, such as http://connect-1:8083")
-	}
 	if m.Flink.Configured() {
 		n.checkRunningJob(&p)
 	} else {
@@ -336,25 +333,17 @@ func (n *initializer) check() error {
 			p.Add("Setup.Attest.MaxDuplicates", "%d is negative", a.MaxDuplicates)
 		}
 	}
-	if len(p) == 0 {
-		m.CheckClusters(&p)
-		n.ExtendClusters(m)
-		m.CheckConnect(&p)
-		if !m.NoPositions {
-			m.CheckPositions(&p)
-		}
-		t.SourceSecurity = forConnector("Setup.Source", m.SourceCluster, n.Source.ConnectorSecurity, &p)
-		t.TargetSecurity = forConnector("Setup.Target", m.TargetCluster, n.Target.ConnectorSecurity, &p)
+	if len(p) == 0 && !m.NoPositions {
+		m.CheckPositions(&p)
 	}
-	if len(p) > 0 {
-		return p.Usage(map[string]string{
-			"connector.resource": "Setup.ConnectorResource", "connector.name": "Setup.Connector", "connect.urls": "Setup.Connect",
-			"source.bootstrap": "Setup.Source.Bootstrap", "target.bootstrap": "Setup.Target.Bootstrap",
-			"flink.resource": "Setup.FlinkResource", "flink.savepointDir": "Setup.SavepointDir",
-		})
-	}
+	t.SourceSecurity = forConnector("Setup.Source", m.SourceCluster, n.Source.ConnectorSecurity, &p)
+	t.TargetSecurity = forConnector("Setup.Target", m.TargetCluster, n.Target.ConnectorSecurity, &p)
 	t.SourceBootstrap, t.TargetBootstrap = m.Source.Bootstrap, m.Target.Bootstrap
-	return nil
+	return p.Usage(map[string]string{
+		"connector.resource": "Setup.ConnectorResource", "connector.name": "Setup.Connector", "connect.urls": "Setup.Connect",
+		"source.bootstrap": "Setup.Source.Bootstrap", "target.bootstrap": "Setup.Target.Bootstrap",
+		"flink.resource": "Setup.FlinkResource", "flink.savepointDir": "Setup.SavepointDir",
+	})
 }
 
 // forConnector adds the security settings that the cluster's listener requires to the
@@ -461,14 +450,8 @@ func (n *initializer) write() error {
 		return err
 	}
 	n.found.PasswordVariables = slices.Concat(ofFlink, ofWorkers)
-	if len(ofFlink) > 0 {
-		n.Warnf("Flink's password was not written: export it as %s for the commands that follow", ofFlink[0])
-	}
-	if len(ofWorkers) == 1 {
-		n.Warnf("the workers' password was not written: export it as %s for the commands that follow", ofWorkers[0])
-	} else if len(ofWorkers) > 1 {
-		n.Warnf("the workers' passwords were not written: export them, in the order of their URLs, as %s for the commands that follow",
-			strings.Join(ofWorkers, ", "))
+	for _, variable := range n.found.PasswordVariables {
+		n.Warnf("a password in a URL was not written: export it as %s for the commands that follow; the migration file shows which URL has it", variable)
 	}
 	return nil
 }

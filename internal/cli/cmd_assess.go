@@ -247,15 +247,12 @@ func assessFailure(err error) error {
 func listJobs(ctx context.Context, clusters []*flinkrest.Client) []*assessedJob {
 	rows := []*assessedJob{}
 	for _, c := range clusters {
-		jobs, err := c.Jobs(ctx)
+		jobs, err := session.ListJobs(ctx, c)
 		if err != nil {
 			rows = append(rows, &assessedJob{Flink: c.String(), err: err})
 		}
-		slices.SortStableFunc(jobs, func(x, y flinkrest.JobSummary) int { return cmp.Compare(x.Name, y.Name) })
 		for _, job := range jobs {
-			if !job.State.Ended() {
-				rows = append(rows, &assessedJob{Flink: c.String(), client: c, job: job})
-			}
+			rows = append(rows, &assessedJob{Flink: c.String(), client: c, job: job})
 		}
 	}
 	return rows
@@ -425,6 +422,11 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 	for _, note := range r.Notes {
 		tables.Line(w, "  - "+note)
 	}
+	verdictText(w, r)
+}
+
+// verdictText prints the verdict, with its reasons and their fixes.
+func verdictText(w io.Writer, r *assess.Result) {
 	verdict := string(r.Verdict)
 	if r.Verdict == assess.NeedsDecision {
 		verdict += " on " + english.Agree(len(r.Reasons), "this point:", "each of these points:")

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -30,6 +31,8 @@ type initFlags struct {
 	setup            workspace.Setup
 	connector        generateFlags // only the security settings
 	pathMap, renames []string
+	flinks           []string
+	everyJob         bool
 	all              *pflag.FlagSet
 }
 
@@ -49,6 +52,14 @@ cutover --dry-run. For that it takes a trial savepoint, which you can delete. Th
   needs a decision    init lists each point. The file has a TODO for each missing answer,
                       and a waiver, as a comment, for each finding that can be waived.
   cannot be replaced  init writes no file, and exits with status 3.
+
+With --all, -f is a directory, and --flink can be repeated. init writes NAME/migration.yaml
+for each running job whose records it finds on the target, and takes a trial savepoint of it.
+NAME is derived from the job's name, and is also the connector's. A job that writes a topic
+to two topics gets a migration for each. The three attestations are in shared.yaml, so you
+fill them in once. Every other job is listed with the reason, which is not a failure.
+Run it again after an interruption, or for other clusters: it adds only what is new.
+Flags that describe one job, such as --name and --rename, are refused.
 
 A job in a restart loop cannot be stopped with a savepoint, and the savepoint of a Beam or
 SeaTunnel job cannot be read. For such a job, init prints the command that migrates it from
@@ -78,10 +89,13 @@ init changes nothing in Kafka or Connect, and overwrites no file.`,
 		"{program} -f migration.yaml cutover --dry-run",
 		func(ctx context.Context) error { return a.initialize(ctx, &f) })
 	cmd.Example = "  {program} init --flink http://jobmanager:8081 --job copy-orders --connect http://connect-1:8083 \\\n" +
-		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
+		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092\n" +
+		"  {program} -f migrations init --all --flink http://flink-a:8081 --flink http://flink-b:8081 \\\n" +
+		"    --connect http://connect-1:8083 --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
 	flags := cmd.Flags()
 	f.all = flags
-	flags.StringVar(&f.setup.Flink, "flink", "", "the URL of the JobManager's REST API")
+	flags.BoolVar(&f.everyJob, "all", false, "write a migration for every job that copies between these clusters, into the directory -f (default migrations)")
+	flags.StringArrayVar(&f.flinks, "flink", nil, "the URL of the JobManager's REST API (repeatable with --all)")
 	flags.StringVar(&f.setup.FlinkResource, "flink-resource", "", "the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME (default detected)")
 	jobFlags(flags, &f.setup.Job, (*config.Access)(&f.setup.FlinkLogin), &f.renames)
 	flags.StringVar(&f.setup.SavepointDir, "savepoint-dir", "", "where Flink writes the savepoint of the cutover (default the Flink cluster's savepoint directory)")
@@ -142,6 +156,13 @@ func (a *app) initialize(ctx context.Context, f *initFlags) error {
 	if err != nil {
 		return err
 	}
+	if f.everyJob {
+		return a.initializeAll(ctx, setup, f.flinks)
+	}
+	if n := len(f.flinks); n > 0 {
+		setup.Flink = f.flinks[n-1] // the last one counts, as for any flag with one value
+	}
+	f.flinks = nil // the commands for a consumer group have no --flink
 	path := cmp.Or(a.file, "migration.yaml")
 	o := a.workspaceOptions()
 	o.Logger = slog.New(router{app: a, changes: true}) // so that the location of the trial savepoint is printed
@@ -196,6 +217,39 @@ func (a *app) initialize(ctx context.Context, f *initFlags) error {
 		a.next("rehearse")
 	}
 	return nil
+}
+
+func (a *app) initializeAll(ctx context.Context, setup workspace.Setup, flinks []string) error {
+	a.file = cmp.Or(a.file, "migrations")
+	results, err := a.set().Init(ctx, setup, flinks...)
+	if results == nil {
+		a.file = "" // no migration was written, so hints must refer to flags
+		return cmp.Or(err, hint.Blockedf("no job is running on these Flink clusters"))
+	}
+	err = cmp.Or(a.printValue(documentsOf(a, results), func(w io.Writer) { a.foundJobsText(w, results) }), err)
+	a.note("next: fill in any lines marked TODO in shared.yaml and in the migrations that need a decision, then run {run:cutover --dry-run}")
+	return err
+}
+
+// foundJobsText prints a line for each job, and then what a person must decide or fix.
+func (a *app) foundJobsText(w io.Writer, results []workspace.Result[workspace.FoundJob]) {
+	tables.Line(w, "JOB", "ID", "MIGRATION", "RESULT")
+	for _, r := range results {
+		job := r.Value
+		result := cmp.Or(job.Reason, "failed: see below")
+		if job.Discovery != nil {
+			result = "written: " + string(job.Discovery.Assessment.Verdict)
+		}
+		tables.Line(w, cmp.Or(job.Name, r.Name), tables.Dash(job.ID), either(r.Path != "", r.Name, "-"), result)
+	}
+	for _, r := range results {
+		if d := r.Value.Discovery; d != nil && d.Assessment.Verdict != assess.Ready {
+			fmt.Fprintf(w, "\n%s:", escape.Name(r.Path))
+			verdictText(w, d.Assessment)
+			a.about(r.Path).blockingText(w, d)
+		}
+	}
+	explainEach(a, w, results)
 }
 
 // initFailure prints the assessment of a job that was refused.

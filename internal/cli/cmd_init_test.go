@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
 
@@ -55,4 +57,41 @@ func TestInit_PrintsACommandThatWorksForAJobInARestartLoop(t *testing.T) {
 	if status != 0 || !strings.Contains(out.String(), "written: "+path) || !strings.Contains(out.String(), "Cancel the job") {
 		t.Errorf("status %d, want the file and the remaining steps:\n%s", status, &out)
 	}
+}
+
+func TestInitAll_PrintsALineForEachJobAndDetailsForDecisions(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	ready, twoSinks := e.AddJob("orders"), e.AddJobWithSinks("pay", e.SinkElsewhere("pay"))
+	filter := e.AddJob("clicks", func(c *flinktest.Config) {
+		c.Change = func(r *kgo.Record) bool { return r.Value[len(r.Value)-1] != '5' }
+	})
+	e.ShareCluster(ready, filter, twoSinks)
+	dir := filepath.Join(e.Set.Dir, "migrations")
+	initialize := func(file string, status int, flags []string, want ...string) string {
+		t.Helper()
+		var out, errs strings.Builder
+		got := run(t.Context(), append([]string{
+			"-f", file, "init", "--connect", e.Worker.URL, "--source-bootstrap", e.Source.ListenAddrs()[0], "--target-bootstrap", e.Target.ListenAddrs()[0],
+		}, flags...), &out, &errs)
+		text := out.String() + errs.String()
+		t.Log(text)
+		for _, pattern := range want {
+			if got != status || !regexp.MustCompile("(?m)"+pattern).MatchString(text) {
+				t.Errorf("%q: status %d, want %d and %s", flags, got, status, pattern)
+			}
+		}
+		return text
+	}
+	all := []string{"--all", "--flink", ready.URL}
+	text := initialize(dir, 0, all, `^orders +\S+ +orders +written: ready$`, `^clicks +\S+ +- +no migration: The job filters records`,
+		`^pay +\S+ +pay +written: needs a decision$`, `(?s)pay/migration.yaml:$.*flink/not-replaced`, `^next: .*shared.yaml.*migrations cutover --dry-run$`)
+	if strings.Contains(text, "orders/migration.yaml") {
+		t.Error("want no details of a job that is ready")
+	}
+	down := httptest.NewServer(http.NotFoundHandler())
+	defer down.Close()
+	initialize(dir, 1, append(all, "--flink", down.URL), `^orders +\S+ +orders +the migration exists$`, `^`+down.URL+` .*failed`, `404`)
+	initialize(dir, 2, append(all, "--name", "copy"), `takes nothing that describes one job: --job, .*--name`)
+	initialize(filepath.Join(e.Set.Dir, "one.yaml"), 0, []string{"--flink", down.URL, "--flink", ready.URL, "--job", "orders"}, `Verdict: ready`)
 }

@@ -176,7 +176,7 @@ func (p *Problems) Bootstrap(field string, servers []string) (brokers []string) 
 		brokers = append(brokers, some...)
 	}
 	if len(brokers) == 0 && len(*p) == before {
-		p.Add(field, `missing: a list of brokers, such as ["kafka-1:9092"]`)
+		p.Add(field, "missing: a list of brokers, such as kafka-1:9092, unless a properties file has bootstrap.servers")
 	}
 	return brokers
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"text/template"
 	"time"
@@ -26,6 +25,9 @@ import (
 
 // FileName is the name of a migration file in a directory of migrations.
 const FileName = "migration.yaml"
+
+// SharedFileName is the name of the file that the migrations of a directory share.
+const SharedFileName = "shared.yaml"
 
 // ConnectorFileName is the name of the connector config that is generated next to the migration file.
 const ConnectorFileName = "connector.json"
@@ -74,12 +76,8 @@ type ShortAttest struct {
 	MaxDuplicates  int64
 }
 
-// Write writes the migration file and the connector's config or manifest, or neither.
-func (g Generated[F]) Write(path string, connector map[string]string) error {
-	dir, err := filepath.Abs(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
+// render executes one of the templates for a file in dir, and creates that directory.
+func render(name, dir string, data any) ([]byte, error) {
 	form := template.Must(template.New("migration").Funcs(template.FuncMap{
 		// JSON is valid YAML, and its quoted strings cannot be misread as another type.
 		"json": func(v any) (string, error) {
@@ -94,35 +92,53 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 		"line": escape.Line,
 		"fix":  preflight.RemedyFor,
 	}).Parse(fileTemplate))
+	var text bytes.Buffer
+	err := form.ExecuteTemplate(&text, name, data)
+	return text.Bytes(), cmp.Or(err, os.MkdirAll(dir, 0o700))
+}
+
+// WriteShared writes the shared file of a directory of migrations, unless it exists. attest may be nil.
+func WriteShared(dir string, attest *ShortAttest) error {
+	path := filepath.Join(dir, SharedFileName)
+	text, err := render("shared", dir, Generated[any]{Attest: attest})
+	if err != nil || exists(path) {
+		return err
+	}
+	return localfs.WriteFile(path, text)
+}
+
+// Write writes the migration file and the connector's config or manifest, or neither.
+func (g Generated[F]) Write(path string, connector map[string]string) error {
+	dir, err := filepath.Abs(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
 	name := "migration"
 	if g.Assessment != nil || g.File.Positions.From == "group" {
 		name = "short"
 	}
-	var text bytes.Buffer
-	if err := form.ExecuteTemplate(&text, name, g); err != nil {
-		return err
-	}
+	text, unrendered := render(name, dir, g)
 	config, err := jsonfile.Encode(connector)
-	if err := cmp.Or(err, os.MkdirAll(dir, 0o700)); err != nil {
+	if err := cmp.Or(unrendered, err); err != nil {
 		return err
 	}
 	beside := ConnectorFileName
 	if g.Manifest != "" {
 		beside, config = ManifestFileName, []byte(g.Manifest)
 	} else if g.File.Connector.Resource != "" {
-		return localfs.WriteFile(path, text.Bytes())
+		return localfs.WriteFile(path, text)
 	}
 	connectorFile := filepath.Join(filepath.Dir(path), beside)
 	if exists(connectorFile) { // an init that was killed may have written it
 		if existing, _ := userfile.Read(connectorFile, userfile.ConfigFile); !bytes.Equal(existing, config) {
 			return hint.Usagef("%s%s", connectorFile, NeverOverwritten)
 		}
-		return localfs.WriteFile(path, text.Bytes())
+		return localfs.WriteFile(path, text)
 	}
 	if err := localfs.WriteFile(connectorFile, config); err != nil {
 		return err
 	}
-	if err := localfs.WriteFile(path, text.Bytes()); err != nil {
+	if err := localfs.WriteFile(path, text); err != nil {
 		return errors.Join(err, os.Remove(connectorFile))
 	}
 	return nil
@@ -158,9 +174,4 @@ func restOfSample(t preflight.Template) string {
 // Waivers returns a finding for each waiver that the dry run needs, with the scope of that waiver.
 func (g Generated[F]) Waivers() []offsetmap.Finding {
 	return remedy.ToWaive(g.Blocking, g.Names.Topics)
-}
-
-// Unwaivable returns the findings that no waiver covers.
-func (g Generated[F]) Unwaivable() []offsetmap.Finding {
-	return slices.DeleteFunc(slices.Clone(g.Blocking), func(f offsetmap.Finding) bool { return f.Acceptable != offsetmap.Never })
 }

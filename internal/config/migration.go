@@ -229,13 +229,11 @@ func Decode(path string, values ...any) error {
 
 // InFile combines one or more errors into one error that names the file on each line.
 func InFile(path string, err error) error {
-	return hint.Usually(onEachLine(hint.File(path), err), "{again}, after you fix the file; docs/configuration.md explains each field")
+	return hint.Usually(NotRead(hint.File(path), err), "{again}, after you fix the file; docs/configuration.md explains each field")
 }
 
-// NotRead reports a problem in a file other than migration.yaml.
-func NotRead(path string, err error) error { return onEachLine(path, err) }
-
-func onEachLine[Path ~string](path Path, err error) error {
+// NotRead is like [InFile] for any file, and gives no next step.
+func NotRead[Path ~string](path Path, err error) error {
 	var lines []error
 	indent := ""
 	for line := range strings.SplitSeq(err.Error(), "\n") {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -76,6 +77,16 @@ const FirstAnswer = 10 * time.Second
 // FlinkClient returns a client of a JobManager or a history server.
 func (o Options) FlinkClient(access config.Access, url string) (*flinkrest.Client, error) {
 	return access.FlinkClient(url, flinkrest.WithLogger(o.loggerOf(FromFlink)))
+}
+
+// ListJobs returns the jobs of a Flink cluster that have not ended, sorted by name and id.
+func ListJobs(ctx context.Context, client *flinkrest.Client) ([]flinkrest.JobSummary, error) {
+	defer client.CloseIdleConnections()
+	jobs, err := client.Jobs(ctx)
+	slices.SortFunc(jobs, func(a, b flinkrest.JobSummary) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+	})
+	return slices.DeleteFunc(jobs, func(j flinkrest.JobSummary) bool { return j.State.Ended() }), err
 }
 
 // AddBrokers adds both clusters to a request, after it has tested their TLS and SASL settings.

@@ -1,0 +1,334 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A FoundJob is what [Set.Init] has done about a Flink job.
+type FoundJob struct {
+	// Flink is the URL of the job's cluster, without a password.
+	Flink string          `json:"flink,omitempty"`
+	ID    flinkrest.JobID `json:"jobId,omitempty"`
+	Name  string          `json:"jobName,omitempty"`
+	// Reason says why the job needs no new migration, or cannot have one.
+	Reason string `json:"reason,omitempty"`
+	// Discovery is what [Init] returns. It is nil unless this call has written the migration.
+	Discovery *Discovery `json:"discovery,omitempty"`
+}
+
+// Init writes a migration, as [Init] does, for each job of the Flink clusters whose records are found on the target.
+// flinks are the URLs of the JobManagers. The setup must leave out Flink, and the fields that describe one job.
+// Init creates the directory if needed, and writes the attestations to shared.yaml. It never overwrites a file, so
+// another call adds only what is new. A migration's subdirectory and its connector are named after the job.
+//
+// There is a result for each job. A job that copies a topic to several topics of the target has a migration and a
+// result for each copy, if it has a sink for each and no other job may read that topic. Otherwise a person must name the target.
+// The result of a job without a migration has the job's name, and no Path. A [FoundJob.Reason] is not an error.
+//
+// A Flink cluster or a migration file that cannot be read has a result with an error, which Init's error wraps too.
+// There are no results if the setup is wrong, or if the workers or the target cannot be reached.
+func (s Set) Init(ctx context.Context, setup Setup, flinks ...string) ([]Result[FoundJob], error) {
+	flinks = slices.Compact(slices.Sorted(slices.Values(flinks)))
+	run := setInit{Set: s, o: s.Options.internal(), setup: setup}
+	if err := run.prepare(ctx, flinks); err != nil {
+		return nil, err
+	}
+	byCluster := make([][]*jobCopy, len(flinks))
+	parallel.Each(len(flinks), initsAtOnce, func(i int) { byCluster[i] = run.assessCluster(ctx, flinks[i]) })
+	jobs := slices.Concat(byCluster...)
+	var copies []*jobCopy
+	for _, job := range jobs {
+		if job.assessment == nil {
+			run.results = append(run.results, job.Result)
+		} else {
+			copies = append(copies, job.split(slices.Concat(run.onTarget, jobs))...)
+		}
+	}
+	for _, c := range copies { // one after another, so that no name depends on timing
+		run.place(c, slices.Concat(run.onTarget, copies))
+	}
+	parallel.Each(len(copies), initsAtOnce, func(i int) { run.write(ctx, copies[i]) })
+	for _, c := range copies {
+		run.results = append(run.results, c.Result)
+	}
+	return run.results, failure(run.results)
+}
+
+// initsAtOnce limits the Flink clusters, the jobs of one cluster, and the migrations that are handled at a time.
+const initsAtOnce = 6
+
+// setInit is one call of [Set.Init].
+type setInit struct {
+	Set
+	o     session.Options
+	setup Setup
+	// migrations holds the old and the new ones, and onTarget holds the old ones for this target.
+	migrations, onTarget []*jobCopy
+	taken                []string // the names of directories and connectors
+	results              []Result[FoundJob]
+}
+
+// A jobCopy is what one migration replaces or would replace: a job, or one of the job's copies.
+type jobCopy struct {
+	Result[FoundJob]
+	// targets maps each source topic to its topic on the target, or to "" if that is not known.
+	targets map[string]string
+	// absent is set for a migration whose job has not been found running.
+	absent bool
+
+	// These describe a running job. Only a job that copies between the clusters has an assessment.
+	setup      Setup
+	vertices   []flinkrest.Vertex
+	assessment *assess.Result
+}
+
+func (c *jobCopy) isOfSameJob(other *jobCopy) bool {
+	return c.Value.Flink == other.Value.Flink && c.Value.ID == other.Value.ID
+}
+
+// prepare fails once for what would fail for every job. It then writes the shared file, and reads the migrations.
+func (run *setInit) prepare(ctx context.Context, flinks []string) error {
+	s := run.setup
+	ofOneJob := s.Flink + s.Job + s.FlinkResource + s.Connector + s.ConnectorResource + s.TopicPattern + s.Group + s.SourceCluster + s.Savepoint
+	if len(flinks) == 0 || ofOneJob+string(s.Naming) != "" || len(s.Rename) > 0 { // check refuses the other fields
+		return hint.Usagef("[[Set.Init needs the URL of each JobManager as an argument||--all needs --flink]], and takes nothing that describes one job: " +
+			"[[Setup.Flink, ||]]{set:Setup.Job}, {set:Setup.FlinkResource}, {set:Setup.Connector}, {set:Setup.ConnectorResource}, {set:Setup.Rename}, " +
+			"{set:Setup.TopicPattern}, {set:Setup.Naming}, {set:Setup.Group}, [[Setup.SourceCluster||--cluster]] or {set:Setup.Savepoint}")
+	}
+	s.Flink = flinks[0]
+	s.Job = "any"
+	n := newInitializer("", s, run.o)
+	if err := n.check(); err != nil {
+		return err
+	}
+	workers, err := n.ImpatientWorkers(n.m.Connect)
+	if err != nil {
+		return err
+	}
+	defer workers.CloseIdleConnections()
+	connectors, err := workers.Connectors(ctx)
+	target, unreached := preflight.ClusterID(ctx, n.m.TargetCluster.Options()...)
+	if err := cmp.Or(err, unreached, config.WriteShared(run.Dir, (*config.ShortAttest)(s.Attest))); err != nil {
+		return err
+	}
+	run.taken = append(connectors, "state")
+	return run.readMigrations(ctx, target)
+}
+
+// readMigrations reads the directory's migrations. target is the id of the cluster, whose brokers can be written in many ways.
+func (run *setInit) readMigrations(ctx context.Context, target string) error {
+	members, err := run.open()
+	ids := map[string]string{} // by brokers
+	for _, file := range members {
+		c := &jobCopy{Result: Result[FoundJob]{Name: file.Name, Path: file.Path}, targets: map[string]string{}, absent: true}
+		// A file that still has a TODO may not be valid, but it shows its job and its topics.
+		m := &config.Migration{}
+		_, invalid := config.Read(c.Path, func(decoded *config.Migration) { m = decoded })
+		brokers := fmt.Sprint(m.Target.Bootstrap)
+		if m.Path == "" {
+			c.Err = invalid
+		} else if _, asked := ids[brokers]; !asked {
+			ids[brokers], c.Err = preflight.ClusterID(ctx, m.TargetCluster.Options()...)
+		}
+		if operator := run.o.OperatorOf(ctx, m); operator != nil {
+			state, _ := operator.State(ctx) // otherwise the job is recognized by its topics
+			m.Job = state.Job
+		}
+		c.Value = FoundJob{Flink: m.Flink.REST, ID: m.Job.ID, Name: m.Job.Name}
+		for _, topic := range m.Topics {
+			c.targets[topic], _ = preflight.TargetTopic(m.Config, topic) // it stays unknown if a resource holds the config
+		}
+		maps.Copy(c.targets, m.Rename)
+		run.taken = append(run.taken, c.Name, m.Connector.Name)
+		run.migrations = append(run.migrations, c)
+		if cmp.Or(ids[brokers], target) == target {
+			run.onTarget = append(run.onTarget, c)
+		}
+		if c.Err != nil {
+			run.results = append(run.results, c.Result)
+		}
+	}
+	return err
+}
+
+// assessCluster assesses the jobs of a Flink cluster. A cluster that fails is returned in their place.
+func (run *setInit) assessCluster(ctx context.Context, url string) []*jobCopy {
+	written, _ := config.WithoutPasswords(config.FlinkPasswordVariable, url)
+	var jobs []flinkrest.JobSummary
+	client, err := config.Access(run.setup.FlinkLogin).FlinkClient(url, flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: session.FirstAnswer}))
+	if err == nil {
+		jobs, err = session.ListJobs(ctx, client)
+	}
+	if err != nil {
+		return []*jobCopy{{Result: Result[FoundJob]{Name: written[0], Err: err}}}
+	}
+	found := make([]*jobCopy, len(jobs))
+	parallel.Each(len(jobs), initsAtOnce, func(i int) {
+		c := &jobCopy{setup: run.setup, targets: map[string]string{}}
+		c.Name = jobs[i].Name
+		c.Value = FoundJob{Flink: written[0], ID: jobs[i].ID, Name: c.Name}
+		c.setup.Flink = url
+		c.setup.Job = string(c.Value.ID)
+		c.Err = run.assess(ctx, c)
+		found[i] = c
+	})
+	return found
+}
+
+// assess finds out whether a job copies between the clusters, unless the job has its migration.
+func (run *setInit) assess(ctx context.Context, c *jobCopy) error {
+	n := newInitializer("", c.setup, run.o)
+	if err := n.check(); err != nil {
+		return err
+	}
+	c.vertices = n.JobHealth(ctx, n.m).Vertices
+	for _, old := range run.onTarget {
+		if c.isOfSameJob(old) {
+			old.absent = false
+			if jobgraph.Of(c.vertices, nil).Surplus() == nil { // otherwise a kill may have come between two of its migrations
+				c.yieldTo(old)
+				return nil
+			}
+		}
+	}
+	r, err := n.Assess(ctx, n.m, nil)
+	if errors.Is(err, assess.ErrNotRunning) {
+		c.Value.Reason = "no migration: " + err.Error()
+		return nil
+	} else if err != nil {
+		return err
+	}
+	copies := false
+	for _, t := range r.Topics {
+		c.targets[t.Source] = t.Target
+		copies = copies || t.Compared > 0 || t.Transforms || len(t.Candidates) > 1 // a SQL format can transform every value
+	}
+	if copies && r.Verdict != assess.CannotBeReplaced {
+		c.assessment = r
+	} else {
+		c.Value.Reason = refusal(r, "", hint.Textf("no migration")).Error()
+	}
+	return nil
+}
+
+// split returns each copy of a job that writes a topic to several topics of the target. It returns the job itself
+// unless each of those topics has a sink of this job, and cannot have been written by one of the other jobs.
+func (c *jobCopy) split(others []*jobCopy) (copies []*jobCopy) {
+	for _, t := range c.assessment.Topics {
+		sinks := slices.DeleteFunc(jobgraph.Of(c.vertices, c.assessment.SourceTopics).Sinks, func(s jobgraph.Sink) bool {
+			return !slices.Contains(s.Topics(), t.Source)
+		})
+		mayRead := func(other *jobCopy) bool {
+			_, reads := other.targets[t.Source]
+			mayCopy := reads || other.Err != nil
+			return mayCopy && !c.isOfSameJob(other)
+		}
+		if len(sinks) != len(t.Candidates) || slices.ContainsFunc(others, mayRead) {
+			copies = nil
+			break
+		}
+		for i, target := range t.Candidates {
+			if i == len(copies) {
+				copies = append(copies, &jobCopy{Result: c.Result, setup: c.setup, targets: map[string]string{}})
+			}
+			copies[i].targets[t.Source] = target
+		}
+	}
+	if len(copies) < 2 {
+		return []*jobCopy{c}
+	}
+	return copies
+}
+
+// place names the migration of a copy, unless one of the other migrations or jobs may make that copy.
+func (run *setInit) place(c *jobCopy, others []*jobCopy) {
+	if i := slices.IndexFunc(others, c.overlaps); i >= 0 {
+		c.yieldTo(others[i])
+		return
+	}
+	c.Name = connectorName(c.Value.Name)
+	for i := 2; slices.Contains(run.taken, c.Name); i++ {
+		c.Name = fmt.Sprintf("%s-%d", connectorName(c.Value.Name), i)
+	}
+	c.Path = run.locate(c.Name).Path
+	run.taken = append(run.taken, c.Name)
+	run.migrations = append(run.migrations, c)
+}
+
+// overlaps reports whether two different copies may write the same target topic.
+func (c *jobCopy) overlaps(other *jobCopy) bool {
+	mayBeEarlierRun := other.absent && other.Value.Name == c.Value.Name
+	for topic, target := range c.targets {
+		theirs, reads := other.targets[topic]
+		same := target == theirs
+		if target == "" || theirs == "" {
+			same = mayBeEarlierRun || c.isOfSameJob(other)
+		}
+		if reads && same {
+			return other != c
+		}
+	}
+	// Only its name says whose migration a file without topics may be.
+	return len(other.targets) == 0 && strings.HasPrefix(other.Name, connectorName(c.Value.Name)) && other.absent
+}
+
+// yieldTo leaves a copy to another migration or job.
+func (c *jobCopy) yieldTo(other *jobCopy) {
+	job := &c.Value
+	switch {
+	case c.isOfSameJob(other):
+		c.Name = other.Name
+		c.Path = other.Path
+		job.Reason = "the migration exists"
+	case other.absent:
+		job.Reason = fmt.Sprintf("no migration: %s may have the same topics. If that is this job's migration, as after a rollback, "+
+			"set flink.job to %s there, and check flink.rest. Otherwise run init for only this job", other.Path, job.ID)
+	default:
+		job.Reason = fmt.Sprintf("no migration: job %s seems to make the same copy, and no record shows which of the two writes it. "+
+			"If this job does, run init for only this job", other.Value.ID)
+	}
+}
+
+// write writes the migration of a copy that has not yielded.
+func (run *setInit) write(ctx context.Context, c *jobCopy) {
+	if c.Value.Reason != "" {
+		return
+	}
+	c.setup.Connector = c.Name
+	n := newInitializer(c.Path, c.setup, run.optionsOf(c.Name).internal())
+	n.m.Shared = "../" + config.SharedFileName
+	n.found.Assessment = c.assessment
+	if c.assessment == nil { // one of several copies, which is assessed with its own targets
+		n.Rename = c.targets
+	}
+	n.copies = map[string][]string{}
+	for _, sibling := range run.migrations {
+		if c.isOfSameJob(sibling) {
+			for _, topic := range slices.AppendSeq([]string{jobgraph.Siblings}, maps.Keys(sibling.targets)) {
+				n.copies[topic] = append(n.copies[topic], sibling.Name)
+			}
+		}
+	}
+	found, err := n.run(ctx)
+	c.Err = hint.Next(err, "{again}, or init for only this job, with {set:Setup.Job} %s", c.Value.ID)
+	if err == nil {
+		c.Value.Discovery = found
+	} else {
+		c.Path = ""
+	}
+}
