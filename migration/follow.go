@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -32,6 +33,21 @@ type FollowOptions struct {
 	// Round, if not nil, is called after each round with the current proof and the error
 	// that Watch would return for it. If Round returns an error, Follow returns that error.
 	Round func(p *Proof, verdict error) error
+}
+
+// A Round is what a process that watches many migrations has found for one of them, at one time.
+type Round struct {
+	// Name is the name of the migration.
+	Name string
+	// Status is nil if the migration's files cannot be read.
+	Status *Status
+	// Proof is the result of [Migration.FollowOnce]. It is nil if no records were compared.
+	Proof *Proof
+	// Offsets are those that Connect stores. OffsetsErr says why the request for them has failed.
+	Offsets    map[offsetmap.TopicPartition]offsetmap.SourceOffset
+	OffsetsErr error
+	// Unreadable is nil unless a file or a server could not be read.
+	Unreadable error
 }
 
 const (
@@ -59,6 +75,7 @@ const (
 //   - when ctx is done.
 //
 // Too many duplicates and a [Disruption] do not end Follow early. Each round reports them again.
+// Nor does a rollback, after which the rounds judge the plan only as far as [Migration.Watch] does.
 func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (last *Proof, err error) {
 	ctx, end := m.beginStep(ctx, "follow", plan)
 	defer func() { end(err) }()
@@ -99,10 +116,10 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 				return err
 			}
 		}
-		if errors.Is(verdict, ErrProofFailed) || errors.Is(verdict, ErrProgressWithoutRecords) {
+		if isFault(verdict) {
 			return errFault
 		}
-		if len(ready) > 0 {
+		if len(ready) > 0 || w.abandoned {
 			return errAdded
 		}
 		return nil
@@ -125,9 +142,76 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	return last, err
 }
 
+// FollowOnce makes one round like those of [Migration.Follow], for a caller that follows many migrations
+// in turn. It continues from o.Checkpoint, compares for at most o.Every, and ends before an open
+// transaction, as [WatchOptions.VisibleOnly] does. It ignores o.Shard and o.Round.
+//
+// The round replaces the proof in the file at path, and is recorded in the journal, only if it
+// has found a fault or every record, and says something new. So neither changes while all is well.
+//
+// FollowOnce reads no records in these cases:
+//
+//   - The journal has a failed proof, which no round can disprove. The proof is that of the file.
+//   - The connector is not meant to copy for the plan now, for example after a rollback. The proof is nil.
+//   - The rollback window has passed, and o.For is zero. The proof is nil.
+//
+// The error is not the verdict, which [Proof.Err] gives. It says why nothing was compared or saved.
+func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o FollowOptions, path string) (*Proof, error) {
+	w := &watcher{
+		m: m, plan: plan, past: m.readJournal(ctx), bytesPerSecond: o.BytesPerSecond,
+		o: WatchOptions{Within: o.Every, VisibleOnly: true, Window: o.Window, Checkpoint: o.Checkpoint},
+	}
+	if w.past.Plan(plan.Digest).ProofFailed {
+		return ReadProof(path)
+	}
+	if !w.isDue(o.For) {
+		return nil, w.past.Err
+	}
+	p, verdict := w.watch(ctx)
+	switch {
+	case p == nil:
+		return nil, verdict
+	case !w.isDue(o.For): // another process has taken over meanwhile
+		return nil, nil //nolint:nilnil // see above
+	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), isSaved(p, path):
+		return p, nil
+	}
+	if err := w.record(ctx, p, verdict); errors.Is(err, ErrNotJournaled) {
+		return p, err
+	}
+	_, err := ReplaceProof(path, p)
+	return p, err
+}
+
+// isDue reports whether the connector should be copying for this plan, and not for a later wave, and
+// whether there is time left to follow.
+func (w *watcher) isDue(length time.Duration) bool {
+	if _, copying := w.past.CurrentRun(w.plan.Digest); !copying || w.past.Plan(w.plan.Digest).LaterWave {
+		return false
+	}
+	_, over := w.followDuration(length)
+	return over == nil
+}
+
+// isSaved reports whether the proof in a file says all that matters of a later round. The records of
+// another producer are new until the journal counts them.
+func isSaved(p *Proof, path string) bool {
+	saved, err := ReadProof(path)
+	return err == nil && saved.Plan == p.Plan && saved.ReachesEnd() && !differsForJournal(saved, p) && !p.Disruptions.Has(CauseOtherWriter)
+}
+
+func isFault(verdict error) bool {
+	return errors.Is(verdict, ErrProofFailed) || errors.Is(verdict, ErrProgressWithoutRecords)
+}
+
 // rounds compares the partitions that can be compared now, from their marks on, and
 // calls round after each round until it returns an error or the time is up.
 func (w *watcher) rounds(ctx context.Context, o FollowOptions, length time.Duration, round func(proof.Report) error) error {
+	every := cmp.Or(o.Every, defaultEvery)
+	if w.abandoned { // the rounds continue without reading, so that the caller can notice the next plan
+		_ = ctxtime.Sleep(ctx, min(every, length)) // round checks ctx
+		return round(proof.Report{})
+	}
 	ready, _, err := w.remaining(ctx, nil)
 	if err != nil {
 		return err
@@ -136,8 +220,8 @@ func (w *watcher) rounds(ctx context.Context, o FollowOptions, length time.Durat
 	if err != nil {
 		return err
 	}
-	options.Every, options.BytesPerSecond = cmp.Or(o.Every, defaultEvery), o.BytesPerSecond
-	options.Interval = min(time.Second, max(options.Every, 0)/minPollsPerRound, length/minPollsPerRound)
+	options.Every = every
+	options.Interval = min(time.Second, min(max(every, 0), length)/minPollsPerRound)
 	reported := false
 	options.Round = func(r proof.Report) error {
 		reported = true
@@ -158,8 +242,8 @@ func differsForJournal(journaled, later *Proof) bool {
 		!slices.Equal(journaled.Disruptions.causes(), later.Disruptions.causes())
 }
 
-// errAdded ends the rounds so that they can start again with more partitions.
-var errAdded = errors.New("partitions were added")
+// errAdded ends the rounds so that they can start again with other partitions.
+var errAdded = errors.New("the partitions to compare have changed")
 
 // errFault ends the rounds; the verdict says why.
 var errFault = errors.New("a round found a fault")
@@ -176,7 +260,7 @@ func (w *watcher) followDuration(given time.Duration) (time.Duration, error) {
 	if err != nil {
 		return 0, fmt.Errorf("%w: specify how long to keep comparing", err)
 	}
-	started := w.past.Plan(w.plan.Digest).Start.At // begin has found the start record
+	started := w.past.Plan(w.plan.Digest).Start.At // a plan that was resumed has a start record
 	left := started.Add(window).Sub(w.m.now())
 	if left <= 0 {
 		return 0, fmt.Errorf("the rollback window of %s has passed since the start at %s: specify how long to keep comparing", window, started)

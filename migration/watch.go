@@ -89,6 +89,9 @@ const defaultWatchTimeout = 10 * time.Minute
 // logs such a topic while it is empty. Once it has a record, the copy is not proven, and [Proof.Causes]
 // names the topic, until the connector's topics.exclude matches it.
 //
+// A plan that was rolled back is judged only while the target is as the rollback left it. Once Flink
+// or another plan writes there, every partition is pending, and the copy is not proven.
+//
 // The error wraps:
 //
 //   - [ErrDisrupted] if [Proof.Disruptions] is not empty, whatever the outcome is;
@@ -136,6 +139,7 @@ type watcher struct {
 	partitions []coveredPartition // those of the shard
 	incomplete error              // why partitions may lack some
 	skipped    skippedTopics
+	abandoned  bool // the plan was rolled back, and the target has changed since
 }
 
 func (w *watcher) watch(ctx context.Context) (*Proof, error) {
@@ -155,7 +159,7 @@ func (w *watcher) compareAll(ctx context.Context) (none proof.Report, _ error) {
 	var deadline time.Time
 	var compared []proof.PartitionReport
 	lagging := false // a run did not catch up, although each of its partitions is proven
-	for lastRun := time.Now(); ; {
+	for lastRun := time.Now(); !w.abandoned; {
 		ready, waiting, err := w.remaining(ctx, compared)
 		if err != nil {
 			return none, err
@@ -200,6 +204,7 @@ func (w *watcher) compareAll(ctx context.Context) (none proof.Report, _ error) {
 		}
 		w.refresh(ctx)
 	}
+	return none, nil
 }
 
 // refreshInterval is how often a watch asks whether the target has an added partition.
@@ -249,13 +254,38 @@ func (w *watcher) refresh(ctx context.Context) {
 	if past := w.m.readJournal(ctx); past.Err == nil { // else recording the proof reports the error
 		w.past = past
 	}
-	all, skipped, err := w.m.coveredPartitions(ctx, w.plan, w.past.Plan(w.plan.Digest))
+	recorded := w.past.Plan(w.plan.Digest)
+	all, skipped, err := w.m.coveredPartitions(ctx, w.plan, recorded)
 	for _, detail := range skipped.details {
 		if !skipped.haveRecords && !slices.Contains(w.skipped.details, detail) { // otherwise the proof names the topic
 			w.m.log.WarnContext(ctx, "an empty topic will not be copied", "connector", w.m.cfg.Connector, "detail", detail)
 		}
 	}
 	w.partitions, w.skipped, w.incomplete = w.o.Shard.partitions(all), skipped, err
+	if recorded.Aborted && !w.abandoned {
+		// Flink can be resumed without an entry in the journal. An end offset that cannot be read counts as changed.
+		ends := w.targetRanges(ctx)
+		w.abandoned = slices.ContainsFunc(w.partitions, func(p coveredPartition) bool {
+			return ends[p.target()].End != recorded.Progress[p.TopicPartition].TargetEnd
+		})
+	}
+}
+
+// targetRanges measures the target's partitions. It leaves out those that cannot be read.
+func (w *watcher) targetRanges(ctx context.Context) map[offsetmap.TopicPartition]offsetmap.Range {
+	ranges, _ := kafkaread.Ranges(ctx, w.m.cfg.Target.Admin, distinct(w.partitions, func(p coveredPartition) string { return p.TargetTopic })...)
+	return ranges
+}
+
+// unjudged is the report of an abandoned plan. The records that Flink writes after a rollback need not
+// equal the source's, so a comparison would report faults that the connector has not made.
+func (w *watcher) unjudged() proof.Report {
+	var parts []proof.PartitionReport
+	for _, p := range w.partitions {
+		parts = append(parts, uncomparedReport(proof.Partition{Source: p.TopicPartition, Target: p.target(), Next: p.Next, End: p.Next},
+			"not judged: the plan was rolled back, and the target has changed since"))
+	}
+	return proof.Conclude(parts)
 }
 
 // remaining returns the covered partitions that are not among those compared. Ready ones
@@ -367,14 +397,15 @@ func (c Cluster) readAt(isolation offsetmap.Isolation) proof.Cluster {
 func (w *watcher) options(ctx context.Context, partitions []proof.Partition, within time.Duration, copied int64) (proof.Options, error) {
 	m := w.m
 	options := proof.Options{
-		Source:        m.cfg.Source.readAt(w.plan.Body.Isolation),
-		Target:        m.cfg.Target.readAt(offsetmap.ReadCommitted),
-		Partitions:    partitions,
-		Until:         proof.Until{Kind: w.o.Until.name, Records: w.o.Until.records},
-		Bound:         within,
-		Quiet:         max(0, w.o.Quiet),
-		Window:        w.o.Window,
-		StampsUntimed: true,
+		Source:         m.cfg.Source.readAt(w.plan.Body.Isolation),
+		Target:         m.cfg.Target.readAt(offsetmap.ReadCommitted),
+		Partitions:     partitions,
+		Until:          proof.Until{Kind: w.o.Until.name, Records: w.o.Until.records},
+		Bound:          within,
+		Quiet:          max(0, w.o.Quiet),
+		Window:         w.o.Window,
+		StampsUntimed:  true,
+		BytesPerSecond: w.bytesPerSecond,
 		Progress: func(p proof.Progress) {
 			if p.Measured && p.Partitions == len(w.partitions) { // a later run has only the added partitions
 				now := m.now().UTC().Truncate(time.Millisecond)
@@ -424,6 +455,9 @@ func (w *watcher) checkTasks(ctx context.Context) {
 
 // conclude returns the proof of a report that was made just now, and its verdict.
 func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report) (*Proof, error) {
+	if w.abandoned {
+		r = w.unjudged()
+	}
 	w.judgeHidden(&r)
 	w.progressWithoutRecords(ctx, &r)
 	complete := r.Outcome == proof.Proven || r.Outcome == proof.NothingToCopy
@@ -613,13 +647,7 @@ func (w *watcher) progressWithoutRecords(ctx context.Context, r *proof.Report) {
 	waits := func(p proof.PartitionReport) bool {
 		return p.Outcome == proof.PartitionPending && !p.Waits.IsNone() && p.Counts.Undecided == 0
 	}
-	topics := map[string]bool{}
-	for _, p := range r.Partitions {
-		if waits(p) {
-			topics[p.Target.Topic] = true
-		}
-	}
-	if len(topics) == 0 {
+	if !slices.ContainsFunc(r.Partitions, waits) {
 		return
 	}
 	stored, err := m.storedOffsets(ctx, w.plan)
@@ -627,7 +655,7 @@ func (w *watcher) progressWithoutRecords(ctx context.Context, r *proof.Report) {
 		m.log.DebugContext(ctx, "the stored offsets are not known", "connector", m.cfg.Connector, "error", err)
 		return
 	}
-	ends, _ := kafkaread.Ranges(ctx, m.cfg.Target.Admin, slices.Sorted(maps.Keys(topics))...) // a partition that cannot be measured is not reported
+	ends := w.targetRanges(ctx) // a partition that cannot be measured is not reported
 	found := false
 	for i, p := range r.Partitions {
 		at, some := stored[p.Source].Value()

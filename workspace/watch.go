@@ -32,6 +32,9 @@ type WatchOptions struct {
 	// Resume saves the progress, and continues where the last such watch of the plan ended. The
 	// progress of another plan is moved to another file.
 	Resume bool
+	// Rounds, if not nil, is called by [Set.Watch] after each round of Follow. It gets the migrations
+	// whose connector should be copying, and those that cannot be read, in the order of their names.
+	Rounds func([]migration.Round)
 
 	// At most one of the next three fields may be set.
 
@@ -76,14 +79,12 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	return proof, verdict
 }
 
-func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (*migration.Proof, error) {
+func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (_ *migration.Proof, err error) {
 	once := migration.WatchOptions{Until: o.Until, Shard: o.Shard, Within: o.Within, VisibleOnly: o.VisibleOnly, Progress: o.Progress}
 	if o.Resume {
-		path := s.PathOf(shardFile(statedir.Checkpoint, o.Shard))
-		if err := setAsideOtherCheckpoint(s, path, plan); err != nil {
+		if once.Checkpoint, err = checkpointOf(s, plan, shardFile(statedir.Checkpoint, o.Shard)); err != nil {
 			return nil, err
 		}
-		once.Checkpoint = migration.FileCheckpoint(path)
 	}
 	switch {
 	case o.BeforeRestart:
@@ -107,19 +108,22 @@ func successor(s *session.Session, plan *offsetmap.Plan) string {
 	return ""
 }
 
-// setAsideOtherCheckpoint renames the checkpoint of another plan, so that the watch begins at the cutover offsets.
-func setAsideOtherCheckpoint(s *session.Session, path string, plan *offsetmap.Plan) error {
+// checkpointOf returns the store in a file of the state directory. It renames the checkpoint of another
+// plan, so that the watch begins at the cutover offsets.
+func checkpointOf(s *session.Session, plan *offsetmap.Plan, name string) (migration.CheckpointStore, error) {
+	path := s.PathOf(name)
+	store := migration.FileCheckpoint(path)
 	var head struct {
 		Plan string `json:"plan"`
 	}
 	text, _ := userfile.ReadStored(path) // the watch reports a file that cannot be read
 	_ = json.Unmarshal(text, &head)
 	if head.Plan == "" || head.Plan == plan.Digest {
-		return nil
+		return store, nil
 	}
 	aside := path + "." + statedir.Hash(text)
 	s.Notef("note: the saved progress is for another plan, and is moved to %s", aside)
-	return os.Rename(path, aside)
+	return store, os.Rename(path, aside)
 }
 
 func markRestart(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions) (*migration.Proof, error) {

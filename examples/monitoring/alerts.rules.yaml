@@ -103,8 +103,9 @@ groups:
           summary: 'The producer of {{ $labels.connector }} retries often'
           description: 'The producer has made {{ $value | humanize }} retries per second for ten minutes. The target brokers are slow, or partition leaders are changing.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorproducerretries
+      # Cutovers, updates and rollbacks cause rebalances too: in a burst, or while the number of running connectors keeps changing.
       - alert: ConnectRebalancesOften
-        expr: 'max by (namespace, job) (increase(kafka_connect_worker_rebalance_completed_rebalances_total[30m])) > 6'
+        expr: 'max by (namespace, job) (increase(kafka_connect_worker_rebalance_completed_rebalances_total[30m])) > 6 and max by (namespace, job) (increase(kafka_connect_worker_rebalance_completed_rebalances_total[10m])) > 0 and max by (namespace, job) (increase(kafka_connect_worker_rebalance_completed_rebalances_total[10m] offset 20m)) > 0 unless changes((count by (namespace, job) (count by (namespace, job, connector) (kafka_connect_connector_status{status="running"})))[30m:1m]) > 1'
         labels: {severity: warning}
         annotations:
           summary: 'Workers of {{ $labels.job }} rebalance often'
@@ -188,42 +189,42 @@ groups:
           description: 'Garbage collection takes {{ $value | humanizePercentage }} of the time.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorworkergarbagecollection
       - alert: MirrorProofFailed
-        expr: 'sum by (namespace, job) (max_over_time(flinkmm2_proof_records{state=~"missing|altered|out-of-order|early"}[30m])) > 0'
+        expr: 'sum by (namespace, job, migration) (max_over_time(flinkmm2_proof_records{state=~"missing|altered|out-of-order|early"}[30m])) > 0'
         labels: {severity: critical}
         annotations:
           summary: 'The proof of the migration failed'
           description: '{{ $value }} records are missing, altered, out of order, or from before the cutover offset.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorprooffailed
       - alert: MirrorTooManyRepeated
-        expr: 'sum by (namespace, job) (max_over_time(flinkmm2_proof_records{state="repeated"}[30m])) > sum by (namespace, job) (max_over_time(flinkmm2_max_duplicates[30m]))'
+        expr: 'sum by (namespace, job, migration) (max_over_time(flinkmm2_proof_records{state="repeated"}[30m])) > sum by (namespace, job, migration) (max_over_time(flinkmm2_max_duplicates[30m]))'
         labels: {severity: critical}
         annotations:
           summary: 'The target has more duplicates than allowed'
           description: 'The target has {{ $value }} duplicates, which is more than maxDuplicates in the plan.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrortoomanyrepeated
       - alert: MirrorOldJobRunning
-        expr: 'max by (namespace, job) (max_over_time(flinkmm2_disrupted{cause="job-running"}[30m])) > 0'
+        expr: 'max by (namespace, job, migration) (max_over_time(flinkmm2_disrupted{cause="job-running"}[30m])) > 0'
         labels: {severity: critical}
         annotations:
           summary: 'The old Flink job runs again'
           description: 'The job and the connector both write to the target, so every record is duplicated.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirroroldjobrunning
       - alert: MirrorOtherWriter
-        expr: 'max by (namespace, job) (max_over_time(flinkmm2_disrupted{cause="other-writer"}[30m])) > 0'
+        expr: 'max by (namespace, job, migration) (max_over_time(flinkmm2_disrupted{cause="other-writer"}[30m])) > 0'
         labels: {severity: critical}
         annotations:
           summary: 'Another producer writes to the target'
           description: 'The target received records that are not copies in the last 30 minutes. The old Flink job may run at another address.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorotherwriter
       - alert: MirrorOtherWriterRecords
-        expr: 'max by (namespace, job) (flinkmm2_other_writer_records) > 0'
+        expr: 'max by (namespace, job, migration) (flinkmm2_other_writer_records) > 0'
         labels: {severity: warning}
         annotations:
           summary: 'The target has records of another producer'
           description: 'Another producer has written {{ $value }} records to the target since the start.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorotherwriterrecords
       - alert: MirrorConnectorDeleted
-        expr: 'max by (namespace, job) (flinkmm2_disrupted{cause="connector-deleted"}) > 0'
+        expr: 'max by (namespace, job, migration) (flinkmm2_disrupted{cause="connector-deleted"}) > 0'
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -231,7 +232,7 @@ groups:
           description: 'Nothing is copied, and the journal records no rollback.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconnectordeleted
       - alert: MirrorConnectorStopped
-        expr: 'max by (namespace, job) (flinkmm2_disrupted{cause="connector-stopped"}) > 0'
+        expr: 'max by (namespace, job, migration) (flinkmm2_disrupted{cause="connector-stopped"}) > 0'
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -239,7 +240,7 @@ groups:
           description: 'Nothing is copied, and the journal records neither a rollback nor a later wave.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconnectorstopped
       - alert: MirrorBoundaryNotReached
-        expr: 'count by (namespace, job) (flinkmm2_lag_records > 0 unless on (namespace, job, topic, partition) flinkmm2_first_copied_offset) > 0'
+        expr: 'count by (namespace, job, migration) (flinkmm2_lag_records > 0 unless on (namespace, job, migration, topic, partition) flinkmm2_first_copied_offset) > 0'
         for: 15m
         labels: {severity: critical}
         annotations:
@@ -247,7 +248,7 @@ groups:
           description: '{{ $value }} partitions have source records at or after the cutover offset, and none of these records is on the target.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorboundarynotreached
       - alert: MirrorStoredOffsetStands
-        expr: 'flinkmm2_stored_offset_age_seconds > 900 and on (namespace, job, topic, partition) flinkmm2_lag_records > 0'
+        expr: 'flinkmm2_stored_offset_age_seconds > 900 and on (namespace, job, migration, topic, partition) flinkmm2_lag_records > 0'
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -255,7 +256,7 @@ groups:
           description: 'The offset has not changed for {{ $value | humanizeDuration }}, although the partition has lag.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorstoredoffsetstands
       - alert: MirrorProofStands
-        expr: 'time() - flinkmm2_proof_timestamp_seconds > 1800'
+        expr: 'time() - flinkmm2_proof_timestamp_seconds > 1800 unless on (namespace, job, migration) flinkmm2_stage{stage="failed"}'
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -263,16 +264,79 @@ groups:
           description: 'The last round finished {{ $value | humanizeDuration }} ago. The other proof metrics are out of date.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorproofstands
       - alert: ConnectRequestsFail
-        expr: 'sum by (namespace, job, meaning) (increase(flinkmm2_connect_request_errors_total{meaning=~"forwarding|not-ready|unreachable|timed-out|no-answer|unexpected|unauthorized|forbidden"}[15m])) > 3'
+        expr: 'sum by (namespace, job, migration, meaning) (increase(flinkmm2_connect_request_errors_total{meaning=~"forwarding|not-ready|unreachable|timed-out|no-answer|unexpected|unauthorized|forbidden"}[15m])) > 3'
         labels: {severity: warning}
         annotations:
           summary: 'Requests to Kafka Connect fail: {{ $labels.meaning }}'
           description: '{{ $value | humanize }} requests from flinkmm2 watch failed in the last 15 minutes.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#connectrequestsfail
       - alert: ConnectRebalanceAnswers
-        expr: 'sum by (namespace, job) (increase(flinkmm2_connect_request_errors_total{meaning=~"rebalance|stale-config"}[15m])) > 10'
+        expr: 'sum by (namespace, job, migration) (increase(flinkmm2_connect_request_errors_total{meaning=~"rebalance|stale-config"}[15m])) > 10'
         labels: {severity: warning}
         annotations:
           summary: 'Kafka Connect responds with status 409'
           description: '{{ $value | humanize }} requests failed in the last 15 minutes because of a rebalance, or because a worker had not read the latest config.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#connectrebalanceanswers
+      - alert: MirrorLagsInSeconds
+        expr: 'migration:flinkmm2_lag_seconds:max > 600'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Migration {{ $labels.migration }} lags'
+          description: 'The oldest record that is not yet copied is {{ $value | humanizeDuration }} old.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorlagsinseconds
+      - alert: MirrorFlowDelayed
+        expr: 'flow:flinkmm2_delay_seconds:max > 600'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Replication flow {{ $labels.flow }} lags'
+          description: 'The oldest record that is not yet copied is {{ $value | humanizeDuration }} old.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorflowdelayed
+      - alert: MirrorNothingCommitted
+        expr: 'min by (namespace, job, migration) (flinkmm2_stored_offset_age_seconds) > 900 and migration:flinkmm2_lag_seconds:max > 300'
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No stored offset of {{ $labels.migration }} advances'
+          description: 'No offset has changed for {{ $value | humanizeDuration }}, although records wait to be copied.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrornothingcommitted
+      - alert: MirrorConfigDrift
+        expr: 'max by (namespace, job, migration) (flinkmm2_drifted_keys) > 0'
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The config of {{ $labels.migration }} was changed without approval'
+          description: 'Keys that differ from the approved config: {{ $value }}.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconfigdrift
+      - alert: MirrorMigrationTasksFailed
+        expr: 'max by (namespace, job, migration) (flinkmm2_tasks{state="FAILED"} or flinkmm2_connector_state{state="FAILED"}) > 0'
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The connector of {{ $labels.migration }} or its tasks have failed'
+          description: 'Connect does not restart them automatically, so partitions are not copied.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationtasksfailed
+      - alert: MirrorMigrationFailed
+        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"}) > 0'
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Migration {{ $labels.migration }} needs attention'
+          description: 'The status command names the cause and the next step.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationfailed
+      - alert: MirrorMigrationUnreadable
+        expr: 'max by (namespace, job, migration) (flinkmm2_unreadable) > 0'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Migration {{ $labels.migration }} cannot be watched'
+          description: 'A file of the migration cannot be read, or a server does not answer. Its other alerts may not fire.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationunreadable
+      - alert: MirrorWatcherStopped
+        expr: 'time() - max by (namespace, job) (max_over_time(flinkmm2_round_timestamp_seconds[1d])) > 900'
+        labels: {severity: critical}
+        annotations:
+          summary: 'The process that watches the migrations makes no rounds'
+          description: 'The last round was {{ $value | humanizeDuration }} ago. The alerts on migrations cannot fire.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorwatcherstopped

@@ -871,3 +871,239 @@ tests:
       - eval_time: 20m
         alertname: ConnectRebalanceAnswers
         exp_alerts: []
+  - name: 'MirrorLagsInSeconds: a lag of 15 minutes'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_lag_seconds{job="mm2",namespace="mm2",migration="orders"}', values: '900x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorLagsInSeconds
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'Migration orders lags'
+              description: 'The oldest record that is not yet copied is 15m 0s old.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorlagsinseconds'
+  - name: 'MirrorLagsInSeconds: the pause of a cutover is caught up'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_lag_seconds{job="mm2",namespace="mm2",migration="orders"}', values: '_x16 900 700 300 2x10'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorLagsInSeconds
+        exp_alerts: []
+  - name: 'MirrorFlowDelayed: one topic lags'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_delay_seconds{job="mm2",namespace="mm2",flow="east-west",topic="orders"}', values: '900x30'}
+      - {series: 'flinkmm2_delay_seconds{job="mm2",namespace="mm2",flow="east-west",topic="audit"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorFlowDelayed
+        exp_alerts:
+          - exp_labels: {flow: 'east-west', job: 'mm2', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'Replication flow east-west lags'
+              description: 'The oldest record that is not yet copied is 15m 0s old.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorflowdelayed'
+  - name: 'MirrorFlowDelayed: a few seconds'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_delay_seconds{job="mm2",namespace="mm2",flow="east-west",topic="orders"}', values: '3x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorFlowDelayed
+        exp_alerts: []
+  - name: 'MirrorNothingCommitted: lag, and no offset moves'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stored_offset_age_seconds{job="mm2",namespace="mm2",migration="orders",topic="orders",partition="0"}', values: '1200x30'}
+      - {series: 'flinkmm2_lag_seconds{job="mm2",namespace="mm2",migration="orders"}', values: '900x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorNothingCommitted
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'No stored offset of orders advances'
+              description: 'No offset has changed for 20m 0s, although records wait to be copied.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrornothingcommitted'
+  - name: 'MirrorNothingCommitted: an idle source'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stored_offset_age_seconds{job="mm2",namespace="mm2",migration="orders",topic="orders",partition="0"}', values: '1200x30'}
+      - {series: 'flinkmm2_lag_seconds{job="mm2",namespace="mm2",migration="orders"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorNothingCommitted
+        exp_alerts: []
+  - name: 'MirrorConfigDrift: two keys were changed'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_drifted_keys{job="mm2",namespace="mm2",migration="orders"}', values: '2x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorConfigDrift
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'The config of orders was changed without approval'
+              description: 'Keys that differ from the approved config: 2.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconfigdrift'
+  - name: 'MirrorConfigDrift: an update is in progress'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_drifted_keys{job="mm2",namespace="mm2",migration="orders"}', values: '0x15 2x4 0x10'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorConfigDrift
+        exp_alerts: []
+  - name: 'MirrorMigrationTasksFailed: one task failed'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_tasks{job="mm2",namespace="mm2",migration="orders",state="FAILED"}', values: '1x30'}
+      - {series: 'flinkmm2_connector_state{job="mm2",namespace="mm2",migration="orders",state="RUNNING"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationTasksFailed
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'The connector of orders or its tasks have failed'
+              description: 'Connect does not restart them automatically, so partitions are not copied.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationtasksfailed'
+  - name: 'MirrorMigrationTasksFailed: the tasks run'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_tasks{job="mm2",namespace="mm2",migration="orders",state="RUNNING"}', values: '2x30'}
+      - {series: 'flinkmm2_connector_state{job="mm2",namespace="mm2",migration="orders",state="RUNNING"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationTasksFailed
+        exp_alerts: []
+  - name: 'MirrorMigrationFailed: a proof has failed'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'Migration orders needs attention'
+              description: 'The status command names the cause and the next step.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationfailed'
+  - name: 'MirrorMigrationFailed: it is proven'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="proven"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+  - name: 'MirrorMigrationUnreadable: a broken file'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_unreadable{job="mm2",namespace="mm2",migration="orders"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationUnreadable
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'Migration orders cannot be watched'
+              description: 'A file of the migration cannot be read, or a server does not answer. Its other alerts may not fire.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationunreadable'
+  - name: 'MirrorMigrationUnreadable: one round failed'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_unreadable{job="mm2",namespace="mm2",migration="orders"}', values: '0x18 1 0x10'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationUnreadable
+        exp_alerts: []
+  - name: 'MirrorWatcherStopped: the process is gone'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_round_timestamp_seconds{job="mm2",namespace="mm2"}', values: '0 60 stale'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorWatcherStopped
+        exp_alerts:
+          - exp_labels: {job: 'mm2', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'The process that watches the migrations makes no rounds'
+              description: 'The last round was 19m 0s ago. The alerts on migrations cannot fire.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorwatcherstopped'
+  - name: 'MirrorWatcherStopped: a round each minute'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_round_timestamp_seconds{job="mm2",namespace="mm2"}', values: '0+60x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorWatcherStopped
+        exp_alerts: []
+  - name: 'MirrorTooManyRepeated: each migration has its own limit'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_proof_records{job="mm2",namespace="mm2",migration="orders",state="repeated"}', values: '5x30'}
+      - {series: 'flinkmm2_max_duplicates{job="mm2",namespace="mm2",migration="orders"}', values: '0x30'}
+      - {series: 'flinkmm2_proof_records{job="mm2",namespace="mm2",migration="audit",state="repeated"}', values: '5x30'}
+      - {series: 'flinkmm2_max_duplicates{job="mm2",namespace="mm2",migration="audit"}', values: '100x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorTooManyRepeated
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'The target has more duplicates than allowed'
+              description: 'The target has 5 duplicates, which is more than maxDuplicates in the plan.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrortoomanyrepeated'
+  - name: 'MirrorProofStands: a failed proof is not continued'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_proof_timestamp_seconds{job="mm2",namespace="mm2",migration="orders"}', values: '0x60'}
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x60'}
+    alert_rule_test:
+      - eval_time: 50m
+        alertname: MirrorProofStands
+        exp_alerts: []
+  - name: 'MirrorProofStands: the rollback window has ended'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_proof_timestamp_seconds{job="mm2",namespace="mm2",migration="orders"}', values: '0+60x5 stale'}
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="proven"}', values: '1x60'}
+    alert_rule_test:
+      - eval_time: 50m
+        alertname: MirrorProofStands
+        exp_alerts: []
+  - name: 'MirrorProofFailed: records are in flight'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_proof_records{job="mm2",namespace="mm2",migration="orders",state="pending"}', values: '40x30'}
+      - {series: 'flinkmm2_proof_records{job="mm2",namespace="mm2",migration="orders",state="missing"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorProofFailed
+        exp_alerts: []
+  - name: 'ConnectRebalancesOften: an update of twenty connectors'
+    interval: 1m
+    input_series:
+      - {series: 'kafka_connect_worker_rebalance_completed_rebalances_total{job="mm2",namespace="mm2"}', values: '0x30 20 40x20'}
+    alert_rule_test:
+      - eval_time: 35m
+        alertname: ConnectRebalancesOften
+        exp_alerts: []
+  - name: 'ConnectRebalancesOften: one cutover after another'
+    interval: 1m
+    input_series:
+      - {series: 'kafka_connect_worker_rebalance_completed_rebalances_total{job="mm2",namespace="mm2"}', values: '0+1x60'}
+      - {series: 'kafka_connect_connector_status{job="mm2",namespace="mm2",connector="c1",status="running"}', values: '_x10 1x60'}
+      - {series: 'kafka_connect_connector_status{job="mm2",namespace="mm2",connector="c2",status="running"}', values: '_x20 1x60'}
+      - {series: 'kafka_connect_connector_status{job="mm2",namespace="mm2",connector="c3",status="running"}', values: '_x30 1x60'}
+      - {series: 'kafka_connect_connector_status{job="mm2",namespace="mm2",connector="c4",status="running"}', values: '_x40 1x60'}
+    alert_rule_test:
+      - eval_time: 45m
+        alertname: ConnectRebalancesOften
+        exp_alerts: []

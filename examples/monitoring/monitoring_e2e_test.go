@@ -27,7 +27,7 @@ func TestPromtoolAcceptsTheQueriesOfTheDashboard(t *testing.T) {
 	b.WriteString("groups:\n  - name: dashboard\n    rules:\n")
 	for _, p := range dashboard(t).Panels {
 		for _, target := range p.Targets {
-			expr := strings.NewReplacer("$connector", ".+", "$__rate_interval", "1m").Replace(target.Expr)
+			expr := strings.NewReplacer("$connector", ".+", "$migration", ".*", "$__rate_interval", "1m").Replace(target.Expr)
 			fmt.Fprintf(&b, "      - record: dashboard:panel_%d_%s:query\n        expr: %q\n", p.ID, strings.ToLower(target.RefID), expr)
 		}
 	}

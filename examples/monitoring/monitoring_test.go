@@ -72,6 +72,7 @@ var metricName = regexp.MustCompile(`(?:\b\w+:)?\b(?:kafka|jvm|kube|flinkmm2)_[a
 func TestRulesAndDashboardAskForMetricsThatExist(t *testing.T) {
 	t.Parallel()
 	known := slices.Concat(kubeStateMetrics, find(t, "connect-metrics.txt", `(?m)^(\w+) `), find(t, "runbook-metrics.txt", `(?m)^(\w+) `), find(t, "recording.rules.yaml", `(?m)- record: (\S+)$`))
+	known = slices.Concat(known, find(t, "directory-metrics.txt", `(?m)^(\w+) `), find(t, "../../docs/diagnostics.md", "`(flinkmm2_delay_\\w+)`"))
 	for _, file := range []string{"recording.rules.yaml", "alerts.rules.yaml"} {
 		for _, expr := range find(t, file, `(?m)^ *expr: (.+)$`) {
 			asks(t, file, expr, known)

@@ -16,3 +16,8 @@ groups:
         expr: sum by (namespace, job, topic) (rate(kafka_connect_mirror_mirrorsourceconnector_byte_count_total[5m]))
       - record: connector:kafka_connect_connector_task_status_running:count
         expr: count by (namespace, job, connector) (kafka_connect_connector_task_status{status="running"})
+      # The lag in seconds, from flinkmm2 watch on a directory and from flinkmm2 delay.
+      - record: migration:flinkmm2_lag_seconds:max
+        expr: max by (namespace, job, migration) (flinkmm2_lag_seconds)
+      - record: flow:flinkmm2_delay_seconds:max
+        expr: max by (namespace, job, flow) (flinkmm2_delay_seconds)

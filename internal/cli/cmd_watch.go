@@ -65,7 +65,8 @@ records that the target lacks, 8 if time ran out, and 6 if there is no progress.
 
 If a worse proof replaces a good one, the good one is kept in state.dir/proofs. After a
 rollback, watch still checks for loss, and a failed proof replaces proof.json. An
-incomplete proof then goes to state.dir/proofs, and the earlier result stays.
+incomplete proof then goes to state.dir/proofs, and the earlier result stays. Once Flink
+writes to the target again, the plan is no longer judged: every partition is pending.
 
 --resume saves progress in state.dir/proof.checkpoint.json, and continues from there on
 the next run, for example after a kill. Records that were already compared are not read
@@ -91,12 +92,25 @@ To prove that the workers survive a restart, run watch --mark-restart before the
 It writes state.dir/restart.json. When all tasks are running again, run watch
 --after-restart. It checks that each task runs in a new process, that records arrived,
 that no stored offset was rewound, and that there are no more duplicates than one restart
-can cause.`,
+can cause.
+
+If -f is a directory of migrations, watch proves each one that was started and not rolled
+back, and prints a line for each. With --follow, it has no end, and a signal ends it with
+status 0. Each round reads the directory again, checks what status checks, and continues
+each proof from its saved progress, four at a time. --bytes-per-second limits each proof.
+A problem is printed when it changes, and does not end the process. proof.json and the
+journal change only if a round finds something new. The metrics get the label migration,
+and also have the state of the connector and its tasks, lag in seconds and config drift.
+After a migration's rollback window, its records are no longer compared, and all else
+continues. With --for, watch compares them nevertheless, and ends after that time.`,
 		"keep proof.json; or {program} -f migration.yaml rollback",
 		func(ctx context.Context) error {
 			o, err := f.options()
 			if err := cmp.Or(f.check(), err); err != nil {
 				return err
+			}
+			if a.isSet {
+				return a.watchSet(ctx, o, f)
 			}
 			return a.watch(ctx, o, f)
 		})
@@ -139,8 +153,45 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 			a.metrics.Proof(proof)
 			a.awaitScrape(ctx, a.metrics.Comparison)
 		}
-		return a.afterWatch(o, proof, a.printProof(proof, err))
+		verdict := a.printProof(proof, err)
+		if o.Follow != nil && ctx.Err() == nil {
+			a.note("note: to watch without an end, also after the rollback window and after another cutover, " +
+				"run watch --follow with -f set to the parent of this migration's directory")
+		}
+		return a.afterWatch(o, proof, verdict)
 	})(ctx)
+}
+
+// watchSet proves or follows the migrations of a directory.
+func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFlags) error {
+	collectGarbageAt(collectStreamAt)
+	serves := f.metricsAddr != ""
+	if idle := serves && o.Follow == nil; idle || f.shard != "" || f.duplicates.Value > 0 {
+		return hint.Usagef("on a directory, --metrics-addr requires --follow; --shard and --acknowledge-duplicates need -f with one migration")
+	}
+	if serves {
+		var metrics prommetrics.Set
+		stop, err := a.serveMetrics(ctx, f.metricsAddr, &metrics)
+		if err != nil {
+			return err
+		}
+		defer stop()
+		o.Rounds = metrics.Rounds
+	}
+	results, err := a.set().Watch(ctx, o)
+	if results == nil {
+		return err
+	}
+	defer explainEach(a, a.errs, results)
+	return errors.Join(err, a.printValue(documentsOf(a, results), func(w io.Writer) {
+		for _, r := range results {
+			text := either(r.Err == nil, "skipped: not started, or rolled back", "not compared")
+			if r.Value != nil {
+				text = summaryOf(r.Value)
+			}
+			fmt.Fprintf(w, "%s\t%s\n", escape.Name(r.Name), text)
+		}
+	}))
 }
 
 // printRound prints one line for a round of watch --follow.
@@ -148,6 +199,15 @@ func (a *app) printRound(p *migration.Proof, _ error) error {
 	if a.metrics != nil {
 		a.metrics.Proof(p)
 	}
+	a.note("%s %s", p.CreatedAt, summaryOf(p))
+	for _, d := range p.Disruptions {
+		a.note("warning: %s", escape.Line(d.Detail))
+	}
+	return nil
+}
+
+// summaryOf describes a proof in one line.
+func summaryOf(p *migration.Proof) string {
 	var open []offsetmap.TopicPartition
 	for _, one := range p.Partitions {
 		if one.Outcome != "proven" && one.Outcome != "nothing-to-copy" {
@@ -158,12 +218,8 @@ func (a *app) printRound(p *migration.Proof, _ error) error {
 	if len(open) > 0 {
 		clauses = append(clauses, "no proof of "+english.List(open, 3))
 	}
-	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s",
-		p.CreatedAt, outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
-	for _, d := range p.Disruptions {
-		a.note("warning: %s", escape.Line(d.Detail))
-	}
-	return nil
+	return fmt.Sprintf("%s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s",
+		outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
 }
 
 // outcomeLabel keeps the proof of a disrupted or undone cutover from reading as a plain success.
@@ -314,8 +370,8 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.until, "until", "end", "where to stop: end (the source's current end offset), "+
 		"boundary or boundary=N (the first N records of each partition), records=N (N records in total), caught-up (when the lag is zero)")
 	f.runFlags.add(flags)
-	flags.BoolVar(&f.follow.on, "follow", false, "keep verifying, in rounds, until the rollback window has passed")
-	flags.DurationVar(&f.follow.For, "for", 0, "with --follow, how long (default until the rollback window has passed since the start)")
+	flags.BoolVar(&f.follow.on, "follow", false, "keep verifying, in rounds, until the rollback window has passed; on a directory, without an end")
+	flags.DurationVar(&f.follow.For, "for", 0, "with --follow, how long (default until the rollback window has passed since the start; on a directory, without an end)")
 	flags.Int64Var(&f.follow.BytesPerSecond, "bytes-per-second", 0, "with --follow, the read limit for both clusters together (default no limit)")
 	flags.BoolVar(&f.how.BeforeRestart, "mark-restart", false,
 		"before a planned restart of the workers: watch until the lag is zero, then save the task assignments and Connect's offsets in restart.json")
@@ -336,12 +392,8 @@ func (f *watchFlags) check() error {
 		}
 	case f.duplicates.Value <= 0:
 		return hint.Usagef("--acknowledge-duplicates %d: give the number of duplicates that the watch command has counted", f.duplicates.Value)
-	case strings.TrimSpace(f.duplicates.Reason) == "":
-		return hint.Usagef("--acknowledge-duplicates needs --reason: why consumers tolerate the duplicates")
-	case strings.TrimSpace(f.duplicates.By) == "":
-		return hint.Usagef("--acknowledge-duplicates needs --by: who acknowledges the duplicates")
 	case f.duplicates.Check() != nil:
-		return hint.Usagef("--acknowledge-duplicates: %v", f.duplicates.Check())
+		return hint.Usagef("--acknowledge-duplicates needs --reason and --by: %v", f.duplicates.Check())
 	}
 	with, without := []string{"every", "for", "bytes-per-second"}, []string{"within", "until"}
 	before, after := f.how.BeforeRestart, f.how.AfterRestart

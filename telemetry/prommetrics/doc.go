@@ -10,6 +10,7 @@
 //	}
 //
 // [Comparison], [Watch] and [Delay] are gatherers with their own registries, and each describes
-// one run. No metric contains anything from a record or a config. Package promobserver counts the
+// one run. [Set] is the gatherer for a directory of migrations.
+// No metric contains anything from a record or a config. Package promobserver counts the
 // steps of any number of migrations instead.
 package prommetrics

@@ -130,7 +130,7 @@ func labels(tp offsetmap.TopicPartition, each bool) []string {
 	return []string{tp.Topic, strconv.Itoa(int(tp.Partition))}
 }
 
-// readOffsets records Connect's stored offsets for the partitions of a plan.
+// readOffsets records Connect's stored offsets for the source of a plan.
 func (m *Watch) readOffsets(ctx context.Context, connect *connectrest.Client, plan *offsetmap.Plan, connector string) error {
 	all, err := connect.Offsets(ctx, connector)
 	if err != nil {
@@ -140,37 +140,37 @@ func (m *Watch) readOffsets(ctx context.Context, connect *connectrest.Client, pl
 	if err != nil {
 		return err
 	}
+	m.setOffsets(view.Stored)
+	return nil
+}
+
+func (m *Watch) setOffsets(stored map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now, each := m.now(), len(plan.Body.Rows) <= maxPartitions
+	now, each := m.now(), len(stored) <= maxPartitions
 	set(m.lastPoll, now.Unix())
 	m.stored.Reset()
 	m.storedAge.Reset()
 	oldest := map[string]time.Duration{}
-	for _, row := range plan.Body.Rows {
-		at := view.Stored[row.TopicPartition]
-		n, some := at.Value()
-		if !some {
-			continue
-		}
-		before := m.changed[row.TopicPartition]
+	for tp, at := range stored {
+		n, _ := at.Value()
+		before := m.changed[tp]
 		if before.offset != at {
 			before = storedSince{at, now}
-			m.changed[row.TopicPartition] = before
+			m.changed[tp] = before
 		}
-		of, age := labels(row.TopicPartition, each), now.Sub(before.at)
+		of, age := labels(tp, each), now.Sub(before.at)
 		if each {
 			set(m.stored, n, of...)
 		} else {
-			age = max(age, oldest[row.Topic])
-			oldest[row.Topic] = age
+			age = max(age, oldest[tp.Topic])
+			oldest[tp.Topic] = age
 		}
 		set(m.storedAge, age.Seconds(), of...)
 	}
-	return nil
 }
 
-// PollOffsets records the connector's stored offsets for the plan's partitions every 15 seconds,
+// PollOffsets records the connector's stored offsets for the plan's source every 15 seconds,
 // until ctx is done. After a failed request, the metrics keep their values and their timestamp.
 func (m *Watch) PollOffsets(ctx context.Context, connect *connectrest.Client, plan *offsetmap.Plan, connector string) {
 	for {

@@ -1,0 +1,80 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+)
+
+func TestWatch_OnADirectory(t *testing.T) {
+	t.Parallel()
+	env := settest.Start(t)
+	_, path := env.AddMigration("orders")
+	env.StartAlone(path)
+	env.AddMigration("waiting")
+	broken := filepath.Join(env.Set.Dir, "broken")
+	if os.Mkdir(broken, 0o700) != nil || os.WriteFile(filepath.Join(broken, "migration.yaml"), []byte("nonsense: ["), 0o600) != nil {
+		t.Fatal("the broken file could not be written")
+	}
+	for _, tt := range []struct {
+		flags  string
+		status int
+		want   string
+	}{
+		{"", 2, `broken +not compared\norders +proven: \d+ records.*\nwaiting +skipped: not started, or rolled back\n(?s:.*)1 migration needs attention: broken`},
+		{"--follow --for 1ms", 0, ""},
+		{"--metrics-addr 127.0.0.1:0", 2, "--metrics-addr requires --follow"},
+		{"--follow --shard 0/2", 2, "need -f with one migration"},
+		{"--acknowledge-duplicates 1 --reason fine", 2, "need -f with one migration"},
+	} {
+		var out, errs strings.Builder
+		status := run(t.Context(), append([]string{"-f", env.Set.Dir, "watch"}, strings.Fields(tt.flags)...), &out, &errs)
+		if got := out.String() + errs.String(); status != tt.status || !regexp.MustCompile(tt.want).MatchString(got) {
+			t.Errorf("watch %s: got status %d, want %d and %q, in:\n%s", tt.flags, status, tt.status, tt.want, got)
+		} else {
+			t.Log(got)
+		}
+	}
+
+	ctx, interrupt := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer interrupt()
+	said, errs := io.Pipe()
+	ended := make(chan int, 1)
+	go func() {
+		defer errs.Close()
+		ended <- run(ctx, []string{"-f", env.Set.Dir, "watch", "--follow", "--every", "100ms", "--metrics-addr", "127.0.0.1:0"}, io.Discard, errs)
+	}()
+	first, _ := bufio.NewReader(said).ReadString('\n')
+	go func() { _, _ = io.Copy(io.Discard, said) }()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSpace(strings.TrimPrefix(first, "metrics: ")), nil)
+	var metrics []byte
+	for err == nil && len(metrics) == 0 { // until the first round has ended
+		var answer *http.Response
+		if answer, err = http.DefaultClient.Do(request); err == nil {
+			metrics, err = io.ReadAll(answer.Body)
+			_ = answer.Body.Close()
+			time.Sleep(20 * time.Millisecond)
+		}
+	}
+	for _, want := range []string{
+		`flinkmm2_unreadable{migration="broken"} 1`, `flinkmm2_unreadable{migration="orders"} 0`, `flinkmm2_stage{migration="orders",stage="proven"} 1`,
+		`flinkmm2_connector_state{migration="orders",state="RUNNING"} 1`, `flinkmm2_tasks{migration="orders",state="RUNNING"} `,
+		`flinkmm2_proof_records{migration="orders",state="missing"} 0`, `flinkmm2_lag_seconds{migration="orders"} `,
+	} {
+		if !strings.Contains(string(metrics), want) {
+			t.Errorf("got %v, want %s in:\n%s", err, want, metrics)
+		}
+	}
+	if interrupt(); <-ended != 0 || strings.Contains(string(metrics), "waiting") {
+		t.Error("want the exit status 0 after a signal, and no series of a migration that was not started")
+	}
+}

@@ -1,0 +1,257 @@
+package workspace_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+type roundsByName = map[string]migration.Round
+
+func byName(rounds []migration.Round) roundsByName {
+	all := roundsByName{}
+	for _, r := range rounds {
+		all[r.Name] = r
+	}
+	return all
+}
+
+func problemOf(r migration.Round) error {
+	if r.Unreadable != nil || r.Status == nil {
+		return r.Unreadable
+	}
+	return r.Status.Err()
+}
+
+// A setWatcher is a running Set.Watch that makes each round only when the test has taken the one before.
+type setWatcher struct {
+	*settest.Env
+	t      *testing.T
+	rounds chan roundsByName
+	log    bytes.Buffer // valid after stop
+	stop   func()
+	ahead  atomic.Int64 // of the watcher's clock
+}
+
+func startSetWatcher(t *testing.T) *setWatcher {
+	t.Helper()
+	t.Parallel()
+	w := &setWatcher{Env: settest.Start(t, connecttest.WithOffsetFlushInterval(100*time.Millisecond)), t: t, rounds: make(chan roundsByName)}
+	set := w.Set
+	set.Options.Logger = slog.New(slog.NewTextHandler(&w.log, nil))
+	set.Options.Steps = []migration.Option{migration.WithClock(func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }, ctxtime.Sleep)}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	go func() {
+		defer close(w.rounds)
+		_, err := set.Watch(ctx, workspace.WatchOptions{Follow: &migration.FollowOptions{Every: 50 * time.Millisecond}, Rounds: func(r []migration.Round) { w.rounds <- byName(r) }})
+		if err != nil {
+			t.Errorf("Watch has ended with %v, want no error", err)
+		}
+	}()
+	w.stop = func() {
+		cancel()
+		for range w.rounds { //nolint:revive // it waits for the end
+		}
+	}
+	t.Cleanup(w.stop)
+	return w
+}
+
+func (w *setWatcher) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// until returns the first round that has what the test waits for.
+func (w *setWatcher) until(what string, has func(roundsByName) bool) (last roundsByName) {
+	w.t.Helper()
+	for last = range w.rounds {
+		if has(last) {
+			return last
+		}
+	}
+	w.t.Fatalf("no round shows %s; the last is %+v", what, last)
+	return nil
+}
+
+// proven waits for a round that proves more than the given number of records, and has no problem.
+func (w *setWatcher) proven(name string, above int64) migration.Round {
+	w.t.Helper()
+	return w.until("a proof of "+name, func(all roundsByName) bool {
+		r := all[name]
+		return problemOf(r) == nil && r.Proof != nil && r.Proof.Outcome == "proven" && r.Proof.Records > above
+	})[name]
+}
+
+func (w *setWatcher) stateFile(name, file string) string {
+	w.t.Helper()
+	text, err := os.ReadFile(filepath.Join(w.Set.Dir, name, "state", file))
+	w.must(err)
+	return string(text)
+}
+
+func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.T) {
+	w := startSetWatcher(t)
+	w.until("an empty directory", func(all roundsByName) bool { return len(all) == 0 })
+	flink, path := w.AddMigration("orders")
+	alone := w.StartAlone(path)
+	first := w.proven("orders", 0)
+	journal, proof := w.stateFile("orders", "journal.jsonl"), w.stateFile("orders", "proof.json")
+	later := w.proven("orders", w.proven("orders", first.Proof.Records).Proof.Records)
+	if w.stateFile("orders", "journal.jsonl") != journal || w.stateFile("orders", "proof.json") != proof {
+		t.Error("a round without news has changed the journal or the proof")
+	}
+	if !strings.Contains(strings.Join(later.Proof.Limits(), ""), "taken on trust") || later.Status.Stage != migration.StageProven || len(later.Offsets) != settest.Partitions {
+		t.Errorf("got %+v with the limits %q, want a continued proof, the stage proven and the stored offsets", later, later.Proof.Limits())
+	}
+
+	back, err := alone.Rollback(t.Context(), workspace.RollbackOptions{
+		NewSavepoint: filepath.Join(t.TempDir(), "savepoint"), FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "the cutover stopped it"),
+	})
+	w.must(err)
+	w.WriteForeign("orders") // as a job that changes its records would
+	w.must(flink.Restore(t.Context(), back.Savepoint.Location))
+	w.until("that the plan is left alone", func(all roundsByName) bool {
+		if r := all["orders"]; r.Proof != nil && r.Proof.Foreign+r.Proof.Altered+r.Proof.Missing > 0 {
+			t.Errorf("the plan was judged after its rollback: %+v", r.Proof)
+		}
+		return len(all) == 0
+	})
+	if results, err := w.Set.Watch(t.Context(), workspace.WatchOptions{}); err != nil || len(results) != 1 || results[0].Value != nil {
+		t.Errorf("a single watch gives %+v, %v; want no proof and no error", results, err)
+	}
+	if w.stateFile("orders", "proof.json") != proof {
+		t.Error("the proof was replaced after the rollback")
+	}
+
+	w.must(alone.SetJob(flink.JobID(), ""))
+	w.StartAlone(path)
+	if second := w.proven("orders", 0); second.Proof.Plan == first.Proof.Plan || !strings.Contains(w.stateFile("orders", "proof.json"), second.Proof.Plan) {
+		t.Errorf("the proof is of plan %s, want a saved proof of the second plan", second.Proof.Plan)
+	}
+	w.must(os.Rename(path, path+".old"))
+	w.until("that the migration is gone", func(all roundsByName) bool { return len(all) == 0 })
+}
+
+func TestSetWatch_ReportsEachProblemOnceAndContinues(t *testing.T) {
+	w := startSetWatcher(t)
+	_, orders := w.AddMigration("orders")
+	_, audit := w.AddMigration("audit")
+	w.StartAlone(orders)
+	w.StartAlone(audit)
+	broken := filepath.Join(w.Set.Dir, "broken", "migration.yaml")
+	w.must(errors.Join(os.Mkdir(filepath.Dir(broken), 0o700), os.WriteFile(broken, []byte("nonsense: ["), 0o600)))
+	end, _ := w.proven("orders", 0).Proof.Partitions[0].End.Value()
+	for offset := end; offset < end+1000; offset += 2 {
+		w.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: offset}})
+	}
+	all := w.until("the failed proof", func(all roundsByName) bool { return all["orders"].Status.Stage == migration.StageFailed })
+	if r := all["orders"]; !errors.Is(problemOf(r), migration.ErrProofFailed) || r.Unreadable != nil || r.Proof.Outcome == "proven" {
+		t.Errorf("got %+v, want the failed proof", r)
+	}
+	if r := all["broken"]; r.Unreadable == nil {
+		t.Errorf("got %+v, want an unreadable migration", r)
+	}
+	journal := w.stateFile("orders", "journal.jsonl")
+
+	w.WriteForeign("audit")
+	w.until("another producer", func(all roundsByName) bool { return all["audit"].Proof.Disruptions.Has(migration.CauseOtherWriter) })
+	if r := w.proven("audit", 0); r.Proof.OtherWriterRecords() != 1 {
+		t.Errorf("got %+v, want the other producer's record, which is no longer a disruption", r.Proof)
+	}
+	if w.stateFile("orders", "journal.jsonl") != journal {
+		t.Error("the journal grows after a failed proof")
+	}
+
+	w.Worker.Kill()
+	w.until("that the worker is down", func(all roundsByName) bool {
+		r := all["audit"]
+		return r.Unreadable != nil && errors.Is(r.OffsetsErr, connectrest.ErrUnreachable)
+	})
+	w.stop()
+	if n := strings.Count(w.log.String(), "migration=broken"); n != 1 {
+		t.Errorf("the broken file is logged %d times, want once:\n%s", n, &w.log)
+	}
+}
+
+func TestSetWatch_ComparesAfterTheRollbackWindowOnlyIfAskedTo(t *testing.T) {
+	w := startSetWatcher(t)
+	_, path := w.AddMigration("orders")
+	w.StartAlone(path)
+	w.proven("orders", 0)
+	w.ahead.Store(int64(1000 * time.Hour))
+	r := w.until("no proof", func(all roundsByName) bool { return all["orders"].Proof == nil })["orders"]
+	if problemOf(r) != nil || r.Status.ConnectorState != "RUNNING" || r.Status.LagSeconds == nil || len(r.Offsets) == 0 {
+		t.Errorf("got %+v, want the state, the lag and the stored offsets", r)
+	}
+	w.stop()
+
+	w.Set.Options.Steps = []migration.Option{migration.WithClock(func() time.Time { return time.Now().Add(1000 * time.Hour) }, ctxtime.Sleep)}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	_, err := w.Set.Watch(ctx, workspace.WatchOptions{Follow: &migration.FollowOptions{For: time.Hour}, Rounds: func(all []migration.Round) {
+		r = all[0]
+		cancel()
+	}})
+	if err != nil || r.Proof == nil {
+		t.Errorf("with For: got %+v and %v, want a proof", r, err)
+	}
+}
+
+func TestSetWatch_RecordsInFlightAreNoProblem(t *testing.T) {
+	w := startSetWatcher(t)
+	_, path := w.AddMigration("orders")
+	w.StartAlone(path)
+	w.proven("orders", 0)
+	journal := w.stateFile("orders", "journal.jsonl")
+	w.Worker.Inject(connecttest.SilencePartition{Topic: "orders"})
+	r := w.until("pending records", func(all roundsByName) bool { return all["orders"].Proof.Pending > 0 })["orders"]
+	if problemOf(r) != nil || w.stateFile("orders", "journal.jsonl") != journal {
+		t.Errorf("got %v, want no error and no entry in the journal", problemOf(r))
+	}
+}
+
+// The job's records lack the headers or the timestamps of the source's, as is common.
+func TestWatch_DoesNotJudgeAPlanOnceFlinkWritesAgain(t *testing.T) {
+	f, w, _ := idleAfterCutover(t)
+	ctx, other, rounds := t.Context(), f.open(), 0
+	target, err := kgo.NewClient(kgo.SeedBrokers(f.Target...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	f.must(err)
+	defer target.Close()
+	f.follow(w, func(p *migration.Proof, verdict error) bool {
+		if rounds++; rounds == 1 {
+			f.rollBack(other)
+			f.must(target.ProduceSync(ctx, &kgo.Record{Topic: p.Partitions[0].TargetTopic, Value: []byte("changed by the job")}).FirstErr())
+			f.must(f.Produce(ctx, 2))
+			f.must(f.JobManager.CatchUp(ctx))
+		} else if _, final := p.Next(); final || p.Foreign > 0 || !strings.Contains(verdict.Error(), "not judged") {
+			t.Errorf("round %d has the verdict %v, want that the plan is not judged", rounds, verdict)
+		}
+		return rounds == 4
+	})
+	_, err = w.Watch(ctx, workspace.WatchOptions{})
+	f.wantError(err, migration.ErrNotProven, "not judged")
+	if kept, err := migration.ReadProof(filepath.Join(w.Dir(), "proof.json")); err != nil || kept.Outcome != "proven" || kept.RolledBack {
+		t.Errorf("the stored proof is %+v, %v; want the one from before the rollback", kept, err)
+	}
+	f.wantStatus(w, migration.StageHandedBack, 0)
+}
