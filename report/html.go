@@ -153,7 +153,7 @@ func (t table) First() []shownTopic {
 		left -= len(here)
 		one := shownTopic{Name: topic.Name, About: topic.About, Open: len(here) > 0}
 		for _, r := range here {
-			one.Rows = append(one.Rows, t.row(topic.Name, r))
+			one.Rows = append(one.Rows, t.Row(topic.Name, r))
 		}
 		if rest := len(topic.Partitions) - len(here); len(here) > 0 && rest > 0 {
 			one.More = fmt.Sprintf("Show %s more of %s", group(min(t.Rows, rest)), group(len(topic.Partitions)))
@@ -163,7 +163,8 @@ func (t table) First() []shownTopic {
 	return out
 }
 
-func (t table) row(topic string, r partitionRow) shownRow {
+// Row prepares one partition for display.
+func (t table) Row(topic string, r partitionRow) shownRow {
 	out := shownRow{
 		Name: offsetmap.TopicPartition{Topic: topic, Partition: r.Partition}.String(), Empty: r.LogStart == r.LogEnd,
 		Label: fmt.Sprintf("log %s to %s, C %s, last stable %s", r.LogStart, r.LogEnd, r.C, r.Stable),
