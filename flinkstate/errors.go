@@ -10,6 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
 var (
@@ -255,15 +256,7 @@ func escapeError(err error) error {
 		}
 	}
 	if text := escape.Line(err.Error()); text != err.Error() {
-		return &shownError{text, err}
+		return restapi.WithText(err, text)
 	}
 	return err
 }
-
-type shownError struct {
-	text string
-	err  error
-}
-
-func (e *shownError) Error() string { return e.text }
-func (e *shownError) Unwrap() error { return e.err }

@@ -83,7 +83,7 @@ func WithoutHashes() Option {
 
 // Read reads the savepoint or retained checkpoint in the directory dir of fsys. dir may
 // also name the metadata file itself. State files are opened concurrently: see
-// [WithReaders].
+// [WithReaders]. A nil fsys stands for the local disk, as in [ReadDir].
 //
 // The error is [ErrNoMetadata], [ErrNoPosition], [ErrUnsupported], [ErrCorrupt],
 // [ErrMissingFiles], or an error from fsys.
@@ -100,6 +100,9 @@ type storeUser func(s *store, name string) error
 
 // inFS calls use with the store and the name of the metadata file.
 func inFS(fsys fs.FS, dir string, opts []Option, use storeUser) error {
+	if fsys == nil {
+		return inDir(dir, opts, use)
+	}
 	dir = path.Clean(strings.TrimRight(dir, "/"))
 	if !fs.ValidPath(dir) {
 		return fmt.Errorf("%q is not a path inside an fs.FS: it is absolute or leads outside the file system", dir)
@@ -141,13 +144,7 @@ func inFS(fsys fs.FS, dir string, opts []Option, use storeUser) error {
 // ReadDir is like [Read] for a local directory. dir is a path or a file: URI, and may
 // end with a slash or /_metadata. ReadDir reads nothing outside that directory and the
 // targets of [WithPathMap], even through symbolic links.
-func ReadDir(dir string, opts ...Option) (snap *Snapshot, err error) {
-	err = inDir(dir, opts, func(s *store, name string) (err error) {
-		snap, _, err = read(s, name)
-		return err
-	})
-	return snap, escapeError(err)
-}
+func ReadDir(dir string, opts ...Option) (*Snapshot, error) { return Read(nil, dir, opts...) }
 
 // inDir is inFS for a local directory, which is open while use runs.
 func inDir(dir string, opts []Option, use storeUser) error {

@@ -100,7 +100,6 @@ type PreparedRewrite struct {
 	files    []copiedFile
 	dropped  []Transaction
 	dropping map[string]bool // ids of the operators that had them
-	home     string          // local directory of the old savepoint, empty for an fs.FS
 	maxBytes int64
 	// reopen opens the old savepoint's store again and passes it to use.
 	reopen func(storeUser) error
@@ -116,21 +115,8 @@ type PreparedRewrite struct {
 //
 // If the rewrite could lose or duplicate records, or its result is uncertain, the error
 // is a [*RewriteError] that lists every problem. Other errors are those of [Read].
-func PrepareRewrite(fsys fs.FS, dir string, r Rewrite, opts ...Option) (*PreparedRewrite, error) {
-	return prepare(func(use storeUser) error { return inFS(fsys, dir, opts, use) }, r)
-}
-
-// PrepareRewriteDir is like [PrepareRewrite] for a local directory: see [ReadDir].
-func PrepareRewriteDir(dir string, r Rewrite, opts ...Option) (*PreparedRewrite, error) {
-	p, err := prepare(func(use storeUser) error { return inDir(dir, opts, use) }, r)
-	if err != nil {
-		return nil, err
-	}
-	p.home = filepath.Dir(p.snapshot.Location)
-	return p, nil
-}
-
-func prepare(open func(use storeUser) error, r Rewrite) (p *PreparedRewrite, err error) {
+func PrepareRewrite(fsys fs.FS, dir string, r Rewrite, opts ...Option) (p *PreparedRewrite, err error) {
+	open := func(use storeUser) error { return inFS(fsys, dir, opts, use) }
 	err = open(func(s *store, name string) (err error) {
 		s.noHashes = false // the copied files are verified against the hashes
 		p, err = s.prepare(name, r)
@@ -141,6 +127,11 @@ func prepare(open func(use storeUser) error, r Rewrite) (p *PreparedRewrite, err
 	}
 	p.reopen = open
 	return p, nil
+}
+
+// PrepareRewriteDir is like [PrepareRewrite] for a local directory: see [ReadDir].
+func PrepareRewriteDir(dir string, r Rewrite, opts ...Option) (*PreparedRewrite, error) {
+	return PrepareRewrite(nil, dir, r, opts...)
 }
 
 // Snapshot returns the old savepoint as it was read.

@@ -30,20 +30,16 @@ type Rewritten struct {
 }
 
 // WriteDir writes the savepoint into the local directory named by the argument "to". That
-// directory must not exist and must be outside the old savepoint. It writes a temporary
+// directory must not exist and must be outside any savepoint. It writes a temporary
 // directory next to it, syncs and verifies the files, and then renames the directory. After an
 // error, nothing is left. A killed process may leave the temporary directory, whose name begins
 // with a dot and ends with ".partial". It is safe to delete.
 //
 // Restore Flink from the new directory or from a copy of it. The directory is
 // self-contained, and the old savepoint is not changed.
-func (p *PreparedRewrite) WriteDir(ctx context.Context, to string) (*Rewritten, error) {
-	done, err := p.writeDir(ctx, to)
-	return done, escapeError(err)
-}
-
-func (p *PreparedRewrite) writeDir(ctx context.Context, to string) (*Rewritten, error) {
-	to, err := localPath(to)
+func (p *PreparedRewrite) WriteDir(ctx context.Context, to string) (_ *Rewritten, err error) {
+	defer func() { err = escapeError(err) }()
+	to, err = localPath(to)
 	if err != nil {
 		return nil, err
 	}
@@ -85,34 +81,17 @@ func (p *PreparedRewrite) writeDir(ctx context.Context, to string) (*Rewritten, 
 	return &Rewritten{Location: to, Changes: p.Changes(), Files: files}, nil
 }
 
-// outside refuses a directory inside the old savepoint. Writing there would change the
-// old savepoint, and deleting the old one would delete both.
+// outside refuses a directory inside a savepoint. Writing there would change the old savepoint, and
+// deleting the old one would delete both.
 func (p *PreparedRewrite) outside(parent string) error {
-	if p.home == "" {
-		return nil
-	}
-	home, err := os.Stat(p.home)
-	if err != nil {
-		return err
-	}
 	dir, err := filepath.EvalSymlinks(parent)
-	if err != nil {
-		return err
+	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, filepath.Base(p.snapshot.Location))); err == nil {
+			return fmt.Errorf("%s is inside the old savepoint or another one, %s, which must not be changed: choose a directory outside it",
+				escape.Name(parent), escape.Name(dir))
+		}
 	}
-	for {
-		info, err := os.Stat(dir)
-		if err != nil {
-			return err
-		}
-		if os.SameFile(info, home) {
-			return fmt.Errorf("%s is inside the old savepoint %s, which must not be changed: choose a directory outside it", escape.Name(parent), escape.Name(p.home))
-		}
-		up := filepath.Dir(dir)
-		if up == dir {
-			return nil
-		}
-		dir = up
-	}
+	return err
 }
 
 // copy writes all files, the metadata last.

@@ -296,6 +296,11 @@ func (c *cutover) explainFailure(ctx context.Context, err error) error {
 		}
 		err = hint.Next(prefixed(what, err), "{again}, which continues where this run ended")
 	}
+	if stopped && c.Draft != nil {
+		if warning := history.RestoreWarning(c.Draft.Body.Rows); warning != "" {
+			err = fmt.Errorf("%w\nwarning: %s", err, warning)
+		}
+	}
 	if stopped {
 		err = &StoppedError{Savepoint: reportedLocation(past, c.Savepoint), Err: err}
 	}

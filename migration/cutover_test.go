@@ -731,3 +731,15 @@ func TestCutoverLeavesAnotherMigrationsConnectorAlone(t *testing.T) {
 		t.Error("the job was stopped")
 	}
 }
+
+func TestCutover_ARefusalAfterTheStopWarnsOfTheMarkerLatest(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t, func(cfg *flinktest.Config) { cfg.StartAtLatest, cfg.Version = true, "1.17.2" })
+	j.send(0, 6, nil)
+	j.send(1, 6, nil)
+	var frozen atomic.Bool
+	frozen.Store(true)
+	j.options = append(j.options, j.onceStopped(offsetmap.Block, &frozen))
+	_, err := j.process().cutover(j.draft())
+	j.wantError(err, nil, "flink run --fromSavepoint", `a marker such as "latest" in place of an offset for orders-2`)
+}

@@ -83,8 +83,8 @@ type StartingOffset struct {
 //   - the plan was made from [Failback.Savepoint];
 //   - the plan has every partition of the savepoint's source, unless rollback/partition-kept
 //     is waived;
-//   - the source has all records from the cutover offset onward, unless
-//     rollback/savepoint-expired is waived;
+//   - the source has all records from the cutover offset onward, and the job would not skip
+//     them for a marker such as "latest", unless rollback/savepoint-expired is waived;
 //   - the journal has no failback of this plan in another mode, and no later failback of
 //     another plan for the same topics (rollback/another-form).
 //
@@ -197,11 +197,15 @@ func cutoverOffsets(plan *offsetmap.Plan) history.Ends {
 	return out
 }
 
-// expiredSince reports the records that a job that resumes at C could no longer read.
+// expiredSince reports the records that a job that resumes at C could no longer read, or would skip.
 func expiredSince(plan *offsetmap.Plan, measured measuredByPartition) (out []offsetmap.Finding) {
 	const check = checkid.RollbackSavepointExpired
 	for _, row := range plan.Body.Rows {
 		now, found := measured[row.TopicPartition]
+		if history.SkipsOnRestore(row) && now.Range.End != row.Next {
+			out = append(out, waivable(check, row.String(), "the savepoint has the marker %q in place of an offset, and the partition has records from offset %s on: "+
+				"the restored job can begin after them, and the target has only those that MirrorMaker 2 copied", row.Found.Unread, row.Next))
+		}
 		switch expired, truncated, known := countUnreadable(row, now.Range); {
 		case !found || now.TopicID != row.TopicID:
 			out = append(out, blocking(check, row.String(), "the partition was deleted, or its topic was recreated, so the savepoint's offset is no longer valid"))

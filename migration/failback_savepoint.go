@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -30,6 +31,11 @@ type SavepointFailback struct {
 	From string
 	// To is the local directory for the new savepoint. It must not exist.
 	To string
+	// FS, if set, holds From in place of the local disk. Package stores opens a bucket or HDFS as one.
+	FS fs.FS
+	// Write, if set, stores the new savepoint at To, which may then be a URI. It must verify what it
+	// has written, and must continue after an earlier call with the same savepoint.
+	Write func(context.Context, *flinkstate.PreparedRewrite) error
 	// Read has the options for reading From, such as [flinkstate.WithPathMap].
 	Read []flinkstate.Option
 	// Cluster selects the plan's cluster if a DynamicKafkaSource reads from several; see
@@ -57,11 +63,18 @@ func (r SavepointFailback) Check() error {
 	return preflight.Blocked(checkFlinkEnded(r.FlinkStopped))
 }
 
+// CheckSavepoint returns an error if From is not the plan's savepoint, lacks a file, or has a form that
+// cannot be rewritten. It needs no rollback offsets, so a program can call it while the connector runs.
+func (r SavepointFailback) CheckSavepoint(plan *offsetmap.Plan) error {
+	_, _, err := prepareSavepoint(plan, nil, r, nil)
+	return err
+}
+
 // RewrittenSavepoint is the result of [Migration.RewriteSavepoint].
 type RewrittenSavepoint struct {
 	Digest string `json:"digest"`
-	// Location is the absolute path of the new savepoint's directory. Savepoint is the digest
-	// of its _metadata file ("sha256:" and hex), by which plans identify a savepoint.
+	// Location is the absolute path or the URI of the new savepoint's directory. Savepoint is the
+	// digest of its _metadata file ("sha256:" and hex), by which plans identify a savepoint.
 	Location     string                                    `json:"location"`
 	Savepoint    string                                    `json:"savepoint"`
 	FlinkStopped offsetmap.Attestation[offsetmap.FlinkEnd] `json:"flinkStopped"`
@@ -135,8 +148,12 @@ func (f *failback) toSavepoint(ctx context.Context, r SavepointFailback) (*Rewri
 	}
 	dir := absoluteDirectory(r.To)
 	if !f.last.earlier.Sent || p.Check(ctx, dir) != nil {
-		err = f.perform(ctx, journal.Entry{Detail: "into " + dir + "; "}, "nothing was written", func(ctx context.Context) error {
-			_, err := p.WriteDir(ctx, dir)
+		err = f.perform(ctx, journal.Entry{Detail: "into " + dir + "; "}, "no savepoint was completed", func(ctx context.Context) (err error) {
+			if r.Write != nil {
+				err = r.Write(ctx, p)
+			} else {
+				_, err = p.WriteDir(ctx, dir)
+			}
 			f.reached = err == nil
 			return err
 		})
@@ -155,7 +172,7 @@ func (f *failback) toSavepoint(ctx context.Context, r SavepointFailback) (*Rewri
 }
 
 // prepareSavepoint computes the new savepoint. It returns a finding for each partition that
-// keeps its old offset.
+// keeps its old offset. If b is nil, all partitions do.
 func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback, config connectrest.Config) (*flinkstate.PreparedRewrite, []offsetmap.Finding, error) {
 	if plan.Body.Savepoint == nil {
 		return nil, nil, blockedBy(blocking(checkid.RollbackSavepointChanged, "",
@@ -163,7 +180,7 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 	}
 	from := cmp.Or(r.From, plan.Body.Savepoint.Location)
 	// Read the savepoint first, to find which partitions must be added.
-	snap, err := flinkstate.ReadDir(from, r.Read...)
+	snap, err := flinkstate.Read(r.FS, from, r.Read...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -194,7 +211,7 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 	}
 	rewrite.Added = slices.SortedFunc(maps.Keys(missing), offsetmap.TopicPartition.Compare)
 	rewrite.Readers = readersByPattern(sources, rewrite.Added, config["topics"])
-	p, err := flinkstate.PrepareRewriteDir(from, rewrite, r.Read...)
+	p, err := flinkstate.PrepareRewrite(r.FS, from, rewrite, r.Read...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -252,15 +269,14 @@ func sameSavepoint(goal engine.Goal, plan *offsetmap.Plan, files []flinkstate.Fi
 }
 
 // absoluteDirectory converts a local path or file: URI to an absolute path, because the journal's
-// readers and Flink have other working directories.
+// readers and Flink have other working directories. It returns any other URI unchanged.
 func absoluteDirectory(dir string) string {
 	if localfs.IsURI(dir) {
 		if path, ok := localfs.FromURI(dir); ok {
 			return path
 		}
-		return dir // the write reports the error
 	}
-	if abs, err := filepath.Abs(dir); err == nil {
+	if abs, err := filepath.Abs(dir); err == nil && localfs.Scheme(dir) == "" {
 		return abs
 	}
 	return dir

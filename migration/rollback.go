@@ -412,6 +412,8 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 			c.Certain, c.Why = false, "the number of duplicates is unknown, because a rollback would be refused"
 		case form == journal.FormSQL && len(topics) > 1:
 			c.Why = "a table with specific offsets can read only one topic: " + strings.Join(topics, ", ") + " need one table each"
+		case form == journal.FormOldSavepoint:
+			c.Why = history.RestoreWarning(plan.Body.Rows)
 		case form == journal.FormGroup:
 			c.Why = "a group's offsets expire after offsets.retention.minutes"
 		}

@@ -1,5 +1,6 @@
 // Package stores reads Flink savepoints and checkpoints from local directories, HDFS,
-// S3 and S3-compatible stores, and Google Cloud Storage.
+// S3 and S3-compatible stores, and Google Cloud Storage. [WriteSavepoint] writes a new
+// savepoint to any of the remote ones.
 //
 // Most callers need only [ReadSavepoint] or [Open]:
 //
@@ -45,7 +46,7 @@
 //
 // # Guarantees
 //
-//   - The package never writes, and reads only the requested files. Files are
+//   - Only [WriteSavepoint] writes. Only the requested files are read. Files are
 //     streamed from the requested offset, and [io.ReaderAt] uses range requests.
 //   - Except on WebHDFS, a read fails if the object is replaced while it is open.
 //   - An interrupted stream is resumed at the same offset.
@@ -54,12 +55,16 @@
 //
 // # Limits
 //
-// HDFS is tested against Hadoop's minicluster, with HA and Kerberos. The cloud stores and
-// their logins are tested only against local mocks.
+// HDFS is tested against Hadoop's minicluster, with HA and Kerberos. S3 is tested against
+// MinIO. The cloud stores themselves and their logins are tested only against local mocks.
 //
 // An hdfs location cannot be in an encryption zone or erasure-coded, and data in transit
 // can be protected only with AES. A request to a Kerberos KDC
 // ends by its own timeout, not with the context.
+//
+// WriteSavepoint checks that a file is missing, and then writes it. These are two requests, because
+// not every S3-compatible store has conditional writes. It sends no header for server-side
+// encryption, so the bucket's default applies.
 //
 // WebHDFS with Kerberos (SPNEGO) is not supported: use a delegation token or a gateway.
 package stores

@@ -13,7 +13,8 @@ import (
 // resumes limits how often the broken stream of one file is resumed.
 const resumes = 3
 
-// file is an open object. The first read requests the object, from that read's position.
+// file is an open object, which is also an [io.ReaderAt] and an [io.Seeker].
+// The first read requests the object, from that read's position.
 type file struct {
 	object
 	fs            objectFS
@@ -22,11 +23,6 @@ type file struct {
 	interruptions int
 	closed        bool
 }
-
-var (
-	_ io.ReaderAt = (*file)(nil)
-	_ io.Seeker   = (*file)(nil)
-)
 
 func (f *file) fail(op string, err error) error {
 	return &fs.PathError{Op: op, Path: path.Join(f.fs.mount, f.key), Err: err}
@@ -151,7 +147,7 @@ func entries(all []object) []fs.DirEntry {
 	for _, o := range all {
 		// A key such as "a//b" or "a/../b" has no name in an fs.FS.
 		if name := o.Name(); fs.ValidPath(name) && name != "." {
-			out = append(out, o)
+			out = append(out, fs.FileInfoToDirEntry(o))
 		}
 	}
 	slices.SortFunc(out, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })

@@ -19,14 +19,15 @@ import (
 )
 
 // gcsBucket is one Google Cloud Storage bucket. It calls the JSON API directly, because only
-// three kinds of read are needed. Google's own package supplies the credentials.
+// four kinds of request are needed. Google's own package supplies the credentials.
 type gcsBucket struct {
 	rest rest
 	base *url.URL
 	name string
 }
 
-const gcsScope = "https://www.googleapis.com/auth/devstorage.read_only"
+// gcsScope allows no more than the account's roles do.
+const gcsScope = "https://www.googleapis.com/auth/devstorage.read_write"
 
 func newGCS(ctx context.Context, o *options, bucket string) (objects, error) {
 	endpoint, anonymous := cmp.Or(o.gcsEndpoint, "https://storage.googleapis.com"), o.gcsAnonymous
@@ -158,6 +159,12 @@ func (b *gcsBucket) list(ctx context.Context, key string, limit int) ([]object, 
 		}
 		q.Set("pageToken", page.Next)
 	}
+}
+
+func (b *gcsBucket) put(ctx context.Context, key string, content []byte) error {
+	u := b.base.JoinPath("upload/storage/v1/b", b.name, "o")
+	u.RawQuery = "uploadType=media&name=" + url.QueryEscape(key)
+	return b.rest.write(ctx, http.MethodPost, u, http.Header{}, content)
 }
 
 func gcsError(status int, body []byte, line func(text string) string) error {

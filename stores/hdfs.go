@@ -22,7 +22,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 )
 
-// hdfsCluster reads one HDFS with the protocols of its NameNodes and DataNodes. It chooses the
+// hdfsCluster reads and writes one HDFS with the protocols of its NameNodes and DataNodes. It chooses the
 // NameNode itself, because the client's own failover reports only the last error, and takes a
 // single Kerberos client for all hosts.
 type hdfsCluster struct {
@@ -169,7 +169,7 @@ func (h *hdfsCluster) otherUser() string {
 	if h.login != nil {
 		return ""
 	}
-	return ": set HADOOP_USER_NAME to a user who may read the savepoint"
+	return ": set HADOOP_USER_NAME to a user who has that permission"
 }
 
 // connect finds the active NameNode. During a failover, there is none for some seconds.
@@ -375,6 +375,27 @@ func (h *hdfsCluster) open(ctx context.Context, o object, offset, _ int64) (io.R
 		return nil, err
 	}
 	return &hdfsStream{h, f, io.MultiReader(bytes.NewReader(first[:]), f)}, nil
+}
+
+func (h *hdfsCluster) put(ctx context.Context, key string, content []byte) error {
+	name := "/" + key
+	partial := name + partialSuffix
+	return h.do(ctx, func(c *hdfs.Client) error {
+		if err := c.MkdirAll(path.Dir(name), 0o755); err != nil { // Flink usually runs as another user
+			return err
+		}
+		_ = c.Remove(partial) // an interrupted attempt may have left it
+		f, err := c.Create(partial)
+		if err != nil {
+			return err
+		}
+		_, err = f.Write(content)
+		// ErrReplicating means that the DataNodes have all bytes, and have not told the NameNode yet.
+		if err := cmp.Or(err, f.Close()); err != nil && !hdfs.IsErrReplicating(err) {
+			return err
+		}
+		return c.Rename(partial, name)
+	})
 }
 
 const readInstead = ", which this client cannot read: make a local copy with `hdfs dfs -get`, or use webhdfs://"

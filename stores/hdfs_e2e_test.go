@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/storetest"
 	"github.com/flinkmm2/flinkmm2/stores"
@@ -56,6 +57,15 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 			t.Errorf("%v is not a denied permission", err)
 		}
 
+		err = stores.WriteSavepoint(t.Context(), "hdfs:"+name+"-rollback", "plan", nil, env)
+		if wantError(t, err, "HDFS user guest"); !errors.Is(err, fs.ErrPermission) {
+			t.Errorf("%v is not a denied write", err)
+		}
+		owner := withEnv(map[string]string{"HADOOP_CONF_DIR": conf(ports)})
+		storetest.WritesAs(t, local, "hdfs://prod"+name+"-rollback", owner)
+		storetest.ReadsAs(t, want, "hdfs://prod"+name+"-rollback", env) // as Flink's user
+		storetest.WritesAs(t, local, "webhdfs://localhost:"+ports[2]+name+"-web", withEnv(map[string]string{"HADOOP_USER_NAME": osuser.Name()}))
+
 		store, err := stores.Open(t.Context(), "hdfs:"+name, env)
 		if err != nil {
 			t.Fatal(err)
@@ -94,6 +104,7 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 		cache := map[string]string{"KRB5CCNAME": "FILE:" + kdc.Caches["flink"]}
 		storetest.ReadsAs(t, want, "hdfs://prod"+name, login("nn", cache), stores.WithDNS(nil))
 		storetest.ReadsAs(t, want, "hdfs:"+name, login("nn", map[string]string{"KRB5KEYTAB": kdc.Keytabs["flink"], "KRB5PRINCIPAL": "flink"}), stores.WithDNS(nil))
+		storetest.WritesAs(t, local, "hdfs://prod/tmp/savepoint-1-rollback", login("nn", cache), stores.WithDNS(nil))
 		canonical := func(name string) stores.Option {
 			return stores.WithDNS(map[string]string{"localhost": "127.0.0.1", "127.0.0.1": name})
 		}

@@ -3,6 +3,7 @@ package stores_test
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -60,7 +61,7 @@ func s3Stage(t testing.TB) *storetest.Stage {
 	}
 }
 
-// hdfs is a name node and a data node with the reads of WebHDFS, as Hadoop's page
+// hdfs is a name node and a data node with the reads and writes of WebHDFS, as Hadoop's page
 // "WebHDFS REST API" describes them.
 type hdfs struct {
 	mu    sync.Mutex
@@ -117,7 +118,7 @@ func (h *hdfs) nameNode(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 	}
-	if !isFile && len(children) == 0 {
+	if !isFile && len(children) == 0 && q.Get("op") != "CREATE" {
 		refuse(w, http.StatusNotFound, "FileNotFoundException", "File does not exist: "+name+"\n\tat org.apache.hadoop.hdfs")
 		return
 	}
@@ -135,7 +136,14 @@ func (h *hdfs) nameNode(w http.ResponseWriter, r *http.Request) {
 			all = append(all, c)
 		}
 		say(w, map[string]any{"FileStatuses": map[string]any{"FileStatus": all}})
-	case "OPEN":
+	case "RENAME":
+		_, taken := h.files[q.Get("destination")]
+		if !taken {
+			h.files[q.Get("destination")] = content
+			delete(h.files, name)
+		}
+		say(w, map[string]bool{"boolean": !taken})
+	case "OPEN", "CREATE":
 		u, err := url.Parse(h.data)
 		if err != nil {
 			panic(err)
@@ -155,7 +163,17 @@ func (h *hdfs) dataNode(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "credentials of another host", http.StatusTeapot)
 		return
 	}
-	content := h.files[strings.TrimPrefix(r.URL.Path, "/webhdfs/v1")]
+	name := strings.TrimPrefix(r.URL.Path, "/webhdfs/v1")
+	content, exists := h.files[name]
+	if r.Method == http.MethodPut {
+		if exists && r.URL.Query().Get("overwrite") != "true" {
+			refuse(w, http.StatusForbidden, "FileAlreadyExistsException", name+" already exists")
+			return
+		}
+		h.files[name], _ = io.ReadAll(r.Body) // an interrupted write leaves a part of the file
+		w.WriteHeader(http.StatusCreated)
+		return
+	}
 	number := func(name string, none int) int {
 		if s := r.URL.Query().Get(name); s != "" {
 			n, err := strconv.Atoi(s)

@@ -28,7 +28,7 @@ func parseLocation(s string) (location, error) {
 	switch {
 	case s == "":
 		return l, errors.New("the location is empty")
-	case l.isLocal(), localfs.IsURI(s):
+	case !localfs.IsRemote(s):
 		return location{path: s}, nil
 	case slices.Contains(s3Schemes, l.scheme):
 		l.scheme = "s3"

@@ -21,15 +21,13 @@ type object struct {
 	version string // changes with the content; "" where a store has none
 }
 
-// The methods of fs.FileInfo and fs.DirEntry.
+// The methods of fs.FileInfo.
 
-func (o object) Name() string               { return path.Base(o.key) }
-func (o object) Size() int64                { return o.size }
-func (o object) ModTime() time.Time         { return o.mod }
-func (o object) IsDir() bool                { return o.isDir }
-func (o object) Sys() any                   { return nil }
-func (o object) Type() fs.FileMode          { return o.Mode().Type() }
-func (o object) Info() (fs.FileInfo, error) { return o, nil }
+func (o object) Name() string       { return path.Base(o.key) }
+func (o object) Size() int64        { return o.size }
+func (o object) ModTime() time.Time { return o.mod }
+func (o object) IsDir() bool        { return o.isDir }
+func (o object) Sys() any           { return nil }
 
 func (o object) Mode() fs.FileMode {
 	if o.isDir {
@@ -47,6 +45,8 @@ type objects interface {
 	open(ctx context.Context, o object, offset, length int64) (io.ReadCloser, error)
 	// list returns at most limit direct children of a directory.
 	list(ctx context.Context, key string, limit int) ([]object, error)
+	// put creates an object. Under its key, the object is either complete or absent.
+	put(ctx context.Context, key string, content []byte) error
 }
 
 // errReplaced says that a file is no longer the one that was opened.
@@ -65,8 +65,6 @@ type objectFS struct {
 	// not see.
 	mount string
 }
-
-var _ fs.ReadDirFS = objectFS{}
 
 func key(name string) string {
 	if name == "." {

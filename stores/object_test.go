@@ -18,6 +18,8 @@ func (oneDirectory) open(context.Context, object, int64, int64) (io.ReadCloser, 
 	return nil, fs.ErrNotExist
 }
 
+func (oneDirectory) put(context.Context, string, []byte) error { return fs.ErrPermission }
+
 func (n oneDirectory) list(_ context.Context, key string, limit int) ([]object, error) {
 	all := make([]object, 0, min(int(n), limit))
 	for i := range min(int(n), limit) {

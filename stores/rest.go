@@ -24,7 +24,7 @@ const (
 	maxJSON = 16 << 20
 )
 
-// rest sends the reads of a store that has a plain HTTP interface.
+// rest sends the requests of a store that has a plain HTTP interface.
 type rest struct {
 	http *http.Client
 	// explain extracts the store's message from an error response, and returns nil if the response
@@ -36,16 +36,16 @@ type rest struct {
 	scrub func(text string) string
 }
 
-// getError returns the error of a request. It shows the URL without its query, which may hold a token.
-func getError(u *url.URL, format string, args ...any) error {
-	return fmt.Errorf("GET %s: %w", &url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}, fmt.Errorf(format, args...))
+// requestError returns the error of a request. It shows the URL without its query, which may hold a token.
+func requestError(method string, u *url.URL, format string, args ...any) error {
+	return fmt.Errorf("%s %s: %w", method, &url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}, fmt.Errorf(format, args...))
 }
 
-// get returns the body of an answer with status 200 or 206.
-func (r rest) get(ctx context.Context, u *url.URL, header http.Header) (*http.Response, error) {
-	req, err := retryablehttp.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+// send returns an answer with status 200, 201 or 206. It repeats a request that fails, so a write must be idempotent.
+func (r rest) send(ctx context.Context, method string, u *url.URL, header http.Header, content []byte) (*http.Response, error) {
+	req, err := retryablehttp.NewRequestWithContext(ctx, method, u.String(), content)
 	if err != nil {
-		return nil, getError(u, "%w", restapi.WithoutURL(err))
+		return nil, requestError(method, u, "%w", restapi.WithoutURL(err))
 	}
 	maps.Copy(req.Header, header)
 	req.Header.Set("User-Agent", "flinkmm2-stores")
@@ -64,13 +64,13 @@ func (r rest) get(ctx context.Context, u *url.URL, header http.Header) (*http.Re
 	}
 	resp, err := sender.Do(req)
 	if err != nil {
-		return nil, getError(u, "%w", restapi.WithoutURL(err))
+		return nil, requestError(method, u, "%w", restapi.WithoutURL(err))
 	}
 	hint := restapi.ProxyHint(resp, "store", r.scrub)
 	// An object in Google Cloud Storage may be marked as a web page.
 	ofProxy := hint != "" && resp.Header.Get("X-Goog-Generation") == ""
 	status := resp.StatusCode
-	if succeeded := status == http.StatusOK || status == http.StatusPartialContent; succeeded && !ofProxy {
+	if succeeded := status == http.StatusOK || status == http.StatusCreated || status == http.StatusPartialContent; succeeded && !ofProxy {
 		return resp, nil
 	}
 	defer resp.Body.Close()
@@ -79,7 +79,7 @@ func (r rest) get(ctx context.Context, u *url.URL, header http.Header) (*http.Re
 		// Scrub before truncating, because a truncated secret would no longer be recognized.
 		line := func(text string) string { return oneLine(r.scrub(text)) }
 		if err := r.explain(status, body, line); err != nil {
-			return nil, getError(u, "status %d: %w", status, err)
+			return nil, requestError(method, u, "status %d: %w", status, err)
 		}
 		hint = fmt.Sprintf("%s: %q", r.foreign, line(string(body)))
 	}
@@ -87,7 +87,7 @@ func (r rest) get(ctx context.Context, u *url.URL, header http.Header) (*http.Re
 	if status != http.StatusNotFound { // only the store's own 404 proves that a file is missing
 		err = meaning(status, err)
 	}
-	return nil, getError(u, "status %d: %w", status, err)
+	return nil, requestError(method, u, "status %d: %w", status, err)
 }
 
 // meaning maps an HTTP status to the matching error of package fs.
@@ -106,15 +106,25 @@ func meaning(status int, err error) error {
 
 // json reads a small answer into out.
 func (r rest) json(ctx context.Context, u *url.URL, header http.Header, out any) error {
-	resp, err := r.get(ctx, u, header)
+	resp, err := r.send(ctx, http.MethodGet, u, header, nil)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
 	if err := restapi.Decode(resp, maxJSON, out, nil); err != nil {
-		return getError(u, "%w", err)
+		return requestError(http.MethodGet, u, "%w", err)
 	}
 	return nil
+}
+
+// write sends a request whose answer is not needed.
+func (r rest) write(ctx context.Context, method string, u *url.URL, header http.Header, content []byte) error {
+	header.Set("Content-Type", "application/octet-stream")
+	resp, err := r.send(ctx, method, u, header, content)
+	if err != nil {
+		return err
+	}
+	return resp.Body.Close()
 }
 
 // content reads a range of a file, and makes sure that it is that range: a
@@ -125,7 +135,7 @@ func (r rest) content(ctx context.Context, u *url.URL, header http.Header, offse
 		want = http.StatusPartialContent
 		header.Set("Range", byteRange)
 	}
-	resp, err := r.get(ctx, u, header)
+	resp, err := r.send(ctx, http.MethodGet, u, header, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +145,7 @@ func (r rest) content(ctx context.Context, u *url.URL, header http.Header, offse
 	}
 	if err != nil {
 		_ = resp.Body.Close()
-		return nil, getError(u, "%w", err)
+		return nil, requestError(http.MethodGet, u, "%w", err)
 	}
 	return resp, nil
 }

@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -153,6 +154,13 @@ func (b *s3Bucket) list(ctx context.Context, key string, limit int) ([]object, e
 		}
 	}
 	return all, nil
+}
+
+func (b *s3Bucket) put(ctx context.Context, key string, content []byte) error {
+	// Not every vendor accepts a body in signed chunks. A bucket with object lock requires the MD5.
+	opts := minio.PutObjectOptions{DisableContentSha256: true, SendContentMd5: true}
+	_, err := b.core.Client.PutObject(ctx, b.name, key, bytes.NewReader(content), int64(len(content)), opts)
+	return b.fail(err)
 }
 
 // fail maps an S3 error to the matching error of package fs.

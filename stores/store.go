@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
 // A Store is a read-only file system that contains a savepoint. It covers a whole bucket
@@ -162,7 +163,7 @@ func (s *Store) mountLocal(at string) (string, error) {
 	}
 	dir, name := local, "."
 	info, err := os.Stat(local)
-	if isFile := err == nil && !info.IsDir(); isFile || filepath.Base(local) == "_metadata" {
+	if isFile := err == nil && !info.IsDir(); isFile || filepath.Base(local) == metadataName {
 		dir, name = filepath.Split(local)
 	}
 	root, err := localfs.Open(filepath.Clean(dir))
@@ -221,7 +222,7 @@ func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, op
 	if err != nil {
 		return nil, err
 	}
-	if allLocal(at, pathMap) {
+	if at != "" && !slices.ContainsFunc(append(slices.Collect(maps.Values(pathMap)), at), localfs.IsRemote) {
 		return flinkstate.ReadDir(at, append(o.read, flinkstate.WithPathMap(pathMap))...)
 	}
 	s, err := Open(ctx, at, opts...)
@@ -229,6 +230,21 @@ func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, op
 		return nil, err
 	}
 	defer s.Close()
+	paths, err := s.PathMap(pathMap)
+	if err != nil {
+		return nil, err
+	}
+	snap, err := flinkstate.Read(s, s.Dir(), append(o.read, paths)...)
+	if err != nil {
+		return nil, s.shown(err)
+	}
+	snap.Location = uri(path.Clean(snap.Location))
+	return snap, nil
+}
+
+// PathMap mounts the targets of a path map, as [ReadSavepoint] describes it. It returns the option with
+// which package flinkstate finds the files of the Store that a state refers to by absolute URI.
+func (s *Store) PathMap(pathMap map[string]string) (flinkstate.Option, error) {
 	mapped := map[string]string{}
 	schemes := []string{s.home.scheme}
 	if s.home.scheme == "s3" {
@@ -252,17 +268,12 @@ func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, op
 		delete(mapped, strings.TrimRight(from, "/"))
 		mapped[from] = dir
 	}
-	snap, err := flinkstate.Read(s, s.Dir(), append(o.read, flinkstate.WithPathMap(mapped))...)
-	if err != nil {
-		locate(err)
-		return nil, &shownError{err, s.mounts}
-	}
-	snap.Location = uri(path.Clean(snap.Location))
-	return snap, nil
+	return flinkstate.WithPathMap(mapped), nil
 }
 
-// locate converts Store paths back to locations in the flinkstate errors that errors.As finds.
-func locate(err error) {
+// shown gives the locations in an error of flinkstate as the user writes them, in its fields and in its
+// text. A path in the Store has only one slash after the scheme.
+func (s *Store) shown(err error) error {
 	if e, ok := errors.AsType[*flinkstate.MissingFilesError](err); ok {
 		e.Metadata = uri(e.Metadata)
 		for i := range e.Files {
@@ -281,32 +292,10 @@ func locate(err error) {
 	if e, ok := errors.AsType[*flinkstate.UnsupportedError](err); ok {
 		e.File = uri(e.File)
 	}
-}
-
-func allLocal(at string, pathMap map[string]string) bool {
-	for _, to := range pathMap {
-		if l, err := parseLocation(to); err == nil && !l.isLocal() {
-			return false
-		}
-	}
-	l, err := parseLocation(at)
-	return err == nil && l.isLocal()
-}
-
-// shownError shows the locations in an error's text as the user writes them. A path in
-// the Store has only one slash after the scheme.
-type shownError struct {
-	err    error
-	mounts map[string]fs.FS
-}
-
-func (e *shownError) Error() string {
-	text := e.err.Error()
-	for _, prefix := range slices.Sorted(maps.Keys(e.mounts)) {
+	text := err.Error()
+	for _, prefix := range slices.Sorted(maps.Keys(s.mounts)) {
 		text = strings.ReplaceAll(text, prefix, uri(prefix))
 		text = strings.ReplaceAll(text, escape.Line(prefix), escape.Line(uri(prefix)))
 	}
-	return text
+	return restapi.WithText(err, text)
 }
-
-func (e *shownError) Unwrap() error { return e.err }

@@ -20,7 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
-// webHDFS reads one HDFS through WebHDFS (org.apache.hadoop.hdfs.web), which also works through a gateway.
+// webHDFS reads and writes one HDFS through WebHDFS (org.apache.hadoop.hdfs.web), which also works through a gateway.
 type webHDFS struct {
 	rest  rest
 	bases []*url.URL
@@ -123,7 +123,7 @@ func (h *webHDFS) stat(ctx context.Context, key string) (o object, err error) {
 			return err
 		}
 		if out.Status == nil {
-			return getError(u, "the response has no FileStatus")
+			return requestError(http.MethodGet, u, "the response has no FileStatus")
 		}
 		o, err = out.Status.object(key)
 		return err
@@ -141,13 +141,13 @@ func (h *webHDFS) open(ctx context.Context, o object, offset, length int64) (bod
 	err = h.try(o.key, "OPEN", q, func(u *url.URL, header http.Header) error {
 		// net/http drops the length of what it unpacks.
 		header.Set("Accept-Encoding", "identity")
-		resp, err := h.rest.get(ctx, u, header)
+		resp, err := h.rest.send(ctx, http.MethodGet, u, header, nil)
 		if err != nil {
 			return err
 		}
 		if err := checkLength(resp.ContentLength, offset, want); err != nil {
 			_ = resp.Body.Close()
-			return getError(u, "%w", err)
+			return requestError(http.MethodGet, u, "%w", err)
 		}
 		body = resp.Body
 		return nil
@@ -180,7 +180,7 @@ func (h *webHDFS) list(ctx context.Context, key string, limit int) (all []object
 			return err
 		}
 		if out.Statuses == nil {
-			return getError(u, "the response has no FileStatuses")
+			return requestError(http.MethodGet, u, "the response has no FileStatuses")
 		}
 		all = all[:0]
 		for _, s := range out.Statuses.Status[:min(limit, len(out.Statuses.Status))] {
@@ -193,6 +193,20 @@ func (h *webHDFS) list(ctx context.Context, key string, limit int) (all []object
 		return nil
 	})
 	return all, err
+}
+
+// put renames a complete file. A rename that fails is answered with status 200, so the caller must read the file back.
+func (h *webHDFS) put(ctx context.Context, key string, content []byte) error {
+	write := func(op string, query url.Values, body []byte) error {
+		return h.try(key+partialSuffix, op, query, func(u *url.URL, header http.Header) error {
+			header.Set("Expect", "100-continue") // the name node redirects without reading the body
+			return h.rest.write(ctx, http.MethodPut, u, header, body)
+		})
+	}
+	if err := write("CREATE", url.Values{"overwrite": {"true"}}, content); err != nil {
+		return err
+	}
+	return write("RENAME", url.Values{"destination": {"/" + key}}, nil)
 }
 
 // hdfsError is what a name node or data node says.

@@ -16,8 +16,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -31,8 +33,9 @@ import (
 // give the rollback offsets to Flink. Set at most one. Without any, the rollback only stops the
 // connector and computes the offsets.
 type RollbackOptions struct {
-	// NewSavepoint is a local directory, which must not exist. It receives a copy of the final
-	// savepoint with the rollback offsets. Restore the job from it.
+	// NewSavepoint is a new directory: a local one, or a URI that [stores.WriteSavepoint] accepts. It
+	// receives a copy of the final savepoint with the rollback offsets. Restore the job from it. The
+	// program suggests the final savepoint's location with the suffix "-rollback".
 	NewSavepoint string
 	// Group is the consumer group on the source that the rollback offsets are committed to.
 	Group string
@@ -41,7 +44,7 @@ type RollbackOptions struct {
 	// FlinkStopped attests how the job ended, and that it is not running now. Each of the three ways requires it.
 	FlinkStopped *offsetmap.Attestation[offsetmap.FlinkEnd]
 
-	// From is the directory of the final savepoint, if it was moved or copied from a remote store.
+	// From is the directory or URI of the final savepoint, if it was moved.
 	From string
 	// WithoutCommittables leaves the sink's prepared transactions out of the new savepoint. Set it if
 	// their transactional ids have expired.
@@ -81,8 +84,8 @@ type RollbackResult struct {
 // Rollback never starts Flink: you do that. If the result of the chosen way has ResumePending set, a
 // request to start the connector may still arrive, so delete the connector first.
 //
-// Invalid options, and a final savepoint that cannot be rewritten because it cannot be read, are
-// refused before anything is changed.
+// Invalid options, a final savepoint that cannot be read or rewritten, and a NewSavepoint that cannot be
+// written are refused before the connector is stopped.
 //
 // If the connector never ran, there are no offsets to give to Flink, so NewSavepoint, Group and a Form
 // with offsets return an error after the rollback is done. The error wraps [ErrNoPlan] if there is no plan.
@@ -97,6 +100,8 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 		err = hint.Usagef("RollbackOptions: set only one of NewSavepoint, Group and Form")
 	case ways == 1 && plan.Body.Predecessor != nil:
 		err = hint.Usagef("a savepoint, a group or a form only applies to a rollback to Flink, but this plan replaced %s", plan.Body.Predecessor)
+	case restapi.HoldsCredentials(o.NewSavepoint): // a hint would repeat them
+		err = hint.Usagef("the location of a savepoint must not contain credentials (its text is withheld); in a path, write @ as %%40 and ? as %%3F")
 	case o.NewSavepoint != "":
 		err = r.toSavepoint(ctx)
 	case o.Group != "":
@@ -124,10 +129,13 @@ func (r *rollback) resumeCommand(ctx context.Context) string {
 	fromFinal := r.neverRan() || r.Form == journal.FormOldSavepoint
 	switch {
 	case done.Savepoint != nil:
-		dir, _ := filepath.Abs(done.Savepoint.Location) // it has been written
-		return steps.ResumeCommand(ctx, (&url.URL{Scheme: "file", Path: filepath.ToSlash(dir)}).String())
+		at := done.Savepoint.Location
+		if !localfs.IsRemote(at) {
+			at = (&url.URL{Scheme: "file", Path: filepath.ToSlash(at)}).String()
+		}
+		return steps.ResumeCommand(ctx, at)
 	case fromFinal && r.plan.Body.Savepoint != nil:
-		return steps.ResumeCommand(ctx, cmp.Or(r.reportedSavepoint(), r.plannedSavepoint()))
+		return steps.ResumeCommand(ctx, cmp.Or(r.s.ReportedSavepoint(r.plan), session.PlannedSavepoint(r.plan)))
 	case done.Committed != nil, done.Failback != nil:
 		return steps.ResumeCommand(ctx, "")
 	default:
@@ -157,6 +165,9 @@ func (r *rollback) undo(ctx context.Context) error {
 	back, err := s.Steps.Rollback(ctx, r.plan, migration.RollbackOptions{Acceptances: r.waivers()})
 	if err != nil {
 		return err
+	}
+	if warning := history.RestoreWarning(r.plan.Body.Rows); warning != "" {
+		s.Warnf("%s", warning)
 	}
 	if back.Boundary != nil {
 		if err := r.save(back.Boundary, other); err != nil {
@@ -254,8 +265,8 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 		return err
 	}
 	if r.result.Offsets == nil {
-		where := strings.TrimSuffix(": "+r.plannedSavepoint(), ": ")
-		return hint.Blockedf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group%s", missing, session.ErrNeverRan, where)
+		return hint.Blockedf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group: %s",
+			missing, session.ErrNeverRan, session.PlannedSavepoint(r.plan))
 	}
 	s.Notef("rolled back: connector %s is STOPPED and was not deleted", r.plan.Body.Connector.Name)
 	return nil
@@ -282,89 +293,15 @@ func (r *rollback) repeatable(err error) error {
 	}
 }
 
-// plannedSavepoint returns the directory of the savepoint that the plan was made from, or "" if there is none.
-func (r *rollback) plannedSavepoint() string {
-	if planned := r.plan.Body.Savepoint; planned != nil {
-		return strings.TrimSuffix(planned.Location, "/_metadata")
-	}
-	return ""
-}
-
 // finalSavepoint returns the directory from which the plan's savepoint is read.
 func (r *rollback) finalSavepoint() (string, error) {
 	if r.plan.Body.Savepoint == nil {
 		return "", refused(hint.Blocked(session.ErrNoSavepoint))
 	}
-	if r.reportedSavepoint() != "" {
-		return cmp.Or(r.From, r.plannedSavepoint()), nil
+	if r.s.ReportedSavepoint(r.plan) != "" {
+		return cmp.Or(r.From, session.PlannedSavepoint(r.plan)), nil
 	}
-	return cmp.Or(r.From, r.s.Positions.Savepoint, r.plannedSavepoint()), nil
-}
-
-// reportedSavepoint returns the plan's savepoint as the stop reported it, or "" if the journal does not
-// record that stop. If it does, the savepoint in the migration file only served for the draft.
-func (r *rollback) reportedSavepoint() string {
-	if e := session.History(r.s.Dir).AnyStopOf(r.plan.Body.Savepoint.Location); e != nil {
-		return e.Stop.Savepoint
-	}
-	return ""
-}
-
-func (r *rollback) toSavepoint(ctx context.Context) error {
-	from, err := r.finalSavepoint()
-	if err != nil {
-		return err
-	}
-	request := migration.SavepointFailback{
-		From: from, To: r.NewSavepoint, Read: []flinkstate.Option{flinkstate.WithPathMap(r.s.Positions.PathMap)}, Cluster: r.s.Positions.Cluster,
-		WithoutCommittables: r.WithoutCommittables, FlinkStopped: r.FlinkStopped, Acceptances: r.waivers(),
-	}
-	if err := checkDirectories(request.From, request.To); err != nil {
-		return err
-	}
-	if err := request.Check(); err != nil {
-		return refused(err)
-	}
-	if _, err := flinkstate.ReadDir(from, append(request.Read, flinkstate.WithoutHashes())...); err != nil {
-		return fmt.Errorf("nothing was changed, because the final savepoint cannot be read: %w", err)
-	}
-	if err := r.findLowestOffsets(ctx, "no savepoint was written"); err != nil {
-		return err
-	}
-	r.result.Savepoint, err = r.s.Steps.RewriteSavepoint(ctx, r.plan, r.result.Offsets, request)
-	return r.repeatable(err)
-}
-
-// checkDirectories refuses directories that can never be read or written.
-func checkDirectories(from, to string) error {
-	if isRemote(to) {
-		return hint.Usagef("%s: only a local directory is supported; copy the new savepoint to that location yourself", escape.Argument(to))
-	}
-	if _, err := os.Stat(to); err == nil {
-		// An earlier call may have written this directory. That is checked later.
-		if _, err := os.Stat(filepath.Join(to, "_metadata")); err != nil {
-			return hint.Usagef("%s: the path exists and is not a savepoint: give a directory that does not exist yet", escape.Argument(to))
-		}
-	} else {
-		probe, err := os.MkdirTemp(filepath.Dir(to), ".flinkmm2-")
-		if err == nil {
-			err = os.Remove(probe)
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the rewrite decides on a missing parent
-			return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)),
-				"give a directory [[that can be written||that this program can write||below /state, or add savepoints.writable=true]]"))
-		}
-	}
-	if isRemote(from) {
-		return refused(fmt.Errorf("%w; copy all files of %s to a local directory", session.ErrRemoteSavepoint,
-			escape.Argument(offsetmap.RedactSetting("location", from))))
-	}
-	return nil
-}
-
-func isRemote(location string) bool {
-	u, err := url.Parse(location)
-	return err == nil && len(u.Scheme) > 1 && u.Scheme != "file"
+	return cmp.Or(r.From, r.s.Positions.Savepoint, session.PlannedSavepoint(r.plan)), nil
 }
 
 func (r *rollback) toGroup(ctx context.Context) (err error) {

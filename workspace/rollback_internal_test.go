@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-func TestCheckDirectories_RefusesASavepointThatCannotBeCreated(t *testing.T) {
+func TestCheckDirectory_RefusesASavepointThatCannotBeCreated(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := checkDirectories(dir, filepath.Join(dir, "new")); err != nil {
+	if err := checkDirectory(filepath.Join(dir, "new")); err != nil {
 		t.Error(err)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
@@ -20,7 +20,7 @@ func TestCheckDirectories_RefusesASavepointThatCannotBeCreated(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := checkDirectories(dir, filepath.Join(file, "new")); err == nil || !strings.Contains(err.Error(), "nothing was changed") {
+	if err := checkDirectory(filepath.Join(file, "new")); err == nil || !strings.Contains(err.Error(), "nothing was changed") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }

@@ -134,7 +134,7 @@ func (r *rollback) findLowestOffsets(ctx context.Context, missing string) error 
 	}
 	if slices.Contains(r.siblings, nil) {
 		return hint.Next(hint.Blockedf("the job's migrations are rolled back, and %s: one of their connectors never ran, "+
-			"so start Flink from its final savepoint, which duplicates what the others have copied: %s", missing, r.plannedSavepoint()),
+			"so start Flink from its final savepoint, which duplicates what the others have copied: %s", missing, session.PlannedSavepoint(r.plan)),
 			"{run:rollback --form old-savepoint}")
 	}
 	if err := r.findOffsets(ctx, missing); err != nil {

@@ -383,12 +383,12 @@ func TestRollbackRefusesWrongOptionsBeforeItChangesAnything(t *testing.T) {
 	f.cutover(w, workspace.CutoverOptions{})
 	stopped := offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "the cutover stopped it")
 	for want, o := range map[string]workspace.RollbackOptions{
-		"set only one":           {Group: "g", Form: journal.FormSQL, FlinkStopped: stopped},
-		"rollback/flink-end":     {Group: "g"},
-		"unsupported failback":   {Form: "java", FlinkStopped: stopped},
-		"only a local directory": {NewSavepoint: "s3://bucket/savepoint", FlinkStopped: stopped},
-		"cannot be read":         {NewSavepoint: filepath.Join(t.TempDir(), "new"), From: t.TempDir(), FlinkStopped: stopped},
-		"is not a savepoint":     {NewSavepoint: t.TempDir(), FlinkStopped: stopped},
+		"set only one":         {Group: "g", Form: journal.FormSQL, FlinkStopped: stopped},
+		"rollback/flink-end":   {Group: "g"},
+		"unsupported failback": {Form: "java", FlinkStopped: stopped},
+		"not from ftp:":        {NewSavepoint: "ftp://127.0.0.1/savepoint", FlinkStopped: stopped},
+		"cannot be read":       {NewSavepoint: filepath.Join(t.TempDir(), "new"), From: t.TempDir(), FlinkStopped: stopped},
+		"is not a savepoint":   {NewSavepoint: t.TempDir(), FlinkStopped: stopped},
 	} {
 		if _, err := w.Rollback(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -36,8 +36,8 @@ func (f *rollbackFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	f.given = flags.Changed
 	flags.StringVar(&f.Group, "commit-group", "", "commit the rollback offsets to this consumer group, the group.id that Flink will have")
-	flags.StringVar(&f.NewSavepoint, "rewrite-savepoint", "", "write a copy of the savepoint with the rollback offsets into this directory, which must not exist")
-	flags.StringVar(&f.From, "from", "", "the directory of the plan's savepoint, if it differs from the one in migration.yaml")
+	flags.StringVar(&f.NewSavepoint, "rewrite-savepoint", "", "write a copy of the savepoint with the rollback offsets into this new directory: a local path, or a URI such as hdfs:// or s3://")
+	flags.StringVar(&f.From, "from", "", "the directory or URI of the plan's savepoint, if it differs from the one in migration.yaml")
 	flags.BoolVar(&f.WithoutCommittables, "without-committables", false, "omit the sink's prepared transactions from the new savepoint, if their transactional ids have expired")
 	flags.StringVar(&f.form, "form", "", "print the rollback offsets as starting offsets: "+
 		"initializer (Java, KafkaSource), legacy (Java, FlinkKafkaConsumer) or sql; or old-savepoint, to restore the plan's savepoint")
@@ -93,9 +93,6 @@ func (a *app) withRetry(f *rollbackFlags, plan *offsetmap.Plan, err error) error
 		return err
 	}
 	again := *f
-	if errors.Is(err, session.ErrRemoteSavepoint) {
-		again.From = "FOLDER"
-	}
 	switch {
 	case errors.Is(err, session.ErrNoSavepoint):
 		again.RollbackOptions = workspace.RollbackOptions{}
@@ -242,7 +239,7 @@ start the job without a savepoint, because restored state overrides these option
 			out += fmt.Sprintf("\na single table that reads %s cannot use these options: split it, or use --form initializer", strings.Join(topics, ", "))
 		}
 	case journal.FormOldSavepoint:
-		out += fmt.Sprintf("in Flink, restore the job from %s: everything copied since C will be duplicated\n", escape.Argument(savepointOf(plan))) +
+		out += fmt.Sprintf("in Flink, restore the job from %s: everything copied since C will be duplicated\n", escape.Argument(session.PlannedSavepoint(plan))) +
 			"no new plan can be made from that savepoint or an older one"
 	}
 	return out + "\n" + last

@@ -47,7 +47,10 @@ while they are valid; if there are none, the rollback runs first.
 
 --rewrite-savepoint writes a copy of the plan's savepoint with C' as its offsets, and
 nothing else changed. Flink restores all job state from the copy, and reads each record
-once. The original savepoint stays as it is.
+once. The original savepoint stays as it is. The original and the copy may each be local,
+on HDFS or in an object store. Before the connector is stopped, the original is read and
+the new directory is tried. In a remote store, that leaves a small file, DIRECTORY.flinkmm2,
+which lets the same command continue after an interruption. No file is overwritten.
 
 --commit-group commits C' to a consumer group on the source, for a job that starts from
 its group's offsets. It commits all partitions in one request and reads them back. If
@@ -62,7 +65,8 @@ be made from that savepoint afterwards.
 
 --choices changes and stops nothing. It counts the records that each method would
 duplicate, and those that have expired. While the connector runs, the counts are a
-snapshot, and records copied since its last commit are not known.
+snapshot, and records copied since its last commit are not known. It also prints the
+command that writes a savepoint next to the original.
 
 These four flags are only for Flink. If the plan replaced another connector or a
 consumer, rollback writes C' to state.dir/way-back.json or way-back.csv, and prints the
@@ -152,7 +156,7 @@ func (a *app) printRollback(s *session.Session, plan *offsetmap.Plan, done *work
 func (a *app) rollbackTable(w io.Writer, s *session.Session, plan *offsetmap.Plan, back *migration.RolledBack) {
 	if !back.Started {
 		notStartedText(w, plan, back)
-		fmt.Fprintf(w, "\nin Flink: restore the job from its savepoint, %s\n", savepointOf(plan))
+		fmt.Fprintf(w, "\nin Flink: restore the job from its savepoint, %s\n", session.PlannedSavepoint(plan))
 		a.haltedText(w, back.Halted, plan)
 		return
 	}
@@ -176,8 +180,8 @@ in Flink, choose one of four methods:
     duplicates the %s copied since C; record this choice with
     --form old-savepoint
 use only one method: restored state overrides starting offsets and group offsets
-`, a.lossText(back, lost), method("--rewrite-savepoint", "FOLDER"), method("--form", strings.Join(forms, "|")),
-		method("--commit-group", cmp.Or(s.Positions.Group, "GROUP")), savepointOf(plan), english.Count(copied, "offset"))
+`, a.lossText(back, lost), a.rewriteCommand(s, plan), method("--form", strings.Join(forms, "|")),
+		method("--commit-group", cmp.Or(s.Positions.Group, "GROUP")), session.PlannedSavepoint(plan), english.Count(copied, "offset"))
 	a.haltedText(w, back.Halted, plan)
 	if back.ResumePending {
 		fmt.Fprintf(w, "\n%s\n", a.pendingText())
@@ -212,12 +216,14 @@ func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) 
 	return copied, lost
 }
 
-// savepointOf returns the directory of the plan's savepoint, for a message.
-func savepointOf(plan *offsetmap.Plan) string {
-	if plan.Body.Savepoint == nil {
-		return "the one it was stopped with"
+// rewriteCommand returns the command that writes a savepoint next to the plan's. It uses the scheme that
+// Flink has reported, because Flink may not know s3a:// as s3://.
+func (a *app) rewriteCommand(s *session.Session, plan *offsetmap.Plan) string {
+	to := "FOLDER"
+	if plan.Body.Savepoint != nil {
+		to = cmp.Or(s.ReportedSavepoint(plan), session.PlannedSavepoint(plan)) + "-rollback"
 	}
-	return strings.TrimSuffix(plan.Body.Savepoint.Location, "/_metadata")
+	return a.command(new(rollbackFlags).with("--rewrite-savepoint", to)...)
 }
 
 // untouchedText says that nothing was written to the target, and what shows it.
@@ -287,7 +293,12 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 	if err != nil {
 		return err
 	}
-	return a.printValue(found, func(w io.Writer) { choicesTable(w, plan, found) })
+	return a.printValue(found, func(w io.Writer) {
+		choicesTable(w, plan, found)
+		if found.Forms[0].Possible { // the rewritten savepoint
+			fmt.Fprintf(w, "\nto stop the connector and write a savepoint with the rollback offsets:\n    %s\n", a.rewriteCommand(s, plan))
+		}
+	})
 }
 
 func choicesTable(w io.Writer, plan *offsetmap.Plan, c *migration.RollbackChoices) {

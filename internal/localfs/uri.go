@@ -26,6 +26,9 @@ func Scheme(location string) string {
 // IsURI reports whether s is a file: URI.
 func IsURI(s string) bool { return len(s) >= 5 && strings.EqualFold(s[:5], "file:") }
 
+// IsRemote reports whether a location is a URI other than a file: URI.
+func IsRemote(location string) bool { return Scheme(location) != "" && !IsURI(location) }
+
 // FromURI returns the path of a file: URI. It reports false unless the URI is an absolute
 // local path: file:/path, file:///path or file://localhost/path.
 //

@@ -4,21 +4,37 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// These errors refuse a rollback method before anything is changed.
-var (
-	ErrNoSavepoint     = errors.New("the plan was made from a consumer group, so the job's savepoint is not known")
-	ErrRemoteSavepoint = errors.New("only a local savepoint can be rewritten")
-)
+// ErrNoSavepoint refuses a rollback method before anything is changed.
+var ErrNoSavepoint = errors.New("the plan was made from a consumer group, so the job's savepoint is not known")
 
 // ErrNeverRan means that a rollback is complete, and has no offsets to give to Flink.
 var ErrNeverRan = errors.New("the connector never ran, so there are no rollback offsets")
+
+// PlannedSavepoint returns the directory of the savepoint that a plan was made from, or words for it if the plan names none.
+func PlannedSavepoint(plan *offsetmap.Plan) string {
+	if plan.Body.Savepoint == nil {
+		return "the one it was stopped with"
+	}
+	return strings.TrimSuffix(plan.Body.Savepoint.Location, "/_metadata")
+}
+
+// ReportedSavepoint returns the savepoint of a plan that has one, as the stop reported it, or "" if the journal
+// does not record that stop. If it does, the savepoint in the migration file only served for the draft.
+func (s *Session) ReportedSavepoint(plan *offsetmap.Plan) string {
+	if e := History(s.Dir).AnyStopOf(plan.Body.Savepoint.Location); e != nil {
+		return e.Stop.Savepoint
+	}
+	return ""
+}
 
 // WithoutPlan explains why there is no rollback without a plan. Unless the journal shows that none
 // was made, the plan or its directory may be lost, and a new plan would not help.

@@ -46,6 +46,7 @@ func (c Suite) Run(t *testing.T) {
 	t.Run("SavepointPathsAsPeopleHaveThem", c.testSavepointPathsAsPeopleHaveThem)
 	t.Run("SavepointCopiedToAnotherPlace", c.testSavepointCopiedToAnotherPlace)
 	t.Run("LargeStateOfOtherOperatorsIsNotFetched", c.testLargeStateOfOtherOperatorsIsNotFetched)
+	c.RunWrites(t)
 }
 
 // Snapshots compares two snapshots apart from their location.

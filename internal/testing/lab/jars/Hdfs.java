@@ -34,7 +34,8 @@ public class Hdfs {
           if (cluster != null) cluster.shutdown();
           cluster = start(Files.createTempDirectory(new File(args[0]).toPath(), "data").toFile(), new File(args[1]), words);
         }
-        System.out.printf("%s is done: %d %d.%n", words[0], cluster.getNameNodePort(0), cluster.getNameNodePort(1));
+        System.out.printf("%s is done: %d %d %d.%n", words[0], cluster.getNameNodePort(0), cluster.getNameNodePort(1),
+            cluster.getNameNode(1).getHttpAddress().getPort());
       }
     } catch (Throwable e) {
       e.printStackTrace();
@@ -73,6 +74,8 @@ public class Hdfs {
     cluster.transitionToActive(1);
     DistributedFileSystem fs = cluster.getFileSystem(1);
     FileUtil.copy(files, fs, new Path("/flink"), false, conf);
+    fs.mkdirs(new Path("/tmp"));
+    fs.setPermission(new Path("/tmp"), new FsPermission("777"));
     if (simple) {
       for (String name : new String[] {"/encrypted", "/striped", "/private"}) fs.mkdirs(new Path(name));
       fs.createEncryptionZone(new Path("/encrypted"), "key");
