@@ -12,16 +12,20 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
 
 func (a *app) demoCommand() *cobra.Command {
-	return a.step("demo", "Run a complete cutover on embedded clusters",
+	report := ""
+	cmd := a.step("demo", "Run a complete cutover on embedded clusters",
 		`demo replaces a running Flink job with MirrorMaker 2, from init to the proof. The job,
 two Kafka clusters and a Connect worker are simulated inside this process. It needs no
-migration file, connects to none of your clusters, and leaves no files.`,
+migration file, connects to none of your clusters, and leaves no files.
+
+--report keeps the report of the cutover, as one HTML page.`,
 		"{program} init --help, to describe your own migration",
 		func(ctx context.Context) error {
 			if a.output != "table" {
@@ -32,18 +36,21 @@ migration file, connects to none of your clusters, and leaves no files.`,
 				return err
 			}
 			defer env.Close()
-			if err := (demo{a.out, env}).run(ctx); err != nil {
+			if err := (demo{a.out, env, report}).run(ctx); err != nil {
 				return err
 			}
 			a.note("next: {run:init --help}, to describe your own migration")
 			return nil
 		})
+	cmd.Flags().StringVar(&report, "report", "", "write the cutover's HTML report to this file")
+	return cmd
 }
 
 // A demo migrates the job of env, and describes each step on out.
 type demo struct {
-	out io.Writer
-	env *workspacetest.Env
+	out    io.Writer
+	env    *workspacetest.Env
+	report string // the file that keeps the report, or ""
 }
 
 // run returns nil only if the cutover is proven.
@@ -71,7 +78,11 @@ func (d demo) run(ctx context.Context) error {
 
 	d.step("3. approval: a person reviews the draft, and approves its digest")
 	d.say("The demo approves it for you.")
-	return d.cutover(ctx, w, migration.Approval{Digest: draft.Digest, By: "demo"})
+	if err := d.cutover(ctx, w, migration.Approval{Digest: draft.Digest, By: "demo"}); err != nil || d.report == "" {
+		return err
+	}
+	d.step("report: " + d.report)
+	return localfs.Copy(d.report, filepath.Join(w.Dir(), "report.html"))
 }
 
 func (d demo) init(ctx context.Context, path string) (*workspace.Workspace, error) {

@@ -20,7 +20,7 @@ func TestDemo_FailsIfARecordIsLost(t *testing.T) {
 	fault := env.Worker.Inject(connecttest.WrongSeek{By: 1})
 
 	var out strings.Builder
-	err = demo{&out, env}.run(t.Context())
+	err = demo{out: &out, env: env}.run(t.Context())
 	if fault.Hits() == 0 || migration.ExitStatus(err) != migration.ExitProof || !strings.Contains(out.String(), "missing 3,") || strings.Contains(out.String(), "PROVEN") {
 		t.Errorf("got %v after %d faults, want a failed proof with 3 missing records in:\n%s", err, fault.Hits(), &out)
 	}
