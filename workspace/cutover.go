@@ -143,6 +143,9 @@ func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (result *Cuto
 	if err == nil && done.Stage != o.Until {
 		err = unapproved(done)
 	}
+	if err != nil && done.Savepoint != "" && w.history().Sample.Copies != nil {
+		err = hint.Errorf("another migration of this job may be copying, so restart the job only after {run:rollback}, which stops them all\n%w", err)
+	}
 	return result, err
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
@@ -34,43 +33,63 @@ const jobsAtOnce = 24
 //
 // DryRun fails, and returns no digest, if migrations are left but none is ready, or if the job of a migration
 // has stopped and nothing copies its topics. If all migrations are cut over, there is no digest and no error.
-func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], digest string, _ error) {
-	members, _, unlock, err := s.openJobs(ctx)
+func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], digest string, err error) {
+	members, unlock, err := s.openLocked(ctx)
 	if err != nil {
 		return nil, "", err
 	}
 	defer unlock()
+	conflicts := map[*Workspace]error{}
+	for _, job := range jobsOf(members) {
+		conflicts[job[0].Value] = join(ctx, job)
+	}
 	results = each(members, jobsAtOnce, func(w *Workspace) (*migration.Draft, error) {
-		if w.history().Progress.Started {
-			return nil, nil //nolint:nilnil // it is cut over
+		if conflicts[w] != nil || w.history().Progress.Started {
+			return nil, conflicts[w]
 		}
 		return w.DryRun(ctx)
 	})
-	drafts := map[string]string{}
-	for _, r := range results {
-		if r.Value != nil {
-			drafts[r.Name] = r.Value.Digest
-		}
-	}
-	ready, paused := maps.Clone(drafts), false
+	drafts, paused := map[string]string{}, false
 	for i, m := range members {
 		r := &results[i]
-		if err := checkNotPaused(m); err != nil {
+		if isPaused(m) {
 			paused = true
-			r.Err = errors.Join(err, r.Err)
-		} else if r.Value != nil {
-			r.Err = checkSiblings(m, members, drafts)
+			r.Err = errors.Join(errPaused, r.Err)
 		}
-		if r.Err != nil {
+		if r.Value == nil {
+			continue
+		}
+		if r.Err = checkSiblings(m.Value, members, results); r.Err == nil {
+			drafts[r.Name] = r.Value.Digest
+		} else {
 			r.Value = nil
-			delete(ready, m.Name)
 		}
 	}
-	if paused || len(ready) == 0 || ctx.Err() != nil {
-		return results, "", cmp.Or(ctx.Err(), failure(results))
+	if paused || len(drafts) == 0 || ctx.Err() != nil {
+		return results, "", failure(results)
 	}
-	digest, err = s.seal("draft", ready)
+	digest, err = s.seal("draft", drafts)
 	return results, digest, err
+}
+
+// checkSiblings refuses a migration unless all others of its job have drafts, and stop the job in the same way.
+func checkSiblings(w *Workspace, members []member, drafts []Result[*migration.Draft]) error {
+	for i, m := range members {
+		switch {
+		case len(w.siblingsIn([]member{m})) == 0:
+		case drafts[i].Value == nil:
+			return hint.Blockedf("the job keeps running, because migration %s replaces another part of it, and is not ready", m.Name)
+		case m.Value.stopMethod() != w.stopMethod():
+			return hint.Blockedf("the job keeps running, because migration %s shares its stop: "+
+				"give both the same flink.stop, flink.stopCommand and flink.savepointDir", m.Name)
+		}
+	}
+	return nil
+}
+
+func (w *Workspace) stopMethod() string {
+	flink := w.session().Flink
+	return fmt.Sprint(flink.Stop == config.StopManually, flink.StopCommand, flink.SavepointDir)
 }
 
 // Cutover replaces the jobs whose drafts a digest of [Set.DryRun] covers, in the order of their migrations'
@@ -91,140 +110,101 @@ func (s Set) Cutover(ctx context.Context, o CutoverOptions) ([]Result[*CutoverRe
 		return nil, hint.Usagef("the cutover of a directory needs the digest of {run:cutover --dry-run} in {set:CutoverOptions.Approval}, " +
 			"and takes [[neither Until nor Savepoint||neither --no-start nor --savepoint]]")
 	}
-	drafts, err := s.sealed("draft", o.Approval.Digest)
-	if err != nil {
-		return nil, err
-	}
-	members, jobs, unlock, err := s.openJobs(ctx)
+	members, unlock, err := s.openLocked(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	c := &setCutover{options: o, drafts: drafts, members: members}
-	c.begin()
-	var running [][]int
-	for _, job := range jobs {
-		job = slices.DeleteFunc(job, func(i int) bool { return drafts[members[i].Name] == "" }) // begin has refused half a job
-		if slices.ContainsFunc(job, func(i int) bool { return checkNotPaused(members[i]) != nil }) {
-			c.replace(ctx, [][]int{job}, 1) // in order, so that each sibling finds the savepoint that an earlier one was told
-		} else if len(job) > 0 {
+	c := &setCutover{options: o, results: make([]Result[*CutoverResult], len(members)), byName: map[string]*Result[*CutoverResult]{}}
+	if c.drafts, err = s.sealed("draft", o.Approval.Digest); err != nil {
+		return nil, err
+	}
+	var approved []member
+	for i, m := range members {
+		r := &c.results[i]
+		r.Name, r.Path = m.Name, m.Path
+		c.byName[m.Name] = r
+		if c.drafts[m.Name] != "" {
+			r.Err = m.Err
+			approved = append(approved, m)
+		} else if isPaused(m) {
+			r.Err = errPaused
+		}
+		if m.Err == nil && m.Value.history().Progress.Started {
+			r.Value = &CutoverResult{CutoverResult: migration.CutoverResult{Stage: migration.StageStarted}}
+		}
+	}
+	var running [][]member
+	for _, job := range jobsOf(approved) {
+		if slices.ContainsFunc(job, isPaused) {
+			c.replace(ctx, 1, job) // in order, so that each sibling finds the savepoint that an earlier one was told
+		} else {
 			running = append(running, job)
 		}
 	}
 	for batch := range slices.Chunk(running, jobsAtOnce) {
 		if failure(c.results) == nil {
-			c.replace(ctx, batch, jobsAtOnce)
+			c.replace(ctx, jobsAtOnce, batch...)
 		}
 	}
 	return c.results, failure(c.results)
 }
 
-// openJobs locks and opens the set. Each job has the indexes of its members, which know of each other.
-func (s Set) openJobs(ctx context.Context) (members []member, jobs [][]int, unlock func(), err error) {
+// openLocked is open for a cutover, which needs migrations, and the lock of the set.
+func (s Set) openLocked(ctx context.Context) (members []member, unlock func(), err error) {
 	if members, err = s.open(); len(members) == 0 {
-		return nil, nil, nil, cmp.Or(err, hint.Usagef("%s has no migrations: {run:init --all} writes them", s.Dir))
-	}
-	grouped := map[string]bool{}
-	for _, first := range members {
-		if first.Err != nil || grouped[first.Name] {
-			continue
-		}
-		siblings := append([]member{first}, first.Value.siblingsIn(members)...)
-		conflict := join(ctx, siblings)
-		var job []int
-		for _, sibling := range siblings {
-			i := slices.IndexFunc(members, func(m member) bool { return m.Name == sibling.Name })
-			members[i].Err = conflict
-			grouped[sibling.Name] = true
-			job = append(job, i)
-		}
-		jobs = append(jobs, job)
+		return nil, nil, cmp.Or(err, hint.Usagef("%s has no migrations: {run:init --all} writes them", s.Dir))
 	}
 	unlock, err = statedir.TakeLock(ctx, s.stateDir(), "", osuser.Name())
-	return members, jobs, unlock, err
+	return members, unlock, err
+}
+
+// jobsOf groups the members that could be read by their jobs, and keeps their order.
+func jobsOf(members []member) (jobs [][]member) {
+	for _, m := range members {
+		if m.Err != nil {
+			continue
+		}
+		if siblings := m.Value.siblingsIn(members); len(siblings) == 0 || m.Name < siblings[0].Name {
+			jobs = append(jobs, slices.Insert(siblings, 0, m))
+		}
+	}
+	return jobs
 }
 
 func (w *Workspace) history() *history.View { return session.History(w.Dir()) }
 
-// checkNotPaused fails if the journal says that neither the job nor the connector copies.
-func checkNotPaused(m member) error {
-	if m.Value == nil {
-		return nil
-	}
-	if since := m.Value.history().IdleSince; !since.IsZero() {
-		return hint.Next(hint.Blockedf("nothing has been copying since %s, and no other job is stopped until this migration copies again. "+
-			"If a cutover of the directory was interrupted, repeat it with the same approval", offsetmap.At(since)), "{run:status}, which gives the next step")
-	}
-	return nil
-}
+// isPaused reports whether the journal says that neither the job nor the connector copies.
+func isPaused(m member) bool { return m.Err == nil && !m.Value.history().IdleSince.IsZero() }
 
-// checkSiblings refuses a migration unless all others of its job have drafts, and stop the job in the same way.
-func checkSiblings(m member, members []member, drafts map[string]string) error {
-	stopOf := func(m member) string {
-		flink := m.Value.session().Flink
-		return fmt.Sprintf("%t %q %q", flink.Stop == config.StopManually, flink.StopCommand, flink.SavepointDir)
-	}
-	for _, sibling := range m.Value.siblingsIn(members) {
-		switch {
-		case drafts[sibling.Name] == "":
-			return hint.Blockedf("the job keeps running, because migration %s replaces another part of it, and is not ready", sibling.Name)
-		case stopOf(sibling) != stopOf(m):
-			return hint.Blockedf("the job keeps running, because migration %s shares its stop: "+
-				"give both the same flink.stop, flink.stopCommand and flink.savepointDir", sibling.Name)
-		}
-	}
-	return nil
-}
+var errPaused = hint.Next(hint.Blockedf("nothing is being copied, and no other job is stopped until this migration copies again. "+
+	"If a cutover of the directory was interrupted, repeat it with the same approval"), "{run:status}, which gives the next step")
 
 // setCutover is one call of [Set.Cutover].
 type setCutover struct {
 	options CutoverOptions
-	drafts  map[string]string // the approved digests, by name
-	members []member
-	results []Result[*CutoverResult] // they begin with those of the members, in their order
-}
-
-// begin sets the results to what the files say. An error among them keeps any further job from being stopped.
-func (c *setCutover) begin() {
-	missing := maps.Clone(c.drafts)
-	for _, m := range c.members {
-		delete(missing, m.Name)
-		r := Result[*CutoverResult]{Name: m.Name, Path: m.Path}
-		switch {
-		case c.drafts[m.Name] == "":
-			r.Err = checkNotPaused(m)
-		case m.Err != nil:
-			r.Err = m.Err
-		default:
-			r.Err = checkSiblings(m, c.members, c.drafts)
-		}
-		if m.Value != nil && m.Value.history().Progress.Started {
-			r.Value = &CutoverResult{}
-			r.Value.Stage = migration.StageStarted
-		}
-		c.results = append(c.results, r)
-	}
-	for _, name := range slices.Sorted(maps.Keys(missing)) {
-		c.results = append(c.results, Result[*CutoverResult]{Name: name, Err: hint.Blockedf("this approved migration is no longer in the directory")})
-	}
+	drafts  map[string]string        // the approved digests, by name
+	results []Result[*CutoverResult] // an error among them keeps any further job from being stopped
+	byName  map[string]*Result[*CutoverResult]
 }
 
 // replace prepares all the jobs, and then replaces them one after another, until a migration has failed. Each
 // cutover runs only from one wait at its gate to the next, so nothing slow runs during a pause: see package turn.
-func (c *setCutover) replace(ctx context.Context, jobs [][]int, checksAtOnce int) {
-	steps := map[int]func() (struct{}, bool){}
+func (c *setCutover) replace(ctx context.Context, checksAtOnce int, jobs ...[]member) {
+	steps := map[string]func() (struct{}, bool){}
 	for _, job := range jobs {
+		_ = join(ctx, job) // the dry run has found no conflict, and the approval does not cover another target
 		stop := &turn.Stop{}
-		for _, i := range job {
+		for _, m := range job {
 			next, end := iter.Pull(func(yield func(struct{}) bool) {
-				c.run(turn.With(ctx, &turn.Gate{Yield: yield, Stop: stop}), i)
+				c.run(turn.With(ctx, &turn.Gate{Yield: yield, Stop: stop}), m, job)
 			})
 			defer end()
-			steps[i] = next
+			steps[m.Name] = next
 		}
 	}
-	advance := func(members []int, atOnce int) (ok bool) {
-		parallel.Each(len(members), atOnce, func(i int) { steps[members[i]]() })
+	advance := func(members []member, atOnce int) (ok bool) {
+		parallel.Each(len(members), atOnce, func(i int) { steps[members[i].Name]() })
 		return failure(c.results) == nil
 	}
 	// A new connector causes a rebalance, so none is created while the checks observe the workers.
@@ -237,26 +217,24 @@ func (c *setCutover) replace(ctx context.Context, jobs [][]int, checksAtOnce int
 	}
 }
 
-// run is the whole cutover of one member.
-func (c *setCutover) run(ctx context.Context, i int) {
-	m, o := c.members[i], c.options
+// run is the whole cutover of one member of a job.
+func (c *setCutover) run(ctx context.Context, m member, job []member) {
 	defer m.Value.Close()
+	o, own := c.options, m.Value.history()
 	o.Approval.Digest = c.drafts[m.Name]
 	// An application cluster reports its savepoint only once, so after a kill only a sibling's journal may have it.
-	if own := m.Value.history(); own.StopState == history.StopPending {
-		for _, sibling := range m.Value.siblingsIn(c.members) {
-			if other := sibling.Value.history(); other.StopState == history.StopDone && other.Stop.Stop.ID == own.Stop.Stop.ID {
-				o.Savepoint = other.Stop.Stop.Savepoint
-			}
+	for _, sibling := range job {
+		other := sibling.Value.history()
+		if own.StopState == history.StopPending && other.StopState == history.StopDone && other.Stop.Stop.ID == own.Stop.Stop.ID {
+			o.Savepoint = other.Stop.Stop.Savepoint
 		}
 	}
 	done, err := m.Value.Cutover(ctx, o)
 	if slices.Equal(hint.Of(err).Next.Step(), o.step()) {
 		err = hint.NoNext(err) // it is the set's cutover that must be repeated
 	}
-	if !errors.Is(err, turn.ErrEnded) {
-		c.results[i].Value = done
-		c.results[i].Err = err
+	if r := c.byName[m.Name]; !errors.Is(err, turn.ErrEnded) {
+		r.Value, r.Err = done, err
 	}
 }
 

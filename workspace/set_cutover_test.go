@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -226,10 +226,158 @@ func TestSet_Cutover_StopsNoJobUnlessTheApprovalIsIntact(t *testing.T) {
 	refuses("another digest", workspace.CutoverOptions{Approval: migration.Approval{Digest: o.Approval.Digest[:70] + "x", By: "li"}}, migration.ExitDrift)
 	e.Edit(filepath.Join(filepath.Dir(path), "connector.json"), `"tasks.max"`, `"producer.override.linger.ms": "7", "tasks.max"`)
 	refuses("a changed config", o, migration.ExitDrift)
-	if err := os.Remove(path); err != nil {
-		t.Fatal(err)
-	}
-	refuses("a removed migration", o, migration.ExitBlocked)
+	e.Edit(path, "\nflink:\n", "\nflink: [\n")
+	refuses("a file that is broken since", o, 2)
 }
 
-var _ = []any{kgo.Record{}, flinktest.Config{}}
+// addTwoSinks adds a job that copies orders to two topics, and its migrations a and b.
+func addTwoSinks(e *settest.Env) (flink *flinktest.Cluster, a, b string) {
+	second := e.Sink("orders", "orders-copy")
+	flink = e.AddJobWithSinks("orders", second)
+	return flink, e.AddSibling("a", flink, e.Sink("orders", "orders")), e.AddSibling("b", flink, second)
+}
+
+// wantOneStop requires that both journals end with the same stop, and that Flink got no other.
+func wantOneStop(t *testing.T, e *settest.Env, flink *flinktest.Cluster) *journal.JobStop {
+	t.Helper()
+	a, b := session.History(filepath.Join(e.Set.Dir, "a", "state")), session.History(filepath.Join(e.Set.Dir, "b", "state"))
+	if a.StopRequest == nil || b.StopRequest == nil || a.Stop.Stop.ID != b.Stop.Stop.ID || len(flink.Stops()) != 1 {
+		t.Fatalf("stops of Flink %q, of a %+v, of b %+v; want one, with its intent in both journals", flink.Stops(), a.Stop.Stop, b.Stop.Stop)
+	}
+	return b.Stop.Stop
+}
+
+func TestSet_Cutover_SiblingsShareOneStopDespiteAKill(t *testing.T) {
+	t.Parallel()
+	for _, at := range []string{
+		eventOf("a", journal.OpStopJob, journal.PhaseBegin),
+		eventOf("b", journal.OpStopJob, journal.PhaseBegin),
+		eventOf("a", journal.OpStopJob, journal.PhaseDone),
+	} {
+		t.Run(at, func(t *testing.T) {
+			t.Parallel()
+			e := settest.Start(t)
+			e.EveryJob = append(e.EveryJob, func(c *flinktest.Config) { c.Application = true })
+			flink, _, b := addTwoSinks(e)
+			o := approveSet(t, e)
+			events := observeSet(e)
+			killAt(t, e, events, o, at)
+			if !flink.Running() { // only a has recorded the savepoint, and it cannot be found in the stop's directory, as in an object store
+				state := filepath.Join(filepath.Dir(b), "state")
+				forgetStopResult(t, filepath.Join(state, "journal.jsonl"))
+				decoy := filepath.Join(strings.TrimPrefix(session.History(state).Stop.Stop.Directory, "file://"), "savepoint-decoy")
+				if err := errors.Join(os.Mkdir(decoy, 0o700), os.WriteFile(filepath.Join(decoy, "_metadata"), nil, 0o600)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			results, _ := e.Set.Cutover(t.Context(), o)
+			wantStages(t, results, "a:proven b:proven")
+			wantOneStop(t, e, flink)
+			e.CheckCopy("orders", e.Target, "orders")
+			e.CheckCopy("orders", e.Target, "orders-copy")
+		})
+	}
+}
+
+// forgetStopResult truncates a journal after its first entry about a stop.
+func forgetStopResult(t *testing.T, path string) {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	lines := strings.SplitAfter(string(text), "\n")
+	intent := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, `"`+journal.OpStopJob+`"`) })
+	if err := errors.Join(err, os.WriteFile(path, []byte(strings.Join(lines[:intent+1], "")), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestSet_Cutover_SiblingsShareOneStopCommand(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	flink, a, b := addTwoSinks(e)
+	const command = "\nflink:\n  stopCommand: [sh, -c, 'echo called >>../calls; cat ../savepoint']\n"
+	e.Edit(a, "\nflink:\n", command)
+	results, digest, _ := e.Set.DryRun(t.Context())
+	if digest != "" || results[0].Err == nil || results[1].Err == nil {
+		t.Fatalf("digest %q, results %+v; want both refused, because only one has the command", digest, results)
+	}
+	e.Edit(b, "\nflink:\n", command)
+	o := approveSet(t, e)
+	events := observeSet(e)
+	events.after = func(event string) {
+		if event == eventOf("b", journal.OpStopJob, journal.PhaseBegin) {
+			savepoint, err := flink.Stop("file://" + t.TempDir())
+			if err := errors.Join(err, os.WriteFile(filepath.Join(e.Set.Dir, "savepoint"), []byte(savepoint), 0o600)); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+	done, _ := e.Set.Cutover(t.Context(), o)
+	wantStages(t, done, "a:proven b:proven")
+	wantOneStop(t, e, flink)
+	if calls, _ := os.ReadFile(filepath.Join(e.Set.Dir, "calls")); string(calls) != "called\n" {
+		t.Errorf("the command has written %q, want one call", calls)
+	}
+}
+
+func TestSet_Cutover_SiblingsShareTheCancellationOfALegacyJob(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	e.EveryJob = append(e.EveryJob, func(c *flinktest.Config) { c.LegacySource, c.Version = true, "1.16.3" })
+	flink, a, b := addTwoSinks(e)
+	e.Edit(a, "{value: 0}", "{value: 100000}")
+	e.Edit(b, "{value: 0}", "{value: 100000}")
+	results, _ := e.Set.Cutover(t.Context(), approveSet(t, e))
+	wantStages(t, results, "a:proven b:proven")
+	if stop := wantOneStop(t, e, flink); stop.CancelAt == "" || stop.CancelAt != results[0].Value.Savepoint {
+		t.Errorf("b has the stop %+v, want the cancellation at the savepoint of a", stop)
+	}
+}
+
+func TestSet_Cutover_NeverStopsHalfAJob(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	flink, _, b := addTwoSinks(e)
+	o := approveSet(t, e)
+
+	// The connector is started after the slow checks, so only the last check of b can see it.
+	events := observeSet(e)
+	events.after = func(event string) {
+		if event == "b ended create" {
+			if client, err := connectrest.New(e.Worker.URL); err != nil || client.Resume(t.Context(), "b") != nil {
+				t.Error("connector b could not be resumed", err)
+			}
+			e.Edit(b, "\nflink:\n", "\nflink: [\n")
+		}
+	}
+	results, _ := e.Set.Cutover(t.Context(), o)
+	wantStages(t, results, "a:running b:failed")
+
+	drafts, digest, _ := e.Set.DryRun(t.Context())
+	if digest != "" || drafts[0].Err == nil || len(flink.Stops()) != 0 {
+		t.Errorf("digest %q, error of a %v, stops %q; want a blocked by its broken sibling, and no stop", digest, drafts[0].Err, flink.Stops())
+	}
+}
+
+func TestSet_Cutover_AHaltedSiblingAdvisesTheRollbackBeforeARestart(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	_, _, b := addTwoSinks(e)
+	o := approveSet(t, e)
+	plan := filepath.Join(filepath.Dir(b), "state", "plan.json")
+	events := observeSet(e)
+	events.after = func(event string) {
+		if event == eventOf("b", journal.OpStopJob, journal.PhaseDone) {
+			_ = os.Mkdir(plan, 0o700) // the plan cannot be saved
+		}
+	}
+	results, _ := e.Set.Cutover(t.Context(), o)
+	wantStages(t, results, "a:proven b:failed")
+	if text := results[1].Err.Error(); !strings.HasPrefix(text, "another migration of this job may be copying") {
+		t.Errorf("the error is %q, want the warning about two writers first", text)
+	}
+	if err := os.Remove(plan); err != nil {
+		t.Fatal(err)
+	}
+	results, _ = e.Set.Cutover(t.Context(), o)
+	wantStages(t, results, "a:proven b:proven")
+}

@@ -170,7 +170,7 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 	if more > 0 {
 		sinks = append(sinks, fmt.Sprintf("and %d more (-o wide lists them)", more))
 	}
-	for _, line := range slices.Concat(sinks, SinkLines(b, jobgraph.Unproven), SinkLines(b, jobgraph.Together)) {
+	for _, line := range append(sinks, SinkLines(b, jobgraph.Unproven)...) {
 		Line(w, "sink", line)
 	}
 	changes(w, d)
@@ -191,9 +191,12 @@ func warningsOf(b offsetmap.Body) []offsetmap.Finding {
 	return slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 }
 
-// changes lists how the connector's copy will differ from the job's, and the custom checks.
+// changes lists how the connector's copy will differ from the job's, the job's other migrations, and the custom checks.
 func changes(w io.Writer, d *migration.Draft) {
 	for _, f := range d.Body.Findings {
+		if f.Check == checkid.FlinkSinks && f.Scope == jobgraph.Together {
+			Line(w, "sink", f.Detail)
+		}
 		if f.Check == preflight.CheckNotACopy && f.Severity == offsetmap.Info {
 			Line(w, "change", f.Detail)
 		}

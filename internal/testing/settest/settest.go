@@ -31,6 +31,8 @@ type Env struct {
 	Worker         *connecttest.Worker
 	// Set is an empty directory.
 	Set workspace.Set
+	// EveryJob changes the config of each job that is added.
+	EveryJob []func(*flinktest.Config)
 
 	t        testing.TB
 	producer *kgo.Client
@@ -134,7 +136,7 @@ func (e *Env) AddJob(topic string, changes ...func(*flinktest.Config)) *flinktes
 	cfg := flinktest.Config{
 		Name: topic, Source: e.Source.ListenAddrs(), Target: e.Target.ListenAddrs(), Topics: []string{topic}, SavepointDir: "file://" + e.t.TempDir(),
 	}
-	for _, change := range changes {
+	for _, change := range append(changes, e.EveryJob...) {
 		change(&cfg)
 	}
 	flink, err := flinktest.NewCluster(e.t.Context(), cfg)
