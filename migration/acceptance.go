@@ -209,6 +209,7 @@ type acceptanceFacts struct {
 	first, later   connectorSample
 	sampleInterval time.Duration
 	connector      offsetmap.Fact[connectrest.ConnectorInfo]
+	drift          []string // the keys in which its config differs from the approved one
 	others         offsetmap.Fact[connectrest.ConnectorList]
 	current        baselineValues
 	source         offsetmap.Fact[map[string][]int32] // partitions of the source's topics
@@ -234,6 +235,8 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	f.first = m.sampleConnector(ctx, plan)
 	sampledAt := m.now()
 	f.connector = factOf(m.connectorInfo(ctx))
+	info, _ := f.connector.Get()
+	f.drift = m.unapprovedKeys(plan, f.past, info.Config)
 	f.others = factOf(m.cfg.Connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
 	f.current = m.readBaselineValues(ctx, plan)
 	f.source = partitionsOf(ctx, m.cfg.Source.Admin, plan.Body.Source.ID, topicsOf(plan))

@@ -79,6 +79,8 @@ func (e *RefusedError) next() hint.Text {
 		return hint.Textf("{run:rollback}, which computes the rollback offsets again; then give the new offsets to Flink")
 	case goal == engine.OldSavepoint:
 		return hint.Textf("{run:rollback}, which stops the connector; then repeat this [[call||command]]")
+	case only(checkid.ConnectorConfig) && len(e.Before) > 0: // the connector is running
+		return hint.Textf(hint.ReviewUpdate)
 	case goal == engine.Continue && has[checkid.ConnectorConfig]:
 		return hint.Textf("{run:widen}, with that wave's config in [[Config.ConnectorConfig||{file}]]")
 	case goal == engine.Widen, goal == engine.Continue, goal == engine.Restore:

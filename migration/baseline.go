@@ -300,6 +300,7 @@ func checkNoSync(f acceptanceFacts, j *evaluation) {
 		return names, true
 	}
 	own, _ := preflight.FlowTopicsOf(config)
+	syncsApproved := f.past.Update != nil && !strings.EqualFold(f.past.Config["emit.offset-syncs.enabled"], "false")
 	checkpoints := false
 	checkFlowTopics := func(cluster string, was journal.Fingerprints, is namedValues, ownTopics ...string) {
 		what := "the end offsets of the offset-syncs and checkpoints topics on the " + cluster
@@ -310,6 +311,8 @@ func checkNoSync(f acceptanceFacts, j *evaluation) {
 			switch {
 			case name == own.SyncsOnTarget && expected != "":
 				j.addUnknown("%s: this replication flow's topic %s has changed since the start, as the plan predicted: %s", what, name, expected)
+			case syncsApproved && (name == own.SyncsOnSource || name == own.SyncsOnTarget):
+				j.addEvidence("%s: %s has changed, because an approved update has turned offset syncs on", what, name)
 			case slices.Contains(ownTopics, name):
 				j.addViolation("%s: this replication flow's topic %s has changed since the start", what, name)
 				checkpoints = true
@@ -358,16 +361,17 @@ func offsetSyncsExpected(plan *offsetmap.Plan) string {
 	return ""
 }
 
-// plannedConfig returns the connector's config when it is the plan's.
+// plannedConfig notes whether the connector has the approved config. It returns the connector's config, or nil if that is not known.
 func plannedConfig(f acceptanceFacts, j *evaluation) map[string]string {
 	info, ok := require(j, f.connector, "the connector's config is not known")
 	if !ok {
 		return nil
 	}
-	if digest, err := offsetmap.ConfigDigest(info.Config); err != nil || digest != f.plan.Body.Connector.Config {
-		j.addUnknown("the connector's config no longer matches the plan: %s", syncSettings(info.Config))
+	if len(f.drift) > 0 {
+		j.addUnknown("%s", describeDrift(f.drift))
+		j.next = "Restore or approve the change: `flinkmm2 -f <MIGRATION> update --dry-run`"
 	} else {
-		j.addEvidence("the connector's config matches the plan: %s", syncSettings(info.Config))
+		j.addEvidence("the connector has the approved config: %s", syncSettings(info.Config))
 	}
 	return info.Config
 }

@@ -29,7 +29,7 @@ type coveredPartition struct {
 	// retention has deleted the first records: those cannot be compared, and a proof must
 	// say so.
 	Added bool
-	// Old is true if an added partition existed at the start, in a topic that the connector
+	// Old is true if an added partition existed at the start or at an update, in a topic that the connector
 	// did not select then. Records that expired before the connector read it are not required.
 	Old bool
 }
@@ -59,10 +59,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 	if err != nil {
 		return out, skipped, fmt.Errorf("list the source's topics to find added partitions: %w", err)
 	}
-	var old map[string]int
-	if past.Start != nil {
-		old = past.Start.OtherTopics
-	}
+	old := past.OtherTopics
 	if !past.LaterWave {
 		var selected, reasons map[string]string
 		selected, reasons, err = m.newlySelected(ctx, plan, source)

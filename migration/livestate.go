@@ -92,6 +92,9 @@ func (o *observer) observeAfter(ctx context.Context, past *history.View) engine.
 		seen.History = offsetmap.Known(h)
 		seen.Earlier = past.EarlierHistories(o.plan.Body.Earlier)
 	}
+	if undoes(o.goal) {
+		leaveOutAddedTopics(o.plan, past.Plan(o.plan.Digest), seen)
+	}
 	seen.WantedConfig = o.wave.wantedConfig
 	seen.AbortedTopics = o.wave.aborted.Topics()
 	seen.Acceptances = o.wave.acceptances

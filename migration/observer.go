@@ -37,7 +37,7 @@ type Observer interface {
 type Step struct {
 	// Name is create, preflight, plan, apply, verify, start, watch (also for MarkRestart),
 	// follow, after-restart, accept, rollback, commit-boundary, rewrite-savepoint,
-	// hand-back (Failback), restore, widen (Reconfigure) or continue (ResumeWave). Later
+	// hand-back (Failback), restore, update, widen (Reconfigure) or continue (ResumeWave). Later
 	// versions may add names.
 	Name      string
 	Connector string

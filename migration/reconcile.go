@@ -208,6 +208,10 @@ func (r *reconciler) beginRollback(ctx context.Context) error {
 	if err := r.checkOperator(ctx, false); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
+	if h, _ := r.seen.History.Get(); len(h.AddedTopics) > 0 {
+		r.m.log.WarnContext(ctx, "topics that an update has added are not returned to the old job", "detail", english.Few(h.AddedTopics)+
+			": the rollback stops their copy too, and Connect keeps their offsets. A job that subscribes to them copies them again from the start")
+	}
 	err := r.m.journal(ctx, journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseBegin, Plan: r.plan.Digest})
 	r.rollbackBegun = err == nil
 	return err
@@ -427,10 +431,11 @@ func (r *reconciler) recordStart(ctx context.Context) error {
 	if !ok {
 		return errors.New("the target end offsets could not be read")
 	}
+	connector, _ := r.observer.facts.Connector.Get()
 	e := journal.Entry{
 		Act: journal.OpStart, Phase: journal.PhaseDone, Plan: r.plan.Digest, Approved: r.approvedBy, Draft: r.approvedDraft,
 		Ends: targetEnds(r.plan, r.seen), Lag: lagBeforeStart(r.plan, measured),
-		Baseline: r.prior.baseline, OtherTopics: otherTopics(r.plan, r.observer.facts),
+		Baseline: r.prior.baseline, OtherTopics: otherTopics(r.plan, r.observer.facts), Config: connector.Config.Redacted(),
 	}
 	if e.Baseline == nil {
 		e.Baseline = r.m.baseline(ctx, r.plan)

@@ -327,7 +327,7 @@ func (m *Migration) describeEffect(e journal.Entry) (effect, next string) {
 		return connector + " may be copying from offsets other than the plan's", "roll back once the journal can be written"
 	case journal.OpReconfigureStop:
 		return connector + " was told to stop and may still be copying", again
-	case journal.OpReconfigure:
+	case journal.OpReconfigure, journal.OpUpdate:
 		return connector + " was given the new config", again
 	case journal.OpRestoreBackup:
 		return "the backup's offsets were written to " + connector, again

@@ -270,10 +270,11 @@ func (m *Migration) configSinceResume(ctx context.Context, r resumeCheck) (conne
 		return nil, nil, err
 	}
 	digest, err := m.configDigest(info.Config)
-	if err != nil || digest == r.plan.Body.Connector.Config {
+	approved := m.readJournal(ctx).Plan(r.plan.Digest).ConfigOf(r.plan)
+	if err != nil || digest == approved {
 		return info.Config, nil, err
 	}
-	detail := fmt.Sprintf("the connector is running with config digest %s, but the plan has %s", digest, r.plan.Body.Connector.Config)
+	detail := fmt.Sprintf("the connector is running with config digest %s, but the plan has %s", digest, approved)
 	if r.sentByThisCall {
 		return info.Config, []offsetmap.Finding{engine.StartConflict(r.goal, "", detail)}, nil
 	}

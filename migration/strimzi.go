@@ -319,12 +319,7 @@ func (m *Migration) replaceConfig(ctx context.Context, config connectrest.Config
 		return err
 	}
 	err := m.changeResource(ctx, func(r *strimzi.Resource, has connectrest.Config) strimzi.Change {
-		changed := maps.Clone(config)
-		maps.DeleteFunc(changed, func(key, value string) bool {
-			was, set := has[key]
-			return set && was == value
-		})
-		return r.SetConfig(changed)
+		return append(r.SetConfig(nil), r.ChangeConfig(has, config)...) // the first part requires the state stopped
 	})
 	if err != nil {
 		return err

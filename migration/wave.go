@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -11,6 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -70,6 +73,8 @@ type ReconfigureResult struct {
 // and the offsets have been stable for longer than the flush timeout. It then sets the
 // config, and verifies that the connector has it and is STOPPED. It never changes a running
 // connector, which would copy a new topic from its first record. It can be run again.
+//
+// While the connector is copying, a config that adds no topic is refused: see [Migration.Update].
 //
 // To abort the next wave, call Reconfigure again with the plan's original config.
 //
@@ -166,12 +171,19 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 			findings = append(findings, f)
 		}
 	}
-	info, known := facts.Connector.Get()
-	sameTargets := known && keepsTargets(plan, info.Config, config)
+	added, err = facts.NewlyCopied(config)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: which topics the config selects: %w", ErrNotKnown, err)
+	}
+	info, _ := facts.Connector.Get()
+	past := m.readJournal(ctx)
+	onlySettings := len(added) == 0 && isCopying(past, plan) // an update applies them without a stop
+	sameTargets := keepsTargets(maps.Keys(accountedTopics(plan)), info.Config, config)
 	for _, d := range facts.OtherConfig(config) {
 		selectsTopics := slices.Contains([]string{"topics", "topics.exclude", "topics.blacklist"}, d.Scope)
 		onlyNamesNewTopics := sameTargets && mm2config.IsNamingKey(d.Scope)
-		if !selectsTopics && !onlyNamesNewTopics && d.Scope != "tasks.max" {
+		partOfWave := selectsTopics || onlyNamesNewTopics || d.Scope == "tasks.max"
+		if onlySettings || !partOfWave {
 			findings = append(findings, waivable(checkid.WidenOtherSetting, d.Scope, "%s", d.Detail))
 		}
 	}
@@ -179,9 +191,9 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 		findings = append(findings, blocking(checkid.OffsetsForeign, alias,
 			"the config has source.cluster.alias %q, but Connect's offsets are stored under %q, so no task would read them", alias, plan.Body.Connector.SourceAlias))
 	}
-	added, err = facts.NewlyCopied(config)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%w: which topics the config selects: %w", ErrNotKnown, err)
+	if unplanned := past.Plan(plan.Digest).AddedTopics; len(added) > 0 && len(unplanned) > 0 {
+		return nil, nil, hint.Blockedf("an update has added %s to the connector, and the plan of a wave cannot include such topics: "+
+			"give the next wave a migration of its own, or add topics that no job has copied with {run:update --dry-run}", english.Few(unplanned))
 	}
 	for _, topic := range added {
 		if len(m.cfg.Topics) > 0 && !topics[topic] {
@@ -202,14 +214,14 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 
 // keepsTargets reports whether a change to the renamed topics leaves the targets of all topics
 // that are already being copied as they are.
-func keepsTargets(plan *offsetmap.Plan, before, after connectrest.Config) bool {
+func keepsTargets(topics iter.Seq[string], before, after connectrest.Config) bool {
 	was, errWas := mm2config.PolicyOf(mm2config.Settings{Config: before})
 	now, errNow := mm2config.PolicyOf(mm2config.Settings{Config: after})
 	renames := was.HasRoutes() || now.HasRoutes()
 	if errors.Join(errWas, errNow, was.Opaque, now.Opaque) != nil || !renames || was.InternalSeparator != now.InternalSeparator {
 		return false
 	}
-	for topic := range accountedTopics(plan) {
+	for topic := range topics {
 		if was.Target(topic) != now.Target(topic) {
 			return false
 		}

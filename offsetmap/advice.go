@@ -10,6 +10,7 @@ import (
 // nextSteps gives the next step after a blocking finding, by check. The first row that applies counts.
 var nextSteps = []struct{ check, next string }{
 	{checkid.ConnectorTopicsWidened, "{run:widen}"},
+	{checkid.WidenOtherSetting, hint.ReviewUpdate},
 	{checkid.ConnectorAbsent, "{run:create}"},
 	{checkid.ConnectorOtherConfig, hint.MatchConfig},
 	{checkid.JournalStarted, "{run:status}: this plan was already started"},

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -146,7 +145,7 @@ func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
 		return
 	}
 	var changed []string
-	if keys := differentKeys(before.Config, after.Config); len(keys) > 0 {
+	if keys := mm2config.ChangedKeys(before.Config, after.Config); len(keys) > 0 {
 		changed = append(changed, "its config keys "+english.Join(escape.Names(keys)))
 	}
 	first, known := c.Facts.Status.Get()
@@ -162,16 +161,6 @@ func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
 		return
 	}
 	r.Saw(name, "%s with %s and the same config in two readings, %s apart", second.Connector.State, english.Count(len(second.Tasks), "task"), over)
-}
-
-// differentKeys returns the keys that have different values or are set in only one config.
-func differentKeys(a, b connectrest.Config) []string {
-	keys := sortedUnique(slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b)))
-	return slices.DeleteFunc(keys, func(key string) bool {
-		x, inA := a[key]
-		y, inB := b[key]
-		return inA == inB && x == y
-	})
 }
 
 // reportOtherOperators reports other operators' entries in the journal.
@@ -209,7 +198,7 @@ func (f Facts) reportOtherConfig(r *Reporter, given connectrest.Config) {
 		return // connector/absent or connector/unknown blocks then
 	}
 	has, want := info.Config.Redacted(), given.Redacted()
-	for _, key := range differentKeys(has, want) {
+	for _, key := range mm2config.ChangedKeys(has, want) {
 		h, there := has[key]
 		w, wanted := want[key]
 		switch {

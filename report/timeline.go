@@ -71,6 +71,7 @@ var steps = map[string]struct{ name, done string }{
 	journal.OpFirstCopy:        {"The first copy", "First copied record seen on the target"},
 	journal.OpConflict:         {"The check after the resume", "Another client changed the offsets just before the resume"},
 	journal.OpReconfigureStop:  {"Stopping the connector", "Connector stopped for another wave"},
+	journal.OpUpdate:           {"The update of the connector's config", "Connector's config updated, approved by "},
 	journal.OpRollback:         {"The rollback", "Rolled back"},
 	journal.OpFailback:         {"Returning the offsets", "Rollback offsets returned"},
 	journal.OpCommitBoundary:   {"Returning the offsets", "Rollback offsets returned"},
@@ -131,7 +132,7 @@ func describe(e journal.Entry) string {
 		return "Flink job canceled just after a savepoint"
 	case e.Act == journal.OpStart && e.Draft != "":
 		return "Plan covered by the draft that " + e.Approved + " approved"
-	case e.Act == journal.OpStart:
+	case e.Act == journal.OpStart, e.Act == journal.OpUpdate:
 		return step.done + e.Approved
 	}
 	return step.done

@@ -107,6 +107,7 @@ const (
 	ConnectorResource        = "connector/resource"
 	ConnectorReverseFlow     = "connector/reverse-flow"
 	ConnectorState           = "connector/state"
+	ConnectorUnsafeUpdate    = "connector/unsafe-update"
 	ConnectorTopicsWidened   = "connector/topics-widened"
 	ConnectorUnknown         = "connector/unknown"
 

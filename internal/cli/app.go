@@ -57,7 +57,7 @@ cutover replaces that job. Before that, assess shows what a job really does, and
 demo shows a cutover on embedded clusters. You can also run the steps of a cutover
 one by one, and repeat any of them.
 
-Only cutover, run, start, continue, rehearse and drill make a connector copy records.
+Only cutover, run, start, continue, update, rehearse and drill make a connector copy records.
 All but rehearse require a digest as your approval; rehearse copies into scratch
 topics with a connector of its own. On Kafka 3.6, create briefly runs the connector
 with a config that copies nothing.
@@ -150,6 +150,7 @@ func (a *app) root() *cobra.Command {
 	group("steps", "Cut over step by step, in this order:",
 		a.offsetsCommand(), a.createCommand(), a.preflightCommand(), a.planCommand(), a.showCommand(),
 		a.applyCommand(), a.verifyCommand(), a.startCommand(), a.watchCommand(), a.acceptCommand())
+	group("operate", "After the cutover:", a.updateCommand())
 	group("recover", "Troubleshoot and roll back:", a.statusCommand(), a.explainCommand(), a.rollbackCommand(), a.restoreCommand(), a.unlockCommand())
 	group("prepare", "Prepare the job, the workers and the connector:", a.inspectCommand(), a.aclsCommand(), a.topicsCommand(), a.configCommand(), a.lintCommand())
 	group("compare", "Verify any copy of a topic:", a.compareCommand())

@@ -22,6 +22,9 @@ func (a *app) widenCommand() *cobra.Command {
 		`widen is the first step of adding a wave of topics to a running connector. First add the
 new topics to connector.config (and to topics) in the migration file.
 
+To change a setting, or to add a topic that no job has copied, use update instead. It keeps
+the connector copying.
+
 widen checks that config, stops the connector, and waits until nothing has changed for
 connect.flushTimeout plus one second. It then sets the config, and checks that the
 connector has it and is STOPPED. It never reconfigures a running connector, which would
@@ -56,7 +59,7 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 	}); err != nil {
 		return err
 	}
-	if done.ConfigDigest == previous.Body.Connector.Config {
+	if done.ConfigDigest == session.History(s.Dir).Plan(previous.Digest).ConfigOf(previous) {
 		a.next("continue", "--digest", previous.Digest)
 		return nil
 	}

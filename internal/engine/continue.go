@@ -18,6 +18,7 @@ func (d *decider) resumeWave() Decision {
 		d.checkWaveStarted(h, checkid.ContinueNotStarted, "the plan was never started, so there is no copying to resume: start the plan")
 	}
 	d.checkClusters()
+	d.seen.OtherConfig = nil // the wave resumes with its approved config, and an update applies the caller's later
 	d.checkConfig()
 	c, exists := d.seen.Connector.Get()
 	switch {

@@ -216,8 +216,9 @@ func (d *decider) checkVersions() {
 }
 
 func (d *decider) checkConfig() {
-	if digest, ok := d.config(); ok && digest != d.plan.Body.Connector.Config {
-		d.find(Moved, checkid.ConnectorConfig, "", "the connector's config has changed: its digest is %s, but the plan has %s", digest, d.plan.Body.Connector.Config)
+	h, _ := d.seen.History.Get()
+	if digest, ok := d.config(); ok && digest != h.ConfigOf(d.plan) {
+		d.find(Moved, checkid.ConnectorConfig, "", "the connector's config has changed: its digest is %s, but the plan has %s", digest, h.ConfigOf(d.plan))
 	}
 	for _, f := range d.seen.OtherConfig {
 		d.add(Moved, f)

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -193,6 +194,15 @@ type History struct {
 	// OtherReturned is the digest of another plan that was, or may have been, returned to Flink
 	// after this plan or its savepoint was made. It is empty if there is none.
 	OtherReturned string
+	// UpdatedConfig is the digest of the config that the last finished update has set. It is empty if there was none.
+	UpdatedConfig string
+	// AddedTopics lists the topics that updates have added, or have tried to add, sorted.
+	AddedTopics []string
+}
+
+// ConfigOf returns the digest of the config that is approved for the plan.
+func (h History) ConfigOf(plan *offsetmap.Plan) string {
+	return cmp.Or(h.UpdatedConfig, plan.Body.Connector.Config)
 }
 
 // An Action is one operation for the caller to perform.

@@ -26,7 +26,7 @@ func (d *decider) widen() Decision {
 	}
 	if has == d.seen.WantedConfig {
 		switch {
-		case has == d.plan.Body.Connector.Config:
+		case has == h.ConfigOf(d.plan):
 		case c.State != stateStopped:
 			d.find(Moved, checkid.ConnectorTopicsWidened, "",
 				"the connector already has the new config and is %s: topics that are not in the plan may now be copied from their first record; stop the connector immediately", c.State)

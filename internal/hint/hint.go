@@ -163,8 +163,11 @@ func Usually(err error, format string, args ...any) error {
 func Explain(check string) Text { return Textf("%s", Step{"explain", check}) }
 
 // MatchConfig is the next step if the connector has another config than the migration.
-const MatchConfig = "correct [[Config.ConnectorConfig||{the:file}||{file}]], or give the connector that config: use {run:widen} if a plan has started the connector; " +
+const MatchConfig = "correct [[Config.ConnectorConfig||{the:file}||{file}]], or give the connector that config: use {run:update --dry-run} if a plan has started the connector; " +
 	"otherwise, while it is STOPPED, use {the:put-config}"
+
+// ReviewUpdate is the next step if the config of a running connector has changed, or is to change.
+const ReviewUpdate = "{run:update --dry-run}, which shows the difference; the connector keeps copying during an update"
 
 // foreignAdvice returns the usual step after an error of the network or the file system.
 func foreignAdvice(err error) Text {

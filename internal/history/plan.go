@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
@@ -27,6 +28,14 @@ type Plan struct {
 	// this plan last resumed it. New topics then belong to that plan.
 	LaterWave bool
 
+	// Update is the last finished update. Updating is the last entry of one that has begun and has no outcome.
+	Update, Updating *journal.Entry
+	// Config is the approved config, and FirstConfig is the one with which the connector replaced the job. Their
+	// secrets are redacted. Both are nil if an earlier release has started the plan, until its first update.
+	Config, FirstConfig map[string]string
+	// OtherTopics is [journal.Entry.OtherTopics] of the start and of the updates.
+	OtherTopics map[string]int
+
 	Undone *journal.Entry // the last operation of a rollback or a failback
 	// LastRollbackDone is true if the last attempt to roll back has finished.
 	LastRollbackDone bool
@@ -48,6 +57,7 @@ func (v *View) EarlierHistories(earlier []offsetmap.EarlierPlan) map[string]engi
 func (v *View) Plan(digest string) *Plan {
 	r := replay{digest: digest, progress: progressRecord{}, includesPlan: map[string]bool{}}
 	r.Proofs = newProofs()
+	r.OtherTopics = map[string]int{}
 	for _, e := range v.own {
 		r.addConnectorEntry(e)
 		if e.Plan == digest {
@@ -162,7 +172,11 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 	case journal.OpStart:
 		if r.Start == nil { // a second start reuses the first record
 			r.Start, r.StartEnds = e, EndsOf(e.Ends)
+			r.Config, r.FirstConfig = e.Config, e.Config
+			maps.Copy(r.OtherTopics, e.OtherTopics)
 		}
+	case journal.OpUpdate:
+		r.addUpdate(e)
 	case journal.OpResume:
 		r.addOwnResume(e)
 	case journal.OpReconfigureStop:
@@ -182,6 +196,22 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 		r.RolledBack = true
 		r.RollbackDone, r.LastRollbackDone = done, done
 		r.Aborted = r.Aborted || done // a failed rerun does not undo a finished rollback
+	}
+}
+
+func (r *replay) addUpdate(e *journal.Entry) {
+	r.AddedTopics = slices.Compact(slices.Sorted(slices.Values(append(r.AddedTopics, e.Topics...))))
+	maps.Copy(r.OtherTopics, e.OtherTopics)
+	if r.FirstConfig == nil {
+		r.FirstConfig = e.PreviousConfig
+	}
+	r.Updating = nil
+	switch e.Phase {
+	case journal.PhaseDone:
+		r.Update, r.Config = e, e.Config
+		r.UpdatedConfig, _ = offsetmap.ConfigDigest(e.Config) // a journal has only UTF-8
+	case journal.PhaseBegin, journal.PhaseUnknown:
+		r.Updating = e
 	}
 }
 

@@ -399,7 +399,7 @@ func (j *judge) next(s Status) Step {
 	case Adopted:
 		return step("watch", "to prove this plan's records; for other steps, see the status of the later plan")
 	case Halted:
-		if config, known := j.Live.Config.Get(); known && len(j.Live.AbortedTopics) > 0 && config != j.Plan.Body.Connector.Config {
+		if config, known := j.Live.Config.Get(); known && len(j.Live.AbortedTopics) > 0 && config != j.h.ConfigOf(j.Plan) {
 			return step("widen", "a later wave of topics was aborted: use this wave's config, then the continue command; "+
 				"or plan the later wave again (docs/steps.md#waves)")
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/kube"
 )
 
@@ -40,20 +41,29 @@ func (s Spec) SetState(state string) Change { return Change{{"add", s.path + "/s
 // keys. The change fails unless the resource says that the connector is stopped, because a running
 // connector would copy a new topic from its first record.
 func (s Spec) SetConfig(settings connectrest.Config) Change {
-	c := Change{{"test", s.path + "/state", Stopped}}
+	return append(Change{{"test", s.path + "/state", Stopped}}, s.ChangeConfig(nil, settings)...)
+}
+
+// ChangeConfig returns the change of the keys in which two configs differ, whatever the connector's
+// state is. It removes the keys that only from has, and keeps all other keys.
+func (s Spec) ChangeConfig(from, to connectrest.Config) (c Change) {
 	if !s.hasConfig {
-		c = append(c, operation{"add", s.path + "/config", struct{}{}})
+		c = Change{{"add", s.path + "/config", struct{}{}}}
 	}
 	patterns := map[string]string{"topics": "topicsPattern", "topics.exclude": "topicsExcludePattern"}
-	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		value := settings[key]
+	for _, key := range mm2config.ChangedKeys(from, to) {
+		value, set := to[key]
+		op := operation{"add", pointer(s.path+"/config", key), value}
 		switch tasks, err := strconv.Atoi(value); {
 		case key == "tasks.max" && err == nil:
-			c = append(c, operation{"add", s.path + "/tasksMax", tasks})
+			op = operation{"add", s.path + "/tasksMax", tasks}
 		case s.mirror != "" && patterns[key] != "":
-			c = append(c, operation{"add", pointer(s.mirror, patterns[key]), value})
-		default:
-			c = append(c, operation{"add", pointer(s.path+"/config", key), value})
+			op.Path = pointer(s.mirror, patterns[key])
+		}
+		if set {
+			c = append(c, op)
+		} else if _, has := s.Config[key]; has {
+			c = append(c, operation{Op: "remove", Path: op.Path})
 		}
 	}
 	return c

@@ -244,9 +244,8 @@ func (s Spec) Differences(has connectrest.Config) []string {
 		delete(keys, "tasks.max")
 	}
 	delete(keys, ProbeKey)
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(keys)), func(key string) bool {
-		h, there := has[key]
-		w, wanted := want[key]
-		return there == wanted && h == w
+	return slices.DeleteFunc(mm2config.ChangedKeys(has, want), func(key string) bool {
+		_, compared := keys[key]
+		return !compared
 	})
 }

@@ -53,7 +53,7 @@ type Entry struct {
 	Host      string          `json:"host,omitempty"` // the host name of the machine that did it
 	Job       *JobIdentity    `json:"job,omitempty"`  // the Kubernetes Job that did it
 	Tool      *offsetmap.Tool `json:"tool,omitempty"`
-	// Approved says who approved a start, a resume or a restore-backup. For a hand-back, it says who attested
+	// Approved says who approved a start, a resume, an update or a restore-backup. For a hand-back, it says who attested
 	// that Flink had stopped, and for acknowledge-duplicates, who acknowledged them.
 	Approved  string       `json:"approvedBy,omitempty"`
 	Form      FailbackMode `json:"form,omitempty"`      // hand-back: what Flink resumes from
@@ -74,7 +74,7 @@ type Entry struct {
 	// Added are the partitions of a watch or a rollback that the plan does not have.
 	Added []AddedPartition `json:"added,omitempty"`
 	// OtherTopics is set by a start. It has the number of partitions of each source topic
-	// that the plan does not have, by topic id.
+	// that the plan does not have, by topic id. An update has the same for the topics that it adds.
 	OtherTopics map[string]int `json:"otherTopics,omitempty"`
 	// Duplicates and Supersedes are set by a watch that found every record. Duplicates is the
 	// number that was counted, or that an acknowledge-duplicates allows. Supersedes has the
@@ -98,9 +98,9 @@ type Entry struct {
 	// CameTo is each partition's progress. It is set by a widen and by the end of a rollback.
 	CameTo  []offsetmap.CameTo `json:"cameTo,omitempty"`
 	Earlier []string           `json:"earlier,omitempty"` // plan: the digests of its earlier waves
-	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted
+	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted; update: those that it adds
 	// Accepted lists the findings that were waived outside the plan. It is set
-	// by a widen and by the resume of a stopped wave.
+	// by a widen, by an update and by the resume of a stopped wave.
 	Accepted []offsetmap.Finding `json:"accepted,omitempty"`
 	Detail   string              `json:"detail,omitempty"`
 	// Ends has target end offsets. A start has those before the first resume, and a widen those while the
@@ -108,8 +108,12 @@ type Entry struct {
 	Ends     []PartitionEnd `json:"targetEnds,omitempty"`
 	Baseline *Baseline      `json:"baseline,omitempty"` // start: the synced state before the first resume
 	// Draft is the digest of a cutover's draft. It is set by the draft's own entry, by the stop
-	// of the job, and by a start that the draft's approval authorized.
+	// of the job, and by a start that the draft's approval authorized. An update has its own digest here.
 	Draft string `json:"draft,omitempty"`
+	// Config is the connector's config at a start, or the one that an update sets. PreviousConfig is the
+	// one that the update replaces. Secrets are redacted. The starts of earlier releases lack Config.
+	Config         map[string]string `json:"config,omitempty"`
+	PreviousConfig map[string]string `json:"previousConfig,omitempty"`
 	// Stop describes the Flink job and its stop. It is set by [OpStopJob].
 	Stop *JobStop `json:"stop,omitempty"`
 	// Sample is what a large sample of the running job has shown. It is set by a draft, and by a stop that a cutover begins.
@@ -333,6 +337,8 @@ const (
 	OpSettle = "settle"
 	// OpStopJob is the stop of the Flink job with a savepoint.
 	OpStopJob = "stop-job"
+	// OpUpdate is a change of the running connector's config. If it has failed, the connector has its previous config.
+	OpUpdate = "update"
 	// OpFirstCopy records that the first record copied by MirrorMaker 2 is on the target.
 	OpFirstCopy = "first-copy"
 )
