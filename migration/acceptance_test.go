@@ -253,7 +253,7 @@ func TestAcceptanceListNamesEachUnmetCriterion(t *testing.T) {
 				if _, err := w.connect.ReplaceConfig(t.Context(), "mm2", config); err != nil {
 					t.Fatal(err)
 				}
-			}, id: migration.AcceptNoSynchronisation, want: "the connector's config no longer matches the plan: emit.offset-syncs.enabled: false, sync.topic.configs.enabled: true",
+			}, id: migration.AcceptNoSynchronisation, want: "the connector's config differs from the approved one in sync.topic.configs.enabled",
 		},
 		"a checkpoint connector": {
 			happens: func(_ *testing.T, w *fixture, _ *migration.AcceptanceRequest) {

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"context"
 	"maps"
 	"time"
 
@@ -44,15 +45,30 @@ func (m *Migration) unapprovedKeys(plan *offsetmap.Plan, past *history.Plan, liv
 	return mm2config.ChangedKeys(approved, live.Redacted())
 }
 
-// configDrift is unapprovedKeys for monitoring. It returns nil if the live config is not known, if the connector
-// does not copy for the plan, and during an update. The view must be read after the config.
-func (m *Migration) configDrift(plan *offsetmap.Plan, past *history.View, live connectrest.Config) []string {
-	h := past.Plan(plan.Digest)
-	updating := h.Updating != nil && m.now().Sub(h.Updating.At) < longestUpdate
-	if live == nil || updating || !isCopying(past, plan) {
-		return nil
+// configDrift returns the unapproved keys of a connector that copies for the plan, and the reasons for an update.
+// There are no such keys during an update, or if the connector cannot be read.
+func (m *Migration) configDrift(ctx context.Context, plan *offsetmap.Plan, past *history.View) (keys, reasons []string) {
+	if !isCopying(past, plan) {
+		return nil, nil
 	}
-	return m.unapprovedKeys(plan, h, live)
+	h := past.Plan(plan.Digest)
+	if h.Updating != nil && m.now().Sub(h.Updating.At) < longestUpdate {
+		return nil, []string{"an update is in progress, or was interrupted"}
+	}
+	info, err := m.connectorInfo(ctx)
+	if err == nil && len(m.unapprovedKeys(plan, h, info.Config)) > 0 { // a shared answer may be older than the journal
+		info, err = m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	}
+	if err != nil {
+		return nil, nil
+	}
+	if keys = m.unapprovedKeys(plan, h, info.Config); len(keys) > 0 {
+		return keys, []string{describeDrift(keys)}
+	}
+	if wanted := m.intendedFor(info.Config); wanted != nil && !maps.Equal(wanted, info.Config) {
+		reasons = []string{"the migration's config has changes that are not applied yet"}
+	}
+	return nil, reasons
 }
 
 func describeDrift(keys []string) string {

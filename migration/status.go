@@ -82,6 +82,9 @@ type Status struct {
 	// Disruptions lists what has undone the cutover since the start. Why has their details too. Only a
 	// proof finds another writer, so that disruption is as recent as the last one.
 	Disruptions Disruptions `json:"disruptions,omitempty"`
+	// DriftedKeys lists the keys in which the running connector's config differs from the approved one, sorted.
+	// It is empty during an update.
+	DriftedKeys []string `json:"driftedKeys,omitempty"`
 	// NotCopyingSince is set if neither the old job nor the connector is copying, as in the pause of a cutover.
 	// It is when the job or the connector was stopped. If the journal does not record that, it is the first
 	// time at which the stop was known: that of the plan, or At. A stop of the job that has no result
@@ -172,6 +175,7 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 		Stage: Stage(verdict.Stage), Why: verdict.Why, Failure: Failure(verdict.Failure), Disruptions: r.disruptions, Next: NextStep(verdict.Next),
 		Against: nonNilCopy(verdict.Blockers), Unknown: r.unknownFindings(), LatestRollback: []RollbackPath{}, Earlier: []string{},
 	}
+	s.DriftedKeys = r.drift
 	if !verdict.IdleSince.IsZero() {
 		s.NotCopyingSince = new(offsetmap.At(verdict.IdleSince))
 	}
@@ -195,6 +199,7 @@ type statusReading struct {
 	topics      map[string]string // see Status.Topics
 	complete    bool              // every fact about the plan was asked for
 	addedErr    error             // why partitions may have been added that are not known
+	drift       []string
 }
 
 // readConsistently returns a reading during which no operation has changed the job or the connector. An operation
@@ -256,6 +261,9 @@ func (r *statusReading) read(ctx context.Context) {
 		r.topics = targetsOf(plan.Body.Rows)
 	}
 	copies := listedAsCopying || r.replaced && r.Stored.Err() == nil // a silent worker is not asked again
+	if r.Connector.Err() == nil {
+		r.drift, r.ToUpdate = m.configDrift(ctx, plan, r.past)
+	}
 	started := past.Proven || copies
 	if !started || past.RolledBack || down {
 		return

@@ -80,8 +80,9 @@ type updater struct {
 
 	// live is the connector's config. old differs from it only after an interrupted update.
 	live, old, wanted connectrest.Config
-	keys              []string // in which old and wanted differ
-	topics            []string // the source topics that are copied before or after the update
+	keys              []string                  // in which old and wanted differ
+	topics            []string                  // the source topics that are copied before or after the update
+	delivery          preflight.DeliveryRequest // for those topics
 	intent            journal.Entry
 }
 
@@ -215,14 +216,8 @@ var (
 func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) error {
 	m, plan := u.m, u.plan
 	source, err := kafkaread.Topics(ctx, m.cfg.Source.Admin)
-	validation, errWorker := u.connect.Validate(ctx, mm2config.SourceClass, u.wanted)
-	if u.wanted["connector.class"] != u.old["connector.class"] {
-		errWorker = nil // the change itself is refused
-	}
-	if err := cmp.Or(err, errWorker); err != nil {
-		return err
-	}
-	if err := errors.Join(
+	if err := cmp.Or(
+		err,
 		m.checkClusterID(ctx, "source", m.cfg.Source, plan.Body.Source.ID),
 		m.checkClusterID(ctx, "target", m.cfg.Target, plan.Body.Target.ID),
 	); err != nil {
@@ -240,12 +235,20 @@ func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) err
 			u.intent.OtherTopics[source.Topics[topic].ID.String()] = len(source.Topics[topic].Partitions)
 		}
 	}
-	u.topics, u.intent.Topics = slices.Concat(copiedBefore, u.Added), u.Added
+	u.intent.Topics = u.Added
+	u.topics = slices.Concat(copiedBefore, u.Added)
+	targets := map[string]string{}
+	for _, topic := range u.topics {
+		targets[topic], _ = preflight.TargetTopic(u.wanted, topic) // config/replication-policy reports the error
+	}
+	u.delivery = m.deliveryRequest(ctx, targets, plan.Body.Isolation)
 
 	probe := m.probe(u.topics)
 	probe.Connect = withConfig{m.cfg.Connect, u.wanted}
 	facts := probe.Survey(ctx)
-	facts.Surroundings.KnownKeys = offsetmap.Known(validation.Keys)
+	if validation, err := u.connect.Validate(ctx, mm2config.SourceClass, u.wanted); err == nil { // the worker also validates the write
+		facts.Surroundings.KnownKeys = offsetmap.Known(validation.Keys)
+	}
 	facts.Resource = m.withResource(ctx, preflight.Facts{Connector: offsetmap.Known(connectrest.ConnectorInfo{Config: u.live})}).Resource
 	found := preflight.Judge(facts, preflight.Question{Attestations: plan.Body.Attestations}).Findings
 	found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !u.concerns(f) })
@@ -268,27 +271,29 @@ func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) err
 	}
 
 	measured, stored, _ := u.positions(facts) // other findings report what is not known
-	hasRecords, hasOffsets := map[string]bool{}, map[string]bool{}
-	for tp, p := range measured {
-		hasRecords[tp.Topic] = hasRecords[tp.Topic] || p.TargetEnd != firstOffset()
-		hasOffsets[tp.Topic] = hasOffsets[tp.Topic] || !stored[tp].IsNone()
-	}
 	copiedNow := selectedTopics(plan, u.live, source)
-	for _, topic := range u.Added {
-		resumes := slices.Contains(u.past.AddedTopics, topic) && hasRecords[topic] && hasOffsets[topic] // after a failed update
+	for tp, p := range measured {
+		hasRecords, hasOffset := p.TargetEnd != firstOffset(), !stored[tp].IsNone()
+		resumes := hasRecords && hasOffset && slices.Contains(u.past.AddedTopics, tp.Topic) // after a failed update
 		switch {
-		case resumes, slices.Contains(copiedNow, topic):
-		case hasRecords[topic]:
-			unsafe(topic, "the target topic %s already has records, and a copy from the start would duplicate them", u.targetOf(topic))
-		case hasOffsets[topic]:
-			unsafe(topic, "the connector has stale offsets of this topic, and would skip the records before them: "+
-				"remove them with PATCH /connectors/%s/offsets while the connector is STOPPED", m.cfg.Connector)
+		case resumes, !slices.Contains(u.Added, tp.Topic), slices.Contains(copiedNow, tp.Topic):
+		case hasRecords:
+			unsafe(tp.String(), "the target topic %s already has records, and a copy from the start would duplicate them", p.TargetTopic)
+		case hasOffset:
+			unsafe(tp.String(), "the connector has stale offsets of this topic, and would skip the records before them: "+
+				"remove them through Connect's REST API while the connector is STOPPED")
 		}
 	}
 
 	found = offsetmap.Accept(found, waivers)
-	u.intent.Accepted = slices.DeleteFunc(slices.Clone(found), func(f offsetmap.Finding) bool { return f.Accepted == nil })
-	return cmp.Or(ctx.Err(), preflight.Blocked(found))
+	for _, f := range found {
+		if f.Accepted != nil {
+			u.intent.Accepted = append(u.intent.Accepted, f)
+		} else if f.Severity == offsetmap.Warn && slices.Contains(u.keys, f.Scope) { // such as an unknown key
+			m.log.WarnContext(ctx, "check the new config", "detail", f.Detail)
+		}
+	}
+	return preflight.Blocked(found)
 }
 
 // concerns reports whether a finding of a plan's checks also counts against the update.
@@ -316,16 +321,11 @@ func selectedTopics(plan *offsetmap.Plan, config connectrest.Config, source kafk
 	})
 }
 
-func (u *updater) targetOf(topic string) string {
-	name, _ := preflight.TargetTopic(u.wanted, topic) // config/replication-policy reports the error
-	return name
-}
-
 // positions returns the measurements and Connect's offsets that the facts have.
 func (u *updater) positions(facts preflight.Facts) (measuredByPartition, history.Offsets, error) {
 	all, _ := facts.Stored.Get()
 	stored, errStored := mirrorOffsets(u.plan.Body.Connector.SourceAlias, all)
-	measured, err := facts.Measured(u.targetOf)
+	measured, err := facts.Measured(u.delivery.TargetTopic)
 	return measured, stored.Offsets, cmp.Or(err, facts.Target.Err(), facts.Stored.Err(), errStored)
 }
 
@@ -393,7 +393,6 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 	m := u.m
 	m.log.InfoContext(ctx, LogWait, "for", "the tasks to copy with the new config", "duration", m.startWait, "limit", true)
 	probe := m.probe(u.topics)
-	probe.ResolveSource = nil
 	var last measuredByPartition
 	var since time.Time
 	grown := map[offsetmap.TopicPartition]int{}
@@ -401,14 +400,16 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 		if failed, err := u.checkTasks(ctx); err != nil {
 			return failed && failFast, err
 		}
-		since = cmp.Or(since, m.now())
+		waited := last != nil && m.now().Sub(since) >= idlePatience
 		now, stored, err := u.positions(probe.Observe(ctx))
 		if err != nil {
 			return false, err
 		}
+		since = cmp.Or(since, m.now())
 		copies := false
-		request := m.deliveryRequest(ctx, map[string]string{}, u.plan.Body.Isolation)
-		request.TargetTopic, request.From, request.Ranges = u.targetOf, history.Ends{}, map[offsetmap.TopicPartition]offsetmap.Range{}
+		request := u.delivery
+		request.From = history.Ends{}
+		request.Ranges = map[offsetmap.TopicPartition]offsetmap.Range{}
 		for tp, p := range now {
 			if n, _ := p.TargetEnd.Sub(last[tp].TargetEnd); n > 0 && !engine.MayMove(u.plan, tp.String()) {
 				grown[tp]++
@@ -422,7 +423,7 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 			}
 		}
 		last, u.Copied = now, len(grown) > 0
-		if !copies && m.now().Sub(since) < idlePatience {
+		if !copies && !waited {
 			return false, errors.New("the tasks have only just started")
 		}
 		err = u.checkCopied(ctx, request)

@@ -109,6 +109,11 @@ func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOpti
 		w := &watcher{m: m, plan: plan, o: o}
 		p, err := w.watch(ctx)
 		m.notifyProof(ctx, p)
+		if p != nil {
+			if keys, _ := m.configDrift(ctx, plan, m.readJournal(ctx)); len(keys) > 0 {
+				m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", m.cfg.Connector, "detail", describeDrift(keys))
+			}
+		}
 		return p, w.record(ctx, p, err)
 	})
 }

@@ -287,7 +287,8 @@ func TestAWaveThatWouldChangeOthersStopsNothing(t *testing.T) {
 		"another alias":     {map[string]string{"source.cluster.alias": "old"}, []string{"offsets/foreign old", "widen/other-setting source.cluster.alias"}},
 		"another setting":   {map[string]string{"producer.override.linger.ms": "100"}, []string{"widen/other-setting producer.override.linger.ms"}},
 		"the first is left": {map[string]string{"topics": "pay"}, []string{"config/topics-unselected orders"}},
-		"more tasks alone":  {map[string]string{"tasks.max": "3"}, nil},
+		"more tasks too":    {map[string]string{"tasks.max": "3"}, nil},
+		"more tasks alone":  {map[string]string{"tasks.max": "3", "topics": "orders"}, []string{"widen/other-setting tasks.max"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -12,7 +12,7 @@ import (
 )
 
 // DryRunUpdate compares the running connector with the config in the migration's files, checks the difference,
-// and returns it with a digest for [Workspace.Update]. It changes nothing. The result is never nil, and the errors
+// and returns it with a digest for [Workspace.Update]. It changes nothing. The errors
 // are those of [migration.Migration.Update]. A migration that is not cut over, or is rolled back, is no error.
 func (w *Workspace) DryRunUpdate(ctx context.Context) (*migration.Update, error) {
 	return w.update(ctx, nil)
@@ -25,18 +25,14 @@ func (w *Workspace) Update(ctx context.Context, approval migration.Approval) (*m
 }
 
 func (w *Workspace) update(ctx context.Context, approval *migration.Approval) (*migration.Update, error) {
-	s := w.session()
-	plan, err := w.Plan()
-	if err == nil {
-		err = s.Dial(ctx)
-	}
-	if err == nil {
-		return s.Steps.Update(ctx, plan, approval, s.Waivers(config.OfCutover)...)
-	}
+	s, plan, err := w.planned(ctx)
 	if errors.Is(err, ErrNoPlan) {
-		err = nil
+		return &migration.Update{State: migration.UpdateNotCopying, Digest: "none"}, nil
 	}
-	return &migration.Update{State: migration.UpdateNotCopying, Digest: "none"}, err
+	if err != nil {
+		return nil, err
+	}
+	return s.Steps.Update(ctx, plan, approval, s.Waivers(config.OfCutover)...)
 }
 
 // DryRunUpdate calls [Workspace.DryRunUpdate] for each migration. It also returns one digest for all differences

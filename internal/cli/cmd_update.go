@@ -3,13 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
-	"strings"
+	"slices"
+	"text/template"
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -35,12 +34,7 @@ nothing and exits with status 0, so a pipeline can run it on every commit. If -f
 directory, one digest covers all differences that are not refused. They are applied one
 after another, up to the first that fails.`,
 		"{program} -f migration.yaml watch",
-		func(ctx context.Context) error {
-			if a.isSet {
-				return a.updateSet(ctx, approval)
-			}
-			return a.update(ctx, approval)
-		})
+		func(ctx context.Context) error { return a.update(ctx, approval) })
 	cmd.Example = "  {program} -f migrations update --dry-run\n  {program} -f migrations update --approve sha256:..."
 	flags := cmd.Flags()
 	flags.Bool("dry-run", false, "only show the difference and its digest, which is the default")
@@ -50,79 +44,66 @@ after another, up to the first that fails.`,
 	return cmd
 }
 
-func (a *app) update(ctx context.Context, approval migration.Approval) error {
-	s, err := a.openFiles()
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	var u *migration.Update
-	if approval.Digest == "" {
-		u, err = workspaceOf(s).DryRunUpdate(ctx)
-	} else {
-		u, err = workspaceOf(s).Update(ctx, approval)
-	}
-	if err != nil {
-		return err
-	}
-	return a.printUpdates(u, u.Digest, []workspace.Result[*migration.Update]{{Name: s.Connector.Name, Value: u}})
+// updateDocument is the output of update, for a directory and for one migration.
+type updateDocument struct {
+	Digest     string                              `json:"digest,omitempty"`
+	Migrations []resultDocument[*migration.Update] `json:"migrations"`
 }
 
-func (a *app) updateSet(ctx context.Context, approval migration.Approval) (err error) {
+const updatePage = `{{range .Migrations}}{{.Name}}: {{if .Error}}not updated
+{{else}}{{with .Result}}
+{{- if eq .State "not-copying"}}nothing to update: it is not cut over, is rolled back, or is stopped for a wave
+{{else if eq .State "unchanged"}}no difference
+{{else if eq .State "pending"}}to be updated
+{{else if .Copied}}updated, and the tasks copy with the new config
+{{else}}updated, and the tasks run; the source is idle, so no copy was seen
+{{end}}
+{{- range .Changes}}  {{.Key}}	{{printf "%q -> %q" .Old .New}}
+{{end}}
+{{- range .Drift}}  changed on the connector without an approval: {{.}}
+{{end}}
+{{- range .Added}}  new topic {{.}}: it is copied from its first record, and a rollback does not return it to Flink
+{{end}}{{end}}{{end}}{{end}}
+{{- with .Digest}}digest {{.}}
+{{end}}`
+
+func (a *app) update(ctx context.Context, approval migration.Approval) (err error) {
 	var results []workspace.Result[*migration.Update]
 	var digest string
-	if approval.Digest == "" {
+	switch {
+	case !a.isSet:
+		s, err := a.openFiles()
+		if err != nil {
+			return err
+		}
+		defer s.Close()
+		var u *migration.Update
+		if approval.Digest == "" {
+			u, err = workspaceOf(s).DryRunUpdate(ctx)
+		} else {
+			u, err = workspaceOf(s).Update(ctx, approval)
+		}
+		if err != nil {
+			return err
+		}
+		results = append(results, workspace.Result[*migration.Update]{Name: s.Connector.Name, Path: a.file, Value: u})
+		digest = u.Digest
+	case approval.Digest == "":
 		results, digest, err = a.set().DryRunUpdate(ctx)
-	} else {
+	default:
 		results, err = a.set().Update(ctx, approval)
 	}
-	explainEach(a, a.errs, results)
-	document := struct {
-		Digest     string                              `json:"digest,omitempty"`
-		Migrations []resultDocument[*migration.Update] `json:"migrations"`
-	}{digest, documentsOf(a, results)}
-	return cmp.Or(err, a.printUpdates(document, digest, results))
-}
-
-var updateStates = map[migration.UpdateState]string{
-	migration.UpdateNotCopying: "nothing to update: it is not cut over, is rolled back, or is stopped for a wave",
-	migration.UpdateUnchanged:  "no difference",
-	migration.UpdatePending:    "to be updated",
-	migration.UpdateApplied:    "updated",
-}
-
-// printUpdates prints the updates, and their digest unless it is empty.
-func (a *app) printUpdates(document any, digest string, results []workspace.Result[*migration.Update]) error {
-	pending := false
-	err := a.printValue(document, func(w io.Writer) {
-		for _, r := range results {
-			u, state := cmp.Or(r.Value, &migration.Update{}), "not updated"
-			if r.Err == nil {
-				state = updateStates[u.State]
-				pending = pending || u.State == migration.UpdatePending
-			}
-			fmt.Fprintf(w, "%s: %s\n", escape.Name(r.Name), state)
-			for _, c := range u.Changes {
-				fmt.Fprintf(w, "  %s\t%q -> %q\n", escape.Name(c.Key), c.Old, c.New)
-			}
-			list := func(label string, names []string) {
-				if len(names) > 0 {
-					fmt.Fprintf(w, "  %s: %s\n", label, strings.Join(escape.Names(names), ", "))
-				}
-			}
-			list("changed on the connector without an approval", u.Drift)
-			list("new topics, copied from their first record and not returned to Flink by a rollback", u.Added)
-			if u.State == migration.UpdateApplied {
-				fmt.Fprintln(w, either(u.Copied, "  the tasks copy with the new config", "  the tasks run with the new config; the source is idle, so no copy was seen"))
-			}
-		}
-		if digest != "" {
-			fmt.Fprintln(w, "digest", digest)
-		}
+	document := updateDocument{digest, documentsOf(a, results)}
+	printErr := a.printValue(document, func(w io.Writer) {
+		_ = template.Must(template.New("").Parse(updatePage)).Execute(w, document) // w keeps its own errors
 	})
-	if pending && digest != "" {
-		a.note("note: the tasks restart. A task that cannot commit its offsets first duplicates records, which the next proof counts")
+	explainEach(a, a.errs, results)
+	isPending := func(r workspace.Result[*migration.Update]) bool {
+		return r.Err == nil && r.Value.State == migration.UpdatePending
+	}
+	if approval.Digest == "" && slices.ContainsFunc(results, isPending) {
+		a.note("note: the tasks will restart. A task that cannot commit its offsets first duplicates records, which count against the next proof's limit")
 		a.next("update", "--approve", digest)
 	}
-	return err
+	return cmp.Or(err, printErr)
 }

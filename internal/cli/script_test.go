@@ -490,7 +490,7 @@ func lookPath(ts *testscript.TestScript, name string) (string, error) {
 }
 
 var (
-	planDigest = regexp.MustCompile(`(?m)^(?:plan|draft) +(sha256:[0-9a-f]{64})$`)
+	planDigest = regexp.MustCompile(`(?m)^(?:plan|draft|digest) +(sha256:[0-9a-f]{64})$`)
 	backupKept = regexp.MustCompile(`saved in (/.*offsets-[0-9a-f]{12}\.json)`)
 	varying    = []struct {
 		form *regexp.Regexp

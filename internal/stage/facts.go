@@ -39,6 +39,8 @@ type Live struct {
 	Stalls []string
 	// Unread is true if a server is down that the stage depends on. Observed then has only the journal and the connector.
 	Unread bool
+	// ToUpdate says why the running connector needs an update. It is empty if it needs none.
+	ToUpdate []string
 	// Unproven lists the partitions that were added after the start, and that no proof has compared.
 	Unproven []offsetmap.TopicPartition
 	// Skipped describes each topic that matches the connector's pattern and is never copied. SkippedRecords

@@ -31,7 +31,7 @@ func Of(f Facts) Status {
 
 	s := j.stage()
 	s.Blockers = j.blockers(s.Goal)
-	s.Why = slices.Concat(f.Live.Disruptions, s.Why, f.Live.Skipped, j.notes(s))
+	s.Why = slices.Concat(f.Live.Disruptions, s.Why, f.Live.Skipped, f.Live.ToUpdate, j.notes(s))
 	s.Next = j.next(s)
 	s.IdleSince = j.idleSince(s)
 	return s
@@ -374,6 +374,8 @@ func (j *judge) next(s Status) Step {
 		return step("rollback", "roll back now: records before the connector's offset may never be copied")
 	case j.disrupted():
 		return step("watch", "after you fix what disrupts the cutover; or roll back")
+	case len(j.Live.ToUpdate) > 0:
+		return step("update --dry-run", "to review the difference in the connector's config; the connector keeps copying")
 	case s.Failure == FailureConnector:
 		return step("watch", "first fix the cause and restart what failed with "+
 			"`curl -X POST <WORKER>/connectors/<CONNECTOR>/restart?includeTasks=true&onlyFailed=true`; or roll back")
