@@ -56,9 +56,6 @@ func (m *Migration) configDrift(ctx context.Context, plan *offsetmap.Plan, past 
 		return nil, []string{"an update is in progress, or was interrupted"}
 	}
 	info, err := m.connectorInfo(ctx)
-	if err == nil && len(m.unapprovedKeys(plan, h, info.Config)) > 0 { // a shared answer may be older than the journal
-		info, err = m.cfg.Connect.Connector(ctx, m.cfg.Connector)
-	}
 	if err != nil {
 		return nil, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
@@ -107,8 +108,6 @@ type Status struct {
 	// LastProof is the outcome of the plan's last proof, and LastProofAt is its time. Both are zero without one.
 	LastProof   string    `json:"lastProof,omitempty"`
 	LastProofAt time.Time `json:"lastProofAt,omitzero"`
-	// DriftedKeys lists the keys in which the running connector's config differs from the approved one, sorted.
-	DriftedKeys []string `json:"driftedKeys,omitempty"`
 	// Down describes each server that the migration needs, and that has not answered within seconds.
 	// Only package workspace sets it.
 	Down []string `json:"down,omitempty"`
@@ -316,7 +315,7 @@ func (r *statusReading) readConnector(ctx context.Context) {
 // Err returns nil if the migration can continue. Otherwise the error wraps:
 //
 //   - [ErrNotKnown] if state that the next step needs could not be read, or if [Status.Down] is not empty;
-//   - [ErrDrift] if the plan cannot continue as it is;
+//   - [ErrDrift] if the plan cannot continue as it is, or if [Status.DriftedKeys] is not empty;
 //   - [ErrDisrupted] if [Status.Disruptions] is not empty;
 //   - [ErrProofFailed], [ErrNoProgress] or [ErrTooManyDuplicates] in [StageFailed].
 func (s *Status) Err() error {
@@ -344,6 +343,8 @@ func (s *Status) stageErr() error {
 		return fmt.Errorf("the stage of the migration %w: %s", ErrNotKnown, why)
 	case s.Stage == StageSuperseded || s.Stage == StageDrifted || s.Stage == StageConflict:
 		return fmt.Errorf("the live state %w: %s", ErrDrift, why)
+	case len(s.DriftedKeys) > 0:
+		return hint.Next(restapi.WithText(ErrDrift, describeDrift(s.DriftedKeys)), hint.ReviewUpdate)
 	case len(s.Against) == 0:
 		return nil
 	case onlyUnchecked:

@@ -139,7 +139,9 @@ func (s *service) apply() *migration.Update {
 func (s *service) wantStatus(next string, drift ...string) {
 	s.t.Helper()
 	status, err := s.open().Status(s.t.Context())
-	s.must(errors.Join(err, status.Err()))
+	if s.must(err); (status.Err() != nil) != (drift != nil) {
+		s.t.Errorf("the status has the error %v, want one only for drifted keys", status.Err())
+	}
 	if got := strings.Join(status.Next.Command, " "); got != next || !slices.Equal(status.DriftedKeys, drift) {
 		s.t.Errorf("status advises %q with the drifted keys %q, want %q with %q: %q", got, status.DriftedKeys, next, drift, status.Why)
 	}
