@@ -59,6 +59,9 @@ func (r *statusReading) jobIsListed(ctx context.Context) bool {
 
 // jobIsGone reports whether Flink's first answer makes it needless to ask about a job that was replaced.
 func (r *statusReading) jobIsGone(ctx context.Context) bool {
+	if r.m.operator != nil { // its resource can show a restart too
+		return false
+	}
 	listSuffices := r.m.servers.Connector != nil && r.past.Stop != nil // the journal has the job's name
 	return r.m.servers.FlinkErr != nil || listSuffices && !r.jobIsListed(ctx)
 }

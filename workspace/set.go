@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -53,10 +54,13 @@ func (s Set) open() ([]member, error) {
 		m := s.locate(entry.Name())
 		// A file next to the migrations is no directory, which is not reported as a missing file.
 		if _, err := os.Lstat(m.Path); err == nil || errors.Is(err, fs.ErrPermission) {
-			m.Value, m.Err = Open(m.Path, s.optionsOf(m.Name))
 			members = append(members, m)
 		}
 	}
+	parallel.Each(len(members), runtime.GOMAXPROCS(0), func(i int) {
+		m := &members[i]
+		m.Value, m.Err = Open(m.Path, s.optionsOf(m.Name))
+	})
 	return members, nil
 }
 

@@ -36,6 +36,9 @@ func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool)
 		if err != nil {
 			return nil, nil, err
 		}
+		if servers.Connector != nil && status.Topics != nil && status.Failure == "" { // the plan is the one that is copying
+			return status, plan, nil
+		}
 	}
 }
 
@@ -50,8 +53,10 @@ func (s *Session) filesFor(plan *offsetmap.Plan, past *history.View, inSet bool)
 	_, f.Rehearsed = Rehearsed(s.Migration)
 	_, f.RestartAttested = s.Acceptance[migration.AcceptRestart]
 	f.DraftValid = s.validDraft(past.Draft) != nil
-	if approved := s.validDraft(past.StopRequest); approved != nil {
-		f.ApprovalValid = !past.StoppedFor(plan) || approved.Difference(plan.Body) == ""
+	if !past.IdleSince.IsZero() { // the approval matters only in the pause
+		if approved := s.validDraft(past.StopRequest); approved != nil {
+			f.ApprovalValid = !past.StoppedFor(plan) || approved.Difference(plan.Body) == ""
+		}
 	}
 	if plan == nil {
 		return f
