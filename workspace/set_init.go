@@ -110,11 +110,13 @@ func (run *setInit) prepare(ctx context.Context, flinks []string) error {
 			"[[Setup.Flink, ||]]{set:Setup.Job}, {set:Setup.FlinkResource}, {set:Setup.Connector}, {set:Setup.ConnectorResource}, {set:Setup.Rename}, " +
 			"{set:Setup.TopicPattern}, {set:Setup.Naming}, {set:Setup.Group}, [[Setup.SourceCluster||--cluster]] or {set:Setup.Savepoint}")
 	}
-	s.Flink = flinks[0]
 	s.Job = "any"
-	n := newInitializer("", s, run.o)
-	if err := n.check(); err != nil {
-		return err
+	var n *initializer
+	for _, s.Flink = range flinks { // a malformed URL could show its password in a result
+		n = newInitializer("", s, run.o)
+		if err := n.check(); err != nil {
+			return err
+		}
 	}
 	workers, err := n.ImpatientWorkers(n.m.Connect)
 	if err != nil {

@@ -1,6 +1,7 @@
 package workspace_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -16,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -258,6 +260,61 @@ func TestSetInit_DoesNotGuessWhichJobWritesATopic(t *testing.T) {
 		e.CreateTopic(west.Cluster, "orders")
 		initAll(t, e, e.Setup(), []string{east.URL, addReader(t, e, "west", west).URL}, "east: no migration: job", "west: no migration: job "+east.JobID())
 	})
+}
+
+func TestSetInit_ListsJobsWithoutKafkaAndTakesNoSavepointOfThem(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	job := func(digit, name, state string) string {
+		return fmt.Sprintf(`"jid": %q, "name": %q, "state": %q, "start-time": 1700000000000`, strings.Repeat(digit, 32), name, state)
+	}
+	flink := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		switch {
+		case r.Method != http.MethodGet:
+			t.Errorf("got %s %s, want only reads", r.Method, r.URL)
+		case strings.HasSuffix(r.URL.Path, "/metrics"):
+			fmt.Fprint(w, `[{"id": "numRecordsIn"}]`)
+		default:
+			fmt.Fprintf(w, `{"flink-version": "1.20.3", "refresh-interval": 20, "taskmanagers": [], "jobs": [{%s}, {%s}, {%s}], %[1]s, "plan": {"nodes": []},
+				"vertices": [{"id": "a", "name": "Source: Files -> Sink: Print", "parallelism": 1}]}`,
+				job("1", "files", "RUNNING"), job("2", "looping", "RESTARTING"), job("3", "ended", "FINISHED"))
+		}
+	}))
+	defer flink.Close()
+	initAll(t, e, e.Setup(), []string{flink.URL},
+		"files: no migration: Flink's metrics do not show which Kafka partitions", "looping: no migration: the Flink job is not running")
+	requireEntries(t, e.Set.Dir, "shared.yaml")
+}
+
+// A fixedResource is a Kubernetes API that has one resource, and that can only be read.
+type fixedResource struct {
+	kube.API
+	json string
+}
+
+func (f fixedResource) Get(context.Context, kube.Ref) ([]byte, error) { return []byte(f.json), nil }
+
+func (fixedResource) Context() string { return "" }
+
+func TestSetInit_RecognizesAJobByItsResource(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	flink, path := e.AddMigration("orders")
+	e.Edit(path, `job: "`+flink.JobID()+`"`, "resource: flink/flinkdeployment/orders")
+	e.Set.Options.Kubernetes = func(string) (kube.API, error) {
+		return fixedResource{json: `{"spec": {"job": {"state": "running"}}, "status": {"jobStatus": {"jobId": "` + flink.JobID() + `"}}}`}, nil
+	}
+	initAll(t, e, e.Setup(), []string{flink.URL}, "orders: the migration exists")
+}
+
+func TestSetInit_RefusesAMalformedURLWithoutItsPassword(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	results, err := e.Set.Init(t.Context(), e.Setup(), e.Worker.URL, "li:secret@127.0.0.1")
+	if results != nil || migration.ExitStatus(err) != 2 || strings.Contains(err.Error(), "secret") {
+		t.Errorf("got %+v and %v, want only a usage error, without the password", results, err)
+	}
 }
 
 func TestSetInit_RefusesASetupOfOneJob(t *testing.T) {
