@@ -148,6 +148,21 @@ func TestSet_Status_HasARowForEachMigration(t *testing.T) {
 		}
 		busyJob.Cancel()
 	})
+	t.Run("a change behind the journal is named", func(t *testing.T) {
+		workers, _ := connectrest.New(e.Worker.URL)
+		config, err := workers.Config(t.Context(), "busy")
+		if err != nil {
+			t.Fatal(err)
+		}
+		config["producer.override.linger.ms"] = "7"
+		if _, err := workers.ReplaceConfig(t.Context(), "busy", config); err != nil {
+			t.Fatal(err)
+		}
+		rows, _ := statusRowsOf(t, e)
+		if row := rows["busy"]; !errors.Is(row.Err, migration.ErrDrift) || strings.Join(row.Value.DriftedKeys, " ") != "producer.override.linger.ms" {
+			t.Errorf("want a drift in only that key: %q, %v", row.Value.DriftedKeys, row.Err)
+		}
+	})
 	t.Run("only a server that is down is named", func(t *testing.T) {
 		check := func(name string, want ...string) {
 			t.Helper()
