@@ -178,6 +178,6 @@ func keepArchive(s *session.Session, path string, next []byte) error {
 	if err := localfs.Copy(name, path); err != nil {
 		return err
 	}
-	s.Notef("%s is saved as %s", what, name)
+	s.Notef("note: %s is saved as %s", what, name)
 	return nil
 }

@@ -101,7 +101,7 @@ func (w *Workspace) stopMethod() string {
 // Cutover ends at the first migration that fails, whose result has the error of [Workspace.Cutover]. An idle
 // source is no failure: its result has no error, and the stage [migration.StageStarted]. A migration that was
 // cut over earlier, and that this call has not checked again, has that stage too, but no plan. A result
-// without a value and an error means that the job was not stopped.
+// without a value and an error means that the job was not stopped. If none has failed, Cutover ends with [Set.Report].
 //
 // After a failure or a kill, call Cutover again with the same approval. It first continues the job that is in
 // its pause, and does not repeat a proof that has passed. While it runs, other calls for the directory fail.
@@ -147,7 +147,10 @@ func (s Set) Cutover(ctx context.Context, o CutoverOptions) ([]Result[*CutoverRe
 			c.replace(ctx, jobsAtOnce, batch...)
 		}
 	}
-	return c.results, failure(c.results)
+	if err = failure(c.results); err == nil { // the report of a failure must not wait for the servers
+		_, _ = s.Report(ctx) // it also fails for a broken file that was not approved
+	}
+	return c.results, err
 }
 
 // openLocked is open for a cutover, which needs migrations, and the lock of the set.
@@ -225,7 +228,8 @@ func (c *setCutover) run(ctx context.Context, m member, job []member) {
 	// An application cluster reports its savepoint only once, so after a kill only a sibling's journal may have it.
 	for _, sibling := range job {
 		other := sibling.Value.history()
-		if own.StopState == history.StopPending && other.StopState == history.StopDone && other.Stop.Stop.ID == own.Stop.Stop.ID {
+		finished := own.StopState == history.StopPending && other.StopState == history.StopDone && other.Stop.Stop.ID == own.Stop.Stop.ID
+		if finished && own.Stop.Stop.Application {
 			o.Savepoint = other.Stop.Stop.Savepoint
 		}
 	}

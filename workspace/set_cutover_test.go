@@ -9,7 +9,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
@@ -163,6 +165,9 @@ func TestSet_Cutover_PausesOneJobAtATime(t *testing.T) {
 	if err != nil || !blocked.Running() {
 		t.Errorf("error %v, blocked job runs: %t; want no error, and a running job", err, blocked.Running())
 	}
+	if _, err := os.Stat(filepath.Join(e.Set.Dir, "state", "index.html")); err != nil {
+		t.Errorf("want the index page: %v", err)
+	}
 	events.wantOrder(t, "c ended preflight", eventOf("a", journal.OpCreate, journal.PhaseBegin))
 	events.wantOrder(t, "c ended create",
 		eventOf("a", journal.OpStopJob, journal.PhaseBegin), "a ended watch",
@@ -228,6 +233,25 @@ func TestSet_Cutover_StopsNoJobUnlessTheApprovalIsIntact(t *testing.T) {
 	refuses("a changed config", o, migration.ExitDrift)
 	e.Edit(path, "\nflink:\n", "\nflink: [\n")
 	refuses("a file that is broken since", o, 2)
+}
+
+func TestSet_Cutover_StopsNoJobWhoseDraftHasExpiredWhileItWaited(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	flink, _ := e.AddMigration("a")
+	o := approveSet(t, e)
+	var late atomic.Int64
+	events := observeSet(e)
+	events.after = func(event string) {
+		if event == "a ended create" {
+			late.Store(int64(25 * time.Hour))
+		}
+	}
+	now := func() time.Time { return time.Now().Add(time.Duration(late.Load())) }
+	e.Set.Options.Steps = append(e.Set.Options.Steps, migration.WithClock(now, nil))
+	if _, err := e.Set.Cutover(t.Context(), o); !errors.Is(err, migration.ErrApproval) || !flink.Running() {
+		t.Errorf("error %v, job runs: %t; want an expired approval, and a running job", err, flink.Running())
+	}
 }
 
 // addTwoSinks adds a job that copies orders to two topics, and its migrations a and b.

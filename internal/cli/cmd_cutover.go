@@ -322,6 +322,7 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 	if why != "" {
 		fmt.Fprintln(w, why)
 	}
+	printEach(w, tables.SinkLines(b, jobgraph.Together))
 	printCaveats(w, done)
 }
 
@@ -355,7 +356,7 @@ func verdictOf(done *workspace.CutoverResult) string {
 
 // printCaveats names the parts of the job that nothing replaces, and the findings that the approver has not seen.
 func printCaveats(w io.Writer, done *workspace.CutoverResult) {
-	for _, part := range append(done.NotReplaced(), tables.SinkLines(done.Plan.Body, jobgraph.Together)...) {
+	for _, part := range done.NotReplaced() {
 		tables.Line(w, part)
 	}
 	if found := done.NewFindings(); len(found) > 0 {

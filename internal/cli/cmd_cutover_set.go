@@ -60,6 +60,7 @@ func (a *app) dryRunSet(ctx context.Context) error {
 }
 
 func (a *app) cutoverSet(ctx context.Context, o workspace.CutoverOptions) error {
+	a.note("note: checking the approved jobs again, and creating their connectors")
 	results, failure := a.set().Cutover(ctx, o)
 	if results == nil {
 		return failure

@@ -57,3 +57,21 @@ func TestCutover_OfADirectory(t *testing.T) {
 		t.Errorf("status %d, want a failure without a digest, because only broken files are left:\n%s", status, out)
 	}
 }
+
+func TestDryRun_OfADirectoryNamesADeadClusterOnce(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	for _, name := range []string{"a", "b"} {
+		flink, _ := e.AddMigration(name)
+		e.Idle(name)
+		if err := flink.CatchUp(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	e.Target.Close()
+	out, _, status := typeIn(t, "-f "+e.Set.Dir+" cutover --dry-run")
+	wantInOutput(t, out, `^a, b:$`, `target/unknown`)
+	if status != 3 {
+		t.Errorf("status %d without a ready migration, want 3", status)
+	}
+}

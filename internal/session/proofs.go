@@ -22,7 +22,7 @@ func (s *Session) KeepProof(name string, proof *migration.Proof) (string, error)
 	}
 	kept, err := migration.ReplaceProof(path, proof)
 	if kept != "" {
-		s.Notef("the previous proof is saved as %s", kept)
+		s.Notef("note: the previous proof is saved as %s", kept)
 	}
 	return path, err
 }
