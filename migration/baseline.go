@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -251,10 +252,7 @@ func bucketsOf(contents map[string]string) map[string][]string {
 // changedSince returns the sorted names that were added, removed or changed. For a changed
 // bucket it names the bucket's current members, because it cannot tell which one changed.
 func changedSince(was journal.Fingerprints, now map[string]string) []string {
-	is := newFingerprints(now, was.Grouped).Of
-	both := maps.Clone(is)
-	maps.Copy(both, was.Of)
-	differ := slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(name string) bool { return is[name] == was.Of[name] })
+	differ := mm2config.ChangedKeys(newFingerprints(now, was.Grouped).Of, was.Of)
 	if !was.Grouped {
 		return differ
 	}

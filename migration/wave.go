@@ -177,7 +177,7 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 	}
 	info, _ := facts.Connector.Get()
 	past := m.readJournal(ctx)
-	onlySettings := len(added) == 0 && isCopying(past, plan) // an update applies them without a stop
+	onlySettings := len(added) == 0 && info.Config["topics"] == config["topics"] && isCopying(past, plan) // an update applies them without a stop
 	sameTargets := keepsTargets(maps.Keys(accountedTopics(plan)), info.Config, config)
 	for _, d := range facts.OtherConfig(config) {
 		selectsTopics := slices.Contains([]string{"topics", "topics.exclude", "topics.blacklist"}, d.Scope)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
@@ -61,9 +62,9 @@ func newService(t *testing.T, env *settest.Env, topic string) *service {
 	return s
 }
 
-func (s *service) cutOver(o ...workspace.Options) {
+func (s *service) cutOver() {
 	s.t.Helper()
-	w := s.open(o...)
+	w := s.open()
 	draft, err := w.DryRun(s.t.Context())
 	s.must(err)
 	s.cutover = migration.Approval{Digest: draft.Digest, By: "li"}
@@ -325,6 +326,9 @@ func TestUpdate_RefusesWhatLosesOrMisplacesRecords(t *testing.T) {
 	undo = s.edit("source.cluster.bootstrap.servers", other)
 	s.wantRefused("connect to cluster other-cluster")
 	undo()
+	s.Edit(s.path, "\nconnector:\n  name: ", "\nconnector:\n  name: another-")
+	s.edit("name", "another-orders")
+	s.wantRefused(`the plan is for connector "orders"`)
 }
 
 func TestUpdate_RestoresOrApprovesAChangeByHand(t *testing.T) {
@@ -340,6 +344,9 @@ func TestUpdate_RestoresOrApprovesAChangeByHand(t *testing.T) {
 	}
 	if c := s.syncCriterion(); len(c.Open) != 1 || !strings.HasSuffix(c.Open[0], " in "+codecKey) || !strings.Contains(c.Next, "update") {
 		t.Errorf("accept gives %+v, want only the changed key, and the advice to update", c)
+	}
+	if next := advice.Of(s.repeatCutover()).Next; !strings.Contains(next, "DryRunUpdate") {
+		t.Errorf("a repeated cutover advises %q, want the update", next)
 	}
 	if u := s.apply(); !slices.Equal(u.Drift, []string{codecKey}) || !maps.Equal(s.live(), planned) {
 		t.Errorf("the update gives %+v, want the planned config restored", u)
