@@ -275,7 +275,7 @@ func TestATopicThatMatchesAndIsNeverCopiedIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.proves(aMinute)
-	w.wantStatus(w.plan, migration.StageProven, "accept")
+	w.wantStatus(w.plan, migration.StageProven, "update --dry-run")
 }
 
 func TestInternalTopicsAndThoseThatTheJobLeftOutAreNotNamed(t *testing.T) {
@@ -528,9 +528,9 @@ func TestATopicFromBeforeTheStartIsComparedFromItsLogStart(t *testing.T) {
 	if one := addedIn(t, p, unselected); !errors.Is(err, migration.ErrNotProven) || one.Outcome != "unprovable" {
 		t.Errorf("%v, %+v", err, one)
 	}
-	w.wantStatus(w.plan, migration.StageRunning, "report")
+	w.wantStatus(w.plan, migration.StageRunning, "update --dry-run")
 	w.proves(resumed)
-	w.wantStatus(w.plan, migration.StageProven, "accept")
+	w.wantStatus(w.plan, migration.StageProven, "update --dry-run")
 }
 
 func TestRecordsThatExpiredInATopicFromAfterTheStartAreUnprovable(t *testing.T) {

@@ -146,7 +146,9 @@ func TestUpdate_WorksOnAJournalOfAnEarlierReleaseAndBeforeAWave(t *testing.T) {
 		t.Fatalf("got %+v and %v, want the drift in tasks.max", status, err)
 	}
 	_, err = with(map[string]string{"tasks.max": "3"}).Update(t.Context(), w.plan, nil)
-	w.wantRefused(err, migration.ExitBlocked, "connector/config")
+	if migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), "connector/config") {
+		t.Errorf("got %v, want connector/config, because the approved config is not known", err)
+	}
 	for _, changes := range []map[string]string{nil, {"tasks.max": "3"}} {
 		w.options = []migration.Option{migration.WithStartTimeout(time.Hour)} // the clock is simulated
 		_, err = w.approveUpdate(with(changes))

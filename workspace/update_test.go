@@ -326,7 +326,7 @@ func TestUpdate_RefusesWhatLosesOrMisplacesRecords(t *testing.T) {
 	undo = s.edit("source.cluster.bootstrap.servers", other)
 	s.wantRefused("connect to cluster other-cluster")
 	undo()
-	s.Edit(s.path, "\nconnector:\n  name: ", "\nconnector:\n  name: another-")
+	s.Edit(s.path, "\nconnector:\n  name: \"", "\nconnector:\n  name: \"another-")
 	s.edit("name", "another-orders")
 	s.wantRefused(`the plan is for connector "orders"`)
 }
