@@ -171,8 +171,8 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 	switch {
 	case p == nil:
 		return nil, verdict
-	case !w.isDue(o.For): // another process has taken over meanwhile
-		return nil, nil //nolint:nilnil // see above
+	case ctx.Err() != nil, !w.isDue(o.For): // the disruptions are unchecked, or another process has taken over meanwhile
+		return nil, ctx.Err()
 	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), isSaved(p, path):
 		return p, nil
 	}
@@ -186,11 +186,9 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 // isDue reports whether the connector should be copying for this plan, and not for a later wave, and
 // whether there is time left to follow.
 func (w *watcher) isDue(length time.Duration) bool {
-	if _, copying := w.past.CurrentRun(w.plan.Digest); !copying || w.past.Plan(w.plan.Digest).LaterWave {
-		return false
-	}
+	_, copying := w.past.CurrentRun(w.plan.Digest)
 	_, over := w.followDuration(length)
-	return over == nil
+	return copying && over == nil && !w.past.Plan(w.plan.Digest).LaterWave
 }
 
 // isSaved reports whether the proof in a file says all that matters of a later round. The records of
@@ -260,10 +258,13 @@ func (w *watcher) followDuration(given time.Duration) (time.Duration, error) {
 	if err != nil {
 		return 0, fmt.Errorf("%w: specify how long to keep comparing", err)
 	}
-	started := w.past.Plan(w.plan.Digest).Start.At // a plan that was resumed has a start record
-	left := started.Add(window).Sub(w.m.now())
+	start := w.past.Plan(w.plan.Digest).Start
+	if start == nil { // begin reports this
+		return 0, ErrNotProven
+	}
+	left := start.At.Add(window).Sub(w.m.now())
 	if left <= 0 {
-		return 0, fmt.Errorf("the rollback window of %s has passed since the start at %s: specify how long to keep comparing", window, started)
+		return 0, fmt.Errorf("the rollback window of %s has passed since the start at %s: specify how long to keep comparing", window, start.At)
 	}
 	return left, nil
 }

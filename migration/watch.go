@@ -138,6 +138,7 @@ type watcher struct {
 	finder        disruptionFinder
 	foreign       map[string]int64 // as in [history.Proofs]
 	hidden        map[offsetmap.TopicPartition]hiddenOffsets
+	source        kafkaread.Cluster // the topics that were last measured
 
 	// The fields below are set by refresh.
 	past       *history.View
@@ -354,12 +355,8 @@ func (w *watcher) findStalls(ctx context.Context, partitions []coveredPartition,
 	if err != nil {
 		return // the partitions stay pending, only without this explanation
 	}
-	source, err := kafkaread.Topics(ctx, w.m.cfg.Source.Admin, slices.Sorted(maps.Keys(lacking))...) // a shard has only some partitions
-	if err != nil {
-		return
-	}
 	for topic, name := range lacking {
-		text := preflight.MissingPartitions(info.Config, topic, len(source.Topics[topic].Partitions), len(target.Topics[name].Partitions))
+		text := preflight.MissingPartitions(info.Config, topic, len(w.source.Topics[topic].Partitions), len(target.Topics[name].Partitions))
 		if text == "" {
 			continue
 		}
@@ -525,10 +522,9 @@ func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
 
 // measure determines the range to compare in each partition. A recreated topic has no
 // record sequence to compare with.
-func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([]proof.Partition, error) {
+func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) (_ []proof.Partition, err error) {
 	topics := distinct(partitions, func(p coveredPartition) string { return p.Topic })
-	source, err := kafkaread.Topics(ctx, w.m.cfg.Source.Admin, topics...)
-	if err != nil {
+	if w.source, err = kafkaread.Topics(ctx, w.m.cfg.Source.Admin, topics...); err != nil {
 		return nil, err
 	}
 	ranges, err := kafkaread.Ranges(ctx, w.m.cfg.Source.Admin, topics...)
@@ -543,7 +539,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 		rg := ranges[p.TopicPartition]
 		end := readableEnd(w.plan, rg)
 		targetEnd := w.startEnds[p.TopicPartition]
-		switch id := source.Topics[p.Topic].ID; {
+		switch id := w.source.Topics[p.Topic].ID; {
 		case p.Added:
 			// No end offset was recorded before the first copy, so any target record may be a copy.
 			targetEnd = firstOffset()

@@ -255,3 +255,35 @@ func TestWatch_DoesNotJudgeAPlanOnceFlinkWritesAgain(t *testing.T) {
 	}
 	f.wantStatus(w, migration.StageHandedBack, 0)
 }
+
+// A round remembers few records, so it must tell a long replay from another producer by reading the logs again.
+func TestSetWatch_CountsALongReplayAsDuplicates(t *testing.T) {
+	f, _ := afterCutover(t, time.Hour)
+	f.StopLoad()
+	const records = 3000
+	f.must(f.Produce(t.Context(), records))
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	var last *migration.Proof
+	crashed := false
+	_, err := workspace.Set{Dir: filepath.Dir(filepath.Dir(f.path))}.Watch(ctx, workspace.WatchOptions{
+		Follow: &migration.FollowOptions{Every: 100 * time.Millisecond},
+		Rounds: func(all []migration.Round) {
+			switch last = all[0].Proof; {
+			case last == nil:
+			case last.Foreign+last.Missing+last.Altered+last.OutOfOrder > 0 || len(last.Disruptions) > 0:
+				t.Errorf("got %+v, want only duplicates", last)
+				cancel()
+			case !crashed && last.Outcome == "proven":
+				crashed = true
+				f.Worker.Kill()
+				f.must(f.Worker.Restart(ctx))
+			case last.Repeated == last.Records:
+				cancel()
+			}
+		},
+	})
+	if err != nil || last == nil || last.Repeated < records {
+		t.Errorf("got %+v and %v, want each record counted as a duplicate", last, err)
+	}
+}

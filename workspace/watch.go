@@ -72,7 +72,7 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	verdict = s.KeepVerdict(shardFile(statedir.Proof, o.Shard), proof, verdict)
 	status := migration.ExitStatus(verdict)
 	incomplete := status == migration.ExitNotProven || status == migration.ExitNoProgress
-	if incomplete && session.History(s.Dir).Plan(plan.Digest).LastRollbackDone {
+	if incomplete && proof.RolledBack {
 		// The usual advice to wait longer is wrong, because no more records will arrive.
 		verdict = hint.Next(verdict, "{run:status}, which shows whether the connector is still stopped: the plan was rolled back")
 	}

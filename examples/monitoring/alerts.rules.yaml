@@ -340,3 +340,11 @@ groups:
           summary: 'The process that watches the migrations makes no rounds'
           description: 'The last round was {{ $value | humanizeDuration }} ago. The alerts on migrations cannot fire.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorwatcherstopped
+      - alert: MirrorRecordsUnprovable
+        expr: 'sum by (namespace, job, migration) (flinkmm2_proof_records{state="unprovable"}) > 0'
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Records expired before they were compared'
+          description: 'Records that the proof cannot cover: {{ $value }}.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordsunprovable

@@ -1107,3 +1107,24 @@ tests:
       - eval_time: 45m
         alertname: ConnectRebalancesOften
         exp_alerts: []
+  - name: 'MirrorRecordsUnprovable: the proof began too late'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_proof_records{job="mm2",namespace="mm2",migration="orders",state="unprovable"}', values: '7x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorRecordsUnprovable
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'Records expired before they were compared'
+              description: 'Records that the proof cannot cover: 7.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordsunprovable'
+  - name: 'MirrorRecordsUnprovable: every record was compared'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_proof_records{job="mm2",namespace="mm2",migration="orders",state="unprovable"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorRecordsUnprovable
+        exp_alerts: []

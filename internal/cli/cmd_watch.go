@@ -265,7 +265,7 @@ func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdi
 	case verdict != nil:
 	case o.BeforeRestart:
 		a.next("watch", "--after-restart")
-	case proof.Shard != nil || session.History(a.read.State.Dir).Plan(proof.Plan).LastRollbackDone:
+	case proof.Shard != nil || proof.RolledBack:
 	case !proof.ReachesEnd():
 		a.next("watch")
 	default:
