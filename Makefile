@@ -97,6 +97,12 @@ bench-rehearsal: ## compare the pause that flinkmm2 rehearse reports with that o
 ordinary-jobs: ## run init and cutover on every kind of job, on Flink 1.13, 1.15, 1.20 and 2
 	@go test -tags slow,e2e ./internal/testing/onecommand -count=1 -v -timeout 60m -onecommand.all $(TESTFLAGS)
 
+all-jobs: ## cut over 20 jobs on three Flink clusters at once, then update, roll back and watch them (Java 17, Maven, micromamba, Prometheus)
+	@go test -C internal/testing/alljobs -tags slow,e2e -count=1 -v -timeout 30m -alljobs.twenty $(TESTFLAGS)
+
+bench-all-jobs: ## compare the cutover of 20 jobs and the status of 100 with those of one, and measure the memory of watching 100 (Linux)
+	@go test -C internal/testing/alljobs -tags slow,e2e -run '^$$' -bench '^BenchmarkAllJobs$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
+
 bench-rebalance: ## measure how long tasks pause when one of three workers is replaced, for each rebalance delay (Docker)
 	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 

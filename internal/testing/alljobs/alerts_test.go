@@ -1,0 +1,69 @@
+//go:build e2e
+
+package alljobs
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+// A prometheus scrapes the watching process every second, and evaluates the rule files of examples/monitoring as often.
+type prometheus struct {
+	t   testing.TB
+	url string
+}
+
+func startPrometheus(t testing.TB, target string) prometheus {
+	t.Helper()
+	rules, err := filepath.Abs("../../../examples/monitoring")
+	must(t, err)
+	dir := t.TempDir()
+	config := filepath.Join(dir, "prometheus.yaml")
+	must(t, os.WriteFile(config, fmt.Appendf(nil, `
+global: {scrape_interval: 1s, evaluation_interval: 1s}
+rule_files: [%q, %q]
+scrape_configs:
+  - {job_name: watch, static_configs: [{targets: [%q]}]}
+`, filepath.Join(rules, "recording.rules.yaml"), filepath.Join(rules, "alerts.rules.yaml"), target), 0o600))
+	address := freeAddress(t)
+	startDaemon(t, func(ctx context.Context) *exec.Cmd {
+		return exec.CommandContext(ctx, "prometheus", "--log.level=warn", "--config.file="+config, "--storage.tsdb.path="+dir, "--web.listen-address="+address)
+	})
+	p := prometheus{t, "http://" + address}
+	await(t, "Prometheus", func() bool {
+		_, err := call(t.Context(), http.MethodGet, p.url+"/-/ready")
+		return err == nil
+	})
+	return p
+}
+
+// query returns the labels of each series that an expression selects now.
+func (p prometheus) query(expression string) (series []string) {
+	p.t.Helper()
+	type answer struct {
+		Data struct {
+			Result []struct{ Metric map[string]string }
+		}
+	}
+	for _, r := range get[answer](p.t, p.url+"/api/v1/query?query="+url.QueryEscape(expression)).Data.Result {
+		series = append(series, fmt.Sprint(r.Metric))
+	}
+	slices.Sort(series)
+	return series
+}
+
+func (p prometheus) await(what, expression string) {
+	p.t.Helper()
+	await(p.t, what+": "+expression, func() bool { return len(p.query(expression)) > 0 })
+}
+
+// alerts selects the alerts whose condition holds, even if it has not held long enough for them to fire.
+// The workers' own metrics are not scraped here, so the alert about their absence is left out.
+const alerts = `ALERTS{alertname!="MirrorNoWorkers"}`
