@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"maps"
-	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
@@ -10,8 +9,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
 )
 
+// A checkFunc is the function of a check. A surveyFunc is one that needs the surroundings.
+type (
+	checkFunc  = func(*Case, *Reporter)
+	surveyFunc = func(*Case, *Surroundings, *Reporter)
+)
+
 // judges holds the functions of built-in checks by id. Package catalog has the rest of each check.
-type judges map[string]func(*Case, *Reporter)
+type judges map[string]checkFunc
 
 // builtIn holds the checks that [Judge] runs.
 var builtIn = join(
@@ -37,9 +42,9 @@ func join(groups ...judges) judges {
 
 // run returns the findings of the checks, in the order of their ids.
 func (js judges) run(c *Case) (findings []offsetmap.Finding) {
-	for _, id := range slices.Sorted(maps.Keys(js)) {
+	for id, judge := range inOrder(js) {
 		r := reporterOf(id)
-		js[id](c, r)
+		judge(c, r)
 		findings = append(findings, r.findings...)
 	}
 	return findings

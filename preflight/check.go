@@ -49,11 +49,11 @@ type Case struct {
 	// Values that several checks need, computed once.
 	policy     offsetmap.Fact[mm2config.Policy]
 	stored     offsetmap.Fact[connectrest.MirrorOffsets]
-	measured   map[offsetmap.TopicPartition]offsetmap.Measured // each source partition
-	leftOut    map[string]bool                                 // topics of the positions that no plan has
-	storedDiff offsetmap.Diff                                  // stored offsets compared with the migration's
-	connector  *lint.Connector                                 // see linted
-	byTopic    map[string][]startPosition                      // see startPositions
+	measured   byPartition[offsetmap.Measured] // each source partition
+	leftOut    map[string]bool                 // topics of the positions that no plan has
+	storedDiff offsetmap.Diff                  // stored offsets compared with the migration's
+	connector  *lint.Connector                 // see linted
+	byTopic    map[string][]startPosition      // see startPositions
 	// writers names, by target topic, another connector that keeps writing after the stop.
 	writers map[string]string
 }
@@ -167,7 +167,7 @@ func (r *Reporter) Unknown(scope string, why error) {
 
 // withConfig wraps a check that needs the connector's config. Without a config the check
 // is skipped, and connector/absent or connector/unknown blocks instead.
-func withConfig(judge func(*Case, mm2config.Settings, *Reporter)) func(*Case, *Reporter) {
+func withConfig(judge func(*Case, mm2config.Settings, *Reporter)) checkFunc {
 	return func(c *Case, r *Reporter) {
 		info, ok := c.Facts.Connector.Get()
 		if !ok {

@@ -39,8 +39,8 @@ var errNoNames = errors.New("the target topic names are unknown without the conn
 
 // deliverySurvey searches the target for the records around each position, if all facts
 // that the search needs are known. The tails are [DeliveryRequest.TargetTails].
-func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings, tails map[offsetmap.TopicPartition]Tail) {
-	s.Delivery = offsetmap.Absent[map[offsetmap.TopicPartition]Delivery]()
+func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings, tails byPartition[Tail]) {
+	setAbsent(&s.Delivery)
 	if p.Delivery == nil {
 		return
 	}
@@ -55,7 +55,7 @@ func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings, tai
 			names[at.Topic], err = TargetTopic(info.Config, at.Topic)
 		}
 	}
-	var found map[offsetmap.TopicPartition]Delivery
+	var found byPartition[Delivery]
 	if err == nil {
 		found, err = p.Delivery.Deliveries(ctx, DeliveryRequest{
 			Positions: positions, Ranges: f.Ranges, Isolation: p.Isolation, Sample: p.Sample, Running: p.Running,
@@ -69,7 +69,7 @@ func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings, tai
 // searchPositions returns the positions that can be searched for, plus a position without C for
 // each source partition that has none.
 func (f Facts) searchPositions(positions []offsetmap.Position, level offsetmap.Isolation) []offsetmap.Position {
-	named := map[offsetmap.TopicPartition]bool{}
+	named := byPartition[bool]{}
 	var out []offsetmap.Position
 	for _, p := range positions {
 		if !named[p.TopicPartition] && f.canSearch(p, level) {
@@ -114,7 +114,7 @@ type partitionDelivery struct {
 
 // boundary wraps a check of the search results. If a fact that the search needs is
 // missing, the check is skipped, and the check for that fact blocks without a waiver.
-func boundary(judge func(*Case, []partitionDelivery, *Reporter)) func(*Case, *Reporter) {
+func boundary(judge func(*Case, []partitionDelivery, *Reporter)) checkFunc {
 	return needsFacts(Facts.connectorAndClustersKnown, func(c *Case, s *Surroundings, r *Reporter) {
 		if s.Delivery.IsAbsent() || !isKnown(c.policy) {
 			r.NotAsked()
@@ -185,7 +185,10 @@ func notDelivered(_ *Case, all []partitionDelivery, r *Reporter) {
 	}
 }
 
-func withCount(d partitionDelivery, n int64) string { return fmt.Sprintf("%s:%d", d.TopicPartition, n) }
+// withCount returns a scope that includes a number.
+func withCount[N int64 | uint64](subject fmt.Stringer, n N) string {
+	return fmt.Sprintf("%s:%d", subject, n)
+}
 
 func deliveredBeyond(c *Case, all []partitionDelivery, r *Reporter) {
 	var sum int64
@@ -305,7 +308,7 @@ func keyOrder(_ *Case, all []partitionDelivery, r *Reporter) {
 // downgradeSinkNone lowers the finding that the sink has no delivery guarantee to a warning
 // if the last records before each C were found on the target.
 func (c *Case) downgradeSinkNone(findings []offsetmap.Finding) {
-	i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == offsetmap.CheckSinkNone })
+	i := slices.IndexFunc(findings, isOf(offsetmap.CheckSinkNone))
 	switch {
 	case i < 0 || !c.Facts.searched():
 	case c.Question.Attestations.SinkGuarantee.By == offsetmap.ByObservation:

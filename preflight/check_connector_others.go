@@ -35,7 +35,7 @@ func simpleClass(class string) string {
 }
 
 // noCompanion reports each connector of the class, a MirrorCheckpointConnector or a MirrorHeartbeatConnector.
-func noCompanion(class string) func(*Case, *Surroundings, *Reporter) {
+func noCompanion(class string) surveyFunc {
 	return func(_ *Case, s *Surroundings, r *Reporter) {
 		others, _ := needs(r, "", s.Connectors)
 		for _, o := range others {

@@ -108,7 +108,7 @@ func (c *Case) expectedDuplicates() (records int64, known bool) {
 	return int64(math.Ceil(float64(written) * c.copiesOnFor().Seconds() / m.Over.Seconds())), true
 }
 
-func offsetsMoved(partitions map[offsetmap.TopicPartition]Moved) (n int64) {
+func offsetsMoved(partitions byPartition[Moved]) (n int64) {
 	for _, g := range growthByTopic(partitions) {
 		n += g.offsets
 	}

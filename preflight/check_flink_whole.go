@@ -3,7 +3,6 @@ package preflight
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -75,7 +74,7 @@ func (c *Case) plannedTopics() map[string]bool {
 
 // earlierTopics returns the topics of earlier plans, sorted.
 func (c *Case) earlierTopics() []string {
-	return slices.Sorted(maps.Keys(offsetmap.EarlierTopics(c.Question.Earlier)))
+	return sortedKeys(offsetmap.EarlierTopics(c.Question.Earlier))
 }
 
 func notReplaced(c *Case, r *Reporter) {
@@ -278,7 +277,7 @@ func NotReplaced(findings []offsetmap.Finding) []string {
 
 // LaterTopics returns the sentence about later topics from the findings of a cutover, or "".
 func LaterTopics(findings []offsetmap.Finding) string {
-	switch i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == CheckLaterTopics }); {
+	switch i := slices.IndexFunc(findings, isOf(CheckLaterTopics)); {
 	case i < 0:
 		return ""
 	case findings[i].Detail == fixedTopics:

@@ -90,7 +90,7 @@ func (c *Case) earlierCanResume() []offsetmap.Finding {
 }
 
 // blockStored returns the check that blocks on each stored offset with the given relation to the migration's.
-func blockStored(kind offsetmap.Standing) func(*Case, *Reporter) {
+func blockStored(kind offsetmap.Standing) checkFunc {
 	return func(c *Case, r *Reporter) {
 		for _, row := range c.storedDiff.Only(kind) {
 			r.Block(row.TopicPartition.String(), "%s", row)
@@ -100,8 +100,8 @@ func blockStored(kind offsetmap.Standing) func(*Case, *Reporter) {
 
 // planned returns each partition's planned C. If the rules block and there are no rows, it
 // returns the old job's offsets.
-func (c *Case) planned() map[offsetmap.TopicPartition]offsetmap.NextOffset {
-	out := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+func (c *Case) planned() byPartition[offsetmap.NextOffset] {
+	out := byPartition[offsetmap.NextOffset]{}
 	for _, p := range c.Question.Positions {
 		if !p.Next.IsNone() {
 			out[p.TopicPartition] = p.Next
@@ -131,7 +131,7 @@ func offsetsRewind(c *Case, r *Reporter) {
 	c.eachMoved(func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64) {
 		if by < 0 {
 			n := uint64(-by) // also correct for M = 2^63 - 1 and C = 0
-			r.Block(fmt.Sprintf("%s:%d", tp, n), "the stored Connect offset is %s and the plan's cutover offset is %s: %s would be copied again",
+			r.Block(withCount(tp, n), "the stored Connect offset is %s and the plan's cutover offset is %s: %s would be copied again",
 				m, next, english.Count(n, "offset"))
 		}
 	})
@@ -148,7 +148,7 @@ func offsetsSkip(c *Case, r *Reporter) {
 			reported[tp.Topic] = true
 			r.Info(tp.Topic, "the stored Connect offsets are from an earlier attempt in the journal; the plan moves them past the records that the old job has read since")
 		default:
-			r.Block(fmt.Sprintf("%s:%d", tp, by), "the stored Connect offset is %s and the plan's cutover offset is %s: the connector would skip %s",
+			r.Block(withCount(tp, by), "the stored Connect offset is %s and the plan's cutover offset is %s: the connector would skip %s",
 				m, next, english.Count(by, "offset"))
 		}
 	})

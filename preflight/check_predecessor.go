@@ -57,7 +57,7 @@ func (c *Case) predecessor() (predecessor.Reading, error) {
 
 // ofPredecessor wraps a check that needs a reading of the predecessor. If there is no reading,
 // predecessor/unknown blocks.
-func ofPredecessor(judge func(*Case, predecessor.Reading, *Reporter)) func(*Case, *Reporter) {
+func ofPredecessor(judge func(*Case, predecessor.Reading, *Reporter)) checkFunc {
 	return func(c *Case, r *Reporter) {
 		if now, err := c.predecessor(); err == nil {
 			judge(c, now, r)
@@ -102,8 +102,8 @@ func (m move) String() string {
 	return fmt.Sprintf("%s was at the cutover offset %s and is now at %s", m.of, m.from, m.to)
 }
 
-func (c *Case) predecessorMoves(now predecessor.Reading) map[offsetmap.TopicPartition]move {
-	moves := map[offsetmap.TopicPartition]move{}
+func (c *Case) predecessorMoves(now predecessor.Reading) byPartition[move] {
+	moves := byPartition[move]{}
 	for _, p := range c.Question.Positions {
 		moves[p.TopicPartition] = move{of: now.Of, from: p.Next}
 	}

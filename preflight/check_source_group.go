@@ -64,7 +64,7 @@ type GroupFacts struct {
 	GroupMovement flinkstate.Movement
 
 	explained   flinkstate.Comparison // includes what the differing ranges contain
-	unexplained map[offsetmap.TopicPartition]error
+	unexplained byPartition[error]
 }
 
 var errNoTopic = errors.New("none of the migration's topics can be read")
@@ -171,7 +171,7 @@ func groupCompared(c *Case, r *Reporter) {
 
 func groupMoved(c *Case, r *Reporter) {
 	m := c.Facts.GroupMovement
-	said := map[offsetmap.TopicPartition]bool{}
+	said := byPartition[bool]{}
 	if committed, _ := c.Facts.Group.Get(); c.Question.Origin == offsetmap.FromGroup {
 		for _, p := range c.Question.Positions { // the offsetmap rules already report these
 			said[p.TopicPartition] = committed[p.TopicPartition] != p.Next
@@ -261,7 +261,7 @@ func groupAhead(c *Case, r *Reporter) {
 		switch p.Relation {
 		case flinkstate.Ahead:
 			if !p.Between.Hollow() {
-				r.Block(fmt.Sprintf("%s:%d", p.TopicPartition, p.By), "the group has committed %s, %d ahead of the cutover offset %s in the savepoint%s",
+				r.Block(withCount(p.TopicPartition, p.By), "the group has committed %s, %d ahead of the cutover offset %s in the savepoint%s",
 					p.Committed, p.By, p.Next, c.whyUnexplained(p))
 			}
 		case flinkstate.Unread:
@@ -269,7 +269,7 @@ func groupAhead(c *Case, r *Reporter) {
 			// If no rule applies, the partition already blocks.
 			start := c.measured[p.TopicPartition].Range.Start
 			if n, _ := p.Committed.Sub(start); n > 0 {
-				r.Block(fmt.Sprintf("%s:%d", p.TopicPartition, n),
+				r.Block(withCount(p.TopicPartition, n),
 					"the savepoint has no position for the partition, as if it was never read, but the group has committed %s, "+
 						"%d ahead of the log start offset %s, where copying would begin", p.Committed, n, start)
 			}

@@ -129,7 +129,7 @@ const keyMinISR = "min.insync.replicas"
 func (c Cluster) reportLeaderless(t Topic, r *Reporter) {
 	r.Saw(t.Name, "%s, %d without a leader", english.Count(len(t.Partitions), "partition"), len(t.Leaderless))
 	for _, p := range t.Leaderless {
-		tp := offsetmap.TopicPartition{Topic: t.Name, Partition: p}
+		tp := partitionOf(t.Name, p)
 		replicas, inSync := t.replicas(p)
 		away := without(replicas, func(id int32) bool { return slices.Contains(c.Brokers, id) })
 		switch {
@@ -177,7 +177,7 @@ func (t Topic) enoughInSync(settings Settings, capped bool, r *Reporter) error {
 	var few, away []offsetmap.TopicPartition // too few replicas, and too few in-sync replicas
 	fewest := -1
 	for _, id := range t.Partitions {
-		tp := offsetmap.TopicPartition{Topic: t.Name, Partition: id}
+		tp := partitionOf(t.Name, id)
 		replicas, inSync := t.replicas(id)
 		if fewest < 0 || len(inSync) < fewest {
 			fewest = len(inSync)
@@ -214,9 +214,9 @@ func otherWriters(c *Case, r *Reporter) {
 }
 
 func targetOpen(c *Case, r *Reporter) {
-	reported := map[offsetmap.TopicPartition]bool{} // as target/end-unknown, which cannot be waived
+	reported := byPartition[bool]{} // as target/end-unknown, which cannot be waived
 	for _, m := range c.measured {
-		reported[offsetmap.TopicPartition{Topic: m.TargetTopic, Partition: m.Partition}] = m.TargetEnd.IsNone()
+		reported[partitionOf(m.TargetTopic, m.Partition)] = m.TargetEnd.IsNone()
 	}
 	c.Facts.reportOpenOnTarget(r, reported)
 }

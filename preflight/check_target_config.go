@@ -37,7 +37,7 @@ var errNoSettings = errors.New("its settings were not read")
 
 // eachPair builds a check that calls judge for every migration topic that exists on both
 // clusters. An error from judge means that the check could not run for that topic.
-func eachPair(judge func(*Case, *Surroundings, pair, *Reporter) error) func(*Case, *Reporter) {
+func eachPair(judge func(*Case, *Surroundings, pair, *Reporter) error) checkFunc {
 	return needsSurroundings(func(c *Case, s *Surroundings, r *Reporter) {
 		if !c.Facts.bothKnown() || isDenied(s.SourceConfigs) || isDenied(s.TargetConfigs) {
 			r.NotAsked() // source/unknown, target/unknown
@@ -224,7 +224,7 @@ func compression(c *Case, _ *Surroundings, p pair, r *Reporter) error {
 
 // onTarget is the partition of the same number on the target.
 func (p pair) onTarget(at startPosition) string {
-	return offsetmap.TopicPartition{Topic: p.name, Partition: at.Partition}.String()
+	return partitionOf(p.name, at.Partition).String()
 }
 
 func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {

@@ -239,6 +239,6 @@ func advertised(_ *Case, s *Surroundings, r *Reporter) {
 
 // needsWorkers wraps a check that needs the workers. The check is skipped if no worker
 // answered, because worker/unknown then blocks and cannot be waived.
-func needsWorkers(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
+func needsWorkers(judge surveyFunc) checkFunc {
 	return needsFacts(func(f Facts) bool { return isKnown(f.Worker) }, judge)
 }

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -12,6 +13,19 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
+type byPartition[T any] = map[offsetmap.TopicPartition]T
+
+func partitionOf(topic string, partition int32) offsetmap.TopicPartition {
+	return offsetmap.TopicPartition{Topic: topic, Partition: partition}
+}
+
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+
+// isOf returns a predicate for the findings of a check.
+func isOf(check string) func(offsetmap.Finding) bool {
+	return func(f offsetmap.Finding) bool { return f.Check == check }
+}
+
 func sortedUnique(s []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(s)))
 }
@@ -19,7 +33,7 @@ func sortedUnique(s []string) []string {
 // inOrder yields the entries of a map, sorted by key.
 func inOrder[V any](m map[string]V) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
-		for _, key := range slices.Sorted(maps.Keys(m)) {
+		for _, key := range sortedKeys(m) {
 			if !yield(key, m[key]) {
 				return
 			}
@@ -33,7 +47,7 @@ func without[T any](all []T, drop func(T) bool) []T {
 }
 
 // setOf returns the partitions that include selects, as kadm takes them. Nil selects all.
-func setOf[V any](partitions map[offsetmap.TopicPartition]V, include func(V) bool) kadm.TopicsSet {
+func setOf[V any](partitions byPartition[V], include func(V) bool) kadm.TopicsSet {
 	set := kadm.TopicsSet{}
 	for tp, v := range partitions {
 		if include == nil || include(v) {
@@ -55,6 +69,6 @@ func firstClauses(clauses []string) string {
 const maxListed = 5
 
 // sortedPartitions returns the keys of a map, sorted by topic and partition.
-func sortedPartitions[V any](m map[offsetmap.TopicPartition]V) []offsetmap.TopicPartition {
+func sortedPartitions[V any](m byPartition[V]) []offsetmap.TopicPartition {
 	return slices.SortedFunc(maps.Keys(m), offsetmap.TopicPartition.Compare)
 }

@@ -169,19 +169,19 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		f.Explain(findings, valueOf(c.policy).Target)
 	}
 	findings = slices.Concat(findings, q.Attestations.CheckFor(q.Origin), q.EarlierFindings, c.earlierCanResume())
-	asksForIsolation := slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkid.AttestIsolation })
+	asksForIsolation := slices.ContainsFunc(findings, isOf(checkid.AttestIsolation))
 	if asksForIsolation && q.Attestations.Isolation == nil { // one missing answer gives one finding
-		findings = without(findings, func(f offsetmap.Finding) bool { return f.Check == checkid.PlanIsolationUnknown })
+		findings = without(findings, isOf(checkid.PlanIsolationUnknown))
 	}
 	c.downgradeSinkNone(findings)
-	run := func(judge func(*Case, *Reporter), r *Reporter) {
+	run := func(judge checkFunc, r *Reporter) {
 		judge(c, r)
 		findings = append(findings, r.findings...)
 		results = append(results, r.result())
 	}
-	for _, id := range slices.Sorted(maps.Keys(builtIn)) {
+	for id, judge := range inOrder(builtIn) {
 		if !q.needsMissingFlinkJob(id) {
-			run(builtIn[id], reporterOf(id))
+			run(judge, reporterOf(id))
 		}
 	}
 	remedies := map[string]string{}
@@ -239,7 +239,7 @@ func (c *Case) topicNames() map[string]string {
 
 // measure collects the measurements of each source partition of the migration.
 // The check source/topic-missing reports topics that could not be read.
-func (c *Case) measure() map[offsetmap.TopicPartition]offsetmap.Measured {
+func (c *Case) measure() byPartition[offsetmap.Measured] {
 	policy, named := c.policy.Get()
 	all, _ := c.Facts.Measured(policy.Target) // the zero policy keeps the names
 	for tp, m := range all {
@@ -270,7 +270,7 @@ func (f Facts) Explain(findings []offsetmap.Finding, target func(topic string) s
 		case checkid.SourceRangeUnknown:
 			reason = f.unmeasured.Reason(tp)
 		case checkid.TargetEndUnknown, checkid.TargetEndsMoved:
-			reason = f.unfinishedStates.Reason(offsetmap.TopicPartition{Topic: target(tp.Topic), Partition: tp.Partition})
+			reason = f.unfinishedStates.Reason(partitionOf(target(tp.Topic), tp.Partition))
 		}
 		if reason != nil {
 			findings[i].Detail = oneLine(fmt.Sprintf("%s: %v", finding.Detail, reason))

@@ -154,7 +154,7 @@ func (f Facts) MirrorVersion() (connectrest.Version, error) {
 }
 
 // measured separates the measured values from the errors for the other partitions.
-func measured[T any](m map[offsetmap.TopicPartition]T, err error) (map[offsetmap.TopicPartition]T, *kafkaread.UnmeasuredError) {
+func measured[T any](m byPartition[T], err error) (byPartition[T], *kafkaread.UnmeasuredError) {
 	var unmeasured *kafkaread.UnmeasuredError
 	errors.As(err, &unmeasured) // the only error that kafkaread returns with a map
 	return m, unmeasured
@@ -276,12 +276,12 @@ func (f Facts) Measured(target func(topic string) string) (map[offsetmap.TopicPa
 	if !ok {
 		return nil, f.Source.Err()
 	}
-	out := make(map[offsetmap.TopicPartition]offsetmap.Measured, len(f.Ranges))
+	out := make(byPartition[offsetmap.Measured], len(f.Ranges))
 	add := func(tp offsetmap.TopicPartition) {
 		name := target(tp.Topic)
 		out[tp] = offsetmap.Measured{
 			TopicPartition: tp, TopicID: source.Topics[tp.Topic].ID, Range: f.Ranges[tp],
-			TargetTopic: name, TargetEnd: f.targetEnd(offsetmap.TopicPartition{Topic: name, Partition: tp.Partition}),
+			TargetTopic: name, TargetEnd: f.targetEnd(partitionOf(name, tp.Partition)),
 		}
 	}
 	var errs []error
@@ -291,7 +291,7 @@ func (f Facts) Measured(target func(topic string) string) (map[offsetmap.TopicPa
 			errs = append(errs, fmt.Errorf("source topic %s: %w", name, t.Err))
 		}
 		for _, p := range t.Partitions {
-			add(offsetmap.TopicPartition{Topic: name, Partition: p})
+			add(partitionOf(name, p))
 		}
 	}
 	for tp := range f.Ranges { // includes partitions created after the metadata was read

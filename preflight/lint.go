@@ -56,7 +56,7 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 		Offline: true, Mirror: o.Mirror, Checkpoints: o.Checkpoints, CheckpointsByDefault: o.checkpointsByDefault, WorkerConfig: o.workerConfig,
 	}}
 	checks := maps.Clone(allJudges)
-	maps.DeleteFunc(checks, func(id string, _ func(*Case, *Reporter)) bool { return !o.applies(id, config) })
+	maps.DeleteFunc(checks, func(id string, _ checkFunc) bool { return !o.applies(id, config) })
 	findings := checks.run(c)
 	for i, f := range findings {
 		if o.Mirror {

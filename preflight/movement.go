@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -80,7 +79,7 @@ func (p Probe) move(ctx context.Context, f Facts, due time.Time) offsetmap.Fact[
 	for tp, t := range f.TargetTails {
 		tails[tp] = t.End
 	}
-	var source, target map[offsetmap.TopicPartition]kafkaread.Listed
+	var source, target byPartition[kafkaread.Listed]
 	var errSource, errTarget error
 	p.both(
 		func() { source, errSource = first.resample(ctx, p.Source) },
@@ -128,20 +127,20 @@ func (p Probe) wait(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-func topicsOf[T any](m map[offsetmap.TopicPartition]T) []string {
+func topicsOf[T any](m byPartition[T]) []string {
 	names := map[string]bool{}
 	for tp := range m {
 		names[tp.Topic] = true
 	}
-	return slices.Sorted(maps.Keys(names))
+	return sortedKeys(names)
 }
 
 // ends holds the end offsets of the first sample. An offset that could not be read is none,
 // and has its own finding.
-type ends map[offsetmap.TopicPartition]offsetmap.NextOffset
+type ends byPartition[offsetmap.NextOffset]
 
 // resample samples the same topics. It fails if a previously known end offset cannot be read.
-func (e ends) resample(ctx context.Context, admin Admin) (map[offsetmap.TopicPartition]kafkaread.Listed, error) {
+func (e ends) resample(ctx context.Context, admin Admin) (byPartition[kafkaread.Listed], error) {
 	second, err := kafkaread.List(ctx, admin, "high watermark", admin.ListEndOffsets, topicsOf(e)...)
 	if unmeasured, ok := errors.AsType[*kafkaread.UnmeasuredError](err); ok {
 		for tp, end := range e {
@@ -155,8 +154,8 @@ func (e ends) resample(ctx context.Context, admin Admin) (map[offsetmap.TopicPar
 }
 
 // moved compares the end offsets that are in both samples.
-func (e ends) moved(second map[offsetmap.TopicPartition]kafkaread.Listed) map[offsetmap.TopicPartition]Moved {
-	out := map[offsetmap.TopicPartition]Moved{}
+func (e ends) moved(second byPartition[kafkaread.Listed]) byPartition[Moved] {
+	out := byPartition[Moved]{}
 	for tp, listed := range second {
 		if from := e[tp]; !from.IsNone() && from != listed.Offset {
 			out[tp] = Moved{From: from, To: listed.Offset}
@@ -173,7 +172,7 @@ func writers(ctx context.Context, admin Admin, partitions kadm.TopicsSet) offset
 	var out []Writer
 	for _, p := range producers {
 		out = append(out, Writer{
-			TopicPartition: offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition},
+			TopicPartition: partitionOf(p.Topic, p.Partition),
 			ProducerID:     p.ProducerID, Epoch: p.ProducerEpoch, LastTimestamp: time.UnixMilli(p.LastTimestamp),
 		})
 	}
@@ -183,7 +182,7 @@ func writers(ctx context.Context, admin Admin, partitions kadm.TopicsSet) offset
 // bothKnown reports whether the topics of both clusters could be read.
 func (f Facts) bothKnown() bool { return isKnown(f.Source) && isKnown(f.Target) }
 
-func needsMovement(judge func(Movement, *Reporter)) func(*Case, *Reporter) {
+func needsMovement(judge func(Movement, *Reporter)) checkFunc {
 	return needsSurroundings(func(_ *Case, s *Surroundings, r *Reporter) {
 		if m, ok := needsIfAny(r, s.Movement); ok {
 			judge(m, r)
@@ -192,7 +191,7 @@ func needsMovement(judge func(Movement, *Reporter)) func(*Case, *Reporter) {
 }
 
 // growthByTopic returns, for each topic, the number of offsets written and of partitions written to.
-func growthByTopic(partitions map[offsetmap.TopicPartition]Moved) map[string]growth {
+func growthByTopic(partitions byPartition[Moved]) map[string]growth {
 	out := map[string]growth{}
 	for _, tp := range sortedPartitions(partitions) {
 		g := out[tp.Topic]

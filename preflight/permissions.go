@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -129,7 +128,7 @@ func (c *Case) workerPermissions(around *Surroundings, on offsetmap.Fact[Cluster
 		return nil
 	}
 	out := []acl.Permission{acl.Need(acl.Worker, ofGroup, samples.First.ID, opRead)}
-	for _, name := range slices.Sorted(maps.Keys(valueOf(around.InternalTopics))) {
+	for name := range inOrder(valueOf(around.InternalTopics)) {
 		out = append(out, acl.OnTopic(name, opRead, acl.Worker), acl.OnTopic(name, opWrite, acl.Worker))
 	}
 	return out

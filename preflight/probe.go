@@ -309,9 +309,9 @@ func (p Probe) measureSource(ctx context.Context, f *Facts) bool {
 
 // observeEarlier measures the topics of earlier plans. Their target end offsets are unknown
 // if their target names are.
-func (p Probe) observeEarlier(ctx context.Context, all Facts) offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.Measured] {
+func (p Probe) observeEarlier(ctx context.Context, all Facts) offsetmap.Fact[byPartition[offsetmap.Measured]] {
 	if len(p.Earlier) == 0 {
-		return offsetmap.Absent[map[offsetmap.TopicPartition]offsetmap.Measured]()
+		return offsetmap.Absent[byPartition[offsetmap.Measured]]()
 	}
 	f := Facts{Topics: sortedUnique(p.Earlier), Connector: all.Connector, given: all.given}
 	p.measureSource(ctx, &f)

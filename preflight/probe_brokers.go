@@ -106,8 +106,8 @@ func (p Probe) openAges(ctx context.Context, f Facts) *probe.AgeReader {
 }
 
 // resumedRanges returns the offset ranges of the topics of the migration and of earlier plans.
-func (f Facts) resumedRanges() map[offsetmap.TopicPartition]offsetmap.Range {
-	out := map[offsetmap.TopicPartition]offsetmap.Range{}
+func (f Facts) resumedRanges() byPartition[offsetmap.Range] {
+	out := byPartition[offsetmap.Range]{}
 	maps.Copy(out, f.Ranges)
 	for tp, m := range valueOf(f.Earlier) {
 		out[tp] = m.Range
@@ -117,7 +117,7 @@ func (f Facts) resumedRanges() map[offsetmap.TopicPartition]offsetmap.Range {
 
 // logSizes reads the log sizes, in bytes, of the topics that have a size limit. It uses the
 // largest replica. If there is no such topic, it sends no request.
-func logSizes(ctx context.Context, admin Admin, configs map[string]Settings, f Facts) offsetmap.Fact[map[offsetmap.TopicPartition]int64] {
+func logSizes(ctx context.Context, admin Admin, configs map[string]Settings, f Facts) offsetmap.Fact[byPartition[int64]] {
 	asked := kadm.TopicsSet{}
 	for tp := range f.resumedRanges() {
 		if configs[tp.Topic].bySize() {
@@ -125,7 +125,7 @@ func logSizes(ctx context.Context, admin Admin, configs map[string]Settings, f F
 		}
 	}
 	if len(asked) == 0 { // kadm would ask for all
-		return offsetmap.Absent[map[offsetmap.TopicPartition]int64]()
+		return offsetmap.Absent[byPartition[int64]]()
 	}
 	return fact(probe.LogSizes(ctx, admin, asked))
 }

@@ -112,10 +112,10 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, workers offsetmap.F
 		if name == p.Connector {
 			continue
 		}
-		o := OtherConnector{
-			Name: name, Type: one.Info.Type, Config: one.Info.Config, Status: one.Status,
-			Active: offsetmap.Absent[[]string](), Writes: offsetmap.Absent[string](), Reads: offsetmap.Absent[string](),
-		}
+		o := OtherConnector{Name: name, Type: one.Info.Type, Config: one.Info.Config, Status: one.Status}
+		setAbsent(&o.Active)
+		setAbsent(&o.Writes)
+		setAbsent(&o.Reads)
 		if o.Type != "sink" {
 			if len(others) < maxOtherConnectors {
 				o.Active = p.activeTopics(ctx, name)

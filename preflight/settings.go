@@ -3,7 +3,6 @@ package preflight
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -39,7 +38,7 @@ func (s Settings) Int(key string) (int64, error) {
 // group or a transactional id. It fails if any broker's value is missing or invalid.
 func SmallestSetting(brokers map[int32]Settings, key string) (int64, error) {
 	least, errs := int64(math.MaxInt64), error(nil)
-	for _, id := range slices.Sorted(maps.Keys(brokers)) {
+	for _, id := range sortedKeys(brokers) {
 		v, err := brokers[id].Int(key)
 		switch {
 		case err != nil:

@@ -110,10 +110,10 @@ type Surroundings struct {
 	ages             probe.Ages
 	spans            []time.Duration // the future times for which record ages are known, ascending
 	growthSince      int64           // the moment from which growth is measured
-	sizes            offsetmap.Fact[map[offsetmap.TopicPartition]int64]
+	sizes            offsetmap.Fact[byPartition[int64]]
 	sourceUnreported map[string]bool // see brokerSettings
 	targetUnreported map[string]bool
-	localStarts      map[offsetmap.TopicPartition]kafkaread.Listed // of topics with remote storage
+	localStarts      byPartition[kafkaread.Listed] // of topics with remote storage
 	noLocalStart     *kafkaread.UnmeasuredError
 
 	sourceDenied, targetDenied deniedOperations
@@ -162,13 +162,13 @@ func (f Facts) around() *Surroundings {
 func (f Facts) searched() bool { return !f.around().Delivery.IsAbsent() }
 
 // needsSurroundings wraps a check that needs Facts.Surroundings. Without them the check is skipped.
-func needsSurroundings(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
+func needsSurroundings(judge surveyFunc) checkFunc {
 	return needsFacts(func(Facts) bool { return true }, judge)
 }
 
 // needsFacts is like needsSurroundings, and also skips the check unless known is true of the facts. The
 // check that reports those facts then blocks, and cannot be waived.
-func needsFacts(known func(Facts) bool, judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
+func needsFacts(known func(Facts) bool, judge surveyFunc) checkFunc {
 	return func(c *Case, r *Reporter) {
 		if c.Facts.Surroundings == nil || !known(c.Facts) {
 			r.NotAsked()

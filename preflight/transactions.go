@@ -55,7 +55,7 @@ func describeHeld(ctx context.Context, admin Admin, held kadm.TopicsSet) offsetm
 			continue
 		}
 		open = append(open, OpenTransaction{
-			TopicPartition: offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition},
+			TopicPartition: partitionOf(p.Topic, p.Partition),
 			ProducerID:     p.ProducerID, Epoch: p.ProducerEpoch, CoordinatorEpoch: p.CoordinatorEpoch,
 			Start: start, LastTimestamp: time.UnixMilli(p.LastTimestamp),
 		})
@@ -76,7 +76,7 @@ func (f Facts) OpenOnTarget() []offsetmap.Finding {
 
 // reportOpenOnTarget checks every partition of the target topics, including those that the
 // source does not have, because the old job may have written records there.
-func (f Facts) reportOpenOnTarget(r *Reporter, reported map[offsetmap.TopicPartition]bool) {
+func (f Facts) reportOpenOnTarget(r *Reporter, reported byPartition[bool]) {
 	for tp, t := range f.TargetTails {
 		switch {
 		case reported[tp]:
@@ -151,7 +151,7 @@ func (f Facts) heldBy(tp offsetmap.TopicPartition) string {
 }
 
 // scope returns the scope of a finding about this one transaction.
-func (o OpenTransaction) scope() string { return fmt.Sprintf("%s:%d", o.TopicPartition, o.ProducerID) }
+func (o OpenTransaction) scope() string { return withCount(o.TopicPartition, o.ProducerID) }
 
 func (o OpenTransaction) describe(now time.Time) string {
 	text := fmt.Sprintf("producer id %d, epoch %d, has a transaction open from offset %s, and its last record has %s",

@@ -106,7 +106,7 @@ func describeOwners(ctx context.Context, admin Admin, open offsetmap.Fact[[]Open
 func TransactionStarts(ctx context.Context, admin Admin, from map[offsetmap.TopicPartition]offsetmap.NextOffset) (map[offsetmap.TopicPartition]time.Time, error) {
 	described := describeHeld(ctx, admin, setOf(from, nil))
 	told := describeOwners(ctx, admin, described, time.Now())
-	starts := map[offsetmap.TopicPartition]time.Time{}
+	starts := byPartition[time.Time]{}
 	for _, o := range valueOf(described) {
 		owner := valueOf(told).ByProducer[o.ProducerID]
 		if _, in := owner.Partitions[o.Topic][o.Partition]; in && o.Start == from[o.TopicPartition] && !owner.Start.IsZero() {

@@ -28,7 +28,7 @@ func Waivers(findings []offsetmap.Finding, n Names) []string {
 // count keeps its partition, unless a waiver of the topic covers it. byTopic drops the findings
 // while target/topic-missing blocks for the topic. The findings stay [offsetmap.Exact]: they
 // may stand for lost records, so "*" must not waive them.
-func byTopic(judge func(*Case, *Reporter)) func(*Case, *Reporter) {
+func byTopic(judge checkFunc) checkFunc {
 	return func(c *Case, r *Reporter) {
 		if judge(c, r); len(r.findings) == 0 {
 			return

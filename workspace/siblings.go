@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
@@ -68,16 +66,12 @@ func join(ctx context.Context, group []member) error {
 			break
 		}
 		copies[jobgraph.Siblings] = append(copies[jobgraph.Siblings], m.Name)
-		var target kadm.Metadata
-		err := errors.Join(s.ReadConnectorConfig(ctx, s.Migration), s.TargetCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
-			target, err = admin.BrokerMetadata(ctx)
-			return err
-		}))
+		target, err := preflight.ClusterID(ctx, s.TargetCluster.Options()...)
 		// With this waiver, a migration passes its checks although no sink writes to its target.
 		waivesSinks := slices.ContainsFunc(s.Accept, func(a offsetmap.Acceptance) bool {
 			return a.Check == preflight.CheckNotReplaced && a.Scope == "sinks"
 		})
-		if err != nil || waivesSinks { // its own checks report the error
+		if waivesSinks || err != nil || s.ReadConnectorConfig(ctx, s.Migration) != nil { // its own checks report an error
 			continue
 		}
 		topics := s.Topics
@@ -86,7 +80,7 @@ func join(ctx context.Context, group []member) error {
 		}
 		for _, topic := range topics {
 			name, _ := preflight.TargetTopic(s.Config, topic) // config/replication-policy reports the error
-			written := [3]string{topic, target.Cluster, name}
+			written := [3]string{topic, target, name}
 			if other := writers[written]; other != "" {
 				return hint.Blockedf("the migrations %s and %s both copy %s to topic %s of the same cluster: remove one, or correct its target",
 					other, m.Name, topic, name)

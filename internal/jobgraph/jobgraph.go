@@ -156,8 +156,8 @@ func (g *Graph) Surplus() (clauses []string) {
 	}
 	sourcesOf := map[string][]*Source{} // by the description of the sinks
 	for _, source := range g.Sources {
-		sinks := slices.DeleteFunc(slices.Clone(g.Sinks), func(s Sink) bool { return !slices.ContainsFunc(s.Sources, source.overlaps) })
-		if copies := g.fewestCopies(source); len(sinks) > copies && !source.Other {
+		sinks := g.sinksOf(source)
+		if copies := g.fewestCopies(source); len(sinks) > copies {
 			replaced := oneCopy + ", so it replaces at most one of these sinks"
 			if copies > 1 {
 				replaced = fmt.Sprintf("and the job's migrations replace at most %d of them", copies)
@@ -185,14 +185,12 @@ func (g *Graph) fewestCopies(source *Source) (fewest int) {
 
 // SharesInput reports whether another sink gets Kafka records that the sink with the given index gets too.
 func (g *Graph) SharesInput(sink int) bool {
-	for _, source := range g.Sinks[sink].Sources {
-		for i, other := range g.Sinks {
-			if i != sink && !source.Other && slices.ContainsFunc(other.Sources, source.overlaps) {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(g.Sinks[sink].Sources, func(source *Source) bool { return len(g.sinksOf(source)) > 1 })
+}
+
+// sinksOf returns the sinks that get the Kafka records of a source.
+func (g *Graph) sinksOf(source *Source) []Sink {
+	return slices.DeleteFunc(slices.Clone(g.Sinks), func(s Sink) bool { return source.Other || !slices.ContainsFunc(s.Sources, source.overlaps) })
 }
 
 // maxNamed limits the sources or sinks that one clause names.
