@@ -259,9 +259,7 @@ const reformatted DeliveryOutcome = "reformatted"
 // reformats reports whether the assessment or a waiver says that the job's format changes the topic's
 // values. The search cannot find such copies, so one finding replaces its results.
 func (q Question) reformats(topic string) bool {
-	return q.assessedReformat(topic) || slices.ContainsFunc(q.Acceptances, func(a offsetmap.Acceptance) bool {
-		return a.Check == checkid.BoundaryContentChanged && a.Scope == topic+sample.FormatScope
-	})
+	return q.assessedReformat(topic) || q.hasWaiver(checkid.BoundaryContentChanged, topic+sample.FormatScope)
 }
 
 func (q Question) assessedReformat(topic string) bool {

@@ -3,7 +3,6 @@ package preflight
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
@@ -21,7 +20,7 @@ func (f Facts) owner() (owner *flinkrest.Owner, state flinkrest.OwnerState, know
 
 func judgeOperator(c *Case, r *Reporter) {
 	owner, state, known := c.Facts.owner()
-	waived := slices.ContainsFunc(c.Question.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == checkid.FlinkOperator })
+	waived := c.Question.hasWaiver(checkid.FlinkOperator)
 	starting := !c.plannedJob.at.IsZero()
 	stillRuns := c.beforeStop != nil && c.beforeStop.Facts.job().State.Alive()
 	canRefuse := waived || stillRuns

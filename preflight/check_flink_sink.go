@@ -70,7 +70,7 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 		judgePrepared(t, d, r)
 	}
 	// With several migrations, the ids are those of another target, whose migration checks them.
-	if len(unknown) > 0 && len(c.Question.Job.Copies) == 0 {
+	if len(unknown) > 0 && c.Question.Job.Copies == nil {
 		r.Warn(strconv.Itoa(len(unknown)), "not proven: the sink prepared %s, and the target's coordinators do not know %d of their ids, such as %s; "+
 			"the ids have expired (transactional.id.expiration.ms), or the job wrote to another cluster",
 			english.Count(len(prepared), "transaction"), len(unknown), unknown[0])

@@ -177,6 +177,11 @@ func TestTransactionsThatNothingIsKnownOfAreNotProven(t *testing.T) {
 	}
 	l.setSinks(l.state("flink-1.20-stop-p2/savepoint").Sinks...)
 	only("warn 2: not proven: the sink prepared 2 transactions, and the target's coordinators do not know 2 of their ids")
+	l.question.Job.Copies = map[string][]string{"": {"here", "elsewhere"}}
+	if got := found(l.whole(), "flink/sink-transactions"); len(got) != 0 {
+		t.Errorf("with a migration for another target: got %v, want nothing that would halt the cutover", got)
+	}
+	l.question.Job.Copies = nil
 
 	fix := l.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeTransactions}, Err: kerr.TransactionalIDAuthorizationFailed, Count: -1}).Remove
 	got := found(l.whole(), "flink/sink-transactions")

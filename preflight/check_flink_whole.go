@@ -136,9 +136,7 @@ func notReplaced(c *Case, r *Reporter) {
 		report("sinks", "%s", strings.Join(unexplained, "; "))
 	}
 	// After the stop, it is too late to ask. The finding is then repeated only so that the plan records its waiver.
-	isWaived := slices.ContainsFunc(c.Question.Acceptances, func(a offsetmap.Acceptance) bool {
-		return a.Check == CheckNotReplaced && a.Scope == jobgraph.Unproven
-	})
+	isWaived := c.Question.hasWaiver(CheckNotReplaced, jobgraph.Unproven)
 	asks := c.Question.Running || isWaived
 	if job.Whole && asks && len(unproven) > 0 {
 		r.Block(jobgraph.Unproven, "no record on the target shows where %s %s, so check that in the job's code or SQL",

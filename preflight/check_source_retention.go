@@ -110,7 +110,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 // returns a warning about the partitions in which the record expires within planMargin, or
 // else observes the minimum time left.
 func (c *Case) countdown(s *Surroundings, topic string, retention int64, r *Reporter) (warnings []string) {
-	if _, ends := probe.Before(c.Facts.surveyedAt(), retention); !ends {
+	if _, ends := c.timestampBefore(retention); !ends {
 		return nil
 	}
 	least := len(margins)
@@ -142,6 +142,9 @@ func (c *Case) countdown(s *Surroundings, topic string, retention int64, r *Repo
 	}
 	return nil
 }
+
+// timestampBefore is [probe.Before] for the time of the survey.
+func (c *Case) timestampBefore(ms int64) (int64, bool) { return probe.Before(c.Facts.surveyedAt(), ms) }
 
 // expiry returns the index of the first span within which a record from C onward expires,
 // or len(spans) if none does, and the offset at which the expiring records end.
@@ -268,7 +271,7 @@ func compacted(c *Case, s *Surroundings, r *Reporter) {
 
 // tombstones reports the partitions in which a tombstone may already have been deleted.
 func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporter) error {
-	moment, ends := probe.Before(c.Facts.surveyedAt(), keeps)
+	moment, ends := c.timestampBefore(keeps)
 	if !ends {
 		return nil
 	}

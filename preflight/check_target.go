@@ -40,7 +40,7 @@ var targetChecks = judges{
 var targetSurveyChecks = judges{
 	checkid.TargetPartitionLeaderless: needsFacts(Facts.bothKnown, func(c *Case, _ *Surroundings, r *Reporter) {
 		c.eachTarget(func(_, topic Topic, _ string) {
-			if !absent(topic) && topic.Err == nil {
+			if topic.isRead() {
 				valueOf(c.Facts.Target).reportLeaderless(topic, r)
 			}
 		})
@@ -69,7 +69,7 @@ func (c *Case) eachTarget(f func(source, target Topic, name string)) {
 	}
 	for _, topic := range c.Facts.Topics {
 		name := policy.Target(topic)
-		if s := source.Topics[topic]; !absent(s) && s.Err == nil && offsetmap.ValidateTopic(name) == nil {
+		if s := source.Topics[topic]; s.isRead() && offsetmap.ValidateTopic(name) == nil {
 			f(s, target.Topics[name], name)
 		}
 	}
@@ -89,7 +89,7 @@ func targetMissing(c *Case, r *Reporter) {
 
 func partitionCount(c *Case, r *Reporter) {
 	c.eachTarget(func(source, target Topic, name string) {
-		if absent(target) || target.Err != nil {
+		if !target.isRead() {
 			return // target/topic-missing
 		}
 		switch s, t := len(source.Partitions), len(target.Partitions); {
@@ -127,7 +127,7 @@ const keyMinISR = "min.insync.replicas"
 // reportLeaderless blocks each partition without a leader, and names the offline brokers
 // that hold its replicas.
 func (c Cluster) reportLeaderless(t Topic, r *Reporter) {
-	r.Saw(t.Name, "%s, %d without a leader", english.Count(len(t.Partitions), "partition"), len(t.Leaderless))
+	r.Saw(t.Name, "%s, %d without a leader", t.countPartitions(), len(t.Leaderless))
 	for _, p := range t.Leaderless {
 		tp := partitionOf(t.Name, p)
 		replicas, inSync := t.replicas(p)
@@ -195,11 +195,11 @@ func (t Topic) enoughInSync(settings Settings, capped bool, r *Reporter) error {
 	if len(few) > 0 {
 		replicas, _ := t.replicas(few[0].Partition)
 		r.Block(t.Name, "min.insync.replicas is %d, but of %s, %d %s fewer replicas; brokers before Kafka 3.7 refuse every write to them with acks=all: %s (the first has replicas %v)",
-			least, english.Count(len(t.Partitions), "partition"), len(few), english.Agree(len(few), "has", "have"), english.List(few, maxListed), replicas)
+			least, t.countPartitions(), len(few), english.Agree(len(few), "has", "have"), english.List(few, maxListed), replicas)
 	} else if len(away) > 0 {
 		replicas, inSync := t.replicas(away[0].Partition)
 		r.Block(t.Name, "min.insync.replicas is %d, but of %s, %d %s fewer in-sync replicas: %s (the first has ISR %v and replicas %v)",
-			least, english.Count(len(t.Partitions), "partition"), len(away), english.Agree(len(away), "has", "have"), english.List(away, maxListed), inSync, replicas)
+			least, t.countPartitions(), len(away), english.Agree(len(away), "has", "have"), english.List(away, maxListed), inSync, replicas)
 	}
 	return nil
 }

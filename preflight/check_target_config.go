@@ -49,7 +49,7 @@ func eachPair(judge func(*Case, *Surroundings, pair, *Reporter) error) checkFunc
 		from, to := valueOf(s.SourceConfigs), valueOf(s.TargetConfigs)
 		none := true
 		c.eachTarget(func(source, target Topic, name string) {
-			if absent(target) || target.Err != nil {
+			if !target.isRead() {
 				return // target/topic-missing
 			}
 			none = false
@@ -248,7 +248,7 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	if err != nil || stamped {
 		return err
 	}
-	limit, ends := probe.Before(c.Facts.surveyedAt(), to.ms)
+	limit, ends := c.timestampBefore(to.ms)
 	if !ends {
 		return nil
 	}
@@ -285,7 +285,7 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		return nil
 	}
 	r.Saw(p.name, "accepts timestamps from %s before to %s after the broker's clock", orAny(past), orAny(future))
-	earliest, early := probe.Before(c.Facts.surveyedAt(), past)
+	earliest, early := c.timestampBefore(past)
 	latest, late := probe.After(c.Facts.surveyedAt(), future)
 	for _, at := range c.unreadPositions(p.source.Name) {
 		scope := p.onTarget(at)

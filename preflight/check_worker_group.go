@@ -161,14 +161,14 @@ func (t InternalTopic) judge(r *Reporter) {
 		return
 	}
 	fewest := t.fewestReplicas()
-	r.Saw(t.Name, "%s: cleanup.policy %q, %s, at least %s", t.Key, policy, english.Count(len(t.Partitions), "partition"), english.Count(fewest, "replica"))
+	r.Saw(t.Name, "%s: cleanup.policy %q, %s, at least %s", t.Key, policy, t.countPartitions(), english.Count(fewest, "replica"))
 	switch {
 	case !slices.Equal(mm2config.SplitList(policy), []string{onlyCompact}):
 		r.Block(t.Name, "cleanup.policy is %q, but must be exactly compact for the %s: otherwise retention deletes old records", policy, t.Key)
 	case t.Key == keyConfigTopic && len(t.Partitions) != 1:
-		r.Block(t.Name, "%s has %s, and must have one", t.Key, english.Count(len(t.Partitions), "partition"))
+		r.Block(t.Name, "%s has %s, and must have one", t.Key, t.countPartitions())
 	case len(t.Leaderless) > 0:
-		r.Block(t.Name, "%d of its %s %s no leader", len(t.Leaderless), english.Count(len(t.Partitions), "partition"), english.Agree(len(t.Leaderless), "has", "have"))
+		r.Block(t.Name, "%d of its %s %s no leader", len(t.Leaderless), t.countPartitions(), english.Agree(len(t.Leaderless), "has", "have"))
 	case fewest == 0:
 		r.unmadef(t.Name, "the brokers did not report the topic's replicas")
 	case fewest == 1 && t.Brokers > 1:

@@ -322,7 +322,7 @@ func (f Facts) namingPolicy() offsetmap.Fact[mm2config.Policy] {
 // because the start would refuse it after the stop. If the input has any waiver of that check, the other
 // partitions get a finding without a detail, which only tells which of the waivers are unused.
 func (c *Case) endsMovedFindings() []offsetmap.Finding {
-	hasWaiver := slices.ContainsFunc(c.Question.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == checkid.TargetEndsMoved })
+	hasWaiver := c.Question.hasWaiver(checkid.TargetEndsMoved)
 	r := reporterOf(checkid.TargetEndsMoved)
 	for tp, m := range c.measured {
 		if writer := c.writers[m.TargetTopic]; writer != "" {

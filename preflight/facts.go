@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -187,6 +188,11 @@ type Topic struct {
 
 // Missing reports whether the brokers said that the topic does not exist.
 func (t Topic) Missing() bool { return kafkaread.Topic(t).Missing() }
+
+// isRead reports whether the topic exists, and could be read.
+func (t Topic) isRead() bool { return t.Name != "" && t.Err == nil }
+
+func (t Topic) countPartitions() string { return english.Count(len(t.Partitions), "partition") }
 
 // replicas returns the brokers that hold a partition, and those in sync.
 func (t Topic) replicas(partition int32) (all, inSync []int32) {

@@ -128,11 +128,7 @@ func (p Probe) wait(ctx context.Context, d time.Duration) error {
 }
 
 func topicsOf[T any](m byPartition[T]) []string {
-	names := map[string]bool{}
-	for tp := range m {
-		names[tp.Topic] = true
-	}
-	return sortedKeys(names)
+	return sortedKeys(setOf(m, nil))
 }
 
 // ends holds the end offsets of the first sample. An offset that could not be read is none,

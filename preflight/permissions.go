@@ -85,7 +85,7 @@ func (c *Case) sourcePermissions(s mm2config.Settings, source Cluster) []acl.Per
 // source has a transactional id for each task (KIP-618).
 func (c *Case) targetPermissions(s mm2config.Settings, around *Surroundings, target Cluster) (permissions []acl.Permission, unsure error) {
 	c.eachTarget(func(_, there Topic, name string) {
-		if there.Err == nil && !absent(there) { // target/topic-missing
+		if there.isRead() { // target/topic-missing
 			permissions = append(permissions, acl.OnTopic(name, opDescribe, acl.TargetAdmin), acl.OnTopic(name, opWrite, acl.DataProducer))
 		}
 	})
@@ -253,7 +253,7 @@ func (c *Case) leftToCreate() (onSource, onTarget []acl.Permission) {
 		case absent(target) && waived(checkid.TargetTopicMissing, name):
 			onSource = append(onSource, acl.OnTopic(source.Name, opDescribeConfigs, acl.SourceAdmin))
 			onTarget = append(onTarget, toCreate(name)...)
-		case !absent(target) && target.Err == nil && len(target.Partitions) < len(source.Partitions) && waived(checkid.TargetPartitionCount, name):
+		case target.isRead() && len(target.Partitions) < len(source.Partitions) && waived(checkid.TargetPartitionCount, name):
 			onTarget = append(onTarget, acl.OnTopic(name, opAlter, acl.TargetAdmin))
 		}
 	})

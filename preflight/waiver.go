@@ -79,6 +79,14 @@ func (q Question) blocks(f offsetmap.Finding) bool {
 	})
 }
 
+// hasWaiver reports whether a check has a waiver: one with the scope, if that is given.
+func (q Question) hasWaiver(check string, scope ...string) bool {
+	return slices.ContainsFunc(q.Acceptances, func(a offsetmap.Acceptance) bool {
+		inScope := scope == nil || slices.Contains(scope, a.Scope)
+		return a.Check == check && inScope
+	})
+}
+
 // waivedScopes returns the scopes of the findings that a waiver covers.
 func (q Question) waivedScopes(findings []offsetmap.Finding) map[string]bool {
 	scopes := map[string]bool{}

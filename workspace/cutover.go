@@ -198,7 +198,6 @@ func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req m
 	if err := s.Dial(ctx); err != nil {
 		return req, err
 	}
-	w.noteSiblings()
 	unsigned := s.Attest.Isolation == nil || s.Attest.Isolation.By == ""
 	if by := s.Attest.By; unsigned && by != nil && strings.TrimSpace(*by) == "" { // as init leaves it
 		return req, config.InFile(s.SignedIn, errors.New("attest.by: missing: your name; also fill in the other lines that are marked TODO"))

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -37,34 +36,17 @@ func (w *Workspace) siblingsIn(members []member) []member {
 	})
 }
 
-// setAround returns the directory that holds a migration's directory.
-func setAround(s *session.Session) Set {
-	return Set{filepath.Dir(s.FileDir()), Options{s.Logger, s.Tool, s.StepsWith, s.OpenKubernetes, s.SourceKafka, s.TargetKafka}}
-}
-
-// noteSiblings gives the directory's command to a person who cuts over one of several siblings.
-func (w *Workspace) noteSiblings() {
-	s := w.session()
-	if s.Copies == nil {
-		set := setAround(s)
-		members, _ := Set{Dir: set.Dir}.open() // a migration need not be in a set
-		for _, m := range w.siblingsIn(members) {
-			s.Warnf("%s migrates the same job. To replace the job whole, cut both over: flinkmm2 -f %s cutover", m.Path, escape.Argument(set.Dir))
-		}
-	}
-}
-
 // join lets the checks of each migration of one job count the copies of the others. A migration's own
 // checks look for its records on its target, so the job may be stopped only if all of them pass.
 // join fails if two would write the same copy.
 func join(ctx context.Context, group []member) error {
+	if len(group) == 1 {
+		return nil
+	}
 	copies, writers := map[string][]string{}, map[[3]string]string{}
 	for _, m := range group {
 		s := m.Value.session()
 		s.Copies = copies
-		if len(group) == 1 {
-			break
-		}
 		copies[jobgraph.Siblings] = append(copies[jobgraph.Siblings], m.Name)
 		target, err := preflight.ClusterID(ctx, s.TargetCluster.Options()...)
 		// With this waiver, a migration passes its checks although no sink writes to its target.
@@ -74,11 +56,7 @@ func join(ctx context.Context, group []member) error {
 		if waivesSinks || err != nil || s.ReadConnectorConfig(ctx, s.Migration) != nil { // its own checks report an error
 			continue
 		}
-		topics := s.Topics
-		if len(topics) == 0 {
-			topics = []string{jobgraph.EveryTopic}
-		}
-		for _, topic := range topics {
+		for _, topic := range s.Topics {
 			name, _ := preflight.TargetTopic(s.Config, topic) // config/replication-policy reports the error
 			written := [3]string{topic, target, name}
 			if other := writers[written]; other != "" {
@@ -96,9 +74,10 @@ func join(ctx context.Context, group []member) error {
 // stopped at the same time, because the job repeats what one has copied beyond another.
 func (r *rollback) undoSiblings(ctx context.Context) error {
 	const why = "the restarted job also writes to the target of migration %s, which must be rolled back too: %w"
-	set := setAround(r.s)
+	own := r.s
+	set := Set{filepath.Dir(own.FileDir()), Options{own.Logger, own.Tool, own.StepsWith, own.OpenKubernetes, own.SourceKafka, own.TargetKafka}}
 	var group []member
-	for _, name := range session.History(r.s.Dir).Sample.Copies[jobgraph.Siblings] {
+	for _, name := range session.History(own.Dir).Sample.Copies[jobgraph.Siblings] {
 		m := set.locate(name)
 		if m.Value, m.Err = Open(m.Path, set.optionsOf(name)); m.Err != nil {
 			return refused(fmt.Errorf(why, name, m.Err))

@@ -22,13 +22,8 @@ const Unproven = "unproven"
 // Together is the scope of the finding of flink/sinks that several migrations replace the whole job.
 const Together = "together"
 
-// These keys of [Graph.Copies] are not topics of the job.
-const (
-	// Siblings has all migrations of the job, whatever they copy.
-	Siblings = ""
-	// EveryTopic has the migrations without a list of topics. It is a valid name, so that it has a target topic.
-	EveryTopic = "__every_topic"
-)
+// Siblings is the key of [Graph.Copies] that has all migrations of the job, whatever they copy.
+const Siblings = ""
 
 // A Graph holds the sources and the sinks of a job, in the order of their vertices' ids.
 type Graph struct {
@@ -156,18 +151,14 @@ func (g *Graph) Surplus() (clauses []string) {
 	}
 	sourcesOf := map[string][]*Source{} // by the description of the sinks
 	for _, source := range g.Sources {
-		sinks := g.sinksOf(source)
-		if copies := g.fewestCopies(source); len(sinks) > copies {
-			replaced := oneCopy + ", so it replaces at most one of these sinks"
-			if copies > 1 {
-				replaced = fmt.Sprintf("and the job's migrations replace at most %d of them", copies)
-			}
-			described := fmt.Sprintf("%d sinks (%s), %s", len(sinks), english.List(sinks, maxNamed), replaced)
+		if sinks := g.sinksOf(source); len(sinks) > g.fewestCopies(source) {
+			described := fmt.Sprintf("%d sinks (%s)", len(sinks), english.List(sinks, maxNamed))
 			sourcesOf[described] = append(sourcesOf[described], source)
 		}
 	}
 	for _, sinks := range slices.Sorted(maps.Keys(sourcesOf)) {
-		clauses = append(clauses, "the records of "+english.List(sourcesOf[sinks], maxNamed)+" reach "+sinks)
+		clauses = append(clauses, fmt.Sprintf("the records of %s reach %s, %s, so it replaces at most one of these sinks",
+			english.List(sourcesOf[sinks], maxNamed), sinks, oneCopy))
 	}
 	return clauses
 }
@@ -179,8 +170,7 @@ func (g *Graph) fewestCopies(source *Source) (fewest int) {
 			fewest = copies
 		}
 	}
-	// The two counts are not added, because they can include the same target.
-	return max(1, fewest, len(g.Copies[EveryTopic]))
+	return max(1, fewest)
 }
 
 // SharesInput reports whether another sink gets Kafka records that the sink with the given index gets too.

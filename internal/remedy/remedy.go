@@ -115,13 +115,13 @@ const retryRemedy = `The transactions could not be read, so do not change them o
 var sinkRemedies = map[string]string{
 	"sinks": "Check in the job's code or SQL where each sink writes. " +
 		"If a source is written to two topics or two clusters, make a migration for each copy in one directory, " +
-		"and cut them over together, [[with workspace.Set||by giving that directory to -f]]. " +
+		"and cut them over together[[ with workspace.Set||: run cutover --dry-run with -f DIRECTORY, the directory that holds them]]. " +
 		"If something else takes over the other sinks, if nobody needs them, or if the sinks only divide the topics among themselves, waive the finding.",
 	jobgraph.Unproven: "Check in the job's code or SQL where the sink writes, and waive the finding only if it writes to the target.",
 }
 
 const sourceRemedy = "Migrate all sources, and list each topic both in the migration's topics and in the connector's. " +
-	"If another migration in the same directory copies it, cut them over together, [[with workspace.Set||by giving that directory to -f]]. " +
+	"If another migration in the same directory copies it, cut them over together[[ with workspace.Set||: run cutover --dry-run with -f DIRECTORY, the directory that holds them]]. " +
 	"If the job has gained the topic since init, run init again in a new directory, with the job's topic pattern if it has one. " +
 	"If something else takes over that part of the job, or if nobody needs it, waive the finding by its scope."
 

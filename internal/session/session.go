@@ -31,7 +31,7 @@ type Session struct {
 	*config.Migration
 	Options
 	Dir string // state.dir
-	// Copies is nil unless the migration is cut over in a set: see [migration.PlanRequest].
+	// Copies is nil unless the migration is cut over with others of its job: see [migration.PlanRequest].
 	Copies map[string][]string
 
 	// Dial sets these.

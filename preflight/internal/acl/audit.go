@@ -140,8 +140,8 @@ func (on Audit) checkPermissions(all *ACLs, s mm2config.Settings, r Reporter) {
 	if len(unattributed) > 0 {
 		r.Warn("", "not proven: the principal is unknown for %s", strings.Join(unattributed, "; "))
 	}
-	for _, scope := range slices.Sorted(maps.Keys(lacking)) {
-		on.report(scope, unnamed[scope], lacking[scope], r)
+	for scope, missing := range lacking { // package preflight sorts the findings
+		on.report(scope, unnamed[scope], missing, r)
 	}
 }
 

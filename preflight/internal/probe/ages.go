@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -90,10 +88,10 @@ func (r *AgeReader) Close() {
 // Read looks up the timestamps. A partition that cannot be read gets an error of its own.
 func (r *AgeReader) Read(ctx context.Context, wanted Queries) Ages {
 	ages := Ages{}
-	for _, moment := range slices.Sorted(maps.Keys(wanted)) {
+	for moment, topics := range wanted {
 		var partitions []offsetmap.TopicPartition
 		for tp := range r.Ranges {
-			if wanted[moment][tp.Topic] {
+			if topics[tp.Topic] {
 				partitions = append(partitions, tp)
 			}
 		}
