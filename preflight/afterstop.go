@@ -66,7 +66,7 @@ func assumeStop(f *Facts, q *Question) {
 	case q.Kind == flinkstate.KindSavepoint, q.Kind == flinkstate.KindCheckpoint:
 		q.Kind = flinkstate.KindStopWithSavepoint
 	}
-	e, _ := f.Flink.Get()
+	e := valueOf(f.Flink)
 	if job, known := e.Job.Get(); known && !job.State.Ended() {
 		job.State = endState[end]
 		job.End = offsetmap.Known(f.At)

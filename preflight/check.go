@@ -187,6 +187,14 @@ func needs[T any](r *Reporter, scope string, f offsetmap.Fact[T]) (T, bool) {
 	return v, r.ran(scope, f.Err()) && ok
 }
 
+// requires reports whether a fact is known. Otherwise it reports the reason with [Reporter.Unknown].
+func requires[T any](r *Reporter, f offsetmap.Fact[T]) bool {
+	if !isKnown(f) {
+		r.Unknown("", f.Err())
+	}
+	return isKnown(f)
+}
+
 // needsIfAny is like needs, and skips the check if the fact is absent.
 func needsIfAny[T any](r *Reporter, f offsetmap.Fact[T]) (T, bool) {
 	if f.IsAbsent() {

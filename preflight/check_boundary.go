@@ -99,7 +99,7 @@ func (f Facts) canSearch(p offsetmap.Position, level offsetmap.Isolation) bool {
 
 // mayBeCompacted treats a topic whose cleanup.policy is unknown as compacted.
 func mayBeCompacted(settings offsetmap.Fact[map[string]Settings]) func(string) bool {
-	topics, _ := settings.Get()
+	topics := valueOf(settings)
 	return func(topic string) bool {
 		policy, told := topics[topic]["cleanup.policy"]
 		return !told || strings.Contains(policy, "compact")

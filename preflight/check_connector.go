@@ -73,7 +73,7 @@ func connectorClass(_ *Case, s mm2config.Settings, r *Reporter) {
 }
 
 func connectorState(c *Case, _ mm2config.Settings, r *Reporter) {
-	info, _ := c.Facts.Connector.Get()
+	info := valueOf(c.Facts.Connector)
 	status, ok := needs(r, "", c.Facts.Status)
 	switch {
 	case !ok && c.Facts.Status.IsAbsent():

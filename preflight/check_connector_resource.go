@@ -93,11 +93,10 @@ func connectorResource(c *Case, r *Reporter) {
 		r.NotAsked()
 		return
 	}
-	res, ok := c.Facts.Resource.Get()
-	if !ok {
-		r.Unknown("", c.Facts.Resource.Err())
+	if !requires(r, *c.Facts.Resource) {
 		return
 	}
+	res := valueOf(*c.Facts.Resource)
 	r.Info(uidScope+res.UID, "Strimzi owns the connector, which is started and stopped through %s", res.Name)
 	r.Saw(res.Name, "the state is %s", res.State)
 	switch address := c.Facts.otherWorkers(res.Cluster); {

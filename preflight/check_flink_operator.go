@@ -11,7 +11,7 @@ import (
 
 // owner returns the job's owner, or nil. The state is the zero value unless the migration names the resource.
 func (f Facts) owner() (owner *flinkrest.Owner, state flinkrest.OwnerState, known bool) {
-	e, _ := f.Flink.Get()
+	e := valueOf(f.Flink)
 	if e.Owner != nil {
 		state, known = e.Owner.State.Get()
 	}

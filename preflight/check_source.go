@@ -12,9 +12,7 @@ import (
 // sourceChecks cover the source's topics.
 var sourceChecks = judges{
 	checkid.SourceUnknown: func(c *Case, r *Reporter) {
-		if !isKnown(c.Facts.Source) {
-			r.Unknown("", c.Facts.Source.Err())
-		} else {
+		if requires(r, c.Facts.Source) {
 			reportUnprovable("source", c.Facts.around().sourceDenied, r)
 		}
 	},
@@ -57,7 +55,7 @@ func absent(t Topic) bool { return t.Name == "" || t.Missing() }
 
 func stillWritten(m Movement, r *Reporter) {
 	r.Saw("", "source end offsets %s", m.describe(len(m.Source), "measure a write rate"))
-	for name, g := range inOrder(growthByTopic(m.Source)) {
+	for name, g := range growthByTopic(m.Source) {
 		rate := ""
 		if m.Over >= shortInterval {
 			rate = fmt.Sprintf(", %.1f per second", float64(g.offsets)/m.Over.Seconds())

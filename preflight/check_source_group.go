@@ -119,7 +119,7 @@ func (p Probe) watchGroup(ctx context.Context, f *Facts, topics []string) (*flin
 // sameSource returns a client for options. It fails if the options connect to a cluster
 // other than the source.
 func sameSource(ctx context.Context, f Facts, options []kgo.Opt) (*kgo.Client, error) {
-	source, _ := f.Source.Get()
+	source := valueOf(f.Source)
 	id, err := ClusterID(ctx, options...)
 	switch {
 	case err != nil:

@@ -18,9 +18,7 @@ import (
 // targetChecks cover the target's topics.
 var targetChecks = judges{
 	checkid.TargetUnknown: func(c *Case, r *Reporter) {
-		if !isKnown(c.Facts.Target) {
-			r.Unknown("", c.Facts.Target.Err())
-		} else {
+		if requires(r, c.Facts.Target) {
 			reportUnprovable("target", c.Facts.around().targetDenied, r)
 		}
 	},

@@ -14,11 +14,7 @@ import (
 
 // workerChecks cover the worker that answered.
 var workerChecks = judges{
-	checkid.WorkerUnknown: func(c *Case, r *Reporter) {
-		if !isKnown(c.Facts.Worker) {
-			r.Unknown("", c.Facts.Worker.Err())
-		}
-	},
+	checkid.WorkerUnknown:          func(c *Case, r *Reporter) { requires(r, c.Facts.Worker) },
 	checkid.WorkerPlugin:           workerPlugin,
 	checkid.WorkerProducerCluster:  producerCluster,
 	checkid.WorkerProducerOverride: withConfig(producerOverride),
@@ -86,8 +82,7 @@ func (c *Case) hasPlugin() bool {
 }
 
 func workerPlugin(c *Case, r *Reporter) {
-	if !isKnown(c.Facts.Plugins) {
-		r.Unknown("", c.Facts.Plugins.Err())
+	if !requires(r, c.Facts.Plugins) {
 		return
 	}
 	if !c.hasPlugin() {
@@ -106,10 +101,8 @@ func producerCluster(c *Case, r *Reporter) {
 	if !ok || !isKnown(c.Facts.Connector) {
 		return // source/unknown, target/unknown, connector/absent
 	}
-	id, known := c.Facts.ProducerReached.Get()
-	switch {
-	case !known:
-		r.Unknown("", c.Facts.ProducerReached.Err())
+	switch id := valueOf(c.Facts.ProducerReached); {
+	case !requires(r, c.Facts.ProducerReached):
 	case id == source.ClusterID:
 		r.Block("", "the data producer writes to the source cluster %s: every record would be copied back to the source in an endless loop", id)
 	case id != target.ClusterID:
@@ -225,7 +218,7 @@ func advertised(_ *Case, s *Surroundings, r *Reporter) {
 	if len(group.Members) < 2 {
 		return
 	}
-	for a, members := range inOrder(byAddress) {
+	for a, members := range byAddress {
 		switch {
 		case a == "":
 			block("", "members %q of group %s advertise no address", members, group.ID)

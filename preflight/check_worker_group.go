@@ -126,24 +126,24 @@ func (p Probe) Rebalancing(ctx context.Context) []offsetmap.Finding {
 	return r.findings
 }
 
-func (p Probe) sampleGroupOnce(ctx context.Context) (ConnectLooks, error) {
+func (p Probe) sampleGroupOnce(ctx context.Context) (none ConnectLooks, _ error) {
 	f := Facts{Worker: fact(p.Connect.Info(ctx))}
 	if err := f.Worker.Err(); err != nil {
-		return ConnectLooks{}, err
+		return none, err
 	}
 	f.Target = fact(readCluster(ctx, p.Target, nil))
 	f.Source = fact(readCluster(ctx, p.Source, nil))
 	home, err := p.workersHome(f)
 	if err != nil {
-		return ConnectLooks{}, err
+		return none, err
 	}
 	report, err := p.Connect.Probe(ctx)
 	if err != nil {
-		return ConnectLooks{}, err
+		return none, err
 	}
 	_, _, again, err := p.readWorkerGroup(ctx, home, report, p.Calm)
 	if err != nil {
-		return ConnectLooks{}, err
+		return none, err
 	}
 	return again()
 }

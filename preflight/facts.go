@@ -130,7 +130,7 @@ func (f Facts) PluginVersion() (string, error) {
 			versions = append(versions, p.Version)
 		}
 	}
-	status, _ := f.Status.Get()
+	status := valueOf(f.Status)
 	switch {
 	case len(versions) == 0:
 		return "", errors.New("the worker does not list the plugin " + mirrorSource)

@@ -72,7 +72,7 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 // the config when the connector was created.
 func (p Probe) lintSurvey(ctx context.Context, f Facts, s *Surroundings) {
 	setAbsent(&s.KnownKeys)
-	if info, _ := f.Connector.Get(); connectrest.IsMirrorSource(userfile.Trim(info.Config["connector.class"])) {
+	if connectrest.IsMirrorSource(userfile.Trim(f.settings().Config["connector.class"])) {
 		s.KnownKeys = fact(p.Connect.PluginConfig(ctx, mirrorSource))
 	}
 }

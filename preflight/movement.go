@@ -206,7 +206,7 @@ type growth struct {
 
 func movedOnTarget(m Movement, r *Reporter) {
 	r.Saw("", "target end offsets %s", m.describe(len(m.Target), "rule out another producer"))
-	for name, g := range inOrder(growthByTopic(m.Target)) {
+	for name, g := range growthByTopic(m.Target) {
 		r.Block(name, "the end offsets advanced by %d in %s, while the connector is STOPPED: %s; %s",
 			g.offsets, roundInterval(m.Over), english.List(g.partitions, maxListed), m.describeProducers(name))
 	}

@@ -122,7 +122,7 @@ func (c *Case) tasks(s mm2config.Settings) int {
 // workerPermissions returns the permissions that the worker needs if its group and internal
 // topics are on this cluster. A running worker had them when it started.
 func (c *Case) workerPermissions(around *Surroundings, on offsetmap.Fact[Cluster]) []acl.Permission {
-	cluster, _ := on.Get() // has no id if the cluster is unknown
+	cluster := valueOf(on) // has no id if the cluster is unknown
 	samples, known := around.ConnectGroup.Get()
 	if !known || cluster.ClusterID == "" || valueOf(c.Facts.Worker).KafkaClusterID != cluster.ClusterID {
 		return nil

@@ -183,7 +183,7 @@ type deniedOperations map[string][]kmsg.ACLOperation
 // the authorized operations in Metadata (KIP-430), because an empty topic has no record to
 // fetch. Where the brokers do not report them, Read is not counted as denied.
 func deniedForProof(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster], names []string, configs offsetmap.Fact[map[string]Settings]) deniedOperations {
-	cluster, _ := f.Get()
+	cluster := valueOf(f)
 	denied := deniedOperations{}
 	for name, t := range cluster.Topics { // a denied topic is listed only if it was asked for by name
 		if errors.Is(t.Err, kerr.TopicAuthorizationFailed) {
@@ -209,7 +209,7 @@ func deniedForProof(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster],
 // reportUnprovable blocks each topic with the ACL to grant. The proof reads the topic's offsets,
 // records and configs, so a waiver would start a migration that can never be proven.
 func reportUnprovable(side string, denied deniedOperations, r *Reporter) {
-	for topic, ops := range inOrder(denied) {
+	for topic, ops := range denied {
 		lacking := right(ofTopic, topic, "", ops...)
 		r.Block(topic, "this client is denied access (TOPIC_AUTHORIZATION_FAILED), and the copy cannot be proven without %s; grant the ACL with %s",
 			lacking, lacking.Allow(side, ""))

@@ -282,7 +282,8 @@ func (p Probe) rereadConnector(ctx context.Context, f Facts) offsetmap.Fact[Conn
 	if !waits || f.assumed || f.Connector.Err() != nil || f.Status.Err() != nil { // connector/unknown, connector/state
 		return offsetmap.Absent[ConnectorLook]()
 	}
-	reading := ConnectorLook{Connector: connectorFact(p.Connect.Connector(ctx, p.Connector)), Status: offsetmap.Absent[connectrest.Status]()}
+	reading := ConnectorLook{Connector: connectorFact(p.Connect.Connector(ctx, p.Connector))}
+	setAbsent(&reading.Status)
 	if isKnown(reading.Connector) {
 		reading.Status = connectorFact(p.Connect.Status(ctx, p.Connector))
 	}

@@ -38,7 +38,7 @@ func byTopic(judge checkFunc) checkFunc {
 			severity offsetmap.Severity
 		}
 		groups := map[group][]offsetmap.Finding{}
-		policy, _ := c.policy.Get()
+		policy := valueOf(c.policy)
 		missing := c.blockedAsMissing()
 		own := c.Question.waivedScopes(r.findings)
 		var out []offsetmap.Finding

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
@@ -26,7 +25,7 @@ func (w *Workspace) job() string {
 	if s.Flink.Resource != "" {
 		return s.Kube.Context + " " + s.Flink.Resource
 	}
-	return strings.TrimRight(s.Flink.REST, "/") + cmp.Or(string(s.Job.ID), s.Job.Name)
+	return s.Flink.REST + cmp.Or(string(s.Job.ID), s.Job.Name)
 }
 
 // siblingsIn returns the other members that migrate the same job.

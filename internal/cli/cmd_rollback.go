@@ -95,8 +95,11 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	plan, err := w.Plan()
 	toFlink := f.choices || f.Group+f.NewSavepoint+f.form != ""
 	switch {
-	case errors.Is(err, workspace.ErrNoPlan):
+	case errors.Is(err, workspace.ErrNoPlan) && f.choices:
 		return s.WithoutPlan(ctx, err)
+	case errors.Is(err, workspace.ErrNoPlan): // another migration of the job may be copying
+		_, err = w.Rollback(ctx, f.options())
+		return err
 	case err != nil:
 		return err
 	case plan.Body.Predecessor != nil && toFlink:

@@ -151,7 +151,10 @@ func (g *Graph) Surplus() (clauses []string) {
 	}
 	sourcesOf := map[string][]*Source{} // by the description of the sinks
 	for _, source := range g.Sources {
-		if sinks := g.sinksOf(source); len(sinks) > g.fewestCopies(source) {
+		sinks := g.sinksOf(source)
+		hasTooFewCopies := func(topic string) bool { return len(g.Copies[topic]) < len(sinks) }
+		unexplained := len(source.Topics) == 0 || slices.ContainsFunc(source.Topics, hasTooFewCopies)
+		if len(sinks) > 1 && unexplained {
 			described := fmt.Sprintf("%d sinks (%s)", len(sinks), english.List(sinks, maxNamed))
 			sourcesOf[described] = append(sourcesOf[described], source)
 		}
@@ -161,16 +164,6 @@ func (g *Graph) Surplus() (clauses []string) {
 			english.List(sourcesOf[sinks], maxNamed), sinks, oneCopy))
 	}
 	return clauses
-}
-
-// fewestCopies returns the number of copies that every topic of a source has.
-func (g *Graph) fewestCopies(source *Source) (fewest int) {
-	for i, topic := range source.Topics {
-		if copies := len(g.Copies[topic]); i == 0 || copies < fewest {
-			fewest = copies
-		}
-	}
-	return max(1, fewest)
 }
 
 // SharesInput reports whether another sink gets Kafka records that the sink with the given index gets too.
