@@ -19,7 +19,8 @@ import (
 
 const (
 	// proofsAtOnce bounds the memory of a watch, which then does not depend on the number of migrations.
-	proofsAtOnce = 4
+	// A proof with a backlog holds about 50 MiB of fetched records.
+	proofsAtOnce = 3
 	// turnsAtOnce is higher, so that the migrations of a silent server wait for it together.
 	turnsAtOnce = 32
 	// shortestTurn is the least time that a round allows for a proof.
@@ -68,7 +69,12 @@ func (s Set) follow(ctx context.Context, o migration.FollowOptions, report func(
 			return err
 		}
 		rows = slices.DeleteFunc(rows, func(row Result[*migration.Status]) bool {
-			return row.Value != nil && row.Value.Topics == nil && row.Value.Stage != migration.StageUnknown
+			idle := row.Value != nil && row.Value.Topics == nil && row.Value.Stage != migration.StageUnknown
+			if _, watched := logged[row.Name]; idle && watched {
+				s.optionsOf(row.Name).internal().Notef("no longer watched, stage %s", row.Value.Stage)
+				delete(logged, row.Name)
+			}
+			return idle
 		})
 		rounds := make([]migration.Round, len(rows))
 		parallel.Each(len(rows), turnsAtOnce, func(i int) {

@@ -150,6 +150,10 @@ func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.
 	}
 	w.must(os.Rename(path, path+".old"))
 	w.until("that the migration is gone", func(all roundsByName) bool { return len(all) == 0 })
+	w.stop()
+	if !strings.Contains(w.log.String(), "no longer watched") {
+		t.Errorf("the log does not mention the rollback:\n%s", &w.log)
+	}
 }
 
 func TestSetWatch_ReportsEachProblemOnceAndContinues(t *testing.T) {

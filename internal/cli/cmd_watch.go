@@ -97,7 +97,7 @@ can cause.
 If -f is a directory of migrations, watch proves each one that was started and not rolled
 back, and prints a line for each. With --follow, it has no end, and a signal ends it with
 status 0. Each round reads the directory again, checks what status checks, and continues
-each proof from its saved progress, four at a time. --bytes-per-second limits each proof.
+each proof from its saved progress, three at a time. --bytes-per-second limits each proof.
 A problem is printed when it changes, and does not end the process. proof.json and the
 journal change only if a round finds something new. The metrics get the label migration,
 and also have the state of the connector and its tasks, lag in seconds and config drift.
