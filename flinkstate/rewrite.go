@@ -336,16 +336,13 @@ func (p *PreparedRewrite) Check(ctx context.Context, dir string) error {
 func (p *PreparedRewrite) check(ctx context.Context, s *store, dir string) error {
 	for _, f := range p.allFiles() {
 		want, got := sha256.New(), sha256.New()
-		if err := s.writeContent(ctx, want, f, ""); err != nil {
-			return err
-		}
 		name := filepath.Join(dir, filepath.FromSlash(f.name))
 		file, err := os.Open(name)
 		if err != nil {
 			return err
 		}
 		_, err = io.Copy(got, contextReader{ctx, file})
-		if err := errors.Join(err, file.Close()); err != nil {
+		if err := errors.Join(err, file.Close(), s.writeContent(ctx, want, f, "")); err != nil {
 			return err
 		}
 		if !bytes.Equal(got.Sum(nil), want.Sum(nil)) {

@@ -109,16 +109,11 @@ func (p *PreparedRewrite) copy(ctx context.Context, s *store, dir string) error 
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(s.writeContent(ctx, out, f, hashes[f.stream.path]), out.Sync(), out.Close()); err != nil {
+		if err := errors.Join(s.writeContent(ctx, out, f, hashes[f.stream.path]), out.Sync(), out.Close(), localfs.SyncDir(filepath.Dir(name))); err != nil {
 			return err
 		}
 	}
-	return filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || !d.IsDir() {
-			return err
-		}
-		return localfs.SyncDir(name)
-	})
+	return nil
 }
 
 // writeContent writes what a file of the new savepoint holds. known is the hash that the old file

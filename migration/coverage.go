@@ -79,7 +79,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 			tp := offsetmap.TopicPartition{Topic: name, Partition: p}
 			if _, inPlan := planned[tp]; !inPlan {
 				out = append(out, coveredPartition{
-					TopicPartition: tp, TopicID: topic.ID, TargetTopic: target, Next: firstOffset(), Added: true,
+					TopicPartition: tp, TopicID: topic.ID, TargetTopic: target, Next: firstOffset, Added: true,
 					Old: int(p) < old[topic.ID.String()],
 				})
 			}
@@ -102,7 +102,7 @@ func (m *Migration) describeSkipped(ctx context.Context, reasons map[string]stri
 	ranges, err := kafkaread.Ranges(ctx, m.cfg.Source.Admin, topics...)
 	skipped.haveRecords = err != nil
 	for _, r := range ranges {
-		skipped.haveRecords = skipped.haveRecords || r.End != firstOffset()
+		skipped.haveRecords = skipped.haveRecords || r.End != firstOffset
 	}
 	return skipped
 }
@@ -232,7 +232,7 @@ func selectorOf(plan *offsetmap.Plan, config connectrest.Config) *mm2config.Sele
 // after the start, and they must start at offset 0.
 func (p *Proof) HasPlanned(rows []offsetmap.Row) bool {
 	planned := slices.DeleteFunc(slices.Clone(p.Partitions), func(one PartitionProof) bool {
-		return one.Added && one.Next == firstOffset() && one.Lost == 0
+		return one.Added && one.Next == firstOffset && one.Lost == 0
 	})
 	return slices.EqualFunc(planned, rows, func(one PartitionProof, r offsetmap.Row) bool {
 		return !one.Added && one.TopicPartition == r.TopicPartition && one.TargetTopic == r.TargetTopic && one.Next == r.Next && one.Lost == r.Lost

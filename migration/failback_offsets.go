@@ -74,7 +74,7 @@ func (m *Migration) readDelivered(ctx context.Context, plan *offsetmap.Plan, row
 			Next: row.Next, TargetEnd: measured[row.TopicPartition].TargetEnd,
 		}
 		if row.Added {
-			p.Begin, p.TargetBegin = firstOffset(), firstOffset()
+			p.Begin, p.TargetBegin = firstOffset, firstOffset
 		}
 		options.Partitions = append(options.Partitions, p)
 		out = append(out, DeliveredPartition{TopicPartition: row.TopicPartition, Next: row.Next, TargetEnd: p.TargetEnd})
@@ -197,10 +197,7 @@ func (b *FailbackOffsets) flinkOffsets() (out []StartingOffset) {
 }
 
 // firstOffset is the start offset of a log from which nothing was ever deleted.
-func firstOffset() offsetmap.NextOffset {
-	zero, _ := offsetmap.Next(0)
-	return zero
-}
+var firstOffset, _ = offsetmap.Next(0)
 
 // BoundaryKind is the kind of a [FailbackOffsets] file.
 const BoundaryKind = "Boundary"

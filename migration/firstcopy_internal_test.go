@@ -41,7 +41,7 @@ func TestFirstCopies_AwaitsNoRecordOfASourceThatIsKnownToBeIdle(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // any wait fails
-	plan := &offsetmap.Plan{Body: offsetmap.Body{Rows: []offsetmap.Row{{Next: firstOffset()}}}}
+	plan := &offsetmap.Plan{Body: offsetmap.Body{Rows: []offsetmap.Row{{Next: firstOffset}}}}
 	for draft, waits := range map[*Draft]bool{
 		nil:               true,
 		{Body: plan.Body}: false,

@@ -351,7 +351,7 @@ func (m *Migration) countChoices(
 		}
 		from := p.C
 		if row.Added {
-			from = firstOffset()
+			from = firstOffset
 		}
 		expired, _ := measured[row.TopicPartition].Range.Start.Sub(from)
 		p.Expired = max(0, expired)

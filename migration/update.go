@@ -273,7 +273,7 @@ func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) err
 	measured, stored, _ := u.positions(facts) // other findings report what is not known
 	copiedNow := selectedTopics(plan, u.live, source)
 	for tp, p := range measured {
-		hasRecords, hasOffset := p.TargetEnd != firstOffset(), !stored[tp].IsNone()
+		hasRecords, hasOffset := p.TargetEnd != firstOffset, !stored[tp].IsNone()
 		resumes := hasRecords && hasOffset && slices.Contains(u.past.AddedTopics, tp.Topic) // after a failed update
 		switch {
 		case resumes, !slices.Contains(u.Added, tp.Topic), slices.Contains(copiedNow, tp.Topic):

@@ -542,7 +542,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) (_
 		switch id := w.source.Topics[p.Topic].ID; {
 		case p.Added:
 			// No end offset was recorded before the first copy, so any target record may be a copy.
-			targetEnd = firstOffset()
+			targetEnd = firstOffset
 			if _, known := w.topicIDs[p.Topic]; !known {
 				w.topicIDs[p.Topic] = id
 			}
@@ -556,7 +556,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) (_
 		out = append(out, proof.Partition{
 			Source: p.TopicPartition, Next: p.Next, End: end, Target: p.target(), TargetEnd: targetEnd, OtherWriters: shared[p.TargetTopic],
 			LatestValues: compacted[p.TargetTopic], Age: w.m.now().Sub(w.plan.Body.CreatedAt.Time),
-			FromLogStart: p.Old && rg.Start.Compare(firstOffset()) > 0, Hidden: proof.HiddenIn(rg, w.plan.Body.Isolation),
+			FromLogStart: p.Old && rg.Start.Compare(firstOffset) > 0, Hidden: proof.HiddenIn(rg, w.plan.Body.Isolation),
 		})
 	}
 	if len(moved) > 0 {

@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/storetest"
 	"github.com/flinkmm2/flinkmm2/stores"
@@ -64,7 +63,6 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 		owner := withEnv(map[string]string{"HADOOP_CONF_DIR": conf(ports)})
 		storetest.WritesAs(t, local, "hdfs://prod"+name+"-rollback", owner)
 		storetest.ReadsAs(t, want, "hdfs://prod"+name+"-rollback", env) // as Flink's user
-		storetest.WritesAs(t, local, "webhdfs://localhost:"+ports[2]+name+"-web", withEnv(map[string]string{"HADOOP_USER_NAME": osuser.Name()}))
 
 		store, err := stores.Open(t.Context(), "hdfs:"+name, env)
 		if err != nil {

@@ -35,11 +35,6 @@ type Store struct {
 	home location
 }
 
-var (
-	_ fs.StatFS    = (*Store)(nil)
-	_ fs.ReadDirFS = (*Store)(nil)
-)
-
 // Open opens the store that contains the given location. ctx also applies to every later
 // read. The error wraps [flinkstate.ErrUnsupported] if the scheme is not supported.
 //

@@ -88,21 +88,20 @@ func (f *rollbackFlags) options() workspace.RollbackOptions {
 }
 
 // withRetry fills in the command of an error that asks for the same call again.
-func (a *app) withRetry(f *rollbackFlags, plan *offsetmap.Plan, err error) error {
+func (a *app) withRetry(f rollbackFlags, plan *offsetmap.Plan, err error) error {
 	if !hint.Of(err).Next.Repeats() {
 		return err
 	}
-	again := *f
 	switch {
 	case errors.Is(err, session.ErrNoSavepoint):
-		again.RollbackOptions = workspace.RollbackOptions{}
-		return hint.Next(err, "%s, to commit the rollback offsets to that group", hint.Step(again.with("--commit-group", plan.Body.Group.ID)))
+		f.RollbackOptions = workspace.RollbackOptions{}
+		return hint.Next(err, "%s, to commit the rollback offsets to that group", hint.Step(f.with("--commit-group", plan.Body.Group.ID)))
 	case f.NewSavepoint != "":
-		a.retry = again.with("--rewrite-savepoint", f.NewSavepoint)
+		a.retry = f.with("--rewrite-savepoint", f.NewSavepoint)
 	case f.Group != "":
-		a.retry = again.with("--commit-group", f.Group)
+		a.retry = f.with("--commit-group", f.Group)
 	default:
-		a.retry = again.with("--form", f.form)
+		a.retry = f.with("--form", f.form)
 	}
 	return err
 }

@@ -115,7 +115,7 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	if done.Resume != "" {
 		a.note("%s", resumeText(done))
 	}
-	return errors.Join(a.withRetry(&f, plan, err), printErr)
+	return errors.Join(a.withRetry(f, plan, err), printErr)
 }
 
 // resumeText says how to resume a job of the Flink Kubernetes Operator.
@@ -158,9 +158,7 @@ func (a *app) printRollback(s *session.Session, plan *offsetmap.Plan, done *work
 
 func (a *app) rollbackTable(w io.Writer, s *session.Session, plan *offsetmap.Plan, back *migration.RolledBack) {
 	if !back.Started {
-		notStartedText(w, plan, back)
-		fmt.Fprintf(w, "\nin Flink: restore the job from its savepoint, %s\n", session.PlannedSavepoint(plan))
-		a.haltedText(w, back.Halted, plan)
+		a.notStartedText(w, plan, back, "in Flink: restore the job from its savepoint, "+session.PlannedSavepoint(plan))
 		return
 	}
 	fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; Flink resumes at the rollback offsets (C')\n\n", plan.Body.Connector.Name)
@@ -191,12 +189,14 @@ use only one method: restored state overrides starting offsets and group offsets
 	}
 }
 
-func notStartedText(w io.Writer, plan *offsetmap.Plan, back *migration.RolledBack) {
+// notStartedText describes a rollback before the start. resume says how copying resumes.
+func (a *app) notStartedText(w io.Writer, plan *offsetmap.Plan, back *migration.RolledBack, resume string) {
 	fmt.Fprintf(w, "the connector was never started; %d stored offsets were restored\n", len(back.Restored))
 	if back.Deleted {
 		fmt.Fprintf(w, "connector %s was deleted, because the create command had made it\n", plan.Body.Connector.Name)
 	}
-	fmt.Fprintln(w, untouchedText(len(back.Untouched), len(plan.Body.Rows)))
+	fmt.Fprintf(w, "%s\n\n%s\n", untouchedText(len(back.Untouched), len(plan.Body.Rows)), resume)
+	a.haltedText(w, back.Halted, plan)
 }
 
 // boundaryRows prints C' of every partition, and returns the sums.
@@ -347,9 +347,7 @@ func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan,
 	}
 	if !back.Started {
 		return a.printValue(back, func(w io.Writer) {
-			notStartedText(w, plan, back)
-			fmt.Fprintf(w, "\nrestart %s as it is: its offsets were not changed\n", name)
-			a.haltedText(w, back.Halted, plan)
+			a.notStartedText(w, plan, back, "restart "+name+" as it is: its offsets were not changed")
 		})
 	}
 	at := back.Boundary.Positions()

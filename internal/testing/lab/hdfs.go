@@ -35,8 +35,8 @@ func StartHDFS(t testing.TB, files string) HDFS {
 	})}
 }
 
-// Simple starts a cluster without security, and returns the ports of its NameNodes, followed by the HTTP
-// port of the active one. The cluster also has a file _metadata in each of /encrypted, /striped (erasure-coded) and /private (mode 600).
+// Simple starts a cluster without security, and returns the ports of its NameNodes. The cluster also
+// has a file _metadata in each of /encrypted, /striped (erasure-coded) and /private (mode 600).
 func (h HDFS) Simple(t testing.TB) (ports []string) {
 	t.Helper()
 	return h.do(t, "simple")
@@ -56,7 +56,7 @@ func (h HDFS) Failover(t testing.TB) {
 
 func (h HDFS) do(t testing.TB, command string, args ...string) (ports []string) {
 	t.Helper()
-	done, since := regexp.MustCompile(command+` is done: (\d+) (\d+) (\d+)\.`), h.log.size()
+	done, since := regexp.MustCompile(command+` is done: (\d+) (\d+)\.`), h.log.size()
 	h.Tell(t, command+"\t"+strings.Join(args, "\t"))
 	for end := time.Now().Add(4 * time.Minute); h.Running() && time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		if m := done.FindStringSubmatch(h.log.from(since)); m != nil {

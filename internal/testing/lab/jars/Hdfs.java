@@ -34,8 +34,7 @@ public class Hdfs {
           if (cluster != null) cluster.shutdown();
           cluster = start(Files.createTempDirectory(new File(args[0]).toPath(), "data").toFile(), new File(args[1]), words);
         }
-        System.out.printf("%s is done: %d %d %d.%n", words[0], cluster.getNameNodePort(0), cluster.getNameNodePort(1),
-            cluster.getNameNode(1).getHttpAddress().getPort());
+        System.out.printf("%s is done: %d %d.%n", words[0], cluster.getNameNodePort(0), cluster.getNameNodePort(1));
       }
     } catch (Throwable e) {
       e.printStackTrace();
