@@ -25,7 +25,7 @@ func connectorFact[T any](v T, err error) offsetmap.Fact[T] {
 
 // valueOf returns the value of a fact, or the zero value if the fact is not known.
 func valueOf[T any](f offsetmap.Fact[T]) T {
-	v := valueOf(f)
+	v, _ := f.Get()
 	return v
 }
 
