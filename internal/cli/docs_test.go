@@ -178,7 +178,7 @@ func TestDocsInChineseHaveTheSameCommands(t *testing.T) {
 		}
 		return strings.Join(lines, "\n")
 	}
-	for _, name := range []string{"README", "docs/cutover", "docs/steps"} {
+	for _, name := range []string{"README", "docs/getting-started", "docs/cutover", "docs/running", "docs/steps"} {
 		if got, want := outline(name+".zh-CN.md"), outline(name+".md"); got != want {
 			t.Errorf("%s.zh-CN.md has\n%s\n\nand the English page\n%s", name, got, want)
 		}
