@@ -54,7 +54,7 @@ func run(ctx context.Context, out io.Writer, set workspace.Set, approval migrati
 		if job.Err != nil {
 			fmt.Fprintln(out, job.Name, "has failed:", job.Err)
 		} else if job.Path == "" {
-			fmt.Fprintln(out, job.Name, "has no migration:", job.Value.Reason)
+			fmt.Fprintln(out, job.Name, "-", job.Value.Reason)
 		}
 	}
 	if err != nil {

@@ -24,7 +24,7 @@ func TestRun_ReplacesEveryCopyJobAndLeavesAFilterRunning(t *testing.T) {
 
 	var out strings.Builder
 	err := run(t.Context(), &out, env.Set, migration.Approval{})
-	drafted := regexp.MustCompile(`(?s)logins has no migration: The job filters.*alljobs NAME (sha256:\w+)\n$`).FindStringSubmatch(out.String())
+	drafted := regexp.MustCompile(`(?s)logins - no migration: The job filters.*alljobs NAME (sha256:\w+)\n$`).FindStringSubmatch(out.String())
 	if err != nil || drafted == nil {
 		t.Fatalf("%v; want the filter and a digest in:\n%s", err, &out)
 	}

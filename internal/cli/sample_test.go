@@ -100,7 +100,7 @@ func TestEveryProblemNamesFileAndField(t *testing.T) {
 	t.Parallel()
 	const source = `  bootstrap: ["kafka-source-1:9092", "kafka-source-2:9092"]`
 	for name, c := range map[string]struct{ old, text, want string }{
-		"unknown section":                 {"topics: [orders, payments.eu]", "topic: [orders]", "topic: unknown field; the file has: source, target,"},
+		"unknown section":                 {"topics: [orders, payments.eu]", "topic: [orders]", "topic: unknown field; the file has: shared, source, target,"},
 		"TLS":                             {source, source + "\n  tls: {ca: ca.pem}", "source.tls: unknown field; source has: bootstrap, properties (put TLS and SASL settings in a Java client properties file, and name that file in properties)"},
 		"field inside a list":             {"accept: []", "accept: [{check: source/offset-expired, scop: orders-0:1, reason: r, by: b}]", "accept[0].scop: unknown field"},
 		"field of an attestation":         {`copyOnly: {value: true, by: "", reason: ""}`, `copyOnly: {value: true, because: it is so}`, "attest.copyOnly.because: unknown field; attest.copyOnly has: value, by, reason"},
