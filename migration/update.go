@@ -3,8 +3,6 @@ package migration
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -65,10 +64,6 @@ type updatingConnect interface {
 	Validate(ctx context.Context, class string, config connectrest.Config) (connectrest.Validation, error)
 }
 
-// previousConfigKey is a setting that MirrorMaker 2 ignores, and whose name makes it a secret. While an update
-// replaces a secret, it holds the old config, which the journal must not store. A killed update can then restore that config.
-const previousConfigKey = "flinkmm2.previous.secrets"
-
 // An updater is one call of [Migration.Update].
 type updater struct {
 	Update
@@ -94,7 +89,8 @@ type updater struct {
 // Update returns when the tasks run with the new config, and every partition with waiting records has received copies.
 // The journal then records the config as approved. [Migration.Watch] proves an added topic from its first record, and
 // [Migration.Rollback] does not return it to Flink. After an interruption, call Update again with the same approval.
-// With [WithConnectorResource], it patches the resource.
+// That call cannot restore a secret that the interrupted one has replaced, because no secret is stored.
+// With [WithConnectorResource], Update patches the resource.
 //
 // [Config.Connect] must also have the methods Tasks and Validate of [connectrest.Client]. The result is never nil. The error:
 //
@@ -175,14 +171,12 @@ func (u *updater) prepare(ctx context.Context, waivers []offsetmap.Acceptance) e
 	return u.check(ctx, slices.Concat(plan.Body.Acceptances, waivers))
 }
 
-// configBefore returns the config that the connector had before an interrupted update.
-func configBefore(interrupted *journal.Entry, live connectrest.Config) (old connectrest.Config) {
-	if kept, _ := base64.StdEncoding.DecodeString(live[previousConfigKey]); json.Unmarshal(kept, &old) == nil {
-		return old
-	}
-	old = maps.Clone(interrupted.PreviousConfig)
+// configBefore returns the config that the connector had before an interrupted update. The journal
+// stores no secrets, so those are the connector's current ones.
+func configBefore(interrupted *journal.Entry, live connectrest.Config) connectrest.Config {
+	old := maps.Clone(interrupted.PreviousConfig)
 	for key, value := range old {
-		if strings.Contains(value, offsetmap.SecretMark) { // the secret is unchanged, or the new one has already copied
+		if strings.Contains(value, offsetmap.SecretMark) {
 			old[key] = live[key]
 		}
 	}
@@ -233,6 +227,11 @@ func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) err
 		if !slices.Contains(copiedBefore, topic) {
 			u.Added = append(u.Added, topic)
 			u.intent.OtherTopics[source.Topics[topic].ID.String()] = len(source.Topics[topic].Partitions)
+		}
+	}
+	for name := range strings.SplitSeq(strings.NewReplacer(`\.`, ".", " ", "").Replace(u.wanted["topics"]), ",") {
+		if _, exists := source.Topics[name]; !exists && offsetmap.ValidateTopic(name) == nil { // other entries are patterns
+			m.log.WarnContext(ctx, "check the new config", "reason", "it lists topic "+name+", which the source does not have")
 		}
 	}
 	u.intent.Topics = u.Added
@@ -290,7 +289,7 @@ func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) err
 		if f.Accepted != nil {
 			u.intent.Accepted = append(u.intent.Accepted, f)
 		} else if f.Severity == offsetmap.Warn && slices.Contains(u.keys, f.Scope) { // such as an unknown key
-			m.log.WarnContext(ctx, "check the new config", "detail", f.Detail)
+			m.log.WarnContext(ctx, "check the new config", "reason", f.Detail)
 		}
 	}
 	return preflight.Blocked(found)
@@ -331,35 +330,32 @@ func (u *updater) positions(facts preflight.Facts) (measuredByPartition, history
 
 // apply sets the new config, and restores the old one unless the new one copies.
 func (u *updater) apply(ctx context.Context) error {
-	configs := []connectrest.Config{u.wanted}
-	if slices.ContainsFunc(u.Changes, func(c ConfigChange) bool { return c.Old != u.old[c.Key] }) { // a secret is replaced
-		kept, _ := json.Marshal(map[string]string(u.old)) //nolint:errchkjson // strings are always encoded
-		trial := maps.Clone(u.wanted)
-		trial[previousConfigKey] = base64.StdEncoding.EncodeToString(kept) // so that the worker resolves no reference in it
-		configs = []connectrest.Config{trial, u.wanted}
-	}
 	before, _ := u.m.readTasks(ctx)
-	for _, config := range configs {
-		cause := u.put(ctx, config)
-		if cause == nil {
-			cause = u.awaitCopying(ctx, !before.failed)
-		}
-		if cause == nil {
-			continue
-		}
-		err := cmp.Or(ctx.Err(), u.put(ctx, u.old))
-		if err == nil {
-			err = u.m.awaitConfig(ctx, u.old)
-		}
-		if err != nil {
-			return fmt.Errorf("%w: the new config is not confirmed (%v), and the old one was not restored: %w", ErrOutcomeUnknown, cause, err) //nolint:errorlint // see below
-		}
-		// The cause is not wrapped, because the outcome is now known.
-		return hint.Next(fmt.Errorf("%w with the new config, so the old one was restored: %v", ErrNoProgress, cause), //nolint:errorlint // see above
-			"{run:update --dry-run}, after you correct the config")
+	cause := u.put(ctx, u.wanted)
+	if cause == nil {
+		cause = u.awaitCopying(ctx, !before.failed)
 	}
-	u.State = UpdateApplied
-	return nil
+	if cause == nil {
+		u.State = UpdateApplied
+		return nil
+	}
+	err := u.put(ctx, u.old)
+	if err == nil {
+		err = u.m.awaitConfig(ctx, u.old)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: the new config is not confirmed (%v), and the old one was not restored: %w", ErrOutcomeUnknown, cause, err) //nolint:errorlint // the cause does not decide the status
+	}
+	_ = u.m.poll(ctx, 100*time.Millisecond, u.m.startWait, func() (bool, error) { // so that a status shows the restored tasks
+		_, err := u.checkTasks(ctx)
+		return err == nil || before.failed, nil
+	})
+	restored := "the new config does not copy, so the old one was restored"
+	if u.past.Updating != nil {
+		restored += ", except for any secret that the interrupted update had replaced"
+	}
+	// The cause is not wrapped, because the outcome is now known.
+	return hint.Next(restapi.WithText(ErrNoProgress, restored+": "+cause.Error()), "{run:update --dry-run}, after you correct the config")
 }
 
 // put gives the config to the connector's owner, without a stop.
@@ -388,7 +384,8 @@ func (u *updater) put(ctx context.Context, config connectrest.Config) error {
 }
 
 // awaitCopying waits until the tasks run with the config that was set, and no partition has stalled. The target must
-// grow twice, because a producer can stall after its first batch. failFast is false if a task had failed before.
+// grow twice, because a producer can stall after its first batch. The tasks must also run for [idlePatience], because the old
+// ones can still copy for a moment, and new ones can fail at their first request. failFast is false if a task had failed before.
 func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 	m := u.m
 	m.log.InfoContext(ctx, LogWait, "for", "the tasks to copy with the new config", "duration", m.startWait, "limit", true)
@@ -400,13 +397,12 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 		if failed, err := u.checkTasks(ctx); err != nil {
 			return failed && failFast, err
 		}
-		waited := last != nil && m.now().Sub(since) >= idlePatience
+		since = cmp.Or(since, m.now())
+		waited := m.now().Sub(since) >= idlePatience
 		now, stored, err := u.positions(probe.Observe(ctx))
 		if err != nil {
 			return false, err
 		}
-		since = cmp.Or(since, m.now())
-		copies := false
 		request := u.delivery
 		request.From = history.Ends{}
 		request.Ranges = map[offsetmap.TopicPartition]offsetmap.Range{}
@@ -415,15 +411,13 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 				grown[tp]++
 			}
 			from, end := cmp.Or(stored[tp].Next(), p.Range.Start), readableEnd(u.plan, p.Range)
-			if grown[tp] >= 2 {
-				copies = true
-			} else if from.Compare(end) < 0 {
+			if grown[tp] < 2 && from.Compare(end) < 0 {
 				request.From[tp], request.Ranges[tp] = from, p.Range
 				request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: end})
 			}
 		}
 		last, u.Copied = now, len(grown) > 0
-		if !copies && !waited {
+		if !waited {
 			return false, errors.New("the tasks have only just started")
 		}
 		err = u.checkCopied(ctx, request)
@@ -440,7 +434,9 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 		return health.failed, cmp.Or(err, errors.New(health.problem))
 	}
 	isOld := func(t connectrest.TaskInfo) bool {
-		return slices.ContainsFunc(append(u.keys, previousConfigKey), func(key string) bool { return t.Config[key] != u.live[key] })
+		return slices.ContainsFunc(mm2config.ChangedKeys(t.Config, u.live), func(key string) bool {
+			return slices.Contains(u.keys, key) || offsetmap.IsSecretSetting(key) // an interrupted update may have replaced a secret
+		})
 	}
 	if len(tasks) == 0 || slices.ContainsFunc(tasks, isOld) {
 		return false, errors.New("the tasks have not received the new config: check that the connector can list the source's topics, and that its operator is running")

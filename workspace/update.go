@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 // DryRunUpdate compares the running connector with the config in the migration's files, checks the difference,
 // and returns it with a digest for [Workspace.Update]. It changes nothing. The errors
 // are those of [migration.Migration.Update]. A migration that is not cut over, or is rolled back, is no error.
+// It is an error if the connector has tasks, and the state directory has no plan.
 func (w *Workspace) DryRunUpdate(ctx context.Context) (*migration.Update, error) {
 	return w.update(ctx, nil)
 }
@@ -27,6 +29,9 @@ func (w *Workspace) Update(ctx context.Context, approval migration.Approval) (*m
 func (w *Workspace) update(ctx context.Context, approval *migration.Approval) (*migration.Update, error) {
 	s, plan, err := w.planned(ctx)
 	if errors.Is(err, ErrNoPlan) {
+		if info, _ := s.Workers.Connector(ctx, s.Connector.Name); len(info.Tasks) > 0 { // as in a pipeline's fresh checkout
+			return nil, hint.Blockedf("connector %s has tasks, but %s has no plan: update needs the state directory of the cutover", info.Name, s.Dir)
+		}
 		return &migration.Update{State: migration.UpdateNotCopying, Digest: "none"}, nil
 	}
 	if err != nil {
@@ -39,8 +44,8 @@ func (w *Workspace) update(ctx context.Context, approval *migration.Approval) (*
 // that are not refused. That digest stays the same while they are applied. The error names the migrations that have one.
 func (s Set) DryRunUpdate(ctx context.Context) (_ []Result[*migration.Update], digest string, _ error) {
 	members, err := s.open()
-	if err != nil {
-		return nil, "", err
+	if len(members) == 0 {
+		return nil, "", cmp.Or(err, hint.Usagef("%s has no migrations", s.Dir))
 	}
 	results := each(members, 8, func(w *Workspace) (*migration.Update, error) { return w.DryRunUpdate(ctx) })
 	digests := map[string]string{}

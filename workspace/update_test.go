@@ -194,7 +194,7 @@ func fastFlush() connecttest.Option {
 
 // impatient shortens the time after which a config counts as not copying.
 func impatient(more ...migration.Option) workspace.Options {
-	return workspace.Options{Steps: append(more, migration.WithStartTimeout(3*time.Second))}
+	return workspace.Options{Steps: append(more, migration.WithStartTimeout(4*time.Second))}
 }
 
 func TestUpdate_ChangesSettingsAndAddsATopic(t *testing.T) {
@@ -218,8 +218,9 @@ func TestUpdate_ChangesSettingsAndAddsATopic(t *testing.T) {
 	if _, err := s.open().Update(t.Context(), s.cutover); !errors.Is(err, migration.ErrApproval) {
 		t.Errorf("another digest gives %v, want ErrApproval", err)
 	}
-	if u := s.apply(); !u.Copied || s.live()["tasks.max"] != "3" {
-		t.Errorf("the update gives %+v, want observed copies with three tasks", u)
+	began := time.Now()
+	if u := s.apply(); !u.Copied || s.live()["tasks.max"] != "3" || time.Since(began) < 2*time.Second {
+		t.Errorf("the update gives %+v after %s, want copies with three tasks that were observed for two seconds", u, time.Since(began))
 	}
 	if u, err := s.open().Update(t.Context(), migration.Approval{Digest: draft.Digest, By: "li"}); err != nil || u.State != migration.UpdateUnchanged {
 		t.Errorf("the same approval again gives %+v and %v, want no change", u, err)
@@ -377,6 +378,9 @@ func TestUpdate_RestoresTheOldConfigUnlessTheNewOneCopies(t *testing.T) {
 	if !errors.Is(err, migration.ErrNoProgress) || !strings.Contains(err.Error(), "waiting in payments-1,") || !maps.Equal(s.live(), old) {
 		t.Fatalf("got %v, want ErrNoProgress for the stalled partition, and the old config", err)
 	}
+	if status, err := s.workers.Status(t.Context(), s.name); err != nil || len(status.Tasks) == 0 || status.Tasks[0].State != connectrest.StateRunning {
+		t.Errorf("got %+v and %v, want the restored tasks to run", status, err)
+	}
 	s.wantStatus("update --dry-run")
 
 	silence.Remove()
@@ -425,7 +429,7 @@ func TestUpdate_LosesNothingIfKilledAtAnyPoint(t *testing.T) {
 		points         int // the begin entry, each write, and the end entry
 	}{
 		"a setting":                    {false, true, 3},
-		"a secret":                     {true, true, 4},
+		"a secret":                     {true, true, 3},
 		"a setting that does not copy": {false, false, 4},
 		"a secret that does not copy":  {true, false, 4},
 	} {
@@ -458,8 +462,12 @@ func TestUpdate_LosesNothingIfKilledAtAnyPoint(t *testing.T) {
 				<-killed
 
 				_, err := s.open(options).Update(t.Context(), approval)
-				if c.copies {
+				secretIsGone := c.secret && point == 2 // the kill came after the first write
+				if c.copies || secretIsGone {
 					want[key] = value
+				}
+				if secretIsGone && !c.copies && !strings.Contains(fmt.Sprint(err), "except for any secret") {
+					t.Errorf("got %v, want it to say that the secret was not restored", err)
 				}
 				if errors.Is(err, migration.ErrNoProgress) == c.copies || c.copies && err != nil || !maps.Equal(s.live(), want) {
 					t.Fatalf("after a kill at point %d: %v, with the config %v, want %v", point, err, s.live(), want)
@@ -471,6 +479,32 @@ func TestUpdate_LosesNothingIfKilledAtAnyPoint(t *testing.T) {
 			heal()
 			s.CheckCopy("orders", s.Target, "orders")
 		})
+	}
+}
+
+func TestUpdate_RestoresASecretThatDoesNotCopy(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.edit(passwordKey, "right")
+	s.apply()
+	old := s.live()
+	s.Worker.Inject(connecttest.SilencePartition{Topic: "orders"})
+	s.edit(passwordKey, "wrong")
+	if _, err := s.update(impatient()); !errors.Is(err, migration.ErrNoProgress) || !maps.Equal(s.live(), old) {
+		t.Errorf("got %v and the config %v, want ErrNoProgress and the old secret", err, s.live())
+	}
+}
+
+func TestUpdate_FailsWithoutTheStateOrWithoutMigrations(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.must(os.RemoveAll(filepath.Join(filepath.Dir(s.path), "state")))
+	s.edit("tasks.max", "3")
+	if _, err := s.Set.Update(t.Context(), s.cutover); migration.ExitStatus(err) != migration.ExitBlocked {
+		t.Errorf("a checkout without the state gives %v, want status 3", err)
+	}
+	if _, err := (workspace.Set{Dir: t.TempDir()}).Update(t.Context(), s.cutover); migration.ExitStatus(err) != 2 {
+		t.Errorf("an empty directory gives %v, want a usage error", err)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"slices"
-	"text/template"
 
 	"github.com/spf13/cobra"
 
@@ -58,7 +57,7 @@ const updatePage = `{{range .Migrations}}{{.Name}}: {{if .Error}}not updated
 {{else if .Copied}}updated, and the tasks copy with the new config
 {{else}}updated, and the tasks run; the source is idle, so no copy was seen
 {{end}}
-{{- range .Changes}}  {{.Key}}	{{printf "%q -> %q" .Old .New}}
+{{- range .Changes}}  {{.Key}}	{{with .Old}}{{printf "%q" .}}{{else}}(not set){{end}} -> {{with .New}}{{printf "%q" .}}{{else}}(not set){{end}}
 {{end}}
 {{- range .Drift}}  changed on the connector without an approval: {{.}}
 {{end}}
@@ -94,9 +93,7 @@ func (a *app) update(ctx context.Context, approval migration.Approval) (err erro
 		results, err = a.set().Update(ctx, approval)
 	}
 	document := updateDocument{digest, documentsOf(a, results)}
-	printErr := a.printValue(document, func(w io.Writer) {
-		_ = template.Must(template.New("").Parse(updatePage)).Execute(w, document) // w keeps its own errors
-	})
+	printErr := a.printValue(document, func(w io.Writer) { printPage(w, updatePage, document) })
 	explainEach(a, a.errs, results)
 	isPending := func(r workspace.Result[*migration.Update]) bool {
 		return r.Err == nil && r.Value.State == migration.UpdatePending

@@ -196,7 +196,7 @@ type History struct {
 	OtherReturned string
 	// UpdatedConfig is the digest of the config that the last finished update has set. It is empty if there was none.
 	UpdatedConfig string
-	// AddedTopics lists the topics that updates have added, or have tried to add, sorted.
+	// AddedTopics lists the topics that updates have added, or have tried to add. A topic can be repeated.
 	AddedTopics []string
 }
 

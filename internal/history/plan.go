@@ -200,7 +200,7 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 }
 
 func (r *replay) addUpdate(e *journal.Entry) {
-	r.AddedTopics = slices.Compact(slices.Sorted(slices.Values(append(r.AddedTopics, e.Topics...))))
+	r.AddedTopics = append(r.AddedTopics, e.Topics...)
 	maps.Copy(r.OtherTopics, e.OtherTopics)
 	if r.FirstConfig == nil {
 		r.FirstConfig = e.PreviousConfig
