@@ -67,7 +67,7 @@ func TestRenamedRefusesAWrongMapping(t *testing.T) {
 		"a and b would both be written to c": {nil, stringMap{"a": "c", "b": "c"}},
 		"b and a would both be written to b": {stringMap{"topics": "a,b"}, stringMap{"a": "b"}},
 		"does not copy pay_dr (topics=pay)":  {stringMap{"topics": "pay"}, stringMap{"pay_dr": "x"}},
-		"the target of a":                    {nil, stringMap{"a": ""}},
+		"the target topic of a":              {nil, stringMap{"a": ""}},
 		`"a b"`:                              {nil, stringMap{"a b": "c"}},
 		"already has transforms=r":           {router("a", "b"), stringMap{"c": "d"}},
 		"com.example.Policy":                 {stringMap{"replication.policy.class": "com.example.Policy"}, stringMap{"a": "b"}},

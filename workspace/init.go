@@ -210,14 +210,15 @@ func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 		return found, err
 	}
 	if found.Assessment != nil {
-		if err := n.foresee(ctx); err != nil {
-			return found, fmt.Errorf("init: %w", err)
-		}
+		err = n.foresee(ctx)
 	}
-	if err := n.write(); err != nil {
-		return found, fmt.Errorf("init: %w", err)
+	if err == nil {
+		err = n.write()
 	}
-	return found, nil
+	if err != nil {
+		err = fmt.Errorf("init: %w", err)
+	}
+	return found, err
 }
 
 // discover completes the migration and the Discovery, and writes nothing.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -35,6 +36,7 @@ type FoundJob struct {
 // flinks are the URLs of the JobManagers. The setup must leave out Flink, and the fields that describe one job.
 // Init creates the directory if needed, and writes the attestations to shared.yaml. It never overwrites a file, so
 // another call adds only what is new. A migration's subdirectory and its connector are named after the job.
+// If the job's name is not ASCII, the name of its first topic is added.
 //
 // There is a result for each job. A job that copies a topic to several topics of the target has a migration and a
 // result for each copy, if it has a sink for each and no other job may read that topic. Otherwise a person must name the target.
@@ -91,7 +93,8 @@ type jobCopy struct {
 	// absent is set for a migration whose job has not been found running.
 	absent bool
 
-	// These describe a running job. Only a job that copies between the clusters has an assessment.
+	// These describe a running job. Only a job that copies between the clusters has an assessment, and
+	// a setup.Connector. That name has no number until the migration is written.
 	setup      Setup
 	vertices   []flinkrest.Vertex
 	assessment *assess.Result
@@ -212,7 +215,8 @@ func (run *setInit) assess(ctx context.Context, c *jobCopy) error {
 	if errors.Is(err, assess.ErrNotRunning) {
 		c.Value.Reason = "no migration: " + err.Error()
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	copies := false
@@ -220,11 +224,16 @@ func (run *setInit) assess(ctx context.Context, c *jobCopy) error {
 		c.targets[t.Source] = t.Target
 		copies = copies || t.Compared > 0 || t.Transforms || len(t.Candidates) > 1 // a SQL format can transform every value
 	}
-	if copies && r.Verdict != assess.CannotBeReplaced {
-		c.assessment = r
-	} else {
+	if !copies || r.Verdict == assess.CannotBeReplaced {
 		c.Value.Reason = refusal(r, "", hint.Textf("no migration")).Error()
+		return nil
 	}
+	c.assessment = r
+	name := r.JobName
+	if len(name) > utf8.RuneCountInString(name) { // connectorName keeps only ASCII, so little may be left
+		name += " " + r.Topics[0].Source
+	}
+	c.setup.Connector = connectorName(name)
 	return nil
 }
 
@@ -263,9 +272,9 @@ func (run *setInit) place(c *jobCopy, others []*jobCopy) {
 		c.yieldTo(others[i])
 		return
 	}
-	c.Name = connectorName(c.Value.Name)
+	c.Name = c.setup.Connector
 	for i := 2; slices.Contains(run.taken, c.Name); i++ {
-		c.Name = fmt.Sprintf("%s-%d", connectorName(c.Value.Name), i)
+		c.Name = fmt.Sprintf("%s-%d", c.setup.Connector, i)
 	}
 	c.Path = run.locate(c.Name).Path
 	run.taken = append(run.taken, c.Name)
@@ -286,7 +295,7 @@ func (c *jobCopy) overlaps(other *jobCopy) bool {
 		}
 	}
 	// Only its name says whose migration a file without topics may be.
-	return len(other.targets) == 0 && strings.HasPrefix(other.Name, connectorName(c.Value.Name)) && other.absent
+	return len(other.targets) == 0 && strings.HasPrefix(other.Name, c.setup.Connector) && other.absent
 }
 
 // yieldTo leaves a copy to another migration or job.

@@ -156,8 +156,9 @@ func TestSetInit_GivesEachJobItsOwnName(t *testing.T) {
 	t.Parallel()
 	e := settest.Start(t)
 	flinks := []string{e.AddJob("pay", jobNamed("Copy")).URL, e.AddJob("refunds", jobNamed("Copy")).URL, e.AddJob("state").URL}
+	flinks = append(flinks, e.AddJob("orders", jobNamed("订单同步")).URL, e.AddJob("clicks", jobNamed("Kafka同步")).URL)
 	e.CreateConnector("copy")
-	results := initAll(t, e, e.Setup(), flinks, "copy-2: ready", "copy-3: ready", "state-2: ready")
+	results := initAll(t, e, e.Setup(), flinks, "copy-2: ready", "copy-3: ready", "state-2: ready", "orders: ready", "kafka-clicks: ready")
 	for _, r := range results {
 		m := readMigration(t, e, r.Name)
 		if m.Connector.Name != r.Name || m.Job.ID != r.Value.ID || *m.Attest.By != "li" {

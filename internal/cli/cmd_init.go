@@ -55,9 +55,10 @@ cutover --dry-run. For that it takes a trial savepoint, which you can delete. Th
 
 With --all, -f is a directory, and --flink can be repeated. init writes NAME/migration.yaml
 for each running job whose records it finds on the target, and takes a trial savepoint of it.
-NAME is derived from the job's name, and is also the connector's. A job that writes a topic
-to two topics gets a migration for each. The three attestations are in shared.yaml, so you
-fill them in once. Every other job is listed with the reason, which is not a failure.
+NAME is derived from the job's name, and is also the connector's. If the job's name is not
+ASCII, its first topic is added. A job that writes a topic to two topics gets a migration
+for each. The three attestations are in shared.yaml, so you fill them in once.
+Every other job is listed with the reason, which is not a failure.
 Run it again after an interruption, or for other clusters: it adds only what is new.
 Flags that describe one job, such as --name and --rename, are refused.
 
@@ -231,17 +232,26 @@ func (a *app) initializeAll(ctx context.Context, setup workspace.Setup, flinks [
 	return err
 }
 
+// foundJobsPage has a row for each migration, and then a line for each other job. The job's name is
+// the last column, because a name in Chinese is wider than its number of characters.
+const foundJobsPage = `MIGRATION	RESULT	TOPICS	JOB ID	JOB
+{{range .}}{{if and .Path (not .Err)}}{{.Name}}
+{{- with .Value.Discovery}}{{with .Assessment}}{{"\t"}}written: {{.Verdict}}{{"\t"}}
+{{- range $i, $t := .Topics}}{{if lt $i 2}}{{if $i}}, {{end}}{{.Source}}{{if ne .Source .Target}} -> {{or .Target "?"}}{{end}}{{end}}{{end}}
+{{- if gt (len .Topics) 2}}, ... ({{len .Topics}} in all){{end}}{{end}}
+{{- else}}{{"\t"}}exists	-{{end}}	{{.Value.ID}}	{{printf "%q" .Value.Name}}
+{{end}}{{end}}
+{{- range .}}{{if and .Value.Reason (not .Path)}}
+job {{printf "%q" .Value.Name}} ({{.Value.ID}}): {{.Value.Reason}}
+{{end}}{{end}}
+{{- range $r := .}}{{with .Value.Discovery}}{{with .StrimziResource}}
+{{$r.Name}}: Strimzi runs the workers, and --all writes no resources. If Strimzi is to own the connector,
+  remove this migration, and run init --job {{$r.Value.ID}} --connector-resource {{.}}
+{{end}}{{end}}{{end}}`
+
 // foundJobsText prints a line for each job, and then what a person must decide or fix.
 func (a *app) foundJobsText(w io.Writer, results []workspace.Result[workspace.FoundJob]) {
-	tables.Line(w, "JOB", "ID", "MIGRATION", "RESULT")
-	for _, r := range results {
-		job := r.Value
-		result := cmp.Or(job.Reason, "failed: see below")
-		if job.Discovery != nil {
-			result = "written: " + string(job.Discovery.Assessment.Verdict)
-		}
-		tables.Line(w, cmp.Or(job.Name, r.Name), tables.Dash(job.ID), either(r.Path != "", r.Name, "-"), result)
-	}
+	printPage(w, foundJobsPage, results)
 	for _, r := range results {
 		if d := r.Value.Discovery; d != nil && d.Assessment.Verdict != assess.Ready {
 			fmt.Fprintf(w, "\n%s:", escape.Name(r.Path))

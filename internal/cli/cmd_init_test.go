@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
@@ -84,14 +85,32 @@ func TestInitAll_PrintsALineForEachJobAndDetailsForDecisions(t *testing.T) {
 		return text
 	}
 	all := []string{"--all", "--flink", ready.URL}
-	text := initialize(dir, 0, all, `^orders +\S+ +orders +written: ready$`, `^clicks +\S+ +- +no migration: The job filters records`,
-		`^pay +\S+ +pay +written: needs a decision$`, `(?s)pay/migration.yaml:$.*flink/not-replaced`, `^next: .*shared.yaml.*migrations cutover --dry-run$`)
+	text := initialize(dir, 0, all, `^orders +written: ready +orders +\w+ +"orders"$`, `^job "clicks" \(\w+\): no migration: The job filters records`,
+		`^pay +written: needs a decision +pay +\w+ +"pay"$`, `(?s)pay/migration.yaml:$.*flink/not-replaced`, `^next: .*shared.yaml.*migrations cutover --dry-run$`)
 	if strings.Contains(text, "orders/migration.yaml") {
 		t.Error("want no details of a job that is ready")
 	}
 	down := httptest.NewServer(http.NotFoundHandler())
 	defer down.Close()
-	initialize(dir, 1, append(all, "--flink", down.URL), `^orders +\S+ +orders +the migration exists$`, `^`+down.URL+` .*failed`, `404`)
+	initialize(dir, 1, append(all, "--flink", down.URL), `^orders +exists +- +\w+ +"orders"$`, `^\S*`+down.URL+`\S*:$`, `404`)
 	initialize(dir, 2, append(all, "--name", "copy"), `takes nothing that describes one job: --job, .*--name`)
 	initialize(filepath.Join(e.Set.Dir, "one.yaml"), 0, []string{"--flink", down.URL, "--flink", ready.URL, "--job", "orders"}, `Verdict: ready`)
+}
+
+func TestInitAll_NamesTheCommandForStrimzisWorkers(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t, connecttest.WithAdvertisedAddress("my-connect-0.my-connect.kafka.svc:8083"))
+	e.CreateConnector("other") // whose status shows the workers' address
+	flink := e.AddJob("orders")
+	var out strings.Builder
+	run(t.Context(), []string{
+		"-f", e.Set.Dir, "init", "--all", "--flink", flink.URL, "--connect", e.Worker.URL,
+		"--source-bootstrap", e.Source.ListenAddrs()[0], "--target-bootstrap", e.Target.ListenAddrs()[0],
+	}, &out, &out)
+	t.Log(&out)
+	for _, want := range []string{"written: needs a decision", "init --job " + flink.JobID() + " --connector-resource kafka/kafkaconnector/orders\n"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the output lacks %q", want)
+		}
+	}
 }

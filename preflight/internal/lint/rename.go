@@ -100,7 +100,7 @@ func checkRename(s mm2config.Settings, plain mm2config.Policy, rename map[string
 		case errSource != nil:
 			errs = append(errs, errSource)
 		case errTarget != nil:
-			errs = append(errs, fmt.Errorf("the target of %s: %w", topic, errTarget))
+			errs = append(errs, fmt.Errorf("fill in the target topic of %s: %w", topic, errTarget))
 		case taken:
 			errs = append(errs, errors.New(sameTarget(other, topic, target)))
 		case errGet == nil && errList == nil && !selected.Matches(topic): // config/topics-unselected reports the errors
