@@ -147,7 +147,7 @@ func TestInit_LeavesAnUnknownTargetAsATODO(t *testing.T) {
 	if found := f.initAsPerson(f.setup(), assess.NeedsDecision); len(found.Blocking) > 0 {
 		t.Errorf("got findings about a name that is a guess: %v", found.Blocking)
 	}
-	if _, err := workspace.Open(f.path, workspace.Options{}); err == nil || !strings.Contains(err.Error(), "the target of refunds") {
+	if _, err := workspace.Open(f.path, workspace.Options{}); err == nil || !strings.Contains(err.Error(), "fill in the target topic of refunds") {
 		t.Errorf("before the answer: %v, want an error that names the topic", err)
 	}
 	f.edit(`"refunds": ""`, `"refunds": dr_refunds`)
