@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -272,19 +271,14 @@ const partitionsPerClass = 1000
 //
 // A job that restores state ignores its initializer.
 func (b *FailbackOffsets) OffsetsInitializer(w io.Writer) error {
-	return b.java(w, javaForm{
-		imports: []string{
-			"org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsInitializer",
-			"org.apache.kafka.clients.consumer.OffsetResetStrategy",
-			"org.apache.kafka.common.TopicPartition",
-		},
-		key: "TopicPartition",
-		method: `    public static OffsetsInitializer offsets() {
+	const imports = `import org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsInitializer;
+import org.apache.kafka.clients.consumer.OffsetResetStrategy;
+import org.apache.kafka.common.TopicPartition;`
+	return b.java(w, imports, "TopicPartition", `    public static OffsetsInitializer offsets() {
         return OffsetsInitializer.offsets(next(), OffsetResetStrategy.NONE);
     }
 
-`,
-	})
+`)
 }
 
 // LegacyOffsets writes the Java class FlinkMM2Boundary. Its next() method returns the
@@ -292,10 +286,7 @@ func (b *FailbackOffsets) OffsetsInitializer(w io.Writer) error {
 // FlinkKafkaConsumer.setStartFromSpecificOffsets. Also set auto.offset.reset=none on the
 // consumer, or an expired offset resets to the latest record.
 func (b *FailbackOffsets) LegacyOffsets(w io.Writer) error {
-	return b.java(w, javaForm{
-		imports: []string{"org.apache.flink.streaming.connectors.kafka.internals.KafkaTopicPartition"},
-		key:     "KafkaTopicPartition",
-	})
+	return b.java(w, "import org.apache.flink.streaming.connectors.kafka.internals.KafkaTopicPartition;", "KafkaTopicPartition", "")
 }
 
 // SpecificOffsets returns the value of Flink SQL's scan.startup.specific-offsets for a topic,
@@ -330,26 +321,28 @@ func (b *FailbackOffsets) Topics() []string {
 	return distinct(b.flinkOffsets(), func(p StartingOffset) string { return p.Topic })
 }
 
-// javaForm holds the parts that differ between the generated Java classes.
-type javaForm struct {
-	imports []string
-	key     string // the class of a partition
-	method  string
-}
+// java writes the class FlinkMM2Boundary. key is the Java class of a partition, and method is a further method, or "".
+func (b *FailbackOffsets) java(w io.Writer, imports, key, method string) (err error) {
+	defer addPrefix(&err, "boundary")
+	if err := b.check(); err != nil {
+		return err
+	}
+	var calls, parts strings.Builder
+	for i, chunk := range slices.Collect(slices.Chunk(b.flinkOffsets(), partitionsPerClass)) {
+		fmt.Fprintf(&calls, "        Part%d.put(next);\n", i)
+		fmt.Fprintf(&parts, "\n    private static final class Part%d {\n        static void put(Map<%s, Long> next) {\n", i, key)
+		for _, p := range chunk {
+			if err := p.Validate(); err != nil { // the name becomes a Java string literal
+				return err
+			}
+			fmt.Fprintf(&parts, "            next.put(new %s(\"%s\", %d), %sL);\n", key, p.Topic, p.Partition, p.Next)
+		}
+		parts.WriteString("        }\n    }\n")
+	}
+	_, err = fmt.Fprintf(w, `import java.util.HashMap;
+import java.util.Map;
+%s
 
-func (b *FailbackOffsets) java(w io.Writer, f javaForm) error {
-	err := b.check()
-	for _, p := range b.flinkOffsets() {
-		err = cmp.Or(err, p.Validate()) // the name becomes a Java string literal
-	}
-	if err != nil {
-		return fmt.Errorf("boundary: %w", err)
-	}
-	var out bytes.Buffer
-	for _, name := range append([]string{"java.util.HashMap", "java.util.Map"}, f.imports...) {
-		fmt.Fprintf(&out, "import %s;\n", name)
-	}
-	fmt.Fprintf(&out, `
 /**
  * The offsets at which Flink resumes after MirrorMaker 2: the next record to read in each partition.
  * Source cluster %s, plan %s.
@@ -357,22 +350,12 @@ func (b *FailbackOffsets) java(w io.Writer, f javaForm) error {
 public final class FlinkMM2Boundary {
     private FlinkMM2Boundary() {}
 
-%s`, javaCommentText(b.SourceID), javaCommentText(b.Plan), f.method)
-	chunks := slices.Collect(slices.Chunk(b.flinkOffsets(), partitionsPerClass))
-	fmt.Fprintf(&out, "    public static Map<%[1]s, Long> next() {\n        Map<%[1]s, Long> next = new HashMap<>();\n", f.key)
-	for i := range chunks {
-		fmt.Fprintf(&out, "        Part%d.put(next);\n", i)
-	}
-	fmt.Fprint(&out, "        return next;\n    }\n")
-	for i, chunk := range chunks {
-		fmt.Fprintf(&out, "\n    private static final class Part%d {\n        static void put(Map<%s, Long> next) {\n", i, f.key)
-		for _, p := range chunk {
-			fmt.Fprintf(&out, "            next.put(new %s(\"%s\", %d), %sL);\n", f.key, p.Topic, p.Partition, p.Next)
-		}
-		fmt.Fprint(&out, "        }\n    }\n")
-	}
-	fmt.Fprint(&out, "}\n")
-	_, err = out.WriteTo(w)
+%s    public static Map<%s, Long> next() {
+        Map<%[5]s, Long> next = new HashMap<>();
+%s        return next;
+    }
+%s}
+`, imports, javaCommentText(b.SourceID), javaCommentText(b.Plan), method, key, &calls, &parts)
 	return err
 }
 

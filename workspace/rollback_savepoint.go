@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -75,20 +76,16 @@ func checkDirectory(to string) error {
 	if localfs.IsURI(to) {
 		to, _ = localfs.FromURI(to) // the rewrite reports an invalid one
 	}
-	if _, err := os.Stat(to); err == nil {
-		// An earlier call may have written this directory. That is checked later.
-		if _, err := os.Stat(filepath.Join(to, "_metadata")); err != nil {
-			return hint.Usagef("%s: the path exists and is not a savepoint: give a directory that does not exist yet", escape.Argument(to))
-		}
-		return nil
-	}
-	probe, err := os.MkdirTemp(filepath.Join(to, ".."), ".flinkmm2-")
-	if err == nil {
-		err = os.Remove(probe)
-	}
-	if err != nil {
+	switch err := os.Mkdir(to, 0o700); {
+	case err == nil:
+		return os.Remove(to)
+	case !errors.Is(err, fs.ErrExist):
 		return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)),
 			"give a directory [[that can be written||that this program can write||in an object store or below /state, or add savepoints.writable=true]]"))
+	}
+	// An earlier call may have written this directory. That is checked later.
+	if _, err := os.Stat(filepath.Join(to, "_metadata")); err != nil {
+		return hint.Usagef("%s: the path exists and is not a savepoint: give a directory that does not exist yet", escape.Argument(to))
 	}
 	return nil
 }
