@@ -391,7 +391,7 @@ func (c *cutover) start(ctx context.Context) error {
 	default:
 		return nil
 	}
-	first := &firstCopies{m: m, plan: c.Plan, idle: turn.From(ctx) != nil && c.approved.hasOffsetsOf(c.Plan)}
+	first := &firstCopies{m: m, plan: c.Plan}
 	defer first.stop()
 	if !sent {
 		in.onResume = func(measured measuredByPartition) { first.begin(ctx, measured) }

@@ -167,11 +167,6 @@ func (d *Draft) admit(plan offsetmap.Body) error {
 	return nil
 }
 
-// hasOffsetsOf reports whether the job has read nothing between the draft, which may be nil, and a plan.
-func (d *Draft) hasOffsetsOf(plan *offsetmap.Plan) bool {
-	return d != nil && slices.EqualFunc(d.Body.Rows, plan.Body.Rows, func(was, now offsetmap.Row) bool { return was.Next == now.Next })
-}
-
 // hasWaivers reports whether the draft's waivers cover everything that the given ones do.
 func (d *Draft) hasWaivers(waivers []offsetmap.Acceptance) bool {
 	var widest []offsetmap.Finding

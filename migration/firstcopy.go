@@ -32,7 +32,6 @@ const idlePatience = 2 * time.Second
 type firstCopies struct {
 	m       *Migration
 	plan    *offsetmap.Plan
-	idle    bool // the source is known to be idle, and other jobs wait, so only busy partitions are awaited
 	polling sync.WaitGroup
 	cancel  context.CancelFunc // nil until the polling has begun
 	changed chan struct{}
@@ -169,7 +168,7 @@ func (f *firstCopies) await(ctx context.Context) error {
 		f.mu.Lock()
 		busy, copies := len(f.busy), !f.first.IsZero()
 		f.mu.Unlock()
-		if waited := copies || f.idle || time.Since(began) >= idlePatience; waited && busy == 0 {
+		if waited := copies || time.Since(began) >= idlePatience; waited && busy == 0 {
 			return nil
 		}
 		if busy != before {

@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -34,22 +33,5 @@ func TestForgetEmptyAwaitsNoCopyOfABatchThatCompactionRemoved(t *testing.T) {
 	f.m.cfg.Source.Options = []kgo.Opt{kgo.SeedBrokers(source.ListenAddrs()...), kgo.RetryTimeout(time.Second)}
 	if f.forgetEmpty(t.Context()); len(f.busy) != 0 {
 		t.Error("the partition is still busy, want it to be idle")
-	}
-}
-
-func TestFirstCopies_AwaitsNoRecordOfASourceThatIsKnownToBeIdle(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel() // any wait fails
-	plan := &offsetmap.Plan{Body: offsetmap.Body{Rows: []offsetmap.Row{{Next: firstOffset}}}}
-	for draft, waits := range map[*Draft]bool{
-		nil:               true,
-		{Body: plan.Body}: false,
-		{Body: offsetmap.Body{Rows: []offsetmap.Row{{}}}}: true,
-	} {
-		first := &firstCopies{idle: draft.hasOffsetsOf(plan), cancel: cancel}
-		if err := first.await(ctx); (err != nil) != waits {
-			t.Errorf("draft %+v: error %v, want a wait: %t", draft, err, waits)
-		}
 	}
 }

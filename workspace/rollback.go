@@ -112,6 +112,12 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 		if err = r.undoSiblings(ctx); err == nil {
 			err = r.undo(ctx)
 		}
+		if r.group != nil {
+			s.Warnf("the job has several migrations, so do not start Flink at the rollback offsets of this one alone: a rollback method uses the lowest of all")
+		}
+	}
+	if err == nil {
+		err = r.shareFailback(ctx)
 	}
 	canResume := err == nil || r.neverRan()
 	if canResume && s.Operator != nil {
@@ -149,7 +155,8 @@ type rollback struct {
 	s      *session.Session
 	plan   *offsetmap.Plan
 	result RollbackResult
-	// siblings is set by undoSiblings. An element is nil if its connector never ran.
+	// undoSiblings sets the migrations of the job, and their offsets. Those are nil if the connector never ran.
+	group    []member
 	siblings []*migration.FailbackOffsets
 }
 

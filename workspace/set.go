@@ -1,7 +1,6 @@
 package workspace
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,12 +12,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/migration"
 )
 
 // A Set is a directory of migrations. Each subdirectory that has a migration.yaml is an ordinary
@@ -81,23 +77,9 @@ func (s Set) optionsOf(name string) Options {
 // stateDir holds the files that concern the whole set.
 func (s Set) stateDir() string { return filepath.Join(s.Dir, "state") }
 
-// seal stores the digest of each migration by its name, and returns one digest for all. The kind, such as
-// "draft", begins the name of the file.
-func (s Set) seal(kind string, digests map[string]string) (string, error) {
-	text, _ := jsonfile.Encode(digests) // it has only strings
-	digest := jsonfile.Sum(text)
-	return digest, statedir.Write(filepath.Join(s.stateDir(), statedir.Named(kind, digest)), digests)
-}
-
-// sealed returns the digests that seal has stored under a digest.
-func (s Set) sealed(kind, digest string) (digests map[string]string, _ error) {
-	text, _ := userfile.ReadStored(filepath.Join(s.stateDir(), statedir.Named(kind, digest))) // a missing file has another digest
-	if jsonfile.Sum(text) != digest {
-		return nil, hint.NoNext(fmt.Errorf("%w: %s has no intact %s with the digest %s: repeat the dry run, and approve the digest that it gives",
-			migration.ErrApproval, s.stateDir(), kind, digest))
-	}
-	err := json.Unmarshal(text, &digests)
-	return digests, err
+// draftPath returns the file that maps the names of migrations to the digests of their drafts. digest is that of the file.
+func (s Set) draftPath(digest string) string {
+	return filepath.Join(s.stateDir(), statedir.Named("draft", digest))
 }
 
 // each calls do for each member that could be read, at most limit calls at a time. It closes the member afterwards.

@@ -3,19 +3,24 @@ package workspace
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/turn"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -28,7 +33,8 @@ const jobsAtOnce = 24
 // for the drafts that are ready. All jobs keep running. The result of a migration that was cut over
 // earlier has neither a draft nor an error.
 //
-// A migration is ready only if all migrations of its job are. One that is blocked or cannot be read has
+// A migration is ready only if all migrations of its job are, and if no other one writes to its target topics.
+// One that is blocked or cannot be read has
 // an error in its result, and does not keep the others from being approved.
 //
 // DryRun fails, and returns no digest, if migrations are left but none is ready, or if the job of a migration
@@ -39,16 +45,22 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 		return nil, "", err
 	}
 	defer unlock()
-	conflicts := map[*Workspace]error{}
 	for _, job := range jobsOf(members) {
-		conflicts[job[0].Value] = join(ctx, job)
+		join(ctx, job)
 	}
+	var round session.Round
 	results = each(members, jobsAtOnce, func(w *Workspace) (*migration.Draft, error) {
-		if conflicts[w] != nil || w.history().Progress.Started {
-			return nil, conflicts[w]
+		if w.history().Progress.Started {
+			return nil, nil //nolint:nilnil // it needs no draft
+		}
+		// The checks would retry for minutes, and take a savepoint in vain.
+		_, err := round.AskWorkers(ctx, w.session().Connect)
+		if errors.Is(err, connectrest.ErrUnreachable) || errors.Is(err, connectrest.ErrNoAnswer) {
+			return nil, err
 		}
 		return w.DryRun(ctx)
 	})
+	checkTargets(members, results)
 	drafts, paused := map[string]string{}, false
 	for i, m := range members {
 		r := &results[i]
@@ -59,7 +71,7 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 		if r.Value == nil {
 			continue
 		}
-		if r.Err = checkSiblings(m.Value, members, results); r.Err == nil {
+		if r.Err = cmp.Or(r.Err, checkSiblings(m.Value, members, results)); r.Err == nil {
 			drafts[r.Name] = r.Value.Digest
 		} else {
 			r.Value = nil
@@ -68,16 +80,47 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 	if paused || len(drafts) == 0 || ctx.Err() != nil {
 		return results, "", failure(results)
 	}
-	digest, err = s.seal("draft", drafts)
-	return results, digest, err
+	text, _ := jsonfile.Encode(drafts) // it has only strings
+	digest = jsonfile.Sum(text)
+	return results, digest, statedir.Write(s.draftPath(digest), drafts)
+}
+
+// checkTargets refuses each draft with a target topic that another draft, or a migration that is cut over, has too.
+// The checks of one migration may see the other writer only after its job has stopped.
+func checkTargets(members []member, drafts []Result[*migration.Draft]) {
+	writers := map[[2]string][]int{} // by cluster and topic
+	for i, m := range members {
+		var plan *offsetmap.Plan
+		if draft := drafts[i].Value; draft != nil {
+			plan = &offsetmap.Plan{Body: draft.Body}
+		} else if drafts[i].Err == nil {
+			plan, _ = m.Value.Plan() // its status reports a plan that cannot be read
+		}
+		if plan == nil {
+			continue
+		}
+		for _, topic := range slices.Compact(slices.Sorted(maps.Values(session.TargetsOf(plan)))) {
+			target := [2]string{plan.Body.Target.ID, topic}
+			for _, other := range writers[target] {
+				err := hint.Blockedf("the migrations %s and %s both write to topic %s of the same cluster: remove one, or correct its target. "+
+					"If two writers are intended, cut each migration over alone", members[other].Name, m.Name, topic)
+				for _, blocked := range []int{other, i} {
+					if drafts[blocked].Value != nil {
+						drafts[blocked].Err = err
+					}
+				}
+			}
+			writers[target] = append(writers[target], i)
+		}
+	}
 }
 
 // checkSiblings refuses a migration unless all others of its job have drafts, and stop the job in the same way.
 func checkSiblings(w *Workspace, members []member, drafts []Result[*migration.Draft]) error {
 	for i, m := range members {
 		switch {
-		case len(w.siblingsIn([]member{m})) == 0:
-		case drafts[i].Value == nil:
+		case m.Err != nil, m.Value.job() != w.job():
+		case drafts[i].Value == nil, drafts[i].Err != nil:
 			return hint.Blockedf("the job keeps running, because migration %s replaces another part of it, and is not ready", m.Name)
 		case m.Value.stopMethod() != w.stopMethod():
 			return hint.Blockedf("the job keeps running, because migration %s shares its stop: "+
@@ -116,8 +159,10 @@ func (s Set) Cutover(ctx context.Context, o CutoverOptions) ([]Result[*CutoverRe
 	}
 	defer unlock()
 	c := &setCutover{options: o, results: make([]Result[*CutoverResult], len(members)), byName: map[string]*Result[*CutoverResult]{}}
-	if c.drafts, err = s.sealed("draft", o.Approval.Digest); err != nil {
-		return nil, err
+	text, _ := userfile.ReadStored(s.draftPath(o.Approval.Digest)) // a missing file has another digest
+	if jsonfile.Sum(text) != o.Approval.Digest || json.Unmarshal(text, &c.drafts) != nil {
+		return nil, hint.NoNext(fmt.Errorf("%w: %s has no intact draft with the digest %s: repeat the dry run, and approve the digest that it gives",
+			migration.ErrApproval, s.stateDir(), o.Approval.Digest))
 	}
 	var approved []member
 	for i, m := range members {
@@ -168,8 +213,10 @@ func jobsOf(members []member) (jobs [][]member) {
 		if m.Err != nil {
 			continue
 		}
-		if siblings := m.Value.siblingsIn(members); len(siblings) == 0 || m.Name < siblings[0].Name {
-			jobs = append(jobs, slices.Insert(siblings, 0, m))
+		if i := slices.IndexFunc(jobs, func(job []member) bool { return job[0].Value.job() == m.Value.job() }); i >= 0 {
+			jobs[i] = append(jobs[i], m)
+		} else {
+			jobs = append(jobs, []member{m})
 		}
 	}
 	return jobs
@@ -196,7 +243,7 @@ type setCutover struct {
 func (c *setCutover) replace(ctx context.Context, checksAtOnce int, jobs ...[]member) {
 	steps := map[string]func() (struct{}, bool){}
 	for _, job := range jobs {
-		_ = join(ctx, job) // the dry run has found no conflict, and the approval does not cover another target
+		join(ctx, job)
 		stop := &turn.Stop{}
 		for _, m := range job {
 			next, end := iter.Pull(func(yield func(struct{}) bool) {
@@ -225,12 +272,15 @@ func (c *setCutover) run(ctx context.Context, m member, job []member) {
 	defer m.Value.Close()
 	o, own := c.options, m.Value.history()
 	o.Approval.Digest = c.drafts[m.Name]
-	// An application cluster reports its savepoint only once, so after a kill only a sibling's journal may have it.
+	// An application cluster and a stop command report the savepoint only once, so after a kill only a sibling's journal may have it.
 	for _, sibling := range job {
 		other := sibling.Value.history()
 		finished := own.StopState == history.StopPending && other.StopState == history.StopDone && other.Stop.Stop.ID == own.Stop.Stop.ID
-		if finished && own.Stop.Stop.Application {
-			o.Savepoint = other.Stop.Stop.Savepoint
+		if !finished {
+			continue
+		}
+		if stop := other.Stop.Stop; stop.Application || !stop.IsOwn() {
+			o.Savepoint = stop.Savepoint
 		}
 	}
 	done, err := m.Value.Cutover(ctx, o)

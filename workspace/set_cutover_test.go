@@ -13,10 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -300,6 +303,152 @@ func TestSet_Cutover_SiblingsShareOneStopDespiteAKill(t *testing.T) {
 			e.CheckCopy("orders", e.Target, "orders")
 			e.CheckCopy("orders", e.Target, "orders-copy")
 		})
+	}
+}
+
+func TestSet_Cutover_ASiblingOnASessionClusterContinuesAfterAKill(t *testing.T) {
+	t.Parallel()
+	for name, expired := range map[string]bool{"Flink has the result of the stop": false, "the result has expired": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := settest.Start(t)
+			flink, _, b := addTwoSinks(e)
+			o := approveSet(t, e)
+			killAt(t, e, observeSet(e), o, eventOf("a", journal.OpStopJob, journal.PhaseDone))
+			forgetStopResult(t, filepath.Join(filepath.Dir(b), "state", "journal.jsonl"))
+			if expired {
+				flink.ExpireResults()
+			}
+			results, _ := e.Set.Cutover(t.Context(), o)
+			wantStages(t, results, "a:proven b:proven")
+			wantOneStop(t, e, flink)
+			e.CheckCopy("orders", e.Target, "orders-copy")
+		})
+	}
+}
+
+// fakeOperator is a FlinkDeployment whose operator suspends the job at once.
+type fakeOperator struct {
+	kube.API
+	flink *flinktest.Cluster
+	dir   string
+
+	mu        sync.Mutex
+	savepoint string
+	suspends  int
+}
+
+func (*fakeOperator) Context() string { return "" }
+
+func (o *fakeOperator) Get(context.Context, kube.Ref) ([]byte, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	const resource = `{"spec":{"job":{"state":%q,"upgradeMode":"savepoint"},"flinkConfiguration":{"state.savepoints.dir":%q}},
+		"status":{"lifecycleState":%q,"jobManagerDeploymentStatus":%q,"jobStatus":{"jobId":%q,"state":%q,"upgradeSavepointPath":%q},
+		"reconciliationStatus":{"lastReconciledSpec":"{\"spec\":{\"job\":{\"upgradeMode\":\"savepoint\"}}}"}}}`
+	if o.savepoint == "" {
+		return fmt.Appendf(nil, resource, "running", o.dir, "STABLE", "READY", o.flink.JobID(), "RUNNING", ""), nil
+	}
+	return fmt.Appendf(nil, resource, "suspended", o.dir, "SUSPENDED", "MISSING", o.flink.JobID(), "FINISHED", o.savepoint), nil
+}
+
+func (o *fakeOperator) Patch(_ context.Context, _ kube.Ref, p kube.Patch) (_ []byte, err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !p.DryRun {
+		o.suspends++
+		o.savepoint, err = o.flink.Stop(o.dir)
+	}
+	return nil, err
+}
+
+func TestSet_Cutover_SiblingsShareOneSuspendOfTheirResource(t *testing.T) {
+	t.Parallel()
+	for name, killed := range map[string]bool{"in one run": false, "with a kill": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := settest.Start(t)
+			e.EveryJob = append(e.EveryJob, func(c *flinktest.Config) { c.Application = true })
+			flink, a, b := addTwoSinks(e)
+			operator := &fakeOperator{flink: flink, dir: "file://" + t.TempDir()}
+			e.Set.Options.Kubernetes = func(string) (kube.API, error) { return operator, nil }
+			for _, path := range []string{a, b} {
+				e.Edit(path, "\nflink:\n", "\nflink:\n  resource: flink/flinkdeployment/orders\n")
+			}
+			o := approveSet(t, e)
+			if killed {
+				killAt(t, e, observeSet(e), o, eventOf("a", journal.OpStopJob, journal.PhaseDone))
+				forgetStopResult(t, filepath.Join(filepath.Dir(b), "state", "journal.jsonl"))
+			}
+			results, _ := e.Set.Cutover(t.Context(), o)
+			wantStages(t, results, "a:proven b:proven")
+			if stop := wantOneStop(t, e, flink); operator.suspends != 1 || stop.Savepoint != operator.savepoint {
+				t.Errorf("%d patches, and b has the stop %+v; want one suspend, with its savepoint", operator.suspends, stop)
+			}
+			e.CheckCopy("orders", e.Target, "orders-copy")
+		})
+	}
+}
+
+func TestSet_Cutover_AStopperIsNotAskedForASavepointThatASiblingHas(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	flink, a, b := addTwoSinks(e)
+	e.Edit(a, "\nflink:\n", "\nflink:\n  stop: manual\n")
+	e.Edit(b, "\nflink:\n", "\nflink:\n  stop: manual\n")
+	o := approveSet(t, e)
+	o.Stopper = migration.StopFunc(func(_ context.Context, req migration.StopRequest) (string, error) {
+		if req.Repeated {
+			return "", errors.New("the savepoint is reported only once")
+		}
+		return flink.Stop("file://" + t.TempDir())
+	})
+	killAt(t, e, observeSet(e), o, eventOf("a", journal.OpStopJob, journal.PhaseDone))
+	forgetStopResult(t, filepath.Join(filepath.Dir(b), "state", "journal.jsonl"))
+	results, _ := e.Set.Cutover(t.Context(), o)
+	wantStages(t, results, "a:proven b:proven")
+}
+
+func TestSet_DryRun_BlocksTwoJobsWithOneTargetTopic(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	e.AddMigration("other")
+	first := e.AddJob("orders")
+	second, err := flinktest.NewCluster(t.Context(), flinktest.Config{
+		Name: "again", Source: e.Source.ListenAddrs(), Target: e.Target.ListenAddrs(), Topics: []string{"orders"}, SavepointDir: "file://" + t.TempDir(),
+		Change: func(*kgo.Record) bool { return false }, // so that the target shows only one writer
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(second.Close)
+	e.Idle("orders")
+	if err := errors.Join(first.CatchUp(t.Context()), second.CatchUp(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	e.AddSibling("a", first, e.Sink("orders", "orders"))
+	e.AddSibling("b", second, e.Sink("orders", "orders"))
+	results, digest, _ := e.Set.DryRun(t.Context())
+	for _, r := range results[:2] {
+		if r.Value != nil || !strings.Contains(fmt.Sprint(r.Err), "a and b both write to topic orders") {
+			t.Errorf("%s: %v; want no draft, because of the other writer", r.Name, r.Err)
+		}
+	}
+	if digest == "" || results[2].Err != nil {
+		t.Errorf("digest %q, error %v; want the third job to be ready", digest, results[2].Err)
+	}
+}
+
+func TestSet_DryRun_NamesDeadWorkersAtOnce(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	e.AddMigration("a")
+	e.Worker.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	results, digest, err := e.Set.DryRun(ctx)
+	if ctx.Err() != nil || digest != "" || !errors.Is(err, connectrest.ErrUnreachable) || !strings.Contains(results[0].Err.Error(), e.Worker.URL) {
+		t.Errorf("digest %q, error %v; want the address of the workers, without a wait", digest, results[0].Err)
 	}
 }
 

@@ -3,70 +3,55 @@ package workspace
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file holds what the migrations of one job do together. They are called siblings.
 
-// job identifies the migration's job. It is empty if the file names none. An id alone is not enough,
+// job identifies the migration's job. A file that names none has a job of its own. An id alone is not enough,
 // because some application clusters give every job the same one.
 func (w *Workspace) job() string {
 	s := w.session()
 	if s.Flink.Resource != "" {
 		return s.Kube.Context + " " + s.Flink.Resource
 	}
-	return s.Flink.REST + cmp.Or(string(s.Job.ID), s.Job.Name)
-}
-
-// siblingsIn returns the other members that migrate the same job.
-func (w *Workspace) siblingsIn(members []member) []member {
-	return slices.DeleteFunc(slices.Clone(members), func(m member) bool {
-		return m.Err != nil || m.Value.Dir() == w.Dir() || w.job() == "" || m.Value.job() != w.job()
-	})
+	return cmp.Or(s.Flink.REST+cmp.Or(string(s.Job.ID), s.Job.Name), s.Dir)
 }
 
 // join lets the checks of each migration of one job count the copies of the others. A migration's own
-// checks look for its records on its target, so the job may be stopped only if all of them pass.
-// join fails if two would write the same copy.
-func join(ctx context.Context, group []member) error {
+// checks look for its records on its target, so the job may be stopped only if all of them pass,
+// and if checkTargets finds their targets distinct.
+func join(ctx context.Context, group []member) {
 	if len(group) == 1 {
-		return nil
+		return
 	}
-	copies, writers := map[string][]string{}, map[[3]string]string{}
+	copies := map[string][]string{}
 	for _, m := range group {
 		s := m.Value.session()
 		s.Copies = copies
 		copies[jobgraph.Siblings] = append(copies[jobgraph.Siblings], m.Name)
-		target, err := preflight.ClusterID(ctx, s.TargetCluster.Options()...)
 		// With this waiver, a migration passes its checks although no sink writes to its target.
 		waivesSinks := slices.ContainsFunc(s.Accept, func(a offsetmap.Acceptance) bool {
 			return a.Check == preflight.CheckNotReplaced && a.Scope == "sinks"
 		})
-		if waivesSinks || err != nil || s.ReadConnectorConfig(ctx, s.Migration) != nil { // its own checks report an error
+		if waivesSinks || s.ReadConnectorConfig(ctx, s.Migration) != nil { // its own checks report an error
 			continue
 		}
 		for _, topic := range s.Topics {
-			name, _ := preflight.TargetTopic(s.Config, topic) // config/replication-policy reports the error
-			written := [3]string{topic, target, name}
-			if other := writers[written]; other != "" {
-				return hint.Blockedf("the migrations %s and %s both copy %s to topic %s of the same cluster: remove one, or correct its target",
-					other, m.Name, topic, name)
-			}
-			writers[written] = m.Name
 			copies[topic] = append(copies[topic], m.Name)
 		}
 	}
-	return nil
 }
 
 // undoSiblings rolls back all migrations that were cut over together, if this is one of them. They are
@@ -75,26 +60,55 @@ func (r *rollback) undoSiblings(ctx context.Context) error {
 	const why = "the restarted job also writes to the target of migration %s, which must be rolled back too: %w"
 	own := r.s
 	set := Set{filepath.Dir(own.FileDir()), Options{own.Logger, own.Tool, own.StepsWith, own.OpenKubernetes, own.SourceKafka, own.TargetKafka}}
-	var group []member
 	for _, name := range session.History(own.Dir).Sample.Copies[jobgraph.Siblings] {
 		m := set.locate(name)
 		if m.Value, m.Err = Open(m.Path, set.optionsOf(name)); m.Err != nil {
 			return refused(fmt.Errorf(why, name, m.Err))
 		}
-		group = append(group, m)
+		r.group = append(r.group, m)
 	}
-	for _, one := range each(group, len(group), func(w *Workspace) (*migration.FailbackOffsets, error) {
+	for _, one := range each(r.group, len(r.group), func(w *Workspace) (*migration.FailbackOffsets, error) {
+		// Only the journal shows that a connector never ran. A plan that is missing may be lost.
+		if past := w.history(); len(past.Entries) > 0 && past.LastOfPlan == nil {
+			return nil, nil //nolint:nilnil // there are no offsets
+		}
 		s, plan, err := w.planned(ctx)
 		sibling := rollback{s: s, plan: plan}
 		if err == nil {
 			err = sibling.undo(ctx)
 		}
+		if err == nil && sibling.result.RolledBack.ResumePending {
+			s.Warnf("a request to resume connector %s may still arrive: delete the connector before you start Flink", s.Connector.Name)
+		}
 		return sibling.result.Offsets, err
 	}) {
-		if one.Err != nil && !errors.Is(one.Err, ErrNoPlan) {
+		if one.Err != nil {
 			return fmt.Errorf("do not start Flink yet: "+why, one.Name, one.Err)
 		}
 		r.siblings = append(r.siblings, one.Value)
+	}
+	return nil
+}
+
+// shareFailback copies the journal's record that the job was returned to Flink to the journals of the
+// siblings. They would otherwise say that nothing is copying, and allow a new plan from the old savepoint.
+func (r *rollback) shareFailback(ctx context.Context) error {
+	sent := session.History(r.s.Dir).SentFailbacks(r.plan.Digest)
+	for _, m := range r.group {
+		past := m.Value.history()
+		isRecorded := past.ReturnedSinceStop() && past.IdleSince.IsZero()
+		if sent == nil || past.LastOfPlan == nil || isRecorded {
+			continue
+		}
+		e := *sent[len(sent)-1]
+		e.Plan = past.LastOfPlan.Plan
+		e.Connector = past.LastOfPlan.Connector
+		e.At = time.Now().UTC()
+		for _, e.Phase = range []journal.Phase{journal.PhaseBegin, journal.PhaseDone} {
+			if err := m.Value.session().Journal().Append(ctx, e); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -137,7 +138,7 @@ func TestSiblings_BlockUnlessTheyExplainEverySink(t *testing.T) {
 			e.AddSibling("a", flink, e.Sink("orders", "orders"))
 			address := e.Target.ListenAddrs()[0]
 			e.Edit(e.AddSibling("b", flink, e.Sink("orders", "orders")), address, strings.Replace(address, "127.0.0.1", "localhost", 1))
-		}, "both copy orders to topic orders of the same cluster"},
+		}, "both write to topic orders of the same cluster"},
 		"a target that no sink writes": {func(e *settest.Env) {
 			_, _, b := twoSiblings(e, e.Sink("orders", "archive"))
 			e.CreateTopic(e.Target, "unused")
@@ -245,6 +246,52 @@ func TestRollback_ResumesAtTheLowestOffsetsOfTheSiblings(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.CheckCopy("orders", e.Target, "archive")
+}
+
+func TestRollback_RecordsTheReturnToFlinkForEverySibling(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	_, a, b := twoSiblings(e, e.Sink("orders", "archive"))
+	cutOverSet(t, e)
+	var log bytes.Buffer
+	ofA := openAlone(t, a, workspace.Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	ofB := openAlone(t, b, workspace.Options{})
+
+	// b's connector runs, so its missing files do not mean that it never ran.
+	if err := os.Rename(ofB.Dir(), ofB.Dir()+".away"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := ofA.Rollback(t.Context(), workspace.RollbackOptions{}); !strings.Contains(fmt.Sprint(err), "do not start Flink yet") {
+		t.Errorf("without b's state: %v; want a refusal", err)
+	}
+	if err := errors.Join(os.RemoveAll(ofB.Dir()), os.Rename(ofB.Dir()+".away", ofB.Dir())); err != nil {
+		t.Fatal(err)
+	}
+	log.Reset()
+	if _, err := ofA.Rollback(t.Context(), workspace.RollbackOptions{}); err != nil || !strings.Contains(log.String(), "of this one alone") {
+		t.Errorf("error %v; want a warning against the offsets of one migration in:\n%s", err, &log)
+	}
+
+	options := rollbackTo(filepath.Join(t.TempDir(), "new"))
+	for range 2 {
+		if _, err := ofA.Rollback(t.Context(), options); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if past := session.History(ofB.Dir()); !past.IdleSince.IsZero() || len(past.SentFailbacks(past.LastOfPlan.Plan)) != 1 {
+		t.Errorf("b is idle since %v, with the failbacks %v; want one, which ends the pause", past.IdleSince, past.SentFailbacks(past.LastOfPlan.Plan))
+	}
+	if _, err := ofB.Evidence(""); err != nil {
+		t.Errorf("the evidence of b: %v", err)
+	}
+	options.NewSavepoint, options.Form = "", journal.FormOldSavepoint
+	if _, err := ofB.Rollback(t.Context(), options); !strings.Contains(fmt.Sprint(err), "rollback/another-form") {
+		t.Errorf("a second method through b: %v; want rollback/another-form", err)
+	}
+	e.AddMigration("payments")
+	if _, digest, err := e.Set.DryRun(t.Context()); digest == "" {
+		t.Errorf("the dry run of another job: %v; want a digest", err)
+	}
 }
 
 func TestRollback_UsesTheFinalSavepointIfASiblingNeverRan(t *testing.T) {

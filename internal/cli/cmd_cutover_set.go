@@ -16,7 +16,7 @@ import (
 
 // This file holds cutover for a directory of migrations.
 
-// setDocument is the JSON output of cutover for a directory.
+// setDocument is the JSON output of cutover for a directory, and of update.
 type setDocument[T any] struct {
 	Digest     string              `json:"digest,omitempty"`
 	Migrations []resultDocument[T] `json:"migrations"`
@@ -75,7 +75,7 @@ func (a *app) cutoverSet(ctx context.Context, o workspace.CutoverOptions) error 
 		for _, r := range results {
 			switch name := escape.Name(r.Name); {
 			case r.Err != nil:
-				tables.Line(w, name, "FAILED. Its error above says what is copying.")
+				tables.Line(w, name, "FAILED. See the error above, and check that its job or its connector is copying.")
 			case r.Value == nil:
 				tables.Line(w, name, "Not replaced. Its job was not stopped.")
 			case r.Value.Plan == nil:

@@ -129,6 +129,7 @@ func (v *View) add(e *journal.Entry, i int) {
 	case e.Act == journal.OpPlan: // a plan requires that the job has stopped
 		v.Progress.Planned = true
 		v.IdleSince = cmp.Or(v.IdleSince, e.At)
+	case e.Act == journal.OpStop && !v.Progress.Planned && v.ReturnedSinceStop(): // a repeated rollback does not stop Flink
 	case e.Act == journal.OpStop, e.Act == journal.OpReconfigureStop:
 		v.IdleSince = cmp.Or(v.IdleSince, e.At)
 	case e.Act == journal.OpRollback:

@@ -63,7 +63,7 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 	parallel.Do(
 		func() { source, sourceErr = r.askKafka(ctx, s.SourceCluster) },
 		func() { target, targetErr = r.askKafka(ctx, s.TargetCluster) },
-		func() { connectors, connectErr = r.askWorkers(ctx, s.Connect) },
+		func() { connectors, connectErr = r.AskWorkers(ctx, s.Connect) },
 		func() { servers.Jobs, servers.FlinkErr = r.askFlink(ctx, s) },
 	)
 	if err := errors.Join(source.refusal, target.refusal); err != nil {
@@ -127,7 +127,8 @@ func (r *Round) askKafka(ctx context.Context, c config.Cluster) (kafkaAnswer, er
 	}, c.Side, c.Bootstrap, c.File)
 }
 
-func (r *Round) askWorkers(ctx context.Context, c config.ConnectSection) (connectrest.ConnectorList, error) {
+// AskWorkers lists the connectors of a Connect cluster, without a retry.
+func (r *Round) AskWorkers(ctx context.Context, c config.ConnectSection) (connectrest.ConnectorList, error) {
 	return once(r, func() (connectrest.ConnectorList, error) {
 		client, err := c.ConnectClient(c.URLs, connectrest.WithAttemptTimeout(answerWithin))
 		if err != nil {
