@@ -16,7 +16,7 @@ import (
 
 // This file holds cutover for a directory of migrations.
 
-// setDocument is the JSON output of cutover for a directory, and of update.
+// setDocument is the JSON output of cutover for a directory.
 type setDocument[T any] struct {
 	Digest     string              `json:"digest,omitempty"`
 	Migrations []resultDocument[T] `json:"migrations"`
