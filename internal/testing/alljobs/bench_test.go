@@ -33,7 +33,7 @@ var (
 // BenchmarkAllJobs compares the commands on a directory with those on one migration.
 func BenchmarkAllJobs(b *testing.B) {
 	m := &measurement{stage: newStage(b), stops: map[string]time.Time{}}
-	defer m.holdIfFailed()
+	defer m.holdServers()
 	m.flink = m.startFlink(flinklab.Flink1Tables, m.onStop)
 
 	var alone, pausesAlone, statusOfOne []float64

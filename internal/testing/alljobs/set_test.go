@@ -44,7 +44,7 @@ func TestAllJobsAndLifeAfterTheCutover(t *testing.T) {
 		f.jobs = twentyJobs()
 	}
 	f.start()
-	defer f.holdIfFailed()
+	defer f.holdServers()
 
 	f.cutOver()
 	f.checkStatus()

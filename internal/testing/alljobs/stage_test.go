@@ -25,7 +25,7 @@ import (
 
 var (
 	program = flag.String("alljobs.program", "", "the program to run, instead of one that is built from this tree")
-	hold    = flag.Bool("alljobs.hold", false, "after a failure, keep the servers running until the file that is named in the output is removed")
+	hold    = flag.Bool("alljobs.hold", false, "at the end, keep the servers running until the file that is named in the output is removed")
 )
 
 // patience limits every wait for a server or the program.
@@ -55,9 +55,9 @@ func newStage(t testing.TB) *stage {
 	return s
 }
 
-// holdIfFailed must be deferred, because the load ends before the cleanups run.
-func (s *stage) holdIfFailed() {
-	if !*hold || !s.t.Failed() {
+// holdServers must be deferred, because the load ends before the cleanups run.
+func (s *stage) holdServers() {
+	if !*hold {
 		return
 	}
 	file := filepath.Join(s.dir, "hold")
