@@ -52,6 +52,9 @@ func RedactSetting(key, value string) string {
 	if IsSecretSetting(key) {
 		return redact(value)
 	}
+	if !strings.Contains(value, "@") { // the search below is slow, and reading a plan repeats it for every text
+		return value
+	}
 	return urlUser.ReplaceAllStringFunc(value, func(start string) string {
 		if azureContainer.MatchString(start) {
 			return start

@@ -95,7 +95,7 @@ func ReadConnectors(path string) (f ConnectorFile, _ error) {
 	switch {
 	case err != nil:
 		return ConnectorFile{}, cmp.Or(deploymentFile(text), err)
-	case helmAction.MatchString(text) && slices.ContainsFunc(f.Configs, hasAction): // in quotes, an action is valid YAML
+	case slices.ContainsFunc(f.Configs, hasAction) && helmAction.MatchString(text): // in quotes, an action is valid YAML
 		return ConnectorFile{}, deploymentFile(text)
 	case len(f.Configs[0]) == 0:
 		return ConnectorFile{}, errNoConfig

@@ -257,8 +257,11 @@ func KnownKey(key string) bool { return settingIn(key) != "" }
 
 // MayBeSecret reports whether a value belongs to a plugin or an unknown key, and is not known to be harmless.
 func MayBeSecret(key, value string) bool {
+	if KnownKey(key) {
+		return false
+	}
 	shown, _ := printableValue(key, value)
-	return settingIn(key) == "" && shown != value
+	return shown != value
 }
 
 // printableValue returns the harmless beginning of a value, and whether the line is broken.

@@ -107,10 +107,13 @@ func (s *Selector) Copies(topic string) bool {
 // Skips returns why the connector does not copy a topic that its setting topics matches. It returns "" if
 // the topic is copied, if the config itself leaves it out, or if it belongs to Kafka or MirrorMaker 2.
 func (s *Selector) Skips(topic string) string {
+	if !s.Include.Matches(topic) { // most topics of a cluster
+		return ""
+	}
 	_, dropped := s.policy.follow(topic)
 	excluded := s.Exclude.IsSet && s.Exclude.Matches(topic)
 	copied, reason := s.Select(topic)
-	if copied || dropped || excluded || !s.Include.Matches(topic) || s.policy.IsInternal(topic, false) {
+	if copied || dropped || excluded || s.policy.IsInternal(topic, false) {
 		return ""
 	}
 	return reason
@@ -118,10 +121,10 @@ func (s *Selector) Skips(topic string) string {
 
 // Select says whether the connector copies a topic, and why.
 func (s *Selector) Select(topic string) (copied bool, reason string) {
-	included, excluded := s.Include.Matches(topic), s.Exclude.Matches(topic)
+	included := s.Include.Matches(topic)
 	heartbeat := s.heartbeats && s.policy.isHeartbeats(topic)
 	_, dropped := s.policy.follow(topic)
-	selected := included && !excluded
+	selected := included && !s.Exclude.Matches(topic)
 	switch {
 	case dropped:
 		return false, "a Filter transform drops its records"
