@@ -22,6 +22,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
 var (
@@ -32,11 +33,11 @@ var (
 
 // BenchmarkAllJobs compares the commands on a directory with those on one migration.
 func BenchmarkAllJobs(b *testing.B) {
-	m := &measurement{stage: newStage(b), stops: map[string]time.Time{}}
+	m := &measurement{stage: newStage(b, lab.Options{}), stops: map[string]time.Time{}}
 	defer m.holdServers()
 	m.flink = m.startFlink(flinklab.Flink1Tables, m.onStop)
 
-	var alone, pausesAlone, statusOfOne []float64
+	var alone, pausesAlone, statusOfOne, statusOfSetOfOne []float64
 	for i, j := range plainJobs("alone", 1+*trials) {
 		dir := filepath.Join(j.From, j.From)
 		took, pauses := m.cutOver(dir, []*job{j}, func() {
@@ -48,7 +49,8 @@ func BenchmarkAllJobs(b *testing.B) {
 			pausesAlone = append(pausesAlone, pauses...)
 		}
 		if i == *trials {
-			statusOfOne = m.timeStatus(j.From)
+			statusOfOne = m.timeStatus(dir)
+			statusOfSetOfOne = m.timeStatus(j.From)
 		}
 		m.load.end(j.From)
 		_, err := call(b.Context(), http.MethodDelete, m.Worker.RESTURL+"/connectors/copy-"+j.From)
@@ -67,12 +69,13 @@ func BenchmarkAllJobs(b *testing.B) {
 		row(fmt.Sprintf("Dry run and cutover of %d jobs", len(jobs)), alone, []float64{together}),
 		row("Pause of each job", pausesAlone, pauses),
 	}
-	fmt.Println(strings.Join(table, "\n"))
 
 	m.addInMemoryJobs(jobs)
 	count := len(m.migrations(directory))
-	table = append(table, row(fmt.Sprintf("`status` of %d migrations", count), statusOfOne, m.timeStatus(directory)))
-	fmt.Printf("status of one migration while all %d connectors run: %s\n", count, spread(m.timeStatus(filepath.Dir(m.migrations(directory)[0]))))
+	statusOfAll := m.timeStatus(directory)
+	table = append(table,
+		row(fmt.Sprintf("`status` of %d migrations, and of one", count), statusOfOne, statusOfAll),
+		row("The same, and `status` of a directory with one", statusOfSetOfOne, statusOfAll))
 	fmt.Printf("\nMedian (least to most):\n\n%s\n\nPeak memory of watching %d migrations: %d MiB\n", strings.Join(table, "\n"), count, m.watchMemory(count))
 	b.ReportMetric(0, "ns/op")
 }
@@ -164,7 +167,7 @@ func (m *measurement) observe(routes []route) func() map[string]time.Time {
 // addInMemoryJobs fills the directory with further migrations. Their jobs run on the in-memory Flink of
 // package flinktest, one cluster each, but their topics and connectors are real.
 func (m *measurement) addInMemoryJobs(earlier []*job) {
-	const interval = 2 * time.Second
+	const interval = time.Second
 	for _, j := range earlier {
 		m.load.keepWriting(interval, j.From)
 	}

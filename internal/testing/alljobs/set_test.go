@@ -39,10 +39,12 @@ type fleet struct {
 
 func TestAllJobsAndLifeAfterTheCutover(t *testing.T) {
 	lab.Require(t, lab.Promtool)
-	f := &fleet{stage: newStage(t), jobs: fewJobs()}
+	// The short run also shortens the waits of the worker and of the program.
+	jobs, options, every := fewJobs(), lab.Options{OffsetFlushInterval: 2 * time.Second}, time.Second
 	if *twenty {
-		f.jobs = twentyJobs()
+		jobs, options, every = twentyJobs(), lab.Options{}, 5*time.Second
 	}
+	f := &fleet{stage: newStage(t, options), jobs: jobs}
 	f.start()
 	defer f.holdServers()
 
@@ -50,10 +52,6 @@ func TestAllJobsAndLifeAfterTheCutover(t *testing.T) {
 	f.checkStatus()
 	f.checkCount("after the cutover")
 
-	every := 2 * time.Second
-	if *twenty {
-		every = 5 * time.Second
-	}
 	watcher, metrics := f.watch(directory, every)
 	p := startPrometheus(t, metrics)
 	p.await("a proof of each migration", fmt.Sprintf("count(flinkmm2_proof_timestamp_seconds) == %d", len(f.migrations(directory))))
@@ -147,10 +145,14 @@ func (f *fleet) cutOver() {
 	if written := f.migrations(directory); len(written) != want {
 		t.Fatalf("init has written %d migrations, want %d: %q", len(written), want, written)
 	}
-	edited := f.attest(filepath.Join(directory, "shared.yaml"))
+	shared := filepath.Join(directory, "shared.yaml")
+	edited := f.attest(shared)
 	t.Logf("%d jobs, %d migrations, %d edited lines, %d prepared waivers", len(f.jobs), want, edited, f.waive(directory))
 	if edited != 3 {
 		t.Errorf("%d lines were edited, want 3", edited)
+	}
+	if !*twenty {
+		f.write(shared, f.read(shared)+"window: 1s\n")
 	}
 
 	approve := []string{"-f", directory, "cutover", "--by", "li", "--approve", f.digest(f.run(0, "-f", directory, "cutover", "--dry-run"))}
@@ -206,10 +208,10 @@ func (f *fleet) checkCount(when string) {
 }
 
 // configure changes a migration's connector.json.
-func (f *fleet) configure(name string, change func(config map[string]string)) {
+func (f *fleet) configure(name string, changed map[string]string) {
 	file := filepath.Join(directory, name, "connector.json")
 	config := decode[map[string]string](f.t, []byte(f.read(file)))
-	change(config)
+	maps.Copy(config, changed)
 	text, err := json.MarshalIndent(config, "", "  ")
 	must(f.t, err)
 	f.write(file, string(text))
@@ -220,18 +222,14 @@ func (f *fleet) update() {
 	added := &job{Copy: flinklab.Copy{From: "clicks-asia"}}
 	f.prepare(time.Second, added)
 	f.routes = append(f.routes, routesOf(added)...)
+	topics := decode[map[string]string](f.t, []byte(f.read(filepath.Join(directory, "copy-clicks", "connector.json"))))["topics"]
 	changes := map[string]map[string]string{
 		"copy-orders":   {"tasks.max": "2", "producer.override.compression.type": "zstd"},
 		"copy-payments": {"emit.offset-syncs.enabled": "true", "offset-syncs.topic.replication.factor": "1"},
-		"copy-clicks":   {},
+		"copy-clicks":   {"topics": topics + "," + added.From},
 	}
 	for name, changed := range changes {
-		f.configure(name, func(config map[string]string) {
-			if len(changed) == 0 {
-				changed["topics"] = config["topics"] + "," + added.From
-			}
-			maps.Copy(config, changed)
-		})
+		f.configure(name, changed)
 	}
 	f.run(0, "-f", directory, "update", "--by", "li", "--approve", f.digest(f.run(0, "-f", directory, "update", "--dry-run")))
 	for name, changed := range changes {
@@ -247,9 +245,7 @@ func (f *fleet) update() {
 // rollBack writes a savepoint beside the job's final one on the S3 server, and restores the job from it.
 func (f *fleet) rollBack(j *job) {
 	dir := filepath.Join(directory, "copy-"+j.From)
-	for _, file := range []string{filepath.Join(dir, "migration.yaml"), filepath.Join(directory, "shared.yaml")} {
-		f.edit(file, "flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the rollback waits this long
-	}
+	f.edit(filepath.Join(dir, "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the rollback waits this long
 	type checkpoints struct {
 		Latest struct {
 			Savepoint struct {

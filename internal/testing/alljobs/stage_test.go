@@ -41,7 +41,7 @@ type stage struct {
 	env     []string // added to the program's environment
 }
 
-func newStage(t testing.TB) *stage {
+func newStage(t testing.TB, o lab.Options) *stage {
 	t.Helper()
 	s := &stage{t: t, program: *program, dir: t.TempDir()}
 	if s.program == "" {
@@ -50,7 +50,7 @@ func newStage(t testing.TB) *stage {
 			t.Fatalf("go build: %v\n%s", err, out)
 		}
 	}
-	s.Lab = lab.Start(t, lab.Options{})
+	s.Lab = lab.Start(t, o)
 	s.load = startLoad(t, s.Source)
 	return s
 }
