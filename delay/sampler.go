@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -220,5 +221,43 @@ func (p *Partition) locate(ctx context.Context, source, target peek.Log, stored 
 	}
 	last := newest[0]
 	p.stamped = peek.Stamped(last)
-	return source.After(ctx, last, stored)
+	if stored >= source.End {
+		return stored, nil
+	}
+	// Include the stored record as a candidate. Otherwise an identical later record would count as
+	// copied.
+	from, timestamps := stored-1, proof.Stamped
+	if !p.stamped {
+		since, err := source.Since(ctx, last)
+		if err != nil {
+			return stored, fmt.Errorf("the source's time index cannot be read: %w", err)
+		}
+		from, timestamps = max(from, since), proof.Kept
+	} else if stored > 0 {
+		if r, err := source.First(ctx, from); err != nil || r == nil || r.Offset != from {
+			return stored, errors.Join(errors.New("the record at the stored offset cannot be read, and with LogAppendTime a later record could be mistaken for it"), err)
+		}
+	}
+	content := peek.Content(timestamps)
+	want, reached, matches := content(last), stored, 0
+	err = source.Read(ctx, from, source.End, func(r *kgo.Record) bool {
+		if content(r) == want {
+			if matches++; matches == 1 {
+				reached = r.Offset + 1
+			}
+		}
+		if matches == 1 { // a twin may follow
+			return p.stamped || r.Timestamp.Equal(last.Timestamp)
+		}
+		return matches == 0
+	})
+	switch {
+	case matches > 1:
+		return reached, errors.New("several source records equal the target's last record")
+	case err != nil:
+		return reached, fmt.Errorf("the search for the target's last record did not finish: %w", err)
+	case matches == 0:
+		return reached, errors.New("the target's last record was not found on the source (transforms, compaction, another writer or a recreated source topic)")
+	}
+	return reached, nil
 }

@@ -32,6 +32,8 @@ type coveredPartition struct {
 	// Old is true if an added partition existed at the start or at an update, in a topic that the connector
 	// did not select then. Records that expired before the connector read it are not required.
 	Old bool
+	// Of is the number of partitions of the source topic. It is set only for an added partition.
+	Of int
 }
 
 func (p coveredPartition) target() offsetmap.TopicPartition {
@@ -80,7 +82,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 			if _, inPlan := planned[tp]; !inPlan {
 				out = append(out, coveredPartition{
 					TopicPartition: tp, TopicID: topic.ID, TargetTopic: target, Next: firstOffset, Added: true,
-					Old: int(p) < old[topic.ID.String()],
+					Old: int(p) < old[topic.ID.String()], Of: len(topic.Partitions),
 				})
 			}
 		}

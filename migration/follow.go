@@ -192,10 +192,14 @@ func (w *watcher) isDue(length time.Duration) bool {
 }
 
 // isSaved reports whether the proof in a file says all that matters of a later round. The records of
-// another producer are new until the journal counts them.
+// another producer are a disruption until the journal counts them, which it does at most once an hour.
 func isSaved(p *Proof, path string) bool {
 	saved, err := ReadProof(path)
-	return err == nil && saved.Plan == p.Plan && saved.ReachesEnd() && !differsForJournal(saved, p) && !p.Disruptions.Has(CauseOtherWriter)
+	if err != nil {
+		return false
+	}
+	recount := p.Disruptions.Has(CauseOtherWriter) && p.CreatedAt.Sub(saved.CreatedAt.Time) > time.Hour
+	return saved.Plan == p.Plan && saved.ReachesEnd() && !differsForJournal(saved, p) && !recount
 }
 
 func isFault(verdict error) bool {

@@ -99,6 +99,8 @@ type Status struct {
 	ConnectorState string `json:"connectorState,omitempty"`
 	// Tasks counts the connector's tasks by state.
 	Tasks map[string]int `json:"tasks,omitempty"`
+	// Selects is the setting topics of the migration's connector config. Only package workspace sets it.
+	Selects string `json:"selects,omitempty"`
 	// Topics maps the source topics of the plan, and those that the connector has selected since, to their
 	// target topics. It is nil unless the journal says that the connector should be copying.
 	Topics map[string]string `json:"topics,omitempty"`
@@ -167,7 +169,10 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	informed := *m
 	informed.servers = stage.ServersOf(ctx)
 	r := informed.readConsistently(readCtx, plan)
-	files := stage.ReadFiles(ctx, r.past)
+	var files *stage.Files
+	if read := informed.servers.Files; read != nil {
+		files = read(r.past)
+	}
 	verdict := stage.Of(stage.Facts{Connector: m.cfg.Connector, Plan: plan, Journal: r.past, Live: &r.Live, Files: files})
 	s := &Status{
 		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.cfg.Connector,
@@ -270,7 +275,12 @@ func (r *statusReading) read(ctx context.Context) {
 	covered, skipped, err := m.coveredPartitions(ctx, plan, past)
 	r.Skipped, r.SkippedRecords = skipped.details, skipped.haveRecords
 	if copies {
-		r.readStalls(ctx, covered)
+		for _, p := range covered {
+			r.topics[p.Topic] = p.TargetTopic
+		}
+		if target, err := allTopics(ctx, m.cfg.Target, m.servers.Target); err == nil {
+			r.Stalls = slices.Sorted(maps.Values(m.findStalls(ctx, covered, target)))
+		}
 	}
 	if !past.Proven {
 		return

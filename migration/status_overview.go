@@ -8,7 +8,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file holds the parts of a status that say whether records are being copied.
@@ -64,24 +63,6 @@ func (r *statusReading) jobIsGone(ctx context.Context) bool {
 	}
 	listSuffices := r.m.servers.Connector != nil && r.past.Stop != nil // the journal has the job's name
 	return r.m.servers.FlinkErr != nil || listSuffices && !r.jobIsListed(ctx)
-}
-
-// readStalls notes the topics of the added partitions, and finds those that stall the connector.
-// The partitions must be sorted.
-func (r *statusReading) readStalls(ctx context.Context, covered []coveredPartition) {
-	for i, p := range covered {
-		isLast := i+1 == len(covered) || covered[i+1].Topic != p.Topic
-		if !p.Added || !isLast {
-			continue
-		}
-		r.topics[p.Topic] = p.TargetTopic
-		target, err := allTopics(ctx, r.m.cfg.Target, r.m.servers.Target)
-		info, _ := r.m.connectorInfo(ctx) // without a config, no topic is renamed
-		stall := preflight.MissingPartitions(info.Config, p.Topic, int(p.Partition)+1, len(target.Topics[p.TargetTopic].Partitions))
-		if err == nil && stall != "" {
-			r.Stalls = append(r.Stalls, stall)
-		}
-	}
 }
 
 // allTopics lists a cluster's topics, unless they are known.

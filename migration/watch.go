@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -138,7 +139,6 @@ type watcher struct {
 	finder        disruptionFinder
 	foreign       map[string]int64 // as in [history.Proofs]
 	hidden        map[offsetmap.TopicPartition]hiddenOffsets
-	source        kafkaread.Cluster // the topics that were last measured
 
 	// The fields below are set by refresh.
 	past       *history.View
@@ -318,7 +318,13 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 			return nil, nil, fmt.Errorf("list the target's topics: %w", err)
 		}
 	}
-	w.findStalls(ctx, rest, target)
+	before := w.stalls
+	w.stalls = w.m.findStalls(ctx, rest, target)
+	for topic, text := range w.stalls {
+		if text != before[topic] { // the watch may wait long
+			w.m.log.WarnContext(ctx, "the target lacks partitions", "connector", w.m.cfg.Connector, "detail", text)
+		}
+	}
 	for i, p := range measured {
 		switch added := rest[i].Added; {
 		case added && p.End.IsNone():
@@ -337,34 +343,19 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 	return ready, waiting, nil
 }
 
-// findStalls notes the topics with added partitions that the target lacks and that the
-// connector does not create. It logs each when it first finds it, because the watch may wait long.
-func (w *watcher) findStalls(ctx context.Context, partitions []coveredPartition, target kafkaread.Cluster) {
-	before := w.stalls
-	w.stalls = map[string]string{}
-	lacking := map[string]string{} // source topic to target topic
+// findStalls describes each source topic with added partitions that the target lacks, and that the connector does not create.
+func (m *Migration) findStalls(ctx context.Context, partitions []coveredPartition, target kafkaread.Cluster) map[string]string {
+	stalls := map[string]string{}
+	connector := sync.OnceValues(func() (connectrest.ConnectorInfo, error) { return m.connectorInfo(ctx) })
 	for _, p := range partitions {
-		if p.Added && !target.Topics[p.TargetTopic].Has(p.Partition) {
-			lacking[p.Topic] = p.TargetTopic
+		if topic := target.Topics[p.TargetTopic]; p.Added && !topic.Has(p.Partition) {
+			info, _ := connector() // without a config, no topic is renamed
+			if text := preflight.MissingPartitions(info.Config, p.Topic, p.Of, len(topic.Partitions)); text != "" {
+				stalls[p.Topic] = text
+			}
 		}
 	}
-	if len(lacking) == 0 {
-		return
-	}
-	info, err := w.m.connectorInfo(ctx)
-	if err != nil {
-		return // the partitions stay pending, only without this explanation
-	}
-	for topic, name := range lacking {
-		text := preflight.MissingPartitions(info.Config, topic, len(w.source.Topics[topic].Partitions), len(target.Topics[name].Partitions))
-		if text == "" {
-			continue
-		}
-		w.stalls[topic] = text
-		if text != before[topic] {
-			w.m.log.WarnContext(ctx, "the target lacks partitions", "connector", w.m.cfg.Connector, "detail", text)
-		}
-	}
+	return stalls
 }
 
 // uncomparedReport is the report of a partition that was not compared.
@@ -522,9 +513,10 @@ func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
 
 // measure determines the range to compare in each partition. A recreated topic has no
 // record sequence to compare with.
-func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) (_ []proof.Partition, err error) {
+func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([]proof.Partition, error) {
 	topics := distinct(partitions, func(p coveredPartition) string { return p.Topic })
-	if w.source, err = kafkaread.Topics(ctx, w.m.cfg.Source.Admin, topics...); err != nil {
+	source, err := kafkaread.Topics(ctx, w.m.cfg.Source.Admin, topics...)
+	if err != nil {
 		return nil, err
 	}
 	ranges, err := kafkaread.Ranges(ctx, w.m.cfg.Source.Admin, topics...)
@@ -539,7 +531,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) (_
 		rg := ranges[p.TopicPartition]
 		end := readableEnd(w.plan, rg)
 		targetEnd := w.startEnds[p.TopicPartition]
-		switch id := w.source.Topics[p.Topic].ID; {
+		switch id := source.Topics[p.Topic].ID; {
 		case p.Added:
 			// No end offset was recorded before the first copy, so any target record may be a copy.
 			targetEnd = firstOffset

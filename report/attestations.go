@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -51,7 +52,7 @@ type statements struct {
 }
 
 // statementsOf tells apart what people attested, what the approval confirms and what was observed.
-func statementsOf(d *Document) (out []statements) {
+func statementsOf(d *Document) []statements {
 	attested := statements{ID: "attested", Title: "Attested by a person", Columns: []string{"Fact", "Value", "By", "Reason"}}
 	checklist := statements{ID: "checklist", Title: "Checklist that the approval will confirm", Columns: []string{"Point", "Value"}}
 	observed := statements{ID: "observed", Title: "Observed by flinkmm2", Columns: []string{"Fact", "Value", "Evidence"}}
@@ -68,10 +69,5 @@ func statementsOf(d *Document) (out []statements) {
 			attested.Rows = append(attested.Rows, []string{a.Name, a.Value, a.By, a.Reason})
 		}
 	}
-	for _, s := range []statements{attested, checklist, observed} {
-		if len(s.Rows) > 0 {
-			out = append(out, s)
-		}
-	}
-	return out
+	return slices.DeleteFunc([]statements{attested, checklist, observed}, func(s statements) bool { return len(s.Rows) == 0 })
 }

@@ -28,7 +28,7 @@ var (
 // forbids network access. Without JavaScript the page shows only the first partitions, but
 // everything else.
 func (d *Document) WriteHTML(w io.Writer) error {
-	functions := template.FuncMap{"group": func(count any) string { return withCommas(fmt.Sprint(count)) }, "tool": program.Shown}
+	functions := template.FuncMap{"group": group, "tool": program.Shown}
 	t := template.Must(template.New("page").Funcs(functions).Parse(pageText))
 	return buffered(w, func(out *bufio.Writer) error { return t.Execute(escapeControls{out}, pageOf(d)) })
 }
@@ -47,10 +47,8 @@ func buffered(w io.Writer, write func(*bufio.Writer) error) error {
 type escapeControls struct{ to io.Writer }
 
 func (w escapeControls) Write(p []byte) (int, error) {
-	if _, err := w.to.Write(escape.JSON(p)); err != nil {
-		return 0, err
-	}
-	return len(p), nil
+	_, err := w.to.Write(escape.JSON(p))
+	return len(p), err
 }
 
 // page is what the template shows.
@@ -93,7 +91,10 @@ func pageOf(d *Document) page {
 		Tone:   d.tone(), Table: t,
 		FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d), Points: pointsOf(d.Acceptance), Duplicates: d.duplicates(),
 	}
-	p.Twice, p.TwiceLeft = duplicatesOf(d.Forecast)
+	if f := d.Forecast; f != nil {
+		p.Twice = f.Partitions[:min(len(f.Partitions), maxFindings)]
+		p.TwiceLeft = len(f.Partitions) - len(p.Twice)
+	}
 	p.Faults, p.FaultsLeft = faultsOf(d.compared())
 	for _, f := range []filter{
 		{"not proven", flagNotProven, 0},

@@ -36,12 +36,11 @@ var addresses = strings.NewReplacer("http://", `http:\/\/`, "https://", `https:\
 // esc escapes an untrusted value so that it is shown literally, on one line. URLs do not become
 // links, because they may come from a broker. A count gets commas.
 func esc(value any) string {
-	text := fmt.Sprint(value)
 	switch value.(type) {
 	case int, int64:
-		return withCommas(text)
+		return group(value)
 	}
-	return addresses.Replace(special.Replace(escape.Line(text)))
+	return addresses.Replace(special.Replace(escape.Line(fmt.Sprint(value))))
 }
 
 // cells returns cells of a table, without the bar that ends the last one.

@@ -118,15 +118,6 @@ func (d *Document) duplicates() string {
 	return d.Forecast.String()
 }
 
-// duplicatesOf lists the first partitions with duplicates, and counts those that are left out.
-func duplicatesOf(f *preflight.Forecast) (out []preflight.PartitionForecast, left int) {
-	if f == nil {
-		return nil, 0
-	}
-	n := min(len(f.Partitions), maxFindings)
-	return f.Partitions[:n], len(f.Partitions) - n
-}
-
 // fault is a record that differs from the source, or a partition that is not proven.
 type fault struct{ Partition, Outcome, Fault, Source, Target, Differs string }
 

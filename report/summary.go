@@ -21,16 +21,7 @@ const (
 
 // Sign returns the tone's symbol, for readers who cannot see its color.
 func (t tone) Sign() string {
-	switch t {
-	case good:
-		return "✓"
-	case bad:
-		return "✗"
-	case open:
-		return "?"
-	default:
-		return "–"
-	}
+	return map[tone]string{good: "✓", bad: "✗", open: "?", plain: "–"}[t]
 }
 
 // toneOf returns the tone for the outcome of a proof or partition. An unknown outcome is
@@ -164,10 +155,9 @@ func count[N english.Integer](n N, noun string) string {
 }
 
 // group formats a count with commas. Offsets are shown without commas, so that they can be
-// searched for.
-func group[N english.Integer](n N) string { return withCommas(fmt.Sprint(n)) }
-
-func withCommas(number string) string {
+// searched for. The templates call it with integers of several types.
+func group(n any) string {
+	number := fmt.Sprint(n)
 	for i := len(number) - 3; i > 0 && number[i-1] != '-'; i -= 3 {
 		number = number[:i] + "," + number[i:]
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/style"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/report"
 )
@@ -28,13 +29,8 @@ var indexText string
 type indexPage struct {
 	CSS     template.CSS
 	At      offsetmap.Time
-	Rows    []indexRow
-	Problem error
-}
-
-type indexRow struct {
-	Cells   []any
-	Report  string // relative to the page; empty if there is none
+	Rows    []Result[*migration.Status]
+	Reports map[string]string // by name, relative to the page
 	Problem error
 }
 
@@ -55,19 +51,15 @@ func (s Set) Report(ctx context.Context) ([]Result[*report.Document], error) {
 		}
 		return d, err
 	})
-	links := map[string]string{}
+	page := indexPage{CSS: template.CSS(style.CSS), At: offsetmap.At(time.Now()), Reports: map[string]string{}} //nolint:gosec // the style sheet is embedded
 	for i, r := range results {
 		if r.Value != nil {
-			links[r.Name] = linkTo(members[i].Value.session().PathOf("report.html"), s.stateDir())
+			page.Reports[r.Name] = linkTo(members[i].Value.session().PathOf("report.html"), s.stateDir())
 		}
 	}
-	statuses, problem := s.Status(ctx)
-	page := indexPage{CSS: template.CSS(style.CSS), At: offsetmap.At(time.Now()), Problem: problem} //nolint:gosec // the style sheet is embedded
-	for _, r := range statuses {
-		page.Rows = append(page.Rows, indexRow{tables.Overview(escape.Line(r.Name), r.Value), links[r.Name], r.Err})
-	}
+	page.Rows, page.Problem = s.Status(ctx)
 	path := filepath.Join(s.stateDir(), "index.html")
-	index := template.Must(template.New("index").Parse(indexText))
+	index := template.Must(template.New("index").Funcs(template.FuncMap{"cells": tables.Overview, "line": escape.Line}).Parse(indexText))
 	write := func(w io.Writer) error { return cmp.Or(ctx.Err(), index.Execute(w, page)) }
 	if err := cmp.Or(os.MkdirAll(s.stateDir(), 0o700), localfs.Replace(path, write)); err != nil {
 		return results, err

@@ -3,12 +3,12 @@ package workspace
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"math"
 	"os"
-	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -36,7 +36,7 @@ const (
 //
 // With o.Follow, Watch instead makes rounds until ctx is done, and takes no lock. Each round reads the
 // directory again, calls [Set.Status], continues each proof as [migration.Migration.FollowOnce] does, and
-// passes what it found to o.Rounds. A migration's problem is logged when it changes, and does not end Watch.
+// passes what it found to o.Rounds. A migration's stage or problem is logged when it changes. A problem does not end Watch.
 // There are no results, and the only error is that the directory cannot be listed. If Follow.For is
 // set, Watch ends after that time, and also compares after a migration's rollback window.
 // Follow.BytesPerSecond applies to each proof. The other fields of o are ignored.
@@ -61,21 +61,13 @@ func (s Set) follow(ctx context.Context, o migration.FollowOptions, report func(
 	o.Every = max(shortestTurn, every/4)
 	o.Window = turnWindow
 	proofs := make(chan struct{}, proofsAtOnce)
-	logged := map[string]int{} // exit statuses, because the counts and times in the text of a problem keep changing
+	logged := map[string]string{}
 	for ctx.Err() == nil {
 		due := time.Now().Add(every)
 		rows, err := s.Status(ctx)
 		if rows == nil {
 			return err
 		}
-		rows = slices.DeleteFunc(rows, func(row Result[*migration.Status]) bool {
-			idle := row.Value != nil && row.Value.Topics == nil && row.Value.Stage != migration.StageUnknown
-			if _, watched := logged[row.Name]; idle && watched {
-				s.optionsOf(row.Name).internal().Notef("no longer watched, stage %s", row.Value.Stage)
-				delete(logged, row.Name)
-			}
-			return idle
-		})
 		rounds := make([]migration.Round, len(rows))
 		parallel.Each(len(rows), turnsAtOnce, func(i int) {
 			rounds[i] = migration.Round{Name: rows[i].Name, Status: rows[i].Value}
@@ -86,14 +78,18 @@ func (s Set) follow(ctx context.Context, o migration.FollowOptions, report func(
 		}
 		for i, r := range rounds {
 			problem, log := cmp.Or(r.Unreadable, rows[i].Err), s.optionsOf(r.Name).internal()
-			switch before, known := logged[r.Name]; {
-			case known && before == migration.ExitStatus(problem):
+			state := fmt.Sprint(migration.ExitStatus(problem)) // the counts and times in its text keep changing
+			if problem == nil {
+				state = fmt.Sprintf("stage %s, copying: %s", r.Status.Stage, r.Status.Copying)
+			}
+			switch {
+			case logged[r.Name] == state:
 			case problem != nil:
 				log.Warnf("%v", problem)
 			default:
-				log.Notef("healthy")
+				log.Notef("%s", state)
 			}
-			logged[r.Name] = migration.ExitStatus(problem)
+			logged[r.Name] = state
 		}
 		if report != nil {
 			report(rounds)
@@ -105,8 +101,11 @@ func (s Set) follow(ctx context.Context, o migration.FollowOptions, report func(
 
 // turn adds the stored offsets and a proof to r. The channel has an element for each running proof.
 func (s Set) turn(ctx context.Context, row Result[*migration.Status], o migration.FollowOptions, proofs chan struct{}, r *migration.Round) error {
-	if row.Value == nil || row.Value.Topics == nil {
+	switch {
+	case row.Value == nil, row.Value.Topics == nil && errors.Is(row.Err, migration.ErrNotKnown):
 		return row.Err
+	case row.Value.Topics == nil: // the connector should not be copying
+		return nil
 	}
 	s.Options.Logger = nil // the clients would repeat their warnings in each round
 	w, err := Open(row.Path, s.Options)
@@ -120,8 +119,7 @@ func (s Set) turn(ctx context.Context, row Result[*migration.Status], o migratio
 	if err != nil {
 		return err
 	}
-	stored, err := m.Workers.Offsets(brief, m.Connector.Name)
-	offsets, _ := connectrest.MirrorSourceOffsets(plan.Body.Connector.SourceAlias, stored) // the valid ones suffice
+	offsets, err := m.StoredOffsets(brief, plan)
 	r.Offsets, r.OffsetsErr = offsets.Stored, err
 	if len(row.Value.Down) > 0 { // the proof would only wait, and keep the others waiting
 		return row.Err

@@ -124,6 +124,12 @@ func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.
 		t.Errorf("got %+v with the limits %q, want a continued proof, the stage proven and the stored offsets", later, later.Proof.Limits())
 	}
 
+	_, err := alone.Rollback(t.Context(), workspace.RollbackOptions{})
+	w.must(err)
+	w.until("that the unfinished rollback leaves nothing copying", func(all roundsByName) bool {
+		r := all["orders"]
+		return r.Status.Stage == migration.StageRolledBack && r.Status.Copying == "nothing" && r.Unreadable == nil
+	})
 	back, err := alone.Rollback(t.Context(), workspace.RollbackOptions{
 		NewSavepoint: filepath.Join(t.TempDir(), "savepoint"), FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "the cutover stopped it"),
 	})
@@ -131,10 +137,11 @@ func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.
 	w.WriteForeign("orders") // as a job that changes its records would
 	w.must(flink.Restore(t.Context(), back.Savepoint.Location))
 	w.until("that the plan is left alone", func(all roundsByName) bool {
-		if r := all["orders"]; r.Proof != nil && r.Proof.Foreign+r.Proof.Altered+r.Proof.Missing > 0 {
+		r := all["orders"]
+		if r.Proof != nil && r.Proof.Foreign+r.Proof.Altered+r.Proof.Missing > 0 {
 			t.Errorf("the plan was judged after its rollback: %+v", r.Proof)
 		}
-		return len(all) == 0
+		return r.Status.Stage == migration.StageHandedBack && r.Status.Copying != "nothing" && r.Proof == nil && problemOf(r) == nil
 	})
 	if results, err := w.Set.Watch(t.Context(), workspace.WatchOptions{}); err != nil || len(results) != 1 || results[0].Value != nil {
 		t.Errorf("a single watch gives %+v, %v; want no proof and no error", results, err)
@@ -151,7 +158,7 @@ func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.
 	w.must(os.Rename(path, path+".old"))
 	w.until("that the migration is gone", func(all roundsByName) bool { return len(all) == 0 })
 	w.stop()
-	if !strings.Contains(w.log.String(), "no longer watched") {
+	if !strings.Contains(w.log.String(), "stage rolled-back, copying: nothing") {
 		t.Errorf("the log does not mention the rollback:\n%s", &w.log)
 	}
 }
@@ -231,6 +238,29 @@ func TestSetWatch_RecordsInFlightAreNoProblem(t *testing.T) {
 	r := w.until("pending records", func(all roundsByName) bool { return all["orders"].Proof.Pending > 0 })["orders"]
 	if problemOf(r) != nil || w.stateFile("orders", "journal.jsonl") != journal {
 		t.Errorf("got %v, want no error and no entry in the journal", problemOf(r))
+	}
+}
+
+func TestSetWatch_JournalsAnotherProducerOnceAnHour(t *testing.T) {
+	w := startSetWatcher(t)
+	_, path := w.AddMigration("orders")
+	w.StartAlone(path)
+	w.proven("orders", 0)
+	w.Idle("orders")
+	written := int64(0)
+	const rounds = 8
+	before := strings.Count(w.stateFile("orders", "journal.jsonl"), "\n")
+	for ; written < rounds; written++ {
+		w.WriteForeign("orders")
+		<-w.rounds
+	}
+	w.until("each record of the other producer", func(all roundsByName) bool { return all["orders"].Proof.OtherWriterRecords() == written })
+	if added := strings.Count(w.stateFile("orders", "journal.jsonl"), "\n") - before; added >= rounds/2 {
+		t.Errorf("the journal has grown by %d entries, want none for most rounds", added)
+	}
+	w.ahead.Store(int64(61 * time.Minute))
+	if r := w.proven("orders", 0); r.Proof.OtherWriterRecords() != written {
+		t.Errorf("got %+v, want all %d records, which are no longer a disruption", r.Proof, written)
 	}
 }
 

@@ -109,10 +109,6 @@ func TestSet_Status_HasARowForEachMigration(t *testing.T) {
 			t.Errorf("%d requests for one connector and %d for metadata, want none and a few", asked.Hits(), metadata.Load())
 		}
 	})
-	t.Run("a transaction marker is no lag", func(t *testing.T) {
-		e.WriteCommitted(&kgo.Record{Topic: "idle", Value: []byte("last"), Timestamp: time.Now().Add(-time.Hour)})
-		awaitLag(t, e, "idle", noLag)
-	})
 	t.Run("the index links to the reports", func(t *testing.T) {
 		results, err := e.Set.Report(t.Context())
 		if len(results) != 4 || results[1].Value == nil || results[3].Err != nil || err == nil {
@@ -133,8 +129,8 @@ func TestSet_Status_HasARowForEachMigration(t *testing.T) {
 		if _, err := workers.AwaitStopped(t.Context(), "idle"); err != nil {
 			t.Fatal(err)
 		}
-		e.WriteCommitted(&kgo.Record{Topic: "idle", Partition: 1, Timestamp: time.Now().Add(-time.Hour)})
-		row := awaitLag(t, e, "idle", func(seconds float64) bool { return seconds >= 3599 })
+		e.WriteCommitted(&kgo.Record{Topic: "idle", Partition: 1})
+		row := awaitLag(t, e, "idle", func(seconds float64) bool { return seconds > 0 })
 		if !errors.Is(row.Err, migration.ErrDisrupted) || row.Value.Copying != "nothing" {
 			t.Errorf("want a disruption, and nothing copying: %s, %v", row.Value.Copying, row.Err)
 		}
@@ -190,6 +186,34 @@ func TestSet_Status_HasARowForEachMigration(t *testing.T) {
 		e.Target.Close()
 		check("busy", "the target cluster", "Kafka Connect")
 	})
+}
+
+func TestSet_Status_MeasuresTheLagByTimestamps(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t, connecttest.WithOffsetFlushInterval(100*time.Millisecond))
+	_, path := e.AddMigration("orders")
+	e.ReplaceUntil(path, "")
+	var fetches atomic.Int64
+	counter := []kgo.Opt{kgo.WithHooks(requestCounter{kmsg.Fetch, &fetches})}
+	e.Set.Options.SourceKafka = counter
+	e.Set.Options.TargetKafka = counter
+	awaitLag(t, e, "orders", func(seconds float64) bool { return seconds < 5 })
+	e.Idle("orders")
+	awaitLag(t, e, "orders", noLag)
+	if fetches.Load() > 0 {
+		t.Errorf("%d fetches for a copy that keeps up, want none", fetches.Load())
+	}
+
+	// The marker is newer than the target, and stays so.
+	e.WriteCommitted(&kgo.Record{Topic: "orders", Timestamp: time.Now().Add(-time.Hour)})
+	awaitLag(t, e, "orders", func(seconds float64) bool { return seconds == 0 && fetches.Load() > 0 })
+
+	// A copied record from the future hides no stall.
+	e.WriteCommitted(&kgo.Record{Topic: "orders", Partition: 1, Timestamp: time.Now().Add(30 * time.Minute)})
+	awaitLag(t, e, "orders", noLag)
+	e.Worker.Inject(connecttest.SilencePartition{Topic: "orders", Partition: 1})
+	e.WriteCommitted(&kgo.Record{Topic: "orders", Partition: 1, Timestamp: time.Now().Add(-time.Hour)})
+	awaitLag(t, e, "orders", func(seconds float64) bool { return seconds >= 3599 })
 }
 
 // requestCounter counts the requests of one kind that clients send.

@@ -32,8 +32,8 @@ type WatchOptions struct {
 	// Resume saves the progress, and continues where the last such watch of the plan ended. The
 	// progress of another plan is moved to another file.
 	Resume bool
-	// Rounds, if not nil, is called by [Set.Watch] after each round of Follow. It gets the migrations
-	// whose connector should be copying, and those that cannot be read, in the order of their names.
+	// Rounds, if not nil, is called by [Set.Watch] after each round of Follow. It gets every
+	// migration, in the order of their names.
 	Rounds func([]migration.Round)
 
 	// At most one of the next three fields may be set.

@@ -301,6 +301,14 @@ groups:
           summary: 'No stored offset of {{ $labels.migration }} advances'
           description: 'No offset has changed for {{ $value | humanizeDuration }}, although records wait to be copied.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrornothingcommitted
+      - alert: MirrorNothingCopies
+        expr: 'max by (namespace, job, migration) (flinkmm2_copying{by="nothing"} or flinkmm2_stage{stage="rolling-back"}) > 0 unless on (namespace, job, migration) flinkmm2_disrupted{cause=~"connector-.+"} > 0'
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Nothing copies the records of {{ $labels.migration }}'
+          description: 'Neither Flink nor MirrorMaker 2 has been copying for 15 minutes. A cutover, a wave or a rollback may be unfinished.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrornothingcopies
       - alert: MirrorConfigDrift
         expr: 'max by (namespace, job, migration) (flinkmm2_drifted_keys) > 0'
         for: 10m

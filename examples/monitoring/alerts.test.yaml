@@ -937,6 +937,29 @@ tests:
       - eval_time: 20m
         alertname: MirrorNothingCommitted
         exp_alerts: []
+  - name: 'MirrorNothingCopies: a rollback was left unfinished'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_copying{job="mm2",namespace="mm2",migration="orders",by="nothing"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorNothingCopies
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'Nothing copies the records of orders'
+              description: 'Neither Flink nor MirrorMaker 2 has been copying for 15 minutes. A cutover, a wave or a rollback may be unfinished.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrornothingcopies'
+  - name: 'MirrorNothingCopies: a short pause, and a stop that has its own alert'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_copying{job="mm2",namespace="mm2",migration="orders",by="nothing"}', values: '_x16 1x5'}
+      - {series: 'flinkmm2_copying{job="mm2",namespace="mm2",migration="audit",by="nothing"}', values: '1x30'}
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",migration="audit",cause="connector-stopped"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorNothingCopies
+        exp_alerts: []
   - name: 'MirrorConfigDrift: two keys were changed'
     interval: 1m
     input_series:

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -42,10 +41,10 @@ or a task is FAILED, or if a topic stalls because its target lacks a partition.
 A Kafka cluster or Connect cluster that does not answer is named within seconds. So is
 Flink, until its job has been stopped.
 
-If -f is a directory of migrations, status prints a line for each: the stage, what is
-copying, the lag, the last proof and the next command. Details follow only for those that
-need attention. The lag is the age of the oldest record that is not copied yet, by its
-timestamp; status reads about two records of each partition to find it. The exit status
+If -f is a directory of migrations, status prints a line for each: the topics, the stage,
+what is copying, the lag, the last proof and the next command. Details follow only for those
+that need attention. The lag is the age of the oldest record that is not copied yet, by its
+timestamp; status reads records only of a partition that seems to be behind. The exit status
 is 0 if every migration is healthy and no server is down. Otherwise it is that of the most
 serious problem. A high lag alone does not change it.`,
 		"the command that it prints",
@@ -74,24 +73,29 @@ serious problem. A high lag alone does not change it.`,
 
 func (a *app) statusOfSet(ctx context.Context) error {
 	results, verdict := a.set().Status(ctx)
-	if results == nil {
-		return cmp.Or(verdict, hint.Usagef("%s has no migration: write them with {run:init --all}", a.file))
+	if len(results) == 0 {
+		return a.errNoMigration(verdict)
 	}
-	var next []string
+	copiedBy := map[string]bool{}
 	err := a.printValue(documentsOf(a, results), func(w io.Writer) {
-		tables.Line(w, "NAME", "STAGE", "COPYING", "LAG", "LAST PROOF", "NEXT")
+		tables.Line(w, "NAME", "TOPICS", "STAGE", "COPYING", "LAG", "LAST PROOF", "NEXT")
 		for _, r := range results {
 			tables.Line(w, tables.Overview(r.Name, r.Value)...)
-			if s := r.Value; s != nil && s.NotCopyingSince == nil && slices.Contains(s.Next.Command, "cutover") {
-				next = s.Next.Command
+			if r.Value != nil {
+				copiedBy[r.Value.Copying] = true
 			}
 		}
 		explainEach(a, w, results)
 	})
-	if next != nil {
-		a.next(next...)
+	if verdict == nil && copiedBy["flink"] && !copiedBy["nothing"] { // otherwise the steps in the rows come first
+		a.next("cutover", "--dry-run")
 	}
 	return cmp.Or(err, verdict)
+}
+
+// errNoMigration keeps the wrong directory from passing as healthy. cause may be nil.
+func (a *app) errNoMigration(cause error) error {
+	return cmp.Or(cause, hint.Usagef("%s has no migrations: {run:init --all} writes them", a.file))
 }
 
 // rollbackLabels describes each [migration.RollbackPath.Way] in plain words.

@@ -98,9 +98,9 @@ If -f is a directory of migrations, watch proves each one that was started and n
 back, and prints a line for each. With --follow, it has no end, and a signal ends it with
 status 0. Each round reads the directory again, checks what status checks, and continues
 each proof from its saved progress, three at a time. --bytes-per-second limits each proof.
-A problem is printed when it changes, and does not end the process. proof.json and the
-journal change only if a round finds something new. The metrics get the label migration,
-and also have the state of the connector and its tasks, lag in seconds and config drift.
+A stage or a problem is printed when it changes. No problem ends the process. proof.json and
+the journal change only if a round finds something new. The metrics get the label migration,
+and add the stage, what is copying, the connector's and tasks' state, lag and config drift.
 After a migration's rollback window, its records are no longer compared, and all else
 continues. With --for, watch compares them nevertheless, and ends after that time.`,
 		"keep proof.json; or {program} -f migration.yaml rollback",
@@ -179,8 +179,11 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 		o.Rounds = metrics.Rounds
 	}
 	results, err := a.set().Watch(ctx, o)
-	if results == nil {
+	if o.Follow != nil {
 		return err
+	}
+	if len(results) == 0 {
+		return a.errNoMigration(err)
 	}
 	defer explainEach(a, a.errs, results)
 	return errors.Join(err, a.printValue(documentsOf(a, results), func(w io.Writer) {

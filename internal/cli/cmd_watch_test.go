@@ -69,12 +69,13 @@ func TestWatch_OnADirectory(t *testing.T) {
 		`flinkmm2_unreadable{migration="broken"} 1`, `flinkmm2_unreadable{migration="orders"} 0`, `flinkmm2_stage{migration="orders",stage="proven"} 1`,
 		`flinkmm2_connector_state{migration="orders",state="RUNNING"} 1`, `flinkmm2_tasks{migration="orders",state="RUNNING"} `,
 		`flinkmm2_proof_records{migration="orders",state="missing"} 0`, `flinkmm2_lag_seconds{migration="orders"} `,
+		`flinkmm2_copying{by="flink",migration="waiting"} 1`, `flinkmm2_unreadable{migration="waiting"} 0`,
 	} {
 		if !strings.Contains(string(metrics), want) {
 			t.Errorf("got %v, want %s in:\n%s", err, want, metrics)
 		}
 	}
-	if interrupt(); <-ended != 0 || strings.Contains(string(metrics), "waiting") {
-		t.Error("want the exit status 0 after a signal, and no series of a migration that was not started")
+	if interrupt(); <-ended != 0 {
+		t.Error("want the exit status 0 after a signal")
 	}
 }

@@ -19,8 +19,8 @@ func TestStatus_OfADirectory(t *testing.T) {
 
 	out, errs, status := typeIn(t, "-f "+e.Set.Dir+" status")
 	t.Log(out, errs)
-	table := regexp.MustCompile(`^NAME +STAGE +COPYING +LAG +LAST PROOF +NEXT\n` +
-		`orders +proven +mirrormaker2 +[\d.]+ s +proven \S+Z +accept\npayments +no-connector +flink +- +- +cutover --dry-run\n$`)
+	table := regexp.MustCompile(`^NAME +TOPICS +STAGE +COPYING +LAG +LAST PROOF +NEXT\n` +
+		`orders +orders +proven +mirrormaker2 +[\d.]+ s +proven \S+Z +accept\npayments +payments +no-connector +flink +- +- +cutover --dry-run\n$`)
 	if status != 0 || !table.MatchString(out) || !strings.Contains(errs, e.Set.Dir+" cutover --dry-run") {
 		t.Errorf("status %d, want 0, only the table, and the directory's next command:\n%s%s", status, out, errs)
 	}
@@ -28,6 +28,11 @@ func TestStatus_OfADirectory(t *testing.T) {
 	out, errs, status = typeIn(t, "-f "+e.Set.Dir+" report")
 	if status != 0 || !strings.Contains(errs, "written: "+filepath.Join(e.Set.Dir, "state", "index.html")) {
 		t.Errorf("report: status %d, want 0 and the index:\n%s%s", status, out, errs)
+	}
+
+	_, _, _ = typeIn(t, "-f "+orders+" rollback")
+	if out, errs, _ = typeIn(t, "-f "+e.Set.Dir+" status"); !strings.Contains(out, " nothing ") || strings.Contains(errs, "cutover") {
+		t.Errorf("want no other cutover advised while nothing copies:\n%s%s", out, errs)
 	}
 
 	e.Worker.Kill()
@@ -40,5 +45,14 @@ func TestStatus_OfADirectory(t *testing.T) {
 	t.Log(out, errs)
 	if status != 1 || strings.Count(out+errs, "cannot be read") != 1 || strings.Contains(out, "cluster") {
 		t.Errorf("one migration: status %d, want 1 and only the workers named:\n%s%s", status, out, errs)
+	}
+}
+
+func TestStatusAndWatch_RefuseADirectoryWithoutMigrations(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{"status", "watch"} {
+		if out, errs, status := typeIn(t, "-f "+t.TempDir()+" "+command); status != 2 || !strings.Contains(errs, "has no migrations") {
+			t.Errorf("%s: status %d, want 2 and the reason:\n%s%s", command, status, out, errs)
+		}
 	}
 }

@@ -2,14 +2,16 @@ package session
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
@@ -17,12 +19,22 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-type clusters struct{ source, target *kgo.Client }
+// MirrorMaker 2 keeps timestamps, so a source record is not copied yet if its timestamp is above the
+// largest one of its target partition. ListOffsets finds both timestamps without reading a record.
+
+const (
+	// inFlight is the lag up to which the timestamps alone are trusted.
+	inFlight = 5 * time.Second
+	// clockSkew is how far a timestamp may be ahead of the local clock.
+	clockSkew = time.Minute
+)
+
+type clusters struct{ source, target *kafkaAnswer }
 
 // A runningCopy is a migration whose connector should be copying.
 type runningCopy struct {
 	clusters
-	workers *connectrest.Client
+	session *Session
 	plan    *offsetmap.Plan
 	status  *migration.Status
 }
@@ -34,66 +46,80 @@ func (r *Round) MeasureLag(ctx context.Context) {
 	now := time.Now()
 	parallel.Each(len(r.copies), RoundWidth, func(i int) {
 		c := r.copies[i]
-		// The source is opened last, so that it has every record that was seen on the target.
-		logs, _ := once(r, func() (both openLogs, _ error) {
-			var sources, targets []string
-			for _, other := range r.copies {
-				for source, target := range other.status.Topics {
-					if other.clusters == c.clusters {
-						sources = append(sources, source)
-						targets = append(targets, target)
-					}
-				}
-			}
-			both.target = peek.Open(ctx, c.target, kgo.ReadCommitted(), targets...)
-			both.source = peek.Open(ctx, c.source, kgo.ReadCommitted(), sources...)
-			return both, nil
-		}, c.clusters)
-		c.status.LagSeconds = c.lag(ctx, logs, now)
+		newer, _ := once(r, func() (kafkaread.Offsets, error) { return c.firstNewer(ctx, r.copies, now) }, c.clusters)
+		c.status.LagSeconds = c.lag(ctx, newer, now)
 	})
 }
 
-// openLogs holds the topics of two clusters by name.
-type openLogs struct{ source, target map[string]peek.Topic }
+// firstNewer returns the first offset of each source partition that is newer than its target, for the
+// copies between these clusters. That offset may be too low, and may hold a transaction marker.
+func (pair clusters) firstNewer(ctx context.Context, all []runningCopy, now time.Time) (kafkaread.Offsets, error) {
+	copies := slices.DeleteFunc(slices.Clone(all), func(c runningCopy) bool { return c.clusters != pair })
+	var targets []string
+	for _, c := range copies {
+		if c.keepsTimestamps() {
+			targets = slices.AppendSeq(targets, maps.Values(c.status.Topics))
+		}
+	}
+	admin := kadm.NewClient(pair.target.client)
+	largest, _ := kafkaread.List(ctx, admin, "largest timestamp", admin.ListMaxTimestampOffsets, targets...) // the others count as empty
+	moments := map[offsetmap.TopicPartition]int64{}
+	for _, c := range copies {
+		for _, tp := range c.partitions() {
+			moment := largest[offsetmap.TopicPartition{Topic: c.status.Topics[tp.Topic], Partition: tp.Partition}].Timestamp + 1
+			if time.UnixMilli(moment).Sub(now) > clockSkew { // it would hide a stall
+				moment = 0
+			}
+			if other, twoTargets := moments[tp]; !twoTargets || moment < other {
+				moments[tp] = moment
+			}
+		}
+	}
+	return kafkaread.SinceEach(ctx, pair.source.client, moments)
+}
 
-// lag returns the highest lag of the copy's partitions, or nil if any is unknown.
-func (c runningCopy) lag(ctx context.Context, logs openLogs, now time.Time) *float64 {
-	defer c.workers.CloseIdleConnections()
-	body := c.plan.Body
-	cutover := map[offsetmap.TopicPartition]int64{}
-	for _, row := range body.Rows {
-		cutover[row.TopicPartition], _ = row.Next.Value()
-	}
-	stored := sync.OnceValues(func() (connectrest.MirrorOffsets, error) {
-		all, err := c.workers.Offsets(ctx, body.Connector.Name)
-		if err != nil {
-			return connectrest.MirrorOffsets{}, err
-		}
-		return connectrest.MirrorSourceOffsets(body.Connector.SourceAlias, all)
-	})
-	var partitions []peek.Log
+// keepsTimestamps reports whether the target gets neither LogAppendTime nor transaction markers. Both make a late copy look new.
+func (c runningCopy) keepsTimestamps() bool {
+	stamped := func(f offsetmap.Finding) bool { return f.Check == checkid.TargetTimestampType }
+	return !slices.ContainsFunc(c.plan.Body.Findings, stamped) && c.session.Config["exactly.once.support"] != "required"
+}
+
+// partitions returns the source partitions. It has partition 0 of a topic that the source does not list, whose lag is then unknown.
+func (c runningCopy) partitions() (all []offsetmap.TopicPartition) {
 	for topic := range c.status.Topics {
-		if logs.source[topic].Err != nil {
-			return nil
+		for p := range int32(max(1, len(c.source.Topics[topic].Partitions))) { //nolint:gosec // partitions are numbered with an int32
+			all = append(all, offsetmap.TopicPartition{Topic: topic, Partition: p})
 		}
-		partitions = append(partitions, logs.source[topic].Logs...)
 	}
-	lags := make([]float64, len(partitions)+1)
+	return all
+}
+
+// lag returns the highest lag of the copy's partitions, or nil if any is unknown. It fetches only from a partition that
+// seems to be behind, and only what follows Connect's stored offset, to tell a waiting record from a marker or an aborted one.
+func (c runningCopy) lag(ctx context.Context, newer kafkaread.Offsets, now time.Time) *float64 {
+	defer c.session.Workers.CloseIdleConnections()
+	var logs map[string]peek.Topic
+	read := sync.OnceValues(func() (connectrest.MirrorOffsets, error) {
+		offsets, err := c.session.StoredOffsets(ctx, c.plan) // first, so that no stored offset is beyond the end
+		logs = peek.Open(ctx, c.source.client, kafkaread.Level(c.plan.Body.Isolation), slices.Collect(maps.Keys(c.status.Topics))...)
+		return offsets, err
+	})
+	partitions := c.partitions()
+	lags := make([]float64, len(partitions)+1) // the highest is at least 0
 	peek.Each(len(partitions), func(i int) {
-		source := partitions[i]
-		if kafkaread.Level(body.Isolation) != kgo.ReadCommitted() {
-			source = source.Uncommitted()
-		}
-		target := logs.target[c.status.Topics[source.Topic]].Log(source.Partition)
-		next, exact := position(ctx, source, target, cutover[source.TopicPartition])
-		var err error
-		if !exact {
-			var offsets connectrest.MirrorOffsets
-			offsets, err = stored()
-			next, _ = offsets.Stored[source.TopicPartition].Next().Value()
-		}
-		if lags[i] = math.NaN(); err == nil {
-			lags[i] = waited(ctx, source, next, now)
+		tp := partitions[i]
+		first, listed := newer[tp]
+		from, found := first.Offset.Value()
+		switch age := now.Sub(time.UnixMilli(first.Timestamp)); {
+		case listed && !found:
+		case age.Abs() < inFlight:
+			lags[i] = age.Seconds()
+		default:
+			offsets, err := read()
+			stored, _ := offsets.Stored[tp].Next().Value()
+			if lags[i] = math.NaN(); err == nil && listed {
+				lags[i] = waited(ctx, logs[tp.Topic].Log(tp.Partition), max(from, stored), now)
+			}
 		}
 	})
 	if highest := slices.Max(lags); !math.IsNaN(highest) { // any NaN is the maximum
@@ -102,20 +128,8 @@ func (c runningCopy) lag(ctx context.Context, logs openLogs, now time.Time) *flo
 	return nil
 }
 
-// position returns the source offset after the original of the target's last record, and whether it has found it.
-// The caller then does without Connect's stored offsets, which are up to one offset.flush.interval.ms old.
-func position(ctx context.Context, source, target peek.Log, cutover int64) (next int64, found bool) {
-	newest, _ := target.Newest(ctx, 1)
-	if len(newest) == 0 || peek.Stamped(newest[0]) { // without the original's timestamp, the search would read the whole log
-		return cutover, cutover >= source.End
-	}
-	next, doubt := source.After(ctx, newest[0], cutover)
-	return next, doubt == nil
-}
-
 // waited returns the age in seconds of the first record from an offset on. It is 0 if there is none, and NaN if it is unknown.
 func waited(ctx context.Context, source peek.Log, next int64, now time.Time) float64 {
-	const clockSkew = time.Minute
 	switch first, err := source.First(ctx, next); {
 	case err != nil, next > source.High: // the topic was truncated or recreated
 		return math.NaN()
@@ -124,6 +138,15 @@ func waited(ctx context.Context, source peek.Log, next int64, now time.Time) flo
 	case first.Timestamp.UnixMilli() <= 0, first.Timestamp.Sub(now) > clockSkew:
 		return math.NaN()
 	default:
-		return max(0, now.Sub(first.Timestamp).Seconds())
+		return now.Sub(first.Timestamp).Seconds()
 	}
+}
+
+// StoredOffsets returns the offsets that Connect stores for a plan's source.
+func (s *Session) StoredOffsets(ctx context.Context, plan *offsetmap.Plan) (none connectrest.MirrorOffsets, _ error) {
+	all, err := s.Workers.Offsets(ctx, s.Connector.Name)
+	if err != nil {
+		return none, err
+	}
+	return connectrest.MirrorSourceOffsets(plan.Body.Connector.SourceAlias, all)
 }

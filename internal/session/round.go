@@ -41,8 +41,6 @@ const (
 	answerWithin = 5 * time.Second
 )
 
-var errWorkersDown = errors.New("the workers do not answer")
-
 // once calls ask for the first caller with these settings, and gives its results to all.
 func once[T any](r *Round, ask func() (T, error), settings ...any) (T, error) {
 	stored, _ := r.answers.LoadOrStore(fmt.Sprintf("%#v", settings), sync.OnceValues(ask))
@@ -57,27 +55,27 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 		return nil, err
 	}
 	var servers stage.Servers
-	var source, target kafkaAnswer
+	var kafka clusters
 	var sourceErr, targetErr, connectErr error
 	var connectors connectrest.ConnectorList
 	parallel.Do(
-		func() { source, sourceErr = r.askKafka(ctx, s.SourceCluster) },
-		func() { target, targetErr = r.askKafka(ctx, s.TargetCluster) },
+		func() { kafka.source, sourceErr = r.askKafka(ctx, s.SourceCluster) },
+		func() { kafka.target, targetErr = r.askKafka(ctx, s.TargetCluster) },
 		func() { connectors, connectErr = r.AskWorkers(ctx, s.Connect) },
 		func() { servers.Jobs, servers.FlinkErr = r.askFlink(ctx, s) },
 	)
-	if err := errors.Join(source.refusal, target.refusal); err != nil {
+	if err := errors.Join(kafka.source.refusal, kafka.target.refusal); err != nil {
 		return nil, err
 	}
-	servers.Source = source.Cluster
-	servers.Target = target.Cluster
+	servers.Source = kafka.source.Cluster
+	servers.Target = kafka.target.Cluster
 	for _, err := range restapi.NonNil(sourceErr, targetErr, connectErr) {
 		servers.Down = append(servers.Down, err.Error())
 	}
 	listed := connectors[s.Connector.Name]
 	trusted := r.OfSet && listed.Status.Connector.State == connectrest.StateRunning
 	if connectErr != nil {
-		servers.ConnectErr = errWorkersDown
+		servers.ConnectErr = errors.New("the workers do not answer") // Down has the details
 	}
 	if trusted || connectErr != nil {
 		servers.Connector = &listed
@@ -87,12 +85,16 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 		servers.Connector = nil
 		status, plan, err = s.status(ctx, servers, r.OfSet)
 	}
-	if err == nil && status.Topics != nil && cmp.Or(sourceErr, targetErr) == nil {
+	if err != nil {
+		return nil, err
+	}
+	status.Selects = s.Config["topics"]
+	if status.Topics != nil && cmp.Or(sourceErr, targetErr) == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.copies = append(r.copies, runningCopy{clusters{source.client, target.client}, s.Workers, plan, status})
+		r.copies = append(r.copies, runningCopy{kafka, s, plan, status})
 	}
-	return status, err
+	return status, nil
 }
 
 // Close closes the round's connections.
@@ -109,8 +111,9 @@ type kafkaAnswer struct {
 	refusal error // of the settings in its properties file
 }
 
-func (r *Round) askKafka(ctx context.Context, c config.Cluster) (kafkaAnswer, error) {
-	return once(r, func() (answer kafkaAnswer, err error) {
+func (r *Round) askKafka(ctx context.Context, c config.Cluster) (*kafkaAnswer, error) {
+	return once(r, func() (_ *kafkaAnswer, err error) {
+		answer := new(kafkaAnswer)
 		if answer.client, err = c.NewClient(); err != nil {
 			return answer, err
 		}

@@ -16,7 +16,6 @@ import (
 // status returns the stage of the migration, with what package migration does not know: the migration
 // file, the files in the state directory, and the servers' first answers. It also returns the plan, which may be nil.
 func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool) (*migration.Status, *offsetmap.Plan, error) {
-	ctx = stage.WithServers(ctx, servers)
 	var status *migration.Status
 	for { // a cutover may save a plan while the clusters are read
 		plan, err := ReadPlan(s.Dir)
@@ -32,7 +31,8 @@ func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool)
 			}
 			return status, plan, nil
 		}
-		status, err = s.Steps.Status(stage.WithFiles(ctx, func(past *history.View) *stage.Files { return s.filesFor(plan, past, inSet) }), plan)
+		servers.Files = func(past *history.View) *stage.Files { return s.filesFor(plan, past, inSet) }
+		status, err = s.Steps.Status(stage.WithServers(ctx, servers), plan)
 		if err != nil {
 			return nil, nil, err
 		}

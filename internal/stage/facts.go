@@ -6,7 +6,6 @@
 package stage
 
 import (
-	"context"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
@@ -68,25 +67,6 @@ type Files struct {
 	RestartMarked   bool      // a restart was marked for the plan
 	RestartAttested bool      // the migration file attests the restart
 	SignedOff       time.Time // when the plan's sign-off was completed; zero if it was not
-}
-
-// A FilesReader reads the files that belong to a view of the journal.
-type FilesReader func(*history.View) *Files
-
-type filesKey struct{}
-
-// WithFiles returns a context that carries the reader through the public API of package migration,
-// which knows no state directory.
-func WithFiles(ctx context.Context, read FilesReader) context.Context {
-	return context.WithValue(ctx, filesKey{}, read)
-}
-
-// ReadFiles calls the reader of [WithFiles]. It returns nil if the context has none.
-func ReadFiles(ctx context.Context, past *history.View) *Files {
-	if read, ok := ctx.Value(filesKey{}).(FilesReader); ok {
-		return read(past)
-	}
-	return nil
 }
 
 // A Stage says how far a migration has progressed. Package migration documents each one.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
@@ -19,6 +20,8 @@ type Servers struct {
 	FlinkErr   error
 	// Down describes the Kafka clusters and the Connect cluster that have not answered.
 	Down []string
+	// Files, if not nil, reads the state directory, which package migration does not know. It is called after the journal was read.
+	Files func(*history.View) *Files
 }
 
 type serversKey struct{}

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -8,11 +9,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Overview returns the cells of a migration in the overview of a directory: the name, the stage, what
+// plainStages replaces the names that the JSON of a status must keep.
+var plainStages = map[migration.Stage]migration.Stage{"overtaken": "conflict", "carried": "adopted", "spent": "superseded", "astray": "drifted"}
+
+// Overview returns the cells of a migration in the overview of a directory: the name, the topics, the stage, what
 // is copying, the lag, the last proof and the next step. The status is nil if the migration cannot be read.
 func Overview(name string, s *migration.Status) []any {
 	if s == nil {
-		return []any{name, "unreadable", "unknown", "-", "-", "-"}
+		return []any{name, "-", "unreadable", "unknown", "-", "-", "-"}
 	}
 	lag, proof := "-", "-"
 	if s.LagSeconds != nil {
@@ -23,5 +27,5 @@ func Overview(name string, s *migration.Status) []any {
 	if s.LastProof != "" {
 		proof = fmt.Sprint(s.LastProof, " ", offsetmap.At(s.LastProofAt))
 	}
-	return []any{name, s.Stage, s.Copying, lag, proof, Dash(strings.Join(s.Next.Command, " "))}
+	return []any{name, fmt.Sprintf("%.40s", s.Selects), cmp.Or(plainStages[s.Stage], s.Stage), s.Copying, lag, proof, Dash(strings.Join(s.Next.Command, " "))}
 }

@@ -56,6 +56,7 @@ func (m *Watch) setRound(r migration.Round) {
 		m.setOffsets(r.Offsets)
 	}
 	set(gauges(registry, "stage", "1 for the stage that the migration is in.", "stage"), 1, string(s.Stage))
+	set(gauges(registry, "copying", "1 for what copies the records: flink, mirrormaker2, both, nothing or unknown.", "by"), 1, s.Copying)
 	set(gauges(registry, "connector_state", "1 for the state that the connector is in.", "state"), 1, cmp.Or(s.ConnectorState, "UNKNOWN"))
 	set(gauges(registry, "drifted_keys", "Keys in which the connector's config differs from the approved one."), len(s.DriftedKeys))
 	setAge(gauges(registry, "lag_seconds", "Age of the oldest source record that is next to be copied; 0 if there is none."), s.LagSeconds)

@@ -19,7 +19,7 @@ func healthyRound(name string) migration.Round {
 	stored, _ := offsetmap.Source(19)
 	return migration.Round{
 		Name:    name,
-		Status:  &migration.Status{Stage: migration.StageProven, ConnectorState: "RUNNING", Tasks: map[string]int{"RUNNING": 2}, LagSeconds: new(1.5)},
+		Status:  &migration.Status{Stage: migration.StageProven, Copying: "mirrormaker2", ConnectorState: "RUNNING", Tasks: map[string]int{"RUNNING": 2}, LagSeconds: new(1.5)},
 		Proof:   proofOfMany(1),
 		Offsets: map[offsetmap.TopicPartition]offsetmap.SourceOffset{{Topic: "orders"}: stored},
 	}
@@ -43,6 +43,7 @@ func TestSet_ServesOnlyTheLastRound(t *testing.T) {
 	wantServed(t, &s, "!flinkmm2")
 	s.Rounds([]migration.Round{healthyRound("orders"), healthyRound("audit"), {Name: "\xff", Unreadable: os.ErrNotExist}})
 	wantServed(t, &s, `flinkmm2_lag_seconds{migration="orders"} 1.5`, `flinkmm2_proof_records{migration="audit",state="copied"} 37`,
+		`flinkmm2_copying{by="mirrormaker2",migration="audit"} 1`,
 		`flinkmm2_unreadable{migration="\"\\xff\""} 1`, `flinkmm2_disrupted{cause="job-running",migration="orders"} 0`)
 	since := s.watches["orders"].changed[offsetmap.TopicPartition{Topic: "orders"}]
 
