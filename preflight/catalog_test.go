@@ -121,6 +121,7 @@ func later(t *testing.T) map[string]bool {
 	rules := reportedIDs(t, "../offsetmap")
 	delete(rules, offsetmap.CheckPlanLifetime) // named there for an error, and reported by package migration
 	delete(rules, "journal/started")           // named there for the next step
+	delete(rules, "widen/other-setting")       // the same
 	for _, id := range []string{"continue/offset-expired", "earlier/offset-expired", "restore/rewind", "restore/skip"} {
 		delete(rules, id) // named there because its scope has a count
 	}
@@ -291,6 +292,7 @@ var reportedElsewhere = map[string]testedBy{
 	"driver/unknown-key":            {"preflight.TestLintDriver", "preflight.TestLintDriver"},
 
 	"connector/config":         {beforeStart, beforeStart},
+	"connector/unsafe-update":  {"workspace.TestUpdate_RefusesWhatLosesOrMisplacesRecords", "workspace.TestUpdate_ChangesSettingsAndAddsATopic"},
 	"journal/handed-back":      {journalTest, journalTest},
 	"journal/other-plan":       {journalTest, journalTest},
 	"journal/rolled-back":      {journalTest, journalTest},
@@ -419,7 +421,7 @@ func TestEveryIDOfTheStepsHasATestThatFiresAndOneThatPasses(t *testing.T) {
 }
 
 // sources are the test's sources of facts: in-memory or real brokers and workers.
-var sources = []string{"kfake", "connecttest", "lab", "flinklab"}
+var sources = []string{"settest", "kfake", "connecttest", "lab", "flinklab"}
 
 // hasSource reports whether a test starts one of sources, either directly or through other
 // functions of the neighboring tests.
