@@ -94,7 +94,7 @@ type Status struct {
 	NotCopyingSince *offsetmap.Time `json:"notCopyingSince,omitempty"`
 	// Copying says what copies the records now: "flink", "mirrormaker2", "both", "nothing" or "unknown".
 	// MirrorMaker 2 counts if any of the connector's tasks is RUNNING.
-	Copying string `json:"copying"`
+	Copying string `json:"copying,omitempty"`
 	// ConnectorState is the state that the workers report. It is empty if they report none.
 	ConnectorState string `json:"connectorState,omitempty"`
 	// Tasks counts the connector's tasks by state.
