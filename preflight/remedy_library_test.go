@@ -62,7 +62,7 @@ func TestBlockedNamesNoCommandOrFieldOfTheProgram(t *testing.T) {
 func TestBlockedNamesOnlyGoIdentifiersThatExist(t *testing.T) {
 	t.Parallel()
 	var source strings.Builder
-	for _, dir := range []string{".", "../migration", "../offsetmap", "../assess", "../flinkstate"} {
+	for _, dir := range []string{".", "../migration", "../offsetmap", "../assess", "../flinkstate", "../workspace"} {
 		for _, text := range sourceTexts(t, dir) {
 			source.WriteString(text)
 		}
