@@ -36,7 +36,7 @@ func (m *Migration) readsOtherTopics(ctx context.Context, other flinkrest.JobSum
 	if !hasMetrics || other.State.Ended() || len(m.cfg.Topics) == 0 {
 		return false
 	}
-	var metrics string
+	var metrics strings.Builder
 	hasOffsets := false
 	// The first request only makes Flink refresh its metrics.
 	_ = m.poll(ctx, 250*time.Millisecond, 2*time.Second, func() (bool, error) {
@@ -49,12 +49,12 @@ func (m *Migration) readsOtherTopics(ctx context.Context, other flinkrest.JobSum
 			if err != nil {
 				return true, err
 			}
-			metrics += strings.Join(names, " ")
+			metrics.WriteString(strings.Join(names, " "))
 		}
-		hasOffsets = strings.Contains(metrics, ".currentOffset")
+		hasOffsets = strings.Contains(metrics.String(), ".currentOffset")
 		return hasOffsets, nil
 	})
 	return hasOffsets && !slices.ContainsFunc(m.cfg.Topics, func(topic string) bool {
-		return strings.Contains(metrics, ".topic."+strings.ReplaceAll(topic, ".", "_")+".partition.")
+		return strings.Contains(metrics.String(), ".topic."+strings.ReplaceAll(topic, ".", "_")+".partition.")
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
@@ -78,7 +79,7 @@ func (s Set) follow(ctx context.Context, o migration.FollowOptions, report func(
 		}
 		for i, r := range rounds {
 			problem, log := cmp.Or(r.Unreadable, rows[i].Err), s.optionsOf(r.Name).internal()
-			state := fmt.Sprint(migration.ExitStatus(problem)) // the counts and times in its text keep changing
+			state := strconv.Itoa(migration.ExitStatus(problem)) // the counts and times in its text keep changing
 			if problem == nil {
 				state = fmt.Sprintf("stage %s, copying: %s", r.Status.Stage, r.Status.Copying)
 			}

@@ -67,7 +67,7 @@ func startSetWatcher(t *testing.T) *setWatcher {
 	}()
 	w.stop = func() {
 		cancel()
-		for range w.rounds { //nolint:revive // it waits for the end
+		for range w.rounds { // it waits for the end
 		}
 	}
 	t.Cleanup(w.stop)

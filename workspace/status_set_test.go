@@ -63,7 +63,7 @@ func statusAlone(t *testing.T, path string) *migration.Status {
 	return status
 }
 
-func TestSet_Status_HasARowForEachMigration(t *testing.T) {
+func TestSet_Status_HasARowForEachMigration(t *testing.T) { //nolint:tparallel // each subtest changes the same servers
 	t.Parallel()
 	e := settest.Start(t)
 	busyJob, busy := e.AddMigration("busy")

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -250,7 +251,9 @@ func TestUpdate_ChangesSettingsAndAddsATopic(t *testing.T) {
 	s.dryRun(migration.UpdateNotCopying)
 	report, err := w.Report(t.TempDir())
 	s.must(err)
-	if text, _ := json.Marshal(report); !bytes.Contains(text, []byte("config updated, approved by li")) {
+	text, err := json.Marshal(report)
+	s.must(err)
+	if !bytes.Contains(text, []byte("config updated, approved by li")) {
 		t.Error("the report lacks the update")
 	}
 	bundle, err := w.Evidence(filepath.Join(t.TempDir(), "evidence.tar"))
@@ -444,7 +447,7 @@ func TestUpdate_LosesNothingIfKilledAtAnyPoint(t *testing.T) {
 				options, heal = impatient(), s.Worker.Inject(connecttest.SilencePartition{Topic: "orders"}).Remove
 			}
 			for point := 1; point <= c.points; point++ {
-				key, value, want := "producer.override.linger.ms", fmt.Sprint(point), s.live()
+				key, value, want := "producer.override.linger.ms", strconv.Itoa(point), s.live()
 				if c.secret {
 					key, value = passwordKey, "hunter-"+value
 				}

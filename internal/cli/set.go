@@ -108,12 +108,13 @@ func explainEach[T any](a *app, w io.Writer, results []workspace.Result[T]) {
 }
 
 // causeOf returns a key that the errors of two migrations share if one fix ends both. dir is the migration's directory.
-func causeOf(err error, dir string) (key string) {
+func causeOf(err error, dir string) string {
 	if unreached, ok := errors.AsType[*net.OpError](err); ok {
 		return unreached.Error()
 	}
+	var key strings.Builder
 	for _, f := range blocking(err) {
-		key += either(f.Unmade, f.Check, f.String())
+		key.WriteString(either(f.Unmade, f.Check, f.String()))
 	}
-	return cmp.Or(key, strings.ReplaceAll(err.Error(), dir+string(filepath.Separator), ""))
+	return cmp.Or(key.String(), strings.ReplaceAll(err.Error(), dir+string(filepath.Separator), ""))
 }

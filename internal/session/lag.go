@@ -87,7 +87,7 @@ func (c runningCopy) keepsTimestamps() bool {
 // partitions returns the source partitions. It has partition 0 of a topic that the source does not list, whose lag is then unknown.
 func (c runningCopy) partitions() (all []offsetmap.TopicPartition) {
 	for topic := range c.status.Topics {
-		for p := range int32(max(1, len(c.source.Topics[topic].Partitions))) { //nolint:gosec // partitions are numbered with an int32
+		for p := range int32(max(1, len(c.source.Topics[topic].Partitions))) {
 			all = append(all, offsetmap.TopicPartition{Topic: topic, Partition: p})
 		}
 	}

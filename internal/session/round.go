@@ -149,8 +149,8 @@ func (r *Round) AskWorkers(ctx context.Context, c config.ConnectSection) (connec
 func (r *Round) askFlink(ctx context.Context, s *Session) ([]flinkrest.JobSummary, error) {
 	return once(r, func() ([]flinkrest.JobSummary, error) {
 		client, err := s.FlinkClient(s.Flink.Access, s.Flink.REST)
-		if err != nil { // there is no address, or Dial has warned
-			return nil, nil //nolint:nilerr // the server is not down
+		if err != nil { // the server is not down: there is no address, or Dial has warned
+			return nil, nil
 		}
 		defer client.CloseIdleConnections()
 		ctx, cancel := context.WithTimeout(restapi.WithoutRetries(ctx), answerWithin)

@@ -174,7 +174,7 @@ func (e *Env) Edit(path, old, replacement string) {
 	if !strings.Contains(string(text), old) {
 		e.t.Fatalf("%s lacks %q:\n%s", path, old, text)
 	}
-	e.must(os.WriteFile(path, []byte(strings.Replace(string(text), old, replacement, 1)), 0o600))
+	e.must(os.WriteFile(path, []byte(strings.Replace(string(text), old, replacement, 1)), 0o600)) //nolint:gosec // the test's own file
 }
 
 // CheckCopy ends a topic's load, writes one more record to each partition, and requires that a topic of a

@@ -103,7 +103,7 @@ func (e *Env) AddSibling(name string, flink *flinktest.Cluster, sink Sink) strin
 func (e *Env) rewrite(path, pattern, replacement string) {
 	text, err := os.ReadFile(path)
 	e.must(err)
-	e.must(os.WriteFile(path, regexp.MustCompile(pattern).ReplaceAllLiteral(text, []byte(replacement)), 0o600))
+	e.must(os.WriteFile(path, regexp.MustCompile(pattern).ReplaceAllLiteral(text, []byte(replacement)), 0o600)) //nolint:gosec // the test's own file
 }
 
 // ShareCluster makes jobs look like those of one session cluster: each gets the same URL, which lists them all.
@@ -151,9 +151,9 @@ func (e *Env) serve(answer func(*http.Request) (int, []byte)) string {
 // forward sends a request to another server. The request can be forwarded again.
 func forward(url string, r *http.Request) (int, []byte) {
 	sent, _ := io.ReadAll(r.Body)
-	r.Body = io.NopCloser(bytes.NewReader(sent))
+	r.Body = io.NopCloser(bytes.NewReader(sent)) //nolint:gosec // the test's own server
 	request, _ := http.NewRequestWithContext(r.Context(), r.Method, url+r.URL.RequestURI(), bytes.NewReader(sent))
-	response, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request) //nolint:gosec // the test's own server
 	if err != nil {
 		return http.StatusBadGateway, nil
 	}
