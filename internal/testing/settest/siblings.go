@@ -151,9 +151,9 @@ func (e *Env) serve(answer func(*http.Request) (int, []byte)) string {
 // forward sends a request to another server. The request can be forwarded again.
 func forward(url string, r *http.Request) (int, []byte) {
 	sent, _ := io.ReadAll(r.Body)
-	r.Body = io.NopCloser(bytes.NewReader(sent)) //nolint:gosec // the test's own server
-	request, _ := http.NewRequestWithContext(r.Context(), r.Method, url+r.URL.RequestURI(), bytes.NewReader(sent))
-	response, err := http.DefaultClient.Do(request) //nolint:gosec // the test's own server
+	r.Body = io.NopCloser(bytes.NewReader(sent))
+	request, _ := http.NewRequestWithContext(r.Context(), r.Method, url+r.URL.RequestURI(), bytes.NewReader(sent)) //nolint:gosec // the test's own server
+	response, err := http.DefaultClient.Do(request)                                                                //nolint:gosec // the test's own server
 	if err != nil {
 		return http.StatusBadGateway, nil
 	}
