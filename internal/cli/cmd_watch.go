@@ -395,8 +395,12 @@ func (f *watchFlags) check() error {
 		}
 	case f.duplicates.Value <= 0:
 		return hint.Usagef("--acknowledge-duplicates %d: give the number of duplicates that the watch command has counted", f.duplicates.Value)
+	case strings.TrimSpace(f.duplicates.Reason) == "":
+		return hint.Usagef("--acknowledge-duplicates needs --reason: why consumers tolerate the duplicates")
+	case strings.TrimSpace(f.duplicates.By) == "":
+		return hint.Usagef("--acknowledge-duplicates needs --by: who acknowledges the duplicates")
 	case f.duplicates.Check() != nil:
-		return hint.Usagef("--acknowledge-duplicates needs --reason and --by: %v", f.duplicates.Check())
+		return hint.Usagef("--acknowledge-duplicates: %v", f.duplicates.Check())
 	}
 	with, without := []string{"every", "for", "bytes-per-second"}, []string{"within", "until"}
 	before, after := f.how.BeforeRestart, f.how.AfterRestart

@@ -57,7 +57,9 @@ func metrics(t *testing.T, s *containers.Environment) {
 				p.hasSamples(ctx, t, query)
 			}
 			for _, name := range names(t, filepath.Join(monitoring, "recording.rules.yaml"), `(?m)^ *- record: (\S+)$`) {
-				p.hasSamples(ctx, t, name)
+				if !strings.Contains(name, "flinkmm2_") { // no worker has the program's own metrics
+					p.hasSamples(ctx, t, name)
+				}
 			}
 			p.wantNoAlerts(ctx, t)
 		})
