@@ -229,7 +229,7 @@ func (p Probe) observeSetup(ctx context.Context, f *Facts) {
 		return
 	}
 	f.SourceReached = p.resolveSource(ctx, c.Config, mm2config.SourceConsumer)
-	if f.settings().SeparateSourceAdmin() {
+	if s := (mm2config.Settings{Config: c.Config}); s.SeparateSourceAdmin() { // a method of f would read the fields that observeOffsets writes
 		f.adminReached = p.resolveSource(ctx, c.Config, mm2config.SourceAdmin)
 	}
 	f.ProducerReached = p.producerCluster(ctx, f.Worker, c.Config)
