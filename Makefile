@@ -36,7 +36,7 @@ matrix: ## the tests of make e2e and make containers, also on Kafka 3.9 and on e
 race: ## the tests of make e2e, with the race detector
 	go test -tags slow,e2e -timeout 60m -p 1 -race $(TESTFLAGS) ./...
 
-containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, Helm, kubernetes-validate)
+containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, Helm, promtool, kubernetes-validate)
 	go test -C internal/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
 kubernetes: ## a migration and a rollback with the Helm chart on a real one-node cluster (root, containerd; see docs/testing.md)

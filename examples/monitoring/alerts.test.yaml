@@ -1,5 +1,5 @@
-# Each alert of alerts.rules.yaml fires in at least one test and does not fire in another. Run: promtool test rules alerts.test.yaml
-rule_files: [recording.rules.yaml, alerts.rules.yaml]
+# Each alert of the rule files fires in at least one test and does not fire in another. Run: promtool test rules alerts.test.yaml
+rule_files: [recording.rules.yaml, alerts.rules.yaml, watcher.rules.yaml]
 evaluation_interval: 1m
 tests:
   - name: 'MirrorConnectorFailed: the connector says failed'
@@ -1066,6 +1066,27 @@ tests:
     alert_rule_test:
       - eval_time: 20m
         alertname: MirrorWatcherStopped
+        exp_alerts: []
+  - name: 'MirrorNoWatcher: the process never made a round'
+    interval: 1m
+    input_series:
+      - {series: 'up{job="mm2",namespace="mm2"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorNoWatcher
+        exp_alerts:
+          - exp_labels: {severity: 'critical'}
+            exp_annotations:
+              summary: 'No process watches the migrations'
+              description: 'The process has never finished a round, is not scraped, or stopped a day ago. The alerts on migrations cannot fire.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrornowatcher'
+  - name: 'MirrorNoWatcher: MirrorWatcherStopped reports a process that ended recently'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_round_timestamp_seconds{job="mm2",namespace="mm2"}', values: '0 60 stale'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: MirrorNoWatcher
         exp_alerts: []
   - name: 'MirrorTooManyRepeated: each migration has its own limit'
     interval: 1m

@@ -16,7 +16,7 @@ import (
 func TestPromtoolAcceptsTheRules(t *testing.T) {
 	t.Parallel()
 	lab.Require(t, lab.Promtool)
-	promtool(t, "check", "rules", "recording.rules.yaml", "alerts.rules.yaml")
+	promtool(t, append([]string{"check", "rules"}, prometheusRules...)...)
 	promtool(t, "test", "rules", "alerts.test.yaml")
 }
 

@@ -10,6 +10,8 @@ import (
 	"testing"
 )
 
+var prometheusRules = []string{"recording.rules.yaml", "alerts.rules.yaml", "watcher.rules.yaml"}
+
 // An alert that fires in no test, or in every one, may be one that never fires, or always does.
 func TestEveryAlertFiresInATestAndKeepsQuietInAnother(t *testing.T) {
 	t.Parallel()
@@ -21,7 +23,8 @@ func TestEveryAlertFiresInATestAndKeepsQuietInAnother(t *testing.T) {
 			fires[m[1]] = true
 		}
 	}
-	alerts := find(t, "alerts.rules.yaml", `(?m)^ *- alert: (\S+)$`)
+	const name = `(?m)^ *- alert: (\S+)$`
+	alerts := slices.Concat(find(t, "alerts.rules.yaml", name), find(t, "watcher.rules.yaml", name))
 	for _, alert := range alerts {
 		if !fires[alert] || !quiet[alert] {
 			t.Errorf("%s: fires in a test: %t, keeps quiet in one: %t", alert, fires[alert], quiet[alert])
@@ -38,7 +41,7 @@ func TestEveryAlertHasSeverityTextsAndItsSectionOfThePage(t *testing.T) {
 	t.Parallel()
 	sections := find(t, "alerts.md", `(?m)^## (\w+)$`)
 	var all []string
-	for _, file := range []string{"alerts.rules.yaml", "loki.rules.yaml"} {
+	for _, file := range []string{"alerts.rules.yaml", "watcher.rules.yaml", "loki.rules.yaml"} {
 		for _, rule := range strings.Split(read(t, file), "- alert: ")[1:] {
 			name, _, _ := strings.Cut(rule, "\n")
 			all = append(all, name)
@@ -73,7 +76,7 @@ func TestRulesAndDashboardAskForMetricsThatExist(t *testing.T) {
 	t.Parallel()
 	known := slices.Concat(kubeStateMetrics, find(t, "connect-metrics.txt", `(?m)^(\w+) `), find(t, "runbook-metrics.txt", `(?m)^(\w+) `), find(t, "recording.rules.yaml", `(?m)- record: (\S+)$`))
 	known = slices.Concat(known, find(t, "directory-metrics.txt", `(?m)^(\w+) `), find(t, "../../docs/diagnostics.md", "`(flinkmm2_delay_\\w+)`"))
-	for _, file := range []string{"recording.rules.yaml", "alerts.rules.yaml"} {
+	for _, file := range prometheusRules {
 		for _, expr := range find(t, file, `(?m)^ *expr: (.+)$`) {
 			asks(t, file, expr, known)
 		}

@@ -99,6 +99,7 @@ var kinds = map[string]func() meta.Object{
 	"rbac.authorization.k8s.io/v1 Role":        empty[rbac.Role],
 	"rbac.authorization.k8s.io/v1 RoleBinding": empty[rbac.RoleBinding],
 	"monitoring.coreos.com/v1 ServiceMonitor":  empty[monitoring.ServiceMonitor],
+	"monitoring.coreos.com/v1 PrometheusRule":  empty[monitoring.PrometheusRule],
 	"monitoring.coreos.com/v1 PodMonitor":      empty[monitoring.PodMonitor],
 }
 

@@ -84,7 +84,7 @@ func TestObjects_FollowTheSchemasOfTheOldestAndTheNewestKubernetes(t *testing.T)
 		var texts []string
 		for _, args := range setups {
 			for _, o := range render(t, append(slices.Clip(args), "--kube-version", cluster)...) {
-				if !strings.HasSuffix(o.kind, "Monitor") {
+				if !strings.Contains(o.text, "apiVersion: monitoring.coreos.com/") {
 					texts = append(texts, o.text)
 				}
 			}
