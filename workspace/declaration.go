@@ -9,14 +9,18 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -97,8 +101,13 @@ type CompleteOptions struct {
 	// STOPPED connector and no plan, that connector gets the new config.
 	Refresh bool
 	// Pin is for an operation that may make a plan. Until that plan is rolled back, every migration
-	// file has the same connector and topics, whatever the declaration says.
+	// file has the same connector and topics, whatever the declaration says, except with Update.
 	Pin bool
+	// Update is for [Workspace.Update] and its dry run. The file then has the declared config, although there is a plan.
+	// After an update has succeeded, call Complete with Update and Pin, so that all later files have that config.
+	Update bool
+	// Copy is a path that gets the file too, such as NAME/migration.yaml in the directory of a [Set]. By default, there is none.
+	Copy string
 }
 
 // Complete writes a migration file to the state directory, and returns its path, for [Open]. The
@@ -107,11 +116,15 @@ type CompleteOptions struct {
 //
 // The errors and the Discovery are those of [Init], but Complete does not run the checks of the dry run.
 // If connector.resource names a KafkaConnector that does not exist, Complete fails, and the Discovery has its manifest.
+// It also fails if the declaration names another job than the journal does.
 func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path string, found *Discovery, err error) {
 	var known discovered
 	have, err := readRecord(filepath.Join(d.Dir(), statedir.Discovered), &known)
 	if err != nil {
 		return "", nil, err
+	}
+	if err := d.checkJob(known); err != nil {
+		return "", nil, config.InFile(d.path, err)
 	}
 	progress := d.progress()
 	generated := d.file.Connector.File == ""
@@ -141,7 +154,7 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	}
 	file := d.tree
 	if generated {
-		connector, err := d.connector(known, progress.Planned, o.Pin)
+		connector, err := d.connector(known, progress.Planned, o)
 		if err != nil {
 			return "", found, err
 		}
@@ -149,13 +162,38 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	}
 	// Runs with different declarations may overlap, so each file has a name of its own.
 	path = filepath.Join(d.Dir(), statedir.Jobs, "migration-"+statedir.Hash(encoded(file))+".yaml")
-	if err := statedir.Write(path, file); err != nil {
+	if err = statedir.Write(path, file); err == nil && o.Copy != "" {
+		err = statedir.Write(o.Copy, file)
+	}
+	if err != nil {
 		return "", found, err
 	}
 	if fresh && progress.Created != "" && !stopped && !progress.Planned {
 		return path, found, d.reconfigure(ctx, path, progress)
 	}
 	return path, found, nil
+}
+
+// checkJob refuses a declaration for another job than the one that this migration has stopped.
+// Every step would take that job for the old one, and advise to stop it.
+func (d *Declaration) checkJob(known discovered) error {
+	past, flink := session.History(d.Dir()), d.file.Flink
+	old := &journal.JobStop{Job: known.Job, Name: known.JobName}
+	if past.Stop != nil {
+		old = past.Stop.Stop
+	} else if !past.Progress.Planned {
+		return nil
+	}
+	named := cmp.Or(flink.Resource, flink.Name, flink.Job)
+	recorded := cmp.Or(old.Name, old.Job)
+	if flink.Resource != "" && !old.REST {
+		recorded = old.Resource
+	}
+	if named == "" || recorded == "" || slices.Contains([]string{old.Resource, old.Name, old.Job}, named) {
+		return nil
+	}
+	return fmt.Errorf("flink: the journal in %s belongs to job %s, and not to %s. Keep that job here, and give the other one a migration of its own. "+
+		"If it is the same job, with a new id after a rollback, also set flink.name to %q", d.Dir(), escape.Name(recorded), escape.Name(named), old.Name)
 }
 
 // progress returns how far the migration in the state directory has come.
@@ -235,26 +273,53 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 }
 
 // connector returns the discovered connector with the declared changes, or the pinned one if there is a plan.
-func (d *Declaration) connector(known discovered, planned, pin bool) (copier, error) {
+func (d *Declaration) connector(known discovered, planned bool, o CompleteOptions) (copier, error) {
 	c, path := known.Connector, filepath.Join(d.Dir(), statedir.Pinned)
 	c.Name, c.Config = cmp.Or(d.file.Connector.Name, c.Name), maps.Clone(c.Config)
+	if planned && len(c.Config) > 0 { // the stopped job cannot be discovered again, and a resource holds its own config
+		d.regenerate(c.Config)
+	}
 	maps.Copy(c.Config, d.file.Connector.Config)
 	if len(d.file.Topics) > 0 {
 		c.Topics = d.file.Topics
 	}
-	if !planned && pin {
-		return c, statedir.Write(path, c)
-	} else if !planned {
-		return c, nil
+	pinned := c
+	if planned {
+		pinned = copier{}
+		if have, err := readRecord(path, &pinned); !have {
+			return c, err
+		}
 	}
-	var pinned copier
-	if have, err := readRecord(path, &pinned); !have {
-		return c, err
+	if o.Update {
+		pinned.Config = c.Config
 	}
-	if c.Name != pinned.Name || !maps.Equal(c.Config, pinned.Config) || !slices.Equal(c.Topics, pinned.Topics) {
-		d.o.Warnf("changes to connector and topics are ignored until a rollback, because the plan was made for connector %s as it is", pinned.Name)
+	switch {
+	case c.Name != pinned.Name || !slices.Equal(c.Topics, pinned.Topics):
+		d.o.Warnf("changes to connector.name and topics are ignored until a rollback, because the plan was made for connector %s as it is. "+
+			"To add a topic, set the key topics in connector.config", pinned.Name)
+	case !maps.Equal(c.Config, pinned.Config):
+		d.o.Warnf("changes to the config of connector %s take effect only when an update is approved", pinned.Name)
+	}
+	if o.Pin && (o.Update || !planned) {
+		return pinned, statedir.Write(path, pinned)
 	}
 	return pinned, nil
+}
+
+// regenerate sets the keys of a generated config that come from the declaration, and not from the job.
+func (d *Declaration) regenerate(config map[string]string) {
+	g := d.file.Generate
+	if g.Tasks > 0 {
+		config["tasks.max"] = strconv.Itoa(g.Tasks)
+	}
+	connect := func(prefix string, brokers []string, security map[string]string) {
+		config[prefix+"bootstrap.servers"] = strings.Join(brokers, ",")
+		for key, value := range security {
+			config[prefix+key] = value
+		}
+	}
+	connect("source.cluster.", d.file.Source.Bootstrap, g.SourceSecurity)
+	connect("target.cluster.", d.file.Target.Bootstrap, g.TargetSecurity)
 }
 
 // merged returns the fields of the migration file.

@@ -31,6 +31,9 @@ type Request struct {
 	Claims string `json:"-"`
 	// Action says what was decided, such as "cutover --approve DIGEST".
 	Action string `json:"action"`
+	// After is the earlier action that this one concerns, such as the approval of the cutover that a rollback undoes. If it was
+	// claimed, the claims before it do not count, so a second cutover can be rolled back too. By default, all claims count.
+	After string `json:"-"`
 	// Attempt is a number that a person raises to have the same action carried out again.
 	Attempt int `json:"attempt"`
 	// Run identifies the run, such as the UID of a Kubernetes Job. It must stay the same when a
@@ -72,9 +75,10 @@ func (r Request) Claim(ctx context.Context) (resumed bool, err error) {
 		return false, hint.Usagef("a request needs a state directory, an action, the id of its run, and an attempt from 1 on")
 	}
 	err = r.update(ctx, func(all []claim) ([]claim, error) {
+		since := slices.IndexFunc(all, func(c claim) bool { return c.Action == r.After })
 		for i, c := range slices.Backward(all) {
 			switch last := c.Dir == r.Dir && !slices.ContainsFunc(all[i+1:], func(later claim) bool { return later.Dir == r.Dir }); {
-			case c.Action != r.Action || c.Attempt < r.Attempt:
+			case i < since || c.Action != r.Action || c.Attempt < r.Attempt:
 			case c.Run == r.Run && c.Outcome == "" && last:
 				resumed = true
 				return all, nil

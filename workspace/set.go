@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -25,6 +26,8 @@ type Set struct {
 	Dir string
 	// Options apply to every migration. Each record of their Logger has the attribute "migration".
 	Options Options
+	// Only names the migrations that the methods work on. By default, all. It must have every migration of a job, or none.
+	Only []string
 }
 
 // A Result is what a method of [Set] has found or done for one migration.
@@ -48,6 +51,9 @@ func (s Set) open() ([]member, error) {
 	var members []member
 	for _, entry := range entries {
 		m := s.locate(entry.Name())
+		if s.Only != nil && !slices.Contains(s.Only, m.Name) {
+			continue
+		}
 		// A file next to the migrations is no directory, which is not reported as a missing file.
 		if _, err := os.Lstat(m.Path); err == nil || errors.Is(err, fs.ErrPermission) {
 			members = append(members, m)

@@ -59,7 +59,7 @@ func join(ctx context.Context, group []member) {
 func (r *rollback) undoSiblings(ctx context.Context) error {
 	const why = "the restarted job also writes to the target of migration %s, which must be rolled back too: %w"
 	own := r.s
-	set := Set{filepath.Dir(own.FileDir()), Options{own.Logger, own.Tool, own.StepsWith, own.OpenKubernetes, own.SourceKafka, own.TargetKafka}}
+	set := Set{Dir: filepath.Dir(own.FileDir()), Options: Options{own.Logger, own.Tool, own.StepsWith, own.OpenKubernetes, own.SourceKafka, own.TargetKafka}}
 	for _, name := range session.History(own.Dir).Sample.Copies[jobgraph.Siblings] {
 		m := set.locate(name)
 		if m.Value, m.Err = Open(m.Path, set.optionsOf(name)); m.Err != nil {

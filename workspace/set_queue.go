@@ -1,0 +1,63 @@
+package workspace
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration/lock"
+)
+
+// Await lets separate processes, such as Kubernetes Jobs, work on the migrations of one directory in turn. Otherwise
+// one cutover would cause a rebalance during the checks of another. Await returns when no other caller has the turn.
+// Call release to end the turn. The end of the process ends it too.
+//
+// If stopsJob is true, Await also waits while nothing copies the topics of a migration that is not in [Set.Only],
+// so that one cause does not halt many jobs. A migration that is paused itself does not wait for that.
+func (s Set) Await(ctx context.Context, stopsJob bool) (release func(), err error) {
+	for reported := ""; ; {
+		reason := "another migration of the directory is being checked, cut over or updated"
+		release, err = statedir.TakeLock(ctx, filepath.Join(s.stateDir(), "turn"), "", osuser.Name())
+		if err == nil {
+			paused := s.otherPaused()
+			if paused == "" || !stopsJob {
+				return release, nil
+			}
+			release()
+			reason = "nothing copies the topics of migration " + paused + ", and no other job is stopped until something does. Its status gives the next step"
+		} else if !errors.Is(err, lock.ErrLocked) {
+			return nil, err
+		}
+		if reason != reported {
+			s.Options.internal().Notef("waiting, because %s", reason)
+			reported = reason
+		}
+		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// otherPaused returns a paused migration, unless one of [Set.Only] is paused too.
+func (s Set) otherPaused() (name string) {
+	entries, _ := os.ReadDir(s.Dir) // the lock has just been taken in it
+	for _, entry := range entries {
+		paused := false
+		// The file need not be valid, because it may refer to files that only its own process has.
+		_, _ = config.Read(s.locate(entry.Name()).Path, func(m *config.Migration) { paused = !session.History(m.State.Dir).IdleSince.IsZero() })
+		if paused && slices.Contains(s.Only, entry.Name()) {
+			return ""
+		} else if paused {
+			name = entry.Name()
+		}
+	}
+	return name
+}
