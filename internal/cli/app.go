@@ -46,6 +46,7 @@ type app struct {
 	isSet        bool // file is a directory of migrations
 
 	chart *chartJob // nil unless the program runs as a Job of the Helm chart
+	only  []string  // the migrations of a directory that such a Job works on
 }
 
 const longHelp = `{program} performs the cutover from a Flink job that copies Kafka topics to

@@ -180,6 +180,8 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	case done.Stage == migration.StageApplied:
 		a.note("the Flink job is stopped, and nothing is copied until the plan is approved")
 		a.next("cutover", "--approve", done.Plan.Digest)
+	case a.chart != nil && a.chart.isEntry():
+		a.note("note: the release's watching process keeps verifying the copy, unless follow is false")
 	default:
 		a.note("note: the next command is optional; it keeps verifying the copy")
 		a.next("watch", "--follow")

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,8 +23,17 @@ import (
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
-// jobUIDVariable holds the UID of the pod's Job, which differs when a Job is created again under its name.
-const jobUIDVariable = "JOB_UID"
+// The chart sets these variables. They are not flags, so that the chart also works with an image that does not know them.
+const (
+	// jobUIDVariable holds the UID of the pod's Job, which differs when a Job is created again under its name.
+	jobUIDVariable = "JOB_UID"
+	// directoryVariable holds the directory of the release's migrations.
+	directoryVariable = "JOB_DIRECTORY"
+	// wholeVariable is set if the command is for that whole directory.
+	wholeVariable = "JOB_WHOLE_DIRECTORY"
+	// approvalVariable holds the value approve, for the Job of a rollback.
+	approvalVariable = "JOB_APPROVAL"
+)
 
 // errPodEnded reports that Kubernetes has ended the pod. Its exit status, that of SIGTERM, makes the Job retry.
 var errPodEnded = hint.Sentinel(hint.Terminated, "the pod was ended", "")
@@ -46,8 +54,15 @@ changes nothing until a person raises --attempt. It exits with status 3, or with
 command has succeeded and no other has followed it.
 
 SIGTERM does not end such a command, except a cutover before its stop of the job or during
-its proof. A command that SIGTERM has ended exits with status 143.`, "",
+its proof. A command that SIGTERM has ended exits with status 143.
+
+If JOB_DIRECTORY is set, the completed file is also written to that directory of migrations,
+and the Jobs of that directory take turns. Once the connector has started, a dry run and an
+approval are those of update. The other *.yaml files beside -f describe the other copies of
+the same Flink job, or all migrations if JOB_WHOLE_DIRECTORY is set.`, "",
 		func(ctx context.Context) error {
+			j.directory = os.Getenv(directoryVariable)
+			j.name = nameOf(a.file)
 			inner := &app{out: a.out, errs: a.errs, file: a.file, output: "table", chart: j}
 			if err := inner.asJob(ctx, a.args[0]); err != nil {
 				return printedError{err}
@@ -77,20 +92,28 @@ func (a *app) asJob(ctx context.Context, line string) (err error) {
 		return hint.Usage(err)
 	}
 	if c.name == "explain" || c.name == "version" {
-		return a.performStep(ctx)
+		a.file = ""
+		return a.performStep(ctx, j.words...)
 	}
-	declared, err := workspace.ReadDeclaration(a.file, a.workspaceOptions())
-	if err != nil {
+	r := &jobRun{app: a, step: c, words: j.words}
+	if err := r.read(); err != nil {
 		return a.failJob(err)
 	}
-	j.dir = declared.Dir()
+	if j.name == "" {
+		return r.performOnAll(ctx)
+	}
+	if j.directory != "" && slices.Contains([]string{"cutover", "update", "rehearse"}, c.name) {
+		set := workspace.Set{Dir: j.directory, Options: a.workspaceOptions(), Only: a.only}
+		release, err := set.Await(ctx, c.name == "cutover" && c.changes() && !r.hasStarted(j.name))
+		if err != nil {
+			return markEnded(ctx, a.failJob(err))
+		}
+		defer release()
+	}
 	if c.changes() {
-		return a.performOnce(ctx, c, declared)
+		return r.performOnce(ctx)
 	}
-	if err = a.complete(ctx, declared, workspace.CompleteOptions{Refresh: c.isDryRun()}); err == nil {
-		err = a.performStep(ctx)
-	}
-	return markEnded(ctx, err)
+	return r.performNow(ctx)
 }
 
 // failJob prints an error that occurred before the command of a Job began.
@@ -107,30 +130,33 @@ func markEnded(ctx context.Context, err error) error {
 	return err
 }
 
-// complete writes the migration file that the command reads.
-func (a *app) complete(ctx context.Context, declared *workspace.Declaration, o workspace.CompleteOptions) error {
-	path, found, err := declared.Complete(ctx, o)
-	switch {
-	case err == nil:
-		a.file = path
-		return nil
-	case found != nil && found.Manifest != "":
-		err = cmp.Or(a.printPage(func(w io.Writer) { manifestText(w, found) }), err)
-	default:
-		err = a.initFailure(found, err)
+// performNow runs a command that changes nothing.
+func (r *jobRun) performNow(ctx context.Context) error {
+	err := r.prepare(ctx, workspace.CompleteOptions{Refresh: r.step.isDryRun()})
+	if err == nil && r.words != nil {
+		err = r.performStep(ctx, r.words...)
 	}
-	return a.failJob(hint.Next(err, "%s, after you fix the cause", hint.Step(a.chart.words)))
+	return markEnded(ctx, err)
 }
 
 // performOnce runs a command that changes something, unless another Job has claimed it.
-func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspace.Declaration) error {
-	j := a.chart
+func (r *jobRun) performOnce(ctx context.Context) error {
+	a, j, c := r.app, r.chart, r.step
 	request := workspace.Request{Dir: j.dir, Claims: j.claims, Action: c.action(), Attempt: j.attempt, Run: os.Getenv(jobUIDVariable), Name: "Job " + os.Getenv(journal.EnvJob)}
+	if c.name == "rollback" {
+		request.After = "cutover --approve=" + os.Getenv(approvalVariable)
+	}
 	resumed, err := request.Claim(ctx)
 	switch {
 	case errors.Is(err, workspace.ErrDone):
 		a.note("%v", err)
-		return nil
+		if j.directory == "" || !c.isApproval() {
+			return nil
+		}
+		// The approval stays in the values, so its Job shows a setting that was changed later.
+		r.words = []string{"cutover", "--dry-run"}
+		r.step, _ = parseStep(r.words)
+		return r.performNow(ctx)
 	case errors.Is(err, workspace.ErrSpent):
 		if plan, _ := session.ReadPlan(j.dir); c.name == "cutover" && plan != nil && session.History(j.dir).Plan(plan.Digest).LastRollbackDone {
 			return a.failJob(hint.Next(err, "{run:cutover --dry-run}, if you want a new cutover: the last one was rolled back"))
@@ -141,10 +167,11 @@ func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspac
 	}
 	// An upgrade deletes the Jobs that it no longer renders, so there may be no next pod. A signal
 	// therefore ends only a cutover, and not in its pause.
+	stopsJob := c.name == "cutover" && !r.isUpdate()
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
-		if c.name == "cutover" && !request.HasPaused(work) {
+		if stopsJob && !request.HasPaused(work) {
 			cancel()
 		} else {
 			a.note("note: the pod is being ended, but the command continues while copying may be paused")
@@ -155,12 +182,15 @@ func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspac
 			cancel()
 		}
 	}
-	if err = a.complete(work, declared, workspace.CompleteOptions{Pin: true}); err == nil {
+	if err = r.prepare(work, workspace.CompleteOptions{Pin: true}); err == nil {
 		if resumed {
 			a.note("note: an earlier pod of this Job was killed, so this one continues")
 			a.awaitLocks(work)
 		}
-		err = a.performStep(work)
+		err = a.performStep(work, r.words...)
+	}
+	if err == nil && r.words[0] == "update" && r.hasStarted(j.name) {
+		err = r.complete(work, j.name, workspace.CompleteOptions{Update: true, Pin: true})
 	}
 	if err = markEnded(work, err); errors.Is(err, errPodEnded) {
 		return err
@@ -172,8 +202,11 @@ func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspac
 }
 
 // performStep runs the command of a Job.
-func (a *app) performStep(ctx context.Context) error {
-	a.typed = append([]string{"-f", a.file}, a.chart.words...)
+func (a *app) performStep(ctx context.Context, words ...string) error {
+	a.typed = words
+	if a.file != "" {
+		a.typed = append([]string{"-f", a.file}, words...)
+	}
 	root := a.root()
 	for _, cmd := range commandsOf(root) {
 		if by := cmd.Flags().Lookup("by"); by != nil {
@@ -229,7 +262,16 @@ func parseStep(words []string) (stepCommand, error) {
 	return c, err
 }
 
-func (c stepCommand) isDryRun() bool { return c.name == "cutover" && c.flags["dry-run"] == "true" }
+// isDryRun reports whether the command prints a digest for the value approve.
+func (c stepCommand) isDryRun() bool {
+	if c.name == "update" {
+		return c.flags["approve"] == ""
+	}
+	return c.name == "cutover" && c.flags["dry-run"] == "true"
+}
+
+// isApproval reports whether the value approve can run the command.
+func (c stepCommand) isApproval() bool { return c.action() == "cutover --approve="+c.flags["approve"] }
 
 // changes reports whether the command may stop or start something, or records a person's decision.
 func (c stepCommand) changes() bool {
@@ -246,7 +288,11 @@ func (c stepCommand) changes() bool {
 }
 
 // action identifies what the command decides. Another name or time limit does not make it a new decision.
+// The chart runs an update as a cutover, because one value approves both.
 func (c stepCommand) action() string {
+	if c.isDryRun() {
+		return "cutover --dry-run"
+	}
 	var flags []string
 	for name, value := range c.flags {
 		if !slices.Contains([]string{"by", "reason", "within", "output", "quiet"}, name) {
@@ -254,5 +300,5 @@ func (c stepCommand) action() string {
 		}
 	}
 	slices.Sort(flags)
-	return strings.Join(slices.Concat([]string{c.name}, flags, c.args), " ")
+	return strings.Join(slices.Concat([]string{either(c.name == "update", "cutover", c.name)}, flags, c.args), " ")
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"path/filepath"
@@ -99,7 +100,7 @@ func (a *app) nextAfter(command string, err error) string {
 // reader words advice for this run of the program.
 func (a *app) reader() hint.Reader {
 	if a.chart != nil {
-		return hint.Reader{Audience: hint.ForChart, Name: program.Name, Command: a.chart.command}
+		return hint.Reader{Audience: hint.ForChart, Name: program.Name, Command: a.chart.command, Facts: map[string]string{"values": a.chart.values()}}
 	}
 	r := hint.Program(program.Name, a.file)
 	r.NoFile = a.file == ""
@@ -110,10 +111,10 @@ func (a *app) reader() hint.Reader {
 func (a *app) failureReader(command string) hint.Reader {
 	r := a.reader()
 	r.Again = a.again(command)
-	r.Facts = map[string]string{"inspect": program.Name + " inspect with the same flags"}
+	r.Facts = map[string]string{"inspect": program.Name + " inspect with the same flags", "values": r.Facts["values"]}
 	if a.file != "" {
 		r.Facts["inspect"] = a.command("inspect")
-		r.Facts["file"] = escape.Argument(a.file)
+		r.Facts["file"] = cmp.Or(r.Facts["values"], escape.Argument(a.file))
 	}
 	if a.read != nil {
 		r.Facts["source"] = sourceArguments(a.read)

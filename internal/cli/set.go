@@ -39,7 +39,7 @@ func (a *app) settleFile() {
 func (a *app) set() workspace.Set {
 	o := a.workspaceOptions()
 	o.Logger = slog.New(router{app: a, shared: &patience{to: a.errs, now: time.Now}})
-	return workspace.Set{Dir: a.file, Options: o}
+	return workspace.Set{Dir: a.file, Options: o, Only: a.only}
 }
 
 // errIsSet refuses a directory for a command that works on one migration.
@@ -53,6 +53,9 @@ func (a *app) about(path string) *app {
 	one := *a
 	one.file = path
 	one.isSet = false
+	if a.chart != nil {
+		one.chart = a.chart.of(filepath.Base(filepath.Dir(path)))
+	}
 	return &one
 }
 

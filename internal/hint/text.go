@@ -186,7 +186,7 @@ func (r Reader) name(ref string) string {
 	case "again":
 		return cmp.Or(r.Again, r.choose("the same [[call||command]]"))
 	default:
-		return r.choose("[[the migration's settings||the migration file||the values file]]")
+		return cmp.Or(r.Facts["values"], r.choose("[[the migration's settings||the migration file||the values file]]"))
 	}
 }
 
