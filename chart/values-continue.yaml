@@ -1,6 +1,15 @@
 # Continues a migration that began with the Kustomize manifests of earlier releases. Give this file after your own values,
-# which must have the brokers, flink, attest and accept of your migration.yaml. The workers' group and internal topics, the
-# Lease and the Secret mm2-connect-auth keep their names.
+# which must have the brokers, flink, attest and accept of your migration.yaml at their top level. The workers' group and internal
+# topics, the Lease and the Secret mm2-connect-auth keep their names.
+#
+# Wait until no Job other than follow runs. Copying pauses until the new workers have started. The first command checks the values.
+# Never delete the volume. With metrics, also delete the old servicemonitor.
+#
+#   helm template mm2 ./chart -f values.yaml -f values-continue.yaml >/dev/null
+#   kubectl delete -n NAMESPACE job,deploy,sts,svc,pdb,sa,role,rolebinding,netpol -l app.kubernetes.io/part-of=flink-mm2
+#   helm install mm2 ./chart -n NAMESPACE -f values.yaml -f values-continue.yaml --set-file connector.file=connector.json
+name: flink-mm2
+valuesFiles: [values.yaml, values-continue.yaml]
 step: status
 state:
   existingClaim: flink-mm2-migration-state
@@ -22,6 +31,7 @@ jobs:
     - secretRef: {name: flink-mm2-migration-store, optional: true}
 networkPolicy:
   enabled: true # these policies replace the earlier ones
+  egress: true
   brokers: [] # required: the egress rules of the NetworkPolicy flink-mm2-kafka
   jobs: [] # required: those of flink-mm2-migration-outside
 

@@ -1,11 +1,11 @@
-# SASL_SSL to the brokers, HTTPS between the workers, metrics and NetworkPolicies. Replace the example addresses.
+# SASL_SSL to the brokers, HTTPS between the workers, metrics and NetworkPolicies. Replace the example addresses,
+# and add your jobs under migrations, as in values-example.yaml.
 images: # use the digests that your registry reported, so that all workers run the same image
   worker: registry.example.com/mm2@sha256:0000000000000000000000000000000000000000000000000000000000000000
   runbook: registry.example.com/runbook@sha256:1111111111111111111111111111111111111111111111111111111111111111
 flink:
   rest: http://flink-jobmanager.example.com:8081
-  job: copy-orders
-  savepointDir: s3://flink-savepoints.example/copy-orders
+  savepointDir: s3://flink-savepoints.example/copies
 source:
   bootstrap: kafka-source-1.example.com:9093,kafka-source-2.example.com:9093
   security: {security.protocol: SASL_SSL, sasl.mechanism: SCRAM-SHA-512}
@@ -36,6 +36,7 @@ metrics:
   enabled: true
 networkPolicy:
   enabled: true
+  egress: true
   brokers:
     - to: [{ipBlock: {cidr: 192.0.2.0/24}}]
       ports: [{protocol: TCP, port: 9093}]

@@ -1,30 +1,37 @@
 # Every value, with its default. Start from values-example.yaml.
 
-# The beginning of every object's name. The alerts of examples/monitoring expect the default.
-# Each migration on the same target needs its own name, also in another namespace, because the workers' group and internal
-# topics are named after it.
+# The beginning of every object's name, and of the workers' group and internal topics. "" is the release's name.
+# Each release on the same target needs its own, also in another namespace. Never change it: that would start other workers,
+# which have neither the connectors nor their offsets.
 name: flink-mm2
-chart: ./chart # how the commands in the Jobs' logs name this chart
+commonLabels: {}
+# How the commands in the Jobs' logs name this chart and your values files.
+chart: ./chart
+valuesFiles: [values.yaml]
 
 images:
   worker: "" # built from docker/mm2
-  runbook: "" # built from docker/runbook
+  runbook: "" # by default, ghcr.io/flinkmm2/runbook in the chart's version
   pullSecrets: []
 
-# --- What runs ---
+# --- The migrations ---
 
-# The digest of a draft or a plan, and the approver's name. A Job then stops Flink, starts the connector and proves the copy.
-approve: ""
-by: ""
-within: 30m # how long that proof waits for all records
-# Any flinkmm2 command with its flags, such as "rollback". If step and approve are both empty, the dry run runs.
-step: ""
-attempt: 1 # raise it to run the same step again; it does not apply to approve
-follow: false # keeps proving until the rollback window has passed, with metrics on port 9464
+# One entry for each copy that a Flink job makes. Its key names its connector, and its directory below /state/migrations, so never
+# rename it. An entry takes source and the values of the next two sections. Removing it ends its watch, but not its connector.
+#
+#   migrations:
+#     orders:
+#       flink: {job: copy-orders}
+#
+# Entries that name the same Flink job share one stop. Give each its target in rename. One Job drafts them all.
+migrations: {}
+
+# The watching process, a Deployment with metrics on port 9464. "" runs it if migrations has an entry.
+follow: ""
+followEvery: "" # by default, 1m
 files: false # a pod for kubectl cp, which reads the volume and has no credentials
 
-# --- The migration ---
-
+# Give the source's security before you install the workers, because they need its login, and a change restarts them.
 source:
   bootstrap: ""
   # security.protocol, sasl.* and ssl.* for the Jobs, the workers and the connector. With SASL, the login comes from authSecret.
@@ -39,8 +46,26 @@ authSecret: mm2-connect-auth
 # A Secret whose ca.crt holds the CAs of the brokers and of workers.tls. It is mounted as /etc/mm2/tls/ca.crt.
 caSecret: ""
 
-# These values are the fields of migration.yaml (docs/configuration.md). The dry run discovers the topics, their target names
-# and the connector's name.
+connect: {} # as in migration.yaml; with existing workers, set urls
+
+# --- What runs for a migration ---
+# Set these values in its entry. At the top level, they are for the migration that flink.job or flink.resource names there.
+
+# The digest of a draft, a plan or an update, and the approver's name. A Job then carries it out, once.
+approve: ""
+by: ""
+approveAttempt: 1 # raise it to use an approval again whose Job has failed
+within: 30m # how long the proof of a cutover waits for all records; entries inherit it
+# Any flinkmm2 command with its flags, such as "rollback". If step and approve are both empty, the dry run runs.
+# Without a job at the top level, a step there reads all migrations: status, report or watch.
+step: ""
+attempt: 1 # raise it to run the same step or the dry run again
+
+# --- How a migration is described ---
+# These values are the fields of migration.yaml (docs/configuration.md). The dry run discovers the topics and their target names.
+# An entry inherits what is not about one job: flink without its job, the five usual attestations, boundary, window,
+# connector.config, and generate without topicPattern and savepoint.
+
 flink: {} # rest and job, or a resource such as flink/flinkdeployment/copy-orders
 attest: {} # as in values-example.yaml
 accept: []
@@ -50,20 +75,21 @@ rename: {}
 positions: {}
 boundary: {}
 window: ""
-connect: {} # with existing workers, set urls
-# The dry run generates the connector's config, and connector.config overrides single keys. Once there is a plan, changes
-# have no effect until you roll back. To use your own config instead, pass --set-file connector.file=connector.json.
-# The dry run then discovers nothing, so also set connector.name and topics. With Strimzi, set a resource such as
-# kafka/kafkaconnector/copy-orders.
+# The dry run generates the connector's config, and connector.config overrides single keys. After the cutover, a change needs
+# an approval, like one of the brokers, their security or generate.tasks. To use your own config instead, put its text into
+# connector.file. The dry run then discovers nothing, so also set topics, and at the top level connector.name.
+# With Strimzi, set a resource such as kafka/kafkaconnector/copy-orders.
 connector: {}
 # How the config is generated, as with the flags of init: topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity
 # and targetSecurity. Set the last two if existing workers need TLS or SASL. Write secrets as references to their config providers.
 generate: {}
 
-# The volume with the journal, the plan and the proofs. It outlives the release. Keep it until the rollback window has passed.
+# --- The Jobs and the watching process ---
+
+# The volume with the journals, the plans and the proofs. It outlives the release. Keep it as long as the connectors run.
 # Its file system must support locks. A ConfigMap is too small for these files, and an object store cannot append to a journal.
 state:
-  dir: /state/migration # the volume is mounted at /state; use another directory for each migration
+  dir: /state/migration # of the top level's migration; the volume is mounted at /state
   existingClaim: ""
   size: 1Gi
   storageClass: ""
@@ -74,8 +100,8 @@ state:
 savepoints:
   claim: ""
   mountPath: /savepoints
-  # Lets a rollback write a new savepoint to this volume. First create a directory for it that user 10001 can write.
-  # Kubernetes may then change the group of all files on the volume to 10001.
+  # Lets a rollback write a new savepoint to this volume. First create a directory for it that the Jobs' user can write.
+  # Kubernetes may then change the group of all files on the volume to the Jobs' group.
   writable: false
 
 jobs:
@@ -89,6 +115,14 @@ jobs:
   envFrom: []
   extraVolumes: []
   extraVolumeMounts: []
+  podLabels: {}
+  podAnnotations: {}
+  # Each replaces the default, which meets the restricted Pod Security level with user and group 10001. If the cluster has the
+  # API security.openshift.io/v1, the default leaves those ids to OpenShift. Give helm template that API with --api-versions.
+  podSecurityContext: {}
+  securityContext: {}
+  priorityClassName: ""
+  affinity: {} # merged over the chart's own
   nodeSelector: {}
   tolerations: []
 
@@ -101,10 +135,11 @@ workers:
   # The group.id, and the beginning of the internal topics' names. By default, NAME-connect. Never change it: another name is
   # another cluster, which has neither the connector nor its offsets.
   groupId: ""
-  properties: {} # override those of docker/mm2/connect-mm2.properties
-  # How long a rolling update waits after each worker. The default is 0 for helm install, and otherwise ten seconds more than
-  # scheduled.rebalance.max.delay.ms: 310 s, or 16 minutes for three workers, and twice that with tls. Argo CD always renders an
-  # install, so set it there.
+  # These override those of docker/mm2/connect-mm2.properties. With fewer than three brokers and no migration, lower the
+  # three *.storage.replication.factor, because the workers then create their internal topics.
+  properties: {}
+  # How long a rolling update waits after each worker. The default is ten seconds more than scheduled.rebalance.max.delay.ms:
+  # 310 s, or 16 minutes for three workers, and twice that with tls. The Jobs do not wait for that, but helm --wait may.
   minReadySeconds: ""
   antiAffinity: preferred # required puts each worker on its own node
   resources:
@@ -118,19 +153,33 @@ workers:
   envFrom: []
   extraVolumes: []
   extraVolumeMounts: []
+  serviceAccountAnnotations: {}
+  # As for jobs.
+  podLabels: {}
+  podAnnotations: {}
+  podSecurityContext: {}
+  securityContext: {}
+  priorityClassName: ""
+  affinity: {}
   nodeSelector: {}
   tolerations: []
+  topologySpreadConstraints: [] # by default, the workers prefer different zones
 
-# The workers' metrics on port 18088, and monitors for them and for follow. This needs the Prometheus Operator, and a worker
-# image that was built with JMX_EXPORTER_URL.
+# The workers' metrics on port 18088, monitors for them and for the watching process, and the alerts and the dashboard of
+# examples/monitoring. This needs the Prometheus Operator, and a worker image that was built with JMX_EXPORTER_URL.
 metrics:
   enabled: false
-  labels: {} # of the monitors
+  labels: {} # of the monitors and the rules
+  rules: true # a PrometheusRule, if the cluster has that API; turn it off if you load those rules yourself
+  dashboard: true # a ConfigMap, which the sidecar of Grafana finds by these labels
+  dashboardLabels: {grafana_dashboard: "1"}
 
 # Connect has no authentication, so any client that reaches port 8088 can change every connector. The policies admit only the
-# workers and the Jobs there. They do not apply to kubectl port-forward, so restrict that with RBAC.
+# workers, the Jobs and the watching process there. They do not apply to kubectl port-forward, so restrict that with RBAC.
 networkPolicy:
   enabled: false
+  clients: [] # more peers that may use the REST API
+  egress: true # false restricts only the incoming traffic, and needs none of the next three values
   brokers: [] # egress rules of the workers and the Jobs
   jobs: [] # more egress rules of the Jobs: the API server, Flink, the savepoints' storage and any existing workers
   dns:

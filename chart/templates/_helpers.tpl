@@ -1,11 +1,32 @@
-{{/* The labels of an object. The argument is its app.kubernetes.io/name. */}}
+{{/* The beginning of every object's name. */}}
+{{- define "flinkmm2.name" -}}
+{{- $name := .Values.name | default .Release.Name }}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,22}[a-z0-9])?$" $name) }}
+  {{- fail (printf "name: the release's name %s cannot begin the names of its objects: set name to at most 24 lowercase letters, digits and hyphens" $name) }}
+{{- end }}
+{{- $name }}
+{{- end }}
+
+{{/* The labels of an object. The arguments are the root, and the object's app.kubernetes.io/name. */}}
 {{- define "flinkmm2.labels" -}}
-app.kubernetes.io/name: {{ . }}
-app.kubernetes.io/part-of: flink-mm2
+{{- $root := first . }}
+{{- $labels := dict "app.kubernetes.io/name" (last .) "app.kubernetes.io/part-of" "flink-mm2" "app.kubernetes.io/instance" $root.Release.Name
+  "app.kubernetes.io/managed-by" $root.Release.Service "app.kubernetes.io/version" ($root.Chart.AppVersion | replace "+" "_")
+  "helm.sh/chart" (printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_") }}
+{{- merge $labels ($root.Values.commonLabels | default dict) | toYaml }}
+{{- end }}
+
+{{/*
+The labels of a pod. The arguments are the root, the values jobs or workers, and the pod's own labels.
+They have no version, so that a new chart alone replaces no pod.
+*/}}
+{{- define "flinkmm2.podLabels" -}}
+{{- $labels := merge (dict "app.kubernetes.io/part-of" "flink-mm2") (last .) }}
+{{- merge $labels ((index . 1).podLabels | default dict) ((first .).Values.commonLabels | default dict) | toYaml }}
 {{- end }}
 
 {{- define "flinkmm2.groupId" -}}
-{{ .Values.workers.groupId | default (print .Values.name "-connect") }}
+{{ .Values.workers.groupId | default (print (include "flinkmm2.name" .) "-connect") }}
 {{- end }}
 
 {{- define "flinkmm2.bootstrap" -}}
@@ -19,14 +40,17 @@ app.kubernetes.io/part-of: flink-mm2
 {{ end }}
 {{- end }}
 
-{{/* Fails if a setting has a plaintext secret, which would reach annotations and ConfigMaps. The argument is the values. */}}
+{{/* Fails if a setting has a plaintext secret, which would reach annotations and ConfigMaps. The arguments are the values' path, and the values. */}}
 {{- define "flinkmm2.refuseSecrets" -}}
+{{- $path := first . }}
+{{- $v := last . }}
 {{- $secret := `(?i)(password|passphrase|secret|token|keystore\.key|user\.info|(api|access|private)[._-]?key)["']?[ \t]*[=:][ \t]*\\*["']?[^"'\\\s]|://[^/\s:@]+:[^/\s'@]+@` }}
-{{- range $name, $settings := dict "source.security" .source.security "target.security" .target.security "workers.properties" .workers.properties
-  "generate.sourceSecurity" .generate.sourceSecurity "generate.targetSecurity" .generate.targetSecurity "connector.config" .connector.config "connector.file" .connector.file }}
+{{- range $name, $settings := dict "source.security" ($v.source).security "target.security" ($v.target).security "workers.properties" ($v.workers).properties
+  "generate.sourceSecurity" ($v.generate).sourceSecurity "generate.targetSecurity" ($v.generate).targetSecurity
+  "connector.config" ($v.connector).config "connector.file" ($v.connector).file }}
   {{- $text := kindIs "string" $settings | ternary $settings (toJson $settings) }}
   {{- if regexReplaceAll `\$\{[^}:]+:[^}]*\}` $text "''" | regexMatch $secret }}
-    {{- fail (printf "%s contains a plaintext secret: replace it with ${env:MM2_NAME}, and set that variable from a Secret in jobs.env and workers.env" $name) }}
+    {{- fail (printf "%s%s contains a plaintext secret: replace it with ${env:MM2_NAME}, and set that variable from a Secret in jobs.env and workers.env" $path $name) }}
   {{- end }}
 {{- end }}
 {{- end }}
@@ -37,7 +61,7 @@ source: {variable: MM2_SOURCE_SASL_JAAS_CONFIG, key: source-sasl-jaas-config}
 target: {variable: CONNECT_SASL_JAAS_CONFIG, key: sasl-jaas-config}
 {{- end }}
 
-{{/* The security settings of source and target, with the login and the CA, as JSON. */}}
+{{/* The security settings of source and target, with the login and the CA, as JSON. The argument has the values in .Values. */}}
 {{- define "flinkmm2.security" -}}
 {{- $all := dict }}
 {{- range $side, $login := include "flinkmm2.logins" . | fromYaml }}
@@ -106,49 +130,45 @@ name: {{ regexReplaceAll "-(connect|mirrormaker2)-api$" $service "" | quote }}
 pods: {{ trimSuffix "-api" $service | quote }}
 {{- end }}
 
-{{/* The settings that every pod shares. The arguments are the root, and jobs or workers. */}}
+{{/* The settings that every pod shares. The arguments are the root, the values jobs or workers, and the pod's own affinity as JSON. */}}
 {{- define "flinkmm2.pod" -}}
+{{- $root := first . }}
+{{- $values := index . 1 }}
+{{- $security := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- /* OpenShift assigns these ids, and refuses a pod that chooses its own. */}}
+{{- if not ($root.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+  {{- $_ := merge $security (dict "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001) }}
+{{- end -}}
 enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 10001
-  runAsGroup: 10001
-  fsGroup: 10001
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
-{{- with (first .).Values.images.pullSecrets }}
+securityContext: {{ $values.podSecurityContext | default $security | toJson }}
+{{- with $root.Values.images.pullSecrets }}
 imagePullSecrets:
 {{- range . }}
   - name: {{ quote . }}
 {{- end }}
 {{- end }}
-{{- with (last .).nodeSelector }}
-nodeSelector: {{ toJson . }}
+{{- with mergeOverwrite (last . | fromJson) ($values.affinity | default dict) }}
+affinity: {{ toJson . }}
 {{- end }}
-{{- with (last .).tolerations }}
-tolerations: {{ toJson . }}
+{{- range $key := list "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $values $key }}
+{{ $key }}: {{ toJson . }}
+{{- end }}
 {{- end }}
 {{- end }}
 
+{{/* The argument is the values jobs or workers. */}}
 {{- define "flinkmm2.containerSecurity" -}}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
+{{- $default := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
+securityContext: {{ .securityContext | default $default | toJson }}
 {{- end }}
 
 {{- define "flinkmm2.claim" -}}
-{{ .Values.state.existingClaim | default (print .Values.name "-migration-state") }}
+{{ .Values.state.existingClaim | default (print (include "flinkmm2.name" .) "-migration-state") }}
 {{- end }}
 
-{{/* A ReadWriteOnce volume attaches to one node at a time. On another node, a rollback would wait until follow ends. */}}
+{{/* The affinity of a pod with the volume, as JSON. A ReadWriteOnce volume attaches to one node at a time. */}}
 {{- define "flinkmm2.nearVolume" -}}
-{{- if eq .Values.state.accessMode "ReadWriteOnce" -}}
-affinity:
-  podAffinity:
-    requiredDuringSchedulingIgnoredDuringExecution:
-      - topologyKey: kubernetes.io/hostname
-        labelSelector:
-          matchLabels: {flink-mm2/volume: {{ .Values.name }}}
-{{- end }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (dict "flink-mm2/volume" (include "flinkmm2.name" .))) }}
+{{- eq .Values.state.accessMode "ReadWriteOnce" | ternary (dict "podAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term))) dict | toJson }}
 {{- end }}

@@ -6,8 +6,11 @@ metadata:
   name: {{ $job.name }}
   namespace: {{ quote $.Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" (print $.Values.name "-migration") | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ (print (include "flinkmm2.name" $) "-migration")) | nindent 4 }}
     flink-mm2/step: {{ quote $job.step }}
+    {{- with $job.migration }}
+    flink-mm2/migration: {{ quote . }}
+    {{- end }}
 spec:
-  {{- include "flinkmm2.jobSpec" (list $ $job) | nindent 2 }}
+  {{- $job.spec | nindent 2 }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- if .Values.metrics.enabled }}
-{{- $name := .Values.name }}
+{{- $name := include "flinkmm2.name" . }}
 {{- $namespace := .Release.Namespace }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -32,7 +32,7 @@ spec:
 {{- $dashboardLabels := dig "dashboardLabels" dict .Values.metrics | default (dict "grafana_dashboard" "1") }}
 {{- $parts := list }}
 {{- if .Values.workers.enabled }}{{ $parts = append $parts "workers" }}{{ end }}
-{{- if .Values.follow }}{{ $parts = append $parts "watcher" }}{{ end }}
+{{- if include "flinkmm2.watches" . }}{{ $parts = append $parts "watcher" }}{{ end }}
 {{- /* Some collectors install only the monitors' resources. helm template knows no resources, and renders the rules. */}}
 {{- $apis := .Capabilities.APIVersions }}
 {{- $onlyMonitors := and ($apis.Has "monitoring.coreos.com/v1/PodMonitor") (not ($apis.Has "monitoring.coreos.com/v1/PrometheusRule")) }}
@@ -68,7 +68,7 @@ data:
 {{- define "flinkmm2.monitoringMetadata" -}}
 {{- $root := first . }}
 {{- $name := index . 1 }}
-{{- $labels := include "flinkmm2.labels" $name | fromYaml }}
+{{- $labels := include "flinkmm2.labels" (list $root $name) | fromYaml }}
 {{- range $key, $value := last . }}
   {{- if not (kindIs "invalid" $value) }}{{ $_ := set $labels $key (toString $value) }}{{ end }}
 {{- end -}}

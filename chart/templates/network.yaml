@@ -1,55 +1,63 @@
+{{- $name := include "flinkmm2.name" . }}
 {{- $n := .Values.networkPolicy }}
-{{- $workers := dict "podSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (print .Values.name "-connect"))) }}
-{{- $jobs := dict "podSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (print .Values.name "-migration"))) }}
+{{- $workers := dict "podSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (print $name "-connect"))) }}
+{{- $jobs := dict "podSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (print $name "-migration"))) }}
 {{- $strimzi := dict }}
 {{- $strimziNamespace := "" }}
-{{- with .Values.connector.resource }}
-  {{- $strimziNamespace = splitList "/" . | first }}
-  {{- $strimzi = dict "matchLabels" (dict "strimzi.io/name" (include "flinkmm2.strimzi" $ | fromYaml).pods) }}
+{{- range include "flinkmm2.migrations" . | fromJson }}
+  {{- with .connector.resource }}
+    {{- $strimziNamespace = splitList "/" . | first }}
+    {{- $strimzi = dict "matchLabels" (dict "strimzi.io/name" (include "flinkmm2.strimzi" $ | fromYaml).pods) }}
+  {{- end }}
 {{- end }}
 {{- if $n.enabled }}
-{{- if not (and $n.brokers $n.jobs) }}
-  {{- fail "networkPolicy.brokers and networkPolicy.jobs: give the egress rules, as values-production.yaml does" }}
+{{- $egress := dig "egress" true $n }}
+{{- if and $egress (not (and $n.brokers $n.jobs)) }}
+  {{- fail "networkPolicy.brokers and networkPolicy.jobs: give the egress rules, as values-production.yaml does, or set networkPolicy.egress to false" }}
 {{- end }}
 {{- if .Values.workers.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Values.name }}-connect
+  name: {{ $name }}-connect
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" (print .Values.name "-connect") | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ (print $name "-connect")) | nindent 4 }}
 spec:
   podSelector: {{ toJson $workers.podSelector }}
-  policyTypes: [Ingress, Egress]
+  policyTypes: [Ingress{{ if $egress }}, Egress{{ end }}]
   ingress:
-    - from: {{ list $workers $jobs | toJson }}
+    - from: {{ concat (list $workers $jobs) ($n.clients | default list) | toJson }}
       ports: [{protocol: TCP, port: 8088}]
     {{- if .Values.metrics.enabled }}
     - from: {{ toJson $n.prometheus }}
       ports: [{protocol: TCP, port: 18088}]
     {{- end }}
+  {{- if $egress }}
   egress:
     - to: {{ toJson $n.dns }}
       ports: [{protocol: UDP, port: 53}, {protocol: TCP, port: 53}]
     - to: [{{ toJson $workers }}]
       ports: [{protocol: TCP, port: 8088}]
     {{- toYaml $n.brokers | nindent 4 }}
+  {{- end }}
 {{- end }}
+{{- if include "flinkmm2.migrates" . }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Values.name }}-migration
+  name: {{ $name }}-migration
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" (print .Values.name "-migration") | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ (print $name "-migration")) | nindent 4 }}
 spec:
   podSelector: {{ toJson $jobs.podSelector }}
-  policyTypes: [Ingress, Egress]
+  policyTypes: [Ingress{{ if $egress }}, Egress{{ end }}]
   ingress:
     - from: {{ toJson $n.prometheus }}
       ports: [{protocol: TCP, port: 9464}]
+  {{- if $egress }}
   egress:
     - to: {{ toJson $n.dns }}
       ports: [{protocol: UDP, port: 53}, {protocol: TCP, port: 53}]
@@ -64,6 +72,8 @@ spec:
       ports: [{protocol: TCP, port: 8083}]
     {{- end }}
     {{- concat $n.brokers $n.jobs | toYaml | nindent 4 }}
+  {{- end }}
+{{- end }}
 {{- end }}
 {{- if and $strimzi $n.strimzi }}
 ---
@@ -71,10 +81,10 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Values.name }}-migration-{{ .Release.Namespace }}-connector
+  name: {{ $name }}-migration-{{ .Release.Namespace }}-connector
   namespace: {{ quote $strimziNamespace }}
   labels:
-    {{- include "flinkmm2.labels" (print .Values.name "-migration") | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ (print $name "-migration")) | nindent 4 }}
 spec:
   podSelector: {{ toJson $strimzi }}
   policyTypes: [Ingress]

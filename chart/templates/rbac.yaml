@@ -1,31 +1,37 @@
-{{- $account := print .Values.name "-migration" }}
-{{- /* RBAC cannot restrict create to a name. */}}
-{{- $roles := list (dict "name" $account "namespace" .Release.Namespace "rules" (list
-  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "create"))
-  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "resourceNames" (list (print $account "-lock")) "verbs" (list "get" "update")))) }}
-{{- range $section, $group := dict "flink" "flink.apache.org" "connector" "kafka.strimzi.io" }}
-  {{- with (get $.Values $section | default dict).resource }}
-    {{- $ref := splitList "/" . }}
-    {{- $kind := index $ref 1 }}
-    {{- $rules := list (dict "apiGroups" (list $group) "resources" (list (print $kind "s")) "resourceNames" (list (last $ref)) "verbs" (list "get" "patch")) }}
-    {{- if eq $kind "kafkaconnector" }}
-      {{- $cluster := (include "flinkmm2.strimzi" $ | fromYaml).name }}
-      {{- $rules = append $rules (dict "apiGroups" (list $group) "resources" (list "kafkaconnects") "resourceNames" (list $cluster) "verbs" (list "get")) }}
+{{- if include "flinkmm2.migrates" . }}
+{{- $account := print (include "flinkmm2.name" .) "-migration" }}
+{{- $leases := list }}
+{{- $roles := list }}
+{{- range $m := include "flinkmm2.migrations" . | fromJson }}
+  {{- $leases = append $leases (print $account "-lock" $m.suffix) }}
+  {{- range $section, $group := dict "flink" "flink.apache.org" "connector" "kafka.strimzi.io" }}
+    {{- with (get $m $section | default dict).resource }}
+      {{- $ref := splitList "/" . }}
+      {{- $kind := index $ref 1 }}
+      {{- $rules := list (dict "apiGroups" (list $group) "resources" (list (print $kind "s")) "resourceNames" (list (last $ref)) "verbs" (list "get" "patch")) }}
+      {{- if eq $kind "kafkaconnector" }}
+        {{- $cluster := (include "flinkmm2.strimzi" $ | fromYaml).name }}
+        {{- $rules = append $rules (dict "apiGroups" (list $group) "resources" (list "kafkaconnects") "resourceNames" (list $cluster) "verbs" (list "get")) }}
+      {{- end }}
+      {{- $roles = append $roles (dict "name" (printf "%s-%s-%s%s" $account $.Release.Namespace $section $m.suffix) "namespace" (first $ref) "rules" $rules) }}
     {{- end }}
-    {{- $roles = append $roles (dict "name" (printf "%s-%s-%s" $account $.Release.Namespace $section) "namespace" (first $ref) "rules" $rules) }}
   {{- end }}
 {{- end }}
+{{- /* RBAC cannot restrict create to a name. */}}
+{{- $roles = prepend $roles (dict "name" $account "namespace" .Release.Namespace "rules" (list
+  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "create"))
+  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "resourceNames" $leases "verbs" (list "get" "update")))) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $account }}
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" $account | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $account) | nindent 4 }}
   {{- with .Values.jobs.serviceAccountAnnotations }}
   annotations: {{ toJson . }}
   {{- end }}
-automountServiceAccountToken: false # the Jobs enable the token themselves
+automountServiceAccountToken: false # the pods enable the token themselves
 {{- range $roles }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -34,7 +40,7 @@ metadata:
   name: {{ .name }}
   namespace: {{ quote .namespace }}
   labels:
-    {{- include "flinkmm2.labels" $account | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $account) | nindent 4 }}
 rules:
   {{- toYaml .rules | nindent 2 }}
 ---
@@ -44,8 +50,9 @@ metadata:
   name: {{ .name }}
   namespace: {{ quote .namespace }}
   labels:
-    {{- include "flinkmm2.labels" $account | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $account) | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .name }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote $.Release.Namespace }}}
+{{- end }}
 {{- end }}

@@ -1,11 +1,12 @@
-{{- if not .Values.state.existingClaim }}
+{{- $name := include "flinkmm2.name" . }}
+{{- if and (include "flinkmm2.migrates" .) (not .Values.state.existingClaim) }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ include "flinkmm2.claim" . }}
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" (print .Values.name "-migration") | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ (print $name "-migration")) | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
@@ -23,24 +24,26 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Values.name }}-files
+  name: {{ $name }}-files
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" (print .Values.name "-files") | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ (print $name "-files")) | nindent 4 }}
 spec:
-  serviceName: {{ .Values.name }}-files
+  serviceName: {{ $name }}-files
   selector:
-    matchLabels: {app.kubernetes.io/name: {{ .Values.name }}-files}
+    matchLabels: {app.kubernetes.io/name: {{ $name }}-files}
   template:
     metadata:
       labels:
-        {{- include "flinkmm2.labels" (print .Values.name "-files") | nindent 8 }}
-        flink-mm2/volume: {{ .Values.name }}
+        {{- $labels := dict "app.kubernetes.io/name" (print $name "-files") "app.kubernetes.io/instance" .Release.Name "flink-mm2/volume" $name }}
+        {{- include "flinkmm2.podLabels" (list . .Values.jobs $labels) | nindent 8 }}
+      {{- with .Values.jobs.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 1 # sleep ignores SIGTERM when it is the first process
-      {{- include "flinkmm2.pod" (list . .Values.jobs) | nindent 6 }}
-      {{- include "flinkmm2.nearVolume" . | nindent 6 }}
+      {{- include "flinkmm2.pod" (list . .Values.jobs (include "flinkmm2.nearVolume" .)) | nindent 6 }}
       containers:
         - name: files
           image: {{ required "images.worker: files needs an image with sleep and tar, such as busybox" .Values.images.worker | quote }}
@@ -48,7 +51,7 @@ spec:
           resources:
             requests: {cpu: 10m, memory: 32Mi}
             limits: {memory: 128Mi}
-          {{- include "flinkmm2.containerSecurity" . | nindent 10 }}
+          {{- include "flinkmm2.containerSecurity" .Values.jobs | nindent 10 }}
           volumeMounts:
             - {name: state, mountPath: /state, readOnly: true}
       volumes:

@@ -1,6 +1,6 @@
 {{- if .Values.workers.enabled }}
 {{- $w := .Values.workers }}
-{{- $name := print .Values.name "-connect" }}
+{{- $name := print (include "flinkmm2.name" $) "-connect" }}
 {{- $tls := $w.tls.secret }}
 {{- $group := include "flinkmm2.groupId" . }}
 {{- $settings := include "flinkmm2.workerSettings" . | fromJson }}
@@ -9,16 +9,19 @@
   "CONNECT_STATUS_STORAGE_TOPIC" (print $group "-status") "CONNECT_REST_PORT" "8088"
   "CONNECT_PROPERTIES" "/etc/mm2/config/connect-mm2.properties" }}
 {{- if .Values.metrics.enabled }}{{ $_ := set $env "JMX_EXPORTER_PORT" "18088" }}{{ end }}
-{{- /* The tasks of a worker that leaves wait for the rebalance delay. A first install replaces no worker. */}}
+{{- /* The tasks of a worker that leaves wait for the rebalance delay. */}}
 {{- $ready := add (div (get $settings "scheduled.rebalance.max.delay.ms" | int) 1000) 10 }}
-{{- if not (kindIs "string" $w.minReadySeconds) }}{{ $ready = int $w.minReadySeconds }}{{ else if .Release.IsInstall }}{{ $ready = 0 }}{{ end }}
+{{- if not (kindIs "string" $w.minReadySeconds) }}{{ $ready = int $w.minReadySeconds }}{{ end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" $name | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $name) | nindent 4 }}
+  {{- with $w.serviceAccountAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -27,7 +30,7 @@ metadata:
   name: {{ $name }}
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" $name | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $name) | nindent 4 }}
 data:
   {{- toYaml $env | nindent 2 }}
 ---
@@ -37,7 +40,7 @@ metadata:
   name: {{ $name }}-properties
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" $name | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $name) | nindent 4 }}
 data:
   connect-mm2.properties: |
     {{- include "flinkmm2.properties" $settings | trim | nindent 4 }}
@@ -49,7 +52,7 @@ metadata:
   name: {{ $name }}
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" $name | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $name) | nindent 4 }}
 spec:
   selector: {app.kubernetes.io/name: {{ $name }}}
   ports:
@@ -66,7 +69,7 @@ metadata:
   name: {{ $name }}-workers
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" (print $name "-workers") | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ (print $name "-workers")) | nindent 4 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -81,7 +84,7 @@ metadata:
   name: {{ $name }}
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" $name | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $name) | nindent 4 }}
 spec:
   maxUnavailable: 1
   selector:
@@ -93,7 +96,7 @@ metadata:
   name: {{ $name }}
   namespace: {{ quote .Release.Namespace }}
   labels:
-    {{- include "flinkmm2.labels" $name | nindent 4 }}
+    {{- include "flinkmm2.labels" (list $ $name) | nindent 4 }}
 spec:
   replicas: {{ int $w.replicas }}
   minReadySeconds: {{ $ready }}
@@ -113,28 +116,24 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "flinkmm2.labels" $name | nindent 8 }}
+        {{- /* Workers with a top-level job may come from a chart without this label. Adding it would replace them, perhaps during a cutover. */}}
+        {{- $labels := dict "app.kubernetes.io/name" $name }}
+        {{- if not (include "flinkmm2.hasTopLevelJob" .) }}{{ $_ := set $labels "app.kubernetes.io/instance" .Release.Name }}{{ end }}
+        {{- include "flinkmm2.podLabels" (list . $w $labels) | nindent 8 }}
       annotations:
         flink-mm2/settings: {{ list $env $settings | toJson | sha256sum | quote }} # a change replaces the workers
+        {{- with $w.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 150 # see "Stopping" in docker/mm2/README.md
-      {{- include "flinkmm2.pod" (list . $w) | nindent 6 }}
-      affinity:
-        podAntiAffinity:
-          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" $name)) }}
-          {{- if eq $w.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
-          {{- end }}
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {app.kubernetes.io/name: {{ $name }}}
+      {{- $selector := dict "matchLabels" (dict "app.kubernetes.io/name" $name) }}
+      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
+      {{- $apart := dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term)) }}
+      {{- if eq $w.antiAffinity "required" }}{{ $apart = dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term) }}{{ end }}
+      {{- include "flinkmm2.pod" (list . $w (dict "podAntiAffinity" $apart | toJson)) | nindent 6 }}
+      {{- $zones := dict "topologyKey" "topology.kubernetes.io/zone" "maxSkew" 1 "whenUnsatisfiable" "ScheduleAnyway" "labelSelector" $selector }}
+      topologySpreadConstraints: {{ $w.topologySpreadConstraints | default (list $zones) | toJson }}
       containers:
         - name: worker
           image: {{ quote .Values.images.worker }}
@@ -168,7 +167,7 @@ spec:
           readinessProbe: {httpGet: {{ toJson $get }}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 3}
           livenessProbe: {httpGet: {{ toJson $get }}, periodSeconds: 20, timeoutSeconds: 10, failureThreshold: 6}
           resources: {{ toJson $w.resources }}
-          {{- include "flinkmm2.containerSecurity" . | nindent 10 }}
+          {{- include "flinkmm2.containerSecurity" $w | nindent 10 }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
             - {name: properties, mountPath: /etc/mm2/config, readOnly: true}

@@ -1,0 +1,117 @@
+{{/* Not empty if the top level of the values describes a migration, and not only what the entries of migrations inherit. */}}
+{{- define "flinkmm2.hasTopLevelJob" -}}
+{{- $v := .Values }}
+{{- $isUnnamed := and (kindIs "invalid" $v.flink) (or $v.approve $v.step (not $v.migrations)) }}
+{{- if or ($v.flink).job ($v.flink).resource $isUnnamed }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the release has a migration. */}}
+{{- define "flinkmm2.migrates" -}}
+{{- if or .Values.migrations (include "flinkmm2.hasTopLevelJob" .) }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the release has the watching process. */}}
+{{- define "flinkmm2.watches" -}}
+{{- $follow := kindIs "bool" .Values.follow | ternary .Values.follow .Values.migrations }}
+{{- if and $follow (include "flinkmm2.migrates" .) }}true{{ end }}
+{{- end }}
+
+{{/*
+The values of each migration by its name, with what it inherits, as JSON. That of the top level has the name "migration".
+Each also has "suffix" for the names of its objects, "prefix" for those of its files, and "flinkJob", which siblings share.
+*/}}
+{{- define "flinkmm2.migrations" -}}
+{{- $v := .Values }}
+{{- include "flinkmm2.refuseSecrets" (list "" $v) }}
+{{- $all := dict }}
+{{- if include "flinkmm2.hasTopLevelJob" . }}
+  {{- $_ := set $all "migration" (merge (dict "suffix" "" "prefix" "") (omit $v "migrations")) }}
+{{- else }}
+  {{- range $key, $value := dict "approve" $v.approve "accept" $v.accept "acceptance" $v.acceptance "topics" $v.topics "rename" $v.rename "positions" $v.positions
+    "flink.name" ($v.flink).name "connector.name" $v.connector.name "connector.file" $v.connector.file "connector.resource" $v.connector.resource
+    "generate.topicPattern" $v.generate.topicPattern "generate.savepoint" $v.generate.savepoint "step" (and (not $v.migrations) $v.step) }}
+    {{- if $value }}{{ fail (printf "%s concerns one migration: move it to migrations.NAME.%s" $key $key) }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- $inherited := pick $v "source" "target" "connect" "attest" "window" "boundary" "within" }}
+{{- $_ := set $inherited "generate" (omit $v.generate "topicPattern" "savepoint") }}
+{{- $_ := set $inherited "attest" (pick $v.attest "by" "autoRestartOff" "isolation" "maxDuplicates" "rollbackWindow") }}
+{{- range $name, $own := $v.migrations }}
+  {{- $path := printf "migrations.%s." $name }}
+  {{- include "flinkmm2.refuseSecrets" (list $path $own) }}
+  {{- $m := deepCopy $inherited }}
+  {{- /* Without a Flink job, as after its cluster is gone, the migration must not inherit an address. */}}
+  {{- if $own.flink }}{{ $_ := set $m "flink" (omit ($v.flink | default dict) "job" "name" "resource" (empty $own.flink.resource | ternary "" "rest")) }}{{ end }}
+  {{- $_ := set $m "connector" (($own.connector).file | empty | ternary (pick $v.connector "config") dict | deepCopy) }}
+  {{- if not ($own.connector).resource }}{{ $_ := set $m.connector "name" $name }}{{ end }}
+  {{- $m = mergeOverwrite $m (deepCopy $own) (dict "suffix" (print "-" $name) "prefix" (print $name ".") "state" (dict "dir" (printf "/state/migrations/%s/state" $name))) }}
+  {{- $isByREST := and $m.flink (not ($m.flink).resource) }}
+  {{- range $key, $isGiven := dict "source.bootstrap" $m.source.bootstrap "attest.by" $m.attest.by "attest.isolation" $m.attest.isolation "attest.maxDuplicates" $m.attest.maxDuplicates
+    "attest.autoRestartOff" (or (not $isByREST) $m.attest.autoRestartOff) "flink.rest" (or (not $isByREST) $m.flink.rest) }}
+    {{- if not $isGiven }}{{ fail (printf "%s%s: missing: set it there, or at the top level for all migrations" $path $key) }}{{ end }}
+  {{- end }}
+  {{- if and $isByREST (not $m.flink.job) }}{{ fail (printf "%sflink.job: missing: the name or the id of the Flink job" $path) }}{{ end }}
+  {{- if and $m.connector.resource $v.workers.enabled }}{{ fail (printf "%sconnector.resource: Strimzi has its own workers: set workers.enabled to false, and set connect.urls" $path) }}{{ end }}
+  {{- $login := (include "flinkmm2.logins" $ | fromYaml).source.variable }}
+  {{- $needsLogin := include "flinkmm2.security" (dict "Values" (merge (pick $v "caSecret") $m)) | contains $login }}
+  {{- if and $needsLogin (include "flinkmm2.security" $ | contains $login | not) }}
+    {{- fail (printf "%ssource.security: only the top level takes its login from authSecret: add sasl.jaas.config: ${env:MM2_NAME}, and set that variable in jobs.env and workers.env" $path) }}
+  {{- end }}
+  {{- $_ := set $all $name $m }}
+{{- end }}
+{{- range $name, $m := $all }}
+  {{- $_ := set $m "flinkJob" (($m.flink).resource | default (empty $m.flink | ternary $name (print ($m.flink).rest " " ($m.flink).job))) }}
+{{- end }}
+{{- toJson $all }}
+{{- end }}
+
+{{/* The files in /work for some migrations, as JSON. The arguments are the root, and a part of flinkmm2.migrations. */}}
+{{- define "flinkmm2.files" -}}
+{{- $root := first . }}
+{{- $v := $root.Values }}
+{{- $name := include "flinkmm2.name" $root }}
+{{- $connect := deepCopy $v.connect }}
+{{- $group := include "flinkmm2.groupId" $root }}
+{{- if $v.workers.enabled }}
+  {{- $_ := set $connect "urls" (list (printf "http%s://%s-connect.%s.svc:8088" (empty $v.workers.tls.secret | ternary "" "s") $name $root.Release.Namespace)) }}
+  {{- $_ := set $connect "topics" (dict "config" (print $group "-configs") "offset" (print $group "-offsets") "status" (print $group "-status")) }}
+  {{- $_ := merge $connect (dict "flushTimeout" (printf "%dms" (get (include "flinkmm2.workerSettings" $root | fromJson) "offset.flush.timeout.ms" | int))) }}
+  {{- if and $v.workers.tls.secret $v.caSecret }}{{ $_ := merge $connect (dict "caFile" "/etc/mm2/tls/ca.crt") }}{{ end }}
+{{- end }}
+{{- $files := dict }}
+{{- range $migration, $m := last . }}
+  {{- $file := dict "connect" $connect }}
+  {{- range list "flink" "attest" "accept" "acceptance" "topics" "rename" "boundary" "window" }}
+    {{- if get $m . }}{{ $_ := set $file . (get $m .) }}{{ end }}
+  {{- end }}
+  {{- $generate := deepCopy $m.generate }}
+  {{- range $side, $settings := include "flinkmm2.security" (dict "Values" (merge (pick $v "caSecret") $m)) | fromJson }}
+    {{- $cluster := dict "bootstrap" (include "flinkmm2.bootstrap" (get $m $side)) }}
+    {{- $isOwn := ne (get $m $side | toJson) (get $v $side | toJson) }}
+    {{- if and $v.jobs.clientsSecret (not $isOwn) }}
+      {{- $_ := set $cluster "properties" (printf "/clients/%s.properties" $side) }}
+    {{- else if $settings }}
+      {{- $properties := print ($isOwn | ternary $m.prefix "") $side ".properties" }}
+      {{- $_ := set $files $properties (include "flinkmm2.properties" $settings) }}
+      {{- $_ := set $cluster "properties" (print "/work/" $properties) }}
+    {{- end }}
+    {{- $_ := set $file $side $cluster }}
+    {{- if and $settings $v.workers.enabled }}
+      {{- $_ := merge $generate (dict (print $side "Security") $settings) }}
+    {{- end }}
+  {{- end }}
+  {{- if $v.workers.enabled }}{{ $_ := set $file "workers" (dict "group" $group "count" $v.workers.replicas) }}{{ end }}
+  {{- $connector := deepCopy $m.connector }}
+  {{- with $connector.file }}
+    {{- $_ := set $files (print $m.prefix "connector.json") . }}
+    {{- $_ := set $connector "file" (print "/work/" $m.prefix "connector.json") }}
+  {{- end }}
+  {{- $_ := set $file "connector" $connector }}
+  {{- $_ := set $file "generate" $generate }}
+  {{- $_ := set $file "positions" (merge (dict) ($m.positions | default dict) (dict "from" "savepoint")) }}
+  {{- $_ := set $file "state" (dict "dir" $m.state.dir) }}
+  {{- $_ := set $file "lock" (dict "lease" (printf "%s/%s-migration-lock%s" $root.Release.Namespace $name $m.suffix)) }}
+  {{- $_ := set $files (print $migration ".yaml") (toPrettyJson $file) }}
+{{- end }}
+{{- toJson $files }}
+{{- end }}
