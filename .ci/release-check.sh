@@ -20,6 +20,7 @@ for tool in "${pinned[@]%=*}"; do
   micromamba create -q -y -p "$tools" -c conda-forge "${pinned[@]}" 2>&1 | .ci/without-addresses.sh ||
     fail "the tools could not be installed"
 done
+command -v helm >/dev/null || PATH=$PATH:$(.ci/kubernetes-tools.sh)
 
 echo "-- goreleaser check"
 goreleaser check "$config"
@@ -41,6 +42,7 @@ fi
 
 echo "-- artifacts"
 cd dist
+cp ../.cache/release/flinkmm2-*.tgz . # goreleaser uploads the chart from there
 if command -v sha256sum >/dev/null; then sha256sum -c checksums.txt; else shasum -a 256 -c checksums.txt; fi
 version=$(sed -E 's/.*"version":"([^"]+)".*/\1/' metadata.json)
 for target in "${targets[@]}"; do
@@ -59,4 +61,16 @@ for file in LICENSE THIRD_PARTY_LICENSES migration.sample.yaml runbook man/man1/
 done
 "$work/flinkmm2" version | tee "$work/version"
 grep -q "^flinkmm2  *v$version\$" "$work/version" || fail "the binary does not call itself v$version"
+
+echo "-- chart"
+chart=flinkmm2-$version.tgz
+grep -q " $chart\$" checksums.txt || fail "checksums.txt lacks $chart"
+helm show chart "$chart" >"$work/Chart.yaml"
+for field in version appVersion; do
+  grep -qxF "$field: $version" "$work/Chart.yaml" || fail "the $field of $chart is not $version"
+done
+image=$(sed -nE "s/^  - name_template: (.+):\{\{ \.Version \}\}\$/\1:$version/p" "../$config")
+helm template mm2 "$chart" --kube-version 1.34.0 -f ../chart/values-example.yaml --set images.runbook=,metrics.enabled=true >"$work/objects.yaml"
+grep -qF "image: \"$image\"" "$work/objects.yaml" || fail "the default image of $chart is not the one that $config pushes, $image"
+grep -q 'alert: ' "$work/objects.yaml" || fail "$chart has no alert rules"
 echo "ok: ${targets[*]}"

@@ -1,11 +1,15 @@
 #!/usr/bin/env bash
-# release-files.sh VERSION COMMIT-TIME: generate into .cache/release what an archive holds beside the binary. goreleaser runs it.
+# release-files.sh VERSION COMMIT-TIME: generate into .cache/release the packaged chart, and what an archive holds beside the
+# binary. goreleaser runs it.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 (($# == 2)) || { echo "usage: release-files.sh VERSION COMMIT-TIME" >&2; exit 2; }
 out=$PWD/.cache/release
 rm -rf "$out"
 mkdir -p "$out/completions"
+# appVersion is the tag of the chart's default image, which has no "v".
+helm package chart --version "${1#v}" --app-version "${1#v}" --destination "$out"
+
 export CGO_ENABLED=0
 go build -C cmd/flinkmm2 -trimpath -ldflags "-s -w -X main.releaseVersion=$1 -X main.releaseCommitted=$2" -o "$out/flinkmm2" .
 "$out/flinkmm2" manual --quiet --man "$out/man1"

@@ -46,6 +46,8 @@ archives:
 
 checksum:
   name_template: checksums.txt
+  extra_files: &chart
+    - glob: .cache/release/flinkmm2-{{ .Version }}.tgz
 
 sboms:
   - artifacts: archive
@@ -74,7 +76,7 @@ dockers:
       - --build-arg=REVISION={{ .FullCommit }}
       - --build-arg=CREATED={{ .CommitDate }}
 
-# There is no "latest": the steps of one migration should run the same version.
+# There is no "latest": the steps of one migration should run the same version. The chart's default image has this tag.
 docker_manifests:
   - name_template: ghcr.io/flinkmm2/runbook:{{ .Version }}
     image_templates:
@@ -88,4 +90,5 @@ release:
   github: {owner: flinkmm2, name: flinkmm2}
   draft: true
   prerelease: auto
+  extra_files: *chart
   header: See the [changelog](https://github.com/flinkmm2/flinkmm2/blob/{{ .Tag }}/CHANGELOG.md).

@@ -40,3 +40,5 @@ jobs:
           GORELEASER_CURRENT_TAG: ${{ github.ref_name }}
           # An attestation turns an image into a list, which docker manifest does not join.
           BUILDX_NO_DEFAULT_ATTESTATIONS: "1"
+      # The runner has Helm, which uses Docker's login.
+      - run: helm push .cache/release/flinkmm2-*.tgz oci://ghcr.io/flinkmm2/charts
