@@ -19,7 +19,7 @@ import (
 
 // monitored returns the arguments for a release named "dr" with metrics, workers and a watcher, with some changes.
 func monitored(changes ...string) []string {
-	return example(append([]string{"name=dr,metrics.enabled=true,follow=true," + approval}, changes...)...)
+	return example(append([]string{"name=dr,metrics.enabled=true,follow=true"}, changes...)...)
 }
 
 // ruleTests returns the tests of examples/monitoring, with the series and the alerts of the release of that namespace and name.
@@ -114,6 +114,36 @@ func TestRules_ExistOnlyForWhatTheReleaseRuns(t *testing.T) {
 				t.Errorf("%v: %s runs: %t, but has rules: %t", args, job, runs[job], got)
 			}
 		}
+	}
+}
+
+func TestMonitoring_ValuesChooseTheObjects(t *testing.T) {
+	t.Parallel()
+	const monitors = "--api-versions=monitoring.coreos.com/v1/PodMonitor"
+	for name, c := range map[string]struct {
+		args             []string
+		rules, dashboard bool
+	}{
+		"no metrics":        {monitored("metrics.enabled=false"), false, false},
+		"released values":   {monitored("metrics.rules=null,metrics.dashboard=null,metrics.dashboardLabels=null"), true, true},
+		"no rules":          {monitored("metrics.rules=false"), false, true},
+		"no dashboard":      {monitored("metrics.dashboard=false"), true, false},
+		"all resources":     {append(monitored(), monitors, "--api-versions=monitoring.coreos.com/v1/PrometheusRule"), true, true},
+		"only the monitors": {append(monitored(), monitors), false, true},
+	} {
+		all := render(t, c.args...)
+		rules := len(of[*monitoring.PrometheusRule](all)) > 0
+		dashboard := slices.ContainsFunc(of[*core.ConfigMap](all), func(m *core.ConfigMap) bool { return m.Labels["grafana_dashboard"] == "1" })
+		if rules != c.rules || dashboard != c.dashboard {
+			t.Errorf("%s: got rules %t and dashboard %t, want %t and %t", name, rules, dashboard, c.rules, c.dashboard)
+		}
+	}
+	all := render(t, monitored("metrics.labels.release=prometheus,metrics.dashboardLabels.team=kafka")...)
+	if got := named[*monitoring.PrometheusRule](t, all, "dr-rules").Labels; got["release"] != "prometheus" {
+		t.Errorf("the rules have the labels %v, want those of metrics.labels", got)
+	}
+	if got := named[*core.ConfigMap](t, all, "dr-dashboard").Labels; got["team"] != "kafka" {
+		t.Errorf("the dashboard has the labels %v, want those of metrics.dashboardLabels", got)
 	}
 }
 
