@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -61,20 +60,20 @@ program's missing ACLs too.`,
 	cmd.Example = "  {program} acls --source-properties source.properties --target-properties target.properties \\\n" +
 		"    --topics orders --rename pay=pay_dr --connect-principal User:mm2\n" +
 		"  {program} -f migration.yaml acls --missing"
-	flags := cmd.Flags()
+	flags, setup := cmd.Flags(), &f.setup
 	flags.BoolVar(&o.Missing, "missing", false, "ask the brokers, and print only the missing ACLs")
 	flags.StringVar(&o.Principal, "principal", "", "this program's Kafka principal (default the user in each properties file)")
 	flags.StringVar(&o.ConnectGroup, "connect-group", "", "the workers' group.id")
-	clusterFlags(flags, "source", &f.setup.Source.Bootstrap, &f.setup.Source.Properties)
-	clusterFlags(flags, "target", &f.setup.Target.Bootstrap, &f.setup.Target.Properties)
-	flags.StringSliceVar(&f.setup.Topics, "topics", nil, "the topics that the job reads")
+	clusterFlags(flags, "source", &setup.Source.Bootstrap, &setup.Source.Properties)
+	clusterFlags(flags, "target", &setup.Target.Bootstrap, &setup.Target.Properties)
+	flags.StringSliceVar(&setup.Topics, "topics", nil, "the topics that the job reads")
 	flags.StringSliceVar(&f.renames, "rename", nil, "SOURCE=TARGET: a topic that the job copies to another name")
-	flags.StringVar(&f.setup.TopicPattern, "topic-pattern", "", "the job's topic pattern, a Java regex")
-	flags.StringVar((*string)(&f.setup.Naming), "naming", "", "keep or alias: how topics are named on the target (default keep)")
-	flags.StringVar(&f.setup.SourceAlias, "source-alias", "", "the source cluster's alias (default source)")
-	flags.StringVar(&f.setup.Group, "group", "", "the job's consumer group")
-	flags.StringVar(&f.setup.ConnectPrincipal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
-	flags.StringVar(&f.setup.ConnectSourcePrincipal, "connect-source-principal", "", "the connector's principal on the source (default --connect-principal)")
+	flags.StringVar(&setup.TopicPattern, "topic-pattern", "", "the job's topic pattern, a Java regex")
+	flags.StringVar((*string)(&setup.Naming), "naming", "", "keep or alias: how topics are named on the target (default keep)")
+	flags.StringVar(&setup.SourceAlias, "source-alias", "", "the source cluster's alias (default source)")
+	flags.StringVar(&setup.Group, "group", "", "the job's consumer group")
+	flags.StringVar(&setup.ConnectPrincipal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
+	flags.StringVar(&setup.ConnectSourcePrincipal, "connect-source-principal", "", "the connector's principal on the source (default --connect-principal)")
 	flags.StringSliceVar(&f.connectTopics, "connect-topics", nil, "CONFIG,OFFSET,STATUS: the workers' three internal topics")
 	return cmd
 }
@@ -158,19 +157,20 @@ func onlyFor(acl preflight.ACL) string {
 
 // aclScript prints commands and comments that a shell can run.
 func aclScript(w io.Writer, rows []aclRow) {
-	if len(rows) == 0 {
-		fmt.Fprintln(w, "# the brokers report no missing ACLs")
-	}
 	for _, variable := range []string{preflight.SourceAdminVariable, preflight.TargetAdminVariable} {
 		if slices.ContainsFunc(rows, func(r aclRow) bool { return strings.Contains(r.Command, variable) }) {
 			fmt.Fprintf(w, "# First set %s to the properties file of a user who may change ACLs.\n", variable)
 		}
 	}
-	for _, r := range rows {
-		when := either(r.Only != "", " (only for "+r.Only+")", "")
-		fmt.Fprintf(w, "# %s\n%s\n", escape.Line(fmt.Sprintf("%s: %s: %s%s", r.Cluster, r.Right, r.For, when)), r.Command)
-	}
+	aclCommands(w, rows)
 }
+
+var aclCommands = page[[]aclRow](`{{range . -}}
+# {{line .Cluster}}: {{line .Right}}: {{line .For}}{{with .Only}} (only for {{line .}}){{end}}
+{{.Command}}
+{{else -}}
+# the brokers report no missing ACLs
+{{end}}`)
 
 // unauthorized reports whether err is an authorization failure from a broker. It looks for the name
 // of Kafka's error code, because findings hold the broker's answer only as text.

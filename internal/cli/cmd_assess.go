@@ -17,7 +17,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -41,8 +40,8 @@ type assessedJob struct {
 	Error string `json:"error,omitempty"`
 
 	client *flinkrest.Client
-	job    flinkrest.JobSummary
-	err    error // for Error
+	Listed flinkrest.JobSummary `json:"-"`
+	err    error                // for Error
 }
 
 func (a *app) assessCommand() *cobra.Command {
@@ -252,7 +251,7 @@ func listJobs(ctx context.Context, clusters []*flinkrest.Client) []*assessedJob 
 			rows = append(rows, &assessedJob{Flink: c.String(), err: err})
 		}
 		for _, job := range jobs {
-			rows = append(rows, &assessedJob{Flink: c.String(), client: c, job: job})
+			rows = append(rows, &assessedJob{Flink: c.String(), client: c, Listed: job})
 		}
 	}
 	return rows
@@ -265,7 +264,7 @@ func clusterOfJob(ctx context.Context, clusters []*flinkrest.Client, job flinkre
 		return clusters[0], nil
 	}
 	for _, row := range listJobs(ctx, clusters) {
-		isJob := job == flinkrest.Job{ID: row.job.ID} || job == flinkrest.Job{Name: row.job.Name}
+		isJob := job == flinkrest.Job{ID: row.Listed.ID} || job == flinkrest.Job{Name: row.Listed.Name}
 		switch {
 		case row.err != nil:
 			return nil, row.err
@@ -284,7 +283,7 @@ func (a *app) assessAll(ctx context.Context, rows []*assessedJob, req assess.Req
 		row, one := rows[i], req
 		if row.err == nil {
 			one.Flink = row.client
-			one.Job = flinkrest.Job{ID: row.job.ID, Name: row.job.Name}
+			one.Job = flinkrest.Job{ID: row.Listed.ID, Name: row.Listed.Name}
 			row.Result, row.err = assess.Job(ctx, one)
 		}
 		if row.err != nil {
@@ -316,29 +315,43 @@ func (a *app) assessAll(ctx context.Context, rows []*assessedJob, req assess.Req
 	return errors.Join(failed...)
 }
 
-func jobsTable(w io.Writer, rows []*assessedJob) {
-	tables.WideLine(w, []any{"FLINK", "JOB", "TOPICS", "THE JOB", "VERDICT"}, "ID", "FIRST REASON")
-	for _, row := range rows {
-		if row.Result == nil {
-			tables.WideLine(w, []any{row.Flink, named(row.job.Name), "-", "-", "not assessed"}, tables.Dash(row.job.ID), row.Error)
-			continue
-		}
-		var topics, effects []string
-		for _, t := range row.Topics {
-			topics = append(topics, t.Source+either(t.Renames, " -> "+t.Target, ""))
-			for _, effect := range t.Effects() {
-				if !slices.Contains(effects, effect) {
-					effects = append(effects, effect)
-				}
+var jobsTable = page[[]*assessedJob](`FLINK	JOB	TOPICS	THE JOB	VERDICT{{if wide}}	ID	FIRST REASON{{end}}
+{{- range .}}
+{{- if .Result}}
+{{row .Flink (named .JobName) (dash .Copies) (dash (join .Effects ", ")) .Verdict}}{{if wide}}	{{row .JobID .FirstReason}}{{end}}
+{{- else}}
+{{row .Flink (named .Listed.Name) "-" "-" "not assessed"}}{{if wide}}	{{row (dash .Listed.ID) .Error}}{{end}}
+{{- end}}
+{{- end}}
+`)
+
+// Copies names the first source topics, with their targets if those have other names.
+func (j *assessedJob) Copies() string {
+	var topics []string
+	for _, t := range j.Topics {
+		topics = append(topics, t.Source+either(t.Renames, " -> "+t.Target, ""))
+	}
+	return english.Few(topics)
+}
+
+// Effects lists what the job does to the records of any topic.
+func (j *assessedJob) Effects() (effects []string) {
+	for _, t := range j.Topics {
+		for _, effect := range t.Effects() {
+			if !slices.Contains(effects, effect) {
+				effects = append(effects, effect)
 			}
 		}
-		reason := "-"
-		if i := slices.IndexFunc(row.Reasons, func(r assess.Reason) bool { return r.Verdict == row.Verdict }); i >= 0 {
-			reason = row.Reasons[i].Text
-		}
-		tables.WideLine(w, []any{row.Flink, named(row.JobName), tables.Dash(english.Few(topics)), tables.Dash(strings.Join(effects, ", ")), row.Verdict},
-			row.JobID, reason)
 	}
+	return effects
+}
+
+// FirstReason returns the first reason for the verdict, or a dash.
+func (j *assessedJob) FirstReason() string {
+	if reasons := reasonsOf(j.Result); len(reasons) > 0 {
+		return reasons[0].Text
+	}
+	return "-"
 }
 
 // printAssessment prints the page of one job. It fails if the job cannot be replaced.
@@ -366,64 +379,85 @@ func backlogOf(r *assess.Result) string {
 	return "about " + english.Count(r.Backlog, "record") + ": " + english.List(behind, 3)
 }
 
-func assessmentPage(w io.Writer, r *assess.Result) {
-	checkpoints, sink := "no checkpoints seen", "not exactly-once"
-	if r.CheckpointInterval > 0 {
-		checkpoints = "checkpoints every " + r.CheckpointInterval.String()
-	}
-	if r.ExactlyOnce {
-		sink = "exactly-once"
-	} else if r.ExactlyOnceUnknown {
-		sink = "not observed; the job's metrics do not show whether it is exactly-once"
-	}
-	tables.Fieldf(w, "job", "%s (%s)", escape.Name(r.JobName), r.JobID)
-	tables.Fieldf(w, "Flink", "%s, parallelism %d, %s", r.FlinkVersion, r.Parallelism, checkpoints)
-	if r.Resource != "" {
-		tables.Line(w, "owner", "the Flink Kubernetes Operator ("+r.Resource+")")
-	}
-	tables.Line(w, "savepoints", cmp.Or(r.SavepointDirectory, "no default directory: the cutover needs flink.savepointDir"))
-	tables.Line(w, "sink", sink)
-	tables.Line(w, "isolation", cmp.Or(string(r.Isolation), "not observed; Flink's default is read_uncommitted"))
-	if slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Compared > 0 || t.Backlog > 0 }) {
-		tables.Line(w, "backlog", backlogOf(r))
-	}
+// An assessment is the page of one job.
+type assessment struct {
+	*assess.Result
+	Behind string // empty if the backlog is not known
+	// ShowsChanges is set if records were compared, and MirrorMaker 2 can replace the job.
+	ShowsChanges bool
+	Changes      []string
+}
 
-	var changes []string
-	affected := map[string][]string{}
-	if len(r.Topics) > 0 {
-		fmt.Fprintln(w)
-		tables.Line(w, "SOURCE TOPIC", "PARTITIONS", "TARGET TOPIC", "PARTITIONS", "COMPARED", "THE JOB")
+func assessmentPage(w io.Writer, r *assess.Result) {
+	compared := slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Compared > 0 })
+	shown := assessment{Result: r, ShowsChanges: compared && r.Verdict != assess.CannotBeReplaced, Changes: changesOf(r.Topics)}
+	if compared || slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Backlog > 0 }) {
+		shown.Behind = backlogOf(r)
 	}
-	for _, t := range r.Topics {
-		tables.Line(w, t.Source, tables.Dash(t.SourcePartitions), tables.Dash(t.Target), tables.Dash(t.TargetPartitions),
-			t.Compared, tables.Dash(strings.Join(t.Effects(), ", ")))
-		for _, change := range t.Changes {
-			affected[change] = append(affected[change], t.Target)
-			if len(affected[change]) == 1 {
-				changes = append(changes, change)
-			}
-		}
-	}
-	if r.Verdict != assess.CannotBeReplaced && slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Compared > 0 }) {
-		fmt.Fprintln(w, "\nChanges that consumers will see under MirrorMaker 2:")
-		if len(changes) == 0 {
-			fmt.Fprintln(w, "  Nothing, for the records that were compared.")
-		}
-		for _, change := range changes {
-			if len(affected[change]) < len(r.Topics) {
-				change = english.Few(affected[change]) + ": " + change
-			}
-			tables.Line(w, "  - "+change)
-		}
-	}
-	if len(r.Notes) > 0 {
-		fmt.Fprintln(w, "\nNotes:")
-	}
-	for _, note := range r.Notes {
-		tables.Line(w, "  - "+note)
-	}
+	assessmentFacts(w, shown)
 	verdictText(w, r)
 }
+
+// changesOf lists each change once. A change that does not affect all topics begins with its target topics.
+func changesOf(topics []assess.Topic) (changes []string) {
+	affected := map[string][]string{}
+	for _, t := range topics {
+		for _, change := range t.Changes {
+			if affected[change] == nil {
+				changes = append(changes, change)
+			}
+			affected[change] = append(affected[change], t.Target)
+		}
+	}
+	for i, change := range changes {
+		if len(affected[change]) < len(topics) {
+			changes[i] = english.Few(affected[change]) + ": " + change
+		}
+	}
+	return changes
+}
+
+var assessmentFacts = page[assessment](`job	{{name .JobName}} ({{line .JobID}})
+Flink	{{line .FlinkVersion}}, parallelism {{.Parallelism}}, {{if gt .CheckpointInterval 0}}checkpoints every {{.CheckpointInterval}}{{else}}no checkpoints seen{{end}}
+{{- with .Resource}}
+owner	the Flink Kubernetes Operator ({{line .}})
+{{- end}}
+savepoints	{{line (or .SavepointDirectory "no default directory: the cutover needs flink.savepointDir")}}
+{{- if .ExactlyOnce}}
+sink	exactly-once
+{{- else if .ExactlyOnceUnknown}}
+sink	not observed; the job's metrics do not show whether it is exactly-once
+{{- else}}
+sink	not exactly-once
+{{- end}}
+isolation	{{line (or .Isolation "not observed; Flink's default is read_uncommitted")}}
+{{- with .Behind}}
+backlog	{{line .}}
+{{- end}}
+{{- with .Topics}}
+
+SOURCE TOPIC	PARTITIONS	TARGET TOPIC	PARTITIONS	COMPARED	THE JOB
+{{- range .}}
+{{row .Source (dash .SourcePartitions) (dash .Target) (dash .TargetPartitions) .Compared (dash (join .Effects ", "))}}
+{{- end}}
+{{- end}}
+{{- if .ShowsChanges}}
+
+Changes that consumers will see under MirrorMaker 2:
+{{- range .Changes}}
+  - {{line .}}
+{{- else}}
+  Nothing, for the records that were compared.
+{{- end}}
+{{- end}}
+{{- with .Notes}}
+
+Notes:
+{{- range .}}
+  - {{line .}}
+{{- end}}
+{{- end}}
+`)
 
 // verdictText prints the verdict, with its reasons and their fixes.
 func verdictText(w io.Writer, r *assess.Result) {
@@ -432,12 +466,16 @@ func verdictText(w io.Writer, r *assess.Result) {
 		verdict += " on " + english.Agree(len(r.Reasons), "this point:", "each of these points:")
 	}
 	fmt.Fprintf(w, "\nVerdict: %s\n", verdict)
-	for _, reason := range r.Reasons {
-		if reason.Verdict != r.Verdict { // decisions are moot for a job that cannot be replaced
-			continue
-		}
-		if tables.Line(w, "  - "+reason.Text); reason.Fix != "" {
-			tables.Line(w, "    -> "+reason.Fix)
-		}
-	}
+	reasonLines(w, reasonsOf(r))
 }
+
+// reasonsOf returns the reasons for the verdict. Decisions are moot for a job that cannot be replaced.
+func reasonsOf(r *assess.Result) []assess.Reason {
+	return slices.DeleteFunc(slices.Clone(r.Reasons), func(reason assess.Reason) bool { return reason.Verdict != r.Verdict })
+}
+
+var reasonLines = page[[]assess.Reason](`{{range .}}  - {{line .Text}}
+{{- with .Fix}}
+    -> {{line .}}
+{{- end}}
+{{end}}`)

@@ -109,22 +109,26 @@ func (d demo) cutover(ctx context.Context, w *workspace.Workspace, approval migr
 	if done.Proof == nil {
 		return err
 	}
-	d.say("Flink stores C, the next offset to read. Connect stores M, the last offset handled, so M = C - 1.")
-	for _, r := range done.Plan.Body.Rows {
-		d.say("%s: C = %s, Connect offset: %s", r.TopicPartition, r.Next, r.Write)
-	}
-	if p := done.Pause; p != nil {
-		d.say("Copying paused for %.1f s.", p.To.Sub(p.From).Seconds())
-	}
-
-	d.step("5. proof: the cutover compares both clusters record by record, from C on")
-	p := done.Proof
-	d.say("%s: missing %d, altered %d, out of order %d, duplicates %d", english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, p.Repeated)
+	demoResult(d.out, done)
 	if err == nil {
 		d.say("PROVEN: from C on, every record of the source is on the target, unaltered and in order.")
 	}
 	return err
 }
+
+var demoResult = page[*workspace.CutoverResult](`   Flink stores C, the next offset to read. Connect stores M, the last offset handled, so M = C - 1.
+{{- range .Plan.Body.Rows}}
+   {{.TopicPartition}}: C = {{.Next}}, Connect offset: {{.Write}}
+{{- end}}
+{{- with .Pause}}
+   Copying paused for {{printf "%.1f" (.To.Sub .From).Seconds}} s.
+{{- end}}
+
+5. proof: the cutover compares both clusters record by record, from C on
+{{- with .Proof}}
+   {{count .Records "record"}}: missing {{.Missing}}, altered {{.Altered}}, out of order {{.OutOfOrder}}, duplicates {{.Repeated}}
+{{- end}}
+`)
 
 func (d demo) step(title string) { fmt.Fprintf(d.out, "\n%s\n", title) }
 

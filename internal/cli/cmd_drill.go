@@ -227,14 +227,11 @@ func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) err
 	return nil
 }
 
-func drillTable(w io.Writer, report *drill.Report) {
-	tables.Line(w, "WAY", "GATE", "PASSED", "SEEN")
-	for _, leg := range report.Legs {
-		for _, p := range leg.Passed {
-			tables.Line(w, leg.Way, p.Gate, p.At, p.Seen)
-			for _, f := range p.Accepted {
-				tables.Line(w, "", "", "", f)
-			}
-		}
-	}
-}
+var drillTable = page[*drill.Report](`WAY	GATE	PASSED	SEEN
+{{- range $leg := .Legs}}{{range .Passed}}
+{{row $leg.Way .Gate .At .Seen}}
+{{- range .Accepted}}
+{{row "" "" "" .}}
+{{- end}}
+{{- end}}{{end}}
+`)

@@ -18,7 +18,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
 )
@@ -151,24 +150,27 @@ func notSignedOff(list *migration.AcceptanceList, verdict error) error {
 }
 
 func acceptanceTable(w io.Writer, list *migration.AcceptanceList) {
-	tables.Line(w, "STATE", "CRITERION", "WHAT")
-	for _, p := range list.Points {
-		tables.Line(w, p.State, p.ID, p.Title)
-		for _, e := range p.Evidence {
-			tables.Line(w, "", "", "seen: "+e)
-		}
-		for _, o := range p.Open {
-			tables.Line(w, "", "", "open: "+o)
-		}
-		if p.Attested != nil {
-			tables.Line(w, "", "", fmt.Sprintf("attested by %s: %s (%s)", p.Attested.By, p.Attested.Value, p.Attested.Reason))
-		}
-		if p.Next != "" {
-			tables.Line(w, "", "", "next: "+p.Next)
-		}
-	}
+	criteriaTable(w, list.Points)
 	fmt.Fprintf(w, "\n%d of %d criteria are shown or attested\nplan %s\n", len(list.Points)-len(notProven(list)), len(list.Points), list.Plan)
 }
+
+var criteriaTable = page[[]migration.Criterion](`STATE	CRITERION	WHAT
+{{- range .}}
+{{row .State .ID .Title}}
+{{- range .Evidence}}
+		seen: {{line .}}
+{{- end}}
+{{- range .Open}}
+		open: {{line .}}
+{{- end}}
+{{- with .Attested}}
+		attested by {{line .By}}: {{line .Value}} ({{line .Reason}})
+{{- end}}
+{{- with .Next}}
+		next: {{line .}}
+{{- end}}
+{{- end}}
+`)
 
 func (a *app) reportCommand() *cobra.Command {
 	out := ""
@@ -249,18 +251,21 @@ func (a *app) packEvidence(out string) error {
 	if err != nil {
 		return err
 	}
-	if err := a.printValue(e, func(w io.Writer) {
-		tables.Line(w, "FILE", "ROLE", "BYTES", "SHA-256")
-		for _, f := range e.Body.Files {
-			tables.Line(w, f.Name, f.Role, f.Size, f.SHA256)
-		}
-		fmt.Fprintf(w, "\nplan     %s\nevidence %s\n", e.Body.Plan, e.Digest)
-	}); err != nil {
+	if err := printAs(a, e, evidenceTable); err != nil {
 		return err
 	}
 	a.note("next: %s", hint.Step{"audit", cmp.Or(out, s.PathOf(statedir.Evidence)), "--digest", e.Digest})
 	return nil
 }
+
+var evidenceTable = page[*evidence.Bundle](`FILE	ROLE	BYTES	SHA-256
+{{- range .Body.Files}}
+{{row .Name .Role .Size .SHA256}}
+{{- end}}
+
+plan     {{.Body.Plan}}
+evidence {{.Digest}}
+`)
 
 func (a *app) auditCommand() *cobra.Command {
 	digest := ""
@@ -316,17 +321,17 @@ func (a *app) audit(path, digest string) error {
 	return verdict
 }
 
-func auditTable(w io.Writer, r *evidence.AuditReport) {
-	fmt.Fprintf(w, "evidence %s\nplan     %s of connector %s\n", r.Evidence, r.Plan, r.Connector)
-	for _, p := range r.Points {
-		fmt.Fprintf(w, "\n%s: %s: %s\n", p.ID, p.State, p.Title)
-		for _, list := range []struct {
-			mark  string
-			texts []string
-		}{{"  ", p.Evidence}, {"  not shown: ", p.Open}, {"  contradicted: ", p.Against}} {
-			for _, text := range list.texts {
-				tables.Line(w, list.mark+text)
-			}
-		}
-	}
-}
+var auditTable = page[*evidence.AuditReport](`evidence {{.Evidence}}
+plan     {{.Plan}} of connector {{.Connector}}
+{{range .Points}}
+{{.ID}}: {{.State}}: {{.Title}}
+{{- range .Evidence}}
+  {{line .}}
+{{- end}}
+{{- range .Open}}
+  not shown: {{line .}}
+{{- end}}
+{{- range .Against}}
+  contradicted: {{line .}}
+{{- end}}
+{{end}}`)

@@ -57,21 +57,28 @@ func (a *app) explain(context.Context) error {
 	entry, _ := catalog.Lookup(c.ID)
 	c.Remedy = a.names().Fill(a.remedyReader().Expand(entry.Remedy))
 	return a.printValue(textOf(c), func(w io.Writer) {
-		for _, part := range [][2]string{
-			{"check", c.ID},
-			{"requires", c.Title},
-			{"examines", c.Looks},
-			{"why", c.Why},
-			{"fix", c.Remedy},
-			{"severity", string(c.Severity)},
-			{"waiver", a.reader().Expand(waiverText(c))},
-		} {
-			if part[1] != "" {
-				tables.Line(w, part[0], part[1])
-			}
-		}
+		checkPage(w, c)
+		tables.Line(w, "waiver", a.reader().Expand(waiverText(c)))
 	})
 }
+
+var checkPage = page[preflight.Check](`check	{{line .ID}}
+{{- with .Title}}
+requires	{{line .}}
+{{- end}}
+{{- with .Looks}}
+examines	{{line .}}
+{{- end}}
+{{- with .Why}}
+why	{{line .}}
+{{- end}}
+{{- with .Remedy}}
+fix	{{line .}}
+{{- end}}
+{{- with .Severity}}
+severity	{{line .}}
+{{- end}}
+`)
 
 // checkNamed finds a check by its id. It also accepts the part after the slash, which is a
 // warning's code, if only one check matches.
@@ -95,13 +102,14 @@ func (a *app) listChecks() error {
 	for _, c := range preflight.Checks() {
 		all = append(all, textOf(c))
 	}
-	return a.printValue(all, func(w io.Writer) {
-		tables.WideLine(w, []any{"CHECK", "SEVERITY", "REQUIRES"}, "EXAMINES")
-		for _, c := range all {
-			tables.WideLine(w, []any{c.ID, c.Severity, c.Title}, tables.Dash(c.Looks))
-		}
-	})
+	return printAs(a, all, checksTable)
 }
+
+var checksTable = page[[]checkText](`CHECK	SEVERITY	REQUIRES{{if wide}}	EXAMINES{{end}}
+{{- range .}}
+{{row .ID .Severity .Title}}{{if wide}}	{{line (dash .Looks)}}{{end}}
+{{- end}}
+`)
 
 func textOf(c preflight.Check) checkText {
 	return checkText{c.ID, c.Title, string(c.Severity), string(c.Acceptable), c.Looks, c.Why, c.Remedy}

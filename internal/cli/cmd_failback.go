@@ -10,12 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -124,19 +122,24 @@ func (f *rollbackFlags) with(method, value string) []string {
 	return args
 }
 
-func committedTable(w io.Writer, c *migration.CommittedBoundary, last string) {
-	how := either(c.Written, "committed and read back", "already committed by an earlier run")
-	fmt.Fprintf(w, "group %s holds the rollback offsets (C') for %s, %s\n\n", c.Group, english.Count(len(c.Partitions), "partition"), how)
-	tables.Line(w, "PARTITION", "C'", "BEFORE")
-	for _, p := range c.Partitions {
-		tables.Line(w, p.TopicPartition, p.Next, tables.Dash(p.Before))
-	}
-	fmt.Fprintln(w)
-	printEach(w, c.Findings)
-	fmt.Fprintf(w, `%s
-%s
+var committedPage = page[*migration.CommittedBoundary](`group {{.Group}} holds the rollback offsets (C') for {{count (len .Partitions) "partition"}},
+{{- if .Written}} committed and read back{{else}} already committed by an earlier run{{end}}
 
-in Flink, start the job without a savepoint, with group.id %s, and
+PARTITION	C'	BEFORE
+{{- range .Partitions}}
+{{row .TopicPartition .Next (dash .Before)}}
+{{- end}}
+{{range .Findings}}
+{{.}}
+{{- end}}
+{{stopped .FlinkStopped}}
+{{- with .Expiry}}{{if .Earliest}}
+these offsets may expire at {{.Earliest}} (offsets.retention.minutes = {{.RetentionMinutes}}): start Flink before then
+{{- else}}
+the expiry time of these offsets is not known: {{.Unknown}}
+{{- end}}{{end}}
+
+in Flink, start the job without a savepoint, with group.id {{.Group}}, and
   - DataStream: OffsetsInitializer.committedOffsets(), without a reset strategy,
     so that a partition without an offset fails the job and none is skipped
   - SQL: 'scan.startup.mode' = 'group-offsets'
@@ -144,9 +147,7 @@ in Flink, start the job without a savepoint, with group.id %s, and
     auto.offset.reset=none; the default would skip to the latest record
 restored state overrides a group's offsets: a job that restores a savepoint resumes
 at the cutover offsets, and duplicates everything copied since
-%s
-`, stoppedText(c.FlinkStopped), expiryText(c.Expiry), c.Group, last)
-}
+`)
 
 func stoppedText(a offsetmap.Attestation[offsetmap.FlinkEnd]) string {
 	return escape.Line(fmt.Sprintf("Flink %s, attested by %s: %s", a.Value, a.By, a.Reason))
@@ -174,13 +175,6 @@ the job, check that ` + resource + " still has state: stopped."
 the connector will run at the same time as Flink. After you give the rollback offsets to Flink,
 and before you start the job, delete the connector (its offsets are kept):
     curl -X DELETE ` + escape.Argument(a.read.ConnectorURL())
-}
-
-func expiryText(e migration.OffsetExpiry) string {
-	if e.Earliest == nil {
-		return "the expiry time of these offsets is not known: " + e.Unknown
-	}
-	return fmt.Sprintf("these offsets may expire at %s (offsets.retention.minutes = %d): start Flink before then", e.Earliest, *e.RetentionMinutes)
 }
 
 // forms lists the values of --form.
@@ -211,11 +205,14 @@ func formTable(w io.Writer, h formDocument) {
 		fmt.Fprint(w, h.Text)
 		return
 	}
-	tables.Line(w, "PARTITION", "C")
-	for _, p := range h.Partitions {
-		tables.Line(w, p.TopicPartition, p.Next)
-	}
+	cutoverOffsetsTable(w, h.FailbackResult)
 }
+
+var cutoverOffsetsTable = page[*migration.FailbackResult](`PARTITION	C
+{{- range .Partitions}}
+{{row .TopicPartition .Next}}
+{{- end}}
+`)
 
 // formInstructions says how to use the printed offsets in Flink.
 func formInstructions(h formDocument, plan *offsetmap.Plan, b *migration.FailbackOffsets, last string) string {

@@ -97,27 +97,42 @@ man page for each command instead. It reads no file and contacts no cluster.`, "
 // reference is docs/cli.md.
 func reference(root *cobra.Command) string {
 	var b strings.Builder
-	b.WriteString("# CLI reference\n\nGenerated from the commands by `make cli-docs`; do not edit. " +
-		"`--help` lists the main commands, and `help all` lists all of them. " +
-		"[Configuration](configuration.md#output-and-environment-variables) explains the output formats and environment variables.\n\n| command | purpose |\n|---|---|\n")
-	all := commandsOf(root)
-	for _, c := range all {
-		fmt.Fprintf(&b, "| [%s](#%s) | %s |\n", c.CommandPath(), strings.ReplaceAll(c.CommandPath(), " ", "-"), literally.Replace(c.Short))
-	}
-	for _, c := range all {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n%s\n", c.CommandPath(), fenced("Usage: "+c.UseLine()), description(c))
-		if c.Example != "" {
-			fmt.Fprintf(&b, "\n%s\n", fenced(c.Example))
-		}
-		if c.HasAvailableLocalFlags() {
-			b.WriteString("\n| flag | variable | default | meaning |\n|---|---|---|---|\n")
-			c.LocalFlags().VisitAll(func(f *pflag.Flag) { flagRow(&b, f) })
-		}
-	}
+	referencePage(&b, commandsOf(root))
 	return b.String()
 }
 
-func flagRow(w io.Writer, f *pflag.Flag) {
+var referencePage = page[[]*cobra.Command]("# CLI reference\n\nGenerated from the commands by `make cli-docs`; do not edit. " +
+	"`--help` lists the main commands, and `help all` lists all of them. " +
+	`[Configuration](configuration.md#output-and-environment-variables) explains the output formats and environment variables.
+
+| command | purpose |
+|---|---|
+{{- range .}}
+| [{{.CommandPath}}](#{{replace .CommandPath " " "-"}}) | {{literally .Short}} |
+{{- end}}
+{{range .}}
+## {{.CommandPath}}
+
+{{fenced (print "Usage: " .UseLine)}}
+
+{{description .}}
+{{- with .Example}}
+
+{{fenced .}}
+{{- end}}
+{{- if .HasAvailableLocalFlags}}
+
+| flag | variable | default | meaning |
+|---|---|---|---|
+{{- range localFlags .}}
+{{flagRow .}}
+{{- end}}
+{{- end}}
+{{end}}`)
+
+func localFlags(c *cobra.Command) []*pflag.Flag { return collect(c.LocalFlags().VisitAll) }
+
+func flagRow(f *pflag.Flag) string {
 	kind, usage := pflag.UnquoteUsage(f)
 	name, preset := strings.TrimSpace("--"+f.Name+" "+kind), ""
 	if f.Shorthand != "" {
@@ -126,7 +141,7 @@ func flagRow(w io.Writer, f *pflag.Flag) {
 	if !slices.Contains([]string{"", "[]", "0", "0s", "false"}, f.DefValue) {
 		preset = "`" + f.DefValue + "`"
 	}
-	fmt.Fprintf(w, "| `%s` | `%s` | %s | %s |\n", name, variableOf(f), preset, literally.Replace(strings.TrimSuffix(usage, variableHelp(f))))
+	return fmt.Sprintf("| `%s` | `%s` | %s | %s |", name, variableOf(f), preset, literally.Replace(strings.TrimSuffix(usage, variableHelp(f))))
 }
 
 // literally escapes text, so that Markdown does not read proof-*-of-*.json as emphasis or <OFFSET>

@@ -16,7 +16,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -93,35 +92,35 @@ init changes nothing in Kafka or Connect, and overwrites no file.`,
 		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092\n" +
 		"  {program} -f migrations init --all --flink http://flink-a:8081 --flink http://flink-b:8081 \\\n" +
 		"    --connect http://connect-1:8083 --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
-	flags := cmd.Flags()
+	flags, setup := cmd.Flags(), &f.setup
 	f.all = flags
 	flags.BoolVar(&f.everyJob, "all", false, "write a migration for every job that copies between these clusters, into the directory -f (default migrations)")
 	flags.StringArrayVar(&f.flinks, "flink", nil, "the URL of the JobManager's REST API (repeatable with --all)")
-	flags.StringVar(&f.setup.FlinkResource, "flink-resource", "", "the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME (default detected)")
-	jobFlags(flags, &f.setup.Job, (*config.Access)(&f.setup.FlinkLogin), &f.renames)
-	flags.StringVar(&f.setup.SavepointDir, "savepoint-dir", "", "where Flink writes the savepoint of the cutover (default the Flink cluster's savepoint directory)")
-	for i, c := range []*workspace.Cluster{&f.setup.Source, &f.setup.Target} {
+	flags.StringVar(&setup.FlinkResource, "flink-resource", "", "the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME (default detected)")
+	jobFlags(flags, &setup.Job, (*config.Access)(&setup.FlinkLogin), &f.renames)
+	flags.StringVar(&setup.SavepointDir, "savepoint-dir", "", "where Flink writes the savepoint of the cutover (default the Flink cluster's savepoint directory)")
+	for i, c := range []*workspace.Cluster{&setup.Source, &setup.Target} {
 		side := generateSides[i]
 		clusterFlags(flags, side, &c.Bootstrap, &c.Properties)
 		flags.StringArrayVar(&f.connector.security[i], side+"-security", nil, "how the connector connects to the "+side+": security.protocol, ssl.* or sasl.*, as KEY=VALUE (repeatable)")
 	}
-	flags.StringSliceVar(&f.setup.Connect, "connect", nil, "URLs of the workers of one Connect cluster (required)")
-	accessFlags(flags, "connect", "the workers", (*config.Access)(&f.setup.ConnectLogin))
-	flags.StringVar(&f.setup.ConnectPrincipal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
-	flags.StringVar(&f.setup.Savepoint, "savepoint", "", "a savepoint of the job: a directory, or a URI such as hdfs:// or s3://")
-	flags.StringSliceVar(&f.setup.Topics, "topics", nil, "the topics that the job copies, if there is no savepoint (default the topics of --group)")
-	flags.StringVar(&f.setup.TopicPattern, "topic-pattern", "", "the job's topic pattern, a Java regex: later topics that match it are copied too")
-	flags.BoolVar(&f.setup.WorkersOnSource, "workers-on-source", false, "confirm that the workers' internal topics are on the source, and the clusters are not swapped")
-	flags.StringVar(&f.setup.Operator, "operator", "", "migrate only this source of the job: operator id, uid or name (default all)")
-	flags.StringVar(&f.setup.SourceCluster, "cluster", "", "which cluster of a DynamicKafkaSource")
+	flags.StringSliceVar(&setup.Connect, "connect", nil, "URLs of the workers of one Connect cluster (required)")
+	accessFlags(flags, "connect", "the workers", (*config.Access)(&setup.ConnectLogin))
+	flags.StringVar(&setup.ConnectPrincipal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
+	flags.StringVar(&setup.Savepoint, "savepoint", "", "a savepoint of the job: a directory, or a URI such as hdfs:// or s3://")
+	flags.StringSliceVar(&setup.Topics, "topics", nil, "the topics that the job copies, if there is no savepoint (default the topics of --group)")
+	flags.StringVar(&setup.TopicPattern, "topic-pattern", "", "the job's topic pattern, a Java regex: later topics that match it are copied too")
+	flags.BoolVar(&setup.WorkersOnSource, "workers-on-source", false, "confirm that the workers' internal topics are on the source, and the clusters are not swapped")
+	flags.StringVar(&setup.Operator, "operator", "", "migrate only this source of the job: operator id, uid or name (default all)")
+	flags.StringVar(&setup.SourceCluster, "cluster", "", "which cluster of a DynamicKafkaSource")
 	flags.StringArrayVar(&f.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
-	flags.StringVar(&f.setup.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
-	flags.StringVar(&f.setup.Connector, "name", "", "the connector's name (default derived from the name of --job, or flink-to-mm2)")
-	flags.StringVar(&f.setup.ConnectorResource, "connector-resource", "", "if Strimzi runs the workers: NAMESPACE/kafkaconnector/NAME or NAMESPACE/kafkamirrormaker2/NAME")
-	flags.StringVar((*string)(&f.setup.Isolation), "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink or --group)")
-	flags.StringVar((*string)(&f.setup.Naming), "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics)")
-	flags.StringVar(&f.setup.SourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
-	flags.IntVar(&f.setup.Tasks, "tasks", 0, "how many tasks share the partitions (default the parallelism of the job's source)")
+	flags.StringVar(&setup.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
+	flags.StringVar(&setup.Connector, "name", "", "the connector's name (default derived from the name of --job, or flink-to-mm2)")
+	flags.StringVar(&setup.ConnectorResource, "connector-resource", "", "if Strimzi runs the workers: NAMESPACE/kafkaconnector/NAME or NAMESPACE/kafkamirrormaker2/NAME")
+	flags.StringVar((*string)(&setup.Isolation), "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink or --group)")
+	flags.StringVar((*string)(&setup.Naming), "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics)")
+	flags.StringVar(&setup.SourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
+	flags.IntVar(&setup.Tasks, "tasks", 0, "how many tasks share the partitions (default the parallelism of the job's source)")
 	return cmd
 }
 
@@ -347,22 +346,27 @@ func discoveryTable(w io.Writer, d *workspace.Discovery) {
 		}
 		fmt.Fprintln(w)
 	}
-	tables.Line(w, "source", "cluster "+d.SourceID)
-	tables.Line(w, "target", "cluster "+d.TargetID)
-	tables.Line(w, "workers", "MirrorMaker 2 of Kafka "+d.Kafka)
-	fmt.Fprintln(w)
-	tables.Line(w, "TOPIC", "PARTITIONS", "ON THE TARGET", "PARTITIONS")
-	for _, t := range d.Topics {
-		tables.Line(w, t.Name, t.Partitions, t.Target, tables.Dash(t.TargetPartitions))
-	}
-	fmt.Fprintf(w, "\nThe connector config has %s. The workers and the lint command have checked it:\n", english.Count(len(d.Connector.Config), "key"))
+	clustersPage(w, d)
 	tables.Findings(w, d.Findings)
 }
 
+var clustersPage = page[*workspace.Discovery](`source	cluster {{line .SourceID}}
+target	cluster {{line .TargetID}}
+workers	MirrorMaker 2 of Kafka {{line .Kafka}}
+
+TOPIC	PARTITIONS	ON THE TARGET	PARTITIONS
+{{- range .Topics}}
+{{row .Name .Partitions .Target (dash .TargetPartitions)}}
+{{- end}}
+
+The connector config has {{count (len .Connector.Config) "key"}}. The workers and the lint command have checked it:
+`)
+
 // manifestText prints the command that creates a new KafkaConnector, if there is one. It names no
 // file, because the reader of a Job's log has none.
-func manifestText(w io.Writer, d *workspace.Discovery) {
-	if d.Manifest != "" {
-		fmt.Fprintf(w, "\nCreate the connector's resource before the dry run. It starts nothing:\n\nkubectl create -f - <<'EOF'\n%sEOF\n", d.Manifest)
-	}
-}
+var manifestText = page[*workspace.Discovery](`{{with .Manifest}}
+Create the connector's resource before the dry run. It starts nothing:
+
+kubectl create -f - <<'EOF'
+{{.}}EOF
+{{end}}`)

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -246,36 +244,19 @@ func positionsTable(w io.Writer, p *migration.Positions, snapshot *flinkstate.Sn
 }
 
 func positionsHead(w io.Writer, p *migration.Positions, snapshot *flinkstate.Snapshot) {
-	fmt.Fprintf(w, "%s %s, metadata version %d, checkpoint %d", p.From, escape.Name(p.Location), p.MetadataVersion, p.CheckpointID)
-	if snapshot.Kind == flinkstate.KindUnknown {
-		fmt.Fprintf(w, ", kind unknown: %s\n", escape.Line(snapshot.KindReason))
-		return
-	}
-	fmt.Fprintf(w, ", written for a %s\n", snapshot.Kind)
+	kind := either(snapshot.Kind == flinkstate.KindUnknown, "kind unknown: "+escape.Line(snapshot.KindReason), "written for a "+string(snapshot.Kind))
+	fmt.Fprintf(w, "%s %s, metadata version %d, checkpoint %d, %s\n", p.From, escape.Name(p.Location), p.MetadataVersion, p.CheckpointID, kind)
 }
 
-func sourceHead(w io.Writer, s flinkstate.Source) {
-	fmt.Fprintf(w, "\n%s %s", s.Kind, s.OperatorID)
-	if s.UID != "" {
-		fmt.Fprintf(w, ", uid %s", escape.Name(s.UID))
-	}
-	if s.Name != "" {
-		fmt.Fprintf(w, ", name %s", escape.Name(s.Name))
-	}
-	fmt.Fprintf(w, ", %s\n", english.Count(len(s.Partitions), "partition"))
-}
+var sourceHead = page[flinkstate.Source](`
+{{.Kind}} {{.OperatorID}}{{with .UID}}, uid {{name .}}{{end}}{{with .Name}}, name {{name .}}{{end}}, {{count (len .Partitions) "partition"}}
+`)
 
 // warningLines writes warnings, each with its operator where it is about one: a
 // job may have several sources.
-func warningLines(w io.Writer, all []flinkstate.Warning) {
-	for _, warning := range all {
-		about := ""
-		if warning.OperatorID != "" {
-			about = ", operator " + called(warning.OperatorID, cmp.Or(warning.UID, warning.Name))
-		}
-		fmt.Fprintf(w, "\nwarning %s%s: %s\n", warning.Code, about, escape.Line(warning.Text))
-	}
-}
+var warningLines = page[[]flinkstate.Warning](`{{range .}}
+warning {{.Code}}{{if .OperatorID}}, operator {{called .OperatorID (or .UID .Name)}}{{end}}: {{line .Text}}
+{{end}}`)
 
 // explainWarnings prints, for each kind of warning, the explain command that describes its
 // consequences and its fix.

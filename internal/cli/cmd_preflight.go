@@ -102,7 +102,7 @@ func (a *app) preflightTable(w io.Writer, d preflight.Document, group bool) {
 	}
 	areasTable(w, d.Results, d.Findings)
 	fmt.Fprintln(w)
-	deadlinesTable(w, d.LatestStart, d.LatestRollback)
+	deadlinesTable(w, &d)
 	fmt.Fprintln(w)
 	tables.FoldedFindings(w, d.Findings)
 	remediesTable(w, a.remedies(d.Findings))
@@ -140,11 +140,10 @@ func areasTable(w io.Writer, results []preflight.Result, findings []offsetmap.Fi
 }
 
 // deadlinesTable prints the deadlines for the start and for a rollback, with their causes.
-func deadlinesTable(w io.Writer, start, rollback preflight.Latest) {
-	tables.Line(w, "ACTION", "POSSIBLE AT LEAST UNTIL")
-	tables.Line(w, "start", start)
-	tables.Line(w, "rollback", rollback)
-}
+var deadlinesTable = page[*preflight.Document](`ACTION	POSSIBLE AT LEAST UNTIL
+start	{{line .LatestStart}}
+rollback	{{line .LatestRollback}}
+`)
 
 // mostSamplesShown limits the number of records that are printed.
 const mostSamplesShown = 200
@@ -164,20 +163,21 @@ func (s *samples) take(one preflight.DeliverySample) {
 }
 
 func (s *samples) table(w io.Writer) {
-	fmt.Fprintln(w)
-	if len(s.first) == 0 {
-		fmt.Fprintln(w, "no records were sampled")
-		return
-	}
-	tables.Line(w, "RECORD", "OFFSET", "SIDE OF C", "ON THE TARGET", "KEY", "VALUE")
-	for _, one := range s.first {
-		side := either(one.Before, "before C", "from C on")
-		tables.Line(w, one.TopicPartition, one.Offset, side, one.Target, content(one.Key, one.KeySize), content(one.Value, one.ValueSize))
-	}
+	samplesTable(w, s.first)
 	if s.left > 0 {
 		fmt.Fprintf(w, "and %d more: list fewer topics to see them\n", s.left)
 	}
 }
+
+var samplesTable = page[[]preflight.DeliverySample](`{{if .}}
+RECORD	OFFSET	SIDE OF C	ON THE TARGET	KEY	VALUE
+{{- range .}}
+{{row .TopicPartition .Offset}}	{{if .Before}}before C{{else}}from C on{{end}}	{{row .Target (content .Key .KeySize) (content .Value .ValueSize)}}
+{{- end}}
+{{- else}}
+no records were sampled
+{{- end}}
+`)
 
 // content formats a key or value. It always quotes, so that text cannot be mistaken for null,
 // and adds the full size if it truncates.
@@ -199,15 +199,18 @@ func forecastText(w io.Writer, f *preflight.Forecast) {
 	if f == nil || len(f.Partitions) == 0 {
 		return
 	}
-	tables.Line(w, "DUPLICATES IN", "RECORDS", "BYTES", "AT MOST", "WHY")
 	shown, more := tables.First(w, f.Partitions, tables.MostOfACheck)
-	for _, p := range shown {
-		tables.Line(w, p.TopicPartition, atLeast(p.Records, p.AtLeast), p.Bytes, p.AtMost, p.Why)
-	}
+	forecastRows(w, shown)
 	if more > 0 {
 		fmt.Fprintf(w, "and %s: preflight -o json lists all\n", english.Count(more, "more partition"))
 	}
 }
+
+var forecastRows = page[[]preflight.PartitionForecast](`DUPLICATES IN	RECORDS	BYTES	AT MOST	WHY
+{{- range .}}
+{{row .TopicPartition (atLeast .Records .AtLeast) .Bytes .AtMost .Why}}
+{{- end}}
+`)
 
 // plannedOutlook prints the deadlines and expected duplicates that were saved with a plan.
 func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {
@@ -218,11 +221,12 @@ func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {
 	fmt.Fprintln(w)
 	if kept == nil || !reflect.DeepEqual(kept.Rows, plan.Body.Rows) {
 		why := statedir.Preflight + either(kept == nil, " is missing", " belongs to another plan")
-		deadlinesTable(w, preflight.Latest{Unknown: why}, preflight.Latest{Unknown: why})
+		unknown := preflight.Latest{Unknown: why}
+		deadlinesTable(w, &preflight.Document{LatestStart: unknown, LatestRollback: unknown})
 		fmt.Fprintf(w, "\nduplicates: not known: %s\n", why)
 		return nil
 	}
-	deadlinesTable(w, kept.LatestStart, kept.LatestRollback)
+	deadlinesTable(w, kept)
 	forecastText(w, kept.Forecast)
 	return nil
 }

@@ -141,11 +141,13 @@ func (a *app) printRollback(s *session.Session, plan *offsetmap.Plan, done *work
 		return nil
 	case done.Savepoint != nil:
 		return a.printValue(done.Savepoint, func(w io.Writer) {
-			rewrittenTable(w, done.Savepoint, done.Resume == "", a.oneWriterText(plan, done.Savepoint.ResumePending))
+			rewrittenPage(w, done)
+			fmt.Fprintln(w, a.oneWriterText(plan, done.Savepoint.ResumePending))
 		})
 	case done.Committed != nil:
 		return a.printValue(done.Committed, func(w io.Writer) {
-			committedTable(w, done.Committed, a.oneWriterText(plan, done.Committed.ResumePending))
+			committedPage(w, done.Committed)
+			fmt.Fprintln(w, a.oneWriterText(plan, done.Committed.ResumePending))
 		})
 	case done.Failback != nil:
 		return a.printForm(plan, done)
@@ -306,18 +308,7 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 
 func choicesTable(w io.Writer, plan *offsetmap.Plan, c *migration.RollbackChoices) {
 	fmt.Fprintf(w, "connector %s is %s at %s; nothing was changed\n\n", plan.Body.Connector.Name, c.State, c.At)
-	if len(c.Partitions) > 0 {
-		tables.Line(w, "PARTITION", "C", "M + 1", "C'", "SINCE C", "SINCE M + 1", "BEYOND C'", "EXPIRED")
-		for _, p := range c.Partitions {
-			tables.Line(w, p.TopicPartition, tables.Dash(p.C), p.Committed, p.Next, atLeast(p.SinceC, p.Uncounted > 0), p.SinceCommit, atLeast(p.Beyond, p.Doubt != ""), p.Expired)
-		}
-		fmt.Fprintln(w)
-	}
-	tables.Line(w, "FORM", "POSSIBLE", "DUPLICATES", "LOST", "WHY")
-	for _, f := range c.Forms {
-		tables.Line(w, f.Form, either(f.Possible, "yes", "no"), atLeast(f.Repeated, !f.Certain), f.Lost, cmp.Or(f.Why, "-"))
-	}
-	fmt.Fprintln(w)
+	choicesCounts(w, c)
 	doubts := map[string]bool{}
 	for _, p := range c.Partitions {
 		if p.Doubt != "" && !doubts[p.Doubt] {
@@ -331,6 +322,18 @@ SINCE C: records that the old savepoint duplicates;
 SINCE M + 1: records that were copied but not committed by Connect, which C' skips
 `)
 }
+
+var choicesCounts = page[*migration.RollbackChoices](`{{with .Partitions}}PARTITION	C	M + 1	C'	SINCE C	SINCE M + 1	BEYOND C'	EXPIRED
+{{- range .}}
+{{row .TopicPartition (dash .C) .Committed .Next (atLeast .SinceC (gt .Uncounted 0)) .SinceCommit (atLeast .Beyond (ne .Doubt "")) .Expired}}
+{{- end}}
+
+{{end}}FORM	POSSIBLE	DUPLICATES	LOST	WHY
+{{- range .Forms}}
+{{line .Form}}	{{if .Possible}}yes{{else}}no{{end}}	{{row (atLeast .Repeated (not .Certain)) .Lost (dash .Why)}}
+{{- end}}
+
+`)
 
 // atLeast is a count that may be too low.
 func atLeast(n int64, more bool) string {
@@ -394,37 +397,29 @@ func resumeCommands(s *session.Session, old offsetmap.Predecessor, file string) 
 		sourceArguments(s.Migration), group, escape.Argument(file))
 }
 
-func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, byFlinkRun bool, last string) {
-	how := either(s.Written, "written and read back", "already written by an earlier run")
-	fmt.Fprintf(w, "savepoint %s holds the rollback offsets (C') for %s, %s\n\n", s.Location, english.Count(len(s.Splits), "partition"), how)
-	tables.Line(w, "PARTITION", "C'", "BEFORE", "SPLIT")
-	for _, c := range s.Splits {
-		before := tables.Dash(c.From)
-		if !c.Marker.IsNone() {
-			before = c.Marker.String()
-		}
-		tables.Line(w, c.TopicPartition, c.To, before, c.How)
-	}
-	fmt.Fprintln(w)
-	printEach(w, s.Findings)
-	restore := either(byFlinkRun, ": flink run -s "+escape.Argument(s.Location)+" ...", "")
-	fmt.Fprintf(w, `%s
+// rewrittenPage offers flink run only if there is no command that resumes the job through its operator.
+var rewrittenPage = page[*workspace.RollbackResult](`{{with .Savepoint -}}
+savepoint {{.Location}} holds the rollback offsets (C') for {{count (len .Splits) "partition"}},
+{{- if .Written}} written and read back{{else}} already written by an earlier run{{end}}
 
-in Flink, restore the job from this savepoint%s
+PARTITION	C'	BEFORE	SPLIT
+{{- range .Splits}}
+{{row .TopicPartition .To}}	{{if .Marker.IsNone}}{{dash .From}}{{else}}{{.Marker}}{{end}}	{{line .How}}
+{{- end}}
+{{range .Findings}}
+{{.}}
+{{- end}}
+{{stopped .FlinkStopped}}
+
+in Flink, restore the job from this savepoint{{if not $.Resume}}: flink run -s {{argument .Location}} ...{{end}}
 the directory is self-contained, so you can copy it to where Flink can read it
 the job must keep its source's uid and its topics, and must read from source
-cluster %s: the offsets are only valid there, and a savepoint does not record the cluster
-%s
-%s
-`, stoppedText(s.FlinkStopped), restore, escape.Name(s.SourceID), committablesText(s), last)
-}
-
-// committablesText says what a restored exactly-once sink does with its transactions.
-func committablesText(s *migration.RewrittenSavepoint) string {
-	if n := len(s.Committables); n > 0 {
-		return fmt.Sprintf("the savepoint leaves out %s that the sink had prepared", english.Count(n, "transaction"))
-	}
-	return `an exactly-once sink commits its prepared transactions again; if the job then fails with
+cluster {{name .SourceID}}: the offsets are only valid there, and a savepoint does not record the cluster
+{{- with .Committables}}
+the savepoint leaves out {{count (len .) "transaction"}} that the sink had prepared
+{{- else}}
+an exactly-once sink commits its prepared transactions again; if the job then fails with
 InvalidPidMappingException, the transactional ids have expired (after 7 days by default):
-rewrite the savepoint into another directory with --without-committables`
-}
+rewrite the savepoint into another directory with --without-committables
+{{- end}}
+{{end}}`)

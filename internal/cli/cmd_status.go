@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -106,31 +105,30 @@ var rollbackLabels = map[string]string{
 	"rollbackWindow":    "rollback window",
 }
 
+var statusHead = page[*migration.Status](`connector	{{line .Connector}}
+plan	{{line (dash .Plan)}}
+stage	{{line .Stage}}
+{{- with .NotCopyingSince}}
+copying	nothing since {{.}}
+{{- end}}
+{{- range .Why}}
+seen	{{line .}}
+{{- end}}
+advice	{{with .Next.Command}}{{line (join . " ")}}: {{end}}{{line .Next.Why}}
+{{- range .Earlier}}
+earlier wave	{{line .}}
+{{- end}}
+{{- if or .LatestStart .LatestRollback}}
+
+ACTION	POSSIBLE AT LEAST UNTIL
+{{- end}}
+{{- with .LatestStart}}
+start	{{line .}}
+{{- end}}
+`)
+
 func (a *app) statusTable(w io.Writer, s *migration.Status) {
-	tables.Line(w, "connector", s.Connector)
-	tables.Line(w, "plan", tables.Dash(s.Plan))
-	tables.Line(w, "stage", s.Stage)
-	if since := s.NotCopyingSince; since != nil {
-		tables.Line(w, "copying", "nothing since "+since.String())
-	}
-	for _, why := range s.Why {
-		tables.Line(w, "seen", why)
-	}
-	advice := s.Next.Why
-	if len(s.Next.Command) > 0 {
-		advice = strings.Join(s.Next.Command, " ") + ": " + advice
-	}
-	tables.Line(w, "advice", advice)
-	for _, digest := range s.Earlier {
-		tables.Line(w, "earlier wave", digest)
-	}
-	if s.LatestStart != nil || len(s.LatestRollback) > 0 {
-		fmt.Fprintln(w)
-		tables.Line(w, "ACTION", "POSSIBLE AT LEAST UNTIL")
-	}
-	if s.LatestStart != nil {
-		tables.Line(w, "start", *s.LatestStart)
-	}
+	statusHead(w, s)
 	for _, path := range s.LatestRollback {
 		tables.Line(w, cmp.Or(rollbackLabels[path.Way], "rollback to "+path.Way), path.Latest)
 	}

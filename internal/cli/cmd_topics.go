@@ -94,6 +94,13 @@ func (a *app) connectTopics(ctx context.Context, create bool, sizes migration.Co
 	return a.printTopics(state, created)
 }
 
+var workerTopicsTable = page[[]topicText](`TOPIC	STATE	PARTITIONS	NAMED BY
+{{- range .}}
+{{row .Name .State .Partitions .Setting}}
+{{- end}}
+
+`)
+
 // printTopics prints the state of the topics, and fails if one is missing or wrong.
 func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) error {
 	d := topicsDocument{Findings: append([]offsetmap.Finding{}, state.Findings...), Remedies: a.remedies(state.Findings)}
@@ -109,11 +116,7 @@ func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) e
 		d.Topics = append(d.Topics, text)
 	}
 	if err := a.printValue(d, func(w io.Writer) {
-		tables.Line(w, "TOPIC", "STATE", "PARTITIONS", "NAMED BY")
-		for _, t := range d.Topics {
-			tables.Line(w, t.Name, t.State, t.Partitions, t.Setting)
-		}
-		fmt.Fprintln(w)
+		workerTopicsTable(w, d.Topics)
 		tables.Findings(w, d.Findings)
 		remediesTable(w, d.Remedies)
 	}); err != nil {

@@ -3,14 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
-	"io"
 	"runtime"
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/program"
-	"github.com/flinkmm2/flinkmm2/internal/tables"
 )
 
 // Release is what the linker sets in a released binary. Empty fields are taken from the
@@ -54,17 +52,18 @@ func version() string { return thisBuild().Version }
 func (a *app) versionCommand() *cobra.Command {
 	return a.step("version", "Print the version of this program",
 		"version prints the version and revision of this program. Each plan records the version.", "",
-		func(context.Context) error {
-			v := thisBuild()
-			return a.printValue(v, func(w io.Writer) {
-				tables.Line(w, v.Name, v.Version)
-				revision := v.Revision + either(v.Modified, ", with uncommitted changes", "")
-				tables.Line(w, "revision", either(v.Revision != "", revision, "unknown (go run and -buildvcs=false do not record it)"))
-				if v.Committed != "" {
-					tables.Line(w, "committed", v.Committed)
-				}
-				tables.Line(w, "go", v.Go)
-				tables.Line(w, "platform", v.Platform)
-			})
-		})
+		func(context.Context) error { return printAs(a, thisBuild(), versionTable) })
 }
+
+var versionTable = page[buildInfo](`{{row .Name .Version}}
+{{- if .Revision}}
+revision	{{line .Revision}}{{if .Modified}}, with uncommitted changes{{end}}
+{{- else}}
+revision	unknown (go run and -buildvcs=false do not record it)
+{{- end}}
+{{- with .Committed}}
+committed	{{line .}}
+{{- end}}
+go	{{line .Go}}
+platform	{{line .Platform}}
+`)

@@ -290,38 +290,42 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 			return cmp.Or(rank[a.Outcome]-rank[b.Outcome], cmp.Compare(b.Repeated, a.Repeated))
 		})[:screenRows]
 	}
-	tables.WideLine(w, []any{"PARTITION", "C", "FIRST", "END", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "OUTCOME"},
-		"TARGET TOPIC", "LAG", "PENDING", "EARLY", "FOREIGN", "UNPROVABLE", "LOST")
-	for _, r := range rows {
-		outcome := r.Outcome + either(r.Reason != "", ": "+r.Reason, "")
-		tables.WideLine(w, []any{r.TopicPartition, r.Next, tables.Dash(r.First), r.End, r.Records, r.Copied, r.Missing, r.Altered, r.OutOfOrder, r.Repeated, outcome},
-			r.TargetTopic, r.Lag, r.Pending, r.Early, r.Foreign, r.Unprovable, r.Lost)
-	}
+	proofRows(w, rows)
 	if more := len(p.Partitions) - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %s (unproven ones are listed first): -o wide lists all\n", english.Count(more, "more partition"))
 	}
-	for _, text := range p.Causes {
-		fmt.Fprintf(w, "\ncause: %s", escape.Line(text))
-	}
-	if r := p.Restart; r != nil {
-		fmt.Fprintf(w, "\nsince the last check before the restart, at %s: %s copied, %s (up to %d expected from the restart)\n",
-			r.MarkedAt, english.Count(r.Copied, "record"), english.Count(r.Repeated, "duplicate"), r.Allowed)
-		for _, t := range r.Tasks {
-			how := either(t.Restarted, "restarted", "no restart was detected")
-			fmt.Fprintf(w, "task %d: %s -> %s, %s\n", t.ID, cmp.Or(t.Before, "none"), t.After, how)
-		}
-	}
-	about := ""
-	if p.Shard != nil {
-		about = fmt.Sprintf("shard %s, ", p.Shard)
-	}
-	if !p.ReachesEnd() {
-		about += fmt.Sprintf("limited by --until %s, ", p.Until)
-	}
-	fmt.Fprintf(w, "\nplan %s\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
-		p.Plan, outcomeLabel(p), about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"),
-		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, limitClauses(p.Limits()))
+	proofEnd(w, proofVerdict{p, outcomeLabel(p), otherRecords(p), limitClauses(p.Limits())})
 }
+
+var proofRows = page[[]migration.PartitionProof](`PARTITION	C	FIRST	END	RECORDS	COPIED	MISSING	ALTERED	REORDERED	DUPLICATES	OUTCOME
+{{- if wide}}	TARGET TOPIC	LAG	PENDING	EARLY	FOREIGN	UNPROVABLE	LOST{{end}}
+{{- range .}}
+{{row .TopicPartition .Next (dash .First) .End .Records .Copied .Missing .Altered .OutOfOrder .Repeated .Outcome}}
+{{- with .Reason}}: {{line .}}{{end}}
+{{- if wide}}	{{row .TargetTopic .Lag .Pending .Early .Foreign .Unprovable .Lost}}{{end}}
+{{- end}}
+`)
+
+// A proofVerdict is a proof with the parts of its last line.
+type proofVerdict struct {
+	*migration.Proof
+	Label, OtherCounts, Clauses string
+}
+
+var proofEnd = page[proofVerdict](`{{range .Causes}}
+cause: {{line .}}
+{{- end}}
+{{- with .Restart}}
+since the last check before the restart, at {{.MarkedAt}}: {{count .Copied "record"}} copied, {{count .Repeated "duplicate"}} (up to {{.Allowed}} expected from the restart)
+{{- range .Tasks}}
+task {{.ID}}: {{or .Before "none"}} -> {{.After}}, {{if .Restarted}}restarted{{else}}no restart was detected{{end}}
+{{- end}}
+{{end}}
+plan {{.Plan}}
+{{.Label}}: {{with .Shard}}shard {{.}}, {{end}}{{if not .ReachesEnd}}limited by --until {{.Until}}, {{end}}
+{{- count (len .Partitions) "partition"}}, {{count .Records "record"}}, {{.Copied}} copied, missing {{.Missing}}, altered {{.Altered}}, out of order {{.OutOfOrder -}}
+, duplicates {{.Repeated}}{{.OtherCounts}}, accepted as lost {{.Lost}}{{.Clauses}}
+`)
 
 // watchFlags are the flags of watch.
 type watchFlags struct {

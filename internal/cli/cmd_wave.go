@@ -50,12 +50,7 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 	if err := a.printValue(done, func(w io.Writer) {
 		how := a.reader().Expand(either(done.Put, "now has the config from {file}", "already has this config"))
 		fmt.Fprintf(w, "connector %s %s\nconfig %s\n", s.Connector.Name, how, a.configDigest(done.ConfigDigest))
-		if len(done.Added) > 0 {
-			fmt.Fprintf(w, "it will also copy these topics when their plan is started: %s\n", strings.Join(done.Added, ", "))
-		}
-		if len(done.Halted) > 0 {
-			fmt.Fprintf(w, "it is STOPPED, so these topics are not being copied: %s\n", strings.Join(done.Halted, ", "))
-		}
+		waveTopics(w, done)
 	}); err != nil {
 		return err
 	}
@@ -73,6 +68,10 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 	a.next("plan", "--replace")
 	return nil
 }
+
+var waveTopics = page[*migration.ReconfigureResult](`{{with .Added}}it will also copy these topics when their plan is started: {{join . ", "}}
+{{end}}{{with .Halted}}it is STOPPED, so these topics are not being copied: {{join . ", "}}
+{{end}}`)
 
 func (a *app) continueCommand() *cobra.Command {
 	var approval migration.Approval

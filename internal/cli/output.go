@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"text/tabwriter"
-	"text/template"
 
 	"sigs.k8s.io/yaml"
 
@@ -88,11 +87,6 @@ func (a *app) printValue(v any, table func(w io.Writer)) error {
 // printAs is like printValue, for a table that needs only the value.
 func printAs[T any](a *app, v T, table func(io.Writer, T)) error {
 	return a.printValue(v, func(w io.Writer) { table(w, v) })
-}
-
-// printPage prints a text template, which must be valid for the data.
-func printPage(w io.Writer, page string, data any) {
-	_ = template.Must(template.New("").Parse(page)).Execute(w, data) // w keeps its own errors
 }
 
 // conclude prints the result of a step, and then the next command.

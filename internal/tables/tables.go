@@ -5,19 +5,22 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"reflect"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
-// Line writes one table row. A cell's content cannot end the row or split the cell.
-func Line(w io.Writer, cells ...any) {
+// Line writes one table row.
+func Line(w io.Writer, cells ...any) { fmt.Fprintln(w, Row(cells...)) }
+
+// Row returns one table row, without the end of the line. A cell's content cannot end the row or split the cell.
+func Row(cells ...any) string {
+	texts := make([]string, len(cells))
 	for i, c := range cells {
-		if i > 0 {
-			fmt.Fprint(w, "\t")
-		}
-		fmt.Fprint(w, escape.Line(fmt.Sprint(c)))
+		texts[i] = escape.Line(fmt.Sprint(c))
 	}
-	fmt.Fprintln(w)
+	return strings.Join(texts, "\t")
 }
 
 // Fieldf writes a row of two cells: a label and a formatted text.
@@ -26,9 +29,8 @@ func Fieldf(w io.Writer, label, format string, args ...any) {
 }
 
 // Dash returns "-" for the zero value, and v otherwise.
-func Dash[T comparable](v T) any {
-	var zero T
-	if v == zero {
+func Dash(v any) any {
+	if v == nil || reflect.ValueOf(v).IsZero() {
 		return "-"
 	}
 	return v
@@ -49,12 +51,4 @@ func Limit(w io.Writer, most int) int {
 func First[T any](w io.Writer, items []T, most int) (shown []T, more int) {
 	n := min(len(items), Limit(w, most))
 	return items[:n], len(items) - n
-}
-
-// WideLine is Line with more cells, which only -o wide shows.
-func WideLine(w io.Writer, cells []any, more ...any) {
-	if _, wide := w.(Wide); wide {
-		cells = append(cells, more...)
-	}
-	Line(w, cells...)
 }
