@@ -123,14 +123,14 @@ type shownTopic struct {
 	More        string
 }
 
+// shownRow replaces some fields of a row with their texts.
 type shownRow struct {
-	Name, Label             string
-	Empty                   bool
-	CAt, StableAt, Unstable int
-	Offsets                 []string
-	Rule, Lost              string
-	Outcome                 *outcome
-	Note, Returned          string
+	partitionRow
+	Name                 string
+	Unstable             int
+	Offsets              []string
+	Rule, Lost, Returned string
+	Outcome              *outcome
 }
 
 // Columns counts the columns of the table.
@@ -167,11 +167,9 @@ func (t table) First() []shownTopic {
 // Row prepares one partition for display.
 func (t table) Row(topic string, r partitionRow) shownRow {
 	out := shownRow{
-		Name: offsetmap.TopicPartition{Topic: topic, Partition: r.Partition}.String(), Empty: r.LogStart == r.LogEnd,
-		Label: fmt.Sprintf("log %s to %s, C %s, last stable %s", r.LogStart, r.LogEnd, r.C, r.Stable),
-		CAt:   r.CAt, StableAt: r.StableAt, Unstable: t.Width - r.StableAt,
+		partitionRow: r, Name: offsetmap.TopicPartition{Topic: topic, Partition: r.Partition}.String(), Unstable: t.Width - r.StableAt,
 		Offsets: []string{r.LogStart.String(), r.C.String(), r.Stable.String(), r.LogEnd.String(), orDash(r.Before), r.After.String()},
-		Rule:    t.Rules[r.Rule], Lost: group(r.Lost), Note: r.Note, Returned: orDash(r.Returned),
+		Rule:    t.Rules[r.Rule], Lost: group(r.Lost), Returned: orDash(r.Returned),
 	}
 	if r.After.IsNone() {
 		out.Offsets[len(out.Offsets)-1] = "clear"

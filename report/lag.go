@@ -93,12 +93,11 @@ func (s Sources) lag(c cutover) []LagPoint {
 type chart struct {
 	Most          int64
 	Points, Label string
-	Ticks         []tick
+	// Origin, Half and Span label the beginning, the middle and the end of the time axis.
+	Origin, Half, Span string
 	// PauseAt and PauseWidth place the pause. They are empty if it was not measured.
 	PauseAt, PauseWidth string
 }
-
-type tick struct{ X, Text, Anchor string }
 
 // chartOf returns nil if there are too few measurements for a line. The time axis begins at the
 // stop of the job, or else at the first measurement.
@@ -107,10 +106,10 @@ func chartOf(d *Document) *chart {
 	if len(lag) < 2 {
 		return nil
 	}
-	c, last := &chart{}, lag[len(lag)-1]
-	from, origin := lag[0].MeasuredAt, lag[0].At.String()
+	c, from, last := &chart{Origin: lag[0].At.String()}, lag[0].MeasuredAt, lag[len(lag)-1]
 	if stop := stopTime(d.Timeline); !stop.IsZero() && !stop.After(from) {
-		from, origin = stop, "stop"
+		from = stop
+		c.Origin = "stop"
 	}
 	for _, p := range lag {
 		c.Most = max(c.Most, p.most())
@@ -123,7 +122,8 @@ func chartOf(d *Document) *chart {
 		points[i] = fmt.Sprintf("%.1f,%.1f", x(p.MeasuredAt), bottom-height*float64(p.most())/float64(max(1, c.Most)))
 	}
 	c.Points = strings.Join(points, " ")
-	c.Ticks = []tick{{"70", origin, "start"}, {"280", "+" + seconds(span/2), "middle"}, {"490", "+" + seconds(span), "end"}}
+	c.Half = "+" + seconds(span/2)
+	c.Span = "+" + seconds(span)
 	if p := d.Pause; p != nil {
 		c.PauseAt, c.PauseWidth = fmt.Sprintf("%.1f", x(p.From)), fmt.Sprintf("%.1f", max(1, x(p.To)-x(p.From)))
 	}

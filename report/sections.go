@@ -151,8 +151,23 @@ func faultsOf(partitions []Partition) (out []fault, left int) {
 
 // area is the checks of one part of a migration.
 type area struct {
-	Name, About string
-	Checks      []shownCheck
+	Name   string
+	Checks []shownCheck
+}
+
+// About counts the results of an area's checks.
+func (a area) About() string {
+	n := map[string]int{}
+	for _, r := range a.Checks {
+		n[r.Word]++
+	}
+	var all []string
+	for _, word := range []string{"block", "warn", "info", string(preflight.NotMade), string(preflight.Passed), string(preflight.NotAsked)} {
+		if n[word] > 0 {
+			all = append(all, group(n[word])+" "+word)
+		}
+	}
+	return strings.Join(all, " · ")
 }
 
 type shownCheck struct {
@@ -175,19 +190,6 @@ func areasOf(c *Checks) []area {
 			out = append(out, area{Name: name})
 		}
 		out[i].Checks = append(out[i].Checks, shownCheck{r, stateTone(r.Result), stateWord(r.Result)})
-	}
-	for i := range out {
-		n := map[string]int64{}
-		for _, r := range out[i].Checks {
-			n[r.Word]++
-		}
-		var all []string
-		for _, word := range []string{"block", "warn", "info", string(preflight.NotMade), string(preflight.Passed), string(preflight.NotAsked)} {
-			if n[word] > 0 {
-				all = append(all, group(n[word])+" "+word)
-			}
-		}
-		out[i].About = strings.Join(all, " · ")
 	}
 	return out
 }

@@ -123,16 +123,9 @@ func (f *file) Seek(offset int64, whence int) (int64, error) {
 	if f.closed {
 		return 0, f.fail("seek", fs.ErrClosed)
 	}
-	switch whence {
-	case io.SeekStart:
-	case io.SeekCurrent:
-		offset += f.at
-	case io.SeekEnd:
-		offset += f.size
-	default:
-		return 0, f.fail("seek", fs.ErrInvalid)
-	}
-	if offset < 0 {
+	origin, known := map[int]int64{io.SeekStart: 0, io.SeekCurrent: f.at, io.SeekEnd: f.size}[whence]
+	offset += origin
+	if !known || offset < 0 {
 		return 0, f.fail("seek", fs.ErrInvalid)
 	}
 	if offset != f.at {

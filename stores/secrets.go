@@ -27,18 +27,11 @@ const maxSent = 64
 func (s *secrets) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.mu.Lock()
 	for _, name := range []string{"Authorization", "X-Amz-Security-Token"} {
-		v := r.Header.Get(name)
-		if v == "" {
-			continue
-		}
-		if i := slices.Index(s.sent, v); i >= 0 {
-			s.sent = slices.Delete(s.sent, i, i+1)
-		}
-		s.sent = append(s.sent, v)
-		if len(s.sent) > maxSent {
-			s.sent = slices.Delete(s.sent, 0, 1)
+		if v := r.Header.Get(name); v != "" {
+			s.sent = append(slices.DeleteFunc(s.sent, func(earlier string) bool { return earlier == v }), v)
 		}
 	}
+	s.sent = s.sent[max(0, len(s.sent)-maxSent):]
 	s.mu.Unlock()
 	return s.in.RoundTrip(r)
 }

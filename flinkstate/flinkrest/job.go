@@ -51,12 +51,7 @@ func (s State) Ended() bool { return s == Finished || s == Canceled || s == Fail
 
 // Alive reports whether the job is starting, running or shutting down.
 func (s State) Alive() bool {
-	switch s {
-	case Initializing, Created, Running, Failing, Cancelling, Restarting, Reconciling:
-		return true
-	default:
-		return false
-	}
+	return slices.Contains([]State{Initializing, Created, Running, Failing, Cancelling, Restarting, Reconciling}, s)
 }
 
 // JobSummary is one line of the list of jobs.

@@ -52,18 +52,6 @@ type Policy struct {
 	Budget time.Duration
 }
 
-// pause returns the pause after the given attempt, before jitter.
-func (p Policy) pause(attempt int) time.Duration {
-	d := p.MinPause
-	for range attempt - 1 {
-		if d >= p.MaxPause/2 {
-			return p.MaxPause
-		}
-		d *= 2
-	}
-	return min(d, p.MaxPause)
-}
-
 // A Sender sends one request, and sends it again for as long as Check asks for that.
 // It serves a single call of [Sender.Send].
 type Sender struct {
@@ -176,11 +164,10 @@ func (s *Sender) Backoff(ctx context.Context, kind Retry, retryAfter time.Durati
 	if kind == Quickly {
 		s.quick++
 	}
-	s.Policy.MinPause = cmp.Or(s.Policy.MinPause, defaultMinPause)
-	s.Policy.MaxPause = cmp.Or(s.Policy.MaxPause, defaultMaxPause)
-	pause := s.Policy.pause(s.Attempt())
+	longest := cmp.Or(s.Policy.MaxPause, defaultMaxPause)
+	pause := retryablehttp.DefaultBackoff(cmp.Or(s.Policy.MinPause, defaultMinPause), longest, s.retries, nil)
 	pause = pause/2 + time.Duration(s.Jitter()*float64(pause/2))
-	pause = max(pause, min(retryAfter, s.Policy.MaxPause))
+	pause = max(pause, min(retryAfter, longest))
 	_, hasDeadline := ctx.Deadline()
 	if unbounded := kind == UntilEnd && hasDeadline; !unbounded && s.paused+pause > s.Policy.Budget {
 		return 0, false
