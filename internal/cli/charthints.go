@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -113,46 +111,4 @@ func (j *chartJob) settings(args hint.Step) []string {
 		settings = append(settings, counter+strconv.Itoa(attempt))
 	}
 	return settings
-}
-
-// splitWords splits a command line at white space. As in a shell, quotes keep a word together, and
-// a backslash outside single quotes takes the next character literally.
-func splitWords(line string) (words []string, _ error) {
-	var word strings.Builder
-	var quote rune
-	begun, escaped := false, false
-	for _, r := range line + " " {
-		switch {
-		case escaped:
-			word.WriteRune(r)
-			escaped = false
-		case r == '\\' && quote != '\'':
-			begun, escaped = true, true
-		case quote != 0 && r == quote:
-			quote = 0
-		case quote == 0 && (r == '"' || r == '\''):
-			begun, quote = true, r
-		case quote != 0 || !unicode.IsSpace(r):
-			word.WriteRune(r)
-			begun = true
-		case begun:
-			words, begun = append(words, word.String()), false
-			word.Reset()
-		}
-	}
-	if begun {
-		return nil, errors.New("a quote is not closed, or a backslash ends the command")
-	}
-	return words, nil
-}
-
-// joinWords is the inverse of splitWords. It uses double quotes, which need no escape inside a shell's single quotes.
-func joinWords(words []string) string {
-	quoted := slices.Clone(words)
-	for i, word := range words {
-		if word == "" || strings.ContainsAny(word, `"'\`) || strings.ContainsFunc(word, unicode.IsSpace) {
-			quoted[i] = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(word) + `"`
-		}
-	}
-	return strings.Join(quoted, " ")
 }

@@ -17,11 +17,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -214,6 +216,17 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 	}
 	a.next("cutover", "--approve", draft.Digest)
 	return nil
+}
+
+// configLines prints a connector's config without its secrets.
+func configLines(w io.Writer, config connectrest.Config) {
+	shown := config.Redacted()
+	for _, key := range slices.Sorted(maps.Keys(shown)) {
+		if mm2config.MayBeSecret(key, shown[key]) {
+			shown[key] = "<not printed, because it may be a secret>"
+		}
+		tables.Line(w, "config", key+"="+shown[key])
+	}
 }
 
 var errStopUnseen = hint.Blockedf("this program cannot see when the job stops")

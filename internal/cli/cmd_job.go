@@ -3,22 +3,14 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
-	"maps"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -222,83 +214,4 @@ func (a *app) awaitLocks(ctx context.Context) {
 		defer cancel()
 		s.AwaitLocks(ctx)
 	}
-}
-
-// configLines prints a connector's config without its secrets.
-func configLines(w io.Writer, config connectrest.Config) {
-	shown := config.Redacted()
-	for _, key := range slices.Sorted(maps.Keys(shown)) {
-		if mm2config.MayBeSecret(key, shown[key]) {
-			shown[key] = "<not printed, because it may be a secret>"
-		}
-		tables.Line(w, "config", key+"="+shown[key])
-	}
-}
-
-// A stepCommand is a parsed command line.
-type stepCommand struct {
-	name  string // such as "proof merge"
-	flags map[string]string
-	args  []string
-}
-
-// parseStep parses a command line without running it. It returns what it has read even with an error.
-func parseStep(words []string) (stepCommand, error) {
-	root := (&app{out: io.Discard, errs: io.Discard}).root()
-	cmd, rest, err := root.Find(words)
-	c := stepCommand{name: strings.TrimPrefix(cmd.CommandPath(), root.Name()+" "), flags: map[string]string{}}
-	if err != nil {
-		return c, err
-	}
-	if cmd == root || cmd.Name() == "job" {
-		return c, errors.New("want a command, such as status")
-	}
-	err = cmd.ParseFlags(rest)
-	cmd.Flags().Visit(func(f *pflag.Flag) { c.flags[f.Name] = f.Value.String() })
-	c.args = cmd.Flags().Args()
-	if err == nil && c.flags["file"] != "" {
-		err = errors.New("leave out -f, because the chart's values describe the migration")
-	}
-	return c, err
-}
-
-// isDryRun reports whether the command prints a digest for the value approve.
-func (c stepCommand) isDryRun() bool {
-	if c.name == "update" {
-		return c.flags["approve"] == ""
-	}
-	return c.name == "cutover" && c.flags["dry-run"] == "true"
-}
-
-// isApproval reports whether the value approve can run the command.
-func (c stepCommand) isApproval() bool { return c.action() == "cutover --approve="+c.flags["approve"] }
-
-// changes reports whether the command may stop or start something, or records a person's decision.
-func (c stepCommand) changes() bool {
-	switch c.name {
-	case "accept", "acls", "assess", "audit", "compare", "evidence", "explain", "inspect", "lint", "preflight", "proof merge", "report", "show", "status", "verify", "version":
-		return false
-	case "watch":
-		return c.flags["acknowledge-duplicates"] != ""
-	case "rollback":
-		return c.flags["choices"] != "true"
-	default:
-		return !c.isDryRun()
-	}
-}
-
-// action identifies what the command decides. Another name or time limit does not make it a new decision.
-// The chart runs an update as a cutover, because one value approves both.
-func (c stepCommand) action() string {
-	if c.isDryRun() {
-		return "cutover --dry-run"
-	}
-	var flags []string
-	for name, value := range c.flags {
-		if !slices.Contains([]string{"by", "reason", "within", "output", "quiet"}, name) {
-			flags = append(flags, fmt.Sprintf("--%s=%s", name, value))
-		}
-	}
-	slices.Sort(flags)
-	return strings.Join(slices.Concat([]string{either(c.name == "update", "cutover", c.name)}, flags, c.args), " ")
 }
