@@ -23,7 +23,8 @@ images:
 #     orders:
 #       flink: {job: copy-orders}
 #
-# Entries that name the same Flink job share one stop. Give each its target in rename. One Job drafts them all.
+# Entries that name the same Flink job share one stop. Give each its target in rename. The Job of each drafts them all,
+# and an approval in one of them covers them all.
 migrations: {}
 
 # The watching process, a Deployment with metrics on port 9464. "" runs it if migrations has an entry.

@@ -184,16 +184,18 @@ func (d *Declaration) checkJob(known discovered) error {
 	} else if !past.Progress.Planned {
 		return nil
 	}
-	named := cmp.Or(flink.Resource, flink.Name, flink.Job)
+	named := cmp.Or(flink.Resource, flink.Job, flink.Name)
 	recorded := cmp.Or(old.Name, old.Job)
 	if flink.Resource != "" && !old.REST {
 		recorded = old.Resource
 	}
-	if named == "" || recorded == "" || slices.Contains([]string{old.Resource, old.Name, old.Job}, named) {
+	isConfirmed := flink.Name != "" && flink.Name == old.Name
+	if recorded == "" || isConfirmed || slices.Contains([]string{"", old.Resource, old.Name, old.Job}, named) {
 		return nil
 	}
 	return fmt.Errorf("flink: the journal in %s belongs to job %s, and not to %s. Keep that job here, and give the other one a migration of its own. "+
-		"If it is the same job, with a new id after a rollback, also set flink.name to %q", d.Dir(), escape.Name(recorded), escape.Name(named), old.Name)
+		"If it is the same job, which a rollback has given a new id, name or resource, also set flink.name to %q",
+		d.Dir(), escape.Name(recorded), escape.Name(named), old.Name)
 }
 
 // progress returns how far the migration in the state directory has come.

@@ -20,25 +20,15 @@ import (
 
 // This file turns the declarations that the Helm chart gives a pod into the -f of the pod's command.
 
-// A jobRun is the command of a pod, with the migrations that it may work on.
-type jobRun struct {
-	*app
-	step     stepCommand
-	words    []string // what is run, which differs from step for an update; nil if there is nothing to do
-	declared map[string]*workspace.Declaration
-}
-
 // nameOf returns the name of the migration that a declaration's file describes.
 func nameOf(path string) string { return strings.TrimSuffix(filepath.Base(path), ".yaml") }
 
-// read reads the pod's declarations.
-func (r *jobRun) read() error {
-	j, paths := r.chart, []string{r.file}
-	if j.directory != "" {
-		paths, _ = filepath.Glob(filepath.Join(filepath.Dir(r.file), "*.yaml")) // the pattern is valid
-	}
-	if os.Getenv(wholeVariable) != "" {
-		j.name = ""
+// readDeclarations reads the pod's own declaration, and those beside it.
+func (r *jobRun) readDeclarations() error {
+	paths, _ := filepath.Glob(filepath.Join(filepath.Dir(r.file), "*.yaml")) // the pattern is valid
+	isAlone := r.directory == "" || !slices.Contains(paths, r.file)
+	if isAlone && r.name != "" {
+		paths = []string{r.file}
 	}
 	r.declared = map[string]*workspace.Declaration{}
 	for _, path := range paths {
@@ -48,11 +38,11 @@ func (r *jobRun) read() error {
 		switch {
 		case err == nil:
 			r.declared[name] = declared
-		case j.name != "": // a mistake in one migration must not end the watch of the others
+		case r.name != "": // a mistake in one migration must not end the watch of the others
 			return err
 		}
-		if name == j.name {
-			j.dir = declared.Dir()
+		if name == r.name {
+			r.dir = declared.Dir()
 		}
 	}
 	return nil
@@ -64,12 +54,12 @@ func (r *jobRun) hasStarted(name string) bool { return r.history(name).Progress.
 
 // pathOf returns the file of a migration in the release's directory.
 func (r *jobRun) pathOf(name string) string {
-	return filepath.Join(r.chart.directory, name, config.FileName)
+	return filepath.Join(r.directory, name, config.FileName)
 }
 
 // complete writes the file of a migration, and makes it the -f of the command.
 func (r *jobRun) complete(ctx context.Context, name string, o workspace.CompleteOptions) error {
-	if unapproved := o.Update && !o.Pin; r.chart.directory != "" && !unapproved {
+	if unapproved := o.Update && !o.Pin; r.directory != "" && !unapproved {
 		o.Copy = r.pathOf(name)
 	}
 	path, found, err := r.declared[name].Complete(ctx, o)
@@ -83,40 +73,22 @@ func (r *jobRun) complete(ctx context.Context, name string, o workspace.Complete
 	default:
 		err = a.initFailure(found, err)
 	}
-	return a.failJob(hint.Next(err, "%s, after you fix the cause", r.command(r.chart.words...)))
-}
-
-// performOnAll runs the command on the release's directory. A migration with a plan gets the file that its values describe.
-// The others are left to their own Jobs, which discover them.
-func (r *jobRun) performOnAll(ctx context.Context) error {
-	if r.step.changes() || r.step.isDryRun() {
-		return r.failJob(hint.NoNext(hint.Usagef("step: %s works on one migration: set it under migrations.NAME", r.step.name)))
-	}
-	for name := range r.declared {
-		if r.history(name).Progress.Planned {
-			_ = r.complete(ctx, name, workspace.CompleteOptions{}) // it has printed the error, and the last file stays
-		}
-	}
-	if err := os.MkdirAll(r.chart.directory, 0o700); err != nil {
-		return r.failJob(err)
-	}
-	r.file = r.chart.directory
-	return markEnded(ctx, r.performStep(ctx, r.words...))
+	return a.failJob(hint.Next(err, "%s, after you fix the cause", r.chart.command(r.words)))
 }
 
 // approvesSiblings reports whether the command has a digest that covers several migrations.
 func (r *jobRun) approvesSiblings() bool {
-	_, err := os.Stat(filepath.Join(r.chart.directory, "state", statedir.Named("draft", r.step.flags["approve"])))
-	return len(r.only) > 1 && r.step.isApproval() && err == nil
+	_, err := os.Stat(filepath.Join(r.directory, "state", statedir.Named("draft", r.step.flags["approve"])))
+	return err == nil
 }
 
 // isUpdate reports whether the command is an update, or a dry run or an approval that can only mean one.
 func (r *jobRun) isUpdate() bool {
-	if r.chart.directory == "" || !r.hasStarted(r.chart.name) {
+	if r.directory == "" || !r.hasStarted(r.name) {
 		return r.step.name == "update"
 	}
 	digest := r.step.flags["approve"]
-	ofCutover := slices.ContainsFunc(r.history(r.chart.name).Entries, func(e journal.Entry) bool {
+	ofCutover := slices.ContainsFunc(r.history(r.name).Entries, func(e journal.Entry) bool {
 		return e.Act != journal.OpUpdate && slices.Contains([]string{e.Draft, e.Plan}, digest)
 	})
 	approvesUpdate := r.step.isApproval() && !ofCutover && !r.approvesSiblings()
@@ -125,31 +97,24 @@ func (r *jobRun) isUpdate() bool {
 
 // prepare chooses the command and its -f. The migrations of one Flink job are checked and cut over together.
 func (r *jobRun) prepare(ctx context.Context, o workspace.CompleteOptions) error {
-	own := r.chart.name
-	waiting := slices.DeleteFunc(slices.Clone(r.only), r.hasStarted)
-	draftsSiblings := r.step.isDryRun() && len(waiting) > 1
-	switch {
-	case r.isUpdate():
+	if r.isUpdate() {
 		r.words = []string{"update"}
 		for _, flag := range []string{"approve", "by", "output"} {
 			if value := r.step.flags[flag]; value != "" {
 				r.words = append(r.words, "--"+flag, value)
 			}
 		}
-		return r.complete(ctx, own, workspace.CompleteOptions{Update: true})
-	case draftsSiblings && own != waiting[0]:
-		r.note("migration %s replaces a part of the same Flink job, and the log of its Job has the draft of both", waiting[0])
-		r.note("hint: %s, if you need a new draft; if those values are empty already, raise attempt there", r.chart.of(waiting[0]).command(r.words))
-		r.words = nil
-		return nil
-	case draftsSiblings, r.approvesSiblings():
-		for _, name := range r.only {
-			if err := r.complete(ctx, name, o); err != nil {
-				return err
-			}
-		}
-		r.file = r.chart.directory
-		return nil
+		return r.complete(ctx, r.name, workspace.CompleteOptions{Update: true})
 	}
-	return r.complete(ctx, own, o)
+	draftsSiblings := r.step.isDryRun() && len(r.only) > 1
+	if !draftsSiblings && !r.approvesSiblings() {
+		return r.complete(ctx, r.name, o)
+	}
+	for _, name := range r.only {
+		if err := r.complete(ctx, name, o); err != nil {
+			return err
+		}
+	}
+	r.file = r.directory
+	return nil
 }

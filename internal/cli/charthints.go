@@ -44,6 +44,11 @@ func (j *chartJob) of(name string) *chartJob {
 	return &chartJob{upgrade: j.upgrade, directory: j.directory, name: name, dir: filepath.Join(j.directory, name, "state")}
 }
 
+// request returns the request for a command that changes something, without its run.
+func (j *chartJob) request(c stepCommand) workspace.Request {
+	return workspace.Request{Dir: j.dir, Claims: j.claims, Action: c.action(), Attempt: j.attempt}
+}
+
 // isEntry reports whether the hints change the values file, instead of using --set.
 func (j *chartJob) isEntry() bool { return j.directory != "" && j.name != topLevel }
 
@@ -77,7 +82,7 @@ func (j *chartJob) settings(args hint.Step) []string {
 	own, _ := parseStep(j.words)
 	attempt := 0 // unchanged
 	if c.changes() {
-		if last, _ := (workspace.Request{Dir: j.dir, Claims: j.claims, Action: c.action()}).LastAttempt(); last > 0 { // the Job reports a file that cannot be read
+		if last, _ := j.request(c).LastAttempt(); last > 0 { // the Job reports a file that cannot be read
 			attempt = last + 1
 		}
 	} else if keepsDraft := c.isDryRun() && !own.changes(); keepsDraft || c.action() == own.action() { // the same values would create no new Job

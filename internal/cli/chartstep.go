@@ -48,8 +48,11 @@ func (c stepCommand) isDryRun() bool {
 	return c.name == "cutover" && c.flags["dry-run"] == "true"
 }
 
+// approvalAction is the action of an approval, without its digest.
+const approvalAction = "cutover --approve="
+
 // isApproval reports whether the value approve can run the command.
-func (c stepCommand) isApproval() bool { return c.action() == "cutover --approve="+c.flags["approve"] }
+func (c stepCommand) isApproval() bool { return c.action() == approvalAction+c.flags["approve"] }
 
 // changes reports whether the command may stop or start something, or records a person's decision.
 func (c stepCommand) changes() bool {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -54,9 +55,9 @@ approval are those of update. The other *.yaml files beside -f describe the othe
 the same Flink job, or all migrations if JOB_WHOLE_DIRECTORY is set.`, "",
 		func(ctx context.Context) error {
 			j.directory = os.Getenv(directoryVariable)
-			j.name = nameOf(a.file)
-			inner := &app{out: a.out, errs: a.errs, file: a.file, output: "table", chart: j}
-			if err := inner.asJob(ctx, a.args[0]); err != nil {
+			j.name = either(os.Getenv(wholeVariable) == "", nameOf(a.file), "")
+			r := &jobRun{app: &app{out: a.out, errs: a.errs, file: a.file, output: "table", chart: j}, chartJob: j}
+			if err := r.start(ctx, a.args[0]); err != nil {
 				return printedError{err}
 			}
 			return nil
@@ -69,36 +70,42 @@ the same Flink job, or all migrations if JOB_WHOLE_DIRECTORY is set.`, "",
 	return cmd
 }
 
-// asJob parses and runs the command of a Job.
-func (a *app) asJob(ctx context.Context, line string) (err error) {
-	j := a.chart
-	var c stepCommand
-	if j.words, err = splitWords(line); err == nil {
-		c, err = parseStep(j.words)
+// A jobRun is the command of a pod, with the migrations that it may work on.
+type jobRun struct {
+	*app
+	*chartJob
+	step     stepCommand // what the values ask for; the words that are run differ from it for an update
+	declared map[string]*workspace.Declaration
+}
+
+// start parses and runs the command of a Job.
+func (r *jobRun) start(ctx context.Context, line string) (err error) {
+	if r.words, err = splitWords(line); err == nil {
+		r.step, err = parseStep(r.words)
 	}
+	c := r.step
 	if err == nil && c.flags["by"] == namePlaceholder {
 		err = errors.New("--by: write your own name in place of " + namePlaceholder)
 	}
 	if err != nil {
-		a.note("{program}: step: %v", withoutTypedSecrets(err))
+		r.note("{program}: step: %v", withoutTypedSecrets(err))
 		return hint.Usage(err)
 	}
 	if c.name == "explain" || c.name == "version" {
-		a.file = ""
-		return a.performStep(ctx, j.words...)
+		r.file = "" // they need none, and a declaration is no migration file
+		return r.performStep(ctx)
 	}
-	r := &jobRun{app: a, step: c, words: j.words}
-	if err := r.read(); err != nil {
-		return a.failJob(err)
+	if err := r.readDeclarations(); err != nil {
+		return r.failJob(err)
 	}
-	if j.name == "" {
+	if r.name == "" {
 		return r.performOnAll(ctx)
 	}
-	if j.directory != "" && slices.Contains([]string{"cutover", "update", "rehearse"}, c.name) {
-		set := workspace.Set{Dir: j.directory, Options: a.workspaceOptions(), Only: a.only}
-		release, err := set.Await(ctx, c.name == "cutover" && c.changes() && !r.hasStarted(j.name))
+	if r.directory != "" && slices.Contains([]string{"cutover", "update", "rehearse"}, c.name) {
+		set := workspace.Set{Dir: r.directory, Options: r.workspaceOptions(), Only: r.only}
+		release, err := set.Await(ctx, c.name == "cutover" && c.changes() && !r.hasStarted(r.name))
 		if err != nil {
-			return markEnded(ctx, a.failJob(err))
+			return markEnded(ctx, r.failJob(err))
 		}
 		defer release()
 	}
@@ -125,93 +132,125 @@ func markEnded(ctx context.Context, err error) error {
 // performNow runs a command that changes nothing.
 func (r *jobRun) performNow(ctx context.Context) error {
 	err := r.prepare(ctx, workspace.CompleteOptions{Refresh: r.step.isDryRun()})
-	if err == nil && r.words != nil {
-		err = r.performStep(ctx, r.words...)
+	if err == nil {
+		err = r.performStep(ctx)
 	}
 	return markEnded(ctx, err)
 }
 
+// performOnAll runs the command on the release's directory. A migration with a plan gets the file that its values describe.
+// The others are left to their own Jobs, which discover them.
+func (r *jobRun) performOnAll(ctx context.Context) error {
+	if r.step.changes() || r.step.isDryRun() {
+		return r.failJob(hint.NoNext(hint.Usagef("step: %s works on one migration: set it under migrations.NAME", r.step.name)))
+	}
+	for name := range r.declared {
+		if r.history(name).Progress.Planned {
+			_ = r.complete(ctx, name, workspace.CompleteOptions{}) // it has printed the error, and the last file stays
+		}
+	}
+	_ = os.MkdirAll(r.directory, 0o700) // the command reports a missing directory
+	r.file = r.directory
+	return markEnded(ctx, r.performStep(ctx))
+}
+
 // performOnce runs a command that changes something, unless another Job has claimed it.
 func (r *jobRun) performOnce(ctx context.Context) error {
-	a, j, c := r.app, r.chart, r.step
-	request := workspace.Request{Dir: j.dir, Claims: j.claims, Action: c.action(), Attempt: j.attempt, Run: os.Getenv(jobUIDVariable), Name: "Job " + os.Getenv(journal.EnvJob)}
-	if c.name == "rollback" {
-		request.After = "cutover --approve=" + os.Getenv(approvalVariable)
+	request := r.request(r.step)
+	request.Run = os.Getenv(jobUIDVariable)
+	request.Name = "Job " + os.Getenv(journal.EnvJob)
+	if r.step.name == "rollback" {
+		request.After = approvalAction + os.Getenv(approvalVariable)
 	}
 	resumed, err := request.Claim(ctx)
-	switch {
-	case errors.Is(err, workspace.ErrDone):
-		a.note("%v", err)
-		if j.directory == "" || !c.isApproval() {
-			return nil
-		}
-		// The approval stays in the values, so its Job shows a setting that was changed later.
-		r.words = []string{"cutover", "--dry-run"}
-		r.step, _ = parseStep(r.words)
-		return r.performNow(ctx)
-	case errors.Is(err, workspace.ErrSpent):
-		if plan, _ := session.ReadPlan(j.dir); c.name == "cutover" && plan != nil && session.History(j.dir).Plan(plan.Digest).LastRollbackDone {
-			return a.failJob(hint.Next(err, "{run:cutover --dry-run}, if you want a new cutover: the last one was rolled back"))
-		}
-		return a.failJob(hint.Next(err, "%s, if you want it to run again", hint.Step(j.words)))
-	case err != nil:
-		return markEnded(ctx, a.failJob(err))
+	if err != nil {
+		return markEnded(ctx, r.decline(ctx, err))
 	}
 	// An upgrade deletes the Jobs that it no longer renders, so there may be no next pod. A signal
 	// therefore ends only a cutover, and not in its pause.
-	stopsJob := c.name == "cutover" && !r.isUpdate()
+	isUpdate := r.isUpdate()
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
-		if stopsJob && !request.HasPaused(work) {
+		if r.step.name == "cutover" && !isUpdate && !request.HasPaused(work) {
 			cancel()
 		} else {
-			a.note("note: the pod is being ended, but the command continues while copying may be paused")
+			r.note("note: the pod is being ended, but the command continues while copying may be paused")
 		}
 	})()
-	j.proving = func() {
+	r.proving = func() {
 		if ctx.Err() != nil {
 			cancel()
 		}
 	}
 	if err = r.prepare(work, workspace.CompleteOptions{Pin: true}); err == nil {
 		if resumed {
-			a.note("note: an earlier pod of this Job was killed, so this one continues")
-			a.awaitLocks(work)
+			r.note("note: an earlier pod of this Job was killed, so this one continues")
+			r.awaitLocks(work)
 		}
-		err = a.performStep(work, r.words...)
+		err = r.performStep(work)
 	}
-	if err == nil && r.words[0] == "update" && r.hasStarted(j.name) {
-		err = r.complete(work, j.name, workspace.CompleteOptions{Update: true, Pin: true})
+	if err == nil && isUpdate && r.hasStarted(r.name) {
+		err = r.complete(work, r.name, workspace.CompleteOptions{Update: true, Pin: true})
 	}
 	if err = markEnded(work, err); errors.Is(err, errPodEnded) {
 		return err
 	}
 	if lost := request.End(context.WithoutCancel(ctx), err); lost != nil {
-		a.note("warning: the result could not be recorded: %v", lost)
+		r.note("warning: the result could not be recorded: %v", lost)
 	}
 	return err
 }
 
-// performStep runs the command of a Job.
-func (a *app) performStep(ctx context.Context, words ...string) error {
-	a.typed = words
-	if a.file != "" {
-		a.typed = append([]string{"-f", a.file}, words...)
+// decline ends a Job whose claim has failed with err.
+func (r *jobRun) decline(ctx context.Context, err error) error {
+	started := r.hasStarted(r.name)
+	if errors.Is(err, workspace.ErrDone) && r.step.name == "rollback" && started { // a sibling's entry had the approval
+		err = hint.Blockedf("nothing was changed, because %w: the connector was started again after the last rollback", workspace.ErrSpent)
 	}
-	root := a.root()
+	plan, _ := session.ReadPlan(r.dir) // without one, nothing was rolled back
+	switch {
+	case errors.Is(err, workspace.ErrDone):
+		r.note("%v", err)
+		err = nil
+	case !errors.Is(err, workspace.ErrSpent):
+		return r.failJob(err)
+	case r.step.name == "cutover" && plan != nil && r.history(r.name).Plan(plan.Digest).LastRollbackDone:
+		err = r.failJob(hint.Next(err, "{run:cutover --dry-run}, if you want a new cutover: the last one was rolled back"))
+	default:
+		err = r.failJob(hint.Next(err, "%s, if you want it to run again", hint.Step(r.words)))
+	}
+	if r.directory == "" || !r.step.isApproval() || !started {
+		return err
+	}
+	// The approval stays in the values, so its Job shows a setting that was changed later.
+	r.step = stepCommand{name: "update"}
+	return cmp.Or(err, r.performNow(ctx))
+}
+
+// performStep runs the command of a Job.
+func (r *jobRun) performStep(ctx context.Context) error {
+	r.typed = r.words
+	if r.file != "" {
+		r.typed = append([]string{"-f", r.file}, r.words...)
+	}
+	root := r.root()
 	for _, cmd := range commandsOf(root) {
 		if by := cmd.Flags().Lookup("by"); by != nil {
 			_ = by.Value.Set("") // the image's user is not a person
 		}
 	}
-	return a.perform(ctx, root)
+	return r.perform(ctx, root)
 }
 
-func (a *app) awaitLocks(ctx context.Context) {
-	if s, err := a.openFiles(); err == nil { // otherwise the command reports it
-		ctx, cancel := context.WithTimeout(ctx, leaseExpiry)
-		defer cancel()
-		s.AwaitLocks(ctx)
+// awaitLocks waits for the locks that a killed pod has left, also those of siblings.
+func (r *jobRun) awaitLocks(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, leaseExpiry)
+	defer cancel()
+	for _, name := range r.only {
+		one := r.about(either(len(r.only) > 1, r.pathOf(name), r.file))
+		if s, err := one.openFiles(); err == nil { // otherwise the command reports it
+			s.AwaitLocks(ctx)
+		}
 	}
 }
