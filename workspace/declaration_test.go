@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
@@ -96,6 +98,75 @@ func TestReadDeclaration_RefusesPlaintextSecrets(t *testing.T) {
 			if (err != nil) != refused || refused && (!strings.Contains(err.Error(), "contains a secret") || strings.Contains(err.Error(), secret)) {
 				t.Errorf("%s: got %v, want a refusal that hides the secret: %t", section, err, refused)
 			}
+		}
+	}
+}
+
+func TestDeclaration_Complete_KeepsThePlansConfigAndJob(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	flink, dir := e.AddJob("orders"), t.TempDir()
+	copied := filepath.Join(e.Set.Dir, "orders", "migration.yaml")
+	complete := func(job string, tasks int, o workspace.CompleteOptions) (string, error) {
+		t.Helper()
+		path := filepath.Join(dir, "declared.yaml")
+		if err := os.WriteFile(path, fmt.Appendf(nil, `
+flink: {rest: %q, %s}
+source: {bootstrap: %q}
+target: {bootstrap: %q}
+connect: {urls: [%q], flushTimeout: 200ms}
+generate: {tasks: %d}
+window: 100ms
+positions: {from: savepoint}
+state: {dir: %q}
+attest: {by: li, isolation: {value: read_uncommitted}, autoRestartOff: {value: true}, maxDuplicates: {value: 10000}}
+`, flink.URL, job, e.Source.ListenAddrs()[0], e.Target.ListenAddrs()[0], e.Worker.URL, tasks, dir), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		declared, err := workspace.ReadDeclaration(path, workspace.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		path, _, err = declared.Complete(t.Context(), o)
+		return path, err
+	}
+	if _, err := complete("job: orders", 1, workspace.CompleteOptions{Pin: true, Copy: copied}); err != nil {
+		t.Fatal(err)
+	}
+	w, err := workspace.Open(copied, workspace.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	if _, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied}); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, c := range []struct {
+		o     workspace.CompleteOptions
+		tasks string
+	}{
+		{workspace.CompleteOptions{Pin: true}, "1"},
+		{workspace.CompleteOptions{Update: true}, "2"},
+		{workspace.CompleteOptions{}, "1"},
+		{workspace.CompleteOptions{Update: true, Pin: true}, "2"},
+		{workspace.CompleteOptions{}, "2"},
+	} {
+		path, err := complete("job: orders", 2, c.o)
+		text, _ := os.ReadFile(path)
+		if err != nil || !strings.Contains(string(text), `"tasks.max": "`+c.tasks+`"`) {
+			t.Errorf("%+v: got %v, want %s tasks in\n%s", c.o, err, c.tasks, text)
+		}
+	}
+
+	otherID := strings.Repeat("a", 32)
+	for job, refused := range map[string]bool{
+		"job: payments": true, "job: " + otherID: true, "resource: flink/flinkdeployment/payments": true,
+		"job: " + flink.JobID(): false, "name: orders, job: " + otherID: false, "name: earlier, job: orders": false,
+	} {
+		_, err := complete(job, 2, workspace.CompleteOptions{})
+		if got := err != nil && strings.Contains(err.Error(), "belongs to job orders"); got != refused || !got && err != nil {
+			t.Errorf("%s: got %v, want a refusal: %t", job, err, refused)
 		}
 	}
 }

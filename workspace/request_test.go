@@ -88,3 +88,26 @@ func TestRequest_Claim_IsSpentForAnotherMigrationWithTheSameClaims(t *testing.T)
 		t.Errorf("a new attempt: %v, want it admitted", err)
 	}
 }
+
+func TestRequest_Claim_CountsOnlyClaimsAfterTheActionThatItConcerns(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for i, c := range []struct {
+		action, after string
+		want          error
+	}{
+		{"first", "", nil},
+		{"rollback", "first", nil},
+		{"rollback", "never claimed", workspace.ErrSpent},
+		{"second", "", nil},
+		{"rollback", "first", workspace.ErrSpent},
+		{"rollback", "", workspace.ErrSpent},
+		{"rollback", "second", nil},
+		{"rollback", "second", workspace.ErrSpent},
+	} {
+		r := workspace.Request{Dir: dir, Action: c.action, After: c.after, Attempt: 1, Run: strconv.Itoa(i)}
+		if _, err := r.Claim(t.Context()); !errors.Is(err, c.want) {
+			t.Errorf("claim %d, %s after %q: got %v, want %v", i, c.action, c.after, err, c.want)
+		}
+	}
+}

@@ -51,8 +51,9 @@ its proof. A command that SIGTERM has ended exits with status 143.
 
 If JOB_DIRECTORY is set, the completed file is also written to that directory of migrations,
 and the Jobs of that directory take turns. Once the connector has started, a dry run and an
-approval are those of update. The other *.yaml files beside -f describe the other copies of
-the same Flink job, or all migrations if JOB_WHOLE_DIRECTORY is set.`, "",
+approval are those of update, and the Job of a used approval makes that dry run. The other
+*.yaml files beside -f describe the other copies of the same Flink job, or all migrations if
+JOB_WHOLE_DIRECTORY is set.`, "",
 		func(ctx context.Context) error {
 			j.directory = os.Getenv(directoryVariable)
 			j.name = either(os.Getenv(wholeVariable) == "", nameOf(a.file), "")

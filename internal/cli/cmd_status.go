@@ -86,7 +86,8 @@ func (a *app) statusOfSet(ctx context.Context) error {
 		}
 		explainEach(a, w, results)
 	})
-	if verdict == nil && copiedBy["flink"] && !copiedBy["nothing"] { // otherwise the steps in the rows come first
+	// Otherwise the steps in the rows come first. In a Helm release, each migration's own Job makes its draft.
+	if verdict == nil && copiedBy["flink"] && !copiedBy["nothing"] && a.chart == nil {
 		a.next("cutover", "--dry-run")
 	}
 	return cmp.Or(err, verdict)
@@ -94,7 +95,7 @@ func (a *app) statusOfSet(ctx context.Context) error {
 
 // errNoMigration keeps the wrong directory from passing as healthy. cause may be nil.
 func (a *app) errNoMigration(cause error) error {
-	return cmp.Or(cause, hint.Usagef("%s has no migrations: {run:init --all} writes them", a.file))
+	return cmp.Or(cause, hint.Usagef("%s has no migrations: [[{run:init --all} writes them||{run:init --all} writes them||the first dry run of each entry adds one]]", a.file))
 }
 
 // rollbackLabels describes each [migration.RollbackPath.Way] in plain words.

@@ -2,7 +2,6 @@ package kubernetes
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/workspace"
-	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
 
 // job returns the Job of a step.
@@ -36,23 +34,22 @@ func command(p core.PodTemplateSpec) string {
 	return args[len(args)-1]
 }
 
-// mount writes a Job's files to dir, which takes the place of the root directory. It returns a
-// function that moves the paths in a text there.
-func mount(t *testing.T, j *batch.Job, dir string) func(string) string {
+// mount writes a Job's files to dir.
+func mount(t *testing.T, all []object, j *batch.Job, dir string) {
 	t.Helper()
-	move := strings.NewReplacer("/work/", dir+"/", "/state/", dir+"/state/").Replace
-	for _, item := range j.Spec.Template.Spec.Volumes[0].DownwardAPI.Items {
-		text := j.Spec.Template.Annotations[find(t, `\['(.*)'\]`, item.FieldRef.FieldPath)[0]]
-		must(t, os.WriteFile(filepath.Join(dir, item.Path), []byte(move(text)), 0o600))
+	for name, text := range filesOf(t, all, j.Spec.Template) {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(text, "/work/", dir+"/")), 0o600))
 	}
-	return move
 }
+
+// ownFile returns the name of a Job's migration file.
+func ownFile(j *batch.Job) string { return j.Labels["flink-mm2/migration"] + ".yaml" }
 
 // declared returns the fields of a Job's migration file.
 func declared(t *testing.T, j *batch.Job) config.File {
 	t.Helper()
 	var file config.File
-	text := j.Spec.Template.Annotations["flink-mm2/migration.yaml"]
+	text := j.Spec.Template.Annotations["flink-mm2/"+ownFile(j)]
 	for _, brokers := range find(t, `"bootstrap": (".*")`, text) {
 		text = strings.Replace(text, `"bootstrap": `+brokers, `"bootstrap": [`+brokers+"]", 1)
 	}
@@ -60,64 +57,41 @@ func declared(t *testing.T, j *batch.Job) config.File {
 	return file
 }
 
-// The program runs the rendered Jobs on in-memory servers, and each log leads to the next Job.
+// The released values have one job at their top level, whose hints use --set.
 func TestJobs_MigrateWithTheCommandsInTheirLogs(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	program := filepath.Join(dir, "runbook")
-	if out, err := exec.Command("go", "build", "-C", root+"examples/runbook", "-o", program, ".").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	env, err := workspacetest.Start(t.Context())
-	must(t, err)
-	defer env.Close()
-	values := example("workers.enabled=false,window=20ms,connect.flushTimeout=300ms,connect.urls={"+env.Connect+"}",
-		"flink.rest="+env.Flink+",flink.job="+env.Job+",source.bootstrap="+env.Source[0]+",target.bootstrap="+env.Target[0])
-	run := func(step, uid string, want int) string {
-		t.Helper()
-		j := job(t, render(t, values...), step)
-		// There is no API server here for the Lease.
-		files := j.Spec.Template.Annotations
-		files["flink-mm2/migration.yaml"] = strings.Replace(files["flink-mm2/migration.yaml"], "mm2/flink-mm2-migration-lock", "", 1)
-		move := mount(t, j, dir)
-		cmd := exec.CommandContext(t.Context(), program)
-		for _, arg := range j.Spec.Template.Spec.Containers[0].Args {
-			cmd.Args = append(cmd.Args, move(arg))
-		}
-		cmd.Env = []string{"JOB_UID=" + uid, "JOB_NAME=" + j.Name}
-		out, _ := cmd.CombinedOutput()
-		if got := cmd.ProcessState.ExitCode(); got != want {
-			t.Fatalf("%q: exit status %d, want %d\n%s", cmd.Args, got, want, out)
-		}
-		return string(out)
-	}
+	r := newRelease(t)
+	flink := r.AddJob("orders")
+	r.set("", "flink: {rest: %q, job: %q}", flink.URL, flink.JobID())
 	follow := func(log, name string) {
 		t.Helper()
-		hints := find(t, `(?m)^(?:next|hint): helm upgrade release \./chart -n mm2 --reuse-values --set ('.*'|\S*[^\s,])`, log)
-		values = append(values, "--set", strings.Replace(strings.Trim(hints[0], "'"), "NAME", name, 1))
+		hints := find(t, `(?m)^(?:next|hint): helm upgrade release \./chart -n mm2 -f values\.yaml --reuse-values --set ('.*'|\S*[^\s,])`, log)
+		r.flags = append(r.flags, "--set", strings.Replace(strings.Trim(hints[0], "'"), "NAME", name, 1))
 	}
-	follow(run("draft", "1", 0), `Ana "A" O'Neil`)
-	follow(run("approve", "2", 0), "")
-	must(t, env.CheckCopy(t.Context()))
-	job(t, render(t, values...), "follow")
-	if text := read(t, dir+"/state/migration/journal.jsonl"); !strings.Contains(text, `"approvedBy":"Ana \"A\" O'Neil"`) {
+	follow(r.run("migration draft", 0), `Ana "A" O'Neil`)
+	follow(r.run("migration approve", 0), "")
+	r.apply(nil)
+	watcher := r.watch()
+	watcher.await("migration: stage proven")
+	watcher.end()
+	if text := read(t, r.volume+"/migration/journal.jsonl"); !strings.Contains(text, `"approvedBy":"Ana \"A\" O'Neil"`) {
 		t.Errorf("the journal lacks the approver:\n%s", text)
 	}
-	values = append(values, "--set", "step=rollback")
-	run("rollback", "3", 0)
-	values = append(values, "--set", "state.dir=/state/second")
-	if log := run("approve", "other", 3); !strings.Contains(log, "only once") {
-		t.Errorf("the approval was not spent in another state.dir:\n%s", log)
-	}
-	values = append(values, "--set", "state.dir=/state/migration")
-	if log := run("approve", "4", 3); !strings.Contains(log, "step=,approve=, if you want a new cutover") {
-		t.Errorf("the hint after a rollback is not a new draft:\n%s", log)
-	}
-	digest := find(t, `approve=(sha256:\w+)`, strings.Join(values, " "))[0]
-	values = append(values, "--set", "step=cutover --approve "+digest+" --by bo,approve=,attempt=2")
-	if log := run("cutover", "5", 3); !strings.Contains(log, "offsets/rewind") {
-		t.Errorf("the second attempt was not refused by the checks:\n%s", log)
-	}
+	r.set("", "connector: {config: {tasks.max: 2}}")
+	approved := slices.Clone(r.flags)
+	follow(r.run("migration approve", 0, "to be updated"), "bo")
+	r.run("migration approve", 0, "orders: updated")
+	r.CheckCopy("orders", r.Target, "orders")
+
+	r.flags = append(r.flags, "--set", "step=rollback")
+	r.run("migration rollback", 0)
+	r.flags = append(slices.Clip(approved), "--set", "state.dir=/state/second")
+	r.run("migration approve", 3, "only once")
+	r.flags = approved
+	r.run("migration approve", 3, "step=,approve=, if you want a new cutover")
+	digest := find(t, `approve=(sha256:\w+)`, strings.Join(r.flags, " "))[0]
+	r.flags = append(r.flags, "--set", "step=cutover --approve "+digest+" --by bo,approve=,attempt=2")
+	r.set("", "connector: {}")
+	r.run("migration cutover", 3, "offsets/rewind")
 }
 
 func TestJobs_AgreeWithTheProgramAndTheWorkers(t *testing.T) {
@@ -129,8 +103,8 @@ func TestJobs_AgreeWithTheProgramAndTheWorkers(t *testing.T) {
 	each(t, func(t *testing.T, all []object) {
 		for _, j := range of[*batch.Job](all) {
 			dir, c, file := t.TempDir(), j.Spec.Template.Spec.Containers[0], declared(t, j)
-			mount(t, j, dir)
-			_, err := workspace.ReadDeclaration(dir+"/migration.yaml", workspace.Options{})
+			mount(t, all, j, dir)
+			_, err := workspace.ReadDeclaration(dir+"/"+ownFile(j), workspace.Options{})
 			must(t, err)
 			has := variables(c)
 			for name, field := range identity {
@@ -174,8 +148,8 @@ func TestJobs_HaveANewNameExactlyIfTheyChange(t *testing.T) {
 	t.Parallel()
 	first := job(t, render(t, example(approval)...), "approve")
 	for change, same := range map[string]bool{
-		"step=rollback,attempt=2,follow=true,files=true,workers.resources.limits.memory=4Gi": true,
-		"window=1s": false, "images.runbook=other": false,
+		"step=status,attempt=2,follow=true,files=true,workers.resources.limits.memory=4Gi": true,
+		"window=1s": false, "approveAttempt=2": false, "images.runbook=other": false,
 	} {
 		if later := job(t, render(t, append(example(approval, change), "--is-upgrade")...), "approve"); (later.Name == first.Name) != same || cmp.Equal(later.Spec, first.Spec) != same {
 			t.Errorf("%s: %s became %s, want the same Job: %t", change, first.Name, later.Name, same)
@@ -188,9 +162,8 @@ func TestJobs_HaveANewNameExactlyIfTheyChange(t *testing.T) {
 
 func TestJobs_RunEveryStepOfThePage(t *testing.T) {
 	t.Parallel()
-	for _, step := range find(t, "`step=('[^']+'|[a-z]+)[`,]", read(t, chart+"/README.md")) {
-		step = strings.Trim(step, "'")
-		j := job(t, render(t, example("step="+step)...), strings.Fields(step)[0])
+	for _, step := range find(t, "`step: ([^`]+)`", read(t, chart+"/README.md")) {
+		j := job(t, render(t, entries("migrations.orders.step="+step)...), strings.Fields(step)[0])
 		if got := command(j.Spec.Template); got != step {
 			t.Errorf("%s runs %q, want %q", j.Name, got, step)
 		}

@@ -29,6 +29,7 @@ const (
 	chart       = root + "chart"
 	namespace   = "mm2"
 	workersName = "flink-mm2-connect"
+	watcherName = "flink-mm2-watch"
 	jobsName    = "flink-mm2-migration"
 	digest      = "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 	approval    = "approve=" + digest + ",by=li"
@@ -37,17 +38,23 @@ const (
 // setups are the arguments of helm for the ways in which the chart is used.
 var setups = map[string][]string{
 	"default":    example(),
-	"production": {"-f", chart + "/values-production.yaml", "--set", approval + ",follow=true,files=true,step=watch --shard auto/4"},
+	"entries":    {"-f", chart + "/values-production.yaml", "-f", "testdata/entries.yaml"},
+	"production": {"-f", "testdata/released-production.yaml", "--set", approval + ",follow=true,files=true,step=watch --shard auto/4"},
 	"existing":   example("workers.enabled=false,connect.urls={http://connect:8083},images.worker=,savepoints.claim=flink,state.accessMode=ReadWriteMany"),
-	"operators": {"-f", chart + "/values-production.yaml", "--set", "workers.enabled=false,connect.urls={http://dr-connect-api.kafka:8083}," +
+	"operators": {"-f", "testdata/released-production.yaml", "--set", "workers.enabled=false,connect.urls={http://dr-connect-api.kafka:8083}," +
 		"connector.resource=kafka/kafkaconnector/copy,flink.resource=flink/flinksessionjob/copy"},
 	"continued": append(example(), "-f", chart+"/values-continue.yaml", "--set-file", "connector.file=testdata/connector.json",
 		"--set", "networkPolicy.brokers[0].ports[0].port=9092,networkPolicy.jobs[0].ports[0].port=443"),
 }
 
-// example returns the arguments for the example values, with some changes.
-func example(changes ...string) []string {
-	args := []string{"-f", chart + "/values-example.yaml"}
+// example returns the arguments for the released example values, which have one job at their top level, with some changes.
+func example(changes ...string) []string { return changed("testdata/released-example.yaml", changes) }
+
+// entries is like example for the chart's own example, which has the entry "orders".
+func entries(changes ...string) []string { return changed(chart+"/values-example.yaml", changes) }
+
+func changed(file string, changes []string) []string {
+	args := []string{"-f", file}
 	for _, change := range changes {
 		args = append(args, "--set", change)
 	}
@@ -59,12 +66,12 @@ var outputs sync.Map // of helm, by its arguments
 // helm runs a command that needs no cluster.
 func helm(args ...string) (string, error) {
 	once, _ := outputs.LoadOrStore(strings.Join(args, "\x00"), sync.OnceValues(func() (string, error) {
-		program, err := kubelab.Find("helm")
+		path, err := kubelab.Find("helm")
 		if err != nil {
 			return "", err
 		}
 		var problems strings.Builder
-		cmd := exec.Command(program, args...)
+		cmd := exec.Command(path, args...)
 		cmd.Stderr = &problems
 		out, err := cmd.Output()
 		if err != nil {
@@ -76,7 +83,11 @@ func helm(args ...string) (string, error) {
 }
 
 func template(args ...string) (string, error) {
-	return helm(append([]string{"template", "release", chart, "-n", namespace, "--kube-version", "1.34.0"}, args...)...)
+	return templateOf("release", chart, args...)
+}
+
+func templateOf(release, chart string, args ...string) (string, error) {
+	return helm(append([]string{"template", release, chart, "-n", namespace, "--kube-version", "1.34.0"}, args...)...)
 }
 
 // An object is a rendered manifest, strictly decoded.
@@ -106,11 +117,19 @@ var kinds = map[string]func() meta.Object{
 func empty[T any]() meta.Object { return any(new(T)).(meta.Object) }
 
 // render returns the chart's objects. An unknown or repeated field is an error.
-func render(t *testing.T, args ...string) (all []object) {
+func render(t *testing.T, args ...string) []object {
 	t.Helper()
 	out, err := template(args...)
 	must(t, err)
+	return decode(t, out)
+}
+
+func decode(t *testing.T, out string) (all []object) {
+	t.Helper()
 	for text := range strings.SplitSeq(strings.TrimPrefix(out, "---\n"), "\n---\n") {
+		if strings.TrimSpace(text) == "" { // the chart has no objects
+			continue
+		}
 		var head meta.TypeMeta
 		must(t, yaml.Unmarshal([]byte(text), &head))
 		create := kinds[head.APIVersion+" "+head.Kind]

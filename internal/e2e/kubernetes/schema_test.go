@@ -43,6 +43,37 @@ func TestValues_MistakesAreRefused(t *testing.T) {
 	}
 }
 
+func TestValues_MistakesInAnEntryAreRefused(t *testing.T) {
+	t.Parallel()
+	const entry = "migrations.orders."
+	for change, want := range map[string]string{
+		entry + "aprove=" + digest:                             "aprove",
+		entry + "approve=" + digest:                            "by",
+		entry + "approve=0123," + entry + "by=li":              "approve",
+		entry + "target.bootstrap=a:9092":                      "target",
+		"migrations.payments.flink.user=a":                     "migrations.payments.flink.job: missing",
+		entry + "connector.config.ssl\\.key\\.password=x":      entry + "connector.config contains a plaintext secret",
+		entry + "connector.resource=a/kafkaconnector/b":        "workers.enabled",
+		entry + "source.security.security\\.protocol=SASL_SSL": entry + "source.security: only the top level",
+		"migrations.Orders.flink.job=a":                        "Orders",
+		"migrations.state.flink.job=a":                         "state",
+		"migrations.migration.flink.job=a":                     "migration",
+		"flink.rest=":                                          entry + "flink.rest: missing",
+		"topics={a}":                                           "topics concerns one migration",
+		"source.bootstrap=":                                    entry + "source.bootstrap: missing",
+		approval:                                               "move it to migrations.NAME.approve",
+		"generate.topicPattern=a":                              "move it to migrations.NAME.generate.topicPattern",
+	} {
+		_, err := template(entries(change)...)
+		if _, message, _ := strings.Cut(fmt.Sprint(err), "Error:"); !strings.Contains(message, want) {
+			t.Errorf("%s: got %v, want an error about %s", change, err, want)
+		}
+	}
+	if _, err := templateOf("a-release-with-a-very-long-name", chart, entries()...); !strings.Contains(fmt.Sprint(err), "set name to at most 24") {
+		t.Errorf("got %v, want a request for a shorter name", err)
+	}
+}
+
 func TestValues_SecretsMustBeReferences(t *testing.T) {
 	t.Parallel()
 	const jaas = `"a.Module required username=\"mm2\" password=\"SECRET\";"`

@@ -36,8 +36,8 @@ func TestPods_AreRestricted(t *testing.T) {
 			if c.Resources.Requests.Memory().IsZero() || c.Resources.Requests.Cpu().IsZero() || c.Resources.Limits.Memory().IsZero() {
 				t.Errorf("%s has no resources of its own", name)
 			}
-			if got := *p.Spec.AutomountServiceAccountToken; got != strings.HasPrefix(name, jobsName) || len(p.Spec.InitContainers) > 0 {
-				t.Errorf("%s: token %t, init containers %v; want a token only for Jobs, and no init container", name, got, p.Spec.InitContainers)
+			if got := *p.Spec.AutomountServiceAccountToken; got != (p.Labels["flink-mm2/step"] != "") || len(p.Spec.InitContainers) > 0 {
+				t.Errorf("%s: token %t, init containers %v; want a token only for the program, and no init container", name, got, p.Spec.InitContainers)
 			}
 			c.SecurityContext.Capabilities = nil
 			if evaluate(p, api.LatestVersion()).Allowed {
@@ -121,7 +121,7 @@ func TestNetworkPolicies_AllowOnlyNeededConnections(t *testing.T) {
 	production := render(t, setups["production"]...)
 	prometheus := map[string]string{"app.kubernetes.io/name": "prometheus"}
 	places := map[string]place{
-		"worker": {namespace, pods(production)[workersName].Labels}, "job": {namespace, job(t, production, "follow").Spec.Template.Labels},
+		"worker": {namespace, pods(production)[workersName].Labels}, "job": {namespace, pods(production)[watcherName].Labels},
 		"other": {namespace, nil}, "prometheus": {"monitoring", prometheus}, "stranger": {"other", prometheus},
 		"dns": {"kube-system", map[string]string{"k8s-app": "kube-dns"}}, "strimzi": {"kafka", map[string]string{"strimzi.io/name": "dr-connect"}},
 	}
@@ -132,6 +132,7 @@ func TestNetworkPolicies_AllowOnlyNeededConnections(t *testing.T) {
 			"prometheus worker 18088": true, "prometheus worker 8088": false, "stranger worker 18088": false, "job worker 18088": false,
 			"prometheus job 9464": true, "worker job 9464": false, "worker dns 53": true, "job dns 53": true, "job strimzi 8083": false,
 		},
+		"entries":   {"job worker 8088": true, "other worker 8088": false},
 		"operators": {"job strimzi 8083": true, "other strimzi 8083": false},
 	} {
 		all := render(t, setups[setup]...)

@@ -103,14 +103,14 @@ func TestDefaults_NeedNothingButABareCluster(t *testing.T) {
 	if found := regexp.MustCompile(`(?i)monitoring\.coreos|JMX|secret|sasl|NetworkPolicy`).FindString(out); found != "" {
 		t.Errorf("the defaults have %q", found)
 	}
-	if d := named[*apps.Deployment](t, render(t, setups["default"]...), workersName).Spec; d.MinReadySeconds != 0 || d.Template.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
-		t.Errorf("the first install waits %d s, with %v", d.MinReadySeconds, d.Template.Spec.Affinity)
+	if d := named[*apps.Deployment](t, render(t, setups["default"]...), workersName).Spec; d.Template.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
+		t.Errorf("the workers need a node each: %v", d.Template.Spec.Affinity)
 	}
 }
 
 func TestWorkers_AreReplacedOneByOneAndInTime(t *testing.T) {
 	t.Parallel()
-	all := render(t, append(example(), "--is-upgrade")...)
+	all := render(t, example()...) // Argo CD renders every revision as an install
 	d := named[*apps.Deployment](t, all, workersName).Spec
 	if delay := number(t, properties(workerProperties(t, all))["scheduled.rebalance.max.delay.ms"]) / 1000; int(d.MinReadySeconds) <= delay {
 		t.Errorf("minReadySeconds is %d, want more than the rebalance delay of %d s", d.MinReadySeconds, delay)
@@ -181,7 +181,7 @@ func TestMonitoring_FindsTheWorkersAndFollow(t *testing.T) {
 			t.Errorf("Service %s is scraped: %t, and has the port: %t", s.Name, got, has)
 		}
 	}
-	p := job(t, all, "follow").Spec.Template
+	p := pods(all)[watcherName]
 	if port := p.Spec.Containers[0].Ports[0]; !selects(t, &follow.Selector, p.Labels) || port.Name != *follow.PodMetricsEndpoints[0].Port ||
 		int(port.ContainerPort) != number(t, find(t, `--metrics-addr :(\d+)`, command(p))[0]) {
 		t.Errorf("%v does not scrape %q at %v", follow, command(p), port)

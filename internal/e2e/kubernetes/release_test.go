@@ -1,0 +1,292 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	apps "k8s.io/api/apps/v1"
+	batch "k8s.io/api/batch/v1"
+	core "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+)
+
+// This file stands in for Kubernetes: it runs the rendered pods as processes, on in-memory servers.
+
+var programDir string
+
+func TestMain(m *testing.M) {
+	var err error
+	if programDir, err = os.MkdirTemp("", "runbook"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(programDir)
+	m.Run()
+}
+
+// program builds the program of the Jobs' image.
+var program = sync.OnceValues(func() (string, error) {
+	path := filepath.Join(programDir, "runbook")
+	if out, err := exec.Command("go", "build", "-C", root+"examples/runbook", "-o", path, ".").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%w\n%s", err, out)
+	}
+	return path, nil
+})
+
+// A tree is a part of the values.
+type tree = map[string]any
+
+// A release is a values file, its volume and its Jobs.
+type release struct {
+	*settest.Env
+	t       *testing.T
+	values  tree
+	flags   []string // more arguments of helm
+	volume  string
+	objects []object
+	jobs    map[string]*pod // by the name of the Job
+}
+
+func newRelease(t *testing.T) *release {
+	t.Helper()
+	t.Parallel()
+	r := &release{Env: settest.Start(t), t: t, volume: t.TempDir(), jobs: map[string]*pod{}}
+	must(t, yaml.Unmarshal([]byte(read(t, chart+"/values-example.yaml")), &r.values))
+	delete(r.values, "migrations")
+	r.set("", "{workers: {enabled: false}, connect: {urls: [%q], flushTimeout: 200ms}, window: 100ms, followEvery: 1s}", r.Worker.URL)
+	r.set("", "{source: {bootstrap: %q}, target: {bootstrap: %q}}", r.Source.ListenAddrs()[0], r.Target.ListenAddrs()[0])
+	return r
+}
+
+// set replaces some keys of an entry, or of the top level if entry is empty.
+func (r *release) set(entry, format string, args ...any) {
+	r.t.Helper()
+	var change tree
+	must(r.t, yaml.Unmarshal(fmt.Appendf(nil, format, args...), &change))
+	part := r.values
+	if entry != "" {
+		for _, key := range []string{"migrations", entry} {
+			if part[key] == nil {
+				part[key] = tree{}
+			}
+			part = part[key].(tree)
+		}
+	}
+	maps.Copy(part, change)
+}
+
+// add starts a Flink job that copies a topic, and gives it an entry. All three have the same name.
+func (r *release) add(name string, changes ...func(*flinktest.Config)) *flinktest.Cluster {
+	r.t.Helper()
+	flink := r.AddJob(name, changes...)
+	r.set(name, "flink: {rest: %q, job: %s}", flink.URL, name)
+	return flink
+}
+
+// follow edits the values as the last hint of a log says. pairs replace its placeholders.
+func (r *release) follow(log string, pairs ...string) {
+	r.t.Helper()
+	hints := regexp.MustCompile(`helm upgrade release \./chart -n mm2 -f values\.yaml \(first set (\{.*?\}) (?:under migrations\.(\S+)|at the top level)\)`).
+		FindAllStringSubmatch(log, -1)
+	if hints == nil {
+		r.t.Fatalf("the log has no hint:\n%s", log)
+	}
+	last := hints[len(hints)-1]
+	r.set(last[2], "%s", strings.NewReplacer(append(pairs, "NAME", "li")...).Replace(last[1]))
+}
+
+// sync renders the values, ends the Jobs that are gone, and starts the new ones. It returns those by "MIGRATION STEP".
+func (r *release) sync() map[string]*pod {
+	r.t.Helper()
+	text, err := yaml.Marshal(r.values)
+	must(r.t, err)
+	r.objects = render(r.t, append([]string{"-f", write(r.t, string(text))}, r.flags...)...)
+	started, kept := map[string]*pod{}, map[string]*pod{}
+	for _, j := range of[*batch.Job](r.objects) {
+		if kept[j.Name] = r.jobs[j.Name]; kept[j.Name] == nil {
+			kept[j.Name] = r.start(j.Name, j.Spec.Template)
+			started[strings.TrimSpace(j.Labels["flink-mm2/migration"]+" "+j.Labels["flink-mm2/step"])] = kept[j.Name]
+		}
+		delete(r.jobs, j.Name)
+	}
+	for _, p := range r.jobs {
+		p.end()
+	}
+	r.jobs = kept
+	return started
+}
+
+// apply is sync, and waits for the new Jobs. They must be the named ones, with those exit statuses. It returns their logs.
+func (r *release) apply(want map[string]int) map[string]string {
+	r.t.Helper()
+	started, logs := r.sync(), map[string]string{}
+	if got, want := slices.Sorted(maps.Keys(started)), slices.Sorted(maps.Keys(want)); !slices.Equal(got, want) {
+		r.t.Fatalf("the new Jobs are %q, want %q", got, want)
+	}
+	for name, p := range started {
+		logs[name] = p.wait(want[name])
+	}
+	return logs
+}
+
+// run is apply for an edit that creates one Job. Its log must match the patterns.
+func (r *release) run(job string, status int, patterns ...string) string {
+	r.t.Helper()
+	log := r.apply(map[string]int{job: status})[job]
+	matches(r.t, log, patterns...)
+	return log
+}
+
+// cutOver drafts and approves the only entry that has no Job yet.
+func (r *release) cutOver(entry string) {
+	r.t.Helper()
+	r.follow(r.run(entry+" draft", 0))
+	r.run(entry+" approve", 0, "done and proven")
+}
+
+// recreate makes the next sync create every Job again, as Argo CD may.
+func (r *release) recreate() { clear(r.jobs) }
+
+// snapshot returns a function that restores the present values, as helm rollback does.
+func (r *release) snapshot() (restore func()) {
+	text, err := yaml.Marshal(r.values)
+	must(r.t, err)
+	return func() {
+		r.values = nil
+		must(r.t, yaml.Unmarshal(text, &r.values))
+	}
+}
+
+// watch starts the watching process of the last sync.
+func (r *release) watch() *pod {
+	r.t.Helper()
+	return r.start("", named[*apps.Deployment](r.t, r.objects, "release-watch").Spec.Template)
+}
+
+// A pod is a running or an ended process.
+type pod struct {
+	t       *testing.T
+	cmd     *exec.Cmd
+	logFile string
+	done    chan struct{}
+}
+
+// start runs a pod of a Job, with a new UID.
+func (r *release) start(job string, template core.PodTemplateSpec) *pod {
+	r.t.Helper()
+	work := r.t.TempDir()
+	move := strings.NewReplacer(`"/work/`, `"`+work+"/", "=/work/", "="+work+"/", `"/state/`, `"`+r.volume+"/", "=/state/", "="+r.volume+"/",
+		":9464", "127.0.0.1:0").Replace
+	lease := regexp.MustCompile(`"lease": ".*"`) // there is no API server
+	for name, text := range filesOf(r.t, r.objects, template) {
+		must(r.t, os.WriteFile(filepath.Join(work, name), []byte(move(lease.ReplaceAllString(text, ""))), 0o600))
+	}
+	path, err := program()
+	must(r.t, err)
+	ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Minute)
+	p := &pod{t: r.t, cmd: exec.CommandContext(ctx, path), logFile: filepath.Join(work, "log"), done: make(chan struct{})}
+	c := template.Spec.Containers[0]
+	for _, arg := range c.Args {
+		p.cmd.Args = append(p.cmd.Args, move(arg))
+	}
+	p.cmd.Env = []string{"JOB_UID=" + work, "JOB_NAME=" + job}
+	for _, e := range c.Env {
+		if e.ValueFrom == nil {
+			p.cmd.Env = append(p.cmd.Env, move(e.Name+"="+e.Value))
+		}
+	}
+	log, err := os.Create(p.logFile)
+	must(r.t, err)
+	p.cmd.Stdout, p.cmd.Stderr = log, log
+	must(r.t, errors.Join(p.cmd.Start(), log.Close()))
+	go func() {
+		defer close(p.done)
+		defer cancel()
+		_ = p.cmd.Wait() // wait checks the exit status
+	}()
+	r.t.Cleanup(func() {
+		<-p.done
+		r.t.Logf("%s %s\n%s", job, command(template), p.log())
+	})
+	return p
+}
+
+// filesOf returns the files that a pod has in /work.
+func filesOf(t *testing.T, all []object, template core.PodTemplateSpec) map[string]string {
+	t.Helper()
+	work := template.Spec.Volumes[0]
+	if work.ConfigMap != nil {
+		return named[*core.ConfigMap](t, all, work.ConfigMap.Name).Data
+	}
+	files := map[string]string{}
+	for _, item := range work.DownwardAPI.Items {
+		files[item.Path] = template.Annotations[find(t, `\['(.*)'\]`, item.FieldRef.FieldPath)[0]]
+	}
+	return files
+}
+
+func (p *pod) log() string { return read(p.t, p.logFile) }
+
+// wait returns the log of a pod that has ended with the exit status.
+func (p *pod) wait(status int) string {
+	p.t.Helper()
+	<-p.done
+	if got := p.cmd.ProcessState.ExitCode(); got != status {
+		p.t.Fatalf("%q: exit status %d, want %d", p.cmd.Args[1:], got, status)
+	}
+	return p.log()
+}
+
+// await waits until the log matches a pattern.
+func (p *pod) await(pattern string) {
+	p.t.Helper()
+	for ended := false; !regexp.MustCompile(pattern).MatchString(p.log()); {
+		if ended {
+			p.t.Fatalf("%q has ended, and its log lacks %s", p.cmd.Args[1:], pattern)
+		}
+		select {
+		case <-p.done:
+			ended = true
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
+
+// end deletes the pod.
+func (p *pod) end() {
+	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have ended
+	<-p.done
+}
+
+// matches requires that a log matches each pattern, or does not match one that begins with "!".
+func matches(t *testing.T, log string, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		rest, negated := strings.CutPrefix(pattern, "!")
+		if regexp.MustCompile("(?m)"+rest).MatchString(log) == negated {
+			t.Errorf("want %s in:\n%s", pattern, log)
+		}
+	}
+}
+
+// write returns a new file with the text.
+func write(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "values.yaml")
+	must(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}

@@ -1,0 +1,62 @@
+package workspace_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+func TestSet_Await_WaitsForTheTurnAndForAPausedMigration(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	_, path := e.AddMigration("orders")
+	// waitsFor returns the reason for which Await waits, or "".
+	waitsFor := func(only string, stopsJob bool) (reason string) {
+		t.Helper()
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		logger := slog.New(slog.NewTextHandler(onLine(func(line string) { reason = line; cancel() }), nil))
+		release, err := workspace.Set{Dir: e.Set.Dir, Only: []string{only}, Options: workspace.Options{Logger: logger}}.Await(ctx, stopsJob)
+		if err == nil {
+			release()
+		} else if !errors.Is(err, context.Canceled) {
+			t.Fatal(err)
+		}
+		return reason
+	}
+	release, err := e.Set.Await(t.Context(), true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := waitsFor("payments", false); !strings.Contains(got, "another migration") {
+		t.Errorf("got %q, want a wait for the turn", got)
+	}
+	release()
+
+	w, err := workspace.Open(path, workspace.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	if _, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied}); err != nil {
+		t.Fatal(err)
+	}
+	if got := waitsFor("payments", true); !strings.Contains(got, "migration orders") {
+		t.Errorf("got %q, want a wait for the paused migration", got)
+	}
+	if got := waitsFor("payments", false) + waitsFor("orders", true); got != "" {
+		t.Errorf("got %q, want no wait for a dry run, or for the paused migration itself", got)
+	}
+
+	for only, want := range map[string]int{"orders": 1, "payments": 0} {
+		if rows, _ := (workspace.Set{Dir: e.Set.Dir, Only: []string{only}}).Status(t.Context()); len(rows) != want {
+			t.Errorf("with only %s, the status has %d rows, want %d", only, len(rows), want)
+		}
+	}
+}
