@@ -79,7 +79,7 @@ func (r *jobRun) complete(ctx context.Context, name string, o workspace.Complete
 // approvesSiblings reports whether the command has a digest that covers several migrations.
 func (r *jobRun) approvesSiblings() bool {
 	_, err := os.Stat(filepath.Join(r.directory, "state", statedir.Named("draft", r.step.flags["approve"])))
-	return err == nil
+	return len(r.only) > 1 && err == nil
 }
 
 // isUpdate reports whether the command is an update, or a dry run or an approval that can only mean one.

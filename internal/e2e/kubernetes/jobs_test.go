@@ -90,7 +90,6 @@ func TestJobs_MigrateWithTheCommandsInTheirLogs(t *testing.T) {
 	r.run("migration approve", 3, "step=,approve=, if you want a new cutover")
 	digest := find(t, `approve=(sha256:\w+)`, strings.Join(r.flags, " "))[0]
 	r.flags = append(r.flags, "--set", "step=cutover --approve "+digest+" --by bo,approve=,attempt=2")
-	r.set("", "connector: {}")
 	r.run("migration cutover", 3, "offsets/rewind")
 }
 
