@@ -31,13 +31,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -205,9 +204,8 @@ func Job(ctx context.Context, req Request) (*Result, error) {
 	switch {
 	case len(r.Positions) == 0:
 	case len(req.Source) == 0:
-		positions := r.positionsByTopic()
-		for _, topic := range slices.Sorted(maps.Keys(positions)) {
-			r.Topics = append(r.Topics, Topic{Source: topic, SourcePartitions: len(positions[topic])})
+		for topic, positions := range collect.InOrder(r.positionsByTopic()) {
+			r.Topics = append(r.Topics, Topic{Source: topic, SourcePartitions: len(positions)})
 		}
 		r.decide("", "Assess the job with the brokers of the source and the target.",
 			"No records were compared, because no brokers were given. The target topics are unknown.")

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -112,7 +113,7 @@ func (c *comparison) pair(m sample.Match) sample.Pair {
 func (s *topicStudy) countGap(gap []*sample.Record, before, after bool) {
 	between := before && after
 	mayBeSkipped := func(r *sample.Record) bool { return r.Aborted || r.Value == 0 }
-	if missing := slices.DeleteFunc(slices.Clone(gap), mayBeSkipped); between && len(missing) > 0 {
+	if missing := collect.Without(gap, mayBeSkipped); between && len(missing) > 0 {
 		span := sample.Span{Partition: missing[0].Partition, From: missing[0].Offset, To: missing[len(missing)-1].Offset + 1}
 		if s.mayPrecedeJob(missing) {
 			s.oldGaps = append(s.oldGaps, span)

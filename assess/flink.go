@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -153,7 +154,7 @@ func runningJob(ctx context.Context, flink Flink, which flinkrest.Job) (flinkres
 	if err != nil {
 		return "", err
 	}
-	jobs := slices.DeleteFunc(slices.Clone(all), func(j flinkrest.JobSummary) bool {
+	jobs := collect.Without(all, func(j flinkrest.JobSummary) bool {
 		otherID := which.ID != "" && !strings.EqualFold(string(j.ID), string(which.ID))
 		otherName := which.Name != "" && j.Name != which.Name
 		return otherID || otherName
@@ -332,7 +333,7 @@ func (j *flinkJob) readOffsets(ctx context.Context, v flinkrest.Vertex) (map[str
 }
 
 func matching(names []string, match func(string) bool) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !match(name) })
+	return collect.Without(names, func(name string) bool { return !match(name) })
 }
 
 // sourceTopics returns the value of [Result.SourceTopics]. The topics give the real names for those in the metrics.

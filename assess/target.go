@@ -3,13 +3,13 @@ package assess
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
@@ -142,11 +142,10 @@ func (s *topicStudy) holdsCopies(ctx context.Context, originals *sample.Index, t
 
 // otherTopics lists the target's other topics. Names that resemble the source's come first.
 func (s *topicStudy) otherTopics() []string {
-	topics := s.target.Metadata.Topics
 	var alike, rest []string
-	for _, name := range slices.Sorted(maps.Keys(topics)) {
+	for name, topic := range collect.InOrder(s.target.Metadata.Topics) {
 		switch {
-		case name == s.Source || topics[name].Internal:
+		case name == s.Source || topic.Internal:
 		case strings.Contains(name, s.Source) || strings.Contains(s.Source, name):
 			alike = append(alike, name)
 		default:

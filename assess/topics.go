@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -86,7 +86,7 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 	}
 	positions := r.positionsByTopic()
 	var studies []*topicStudy
-	for _, topic := range slices.Sorted(maps.Keys(positions)) {
+	for _, topic := range collect.SortedKeys(positions) {
 		studies = append(studies, &topicStudy{
 			Topic:  Topic{Source: topic, Target: req.Topics[topic], SourcePartitions: source.Partitions(topic)},
 			source: source, target: target, jobStart: job.Start.UnixMilli(), positions: positions[topic],
@@ -106,7 +106,7 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	for _, topic := range slices.Sorted(maps.Keys(req.Topics)) {
+	for _, topic := range collect.SortedKeys(req.Topics) {
 		if positions[topic] == nil {
 			r.decide(topic, "Check the topic's name.", "Flink's metrics do not show that the job reads topic %s.", escape.Name(topic))
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
@@ -55,7 +56,7 @@ func (s *topicStudy) findRepeats(matches []sample.Match) {
 			continue
 		}
 		// An older candidate is the copy of an earlier record with the same value, unless all of them are older.
-		copies := slices.DeleteFunc(slices.Clone(m.Candidates), func(c *sample.Record) bool { return c.Time < r.Time })
+		copies := collect.Without(m.Candidates, func(c *sample.Record) bool { return c.Time < r.Time })
 		if len(copies) == 0 {
 			copies = m.Candidates
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
@@ -367,7 +367,7 @@ func (r *Result) judgeJob(job *flinkJob) {
 
 // judgeSources reports the sources that one migration cannot take over from Flink's metrics.
 func (r *Result) judgeSources(job *flinkJob) {
-	other, clusters := job.otherSources(), slices.Sorted(maps.Keys(job.clusters))
+	other, clusters := job.otherSources(), collect.SortedKeys(job.clusters)
 	switch {
 	case len(clusters) > 1:
 		r.decide("", splitJob, "The job reads %d Kafka clusters: %s.", len(clusters), english.List(clusters, 10))

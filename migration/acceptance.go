@@ -235,12 +235,11 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	f.first = m.sampleConnector(ctx, plan)
 	sampledAt := m.now()
 	f.connector = factOf(m.connectorInfo(ctx))
-	info, _ := f.connector.Get()
-	f.drift = m.unapprovedKeys(plan, f.past, info.Config)
-	f.others = factOf(m.cfg.Connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
+	f.drift = m.unapprovedKeys(plan, f.past, valueOf(f.connector).Config)
+	f.others = factOf(m.connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
 	f.current = m.readBaselineValues(ctx, plan)
-	f.source = partitionsOf(ctx, m.cfg.Source.Admin, plan.Body.Source.ID, topicsOf(plan))
-	f.target = partitionsOf(ctx, m.cfg.Target.Admin, plan.Body.Target.ID, targetTopics(plan))
+	f.source = partitionsOf(ctx, m.source.Admin, plan.Body.Source.ID, topicsOf(plan))
+	f.target = partitionsOf(ctx, m.target.Admin, plan.Body.Target.ID, targetTopics(plan))
 	if rest := f.sampleInterval - m.now().Sub(sampledAt); rest > 0 {
 		// Omit the connector attribute, which would mean that the connector is STOPPED.
 		m.log.InfoContext(ctx, LogWait, "for", "a second sample of the running connector", "duration", rest)
@@ -252,8 +251,8 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	f.covered, f.skipped, f.incomplete = m.coveredPartitions(ctx, plan, f.past)
 	f.later = m.sampleConnector(ctx, plan)
 	f.disruptions, _ = (&disruptionFinder{m: m, plan: plan}).find(ctx)
-	f.targetEnds = factOf(kafkaread.Ranges(ctx, m.cfg.Target.Admin, targetTopics(plan)...))
-	f.sourceEnds = factOf(kafkaread.Ranges(ctx, m.cfg.Source.Admin, topicsOf(plan)...))
+	f.targetEnds = factOf(kafkaread.Ranges(ctx, m.target.Admin, targetTopics(plan)...))
+	f.sourceEnds = factOf(kafkaread.Ranges(ctx, m.source.Admin, topicsOf(plan)...))
 	return f
 }
 
@@ -265,7 +264,7 @@ func (m *Migration) awaitFlush(ctx context.Context, f acceptanceFacts) {
 	}
 	left := min(flushWithin, flushWithin-m.now().Sub(f.proof.CreatedAt.Time))
 	for sample, logged := f.first, false; left > 0; left -= time.Second {
-		status, _ := sample.status.Get()
+		status := valueOf(sample.status)
 		stored, known := sample.stored.Get()
 		if !allRunning(status) || !known || notFlushed(f.plan, f.proof, stored).N == 0 {
 			return
@@ -293,7 +292,7 @@ func (m *Migration) sampleConnector(ctx context.Context, plan *offsetmap.Plan) c
 // the last response.
 func (m *Migration) awaitPlannedOffsets(ctx context.Context, plan *offsetmap.Plan) (history.Offsets, error) {
 	var last history.Offsets
-	_, err := m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func(all []connectrest.Offset) error {
+	_, err := m.connect.AwaitOffsets(ctx, m.connector, func(all []connectrest.Offset) error {
 		stored, err := mirrorOffsets(plan.Body.Connector.SourceAlias, all)
 		if err != nil {
 			return err
@@ -331,11 +330,4 @@ func partitionsOf(ctx context.Context, admin Admin, cluster string, topics []str
 		out[name] = t.Partitions
 	}
 	return factOf(out, err)
-}
-
-func factOf[T any](v T, err error) offsetmap.Fact[T] {
-	if err != nil {
-		return offsetmap.NotKnown[T](err)
-	}
-	return offsetmap.Known(v)
 }

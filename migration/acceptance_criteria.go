@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -386,7 +387,7 @@ func checkGrowthSince(f acceptanceFacts, p *Proof, j *evaluation) {
 			continue
 		}
 		checked++
-		written, _ := target[offsetmap.TopicPartition{Topic: one.TargetTopic, Partition: one.Partition}].End.Sub(atStart[one.TopicPartition])
+		written, _ := target[partitionOf(one.TargetTopic, one.Partition)].End.Sub(atStart[one.TopicPartition])
 		later, _ := source[one.TopicPartition].End.Sub(one.End)
 		if extra := written - later - (one.Records + one.Repeated + one.Early + one.Foreign + one.Older); extra > 0 {
 			grown.Add("%s-%d (%d more)", one.TargetTopic, one.Partition, extra)
@@ -430,7 +431,7 @@ func checkRunning(f acceptanceFacts, j *evaluation) {
 			return
 		}
 	}
-	now, _ := f.later.status.Get()
+	now := valueOf(f.later.status)
 	j.addEvidence("the connector and %s were RUNNING in two samples, %s apart", english.Count(len(now.Tasks), "task"), f.sampleInterval)
 	before, ok := f.first.stored.Get()
 	after, ok2 := f.later.stored.Get()
@@ -534,8 +535,7 @@ func workerAddresses(s connectrest.Status) []string {
 	for _, t := range s.Tasks {
 		all = append(all, t.WorkerID)
 	}
-	slices.Sort(all)
-	return slices.DeleteFunc(slices.Compact(all), func(a string) bool { return a == "" })
+	return slices.DeleteFunc(collect.SortedUnique(all), func(a string) bool { return a == "" })
 }
 
 // checkRestart evaluates the proof from AfterRestart.
@@ -585,10 +585,11 @@ func checkNoCompanions(f acceptanceFacts, j *evaluation) {
 		return
 	}
 	var all english.ListBuilder
+	waivers := f.plan.Body.Acceptances
 	for name, c := range others.Sorted() {
 		all.Add("%s", name)
 		class, is := preflight.Companion(c.Info.Config)
-		a := slices.IndexFunc(f.plan.Body.Acceptances, func(a offsetmap.Acceptance) bool {
+		a := slices.IndexFunc(waivers, func(a offsetmap.Acceptance) bool {
 			ofCompanion := a.Check == checkid.ConnectorCheckpoint || a.Check == checkid.ConnectorHeartbeat
 			return a.Scope == name && ofCompanion
 		})
@@ -597,7 +598,7 @@ func checkNoCompanions(f acceptanceFacts, j *evaluation) {
 		case a < 0:
 			j.addViolation("connector %s is a %s", name, class)
 		default: // the plan's waiver says that it belongs to another flow
-			j.addEvidence("connector %s is a %s, which %s waived in the plan: %s", name, class, f.plan.Body.Acceptances[a].By, f.plan.Body.Acceptances[a].Reason)
+			j.addEvidence("connector %s is a %s, which %s waived in the plan: %s", name, class, waivers[a].By, waivers[a].Reason)
 		}
 	}
 	j.addEvidence("these workers have %s: %s. Other Connect clusters were not checked", english.Count(all.N, "connector"), &all)

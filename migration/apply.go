@@ -128,8 +128,8 @@ func (m *Migration) checkPlan(plan *offsetmap.Plan) error {
 	if err := plan.Check(); err != nil {
 		return err
 	}
-	if is := plan.Body.Connector.Name; is != m.cfg.Connector {
-		return fmt.Errorf("%w: the plan is for connector %q, this migration is for %q", ErrDrift, is, m.cfg.Connector)
+	if is := plan.Body.Connector.Name; is != m.connector {
+		return fmt.Errorf("%w: the plan is for connector %q, this migration is for %q", ErrDrift, is, m.connector)
 	}
 	return nil
 }

@@ -80,8 +80,8 @@ func leaveOutAddedTopics(plan *offsetmap.Plan, past *history.Plan, seen engine.O
 	if !updated || first == nil {
 		return
 	}
-	stored, _ := seen.Stored.Get()
-	measured, _ := seen.Measured.Get()
+	stored := valueOf(seen.Stored)
+	measured := valueOf(seen.Measured)
 	maps.DeleteFunc(stored.Offsets, func(tp offsetmap.TopicPartition, _ offsetmap.SourceOffset) bool { return !first.Copies(tp.Topic) })
 	maps.DeleteFunc(measured, func(tp offsetmap.TopicPartition, _ offsetmap.Measured) bool { return !first.Copies(tp.Topic) })
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -30,12 +31,14 @@ type assessment struct {
 func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe preflight.Probe) assessment {
 	config, topics := probe.Config, probe.Topics
 	var found []offsetmap.Finding
-	add := func(check string, severity offsetmap.Severity, scope, format string, args ...any) {
-		f := offsetmap.Finding{Check: check, Severity: severity, Acceptable: offsetmap.Never, Scope: scope, Detail: fmt.Sprintf(format, args...)}
+	add := func(check string, severity offsetmap.Severity, scope, format string, args ...any) *offsetmap.Finding {
+		f := blocking(check, scope, format, args...)
+		f.Severity = severity
 		if severity == offsetmap.Block {
 			f.Acceptable = offsetmap.Exact
 		}
 		found = append(found, f)
+		return &found[len(found)-1]
 	}
 	const check, notCompared = preflight.CheckNotACopy, "not proven: the job's input and output could not be compared"
 	result := req.Assessment
@@ -47,7 +50,7 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 			}
 		}
 		job := cmp.Or(req.prior.job, m.selectedJob(ctx))
-		request := assess.Request{Flink: server, Job: job, Source: m.cfg.Source.Options, Target: m.cfg.Target.Options, Topics: names}
+		request := assess.Request{Flink: server, Job: job, Source: m.source.Options, Target: m.target.Options, Topics: names}
 		var err error
 		if result, err = assess.Job(ctx, request); err != nil {
 			add(check, offsetmap.Warn, "", "%s: %v", notCompared, err)
@@ -62,14 +65,14 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 			refusals[r.Topic] = append(refusals[r.Topic], r.Text)
 		}
 		if r.Check != "" && slices.Contains(topics, r.Topic) {
-			add(r.Check, offsetmap.Block, r.Scope, "%s", r.Text)
+			f := add(r.Check, offsetmap.Block, r.Scope, "%s", r.Text)
 			if r.Unwaivable {
-				found[len(found)-1].Acceptable = offsetmap.Never
+				f.Acceptable = offsetmap.Never
 			}
 		}
 	}
-	for _, topic := range slices.Sorted(maps.Keys(refusals)) {
-		add(check, offsetmap.Block, topic, "%s", strings.Join(refusals[topic], "; "))
+	for topic, reasons := range collect.InOrder(refusals) {
+		add(check, offsetmap.Block, topic, "%s", strings.Join(reasons, "; "))
 	}
 	if result.JobID != "" && len(result.Topics) == 0 {
 		add(check, offsetmap.Warn, "", "%s, because Flink's metrics show no Kafka partition", notCompared)
@@ -98,8 +101,7 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 		}
 		if t.MovesKeys {
 			add(checkid.BoundaryKeyOrder, offsetmap.Block, topic,
-				"among %s, keys are in a different target partition than MirrorMaker 2 will use", english.Count(t.Compared, "sampled record"))
-			found[len(found)-1].Acceptable = offsetmap.ByScope
+				"among %s, keys are in a different target partition than MirrorMaker 2 will use", english.Count(t.Compared, "sampled record")).Acceptable = offsetmap.ByScope
 		}
 		if len(refusals) > 0 {
 			continue
@@ -121,8 +123,7 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 			add(checkid.TargetOtherWriters, offsetmap.Block, t.Target,
 				"%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, topic)
 			add(checkid.TargetEndsMoved, offsetmap.Block, offsetmap.TopicScope(topic),
-				"another producer writes to topic %s on the target, so the cutover would halt after the stop", t.Target)
-			found[len(found)-1].Acceptable = offsetmap.ByScope
+				"another producer writes to topic %s on the target, so the cutover would halt after the stop", t.Target).Acceptable = offsetmap.ByScope
 		}
 	}
 	a.findings = found

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -61,7 +62,7 @@ func WithBackup(keep func(context.Context, *OffsetsBackup) error) Option {
 // backUp passes the observed offsets to saveBackup and returns the backup's digest. It returns
 // "" if no backup is configured, or if the plan has already written offsets.
 func (r *reconciler) backUp(ctx context.Context) (string, error) {
-	if h, _ := r.seen.History.Get(); r.goal != engine.Apply || r.saveBackup == nil || h.Written {
+	if r.goal != engine.Apply || r.saveBackup == nil || valueOf(r.seen.History).Written {
 		return "", nil
 	}
 	b, err := r.m.backupOf(r.plan, r.observer.facts)
@@ -83,8 +84,8 @@ func (m *Migration) backupOf(plan *offsetmap.Plan, f preflight.Facts) (*OffsetsB
 	p := plan.Body
 	b := BackupBody{
 		CreatedAt: offsetmap.At(f.At), Plan: plan.Digest, SourceID: p.Source.ID, TargetID: p.Target.ID, ProducerID: p.Worker.ProducerClusterID,
-		Connector: m.cfg.Connector, SourceAlias: p.Connector.SourceAlias, Topics: []BackupTopic{},
-		Offsets: slices.DeleteFunc(slices.Clone(stored), connectrest.Offset.IsNull), // shown for an instant after a deletion
+		Connector: m.connector, SourceAlias: p.Connector.SourceAlias, Topics: []BackupTopic{},
+		Offsets: collect.Without(stored, connectrest.Offset.IsNull), // shown for an instant after a deletion
 	}
 	view, err := connectrest.MirrorSourceOffsets(b.SourceAlias, b.Offsets)
 	if err != nil {
@@ -129,13 +130,7 @@ func (b *OffsetsBackup) Encode() ([]byte, error) {
 // ReadOffsetsBackup reads an [OffsetsBackup] file. It returns an error for missing, repeated
 // or unknown fields, and if [OffsetsBackup.Check] fails.
 func ReadOffsetsBackup(path string) (*OffsetsBackup, error) {
-	return readDocument(path, OffsetsBackupKind, func(text []byte) (*OffsetsBackup, error) {
-		b := &OffsetsBackup{}
-		if err := offsetmap.DecodeKind(text, OffsetsBackupKind, b); err != nil {
-			return nil, err
-		}
-		return b, b.Check()
-	})
+	return readDocument(path, OffsetsBackupKind, decoderOf(OffsetsBackupKind, (*OffsetsBackup).Check))
 }
 
 // Check validates the backup's version, kind, digest and entries. The error wraps
@@ -253,18 +248,19 @@ func (m *Migration) restorePlan(b *OffsetsBackup, o RestoreOptions) (*offsetmap.
 	if err := b.Check(); err != nil {
 		return nil, err
 	}
-	if b.Body.Connector != m.cfg.Connector {
-		return nil, fmt.Errorf("%w: the backup is for connector %q, but this migration is for %q", ErrDrift, b.Body.Connector, m.cfg.Connector)
+	body := b.Body
+	if body.Connector != m.connector {
+		return nil, fmt.Errorf("%w: the backup is for connector %q, but this migration is for %q", ErrDrift, body.Connector, m.connector)
 	}
 	stored, _ := b.Stored() // Check has called it
-	ids := make(map[string]offsetmap.TopicID, len(b.Body.Topics))
-	for _, t := range b.Body.Topics {
+	ids := make(map[string]offsetmap.TopicID, len(body.Topics))
+	for _, t := range body.Topics {
 		ids[t.Topic] = t.ID
 	}
 	p := &offsetmap.Plan{Digest: b.Digest, Body: offsetmap.Body{
-		Source: offsetmap.Cluster{ID: b.Body.SourceID}, Target: offsetmap.Cluster{ID: b.Body.TargetID},
-		Worker:      offsetmap.Worker{ProducerClusterID: b.Body.ProducerID},
-		Connector:   offsetmap.Connector{Name: b.Body.Connector, SourceAlias: b.Body.SourceAlias},
+		Source: offsetmap.Cluster{ID: body.SourceID}, Target: offsetmap.Cluster{ID: body.TargetID},
+		Worker:      offsetmap.Worker{ProducerClusterID: body.ProducerID},
+		Connector:   offsetmap.Connector{Name: body.Connector, SourceAlias: body.SourceAlias},
 		Acceptances: o.Acceptances,
 	}}
 	for tp, at := range stored {

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -63,7 +63,7 @@ func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan
 	ctx, cancel := context.WithTimeout(ctx, baselineTimeout)
 	defer cancel()
 	topics := targetTopics(plan)
-	source, target := m.cfg.Source.Admin, m.cfg.Target.Admin
+	source, target := m.source.Admin, m.target.Admin
 	return baselineValues{
 		topicConfigs:     factOf(topicConfigs(ctx, target, topics)),
 		acls:             factOf(topicACLs(ctx, target, topics)),
@@ -84,7 +84,7 @@ func distinct[T any](items []T, name func(T) string) []string {
 	for _, item := range items {
 		names[name(item)] = true
 	}
-	return slices.Sorted(maps.Keys(names))
+	return collect.SortedKeys(names)
 }
 
 // topicConfigs reads each topic's own config overrides, which are what MirrorSourceConnector
@@ -241,7 +241,7 @@ func fingerprint(content string) string {
 // bucketsOf returns the sorted names in each bucket.
 func bucketsOf(contents map[string]string) map[string][]string {
 	buckets := map[string][]string{}
-	for _, name := range slices.Sorted(maps.Keys(contents)) {
+	for _, name := range collect.SortedKeys(contents) {
 		sum := sha256.Sum256([]byte(name))
 		bucket := strconv.Itoa((int(sum[0])<<8 | int(sum[1])) % fingerprintGroups)
 		buckets[bucket] = append(buckets[bucket], name)

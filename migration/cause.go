@@ -20,7 +20,7 @@ func (w *watcher) findCauses(ctx context.Context, r proof.Report) []string {
 		return nil
 	}
 	f := cause.Finder{
-		Source: w.m.cfg.Source.Options, Target: w.m.cfg.Target.Options,
+		Source: w.m.source.Options, Target: w.m.target.Options,
 		Isolation: w.plan.Body.Isolation, Planned: true, BytesPerSecond: w.bytesPerSecond,
 	}
 	return cause.Describe(f.Find(ctx, r.Partitions))

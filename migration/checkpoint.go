@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -161,7 +161,7 @@ func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []
 		}
 		// The marks of an interrupted watch are worth saving too. The proof does not need them.
 		if err := k.save(context.WithoutCancel(ctx)); err != nil {
-			k.m.log.WarnContext(ctx, "the proof's checkpoint could not be saved; the next comparison resumes from the previous checkpoint", "connector", k.m.cfg.Connector, "error", err)
+			k.m.log.WarnContext(ctx, "the proof's checkpoint could not be saved; the next comparison resumes from the previous checkpoint", "connector", k.m.connector, "error", err)
 		}
 	}
 	return nil
@@ -170,7 +170,7 @@ func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []
 // checkTargets records the ids of the target topics, and fails if one was recreated.
 func (k *progressMarks) checkTargets(ctx context.Context, partitions []proof.Partition) error {
 	topics := distinct(partitions, func(p proof.Partition) string { return p.Target.Topic })
-	found, err := kafkaread.Topics(ctx, k.m.cfg.Target.Admin, topics...)
+	found, err := kafkaread.Topics(ctx, k.m.target.Admin, topics...)
 	if err != nil {
 		return fmt.Errorf("the target's topics: %w", err)
 	}
@@ -207,8 +207,8 @@ func (k *progressMarks) save(ctx context.Context) error {
 
 func topicList(ids map[string]offsetmap.TopicID) []topicID {
 	out := make([]topicID, 0, len(ids))
-	for _, name := range slices.Sorted(maps.Keys(ids)) {
-		out = append(out, topicID{name, ids[name]})
+	for name, id := range collect.InOrder(ids) {
+		out = append(out, topicID{name, id})
 	}
 	return out
 }

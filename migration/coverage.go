@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -37,7 +38,7 @@ type coveredPartition struct {
 }
 
 func (p coveredPartition) target() offsetmap.TopicPartition {
-	return offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: p.Partition}
+	return partitionOf(p.TargetTopic, p.Partition)
 }
 
 // skippedTopics describes the topics that match the connector's setting topics, and that MirrorMaker 2 never copies.
@@ -53,11 +54,11 @@ type skippedTopics struct {
 // has the plan's partitions.
 func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan, past *history.Plan) (_ []coveredPartition, skipped skippedTopics, _ error) {
 	out := make([]coveredPartition, 0, len(plan.Body.Rows))
-	planned, targets := cutoverOffsets(plan), targetsOf(plan.Body.Rows)
+	planned, targets := cutoverOffsets(plan), engine.TargetsOf(plan.Body.Rows)
 	for _, r := range plan.Body.Rows {
 		out = append(out, coveredPartition{TopicPartition: r.TopicPartition, TopicID: r.TopicID, TargetTopic: r.TargetTopic, Next: r.Next})
 	}
-	source, err := allTopics(ctx, m.cfg.Source, m.servers.Source)
+	source, err := allTopics(ctx, m.source, m.servers.Source)
 	if err != nil {
 		return out, skipped, fmt.Errorf("list the source's topics to find added partitions: %w", err)
 	}
@@ -65,7 +66,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 	if !past.LaterWave {
 		var selected, reasons map[string]string
 		selected, reasons, err = m.newlySelected(ctx, plan, source)
-		err = prefixed("find the topics that connector "+m.cfg.Connector+" selects", err)
+		err = prefixed("find the topics that connector "+m.connector+" selects", err)
 		maps.Copy(targets, selected)
 		if preflight.LaterTopics(plan.Body.Findings) == "" { // the pattern need not be the job's, and the job did not read the old topics
 			maps.DeleteFunc(reasons, func(name, _ string) bool { return old[source.Topics[name].ID.String()] > 0 })
@@ -78,7 +79,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 			err = errors.Join(err, fmt.Errorf("list the partitions of source topic %s: %w", name, topic.Err))
 		}
 		for _, p := range topic.Partitions {
-			tp := offsetmap.TopicPartition{Topic: name, Partition: p}
+			tp := partitionOf(name, p)
 			if _, inPlan := planned[tp]; !inPlan {
 				out = append(out, coveredPartition{
 					TopicPartition: tp, TopicID: topic.ID, TargetTopic: target, Next: firstOffset, Added: true,
@@ -96,12 +97,12 @@ func (m *Migration) describeSkipped(ctx context.Context, reasons map[string]stri
 	if len(reasons) == 0 {
 		return skipped
 	}
-	topics := slices.Sorted(maps.Keys(reasons))
+	topics := collect.SortedKeys(reasons)
 	for _, topic := range topics {
 		skipped.details = append(skipped.details, fmt.Sprintf("topic %s matches the connector's topics, but is not copied: %s; "+
 			"move its producers to a topic with another name, or copy it with another tool, and then add it to the connector's topics.exclude", topic, reasons[topic]))
 	}
-	ranges, err := kafkaread.Ranges(ctx, m.cfg.Source.Admin, topics...)
+	ranges, err := kafkaread.Ranges(ctx, m.source.Admin, topics...)
 	skipped.haveRecords = err != nil
 	for _, r := range ranges {
 		skipped.haveRecords = skipped.haveRecords || r.End != firstOffset
@@ -113,7 +114,7 @@ func (m *Migration) describeSkipped(ctx context.Context, reasons map[string]stri
 // have, by topic id. A topic that the facts do not list or identify later counts as a new one,
 // which is the stricter case.
 func otherTopics(plan *offsetmap.Plan, facts preflight.Facts) map[string]int {
-	source, _ := facts.Source.Get()
+	source := valueOf(facts.Source)
 	planned := engine.WaveTopics(plan)
 	out := map[string]int{}
 	for name, t := range source.Topics {
@@ -171,7 +172,7 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 	selector := selectorOf(plan, info.Config)
 	targets, skipped = map[string]string{}, map[string]string{}
 	var unlisted []string
-	for _, name := range slices.Sorted(maps.Keys(others)) {
+	for _, name := range collect.SortedKeys(others) {
 		selected := copied[name] // also if the workers have been upgraded, and no longer skip it
 		if selector != nil {
 			if reason := selector.Skips(name); reason == "" {
@@ -233,7 +234,7 @@ func selectorOf(plan *offsetmap.Plan, config connectrest.Config) *mm2config.Sele
 // at its cutover offset. The only other partitions that the proof may have are those created
 // after the start, and they must start at offset 0.
 func (p *Proof) HasPlanned(rows []offsetmap.Row) bool {
-	planned := slices.DeleteFunc(slices.Clone(p.Partitions), func(one PartitionProof) bool {
+	planned := collect.Without(p.Partitions, func(one PartitionProof) bool {
 		return one.Added && one.Next == firstOffset && one.Lost == 0
 	})
 	return slices.EqualFunc(planned, rows, func(one PartitionProof, r offsetmap.Row) bool {

@@ -67,7 +67,7 @@ func (m *Migration) createLocked(ctx context.Context) (_ *Created, err error) {
 	if err := m.checkCanAlterOffsets(ctx); err != nil {
 		return nil, err
 	}
-	out := &Created{Name: m.cfg.Connector, ConfigDigest: want}
+	out := &Created{Name: m.connector, ConfigDigest: want}
 
 	if m.resource != nil {
 		out.Existed, err = m.createOwned(ctx, config)
@@ -98,7 +98,7 @@ func (m *Migration) createUnlessExists(ctx context.Context, config connectrest.C
 // checkCanAlterOffsets blocks if the worker's version cannot alter offsets. An unrecognized
 // version is left to the client to handle.
 func (m *Migration) checkCanAlterOffsets(ctx context.Context) error {
-	worker, err := m.cfg.Connect.Info(ctx)
+	worker, err := m.connect.Info(ctx)
 	if err != nil {
 		return err
 	}
@@ -109,12 +109,12 @@ func (m *Migration) checkCanAlterOffsets(ctx context.Context) error {
 // createStopped creates the connector STOPPED. On a worker without initial states, it
 // first gives a MirrorSourceConnector an idle config.
 func (m *Migration) createStopped(ctx context.Context, config connectrest.Config) error {
-	req := connectrest.CreateRequest{Name: m.cfg.Connector, Config: config, InitialState: connectrest.StateStopped}
+	req := connectrest.CreateRequest{Name: m.connector, Config: config, InitialState: connectrest.StateStopped}
 	if connectrest.IsMirrorSource(config["connector.class"]) {
-		_, err := m.cfg.Connect.CreateThenStop(ctx, req, connectrest.MirrorSourceIdle(config))
+		_, err := m.connect.CreateThenStop(ctx, req, connectrest.MirrorSourceIdle(config))
 		return err
 	}
-	_, err := m.cfg.Connect.Create(ctx, req)
+	_, err := m.connect.Create(ctx, req)
 	return err
 }
 
@@ -145,7 +145,7 @@ func (m *Migration) confirmStopped(ctx context.Context, config connectrest.Confi
 	if s := status.Connector.State; s != connectrest.StateStopped || len(status.Tasks) > 0 {
 		found = append(found, blocking(checkid.ConnectorState, "",
 			"connector %s already exists and is %s with %s; it must be STOPPED with no tasks",
-			m.cfg.Connector, s, english.Count(len(status.Tasks), "task")))
+			m.connector, s, english.Count(len(status.Tasks), "task")))
 		if s == connectrest.StateRunning {
 			found = append(found, m.checkNotStarted(ctx)...)
 		}
@@ -183,6 +183,5 @@ func (m *Migration) configMismatch(f preflight.Facts) []offsetmap.Finding {
 	if m.connectorConfig == nil {
 		return nil
 	}
-	info, _ := f.Connector.Get()
-	return f.OtherConfig(m.intendedFor(info.Config))
+	return f.OtherConfig(m.intendedFor(valueOf(f.Connector).Config))
 }

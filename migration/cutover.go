@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
@@ -109,7 +110,7 @@ func (r *CutoverResult) NewFindings() []offsetmap.Finding {
 	if r.Plan == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Plan.Body.Findings), func(f offsetmap.Finding) bool { return f.SinceDraft == "" })
+	return collect.Without(r.Plan.Body.Findings, func(f offsetmap.Finding) bool { return f.SinceDraft == "" })
 }
 
 // Cutover replaces the running Flink job with the connector. While the job runs, it runs every
@@ -177,7 +178,7 @@ func (m *Migration) newCutover(req CutoverRequest) *cutover {
 	}
 	return &cutover{
 		m: m, req: req, closeDelivery: func() {},
-		prior: priorReads{connect: &rememberingConnect{Connect: m.cfg.Connect}, recent: &recentFacts{}},
+		prior: priorReads{connect: &rememberingConnect{Connect: m.connect}, recent: &recentFacts{}},
 	}
 }
 
@@ -363,7 +364,8 @@ func (c *cutover) start(ctx context.Context) error {
 		return past.Err
 	}
 	c.Stage = StageApplied
-	if approval.Digest != "" && approval.Digest != c.Plan.Digest {
+	planDigest := c.Plan.Digest
+	if approval.Digest != "" && approval.Digest != planDigest {
 		if err := c.readApprovedDraft(past); err != nil {
 			c.Unapproved = err.Error()
 		} else if c.Unapproved = c.approved.Difference(c.Plan.Body); c.Unapproved == "" {
@@ -371,23 +373,23 @@ func (c *cutover) start(ctx context.Context) error {
 				m.log.WarnContext(ctx, "custom checks of the draft are not available to this caller", "checks", lacking)
 			}
 			in.approvedDraft = approval.Digest
-			approval.Digest = c.Plan.Digest
+			approval.Digest = planDigest
 		}
 	}
-	recorded := past.Plan(c.Plan.Digest)
+	recorded := past.Plan(planDigest)
 	sent := recorded.Resumed
 	switch {
-	case approval.Digest == c.Plan.Digest:
+	case approval.Digest == planDigest:
 	case recorded.ResumeConfirmed:
 		c.Stage = StageStarted
 		c.Unapproved = ""
 		return m.ConfirmCopying(ctx, c.Plan)
 	case sent && c.connectorRuns(ctx): // only the checks after the resume are left of the approved start
-		approval = Approval{Digest: c.Plan.Digest, By: recorded.FirstResume.Approved}
+		approval = Approval{Digest: planDigest, By: recorded.FirstResume.Approved}
 		c.Unapproved = ""
 	case sent && m.resource != nil:
 		return fmt.Errorf("%w: an approved start was sent to %s, and the operator may still carry it out: "+
-			"keep the job stopped, and approve plan %s again, or roll back", ErrOutcomeUnknown, m.resource.ref, c.Plan.Digest)
+			"keep the job stopped, and approve plan %s again, or roll back", ErrOutcomeUnknown, m.resource.ref, planDigest)
 	default:
 		return nil
 	}
@@ -410,7 +412,7 @@ func (c *cutover) start(ctx context.Context) error {
 	if c.Pause == nil {
 		return stall
 	}
-	return errors.Join(stall, m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause}, nil))
+	return errors.Join(stall, m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: planDigest, Pause: c.Pause}, nil))
 }
 
 // prove compares both clusters, and then confirms that the connector is still copying.

@@ -178,5 +178,5 @@ func (c *cutover) planAfterStop(ctx context.Context, req planInput, stop *journa
 
 // checkSinksCommitted returns an error unless the transactions that a savepoint lists are committed.
 func (m *Migration) checkSinksCommitted(ctx context.Context, s *flinkstate.Snapshot) error {
-	return offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: s.Sinks}.SinksCommitted(ctx))
+	return offsetmap.Blocked(preflight.Probe{Target: m.target.Admin, Sinks: s.Sinks}.SinksCommitted(ctx))
 }

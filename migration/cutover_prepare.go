@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -254,7 +255,7 @@ func (m *Migration) customCheckIDs() []string {
 // lackingChecks returns the custom checks of the approved draft that the migration does not have.
 func (c *cutover) lackingChecks() []string {
 	has := c.m.customCheckIDs()
-	return slices.DeleteFunc(slices.Clone(c.approved.Checks), func(id string) bool { return slices.Contains(has, id) })
+	return collect.Without(c.approved.Checks, func(id string) bool { return slices.Contains(has, id) })
 }
 
 // prepareConnector completes a create that was interrupted, after which the connector may have no
@@ -267,7 +268,7 @@ func (c *cutover) prepareConnector(ctx context.Context, past *history.View) erro
 		}
 	}
 	if m.resource == nil && c.connectorRuns(ctx) && past.Create == nil {
-		return hint.Fix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector),
+		return hint.Fix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.connector),
 			"change {set:connector.name}")
 	}
 	return nil
@@ -325,9 +326,8 @@ func (c *cutover) runTrial(ctx context.Context) (err error) {
 // checkFinalIsReadable refuses a Stopper whose savepoint this program could not read. The given
 // savepoint does not show that, because it may be a local copy.
 func (c *cutover) checkFinalIsReadable(ctx context.Context) error {
-	evidence, _ := c.trial.facts.Flink.Get()
-	checkpoints, _ := evidence.Checkpoints.Get()
-	original := pathOf(checkpoints.Savepoint)
+	evidence := valueOf(c.trial.facts.Flink)
+	original := pathOf(valueOf(evidence.Checkpoints).Savepoint)
 	dir := c.req.SavepointDir
 	switch match := flinkrest.MatchLocation(original, c.trial.snapshot.Location); {
 	case dir != "":
@@ -360,8 +360,7 @@ func unreadable(what, location string, err error) error {
 
 // newStop describes the stop for the journal. A stop through the REST API gets its own directory.
 func (c *cutover) newStop(ctx context.Context) error {
-	evidence, _ := c.trial.facts.Flink.Get()
-	stop := c.m.describeStop(ctx, evidence)
+	stop := c.m.describeStop(ctx, valueOf(c.trial.facts.Flink))
 	c.trial.stop = stop
 	stop.ID = cmp.Or(c.trial.earlierID, stop.ID)
 	switch {

@@ -148,7 +148,7 @@ func (f *disruptionFinder) ofJob(ctx context.Context, resume *journal.Entry) Dis
 		}
 	}
 	return Disruptions{{CauseJobRunning, fmt.Sprintf(
-		"the old job runs again, and duplicates what connector %s copies: %s, and turn off whatever has restarted it", f.m.cfg.Connector, stop)}}
+		"the old job runs again, and duplicates what connector %s copies: %s, and turn off whatever has restarted it", f.m.connector, stop)}}
 }
 
 // impatientFlink does not wait long for a cluster that may be gone.
@@ -163,7 +163,7 @@ func (f impatientFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 func (f *disruptionFinder) ofConnector(ctx context.Context, resume *journal.Entry) Disruptions {
 	ctx, cancel := context.WithTimeout(ctx, connectorTimeout)
 	defer cancel()
-	name := f.m.cfg.Connector
+	name := f.m.connector
 	status, err := f.m.connectorStatus(ctx)
 	rest := min(resumeDelay, resumeDelay-f.m.now().Sub(resume.At))
 	if status.Connector.State == connectrest.StateStopped && rest > 0 && f.m.sleep(ctx, rest) == nil {

@@ -5,13 +5,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -79,11 +79,11 @@ func DecodeDraft(text []byte) (*Draft, error) {
 func (d *Draft) Difference(plan offsetmap.Body) string {
 	was := d.Body
 	before, after := partitionCounts(was), partitionCounts(plan)
-	for _, topic := range slices.Sorted(maps.Keys(after)) {
+	for topic, partitions := range collect.InOrder(after) {
 		if before[topic] == 0 {
 			return fmt.Sprintf("the job now also reads topic %s, which the draft does not have", topic)
-		} else if before[topic] != after[topic] {
-			return fmt.Sprintf("the number of partitions of topic %s has changed from %d to %d since the draft", topic, before[topic], after[topic])
+		} else if before[topic] != partitions {
+			return fmt.Sprintf("the number of partitions of topic %s has changed from %d to %d since the draft", topic, before[topic], partitions)
 		}
 	}
 	sameOperator := was.Savepoint != nil && plan.Savepoint != nil && was.Savepoint.OperatorID == plan.Savepoint.OperatorID

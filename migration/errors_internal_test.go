@@ -117,7 +117,7 @@ func TestApprovalNamesThePlanAndAPerson(t *testing.T) {
 
 // A worker's stack trace may contain a config value.
 func TestFailureDoesNotRepeatSecrets(t *testing.T) {
-	m := &Migration{cfg: Config{Connect: connectWithSecret{}}}
+	m := &Migration{connect: connectWithSecret{}}
 	status := connectrest.Status{
 		Connector: connectrest.ConnectorStatus{State: connectrest.StateRunning},
 		Tasks:     []connectrest.TaskStatus{{ID: 3, State: connectrest.StateFailed, Trace: "ConnectException: it failed\n\tat X\nCaused by: Y: jaas password=\"hunter22\" is wrong\n\tat Z"}},

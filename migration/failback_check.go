@@ -82,8 +82,7 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	found := slices.Concat(known, f.last.findings, first.destination.changesUntil(f.last.destination), first.job.changesUntil(f.last.job), f.operator)
 	var unusable, moved []offsetmap.Finding
 	if f.offsets == nil {
-		measured, _ := f.seen.Measured.Get()
-		unusable = expiredSince(f.plan, measured)
+		unusable = expiredSince(f.plan, valueOf(f.seen.Measured))
 	} else {
 		var rows []offsetmap.Reverse
 		if rows, unusable = reverseOffsets(f.plan, f.seen, f.waivers); rows != nil {
@@ -121,7 +120,7 @@ func (f *failback) perform(ctx context.Context, intent journal.Entry, nothing st
 // stopped again, the rollback offsets are out of date. result says what Flink has now, and
 // write names the operation for [RefusedError.Before].
 func (f *failback) checkStillStopped(ctx context.Context, result, write string) error {
-	name := f.m.cfg.Connector
+	name := f.m.connector
 	now := (&observer{m: f.m, plan: f.plan, goal: engine.Rollback}).observe(ctx) // so that added topics are measured too
 	refusal := refused(f.goal, ErrNotKnown)
 	moved := func(check, what string) {
@@ -137,13 +136,13 @@ func (f *failback) checkStillStopped(ctx context.Context, result, write string) 
 	} else if !c.IsIdle() {
 		moved(checkid.ConnectorState, fmt.Sprintf("connector %s is %s now, with %s", name, c.State, english.Count(c.Tasks, "task")))
 	}
-	previous, _ := f.seen.Stored.Get()
+	previous := valueOf(f.seen.Stored)
 	if stored, ok := now.Stored.Get(); !ok {
 		unknown(checkid.OffsetsUnknown, "whether the connector's offsets are unchanged", now.Stored.Err())
 	} else if d := differences("Connect's offset", previous.Offsets, stored.Offsets); len(d) > 0 {
 		moved(checkid.RollbackBoundaryChanged, "the connector has run, or another process wrote its offsets: "+strings.Join(d, ", "))
 	}
-	ended, _ := f.seen.Measured.Get()
+	ended := valueOf(f.seen.Measured)
 	measured, ok := now.Measured.Get()
 	was, is := fixedEnds(f.plan, ended), fixedEnds(f.plan, measured)
 	for tp, end := range is {

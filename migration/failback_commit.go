@@ -31,7 +31,7 @@ func (f *failback) commit(ctx context.Context, want []CommittedOffset, note stri
 			at, _ := p.Next.Value()
 			offsets.Add(kadm.Offset{Topic: p.Topic, Partition: p.Partition, At: at, LeaderEpoch: -1, Metadata: note})
 		}
-		answer, lost := f.m.cfg.Source.Admin.CommitOffsets(ctx, f.to.Group, offsets)
+		answer, lost := f.m.source.Admin.CommitOffsets(ctx, f.to.Group, offsets)
 		return f.readBackGroup(ctx, want, groupRefusals(answer), lost)
 	})
 }
@@ -115,10 +115,11 @@ func groupRefusals(answer kadm.OffsetResponses) (r refusals) {
 			continue
 		}
 		r.n++
-		if of[o.Err.Error()] == nil {
+		text := o.Err.Error()
+		if of[text] == nil {
 			reasons = append(reasons, o.Err)
 		}
-		of[o.Err.Error()] = append(of[o.Err.Error()], fmt.Sprintf("%s-%d", o.Topic, o.Partition))
+		of[text] = append(of[text], fmt.Sprintf("%s-%d", o.Topic, o.Partition))
 	}
 	for _, reason := range reasons {
 		named := fmt.Errorf("%s: %w", strings.Join(of[reason.Error()], ", "), reason)

@@ -225,7 +225,7 @@ type offsetSettings struct {
 }
 
 func (m *Migration) offsetSettings(ctx context.Context) offsetSettings {
-	brokers, err := preflight.ReadBrokerSettings(ctx, m.cfg.Source.Admin)
+	brokers, err := preflight.ReadBrokerSettings(ctx, m.source.Admin)
 	if err != nil {
 		unknown := offsetmap.NotKnown[int64](prefixed("the source", err))
 		return offsetSettings{unknown, unknown}

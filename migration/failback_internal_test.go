@@ -72,7 +72,7 @@ func TestTheJournalKnowsWhetherARollbackStillApplies(t *testing.T) {
 		{name: "its own", performed: []string{"a plan done", "a commit-boundary begin", "a commit-boundary done"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			m := &Migration{cfg: Config{Connector: "mm2", Journal: journalOf(c.performed...)}}
+			m := &Migration{connector: "mm2", journalStore: journalOf(c.performed...)}
 			fact := m.readJournal(t.Context()).History("a")
 			h, known := fact.Get()
 			if want := (engine.History{RollbackDone: c.done, OtherReturned: c.returned}); !known || h.RollbackDone != want.RollbackDone || h.OtherReturned != want.OtherReturned {
@@ -96,7 +96,7 @@ func TestSinceWhenTheGroupHoldsTheRollbackOffsets(t *testing.T) {
 		{[]string{"b commit-boundary begin", "b commit-boundary done"}, -1},
 		{[]string{"a commit-boundary begin", "a commit-boundary done", "a rollback done", "a commit-boundary begin", "a commit-boundary done"}, 3},
 	} {
-		m := &Migration{cfg: Config{Connector: "mm2", Journal: journalOf(c.performed...)}}
+		m := &Migration{connector: "mm2", journalStore: journalOf(c.performed...)}
 		for group, want := range map[string]int64{"g": c.want, "another": -1} {
 			past := m.readJournal(t.Context())
 			h, err := past.Failbacks("a", history.Destination{Form: journal.FormGroup, Group: group}), past.Err
@@ -173,7 +173,7 @@ const boundaryText = `{
 // separate files and differ.
 func TestAnotherSavepointWithTheSameMetadataIsDetected(t *testing.T) {
 	j := &memoryJournal{{Act: journal.OpRewriteSavepoint, Phase: journal.PhaseBegin, Plan: "a", Connector: "mm2", Rewritten: "sha256:m", Content: "sha256:1"}}
-	m := &Migration{cfg: Config{Journal: j, Connector: "mm2"}}
+	m := &Migration{journalStore: j, connector: "mm2"}
 	for content, other := range map[string]int{"sha256:1": 0, "sha256:2": 1} {
 		to := history.Destination{Form: journal.FormSavepoint, Savepoint: "sha256:m", Content: content}
 		past := m.readJournal(t.Context())

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -55,11 +56,11 @@ func (b TailBounds) check() error {
 // readDelivered compares the stable end of the target with the source, from each C' onward.
 // Errors are reported as doubts, because they must not block a rollback.
 func (m *Migration) readDelivered(ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, seen engine.Observed, bounds TailBounds) []DeliveredPartition {
-	measured, _ := seen.Measured.Get()
+	measured := valueOf(seen.Measured)
 	begin, ends := cutoverOffsets(plan), startEnds(plan, seen)
 	options := proof.DeliveredOptions{
-		Source:     m.cfg.Source.readAt(plan.Body.Isolation),
-		Target:     m.cfg.Target.readAt(offsetmap.ReadCommitted),
+		Source:     m.source.readAt(plan.Body.Isolation),
+		Target:     m.target.readAt(offsetmap.ReadCommitted),
 		ReadLimits: proof.ReadLimits(bounds),
 	}
 	out := make([]DeliveredPartition, 0, len(rows))
@@ -68,7 +69,7 @@ func (m *Migration) readDelivered(ctx context.Context, plan *offsetmap.Plan, row
 	}
 	for _, row := range rows {
 		p := proof.Stopped{
-			Source: row.TopicPartition, Target: offsetmap.TopicPartition{Topic: measured[row.TopicPartition].TargetTopic, Partition: row.Partition},
+			Source: row.TopicPartition, Target: partitionOf(measured[row.TopicPartition].TargetTopic, row.Partition),
 			Begin: begin[row.TopicPartition], TargetBegin: ends[row.TopicPartition],
 			Next: row.Next, TargetEnd: measured[row.TopicPartition].TargetEnd,
 		}
@@ -98,12 +99,12 @@ func (f *failback) checkOffsetsCurrent(ctx context.Context, rows []offsetmap.Rev
 	for _, p := range b.Partitions {
 		known[p.Topic] = true
 	}
-	rows = slices.DeleteFunc(slices.Clone(rows), func(r offsetmap.Reverse) bool { return r.Added && !known[r.Topic] && r.Stored.IsNone() })
+	rows = collect.Without(rows, func(r offsetmap.Reverse) bool { return r.Added && !known[r.Topic] && r.Stored.IsNone() })
 	out := b.compareWith(rows)
 	if len(out) > 0 || b.Delivered == nil {
 		return out
 	}
-	measured, _ := f.seen.Measured.Get()
+	measured := valueOf(f.seen.Measured)
 	var claimed []offsetmap.Reverse
 	for i, had := range b.Delivered { // check and compareWith have verified that these match rows
 		if end := measured[had.TopicPartition].TargetEnd; had.TargetEnd != end && !engine.MayMove(f.plan, had.String()) {
@@ -234,11 +235,7 @@ func ReadFailbackOffsets(path string) (*FailbackOffsets, error) {
 
 // DecodeFailbackOffsets is [ReadFailbackOffsets] for the content of a file.
 func DecodeFailbackOffsets(raw []byte) (*FailbackOffsets, error) {
-	b := &FailbackOffsets{}
-	if err := offsetmap.DecodeKind(raw, BoundaryKind, b); err != nil {
-		return nil, err
-	}
-	return b, b.check()
+	return decoderOf(BoundaryKind, (*FailbackOffsets).check)(raw)
 }
 
 func (b *FailbackOffsets) check() error {

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -239,7 +240,7 @@ func readersByPattern(sources flinkstate.Selection, added []offsetmap.TopicParti
 		if err != nil {
 			continue // the rewrite refuses a topic without a reader
 		}
-		matching := slices.DeleteFunc(slices.Clone(sources), func(s flinkstate.Source) bool {
+		matching := collect.Without(sources, func(s flinkstate.Source) bool {
 			return len(s.Partitions) == 0 || slices.ContainsFunc(s.Partitions, func(p offsetmap.Position) bool { return !pattern.Matches(p.Topic) })
 		})
 		for _, tp := range added {
@@ -315,9 +316,9 @@ func plannedSources(goal engine.Goal, plan *offsetmap.Plan, snap *flinkstate.Sna
 		return nil, nil, err
 	}
 	var kept []offsetmap.Finding
-	for _, other := range slices.Sorted(maps.Keys(others)) {
+	for other, partitions := range collect.InOrder(others) {
 		kept = append(kept, waivable(checkid.RollbackPartitionKept, other, "the savepoint also has %s of cluster %q: the restored job reads them "+
-			"from the savepoint's offsets, and duplicates any records that were copied since", english.Count(others[other], "partition"), other))
+			"from the savepoint's offsets, and duplicates any records that were copied since", english.Count(partitions, "partition"), other))
 	}
 	return sources, kept, nil
 }
@@ -332,7 +333,7 @@ func samePositions(goal engine.Goal, plan *offsetmap.Plan, positions []offsetmap
 	}
 	delete(clusters, "") // only a DynamicKafkaSource names clusters
 	if len(clusters) > 1 {
-		return fmt.Errorf("the savepoint's source has partitions of clusters %q: name the cluster that the plan was made from", slices.Sorted(maps.Keys(clusters)))
+		return fmt.Errorf("the savepoint's source has partitions of clusters %q: name the cluster that the plan was made from", collect.SortedKeys(clusters))
 	}
 	var out []offsetmap.Finding
 	for _, row := range plan.Body.Rows {

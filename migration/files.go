@@ -105,3 +105,14 @@ func keepProof(path, plan string) (string, error) {
 	}
 	return kept, nil
 }
+
+// decoderOf returns a function that decodes a stored file of the given kind, and then checks its content.
+func decoderOf[T any](kind string, check func(*T) error) func([]byte) (*T, error) {
+	return func(text []byte) (*T, error) {
+		document := new(T)
+		if err := offsetmap.DecodeKind(text, kind, document); err != nil {
+			return nil, err
+		}
+		return document, check(document)
+	}
+}

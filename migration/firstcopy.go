@@ -59,7 +59,7 @@ func (f *firstCopies) begin(ctx context.Context, measured measuredByPartition) {
 	f.busy = map[offsetmap.TopicPartition]awaitedCopy{}
 	f.changed = make(chan struct{}, 1)
 	for _, r := range f.plan.Body.Rows {
-		now, target := measured[r.TopicPartition], offsetmap.TopicPartition{Topic: r.TargetTopic, Partition: r.Partition}
+		now, target := measured[r.TopicPartition], partitionOf(r.TargetTopic, r.Partition)
 		f.waiting[target], _ = now.TargetEnd.Value()
 		from, _ := r.Next.Value()
 		if to, _ := readableEnd(f.plan, now.Range).Value(); to > from {
@@ -87,7 +87,7 @@ func (f *firstCopies) poll(ctx context.Context, freshMetadata bool) (missing boo
 	if len(names) == 0 {
 		return false
 	}
-	admin, topics := f.m.cfg.Target.Admin, slices.Collect(maps.Keys(names))
+	admin, topics := f.m.target.Admin, slices.Collect(maps.Keys(names))
 	if freshMetadata {
 		_, _ = kafkaread.Topics(ctx, admin, topics...) // after a failure, the partitions keep waiting
 	}
@@ -132,7 +132,7 @@ func (f *firstCopies) stalled() (_ map[offsetmap.TopicPartition]awaitedCopy, oth
 func (f *firstCopies) forgetEmpty(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, copiedReadTimeout)
 	defer cancel()
-	client, err := kgo.NewClient(f.m.cfg.Source.Options...)
+	client, err := kgo.NewClient(f.m.source.Options...)
 	if err != nil {
 		return
 	}
@@ -202,7 +202,7 @@ func (f *firstCopies) await(ctx context.Context) error {
 			return fmt.Errorf("start: %w: after %s, %s", ErrNoProgress, time.Since(began).Round(time.Second), text)
 		default:
 			warned = true
-			m.log.WarnContext(ctx, "not every partition is being copied", "connector", m.cfg.Connector, "detail", text)
+			m.log.WarnContext(ctx, "not every partition is being copied", "connector", m.connector, "detail", text)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func TestForgetEmptyAwaitsNoCopyOfABatchThatCompactionRemoved(t *testing.T) {
 	})
 	tp := offsetmap.TopicPartition{Topic: "orders"}
 	f := &firstCopies{m: new(Migration), plan: new(offsetmap.Plan), busy: map[offsetmap.TopicPartition]awaitedCopy{tp: {source: tp, from: 9, to: 10}}}
-	f.m.cfg.Source.Options = []kgo.Opt{kgo.SeedBrokers(source.ListenAddrs()...), kgo.RetryTimeout(time.Second)}
+	f.m.source.Options = []kgo.Opt{kgo.SeedBrokers(source.ListenAddrs()...), kgo.RetryTimeout(time.Second)}
 	if f.forgetEmpty(t.Context()); len(f.busy) != 0 {
 		t.Error("the partition is still busy, want it to be idle")
 	}

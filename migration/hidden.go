@@ -36,7 +36,7 @@ func (w *watcher) awaitTransactions(ctx context.Context, partitions []proof.Part
 	}
 	began, wait := time.Now(), min(wait, cmp.Or(max(w.o.Quiet, 0), wait))
 	w.m.log.InfoContext(ctx, LogWait, "for", "the end of an open transaction in "+names.String(), "duration", wait, "limit", true)
-	proof.AwaitStable(ctx, w.m.cfg.Source.Admin, awaited, wait)
+	proof.AwaitStable(ctx, w.m.source.Admin, awaited, wait)
 	for i, p := range partitions {
 		if run, some := awaited[p.Source]; some {
 			partitions[i].Hidden = run

@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -21,10 +22,10 @@ type measuredByPartition = map[offsetmap.TopicPartition]offsetmap.Measured
 // probe returns a probe for the migration of the topics.
 func (m *Migration) probe(topics []string) preflight.Probe {
 	return preflight.Probe{
-		Source: m.cfg.Source.Admin, Target: m.cfg.Target.Admin, Connect: m.cfg.Connect,
-		SourceOptions: m.cfg.Source.Options, TargetOptions: m.cfg.Target.Options,
-		Connector: m.cfg.Connector, Topics: topics,
-		ResolveProducer: m.producer, ResolveSource: m.source, Now: m.now,
+		Source: m.source.Admin, Target: m.target.Admin, Connect: m.connect,
+		SourceOptions: m.source.Options, TargetOptions: m.target.Options,
+		Connector: m.connector, Topics: topics,
+		ResolveProducer: m.resolveProducer, ResolveSource: m.resolveSource, Now: m.now,
 		Principals: m.principals, ConnectTopics: m.connectTopics,
 	}
 }
@@ -33,14 +34,14 @@ func (m *Migration) connectorInfo(ctx context.Context) (connectrest.ConnectorInf
 	if listed := m.servers.Connector; listed != nil {
 		return listed.Info, m.servers.ConnectErr
 	}
-	return m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	return m.connect.Connector(ctx, m.connector)
 }
 
 func (m *Migration) connectorStatus(ctx context.Context) (connectrest.Status, error) {
 	if listed := m.servers.Connector; listed != nil {
 		return listed.Status, m.servers.ConnectErr
 	}
-	return m.cfg.Connect.Status(ctx, m.cfg.Connector)
+	return m.connect.Status(ctx, m.connector)
 }
 
 // observer reads the live state for the engine. Between observations it tracks how long
@@ -106,15 +107,15 @@ func (o *observer) observeAfter(ctx context.Context, past *history.View) engine.
 
 // readClusterState reads the clusters, the worker and Flink. It does not fill in History.
 func (o *observer) readClusterState(ctx context.Context) engine.Observed {
-	o.targets = targetsOf(o.plan.Body.Rows)
+	o.targets = engine.TargetsOf(o.plan.Body.Rows)
 	if undoes(o.goal) {
 		o.addLaterTopics(ctx)
 	}
 	starts := o.goal == engine.Start || o.prior.recent != nil               // the start may use this observation
 	askOldJob := starts || o.goal == engine.Continue || o.goal.IsFailback() // a rollback must not wait for Flink
-	probe := o.m.probeAfter(o.prior, slices.Sorted(maps.Keys(o.targets)), askOldJob)
+	probe := o.m.probeAfter(o.prior, collect.SortedKeys(o.targets), askOldJob)
 	if o.needsEarlierWaves() {
-		probe.Earlier = slices.Sorted(maps.Keys(engine.EarlierResumePoints(o.plan).Topics))
+		probe.Earlier = collect.SortedKeys(engine.EarlierResumePoints(o.plan).Topics)
 	}
 	// Only a start depends on the group. A rollback must not wait for a transaction that
 	// blocks the group's offsets.
@@ -156,15 +157,6 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 		}),
 		MeasuredEarlier: facts.Earlier,
 	}
-}
-
-// targetsOf returns the name of each source topic on the target.
-func targetsOf(rows []offsetmap.Row) map[string]string {
-	targets := map[string]string{}
-	for _, r := range rows {
-		targets[r.Topic] = r.TargetTopic
-	}
-	return targets
 }
 
 func (o *observer) targetOf(topic string) string { return o.targets[topic] }
@@ -229,7 +221,7 @@ func (o *observer) settled(seen engine.Observed) bool {
 			o.movedTargets = nil
 			for tp, end := range ends {
 				if end != o.ends[tp] {
-					o.movedTargets = append(o.movedTargets, offsetmap.TopicPartition{Topic: measured[tp].TargetTopic, Partition: tp.Partition})
+					o.movedTargets = append(o.movedTargets, partitionOf(measured[tp].TargetTopic, tp.Partition))
 				}
 			}
 			slices.SortFunc(o.movedTargets, offsetmap.TopicPartition.Compare)
@@ -301,15 +293,4 @@ func mirrorOffsets(alias string, all []connectrest.Offset) (engine.Stored, error
 		s.Foreign = append(s.Foreign, f.String())
 	}
 	return s, nil
-}
-
-func mapFact[A, B any](f offsetmap.Fact[A], to func(A) (B, error)) offsetmap.Fact[B] {
-	v, ok := f.Get()
-	switch {
-	case f.IsAbsent():
-		return offsetmap.Absent[B]()
-	case !ok:
-		return offsetmap.NotKnown[B](f.Err())
-	}
-	return factOf(to(v))
 }

@@ -32,11 +32,11 @@ func (m *Migration) lock(ctx context.Context) (context.Context, func(), error) {
 		for _, held := range slices.Backward(all) {
 			// A failed release does not undo the operation, so it is only logged.
 			if err := held.Release(); err != nil {
-				m.log.WarnContext(ctx, "a lock could not be released", "connector", m.cfg.Connector, "error", err)
+				m.log.WarnContext(ctx, "a lock could not be released", "connector", m.connector, "error", err)
 			}
 		}
 	}
-	owner := lock.Owner{Connector: m.cfg.Connector, By: m.actor, Host: m.host, Job: m.job, Since: offsetmap.At(m.now())}
+	owner := lock.Owner{Connector: m.connector, By: m.actor, Host: m.host, Job: m.job, Since: offsetmap.At(m.now())}
 	for _, l := range m.locks {
 		held, err := l.Acquire(ctx, owner)
 		if err != nil {

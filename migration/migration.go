@@ -46,14 +46,10 @@ type Cluster struct {
 type Admin interface {
 	preflight.Admin
 
-	// CommitBoundary calls these on the source. CommitOffsets is the only write.
-	FetchOffsets(ctx context.Context, group string) (kadm.OffsetResponses, error)
-	DescribeGroups(ctx context.Context, groups ...string) (kadm.DescribedGroups, error)
-	ListGroups(ctx context.Context, filterStates ...string) (kadm.ListedGroups, error)
+	// CommitBoundary calls this on the source. It is the only write.
 	CommitOffsets(ctx context.Context, group string, offsets kadm.Offsets) (kadm.OffsetResponses, error)
 
-	// Start and AcceptanceList call these on the target, for the baseline.
-	DescribeACLs(ctx context.Context, filter *kadm.ACLBuilder) (kadm.DescribeACLsResults, error)
+	// Start and AcceptanceList call this on the target, for the baseline.
 	FetchManyOffsets(ctx context.Context, groups ...string) kadm.FetchOffsetsResponses
 }
 
@@ -104,36 +100,40 @@ type Config struct {
 // Every step can be run again. A Migration keeps no state between steps: each step
 // reads the clusters, the worker and the journal again.
 type Migration struct {
-	cfg             Config
+	source, target  Cluster
+	connect         Connect
+	connector       string   // its name
+	topics          []string // see Config.Topics
+	journalStore    journal.Journal
 	connectorConfig connectrest.Config // as the worker shows it; nil when none was given
 
 	resource *connectorResource // nil unless Strimzi owns the connector
 
-	log           *slog.Logger
-	now           func() time.Time
-	sleep         func(context.Context, time.Duration) error
-	actor         string
-	host          string
-	job           *journal.JobIdentity
-	locks         []lock.Locker
-	observers     []Observer
-	tool          offsetmap.Tool
-	lifetime      time.Duration
-	flushTimeout  time.Duration
-	readBack      time.Duration
-	stopWait      time.Duration
-	startWait     time.Duration
-	windows       windows
-	principals    preflight.Principals
-	connectTopics preflight.ConnectTopics
-	producer      preflight.Resolver
-	source        preflight.Resolver
-	flink         preflight.Flink
-	flinkJob      flinkrest.Job
-	operator      *flinkoperator.Job
-	predecessor   predecessor.Reader
-	checks        []preflight.Check
-	saveBackup    func(context.Context, *OffsetsBackup) error
+	log             *slog.Logger
+	now             func() time.Time
+	sleep           func(context.Context, time.Duration) error
+	actor           string
+	host            string
+	job             *journal.JobIdentity
+	locks           []lock.Locker
+	observers       []Observer
+	tool            offsetmap.Tool
+	lifetime        time.Duration
+	flushTimeout    time.Duration
+	readBack        time.Duration
+	stopWait        time.Duration
+	startWait       time.Duration
+	windows         windows
+	principals      preflight.Principals
+	connectTopics   preflight.ConnectTopics
+	resolveProducer preflight.Resolver
+	resolveSource   preflight.Resolver
+	flink           preflight.Flink
+	flinkJob        flinkrest.Job
+	operator        *flinkoperator.Job
+	predecessor     predecessor.Reader
+	checks          []preflight.Check
+	saveBackup      func(context.Context, *OffsetsBackup) error
 
 	readState    func(context.Context, *observer) engine.Observed // reads the live state
 	configDigest func(map[string]string) (string, error)
@@ -161,7 +161,12 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 	given, nameErr := namedConfig(cfg.Connector, config)
 	host, _ := os.Hostname() // it is only informational
 	m := &Migration{
-		cfg:             cfg,
+		source:          cfg.Source,
+		target:          cfg.Target,
+		connect:         cfg.Connect,
+		connector:       cfg.Connector,
+		topics:          cfg.Topics,
+		journalStore:    cfg.Journal,
 		connectorConfig: given,
 		log:             slog.New(slog.DiscardHandler),
 		now:             time.Now,
@@ -176,8 +181,8 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 		windows:         windows{observation: defaultWindow},
 		readState:       func(ctx context.Context, o *observer) engine.Observed { return o.readClusterState(ctx) },
 		configDigest:    offsetmap.ConfigDigest,
-		producer:        preflight.ReachedBy("producer.override.bootstrap.servers", cfg.Target.Options...),
-		source:          preflight.ReachedBy("source.cluster.bootstrap.servers", cfg.Source.Options...),
+		resolveProducer: preflight.ReachedBy("producer.override.bootstrap.servers", cfg.Target.Options...),
+		resolveSource:   preflight.ReachedBy("source.cluster.bootstrap.servers", cfg.Source.Options...),
 	}
 	for _, o := range opts {
 		if o != nil {
@@ -203,13 +208,13 @@ func (m *Migration) checkParts() (err error) {
 			err = errors.Join(err, errors.New(problem))
 		}
 	}
-	cfg, isNil := m.cfg, jsonfile.IsNil
-	reject(isNil(cfg.Source.Admin), "no source admin client")
-	reject(isNil(cfg.Target.Admin), "no target admin client")
-	reject(len(cfg.Source.Options) == 0, "no source client options (Watch needs them to read records)")
-	reject(len(cfg.Target.Options) == 0, "no target client options (Watch needs them to read records)")
-	reject(isNil(cfg.Connect), "no Connect client")
-	reject(isNil(cfg.Journal), "no journal")
+	isNil := jsonfile.IsNil
+	reject(isNil(m.source.Admin), "no source admin client")
+	reject(isNil(m.target.Admin), "no target admin client")
+	reject(len(m.source.Options) == 0, "no source client options (Watch needs them to read records)")
+	reject(len(m.target.Options) == 0, "no target client options (Watch needs them to read records)")
+	reject(isNil(m.connect), "no Connect client")
+	reject(isNil(m.journalStore), "no journal")
 	reject(strings.TrimSpace(m.actor) == "", "the name passed to WithActor is blank")
 	// Ignoring these nil values would silently skip the locking or the Flink checks.
 	for _, l := range m.locks {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -15,14 +16,14 @@ import (
 
 // dropOtherJobs removes the namesakes that are known not to be runs of the migration's job.
 func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence) {
-	namesakes, _ := e.Namesakes.Get()
+	namesakes := valueOf(e.Namesakes)
 	if len(namesakes) == 0 {
 		return
 	}
-	job, _ := e.Job.Get()
-	end, _ := job.End.Get()
+	job := valueOf(e.Job)
+	end := valueOf(job.End)
 	stop := m.readJournal(ctx).StopRequest
-	e.Namesakes = offsetmap.Known(slices.DeleteFunc(slices.Clone(namesakes), func(other flinkrest.JobSummary) bool {
+	e.Namesakes = offsetmap.Known(collect.Without(namesakes, func(other flinkrest.JobSummary) bool {
 		// The checks before the stop have judged such a job, which may have no metrics now. The end is
 		// compared too, because only that time is from Flink's clock.
 		judged := stop != nil && stop.Stop.Job == string(job.ID) && other.Start.Before(stop.At) && other.Start.Before(end)
@@ -33,7 +34,7 @@ func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence) {
 // readsOtherTopics reports whether the metrics of a job show Kafka partitions, and none of the migration's topics.
 func (m *Migration) readsOtherTopics(ctx context.Context, other flinkrest.JobSummary) bool {
 	server, hasMetrics := m.flink.(assess.Flink)
-	if !hasMetrics || other.State.Ended() || len(m.cfg.Topics) == 0 {
+	if !hasMetrics || other.State.Ended() || len(m.topics) == 0 {
 		return false
 	}
 	var metrics strings.Builder
@@ -54,7 +55,7 @@ func (m *Migration) readsOtherTopics(ctx context.Context, other flinkrest.JobSum
 		hasOffsets = strings.Contains(metrics.String(), ".currentOffset")
 		return hasOffsets, nil
 	})
-	return hasOffsets && !slices.ContainsFunc(m.cfg.Topics, func(topic string) bool {
+	return hasOffsets && !slices.ContainsFunc(m.topics, func(topic string) bool {
 		return strings.Contains(metrics.String(), ".topic."+strings.ReplaceAll(topic, ".", "_")+".partition.")
 	})
 }

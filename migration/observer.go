@@ -104,7 +104,7 @@ func lockedStep[T any](ctx context.Context, m *Migration, name string, plan *off
 }
 
 func (m *Migration) beginStep(ctx context.Context, name string, plan *offsetmap.Plan) (context.Context, func(error)) {
-	step := Step{Name: name, Connector: m.cfg.Connector}
+	step := Step{Name: name, Connector: m.connector}
 	if plan != nil {
 		step.Plan = plan.Digest
 	}
@@ -124,7 +124,7 @@ func (m *Migration) beginStep(ctx context.Context, name string, plan *offsetmap.
 }
 
 func (m *Migration) appendEntry(ctx context.Context, e journal.Entry) error {
-	if err := m.cfg.Journal.Append(ctx, e); err != nil {
+	if err := m.journalStore.Append(ctx, e); err != nil {
 		return err
 	}
 	for _, o := range m.observers {

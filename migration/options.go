@@ -81,13 +81,17 @@ func WithStartTimeout(d time.Duration) Option { return func(m *Migration) { m.st
 // WithProducerResolver sets how to identify the cluster at the connector's
 // producer.override.bootstrap.servers.
 // By default, those servers are queried with the client options of [Config.Target].
-func WithProducerResolver(r preflight.Resolver) Option { return func(m *Migration) { m.producer = r } }
+func WithProducerResolver(r preflight.Resolver) Option {
+	return func(m *Migration) { m.resolveProducer = r }
+}
 
 // WithSourceResolver sets how to identify the cluster at the connector's
 // source.cluster.bootstrap.servers. Use it if only the worker can reach those addresses.
 // With nil, the check cannot run and blocks until it is waived.
 // By default, those servers are queried with the client options of [Config.Source].
-func WithSourceResolver(r preflight.Resolver) Option { return func(m *Migration) { m.source = r } }
+func WithSourceResolver(r preflight.Resolver) Option {
+	return func(m *Migration) { m.resolveSource = r }
+}
 
 // WithFlink sets the server that reports the state of the Flink job, usually a
 // [*flinkrest.Client] for a JobManager or a history server. Preflight, MakePlan and Start

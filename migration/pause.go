@@ -8,6 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -43,7 +44,7 @@ func (m *Migration) probeAfter(prior priorReads, topics []string, askOldJob bool
 }
 
 func (m *Migration) connectAfter(prior priorReads) Connect {
-	return cmp.Or(prior.connect, m.cfg.Connect)
+	return cmp.Or(prior.connect, m.connect)
 }
 
 // allowConcurrency reports whether independent requests are sent at the same time. That shortens
@@ -89,7 +90,7 @@ func (m *Migration) gatherFacts(ctx context.Context, probe preflight.Probe, r *r
 	facts := probe.Observe(ctx)
 	r.forget()
 	// The offsets of a running connector soon exceed the end offsets of an earlier observation.
-	if status, _ := facts.Status.Get(); status.Connector.State == connectrest.StateStopped {
+	if valueOf(facts.Status).Connector.State == connectrest.StateStopped {
 		r.keep(facts, m.now(), len(past.Entries))
 	}
 	return facts
@@ -136,7 +137,7 @@ func (c *cutover) readAhead(ctx context.Context) {
 	c.prior.delivery = session
 	c.closeDelivery = session.Close
 	rows := c.Draft.Body.Rows
-	request := c.m.deliveryRequest(ctx, targetsOf(rows), c.Draft.Body.Isolation)
+	request := c.m.deliveryRequest(ctx, engine.TargetsOf(rows), c.Draft.Body.Isolation)
 	for _, row := range rows {
 		request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: row.TopicPartition})
 	}

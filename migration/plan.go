@@ -243,7 +243,7 @@ func attestsStop(a offsetmap.Attestations) bool {
 
 // surveyProbe returns the probe that reads every fact that the checks need.
 func (m *Migration) surveyProbe(req planInput, from oldOffsets) preflight.Probe {
-	topics := m.cfg.Topics
+	topics := m.topics
 	if len(topics) == 0 {
 		for _, p := range from.question.Positions {
 			topics = append(topics, p.Topic)
@@ -343,7 +343,7 @@ func (m *Migration) shortLifetimeFindings(now time.Time, report preflight.Report
 	if !end.Before(now.Add(m.lifetime)) {
 		return nil
 	}
-	d, _ := report.LatestStart.Get()
+	d := valueOf(report.LatestStart)
 	return []offsetmap.Finding{{
 		Check: offsetmap.CheckPlanLifetime, Severity: offsetmap.Info, Scope: d.Scope, Acceptable: offsetmap.Never,
 		Detail: fmt.Sprintf("the plan expires at %s, before its usual lifetime of %s, because at that time %s", offsetmap.At(end), m.lifetime, d.Why),
@@ -353,8 +353,8 @@ func (m *Migration) shortLifetimeFindings(now time.Time, report preflight.Report
 // earlierWaves returns the plans of earlier waves with their current Connect offsets. Another
 // check blocks if those offsets are unknown.
 func earlierWaves(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.EarlierPlan {
-	stored, _ := f.Stored.Get()
-	now, _ := f.Earlier.Get()
+	stored := valueOf(f.Stored)
+	now := valueOf(f.Earlier)
 	var out []offsetmap.EarlierPlan
 	for _, p := range plans {
 		view, _ := connectrest.MirrorSourceOffsets(p.Body.Connector.SourceAlias, stored)
@@ -395,7 +395,7 @@ func (m *Migration) planBody(c checkResult) (none offsetmap.Body, _ error) {
 		Tool:      m.tool,
 		CreatedAt: offsetmap.At(f.At), ExpiresAt: offsetmap.At(m.expiry(f.At, report)),
 		Source: offsetmap.Cluster{ID: from.ClusterID}, Target: offsetmap.Cluster{ID: to.ClusterID},
-		Connector: offsetmap.Connector{Name: m.cfg.Connector, SourceAlias: connector.Config["source.cluster.alias"], Config: digest, ActiveTopics: topics},
+		Connector: offsetmap.Connector{Name: m.connector, SourceAlias: connector.Config["source.cluster.alias"], Config: digest, ActiveTopics: topics},
 		Worker: offsetmap.Worker{
 			Version: worker.Version.String(), Commit: worker.Commit, ClusterID: worker.KafkaClusterID,
 			PluginVersion: plugin, ProducerClusterID: reached,

@@ -134,7 +134,7 @@ func (m *Migration) offsetsFromGroup(ctx context.Context, req PlanRequest) (none
 	case req.Group == "":
 		return none, errors.New("no consumer group was named to plan from")
 	}
-	group, err := m.groups().Read(ctx, req.Group, m.cfg.Topics...)
+	group, err := m.groups().Read(ctx, req.Group, m.topics...)
 	if err != nil {
 		return none, err
 	}
@@ -183,7 +183,7 @@ func WithGroupWindow(d time.Duration) Option { return func(m *Migration) { m.win
 
 // groups reads consumer groups of the source.
 func (m *Migration) groups(opts ...flinkstate.GroupOption) *flinkstate.GroupReader {
-	return flinkstate.NewGroupReader(m.cfg.Source.Admin, append(opts, flinkstate.WithGroupClock(m.now, m.sleep))...)
+	return flinkstate.NewGroupReader(m.source.Admin, append(opts, flinkstate.WithGroupClock(m.now, m.sleep))...)
 }
 
 // groupSampling configures how the group is sampled before planning.
@@ -264,8 +264,8 @@ func (m *Migration) offsetsFromPredecessor(ctx context.Context, req planInput) (
 	if err := first.Running.Err(); err != nil {
 		return none, fmt.Errorf("whether %s runs %w: %w", first.Of, ErrNotKnown, err)
 	}
-	ran, _ := first.Running.Get()
-	at := first.In(m.cfg.Topics)
+	ran := valueOf(first.Running)
+	at := first.In(m.topics)
 	if len(at) == 0 {
 		return none, fmt.Errorf("%s has %w in the migration's topics, and %d in others", first.Of, predecessor.ErrNoPosition, len(first.Positions))
 	}

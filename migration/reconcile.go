@@ -49,8 +49,7 @@ func (r goalResult) did(a engine.Action) bool { return slices.Contains(r.perform
 
 // resumePending returns RolledBack.ResumePending from the last read of the journal.
 func (r goalResult) resumePending() bool {
-	h, _ := r.seen.History.Get()
-	return h.ResumePending
+	return valueOf(r.seen.History).ResumePending
 }
 
 // changesState reports whether an operation changes anything outside the journal.
@@ -107,7 +106,8 @@ func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, in goalInpu
 		}
 		decision := engine.Next(goal, in.plan, r.seen)
 		if decision.Refusal != nil {
-			return r.goalResult, r.refusedError(decision.Refusal)
+			r.observer.facts.Explain(decision.Refusal.Findings, r.observer.targetOf)
+			return r.goalResult, newRefusedError(goal, decision.Refusal, r.performed)
 		}
 		if done, err := r.step(ctx, decision); done || err != nil {
 			return r.goalResult, inOperation(goal, err)
@@ -147,7 +147,7 @@ func (r *reconciler) observe(ctx context.Context) {
 // appliesNewConfig reports whether a worker may be restarting the stopped connector with the config that
 // was just set. The status can still be STOPPED after the change, and become UNASSIGNED only later.
 func (r *reconciler) appliesNewConfig() bool {
-	c, _ := r.seen.Connector.Get()
+	c := valueOf(r.seen.Connector)
 	return r.did(engine.PutConfig) && c.State == string(connectrest.StateUnassigned) && c.Tasks == 0
 }
 
@@ -208,7 +208,7 @@ func (r *reconciler) beginRollback(ctx context.Context) error {
 	if err := r.checkOperator(ctx, false); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	if h, _ := r.seen.History.Get(); len(h.AddedTopics) > 0 {
+	if h := valueOf(r.seen.History); len(h.AddedTopics) > 0 {
 		r.m.log.WarnContext(ctx, "topics that an update has added are not returned to the old job", "detail", english.Few(h.AddedTopics)+
 			": the rollback stops their copy too, and Connect keeps their offsets. A job that subscribes to them copies them again from the start")
 	}
@@ -258,7 +258,7 @@ func (r *reconciler) settle(ctx context.Context) error {
 
 // write backs up the stored offsets, and then changes them.
 func (r *reconciler) write(ctx context.Context, changes []engine.Change) error {
-	stored, _ := r.seen.Stored.Get()
+	stored := valueOf(r.seen.Stored)
 	backup, err := r.backUp(ctx)
 	if err != nil {
 		return err
@@ -292,16 +292,11 @@ func (r *reconciler) deleteConnector(ctx context.Context) error {
 	m := r.m
 	intent := journal.Entry{Act: journal.OpDelete, Plan: r.plan.Digest, Request: m.request(http.MethodDelete, "")}
 	return m.performAfter(ctx, r.entries, intent, func(ctx context.Context) error {
-		if err := m.cfg.Connect.Delete(ctx, m.cfg.Connector); err != nil {
+		if err := m.connect.Delete(ctx, m.connector); err != nil {
 			return err
 		}
 		return m.awaitGone(ctx)
 	})
-}
-
-func (r *reconciler) refusedError(refusal *engine.Refusal) error {
-	r.observer.facts.Explain(refusal.Findings, r.observer.targetOf)
-	return newRefusedError(r.goal, refusal, r.performed)
 }
 
 // unfinishedError says why maxSteps operations did not reach the goal.
@@ -309,9 +304,9 @@ func (r *reconciler) unfinishedError() error {
 	if r.lastAction == engine.Stop {
 		return fmt.Errorf("%w: %s: the worker accepted %s, but connector %s is still not STOPPED. If a worker was lost, "+
 			"Connect reassigns its connectors after scheduled.rebalance.max.delay.ms (5 minutes by default); run the step again after that",
-			ErrOutcomeUnknown, r.goal, english.Count(r.stops, "stop request"), r.m.cfg.Connector)
+			ErrOutcomeUnknown, r.goal, english.Count(r.stops, "stop request"), r.m.connector)
 	}
-	return fmt.Errorf("%w: %s did not finish within %d operations: another process is changing connector %s", ErrOutcomeUnknown, r.goal, maxSteps, r.m.cfg.Connector)
+	return fmt.Errorf("%w: %s did not finish within %d operations: another process is changing connector %s", ErrOutcomeUnknown, r.goal, maxSteps, r.m.connector)
 }
 
 // backOffBeforeStop waits before the nth stop request. Over maxSteps, the waits add up to more
@@ -327,7 +322,7 @@ func (m *Migration) backOffBeforeStop(ctx context.Context, n int) error {
 
 // wait logs the reason and sleeps.
 func (m *Migration) wait(ctx context.Context, why string, d time.Duration) error {
-	m.log.InfoContext(ctx, LogWait, "for", why, "duration", d, "connector", m.cfg.Connector)
+	m.log.InfoContext(ctx, LogWait, "for", why, "duration", d, "connector", m.connector)
 	return m.sleep(ctx, d)
 }
 
@@ -347,7 +342,7 @@ func (m *Migration) poll(ctx context.Context, interval, limit time.Duration, try
 func (m *Migration) awaitStopped(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, m.stopWait)
 	defer cancel()
-	_, err := m.cfg.Connect.AwaitStopped(ctx, m.cfg.Connector)
+	_, err := m.connect.AwaitStopped(ctx, m.connector)
 	return err
 }
 
@@ -359,7 +354,7 @@ func (m *Migration) awaitGone(ctx context.Context) error {
 			return true, nil
 		}
 		return false, errors.Join(fmt.Errorf("%w: the worker accepted the deletion of connector %s, but the deletion is not confirmed after %s",
-			ErrOutcomeUnknown, m.cfg.Connector, m.stopWait), err)
+			ErrOutcomeUnknown, m.connector, m.stopWait), err)
 	})
 }
 
@@ -395,18 +390,18 @@ func (r *reconciler) writeOffsets(ctx context.Context, intent journal.Entry, wan
 		return err
 	}
 	return m.performAfter(ctx, r.entries, intent, func(ctx context.Context) error {
-		err := m.cfg.Connect.AlterOffsetsInParts(ctx, m.cfg.Connector, entries,
+		err := m.connect.AlterOffsetsInParts(ctx, m.connector, entries,
 			connectrest.WithPartSize(cmp.Or(r.offsetsPerRequest, connectrest.DefaultPartEntries), connectrest.DefaultPartBytes),
 			connectrest.WithoutPartsReadBack(),
 			connectrest.WithPartsProgress(func(p connectrest.PartsProgress) {
 				if p.Part.Of > 1 {
-					m.log.InfoContext(ctx, LogProgress, "what", "offsets written", "done", p.Written, "total", p.Total, "connector", m.cfg.Connector)
+					m.log.InfoContext(ctx, LogProgress, "what", "offsets written", "done", p.Written, "total", p.Total, "connector", m.connector)
 				}
 			}))
 		if err != nil {
 			return err
 		}
-		_, err = m.connectAfter(r.prior).AwaitOffsets(ctx, m.cfg.Connector, func(all []connectrest.Offset) error {
+		_, err = m.connectAfter(r.prior).AwaitOffsets(ctx, m.connector, func(all []connectrest.Offset) error {
 			s, err := mirrorOffsets(alias, all)
 			if err == nil && !maps.Equal(s.Offsets, want) {
 				return fmt.Errorf("only %d of %d offsets match what was written", countEqual(s.Offsets, want), len(want))
@@ -431,7 +426,7 @@ func (r *reconciler) recordStart(ctx context.Context) error {
 	if !ok {
 		return errors.New("the target end offsets could not be read")
 	}
-	connector, _ := r.observer.facts.Connector.Get()
+	connector := valueOf(r.observer.facts.Connector)
 	e := journal.Entry{
 		Act: journal.OpStart, Phase: journal.PhaseDone, Plan: r.plan.Digest, Approved: r.approvedBy, Draft: r.approvedDraft,
 		Ends: targetEnds(r.plan, r.seen), Lag: lagBeforeStart(r.plan, measured),
@@ -460,7 +455,7 @@ func lagBeforeStart(plan *offsetmap.Plan, measured measuredByPartition) *int64 {
 
 // targetEnds returns the observed target end offsets of the plan's partitions.
 func targetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionEnd {
-	measured, _ := seen.Measured.Get()
+	measured := valueOf(seen.Measured)
 	ends := make([]journal.PartitionEnd, 0, len(plan.Body.Rows))
 	for _, r := range plan.Body.Rows {
 		ends = append(ends, journal.PartitionEnd{TopicPartition: r.TopicPartition, End: measured[r.TopicPartition].TargetEnd})
@@ -471,7 +466,7 @@ func targetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionE
 func (r *reconciler) resume(ctx context.Context, waived []offsetmap.Finding) error {
 	intent := journal.Entry{Act: journal.OpResume, Plan: r.plan.Digest, Approved: r.approvedBy, Accepted: waived, Request: r.m.changeRequest("/resume")}
 	if r.goal == engine.Continue {
-		stored, _ := r.seen.Stored.Get()
+		stored := valueOf(r.seen.Stored)
 		for _, tp := range sortedPartitions(stored.Offsets) {
 			intent.From = append(intent.From, journal.PartitionOffset{TopicPartition: tp, Offset: stored.Offsets[tp]})
 		}
@@ -486,6 +481,10 @@ func (r *reconciler) resume(ctx context.Context, waived []offsetmap.Finding) err
 }
 
 // sortedPartitions returns the keys of a map in order.
+func partitionOf(topic string, partition int32) offsetmap.TopicPartition {
+	return offsetmap.TopicPartition{Topic: topic, Partition: partition}
+}
+
 func sortedPartitions[V any](all map[offsetmap.TopicPartition]V) []offsetmap.TopicPartition {
 	return slices.SortedFunc(maps.Keys(all), offsetmap.TopicPartition.Compare)
 }
@@ -494,7 +493,7 @@ func sortedPartitions[V any](all map[offsetmap.TopicPartition]V) []offsetmap.Top
 // halting the running wave, and not as a rollback.
 func (r *reconciler) stopIntent() journal.Entry {
 	e := journal.Entry{Act: journal.OpStop, Plan: r.plan.Digest, Request: r.m.changeRequest("/stop")}
-	switch h, _ := r.seen.History.Get(); {
+	switch h := valueOf(r.seen.History); {
 	case r.goal == engine.Widen:
 		e.Act = journal.OpReconfigureStop
 	case engine.EarlierResumed(r.plan, h):

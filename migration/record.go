@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -55,12 +56,12 @@ func (m *Migration) RecordPositions(ctx context.Context, file []byte) error {
 
 // request describes a Connect request about the connector, for the journal.
 func (m *Migration) request(method, below string) *journal.Request {
-	return &journal.Request{Method: method, Path: "/connectors/" + url.PathEscape(m.cfg.Connector) + below}
+	return &journal.Request{Method: method, Path: "/connectors/" + url.PathEscape(m.connector) + below}
 }
 
 // readJournal returns the view of the journal for the connector. See [history.View.Err] for a failure.
 func (m *Migration) readJournal(ctx context.Context) *history.View {
-	return history.Read(ctx, m.cfg.Journal, m.cfg.Connector)
+	return history.Read(ctx, m.journalStore, m.connector)
 }
 
 // proofEntry is the journal entry of a proof. The proof may supersede the given earlier
@@ -130,7 +131,7 @@ func (p *Proof) supersedes(failed journal.Entry) bool {
 // stamp sets the fields common to all entries. The time has microsecond precision, which
 // databases can store.
 func (m *Migration) stamp(e journal.Entry) journal.Entry {
-	e.At, e.Connector, e.By, e.Host, e.Job = m.now().UTC().Truncate(time.Microsecond), m.cfg.Connector, m.actor, m.host, m.job
+	e.At, e.Connector, e.By, e.Host, e.Job = m.now().UTC().Truncate(time.Microsecond), m.connector, m.actor, m.host, m.job
 	e.Tool = new(m.tool)
 	return e
 }
@@ -151,7 +152,7 @@ func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Ent
 	defer release()
 	e.Phase = journal.PhaseBegin
 	begin := m.stamp(e)
-	before, err := m.cfg.Journal.Read(ctx)
+	before, err := m.journalStore.Read(ctx)
 	if err != nil {
 		return err
 	}
@@ -174,7 +175,7 @@ func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Ent
 		err = cmp.Or(err, ctx.Err())
 	}
 	if err == nil {
-		m.log.InfoContext(ctx, LogAct, "name", e.Act, "connector", m.cfg.Connector, "plan", e.Plan, "detail", e.Detail)
+		m.log.InfoContext(ctx, LogAct, "name", e.Act, "connector", m.connector, "plan", e.Plan, "detail", e.Detail)
 		err = do(ctx)
 	}
 	e.Phase, e.Request, e.From, e.Settled = journal.PhaseDone, nil, nil, nil
@@ -190,7 +191,7 @@ func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Ent
 // checkIntentIsFirst checks that the intent was appended after the first had entries, and that no
 // conflicting entry precedes it.
 func (m *Migration) checkIntentIsFirst(ctx context.Context, had, entries int, intent journal.Entry) error {
-	all, err := m.cfg.Journal.Read(ctx)
+	all, err := m.journalStore.Read(ctx)
 	if err != nil {
 		return err
 	}
@@ -221,12 +222,12 @@ func isOutcomeUnknown(err error) bool {
 // A read error is ignored: the entry is durable, and later steps refuse an unreadable journal.
 func (m *Migration) journal(ctx context.Context, e journal.Entry) error {
 	e = m.stamp(e)
-	before, unread := m.cfg.Journal.Read(ctx)
+	before, unread := m.journalStore.Read(ctx)
 	entries := len(before)
 	if err := m.appendEntry(ctx, e); err != nil {
 		return err
 	}
-	if all, err := m.cfg.Journal.Read(ctx); err == nil && unread == nil {
+	if all, err := m.journalStore.Read(ctx); err == nil && unread == nil {
 		_, err := indexOfAppended(e, entriesAfter(all, entries))
 		return err
 	}
@@ -287,7 +288,7 @@ func recode(e journal.Entry, into any) error {
 func otherFields(a, b map[string]json.RawMessage) []string {
 	both := maps.Clone(a)
 	maps.Copy(both, b)
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(name string) bool { return bytes.Equal(a[name], b[name]) })
+	return slices.DeleteFunc(collect.SortedKeys(both), func(name string) bool { return bytes.Equal(a[name], b[name]) })
 }
 
 // journalEnd records an operation's outcome, even if the caller has canceled. Its error says
@@ -315,7 +316,7 @@ func (m *Migration) journalEnd(ctx context.Context, end journal.Entry) error {
 // describeEffect describes what an operation changed, and what to do if its outcome was not journaled.
 func (m *Migration) describeEffect(e journal.Entry) (effect, next string) {
 	const again, beforeFlink = "run this again once the journal can be written", "run this again before Flink starts"
-	connector := "connector " + m.cfg.Connector
+	connector := "connector " + m.connector
 	switch e.Act {
 	case journal.OpCreate:
 		return connector + " was created", again
@@ -362,7 +363,7 @@ func (m *Migration) otherOperators(before, after *history.View) (acts []prefligh
 		meanwhile := i >= len(before.Entries)
 		onlyBegins := e.Act == journal.OpStart || e.Phase == journal.PhaseBegin
 		switch {
-		case e.Connector != m.cfg.Connector, history.IsReadOnly(e.Act), e.Phase == journal.PhaseFailed:
+		case e.Connector != m.connector, history.IsReadOnly(e.Act), e.Phase == journal.PhaseFailed:
 		case !meanwhile && onlyBegins:
 		case !meanwhile && e.By == m.actor:
 			acts = nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -264,7 +265,7 @@ func (m *Migration) runningTasks(ctx context.Context, plan *offsetmap.Plan) (tas
 func (m *Migration) readMarkedTasks(ctx context.Context, plan *offsetmap.Plan) (tasks []MarkedTask, rebalancing bool, err error) {
 	status, err := m.connectorStatus(ctx)
 	if err != nil {
-		return nil, false, fmt.Errorf("%w: the status of connector %s: %w", ErrNotKnown, m.cfg.Connector, err)
+		return nil, false, fmt.Errorf("%w: the status of connector %s: %w", ErrNotKnown, m.connector, err)
 	}
 	if !allRunning(status) {
 		rebalancing = status.Connector.State == connectrest.StateUnassigned
@@ -272,7 +273,7 @@ func (m *Migration) readMarkedTasks(ctx context.Context, plan *offsetmap.Plan) (
 			rebalancing = rebalancing || t.State == connectrest.StateUnassigned
 		}
 		return nil, rebalancing, fmt.Errorf("%w: connector %s is %s, and not all of its %d tasks are RUNNING",
-			ErrNotProven, m.cfg.Connector, status.Connector.State, len(status.Tasks))
+			ErrNotProven, m.connector, status.Connector.State, len(status.Tasks))
 	}
 	members, readable := m.members(ctx, plan, status)
 	for _, t := range status.Tasks {
@@ -287,17 +288,17 @@ func (m *Migration) readMarkedTasks(ctx context.Context, plan *offsetmap.Plan) (
 // members returns the workers' member IDs by advertised address, and whether the group
 // can be read, now or after its rebalance.
 func (m *Migration) members(ctx context.Context, plan *offsetmap.Plan, status connectrest.Status) (map[string]string, bool) {
-	admin := m.cfg.Target.Admin
+	admin := m.target.Admin
 	switch plan.Body.Worker.ClusterID {
 	case plan.Body.Target.ID:
 	case plan.Body.Source.ID:
-		admin = m.cfg.Source.Admin
+		admin = m.source.Admin
 	default:
 		return nil, false
 	}
 	group, err := preflight.FindConnectGroup(ctx, admin, workerAddresses(status)...)
 	if err != nil {
-		m.log.DebugContext(ctx, "the worker group cannot be read", "connector", m.cfg.Connector, "error", err)
+		m.log.DebugContext(ctx, "the worker group cannot be read", "connector", m.connector, "error", err)
 		return nil, group.ID != ""
 	}
 	return group.MemberIDs(), true
@@ -308,7 +309,7 @@ func (r *RestartMark) check(plan *offsetmap.Plan) error {
 	if err := checkMadeFor(plan, "the state recorded before the restart", r.Plan, r.Connector); err != nil {
 		return fmt.Errorf("%w: %w", ErrDrift, err)
 	}
-	planned := slices.DeleteFunc(slices.Clone(r.Partitions), func(p MarkedPartition) bool { return p.Added })
+	planned := collect.Without(r.Partitions, func(p MarkedPartition) bool { return p.Added })
 	if !slices.EqualFunc(planned, plan.Body.Rows, func(a MarkedPartition, b offsetmap.Row) bool { return a.TopicPartition == b.TopicPartition }) {
 		return fmt.Errorf("%w: the state recorded before the restart does not have the plan's partitions", ErrDrift)
 	}

@@ -5,10 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -88,48 +88,46 @@ type RolledBack struct {
 // After a rollback, the plan cannot be applied or started; make a new plan to migrate
 // again. The plan stays usable if Rollback was refused before it changed anything.
 func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o RollbackOptions) (*RolledBack, error) {
-	return lockedStep(ctx, m, "rollback", plan, func(ctx context.Context) (*RolledBack, error) { return m.rollbackLocked(ctx, plan, o) })
-}
-
-func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o RollbackOptions) (*RolledBack, error) {
-	if err := o.Tail.check(); err != nil {
-		return nil, fmt.Errorf("rollback: %w", err)
-	}
-	r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
-	var out *RolledBack
-	if err == nil {
-		out, err = m.rolledBack(ctx, plan, r, o)
-	}
-	if !r.rollbackBegun {
-		return nil, err
-	}
-	end := journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseDone, Plan: plan.Digest}
-	if err == nil {
-		end.Accepted = r.operator
-	}
-	if r.seen.Settled { // even if no rollback offsets were computed
-		stored, _ := r.seen.Stored.Get()
-		end.Stood, end.Ends = topicOffsets(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)
-		end.CameTo, end.Settled = progressOf(end.Ends, stored.Offsets), settledAt(stored.Offsets, r.seen.Active)
-	}
-	if err == nil && out.Started {
-		end.CameTo = append(end.CameTo, out.Boundary.progress(r.seen)...)
-		for _, p := range out.Boundary.Partitions {
-			if p.Added && !p.Stored.IsNone() {
-				end.Added = append(end.Added, journal.AddedPartition{TopicPartition: p.TopicPartition, TopicID: p.TopicID})
-			}
+	return lockedStep(ctx, m, "rollback", plan, func(ctx context.Context) (*RolledBack, error) {
+		if err := o.Tail.check(); err != nil {
+			return nil, fmt.Errorf("rollback: %w", err)
 		}
-		var file []byte
-		file, err = out.Boundary.Encode()
-		end.File = jsonfile.Sum(file)
-	}
-	if err != nil {
-		end.Phase, end.Detail = journal.PhaseFailed, err.Error()
-	}
-	if jerr := m.journalEnd(ctx, end); jerr != nil {
-		return nil, fmt.Errorf("rollback: %w", errors.Join(err, jerr))
-	}
-	return out, err
+		r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
+		var out *RolledBack
+		if err == nil {
+			out, err = m.rolledBack(ctx, plan, r, o)
+		}
+		if !r.rollbackBegun {
+			return nil, err
+		}
+		end := journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseDone, Plan: plan.Digest}
+		if err == nil {
+			end.Accepted = r.operator
+		}
+		if r.seen.Settled { // even if no rollback offsets were computed
+			stored := valueOf(r.seen.Stored)
+			end.Stood, end.Ends = topicOffsets(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)
+			end.CameTo, end.Settled = progressOf(end.Ends, stored.Offsets), settledAt(stored.Offsets, r.seen.Active)
+		}
+		if err == nil && out.Started {
+			end.CameTo = append(end.CameTo, out.Boundary.progress(r.seen)...)
+			for _, p := range out.Boundary.Partitions {
+				if p.Added && !p.Stored.IsNone() {
+					end.Added = append(end.Added, journal.AddedPartition{TopicPartition: p.TopicPartition, TopicID: p.TopicID})
+				}
+			}
+			var file []byte
+			file, err = out.Boundary.Encode()
+			end.File = jsonfile.Sum(file)
+		}
+		if err != nil {
+			end.Phase, end.Detail = journal.PhaseFailed, err.Error()
+		}
+		if jerr := m.journalEnd(ctx, end); jerr != nil {
+			return nil, fmt.Errorf("rollback: %w", errors.Join(err, jerr))
+		}
+		return out, err
+	})
 }
 
 // RollbackOptions configures [Migration.Rollback].
@@ -141,11 +139,11 @@ type RollbackOptions struct {
 }
 
 func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, o RollbackOptions) (*RolledBack, error) {
-	past, _ := r.seen.History.Get()
+	past := valueOf(r.seen.History)
 	out := &RolledBack{Digest: plan.Digest, Restored: []offsetmap.TopicPartition{}, Halted: []string{}}
 	out.Deleted = past.Deleted && r.lastAction != engine.Reverse
 	if !out.Deleted {
-		out.Halted = nonNilCopy(slices.Sorted(maps.Keys(engine.EarlierTopics(plan))))
+		out.Halted = nonNilCopy(collect.SortedKeys(engine.EarlierTopics(plan)))
 	}
 	for _, c := range r.written {
 		out.Restored = append(out.Restored, c.TopicPartition)
@@ -182,7 +180,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 // unchangedTargetEnds lists the target end offsets that have not changed since planning.
 func unchangedTargetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionEnd {
 	var out []journal.PartitionEnd
-	measured, _ := seen.Measured.Get()
+	measured := valueOf(seen.Measured)
 	for _, row := range plan.Body.Rows {
 		if end := measured[row.TopicPartition].TargetEnd; !end.IsNone() && end == row.TargetEnd {
 			out = append(out, journal.PartitionEnd{TopicPartition: row.TopicPartition, End: end})
@@ -193,9 +191,9 @@ func unchangedTargetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.P
 
 // reverseOffsets computes C' from offsets that are stable.
 func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, waivers []offsetmap.Acceptance) ([]offsetmap.Reverse, []offsetmap.Finding) {
-	past, _ := seen.History.Get()
-	stored, _ := seen.Stored.Get()
-	measured, _ := seen.Measured.Get()
+	past := valueOf(seen.History)
+	stored := valueOf(seen.Stored)
+	measured := valueOf(seen.Measured)
 	selected := map[string]offsetmap.TopicID{} // only covered topics are measured
 	for tp, m := range measured {
 		selected[tp.Topic] = cmp.Or(past.TopicIDs[tp.Topic], m.TopicID)
@@ -209,7 +207,7 @@ func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, waivers []offset
 // startEnds returns the target end offsets before the first resume. If another process
 // resumed the connector, it returns those at planning.
 func startEnds(plan *offsetmap.Plan, seen engine.Observed) history.Ends {
-	if past, _ := seen.History.Get(); past.StartEnds != nil {
+	if past := valueOf(seen.History); past.StartEnds != nil {
 		return past.StartEnds
 	}
 	ends := make(history.Ends, len(plan.Body.Rows))
@@ -299,7 +297,7 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 		return nil, fmt.Errorf("%w: %w", ErrNotKnown, err)
 	}
 	if !read || !stored || !known {
-		return nil, fmt.Errorf("the connector's progress %w: connector %s does not exist", ErrNotKnown, m.cfg.Connector)
+		return nil, fmt.Errorf("the connector's progress %w: connector %s does not exist", ErrNotKnown, m.connector)
 	}
 	out := &RollbackChoices{Digest: plan.Digest, At: offsetmap.At(m.now()), State: c.State, Partitions: []PartitionChoice{}}
 	rows, findings := reverseOffsets(plan, seen, nil)
@@ -359,7 +357,7 @@ func (m *Migration) countChoices(
 			proof.Span{TopicPartition: row.TopicPartition, From: p.Committed, To: p.Next})
 		out = append(out, p)
 	}
-	counted, err := proof.Count(ctx, m.cfg.Source.readAt(plan.Body.Isolation), spans, proof.ReadLimits{Records: o.Tail.Records, Bytes: o.Tail.Bytes})
+	counted, err := proof.Count(ctx, m.source.readAt(plan.Body.Isolation), spans, proof.ReadLimits{Records: o.Tail.Records, Bytes: o.Tail.Bytes})
 	if err != nil {
 		return nil, fmt.Errorf("count the source's records: %w", err)
 	}
@@ -440,7 +438,7 @@ func progressOf(ends []journal.PartitionEnd, stored history.Offsets) (out []offs
 
 // progress returns the progress of each partition from C', which can be ahead of Connect's offsets.
 func (b *FailbackOffsets) progress(seen engine.Observed) (out []offsetmap.CameTo) {
-	measured, _ := seen.Measured.Get()
+	measured := valueOf(seen.Measured)
 	for _, p := range b.Partitions {
 		tp := p.TopicPartition
 		last, _ := b.Next(tp).Write() // each partition of a boundary has a C'

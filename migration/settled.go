@@ -48,8 +48,7 @@ func (m *Migration) settleBeforeStop(ctx context.Context, draft offsetmap.Body) 
 
 // settledAt returns the journal's record of a settled connector with the given offsets.
 func settledAt(offsets history.Offsets, active offsetmap.Fact[[]string]) *journal.Settled {
-	topics, _ := active.Get()
-	return &journal.Settled{Offsets: engine.DigestByTopic(offsets), ActiveTopics: slices.Sorted(slices.Values(topics))}
+	return &journal.Settled{Offsets: engine.DigestByTopic(offsets), ActiveTopics: slices.Sorted(slices.Values(valueOf(active)))}
 }
 
 // stillSettled reports whether the journal records the connector as settled, with the offsets
@@ -80,7 +79,7 @@ func (o *observer) settledEarlier(past *history.View, seen engine.Observed) bool
 	// For these goals the wait also reveals another writer, such as a restarted Flink job. It is
 	// needed if Flink was given offsets, or if the target has changed since the connector stopped.
 	if o.goal.IsFailback() || o.goal == engine.Continue {
-		h, _ := seen.History.Get()
+		h := valueOf(seen.History)
 		if h.ReturnedToFlink {
 			return false
 		}
@@ -95,8 +94,7 @@ func (o *observer) settledEarlier(past *history.View, seen engine.Observed) bool
 
 // ownRuns returns what the journal explains about the connector's offsets and active topics.
 func ownRuns(past *history.View, f preflight.Facts) preflight.OwnRuns {
-	connector, _ := f.Connector.Get()
-	all, _ := f.Stored.Get()
-	stored, _ := mirrorOffsets(connector.Config["source.cluster.alias"], all) // the check offsets/unknown reports a failure
+	connector := valueOf(f.Connector)
+	stored, _ := mirrorOffsets(connector.Config["source.cluster.alias"], valueOf(f.Stored)) // the check offsets/unknown reports a failure
 	return preflight.OwnRuns{Offsets: past.OwnOffsets(engine.DigestByTopic(stored.Offsets)), ActiveTopics: past.OwnActiveTopics()}
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -95,13 +96,7 @@ func (s Shard) hasAdded(tp offsetmap.TopicPartition) bool {
 // ReadProof reads a proof file. It returns an error for unknown or missing fields, and
 // if [Proof.Validate] fails. The error wraps [ErrMemory] if the proof does not fit in memory.
 func ReadProof(path string) (*Proof, error) {
-	return readDocument(path, ProofKind, func(text []byte) (*Proof, error) {
-		p := new(Proof)
-		if err := offsetmap.DecodeKind(text, ProofKind, p); err != nil {
-			return nil, err
-		}
-		return p, p.Validate()
-	})
+	return readDocument(path, ProofKind, decoderOf(ProofKind, (*Proof).Validate))
 }
 
 // Validate returns an error if the proof contradicts itself.
@@ -170,8 +165,7 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (_ *Proof, err error) {
 	slices.SortFunc(out.Partitions, func(a, b PartitionProof) int { return a.Compare(b.TopicPartition) })
 	out.Lag = mergeLag(lags)
 	out.Disruptions = mergedDisruptions(out, parts)
-	slices.Sort(out.Causes)
-	out.Causes = slices.Compact(out.Causes)
+	out.Causes = collect.SortedUnique(out.Causes)
 	out.Outcome = mergedOutcome(out.Partitions, parts)
 	return out.HeldTo(plan), nil
 }

@@ -213,7 +213,7 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 		return nil, r.unconfirmed(ctx, err)
 	}
 	other := len(found)
-	_, err = m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func(all []connectrest.Offset) error {
+	_, err = m.connect.AwaitOffsets(ctx, m.connector, func(all []connectrest.Offset) error {
 		stored, err := mirrorOffsets(r.plan.Body.Connector.SourceAlias, all)
 		if err != nil {
 			return err
@@ -349,7 +349,7 @@ func (m *Migration) checkForeignWrites(
 // copiedRequest builds a request for the records that the connector copied since the
 // resume. Earlier records came from another producer and may have another format.
 func (m *Migration) copiedRequest(ctx context.Context, r resumeCheck, config connectrest.Config) (preflight.DeliveryRequest, error) {
-	targets := targetsOf(r.plan.Body.Rows)
+	targets := engine.TargetsOf(r.plan.Body.Rows)
 	for topic := range engine.WaveTopics(r.plan) {
 		if name, err := preflight.TargetTopic(config, topic); err == nil && targets[topic] == "" {
 			targets[topic] = name
@@ -374,8 +374,8 @@ func (m *Migration) deliveryRequest(ctx context.Context, targets map[string]stri
 	return preflight.DeliveryRequest{
 		Isolation:            isolation,
 		TargetTopic:          func(topic string) string { return targets[topic] },
-		SourceMayBeCompacted: compacted(ctx, m.cfg.Source.Admin, maps.Keys(targets)),
-		MayBeCompacted:       compacted(ctx, m.cfg.Target.Admin, maps.Values(targets)),
+		SourceMayBeCompacted: compacted(ctx, m.source.Admin, maps.Keys(targets)),
+		MayBeCompacted:       compacted(ctx, m.target.Admin, maps.Values(targets)),
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -173,9 +174,9 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	if read := informed.servers.Files; read != nil {
 		files = read(r.past)
 	}
-	verdict := stage.Of(stage.Facts{Connector: m.cfg.Connector, Plan: plan, Journal: r.past, Live: &r.Live, Files: files})
+	verdict := stage.Of(stage.Facts{Connector: m.connector, Plan: plan, Journal: r.past, Live: &r.Live, Files: files})
 	s := &Status{
-		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.cfg.Connector,
+		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.connector,
 		Stage: Stage(verdict.Stage), Why: verdict.Why, Failure: Failure(verdict.Failure), Disruptions: r.disruptions, Next: NextStep(verdict.Next),
 		Against: nonNilCopy(verdict.Blockers), Unknown: r.unknownFindings(), LatestRollback: []RollbackPath{}, Earlier: []string{},
 	}
@@ -246,7 +247,7 @@ func (r *statusReading) read(ctx context.Context) {
 	if records, writing := past.Proofs.OtherWriters(); r.replaced && writing {
 		r.disruptions = append(r.disruptions, otherWriter(records, ""))
 	}
-	r.wave.aborted = r.past.AbortedAfter(plan.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(plan))))
+	r.wave.aborted = r.past.AbortedAfter(plan.Digest, collect.SortedKeys(engine.WaveTopics(plan)))
 	down := len(m.servers.Down) > 0
 	listedAsCopying := r.replaced && m.servers.Connector != nil
 	if r.complete = !down && !listedAsCopying; r.complete {
@@ -259,10 +260,9 @@ func (r *statusReading) read(ctx context.Context) {
 	r.FlinkForWave, r.Disruptions = r.waveFindings, r.disruptions.details()
 	r.JobRuns = r.disruptions.Has(CauseJobRunning) || slices.ContainsFunc(r.Flink, preflight.JobRuns)
 	r.JustResumed = r.past.LastResume != nil && m.now().Sub(r.past.LastResume.At) < m.startWait
-	status, _ := r.facts.Status.Get()
-	r.TaskFailure = m.failure(ctx, status)
+	r.TaskFailure = m.failure(ctx, valueOf(r.facts.Status))
 	if r.replaced {
-		r.topics = targetsOf(plan.Body.Rows)
+		r.topics = engine.TargetsOf(plan.Body.Rows)
 	}
 	copies := listedAsCopying || r.replaced && r.Stored.Err() == nil // a silent worker is not asked again
 	if r.Connector.Err() == nil {
@@ -278,7 +278,7 @@ func (r *statusReading) read(ctx context.Context) {
 		for _, p := range covered {
 			r.topics[p.Topic] = p.TargetTopic
 		}
-		if target, err := allTopics(ctx, m.cfg.Target, m.servers.Target); err == nil {
+		if target, err := allTopics(ctx, m.target, m.servers.Target); err == nil {
 			r.Stalls = slices.Sorted(maps.Values(m.findStalls(ctx, covered, target)))
 		}
 	}
@@ -302,8 +302,7 @@ func (r *statusReading) readUnplanned(ctx context.Context) {
 		r.JobRuns = r.jobIsListed(ctx)
 	} else if m.flink != nil && m.servers.FlinkErr == nil {
 		evidence, _ := impatientFlink{m.flinkServer()}.Evidence(ctx, m.flinkJob) // the cluster may be gone
-		running, _ := evidence.Running().Get()
-		r.JobRuns = len(running) > 0
+		r.JobRuns = len(valueOf(evidence.Running())) > 0
 	}
 }
 

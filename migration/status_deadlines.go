@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -77,7 +77,7 @@ func resumePositions(plan *offsetmap.Plan, stored history.Offsets) (at []offsetm
 // boundaryExpiry returns until when the source has the records from Connect's current offsets on, if the
 // connector has run.
 func (r *statusReading) boundaryExpiry(ctx context.Context, probe preflight.Probe) []RollbackPath {
-	h, _ := r.History.Get()
+	h := valueOf(r.History)
 	stored, read := r.Stored.Get()
 	if ran := h.Resumed || h.Stopped; !read || !ran {
 		return nil
@@ -105,8 +105,8 @@ func (r *statusReading) groupOffsetsExpiry(ctx context.Context) (out []RollbackP
 			since[e.Group] = e.At
 		}
 	}
-	for _, group := range slices.Sorted(maps.Keys(since)) {
-		kept := r.m.offsetSettings(ctx).expiry(since[group])
+	for group, committed := range collect.InOrder(since) {
+		kept := r.m.offsetSettings(ctx).expiry(committed)
 		latest := preflight.Latest{At: kept.Earliest, Unknown: kept.Unknown}
 		if kept.Earliest != nil {
 			latest.Why = fmt.Sprintf("the group's offsets may expire: %s is %d", preflight.KeyOffsetsRetention, *kept.RetentionMinutes)

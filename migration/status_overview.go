@@ -14,7 +14,7 @@ import (
 
 // fillOverview fills in the fields that a line about the migration needs. Only a caller with files has asked Flink first.
 func (r *statusReading) fillOverview(s *Status, files *stage.Files) {
-	status, _ := r.facts.Status.Get()
+	status := valueOf(r.facts.Status)
 	s.ConnectorState = string(status.Connector.State)
 	s.Tasks = map[string]int{}
 	for _, task := range status.Tasks {

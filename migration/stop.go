@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
@@ -153,9 +153,9 @@ func stoppedJob(e *journal.Entry) flinkrest.Stopped {
 	if s.CancelAt != "" {
 		job.Job.State = flinkrest.Canceled
 	}
-	for _, id := range slices.Sorted(maps.Keys(s.Vertices)) {
+	for id, name := range collect.InOrder(s.Vertices) {
 		job.Vertices = append(job.Vertices, flinkrest.Vertex{
-			ID: id, Name: s.Vertices[id], Inputs: s.Inputs[id], OnlySelects: slices.Contains(s.OnlySelects, id),
+			ID: id, Name: name, Inputs: s.Inputs[id], OnlySelects: slices.Contains(s.OnlySelects, id),
 		})
 	}
 	return job
@@ -195,7 +195,7 @@ func (m *Migration) JobState(ctx context.Context) (none JobState, _ error) {
 		return none, err
 	}
 	job, found := e.Job.Get()
-	switch running, _ := e.Running().Get(); {
+	switch running := valueOf(e.Running()); {
 	case found && !job.State.Ended():
 		return JobState{Running: true, Job: flinkrest.Job{ID: job.ID, Name: job.Name}}, nil
 	case len(running) == 1 && m.flinkJob.ID == "":
@@ -225,9 +225,7 @@ func (m *Migration) JobState(ctx context.Context) (none JobState, _ error) {
 
 // pathOf returns the location of a snapshot, or "" if it is not known.
 func pathOf(snapshot offsetmap.Fact[flinkrest.CompletedCheckpoint]) string {
-	completed, _ := snapshot.Get()
-	path, _ := completed.Path.Get()
-	return path
+	return valueOf(valueOf(snapshot).Path)
 }
 
 // TakeSavepoint takes a savepoint of a running job, which keeps running, and returns its
@@ -238,7 +236,7 @@ func (m *Migration) TakeSavepoint(ctx context.Context, job flinkrest.Job, dir st
 	if err != nil {
 		return "", err
 	}
-	m.log.InfoContext(ctx, LogAct, "name", "savepoint", "connector", m.cfg.Connector, "plan", "", "detail", "job "+job.String())
+	m.log.InfoContext(ctx, LogAct, "name", "savepoint", "connector", m.connector, "plan", "", "detail", "job "+job.String())
 	location, err := server.Savepoint(ctx, flinkrest.SavepointRequest{Job: job.ID, Directory: dir})
 	if err != nil {
 		return "", hint.Fix(fmt.Errorf("job %s keeps running, but a trial savepoint in %s could not be taken: %w; check that Flink can write to that directory", job, withoutUser(dir), err),
@@ -285,14 +283,13 @@ func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *jou
 	if !found {
 		return s
 	}
-	server, _ := e.Server.Get()
+	server := valueOf(e.Server)
 	mode := m.clusterConfig(ctx).Deployment()
 	*s = journal.JobStop{
 		ID: s.ID, Job: string(job.ID), Name: job.Name, Submitted: job.Start, FlinkVersion: server.FlinkVersion,
 		Application: mode.Application, ExitsWithJob: mode.ExitsWithJob, Vertices: map[string]string{}, Inputs: map[string]string{},
 	}
-	vertices, _ := e.Vertices.Get()
-	for _, v := range vertices {
+	for _, v := range valueOf(e.Vertices) {
 		s.Vertices[v.ID] = v.Name
 		if v.Inputs != "" {
 			s.Inputs[v.ID] = v.Inputs

@@ -79,10 +79,10 @@ func (m *Migration) snapshotOfFailedJob(ctx context.Context, job flinkrest.Job) 
 		return ""
 	}
 	e, _ := m.flink.Evidence(ctx, job) // the only error is an invalid job id
-	all, _ := e.Checkpoints.Get()
+	all := valueOf(e.Checkpoints)
 	latest := int64(-1)
 	for _, f := range []offsetmap.Fact[flinkrest.CompletedCheckpoint]{all.Savepoint, all.Completed} {
-		snapshot, _ := f.Get()
+		snapshot := valueOf(f)
 		if path, ok := snapshot.Path.Get(); ok && !snapshot.Discarded && snapshot.ID > latest {
 			location, latest = path, snapshot.ID
 		}

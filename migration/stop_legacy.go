@@ -26,9 +26,9 @@ func hasLegacySource(s *flinkstate.Snapshot) bool {
 
 // stopMethod returns how a cutover will end the running job of a request.
 func (m *Migration) stopMethod(req planInput, facts preflight.Facts) preflight.StopMethod {
-	e, _ := facts.Flink.Get()
-	server, _ := e.Server.Get()
-	job, _ := e.Job.Get()
+	e := valueOf(facts.Flink)
+	server := valueOf(e.Server)
+	job := valueOf(e.Job)
 	switch _, cancels := m.flink.(canceler); {
 	case req.stoppedByOthers || m.flink == nil:
 		return preflight.StopByOthers
@@ -74,9 +74,8 @@ func (c *cutover) awaitCancelable(ctx context.Context, location string) error {
 // awaitCommits waits until the sink has committed the transactions of a savepoint. The next
 // checkpoint commits them, and a cancellation before it would lose their records.
 func (m *Migration) awaitCommits(ctx context.Context, s *flinkstate.Snapshot, facts preflight.Facts) error {
-	e, _ := facts.Flink.Get()
-	config, _ := e.CheckpointConfig.Get()
-	interval, _ := config.Interval.Get()
+	e := valueOf(facts.Flink)
+	interval := valueOf(valueOf(e.CheckpointConfig).Interval)
 	if m.checkSinksCommitted(ctx, s) == nil {
 		return nil
 	}

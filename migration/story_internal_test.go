@@ -151,7 +151,7 @@ func (s *story) status(p *offsetmap.Plan) stage.Status {
 	o.wave.aborted = past.AbortedAfter(p.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(p))))
 	live := &stage.Live{Observed: o.observeAfter(ctx, past)}
 	live.FlinkForWave = o.waveFindings
-	return stage.Of(stage.Facts{Connector: m.cfg.Connector, Plan: p, Journal: past, Live: live})
+	return stage.Of(stage.Facts{Connector: m.connector, Plan: p, Journal: past, Live: live})
 }
 
 func (s *story) printf(format string, args ...any) {

@@ -47,7 +47,7 @@ type connectorResource struct {
 }
 
 func (m *Migration) readResource(ctx context.Context) (*strimzi.Resource, error) {
-	r, err := strimzi.Read(ctx, m.resource.api, m.resource.ref, m.cfg.Connector)
+	r, err := strimzi.Read(ctx, m.resource.api, m.resource.ref, m.connector)
 	if errors.Is(err, kube.ErrNotFound) {
 		return nil, fmt.Errorf("%w; if it is new, apply its manifest first", err)
 	}
@@ -64,8 +64,7 @@ func (m *Migration) withResource(ctx context.Context, f preflight.Facts) preflig
 		f.Resource = new(offsetmap.NotKnown[preflight.ConnectorResource](err))
 		return f
 	}
-	info, _ := f.Connector.Get()
-	f.Resource = new(offsetmap.Known(r.Facts(ctx, info.Config)))
+	f.Resource = new(offsetmap.Known(r.Facts(ctx, valueOf(f.Connector).Config)))
 	return f
 }
 
@@ -98,8 +97,7 @@ func (m *Migration) intendedFor(has connectrest.Config) connectrest.Config {
 
 // resourceFindings returns what the resource has against a goal that needs a stopped connector.
 func (o *observer) resourceFindings(ctx context.Context, f preflight.Facts) []offsetmap.Finding {
-	status, _ := f.Status.Get()
-	if undoes(o.goal) || status.Connector.State != connectrest.StateStopped {
+	if undoes(o.goal) || valueOf(f.Status).Connector.State != connectrest.StateStopped {
 		return nil
 	}
 	planned := preflight.PlannedResource(o.plan)
@@ -163,7 +161,7 @@ func (m *Migration) createOwned(ctx context.Context, config connectrest.Config) 
 
 // checkOwned checks the resource, and the connector if it exists, before Create changes either.
 func (m *Migration) checkOwned(ctx context.Context, config connectrest.Config, exists bool) error {
-	f := preflight.Facts{Name: m.cfg.Connector, Connector: offsetmap.Absent[connectrest.ConnectorInfo]()}
+	f := preflight.Facts{Name: m.connector, Connector: offsetmap.Absent[connectrest.ConnectorInfo]()}
 	r, err := m.readResource(ctx)
 	if err != nil {
 		return err
@@ -273,7 +271,7 @@ func (m *Migration) setResourceState(ctx context.Context, state string) error {
 // resumeConnector asks the connector's owner to resume it.
 func (m *Migration) resumeConnector(ctx context.Context) error {
 	if m.resource == nil {
-		return m.cfg.Connect.Resume(ctx, m.cfg.Connector)
+		return m.connect.Resume(ctx, m.connector)
 	}
 	return m.setResourceState(ctx, strimzi.Running)
 }
@@ -295,10 +293,10 @@ func (m *Migration) awaitResumed(ctx context.Context) error {
 // keep the connector stopped.
 func (m *Migration) stopConnector(ctx context.Context) error {
 	if m.resource == nil {
-		return m.cfg.Connect.Stop(ctx, m.cfg.Connector)
+		return m.connect.Stop(ctx, m.connector)
 	}
 	unconfirmed := m.setResourceState(ctx, strimzi.Stopped)
-	if err := m.cfg.Connect.Stop(ctx, m.cfg.Connector); err != nil {
+	if err := m.connect.Stop(ctx, m.connector); err != nil {
 		return err
 	}
 	// A reconciliation that began before the patch may still resume the connector.
@@ -315,7 +313,7 @@ func (m *Migration) stopConnector(ctx context.Context) error {
 // replaceConfig gives the stopped connector another config.
 func (m *Migration) replaceConfig(ctx context.Context, config connectrest.Config) error {
 	if m.resource == nil {
-		_, err := m.cfg.Connect.ReplaceConfig(ctx, m.cfg.Connector, config)
+		_, err := m.connect.ReplaceConfig(ctx, m.connector, config)
 		return err
 	}
 	err := m.changeResource(ctx, func(r *strimzi.Resource, has connectrest.Config) strimzi.Change {
@@ -353,7 +351,7 @@ func (m *Migration) operatorFindings(ctx context.Context, plan *offsetmap.Plan, 
 	if m.resource == nil {
 		for _, c := range f.Strimzi(plan) {
 			block(c.Scope(), offsetmap.Exact, "Strimzi runs the workers, and its operator would resume the connector while the old job runs: "+
-				"name the connector's resource, %s", c.Resource(m.cfg.Connector))
+				"name the connector's resource, %s", c.Resource(m.connector))
 		}
 		return found
 	}

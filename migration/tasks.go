@@ -3,12 +3,11 @@ package migration
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -94,7 +93,7 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 		return h, nil
 	}
 	if status.Connector.State != connectrest.StateRunning || len(status.Tasks) == 0 {
-		h.problem = fmt.Sprintf("connector %s is %s with %s", m.cfg.Connector, status.Connector.State, english.Count(len(status.Tasks), "task"))
+		h.problem = fmt.Sprintf("connector %s is %s with %s", m.connector, status.Connector.State, english.Count(len(status.Tasks), "task"))
 		return h, nil
 	}
 	info, err := m.connectorInfo(ctx)
@@ -109,7 +108,7 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 		states[t.ID] = "is " + string(t.State)
 	}
 	var late []string
-	for _, id := range slices.Sorted(maps.Keys(states)) {
+	for _, id := range collect.SortedKeys(states) {
 		if states[id] != "is "+string(connectrest.StateRunning) {
 			late = append(late, fmt.Sprintf("task %d %s", id, states[id]))
 		}
@@ -117,7 +116,7 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 	if running := len(states) - len(late); len(late) > 0 {
 		h.problem = fmt.Sprintf("only %d of %s of connector %s %s: %s. "+
 			"Search the workers' logs for rebalances, which a lost worker or another cluster's worker with the same group.id can cause",
-			running, english.Count(len(states), "task"), m.cfg.Connector, english.Agree(running, "runs", "run"), english.List(late, 5))
+			running, english.Count(len(states), "task"), m.connector, english.Agree(running, "runs", "run"), english.List(late, 5))
 	}
 	return h, nil
 }
@@ -127,7 +126,7 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 func (m *Migration) explainStall(ctx context.Context, plan *offsetmap.Plan, othersCopy bool) string {
 	tasks, err := m.readTasks(ctx)
 	if err != nil {
-		return fmt.Sprintf("the status of connector %s could not be read: %v", m.cfg.Connector, err)
+		return fmt.Sprintf("the status of connector %s could not be read: %v", m.connector, err)
 	}
 	if tasks.problem != "" {
 		return tasks.problem
@@ -135,7 +134,7 @@ func (m *Migration) explainStall(ctx context.Context, plan *offsetmap.Plan, othe
 	if missing := m.missingOnTarget(ctx, plan); len(missing) > 0 {
 		return strings.Join(missing, "\n  ")
 	}
-	running := fmt.Sprintf("connector %s and its tasks are RUNNING", m.cfg.Connector)
+	running := fmt.Sprintf("connector %s and its tasks are RUNNING", m.connector)
 	if othersCopy {
 		return running + ", and other partitions are being copied, so the worker reaches both clusters. " +
 			"Check that the stalled partitions have a leader and enough in-sync replicas, and that their topics have their ACLs. Search the worker's log for their names"
@@ -147,7 +146,7 @@ func (m *Migration) explainStall(ctx context.Context, plan *offsetmap.Plan, othe
 // missingOnTarget describes the target topics that lack a partition of the plan. A record for such a
 // partition stalls every partition of its task.
 func (m *Migration) missingOnTarget(ctx context.Context, plan *offsetmap.Plan) (texts []string) {
-	target, err := kafkaread.Topics(ctx, m.cfg.Target.Admin)
+	target, err := kafkaread.Topics(ctx, m.target.Admin)
 	info, errInfo := m.connectorInfo(ctx)
 	if err != nil || errInfo != nil {
 		return nil
@@ -156,8 +155,7 @@ func (m *Migration) missingOnTarget(ctx context.Context, plan *offsetmap.Plan) (
 	for _, r := range plan.Body.Rows {
 		last[r.Topic] = r
 	}
-	for _, topic := range slices.Sorted(maps.Keys(last)) {
-		r := last[topic]
+	for topic, r := range collect.InOrder(last) {
 		wanted, has := int(r.Partition)+1, len(target.Topics[r.TargetTopic].Partitions)
 		if has >= wanted {
 			continue

@@ -37,7 +37,7 @@ func TestExplainStallNamesMissingTargetPartitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	m, plan := &Migration{cfg: Config{Connect: runningConnect{}, Target: Cluster{Admin: kadm.NewClient(client)}}}, &offsetmap.Plan{}
+	m, plan := &Migration{connect: runningConnect{}, target: Cluster{Admin: kadm.NewClient(client)}}, &offsetmap.Plan{}
 	for p := range int32(6) {
 		plan.Body.Rows = append(plan.Body.Rows, offsetmap.Row{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: p}, TargetTopic: "orders"})
 	}

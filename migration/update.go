@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -139,7 +140,7 @@ func (u *updater) prepare(ctx context.Context, waivers []offsetmap.Acceptance) e
 		u.Drift = m.unapprovedKeys(plan, u.past, u.live)
 	}
 	u.wanted = m.intendedFor(u.old)
-	if u.connect, _ = m.cfg.Connect.(updatingConnect); u.connect == nil || u.wanted == nil {
+	if u.connect, _ = m.connect.(updatingConnect); u.connect == nil || u.wanted == nil {
 		return errors.New("a connector config and a Connect client with the methods Tasks and Validate are needed")
 	}
 	if last := u.past.Update; last != nil {
@@ -209,11 +210,11 @@ var (
 // one, because the connector's own may have been changed without an approval.
 func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) error {
 	m, plan := u.m, u.plan
-	source, err := kafkaread.Topics(ctx, m.cfg.Source.Admin)
+	source, err := kafkaread.Topics(ctx, m.source.Admin)
 	if err := cmp.Or(
 		err,
-		m.checkClusterID(ctx, "source", m.cfg.Source, plan.Body.Source.ID),
-		m.checkClusterID(ctx, "target", m.cfg.Target, plan.Body.Target.ID),
+		m.checkClusterID(ctx, "source", m.source, plan.Body.Source.ID),
+		m.checkClusterID(ctx, "target", m.target, plan.Body.Target.ID),
 	); err != nil {
 		return hint.Blocked(err)
 	}
@@ -243,7 +244,7 @@ func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) err
 	u.delivery = m.deliveryRequest(ctx, targets, plan.Body.Isolation)
 
 	probe := m.probe(u.topics)
-	probe.Connect = withConfig{m.cfg.Connect, u.wanted}
+	probe.Connect = withConfig{m.connect, u.wanted}
 	facts := probe.Survey(ctx)
 	if validation, err := u.connect.Validate(ctx, mm2config.SourceClass, u.wanted); err == nil { // the worker also validates the write
 		facts.Surroundings.KnownKeys = offsetmap.Known(validation.Keys)
@@ -262,8 +263,8 @@ func (u *updater) check(ctx context.Context, waivers []offsetmap.Acceptance) err
 			unsafe(key, "it identifies the connector's offsets or its internal topics, and must stay %q", approved[key])
 		case mm2config.IsNamingKey(key) && !sameTargets:
 			unsafe(key, "the change may give the topics that are being copied other target names")
-		case key == mm2config.KeyTargetBootstrap && m.producer != nil: // only the admin client uses it, so no check of a plan does
-			if id, _ := m.producer(ctx, connectrest.Config{mm2config.KeyProducerBootstrap: u.wanted[key]}); id != "" && id != plan.Body.Target.ID {
+		case key == mm2config.KeyTargetBootstrap && m.resolveProducer != nil: // only the admin client uses it, so no check of a plan does
+			if id, _ := m.resolveProducer(ctx, connectrest.Config{mm2config.KeyProducerBootstrap: u.wanted[key]}); id != "" && id != plan.Body.Target.ID {
 				unsafe(key, "it points to cluster %s, but the target is %s", id, plan.Body.Target.ID)
 			}
 		}
@@ -314,7 +315,7 @@ func (u *updater) concerns(f offsetmap.Finding) bool {
 // selectedTopics returns the sorted source topics that are in the plan's waves, or that a config selects.
 func selectedTopics(plan *offsetmap.Plan, config connectrest.Config, source kafkaread.Cluster) []string {
 	planned, selector := engine.WaveTopics(plan), selectorOf(plan, config)
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(source.Topics)), func(topic string) bool {
+	return slices.DeleteFunc(collect.SortedKeys(source.Topics), func(topic string) bool {
 		selected := selector != nil && selector.Copies(topic) && !source.Topics[topic].Internal && !onlyHeartbeats(config, topic)
 		return !selected && !planned[topic]
 	})
@@ -322,8 +323,7 @@ func selectedTopics(plan *offsetmap.Plan, config connectrest.Config, source kafk
 
 // positions returns the measurements and Connect's offsets that the facts have.
 func (u *updater) positions(facts preflight.Facts) (measuredByPartition, history.Offsets, error) {
-	all, _ := facts.Stored.Get()
-	stored, errStored := mirrorOffsets(u.plan.Body.Connector.SourceAlias, all)
+	stored, errStored := mirrorOffsets(u.plan.Body.Connector.SourceAlias, valueOf(facts.Stored))
 	measured, err := facts.Measured(u.delivery.TargetTopic)
 	return measured, stored.Offsets, cmp.Or(err, facts.Target.Err(), facts.Stored.Err(), errStored)
 }
@@ -379,7 +379,7 @@ func (u *updater) put(ctx context.Context, config connectrest.Config) error {
 	if maps.Equal(from, config) {
 		return nil
 	}
-	_, err := m.cfg.Connect.ReplaceConfig(ctx, m.cfg.Connector, config)
+	_, err := m.connect.ReplaceConfig(ctx, m.connector, config)
 	return err
 }
 
@@ -428,7 +428,7 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 // checkTasks returns an error unless all tasks have the config that was set, and are RUNNING. The old tasks keep
 // copying until the connector has listed the source's topics, so the status alone shows nothing.
 func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
-	tasks, errTasks := u.connect.Tasks(ctx, u.m.cfg.Connector)
+	tasks, errTasks := u.connect.Tasks(ctx, u.m.connector)
 	health, err := u.m.readTasks(ctx)
 	if err := cmp.Or(errTasks, err); err != nil || health.problem != "" {
 		return health.failed, cmp.Or(err, errors.New(health.problem))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -112,7 +113,7 @@ func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOpti
 		m.notifyProof(ctx, p)
 		if p != nil {
 			if keys, _ := m.configDrift(ctx, plan, m.readJournal(ctx)); len(keys) > 0 {
-				m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", m.cfg.Connector, "detail", describeDrift(keys))
+				m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", m.connector, "detail", describeDrift(keys))
 			}
 		}
 		return p, w.record(ctx, p, err)
@@ -231,11 +232,11 @@ func (w *watcher) begin(ctx context.Context) error {
 	if w.startEnds == nil {
 		return fmt.Errorf("%w: the journal has no start record of plan %s, so the target's end offsets before the start are unknown; "+
 			"either the plan was not started yet, or it was started with another journal (connector %q)",
-			ErrNotProven, plan.Digest, m.cfg.Connector)
+			ErrNotProven, plan.Digest, m.connector)
 	}
 	if err := errors.Join(
-		m.checkClusterID(ctx, "source", m.cfg.Source, plan.Body.Source.ID),
-		m.checkClusterID(ctx, "target", m.cfg.Target, plan.Body.Target.ID),
+		m.checkClusterID(ctx, "source", m.source, plan.Body.Source.ID),
+		m.checkClusterID(ctx, "target", m.target, plan.Body.Target.ID),
 	); err != nil {
 		return err
 	}
@@ -264,7 +265,7 @@ func (w *watcher) refresh(ctx context.Context) {
 	all, skipped, err := w.m.coveredPartitions(ctx, w.plan, recorded)
 	for _, detail := range skipped.details {
 		if !skipped.haveRecords && !slices.Contains(w.skipped.details, detail) { // otherwise the proof names the topic
-			w.m.log.WarnContext(ctx, "an empty topic will not be copied", "connector", w.m.cfg.Connector, "detail", detail)
+			w.m.log.WarnContext(ctx, "an empty topic will not be copied", "connector", w.m.connector, "detail", detail)
 		}
 	}
 	w.partitions, w.skipped, w.incomplete = w.o.Shard.partitions(all), skipped, err
@@ -279,7 +280,7 @@ func (w *watcher) refresh(ctx context.Context) {
 
 // targetRanges measures the target's partitions. It leaves out those that cannot be read.
 func (w *watcher) targetRanges(ctx context.Context) map[offsetmap.TopicPartition]offsetmap.Range {
-	ranges, _ := kafkaread.Ranges(ctx, w.m.cfg.Target.Admin, distinct(w.partitions, func(p coveredPartition) string { return p.TargetTopic })...)
+	ranges, _ := kafkaread.Ranges(ctx, w.m.target.Admin, distinct(w.partitions, func(p coveredPartition) string { return p.TargetTopic })...)
 	return ranges
 }
 
@@ -302,7 +303,7 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 	for _, p := range compared {
 		seen[p.Source] = true
 	}
-	rest := slices.DeleteFunc(slices.Clone(w.partitions), func(p coveredPartition) bool { return seen[p.TopicPartition] })
+	rest := collect.Without(w.partitions, func(p coveredPartition) bool { return seen[p.TopicPartition] })
 	if len(rest) == 0 {
 		w.stalls = nil
 		return nil, nil, nil
@@ -313,7 +314,7 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 	}
 	var target kafkaread.Cluster
 	if slices.ContainsFunc(rest, func(p coveredPartition) bool { return p.Added }) {
-		target, err = kafkaread.Topics(ctx, w.m.cfg.Target.Admin)
+		target, err = kafkaread.Topics(ctx, w.m.target.Admin)
 		if err != nil {
 			return nil, nil, fmt.Errorf("list the target's topics: %w", err)
 		}
@@ -322,7 +323,7 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 	w.stalls = w.m.findStalls(ctx, rest, target)
 	for topic, text := range w.stalls {
 		if text != before[topic] { // the watch may wait long
-			w.m.log.WarnContext(ctx, "the target lacks partitions", "connector", w.m.cfg.Connector, "detail", text)
+			w.m.log.WarnContext(ctx, "the target lacks partitions", "connector", w.m.connector, "detail", text)
 		}
 	}
 	for i, p := range measured {
@@ -390,8 +391,8 @@ func (c Cluster) readAt(isolation offsetmap.Isolation) proof.Cluster {
 func (w *watcher) options(ctx context.Context, partitions []proof.Partition, within time.Duration, copied int64) (proof.Options, error) {
 	m := w.m
 	options := proof.Options{
-		Source:         m.cfg.Source.readAt(w.plan.Body.Isolation),
-		Target:         m.cfg.Target.readAt(offsetmap.ReadCommitted),
+		Source:         m.source.readAt(w.plan.Body.Isolation),
+		Target:         m.target.readAt(offsetmap.ReadCommitted),
 		Partitions:     partitions,
 		Until:          proof.Until{Kind: w.o.Until.name, Records: w.o.Until.records},
 		Bound:          within,
@@ -431,7 +432,7 @@ func (w *watcher) checkTasks(ctx context.Context) {
 	defer cancel()
 	tasks, err := w.m.readTasks(ctx)
 	if errors.Is(err, connectrest.ErrNoStatus) || errors.Is(err, connectrest.ErrNotFound) {
-		tasks.problem, err = "the workers report no connector "+w.m.cfg.Connector, nil
+		tasks.problem, err = "the workers report no connector "+w.m.connector, nil
 	}
 	if err == nil {
 		persists := tasks.failed || tasks.problem == w.taskProblem // a healthy rebalance also unassigns tasks for a moment
@@ -439,7 +440,7 @@ func (w *watcher) checkTasks(ctx context.Context) {
 		if persists && tasks.problem != w.warnedProblem {
 			w.warnedProblem = tasks.problem
 			if _, copying := w.finder.currentRun(ctx); copying && tasks.problem != "" {
-				w.m.log.WarnContext(ctx, "not every task is running", "connector", w.m.cfg.Connector, "detail", tasks.problem)
+				w.m.log.WarnContext(ctx, "not every task is running", "connector", w.m.connector, "detail", tasks.problem)
 			}
 		}
 	}
@@ -515,11 +516,11 @@ func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
 // record sequence to compare with.
 func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([]proof.Partition, error) {
 	topics := distinct(partitions, func(p coveredPartition) string { return p.Topic })
-	source, err := kafkaread.Topics(ctx, w.m.cfg.Source.Admin, topics...)
+	source, err := kafkaread.Topics(ctx, w.m.source.Admin, topics...)
 	if err != nil {
 		return nil, err
 	}
-	ranges, err := kafkaread.Ranges(ctx, w.m.cfg.Source.Admin, topics...)
+	ranges, err := kafkaread.Ranges(ctx, w.m.source.Admin, topics...)
 	var unmeasured *kafkaread.UnmeasuredError
 	if err != nil && !errors.As(err, &unmeasured) {
 		return nil, err
@@ -591,13 +592,12 @@ func prefixed(operation string, err error) error {
 func (m *Migration) checkSameClusters(ctx context.Context, now, before preflight.Facts) error {
 	check := func(side string, cluster Cluster, now, before offsetmap.Fact[preflight.Cluster]) error {
 		admin, known := now.Get() // otherwise a finding reports it
-		earlier, _ := before.Get()
-		if !known || earlier.ClusterID == admin.ClusterID {
+		if !known || valueOf(before).ClusterID == admin.ClusterID {
 			return nil
 		}
 		return m.checkClusterID(ctx, side, cluster, admin.ClusterID)
 	}
-	return cmp.Or(check("source", m.cfg.Source, now.Source, before.Source), check("target", m.cfg.Target, now.Target, before.Target))
+	return cmp.Or(check("source", m.source, now.Source, before.Source), check("target", m.target, now.Target, before.Target))
 }
 
 // checkClusterID checks that a cluster's client options connect to the cluster ID want.
@@ -621,7 +621,7 @@ func anyOffsets([]connectrest.Offset) error { return nil }
 
 // storedOffsets returns the current Connect offsets of the plan's connector.
 func (m *Migration) storedOffsets(ctx context.Context, plan *offsetmap.Plan) (history.Offsets, error) {
-	all, err := m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, anyOffsets, storedOffsetsTimeout)
+	all, err := m.connect.AwaitOffsets(ctx, m.connector, anyOffsets, storedOffsetsTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -645,7 +645,7 @@ func (w *watcher) progressWithoutRecords(ctx context.Context, r *proof.Report) {
 	}
 	stored, err := m.storedOffsets(ctx, w.plan)
 	if err != nil {
-		m.log.DebugContext(ctx, "the stored offsets are not known", "connector", m.cfg.Connector, "error", err)
+		m.log.DebugContext(ctx, "the stored offsets are not known", "connector", m.connector, "error", err)
 		return
 	}
 	ends := w.targetRanges(ctx) // a partition that cannot be measured is not reported

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -117,8 +118,8 @@ func (m *Migration) widenTo(ctx context.Context, plan *offsetmap.Plan, w wave, a
 		return nil, err
 	}
 	out := &ReconfigureResult{Digest: plan.Digest, ConfigDigest: w.wantedConfig, Put: r.did(engine.PutConfig), Added: nonNilCopy(added), Halted: []string{}}
-	if c, _ := r.seen.Connector.Get(); c.State == string(connectrest.StateStopped) {
-		out.Halted = slices.Sorted(maps.Keys(engine.WaveTopics(plan)))
+	if valueOf(r.seen.Connector).State == string(connectrest.StateStopped) {
+		out.Halted = collect.SortedKeys(engine.WaveTopics(plan))
 	}
 	return out, nil
 }
@@ -154,10 +155,11 @@ func (m *Migration) checkAborted(ctx context.Context, plan *offsetmap.Plan, late
 // that the config adds, and the findings that the caller has waived.
 func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, config connectrest.Config, waivers []offsetmap.Acceptance) (added []string, waived []offsetmap.Finding, err error) {
 	topics := engine.WaveTopics(plan)
-	for _, t := range m.cfg.Topics {
+	for _, t := range m.topics {
 		topics[t] = true
 	}
-	facts := m.probe(slices.Sorted(maps.Keys(topics))).Observe(ctx)
+	names := collect.SortedKeys(topics)
+	facts := m.probe(names).Observe(ctx)
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
@@ -166,7 +168,7 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: the version of MirrorMaker 2: %w", ErrNotKnown, err)
 	}
-	for _, f := range preflight.Lint(config, preflight.LintOptions{Version: version, Topics: slices.Sorted(maps.Keys(topics))}) {
+	for _, f := range preflight.Lint(config, preflight.LintOptions{Version: version, Topics: names}) {
 		if !f.Unmade { // the next preflight runs the checks that need a cluster
 			findings = append(findings, f)
 		}
@@ -175,7 +177,7 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: which topics the config selects: %w", ErrNotKnown, err)
 	}
-	info, _ := facts.Connector.Get()
+	info := valueOf(facts.Connector)
 	past := m.readJournal(ctx)
 	onlySettings := len(added) == 0 && info.Config["topics"] == config["topics"] && isCopying(past, plan) // an update applies them without a stop
 	sameTargets := keepsTargets(maps.Keys(accountedTopics(plan)), info.Config, config)
@@ -196,7 +198,7 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 			"give the next wave a migration of its own, or add topics that no job has copied with {run:update --dry-run}", english.Few(unplanned))
 	}
 	for _, topic := range added {
-		if len(m.cfg.Topics) > 0 && !topics[topic] {
+		if len(m.topics) > 0 && !topics[topic] {
 			findings = append(findings, offsetmap.Finding{
 				Check: checkid.ConfigTopicsUnplanned, Severity: offsetmap.Block, Scope: topic, Acceptable: offsetmap.ByScope,
 				Detail: fmt.Sprintf("the connector would copy the topic %s, which is not in the migration", topic),
@@ -234,7 +236,7 @@ func keepsTargets(topics iter.Seq[string], before, after connectrest.Config) boo
 func (r *reconciler) putConfig(ctx context.Context, accepted []offsetmap.Finding) error {
 	m, plan, seen := r.m, r.plan, r.seen
 	ends := append(targetEnds(plan, seen), earlierEnds(seen)...)
-	stored, _ := seen.Stored.Get()
+	stored := valueOf(seen.Stored)
 	intent := journal.Entry{
 		Act: journal.OpReconfigure, Plan: plan.Digest, Detail: "config " + r.wave.wantedConfig, Request: m.changeRequest("/config"),
 		Accepted: slices.Concat(r.wave.accepted, accepted),
@@ -251,7 +253,7 @@ func (r *reconciler) putConfig(ctx context.Context, accepted []offsetmap.Finding
 		status, err := m.awaitFirstStatus(ctx)
 		switch {
 		case err != nil:
-			return fmt.Errorf("%w: whether connector %s is still STOPPED: %w", ErrOutcomeUnknown, m.cfg.Connector, err)
+			return fmt.Errorf("%w: whether connector %s is still STOPPED: %w", ErrOutcomeUnknown, m.connector, err)
 		case status.Connector.State == connectrest.StateStopped:
 			return nil
 		}
@@ -260,7 +262,7 @@ func (r *reconciler) putConfig(ctx context.Context, accepted []offsetmap.Finding
 			stopped = fmt.Sprintf("and could not be stopped: %v", err)
 		}
 		refusal := refused(engine.Widen, ErrDrift, blocking(checkid.ConnectorTopicsWidened, "", "another process resumed connector %s: it was %s with the new config, %s; "+
-			"the added topics may have been copied from their first records", m.cfg.Connector, status.Connector.State, stopped))
+			"the added topics may have been copied from their first records", m.connector, status.Connector.State, stopped))
 		refusal.Before = []string{string(engine.Stop), string(engine.PutConfig)}
 		return refusal
 	})
@@ -274,13 +276,13 @@ func (m *Migration) awaitConfig(ctx context.Context, config connectrest.Config) 
 			return true, nil
 		}
 		return false, errors.Join(fmt.Errorf("%w: the worker accepted the config of connector %s, but still does not report it after %s",
-			ErrOutcomeUnknown, m.cfg.Connector, m.readBack), err)
+			ErrOutcomeUnknown, m.connector, m.readBack), err)
 	})
 }
 
 // earlierEnds returns the known target end offsets of earlier waves.
 func earlierEnds(seen engine.Observed) (ends []journal.PartitionEnd) {
-	earlier, _ := seen.MeasuredEarlier.Get()
+	earlier := valueOf(seen.MeasuredEarlier)
 	for _, tp := range sortedPartitions(earlier) {
 		if end := earlier[tp].TargetEnd; !end.IsNone() {
 			ends = append(ends, journal.PartitionEnd{TopicPartition: tp, End: end})
@@ -341,11 +343,9 @@ func (m *Migration) ResumeWave(ctx context.Context, plan *offsetmap.Plan, approv
 		if err != nil {
 			return nil, err
 		}
-		past, _ := r.seen.History.Get()
-		check := resumeCheck{goal: engine.Continue, plan: plan, from: past.ResumedFrom, sentByThisCall: r.did(engine.Resume)}
+		check := resumeCheck{goal: engine.Continue, plan: plan, from: valueOf(r.seen.History).ResumedFrom, sentByThisCall: r.did(engine.Resume)}
 		if check.sentByThisCall {
-			stored, _ := r.seen.Stored.Get()
-			check.from = stored.Offsets
+			check.from = valueOf(r.seen.Stored).Offsets
 		}
 		return m.confirmRunning(ctx, check)
 	})

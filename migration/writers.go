@@ -34,15 +34,15 @@ func (o *observer) readProducers(ctx context.Context) (map[producerState]bool, e
 	for _, tp := range o.movedTargets {
 		asked.Add(tp.Topic, tp.Partition)
 	}
-	described, err := o.m.cfg.Target.Admin.DescribeProducers(ctx, asked)
+	described, err := o.m.target.Admin.DescribeProducers(ctx, asked)
 	described.EachPartition(func(p kadm.DescribedProducersPartition) {
 		if p.Err != nil {
 			err = p.Err
 		}
-		all[producerState{TopicPartition: offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition}, id: -1}] = true // it was read
+		all[producerState{TopicPartition: partitionOf(p.Topic, p.Partition), id: -1}] = true // it was read
 	})
 	described.EachProducer(func(p kadm.DescribedProducer) {
-		all[producerState{offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition}, p.ProducerID, p.ProducerEpoch, p.LastSequence}] = true
+		all[producerState{partitionOf(p.Topic, p.Partition), p.ProducerID, p.ProducerEpoch, p.LastSequence}] = true
 	})
 	return all, err
 }
@@ -53,7 +53,7 @@ func (o *observer) describeWriters(ctx context.Context, earlier map[producerStat
 	if len(o.movedTargets) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("connector %s is STOPPED, so another producer writes to %s on the target", o.m.cfg.Connector, english.List(o.movedTargets, 5))
+	text := fmt.Sprintf("connector %s is STOPPED, so another producer writes to %s on the target", o.m.connector, english.List(o.movedTargets, 5))
 	if o.m.flink != nil {
 		if job, _ := o.m.JobState(ctx); job.Running { // without an answer, the producer ids remain
 			text += fmt.Sprintf("; Flink job %s is running", job.Job)
@@ -72,7 +72,7 @@ func (o *observer) describeWriters(ctx context.Context, earlier map[producerStat
 	if len(writers) == 0 {
 		return text + "; the brokers list no active producer, so the writer is probably not idempotent: their request log or quota metrics show its client id"
 	}
-	transactions, _ := o.m.cfg.Target.Admin.ListTransactions(ctx, slices.Collect(maps.Keys(writers)), nil) // the ids are enough
+	transactions, _ := o.m.target.Admin.ListTransactions(ctx, slices.Collect(maps.Keys(writers)), nil) // the ids are enough
 	for _, t := range transactions {
 		if writers[t.ProducerID] != "" {
 			writers[t.ProducerID] += " with the transactional id " + escape.Name(t.TxnID)

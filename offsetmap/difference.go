@@ -6,10 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
-	"slices"
 	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 )
 
 // difference returns the first place where the file differs from its decoded and re-encoded
@@ -27,7 +27,7 @@ func compareAny(place []string, file, understood any) *PlaceError {
 		if !ok {
 			break
 		}
-		for _, k := range slices.Sorted(maps.Keys(f)) {
+		for _, k := range collect.SortedKeys(f) {
 			if _, known := u[k]; !known {
 				return &PlaceError{joinPlace(append(place, k)), "unknown"}
 			}
@@ -35,7 +35,7 @@ func compareAny(place []string, file, understood any) *PlaceError {
 				return e
 			}
 		}
-		for _, k := range slices.Sorted(maps.Keys(u)) {
+		for _, k := range collect.SortedKeys(u) {
 			if _, there := f[k]; !there {
 				return &PlaceError{joinPlace(append(place, k)), "missing"}
 			}

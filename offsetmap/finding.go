@@ -60,18 +60,14 @@ func (f Finding) Compare(o Finding) int {
 	return cmp.Or(
 		cmp.Compare(severityRank(f.Severity), severityRank(o.Severity)),
 		strings.Compare(f.Check, o.Check),
-		compareScope(f.Scope, o.Scope),
+		// Partitions are ordered by number. Any other scope parses to the zero value, which sorts first.
+		partitionOf(f.Scope).Compare(partitionOf(o.Scope)),
+		strings.Compare(f.Scope, o.Scope),
 		strings.Compare(f.Detail, o.Detail),
 	)
 }
 
 func severityRank(s Severity) int { return slices.Index([]Severity{Block, Warn, Info}, s) }
-
-// compareScope orders partitions by number. A scope that is not a partition parses to the
-// zero value, which sorts first.
-func compareScope(a, b string) int {
-	return cmp.Or(partitionOf(a).Compare(partitionOf(b)), strings.Compare(a, b))
-}
 
 func partitionOf(scope string) TopicPartition {
 	withoutCount, _, _ := strings.Cut(scope, ":")

@@ -122,17 +122,18 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 			r.block(checkid.SourcePartitionMissing, d.TopicPartition.String(), "%s, and the source has no such partition", d)
 		}
 	}
+	connector := p.Body.Connector.Name
 	if now.Unrecorded && r.hasRun {
-		r.waivable(checkid.RollbackStartUnrecorded, p.Body.Connector.Name, Exact,
+		r.waivable(checkid.RollbackStartUnrecorded, connector, Exact,
 			"the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, "+
 				"perhaps not at the cutover offset, so records before the rollback offset may never have been copied")
 	}
 	if now.Overtaken {
-		r.waivable(checkid.RollbackOvertaken, p.Body.Connector.Name, Exact,
+		r.waivable(checkid.RollbackOvertaken, connector, Exact,
 			"another client changed the offsets before the connector was resumed, so it may not have started at the cutover offset: records before the rollback offset may never have been copied")
 	}
 	if now.ProofFailed {
-		r.waivable(checkid.RollbackProofFailed, p.Body.Connector.Name, Exact,
+		r.waivable(checkid.RollbackProofFailed, connector, Exact,
 			"a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
 	}
 	findings := Accept(r.blocks, now.Acceptances)

@@ -108,17 +108,18 @@ func (r Row) gap() int64 {
 func (r Row) obeysRule() bool {
 	stored := !r.unread() && !r.Found.Next.IsNone()
 	marked := !r.unread() && r.Found.Next.IsNone()
+	empty := r.Range().Empty()
 	switch r.Rule {
 	case RuleStored:
 		return stored && r.gap() == 0
 	case RuleExpiredAccepted:
 		return stored && r.gap() > 0 && r.Next == r.LogStart
 	case RuleMarkedEmpty:
-		return marked && r.Found.Unread != Unknown && r.Range().Empty() && r.Next == r.LogEnd
+		return marked && r.Found.Unread != Unknown && empty && r.Next == r.LogEnd
 	case RuleEarliestAccepted:
-		return marked && r.Found.Unread == Earliest && !r.Range().Empty() && r.Next == r.LogStart
+		return marked && r.Found.Unread == Earliest && !empty && r.Next == r.LogStart
 	case RuleFirstRecords:
-		return marked && r.Found.Unread != Unknown && r.Found.Unread != Earliest && !r.Range().Empty() && r.Next == r.LogStart
+		return marked && r.Found.Unread != Unknown && r.Found.Unread != Earliest && !empty && r.Next == r.LogStart
 	case RuleUnnamedEmpty:
 		return r.unread() && r.LogEnd == offset0
 	case RuleUnnamedAccepted:

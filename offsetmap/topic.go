@@ -29,9 +29,10 @@ func ParseTopicPartition(s string) (TopicPartition, error) {
 	if i < 0 {
 		return TopicPartition{}, fmt.Errorf("topic partition %q: want TOPIC-PARTITION", s)
 	}
-	p, err := strconv.ParseInt(s[i+1:], 10, 32)
-	if err != nil || s[i+1:] != strconv.FormatInt(p, 10) {
-		return TopicPartition{}, fmt.Errorf("topic partition %q: %q is not a partition number", s, s[i+1:])
+	number := s[i+1:]
+	p, err := strconv.ParseInt(number, 10, 32)
+	if err != nil || number != strconv.FormatInt(p, 10) {
+		return TopicPartition{}, fmt.Errorf("topic partition %q: %q is not a partition number", s, number)
 	}
 	tp := TopicPartition{Topic: s[:i], Partition: int32(p)}
 	if err := tp.Validate(); err != nil {

@@ -89,13 +89,14 @@ func (v *validator) head(b *Body) {
 	if !digestForm.MatchString(b.Connector.Config) {
 		v.bad("connector.configDigest", "%q is not a digest", b.Connector.Config)
 	}
-	for i, t := range b.Connector.ActiveTopics {
+	active := b.Connector.ActiveTopics
+	for i, t := range active {
 		place := fmt.Sprintf("connector.activeTopics[%d]", i)
 		if err := ValidateTopic(t); err != nil {
 			v.bad(place, "%v", err)
 		}
-		if i > 0 && b.Connector.ActiveTopics[i-1] >= t {
-			v.bad(place, "%s after %s: not sorted, or listed twice", t, b.Connector.ActiveTopics[i-1])
+		if i > 0 && active[i-1] >= t {
+			v.bad(place, "%s after %s: not sorted, or listed twice", t, active[i-1])
 		}
 	}
 	if b.Source.ID != "" && b.Source.ID == b.Target.ID {

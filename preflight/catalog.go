@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
@@ -42,7 +43,7 @@ func join(groups ...judges) judges {
 
 // run returns the findings of the checks, in the order of their ids.
 func (js judges) run(c *Case) (findings []offsetmap.Finding) {
-	for id, judge := range inOrder(js) {
+	for id, judge := range collect.InOrder(js) {
 		r := reporterOf(id)
 		judge(c, r)
 		findings = append(findings, r.findings...)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -296,7 +297,7 @@ func notPreserved(_ *Case, all []partitionDelivery, r *Reporter) {
 func keyOrder(_ *Case, all []partitionDelivery, r *Reporter) {
 	for _, d := range perTopic(all) {
 		r.Saw(d.Topic, "%s with a key", english.Count(d.Keyed, "record"))
-		if keys := sortedUnique(d.Moved); len(keys) > 0 {
+		if keys := collect.SortedUnique(d.Moved); len(keys) > 0 {
 			r.Block(d.Topic, "among %s with a key, %s in a different target partition than MirrorMaker 2 will use: %s",
 				english.Count(d.Keyed, "sampled record"), english.Phrase(len(keys), "key is", "keys are"), english.List(keys, maxListed))
 		}

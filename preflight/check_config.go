@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -115,7 +116,7 @@ func isolation(c *Case, s mm2config.Settings, r *Reporter) {
 // If the rules block and there are no rows, it lists every partition that might be cleared.
 func (c *Case) clearedPartitions() []offsetmap.TopicPartition {
 	planned := c.planned()
-	return without(sortedPartitions(c.Facts.Ranges), func(tp offsetmap.TopicPartition) bool {
+	return collect.Without(sortedPartitions(c.Facts.Ranges), func(tp offsetmap.TopicPartition) bool {
 		return cmp.Or(planned[tp], c.Facts.Ranges[tp].Start) != offset0
 	})
 }

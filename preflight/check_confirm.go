@@ -4,6 +4,7 @@ import (
 	"regexp"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -51,7 +52,7 @@ func confirmClusters(c *Case, r *Reporter) {
 	if !recordAnswer(r, a) {
 		return
 	}
-	for side, read := range inOrder(map[string]offsetmap.Fact[Cluster]{"source": c.Facts.Source, "target": c.Facts.Target}) {
+	for side, read := range collect.InOrder(map[string]offsetmap.Fact[Cluster]{"source": c.Facts.Source, "target": c.Facts.Target}) {
 		switch cluster, ok := read.Get(); {
 		case !ok: // source/unknown or target/unknown blocks
 		case hasWord(a.Value, cluster.ClusterID):

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -92,7 +93,7 @@ func connectorState(c *Case, _ mm2config.Settings, r *Reporter) {
 
 func activeTopics(c *Case, _ mm2config.Settings, r *Reporter) {
 	active, ok := needs(r, "", c.Facts.Active)
-	topics := without(active, func(topic string) bool { return slices.Contains(c.Question.OwnRuns.ActiveTopics, topic) })
+	topics := collect.Without(active, func(topic string) bool { return slices.Contains(c.Question.OwnRuns.ActiveTopics, topic) })
 	switch {
 	case !ok && c.Facts.Active.IsAbsent():
 		r.Info("", "the worker does not track the topics that a connector writes to, so it is not known whether this connector has run")
@@ -149,7 +150,7 @@ func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
 		changed = append(changed, "its config keys "+english.Join(escape.Names(keys)))
 	}
 	first, known := c.Facts.Status.Get()
-	second, _ := reading.Status.Get()
+	second := valueOf(reading.Status)
 	if known && first.Connector.State != second.Connector.State {
 		changed = append(changed, fmt.Sprintf("its state from %s to %s", first.Connector.State, second.Connector.State))
 	}
@@ -225,7 +226,7 @@ func (f Facts) NewlyCopied(config connectrest.Config) ([]string, error) {
 		return nil, err
 	}
 	var out []string
-	for name, t := range inOrder(valueOf(f.Source).Topics) {
+	for name, t := range collect.InOrder(valueOf(f.Source).Topics) {
 		if !t.Internal && !t.Missing() && would.Copies(name) && !has.Copies(name) {
 			out = append(out, name)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
@@ -94,7 +95,7 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 			}
 		}
 		active, tracked := o.Active.Get()
-		active = without(active, func(t string) bool { return !ours[t] })
+		active = collect.Without(active, func(t string) bool { return !ours[t] })
 		switch {
 		case len(active) > 0:
 			o.report(r, "the other connector has written to %s%s", english.List(active, maxListed), where)
@@ -132,7 +133,7 @@ func (c *Case) writesOf(o OtherConnector, names map[string]bool, exists func(sou
 			}
 		}
 	}
-	return sortedUnique(out), nil
+	return collect.SortedUnique(out), nil
 }
 
 func reverseFlow(c *Case, s *Surroundings, r *Reporter) {

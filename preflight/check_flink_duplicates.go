@@ -33,7 +33,7 @@ func (c *Case) copiesPastItsOffsets() bool {
 
 func offsetsStale(c *Case, r *Reporter) {
 	q := c.Question
-	server, _ := c.flink().Server.Get()
+	server := valueOf(c.flink().Server)
 	if q.Stop == StopByCancel || server.Before(1, 15) { // flink/unclean-stop reports their duplicates
 		return
 	}
@@ -100,7 +100,7 @@ func (c *Case) expectedDuplicates() (records int64, known bool) {
 	if c.beforeStop == nil {
 		return 0, false
 	}
-	m, _ := c.beforeStop.Facts.around().Movement.Get()
+	m := valueOf(c.beforeStop.Facts.around().Movement)
 	written := max(offsetsMoved(m.Source), offsetsMoved(m.Target)) // a job with a backlog copies faster than the source grows
 	if written == 0 || m.Over < time.Second/2 {
 		return 0, false
@@ -125,7 +125,7 @@ func (c *Case) copiesOnFor() time.Duration {
 	if valueOf(e.Server).Before(1, 15) || q.Stop == StopByREST || canceledAtOnce {
 		return atOnce
 	}
-	interval, _ := valueOf(e.CheckpointConfig).Interval.Get()
+	interval := valueOf(valueOf(e.CheckpointConfig).Interval)
 	if a := q.Attestations.Checkpointing; a != nil && interval == 0 {
 		interval, _ = time.ParseDuration(a.Value) // it may be "off"
 	}

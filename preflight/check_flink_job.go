@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -92,26 +93,28 @@ func (c *Case) archivedRunIsEarlier() bool {
 }
 
 func jobUnknown(c *Case, r *Reporter) {
-	scope := jobScope(c.Facts.FlinkJob)
+	configured := c.Facts.FlinkJob
+	scope := jobScope(configured)
 	e, asked := c.Facts.Flink.Get()
 	job, known := e.Job.Get()
+	planned := c.plannedJob
 	switch {
 	case c.Facts.Flink.IsAbsent():
-		if c.plannedJob.job != "" { // else rest-not-asked
-			r.unmadef(string(c.plannedJob.job), "the plan relies on what Flink reported about this job, but no Flink server is configured now")
+		if planned.job != "" { // else rest-not-asked
+			r.unmadef(string(planned.job), "the plan relies on what Flink reported about this job, but no Flink server is configured now")
 		}
 	case !asked:
 		r.Unmade(scope, c.Facts.Flink.Err())
-	case known && !c.plannedJob.hasID(job.ID):
-		r.Block(scope, "the plan was made for job %s, but the job now queried from Flink at %s is %s", c.plannedJob.job, e.From, describeJob(job))
+	case known && !planned.hasID(job.ID):
+		r.Block(scope, "the plan was made for job %s, but the job now queried from Flink at %s is %s", planned.job, e.From, describeJob(job))
 	case known:
 	case e.Job.Err() != nil:
 		r.unmadef(scope, "querying Flink at %s: %w", e.From, e.Job.Err())
-	case c.plannedJob.job == "":
+	case planned.job == "":
 		r.unmadef(scope, "the Flink server at %s does not know the job, which does not prove that the job has ended", e.From)
-	case !c.plannedJob.hasID(c.Facts.FlinkJob.ID) || !c.plannedJob.hasName(c.Facts.FlinkJob.Name):
+	case !planned.hasID(configured.ID) || !planned.hasName(configured.Name):
 		r.unmadef(scope, "the Flink server at %s does not know job %s, and the plan was made for a different job id or name: %s",
-			e.From, c.Facts.FlinkJob, c.plannedJob.findingText)
+			e.From, configured, planned.findingText)
 	case e.Running().Err() != nil:
 		r.unmadef(scope, "the Flink server at %s no longer knows the job, and it is unknown whether a job with the same name is running: %w",
 			e.From, e.Running().Err())
@@ -150,19 +153,20 @@ func sameNameRunning(c *Case, r *Reporter) {
 		return // job-unknown
 	}
 	server, told := e.Server.Get()
+	scope := string(job.ID)
 	switch {
 	case !known:
-		r.unmadef(string(job.ID), "listing other jobs with the same name: %w", e.Namesakes.Err())
+		r.unmadef(scope, "listing other jobs with the same name: %w", e.Namesakes.Err())
 	case !told:
-		r.unmadef(string(job.ID), "detecting whether the server is a JobManager or a history server: %w", e.Server.Err())
+		r.unmadef(scope, "detecting whether the server is a JobManager or a history server: %w", e.Server.Err())
 	case server.Kind != flinkrest.JobManager:
-		r.Warn(string(job.ID), "not proven: %v; only an attestation says that no job with the same name is running", e.Running().Err())
+		r.Warn(scope, "not proven: %v; only an attestation says that no job with the same name is running", e.Running().Err())
 	}
 }
 
 func sameNameRan(c *Case, r *Reporter) {
 	e := c.flink()
-	others := without(valueOf(e.Namesakes), func(other flinkrest.JobSummary) bool { return !other.State.Ended() })
+	others := collect.Without(valueOf(e.Namesakes), func(other flinkrest.JobSummary) bool { return !other.State.Ended() })
 	since := c.plannedJob.at
 	if job, known := e.Job.Get(); known {
 		end, told := job.End.Get()
@@ -272,16 +276,17 @@ func savepointNotLast(c *Case, r *Reporter) {
 	f := last(e)
 	cp, known := f.Get()
 	given := fmt.Sprintf("the positions come from checkpoint %d, %s", q.CheckpointID, offsetmap.RedactSetting("location", q.Location))
+	name := describeJob(job)
 	switch {
 	case c.archivedRunIsEarlier():
 		r.Warn(string(job.ID), "not proven: %s, but the history server at %s has only an earlier run of job %s (%s); how the later run ended is only attested",
-			given, e.From, describeJob(job), lastText(e))
+			given, e.From, name, lastText(e))
 		return
 	case f.IsAbsent():
-		r.Block(string(job.ID), "%s, but job %s has no checkpoint or savepoint according to Flink at %s", given, describeJob(job), e.From)
+		r.Block(string(job.ID), "%s, but job %s has no checkpoint or savepoint according to Flink at %s", given, name, e.From)
 		return
 	case !known:
-		r.unmadef(string(job.ID), "the last checkpoint of %s: %w", describeJob(job), f.Err())
+		r.unmadef(string(job.ID), "the last checkpoint of %s: %w", name, f.Err())
 		return
 	}
 	if cp.ID == flinkrest.UnknownCheckpoint { // the paths decide
@@ -291,16 +296,16 @@ func savepointNotLast(c *Case, r *Reporter) {
 	path, addressed := cp.Path.Get()
 	switch {
 	case cp.ID > q.CheckpointID:
-		r.Block(scope, "%s, but job %s continued after that: %s", given, describeJob(job), lastText(e))
+		r.Block(scope, "%s, but job %s continued after that: %s", given, name, lastText(e))
 	case cp.ID < q.CheckpointID:
-		r.Block(scope, "%s, but Flink at %s does not list that checkpoint for job %s: %s", given, e.From, describeJob(job), lastText(e))
+		r.Block(scope, "%s, but Flink at %s does not list that checkpoint for job %s: %s", given, e.From, name, lastText(e))
 	case !addressed:
 		r.unmadef(scope, "%s, but Flink does not report the path of its latest snapshot", given)
 	case flinkrest.MatchLocation(path, q.Location) == flinkrest.MatchNone:
-		r.Block(scope, "%s, but the snapshot of job %s with this number has a different path: %s", given, describeJob(job), lastText(e))
+		r.Block(scope, "%s, but the snapshot of job %s with this number has a different path: %s", given, name, lastText(e))
 	case isArchive(e):
 		r.Warn(scope, "not proven: %s, which is the last of the archived run of job %s; a restored job can keep its id, and the history server at %s would not show that later run",
-			given, describeJob(job), e.From)
+			given, name, e.From)
 	}
 }
 
@@ -335,7 +340,7 @@ func verticesBeyondCopying(c *Case, r *Reporter) {
 }
 
 func jobEvidence(c *Case, r *Reporter) {
-	e, _ := c.observed().Facts.Flink.Get()
+	e := valueOf(c.observed().Facts.Flink)
 	job, known := e.Job.Get()
 	if !known {
 		return

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -58,7 +59,7 @@ func (c *Case) leaveOutUnplanned() (topics map[string]bool) {
 		}
 	}
 	if len(topics) > 0 { // a copy of many positions is large
-		c.Question.Positions = without(c.Question.Positions, func(p offsetmap.Position) bool { return topics[p.Topic] })
+		c.Question.Positions = collect.Without(c.Question.Positions, func(p offsetmap.Position) bool { return topics[p.Topic] })
 	}
 	return topics
 }
@@ -74,7 +75,7 @@ func (c *Case) plannedTopics() map[string]bool {
 
 // earlierTopics returns the topics of earlier plans, sorted.
 func (c *Case) earlierTopics() []string {
-	return sortedKeys(offsetmap.EarlierTopics(c.Question.Earlier))
+	return collect.SortedKeys(offsetmap.EarlierTopics(c.Question.Earlier))
 }
 
 func notReplaced(c *Case, r *Reporter) {
@@ -91,7 +92,7 @@ func notReplaced(c *Case, r *Reporter) {
 	}
 	// unreplaced names the sinks that a source of the given kind reaches, and that get no planned topic.
 	unreplaced := func(kind func(*jobgraph.Source) bool) string {
-		sinks := without(graph.Sinks, func(s jobgraph.Sink) bool {
+		sinks := collect.Without(graph.Sinks, func(s jobgraph.Sink) bool {
 			return !slices.ContainsFunc(s.Sources, kind) || slices.ContainsFunc(s.Topics(), func(topic string) bool { return planned[topic] })
 		})
 		if len(sinks) == 0 {
@@ -248,7 +249,7 @@ func laterTopics(c *Case, s mm2config.Settings, r *Reporter) {
 		return // config/topics-unselected reports the error
 	}
 	patterns := strings.Join(s.Patterns(), " or ")
-	switch policy, _ := c.policy.Get(); {
+	switch policy := valueOf(c.policy); {
 	case patterns == "":
 		r.Info("", fixedTopics)
 	case policy.HasRoutes():

@@ -172,7 +172,7 @@ func groupCompared(c *Case, r *Reporter) {
 func groupMoved(c *Case, r *Reporter) {
 	m := c.Facts.GroupMovement
 	said := byPartition[bool]{}
-	if committed, _ := c.Facts.Group.Get(); c.Question.Origin == offsetmap.FromGroup {
+	if committed := valueOf(c.Facts.Group); c.Question.Origin == offsetmap.FromGroup {
 		for _, p := range c.Question.Positions { // the offsetmap rules already report these
 			said[p.TopicPartition] = committed[p.TopicPartition] != p.Next
 		}
@@ -191,11 +191,12 @@ func groupUnproven(c *Case, r *Reporter) {
 		return
 	}
 	m := c.Facts.GroupMovement
+	group := c.Facts.GroupID
 	switch reason := c.windowTooShort(); {
 	case m.Verdict == flinkstate.StillnessNotProven:
-		r.Block(c.Facts.GroupID, "group %s is %s", c.Facts.GroupID, m)
+		r.Block(group, "group %s is %s", group, m)
 	case m.Verdict == flinkstate.StoodStill && reason != "":
-		r.Block(c.Facts.GroupID, "group %s is not proven to be idle: %s", c.Facts.GroupID, reason)
+		r.Block(group, "group %s is not proven to be idle: %s", group, reason)
 	}
 }
 

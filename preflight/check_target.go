@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -113,7 +114,7 @@ func nameCollision(c *Case, r *Reporter) {
 	}
 	c.eachTarget(func(_, _ Topic, name string) { add(name) })
 	c.eachTarget(func(_, _ Topic, name string) {
-		others := without(sortedUnique(byMetric[metric(name)]), func(o string) bool { return o == name })
+		others := collect.Without(collect.SortedUnique(byMetric[metric(name)]), func(o string) bool { return o == name })
 		if len(others) > 0 {
 			r.Warn(name, "the target topic %s collides with %q in Kafka's metrics; brokers refuse to create one if the other exists", name, others)
 		}
@@ -129,7 +130,7 @@ func (c Cluster) reportLeaderless(t Topic, r *Reporter) {
 	for _, p := range t.Leaderless {
 		tp := partitionOf(t.Name, p)
 		replicas, inSync := t.replicas(p)
-		away := without(replicas, func(id int32) bool { return slices.Contains(c.Brokers, id) })
+		away := collect.Without(replicas, func(id int32) bool { return slices.Contains(c.Brokers, id) })
 		switch {
 		case len(replicas) == 0:
 			r.Block(tp.String(), "the partition has no leader, and the brokers %v report no replicas for it", c.Brokers)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -34,7 +35,7 @@ var workerStateChecks = judges{
 		case !ok:
 			r.Unmade("", s.InternalTopics.Err())
 		}
-		for _, topic := range inOrder(topics) {
+		for _, topic := range collect.InOrder(topics) {
 			topic.judge(r)
 		}
 	}),
@@ -57,7 +58,7 @@ func rebalancing(c *Case, s *Surroundings, r *Reporter) {
 
 // workersACLs returns the ACLs of the cluster that hosts the workers' group.
 func (c *Case) workersACLs(s *Surroundings) offsetmap.Fact[[]kadm.DescribedACL] {
-	if target, _ := c.Facts.Target.Get(); target.ClusterID == valueOf(c.Facts.Worker).KafkaClusterID {
+	if valueOf(c.Facts.Target).ClusterID == valueOf(c.Facts.Worker).KafkaClusterID {
 		return s.TargetACLs
 	}
 	return s.SourceACLs
@@ -111,7 +112,7 @@ func unassigned(report connectrest.ProbeReport) []string {
 			}
 		}
 	}
-	return sortedUnique(out)
+	return collect.SortedUnique(out)
 }
 
 // Rebalancing runs the check worker/rebalancing for a step that is about to write. It reads

@@ -1,9 +1,7 @@
 package preflight
 
 import (
-	"cmp"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -19,31 +17,9 @@ func partitionOf(topic string, partition int32) offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: topic, Partition: partition}
 }
 
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
-
 // isOf returns a predicate for the findings of a check.
 func isOf(check string) func(offsetmap.Finding) bool {
 	return func(f offsetmap.Finding) bool { return f.Check == check }
-}
-
-func sortedUnique(s []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(s)))
-}
-
-// inOrder yields the entries of a map, sorted by key.
-func inOrder[V any](m map[string]V) iter.Seq2[string, V] {
-	return func(yield func(string, V) bool) {
-		for _, key := range sortedKeys(m) {
-			if !yield(key, m[key]) {
-				return
-			}
-		}
-	}
-}
-
-// without returns the elements for which drop is false, and does not change its argument.
-func without[T any](all []T, drop func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), drop)
 }
 
 // setOf returns the partitions that include selects, as kadm takes them. Nil selects all.

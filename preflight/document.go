@@ -3,6 +3,7 @@ package preflight
 import (
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -36,7 +37,7 @@ func (r Report) Document(at time.Time, names Names) Document {
 	if r.Topics != nil {
 		names.Topics = r.Topics
 	}
-	serious := without(r.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
+	serious := collect.Without(r.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 	return Document{
 		APIVersion: offsetmap.APIVersion, Kind: DocumentKind, CreatedAt: offsetmap.At(at), Blocked: r.Err() != nil,
 		Findings: append([]offsetmap.Finding{}, r.Findings...), Rows: append([]offsetmap.Row{}, r.Rows...),

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -133,7 +134,7 @@ type Report struct {
 func (r Report) Err() error {
 	err := Blocked(r.Findings)
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
-		blocked.Unused = without(r.Findings, func(f offsetmap.Finding) bool { return f.Check != checkid.PlanAcceptanceUnused })
+		blocked.Unused = collect.Without(r.Findings, func(f offsetmap.Finding) bool { return f.Check != checkid.PlanAcceptanceUnused })
 		for _, f := range blocked.Findings {
 			if own, has := r.remedies[f.Check]; has {
 				blocked.Remedies[f.Check] = cmp.Or(blocked.Remedies[f.Check], own)
@@ -171,7 +172,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	findings = slices.Concat(findings, q.Attestations.CheckFor(q.Origin), q.EarlierFindings, c.earlierCanResume())
 	asksForIsolation := slices.ContainsFunc(findings, isOf(checkid.AttestIsolation))
 	if asksForIsolation && q.Attestations.Isolation == nil { // one missing answer gives one finding
-		findings = without(findings, isOf(checkid.PlanIsolationUnknown))
+		findings = collect.Without(findings, isOf(checkid.PlanIsolationUnknown))
 	}
 	c.downgradeSinkNone(findings)
 	run := func(judge checkFunc, r *Reporter) {
@@ -179,7 +180,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		findings = append(findings, r.findings...)
 		results = append(results, r.result())
 	}
-	for id, judge := range inOrder(builtIn) {
+	for id, judge := range collect.InOrder(builtIn) {
 		if !q.needsMissingFlinkJob(id) {
 			run(judge, reporterOf(id))
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -205,7 +206,7 @@ func (t Topic) replicas(partition int32) (all, inSync []int32) {
 
 // existing returns the given names that exist as topics on the cluster.
 func (c Cluster) existing(names []string) []string {
-	return without(names, func(name string) bool {
+	return collect.Without(names, func(name string) bool {
 		t, there := c.Topics[name]
 		return !there || t.Err != nil
 	})
@@ -213,7 +214,7 @@ func (c Cluster) existing(names []string) []string {
 
 // described returns the named topics that exist, to be measured.
 func (c Cluster) described(names []string) (topics []kafkaread.Topic) {
-	for _, name := range sortedUnique(c.existing(names)) {
+	for _, name := range collect.SortedUnique(c.existing(names)) {
 		topics = append(topics, kafkaread.Topic(c.Topics[name]))
 	}
 	return topics
@@ -231,7 +232,7 @@ func readCluster(ctx context.Context, admin Admin, names []string) (Cluster, err
 	for name, t := range all.Topics {
 		c.Topics[name] = Topic(t)
 	}
-	unlisted := without(names, func(name string) bool {
+	unlisted := collect.Without(names, func(name string) bool {
 		_, listed := c.Topics[name]
 		return listed
 	})

@@ -20,8 +20,7 @@ type Filter func(name string) (taken bool, reason string)
 func TopicFilter(config connectrest.Config, mm2 connectrest.Version) (Filter, error) {
 	p, errPolicy := mm2config.PolicyOfConfig(config)
 	selects, err := mm2config.NewSelector(mm2config.Settings{Config: config}, p, mm2)
-	err = cmp.Or(errPolicy, err)
-	if err != nil {
+	if err := cmp.Or(errPolicy, err); err != nil {
 		return nil, err
 	}
 	return selects.Select, nil

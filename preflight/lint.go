@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
@@ -45,7 +46,7 @@ type LintOptions struct {
 // replication factor compared with the number of brokers, and the clusters at the addresses.
 func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 	f := Facts{
-		Topics:    sortedUnique(o.Topics),
+		Topics:    collect.SortedUnique(o.Topics),
 		Connector: offsetmap.Known(connectrest.ConnectorInfo{Name: config["name"], Config: config}),
 		Plugins:   offsetmap.Known([]connectrest.PluginInfo{{Class: mirrorSource, Type: "source", Version: o.Version.String()}}),
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -128,7 +129,7 @@ func (p Probe) wait(ctx context.Context, d time.Duration) error {
 }
 
 func topicsOf[T any](m byPartition[T]) []string {
-	return sortedKeys(setOf(m, nil))
+	return collect.SortedKeys(setOf(m, nil))
 }
 
 // ends holds the end offsets of the first sample. An offset that could not be read is none,

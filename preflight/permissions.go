@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
@@ -128,7 +129,7 @@ func (c *Case) workerPermissions(around *Surroundings, on offsetmap.Fact[Cluster
 		return nil
 	}
 	out := []acl.Permission{acl.Need(acl.Worker, ofGroup, samples.First.ID, opRead)}
-	for name := range inOrder(valueOf(around.InternalTopics)) {
+	for name := range collect.InOrder(valueOf(around.InternalTopics)) {
 		out = append(out, acl.OnTopic(name, opRead, acl.Worker), acl.OnTopic(name, opWrite, acl.Worker))
 	}
 	return out
@@ -198,7 +199,7 @@ func (c *Case) laterAudits(s mm2config.Settings) (source, target acl.Audit) {
 	}
 	names, prefixes := laterNames(s)
 	planned := c.plannedTopics()
-	names = without(names, func(name string) bool { return planned[name] })
+	names = collect.Without(names, func(name string) bool { return planned[name] })
 	for _, prefix := range prefixes {
 		names = append(names, prefix+acl.Any)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/acl"
@@ -58,7 +59,7 @@ func ConnectRights(n ConnectNeeds) (all []ACL) {
 	onSource := func(r ToolRight) { all = append(all, ACL{ToolRight: r, Cluster: "source", Principal: reader}) }
 	onTarget := func(r ToolRight) { all = append(all, ACL{ToolRight: r, Cluster: "target", Principal: writer}) }
 	spelledOut, _ := laterNames(s)
-	for topic, copied := range inOrder(n.Topics) {
+	for topic, copied := range collect.InOrder(n.Topics) {
 		copied = cmp.Or(copied, topic)
 		onSource(right(ofTopic, topic, "the records that the connector reads", opDescribe, opRead))
 		onTarget(right(ofTopic, copied, "the connector's copies", opDescribe, opWrite))
@@ -70,7 +71,7 @@ func ConnectRights(n ConnectNeeds) (all []ACL) {
 			onTarget(right(ofTopic, copied, "the partitions that the connector adds", opAlter).only("a target with fewer partitions than the source"))
 		}
 	}
-	for prefix, copied := range inOrder(n.Prefixes) {
+	for prefix, copied := range collect.InOrder(n.Prefixes) {
 		onSource(topicsWith(prefix, "the topics of the pattern, which the connector reads", opDescribe, opRead, opDescribeConfigs))
 		onTarget(topicsWith(copied, "the topics of the pattern, which the connector creates and writes", opDescribe, opWrite, opCreate, opAlter))
 	}
@@ -98,7 +99,7 @@ func ConnectRights(n ConnectNeeds) (all []ACL) {
 	if n.Group != "" {
 		onTarget(right(ofGroup, n.Group, "the workers' group", opRead))
 	}
-	for _, topic := range sortedUnique(n.WorkerTopics) {
+	for _, topic := range collect.SortedUnique(n.WorkerTopics) {
 		onTarget(right(ofTopic, topic, "the workers' state", opRead, opWrite))
 		onTarget(right(ofTopic, topic, "creating and checking the topic", opCreate, opDescribeConfigs).only("the first start of the workers"))
 	}
@@ -132,7 +133,7 @@ func LackingACLs(ctx context.Context, admin Admin, wanted []ACL) ([]ACL, error) 
 	granted := acl.New(list)
 	var lacking []ACL
 	for _, want := range wanted {
-		want.Operations = without(want.Operations, func(op kmsg.ACLOperation) bool {
+		want.Operations = collect.Without(want.Operations, func(op kmsg.ACLOperation) bool {
 			return !granted.Refuses(want.Principal, acl.Action{Kind: want.Resource, Name: want.example(), Op: op})
 		})
 		if len(want.Operations) > 0 {
@@ -152,7 +153,7 @@ type Principals struct {
 // Check returns an error for a principal that has no type or no name.
 func (p Principals) Check() error {
 	var errs []error
-	for side, principal := range inOrder(map[string]string{"source": p.Source, "target": p.Target}) {
+	for side, principal := range collect.InOrder(map[string]string{"source": p.Source, "target": p.Target}) {
 		kind, name, _ := strings.Cut(principal, ":")
 		complete := kind != "" && name != ""
 		if principal != "" && !complete {

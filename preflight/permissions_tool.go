@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -56,11 +57,11 @@ func ToolRights(n ToolNeeds) (source, target []ToolRight) {
 		right(ofTransactionalID, acl.Any, "open transactions", opDescribe),
 	}
 	target = slices.Clone(source)
-	for name, copied := range inOrder(n.Topics) {
+	for name, copied := range collect.InOrder(n.Topics) {
 		source = append(source, right(ofTopic, name, records, opDescribe, opRead, opDescribeConfigs))
 		target = append(target, right(ofTopic, cmp.Or(copied, name), records, opDescribe, opRead, opDescribeConfigs))
 	}
-	for prefix, copied := range inOrder(n.Prefixes) {
+	for prefix, copied := range collect.InOrder(n.Prefixes) {
 		source = append(source, topicsWith(prefix, later, opDescribe, opRead, opDescribeConfigs))
 		target = append(target, topicsWith(copied, later, opDescribe, opRead, opDescribeConfigs))
 	}
@@ -70,7 +71,7 @@ func ToolRights(n ToolNeeds) (source, target []ToolRight) {
 			right(ofGroup, n.Group, "committing the rollback offsets", opRead).only("a rollback to the group"))
 	}
 	target = append(target, right(ofGroup, acl.Any, "the workers' group, and the check that no group's offsets were synchronized", opDescribe))
-	for _, name := range sortedUnique(n.ConnectTopics) {
+	for _, name := range collect.SortedUnique(n.ConnectTopics) {
 		target = append(target,
 			right(ofTopic, name, "the configs of the workers' internal topics", opDescribe, opDescribeConfigs),
 			right(ofTopic, name, "creating the topic if it is missing", opCreate).only("flinkmm2 topics --create"))
@@ -168,7 +169,7 @@ func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions 
 			unseen = append(unseen, r)
 			continue
 		}
-		r.Operations = without(r.Operations, func(op kmsg.ACLOperation) bool { return has&(1<<op) != 0 })
+		r.Operations = collect.Without(r.Operations, func(op kmsg.ACLOperation) bool { return has&(1<<op) != 0 })
 		if len(r.Operations) > 0 {
 			lacking = append(lacking, r)
 		}

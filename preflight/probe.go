@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -154,7 +155,7 @@ var errNoResolver = errors.New("no resolver is configured to look up the cluster
 // Observe reads no records and no retention settings, so its facts cannot show that a record is lost.
 // To decide whether a migration is safe, use [Probe.SurveyFor].
 func (p Probe) Observe(ctx context.Context) Facts {
-	f := Facts{Name: p.Connector, Topics: sortedUnique(p.Topics), GroupID: p.Group, given: p.Config}
+	f := Facts{Name: p.Connector, Topics: collect.SortedUnique(p.Topics), GroupID: p.Group, given: p.Config}
 	// Flink is read first, because waiting for its REST cache can take a minute, and facts
 	// read before that would be stale.
 	p.observeFlink(ctx, &f)
@@ -313,7 +314,7 @@ func (p Probe) observeEarlier(ctx context.Context, all Facts) offsetmap.Fact[byP
 	if len(p.Earlier) == 0 {
 		return offsetmap.Absent[byPartition[offsetmap.Measured]]()
 	}
-	f := Facts{Topics: sortedUnique(p.Earlier), Connector: all.Connector, given: all.given}
+	f := Facts{Topics: collect.SortedUnique(p.Earlier), Connector: all.Connector, given: all.given}
 	p.measureSource(ctx, &f)
 	p.observeTarget(ctx, &f, f.config())
 	return fact(f.Measured(func(topic string) string {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
@@ -234,7 +235,7 @@ type ConnectTopicsLook struct {
 
 // Missing returns the topics that do not exist.
 func (l ConnectTopicsLook) Missing() []InternalTopic {
-	return without(l.Topics, func(t InternalTopic) bool { return !t.Missing() })
+	return collect.Without(l.Topics, func(t InternalTopic) bool { return !t.Missing() })
 }
 
 // Look reads and checks the topics on a cluster. It needs no running worker. It fails if no

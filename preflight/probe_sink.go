@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
@@ -45,7 +46,7 @@ func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bo
 	}
 	var prefixes, pool []string
 	for _, s := range sinks {
-		prefixes = append(prefixes, without(s.TransactionalIDPrefixes, func(prefix string) bool { return prefix == "" })...)
+		prefixes = append(prefixes, collect.Without(s.TransactionalIDPrefixes, func(prefix string) bool { return prefix == "" })...)
 		pool = append(pool, s.TransactionalIDs...)
 	}
 	if len(prefixes)+len(pool) == 0 {

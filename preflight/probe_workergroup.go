@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
@@ -239,7 +240,7 @@ func findGroup(ctx context.Context, admin Admin, addresses []string, fresh bool)
 		return ConnectGroup{}, err
 	}
 	var moving, idle []ConnectGroup
-	for _, g := range inOrder(all) {
+	for _, g := range collect.InOrder(all) {
 		if slices.ContainsFunc(g.Members, func(m ConnectMember) bool { return slices.Contains(addresses, hostPort(m.URL)) }) {
 			return g, nil
 		}

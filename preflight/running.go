@@ -5,6 +5,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -59,8 +60,8 @@ func (q Question) acceptances(findings []offsetmap.Finding) []offsetmap.Acceptan
 	if !q.Running {
 		return q.Acceptances
 	}
-	return without(q.Acceptances, func(a offsetmap.Acceptance) bool {
-		return slices.Contains(dependOnTheStop, a.Check) && !slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Check == a.Check })
+	return collect.Without(q.Acceptances, func(a offsetmap.Acceptance) bool {
+		return slices.Contains(dependOnTheStop, a.Check) && !slices.ContainsFunc(findings, isOf(a.Check))
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 )
 
@@ -38,7 +39,7 @@ func (s Settings) Int(key string) (int64, error) {
 // group or a transactional id. It fails if any broker's value is missing or invalid.
 func SmallestSetting(brokers map[int32]Settings, key string) (int64, error) {
 	least, errs := int64(math.MaxInt64), error(nil)
-	for _, id := range sortedKeys(brokers) {
+	for _, id := range collect.SortedKeys(brokers) {
 		v, err := brokers[id].Int(key)
 		switch {
 		case err != nil:

@@ -3,6 +3,7 @@ package preflight
 import (
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -33,7 +34,7 @@ func (c *Case) resumedTopics() []string {
 	for tp := range valueOf(c.Facts.Earlier) {
 		all = append(all, tp.Topic)
 	}
-	return sortedUnique(all)
+	return collect.SortedUnique(all)
 }
 
 func (c *Case) allStartPositions() map[string][]startPosition {
@@ -68,5 +69,5 @@ func (c *Case) allStartPositions() map[string][]startPosition {
 
 // unreadPositions is like startPositions, without the partitions that have nothing from C onward.
 func (c *Case) unreadPositions(topic string) []startPosition {
-	return without(c.startPositions(topic), func(at startPosition) bool { return !at.unread() })
+	return collect.Without(c.startPositions(topic), func(at startPosition) bool { return !at.unread() })
 }

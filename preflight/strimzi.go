@@ -112,7 +112,7 @@ func likelyAddresses(report connectrest.ProbeReport, group ConnectGroup) (all []
 
 // workerAddresses returns the addresses that the workers report, and those that are likely to be theirs.
 func (f Facts) workerAddresses() (reported, likely []string) {
-	if status, _ := f.Status.Get(); status.Connector.WorkerID != "" {
+	if status := valueOf(f.Status); status.Connector.WorkerID != "" {
 		reported = append(reported, status.Connector.WorkerID)
 	}
 	report := valueOf(f.around().Workers)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -135,7 +136,7 @@ func below(stable, end offsetmap.NextOffset) string {
 
 // of returns the transactions on the partition, by their first offset.
 func of(tp offsetmap.TopicPartition, all []OpenTransaction) []OpenTransaction {
-	return without(all, func(o OpenTransaction) bool { return o.TopicPartition != tp })
+	return collect.Without(all, func(o OpenTransaction) bool { return o.TopicPartition != tp })
 }
 
 // heldBy says which transactions hold the last stable offset of a source partition.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -135,11 +135,11 @@ func (n *initializer) checkPattern(ctx context.Context) error {
 	case len(m.Rename) > 0:
 		return hint.Usagef("{set:Setup.TopicPattern}: the job renames %s, and a connector that renames topics cannot name or create later ones. "+
 			"Only a common prefix that ends with a dot works: for dc1.TOPIC, give dc1 as {set:Setup.SourceAlias}. Otherwise leave out the pattern",
-			english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
+			english.List(collect.SortedKeys(m.Rename), 3))
 	}
 	return m.SourceCluster.Ask(ctx, func(admin *kadm.Client) error {
 		source, err := kafkaread.Topics(ctx, admin)
-		unread := slices.DeleteFunc(slices.Sorted(maps.Keys(source.Topics)), func(topic string) bool {
+		unread := slices.DeleteFunc(collect.SortedKeys(source.Topics), func(topic string) bool {
 			return source.Topics[topic].Internal || !pattern.Matches(topic) || slices.Contains(m.Topics, topic)
 		})
 		if err == nil && len(unread) > 0 {

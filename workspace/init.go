@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -397,7 +398,7 @@ func (n *initializer) checkJob(p *config.Problems) {
 			"or any savepoint of the job (flink savepoint JOB takes one without stopping it), or {set:Setup.Group}, or {set:Setup.Topics}")
 		return
 	}
-	m.Topics = slices.Compact(slices.Sorted(slices.Values(m.Topics)))
+	m.Topics = collect.SortedUnique(m.Topics)
 	if n.Tasks == 0 {
 		p.Add("Setup.Tasks", "missing: without a savepoint, give the parallelism of the job's source")
 	}
@@ -432,26 +433,27 @@ func (n *initializer) write() error {
 	urls, ofWorkers := config.WithoutPasswords(config.PasswordVariable, n.Connect...)
 	file.Flink.REST = flink[0]
 	file.Connect.URLs = urls
-	if !n.found.Renames {
+	d := n.found
+	if !d.Renames {
 		file.Rename = nil
 	}
 	if n.asksIsolation && n.ConnectorResource == "" { // the answer in attest.isolation sets it
-		delete(n.found.Connector.Config, config.IsolationKey)
+		delete(d.Connector.Config, config.IsolationKey)
 	}
 	targets := map[string]string{}
-	for _, topic := range n.found.Topics {
+	for _, topic := range d.Topics {
 		targets[topic.Name] = topic.Target
 	}
 	g := config.Generated[*Discovery]{
-		File: file, Found: n.found, Template: n.template, FlushTimeout: cmp.Or(n.FlushTimeout, 30*time.Second),
-		Assessment: n.found.Assessment, ObservesRestart: n.found.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest), Manifest: n.found.Manifest,
-		UnknownTargets: n.unknownTargets, AsksIsolation: n.asksIsolation, Blocking: n.found.Blocking, Names: n.m.Names(targets),
+		File: file, Found: d, Template: n.template, FlushTimeout: cmp.Or(n.FlushTimeout, 30*time.Second),
+		Assessment: d.Assessment, ObservesRestart: d.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest), Manifest: d.Manifest,
+		UnknownTargets: n.unknownTargets, AsksIsolation: n.asksIsolation, Blocking: d.Blocking, Names: n.m.Names(targets),
 	}
-	if err := g.Write(n.m.Path, n.found.Connector.Config); err != nil {
+	if err := g.Write(n.m.Path, d.Connector.Config); err != nil {
 		return err
 	}
-	n.found.PasswordVariables = slices.Concat(ofFlink, ofWorkers)
-	for _, variable := range n.found.PasswordVariables {
+	d.PasswordVariables = slices.Concat(ofFlink, ofWorkers)
+	for _, variable := range d.PasswordVariables {
 		n.Warnf("a password in a URL was not written: export it as %s for the commands that follow; the migration file shows which URL has it", variable)
 	}
 	return nil

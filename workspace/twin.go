@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -90,7 +90,7 @@ func openTwin(ctx context.Context, s *session.Session, name shadow.Name, from mi
 		final.Kind = flinkstate.KindStopWithSavepoint
 		final.Sinks = nil // the sinks' transactions are on the real topics
 		// The checks of the real migration have judged the duplicates, and the scratch topics have none.
-		final.Warnings = slices.DeleteFunc(slices.Clone(final.Warnings), func(w flinkstate.Warning) bool { return w.Code == flinkstate.OffsetsMayBeStale })
+		final.Warnings = collect.Without(final.Warnings, func(w flinkstate.Warning) bool { return w.Code == flinkstate.OffsetsMayBeStale })
 		t.request.Snapshot = &final
 	} else {
 		next := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
@@ -243,7 +243,7 @@ func (t *twin) readRealTopics(ctx context.Context, positions []offsetmap.Positio
 	}
 	never := func(string) bool { return false }
 	t.search.ReadAhead(ctx, preflight.DeliveryRequest{
-		Positions:   slices.DeleteFunc(slices.Clone(positions), func(p offsetmap.Position) bool { return targets[p.Topic] == "" }),
+		Positions:   collect.Without(positions, func(p offsetmap.Position) bool { return targets[p.Topic] == "" }),
 		TargetTopic: func(topic string) string { return targets[topic] }, Isolation: t.request.Attestations.Isolation.Value,
 		MayBeCompacted: never, SourceMayBeCompacted: never,
 	})
@@ -300,9 +300,9 @@ func implicitTopics(name shadow.Name, v connectrest.Version, source kafkaread.Cl
 	if !v.AtLeast(3, 9) {
 		out = append(out, shadow.Topic{Name: name.Syncs(), Partitions: 1, Replicas: -1, Configs: map[string]*string{"cleanup.policy": new("compact")}})
 	}
-	for _, topic := range slices.Sorted(maps.Keys(source.Topics)) {
+	for topic, t := range collect.InOrder(source.Topics) {
 		if !v.AtLeast(4, 0) && flow.IsHeartbeats(topic) && !slices.Contains(asked, topic) {
-			out = append(out, shadow.Topic{Name: name.Topic(topic), Partitions: int32(len(source.Topics[topic].Partitions)), Replicas: -1})
+			out = append(out, shadow.Topic{Name: name.Topic(topic), Partitions: int32(len(t.Partitions)), Replicas: -1})
 		}
 	}
 	return out

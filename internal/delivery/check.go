@@ -57,10 +57,15 @@ func (p *pass) startCheck(ctx context.Context, name string, asJSON bool) *topicC
 	return c
 }
 
-// finish completes the search, if there is one.
+// finish completes the search, if there is one. It reads until all records before C are found and
+// the copies from C on are counted, or until nothing more can be read.
 func (c *topicCheck) finish(ctx context.Context) {
-	if c.search != nil {
-		c.search.readRest(ctx)
+	for c.searched() {
+		next := c.search.nextRange()
+		if next < 0 {
+			return
+		}
+		c.search.readRange(ctx, next)
 	}
 }
 

@@ -3,8 +3,8 @@ package delivery
 import (
 	"context"
 	"errors"
-	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 )
 
@@ -18,7 +18,7 @@ const countStep = 8
 func (c *topicCheck) continueCount(ctx context.Context) {
 	var records, bytes int64 // read before the last search
 	for most := neighbors * countStep; ; most *= countStep {
-		uncounted := slices.DeleteFunc(slices.Clone(c.sought), func(p *partition) bool { return !p.result.BeyondAtLeast })
+		uncounted := collect.Without(c.sought, func(p *partition) bool { return !p.result.BeyondAtLeast })
 		usedRecords, usedBytes := c.budget.usedRecords.Load(), c.budget.usedBytes.Load()
 		if len(uncounted) == 0 || !c.budget.allows(usedRecords-records, usedBytes-bytes) {
 			return // another search of the same size would exceed the limit

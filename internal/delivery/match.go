@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 )
 
@@ -116,5 +117,5 @@ func (c *topicCheck) notOnSource(targets []*sample.Record, hash func(*sample.Rec
 			delete(unknown, r.Bytes)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(targets), func(r *sample.Record) bool { return !unknown[hash(r)] })
+	return collect.Without(targets, func(r *sample.Record) bool { return !unknown[hash(r)] })
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 )
 
@@ -55,7 +56,7 @@ func (c *topicCheck) leavesJSON() bool {
 // showsReencoding reports whether the copy of a source record has bytes that no source record has.
 func (c *topicCheck) showsReencoding() bool {
 	s := c.search
-	return s != nil && c.hasOtherBytes(slices.DeleteFunc(slices.Clone(s.hits), func(r *sample.Record) bool {
+	return s != nil && c.hasOtherBytes(collect.Without(s.hits, func(r *sample.Record) bool {
 		return r.Value == r.Bytes || s.originals(r) == 0
 	}))
 }

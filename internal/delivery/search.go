@@ -125,18 +125,6 @@ func (s *search) indexSamples() (times []int64) {
 	return times
 }
 
-// readRest reads until all records before C are found and the copies from C on are counted, or
-// until nothing more can be read.
-func (s *search) readRest(ctx context.Context) {
-	for s.err == nil {
-		next := s.nextRange()
-		if next < 0 {
-			return
-		}
-		s.readRange(ctx, next)
-	}
-}
-
 // readRange reads a range to its end. While the job runs, it reads only the next part, because the
 // target keeps receiving the records from C onward.
 func (s *search) readRange(ctx context.Context, i int) {

@@ -6,13 +6,13 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -194,7 +194,7 @@ func (s *Session) begin(ctx context.Context, req Request) (*pass, error) {
 	for _, at := range req.Positions {
 		p.positions[at.Topic] = append(p.positions[at.Topic], at)
 	}
-	p.topics = slices.Sorted(maps.Keys(p.positions))
+	p.topics = collect.SortedKeys(p.positions)
 	targets := map[string]bool{}
 	for _, topic := range p.topics {
 		targets[req.TargetTopic(topic)] = true
@@ -202,7 +202,7 @@ func (s *Session) begin(ctx context.Context, req Request) (*pass, error) {
 	var sourceErr, targetErr error
 	parallel.Do(
 		func() { sourceErr = p.source.describe(ctx, p.topics) },
-		func() { targetErr = p.target.describe(ctx, slices.Sorted(maps.Keys(targets))) },
+		func() { targetErr = p.target.describe(ctx, collect.SortedKeys(targets)) },
 	)
 	return p, errors.Join(sourceErr, targetErr)
 }

@@ -7,7 +7,7 @@ import (
 
 // apply decides for Apply and Verify. It writes the offsets that still equal the backup,
 // keeps those that already equal the plan, and refuses any other.
-func (d *decider) apply(goal Goal) Decision {
+func (d *decider) apply(goal Goal) Action {
 	if goal == Apply {
 		d.checkExpiry()
 	}
@@ -25,22 +25,22 @@ func (d *decider) apply(goal Goal) Decision {
 	pending := diff.Only(offsetmap.AsBackup)
 	switch {
 	case d.refused():
-		return d.refusal()
+		return refuse
 	case tasks > 0:
-		return Decision{Action: AwaitTasks}
+		return AwaitTasks
 	case diff.Equal():
-		return Decision{Action: Done}
+		return Done
 	case goal == Verify:
 		d.findRows(checkid.OffsetsNotApplied, pending, "; the plan is not applied")
-		return d.refusal()
+		return refuse
 	case d.everRan() && !d.seen.Settled:
-		return Decision{Action: Settle}
+		return Settle
 	}
 	var writes []Change
 	for _, r := range pending {
 		writes = append(writes, Change{r.TopicPartition, r.Planned.Restore()})
 	}
-	return Decision{Action: Write, Writes: writes}
+	return d.write(writes)
 }
 
 // checkNoNewActiveTopics requires that the connector has written to no new topic since the plan was made,

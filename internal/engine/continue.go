@@ -12,7 +12,7 @@ import (
 
 // resumeWave decides for Continue. A started wave that was stopped to add another wave resumes at
 // the offsets that it had reached.
-func (d *decider) resumeWave() Decision {
+func (d *decider) resumeWave() Action {
 	h, journal := d.history()
 	if journal {
 		d.checkWaveStarted(h, checkid.ContinueNotStarted, "the plan was never started, so there is no copying to resume: start the plan")
@@ -24,14 +24,14 @@ func (d *decider) resumeWave() Decision {
 	switch {
 	case !exists || c.State != "RUNNING" || d.refused():
 	case h.ResumedSinceStop:
-		return Decision{Action: Done}
+		return Done
 	default:
 		d.find(Moved, checkid.ConnectorState, "",
 			"connector %s is RUNNING, but the journal has no resume of the plan since the connector was stopped: another client resumed it, from offsets that were not checked", d.name())
-		return d.refusal()
+		return refuse
 	}
 	if exists && c.State == stateStopped && !d.refused() && h.ResumedSinceStop && !d.seen.StayedStopped {
-		return Decision{Action: AwaitResume}
+		return AwaitResume
 	}
 	tasks := d.checkStopped()
 	d.checkWaveOffsets()

@@ -13,15 +13,16 @@ import (
 // be unchanged since the plan was made, and the source must still have the records after
 // them.
 func (d *decider) checkEarlierWaves() {
-	if len(d.plan.Body.Earlier) == 0 {
+	waves := d.plan.Body.Earlier
+	if len(waves) == 0 {
 		return
 	}
 	resumePoints := EarlierResumePoints(d.plan)
 	if _, journal := d.seen.History.Get(); journal { // otherwise already reported
-		d.addUnlessWaived(CheckEarlierHistories(d.plan.Body.Earlier, d.seen.Earlier))
+		d.addUnlessWaived(CheckEarlierHistories(waves, d.seen.Earlier))
 	}
 	if s, ok := d.seen.Stored.Get(); ok {
-		d.addUnlessWaived(CheckEarlierOffsets(d.plan.Body.Earlier, resumePoints.Topics, d.seen.Earlier, s.Offsets))
+		d.addUnlessWaived(CheckEarlierOffsets(waves, resumePoints.Topics, d.seen.Earlier, s.Offsets))
 		d.findRows(checkid.OffsetsEarlierRaised, d.plan.Diff(s.Offsets).Only(offsetmap.Raised), "")
 	}
 	if len(resumePoints.Topics) == 0 {
@@ -29,7 +30,7 @@ func (d *decider) checkEarlierWaves() {
 	}
 	if now, ok := known(d, d.seen.MeasuredEarlier, checkid.SourceRangeUnknown, "measurement of the topics of earlier waves"); ok {
 		d.addUnlessWaived(resumePoints.Recheck(checkid.EarlierOtherLog, checkid.EarlierOffsetExpired, now))
-		d.addUnlessWaived(CheckEarlierTargetEnds(d.plan.Body.Earlier, d.seen.Earlier, now))
+		d.addUnlessWaived(CheckEarlierTargetEnds(waves, d.seen.Earlier, now))
 		d.dropRewoundOfOtherLogs()
 	}
 }
@@ -161,4 +162,13 @@ func EarlierTopics(p *offsetmap.Plan) map[string]bool {
 		out[topic] = true
 	}
 	return out
+}
+
+// TargetsOf returns the name on the target of each source topic in rows.
+func TargetsOf(rows []offsetmap.Row) map[string]string {
+	targets := map[string]string{}
+	for _, r := range rows {
+		targets[r.Topic] = r.TargetTopic
+	}
+	return targets
 }

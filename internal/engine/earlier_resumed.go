@@ -23,7 +23,7 @@ func EarlierResumed(plan *offsetmap.Plan, h History) bool {
 // cannot be returned to Flink while the connector runs, so that wave is stopped again. It
 // is not stopped if Flink already has the topics, because a repeated rollback must not stop
 // a working wave.
-func (d *decider) rollbackWithEarlierWave(c Connector, h History) Decision {
+func (d *decider) rollbackWithEarlierWave(c Connector, h History) Action {
 	ran := h.Resumed || h.Stopped
 	returned := h.ReturnedToFlink || h.OtherReturned != ""
 	if c.State != stateStopped && returned {
@@ -40,17 +40,17 @@ func (d *decider) rollbackWithEarlierWave(c Connector, h History) Decision {
 		return r.TargetEnd
 	})
 	if d.refused() {
-		return d.refusal()
+		return refuse
 	}
 	next := d.rollbackAfterStart(c, h)
-	if next.Action != Reverse || ran {
+	if next != Reverse || ran {
 		return next
 	}
 	stored, _ := d.seen.Stored.Get()
 	if writes := undoWrites(d.plan.Diff(stored.Offsets), h); h.Written && len(writes) > 0 {
-		return Decision{Action: Write, Writes: writes}
+		return d.write(writes)
 	}
-	return Decision{Action: Done}
+	return Done
 }
 
 // refuseIfSuperseded refuses to return a plan to Flink if another plan was resumed after it, and

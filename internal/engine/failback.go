@@ -5,7 +5,7 @@ import "github.com/flinkmm2/flinkmm2/internal/checkid"
 // failback decides for CommitToGroup, RewriteSavepoint and ManualFailback whether Flink may be
 // given the rollback offsets. It changes nothing and never stops the connector. A running
 // connector has moved past those offsets, and needs another rollback.
-func (d *decider) failback() Decision {
+func (d *decider) failback() Action {
 	h, journal := d.history()
 	switch {
 	case !journal || d.refuseIfRestored(h) || d.refuseIfSuperseded(h):
@@ -25,7 +25,7 @@ func (d *decider) failback() Decision {
 // oldSavepoint decides whether Flink may restore the plan's savepoint. Everything copied
 // since then is duplicated, so C' and moving offsets do not matter, provided that only
 // Flink will write.
-func (d *decider) oldSavepoint() Decision {
+func (d *decider) oldSavepoint() Action {
 	h, journal := d.history()
 	switch {
 	case !journal || d.refuseIfSuperseded(h):
@@ -41,11 +41,11 @@ func (d *decider) oldSavepoint() Decision {
 	d.measured()
 	switch {
 	case d.refused():
-		return d.refusal()
+		return refuse
 	case tasks > 0:
-		return Decision{Action: AwaitTasks}
+		return AwaitTasks
 	default:
-		return Decision{Action: Done}
+		return Done
 	}
 }
 

@@ -12,13 +12,19 @@ import (
 // Next returns the next operation toward the goal, or a refusal that lists every reason.
 func Next(goal Goal, plan *offsetmap.Plan, seen Observed) Decision {
 	d := &decider{plan: plan, seen: seen}
-	out := d.next(goal)
+	action := d.next(goal)
 	slices.SortStableFunc(d.waived, offsetmap.Finding.Compare)
-	out.Accepted = d.waived
+	out := Decision{Action: action, Writes: d.writes, Accepted: d.waived}
+	if action == refuse {
+		out.Refusal = d.refusal()
+	}
 	return out
 }
 
-func (d *decider) next(goal Goal) Decision {
+// refuse is no action: the rules of a goal return it when their findings forbid every action.
+const refuse = Action("")
+
+func (d *decider) next(goal Goal) Action {
 	switch goal {
 	case Apply, Verify:
 		return d.apply(goal)
@@ -38,7 +44,7 @@ func (d *decider) next(goal Goal) Decision {
 		return d.oldSavepoint()
 	default:
 		d.find(Blocked, checkid.EngineGoal, "", "no such goal: %q", goal)
-		return d.refusal()
+		return refuse
 	}
 }
 
@@ -48,6 +54,7 @@ type decider struct {
 	plan     *offsetmap.Plan
 	seen     Observed
 	findings []reasoned
+	writes   []Change            // for Write
 	waived   []offsetmap.Finding // waived by the caller's waivers
 }
 
@@ -96,7 +103,7 @@ func (d *decider) refused() bool { return len(d.findings) > 0 }
 
 // refusal sorts the findings and takes the most serious reason. Moved ranks highest,
 // because drift is certain even if other facts are unknown.
-func (d *decider) refusal() Decision {
+func (d *decider) refusal() *Refusal {
 	rank := []Reason{"", Unknown, Blocked, Moved}
 	r := &Refusal{}
 	for _, f := range d.findings {
@@ -106,20 +113,20 @@ func (d *decider) refusal() Decision {
 		}
 	}
 	slices.SortStableFunc(r.Findings, offsetmap.Finding.Compare)
-	return Decision{Refusal: r}
+	return r
 }
 
 // onceSettled returns act if nothing refuses, no task is left and the offsets have settled.
-func (d *decider) onceSettled(tasks int, action Action) Decision {
+func (d *decider) onceSettled(tasks int, action Action) Action {
 	switch {
 	case d.refused():
-		return d.refusal()
+		return refuse
 	case tasks > 0:
-		return Decision{Action: AwaitTasks}
+		return AwaitTasks
 	case !d.seen.Settled:
-		return Decision{Action: Settle}
+		return Settle
 	default:
-		return Decision{Action: action}
+		return action
 	}
 }
 
@@ -315,4 +322,10 @@ func (d *decider) everRan() bool {
 	active, known := d.seen.Active.Get()
 	return !known || len(active) > 0 || len(d.plan.Body.Connector.ActiveTopics) > 0 ||
 		slices.ContainsFunc(d.plan.Body.Rows, func(r offsetmap.Row) bool { return !r.Backup.IsNone() })
+}
+
+// write decides to make the changes.
+func (d *decider) write(changes []Change) Action {
+	d.writes = changes
+	return Write
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -46,7 +47,7 @@ func WrittenSince(plan *offsetmap.Plan, seen Observed) (string, error) {
 func newlyActive(plan *offsetmap.Plan, seen Observed) ([]string, error) {
 	active, _ := seen.Active.Get()
 	wasActive := func(topic string) bool { return slices.Contains(plan.Body.Connector.ActiveTopics, topic) }
-	return slices.DeleteFunc(slices.Clone(active), wasActive), seen.Active.Err()
+	return collect.Without(active, wasActive), seen.Active.Err()
 }
 
 // WhyMissing returns why a fact has no value.

@@ -16,32 +16,32 @@ import (
 //
 // Only the stored offsets matter, not whether the connector has run. Rewinding an offset
 // duplicates records and moving it forward skips records, whichever client changed it last.
-func (d *decider) restore() Decision {
+func (d *decider) restore() Action {
 	d.history()
 	d.checkClusters()
 	tasks := d.checkStopped()
 	d.addUnlessWaived(d.seen.Resource)
 	stored, _ := d.storedOffsets()
 	if d.refused() {
-		return d.refusal()
+		return refuse
 	}
 	writes := d.changesTo(stored)
 	if len(writes) > 0 {
 		if _, measured := d.measured(); !measured {
-			return d.refusal()
+			return refuse
 		}
 	}
 	switch {
 	case tasks > 0:
-		return Decision{Action: AwaitTasks}
+		return AwaitTasks
 	case d.refused():
-		return d.refusal()
+		return refuse
 	case len(writes) == 0:
-		return Decision{Action: Done}
+		return Done
 	case !d.seen.Settled:
-		return Decision{Action: Settle}
+		return Settle
 	default:
-		return Decision{Action: Write, Writes: writes}
+		return d.write(writes)
 	}
 }
 
@@ -54,13 +54,14 @@ func (d *decider) changesTo(stored Offsets) []Change {
 	for _, r := range d.plan.Body.Rows {
 		delete(rest, r.TopicPartition)
 		was := stored[r.TopicPartition]
-		if was == r.Write.Result() {
+		restored := r.Write.Result()
+		if was == restored {
 			continue
 		}
 		writes = append(writes, Change{r.TopicPartition, r.Write})
-		d.checkRewind(r.TopicPartition, was, r.Write.Result())
+		d.checkRewind(r.TopicPartition, was, restored)
 		if measured && d.checkSameLog(r, now) {
-			d.checkSkip(r.TopicPartition, was, r.Write.Result(), now[r.TopicPartition].Range.Start)
+			d.checkSkip(r.TopicPartition, was, restored, now[r.TopicPartition].Range.Start)
 		}
 	}
 	var absent offsetmap.SourceOffset
@@ -133,18 +134,20 @@ func (d *decider) findUnlessWaived(check, scope, format string, args ...any) {
 func (d *decider) checkSameLog(r offsetmap.Row, now Measurements) bool {
 	const check = checkid.RestoreOtherLog
 	m, exists := now[r.TopicPartition]
-	next := r.Write.Result().Next()
+	restored := r.Write.Result()
+	next := restored.Next()
+	scope := r.String()
 	switch {
 	case !exists:
-		d.find(Moved, check, r.String(), "the partition no longer exists on the source, so the Connect offset %s cannot be restored", r.Write.Result())
+		d.find(Moved, check, scope, "the partition no longer exists on the source, so the Connect offset %s cannot be restored", restored)
 	case m.TopicID != r.TopicID:
-		d.find(Moved, check, r.String(), "the topic was recreated after the backup: its id is %s but was %s, and the Connect offset %s belongs to the old topic",
-			m.TopicID, r.TopicID, r.Write.Result())
+		d.find(Moved, check, scope, "the topic was recreated after the backup: its id is %s but was %s, and the Connect offset %s belongs to the old topic",
+			m.TopicID, r.TopicID, restored)
 	case m.Range.End.IsNone():
-		d.find(Unknown, check, r.String(), "could not read the log end offset")
+		d.find(Unknown, check, scope, "could not read the log end offset")
 	case next.IsNone() || m.Range.End.Compare(next) < 0:
-		d.find(Moved, check, r.String(), "the log end offset is %s, so the log does not contain the Connect offset %s: the log was truncated after the backup",
-			m.Range.End, r.Write.Result())
+		d.find(Moved, check, scope, "the log end offset is %s, so the log does not contain the Connect offset %s: the log was truncated after the backup",
+			m.Range.End, restored)
 	default:
 		return true
 	}

@@ -10,10 +10,10 @@ import (
 // idle connector commits nothing, and any client can write an offset. So the decision uses
 // the journal, the connector's state, the target end offsets and the active topics. It
 // refuses if one that it needs is unknown.
-func (d *decider) rollback() Decision {
+func (d *decider) rollback() Action {
 	h, journal := d.history()
 	if !journal || d.refuseIfRestored(h) {
-		return d.refusal()
+		return refuse
 	}
 	earlierResumed := EarlierResumed(d.plan, h)
 	if h.OtherStarted != "" && !earlierResumed {
@@ -22,11 +22,11 @@ func (d *decider) rollback() Decision {
 	d.checkClusters()
 	if d.seen.Connector.IsAbsent() && h.Deleted {
 		d.findings = nil // a deleted connector has no config to find the producer's cluster from
-		return Decision{Action: Done}
+		return Done
 	}
 	c, _ := known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.name()+" (the rollback needs its offsets)")
 	if d.refused() {
-		return d.refusal()
+		return refuse
 	}
 	if earlierResumed {
 		return d.rollbackWithEarlierWave(c, h)
@@ -64,21 +64,21 @@ func (d *decider) wroteSincePlan() bool {
 }
 
 // rollbackBeforeStart restores the offsets, and deletes the connector if this migration created it.
-func (d *decider) rollbackBeforeStart(c Connector, h History) Decision {
+func (d *decider) rollbackBeforeStart(c Connector, h History) Action {
 	diff := d.checkStoredOffsets()
 	if d.refused() {
-		return d.refusal()
+		return refuse
 	}
 	if !c.IsIdle() {
-		return Decision{Action: AwaitTasks}
+		return AwaitTasks
 	}
 	switch writes := undoWrites(diff, h); {
 	case len(writes) > 0:
-		return Decision{Action: Write, Writes: writes}
+		return d.write(writes)
 	case h.Created:
-		return Decision{Action: Delete}
+		return Delete
 	default:
-		return Decision{Action: Done}
+		return Done
 	}
 }
 
@@ -102,10 +102,10 @@ func undoWrites(diff offsetmap.Diff, h History) []Change {
 // rollbackAfterStart stops the connector, waits for its tasks, and then computes C'. It sends the
 // stop even if the connector shows STOPPED. An accepted resume may still be pending (16
 // seconds were measured with a hanging source), and only a later stop overrides it.
-func (d *decider) rollbackAfterStart(c Connector, h History) Decision {
+func (d *decider) rollbackAfterStart(c Connector, h History) Action {
 	d.findings = nil // these findings matter only for a rollback before the start
 	if !h.StoppedNow || c.State != stateStopped {
-		return Decision{Action: Stop}
+		return Stop
 	}
 	d.stored()
 	d.measured()

@@ -7,21 +7,21 @@ import (
 
 // start decides for Start. The live state must match the plan at this moment. That check,
 // and not a lock, ensures that at most one plan starts.
-func (d *decider) start() Decision {
+func (d *decider) start() Action {
 	h, journal := d.history()
 	if d.refuseIfRolledBack(h) {
-		return d.refusal()
+		return refuse
 	}
 	if h.StartConflict {
 		d.add(Moved, StartConflict(Start, "", "the check after the resume found a conflict"))
-		return d.refusal()
+		return refuse
 	}
 	if c, ok := d.seen.Connector.Get(); ok && h.OtherStarted == "" && h.Resumed && h.StartEnds != nil {
 		switch {
 		case c.State == "RUNNING":
-			return Decision{Action: Done}
+			return Done
 		case c.State == stateStopped && !d.seen.StayedStopped:
-			return Decision{Action: AwaitResume}
+			return AwaitResume
 		}
 	}
 	d.checkExpiry()
@@ -42,15 +42,15 @@ func (d *decider) start() Decision {
 	d.checkGroup()
 	switch {
 	case d.refused():
-		return d.refusal()
+		return refuse
 	case tasks > 0:
-		return Decision{Action: AwaitTasks}
+		return AwaitTasks
 	case d.everRan() && !d.seen.Settled:
-		return Decision{Action: Settle}
+		return Settle
 	case h.StartEnds == nil:
-		return Decision{Action: RecordStart}
+		return RecordStart
 	default:
-		return Decision{Action: Resume}
+		return Resume
 	}
 }
 

@@ -15,7 +15,7 @@ func JournalRefusal(history offsetmap.Fact[History]) *Refusal {
 	if !d.refused() {
 		return nil
 	}
-	return d.refusal().Refusal
+	return d.refusal()
 }
 
 // refuseIfRolledBack refuses a plan that was rolled back, and reports whether it did.

@@ -13,7 +13,7 @@ import (
 //
 // The stop is sent even if the connector shows STOPPED, because a pending resume would run
 // with the new config.
-func (d *decider) widen() Decision {
+func (d *decider) widen() Action {
 	h, journal := d.history()
 	if journal {
 		d.checkWaveStarted(h, checkid.WidenNotStarted, "the plan was never started, so a second wave of topics cannot be added to it: make one plan for all topics")
@@ -22,7 +22,7 @@ func (d *decider) widen() Decision {
 	has, _ := d.config()
 	c, _ := d.connector()
 	if d.refused() {
-		return d.refusal()
+		return refuse
 	}
 	if has == d.seen.WantedConfig {
 		switch {
@@ -30,18 +30,18 @@ func (d *decider) widen() Decision {
 		case c.State != stateStopped:
 			d.find(Moved, checkid.ConnectorTopicsWidened, "",
 				"the connector already has the new config and is %s: topics that are not in the plan may now be copied from their first record; stop the connector immediately", c.State)
-			return d.refusal()
+			return refuse
 		case c.Tasks > 0:
-			return Decision{Action: AwaitTasks}
+			return AwaitTasks
 		}
-		return Decision{Action: Done}
+		return Done
 	}
 	d.checkWaveOffsets()
 	switch {
 	case d.refused():
-		return d.refusal()
+		return refuse
 	case !h.StoppedNow || c.State != stateStopped:
-		return Decision{Action: Stop}
+		return Stop
 	case c.Tasks == 0:
 		d.measured() // without it nothing settles
 	}

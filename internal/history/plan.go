@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -95,7 +96,7 @@ func (v *View) WithoutFailbacks(digest string, isOtherWave func(digest string) b
 		return v
 	}
 	own := v.planEntry(digest).Savepoint
-	return Of(slices.DeleteFunc(slices.Clone(v.Entries), func(e journal.Entry) bool {
+	return Of(collect.Without(v.Entries, func(e journal.Entry) bool {
 		mayBeOwnSavepoint := e.Savepoint == "" || e.Savepoint == own
 		mayRestoreOwn := destinationOf(&e).restores() && mayBeOwnSavepoint
 		return IsFailback(e.Act) && isOtherWave(e.Plan) && !mayRestoreOwn

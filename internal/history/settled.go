@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
@@ -71,8 +72,7 @@ func (v *View) OwnOffsets(stored map[string]string) []string {
 			}
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return collect.SortedUnique(out)
 }
 
 // OwnActiveTopics returns the sorted target topics that the connector had written when the
@@ -90,6 +90,5 @@ func (v *View) OwnActiveTopics() []string {
 			}
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return collect.SortedUnique(out)
 }

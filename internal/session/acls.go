@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -124,7 +125,7 @@ func (c ClusterACLs) Missing(ctx context.Context) ([]preflight.ACL, error) {
 	if err != nil {
 		return nil, err
 	}
-	onCluster := slices.DeleteFunc(slices.Clone(c.Own), func(acl preflight.ACL) bool { return acl.Resource != kmsg.ACLResourceTypeCluster })
+	onCluster := collect.Without(c.Own, func(acl preflight.ACL) bool { return acl.Resource != kmsg.ACLResourceTypeCluster })
 	unlisted, err := c.unlisted(ctx, onCluster)
 	if err != nil {
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -110,6 +110,5 @@ func clustersOf(source flinkstate.Source) []string {
 			clusters = append(clusters, p.Cluster)
 		}
 	}
-	slices.Sort(clusters)
-	return slices.Compact(clusters)
+	return collect.SortedUnique(clusters)
 }

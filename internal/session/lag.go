@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
@@ -54,7 +55,7 @@ func (r *Round) MeasureLag(ctx context.Context) {
 // firstNewer returns the first offset of each source partition that is newer than its target, for the
 // copies between these clusters. That offset may be too low, and may hold a transaction marker.
 func (pair clusters) firstNewer(ctx context.Context, all []runningCopy, now time.Time) (kafkaread.Offsets, error) {
-	copies := slices.DeleteFunc(slices.Clone(all), func(c runningCopy) bool { return c.clusters != pair })
+	copies := collect.Without(all, func(c runningCopy) bool { return c.clusters != pair })
 	var targets []string
 	for _, c := range copies {
 		if c.keepsTimestamps() {

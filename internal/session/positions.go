@@ -3,7 +3,6 @@ package session
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,7 +11,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -229,11 +230,7 @@ func (s *Session) KeepPositions(ctx context.Context, positions any) error {
 
 // TargetsOf maps each source topic of a plan to its name on the target.
 func TargetsOf(plan *offsetmap.Plan) map[string]string {
-	targets := map[string]string{}
-	for _, r := range plan.Body.Rows {
-		targets[r.Topic] = r.TargetTopic
-	}
-	return targets
+	return engine.TargetsOf(plan.Body.Rows)
 }
 
 // TopicsOf returns the topics of the positions, sorted.
@@ -242,5 +239,5 @@ func TopicsOf(positions []offsetmap.Position) []string {
 	for _, p := range positions {
 		seen[p.Topic] = true
 	}
-	return slices.Sorted(maps.Keys(seen))
+	return collect.SortedKeys(seen)
 }

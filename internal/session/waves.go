@@ -2,9 +2,9 @@ package session
 
 import (
 	"context"
-	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -94,7 +94,7 @@ func (s *Session) waveOptions(ctx context.Context, plan *offsetmap.Plan, known m
 			byDigest[p.Digest] = p
 		}
 	}
-	for _, digest := range slices.Sorted(maps.Keys(byDigest)) {
+	for _, digest := range collect.SortedKeys(byDigest) {
 		o.GivenUp = append(o.GivenUp, byDigest[digest])
 	}
 	return o, nil

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
@@ -66,9 +67,9 @@ func (n Name) Config(original connectrest.Config, topics []string, v connectrest
 		// These transforms only choose the target topics, which the scratch topics replace.
 		maps.DeleteFunc(config, func(key, _ string) bool { return mm2config.IsNamingKey(key) })
 	}
-	for _, key := range slices.Sorted(maps.Keys(unconfined)) {
+	for key, why := range collect.InOrder(unconfined) {
 		if userfile.Trim(config[key]) != "" {
-			return nil, fmt.Errorf("the connector's config has %s, and cannot be confined to scratch topics: %s", key, unconfined[key])
+			return nil, fmt.Errorf("the connector's config has %s, and cannot be confined to scratch topics: %s", key, why)
 		}
 	}
 	maps.DeleteFunc(config, func(key, _ string) bool {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -93,7 +93,7 @@ func (s Site) removeTopics(ctx context.Context, l *ledger) error {
 			errs = append(errs, fmt.Errorf("topic %s: %w", t.Name, err))
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(all.Topics)) {
+	for _, name := range collect.SortedKeys(all.Topics) {
 		if l.Name.owns(name) {
 			errs = append(errs, fmt.Errorf("topic %s: %w", name, errForeign))
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -85,16 +85,17 @@ func (on Audit) Judge(s mm2config.Settings, r Reporter) {
 	}
 	list, known := on.ACLs.Get()
 	class := on.Authorizer
-	_, refused := errors.AsType[*kerr.Error](on.ACLs.Err())
+	err := on.ACLs.Err()
+	_, refused := errors.AsType[*kerr.Error](err)
 	switch {
-	case errors.Is(on.ACLs.Err(), kerr.SecurityDisabled):
+	case errors.Is(err, kerr.SecurityDisabled):
 		r.Info("", "the %s's brokers have no authorizer, so every client that can connect has full access", on.Side)
 		return
-	case refused && !kerr.IsRetriable(on.ACLs.Err()): // this client is denied, or the authorizer keeps no ACLs
-		r.Warn("", "not proven: the %s's brokers do not list their ACLs: %v", on.Side, on.ACLs.Err())
+	case refused && !kerr.IsRetriable(err): // this client is denied, or the authorizer keeps no ACLs
+		r.Warn("", "not proven: the %s's brokers do not list their ACLs: %v", on.Side, err)
 		return
 	case !known:
-		r.Unmade("", on.ACLs.Err())
+		r.Unmade("", err)
 		return
 	case class != "" && !slices.Contains(authorizers, class):
 		r.Warn("", "not proven: the %s's brokers have the authorizer %s, whose rules this program does not know", on.Side, class)
@@ -131,8 +132,8 @@ func (on Audit) checkPermissions(all *ACLs, s mm2config.Settings, r Reporter) {
 		}
 		lacking[scope] = addMissing(lacking[scope], need, principal, p)
 	}
-	for _, who := range slices.Sorted(maps.Keys(counts)) {
-		r.Saw("", "%s of %s", english.Count(counts[who], "permission"), who)
+	for who, n := range collect.InOrder(counts) {
+		r.Saw("", "%s of %s", english.Count(n, "permission"), who)
 	}
 	if on.Incomplete != nil {
 		unattributed = append(unattributed, on.Incomplete.Error())

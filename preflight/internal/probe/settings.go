@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -27,7 +28,7 @@ func (e *DeniedError) Unwrap() error { return e.err }
 // deniedTopics finds the denied topics among some that were denied as a group. It asks for
 // each topic separately, because kadm's authorization error does not name one.
 func deniedTopics(ctx context.Context, admin Admin, topics []string) []string {
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(topics))), func(topic string) bool {
+	return slices.DeleteFunc(collect.SortedUnique(topics), func(topic string) bool {
 		_, err := admin.DescribeTopicConfigs(ctx, topic)
 		return err == nil
 	})

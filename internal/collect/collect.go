@@ -1,0 +1,34 @@
+// Package collect has the operations on lists and maps that take several calls of the
+// standard library. None of them changes its argument.
+package collect
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+)
+
+// SortedKeys returns the keys of m in ascending order, or nil if there are none.
+func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+
+// InOrder iterates over m in the ascending order of its keys.
+func InOrder[V any](m map[string]V) iter.Seq2[string, V] {
+	return func(yield func(string, V) bool) {
+		for _, key := range SortedKeys(m) {
+			if !yield(key, m[key]) {
+				return
+			}
+		}
+	}
+}
+
+// SortedUnique returns each of the names once, in ascending order, or nil if there are none.
+func SortedUnique(names []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+// Without returns a copy of all without the items for which drop is true.
+func Without[T any](all []T, drop func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), drop)
+}
