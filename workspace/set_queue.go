@@ -21,14 +21,16 @@ import (
 // Call release to end the turn. The end of the process ends it too.
 //
 // If stopsJob is true, Await also waits while nothing copies the topics of a migration that is not in [Set.Only],
-// so that one cause does not halt many jobs. A migration that is paused itself does not wait for that.
+// so that one cause does not halt many jobs.
+//
+// A migration that is paused itself waits only for callers with the same Set.Only, because any wait extends its pause.
 func (s Set) Await(ctx context.Context, stopsJob bool) (release func(), err error) {
 	for reported := ""; ; {
 		reason := "another migration of the directory is being checked, cut over or updated"
-		release, err = statedir.TakeLock(ctx, filepath.Join(s.stateDir(), "turn"), "", osuser.Name())
+		release, err = s.takeTurn(ctx)
 		if err == nil {
-			paused := s.otherPaused()
-			if paused == "" || !stopsJob {
+			paused, isOwn := s.paused()
+			if paused == "" || isOwn || !stopsJob {
 				return release, nil
 			}
 			release()
@@ -46,18 +48,39 @@ func (s Set) Await(ctx context.Context, stopsJob bool) (release func(), err erro
 	}
 }
 
-// otherPaused returns a paused migration, unless one of [Set.Only] is paused too.
-func (s Set) otherPaused() (name string) {
+// takeTurn takes the lock of [Set.Only], and that of the directory. A paused migration can do without the second.
+func (s Set) takeTurn(ctx context.Context) (release func(), _ error) {
+	dir := filepath.Join(s.stateDir(), "turn")
+	releaseOwn, err := statedir.TakeLock(ctx, filepath.Join(dir, statedir.Hash(encoded(s.Only))), "", osuser.Name())
+	if err != nil {
+		return nil, err
+	}
+	releaseAll, err := statedir.TakeLock(ctx, dir, "", osuser.Name())
+	if err == nil {
+		return func() {
+			releaseAll()
+			releaseOwn()
+		}, nil
+	}
+	if _, isOwn := s.paused(); isOwn {
+		return releaseOwn, nil
+	}
+	releaseOwn()
+	return nil, err
+}
+
+// paused returns a migration whose topics nothing copies, or "". It prefers one of [Set.Only].
+func (s Set) paused() (name string, isOwn bool) {
 	entries, _ := os.ReadDir(s.Dir) // the lock has just been taken in it
 	for _, entry := range entries {
 		paused := false
 		// The file need not be valid, because it may refer to files that only its own process has.
 		_, _ = config.Read(s.locate(entry.Name()).Path, func(m *config.Migration) { paused = !session.History(m.State.Dir).IdleSince.IsZero() })
 		if paused && slices.Contains(s.Only, entry.Name()) {
-			return ""
+			return entry.Name(), true
 		} else if paused {
 			name = entry.Name()
 		}
 	}
-	return name
+	return name, false
 }

@@ -53,6 +53,16 @@ func TestSet_Await_WaitsForTheTurnAndForAPausedMigration(t *testing.T) {
 	if got := waitsFor("payments", false) + waitsFor("orders", true); got != "" {
 		t.Errorf("got %q, want no wait for a dry run, or for the paused migration itself", got)
 	}
+	for holder, wantsWait := range map[string]bool{"payments": false, "orders": true} {
+		release, err := workspace.Set{Dir: e.Set.Dir, Only: []string{holder}}.Await(t.Context(), false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := waitsFor("orders", true); (got != "") != wantsWait {
+			t.Errorf("while %s has the turn, got %q, want the paused migration to wait only for itself", holder, got)
+		}
+		release()
+	}
 
 	for only, want := range map[string]int{"orders": 1, "payments": 0} {
 		if rows, _ := (workspace.Set{Dir: e.Set.Dir, Only: []string{only}}).Status(t.Context()); len(rows) != want {
