@@ -206,8 +206,9 @@ func (r *jobRun) performOnce(ctx context.Context) error {
 // decline ends a Job whose claim has failed with err.
 func (r *jobRun) decline(ctx context.Context, err error) error {
 	started := r.hasStarted(r.name)
-	if errors.Is(err, workspace.ErrDone) && r.step.name == "rollback" && started { // a sibling's entry had the approval
-		err = hint.Blockedf("nothing was changed, because %w: the connector was started again after the last rollback", workspace.ErrSpent)
+	isUndone := started && r.step.name == "rollback" || !started && r.step.isApproval() // by a request in a sibling's entry
+	if errors.Is(err, workspace.ErrDone) && isUndone {
+		err = hint.Blockedf("nothing was changed, because %w: it has succeeded, but a later request has undone it", workspace.ErrSpent)
 	}
 	plan, _ := session.ReadPlan(r.dir) // without one, nothing was rolled back
 	switch {

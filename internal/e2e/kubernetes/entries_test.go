@@ -172,6 +172,8 @@ func TestEntries_OfOneJobAreCutOverAndRolledBackTogether(t *testing.T) {
 
 	r.set("orders", "step: rollback")
 	matches(t, r.returnToFlink("orders", r.run("orders rollback", 0), flink), "connector archive is STOPPED")
+	r.set("archive", "within: 31m") // creates the approval's Job again
+	r.run("archive approve", 3, "the last one was rolled back")
 
 	// Each draft stays valid after the other one.
 	r.set("orders", `{step: "", approve: ""}`)
