@@ -18,6 +18,7 @@ images:
 
 # One entry for each copy that a Flink job makes. Its key names its connector, and its directory below /state/migrations, so never
 # rename it. An entry takes source and the values of the next two sections. Removing it ends its watch, but not its connector.
+# Do not remove an entry while nothing copies its topics: other cutovers wait until you finish its cutover or its rollback.
 #
 #   migrations:
 #     orders:
@@ -107,6 +108,7 @@ savepoints:
 
 jobs:
   # A Secret with source.properties and target.properties, to give the Jobs other users than the workers.
+  # An entry with its own source does not use it for that cluster, so set that login's variable in env.
   clientsSecret: ""
   resources:
     requests: {cpu: 100m, memory: 256Mi}

@@ -47,10 +47,10 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
   {{- $m = mergeOverwrite $m (deepCopy $own) (dict "suffix" (print "-" $name) "prefix" (print $name ".") "state" (dict "dir" (printf "/state/migrations/%s/state" $name))) }}
   {{- $isByREST := and $m.flink (not ($m.flink).resource) }}
   {{- range $key, $isGiven := dict "source.bootstrap" $m.source.bootstrap "attest.by" $m.attest.by "attest.isolation" $m.attest.isolation "attest.maxDuplicates" $m.attest.maxDuplicates
-    "attest.autoRestartOff" (or (not $isByREST) $m.attest.autoRestartOff) "flink.rest" (or (not $isByREST) $m.flink.rest) }}
+    "attest.autoRestartOff" (or (not $isByREST) $m.attest.autoRestartOff) "flink.rest" (or (not $isByREST) ($m.flink).rest) }}
     {{- if not $isGiven }}{{ fail (printf "%s%s: missing: set it there, or at the top level for all migrations" $path $key) }}{{ end }}
   {{- end }}
-  {{- if and $isByREST (not $m.flink.job) }}{{ fail (printf "%sflink.job: missing: the name or the id of the Flink job" $path) }}{{ end }}
+  {{- if and $isByREST (not ($m.flink).job) }}{{ fail (printf "%sflink.job: missing: the name or the id of the Flink job" $path) }}{{ end }}
   {{- if and $m.connector.resource $v.workers.enabled }}{{ fail (printf "%sconnector.resource: Strimzi has its own workers: set workers.enabled to false, and set connect.urls" $path) }}{{ end }}
   {{- $login := (include "flinkmm2.logins" $ | fromYaml).source.variable }}
   {{- $needsLogin := include "flinkmm2.security" (dict "Values" (merge (pick $v "caSecret") $m)) | contains $login }}

@@ -116,9 +116,9 @@ spec:
   template:
     metadata:
       labels:
-        {{- /* Workers with a top-level job may come from a chart without this label. Adding it would replace them, perhaps during a cutover. */}}
+        {{- /* Workers with a name of their own may come from a chart without this label. Adding it would replace them, perhaps during a cutover. */}}
         {{- $labels := dict "app.kubernetes.io/name" $name }}
-        {{- if not (include "flinkmm2.hasTopLevelJob" .) }}{{ $_ := set $labels "app.kubernetes.io/instance" .Release.Name }}{{ end }}
+        {{- if not .Values.name }}{{ $_ := set $labels "app.kubernetes.io/instance" .Release.Name }}{{ end }}
         {{- include "flinkmm2.podLabels" (list . $w $labels) | nindent 8 }}
       annotations:
         flink-mm2/settings: {{ list $env $settings | toJson | sha256sum | quote }} # a change replaces the workers

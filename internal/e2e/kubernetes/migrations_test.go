@@ -46,7 +46,7 @@ func TestEntry_ChangesNeitherTheWorkersNorAnotherEntry(t *testing.T) {
 	const payments = "migrations.payments.flink.job=copy-payments"
 	alone, first := texts(render(t, entries("migrations=null")...)), texts(render(t, entries()...))
 	for _, change := range []string{
-		"files=false", payments, payments + ",migrations.payments.connector.config.tasks\\.max=3,migrations.payments.step=rollback",
+		"files=false", "flink.job=copy-audit", payments, payments + ",migrations.payments.connector.config.tasks\\.max=3,migrations.payments.step=rollback",
 		payments + ",migrations.payments.source.bootstrap=other:9092,migrations.payments.by=li,migrations.payments.approve=" + digest,
 	} {
 		later := texts(render(t, append(entries(change), "--is-upgrade")...))
