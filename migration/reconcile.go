@@ -480,11 +480,11 @@ func (r *reconciler) resume(ctx context.Context, waived []offsetmap.Finding) err
 	})
 }
 
-// sortedPartitions returns the keys of a map in order.
 func partitionOf(topic string, partition int32) offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: topic, Partition: partition}
 }
 
+// sortedPartitions returns the keys of a map in order.
 func sortedPartitions[V any](all map[offsetmap.TopicPartition]V) []offsetmap.TopicPartition {
 	return slices.SortedFunc(maps.Keys(all), offsetmap.TopicPartition.Compare)
 }

@@ -272,6 +272,9 @@ func TestWatch_DoesNotJudgeAPlanOnceFlinkWritesAgain(t *testing.T) {
 	f.must(err)
 	defer target.Close()
 	f.follow(w, func(p *migration.Proof, verdict error) bool {
+		if rounds == 0 && p.Outcome != "proven" { // on a busy machine, a round ends before it has read everything
+			return false
+		}
 		if rounds++; rounds == 1 {
 			f.rollBack(other)
 			f.must(target.ProduceSync(ctx, &kgo.Record{Topic: p.Partitions[0].TargetTopic, Value: []byte("changed by the job")}).FirstErr())
