@@ -39,9 +39,9 @@ race: ## the tests of make e2e, with the race detector
 containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, Helm, promtool, kubernetes-validate)
 	go test -C internal/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
-kubernetes: ## a migration and a rollback with the Helm chart on a real one-node cluster (root, containerd; see docs/testing.md)
+kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real one-node cluster (root, containerd; see docs/testing.md)
 	@.ci/kubernetes-tools.sh >/dev/null
-	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 $(TESTFLAGS)
+	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 -parallel 3 $(TESTFLAGS)
 
 runbook-image: ## build the image of the program as IMAGE (flinkmm2/runbook:dev), for GOARCH
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && CGO_ENABLED=0 go build -C examples/runbook -trimpath -ldflags '-s -w' -o "$$dir/runbook" . && \

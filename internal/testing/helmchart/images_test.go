@@ -18,10 +18,11 @@ import (
 )
 
 const (
-	pauseImage   = "images.invalid/pause:test"
-	workerImage  = "images.invalid/mm2:test"
-	runbookImage = "images.invalid/runbook:test"
-	agentVersion = "1.0.1"
+	pauseImage    = "images.invalid/pause:test"
+	workerImage   = "images.invalid/mm2:test"
+	runbookImage  = "images.invalid/runbook:test"
+	releasedImage = "images.invalid/runbook:released"
+	agentVersion  = "1.0.1"
 )
 
 // importImages assembles the images from this machine's files, because the node reaches no registry.
@@ -34,6 +35,10 @@ func (n *node) importImages(t *testing.T) {
 	runbook := newImage(t)
 	runbook.followDockerfile("runbook", n.dir)
 	runbook.importAs(runbookImage)
+
+	released := newImage(t)
+	released.followDockerfile("runbook", releasedDir(t))
+	released.importAs(releasedImage)
 
 	worker := newImage(t)
 	worker.addPrograms("bash", "busybox")

@@ -44,6 +44,7 @@ func runInNamespaces(t *testing.T) {
 	lab.Agent(t, agentVersion)
 	flinklab.FetchCluster(t, flinkVersion)
 	run(t, "env", "CGO_ENABLED=0", "go", "build", "-o", filepath.Join(dir, "runbook"), root+"/examples/runbook")
+	buildRelease(t)
 	defer createCgroup(t, filepath.Base(dir))()
 
 	cache, err := lab.CacheDir()
@@ -62,6 +63,32 @@ func runInNamespaces(t *testing.T) {
 	if err := cmd.Run(); err != nil {
 		t.Fatalf("the test in the node's namespaces failed: %v", err)
 	}
+}
+
+// releasedCommit has the chart and the program from which a release is upgraded.
+const releasedCommit = "9153ab63"
+
+// releasedDir is a directory of the cache with the program "runbook" and the directory "chart" of releasedCommit.
+func releasedDir(t *testing.T) string {
+	cache, err := lab.CacheDir()
+	must(t, err)
+	return filepath.Join(cache, "released-"+releasedCommit)
+}
+
+// buildRelease fills releasedDir from the repository's history, unless an earlier run has done so.
+func buildRelease(t *testing.T) {
+	dir := releasedDir(t)
+	if _, err := os.Stat(filepath.Join(dir, "runbook")); err == nil {
+		return
+	}
+	source := t.TempDir()
+	if out, err := try("git", "-C", root, "archive", "-o", source+"/source.tar", releasedCommit); err != nil {
+		t.Fatalf("the test needs commit %s: in a shallow clone, run git fetch --unshallow\n%s", releasedCommit, out)
+	}
+	run(t, "tar", "-xf", source+"/source.tar", "-C", source)
+	must(t, os.MkdirAll(dir, 0o755))
+	run(t, "cp", "-R", source+"/chart", dir)
+	run(t, "env", "CGO_ENABLED=0", "go", "build", "-C", source, "-o", filepath.Join(dir, "runbook"), "./examples/runbook")
 }
 
 func requireTools(t *testing.T) {
@@ -134,7 +161,7 @@ func try(program string, args ...string) (string, error) {
 }
 
 // patience limits every wait and every command.
-const patience = 10 * time.Minute
+const patience = 5 * time.Minute
 
 func await(t *testing.T, what string, done func() bool) {
 	t.Helper()

@@ -103,17 +103,17 @@ func (n *node) start(t *testing.T, name string, args ...string) {
 	})
 }
 
-// addVolume offers a directory as a PersistentVolume of a storage class.
-func (n *node) addVolume(t *testing.T, name, path, class string) {
+// addVolume offers a directory as the PersistentVolume of a claim.
+func (n *node) addVolume(t *testing.T, namespace, claim, path string) {
 	must(t, os.MkdirAll(path, 0o755))
 	must(t, n.Apply(t.Context(), fmt.Sprintf(`
 apiVersion: v1
 kind: PersistentVolume
-metadata: {name: %s}
+metadata: {name: %[1]s-%[2]s}
 spec:
-  local: {path: %s}
-  storageClassName: %q
+  local: {path: %[3]s}
+  claimRef: {namespace: %[1]s, name: %[2]s}
   capacity: {storage: 100Gi}
   accessModes: [ReadWriteOnce]
-  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}`, name, path, class)))
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}`, namespace, claim, path)))
 }

@@ -42,14 +42,14 @@ func createTopic(t *testing.T, broker *lab.Broker, topic string) *kgo.Client {
 	return c
 }
 
-// resume writes up to 400 records a second.
+// resume writes up to 80 records a second.
 func (r *records) resume(t *testing.T) {
 	running, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for ; running.Err() == nil; time.Sleep(100 * time.Millisecond) {
 			var batch []*kgo.Record
-			for range 10 {
+			for range 2 {
 				for partition := range int32(partitions) {
 					batch = append(batch, &kgo.Record{Topic: r.topic, Partition: partition, Key: []byte("order"), Value: []byte(strconv.Itoa(r.written))})
 				}
@@ -91,5 +91,5 @@ func (r *records) count(t *testing.T) {
 			total++
 		}
 	}
-	t.Logf("the target has all %d records exactly once and in order", partitions*r.written)
+	t.Logf("the target has all %d records of %s exactly once and in order", partitions*r.written, r.topic)
 }

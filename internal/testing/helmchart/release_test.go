@@ -4,57 +4,100 @@ package helmchart
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
-	"time"
+
+	"sigs.k8s.io/yaml"
 )
 
-// release is a user who installs the chart in a namespace with the restricted Pod Security level.
+// release is a user who installs the chart, and what that user has.
 type release struct {
-	*node
-	t         *testing.T
-	namespace string
-	home      string   // has ./chart and values.yaml
-	seen      []string // the UIDs of the Jobs that earlier commands have created
+	*tenant
+	t      *testing.T
+	name   string // the value name, with which the objects' names begin
+	home   string // has ./chart and values.yaml
+	state  string // the directory of the volume that the chart claims
+	values map[string]any
+	// sync is the command that applies values.yaml without Helm's release state. It is empty for a release of Helm.
+	sync string
+	seen []string // the UIDs of the Jobs that earlier commands have created
 }
 
-func (n *node) newRelease(t *testing.T) *release {
-	r := &release{node: n, t: t, namespace: n.Namespace(t), home: t.TempDir()}
-	must(t, os.CopyFS(filepath.Join(r.home, "chart"), os.DirFS(root+"/chart")))
-	r.shell("kubectl label namespace " + r.namespace + " pod-security.kubernetes.io/enforce=restricted")
-	r.shell("kubectl config set-context --current --namespace " + r.namespace)
+// newRelease prepares a directory with a chart, and a values.yaml that has this cluster's addresses.
+// It starts from the chart's values-example.yaml.
+func (n *tenant) newRelease(t *testing.T, name, chart, listener string) *release {
+	r := &release{tenant: n, t: t, name: name, home: t.TempDir(), state: filepath.Join(n.dir, name), values: map[string]any{}}
 	t.Cleanup(func() {
 		if t.Failed() {
 			r.showPods()
 		}
-		r.shell("kubectl delete --wait=false namespace " + r.namespace)
 	})
+	n.addVolume(t, n.namespace, name+"-migration-state", r.state)
+	r.useChart(chart)
+	r.edit("%s", r.shell("cat chart/values-example.yaml"))
+	protocol := map[string]string{loginListener: "SASL_PLAINTEXT", tlsListener: "SASL_SSL"}[listener]
+	r.edit(`
+images: {worker: %s}
+flink: {rest: %q}
+source: {bootstrap: %q, security: &login {security.protocol: %s, sasl.mechanism: %s}}
+target: {bootstrap: %q, security: *login}
+savepoints: {claim: savepoints, mountPath: %s}
+# The node is small, and the default waits are long.
+window: 2s
+jobs: {resources: {requests: {cpu: 10m}}}
+workers:
+  replicas: 2
+  resources: {requests: {cpu: 50m}}
+  properties: {scheduled.rebalance.max.delay.ms: 1000, offset.flush.timeout.ms: 5000}
+`, workerImage, n.servers.flinkURL(), n.servers.Source.Listeners[listener], protocol, mechanism, n.servers.Target.Listeners[listener], savepointDir)
 	return r
+}
+
+// useChart replaces ./chart.
+func (r *release) useChart(dir string) {
+	chart := filepath.Join(r.home, "chart")
+	must(r.t, os.RemoveAll(chart))
+	must(r.t, os.CopyFS(chart, os.DirFS(dir)))
+}
+
+// edit merges YAML into values.yaml. A null removes its key.
+func (r *release) edit(format string, args ...any) {
+	r.t.Helper()
+	var change map[string]any
+	must(r.t, yaml.Unmarshal(fmt.Appendf(nil, format, args...), &change))
+	merge(r.values, change)
+	text, err := yaml.Marshal(r.values)
+	must(r.t, err)
+	r.writeFile("values.yaml", text)
+}
+
+func merge(values, change map[string]any) {
+	for key, value := range change {
+		old, wasMap := values[key].(map[string]any)
+		switch section, isMap := value.(map[string]any); {
+		case value == nil:
+			delete(values, key)
+		case wasMap && isMap:
+			merge(old, section)
+		default:
+			values[key] = value
+		}
+	}
+}
+
+func (r *release) writeFile(name string, content []byte) {
+	must(r.t, os.WriteFile(filepath.Join(r.home, name), content, 0o600))
 }
 
 // shell runs a command line that must succeed.
 func (r *release) shell(line string) string {
 	r.t.Helper()
-	return run(r.t, "env", "-C", r.home, "bash", "-c", line)
-}
-
-// stage runs a part of the test, and prints its time.
-func stage(t *testing.T, name string, do func()) {
-	t.Helper()
-	began := time.Now()
-	do()
-	t.Logf("=== %4.0f s  %s", time.Since(began).Seconds(), name)
-}
-
-// readme returns the first line of the chart's README that begins with the prefix.
-func (r *release) readme(prefix string) string {
-	r.t.Helper()
-	text, err := os.ReadFile(filepath.Join(r.home, "chart", "README.md"))
-	must(r.t, err)
-	return r.find(string(text), `(?m)^(`+regexp.QuoteMeta(prefix)+`.*?)(?: +#.*)?$`)
+	return run(r.t, "env", "-C", r.home, "KUBECONFIG="+r.kubeconfig, "bash", "-o", "pipefail", "-c", line)
 }
 
 // find returns the first group of the first match.
@@ -67,12 +110,23 @@ func (r *release) find(text, pattern string) string {
 	return match[1]
 }
 
+// get decodes what "kubectl get" returns.
+func get[T any](r *release, what string) (value T) {
+	r.t.Helper()
+	must(r.t, json.Unmarshal([]byte(r.shell("kubectl get "+what)), &value))
+	return value
+}
+
 // job is what the test reads of a Job.
 type job struct {
-	Metadata struct{ Name, UID string }
-	Status   struct {
+	Metadata struct {
+		Name, UID string
+		Labels    map[string]string
+	}
+	Status struct {
 		Conditions []struct{ Type, Status string }
 	}
+	log string
 }
 
 // The conditions with which a Job ends.
@@ -91,55 +145,130 @@ func (j job) outcome() string {
 	return ""
 }
 
-// get decodes what "kubectl get" returns.
-func get[T any](r *release, what string) (value T) {
-	r.t.Helper()
-	must(r.t, json.Unmarshal([]byte(r.shell("kubectl get "+what)), &value))
-	return value
+// id is the Job's step, after the name of its migration if that is an entry: "orders/draft".
+func (j job) id() string {
+	labels := j.Metadata.Labels
+	if name := labels["flink-mm2/migration"]; name != "" && name != topLevel {
+		return name + "/" + labels["flink-mm2/step"]
+	}
+	return labels["flink-mm2/step"]
 }
 
-// helm runs a helm command that must create one Job, and returns that Job's name.
-func (r *release) helm(line string) string {
+// topLevel is the name of the migration that the values describe outside "migrations".
+const topLevel = "migration"
+
+// jobs are the Jobs that one command has created, after they have ended.
+type jobs struct {
+	t   *testing.T
+	all []job
+}
+
+// apply runs a command that changes the release, and waits for the Jobs that it creates.
+func (r *release) apply(line string) jobs {
 	r.t.Helper()
 	r.t.Log("$ " + line)
 	r.shell(line)
-	var created []string
-	for _, j := range get[struct{ Items []job }](r, "-o json jobs").Items {
-		if !slices.Contains(r.seen, j.Metadata.UID) {
-			r.seen, created = append(r.seen, j.Metadata.UID), append(created, j.Metadata.Name)
-		}
+	var created []job
+	await(r.t, "the Jobs to end", func() bool {
+		created = slices.DeleteFunc(get[struct{ Items []job }](r, "-o json jobs").Items, func(j job) bool {
+			return !strings.HasPrefix(j.Metadata.Name, r.name+"-") || slices.Contains(r.seen, j.Metadata.UID)
+		})
+		return !slices.ContainsFunc(created, func(j job) bool { return j.outcome() == "" })
+	})
+	for i, j := range created {
+		r.seen = append(r.seen, j.Metadata.UID)
+		created[i].log = r.shell("kubectl logs --tail=-1 -l controller-uid=" + j.Metadata.UID)
+		r.t.Logf("Job %s is %s:\n%s", j.Metadata.Name, j.outcome(), created[i].log)
+		r.hints.collect(r.t, created[i].log)
 	}
-	if len(created) != 1 {
-		r.t.Fatalf("the command created the Jobs %q, want one", created)
-	}
-	return created[0]
+	return jobs{r.t, created}
 }
 
-// step runs a helm command, and reads the log of its Job with the command in the chart's notes. It returns the log
-// after the Job has ended with the wanted outcome.
-func (r *release) step(line, want string) (log string) {
+// commit edits values.yaml, and syncs.
+func (r *release) commit(format string, args ...any) jobs {
 	r.t.Helper()
-	name := r.helm(line)
-	log = r.shell(r.find(r.shell("helm get notes mm2"), `(.*kubectl logs .*job/`+name+`.*)`) + " 2>/dev/null")
-	r.t.Logf("the log of Job %s:\n%s", name, log)
-	var got string
-	await(r.t, "Job "+name, func() bool { got = get[job](r, "-o json job/"+name).outcome(); return got != "" })
-	if got != want {
-		r.t.Fatalf("Job %s is %s, want %s", name, got, want)
+	r.t.Logf("values.yaml gets "+format, args...)
+	r.edit(format, args...)
+	return r.apply(r.sync)
+}
+
+// want requires exactly these Jobs, and that they are complete, unless an id ends in " fails". It returns the first one's log.
+func (js jobs) want(ids ...string) (log string) {
+	js.t.Helper()
+	var got []string
+	for _, j := range js.all {
+		id := j.id()
+		if j.outcome() == failed {
+			id += " fails"
+		}
+		got = append(got, id)
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, slices.Sorted(slices.Values(ids))) {
+		js.t.Errorf("the new Jobs are %q, want %q", got, ids)
+	}
+	if len(ids) == 0 {
+		return ""
+	}
+	return js.log(strings.TrimSuffix(ids[0], " fails"))
+}
+
+func (js jobs) log(id string) string {
+	js.t.Helper()
+	i := slices.IndexFunc(js.all, func(j job) bool { return j.id() == id })
+	if i < 0 {
+		js.t.Fatalf("there is no new Job %s", id)
+	}
+	return js.all[i].log
+}
+
+// says requires that a log has each of the texts, and returns the log.
+func (r *release) says(log string, texts ...string) string {
+	r.t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(log, text) {
+			r.t.Errorf("the log does not say %q:\n%s", text, log)
+		}
 	}
 	return log
 }
 
-// set is a step that sets values and succeeds.
-func (r *release) set(values string) string {
+// objects returns the kind, the name and the UID of the release's objects of some kinds.
+func (r *release) objects(kinds string) []string {
 	r.t.Helper()
-	return r.step(upgrade+values, complete)
+	all := r.shell(`kubectl get ` + kinds + ` -o jsonpath='{range .items[*]}{.kind}/{.metadata.name}/{.metadata.uid} {end}'`)
+	own := slices.DeleteFunc(strings.Fields(all), func(object string) bool { return !strings.Contains(object, "/"+r.name+"-") })
+	if len(own) == 0 {
+		r.t.Fatalf("the release has no %s", kinds)
+	}
+	return own
 }
 
-const upgrade = "helm upgrade mm2 ./chart --reuse-values --set "
+func (r *release) workers() []string {
+	r.t.Helper()
+	return r.objects("pods -l app.kubernetes.io/name=" + r.name + "-connect")
+}
+
+// requireKept requires that none of the earlier objects was deleted or replaced.
+func (r *release) requireKept(before, now []string) {
+	r.t.Helper()
+	for _, object := range before {
+		if !slices.Contains(now, object) {
+			r.t.Errorf("%s is gone; there are %q", object, now)
+		}
+	}
+}
+
+// journal returns the journal in a directory below /state.
+func (r *release) journal(dir string) string {
+	r.t.Helper()
+	return r.shell("grep . " + filepath.Join(r.state, dir, "journal.jsonl"))
+}
 
 func (r *release) showPods() {
-	out, _ := try("bash", "-c", `kubectl get pods,jobs,pvc -o wide; kubectl events --types=Warning
-for pod in $(kubectl get pods -o name --field-selector status.phase!=Succeeded); do echo "--- $pod"; kubectl logs --tail=200 "$pod" | grep -v kube-probe | tail -n 30; done`)
+	out, _ := try("env", "KUBECONFIG="+r.kubeconfig, "bash", "-c", `kubectl get pods,jobs,pvc -o wide; kubectl events --types=Warning
+for pod in $(kubectl get pods -o name --field-selector status.phase!=Succeeded | grep /`+r.name+`-); do
+  echo "--- $pod"; kubectl logs --tail=200 "$pod" | grep -v kube-probe | tail -n 30
+done`)
 	r.t.Log(out)
 }

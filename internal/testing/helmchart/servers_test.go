@@ -68,7 +68,7 @@ func (s *servers) flinkURL() string { return strings.Replace(s.flink.URL, "127.0
 func (s *servers) startJob(t *testing.T, topic, savepoint string) {
 	login := flinklab.SCRAM(mechanism, "mm2", password)
 	s.flink.Submit(t, flinklab.Copy{
-		From: topic, Restore: savepoint, Guarantee: offsetmap.SinkExactlyOnce,
+		From: topic, Restore: savepoint, Guarantee: offsetmap.SinkExactlyOnce, Parallelism: 1,
 		Source: s.Source.Listeners[loginListener], Target: s.Target.Listeners[loginListener], Consumer: login, Producer: login,
 	})
 }
