@@ -121,6 +121,13 @@ func createCgroup(t *testing.T, name string) (remove func()) {
 	}
 	for _, hierarchy := range hierarchies {
 		must(t, os.MkdirAll(filepath.Join(hierarchy, name), 0o755))
+		// On a busy machine, all pods together would get the processor time of one thread. They get that of eight.
+		for file, weight := range map[string]string{"cpu.weight": "800", "cpu.shares": "8192"} {
+			path := filepath.Join(hierarchy, name, file)
+			if _, err := os.Stat(path); err == nil {
+				must(t, os.WriteFile(path, []byte(weight), 0o600))
+			}
+		}
 	}
 	return func() {
 		for _, hierarchy := range hierarchies {

@@ -47,11 +47,11 @@ func (r *records) resume(t *testing.T) {
 	running, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for ; running.Err() == nil; time.Sleep(100 * time.Millisecond) {
+		for ; running.Err() == nil; time.Sleep(250 * time.Millisecond) {
 			var batch []*kgo.Record
-			for range 2 {
+			for range 5 {
 				for partition := range int32(partitions) {
-					batch = append(batch, &kgo.Record{Topic: r.topic, Partition: partition, Key: []byte("order"), Value: []byte(strconv.Itoa(r.written))})
+					batch = append(batch, &kgo.Record{Topic: r.topic, Partition: partition, Key: []byte(r.topic), Value: []byte(strconv.Itoa(r.written))})
 				}
 				r.written++
 			}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 )
 
@@ -170,7 +171,7 @@ func (r *release) apply(line string) jobs {
 	r.shell(line)
 	var created []job
 	await(r.t, "the Jobs to end", func() bool {
-		created = slices.DeleteFunc(get[struct{ Items []job }](r, "-o json jobs").Items, func(j job) bool {
+		created = slices.DeleteFunc(r.listJobs(), func(j job) bool {
 			return !strings.HasPrefix(j.Metadata.Name, r.name+"-") || slices.Contains(r.seen, j.Metadata.UID)
 		})
 		return !slices.ContainsFunc(created, func(j job) bool { return j.outcome() == "" })
@@ -182,6 +183,17 @@ func (r *release) apply(line string) jobs {
 		r.hints.collect(r.t, created[i].log)
 	}
 	return jobs{r.t, created}
+}
+
+// listJobs returns the namespace's Jobs. It is called too often to start kubectl.
+func (r *release) listJobs() []job {
+	found, err := r.Resource("batch/v1", "Job", r.namespace).List(r.t.Context(), metav1.ListOptions{})
+	must(r.t, err)
+	text, err := found.MarshalJSON()
+	must(r.t, err)
+	var list struct{ Items []job }
+	must(r.t, json.Unmarshal(text, &list))
+	return list.Items
 }
 
 // commit edits values.yaml, and syncs.
@@ -268,7 +280,7 @@ func (r *release) journal(dir string) string {
 func (r *release) showPods() {
 	out, _ := try("env", "KUBECONFIG="+r.kubeconfig, "bash", "-c", `kubectl get pods,jobs,pvc -o wide; kubectl events --types=Warning
 for pod in $(kubectl get pods -o name --field-selector status.phase!=Succeeded | grep /`+r.name+`-); do
-  echo "--- $pod"; kubectl logs --tail=200 "$pod" | grep -v kube-probe | tail -n 30
+  echo "--- $pod"; kubectl logs --tail=1000 "$pod" | grep -v RestServer: | tail -n 15
 done`)
 	r.t.Log(out)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -68,7 +69,7 @@ func (s *servers) flinkURL() string { return strings.Replace(s.flink.URL, "127.0
 func (s *servers) startJob(t *testing.T, topic, savepoint string) {
 	login := flinklab.SCRAM(mechanism, "mm2", password)
 	s.flink.Submit(t, flinklab.Copy{
-		From: topic, Restore: savepoint, Guarantee: offsetmap.SinkExactlyOnce, Parallelism: 1,
+		From: topic, Restore: savepoint, Guarantee: offsetmap.SinkExactlyOnce, Parallelism: 1, CheckpointInterval: 3 * time.Second,
 		Source: s.Source.Listeners[loginListener], Target: s.Target.Listeners[loginListener], Consumer: login, Producer: login,
 	})
 }
