@@ -44,8 +44,10 @@ workers: {antiAffinity: preferred}
 	})
 	stage(t, "an upgrade with -f and the new image, and the approval", func() {
 		r.edit("{images: {runbook: %s}, valuesFiles: [chart/values-production.yaml, values.yaml]}", runbookImage)
-		r.apply("helm upgrade" + files).want("draft")
-		r.says(r.follow(plan, "approve").want("approve"), cutoverProven)
+		// The file lacks the step that --set gave, so the dry run finds a stopped job. The cutover offers the same plan again.
+		refusal := r.says(r.apply("helm upgrade"+files).want("draft fails"), "the job has already stopped")
+		halt := r.says(r.follow(refusal, "cutover").want("cutover fails"), r.find(plan, `(approve=sha256:\w+)`))
+		r.says(r.follow(halt, "approve").want("approve"), cutoverProven)
 		invoices.count(t)
 		requireKept()
 	})
