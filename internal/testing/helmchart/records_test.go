@@ -21,7 +21,7 @@ const partitions = 4
 type records struct {
 	source        *kgo.Client
 	target, topic string
-	written       int // Each partition has the values from 0 to written-1.
+	written       int // Each partition has the records from 0 to written-1.
 	// pause waits until the load has stopped.
 	pause func()
 }
@@ -42,6 +42,9 @@ func createTopic(t *testing.T, broker *lab.Broker, topic string) *kgo.Client {
 	return c
 }
 
+// value names the topic, because the dry run finds a job's target topic by the values of its records.
+func (r *records) value(n int) string { return r.topic + "-" + strconv.Itoa(n) }
+
 // resume writes up to 80 records a second.
 func (r *records) resume(t *testing.T) {
 	running, cancel := context.WithCancel(t.Context())
@@ -51,7 +54,7 @@ func (r *records) resume(t *testing.T) {
 			var batch []*kgo.Record
 			for range 5 {
 				for partition := range int32(partitions) {
-					batch = append(batch, &kgo.Record{Topic: r.topic, Partition: partition, Key: []byte(r.topic), Value: []byte(strconv.Itoa(r.written))})
+					batch = append(batch, &kgo.Record{Topic: r.topic, Partition: partition, Key: []byte("order"), Value: []byte(r.value(r.written))})
 				}
 				r.written++
 			}
@@ -84,7 +87,7 @@ func (r *records) count(t *testing.T) {
 			t.Fatalf("the target's partitions have %v records, want %d in each: %v", next, r.written, err)
 		}
 		for record := range fetches.RecordsAll() {
-			if want := strconv.Itoa(next[record.Partition]); string(record.Value) != want {
+			if want := r.value(next[record.Partition]); string(record.Value) != want {
 				t.Fatalf("offset %d of partition %d on the target is record %s, want record %s", record.Offset, record.Partition, record.Value, want)
 			}
 			next[record.Partition]++
