@@ -30,14 +30,15 @@ func runService(t *testing.T, n *tenant) {
 	stage(t, "a sync that recreates an approval's Job", s.recreateApproval)
 	stage(t, "a third job", s.addThirdJob)
 	stage(t, "a changed setting", s.changeSetting)
-	stage(t, "a rollback", s.rollBackByEveryMethod)
+	stage(t, "a rollback", s.returnOrdersToFlink)
 	stage(t, "a second cutover", s.cutOverAgain)
 	s.requireKept(workers, s.workers())
 	stage(t, "a restart of the workers, and the sign-off", s.restartAndSignOff)
-	stage(t, "a second rollback", func() { s.returnToFlink(s.rollBack()) })
+	stage(t, "a second rollback", s.returnOrdersToFlink)
 	s.watcher.awaitProof("payments", "refunds")
 	s.payments.count(t)
 	s.refunds.count(t)
+	stage(t, "the other methods of a rollback", s.tryOtherMethods)
 }
 
 func (s *service) installWorkers() {
@@ -101,9 +102,9 @@ func (s *service) addThirdJob() {
 
 func (s *service) changeSetting() {
 	difference := s.commit("migrations: {payments: {connector: {config: {tasks.max: 3}}}}").want("payments/approve")
-	s.says(difference, `"2" -> "3"`)
-	if got := s.requireConnector("payments", "RUNNING").Info.Config["tasks.max"]; got != "2" {
-		s.t.Errorf("before the approval, tasks.max is %s, want 2", got)
+	s.says(difference, `"1" -> "3"`)
+	if got := s.requireConnector("payments", "RUNNING").Info.Config["tasks.max"]; got != "1" {
+		s.t.Errorf("before the approval, tasks.max is %s, want 1", got)
 	}
 	s.says(s.follow(difference, "approve").want("payments/approve"), "updated, and the tasks copy")
 	if c := s.requireConnector("payments", "RUNNING"); c.Info.Config["tasks.max"] != "3" || len(c.Status.Tasks) != 3 {
@@ -113,27 +114,32 @@ func (s *service) changeSetting() {
 	s.watcher.awaitProof("payments")
 }
 
-func (s *service) rollBack() (log string) {
-	log = s.commit("migrations: {orders: {step: rollback}}").want("orders/rollback")
-	s.requireConnector("orders", "STOPPED")
-	s.requireConnector("payments", "RUNNING")
+func (s *service) rollBack(name string) (log string) {
+	log = s.commit("migrations: {%s: {step: rollback}}", name).want(name + "/rollback")
+	s.requireConnector(name, "STOPPED")
 	return log
 }
 
-// rollBackByEveryMethod can try all methods, because none has an effect until Flink is started.
-func (s *service) rollBackByEveryMethod() {
-	log := s.rollBack()
-	s.says(s.follow(log, "watch --within").log("orders/watch"), watchProven)
-	s.says(s.follow(log, "rollback --form").want("orders/rollback"), "class FlinkMM2Boundary")
-	s.says(s.follow(log, "rollback --commit-group", "GROUP", "copy-orders").want("orders/rollback"), "committed and read back")
-	s.returnToFlink(log)
-}
-
-func (s *service) returnToFlink(log string) {
+func (s *service) returnOrdersToFlink() {
+	log := s.rollBack("orders")
+	s.requireConnector("payments", "RUNNING")
 	_, savepoint := s.rewriteTarget(log)
 	s.shell("chmod a+w " + filepath.Dir(savepoint)) // as the comment on savepoints.writable asks
 	s.says(s.follow(log, "rollback --rewrite-savepoint").want("orders/rollback"), "written and read back")
 	s.resumeFlink(s.orders, savepoint)
+}
+
+// tryOtherMethods follows the remaining hints of a rollback. It comes last, because the test's Flink jobs resume only from a savepoint.
+func (s *service) tryOtherMethods() {
+	s.says(s.follow(s.rollBack("payments"), "rollback --form").want("payments/rollback"), "class FlinkMM2Boundary")
+
+	// The comparison finds every record up to the rollback offsets. Its Job fails, because the source has later ones.
+	comparison := s.follow(s.rollBack("refunds"), "watch --within").log("refunds/watch")
+	s.says(comparison, "missing 0, altered 0, out of order 0, duplicates 0", "are not on the target yet")
+	status := s.says(s.follow(comparison, "status").log("refunds/status"), "rolled-back")
+	s.requireConnector("refunds", "STOPPED")
+	again := s.follow(status, "rollback").want("refunds/rollback")
+	s.says(s.follow(again, "rollback --commit-group", "GROUP", "resume-refunds").want("refunds/rollback"), "committed and read back")
 }
 
 func (s *service) cutOverAgain() {
