@@ -4,7 +4,6 @@ package helmchart
 
 import (
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -156,15 +155,8 @@ func (s *service) restartAndSignOff() {
 	mark := s.commit("migrations: {payments: {step: watch --mark-restart}}").want("payments/watch")
 	s.restartWorkers("deployment")
 	proof := s.says(s.follow(mark, "watch --after-restart").want("payments/watch"), watchProven, "restarted")
-	signOff := s.follow(proof, "accept")
-	if slices.ContainsFunc(signOff.all, func(j job) bool { return j.outcome() == failed }) {
-		open := signOff.log("payments/accept")
-		for criterion := range strings.SplitSeq(s.find(open, `attest these criteria under acceptance in .*: (.*)`), ", ") {
-			s.edit("migrations: {payments: {acceptance: {%s: {value: checked, by: li, reason: the test has checked it}}}}", criterion)
-		}
-		signOff = s.follow(open, "accept")
-	}
-	s.follow(signOff.log("payments/accept"), "report").want("payments/report")
+	signOff := s.follow(proof, "accept").want("payments/accept")
+	s.follow(signOff, "report").want("payments/report")
 	s.shell("test -s " + filepath.Join(s.state, "migrations/payments/state/report.html"))
 	s.says(s.commit("step: status").want("status"), "orders", "payments", "refunds")
 	s.edit("step: null")
