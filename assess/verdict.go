@@ -231,7 +231,7 @@ func (r *Result) judgeComparison(s *topicStudy, fitting []string, plainSQL bool)
 		notCompared = "Topic %s was not compared: %v."
 	)
 	topic := s.Source
-	nameTarget := fmt.Sprintf("Name the job's target topic: --rename %s=TARGET, or rename in the migration file.", topic)
+	nameTarget := fmt.Sprintf("Name the job's target topic: --rename %s=TARGET, or rename in the migration file or the chart's values.", topic)
 	missing := fmt.Sprintf("%d of %s of topic %s", s.missing, english.Count(s.missing+s.found, "record"), topic)
 	has := english.Agree(s.missing, "has", "have")
 	gaps := s.gaps

@@ -91,7 +91,7 @@ const defaultWatchTimeout = 10 * time.Minute
 // logs such a topic while it is empty. Once it has a record, the copy is not proven, and [Proof.Causes]
 // names the topic, until the connector's topics.exclude matches it.
 //
-// A plan that was rolled back is judged only while the target is as the rollback left it. Once Flink
+// A plan that was rolled back is compared up to the rollback offsets, and only while the target is as the rollback left it. Once Flink
 // or another plan writes there, every partition is pending, and the copy is not proven.
 //
 // The error wraps:
@@ -108,7 +108,7 @@ const defaultWatchTimeout = 10 * time.Minute
 // records the outcome and the SHA-256 of the proof file.
 func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOptions) (*Proof, error) {
 	return observedStep(ctx, m, "watch", plan, func(ctx context.Context) (*Proof, error) {
-		w := &watcher{m: m, plan: plan, o: o}
+		w := &watcher{m: m, plan: plan, o: o, endsAtRollback: true}
 		p, err := w.watch(ctx)
 		m.notifyProof(ctx, p)
 		if p != nil {
@@ -127,6 +127,8 @@ type watcher struct {
 	o    WatchOptions
 	// bytesPerSecond is the read limit of Follow.
 	bytesPerSecond int64
+	// endsAtRollback is not set for Follow, whose rounds must not replace the proof from before the rollback.
+	endsAtRollback bool
 
 	startEnds     history.Ends                 // the target's end offsets before the start
 	failed        []journal.Entry              // the failed and unprovable proofs that this one may supersede
@@ -526,11 +528,15 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 		return nil, err
 	}
 	shared, compacted := sharedTargets(w.plan), waivedScopes(w.plan, checkid.TargetCleanupPolicy)
+	returned := w.rollbackOffsets(ctx)
 	var moved []offsetmap.Finding
 	out := make([]proof.Partition, 0, len(partitions))
 	for _, p := range partitions {
 		rg := ranges[p.TopicPartition]
 		end := readableEnd(w.plan, rg)
+		if back := returned[p.TopicPartition]; !back.IsNone() && back.Compare(end) < 0 { // the later records are Flink's to copy
+			end = back
+		}
 		targetEnd := w.startEnds[p.TopicPartition]
 		switch id := source.Topics[p.Topic].ID; {
 		case p.Added:
@@ -556,6 +562,23 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 		return nil, &RefusedError{Act: "watch", Findings: moved, kind: ErrNotProven}
 	}
 	return out, nil
+}
+
+// rollbackOffsets returns where Flink resumes, if the plan was rolled back. It leaves out a partition
+// whose stored offset has moved beyond that, because the records in between may be lost.
+func (w *watcher) rollbackOffsets(ctx context.Context) history.Ends {
+	recorded := w.past.Plan(w.plan.Digest)
+	if !recorded.Aborted || !w.endsAtRollback {
+		return nil
+	}
+	offsets := history.Ends{}
+	stored, _ := w.m.awaitPlannedOffsets(ctx, w.plan) // without them, the comparison goes to the end of the source
+	for tp, last := range stored {
+		if back := recorded.Progress[tp].Offset.Next(); last.Next().Compare(back) <= 0 {
+			offsets[tp] = back
+		}
+	}
+	return offsets
 }
 
 // verdict returns the error of the proof's outcome, with the connector's status and the known stalls added.

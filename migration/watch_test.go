@@ -114,3 +114,15 @@ func TestARunningConnectorThatCopiesNothingIsReported(t *testing.T) {
 		})
 	}
 }
+
+func TestWatch_EndsAtTheRollbackOffsets(t *testing.T) {
+	t.Parallel()
+	w := started(t)
+	first := w.plan.Body.Rows[0].TopicPartition
+	w.proves(migration.WatchOptions{Within: time.Minute})
+	if _, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	w.source.writeRange(t, first, 1000, 1005)
+	w.proves(migration.WatchOptions{Within: time.Minute})
+}
