@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -223,6 +224,22 @@ type copier struct {
 	Rename map[string]string `json:"rename,omitempty"`
 }
 
+// rename gives topics other target names. A migration file must list each topic that it renames.
+func (c *copier) rename(targets map[string]string) {
+	renamed := map[string]string{}
+	maps.Copy(renamed, c.Rename)
+	for _, topic := range collect.SortedKeys(targets) {
+		if targets[topic] == cmp.Or(c.Rename[topic], topic) {
+			continue
+		}
+		renamed[topic] = targets[topic]
+		c.Rename = renamed
+		if len(c.Topics) > 0 && !slices.Contains(c.Topics, topic) {
+			c.Topics = append(c.Topics, topic)
+		}
+	}
+}
+
 // setup returns the declaration as the input of [Init].
 func (d *Declaration) setup() Setup {
 	f, g := d.file, d.file.Generate
@@ -294,11 +311,15 @@ func (d *Declaration) connector(known discovered, planned bool, o CompleteOption
 	}
 	if o.Update {
 		pinned.Config = c.Config
+		pinned.rename(d.file.Rename)
+	}
+	if planned {
+		c.rename(pinned.Rename) // an update may have added a renamed topic
 	}
 	switch {
 	case c.Name != pinned.Name || !slices.Equal(c.Topics, pinned.Topics):
 		d.o.Warnf("changes to connector.name and topics are ignored until a rollback, because the plan was made for connector %s as it is. "+
-			"To add a topic, set the key topics in connector.config", pinned.Name)
+			"To add a topic, set the key topics in connector.config, and rename if needed", pinned.Name)
 	case !maps.Equal(c.Config, pinned.Config):
 		d.o.Warnf("changes to the config of connector %s take effect only when an update is approved", pinned.Name)
 	}

@@ -81,7 +81,8 @@ func checkDirectory(to string) error {
 		return os.Remove(to)
 	case !errors.Is(err, fs.ErrExist):
 		return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)),
-			"give a directory [[that can be written||that this program can write||in an object store or below /state, or add savepoints.writable=true]]"))
+			"give a directory [[that can be written||that this program can write||in an object store or below /state. "+
+				"For the savepoints' volume, set savepoints.writable to true at the top level, and let the Jobs' user write to the parent directory]]"))
 	}
 	// An earlier call may have written this directory. That is checked later.
 	if _, err := os.Stat(filepath.Join(to, "_metadata")); err != nil {

@@ -111,17 +111,21 @@ const retryRemedy = `The transactions could not be read, so do not change them o
 	`If a broker or a coordinator is unavailable, wait for it or restore it. ` +
 	"If access is denied, grant the ACLs that `{run:acls}` lists. Then run the step again."
 
+// together says how the migrations of one job are cut over.
+const together = "[[ with workspace.Set||: run cutover --dry-run with -f DIRECTORY, the directory that holds them" +
+	"||: give each its own entry under migrations, with the same flink and its own rename]]. "
+
 // sinkRemedies holds the parts of the remedy of flink/not-replaced by scope. sourceRemedy is the part for all other scopes.
 var sinkRemedies = map[string]string{
 	"sinks": "Check in the job's code or SQL where each sink writes. " +
 		"If a source is written to two topics or two clusters, make a migration for each copy in one directory, " +
-		"and cut them over together[[ with workspace.Set||: run cutover --dry-run with -f DIRECTORY, the directory that holds them]]. " +
+		"and cut them over together" + together +
 		"If something else takes over the other sinks, if nobody needs them, or if the sinks only divide the topics among themselves, waive the finding.",
 	jobgraph.Unproven: "Check in the job's code or SQL where the sink writes, and waive the finding only if it writes to the target.",
 }
 
 const sourceRemedy = "Migrate all sources, and list each topic both in the migration's topics and in the connector's. " +
-	"If another migration in the same directory copies it, cut them over together[[ with workspace.Set||: run cutover --dry-run with -f DIRECTORY, the directory that holds them]]. " +
+	"If another migration in the same directory copies it, cut them over together" + together +
 	"If the job has gained the topic since init, run init again in a new directory, with the job's topic pattern if it has one. " +
 	"If something else takes over that part of the job, or if nobody needs it, waive the finding by its scope."
 

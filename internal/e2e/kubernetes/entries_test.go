@@ -119,6 +119,23 @@ func TestEntries_ChangeASettingThroughUpdate(t *testing.T) {
 	r.CheckCopy("orders", r.Target, "orders")
 }
 
+func TestEntries_AddARenamedTopicThroughUpdate(t *testing.T) {
+	r := newRelease(t)
+	r.add("orders")
+	r.cutOver("orders")
+	r.AddTopic("late")
+	r.CreateTopic(r.Target, "dr.late")
+
+	r.set("orders", "rename: {orders: dr.orders}")
+	r.run("orders approve", 3, "other target names")
+	r.set("orders", `{rename: {orders: orders, late: dr.late}, connector: {config: {topics: "orders,late"}}}`)
+	r.follow(r.run("orders approve", 0, "new topic late", "dr.late"))
+	r.run("orders approve", 0, "orders: updated")
+	r.set("orders", "step: watch")
+	r.run("orders watch", 0, "!warning")
+	r.CheckCopy("late", r.Target, "dr.late")
+}
+
 func TestEntries_RollBackTwiceAndUseEachRequestOnce(t *testing.T) {
 	r := newRelease(t)
 	flink := r.add("orders")
