@@ -101,8 +101,12 @@ func (c *Connector) flow(source, target *flow.Cluster) (*flow.Flow, error) {
 	return f, nil
 }
 
+func (c *Connector) writesElsewhere(target *flow.Cluster) bool {
+	return !c.ownProducer && c.workerCluster != target.ID
+}
+
 func (c *Connector) warnings(target *flow.Cluster) (all []string) {
-	if !c.ownProducer && c.workerCluster != target.ID {
+	if c.writesElsewhere(target) {
 		all = append(all, fmt.Sprintf("the connector writes to its workers' cluster %s, but the target is cluster %s: check the target's brokers", c.workerCluster, target.ID))
 	}
 	if transforms := c.connector.Transforms(); transforms != "" {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -61,6 +62,11 @@ type Options struct {
 	BytesPerSecond int64
 	// Progress, if not nil, is called about once a second, from one goroutine at a time.
 	Progress func(Progress)
+
+	// flow is the connector of [Options.Select], or nil. The clients of its clusters are closed.
+	flow *flow.Flow
+	// writesElsewhere is true if the connector is known to write to another cluster than the target.
+	writesElsewhere bool
 }
 
 // Progress says how far a comparison is.

@@ -74,6 +74,8 @@ type Report struct {
 	// Causes explains an outcome that is not proven, as far as a sample of 16 topics shows. Single
 	// faults and lag have no cause. See also [Report.Accepting].
 	Causes []Cause `json:"causes,omitempty"`
+	// Findings lists what matters about whole topics, such as a topic that is not copied.
+	Findings []Finding `json:"findings,omitempty"`
 }
 
 // Counts classifies records. Records = Copied + Missing + Altered + Pending + Unprovable.
@@ -197,6 +199,9 @@ func (r *Report) conclude() {
 		r.Counts = r.plus(p.Counts)
 		has[p.Outcome] = true
 	}
+	for _, f := range r.Findings {
+		has[NotProven] = has[NotProven] || f.Blocks
+	}
 	for _, r.Outcome = range []Outcome{Failed, NotProven, Proven, Empty} { // the first that a partition has
 		if has[r.Outcome] {
 			break
@@ -221,12 +226,15 @@ func (r *Report) interrupted(err error) *Report {
 
 // Err returns nil if the report is proven, or if it is one of several shards and is empty.
 // Otherwise it returns an error that wraps [ErrFailed] or [ErrNotProven], and names the first
-// partition with that outcome.
+// partition with that outcome, or else the first finding that blocks.
 func (r *Report) Err() error {
 	if isEmptyShard := r.Outcome == Empty && r.Shards > 1; isEmptyShard || r.Outcome == Proven {
 		return nil
 	}
 	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })
+	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Blocks }); first < 0 && i >= 0 {
+		return fmt.Errorf("%w: %s: %s", ErrNotProven, r.Findings[i].Topic, r.Findings[i].Text)
+	}
 	if first < 0 || r.Outcome == Empty {
 		return fmt.Errorf("%w: the source has no record to compare", ErrNotProven)
 	}

@@ -61,9 +61,9 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 
 	list, uncommitted := source.Topics, o.ReadUncommitted
 	targetOf := func(topic string) (string, error) { return s.Prefix + topic, nil }
+	var f *flow.Flow
 	if s.Connector != nil {
-		f, err := s.Connector.flow(source, target)
-		if err != nil {
+		if f, err = s.Connector.flow(source, target); err != nil {
 			return nil, err
 		}
 		list = func(ctx context.Context) ([]string, error) { return copiedTopics(ctx, f) }
@@ -92,6 +92,8 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 	}
 	o.Topics = topics
 	o.ReadUncommitted = uncommitted
+	o.flow = f
+	o.writesElsewhere = f != nil && s.Connector.writesElsewhere(target)
 	return warnings, nil
 }
 

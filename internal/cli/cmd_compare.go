@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -311,7 +312,24 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 			tables.Line(w, "note: --since is not suggested, because "+c.NoSince)
 		}
 	}
+	printFindings(w, r.Findings)
 	tables.Line(w, verdictLine(r))
+}
+
+// printFindings prints one line for all findings with the same text.
+func printFindings(w io.Writer, findings []compare.Finding) {
+	topics := map[string][]string{}
+	for _, f := range findings {
+		text := "warning: " + f.Text
+		if f.Blocks {
+			text = "problem: " + f.Text
+		}
+		topics[text] = append(topics[text], f.Topic)
+	}
+	for _, text := range slices.Sorted(maps.Keys(topics)) {
+		names := topics[text]
+		tables.Line(w, fmt.Sprintf("%s (%s: %s)", text, english.Count(len(names), "topic"), english.Few(names)))
+	}
 }
 
 // screenOfRows prints a table of at most one screen, or nothing if it has no rows.
