@@ -56,6 +56,14 @@ type Topic struct {
 	Compacted bool
 	// KeepsTombstones is the delete.retention.ms of a compacted topic. Zero is Kafka's default.
 	KeepsTombstones time.Duration
+	// Deletes says that cleanup.policy has delete in it.
+	Deletes bool
+	// Retention is retention.ms, and RetentionBytes is retention.bytes. Each is zero if it deletes
+	// nothing, or is not reported.
+	Retention      time.Duration
+	RetentionBytes int64
+	// MaxMessageBytes is max.message.bytes, or zero if it is not reported.
+	MaxMessageBytes int64
 	// Timestamps is Stamped when message.timestamp.type is LogAppendTime. It
 	// matters on the target.
 	Timestamps Timestamps

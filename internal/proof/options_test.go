@@ -107,9 +107,18 @@ func TestTopicsAreDescribed(t *testing.T) {
 		want Topic
 		say  string
 	}{
-		{name: "delete", got: kadm.ResourceConfigs{{Name: "t", Configs: config("cleanup.policy", "delete", "message.timestamp.type", "CreateTime")}}},
+		{name: "delete", got: kadm.ResourceConfigs{{Name: "t", Configs: config("cleanup.policy", "delete", "message.timestamp.type", "CreateTime")}}, want: Topic{Deletes: true}},
+		{
+			name: "limits", want: Topic{Deletes: true, Retention: time.Second, MaxMessageBytes: 9},
+			got: kadm.ResourceConfigs{{Name: "t", Configs: config(
+				"cleanup.policy", "delete", "message.timestamp.type", "CreateTime", "retention.ms", "1000", "retention.bytes", "-1", "max.message.bytes", "9")}},
+		},
+		{
+			name: "a retention that deletes nothing", want: Topic{Compacted: true},
+			got: kadm.ResourceConfigs{{Name: "t", Configs: config("cleanup.policy", "compact", "message.timestamp.type", "CreateTime", "retention.ms", "1000")}},
+		},
 		{name: "compact", got: kadm.ResourceConfigs{{Name: "t", Configs: config("cleanup.policy", "compact", "message.timestamp.type", "CreateTime")}}, want: Topic{Compacted: true}},
-		{name: "both", got: kadm.ResourceConfigs{{Name: "t", Configs: config("cleanup.policy", "delete, compact", "message.timestamp.type", "LogAppendTime")}}, want: Topic{Compacted: true, Timestamps: Stamped}},
+		{name: "both", got: kadm.ResourceConfigs{{Name: "t", Configs: config("cleanup.policy", "delete, compact", "message.timestamp.type", "LogAppendTime")}}, want: Topic{Compacted: true, Deletes: true, Timestamps: Stamped}},
 		{name: "no right", got: kadm.ResourceConfigs{{Name: "t", Err: kerr.TopicAuthorizationFailed}}, say: "source topic t: describe configs: TOPIC_AUTHORIZATION_FAILED"},
 		{name: "no answer", err: errors.New("cut off"), say: "cut off"},
 		{name: "no policy", got: kadm.ResourceConfigs{{Name: "t", Configs: config("message.timestamp.type", "CreateTime")}}, say: "did not report cleanup.policy"},

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -70,9 +69,25 @@ func topicOf(name string, described kadm.ResourceConfigs) (Topic, error) {
 	if !told {
 		return Topic{}, errors.New("the brokers did not report message.timestamp.type")
 	}
-	t := Topic{Compacted: slices.Contains(strings.Split(strings.ReplaceAll(policy, " ", ""), ","), "compact")}
-	if ms, err := strconv.ParseInt(values["delete.retention.ms"], 10, 64); err == nil && t.Compacted {
-		t.KeepsTombstones = max(time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond)))*time.Millisecond, time.Nanosecond)
+	// A limit of 0 becomes the smallest one that is not zero, and -1 becomes zero.
+	limit := func(key string, unit int64) int64 {
+		n, err := strconv.ParseInt(values[key], 10, 64)
+		if err != nil || n < 0 {
+			return 0
+		}
+		return max(min(n, math.MaxInt64/unit)*unit, 1)
+	}
+	const ms = int64(time.Millisecond)
+	t := Topic{
+		Compacted: strings.Contains(policy, "compact"), Deletes: strings.Contains(policy, "delete"),
+		MaxMessageBytes: limit("max.message.bytes", 1),
+	}
+	if t.Compacted {
+		t.KeepsTombstones = time.Duration(limit("delete.retention.ms", ms))
+	}
+	if t.Deletes {
+		t.Retention = time.Duration(limit("retention.ms", ms))
+		t.RetentionBytes = limit("retention.bytes", 1)
 	}
 	switch stamp {
 	case "CreateTime":
