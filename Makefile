@@ -13,6 +13,8 @@ SCENARIOS ?= all
 IMAGE ?= flinkmm2/runbook:dev
 FAULTS ?= .
 STATE ?= /flink
+TOPICS ?= 300
+RUNS ?= 20
 OUT ?=
 
 # No target is a file, and some have the name of a directory.
@@ -67,6 +69,9 @@ other-replicators: ## test the readers for other replicators against Kafka's own
 
 hard-copies: ## compare on Kafka 2.4.1, on the tiered storage of 3.7.2, and while a leader is killed
 	@go test -tags slow,e2e,hardcopies ./internal/testing/cutover -count=1 -v -timeout 30m -run '^TestHardCopies$$' $(TESTFLAGS)
+
+old-mirror: ## compare on a real mirror of TOPICS (300) with retention and compaction: RUNS (20) healthy runs, then damage and groups
+	@go test -C internal/testing/oldmirror -tags e2e,oldmirror -count=1 -v -timeout 60m -oldmirror.topics $(TOPICS) -oldmirror.runs $(RUNS) $(TESTFLAGS)
 
 conformance: ## run the same cases on connecttest and on real workers of CONNECT_VERSIONS; writes connectrest/connecttest/conformance.md
 	@nice go test -tags slow,e2e ./connectrest/connecttest -count=1 -timeout 60m -run '^TestConformance$$' -conformance.versions $(CONNECT_VERSIONS) \

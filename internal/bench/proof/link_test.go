@@ -23,6 +23,8 @@ const roundTrip = 40 * time.Millisecond
 // loss and no bandwidth limit.
 type link struct {
 	requests, fetches atomic.Int64 // that clients have sent
+	received          atomic.Int64 // the bytes that brokers have sent
+	instant           atomic.Bool  // the link only counts, and delays nothing
 
 	t       testing.TB // its end closes the connections
 	wg      sync.WaitGroup
@@ -80,7 +82,7 @@ func (l *link) serve(client net.Conn, address string) {
 	defer context.AfterFunc(l.t.Context(), func() { _ = client.Close() })()
 	var wg sync.WaitGroup
 	wg.Go(func() { l.carry(broker, io.TeeReader(client, &requestCounter{link: l}), established) })
-	l.carry(client, broker, established)
+	l.carry(client, io.TeeReader(broker, byteCounter{&l.received}), established)
 	wg.Wait()
 }
 
@@ -99,13 +101,22 @@ func (l *link) carry(to io.WriteCloser, from io.Reader, established time.Time) {
 		}
 	}()
 	for c := range inFlight {
-		time.Sleep(time.Until(c.due))
+		if !l.instant.Load() {
+			time.Sleep(time.Until(c.due))
+		}
 		if _, err := to.Write(c.buffer[:c.size]); err != nil {
 			_ = to.Close() // the other direction then ends, and closes from
 		}
 		l.buffers.Put(c.buffer)
 	}
 	_ = to.Close()
+}
+
+type byteCounter struct{ total *atomic.Int64 }
+
+func (c byteCounter) Write(p []byte) (int, error) {
+	c.total.Add(int64(len(p)))
+	return len(p), nil
 }
 
 // requestCounter counts the Kafka requests in the bytes of one connection.
@@ -173,5 +184,8 @@ func TestLinkDelaysAndCountsRequests(t *testing.T) {
 	}
 	if requests, fetches := l.requests.Load(), l.fetches.Load(); requests != 3 || fetches != 1 {
 		t.Errorf("counted %d requests and %d fetches, want 3 and 1", requests, fetches)
+	}
+	if received, want := l.received.Load(), int64(3*(6+1<<20)); received != want {
+		t.Errorf("counted %d received bytes, want %d", received, want)
 	}
 }

@@ -7,12 +7,17 @@
 //
 // reads RECORDS records from each cluster, all clusters at once, and prints how many it read.
 //
+//	proof floor-all PATTERN ADDRESS...
+//
+// does the same for all topics that match, up to their current end offsets, and prints how many offsets it read.
+//
 //	proof measure FILE PROGRAM ARGUMENT...
 //
 // runs a program and writes its times and its peak memory to FILE.
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,7 +53,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		wg.Go(func() {
 			address, records, _ := strings.Cut(cluster, "=")
 			var want int64
-			if want, errs[i] = strconv.ParseInt(records, 10, 64); errs[i] == nil {
+			if want, errs[i] = strconv.ParseInt(cmp.Or(records, "0"), 10, 64); errs[i] == nil {
 				counts[i], errs[i] = readers[args[0]](ctx, address, args[1], want)
 			}
 		})

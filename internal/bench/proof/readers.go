@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -18,8 +19,9 @@ import (
 // readers read a topic from its start, until they have the wanted number of records. They return
 // the number that they read.
 var readers = map[string]func(ctx context.Context, address, topic string, want int64) (int64, error){
-	"floor":    floor,
-	"consumer": consumer,
+	"floor":     floor,
+	"floor-all": floorAll,
+	"consumer":  consumer,
 }
 
 // consumer is franz-go with its default options. It does nothing with the records.
@@ -87,8 +89,101 @@ func floor(ctx context.Context, address, topic string, want int64) (n int64, err
 	return n, nil
 }
 
+// floorAll is like floor, for all topics that match a pattern. It reads up to the end offsets that it finds at its
+// start, and follows the log start if retention overtakes it.
+func floorAll(ctx context.Context, address, pattern string, _ int64) (n int64, err error) {
+	matcher, err := regexp.Compile(pattern)
+	if err != nil {
+		return 0, err
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(address))
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	admin := kadm.NewClient(client)
+	topics, err := admin.ListTopics(ctx)
+	if err != nil {
+		return 0, err
+	}
+	names := slices.DeleteFunc(topics.Names(), func(name string) bool { return !matcher.MatchString(name) })
+	if len(names) == 0 {
+		return 0, fmt.Errorf("no topic matches %s", pattern)
+	}
+	starts, err := admin.ListStartOffsets(ctx, names...)
+	if err := errors.Join(err, starts.Error()); err != nil {
+		return 0, err
+	}
+	ends, err := admin.ListEndOffsets(ctx, names...)
+	if err := errors.Join(err, ends.Error()); err != nil {
+		return 0, err
+	}
+	var unread []*span
+	starts.Each(func(start kadm.ListedOffset) {
+		end, _ := ends.Lookup(start.Topic, start.Partition)
+		unread = append(unread, &span{start.Topic, topics[start.Topic].ID, start.Partition, start.Offset, end.Offset})
+	})
+	broker := client.Broker(int(topics[names[0]].Partitions[0].Leader))
+	for {
+		unread = slices.DeleteFunc(unread, func(s *span) bool { return s.next >= s.end })
+		if len(unread) == 0 {
+			return n, nil
+		}
+		offsets, err := fetchSpans(ctx, admin, broker, unread[:min(len(unread), 64)])
+		if err != nil {
+			return n, err
+		}
+		n += offsets
+	}
+}
+
+// A span is the part of a partition that is still to be read.
+type span struct {
+	topic     string
+	id        kadm.TopicID
+	partition int32
+	next, end int64
+}
+
+// fetchSpans advances the spans by one fetch, and returns the number of offsets that it read.
+func fetchSpans(ctx context.Context, admin *kadm.Client, broker *kgo.Broker, spans []*span) (n int64, err error) {
+	request := kmsg.NewPtrFetchRequest()
+	request.MaxBytes = 8 << 20
+	for _, s := range spans {
+		p := kmsg.NewFetchRequestTopicPartition()
+		p.Partition = s.partition
+		p.FetchOffset = s.next
+		p.PartitionMaxBytes = 1 << 20
+		request.Topics = append(request.Topics, kmsg.FetchRequestTopic{Topic: s.topic, TopicID: s.id, Partitions: []kmsg.FetchRequestTopicPartition{p}})
+	}
+	response, err := request.RequestWith(ctx, broker)
+	if err != nil {
+		return 0, err
+	}
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			s := spans[slices.IndexFunc(spans, func(s *span) bool { return s.id == t.TopicID && s.partition == p.Partition })]
+			switch err := kerr.ErrorForCode(p.ErrorCode); {
+			case errors.Is(err, kerr.OffsetOutOfRange):
+				starts, err := admin.ListStartOffsets(ctx, s.topic)
+				if err := errors.Join(err, starts.Error()); err != nil {
+					return n, err
+				}
+				s.next = starts[s.topic][s.partition].Offset
+			case err != nil:
+				return n, fmt.Errorf("%s-%d: %w", s.topic, s.partition, err)
+			default:
+				offsets, next := countBatches(p.RecordBatches, s.next)
+				n += offsets
+				s.next = next
+			}
+		}
+	}
+	return n, kerr.ErrorForCode(response.ErrorCode)
+}
+
 // countBatches counts the offsets at or above from in the complete batches of a fetch, and returns
-// the offset to fetch next. The benchmark's topics have a record at every offset.
+// the offset to fetch next. Except in the mirror, there is a record at every offset.
 func countBatches(b []byte, from int64) (records, next int64) {
 	const lengthAt, lengthEnd, lastDeltaAt = 8, 12, 23 // positions in a record batch
 	next = from

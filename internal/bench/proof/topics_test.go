@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strconv"
 	"sync"
@@ -17,7 +18,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-const valueBytes = 200
+const (
+	valueBytes   = 200
+	largestBatch = 4000 // records, in a topic with mixed batches
+)
 
 // A topic is one case of the benchmark. Both clusters have it, with the same records.
 type topic struct {
@@ -26,6 +30,8 @@ type topic struct {
 	share      float64 // the number of records, as a multiple of -pairs
 	codec      kgo.CompressionCodec
 	small      bool // a record is only a 4-byte value
+	mixed      bool // a batch has from one record to 900 KB
+	mirror     bool // the case is not one topic, but the running mirror of package oldmirror
 	expires    bool // the source has lost its oldest records, and the target still has their copies
 	distant    bool // the readers use the link
 	unordered  bool // compare also runs with --ignore partition
@@ -39,9 +45,11 @@ var topics = []topic{
 	{name: "distant-1", partitions: 1, share: 0.25, distant: true, leastSpeed: 2},
 	{name: "distant-12", partitions: 12, share: 0.25, distant: true, unordered: true, leastSpeed: 2},
 	{name: "distant-small", partitions: 1, share: 0.5, codec: kgo.ZstdCompression(), small: true, distant: true, leastSpeed: 1},
+	{name: "distant-mixed", partitions: 1, share: 0.04, mixed: true, distant: true, leastSpeed: 1},
 	{name: "uncompressed", partitions: 8, share: 1, leastSpeed: 1.2},
 	{name: "lz4", partitions: 8, share: 1, codec: kgo.Lz4Compression(), leastSpeed: 1.6},
 	{name: "wide", partitions: 5000, share: 1, codec: kgo.Lz4Compression(), expires: true, mostTime: 3},
+	{name: "mirror", partitions: 1, share: 0.25, mirror: true, mostTime: 3},
 	{name: "long", partitions: 8, share: 10, codec: kgo.Lz4Compression()},
 }
 
@@ -118,11 +126,15 @@ func (t topic) write(ctx context.Context, address string, oldest time.Time, l la
 		return fmt.Errorf("writing %s: %w", t.name, err)
 	}
 	random := rand.New(rand.NewPCG(1, 2))
+	sizes := rand.New(rand.NewPCG(3, uint64(l.batchRecords)))
 	each := t.expired() + t.perPartition()
 	for p := range int32(t.partitions) {
-		for first := 0; first < each; first += l.batchRecords {
-			batch := make([]*kgo.Record, 0, l.batchRecords)
-			for i := first; i < min(first+l.batchRecords, each); i++ {
+		for first, size := 0, l.batchRecords; first < each; first += size {
+			if t.mixed {
+				size = int(math.Pow(largestBatch, sizes.Float64()))
+			}
+			batch := make([]*kgo.Record, 0, size)
+			for i := first; i < min(first+size, each); i++ {
 				r := t.record(i, random)
 				r.Partition, r.Timestamp = p, oldest.Add(time.Duration(i)*time.Millisecond)
 				batch = append(batch, r)
