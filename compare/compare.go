@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
@@ -98,6 +99,8 @@ type comparison struct {
 	transactionWait time.Duration
 	// hidden has the source offsets that open transactions hid after the last wait.
 	hidden map[offsetmap.TopicPartition]proof.OffsetRun
+	// aborted has a key for each source partition in which an aborted transaction was read.
+	aborted sync.Map
 }
 
 func open(o Options) (*comparison, error) {
@@ -119,6 +122,7 @@ func open(o Options) (*comparison, error) {
 	if c.source, err = connect("source", o.Source, isolation); err != nil {
 		return nil, err
 	}
+	c.source.engine.Aborted = func(tp offsetmap.TopicPartition) { c.aborted.Store(tp, true) }
 	if c.target, err = connect("target", o.Target, offsetmap.ReadCommitted); err != nil {
 		c.source.close()
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -115,14 +116,37 @@ func (c *Connector) warnings(target *flow.Cluster) (all []string) {
 	return all
 }
 
-// copiedTopics lists the topics of a connector. A listing omits topics without the Describe ACL,
-// and a verdict must not silently leave those out. Topics that the connector's config or offsets
-// name are therefore included unless the brokers say that they do not exist.
-func copiedTopics(ctx context.Context, f *flow.Flow) ([]string, error) {
-	topics, err := f.Topics(ctx)
+// ofConnect matches the heartbeats topics, and the usual names of Connect's internal topics.
+var ofConnect = regexp.MustCompile(`(^|\.)heartbeats$|(^|[-_.])(connect|mirrormaker2)(-cluster)?[-_](configs?|offsets?|status(es)?)$`)
+
+// skippedTopics returns why the flow does not copy each of the topics that somebody expects it to copy.
+// Those are the ones that its setting topics matches, or all if a pattern has chosen them.
+func skippedTopics(ctx context.Context, f *flow.Flow, topics []string, byPattern bool) (map[string]string, error) {
+	policy, _ := mm2config.PolicyOfConfig(f.Config) // flow.New has checked the config
+	selector, _ := mm2config.NewSelector(mm2config.Settings{Config: f.Config}, policy, f.Version)
+	skips := selector.Skips
+	if byPattern {
+		skips = selector.Omits
+	}
+	onTarget, err := f.Target.Topics(ctx)
 	if err != nil {
 		return nil, err
 	}
+	skipped := map[string]string{}
+	for _, topic := range topics {
+		_, original, _ := strings.Cut(topic, policy.TargetAlias+policy.Separator)
+		cameFromTarget := policy.IsCycle(topic) && slices.Contains(onTarget, original)
+		if reason := skips(topic); reason != "" && !cameFromTarget && !isInternal(topic) && !ofConnect.MatchString(topic) {
+			skipped[topic] = reason
+		}
+	}
+	return skipped, nil
+}
+
+// unlistedTopics returns the topics of a connector that a sorted listing lacks. A listing omits topics
+// without the Describe ACL, and a verdict must not silently leave those out. Topics that the connector's
+// config or offsets name are therefore returned unless the brokers say that they do not exist.
+func unlistedTopics(ctx context.Context, f *flow.Flow, topics []string) ([]string, error) {
 	unlisted := map[string]bool{}
 	for _, entry := range mm2config.SplitList(f.Config["topics"]) {
 		unlisted[entry] = true
@@ -137,12 +161,12 @@ func copiedTopics(ctx context.Context, f *flow.Flow) ([]string, error) {
 		return listed || !copied || offsetmap.ValidateTopic(topic) != nil
 	})
 	if len(unlisted) == 0 {
-		return topics, nil
+		return nil, nil
 	}
 	names := slices.Sorted(maps.Keys(unlisted))
 	found, err := kafkaread.Topics(ctx, kadm.NewClient(f.Source.Client), names...)
 	if _, denied := errors.AsType[*kadm.AuthError](err); err != nil && !denied {
 		return nil, fmt.Errorf("source: %w", err)
 	}
-	return append(topics, slices.DeleteFunc(names, func(topic string) bool { return found.Topics[topic].Missing() })...), nil
+	return slices.DeleteFunc(names, func(topic string) bool { return found.Topics[topic].Missing() }), nil
 }

@@ -11,6 +11,8 @@
 // the Read ACL on the topics. Without DescribeConfigs, the report has [LimitUnknownSettings].
 //
 // [Options.Select] chooses the topics by a pattern, or from a MirrorSourceConnector.
+// [Report.Findings] names the selected topics that are not copied, which keep the result from being
+// proven, and warns of aborted records and of settings that would hurt after a failover.
 //
 // # What is proven
 //

@@ -1,6 +1,13 @@
 package compare
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
 
 // A Finding is something about a whole topic that matters after a failover, and that the counts of
 // its records do not show.
@@ -16,9 +23,11 @@ type Finding struct {
 // A FindingKind identifies the kind of a [Finding]. Later versions may add kinds.
 type FindingKind string
 
-// The kinds of findings.
+// The kinds of findings. A setting that differs does not block, because the comparison of the records
+// shows whether it has cost any.
 const (
-	// FindingNotCopied means that the topic is selected, but the connector does not copy it.
+	// FindingNotCopied means that the topic is selected, but the connector does not copy it, or the
+	// target lacks it. It blocks, unless the target only lacks a topic that has never had a record.
 	FindingNotCopied FindingKind = "not-copied"
 	// FindingAbortedCopied means that records of aborted transactions are ordinary records on the target.
 	FindingAbortedCopied FindingKind = "aborted-copied"
@@ -35,6 +44,73 @@ const (
 // find adds a finding to the report.
 func (r *round) find(kind FindingKind, topic string, blocks bool, format string, args ...any) {
 	r.report.Findings = append(r.report.Findings, Finding{kind, topic, fmt.Sprintf(format, args...), blocks})
+}
+
+// findNotCopied names the selected topics that the connector does not copy. Such a topic belongs to
+// the shard of its first partition.
+func (r *round) findNotCopied() {
+	for topic, reason := range collect.InOrder(r.notCopied) {
+		if r.Topics[topic] == "" && r.selects(offsetmap.TopicPartition{Topic: topic}) {
+			r.find(FindingNotCopied, topic, true, "not copied by the connector: %s", reason)
+		}
+	}
+}
+
+// findDifferences names what a topic's clients would find changed after a failover.
+func (r *round) findDifferences(partitions []*Partition) {
+	topic, copied := partitions[0].Topic, partitions[0].TargetTopic
+	if r.target.Topics[copied].Missing() {
+		hasRecords := slices.ContainsFunc(partitions, func(p *Partition) bool { return p.Outcome != Empty })
+		r.find(FindingNotCopied, topic, hasRecords, "the target has no topic for the copy")
+		return
+	}
+	if had, has := len(r.source.Topics[topic].Partitions), len(r.target.Topics[copied].Partitions); had != has {
+		format := "the partition count is %d on the source and %d on the target, so keys go to other partitions after a failover"
+		if has > had && r.Ignore&IgnorePartition == 0 {
+			format += "; any records in the further partitions were not compared"
+		}
+		r.find(FindingPartitions, topic, false, format, had, has)
+	}
+	if r.source.undescribed[topic] != nil || r.target.undescribed[copied] != nil {
+		return
+	}
+	source, target := r.source.engine.Topics[topic], r.target.engine.Topics[copied]
+	if had, has := cleanupPolicy(source), cleanupPolicy(target); had != has {
+		if !source.Deletes && target.Retention > 0 {
+			has += fmt.Sprintf(" with retention.ms=%d", target.Retention.Milliseconds())
+		}
+		r.find(FindingCleanupPolicy, topic, false, "cleanup.policy is %s on the source and %s on the target", had, has)
+	}
+	if had, has := source.MaxMessageBytes, target.MaxMessageBytes; 0 < has && has < had {
+		r.find(FindingMessageSize, topic, false, "max.message.bytes is %d on the source and %d on the target, which refuses larger batches", had, has)
+	}
+}
+
+func cleanupPolicy(t proof.Topic) string {
+	switch {
+	case !t.Compacted:
+		return "delete"
+	case t.Deletes:
+		return "compact,delete"
+	}
+	return "compact"
+}
+
+// findAborted names a topic whose aborted records the copier has made ordinary ones. The source's
+// cleaner removes aborted records, and later their markers, so an altered key may be the only trace.
+func (r *round) findAborted(partitions []*Partition) {
+	for _, p := range partitions {
+		switch _, aborts := r.aborted.Load(p.source()); {
+		case p.Method == LatestValue && p.Altered > 0:
+			r.find(FindingAbortedCopied, p.Topic, false, "the copier reads with read_uncommitted, "+
+				"so an altered key may have an aborted value on the target, which the source's cleaner has removed")
+			return
+		case aborts && (p.Outcome == Proven || r.copiedByConnector(p.Topic)):
+			r.find(FindingAbortedCopied, p.Topic, false,
+				"records of aborted transactions are ordinary records on the target, because the copier reads with read_uncommitted")
+			return
+		}
+	}
 }
 
 // copiedByConnector reports whether a connector copies every record of a source topic to the topic

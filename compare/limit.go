@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 )
@@ -136,7 +137,12 @@ func (r *round) explain() {
 		p.Limits = append(p.Limits, r.limitsOfSettings(p)...)
 		topics[p.Topic] = append(topics[p.Topic], p)
 	}
-	for _, partitions := range topics {
+	for _, partitions := range collect.InOrder(topics) {
 		r.explainExtra(partitions)
+		r.findDifferences(partitions)
+		if r.ReadUncommitted {
+			r.findAborted(partitions)
+		}
 	}
+	r.findNotCopied()
 }

@@ -67,6 +67,8 @@ type Options struct {
 	flow *flow.Flow
 	// writesElsewhere is true if the connector is known to write to another cluster than the target.
 	writesElsewhere bool
+	// notCopied says why the connector does not copy each of the other topics that were selected.
+	notCopied map[string]string
 }
 
 // Progress says how far a comparison is.

@@ -232,8 +232,11 @@ func (r *Report) Err() error {
 		return nil
 	}
 	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })
-	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Blocks }); first < 0 && i >= 0 {
-		return fmt.Errorf("%w: %s: %s", ErrNotProven, r.Findings[i].Topic, r.Findings[i].Text)
+	for _, f := range r.Findings {
+		if first < 0 && f.Blocks {
+			return hint.Next(fmt.Errorf("%w: %s: %s", ErrNotProven, f.Topic, f.Text),
+				"fix each problem, or leave its topics out with [[Selection.Exclude||--exclude REGEX]]")
+		}
 	}
 	if first < 0 || r.Outcome == Empty {
 		return fmt.Errorf("%w: the source has no record to compare", ErrNotProven)

@@ -11,6 +11,7 @@ package cause
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -117,6 +118,14 @@ func (c Cause) AffectsEveryRecord() bool {
 // isLate reports whether the target lacks the source's first records.
 func (c Cause) isLate() bool { return c.Kind == LateStart || c.Kind == ShorterRetention }
 
+// ofMany is like String, but is the same for all topics whose copies have the same prefix.
+func (c Cause) ofMany() string {
+	if c.Kind == OtherTopic {
+		return "the copy of each TOPIC is in the topic " + strings.TrimSuffix(c.TargetTopic, c.Topic) + "TOPIC"
+	}
+	return c.String()
+}
+
 // Describe returns one line for each distinct cause, with its topics and its evidence.
 func Describe(causes []Cause) (lines []string) {
 	for rest := slices.Clone(causes); len(rest) > 0; {
@@ -124,7 +133,7 @@ func Describe(causes []Cause) (lines []string) {
 		var topics []string
 		var records, sampled int
 		rest = slices.DeleteFunc(rest, func(c Cause) bool {
-			same := c.String() == first.String()
+			same := c.ofMany() == first.ofMany()
 			if same {
 				topics = append(topics, c.Topic)
 				records += c.Records
@@ -135,7 +144,11 @@ func Describe(causes []Cause) (lines []string) {
 			}
 			return same
 		})
-		line := english.Few(topics) + ": " + first.String()
+		text := first.String()
+		if len(topics) > 1 {
+			text = first.ofMany()
+		}
+		line := english.Few(topics) + ": " + text
 		example := fmt.Sprintf("offset %d of %s-%d", first.Offset, first.Topic, first.Partition)
 		switch {
 		case first.isLate():

@@ -53,6 +53,10 @@ if everything is proven, 7 if records are missing, altered or reordered, and 8 i
 not decide. Duplicates are counted, but are not faults. If the copy differs throughout,
 compare names the cause, and prints the command that accepts it unless it is damage.
 
+A selected topic that is not copied is named, and the status is then 8; --exclude leaves it
+out. Warnings do not change the status. They name aborted records that have become ordinary
+ones, and partition counts and topic settings that would hurt after a failover.
+
 With --connect and --connector, the brokers, the topics, their target names and the
 isolation level come from a MirrorSourceConnector's config. Other flags override them.
 The connector's Kafka credentials are never used.`, "",
@@ -67,6 +71,7 @@ The connector's Kafka credentials are never used.`, "",
 	flags.StringVar(&f.target.Properties, "target-properties", "", "a Java client's properties file for the target, as for --command-config")
 	flags.StringSliceVar(&f.topics, "topic", nil, "a source topic, or SOURCE=TARGET if its copy has another name (repeatable)")
 	flags.StringVar(&f.pattern, "topic-pattern", "", "a regular expression for whole names of source topics; internal topics are left out")
+	flags.StringArrayVar(&f.exclude, "exclude", nil, "a regular expression for whole names of source topics that --topic-pattern and --connector leave out (repeatable)")
 	flags.StringVar(&f.prefix, "target-prefix", "", "the prefix of the target's topic names, including its separator, as in --target-prefix=east.")
 	flags.StringSliceVar(&f.connect.URLs, "connect", nil, "URLs of the workers that run --connector")
 	flags.StringVar(&f.connector, "connector", "", "the MirrorSourceConnector that makes the copy")
@@ -228,7 +233,7 @@ func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, 
 		r, err = compare.Follow(ctx, o, f.follow.Every, func(r *compare.Report) error {
 			m.Report(r)
 			bar.End()
-			a.note("%s %s", time.Now().UTC().Format(time.RFC3339), verdictLine(r))
+			a.note("%s %s", time.Now().UTC().Format(time.RFC3339), verdictLine(r, r.Limits()))
 			return nil
 		})
 	} else {
@@ -275,7 +280,8 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 
 // comparisonTable lists what needs attention, and ends with the verdict. -o wide lists every partition.
 func comparisonTable(w io.Writer, r *compare.Report) {
-	if _, wide := w.(tables.Wide); wide {
+	_, wide := w.(tables.Wide)
+	if wide {
 		tables.Line(w, "PARTITION", "TARGET TOPIC", "FROM", "TO", "TARGET FROM",
 			"RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "OUTCOME")
 		for _, p := range r.Partitions {
@@ -286,6 +292,10 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	}
 	var faults, lesser, failed, undecided [][]any
 	for _, p := range r.Partitions {
+		explains := func(f compare.Finding) bool { return f.Topic == p.Topic && f.Kind == compare.FindingNotCopied }
+		if settled := p.Outcome == compare.Proven || slices.ContainsFunc(r.Findings, explains); settled && !wide {
+			continue
+		}
 		for _, f := range p.Faults {
 			row := []any{partitionName(p), f.Kind, offsetCell(f.Source), offsetCell(f.Target), tables.Dash(strings.Join(f.Differs, ","))}
 			if f.Kind == "duplicate" || f.Kind == "unprovable" || f.Kind == "extra" {
@@ -313,22 +323,37 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 		}
 	}
 	printFindings(w, r.Findings)
-	tables.Line(w, verdictLine(r))
+	limits := r.Limits()
+	if len(limitClauses(limits)) > longestClauses {
+		for _, limit := range limits {
+			tables.Line(w, "limit: "+limit)
+		}
+		limits = []string{"see the limits above"}
+	}
+	tables.Line(w, verdictLine(r, limits))
 }
 
-// printFindings prints one line for all findings with the same text.
+// longestClauses is how many columns the limits may add to the last line of a comparison.
+const longestClauses = 140
+
+// printFindings prints one line for all findings with the same text. Those that block come first.
 func printFindings(w io.Writer, findings []compare.Finding) {
 	topics := map[string][]string{}
 	for _, f := range findings {
-		text := "warning: " + f.Text
-		if f.Blocks {
-			text = "problem: " + f.Text
-		}
+		text := either(f.Blocks, "problem: ", "warning: ") + f.Text
 		topics[text] = append(topics[text], f.Topic)
 	}
-	for _, text := range slices.Sorted(maps.Keys(topics)) {
-		names := topics[text]
-		tables.Line(w, fmt.Sprintf("%s (%s: %s)", text, english.Count(len(names), "topic"), english.Few(names)))
+	shown, more := tables.First(w, slices.Sorted(maps.Keys(topics)), screenRows)
+	for _, text := range shown {
+		tables.Line(w, text+" ("+english.List(topics[text], tables.Limit(w, 5))+")")
+	}
+	printMore(w, more)
+}
+
+// printMore counts the rows that a table leaves out, if it leaves any out.
+func printMore(w io.Writer, more int) {
+	if more > 0 {
+		fmt.Fprintf(w, "and %d more: -o wide lists them\n", more)
 	}
 }
 
@@ -342,9 +367,7 @@ func screenOfRows(w io.Writer, header []any, rows [][]any) {
 	for _, row := range shown {
 		tables.Line(w, row...)
 	}
-	if more > 0 {
-		fmt.Fprintf(w, "and %d more: -o wide lists them\n", more)
-	}
+	printMore(w, more)
 	fmt.Fprintln(w)
 }
 
@@ -358,7 +381,7 @@ func offsetCell(offset int64) any {
 }
 
 // verdictLine gives the outcome, what it covers, every count that is not zero, and every limit.
-func verdictLine(r *compare.Report) string {
+func verdictLine(r *compare.Report, limits []string) string {
 	var parts []string
 	if r.Shards > 1 {
 		parts = append(parts, fmt.Sprintf("shard %d/%d", r.Shard, r.Shards))
@@ -390,7 +413,7 @@ func verdictLine(r *compare.Report) string {
 	count(r.Unprovable, "unprovable")
 	count(r.Extra, "extra on the target")
 	count(r.Unread, english.Agree(r.Unread, "offset not read", "offsets not read"))
-	return fmt.Sprintf("%s: %s%s", r.Outcome, strings.Join(parts, ", "), limitClauses(r.Limits()))
+	return fmt.Sprintf("%s: %s%s", r.Outcome, strings.Join(parts, ", "), limitClauses(limits))
 }
 
 // limitClauses continues a verdict line with its limits.

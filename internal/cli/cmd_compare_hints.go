@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/csv"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -31,7 +32,7 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 		return hint.Next(verdict, "if another copier wrote the older copies, its records may be in other partitions and count as missing. "+
 			"After a cutover, use watch, which compares from the cutover offsets. "+
 			"Otherwise give --since a time after that copier stopped; earlier records are then not compared. "+
-			"To check those for loss, compare once more without --since, and with --ignore partition,timestamp,key")
+			"To check those for loss, compare once more without --since, and with --ignore partition,timestamp,key,headers")
 	case acceptable:
 		return hint.Next(verdict, "%s", f.acceptingHint(r, o, accepting))
 	case r.Outcome == compare.Empty && o.Since.IsZero():
@@ -60,7 +61,7 @@ func olderCopiesExplain(r *compare.Report) bool {
 		switch c.Kind {
 		case compare.CauseOlderCopies:
 			older = true
-		case compare.CauseOtherPartitioner, compare.CauseNewTimestamps, compare.CauseDroppedKeys:
+		case compare.CauseOtherPartitioner, compare.CauseNewTimestamps, compare.CauseDroppedKeys, compare.CauseDroppedHeaders:
 		default:
 			return false
 		}
@@ -196,7 +197,9 @@ func (g givenFlags) commandLine(defined *pflag.FlagSet) string {
 			if flag.Value.Type() == "stringSlice" {
 				values = []string{commaSeparated(values)}
 			}
-			words = append(words, "--"+name, escape.Argument(values[0]))
+			for _, value := range values {
+				words = append(words, "--"+name, escape.Argument(value))
+			}
 		case values[0] == flag.NoOptDefVal:
 			words = append(words, "--"+name)
 		default:
@@ -208,13 +211,9 @@ func (g givenFlags) commandLine(defined *pflag.FlagSet) string {
 
 // commaSeparated writes a list as a line of CSV, which is how a flag reads it.
 func commaSeparated(values []string) string {
-	values = slices.Clone(values)
-	for i, v := range values {
-		if strings.ContainsAny(v, ",\"\r\n") {
-			values[i] = `"` + strings.ReplaceAll(v, `"`, `""`) + `"`
-		}
-	}
-	return strings.Join(values, ",")
+	var line strings.Builder
+	_ = csv.NewWriter(&line).WriteAll([][]string{values}) // a Builder does not fail
+	return strings.TrimSuffix(line.String(), "\n")
 }
 
 // compareHint returns the next step after an error. It does not repeat the command as it was typed,

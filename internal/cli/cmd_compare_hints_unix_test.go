@@ -165,10 +165,10 @@ func TestTheOlderCopiesOfAnotherCopierGetAHintInsteadOfAnExport(t *testing.T) {
 func TestOlderCopiesInOtherPartitionsGetTheSameHint(t *testing.T) {
 	t.Parallel()
 	r := &compare.Report{
-		Causes:     []compare.Cause{{Kind: compare.CauseOlderCopies, Topic: "orders"}, {Kind: compare.CauseOtherPartitioner, Topic: "stock"}, {Kind: compare.CauseNewTimestamps, Topic: "stock"}},
+		Causes:     []compare.Cause{{Kind: compare.CauseOlderCopies, Topic: "orders"}, {Kind: compare.CauseOtherPartitioner, Topic: "stock"}, {Kind: compare.CauseNewTimestamps, Topic: "stock"}, {Kind: compare.CauseDroppedHeaders, Topic: "stock"}},
 		Partitions: []compare.Partition{{Topic: "orders", Outcome: compare.Failed}, {Topic: "stock", Outcome: compare.Failed}},
 	}
-	if hint := new(app).nextAfter("compare", new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") || !strings.Contains(hint, "--ignore partition,timestamp,key") {
+	if hint := new(app).nextAfter("compare", new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") || !strings.Contains(hint, "--ignore partition,timestamp,key,headers") {
 		t.Errorf("the hint is %q, want --since for the newer copies, and a check of the older ones for loss", hint)
 	}
 }

@@ -21,7 +21,7 @@ import (
 // copyFlags say which copy to compare: its clusters and its topics.
 type copyFlags struct {
 	source, target  config.ClusterSection
-	topics          []string
+	topics, exclude []string
 	pattern, prefix string
 	connect         config.ConnectSection
 	connector       string
@@ -57,7 +57,7 @@ func (a *app) selectCopy(ctx context.Context, f *copyFlags, o *compare.Options) 
 	if o.Topics, err = f.namedTopics(); err != nil {
 		return err
 	}
-	s := compare.Selection{Pattern: f.pattern, Prefix: f.prefix}
+	s := compare.Selection{Pattern: f.pattern, Prefix: f.prefix, Exclude: strings.Join(f.exclude, ",")}
 	var sourceBrokers, targetBrokers string
 	if f.connector != "" {
 		if s.Connector, err = a.readConnector(ctx, f); err != nil {

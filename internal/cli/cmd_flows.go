@@ -45,6 +45,7 @@ func (a *app) delayCommand() *cobra.Command {
 		`delay shows the age of the first source record that is not yet copied. It takes two
 samples to tell whether a topic is idle, keeping-up, slow or stalled. For comparison, it
 also shows the age of the last copied heartbeat and of the target's newest timestamp.
+Of more than 20 topics, the healthy ones share one line; -o wide lists them all.
 
 It exits with status 3 if a topic is stalled or unknown, if its delay exceeds --max, or if
 the source has deleted records that may not have been copied.`,
@@ -112,8 +113,14 @@ func (d delayDocument) table(w io.Writer) {
 			return strings.TrimSuffix(secondsCell(age.Seconds)+" ("+age.Note+")", " ()")
 		}
 		notes := map[string][]string{}
+		crowded := len(f.Delay.Topics) > tables.Limit(w, screenRows)
+		var healthy []float64 // the delays of the topics that get no row
 		for _, t := range f.Delay.Topics {
-			tables.Line(w, t.Topic, t.State, secondsCell(t.Seconds), t.Backlog, withNote(t.NewestTimestamp))
+			if crowded && t.Seconds != nil && slices.Contains([]delay.State{delay.Idle, delay.CaughtUp, delay.KeepingUp}, t.State) {
+				healthy = append(healthy, *t.Seconds)
+			} else {
+				tables.Line(w, t.Topic, t.State, secondsCell(t.Seconds), t.Backlog, withNote(t.NewestTimestamp))
+			}
 			if t.Note != "" {
 				notes[t.Note] = append(notes[t.Note], t.Topic)
 			}
@@ -122,6 +129,9 @@ func (d delayDocument) table(w io.Writer) {
 					notes[note] = append(notes[note], p.String())
 				}
 			}
+		}
+		if healthy != nil {
+			fmt.Fprintf(w, "idle, caught-up or keeping-up: %d, with a delay of at most %.1fs; -o wide lists them\n", len(healthy), slices.Max(healthy))
 		}
 		for _, note := range slices.Sorted(maps.Keys(notes)) {
 			tables.Line(w, english.Few(notes[note])+": "+note)

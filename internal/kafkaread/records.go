@@ -55,6 +55,8 @@ type Piece struct {
 	LogStart int64
 	// Last says that the log had nothing readable after the range when the broker answered.
 	Last bool
+	// aborts says that the range has the marker of an aborted transaction, at any isolation level.
+	aborts bool
 
 	// A detailed decoder passes each batch on separately, and also its markers and aborted records.
 	kind  recordKind
@@ -243,6 +245,7 @@ func (d *decoder) flush() {
 	d.piece.Records = d.piece.Records[:0]
 	d.piece.Markers = 0
 	d.piece.Aborted = 0
+	d.piece.aborts = false
 }
 
 // messages reads a message of the formats before Kafka 0.11, which may wrap several others.
@@ -362,6 +365,7 @@ func (d *decoder) records(a *answer, header, in []byte) error {
 		if marker {
 			if len(key) >= 4 && key[2] == 0 && key[3] == 0 { // an abort marker
 				delete(a.aborting, producer)
+				p.aborts = p.aborts || offset >= p.Next
 			}
 			if offset >= p.Next {
 				p.Markers++

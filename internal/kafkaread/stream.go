@@ -35,6 +35,8 @@ type Streaming struct {
 	// Failed is told why a partition could not be read. The Stream tries again, unless it has
 	// stopped the cursor: after an offset out of range, or an error that will not clear.
 	Failed func(id int, err error, stopped bool)
+	// Aborted, if set, is told each time that a partition is found to have an aborted transaction.
+	Aborted func(offsetmap.TopicPartition)
 }
 
 // Stream reads many partitions at once, as a consumer does, but allocates nothing for a
@@ -241,6 +243,9 @@ func (s *Stream) work(ctx context.Context) {
 			return
 		}
 		c.consume(d, sp, func(int64) bool { return !c.paused.Load() }, func(p *Piece) bool {
+			if p.aborts && s.Aborted != nil {
+				s.Aborted(c.tp)
+			}
 			take(c.id, p)
 			return true
 		})

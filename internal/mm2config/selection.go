@@ -110,6 +110,11 @@ func (s *Selector) Skips(topic string) string {
 	if !s.Include.Matches(topic) { // most topics of a cluster
 		return ""
 	}
+	return s.Omits(topic)
+}
+
+// Omits is like [Selector.Skips], but also has a reason for a topic that the setting topics does not match.
+func (s *Selector) Omits(topic string) string {
 	_, dropped := s.policy.follow(topic)
 	excluded := s.Exclude.IsSet && s.Exclude.Matches(topic)
 	copied, reason := s.Select(topic)

@@ -100,10 +100,16 @@ func (s *LimitSummary) Add(topic string, limits []Limit) {
 	}
 	s.topics[topic] = true
 	for _, l := range limits {
-		i := slices.IndexFunc(s.sums, func(sum limitSum) bool { return sum.Kind == l.Kind && sum.Detail == l.Detail })
+		i := slices.IndexFunc(s.sums, func(sum limitSum) bool {
+			alike := sum.Detail == l.Detail || l.Kind == LimitUnmatched
+			return sum.Kind == l.Kind && alike
+		})
 		if i < 0 {
 			i = len(s.sums)
 			s.sums = append(s.sums, limitSum{Limit{Kind: l.Kind, Detail: l.Detail}, map[string]bool{}})
+		}
+		if s.sums[i].Detail != l.Detail {
+			s.sums[i].Detail = "source records that were not compared"
 		}
 		s.sums[i].Count += l.Count
 		s.sums[i].topics[topic] = true

@@ -45,6 +45,10 @@ type Cluster struct {
 	// follow each other can share one, which saves them the round trips to connect and to find the leaders.
 	Fetcher *kafkaread.Fetcher
 
+	// Aborted, if set, is told the partitions in which a run passes the marker of an aborted
+	// transaction. It is called from several goroutines.
+	Aborted func(offsetmap.TopicPartition)
+
 	// Ranges, if set, replaces a run's first measurement of the logs. The caller has measured
 	// every partition of the run, and the target before the source.
 	Ranges map[offsetmap.TopicPartition]offsetmap.Range

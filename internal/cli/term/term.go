@@ -197,8 +197,12 @@ type Progress struct {
 	from  int64     // the work that was done by then
 }
 
-// logEvery is the interval between log lines.
-const logEvery = 10 * time.Second
+const (
+	// logEvery is the interval between log lines.
+	logEvery = 10 * time.Second
+	// longestSilence is how far [Progress.Estimate] lengthens that interval, so that its lines do not bury the result.
+	longestSilence = 10 * time.Minute
+)
 
 // NewProgress returns a Progress that writes to w.
 func NewProgress(w io.Writer) *Progress { return &Progress{to: w, now: time.Now} }
@@ -213,18 +217,18 @@ func (p *Progress) Show(w migration.WatchProgress) {
 		t.Show(fmt.Sprintf("%d copied, %d missing, %d of %d partitions decided%s", w.Copied, w.Missing, w.Decided, w.Partitions, waits), w.Copied, w.Records+w.Unread)
 		return
 	}
-	if p.due() {
+	if p.due(logEvery) {
 		fmt.Fprintf(p.to, "watching: %d of %d partitions decided, %d of %d records copied, missing %d%s\n", w.Decided, w.Partitions, w.Copied, w.Records, w.Missing, waits)
 	}
 }
 
 // due reports whether it is time for the next log line.
-func (p *Progress) due() bool {
+func (p *Progress) due(interval time.Duration) bool {
 	now := p.now()
 	if p.last.IsZero() {
 		p.last = now
 	}
-	if now.Sub(p.last) < logEvery {
+	if now.Sub(p.last) < interval {
 		return false
 	}
 	p.last = now
@@ -245,7 +249,7 @@ func (p *Progress) Estimate(text string, done, total int64) {
 	}
 	if t := Of(p.to); t != nil {
 		t.Show(text, done, total)
-	} else if p.due() {
+	} else if p.due(min(max(logEvery, 2*p.last.Sub(p.began)), longestSilence)) {
 		fmt.Fprintf(p.to, "%d%%: %s\n", 100*done/max(total, 1), text)
 	}
 }

@@ -127,6 +127,20 @@ func TestAnEstimateLeavesOutResumedWork(t *testing.T) {
 	}
 }
 
+func TestAnEstimateLogsLessOftenInALongRun(t *testing.T) {
+	t.Parallel()
+	var log bytes.Buffer
+	now := time.Date(2026, 3, 4, 10, 0, 0, 0, time.UTC)
+	p := &Progress{to: &log, now: func() time.Time { return now }}
+	for second := range int64(600) {
+		p.Estimate("running", second, 600)
+		now = now.Add(time.Second)
+	}
+	if lines := strings.Count(log.String(), "\n"); lines != 4 {
+		t.Errorf("ten minutes have %d lines, want 4:\n%s", lines, &log)
+	}
+}
+
 func TestAFileIsNoTerminal(t *testing.T) {
 	t.Parallel()
 	f, err := os.Create(t.TempDir() + "/log")
