@@ -20,7 +20,8 @@
 // duplicates. A partition is proven when that holds up to the end offset that the source had when
 // the comparison began. Without ReadUncommitted, the transactions that were open then must end
 // within [Options.Wait]. Duplicates and records of other producers are counted, but are not faults.
-// A record is missing only if a later record of its partition is on the target; otherwise it is
+// A record is missing only if a later record of its partition is on the target, or if the stored
+// offset of [Selection.Connector] has passed it and it does not arrive within [Options.Wait]. Otherwise it is
 // pending, and the result is not proven. The result is also not proven if retention may have
 // removed a record's copy.
 //

@@ -35,6 +35,8 @@ func scenarios() map[string]simcopy.Scenario {
 		"repartitioned-restamped": {Repartitioned: true, Restamped: true},
 		"uncommitted":             {Uncommitted: true},
 		"other-writers":           {OtherWriters: true},
+		"with-offsets":            {StoredOffsets: true},
+		"with-offsets-restamped":  {StoredOffsets: true, Restamped: true},
 	} {
 		all[name+",all"] = s
 		s.Since = true
@@ -87,11 +89,16 @@ func compareCopies(t *testing.T, r *rand.Rand, copies []*simcopy.Copy, unreliabl
 		o.Ignore |= compare.IgnorePartition
 	}
 	var sources, targets []simcopy.Topic
+	last := map[string]int64{}
 	for n, c := range copies {
 		name := fmt.Sprintf("history-%06d", n)
 		o.Topics[name] = name
+		last[name] = c.Handled - 1
 		sources = append(sources, simcopy.Topic{Name: name, Compacted: c.SourceCompacted, Partitions: []*simcopy.Log{c.Source}})
 		targets = append(targets, simcopy.Topic{Name: name, Compacted: c.TargetCompacted, LogAppendTime: c.LogAppendTime, Partitions: c.Target})
+	}
+	if s.StoredOffsets {
+		check(t, o.SetStoredOffsets(last))
 	}
 	source, err := simcopy.StartBroker(t.Context(), r, unreliable, sources)
 	check(t, err)

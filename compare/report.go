@@ -82,7 +82,7 @@ type Report struct {
 type Counts struct {
 	Records    int64 `json:"records"`    // source records that were read
 	Copied     int64 `json:"copied"`     // on the target
-	Missing    int64 `json:"missing"`    // not on the target, although a later record is
+	Missing    int64 `json:"missing"`    // not on the target, although a later record is, or the connector has passed it
 	Altered    int64 `json:"altered"`    // replaced on the target by a different record
 	Pending    int64 `json:"pending"`    // not on the target yet
 	Unprovable int64 `json:"unprovable"` // not on the target, where retention may have removed them

@@ -29,6 +29,7 @@ type round struct {
 	*comparison
 	report  *Report
 	results map[offsetmap.TopicPartition]*Partition // the elements of report.Partitions
+	handled map[offsetmap.TopicPartition]int64      // see [proof.Options.Handled]
 
 	ordered []proof.Partition
 	groups  []proof.Group
@@ -47,9 +48,11 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 	defer dialing.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	stored := r.readStored(ctx)
 	if err := r.survey(ctx, &dialing); err != nil {
 		return nil, err
 	}
+	r.handled = r.handledBelow(stored)
 	r.awaitTransactions(ctx)
 	r.divide()
 	err := r.compareInOrder(ctx)
@@ -235,7 +238,7 @@ func nextOffset(offset int64) offsetmap.NextOffset {
 func (r *round) engineOptions(ctx context.Context, compared []*Partition) proof.Options {
 	o := proof.Options{
 		Source: r.source.engine, Target: r.target.engine, Bound: unbounded, Quiet: r.Wait, Window: window, Lookback: -1, Since: r.progress.Since,
-		Ignore: r.ignored(), Futile: r.futile(ctx, compared),
+		Ignore: r.ignored(), Futile: r.futile(ctx, compared), Handled: r.handled,
 		BytesPerSecond: r.BytesPerSecond, OtherWriters: r.OtherWriters, Interval: min(time.Second, max(r.Wait/4, 10*time.Millisecond)),
 	}
 	if r.Progress == nil {

@@ -20,6 +20,7 @@
 //	align.go            where the copy begins on the target (aligner.run)
 //	comparer.go         what each target record is: a copy, a duplicate or another producer's (Comparer.applyRules)
 //	skipped.go          what each skipped source record is: missing, altered or unprovable (Comparer.skipTo)
+//	handled.go          whether the last source records are skipped, by the copier's offset (partition.skipHandled)
 //	recheck.go          what the window left open, by reading the logs again (recheck.run)
 //	verdict.go          when a partition is decided (partition.evaluate), and how (partition.verdict)
 //	latest.go           whether the latest values of a compacted partition replace that outcome (partition.takeLatest)
@@ -39,9 +40,9 @@
 // timestamp unless the target sets its own. Duplicates are counted but are not faults,
 // because MirrorMaker 2 delivers at least once. Other producers' records are not faults.
 //
-// A record is missing only when a later record of its partition is on the target,
-// which shows that the record was skipped. Until then the record is pending, and the
-// partition is not proven. A copier that is rewound over a gap completes the copy, so a partition
+// A record is missing only when a later record of its partition is on the target, or when
+// [Options.Handled] has passed it. Either shows that the record was skipped. Until then the record is
+// pending, and the partition is not proven. A copier that is rewound over a gap completes the copy, so a partition
 // fails only when the target has been read as far as it went at the start of the run.
 //
 // A record that retention or compaction may have removed, on either side, is unprovable.

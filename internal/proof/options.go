@@ -145,6 +145,12 @@ type Options struct {
 	// Since, if not zero, says that every source record before the compared ones has an earlier timestamp.
 	Since int64
 
+	// Handled has, for some source partitions, the offset below which the copier had handled every record
+	// before the target was first measured. A record below it that the target lacks is lost, even if
+	// no later record is there. The offset may be that of an earlier topic with the same name, so it counts
+	// only once Quiet has passed, and only if the target has some record of the partition.
+	Handled map[offsetmap.TopicPartition]int64
+
 	// Until says how far the run goes. Zero is each partition's End.
 	Until Until
 

@@ -63,6 +63,9 @@ type partition struct {
 	due                 int64 // source records still to be added before the end, if their number is limited
 	reached             bool  // the target had every record up to the end offset, which may still advance
 
+	handled      int64 // see [Options.Handled]
+	skipsHandled bool  // the wait is over, and the records below handled are skipped as they are read
+
 	complete bool // nothing more needs to be read
 	decided  bool
 	report   PartitionReport
@@ -102,6 +105,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 		sourceRange:         unmeasured,
 		targetRange:         unmeasured,
 		latest:              newLatestState(spec, o, source, target),
+		handled:             o.Handled[spec.Source],
 		moving:              o.moving(),
 		stopsAtLastRequired: o.Until.Kind == TotalRecords,
 	}

@@ -15,7 +15,7 @@ import (
 // noteMark saves the partition's progress.
 func (p *partition) noteMark() {
 	m, some := p.cmp.Mark()
-	if !some || p.isRecreated() {
+	if !some || p.isRecreated() || p.skipsHandled {
 		return
 	}
 	m.Expired = p.expired

@@ -147,7 +147,7 @@ func (r *runner) watch(ctx context.Context) error {
 			r.measureAll(ctx)
 			r.evaluateAll()
 		}
-		if r.endsWait(time.Since(r.lastProgressed)) || done {
+		if waitedInVain := r.endsWait(time.Since(r.lastProgressed)) && !r.skipHandled(); done || waitedInVain {
 			return nil
 		}
 		r.admission.admit(room)
@@ -237,6 +237,9 @@ func (r *runner) noteUnmeasured() {
 // The readers call it too, so that neither waits for the next measurement.
 func (r *runner) update(p *partition) {
 	p.mu.Lock()
+	if p.skipsHandled {
+		p.skipHandled()
+	}
 	// With a moving end, a partition that has left the order still needs its latest values in each round.
 	decided := p.leaveOrder() && !p.moving
 	if !p.decided && p.isFinished() {

@@ -26,7 +26,7 @@ type Group struct {
 
 // RunUnordered compares groups of partitions without regard to the order of their records,
 // and returns a report for each source span. Of the options, it uses the clusters, Ignore,
-// OtherWriters, Quiet, Interval, BytesPerSecond and Progress. If the target sets its own timestamps,
+// OtherWriters, Handled, Quiet, Interval, BytesPerSecond and Progress. If the target sets its own timestamps,
 // it also reads the source records before each span.
 //
 // It reads both sides in rounds until nothing is pending, or until nothing has improved for
@@ -177,6 +177,10 @@ type logState struct {
 	skipsStart            bool  // the span begins above the log start
 	expired               int64 // offsets that retention removed before they were read
 	removed, firstRemoved int64 // offsets that compaction removed
+
+	// See [logState.date].
+	undated               int64 // the offset after the last record
+	newest, newestRemoved int64 // timestamps
 
 	found findings
 }

@@ -38,10 +38,16 @@ type findings struct {
 type witness struct {
 	offset int64
 	copied entry // the last copy
+	dated  bool  // see [logState.date]
 }
 
-// maxWitnesses is the number of witnesses that no coincidence explains.
-const maxWitnesses = 64
+const (
+	// maxWitnesses is the number of witnesses that no coincidence explains.
+	maxWitnesses = 64
+	// datedWitnesses is that number if one of them is dated. It is above one, because a record that a
+	// producer has sent twice can be newer than another producer's record between the two.
+	datedWitnesses = 3
+)
 
 // occurrences summarizes the entries of one digest or key on one side.
 type occurrences struct {
@@ -265,7 +271,8 @@ func (m matching) concludeDigest(x *match) {
 	}
 	mayEqualUnreadEarlier := t.early && m.logs[s.log].from != 0
 	if x.earliest() != unknownOffset && !mayEqualUnreadEarlier {
-		f.witnesses = keepLowest(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
+		highestFirst := func(a, b witness) int { return cmp.Compare(b.offset, a.offset) }
+		f.witnesses = keepLowest(f.witnesses, witness{x.first, t, s.dated}, maxWitnesses, highestFirst)
 	}
 }
 
@@ -400,11 +407,15 @@ func (m matching) count(a absence, fault Fault) {
 
 // copierHasPassed reports whether the witnesses of the previous pass show that the copier has gone beyond
 // the source record s. If the target has another record for the key, the copier must have done so
-// after writing that record, which may be part of an unfinished replay.
+// after writing that record, which may be part of an unfinished replay. In the final pass,
+// [Options.Handled] can show it too.
 func (m matching) copierHasPassed(s entry, instead *entry) bool {
 	l := m.logs[s.log]
 	if !l.group.mayFindFaults {
 		return false
+	}
+	if m.final && l.found.arrived > 0 && s.offset < m.Handled[l.TopicPartition] {
+		return true
 	}
 	// A false witness is the copy of an equal record that compaction has removed from before s,
 	// of one before the span, or another writer's equal record. Without timestamps, such records
@@ -431,11 +442,16 @@ func (m matching) copierHasPassed(s entry, instead *entry) bool {
 		}
 		return w.offset > instead.offset
 	}
+	var found int64
 	for _, w := range l.found.witnesses {
-		if w.offset > s.offset && follows(w.copied) {
-			if need--; need == 0 {
-				return true
-			}
+		if w.offset <= s.offset || !follows(w.copied) {
+			continue
+		}
+		if w.dated && !s.backdated && l.group.keepsOrder() {
+			need = min(need, datedWitnesses)
+		}
+		if found++; found >= need {
+			return true
 		}
 	}
 	return false

@@ -198,9 +198,16 @@ func (l *logState) noteRemoved(first, n int64) {
 func (u *unordered) store(l *logState, p Print) {
 	g := l.group
 	byKey := g.latest && p.parts.key != null
-	early := g.timed && u.Since != 0 && p.parts.time < u.Since
+	e := entry{sum: p.sum, offset: p.offset, log: l.index, early: g.timed && u.Since != 0 && p.parts.time < u.Since}
+	// The proof of a migration does not rely on the order of timestamps, because its failure advises a rollback.
+	if g.timed && !g.beginsWithCopier {
+		l.date(&e, p.parts.time)
+	}
 	if byKey {
-		u.entries.add(entry{sum: p.sum, key: p.parts.key, offset: p.offset, log: l.index, tombstone: p.parts.value == null, early: early})
+		keyed := e
+		keyed.key = p.parts.key
+		keyed.tombstone = p.parts.value == null
+		u.entries.add(keyed)
 	}
 	if g.latest && p.offset < l.from {
 		return
@@ -211,5 +218,19 @@ func (u *unordered) store(l *logState, p Print) {
 	if p.parts.time < 0 && g.timed && l.side == sourceSide && u.StampsUntimed {
 		g.metUntimed = true
 	}
-	u.entries.add(entry{sum: p.sum, offset: p.offset, log: l.index, superseded: byKey, early: early})
+	e.superseded = byKey
+	u.entries.add(e)
+}
+
+// date compares the timestamp of a log's next record with the earlier ones. The record is backdated if
+// one of those is newer. It is dated if it is newer than all of them, or than all up to the end of the last
+// gap. While timestamps rise with the offsets, a dated record equals none that was removed before its predecessor.
+func (l *logState) date(e *entry, timestamp int64) {
+	if e.offset > l.undated {
+		l.newestRemoved = max(l.newest, timestamp)
+	}
+	e.backdated = timestamp < l.newest
+	e.dated = !e.backdated && timestamp > min(l.newest, l.newestRemoved)
+	l.newest = max(l.newest, timestamp)
+	l.undated = e.offset + 1
 }

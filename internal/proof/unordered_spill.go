@@ -19,6 +19,8 @@ type entry struct {
 	tombstone, superseded bool
 	// early is set if the record is older than [Options.Since], so it may equal one before the span.
 	early bool
+	// These are for source records; see [logState.date].
+	backdated, dated bool
 }
 
 const (
@@ -41,7 +43,7 @@ func (e entry) appendTo(b []byte) []byte {
 	}
 	b = binary.LittleEndian.AppendUint32(b, e.log)
 	var flags byte
-	for bit, set := range [...]bool{e.tombstone, e.superseded, e.early} {
+	for bit, set := range [...]bool{e.tombstone, e.superseded, e.early, e.backdated, e.dated} {
 		if set {
 			flags |= 1 << bit
 		}
@@ -54,7 +56,7 @@ func decodeEntry(b []byte) entry {
 	return entry{
 		sum{le.Uint64(b), le.Uint64(b[8:])},
 		le.Uint64(b[16:]), int64(le.Uint64(b[24:])), le.Uint32(b[32:]),
-		b[36]&1 != 0, b[36]&2 != 0, b[36]&4 != 0,
+		b[36]&1 != 0, b[36]&2 != 0, b[36]&4 != 0, b[36]&8 != 0, b[36]&16 != 0,
 	}
 }
 

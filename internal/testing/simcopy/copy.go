@@ -16,6 +16,7 @@ type Scenario struct {
 	Repartitioned bool // the copier has another partitioner, and partition numbers are ignored
 	Uncommitted   bool // aborted and open transactions are copied, and required
 	OtherWriters  bool
+	StoredOffsets bool // the comparison knows [Copy.Handled]
 }
 
 // Copy is the history of a topic with one partition, and of a copy whose start nobody recorded.
@@ -24,6 +25,8 @@ type Copy struct {
 	Setup
 	Source *Log
 	Target []*Log // by partition
+	// Handled is the source offset after the last record that the copier has written or dropped in its last pass.
+	Handled int64
 
 	lastFault     int64 // the highest source offset that the copier skipped, changed or reordered, or -1
 	rewound       bool
@@ -135,6 +138,9 @@ func (c *Copy) runCopier(r *rand.Rand) (out []entry) {
 		}
 		out, c.caughtUp = append(out, pass...), stop == len(in)
 		if !rewinds {
+			if stop > 0 {
+				c.Handled = in[stop-1].Offset + 1
+			}
 			return out
 		}
 		if c.rewound, next = true, r.IntN(stop+1); oneIn(r, 3) {
@@ -219,7 +225,7 @@ func (c *Copy) writeTarget(r *rand.Rand, copies []entry) {
 // String describes the copy in a few lines, for the message of a failed test.
 func (c *Copy) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%+v, compared from offset %d\nsource %s", c.Setup, c.from(), c.Source.format(false))
+	fmt.Fprintf(&b, "%+v, compared from offset %d, handled below %d\nsource %s", c.Setup, c.from(), c.Handled, c.Source.format(false))
 	for _, l := range c.Target {
 		fmt.Fprintf(&b, "\ntarget %s", l.format(true))
 	}

@@ -46,6 +46,10 @@ func (l *Log) stable() int64 {
 	return l.end()
 }
 
+func (l *Log) hasTransactions() bool {
+	return slices.ContainsFunc(l.entries, func(e entry) bool { return e.state != plain })
+}
+
 // firstAt returns the first offset with the timestamp or a later one, or else the end offset.
 func (l *Log) firstAt(timestamp int64) int64 {
 	for _, e := range l.entries[l.start:] {

@@ -74,6 +74,10 @@ func (c *Copy) view() view {
 // A copy is complete if the source's records are on the target, in order, possibly among others.
 // Order does not matter for a repartitioned copy. The copy of a compacted source is complete
 // if the latest values agree.
+//
+// "Proven" requires a complete copy. "Failed" requires an incomplete one, and a fault of the copier. The
+// only exceptions are the doubts, where the logs fit such a history too. "Not proven" is wrong only where the logs
+// leave no doubt: see [view.exact] for a complete copy, and [view.losses] for a loss.
 func (c *Copy) Judge(r Result) (Doubt, error) {
 	v := c.view()
 	hidden := !c.Uncommitted && max(v.from, c.Source.stable()) < c.Source.end()
@@ -223,12 +227,15 @@ func (v view) latestAgree(strict bool) bool {
 }
 
 // exact reports whether the target has one copy of each source record since the very first, and
-// nothing else. It is false if transactions have expired, because their offsets hide how many
-// records there were.
+// nothing else. Where records are equal, only their offsets show that. It is therefore false if
+// transactions have expired on the source, or if the target has any, because markers take offsets too.
 func (v view) exact() bool {
 	all := v.Source.written(v.Uncommitted)
 	expired := filter(all, func(e entry) bool { return e.Offset < v.Source.start })
 	if v.trimmed || len(v.target) != len(all) || int64(len(expired)) != v.Source.start {
+		return false
+	}
+	if v.from > 0 && v.hasEqual(all) && slices.ContainsFunc(v.logs, (*Log).hasTransactions) {
 		return false
 	}
 	if v.Repartitioned {
@@ -308,6 +315,8 @@ func (v view) losses() (least, most int64) {
 		return 0, 0
 	case v.rewound && (v.SourceCompacted && !v.caughtUp || v.Repartitioned && v.trimmed): // a replay can be under way
 		return 0, 0
+	case v.startIsUncertain():
+		return 0, 0
 	}
 	present, last := map[int64]bool{}, int64(-1)
 	for _, e := range v.target {
@@ -318,15 +327,20 @@ func (v view) losses() (least, most int64) {
 			last = e.Offset
 		}
 	}
-	byKey, safe := latest(v.source), v.expiredBelow()
+	byKey, onTarget, safe := latest(v.source), latest(v.target), v.expiredBelow()
 	// Another record can pass for the altered copy of one that has not arrived.
 	mixed := slices.ContainsFunc(v.target, func(e entry) bool { return e.origin == foreign || e.origin > last })
 	for _, e := range v.source {
-		if !present[e.Offset] && (e.Offset < last || mixed) {
+		if !present[e.Offset] && (e.Offset < last || mixed || v.StoredOffsets && e.Offset < v.Handled) {
 			most++
 		}
 		required := !v.SourceCompacted || byKey[e.Key].Offset == e.Offset && e.Value != ""
-		if required && !v.copied[e.Offset] && safe <= e.Offset && v.isPassed(e, present) {
+		// Another writer can have overwritten the copy with any record of its key.
+		if _, hasKey := onTarget[e.Key]; hasKey && v.SourceCompacted && v.OtherWriters {
+			required = false
+		}
+		replayMayCopy := v.rewound && e.Offset >= v.Handled
+		if required && !replayMayCopy && !v.copied[e.Offset] && safe <= e.Offset && v.isPassed(e, present) {
 			least++
 		}
 	}
@@ -334,6 +348,36 @@ func (v view) losses() (least, most int64) {
 		most = int64(len(latest(slices.Concat(v.source, v.target))))
 	}
 	return least, most
+}
+
+// longRun is the number of matching records that no coincidence explains.
+const longRun = 64
+
+// startIsUncertain reports whether every match on the target can be the copy of an equal record from
+// before the comparison. That is so without timestamps, unless the matches are many, or two
+// neighbors from the start of the source are neighbors on the target too.
+func (v view) startIsUncertain() bool {
+	untimed := v.LogAppendTime || v.Restamped
+	if !untimed || v.from == 0 || v.Repartitioned || v.SourceCompacted {
+		return false
+	}
+	position := map[int64]int{}
+	for i, e := range v.source {
+		position[e.Offset] = i
+	}
+	matches, next := map[int]bool{}, -1
+	for _, e := range v.target {
+		i, compared := position[e.origin]
+		if !compared {
+			next = -1
+			continue
+		}
+		if i == next && i < longRun {
+			return false
+		}
+		matches[i], next = true, i+1
+	}
+	return len(matches) < longRun
 }
 
 // isPassed reports whether the target shows that the copier has passed a source record. A later
@@ -345,6 +389,11 @@ func (v view) isPassed(e entry, present map[int64]bool) bool {
 		if v.Repartitioned && l.start > 0 && !slices.ContainsFunc(l.visible(false), func(t entry) bool { return t.origin > e.Offset }) {
 			return false
 		}
+	}
+	// So does the copier's offset, if some copy shows that it belongs to this topic, and no transaction hides the rest.
+	if v.StoredOffsets && e.Offset < v.Handled && v.logs[0].stable() == v.logs[0].end() &&
+		slices.ContainsFunc(v.source, func(s entry) bool { return present[s.Offset] }) {
+		return true
 	}
 	var gone int64
 	if isCleaned := func(e entry) bool { return e.cleaned }; slices.ContainsFunc(v.Source.entries[:e.Offset], isCleaned) {
@@ -361,7 +410,7 @@ func (v view) isPassed(e entry, present map[int64]bool) bool {
 		return v.Since && v.from > 0 && later.Time < 0 && !v.LogAppendTime && !v.Restamped && (v.Repartitioned || v.SourceCompacted)
 	}
 	shows := func(later entry) bool { return later.Offset > e.Offset && present[later.Offset] && !undated(later) }
-	return int64(len(filter(v.source, shows))) > min(gone, 64)
+	return int64(len(filter(v.source, shows))) > min(gone, longRun)
 }
 
 // expiredBelow returns the lowest source offset whose copy cannot have expired on the target.
