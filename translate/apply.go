@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -131,6 +131,5 @@ func listed(kind error, lines []string) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	slices.Sort(lines)
-	return fmt.Errorf("%w:\n  %s", kind, strings.Join(slices.Compact(lines), "\n  "))
+	return fmt.Errorf("%w:\n  %s", kind, strings.Join(collect.SortedUnique(lines), "\n  "))
 }

@@ -1,6 +1,6 @@
 package translate
 
-import "slices"
+import "github.com/flinkmm2/flinkmm2/internal/collect"
 
 // Earlier recordings give the target's end offset at a time when a record did not exist yet.
 // This replaces the time index if the target sets its own timestamps or a timestamp is unusual.
@@ -16,7 +16,7 @@ type ends struct {
 // therefore keep the same recordings.
 func (part *partition) noteEnds(serial int64) {
 	truncated := func(e pair) bool { return e.Up > part.End || e.Down > part.TargetEnd }
-	part.Ends = slices.DeleteFunc(slices.Clone(part.Ends), func(e ends) bool {
+	part.Ends = collect.Without(part.Ends, func(e ends) bool {
 		return truncated(e.pair) || serial-e.Serial > 8*(e.Serial&-e.Serial)
 	})
 	part.Ends = append(part.Ends, ends{pair{part.End, part.TargetEnd}, serial})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -22,14 +23,6 @@ type file[B any] struct {
 	Kind       string `json:"kind"`
 	Digest     string `json:"digest"`
 	Body       B      `json:"body"`
-}
-
-func digestOf(body any) (string, error) {
-	raw, err := json.Marshal(body)
-	if err != nil {
-		return "", err
-	}
-	return offsetmap.Digest(raw)
 }
 
 // Encode returns the plan as a file.
@@ -58,7 +51,7 @@ func (p *Plan) check() error {
 	if p == nil || len(p.Body.Rows) == 0 {
 		return fmt.Errorf("%w: it has no rows", offsetmap.ErrPlan)
 	}
-	digest, err := digestOf(p.Body)
+	digest, err := history.DigestOf(p.Body)
 	if err != nil {
 		return fmt.Errorf("%w: %w", offsetmap.ErrPlan, err)
 	}
@@ -78,7 +71,7 @@ func (r *Recording) Encode() ([]byte, error) {
 	if r == nil {
 		return nil, errors.New("there is no recording")
 	}
-	digest, err := digestOf(r.body)
+	digest, err := history.DigestOf(r.body)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +89,7 @@ func ReadRecording(raw []byte) (*Recording, error) {
 	if err := cmp.Or(err, f.Body.Flow.check()); err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnusable, err)
 	}
-	if digest, err := digestOf(f.Body); err != nil || digest != f.Digest {
+	if digest, err := history.DigestOf(f.Body); err != nil || digest != f.Digest {
 		return nil, fmt.Errorf("%w: its content does not match its digest", errUnusable)
 	}
 	return &Recording{f.Body}, nil

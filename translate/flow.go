@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -59,7 +60,7 @@ func (f Flow) check() error {
 	return errors.Join(errs...)
 }
 
-func (f Flow) sources() []string { return slices.Sorted(maps.Keys(f.Topics)) }
+func (f Flow) sources() []string { return collect.SortedKeys(f.Topics) }
 func (f Flow) targets() []string { return slices.Sorted(maps.Values(f.Topics)) }
 
 func (f Flow) target(tp offsetmap.TopicPartition) offsetmap.TopicPartition {

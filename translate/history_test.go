@@ -19,9 +19,9 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// history generates a random past for a model. Each kind of fault is on or off for the whole
+// scenario generates a random past for a model. Each kind of fault is on or off for the whole
 // history.
-type history struct {
+type scenario struct {
 	model
 	*rand.Rand
 	equal, sameTime, markers, others, restarts, compaction, retention bool
@@ -29,7 +29,7 @@ type history struct {
 	copied                                                            int64
 }
 
-func (h *history) produce() {
+func (h *scenario) produce() {
 	content, timestamp := h.source.end, h.source.end+h.Int64N(4)-1
 	if h.equal {
 		content = h.Int64N(3)
@@ -40,7 +40,7 @@ func (h *history) produce() {
 	h.write(content, timestamp)
 }
 
-func (h *history) advance(steps int) {
+func (h *scenario) advance(steps int) {
 	for range steps {
 		switch n := h.IntN(40); {
 		case n < 14:
@@ -71,7 +71,7 @@ func (h *history) advance(steps int) {
 }
 
 // compact removes a record, and with it all earlier ones of its key.
-func (h *history) compact(m *memory) {
+func (h *scenario) compact(m *memory) {
 	if len(m.entries) > 0 {
 		gone := m.entries[h.IntN(len(m.entries))]
 		m.remove(func(e entry) bool {
@@ -84,9 +84,9 @@ func (h *history) compact(m *memory) {
 	}
 }
 
-func drawHistory(t *rapid.T) history {
+func drawHistory(t *rapid.T) scenario {
 	on := func(name string) bool { return rapid.Bool().Draw(t, name) }
-	kind := history{
+	kind := scenario{
 		Rand:  rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)),
 		equal: on("equal"), sameTime: on("sameTime"), markers: on("markers"), others: on("others"),
 		restarts: on("restarts"), compaction: on("compaction"), retention: on("retention"),
@@ -108,7 +108,7 @@ func TestNothingIsEverSkipped(t *testing.T) {
 	})
 }
 
-func (h *history) check(t *rapid.T) {
+func (h *scenario) check(t *rapid.T) {
 	h.advance(h.IntN(120))
 	var recorded []*partition
 	for committed := range h.source.end + 1 {

@@ -5,12 +5,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -67,11 +66,11 @@ func measure(ctx context.Context, client *kgo.Client, isolation offsetmap.Isolat
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(logs)) {
-		if err := logs[name].Err; err != nil {
-			return nil, fmt.Errorf("topic %s: %w", name, err)
+	for name, topic := range collect.InOrder(logs) {
+		if topic.Err != nil {
+			return nil, fmt.Errorf("topic %s: %w", name, topic.Err)
 		}
-		for _, l := range logs[name].Logs {
+		for _, l := range topic.Logs {
 			if l.Err != nil {
 				return nil, fmt.Errorf("%s: %w", l.TopicPartition, l.Err)
 			}
@@ -82,7 +81,7 @@ func measure(ctx context.Context, client *kgo.Client, isolation offsetmap.Isolat
 
 // describe reads the settings of the topics, which [site.log] needs.
 func (s *site) describe(ctx context.Context, side string) (err error) {
-	s.settings, err = proof.Describe(ctx, side, kadm.NewClient(s.client), slices.Sorted(maps.Keys(s.logs))...)
+	s.settings, err = proof.Describe(ctx, side, kadm.NewClient(s.client), collect.SortedKeys(s.logs)...)
 	return err
 }
 

@@ -39,8 +39,8 @@ type loss struct {
 	noSyncs    bool
 }
 
-func (c loss) check(t *rapid.T, kind history) {
-	var all []*history
+func (c loss) check(t *rapid.T, kind scenario) {
+	var all []*scenario
 	var topic []*model
 	for i := range int64(c.partitions) {
 		h := kind
@@ -112,7 +112,7 @@ func (c loss) check(t *rapid.T, kind history) {
 
 // checkExact requires that a row points at the exact copy of its next record, unless something
 // prevents that.
-func (h *history) checkExact(t *rapid.T, part *partition, row Row) {
+func (h *scenario) checkExact(t *rapid.T, part *partition, row Row) {
 	at := number(row.Committed)
 	i := slices.IndexFunc(h.target.entries, func(e entry) bool { return e.origin >= at })
 	if h.equal || h.restarts || h.compaction || h.retention || at < 0 || i < 0 {
@@ -126,7 +126,7 @@ func (h *history) checkExact(t *rapid.T, part *partition, row Row) {
 }
 
 // scatter copies what the source holds, some of it to another partition or out of order.
-func (h *history) scatter(topic []*model) {
+func (h *scenario) scatter(topic []*model) {
 	for i, m := range topic {
 		entries := slices.Clone(m.source.entries)
 		if h.IntN(4) == 0 {

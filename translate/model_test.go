@@ -18,7 +18,7 @@ func (e entry) String() string {
 
 type memory struct {
 	entries            []entry
-	replaced           []entry // by compaction in a history
+	replaced           []entry // by compaction in a scenario
 	expired            []entry
 	start, end         int64
 	compacted, stamped bool

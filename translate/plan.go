@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/mm2record"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -110,7 +111,7 @@ func MakePlan(ctx context.Context, target *kgo.Client, recording *Recording, o P
 	if err := blocked(b.Findings); err != nil {
 		return nil, err
 	}
-	digest, err := digestOf(b)
+	digest, err := history.DigestOf(b)
 	if err != nil {
 		return nil, err
 	}
@@ -264,7 +265,8 @@ func (b *Body) addCheckpoints(ctx context.Context, client *kgo.Client, topic str
 	s, err := measure(ctx, client, offsetmap.ReadUncommitted, topic)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) { // no MirrorCheckpointConnector runs
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	points := mm2record.Checkpoints{}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/mm2record"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -240,7 +241,7 @@ type groupsAt map[int64][]string
 func (part *partition) survey(source, target log, groups groupsAt, r *round) ([]*unsynced, error) {
 	part.Start, part.Readable, part.End, part.Positions = source.start, source.end, source.watermark, []position{}
 	part.Compacted, part.TargetEnd = source.compacted, target.watermark
-	for _, at := range slices.Sorted(maps.Keys(groups)) {
+	for _, at := range collect.SortedKeys(groups) {
 		p := position{Committed: at, Groups: groups[at]}
 		if err := p.survey(source, part.Syncs, part.TargetEnd); err != nil {
 			return nil, err

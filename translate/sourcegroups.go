@@ -10,12 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 func (r *recorded) readGroups(ctx context.Context, client *kgo.Client, named []string) (map[offsetmap.TopicPartition]groupsAt, error) {
-	admin, names := kadm.NewClient(client), slices.Compact(slices.Sorted(slices.Values(named)))
+	admin, names := kadm.NewClient(client), collect.SortedUnique(named)
 	if len(named) == 0 {
 		listed, err := admin.ListGroups(ctx)
 		if err != nil {
