@@ -46,6 +46,9 @@ type Options struct {
 	// latest value of each key. By default, such a target must have every record, and is not proven
 	// once compaction has removed one. A compacted source is always compared by its latest values.
 	LatestValues bool
+	// Groups, if not empty, is a regular expression for whole names of the source's consumer groups, which
+	// are then checked: see [Group]. With [IgnorePartition], no group is proven.
+	Groups string
 	// Wait is how long to wait for a lagging copy that makes no progress, and for an open
 	// transaction on the source. The default is 30 seconds. The context limits the total time.
 	// It also limits how long a passing error, such as a missing leader, delays the first measurement.
@@ -101,6 +104,9 @@ func (o *Options) validate() error {
 	}
 	if o.Shards < 0 || o.Shard < 0 || o.Shard >= max(o.Shards, 1) {
 		bad("there is no shard %d of %d: shards are numbered from 0", o.Shard, o.Shards)
+	}
+	if _, err := compilePattern(o.Groups); err != nil {
+		bad("the group pattern is invalid: %v", err)
 	}
 	if o.Wait < 0 || o.BytesPerSecond < 0 {
 		bad("the wait %s and the rate limit %d must not be negative", o.Wait, o.BytesPerSecond)

@@ -14,7 +14,8 @@ import (
 )
 
 var (
-	// ErrFailed means that records are missing, altered or reordered on the target.
+	// ErrFailed means that records are missing, altered or reordered on the target, or that a
+	// consumer group would skip records there.
 	ErrFailed = hint.Sentinel(hint.ProofFailed, "the copy differs from the source", "")
 	// ErrNotProven means that no fault was found, but not every record could be compared.
 	ErrNotProven = hint.Sentinel(hint.NotProven, "not proven", "")
@@ -76,6 +77,8 @@ type Report struct {
 	Causes []Cause `json:"causes,omitempty"`
 	// Findings lists what matters about whole topics, such as a topic that is not copied.
 	Findings []Finding `json:"findings,omitempty"`
+	// Groups has the consumer groups of [Options.Groups] that have an offset for the topics, sorted.
+	Groups []Group `json:"groups,omitempty"`
 }
 
 // Counts classifies records. Records = Copied + Missing + Altered + Pending + Unprovable.
@@ -202,6 +205,11 @@ func (r *Report) conclude() {
 	for _, f := range r.Findings {
 		has[NotProven] = has[NotProven] || f.Blocks
 	}
+	for _, g := range r.Groups {
+		if g.Reason != "" {
+			has[g.Outcome] = true
+		}
+	}
 	for _, r.Outcome = range []Outcome{Failed, NotProven, Proven, Empty} { // the first that a partition has
 		if has[r.Outcome] {
 			break
@@ -226,12 +234,17 @@ func (r *Report) interrupted(err error) *Report {
 
 // Err returns nil if the report is proven, or if it is one of several shards and is empty.
 // Otherwise it returns an error that wraps [ErrFailed] or [ErrNotProven], and names the first
-// partition with that outcome, or else the first finding that blocks.
+// partition with that outcome, or else the first such group, or the first finding that blocks.
 func (r *Report) Err() error {
 	if isEmptyShard := r.Outcome == Empty && r.Shards > 1; isEmptyShard || r.Outcome == Proven {
 		return nil
 	}
 	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })
+	for _, g := range r.Groups {
+		if first < 0 && g.Outcome == r.Outcome {
+			return fmt.Errorf("%w: group %s: %s", map[Outcome]error{Failed: ErrFailed, NotProven: ErrNotProven}[g.Outcome], g.Name, g.Reason)
+		}
+	}
 	for _, f := range r.Findings {
 		if first < 0 && f.Blocks {
 			return hint.Next(fmt.Errorf("%w: %s: %s", ErrNotProven, f.Topic, f.Text),

@@ -68,6 +68,7 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 		return nil, r.progress.recreated(r.report.Partitions[i].Topic)
 	}
 	r.explain()
+	err = cmp.Or(err, r.checkGroups(ctx))
 	r.report.conclude()
 	if err == nil {
 		r.findCauses(ctx)

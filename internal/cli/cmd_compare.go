@@ -57,6 +57,10 @@ A selected topic that is not copied is named, and the status is then 8; --exclud
 out. Warnings do not change the status. They name aborted records that have become ordinary
 ones, and partition counts and topic settings that would hurt after a failover.
 
+With --groups, compare also counts the records that each consumer group would skip or read
+again if it resumed on the target at its present offsets. A skip exits with status 7, and a
+group without offsets on the target with 8. Repeats are not faults.
+
 With --connect and --connector, the brokers, the topics, their target names and the
 isolation level come from a MirrorSourceConnector's config. Other flags override them.
 The connector's Kafka credentials are never used.`, "",
@@ -86,6 +90,7 @@ The connector's Kafka credentials are never used.`, "",
 	flags.DurationVar(&f.within, "within", 0, "the time limit of the comparison (default no limit)")
 	flags.StringVar(&f.how.Checkpoint, "resume", "", "save progress in this file, and continue from it if it exists")
 	flags.StringVar(&f.export, "export-missing", "", "write the missing records to this file as JSON lines; only you can read it")
+	flags.StringVar(&f.how.Groups, "groups", "", "also check the consumer groups whose whole names match this regular expression; '.*' checks all")
 	f.add(flags)
 	flags.BoolVar(&f.follow.on, "follow", false, "keep comparing new records, in rounds, until a round fails")
 	flags.DurationVar(&f.follow.For, "for", 0, "with --follow, how long (default no limit)")
@@ -204,7 +209,7 @@ func (a *app) compare(ctx context.Context, f *compareFlags) error {
 	if ctx.Err() != nil {
 		return verdict
 	}
-	return f.withHint(verdict, r, o)
+	return a.concludeGroups(ctx, f, r, o, f.withHint(verdict, r, o))
 }
 
 func invalidAsUsage(err error) error {
@@ -323,6 +328,7 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 		}
 	}
 	printFindings(w, r.Findings)
+	printGroups(w, r.Groups)
 	limits := r.Limits()
 	if len(limitClauses(limits)) > longestClauses {
 		for _, limit := range limits {

@@ -35,7 +35,9 @@ target's site. If the source is lost, translate --recorded makes the plan from t
 recording and the target only.
 
 The migration file must list topics; positions and attest are optional. The command does
-not contact Connect, so connector.config must match the running connector's config.`
+not contact Connect, so connector.config must match the running connector's config.
+
+Without a migration file, use compare --groups and translate repair.`
 
 // waiverFlags adds the flags that waive findings for one run, and parses them before the command runs.
 // It returns the value of --by. The accept list in the migration file is for the offset plan; an entry
@@ -170,6 +172,7 @@ func translationTable(w io.Writer, plan *translate.Plan) {
 
 func (a *app) translationSteps() []*cobra.Command {
 	return []*cobra.Command{
+		a.repairCommand(),
 		a.step("show", "Print the last translation plan", "show prints state.dir/translate/plan.json for review. It does not contact any cluster.",
 			"{program} -f migration.yaml translate apply --digest DIGEST",
 			a.translating(func(_ context.Context, t *translation) error {

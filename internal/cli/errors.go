@@ -82,7 +82,7 @@ func (a *app) nextAfter(command string, err error) string {
 		return r.Again + ", after you fix the values or the command; the chart's values.yaml explains each value"
 	case misuse && h.Usual.IsZero():
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
-	case command == "compare":
+	case command == "compare", command == "translate repair":
 		return a.compareHint(err)
 	case misuse:
 	case command == "audit": // the migration may be long gone

@@ -1,0 +1,227 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/peek"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+)
+
+// maxGroupLag is how many offsets at the end of a log are read for its groups, at most. It limits the memory.
+const maxGroupLag = 250_000
+
+// A Group says what a consumer group would read if it resumed on the target at its present offsets.
+type Group struct {
+	// Name is "*" if the groups could not be checked, or if none has an offset for the topics.
+	Name string `json:"name"`
+	// Outcome is [Failed] if the group would skip records, and [NotProven] if a skip cannot be ruled out.
+	Outcome Outcome `json:"outcome"`
+	Reason  string  `json:"reason,omitempty"` // about one partition with that outcome
+	// Skipped counts the unread source records whose copies are all before the group's offsets on the target.
+	Skipped int64 `json:"skipped"`
+	// Repeated counts what the group gets on the target in addition to its unread source records: records that
+	// it has read, duplicates, and records that the source does not have.
+	Repeated int64 `json:"repeated"`
+	// Repairs has a safe target offset for each partition that needs one, if one is known: that of the
+	// first unread record. To repair the group, pass it to [kadm.Client.CommitAllOffsets] on the target.
+	Repairs kadm.Offsets `json:"-"`
+}
+
+// position is a group's committed offsets in one partition. Each is -1 if there is none.
+type position struct {
+	*Group
+	source, target int64
+}
+
+// logEnds holds the last records of a partition and of its copy.
+type logEnds struct {
+	Partition
+	source, target    peek.Log
+	originals, copies []hashedRecord
+}
+
+type hashedRecord struct {
+	offset int64
+	hash   uint64
+}
+
+// checkGroups adds the groups to the report, after the partitions have their outcomes.
+func (r *round) checkGroups(ctx context.Context) (err error) {
+	if r.Groups == "" {
+		return nil
+	}
+	for range 3 { // retention can delete records between the measurement and the read
+		if r.report.Groups, err = r.judgeGroups(ctx); err == nil {
+			return nil
+		}
+	}
+	r.report.Groups = []Group{{Name: "*", Outcome: NotProven, Reason: err.Error()}}
+	return ctx.Err()
+}
+
+func (r *round) judgeGroups(ctx context.Context) (groups []Group, _ error) {
+	admin := kadm.NewClient(r.source.client)
+	listed, err := admin.ListGroups(ctx)
+	matches, _ := compilePattern(r.Groups) // it was validated
+	var names []string
+	for _, name := range listed.Groups() {
+		if matches(name) {
+			names = append(names, name)
+			groups = append(groups, Group{Name: name})
+		}
+	}
+	// The target follows the source, so it is read first. Then a live group cannot seem to be ahead there,
+	// and every target record has its original below the source's end.
+	onTarget := kadm.NewClient(r.target.client).FetchManyOffsets(ctx, names...)
+	onSource := admin.FetchManyOffsets(ctx, names...)
+	if err := cmp.Or(err, onSource.Error()); err != nil { // an unreadable group on the target has no offsets
+		return nil, err
+	}
+	targets := peek.Open(ctx, r.target.client, kgo.ReadCommitted(), collect.SortedKeys(r.target.Topics)...)
+	sources := peek.Open(ctx, r.source.client, kafkaread.Level(r.source.engine.Isolation), collect.SortedKeys(r.Topics)...)
+
+	var judging sync.Mutex
+	err = parallel.Try(ctx, len(r.report.Partitions), 8, func(ctx context.Context, i int) error {
+		p := r.report.Partitions[i]
+		var positions []position
+		for i, name := range names {
+			at := position{&groups[i], committed(onSource[name], p.Topic, p.Partition), committed(onTarget[name], p.TargetTopic, p.Partition)}
+			if max(at.source, at.target) >= 0 {
+				positions = append(positions, at)
+			}
+		}
+		ends := logEnds{Partition: p, source: sources[p.Topic].Log(p.Partition), target: targets[p.TargetTopic].Log(p.Partition)}
+		err := ends.read(ctx, positions, r.ignored())
+		judging.Lock()
+		for _, at := range positions {
+			if reason := ends.judge(at); reason != "" && at.Outcome != Failed {
+				at.Outcome = NotProven
+				at.Reason = fmt.Sprintf("%s: %s", p.source(), reason)
+			}
+			if at.Outcome = cmp.Or(at.Outcome, Proven); at.Skipped > 0 {
+				at.Outcome = Failed
+			}
+		}
+		judging.Unlock()
+		return err
+	})
+	groups = slices.DeleteFunc(groups, func(g Group) bool { return g.Outcome == "" })
+	if len(groups) == 0 && r.Shards <= 1 {
+		err = cmp.Or(err, errors.New("no matching group has an offset for the topics; a group without the Describe ACL is not listed"))
+	}
+	return groups, err
+}
+
+func committed(group kadm.FetchOffsetsResponse, topic string, partition int32) int64 {
+	if o, found := group.Fetched.Lookup(topic, partition); found {
+		return o.At
+	}
+	return -1
+}
+
+// read reads each log once, from where the slowest group needs it.
+func (l *logEnds) read(ctx context.Context, positions []position, ignore proof.Ignore) error {
+	sourceFrom, targetFrom := l.source.End, l.target.End
+	for _, at := range positions {
+		sourceFrom = min(sourceFrom, at.source)
+		if at.target >= 0 {
+			targetFrom = min(targetFrom, at.target)
+		}
+	}
+	digester, seed := proof.NewDigester(ignore), maphash.MakeSeed()
+	oldest := &kgo.Record{Timestamp: time.Now()}
+	scan := func(log peek.Log, from int64, into *[]hashedRecord) error {
+		return log.Scan(ctx, max(from, log.End-maxGroupLag), log.End, func(r *kgo.Record) bool {
+			offset := r.Offset
+			r.Offset = 0
+			if l.Ignored&IgnoreTimestamp != 0 {
+				r.Timestamp = time.Time{} // the search by time then begins at the log start
+			}
+			if r.Timestamp.Before(oldest.Timestamp) {
+				oldest = r
+			}
+			*into = append(*into, hashedRecord{offset, maphash.Comparable(seed, digester.Print(r, proof.Kept))})
+			return true
+		})
+	}
+	err := scan(l.source, sourceFrom, &l.originals)
+	first := targetFrom
+	if err == nil && l.originals != nil && l.target.Start < first {
+		first, err = l.target.Since(ctx, oldest)
+	}
+	return cmp.Or(err, scan(l.target, min(first, targetFrom), &l.copies))
+}
+
+// judge adds a position's counts and repair to its group. It returns why the position is not proven safe, if it is not.
+//
+// Each unread record is paired with its last copy, so a duplicate at or after the target offset is no skip.
+// Equal records are counted: the group must get as many as it has not read.
+func (l *logEnds) judge(at position) (reason string) {
+	if at.source > l.source.High || l.source.End-max(at.source, l.source.Start) > maxGroupLag || l.Ignored&IgnorePartition != 0 {
+		return "not checked: the group is beyond the source's end, it lags by more than 250,000 offsets, or the partition is ignored"
+	}
+	inRange := at.target >= max(l.target.Start, l.target.End-maxGroupLag) && at.target <= l.target.End
+	wanted, last := map[uint64]int64{}, map[uint64]int64{}
+	for _, r := range l.originals {
+		if r.offset >= at.source {
+			wanted[r.hash]++
+			last[r.hash] = r.offset
+		}
+	}
+	// A record from this offset on may not be copied yet. An equal record on the target is no evidence of a skip.
+	settled, lags := l.found.Waits.Value()
+	if !lags {
+		settled = l.To - l.Unread
+	}
+	resume := l.target.End
+	for _, r := range slices.Backward(l.copies) {
+		if wanted[r.hash] > 0 {
+			wanted[r.hash]--
+			resume = r.offset
+			if inRange && r.offset < at.target && at.source >= 0 && last[r.hash] < settled {
+				at.Skipped++
+			}
+		} else if inRange && r.offset >= at.target {
+			at.Repeated++
+		}
+	}
+	// A record after the compared ones is on its way, and a compacted copy needs only the latest values.
+	superseded := l.Method == LatestValue && l.isComplete()
+	var absent int64
+	for hash, n := range wanted {
+		if last[hash] < l.To && !superseded {
+			absent += n
+		}
+	}
+	at.Repeated += max(0, l.Pending-absent) // the group is ahead of the copy
+	switch {
+	case len(wanted) == 0 && l.target.Start == resume && at.target <= resume: // MirrorMaker 2 syncs no offset for an empty partition
+		return ""
+	case !inRange: // a consumer would apply auto.offset.reset
+		reason = "the target offset is missing, outside the log, or more than 250,000 behind"
+	case resume < at.target:
+		reason = fmt.Sprintf("the target offset is %d, but unread records may begin at %d", at.target, resume)
+	case absent > 0:
+		return "unread records are not on the target"
+	default:
+		return ""
+	}
+	// A rewind is always safe. Any other offset is known to be safe only if all unread records were found.
+	if inRange || absent == 0 {
+		at.Repairs.AddOffset(l.TargetTopic, l.Partition.Partition, resume, -1)
+	}
+	return reason
+}

@@ -1,0 +1,235 @@
+package compare_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+)
+
+// commit commits an offset for each partition of orders, except where it is negative.
+func (c *cluster) commit(group string, offsets ...int64) *cluster {
+	c.t.Helper()
+	var all kadm.Offsets
+	for partition, offset := range offsets {
+		if offset >= 0 {
+			all.AddOffset("orders", int32(partition), offset, -1)
+		}
+	}
+	if all != nil {
+		check(c.t, kadm.NewClient(c.client).CommitAllOffsets(c.t.Context(), group, all))
+	}
+	return c
+}
+
+// transact writes records in one transaction.
+func (c *cluster) transact(end kgo.TransactionEndTry, records []kgo.Record) *cluster {
+	c.t.Helper()
+	producer, err := kgo.NewClient(append([]kgo.Opt{kgo.TransactionalID("writer")}, c.options...)...)
+	check(c.t, err)
+	defer producer.Close()
+	check(c.t, producer.BeginTransaction())
+	(&cluster{t: c.t, client: producer}).write(records)
+	check(c.t, producer.EndTransaction(c.t.Context(), end))
+	return c
+}
+
+func withGroups(source, target *cluster) compare.Options {
+	o := options(source, target)
+	o.Groups = "billing.*"
+	return o
+}
+
+func TestGroups(t *testing.T) {
+	t.Parallel()
+	type log = []kgo.Record
+	join := slices.Concat[log]
+	all := orders(0, 100)
+	equal := changed(all, func(_ int, r *kgo.Record) { *r = all[0] })
+	restamped := changed(all, func(i int, r *kgo.Record) { r.Timestamp = at(-50_000 + i) })
+	const none = -1
+	for _, tt := range []struct {
+		name              string
+		source, target    log
+		policy            string
+		ignore            compare.Ignore
+		expired           int64 // on both clusters
+		onSource          int64
+		onTarget          int64
+		report, group     compare.Outcome // the group's is the report's by default
+		skipped, repeated int64
+		repair            int64
+		reason            string
+	}{
+		{name: "exact", source: all, target: orders(-7, 100), onSource: 40, onTarget: 47, report: compare.Proven, repair: none},
+		{name: "behind", source: all, target: orders(-7, 100), onSource: 40, onTarget: 17, report: compare.Proven, repeated: 30, repair: none},
+		{name: "one skip", source: all, target: orders(-7, 100), onSource: 40, onTarget: 48, report: compare.Failed, skipped: 1, repair: 47},
+		{name: "at the end", source: all, target: all, onSource: 100, onTarget: 90, report: compare.Proven, repeated: 10, repair: none},
+		{name: "skips everything", source: all, target: all, onTarget: 100, report: compare.Failed, skipped: 100},
+		{
+			name: "duplicates follow the offset", source: all, target: join(orders(0, 60), orders(30, 100)),
+			onSource: 40, onTarget: 55, report: compare.Proven, repeated: 15, repair: none,
+		},
+		{
+			name: "a replay of only some unread records", source: all, target: join(orders(0, 80), orders(40, 50), orders(80, 100)),
+			onSource: 40, onTarget: 80, report: compare.Failed, skipped: 30, repair: 50,
+		},
+		{name: "equal records are counted", source: equal, target: equal, onSource: 40, onTarget: 43, report: compare.Failed, skipped: 3, repair: 40},
+		{
+			name: "equal records that lag are no evidence", source: equal, target: equal[:90], onSource: 40, onTarget: 40,
+			report: compare.NotProven, repeated: 10, repair: 30, reason: "may begin",
+		},
+		{
+			name: "new timestamps", source: all, target: restamped, ignore: compare.IgnoreTimestamp,
+			onSource: 40, onTarget: 45, report: compare.Failed, skipped: 5, repair: 40,
+		},
+		{
+			name: "the target is compacted further", source: all, target: orders(90, 100), policy: "compact",
+			onSource: 40, onTarget: 0, report: compare.Proven, repair: none,
+		},
+		{
+			name: "a skip on a compacted topic", source: all, target: orders(90, 100), policy: "compact",
+			onSource: 40, onTarget: 4, report: compare.Failed, skipped: 4,
+		},
+		{
+			name: "ahead of the copy", source: all, target: orders(0, 60), onSource: 100, onTarget: 55,
+			report: compare.NotProven, group: compare.Proven, repeated: 45, repair: none,
+		},
+		{name: "a skip while the copy lags", source: all, target: orders(0, 60), onSource: 40, onTarget: 50, report: compare.Failed, skipped: 10, repair: 40},
+		{
+			name: "unread records are not copied", source: all, target: orders(0, 60), onSource: 40, onTarget: 40,
+			report: compare.NotProven, repair: none, reason: "unread records are not on the target",
+		},
+		{name: "no offset", source: all, target: orders(-7, 100), onSource: 40, onTarget: none, report: compare.NotProven, repair: 47, reason: "is missing"},
+		{name: "no offset while the copy lags", source: all, target: orders(0, 60), onSource: 40, onTarget: none, report: compare.NotProven, repair: none},
+		{name: "beyond the target's end", source: all, target: all, onSource: 40, onTarget: 500, report: compare.NotProven, repair: 40, reason: "outside the log"},
+		{name: "before the target's start", source: all, target: all, expired: 20, onSource: 40, onTarget: 5, report: compare.NotProven, repair: 40, reason: "outside the log"},
+		{
+			name: "another partitioner", source: all, target: all, ignore: compare.IgnorePartition, onSource: 40, onTarget: 40,
+			report: compare.NotProven, repair: none, reason: "the partition is ignored",
+		},
+		{name: "no offset on the source", source: all, target: all, onSource: none, onTarget: 40, report: compare.NotProven, reason: "may begin at 0"},
+		{name: "beyond the source's end", source: all, target: all, onSource: 500, onTarget: 40, report: compare.NotProven, repair: none, reason: "beyond the source's end"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				filled := func(records log) *cluster {
+					c := startInBubble(t, 1)
+					c.admin = kadm.NewClient(c.client)
+					if tt.policy != "" {
+						check(t, c.broker.DeleteTopic("orders"))
+						check(t, c.broker.CreateTopic("orders", 1, map[string]string{"cleanup.policy": tt.policy}))
+					}
+					if c.write(records); tt.expired > 0 {
+						c.expire(tt.expired)
+					}
+					return c
+				}
+				target := filled(tt.target).commit("billing", tt.onTarget)
+				source := filled(tt.source).commit("billing", tt.onSource).commit("other", 0)
+				if tt.onSource == none {
+					check(t, source.broker.CreateTopic("other", 1, nil))
+					var elsewhere kadm.Offsets
+					elsewhere.AddOffset("other", 0, 0, -1)
+					check(t, source.admin.CommitAllOffsets(t.Context(), "billing", elsewhere))
+				}
+				o := withGroups(source, target)
+				o.Ignore = tt.ignore
+				r := run(t, o, tt.report)
+				if tt.group == "" {
+					tt.group = tt.report
+				}
+				g, repair := r.Groups[0], int64(none)
+				if offset, found := g.Repairs.Lookup("orders", 0); found {
+					repair = offset.At
+				}
+				if len(r.Groups) != 1 || g.Outcome != tt.group || g.Skipped != tt.skipped || g.Repeated != tt.repeated || repair != tt.repair || !strings.Contains(g.Reason, tt.reason) {
+					t.Fatalf("%+v with the repair %d; want %s, %d skipped, %d repeated, the repair %d and %q", r.Groups, repair, tt.group, tt.skipped, tt.repeated, tt.repair, tt.reason)
+				}
+				if repair != none && r.Pending == 0 {
+					check(t, target.admin.CommitAllOffsets(t.Context(), g.Name, g.Repairs))
+					run(t, o, compare.Proven)
+				}
+			})
+		})
+	}
+}
+
+func TestGroupsCountNeitherMarkersNorAbortedRecords(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		source := startInBubble(t, 1).transact(kgo.TryCommit, orders(0, 10)).transact(kgo.TryAbort, orders(50, 60)).transact(kgo.TryCommit, orders(10, 20))
+		target := startInBubble(t, 1).transact(kgo.TryCommit, orders(0, 12)).transact(kgo.TryAbort, orders(12, 15)).transact(kgo.TryCommit, orders(12, 20))
+		source.commit("billing-ahead", 10).commit("billing-behind", 33)
+		target.commit("billing-ahead", 18).commit("billing-behind", 10)
+		groups := run(t, withGroups(source, target), compare.Failed).Groups
+		if groups[0].Skipped != 3 || groups[1].Repeated != 10 || groups[1].Outcome != compare.Proven {
+			t.Errorf("%+v; want 3 skipped for the first, and 10 repeated for the second", groups)
+		}
+	})
+}
+
+func TestAGroupNeedsATargetOffsetForEachPartitionWithRecords(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		second := changed(orders(0, 10), func(_ int, r *kgo.Record) { r.Partition = 1 })
+		source := startInBubble(t, 3).write(orders(0, 10), second).commit("billing", 10, 10, 0)
+		target := startInBubble(t, 3).write(orders(0, 10), second).commit("billing", 10)
+		if reason := run(t, withGroups(source, target), compare.NotProven).Groups[0].Reason; !strings.HasPrefix(reason, "orders-1: ") {
+			t.Errorf("the reason is %q, want it to name orders-1", reason)
+		}
+		target.commit("billing", 10, 10)
+		run(t, withGroups(source, target), compare.Proven)
+	})
+}
+
+func TestALiveGroupDoesNotSeemToSkip(t *testing.T) {
+	t.Parallel()
+	source, target := start(t, 1).write(orders(0, 100)).commit("billing", 10), start(t, 1).write(orders(0, 100)).commit("billing", 10)
+	target.broker.ControlKey(int16(kmsg.OffsetFetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+		target.broker.DropControl()
+		target.broker.SleepControl(func() {
+			source.write(orders(100, 120)).commit("billing", 105)
+			target.write(orders(100, 110)).commit("billing", 103)
+		})
+		return nil, nil, false
+	})
+	if g := run(t, withGroups(source, target), compare.Proven).Groups[0]; g.Repeated != 2 {
+		t.Errorf("%+v, want 2 repeated", g)
+	}
+}
+
+func TestGroupsThatCannotBeCheckedAreNotProven(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		source, target := startInBubble(t, 1).write(orders(0, 10)), startInBubble(t, 1).write(orders(0, 10))
+		o := withGroups(source, target)
+		want := func(reason string) {
+			t.Helper()
+			if err := run(t, o, compare.NotProven).Err(); !strings.Contains(fmt.Sprint(err), reason) {
+				t.Errorf("the error is %v, want %q", err, reason)
+			}
+		}
+		want("no matching group")
+		source.commit("billing", 5)
+		target.commit("billing", 5).broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetFetch}, Err: kerr.GroupAuthorizationFailed, Count: 100})
+		want("is missing")
+		source.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetFetch}, Err: kerr.GroupAuthorizationFailed, Count: 100})
+		want(kerr.GroupAuthorizationFailed.Message)
+		o.Groups = "("
+		if _, err := compare.Run(t.Context(), o); !errors.Is(err, compare.ErrInvalid) {
+			t.Errorf("the error is %v, want ErrInvalid", err)
+		}
+	})
+}
