@@ -101,6 +101,9 @@ func (c *Cursor) consume(d *decoder, sp *span, more func(next int64) bool, take 
 	if c.position = at; done {
 		c.drop(sp)
 		c.idle = last && c.caller == nil && c.end <= at.next
+		if c.idle { // an answer can be older than the later spans, which would hold up the next poll
+			c.dropFrom(0)
+		}
 		Signal(s.wake)
 	}
 	if err != nil {
