@@ -28,6 +28,7 @@ type call struct {
 	span        *span
 	maxBytes    int64
 	expected    int64 // the likely size of the answer
+	assumed     shape // on which the estimates rest
 	urgent      bool  // the cursor has nothing to decode until the answer arrives
 }
 
@@ -203,10 +204,22 @@ func (c call) fill(r *request, a answer, found survey) bool {
 	c.served = s.clock
 	c.idle = false
 	if found.end < math.MaxInt64 {
+		c.judge(a.batches, found)
 		c.shape = found.shape()
 		s.shape = found.shape()
 	}
 	return true
+}
+
+// judge changes the cursor's trust by how well the size of an answer was predicted. Nothing
+// predicts the first answer, so its first half must predict the whole.
+func (c call) judge(batches []byte, found survey) {
+	if c.assumed.batch == 0 {
+		c.assumed = surveyOf(batches[:len(batches)/2]).shape()
+	}
+	predicted := c.assumed.bytes(found.end - found.first)
+	missed := min(max(predicted-found.bytes, found.bytes-predicted), found.bytes)
+	c.trust = min(max(c.trust+trustGain*found.bytes-trustLoss*missed, leastTrust), mostTrust)
 }
 
 // probed uses the first batch that a broker has after an offset at which it was silent. If compaction
@@ -255,6 +268,9 @@ func surveyOf(b []byte) (s survey) {
 }
 
 func (s survey) shape() shape {
+	if s.batches == 0 {
+		return shape{}
+	}
 	return shape{batch: s.bytes / s.batches, largest: s.largest, offsets: max(1, float64(s.end-s.first)/float64(s.batches))}
 }
 

@@ -30,6 +30,11 @@ const (
 	// rangeBatches is the fewest batches in a range whose first offset is estimated. About one of
 	// them is fetched twice.
 	rangeBatches = 8
+	// A cursor may fetch as many bytes at estimated offsets as its trust. Each byte of an answer adds
+	// trustGain, and each byte by which its size was misjudged takes trustLoss away. A wrong estimate
+	// can waste the whole room, so leastTrust takes four times the room to make up.
+	trustGain, trustLoss  = 3, 24
+	leastTrust, mostTrust = -4 * trustGain * distantRoom, distantRoom
 	// usualDensity is the number of bytes for each offset that is assumed before the first answer.
 	usualDensity = 256
 	// pollPerPartition slows the polls of many idle partitions, which are all named in each request.
@@ -175,11 +180,15 @@ func (s *Stream) wanted(l *lane, z sizes, now time.Time) (calls []call, idle int
 // plan returns the cursor's next fetch, if it needs one. That is the first range that its spans
 // leave out. While the last span is in flight, its end can only be estimated.
 func (c *Cursor) plan(z sizes) (_ call, ok bool) {
-	at, exact, held, index := c.next, true, int64(0), 0
+	at, exact, index := c.next, true, 0
+	var held, guessed int64 // the bytes of all spans, and of those whose first offset is an estimate
 	for ; index < len(c.spans); index++ {
 		sp := c.spans[index]
 		if sp.from > at && exact && sp.answered {
 			break
+		}
+		if !exact {
+			guessed += sp.bytes
 		}
 		at = max(at, sp.until)
 		exact = sp.answered
@@ -196,14 +205,7 @@ func (c *Cursor) plan(z sizes) (_ call, ok bool) {
 	if h.largest == 0 && c.caller == nil {
 		h.largest = c.stream.shape.largest
 	}
-	size, ranged := min(share/2, z.response), false
-	if z.distant {
-		size = min(share, z.response)
-		if wide := max(z.response, rangeBatches*h.batch); h.batch > 0 && 2*wide <= share && c.stream.Wait == nil {
-			size = wide
-			ranged = true
-		}
-	}
+	size, ranged := c.fetchSize(z, share, exact)
 	size = min(max(size, min(least, z.response)), c.stream.partBytes)
 	if gap {
 		end = c.spans[index].from
@@ -216,12 +218,17 @@ func (c *Cursor) plan(z sizes) (_ call, ok bool) {
 	exceedsShare := held+size > share && (ranged || c.paused.Load())
 	switch {
 	case urgent:
-	case at >= end, c.evicted, c.shape.batch == 0, c.needsConfirming(), c.silent, !exact && !ranged:
+	case at >= end, c.evicted, c.shape.batch == 0, c.needsConfirming(), c.silent:
+		return call{}, false
+	case !exact && !ranged, !exact && guessed+size > c.trust:
 		return call{}, false
 	case !gap && held >= share, !gap && exceedsShare:
 		return call{}, false
 	}
-	next := call{Cursor: c, route: c.route, from: at, until: math.MaxInt64, index: index, maxBytes: min(limit, c.stream.partBytes, c.stream.maxBytes), urgent: urgent}
+	next := call{
+		Cursor: c, route: c.route, from: at, until: math.MaxInt64, index: index,
+		maxBytes: min(limit, c.stream.partBytes, c.stream.maxBytes), assumed: c.shape, urgent: urgent,
+	}
 	if offsets > 0 {
 		next.until = at + offsets
 	}
@@ -232,6 +239,28 @@ func (c *Cursor) plan(z sizes) (_ call, ok bool) {
 		next.expected = min(size, cmp.Or(c.shape, c.stream.shape).bytes(end-at))
 	}
 	return next, true
+}
+
+// fetchSize returns the size of the cursor's next fetch, and whether its share has room for several
+// ranges at once. Exact says that the first offset of the fetch is not an estimate.
+func (c *Cursor) fetchSize(z sizes, share int64, exact bool) (size int64, ranged bool) {
+	if !z.distant {
+		return min(share/2, z.response), false
+	}
+	s := c.stream
+	size = min(share, z.response)
+	if c.shape.batch == 0 || s.Wait != nil {
+		return size, false
+	}
+	if wide := max(z.response, rangeBatches*c.shape.batch); 2*wide <= share {
+		size = wide
+		ranged = true
+	}
+	// One large fetch takes the place of the ranges that the cursor's trust does not allow.
+	if isFastLink := s.room == s.mostRoom; isFastLink && exact && c.trust < share && c.caller == nil {
+		size = max(size, share/2)
+	}
+	return size, ranged
 }
 
 // needsConfirming reports whether the partition's leader has changed since its last batch was read.

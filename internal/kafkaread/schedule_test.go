@@ -2,6 +2,7 @@ package kafkaread_test
 
 import (
 	"context"
+	"math"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -171,6 +172,85 @@ func TestSeveralRangesOfADistantPartitionAreFetchedAtOnce(t *testing.T) {
 			}
 		}
 	})
+}
+
+// anySize is between 100 bytes and 900 KB, and each order of magnitude is equally likely.
+func anySize(random *rand.Rand) int { return int(100 * math.Pow(9000, random.Float64())) }
+
+// A plain reader takes more than 60 round trips for one partition.
+func TestADistantLogCostsLittleMoreThanAPlainReaderFetches(t *testing.T) {
+	t.Parallel()
+	const logBytes = 60 << 20
+	for name, c := range map[string]struct {
+		partitions int32
+		trips      int // at most
+		add        func(*scriptedLog, *rand.Rand)
+	}{
+		"equal batches of 16 KB":               {1, 13, func(l *scriptedLog, _ *rand.Rand) { l.add(4, 4000) }},
+		"equal batches of 900 KB":              {1, 10, func(l *scriptedLog, _ *rand.Rand) { l.add(100, 9000) }},
+		"similar records":                      {1, 20, func(l *scriptedLog, r *rand.Rand) { l.add(4, 2000+r.IntN(4000)) }},
+		"equal records in batches of any size": {1, 20, func(l *scriptedLog, r *rand.Rand) { l.add(1+anySize(r)/1000, 1000) }},
+		"records of any size":                  {1, 20, func(l *scriptedLog, r *rand.Rand) { l.add(1, anySize(r)) }},
+		"records of any size, 3 partitions":    {3, 20, func(l *scriptedLog, r *rand.Rand) { l.add(1, anySize(r)) }},
+		"records of any size, 30 partitions":   {30, 20, func(l *scriptedLog, r *rand.Rand) { l.add(1, anySize(r)) }},
+		"records that become small": {1, 20, func(l *scriptedLog, _ *rand.Rand) {
+			if len(l.data) < 4<<20 {
+				l.add(1, 100_000)
+			} else {
+				l.add(100, 100)
+			}
+		}},
+		"records that become large": {1, 20, func(l *scriptedLog, _ *rand.Rand) {
+			if len(l.data)%(30<<20) < 4<<20 {
+				l.add(100, 100)
+			} else {
+				l.add(1, 100_000)
+			}
+		}},
+		"a few huge records": {1, 20, func(l *scriptedLog, r *rand.Rand) {
+			for range r.IntN(1000) {
+				l.add(1, 100)
+			}
+			l.add(1, 900_000)
+		}},
+		"short runs of one size": {1, 20, func(l *scriptedLog, r *rand.Rand) {
+			size := anySize(r)
+			for range 1 + r.IntN(50) {
+				l.add(1, size)
+			}
+		}},
+		"long runs of one size": {1, 20, func(l *scriptedLog, r *rand.Rand) {
+			size := anySize(r)
+			for until := len(l.data) + 5<<20; len(l.data) < until; {
+				l.add(1+10_000/size, size)
+			}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, b *bubble) {
+				log, random := newScriptedLog(), rand.New(rand.NewPCG(1, 0))
+				log.data = make([]byte, 0, logBytes/c.partitions*9/8)
+				for len(log.data) < logBytes/int(c.partitions) {
+					c.add(log, random)
+				}
+				b.serve(t, c.partitions, func(req *kmsg.FetchRequest) *kmsg.FetchResponse {
+					return respond(req, func(int32) *scriptedLog { return log })
+				})
+				var l link
+				records, began := int64(0), time.Now()
+				stream(t, b.connect(t, kgo.WithHooks(&l)), int(c.partitions), 0, func(_ int, _ *kafkaread.Cursor, p *kafkaread.Piece) {
+					records += int64(len(p.Records))
+				})
+				trips := int(time.Since(began) / roundTrip)
+				time.Sleep(time.Minute) // responses that are no longer needed count too
+				ratio := float64(l.bytes.Load()) / float64(log.plainBytes()*int64(c.partitions))
+				if records != log.end()*int64(c.partitions) || ratio > 1.2 || trips > c.trips {
+					t.Errorf("%d records with %.2f times the bytes in %d round trips, want %d in each partition with at most 1.2 times in %d",
+						records, ratio, trips, log.end(), c.trips)
+				}
+			})
+		})
+	}
 }
 
 // seedBreaker now and then closes the extra connections. Only those fetch from a seed broker.

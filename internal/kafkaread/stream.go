@@ -50,7 +50,7 @@ type Streaming struct {
 //
 // It fetches ahead, within a fixed amount of memory, and decodes a response batch by batch while
 // its cursor is not paused. From a distant cluster it fetches several ranges of a partition at
-// once, over several connections. It keeps to the client's [kgo.FetchMaxBytes], and to a
+// once, over several connections, as far as the sizes of its records are predictable. It keeps to the client's [kgo.FetchMaxBytes], and to a
 // [kgo.FetchMaxPartitionBytes] that is not the default.
 type Stream struct {
 	Streaming
@@ -104,11 +104,12 @@ type Cursor struct {
 	flying int   // requests
 	end    int64 // the readable end of the log as last reported, or the highest offset
 	shape  shape
+	trust  int64 // see trustGain
 	served int64 // the Stream's clock when batches last arrived
 
 	busy      bool
 	closed    bool
-	idle      bool // the log was read to its end
+	idle      bool // the log was read to its end, and no span but a poll's is left
 	evicted   bool // nothing is fetched until the cursor is resumed
 	throttled bool // a quota held back the last answer
 	alone     bool // the next request must name no other partition
