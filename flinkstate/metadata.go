@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 )
 
 const (
@@ -105,6 +106,9 @@ func visitMetadata(file string, b []byte, visit func(handlePlace)) (*metadata, e
 		c.sized("master state")
 	}
 	n := c.count(28, "operators")
+	if err := memory.CheckPartitions(n); err != nil { // an operator takes about as much
+		return nil, fmt.Errorf("%s declares %d operators: %w", file, n, err)
+	}
 	m.operators = make([]operator, 0, n)
 	p := metadataParser{cursor: c, version: m.version, visit: visit}
 	for i := 0; i < n && c.err == nil; i++ {

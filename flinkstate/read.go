@@ -17,6 +17,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 )
 
 // metadataName is the file that makes a directory a savepoint or checkpoint
@@ -86,7 +87,8 @@ func WithoutHashes() Option {
 // [WithReaders]. A nil fsys stands for the local disk, as in [ReadDir].
 //
 // The error is [ErrNoMetadata], [ErrNoPosition], [ErrUnsupported], [ErrCorrupt],
-// [ErrMissingFiles], or an error from fsys.
+// [ErrMissingFiles], or an error from fsys. It wraps migration.ErrMemory if the state
+// does not fit in memory.
 func Read(fsys fs.FS, dir string, opts ...Option) (snap *Snapshot, err error) {
 	err = inFS(fsys, dir, opts, func(s *store, name string) (err error) {
 		snap, _, err = read(s, name)
@@ -258,6 +260,13 @@ func (s *store) snapshot(file string, b []byte) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+	splits := 0
+	for i := range m.operators {
+		splits += m.operators[i].splits()
+	}
+	if err := memory.CheckPartitions(splits); err != nil {
+		return nil, fmt.Errorf("%s declares %d splits: %w", file, splits, err)
+	}
 	readers := make([]*sourceReader, len(m.operators))
 	var wants []want
 	for i := range m.operators {
@@ -343,15 +352,19 @@ func newSourceReader(op *operator) *sourceReader {
 	if len(op.readers) == 0 && len(op.legacy) == 0 && op.coordinator == nil {
 		return r // nothing will be read, and there may be thousands
 	}
-	n := 0
+	r.topics = newTopicTable()
+	r.splits = newSplitList(op.splits())
+	return r
+}
+
+// splits returns the number of elements in the operator's states that may hold positions.
+func (op *operator) splits() (n int) {
 	for _, handles := range [][]stateHandle{op.readers, op.legacy} {
 		for i := range handles {
 			n += handles[i].count()
 		}
 	}
-	r.topics = newTopicTable()
-	r.splits = newSplitList(n)
-	return r
+	return n
 }
 
 // read takes the elements of one subtask from the stream that holds them.

@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -135,7 +136,11 @@ func readUpTo(in io.Reader, most int, buf []byte) ([]byte, error) {
 		case read == most:
 			return b, nil
 		}
-		more := make([]byte, min(most, growth*len(b)))
+		size := min(most, growth*len(b))
+		if err := memory.Check(int64(size)); err != nil {
+			return nil, err
+		}
+		more := make([]byte, size)
 		copy(more, b)
 		b = more
 	}

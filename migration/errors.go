@@ -148,8 +148,9 @@ func ExitStatus(err error) int {
 // files contradict each other.
 var ErrEvidence = hint.Sentinel(hint.Drift, "the evidence is inconsistent", "")
 
-// ErrMemory means that a plan, draft, proof or archive was not read, because it does not fit in the
-// memory that the process may use. The message gives the limit and the memory that is needed.
+// ErrMemory means that a plan, draft, proof, archive, savepoint or export of offsets was not read,
+// because it does not fit in the memory that the process may use.
+// The message gives the limit and the memory that is needed.
 // GOMEMLIMIT causes no refusal. A program that runs under a hard limit should set it below that
 // limit, so that garbage is collected in time.
 var ErrMemory = memory.ErrNotEnough

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -50,7 +51,8 @@ func CSV(path, group string) Reader {
 //
 // Any other line is an error, because the tool prints its own errors to the same stream.
 // A missing final newline is also an error, because a truncated offset still looks valid.
-// The error wraps [ErrNoPosition] if the export is empty or lacks the group.
+// The error wraps [ErrNoPosition] if the export is empty or lacks the group, and
+// migration.ErrMemory if it has more lines than fit in memory.
 //
 // With --topic instead of --all-topics, the tool exports the end offset for a partition
 // without a commit. The file does not show this, but preflight's check of the target does.
@@ -58,6 +60,10 @@ func ParseCSV(text []byte, group string) ([]offsetmap.Position, error) {
 	decoded, err := userfile.Text(text)
 	if err != nil {
 		return nil, err
+	}
+	lines := strings.Count(decoded, "\n")
+	if err := memory.CheckPartitions(lines); err != nil {
+		return nil, fmt.Errorf("%d lines: %w", lines, err)
 	}
 	groups, err := readExport(decoded)
 	if err != nil {
@@ -70,7 +76,7 @@ func ParseCSV(text []byte, group string) ([]offsetmap.Position, error) {
 		return nil, fmt.Errorf("%w: the export is empty; the group may have no committed offsets", ErrNoPosition)
 	case !strings.HasSuffix(decoded, "\n"):
 		return nil, fmt.Errorf("line %d does not end with a newline, so the file may be truncated: if the line is complete, add the newline",
-			strings.Count(decoded, "\n")+1)
+			lines+1)
 	case group == "" && len(names) > 1:
 		return nil, fmt.Errorf("the export has %d groups, such as %.80q: specify which group to use", len(names), some)
 	case group == "":

@@ -12,6 +12,17 @@ const (
 	partitionBytes = 276 // a migration.PartitionProof with its outcome
 )
 
+// CheckPartitions is [Check] for a list of partitions that is about to be decoded. It includes what
+// a command then needs to print or plan them. A list of a size that a real job has is never refused,
+// because it may be read just after the job has stopped.
+func CheckPartitions(n int) error {
+	const neverRefused, bytesEach = 200_000, 1 << 10
+	if n <= neverRefused {
+		return nil
+	}
+	return Check(int64(n) * bytesEach)
+}
+
 var bytesPerPartition = map[string]int{"Plan": rowBytes, "Draft": rowBytes, "Preflight": rowBytes, "Proof": partitionBytes}
 
 // Decoded estimates the memory that a file of a kind takes once it is decoded, without its text.

@@ -1,7 +1,7 @@
-// Package memory decides whether a stored file fits in the memory that the process may use.
+// Package memory decides whether a file fits in the memory that the process may use.
 //
-// It counts only hard limits, and its estimates are lower bounds, so that it refuses no file
-// that would fit. GOMEMLIMIT is a soft limit, and does not count.
+// It counts only hard limits. Its estimates for stored files are lower bounds, so that it refuses
+// none that would fit. GOMEMLIMIT is a soft limit, and does not count.
 package memory
 
 import (

@@ -3,6 +3,7 @@ package memory_test
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -15,10 +16,13 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/predecessor"
 	"github.com/flinkmm2/flinkmm2/workspace"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
@@ -87,6 +91,42 @@ func TestAStoredFileOpensOrIsRefusedForMemory(t *testing.T) {
 				t.Errorf("got %v, want the file to open, whatever the soft limit is", err)
 			}
 		})
+	}
+}
+
+func TestAnInputWithVeryManyPartitionsIsRefusedForMemory(t *testing.T) {
+	const many = 200_001
+	// Flink's layout up to the operators: magic number, version, checkpoint id and master states.
+	const head = "\x49\x60\x67\x2d\x00\x00\x00\x03" + "\x00\x00\x00\x00\x00\x00\x00\x01" + "\x00\x00\x00\x00"
+	next := map[offsetmap.TopicPartition]int64{}
+	for p := range int32(many) {
+		next[offsetmap.TopicPartition{Topic: "t", Partition: p}] = 5
+	}
+	savepoint := func(metadata []byte) error {
+		_, err := flinkstate.Read(fstest.MapFS{"_metadata": {Data: metadata}}, ".")
+		return err
+	}
+	export := func(text []byte) error {
+		_, err := predecessor.ParseCSV(text, "")
+		return err
+	}
+	for name, c := range map[string]struct {
+		input []byte
+		read  func([]byte) error
+	}{
+		"200001 lines":     {bytes.Repeat([]byte("t,0,5\n"), many), export},
+		"200001 splits":    {flinktest.Metadata(next), savepoint},
+		"200001 operators": {append(binary.BigEndian.AppendUint32([]byte(head), many), make([]byte, 28*many)...), savepoint},
+		"read _metadata":   {append([]byte(head), make([]byte, 17<<20)...), savepoint},
+	} {
+		memory.Inject(t, container(16<<20))
+		if err := c.read(c.input); !errors.Is(err, migration.ErrMemory) || !strings.Contains(err.Error(), name) {
+			t.Errorf("got %v, want a refusal with %q", err, name)
+		}
+		memory.Inject(t, container(256<<20))
+		if err := c.read(c.input); errors.Is(err, migration.ErrMemory) {
+			t.Errorf("%s: got %v, want no refusal of what fits", name, err)
+		}
 	}
 }
 
