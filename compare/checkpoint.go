@@ -41,6 +41,11 @@ type topicProgress struct {
 }
 
 type partitionProgress struct {
+	// Complete is the end offset of the last round that found the copy complete. CompleteAt is when that
+	// round began, in milliseconds. Checkpoints of earlier releases have neither.
+	Complete   offsetmap.NextOffset `json:"complete,omitzero"`
+	CompleteAt int64                `json:"completeAt,omitempty"`
+
 	Start proof.Alignment `json:"start"`
 	Mark  *proof.Mark     `json:"mark"`
 }
@@ -138,7 +143,9 @@ func (c *checkpoint) note(marks []proof.PartitionMark) {
 		}
 		m.Window = max(m.Window, m.Source-rereadOffsets)
 		m.Repeats = slices.DeleteFunc(slices.Clone(m.Repeats), func(r proof.RepeatRun) bool { return r.From < m.Window })
-		*c.Topics[p.Source.Topic].Partitions[p.Source.Partition] = partitionProgress{Start: p.Start, Mark: &m}
+		at := c.Topics[p.Source.Topic].Partitions[p.Source.Partition]
+		at.Start = p.Start
+		at.Mark = &m
 	}
 }
 

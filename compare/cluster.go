@@ -20,7 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// cluster is the source or the target, as it was at the start of a round.
+// cluster is the source or the target, as a round has last measured it.
 type cluster struct {
 	side   string
 	client *kgo.Client // for everything but fetches
@@ -43,11 +43,7 @@ func connect(side string, options []kgo.Opt, isolation offsetmap.Isolation) (*cl
 		return nil, invalidf("%s: %w", side, err)
 	}
 	// A client opens its connections to one broker one after the other, so two clients are ready sooner.
-	reader, err := kafkaread.NewClient(options...)
-	if err != nil {
-		client.Close()
-		return nil, invalidf("%s: %w", side, err)
-	}
+	reader, _ := kafkaread.NewClient(options...) // only invalid options are an error
 	engine := proof.Cluster{Options: options, Isolation: isolation, Admin: kadm.NewClient(client)}
 	return &cluster{side: side, client: client, reader: reader, engine: engine}, nil
 }
@@ -62,6 +58,7 @@ func (c *cluster) describe(ctx context.Context, topics []string) (err error) {
 	finding, stop := context.WithCancel(ctx)
 	defer stop()
 	c.engine.Fetcher = kafkaread.NewFetcher(c.reader) // a round finds the leaders and the topic ids again
+	c.logs = map[offsetmap.TopicPartition]span{}
 	parallel.Do(func() { c.engine.Fetcher.Prepare(finding, topics...) }, func() {
 		if c.Cluster, err = kafkaread.Topics(ctx, c.engine.Admin, topics...); errors.Is(err, kafkaread.ErrNoClusterID) {
 			err = nil
@@ -98,11 +95,10 @@ func (c *cluster) readSettings(ctx context.Context) (err error) {
 	return nil
 }
 
-// measure reads the bounds of every partition. One that cannot be measured is not in logs.
+// measure reads the bounds of every partition. One that cannot be measured keeps its earlier bounds
+// of the round, or is not in logs.
 func (c *cluster) measure(ctx context.Context, since time.Time) error {
-	all := c.AllPartitions()
-	c.engine.Ranges, c.unmeasured = kafkaread.Bounds(ctx, c.client, all...)
-	c.logs = make(map[offsetmap.TopicPartition]span, len(all))
+	c.engine.Ranges, c.unmeasured = kafkaread.Bounds(ctx, c.client, c.AllPartitions()...)
 	for tp, r := range c.engine.Ranges {
 		start, end := offsetOf(r.Start), offsetOf(r.End)
 		if c.engine.Isolation == offsetmap.ReadCommitted {
@@ -118,9 +114,7 @@ func (c *cluster) measure(ctx context.Context, since time.Time) error {
 		return fmt.Errorf("%s: find the offsets at %s: %w", c.side, since.Format(time.RFC3339), err)
 	}
 	for tp, s := range c.logs {
-		if s.from = s.written; !listed[tp].Offset.IsNone() {
-			s.from = min(offsetOf(listed[tp].Offset), s.written)
-		}
+		s.from = listed[tp].OrEnd(s.written)
 		c.logs[tp] = s
 	}
 	return nil

@@ -22,8 +22,13 @@
 // within [Options.Wait]. Duplicates and records of other producers are counted, but are not faults.
 // A record is missing only if a later record of its partition is on the target, or if the stored
 // offset of [Selection.Connector] has passed it and it does not arrive within [Options.Wait]. Otherwise it is
-// pending, and the result is not proven. The result is also not proven if retention may have
-// removed a record's copy.
+// pending, and the result is not proven. The result is also not proven if the target may have
+// deleted a copy that is still needed.
+//
+// Each topic is judged by its own retention.ms. If the target has deleted its first records, the source's
+// first records need no copy as far as they are older than the retention of both sides. Neither do those
+// that expire on the source before they are read. [Counts.Expired] counts both. A size limit says nothing
+// about the age of a record, so newer records that retention.bytes has removed from the target are not proven.
 //
 // If the source is compacted, the latest value of each key is compared instead. If only the target
 // is compacted, that needs [Options.LatestValues]. With

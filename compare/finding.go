@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -81,6 +82,14 @@ func (r *round) findDifferences(partitions []*Partition) {
 		}
 		r.find(FindingCleanupPolicy, topic, false, "cleanup.policy is %s on the source and %s on the target", had, has)
 	}
+	findShorter := func(setting string, had, has int64) {
+		if isShorter := had == 0 || has < had; source.Deletes && has > 0 && isShorter {
+			r.find(FindingShorterRetention, topic, false,
+				"%s is %d on the source and %d on the target, which deletes records sooner; raise it on the target", setting, cmp.Or(had, -1), has)
+		}
+	}
+	findShorter("retention.ms", source.Retention.Milliseconds(), target.Retention.Milliseconds())
+	findShorter("retention.bytes", source.RetentionBytes, target.RetentionBytes)
 	if had, has := source.MaxMessageBytes, target.MaxMessageBytes; 0 < has && has < had {
 		r.find(FindingMessageSize, topic, false, "max.message.bytes is %d on the source and %d on the target, which refuses larger batches", had, has)
 	}

@@ -119,20 +119,21 @@ func (r *round) uncompared(p *Partition) (kinds []string) {
 	if mayBeCompacted := hasGaps && r.source.undescribed[p.Topic] != nil; compacted || mayBeCompacted {
 		kinds = append(kinds, "compacted")
 	}
-	if p.From > log.start {
+	if p.From-p.Expired > log.start {
 		kinds = append(kinds, "earlier")
 	}
-	if log.start > 0 {
+	if log.start+p.Expired > 0 {
 		kinds = append(kinds, "expired")
 	}
 	return kinds
 }
 
-// explain completes the limits of all partitions, once they are compared.
+// explain completes the counts and the limits of all partitions, once they are compared.
 func (r *round) explain() {
 	topics := map[string][]*Partition{}
 	for i := range r.report.Partitions {
 		p := &r.report.Partitions[i]
+		p.Expired = max(0, p.From-p.first)
 		r.explainHidden(p)
 		p.Limits = append(p.Limits, r.limitsOfSettings(p)...)
 		topics[p.Topic] = append(topics[p.Topic], p)

@@ -93,6 +93,9 @@ type Counts struct {
 	Duplicates int64 `json:"duplicates"` // further copies of copied records
 	Extra      int64 `json:"extra"`      // target records that equal no compared source record
 	Unread     int64 `json:"unread"`     // source offsets that were not read
+	// Expired counts the source offsets before the compared ones that need no copy: their records are
+	// older than the retention of both sides, or the source's retention deleted them before they were read.
+	Expired int64 `json:"expired,omitempty"`
 }
 
 // Partition is the result for one source partition.
@@ -119,6 +122,16 @@ type Partition struct {
 	found   proof.PartitionReport // zero if the engine has not compared the partition
 	topicID offsetmap.TopicID
 	skipped error // why the partition could not be compared, if a caller can branch on that
+
+	progress *partitionProgress // saved only for InOrder
+	resumed  bool               // an earlier round has left a mark
+	first    int64              // the first source offset that would be compared if no record expired
+	next     int64              // the first source offset that the next pass has to compare
+	retries  int                // the passes that retention has overtaken
+
+	// What the latest pass has found: the source's log start, and the timestamps below which a record
+	// is older than the retention of the source, and than that of both sides.
+	logStart, sourceHorizon, horizon int64
 }
 
 // A Fault names one record by its offsets. An offset is -1 if there is none, or it is not known.
@@ -153,6 +166,7 @@ func (c Counts) plus(o Counts) Counts {
 	return Counts{
 		c.Records + o.Records, c.Copied + o.Copied, c.Missing + o.Missing, c.Altered + o.Altered, c.Pending + o.Pending,
 		c.Unprovable + o.Unprovable, c.Reordered + o.Reordered, c.Duplicates + o.Duplicates, c.Extra + o.Extra, c.Unread + o.Unread,
+		c.Expired + o.Expired,
 	}
 }
 
@@ -173,7 +187,8 @@ func (p *Partition) take(r proof.PartitionReport) {
 	p.missing = r.Missing
 	p.Counts = countsOf(r.Counts, r.Unread)
 	p.Reason = r.Reason
-	p.Limits = append(p.Limits, r.Limits...)
+	p.Limits = slices.Clone(r.Limits)
+	p.Faults = nil
 	switch r.Outcome {
 	case proof.PartitionProven:
 		p.Outcome = Proven

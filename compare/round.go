@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -31,16 +32,15 @@ type round struct {
 	results map[offsetmap.TopicPartition]*Partition // the elements of report.Partitions
 	handled map[offsetmap.TopicPartition]int64      // see [proof.Options.Handled]
 
-	ordered []proof.Partition
-	groups  []proof.Group
-	// The results of the partitions that are in ordered and in groups.
-	orderedResults, groupResults []*Partition
+	began time.Time
+	// outdated says that a comparison has run since the logs were measured, which may have taken hours.
+	outdated bool
 }
 
 // round returns a report unless nothing could be compared. With a report, an error says why the
 // round is incomplete.
 func (c *comparison) round(ctx context.Context) (*Report, error) {
-	r := &round{comparison: c, report: &Report{
+	r := &round{comparison: c, began: time.Now(), report: &Report{
 		Since: c.Since, Shard: c.Shard, Shards: max(c.Shards, 1),
 		IgnoredHeaders: c.ignoredHeaders(), EqualJSON: c.EqualJSON, Partitions: []Partition{},
 	}}
@@ -54,15 +54,10 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 	}
 	r.handled = r.handledBelow(stored)
 	r.awaitTransactions(ctx)
-	r.divide()
-	err := r.compareInOrder(ctx)
-	if err == nil && len(r.groups) > 0 {
-		if len(r.ordered) > 0 { // that comparison may have taken hours
-			r.forgetRanges()
-		}
-		var found proof.Report
-		found, err = proof.RunUnordered(ctx, r.engineOptions(ctx, r.groupResults), r.groups)
-		r.take(found)
+	ordered, unordered := r.divide()
+	err := r.compareUnexpired(ctx, ordered, r.compareInOrder)
+	if err == nil {
+		err = r.compareUnexpired(ctx, unordered, r.compareWithoutOrder)
 	}
 	if i := slices.IndexFunc(r.report.Partitions, func(p Partition) bool { return p.found.Recreated }); i >= 0 {
 		return nil, r.progress.recreated(r.report.Partitions[i].Topic)
@@ -94,12 +89,7 @@ func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
 	parallel.Do(
 		func() { sourceErr = r.source.readSettings(ctx) },
 		func() { targetErr = r.target.readSettings(ctx) },
-		func() {
-			// In this order, every target record that was measured has its original below the source's end.
-			if measureErr = r.target.measure(ctx, r.Since); measureErr == nil {
-				measureErr = r.source.measure(ctx, r.Since)
-			}
-		},
+		func() { measureErr = r.measure(ctx) },
 	)
 	if err := errors.Join(sourceErr, targetErr); err != nil {
 		return err
@@ -110,6 +100,15 @@ func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
 		}
 	}
 	return measureErr
+}
+
+// measure reads the bounds of the logs. In this order, every target record that was measured has its
+// original below the source's end.
+func (r *round) measure(ctx context.Context) error {
+	if err := r.target.measure(ctx, r.Since); err != nil {
+		return err
+	}
+	return r.source.measure(ctx, r.Since)
 }
 
 // forgetRanges makes the engine measure the logs itself, once the survey is out of date.
@@ -162,7 +161,7 @@ func (p *Partition) source() offsetmap.TopicPartition {
 func (p *Partition) isComplete() bool { return p.Outcome == Proven || p.Outcome == Empty }
 
 // divide assigns each partition to its method. One that cannot be compared gets the reason.
-func (r *round) divide() {
+func (r *round) divide() (ordered, unordered []*Partition) {
 	r.results = make(map[offsetmap.TopicPartition]*Partition, len(r.report.Partitions))
 	for i := range r.report.Partitions {
 		p := &r.report.Partitions[i]
@@ -174,50 +173,119 @@ func (r *round) divide() {
 			p.skipped = err
 		case p.Outcome == Empty:
 		case p.Method == InOrder:
-			r.orderedResults = append(r.orderedResults, p)
+			ordered = append(ordered, p)
 		default:
-			r.groupResults = append(r.groupResults, p)
+			unordered = append(unordered, p)
 		}
 	}
+	return ordered, unordered
 }
 
+// assign gives a partition its offsets, and the progress of earlier rounds.
 func (r *round) assign(p *Partition) error {
 	source, err := r.source.log(p.source())
 	if err != nil {
 		return err
 	}
 	p.From = source.from
+	p.first = source.from
 	p.To = source.end
 	p.Unread = source.end - source.from
-	wholeTopic := r.Ignore&IgnorePartition != 0
-	targets := []int32{p.Partition}
-	if all := r.target.Topics[p.TargetTopic].Partitions; wholeTopic && len(all) > 0 {
-		targets = all
-	}
-	sources := []proof.Span{{TopicPartition: p.source(), From: nextOffset(source.from), To: nextOffset(source.end)}}
-	if last := len(r.groups) - 1; wholeTopic && last >= 0 && r.groups[last].Source[0].Topic == p.Topic {
-		r.groups[last].Source = append(r.groups[last].Source, sources...)
-		return nil
-	}
-	group := proof.Group{Source: sources, Latest: p.Method == LatestValue}
-	for _, number := range targets {
-		tp := offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: number}
-		target, err := r.target.log(tp)
-		switch {
+	for _, tp := range r.targetsOf(p) {
+		switch _, err := r.target.log(tp); {
 		case err != nil && source.end == 0:
 			p.Outcome = Empty
 			p.Reason = ""
 			return nil
 		case err != nil:
 			return err
-		case p.Method == InOrder:
-			r.ordered = append(r.ordered, r.inOrder(p, source, tp, target))
-			return nil
 		}
-		group.Target = append(group.Target, proof.Span{TopicPartition: tp, From: nextOffset(unorderedStart(target))})
 	}
-	r.groups = append(r.groups, group)
+	at := &partitionProgress{Start: proof.Alignment{Source: source.from}}
+	if p.Method == InOrder {
+		saved := r.progress.Topics[p.Topic].Partitions
+		at = cmp.Or(saved[p.Partition], at)
+		saved[p.Partition] = at
+	}
+	p.progress = at
+	if p.resumed = at.Mark != nil; p.resumed {
+		p.next = at.Mark.Source
+	} else {
+		// The source offset of an earlier round is kept, so that records that were deleted since are not left out.
+		at.Start.Source = min(source.from, at.Start.Source)
+		p.next = at.Start.Source
+	}
+	p.From = at.Start.Source
+	p.first = min(p.first, p.next)
 	return nil
+}
+
+// targetsOf returns the target partitions that may have the copies of a source partition.
+func (r *round) targetsOf(p *Partition) (targets []offsetmap.TopicPartition) {
+	numbers := []int32{p.Partition}
+	if all := r.target.Topics[p.TargetTopic].Partitions; r.Ignore&IgnorePartition != 0 && len(all) > 0 {
+		numbers = all
+	}
+	for _, number := range numbers {
+		targets = append(targets, offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: number})
+	}
+	return targets
+}
+
+// unit is equal for the partitions that can only be compared together.
+func (r *round) unit(p *Partition) offsetmap.TopicPartition {
+	if r.Ignore&IgnorePartition != 0 {
+		return offsetmap.TopicPartition{Topic: p.Topic}
+	}
+	return p.source()
+}
+
+// compareUnexpired compares partitions without the records that need no copy. It compares those again
+// that retention has overtaken meanwhile, as long as their start moves towards their fixed end.
+func (r *round) compareUnexpired(ctx context.Context, due []*Partition, compare func(context.Context, []*Partition) error) error {
+	for movable, again := due, false; len(movable) > 0; again = true {
+		if r.outdated {
+			if err := r.measure(ctx); err != nil {
+				return err
+			}
+		}
+		if moved := r.skipExpired(ctx, movable); again {
+			due = collect.Without(due, func(p *Partition) bool { return !moved[r.unit(p)] })
+		}
+		if len(due) == 0 {
+			break
+		}
+		r.outdated = true
+		if err := compare(ctx, due); err != nil {
+			return err
+		}
+		movable = collect.Without(due, func(p *Partition) bool { return !p.isOvertaken() })
+		for _, p := range movable {
+			p.next = p.From
+			p.retries++
+		}
+	}
+	return nil
+}
+
+func (r *round) compareWithoutOrder(ctx context.Context, due []*Partition) error {
+	var groups []proof.Group
+	for i, p := range due {
+		if i == 0 || r.unit(p) != r.unit(due[i-1]) {
+			group := proof.Group{Latest: p.Method == LatestValue}
+			for _, tp := range r.targetsOf(p) {
+				group.Target = append(group.Target, proof.Span{TopicPartition: tp, From: nextOffset(unorderedStart(r.target.logs[tp]))})
+			}
+			groups = append(groups, group)
+		}
+		last := &groups[len(groups)-1]
+		last.Source = append(last.Source, proof.Span{TopicPartition: p.source(), From: nextOffset(p.From), To: nextOffset(p.To)})
+	}
+	o := r.engineOptions(ctx, due)
+	o.Expired = r.expiredCopies(ctx, due)
+	found, err := proof.RunUnordered(ctx, o, groups)
+	r.take(found)
+	return err
 }
 
 // unorderedStart returns the first target offset that a comparison without order needs. A copy
@@ -294,49 +362,49 @@ func (p *Partition) excuseCleanedStart() {
 }
 
 // inOrder describes a partition to the engine, with the progress of earlier rounds.
-func (r *round) inOrder(p *Partition, source span, copied offsetmap.TopicPartition, target span) proof.Partition {
-	saved := r.progress.Topics[p.Topic].Partitions
-	at := cmp.Or(saved[p.Partition], &partitionProgress{Start: proof.Alignment{Source: source.from}})
-	saved[p.Partition] = at
+func (r *round) inOrder(p *Partition) proof.Partition {
+	at, copied := p.progress, r.targetsOf(p)[0]
 	if at.Mark == nil {
-		// The source offset of an earlier round is kept, so that records that have expired since are not left out.
-		at.Start = proof.Alignment{Source: min(source.from, at.Start.Source), Target: target.from}
+		target := r.target.logs[copied]
+		at.Start = proof.Alignment{Source: p.From, Target: target.from}
 		switch {
-		case at.Start.Source >= source.end:
+		case p.From >= p.To:
 			at.Start.Target = target.end
 		case p.Ignored&IgnoreTimestamp != 0:
 			at.Start.Target = target.start
 		}
 	}
-	p.From = at.Start.Source
 	return proof.Partition{
-		Source: p.source(), Next: nextOffset(p.From), End: nextOffset(source.end),
+		Source: p.source(), Next: nextOffset(p.From), End: nextOffset(p.To),
 		Target: copied, TargetEnd: nextOffset(at.Start.Target), OtherWriters: r.OtherWriters,
-		Align: at.Mark == nil && p.From < source.end, Start: at.Start, From: at.Mark,
-		NoTopicID: r.source.Topics[p.Topic].ID == offsetmap.TopicID{} || r.target.Topics[p.TargetTopic].ID == offsetmap.TopicID{},
+		Align: at.Mark == nil && p.From < p.To, Start: at.Start, From: at.Mark,
+		EndsAtExpiry: at.Mark == nil && r.source.engine.Topics[p.Topic].Retention > 0,
+		NoTopicID:    r.source.Topics[p.Topic].ID == offsetmap.TopicID{} || r.target.Topics[p.TargetTopic].ID == offsetmap.TopicID{},
 	}
 }
 
-func (r *round) compareInOrder(ctx context.Context) error {
-	if len(r.ordered) == 0 {
-		return nil
+func (r *round) compareInOrder(ctx context.Context, due []*Partition) error {
+	o := r.engineOptions(ctx, due)
+	for _, p := range due {
+		o.Partitions = append(o.Partitions, r.inOrder(p))
 	}
-	var unsaved error
-	o := r.engineOptions(ctx, r.orderedResults)
-	o.Partitions = r.ordered
 	o.Marks = func(marks []proof.PartitionMark) {
 		r.progress.note(marks)
-		unsaved = r.progress.save()
+		_ = r.progress.save() // the last save reports the error
 	}
 	found, err := proof.Run(ctx, o)
 	r.take(found)
 	for _, p := range found.Partitions {
 		result := r.results[p.Source]
 		result.TargetFrom = p.Start.Target
+		if result.isComplete() {
+			result.progress.Complete = p.End
+			result.progress.CompleteAt = r.began.UnixMilli()
+		}
 		lacksFirstRecords := p.First.Fault == proof.TooLate || result.Unprovable > 0
 		if lacksFirstRecords && offsetOf(p.First.Source) > result.From {
 			result.Reason += fmt.Sprintf("; the target begins at source offset %s", p.First.Source)
 		}
 	}
-	return cmp.Or(unsaved, err) // a deadline must not hide the failure to save
+	return cmp.Or(r.progress.save(), err) // a deadline must not hide the failure to save
 }

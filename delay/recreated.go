@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/peek"
@@ -20,6 +21,9 @@ func (l sampler) checkRecreated(ctx context.Context, p *Partition, topic peek.To
 		return nil
 	}
 	s, err := findSkip(ctx, topic, p.Partition, target.Uncommitted(), reached)
+	if errors.Is(err, kerr.OffsetOutOfRange) {
+		return err // Look opens the logs again
+	}
 	if p.SkippedUnknown = err != nil; err != nil {
 		p.note("the check for a recreated source topic could not run: %v", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -84,7 +85,13 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 			jobs = append(jobs, func() {
 				p := &t.Partitions[j]
 				p.TopicPartition, p.SkippedUnknown = log.TopicPartition, true
-				if err := l.measure(ctx, p, source, targets[t.Target].Log(log.Partition)); err != nil {
+				err := l.measure(ctx, p, source, targets[t.Target].Log(p.Partition))
+				if errors.Is(err, kerr.OffsetOutOfRange) { // retention has moved a log start since the logs were opened
+					p.Notes = nil
+					target := peek.Open(ctx, f.Target.Client, kgo.ReadCommitted(), t.Target)[t.Target].Log(p.Partition)
+					err = l.measure(ctx, p, peek.Open(ctx, f.Source.Client, f.Isolation, t.Topic)[t.Topic], target)
+				}
+				if err != nil {
 					p.State = Unknown
 					p.note("%v", err)
 				}

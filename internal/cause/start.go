@@ -1,7 +1,6 @@
 package cause
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -161,7 +160,7 @@ func (s *search) commonStart(ctx context.Context, late []*study, all []proof.Par
 		}
 		starts = map[offsetmap.TopicPartition]int64{}
 		for _, p := range all {
-			starts[p.Source] = min(offsetOf(cmp.Or(listed[p.Source].Offset, p.End)), offsetOf(p.End))
+			starts[p.Source] = listed[p.Source].OrEnd(offsetOf(p.End))
 		}
 		again := false
 		for _, t := range late {

@@ -418,6 +418,7 @@ func verdictLine(r *compare.Report, limits []string) string {
 	count(r.Pending, "pending")
 	count(r.Unprovable, "unprovable")
 	count(r.Extra, "extra on the target")
+	count(r.Expired, english.Agree(r.Expired, "offset expired", "offsets expired"))
 	count(r.Unread, english.Agree(r.Unread, "offset not read", "offsets not read"))
 	return fmt.Sprintf("%s: %s%s", r.Outcome, strings.Join(parts, ", "), limitClauses(limits))
 }

@@ -3,6 +3,7 @@ package compat_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 
@@ -51,7 +52,8 @@ func TestCompareResumesFromAStoredCheckpoint(t *testing.T) {
 		Topics: map[string]string{"orders": "orders"}, Checkpoint: scratchCopy(t, stored),
 	}
 	must(compare.Run(t.Context(), o))
-	wantUnchanged(t, read(t, stored), read(t, o.Checkpoint))
+	added := regexp.MustCompile(` *"complete(At)?": \d+,\n`) // a complete round notes its end and its time
+	wantUnchanged(t, read(t, stored), added.ReplaceAll(read(t, o.Checkpoint), nil))
 
 	// Only the checkpoint knows the records that retention removes.
 	var expired kadm.Offsets

@@ -152,6 +152,14 @@ type Listed struct {
 	Timestamp int64                // of that record, in milliseconds; -1 if the response has none
 }
 
+// OrEnd returns the offset, or end if there is none below it.
+func (l Listed) OrEnd(end int64) int64 {
+	if offset, found := l.Offset.Value(); found {
+		return min(offset, end)
+	}
+	return end
+}
+
 // List reads one kind of offset for every partition of the topics, with one listing. The
 // argument what names that kind in errors. The map and the error are as for [Ranges], but a
 // partition whose offset was not measured is not in the map.

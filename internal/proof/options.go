@@ -109,6 +109,10 @@ type Partition struct {
 	// begin with the copy of the source's first record.
 	FromLogStart bool
 
+	// EndsAtExpiry leaves the rest of the partition unread once the source has deleted records before they
+	// were read, because the caller will compare it again from a later offset.
+	EndsAtExpiry bool
+
 	// From is the saved progress of an earlier run on the same source and target logs.
 	// Without it, the run starts at Next.
 	From *Mark
@@ -150,6 +154,11 @@ type Options struct {
 	// no later record is there. The offset may be that of an earlier topic with the same name, so it counts
 	// only once Quiet has passed, and only if the target has some record of the partition.
 	Handled map[offsetmap.TopicPartition]int64
+
+	// Expired is for the latest values of [RunUnordered]. It has the offset of each target partition below
+	// which the records are older than the source's retention, so that the source need not have their keys.
+	// If it is not nil and Since is zero, the source records before the spans are that old too.
+	Expired map[offsetmap.TopicPartition]int64
 
 	// Until says how far the run goes. Zero is each partition's End.
 	Until Until

@@ -104,6 +104,8 @@ type groupState struct {
 	otherWriters   bool
 	// beginsWithCopier says that the target's span has only what was written since the copier began at the source's.
 	beginsWithCopier bool
+	// skipsOnlyExpired says that the source records before the spans are older than the retention.
+	skipsOnlyExpired bool
 	// wholeTarget says that the target is also read before its span, for the values that keys have there.
 	wholeTarget bool
 	// wholeSource says that the source is too, for the keys that it has.
@@ -138,7 +140,8 @@ func (g *groupState) mayLoseTombstones() bool {
 	if g.beginsWithCopier {
 		return g.source.any((*logState).wasCleaned)
 	}
-	return !g.otherWriters && !g.source.any((*logState).beginsAboveLogStart)
+	hasEveryKey := g.skipsOnlyExpired || !g.source.any((*logState).beginsAboveLogStart)
+	return !g.otherWriters && hasEveryKey
 }
 
 // logStates is the logs of one side of a group.
@@ -201,6 +204,7 @@ func newUnordered(o Options) *unordered {
 
 func (u *unordered) addGroup(spec Group) *groupState {
 	g := &groupState{latest: spec.Latest, otherWriters: u.OtherWriters, began: time.Now()}
+	g.skipsOnlyExpired = u.Expired != nil && u.Since == 0
 	g.timed = u.Target.Topics[spec.Target[0].Topic].Timestamps == Kept
 	g.source = u.addLogs(g, sourceSide, spec.Source, u.Source.Topics)
 	g.target = u.addLogs(g, targetSide, spec.Target, u.Target.Topics)

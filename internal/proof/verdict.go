@@ -2,6 +2,7 @@ package proof
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -171,6 +172,10 @@ func (p *partition) evaluate(target, source bounds) bool {
 	}
 	if source.hasEnds() {
 		p.sourceRange = source
+	}
+	if p.EndsAtExpiry && p.source.outOfRange && p.source.position < min(source.start, p.end) {
+		p.noteRemoved(sourceSide, p.source.position, source.start)
+		p.source.fatal = errors.New(expiredReason(p.expired))
 	}
 	switch {
 	case p.isUnreadable():

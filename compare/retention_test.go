@@ -1,0 +1,333 @@
+package compare_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+)
+
+const (
+	oneDay    = "retention.ms=86400000"
+	oneWeek   = "retention.ms=604800000"
+	forEver   = "retention.ms=-1"
+	compacted = "cleanup.policy=compact,delete"
+)
+
+// retaining starts a cluster in a bubble. Its topic has the settings, and deletes only what the test expires.
+func retaining(t *testing.T, settings ...string) *cluster {
+	t.Helper()
+	c := startInBubble(t, 1)
+	c.admin = kadm.NewClient(c.client)
+	configs := map[string]string{}
+	for _, s := range settings {
+		key, value, _ := strings.Cut(s, "=")
+		configs[key] = value
+	}
+	check(t, c.broker.DeleteTopic("orders"))
+	check(t, c.broker.CreateTopic("orders", 1, configs))
+	return c
+}
+
+// aged returns 100 records with different keys. The first 50 are two days old, and the others an hour.
+func aged() []kgo.Record {
+	return changed(orders(0, 100), func(i int, r *kgo.Record) {
+		age := time.Hour
+		if i < 50 {
+			age = 48 * time.Hour
+		}
+		r.Key, r.Timestamp = fmt.Append(nil, i), time.Now().Add(time.Duration(i)*time.Millisecond-age)
+	})
+}
+
+func inBubble(t *testing.T, name string, test func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, test)
+	})
+}
+
+func TestEachTopicIsJudgedByItsRetention(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		source, target           []string // one day by default
+		change, damage           copier   // of both logs, and of the copy
+		sourceStart, targetStart int64
+		since                    time.Duration
+		outcome                  compare.Outcome
+		expired                  int64
+		finding                  string
+	}{
+		"the target has deleted more":       {sourceStart: 10, targetStart: 30, outcome: compare.Proven, expired: 21},
+		"the target has no old record":      {targetStart: 50, outcome: compare.Proven, expired: 50},
+		"the source has deleted more":       {sourceStart: 30, targetStart: 10, outcome: compare.Proven},
+		"the target has deleted a new one":  {targetStart: 51, outcome: compare.NotProven, expired: 50},
+		"a gap in old records":              {damage: without(40, 41), targetStart: 30, outcome: compare.Failed, expired: 31},
+		"a gap in new records":              {damage: without(70, 71), targetStart: 50, outcome: compare.Failed, expired: 50},
+		"old records were never copied":     {damage: without(0, 30), outcome: compare.Failed},
+		"an idle topic, expired on one":     {change: without(50, 100), targetStart: 50, outcome: compare.Empty, expired: 50},
+		"an idle topic, expired on both":    {change: without(50, 100), sourceStart: 50, targetStart: 50, outcome: compare.Empty},
+		"since an earlier time":             {targetStart: 30, since: 72 * time.Hour, outcome: compare.Proven, expired: 31},
+		"since a later time":                {targetStart: 30, since: 2 * time.Hour, outcome: compare.Proven},
+		"the target keeps records longer":   {target: []string{oneWeek}, targetStart: 30, outcome: compare.NotProven},
+		"the target keeps records for ever": {target: []string{forEver}, targetStart: 30, outcome: compare.NotProven},
+		"a shorter retention": {
+			source: []string{oneWeek}, targetStart: 30, outcome: compare.NotProven,
+			finding: "retention.ms is 604800000 on the source and 86400000 on the target",
+		},
+		"a source that keeps records for ever": {
+			source: []string{forEver}, outcome: compare.Proven, finding: "retention.ms is -1 on the source and 86400000 on the target",
+		},
+		"a size gives no age": {
+			target: []string{oneDay, "retention.bytes=1000000"}, targetStart: 60, outcome: compare.NotProven, expired: 50,
+			finding: "retention.bytes is -1 on the source and 1000000 on the target",
+		},
+		"timestamps out of order": {
+			change:      only(30, each(func(_ int, r *kgo.Record) { r.Timestamp = r.Timestamp.Add(-time.Hour) })),
+			targetStart: 30, outcome: compare.Proven, expired: 50,
+		},
+		"a new record among deleted old ones": {
+			change:      only(10, each(func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })),
+			targetStart: 30, outcome: compare.NotProven, expired: 10,
+		},
+		"records without a timestamp": {
+			change: each(func(i int, r *kgo.Record) {
+				if i >= 20 {
+					r.Timestamp = time.UnixMilli(-1)
+				}
+			}),
+			damage: without(50, 100), targetStart: 50, outcome: compare.NotProven,
+		},
+	} {
+		for method, m := range everyMethod {
+			inBubble(t, name+", "+string(method), func(t *testing.T) {
+				side := func(settings []string, log []kgo.Record, start int64) *cluster {
+					if settings == nil {
+						settings = []string{oneDay}
+					}
+					if method == compare.LatestValue {
+						settings = append(slices.Clone(settings), compacted)
+					}
+					c := retaining(t, settings...).write(log)
+					c.expire(start)
+					return c
+				}
+				log := aged()
+				if tt.change != nil {
+					log = tt.change(log)
+				}
+				source := side(tt.source, log, tt.sourceStart)
+				if tt.damage != nil {
+					log = tt.damage(log)
+				}
+				o := options(source, side(tt.target, log, tt.targetStart))
+				if o.Ignore = m.ignore; tt.since > 0 {
+					o.Since = time.Now().Add(-tt.since)
+				}
+				r := run(t, o, tt.outcome)
+				if r.Expired != tt.expired {
+					t.Errorf("%d offsets have expired, want %d: %+v", r.Expired, tt.expired, r.Partitions)
+				}
+				i := slices.IndexFunc(r.Findings, func(f compare.Finding) bool { return f.Kind == compare.FindingShorterRetention })
+				if (i >= 0) != (tt.finding != "") || i >= 0 && !strings.Contains(r.Findings[i].Text, tt.finding) {
+					t.Errorf("the findings are %+v, want %q", r.Findings, tt.finding)
+				}
+			})
+		}
+	}
+}
+
+func TestUnknownSettingsExcuseNoRecord(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := aged()
+		target := retaining(t, oneDay).write(log).denySettings()
+		target.expire(30)
+		run(t, options(retaining(t, oneDay).write(log), target), compare.NotProven)
+	})
+}
+
+// expireAtFetch deletes records just before the broker answers the next fetch.
+func (c *cluster) expireAtFetch(below int64) {
+	var once sync.Once
+	c.broker.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+		once.Do(func() { c.broker.SleepControl(func() { c.expire(below) }) })
+		return nil, nil, false
+	})
+}
+
+func TestRecordsThatExpireDuringARunDoNotSpoilIt(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		source, target int64 // the log starts after the survey
+		targetKeeps    string
+		damage         copier
+		outcome        compare.Outcome
+	}{
+		"on the source":                   {source: 30, outcome: compare.Proven},
+		"on the target":                   {target: 30, outcome: compare.Proven},
+		"on both":                         {source: 50, target: 50, outcome: compare.Proven},
+		"with a target that keeps them":   {source: 30, targetKeeps: forEver, outcome: compare.Proven},
+		"before a loss":                   {source: 30, target: 20, damage: without(70, 71), outcome: compare.Failed},
+		"new records, on the target":      {target: 60, outcome: compare.NotProven},
+		"new records, which are not sent": {source: 60, damage: without(0, 60), outcome: compare.NotProven},
+	} {
+		for method, m := range everyMethod {
+			inBubble(t, name+", "+string(method), func(t *testing.T) {
+				settings := []string{oneDay}
+				if method == compare.LatestValue {
+					settings = append(settings, compacted)
+				}
+				log := aged()
+				source := retaining(t, settings...).write(log)
+				if tt.damage != nil {
+					log = tt.damage(log)
+				}
+				if tt.targetKeeps != "" {
+					settings[0] = tt.targetKeeps
+				}
+				target := retaining(t, settings...).write(log)
+				source.expireAtFetch(tt.source)
+				target.expireAtFetch(tt.target)
+				o := options(source, target)
+				o.Ignore, o.Checkpoint = m.ignore, filepath.Join(t.TempDir(), "progress.json")
+				if r := run(t, o, tt.outcome); tt.outcome == compare.Proven {
+					if r.Expired < max(tt.source, tt.target) || r.Expired+r.Copied != 100 {
+						t.Errorf("%+v, want each record to be copied or expired", r.Counts)
+					}
+					run(t, o, compare.Proven)
+				}
+			})
+		}
+	}
+}
+
+func TestARecordThatAgesDuringARunNeedsNoCopy(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := aged()[50:]
+		const justOverAnHour = "retention.ms=3600500"
+		source, target := retaining(t, justOverAnHour).write(log), retaining(t, justOverAnHour).write(log)
+		late := changed(orders(100, 110), func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
+		source.write(late).expireAtFetch(20)
+		target.write(late).expireAtFetch(40)
+		run(t, options(source, target), compare.Proven)
+	})
+}
+
+func TestOnlyAnOldKeyMayHaveExpiredOnTheSource(t *testing.T) {
+	t.Parallel()
+	for _, targetStart := range []int64{0, 30} {
+		inBubble(t, fmt.Sprint("the target begins at ", targetStart), func(t *testing.T) {
+			log := aged()
+			source := retaining(t, oneDay, compacted).write(without(70, 71)(log)) // its tombstone is purged
+			target := retaining(t, oneDay, compacted).write(log)
+			source.expire(10)
+			target.expire(targetStart)
+			if p := run(t, options(source, target), compare.NotProven).Partitions[0]; !strings.Contains(p.Reason, "tombstone may be lost") {
+				t.Errorf("got %+v, want a lost tombstone", p)
+			}
+		})
+	}
+}
+
+func TestFollowOutlastsTheRetention(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const threeRounds = "retention.ms=25000"
+		source, target := retaining(t, threeRounds), retaining(t, threeRounds)
+		rounds, enough := 0, errors.New("enough")
+		next := func() {
+			log := changed(orders(10*rounds, 10*rounds+10), func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
+			source.write(log).expire(int64(max(0, rounds-2) / 3 * 30))
+			target.write(log).expire(int64(max(0, rounds-2) / 2 * 20))
+			rounds++
+		}
+		for range 4 {
+			next()
+			time.Sleep(10 * time.Second)
+		}
+		next()
+		_, err := compare.Follow(t.Context(), options(source, target), 10*time.Second, func(r *compare.Report) error {
+			if r.Outcome != compare.Proven {
+				return r.Err()
+			}
+			if next(); rounds > 14 {
+				return enough
+			}
+			return nil
+		})
+		if !errors.Is(err, enough) {
+			t.Errorf("round %d: %v", rounds, err)
+		}
+	})
+}
+
+func TestRecordsThatExpireBetweenRunsNeedNoCopyOnceTheyAreOld(t *testing.T) {
+	t.Parallel()
+	for targetKeeps, want := range map[string]compare.Outcome{"retention.ms=60000": compare.Proven, forEver: compare.NotProven} {
+		inBubble(t, targetKeeps, func(t *testing.T) {
+			now := func(from, to int) []kgo.Record {
+				return changed(orders(from, to), func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
+			}
+			log := now(0, 10)
+			source, target := retaining(t, "retention.ms=60000").write(log), retaining(t, targetKeeps).write(log)
+			o := options(source, target)
+			o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+			run(t, o, compare.Proven)
+			source.write(now(10, 20))
+			time.Sleep(2 * time.Minute)
+			log = now(20, 30)
+			source.write(log).expire(20)
+			target.write(log)
+			run(t, o, want)
+		})
+	}
+}
+
+func TestAnExpiredTransactionMarkerDoesNotSpoilAResumedRun(t *testing.T) {
+	t.Parallel()
+	source, target := start(t, 1), start(t, 1).write(orders(0, 10))
+	source.begin(orders(0, 10))()
+	o := options(source, target)
+	o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+	run(t, o, compare.Proven)
+	source.write(orders(10, 20)).expire(11)
+	target.write(orders(10, 20))
+	run(t, o, compare.Proven)
+}
+
+// Released versions saved such a checkpoint for a healthy mirror.
+func TestACheckpointWithUnprovableOldRecordsRecovers(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := aged()
+		source, target := retaining(t, oneDay).write(log), retaining(t, forEver).write(log)
+		target.expire(30)
+		o := options(source, target)
+		o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+		run(t, o, compare.NotProven)
+		saved, err := os.ReadFile(o.Checkpoint)
+		check(t, err)
+		if !regexp.MustCompile(`"unprovable": *30`).Match(saved) || strings.Contains(string(saved), "complete") {
+			t.Fatalf("the checkpoint is not like a released one: %s", saved)
+		}
+		_, err = target.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("86400000")}}, "orders")
+		check(t, err)
+		run(t, o, compare.Proven)
+	})
+}
