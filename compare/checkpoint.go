@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -142,7 +143,7 @@ func (c *checkpoint) note(marks []proof.PartitionMark) {
 			continue
 		}
 		m.Window = max(m.Window, m.Source-rereadOffsets)
-		m.Repeats = slices.DeleteFunc(slices.Clone(m.Repeats), func(r proof.RepeatRun) bool { return r.From < m.Window })
+		m.Repeats = collect.Without(m.Repeats, func(r proof.RepeatRun) bool { return r.From < m.Window })
 		at := c.Topics[p.Source.Topic].Partitions[p.Source.Partition]
 		at.Start = p.Start
 		at.Mark = &m

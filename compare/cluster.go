@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -88,7 +89,7 @@ func (c *cluster) dial(ctx context.Context, wg *sync.WaitGroup) {
 
 // readSettings reads the settings of those topics that exist.
 func (c *cluster) readSettings(ctx context.Context) (err error) {
-	existing := slices.DeleteFunc(slices.Sorted(maps.Keys(c.Topics)), func(name string) bool { return c.Topics[name].Missing() })
+	existing := slices.DeleteFunc(collect.SortedKeys(c.Topics), func(name string) bool { return c.Topics[name].Missing() })
 	if c.engine.Topics, c.undescribed, err = proof.DescribeOrAssume(ctx, c.engine.Admin, existing...); err != nil {
 		return fmt.Errorf("%s: %w", c.side, err)
 	}

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -93,7 +92,7 @@ func (r *round) explainExtra(topic []*Partition) {
 		ofTopic = append(ofTopic, r.uncompared(p)...)
 		complete = complete && p.isComplete()
 	}
-	ofTopic = slices.Compact(slices.Sorted(slices.Values(ofTopic)))
+	ofTopic = collect.SortedUnique(ofTopic)
 	for _, p := range topic {
 		kinds := r.uncompared(p)
 		if p.Ignored&IgnorePartition != 0 {

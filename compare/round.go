@@ -75,7 +75,7 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 // open the connections that the round will need.
 func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
 	ctx = kafkaread.WithPatience(ctx, r.Wait)
-	topics := slices.Sorted(maps.Keys(r.Topics))
+	topics := collect.SortedKeys(r.Topics)
 	var sourceErr, targetErr, measureErr error
 	parallel.Do(
 		func() { sourceErr = r.source.describe(ctx, topics) },

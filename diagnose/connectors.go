@@ -10,6 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -181,7 +182,7 @@ func (r *run) expectedTopics(ctx context.Context) {
 	if len(r.Topics) == 0 {
 		return
 	}
-	topics := slices.Compact(slices.Sorted(slices.Values(r.Topics)))
+	topics := collect.SortedUnique(r.Topics)
 	row, reasons, verdict := r.rows[NoNewData], map[string][]string{}, Found
 	if len(r.set.Unread) > 0 {
 		verdict = Unknown

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -180,7 +180,7 @@ func (f measured) held(ctx context.Context, partitions []delay.Partition) {
 		}
 		by[verdict] = append(by[verdict], fmt.Sprintf("%s at offset %s %s", p.TopicPartition, p.End, since))
 	}
-	for _, verdict := range slices.Sorted(maps.Keys(by)) {
+	for _, verdict := range collect.SortedKeys(by) {
 		f.add(Stalled, verdict, "If the transaction does not end, find its producer with kafka-transactions.sh describe-producers and find-hanging.",
 			"an open transaction on %s has held up %s", f.Source.Name, english.Few(by[verdict]))
 	}
@@ -218,7 +218,7 @@ func targetHealth(ctx context.Context, c *flow.Cluster, name string) string {
 	var faults []string
 	for i, p := range topic.Partitions {
 		replicas, inSync := topic.Replicas[i], topic.InSync[i]
-		absent := slices.DeleteFunc(slices.Clone(replicas), func(b int32) bool { return slices.Contains(inSync, b) })
+		absent := collect.Without(replicas, func(b int32) bool { return slices.Contains(inSync, b) })
 		least := configured
 		if capped {
 			least = min(least, len(replicas))

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -101,7 +101,7 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	}
 	r.expectedTopics(ctx)
 	r.expectedGroups()
-	running := flow.Set{Flows: slices.DeleteFunc(slices.Clone(r.set.Flows), (*flow.Flow).Held), Copiers: set.Copiers}
+	running := flow.Set{Flows: collect.Without(r.set.Flows, (*flow.Flow).Held), Copiers: set.Copiers}
 	r.loops(append(loops.Check(ctx, running), live...))
 	r.repeatedPrefixes(ctx)
 	return report, ctx.Err()

@@ -9,6 +9,7 @@
 package cause
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -69,44 +70,27 @@ type Cause struct {
 // String describes the cause without its topic and evidence, and gives the fix for damage.
 func (c Cause) String() string {
 	header := escape.Name(c.Header)
-	switch c.Kind {
-	case OtherTopic:
-		return "the copy is in the topic " + c.TargetTopic
-	case OtherPartitioner:
-		return "the copier uses another partitioner, so the order within a source partition is not kept"
-	case DroppedKeys:
-		return "the copies have lost their keys"
-	case DroppedHeaders:
-		return "the copies have lost all their headers"
-	case AddedHeader:
-		return "the copier adds the header " + header
-	case LostHeader:
-		return "the copies have lost the header " + header
-	case ChangedHeader:
-		return "the copies have another value in the header " + header
-	case Base64Headers:
-		return "the copies' header values are damaged by base64 encoding; " +
-			"set the connector's header.converter to org.apache.kafka.connect.converters.ByteArrayConverter, and copy the records again"
-	case NewTimestamps:
-		return "the copies have new timestamps"
-	case ReencodedJSON:
-		return "the values are equal as JSON, but are written differently"
-	case ChangedJSON:
-		return "the copier adds or removes JSON members that are null or repeated"
-	case AbortedCopied:
-		return "the target has records of aborted transactions as ordinary records, because the copier reads with read_uncommitted"
-	case AbortedSkipped:
-		return "the copier leaves out the records of aborted transactions, because it reads with read_committed"
-	case LateStart:
-		return "the copy begins later than the source, and the earlier records are not on the target"
-	case ShorterRetention:
-		return "the target has deleted its oldest records, so the source's earlier records are not on the target"
-	case CompactedTarget:
-		return "only the target is compacted; to keep every record, give it the source's cleanup.policy, and copy the topic again"
-	case OlderCopies:
-		return "only the older copies have new timestamps or have lost their keys, so another copier may have written them"
+	texts := map[Kind]string{
+		OtherTopic:       "the copy is in the topic " + c.TargetTopic,
+		OtherPartitioner: "the copier uses another partitioner, so the order within a source partition is not kept",
+		DroppedKeys:      "the copies have lost their keys",
+		DroppedHeaders:   "the copies have lost all their headers",
+		AddedHeader:      "the copier adds the header " + header,
+		LostHeader:       "the copies have lost the header " + header,
+		ChangedHeader:    "the copies have another value in the header " + header,
+		Base64Headers: "the copies' header values are damaged by base64 encoding; " +
+			"set the connector's header.converter to org.apache.kafka.connect.converters.ByteArrayConverter, and copy the records again",
+		NewTimestamps:    "the copies have new timestamps",
+		ReencodedJSON:    "the values are equal as JSON, but are written differently",
+		ChangedJSON:      "the copier adds or removes JSON members that are null or repeated",
+		AbortedCopied:    "the target has records of aborted transactions as ordinary records, because the copier reads with read_uncommitted",
+		AbortedSkipped:   "the copier leaves out the records of aborted transactions, because it reads with read_committed",
+		LateStart:        "the copy begins later than the source, and the earlier records are not on the target",
+		ShorterRetention: "the target has deleted its oldest records, so the source's earlier records are not on the target",
+		CompactedTarget:  "only the target is compacted; to keep every record, give it the source's cleanup.policy, and copy the topic again",
+		OlderCopies:      "only the older copies have new timestamps or have lost their keys, so another copier may have written them",
 	}
-	return string(c.Kind)
+	return cmp.Or(texts[c.Kind], string(c.Kind))
 }
 
 // AffectsEveryRecord reports whether the cause keeps further copies from matching too, so that

@@ -1,9 +1,9 @@
 package cause
 
 import (
-	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -133,7 +133,7 @@ func (t *study) explainHeaders(dropped sample.Tally) {
 	}
 	t.note(Base64Headers, "", encoded, true)
 	allLost := t.noteHabit(DroppedHeaders, "", dropped, usual, true)
-	for _, name := range slices.Sorted(maps.Keys(named)) {
+	for _, name := range collect.SortedKeys(named) {
 		h := named[name]
 		// Ignoring a header that the source also has would hide damage to the source's values.
 		mayBeEncoded := h.lost.Of > 0 && encoded.Count > 0

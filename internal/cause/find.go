@@ -2,13 +2,13 @@ package cause
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -61,7 +61,7 @@ func (f Finder) Find(ctx context.Context, partitions []proof.PartitionReport) []
 	}
 	var causes []Cause
 	studies := map[string]*study{}
-	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+	for _, topic := range collect.SortedKeys(byTopic) {
 		switch all := byTopic[topic]; {
 		case !slices.ContainsFunc(all, isSuspect):
 		case len(studies) < mostTopics:
@@ -130,7 +130,7 @@ func (s *search) similarNames(ctx context.Context, t *study) (names []string) {
 		_ = target.Describe(ctx)
 		_ = source.Describe(ctx, t.source.Name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(target.Metadata.Topics)) {
+	for _, name := range collect.SortedKeys(target.Metadata.Topics) {
 		prefix, similar := strings.CutSuffix(name, t.source.Name)
 		if prefix == "" {
 			similar = similar && target.Metadata.ClusterID != source.Metadata.ClusterID

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -69,7 +70,7 @@ type clusterReader struct {
 func (c *Cluster) describe(ctx context.Context, w sideID, names []string) error {
 	topics := map[string]Topic{}
 	var unknown []string
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+	for _, name := range collect.SortedUnique(names) {
 		if t, known := c.Topics[name]; known {
 			topics[name] = t
 		} else {
