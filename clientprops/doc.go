@@ -14,7 +14,8 @@
 //   - security.protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
 //   - ssl.truststore.*, ssl.keystore.* and ssl.key.password, for PEM (a file or inline),
 //     PKCS12 and JKS. A PEM key must be PKCS #8, and may be encrypted with PBES2 or
-//     PBE-SHA1-3DES. A JKS truststore needs no password.
+//     PBE-SHA1-3DES. A JKS truststore needs no password. A PKCS12 store may have
+//     no MAC, or one with SHA-1 or any size of SHA-2. A keystore may have several keys.
 //   - ssl.endpoint.identification.algorithm, ssl.enabled.protocols and ssl.protocol.
 //   - sasl.mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI,
 //     with one matching login module in sasl.jaas.config. Without that setting, the module

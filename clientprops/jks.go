@@ -73,7 +73,7 @@ func clientCertificatesInJKS(store keystore.KeyStore, password string) ([]tls.Ce
 		}
 		entry, err := store.GetPrivateKeyEntry(alias, []byte(password))
 		if err != nil {
-			problem = errors.New("the key's password is wrong (ssl.key.password)")
+			problem = errWrongKeyPassword
 			continue
 		}
 		var own tls.Certificate

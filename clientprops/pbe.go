@@ -37,6 +37,18 @@ var (
 		"1.2.840.113549.2.9":  sha256.New,
 		"1.2.840.113549.2.10": sha512.New384,
 		"1.2.840.113549.2.11": sha512.New,
+		"1.2.840.113549.2.12": sha512.New512_224,
+		"1.2.840.113549.2.13": sha512.New512_256,
+	}
+	// macHashes are those of Java's HmacPBE algorithms. go-pkcs12 has only three of them.
+	macHashes = map[string]func() hash.Hash{
+		"1.3.14.3.2.26":          sha1.New,
+		"2.16.840.1.101.3.4.2.1": sha256.New,
+		"2.16.840.1.101.3.4.2.2": sha512.New384,
+		"2.16.840.1.101.3.4.2.3": sha512.New,
+		"2.16.840.1.101.3.4.2.4": sha256.New224,
+		"2.16.840.1.101.3.4.2.5": sha512.New512_224,
+		"2.16.840.1.101.3.4.2.6": sha512.New512_256,
 	}
 	aesCBCKeySizes = map[string]int{"2.16.840.1.101.3.4.1.2": 16, "2.16.840.1.101.3.4.1.22": 24, "2.16.840.1.101.3.4.1.42": 32}
 )
@@ -96,7 +108,7 @@ func pkcs12Cipher(scheme pkix.AlgorithmIdentifier, password string) (block ciphe
 	if !parses(scheme.Parameters.FullBytes, &p) || p.Iterations > maxIterations {
 		return nil, nil, errParameters
 	}
-	key := func(size int) []byte { return derive(1, size, password, p.Salt, p.Iterations) }
+	key := func(size int) []byte { return derive(sha1.New(), 1, size, password, p.Salt, p.Iterations) }
 	switch id := scheme.Algorithm.String(); id {
 	case oidPBESHA13DES:
 		block, err = des.NewTripleDESCipher(key(24)) //nolint:gosec // to read existing keys and stores
@@ -107,7 +119,7 @@ func pkcs12Cipher(scheme pkix.AlgorithmIdentifier, password string) (block ciphe
 	default:
 		return nil, nil, fmt.Errorf("the encryption scheme %s is not supported", id)
 	}
-	return block, derive(2, des.BlockSize, password, p.Salt, p.Iterations), err
+	return block, derive(sha1.New(), 2, des.BlockSize, password, p.Salt, p.Iterations), err
 }
 
 // parses reports whether der begins with a value of the type that into points to, and stores it there.
@@ -120,9 +132,9 @@ func parses[T any](der []byte, into *T) bool {
 // encode the empty password that way.
 const nullPassword = "\x00"
 
-// derive is the key derivation of RFC 7292, appendix B.2. Purpose 1 gives a key, and 2 an IV.
-func derive(purpose byte, size int, password string, salt []byte, iterations int) []byte {
-	const v = sha1.BlockSize
+// derive is the key derivation of RFC 7292, appendix B.2. Purpose 1 gives a key, 2 an IV, and 3 the key of a MAC.
+func derive(h hash.Hash, purpose byte, size int, password string, salt []byte, iterations int) []byte {
+	v := h.BlockSize()
 	fill := func(b []byte) []byte { return bytes.Repeat(b, v)[:(len(b)+v-1)/v*v] }
 	wide, _ := binary.Append(nil, binary.BigEndian, utf16.Encode([]rune(password+"\x00"))) // the type has a fixed size
 	if password == nullPassword {
@@ -131,15 +143,17 @@ func derive(purpose byte, size int, password string, salt []byte, iterations int
 	input := slices.Concat(fill([]byte{purpose}), fill(salt), fill(wide))
 	var out []byte
 	for len(out) < size {
-		sum := sha1.Sum(input) //nolint:gosec // to read existing keys and stores
-		for range iterations - 1 {
-			sum = sha1.Sum(sum[:]) //nolint:gosec // to read existing keys and stores
+		sum := input
+		for range max(iterations, 1) {
+			h.Reset()
+			h.Write(sum)
+			sum = h.Sum(nil)
 		}
-		out = append(out, sum[:]...)
+		out = append(out, sum...)
 		for block := range slices.Chunk(input[v:], v) {
 			carry := 1
 			for i := v - 1; i >= 0; i-- {
-				carry += int(block[i]) + int(sum[i%sha1.Size])
+				carry += int(block[i]) + int(sum[i%len(sum)])
 				block[i] = byte(carry & 0xff)
 				carry >>= 8
 			}

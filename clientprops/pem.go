@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/asn1"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -50,25 +49,25 @@ func fromPEM(keyText, chainText []byte, password string) ([]tls.Certificate, err
 	return nil, errors.New("no PEM private key found (-----BEGIN PRIVATE KEY-----)")
 }
 
-// decryptKey reads an EncryptedPrivateKeyInfo (RFC 5208, section 6).
+// encryptedKey is an EncryptedPrivateKeyInfo (RFC 5208, section 6).
+type encryptedKey struct {
+	Scheme pkix.AlgorithmIdentifier
+	Data   []byte
+}
+
+// decryptKey reads an [encryptedKey].
 func decryptKey(der []byte, password string) (key any, err error) {
-	var info struct {
-		Scheme pkix.AlgorithmIdentifier
-		Data   []byte
-	}
-	_, err = asn1.Unmarshal(der, &info)
-	switch scheme := info.Scheme.Algorithm.String(); {
-	case err != nil:
+	var info encryptedKey
+	if !parses(der, &info) {
 		return nil, errors.New("the key is damaged")
+	}
+	switch scheme := info.Scheme.Algorithm.String(); {
 	case password == "":
 		return nil, errors.New("the key is encrypted, but ssl.key.password is not set")
 	case scheme == oidPBES2:
 		key, err = decryptPBES2(der, password)
 	case scheme == oidPBESHA13DES:
-		var plain []byte
-		if plain, err = decrypt(info.Scheme, info.Data, password); err == nil {
-			key, err = x509.ParsePKCS8PrivateKey(plain)
-		}
+		key, err = info.open(password)
 	default:
 		return nil, fmt.Errorf("the key's encryption scheme %s is not supported: encrypt the key again with openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES", scheme)
 	}

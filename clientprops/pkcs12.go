@@ -2,11 +2,15 @@ package clientprops
 
 import (
 	"bytes"
+	"cmp"
+	"crypto/hmac"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 
 	"software.sslmate.com/src/go-pkcs12"
@@ -16,6 +20,7 @@ import (
 const (
 	oidData          = "1.2.840.113549.1.7.1"
 	oidEncryptedData = "1.2.840.113549.1.7.6"
+	oidPlainKey      = "1.2.840.113549.1.12.10.1.1"
 	oidShroudedKey   = "1.2.840.113549.1.12.10.1.2"
 	oidCertificate   = "1.2.840.113549.1.12.10.1.3"
 	oidFriendlyName  = "1.2.840.113549.1.9.20"
@@ -25,18 +30,13 @@ const (
 
 var errDamagedPKCS12 = errors.New("the PKCS12 store is damaged")
 
-// afterMAC matches the errors with which go-pkcs12 refuses the entries of a store whose MAC is
-// right. Java also accepts a store without a MAC, such as cacerts since Java 18.
-var afterMAC = regexp.MustCompile(`no MAC in data|items in the authenticated safe|not marked as trusted|expected only certificate bags|^x509: `)
+// afterMAC matches the errors with which go-pkcs12 refuses the entries of a store whose MAC is right.
+var afterMAC = regexp.MustCompile(`items in the authenticated safe|not marked as trusted|expected only certificate bags|^x509: `)
 
 // trustedInPKCS12 returns what Java trusts: the certificates that are marked as trusted, and each
-// key's own certificate, but not its issuers. go-pkcs12 only checks the MAC, because it does not
-// show the attributes of the entries.
+// key's own certificate, but not its issuers. go-pkcs12 does not show the attributes of the entries.
 func trustedInPKCS12(data []byte, password string, hasPassword bool) ([]*x509.Certificate, error) {
-	if _, err := pkcs12.DecodeTrustStore(data, password); err != nil && !afterMAC.MatchString(err.Error()) {
-		return nil, storeError(err, hasPassword)
-	}
-	safes, err := readSafes(data, password)
+	safes, err := readSafes(data, password, hasPassword)
 	if err != nil {
 		return nil, storeError(err, hasPassword)
 	}
@@ -62,6 +62,66 @@ func trustedInPKCS12(data []byte, password string, hasPassword bool) ([]*x509.Ce
 		return nil, errors.New("a certificate is not marked as trusted, so Java ignores it too: import it with keytool -importcert, or use a PEM store")
 	}
 	return parseTrusted(trusted)
+}
+
+// clientCertificatesInPKCS12 returns every usable key, as [clientCertificatesInJKS] does. go-pkcs12 reads
+// only one key, and only with the store's password.
+func clientCertificatesInPKCS12(data []byte, password, keyPassword string) (all []tls.Certificate, _ error) {
+	safes, err := readSafes(data, password, true)
+	if err != nil {
+		return nil, storeError(err, true)
+	}
+	_, entries, err := entriesOf(safes)
+	if err != nil {
+		return nil, err
+	}
+	var certificates []*x509.Certificate
+	for _, e := range entries {
+		if c, err := x509.ParseCertificate(e.der); err == nil { // a copy of cacerts has roots that Go rejects
+			certificates = append(certificates, c)
+		}
+	}
+	var problem error
+	for _, bag := range slices.Concat(safes...) {
+		key, err := bag.key(keyPassword)
+		if err == nil && key != nil {
+			var own []tls.Certificate
+			own, err = identity(key, slices.Clone(certificates))
+			all = append(all, own...)
+		}
+		problem = cmp.Or(problem, err)
+	}
+	if all == nil {
+		return nil, cmp.Or(problem, errNoKey)
+	}
+	return all, nil
+}
+
+// key returns nil for a bag that holds no private key.
+func (b safeBag) key(password string) (any, error) {
+	switch b.Type.String() {
+	case oidPlainKey:
+		return x509.ParsePKCS8PrivateKey(b.Value.Bytes)
+	case oidShroudedKey:
+		var info encryptedKey
+		if !parses(b.Value.Bytes, &info) {
+			return nil, errDamagedPKCS12
+		}
+		return info.open(password)
+	}
+	return nil, nil //nolint:nilnil // most bags hold certificates
+}
+
+// open decrypts the key with a scheme of PKCS #12, or with PBES2 and AES.
+func (k encryptedKey) open(password string) (any, error) {
+	var plain struct {
+		DER     asn1.RawContent
+		Version int
+	}
+	if err := decryptInto(&plain, k.Scheme, k.Data, password, errWrongKeyPassword); err != nil {
+		return nil, err
+	}
+	return x509.ParsePKCS8PrivateKey(plain.DER)
 }
 
 // pkcs12Entry is a key or a certificate.
@@ -154,17 +214,63 @@ func (b safeBag) entry() (e pkcs12Entry) {
 	return e
 }
 
+// pkcs12Store is the PFX of RFC 7292.
+type pkcs12Store struct {
+	DER     asn1.RawContent
+	Version int
+	Safes   dataContent
+	MAC     struct {
+		Digest struct {
+			Hash pkix.AlgorithmIdentifier
+			Sum  []byte
+		}
+		Salt       []byte
+		Iterations int `asn1:"optional,default:1"`
+	} `asn1:"optional"`
+}
+
+// checkMAC accepts a store without a MAC, such as cacerts since Java 18.
+func (s pkcs12Store) checkMAC(password string) error {
+	digest := s.MAC.Digest
+	newHash := macHashes[digest.Hash.Algorithm.String()]
+	switch {
+	case digest.Hash.Algorithm == nil:
+		return nil
+	case s.MAC.Iterations > maxIterations:
+		return errParameters
+	case newHash == nil: // go-pkcs12 checks a PBMAC1, and refuses the rest
+		if _, err := pkcs12.DecodeTrustStore(s.DER, password); err != nil && !afterMAC.MatchString(err.Error()) {
+			return err
+		}
+		return nil
+	}
+	h := newHash()
+	mac := hmac.New(newHash, derive(h, 3, h.Size(), password, s.MAC.Salt, s.MAC.Iterations))
+	mac.Write(s.Safes.Data)
+	switch {
+	case hmac.Equal(mac.Sum(nil), digest.Sum):
+		return nil
+	case password == "":
+		return s.checkMAC(nullPassword)
+	}
+	return pkcs12.ErrIncorrectPassword
+}
+
 // readSafes returns the bags of each safe of a store. It decrypts the safes, but not the keys in them.
-func readSafes(data []byte, password string) ([][]safeBag, error) {
-	var store struct {
-		Version int
-		Safes   dataContent
+// It checks the MAC only if there is a password, as Java does.
+func readSafes(data []byte, password string, hasPassword bool) ([][]safeBag, error) {
+	var store pkcs12Store
+	if !parses(data, &store) {
+		return nil, errors.New("the file is not a PKCS12 store in DER encoding, or is truncated: rewrite it with keytool -importkeystore")
+	}
+	if err := store.checkMAC(password); err != nil && hasPassword {
+		return nil, err
 	}
 	var contents []struct {
 		Type    asn1.ObjectIdentifier
 		Content asn1.RawValue `asn1:"tag:0,explicit"`
 	}
-	if !parses(data, &store) || !parses(store.Safes.Data, &contents) {
+	if !parses(store.Safes.Data, &contents) {
 		return nil, errDamagedPKCS12
 	}
 	safes := make([][]safeBag, len(contents))
@@ -196,12 +302,18 @@ func decryptSafe(der []byte, password string) (bags []safeBag, err error) {
 	if !parses(der, &safe) {
 		return nil, errDamagedPKCS12
 	}
-	plain, err := decrypt(safe.Content.Scheme, safe.Content.Data, password)
+	err = decryptInto(&bags, safe.Content.Scheme, safe.Content.Data, password, pkcs12.ErrIncorrectPassword)
+	return bags, err
+}
+
+// decryptInto decrypts and parses a value. It returns errWrong if the value does not parse, as with a wrong password.
+func decryptInto[T any](into *T, scheme pkix.AlgorithmIdentifier, data []byte, password string, errWrong error) error {
+	plain, err := decrypt(scheme, data, password)
 	switch {
-	case err != nil || parses(plain, &bags):
-		return bags, err
+	case err != nil || parses(plain, into):
+		return err
 	case password == "":
-		return decryptSafe(der, nullPassword)
+		return decryptInto(into, scheme, data, nullPassword, errWrong)
 	}
-	return nil, pkcs12.ErrIncorrectPassword
+	return errWrong
 }

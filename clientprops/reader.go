@@ -2,7 +2,6 @@ package clientprops
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -124,19 +124,13 @@ func (r *reader) choice(key, byDefault string, of ...string) string {
 			return one
 		}
 	}
-	r.fail(key, "%q is not one of %s%s", v, strings.Join(of, ", "), userfile.LikelyMistake(v))
+	r.fail(key, "%q is not one of %s%s", userfile.HideDefaults(v), strings.Join(of, ", "), userfile.LikelyMistake(v))
 	return ""
 }
 
 func (r *reader) list(key string) (all []string, set bool) {
 	v, set := r.get(key)
-	for one := range strings.SplitSeq(v, ",") {
-		one = userfile.Trim(one)
-		if one != "" {
-			all = append(all, one)
-		}
-	}
-	return all, set
+	return slices.DeleteFunc(mm2config.SplitList(v), func(one string) bool { return one == "" }), set
 }
 
 // millis returns a duration, and whether it is set and valid. Java has no upper limits, so a
@@ -225,8 +219,7 @@ func (r *reader) expand() {
 			r.fail(key, "only %s is supported, under the name env: put the values from %q into environment variables, and refer to them as ${env:NAME}", envProvider, name)
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(r.values)) {
-		value := r.values[key]
+	for key, value := range collect.InOrder(r.values) {
 		if clientKeys()[key] { // other keys are ignored, and may use another program's references
 			r.values[key] = reference.ReplaceAllStringFunc(value, func(ref string) string { return r.resolve(key, ref) })
 		}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	"software.sslmate.com/src/go-pkcs12"
 
@@ -81,9 +80,10 @@ func readStore(path string) ([]byte, error) {
 }
 
 var (
-	errNoPassword    = errors.New("the store needs a password, but none is set (ssl.truststore.password, ssl.keystore.password)")
-	errWrongPassword = errors.New("the password is wrong, or the store is damaged")
-	errNoKey         = errors.New("the store contains no key: is it the trust store?")
+	errNoPassword       = errors.New("the store needs a password, but none is set (ssl.truststore.password, ssl.keystore.password)")
+	errWrongPassword    = errors.New("the password is wrong, or the store is damaged")
+	errWrongKeyPassword = errors.New("the key's password is wrong (ssl.key.password)")
+	errNoKey            = errors.New("the store contains no key: is it the trust store?")
 )
 
 var passwordMistake = regexp.MustCompile(`^["'].*["']$|\s#|^[\pZ\p{Cf}]|[\pZ\p{Cf}]$`)
@@ -146,7 +146,7 @@ func parseTrusted(all [][]byte) ([]*x509.Certificate, error) {
 	return credfile.Authorities(bundle) // a copy of cacerts has roots that Go rejects
 }
 
-// storeError matches texts, because go-pkcs12 has no names for most of its errors.
+// storeError words the error of a store that does not open.
 func storeError(err error, hasPassword bool) error {
 	switch {
 	case err == nil:
@@ -155,12 +155,6 @@ func storeError(err error, hasPassword bool) error {
 		return errNoPassword
 	case errors.Is(err, pkcs12.ErrIncorrectPassword):
 		return errWrongPassword
-	case strings.Contains(err.Error(), "private key missing"):
-		return errNoKey
-	case strings.Contains(err.Error(), "exactly one key bag"):
-		return errors.New("a PKCS12 keystore with several keys is not supported: convert it with keytool -importkeystore -deststoretype JKS")
-	case strings.Contains(err.Error(), "error reading P12 data"):
-		return errors.New("the file is not a PKCS12 store in DER encoding, or is truncated: rewrite it with keytool -importkeystore")
 	default:
 		return fmt.Errorf("the store cannot be read: %w", err)
 	}
@@ -228,11 +222,7 @@ func clientCertificatesIn(data []byte, kind, password, keyPassword string, hasPa
 		}
 		return clientCertificatesInJKS(store, keyPassword)
 	}
-	key, first, others, err := pkcs12.DecodeChain(data, password)
-	if err != nil {
-		return nil, storeError(err, true)
-	}
-	return identity(key, slices.Insert(others, 0, first))
+	return clientCertificatesInPKCS12(data, password, keyPassword)
 }
 
 // identity pairs a key with its certificate and that certificate's issuers. A store may list

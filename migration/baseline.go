@@ -298,7 +298,7 @@ func checkNoSync(f acceptanceFacts, j *evaluation) {
 		return names, true
 	}
 	own, _ := preflight.FlowTopicsOf(config)
-	syncsApproved := f.past.Update != nil && !strings.EqualFold(f.past.Config["emit.offset-syncs.enabled"], "false")
+	syncsApproved := f.past.Update != nil && mm2config.Settings{Config: f.past.Config}.MayBeOn("emit.offset-syncs.enabled", "true")
 	checkpoints := false
 	checkFlowTopics := func(cluster string, was journal.Fingerprints, is namedValues, ownTopics ...string) {
 		what := "the end offsets of the offset-syncs and checkpoints topics on the " + cluster

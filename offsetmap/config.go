@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // SecretMark replaces a secret in messages, plans and digests.
@@ -37,8 +39,8 @@ var urlUser = regexp.MustCompile(`[a-z]*://[^/?#\s]+@`)
 var azureContainer = regexp.MustCompile(`^(?:abfs|wasb)s?://[a-z0-9$][a-z0-9-]*@$`)
 
 // RedactConfig returns a copy of a connector's config with secrets replaced by
-// [SecretMark]. Secrets are the values of settings for which [IsSecretSetting] is true, and
-// the credentials in URLs. References to config providers are kept.
+// [SecretMark]. Secrets are the values of settings for which [IsSecretSetting] is true, the
+// credentials in URLs, and the default in ${NAME:-default}. References to config providers are kept.
 func RedactConfig(config map[string]string) map[string]string {
 	out := make(map[string]string, len(config))
 	for k, v := range config {
@@ -49,9 +51,15 @@ func RedactConfig(config map[string]string) map[string]string {
 
 // RedactSetting redacts the value of one setting, as [RedactConfig] does.
 func RedactSetting(key, value string) string {
+	value = userfile.HideDefaults(value)
 	if IsSecretSetting(key) {
 		return redact(value)
 	}
+	return redactUsers(value)
+}
+
+// redactUsers redacts the credentials in URLs.
+func redactUsers(value string) string {
 	if !strings.Contains(value, "@") { // the search below is slow, and reading a plan repeats it for every text
 		return value
 	}
@@ -65,7 +73,7 @@ func RedactSetting(key, value string) string {
 }
 
 // hasUser reports whether text contains a URL with credentials.
-func hasUser(text string) bool { return RedactSetting("", text) != text }
+func hasUser(text string) bool { return redactUsers(text) != text }
 
 // IsSecretSetting reports whether a setting's name indicates a secret value. The name is
 // the only clue, because a Connect worker does not mark secret values.

@@ -43,6 +43,8 @@ func TestSecretsOfAConfigBecomeAMark(t *testing.T) {
 		"a.password":                                        {"${file:/p:a}${file:/p:b}", "${file:/p:a}${file:/p:b}"},
 		"b.password":                                        {"${file:/p:a}hunter2", "${file:/p:a}<secret>"},
 		"c.password":                                        {"${hunter2}", "<secret>"},
+		"e.password":                                        {"${PW:-hunter2}", "${PW:-<secret>}"},
+		"client.id":                                         {"a-${ID:-hunter2}", "a-${ID:-<secret>}"},
 		"d.password":                                        {"", ""},
 		"schema.registry.url":                               {"https://u:hunter2@registry:8081/x", "https://<secret>@registry:8081/x"},
 		"proxy.url":                                         {"http://hunter2@p@ss@proxy/a@b", "http://<secret>@proxy/a@b"},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
 )
@@ -104,9 +105,9 @@ func (r *Reporter) report(severity offsetmap.Severity, scope, format string, arg
 }
 
 // oneLine makes a detail a single line of valid UTF-8. Joined errors contain newlines,
-// Flink state may contain any bytes, and a plan allows only UTF-8.
+// Flink state may contain any bytes, and a plan allows only UTF-8. A quoted value may have a shell variable's default.
 func oneLine(s string) string {
-	return strings.ToValidUTF8(strings.ReplaceAll(s, "\n", "; "), "\uFFFD")
+	return strings.ToValidUTF8(strings.ReplaceAll(userfile.HideDefaults(s), "\n", "; "), "\uFFFD")
 }
 
 // Block reports a finding that stops the migration. The scope names the subject: a

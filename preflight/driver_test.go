@@ -446,3 +446,68 @@ func TestConvertFlow_NamesThePropertiesAsTheyAreWritten(t *testing.T) {
 		}
 	}
 }
+
+func TestLintDriver_AFlowThatRunsIsEnabledAsItsConnectorReadsIt(t *testing.T) {
+	t.Parallel()
+	topLevel := oneFlow("enabled", "true", "B->A.enabled", "FALSE ")
+	delete(topLevel, "A->B.enabled")
+	for name, c := range map[string]struct {
+		properties map[string]string
+		want       bool
+	}{
+		"a space":                    {oneFlow("A->B.enabled", "TRUE "), true},
+		"a space without heartbeats": {oneFlow("A->B.enabled", "true ", "emit.heartbeats.enabled", "false"), false},
+		"a space in both":            {oneFlow("A->B.enabled", "true ", "emit.heartbeats.enabled", "true "), false},
+		"the flow's own heartbeats":  {oneFlow("A->B.enabled", "true\t", "emit.heartbeats.enabled", "false", "A->B.emit.heartbeats.enabled", "true"), true},
+		"at the top level":           {topLevel, true},
+	} {
+		flows, findings := preflight.LintDriver(c.properties, version("4.3.1"))
+		flows = slices.DeleteFunc(flows, func(f preflight.DriverFlow) bool { return !f.Enabled })
+		if copies := len(flows) == 1; copies != c.want || (preflight.Blocked(findings) == nil) != c.want {
+			t.Errorf("%s: %d flows copy, with the findings %v; want a copy: %t", name, len(flows), findings, c.want)
+		}
+	}
+}
+
+func TestLintDriver_RefusesAFileThatIsTooLarge(t *testing.T) {
+	t.Parallel()
+	for _, size := range []struct{ clusters, keys int }{{3000, 0}, {101, 0}, {50, 5000}} {
+		properties := oneFlow()
+		for i := range size.clusters - 2 {
+			properties["clusters"] += fmt.Sprint(",c", i)
+		}
+		for i := range size.keys {
+			properties[fmt.Sprint("key.", i)] = "1"
+		}
+		if _, findings := preflight.LintDriver(properties, version("4.3.1")); len(findings) != 1 || !strings.Contains(findings[0].Detail, "too large") {
+			t.Errorf("%+v: got %d findings, want only the refusal", size, len(findings))
+		}
+		if _, err := preflight.ConvertFlow(properties, "A->B", version("4.3.1")); !strings.Contains(fmt.Sprint(err), "too large") {
+			t.Errorf("%+v: got %v, want a refusal", size, err)
+		}
+	}
+}
+
+func TestLint_LimitsTheSearchForMisspellings(t *testing.T) {
+	t.Parallel()
+	properties := oneFlow("topisc", "a")
+	for i := range 1000 {
+		properties[fmt.Sprint("k", i)] = "1"
+	}
+	_, findings := preflight.LintDriver(properties, version("4.3.1"))
+	if !slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Detail == "nothing reads topisc" }) {
+		t.Error("want the last unknown key to be named without a suggestion")
+	}
+	findings = preflight.Lint(properties, preflight.LintOptions{Version: version("4.3.1")})
+	if !slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Check == "config/unknown-key" && f.Unmade }) {
+		t.Error("want the connector's remaining keys to be reported as not checked")
+	}
+}
+
+func TestConvertFlow_KeepsTheSettingsOfTheWorkersConverter(t *testing.T) {
+	t.Parallel()
+	got, err := preflight.ConvertFlow(oneFlow("B.value.converter", "Json", "B.value.converter.schemas.enable", "false"), "A->B", version("4.3.1"))
+	if err != nil || got.Copying.Config["value.converter.schemas.enable"] != "false" {
+		t.Errorf("got %v and %v, want the converter's setting", got.Copying.Config, err)
+	}
+}

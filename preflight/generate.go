@@ -70,6 +70,9 @@ type GeneratedConfig struct {
 	// LeftFrom holds the properties, as they are written, that each key in Left stands for.
 	// Only [ConvertFlow] sets it.
 	LeftFrom map[string][]string `json:"leftFrom,omitempty"`
+	// Needed lists the keys in Left without which the connector does not behave as the flow did, sorted.
+	// Add them to the config or to the workers, as Left says. Only [ConvertFlow] sets it.
+	Needed []string `json:"needed,omitempty"`
 }
 
 // GenerateConfig generates the config of a MirrorSourceConnector that only copies

@@ -45,10 +45,21 @@ They have no version, so that a new chart alone replaces no pod.
 {{- $path := first . }}
 {{- $v := last . }}
 {{- $secret := `(?i)(password|passphrase|secret|token|keystore\.key|user\.info|(api|access|private)[._-]?key)["']?[ \t]*[=:][ \t]*\\*["']?[^"'\\\s]|://[^/\s:@]+:[^/\s'@]+@` }}
+{{- /* The default of a shell-style variable may be a password, and nothing here expands the variable. */}}
+{{- $default := `\$\{(\w+:)?[\w.-]+:[-=+][^}]|\$\{[A-Z_][A-Z0-9_]*[-=][^:}]+\}` }}
+{{- $inDefault := "%s%s contains a plaintext secret or another default in a shell-style variable: write the value itself, or ${env:MM2_NAME} for a secret" }}
+{{- range $name := list "connect" "flink" }}
+  {{- if get $v $name | toJson | regexMatch $default }}
+    {{- fail (printf $inDefault $path $name) }}
+  {{- end }}
+{{- end }}
 {{- range $name, $settings := dict "source.security" ($v.source).security "target.security" ($v.target).security "workers.properties" ($v.workers).properties
   "generate.sourceSecurity" ($v.generate).sourceSecurity "generate.targetSecurity" ($v.generate).targetSecurity
   "connector.config" ($v.connector).config "connector.file" ($v.connector).file }}
   {{- $text := kindIs "string" $settings | ternary $settings (toJson $settings) }}
+  {{- if regexMatch $default $text }}
+    {{- fail (printf $inDefault $path $name) }}
+  {{- end }}
   {{- if regexReplaceAll `\$\{[^}:]+:[^}]*\}` $text "''" | regexMatch $secret }}
     {{- fail (printf "%s%s contains a plaintext secret: replace it with ${env:MM2_NAME}, and set that variable from a Secret in jobs.env and workers.env" $path $name) }}
   {{- end }}

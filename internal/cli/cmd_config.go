@@ -182,7 +182,8 @@ mm2.properties does in dedicated mode (connect-mirror-maker.sh). Settings that d
 mode adds at the worker level, such as converters and producer settings, move into the
 config. Each omitted key is listed with the reason and its line. Plain-text secrets are
 omitted too: add them again as config provider references. A custom setting whose value
-could be a secret is also omitted: add it again yourself.
+could be a secret is also omitted: add it again yourself. So is a setting with a default in
+a shell-style variable. Each omitted setting that the flow needs is also named on stderr.
 
 convert preserves the flow's behavior, including mistakes: check the result with lint. It
 contacts no cluster and writes no file.`, "",
@@ -224,6 +225,9 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 				g.Left[key] += fmt.Sprintf(" (line %d)", line)
 			}
 		}
+	}
+	for _, key := range g.Needed {
+		a.note("warning: %s is left out: %s", escape.Line(key), escape.Line(g.Left[key]))
 	}
 	if kind == "checkpoint" {
 		for _, finding := range preflight.Lint(g.Config, preflight.LintOptions{Version: v, Mirror: true, Checkpoints: g.Config}) {

@@ -120,7 +120,7 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 		d.Flows = []flowText{}
 	}
 	for _, f := range r.Flows {
-		d.Flows = append(d.Flows, flowText{f.Source, f.Target, f.Enabled, f.Copying["topics"]})
+		d.Flows = append(d.Flows, flowText{f.Source, f.Target, f.Enabled, offsetmap.RedactSetting("topics", f.Copying["topics"])})
 	}
 	blocked := preflight.Blocked(d.Findings)
 	d.Blocked = blocked != nil

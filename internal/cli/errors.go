@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -54,7 +55,7 @@ func blocking(err error) []offsetmap.Finding {
 
 // report prints an error, which includes the fixes of its findings, and the exact next command.
 func (a *app) report(command string, err error) {
-	term.Tell(a.errs, program.Name+": "+a.fitted(err))
+	term.Tell(a.errs, program.Name+": "+userfile.HideDefaults(a.fitted(err)))
 	if fix := a.reader().Advice(err).Fix; fix != "" {
 		term.Tell(a.errs, "  -> "+escape.Line(fix))
 	}

@@ -62,7 +62,7 @@ func TestMain(m *testing.M) {
 // The tag slow adds the other scripts.
 var sampleScripts = []string{
 	"accepted", "assess", "rollback-to-group-before-start", "backup-restored", "c-below-the-log-start", "chart-approval", "compare", "config-generate", "cutover", "cutover-halts", "demo", "drill",
-	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "lint-mirror", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
+	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "lint-mirror", "locks", "mirror-files", "plan-edited", "program-name", "record-dropped", "rehearse",
 	"rollback-in-s3", "rollback-marker-latest", "run", "typing-errors", "state-converted", "topics", "translate", "update", "usage", "watch-metrics", "waves",
 }
 

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -102,8 +102,11 @@ func ReadConnectors(path string) (f ConnectorFile, _ error) {
 	case isDedicated(f.Configs[0]):
 		f.Form = Dedicated
 	}
+	if f.exact != nil { // properties have their line marks
+		return f, nil
+	}
 	for _, config := range f.Configs {
-		if err := mm2config.CheckSecretsApart(config); err != nil && f.exact == nil { // properties have their line marks
+		if err := mm2config.CheckSecretsApart(config); err != nil {
 			return ConnectorFile{}, err
 		}
 	}
@@ -181,7 +184,7 @@ func readProperties(data []byte, meant bool) (ConnectorFile, error) {
 // isDedicated reports whether properties name clusters or flows, and no connector class.
 func isDedicated(properties map[string]string) bool {
 	_, class := properties["connector.class"]
-	return !class && slices.ContainsFunc(slices.Collect(maps.Keys(properties)), func(key string) bool {
+	return !class && slices.ContainsFunc(collect.SortedKeys(properties), func(key string) bool {
 		return key == "clusters" || strings.Contains(key, "->")
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"unicode"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -17,8 +18,8 @@ import (
 // A PrintableSetting is a setting of a properties file, with a mark such as "<line 7>" in place
 // of the text that is not known to be harmless.
 type PrintableSetting struct {
-	// Value is unchanged if [offsetmap.IsSecretSetting] is true of Key, because every output
-	// redacts such a value.
+	// Value has no default of a shell-style variable. It is otherwise unchanged if
+	// [offsetmap.IsSecretSetting] is true of Key, because every output redacts such a value.
 	Key, Value string
 	Line       int
 	// Broken means that the line is not one well-formed setting. It is false if a value is
@@ -56,9 +57,11 @@ func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 			s.Key = name + mark
 			s.Broken = true
 		default:
-			if s.Value, s.Broken = printableValue(key, f.Values[key]); s.Value != f.Values[key] {
-				s.Value += mark
+			s.Value, s.Broken = printableValue(key, f.Values[key])
+			if s.Value == f.Values[key] {
+				mark = ""
 			}
+			s.Value = userfile.HideDefaults(s.Value) + mark
 		}
 		out[key], afterSecret = s, s.Broken || offsetmap.IsSecretSetting(key)
 	}
@@ -75,11 +78,12 @@ var (
 // [Printable] is too strict for these formats: their syntax exposes most errors, and sound
 // files have keys and values of any form.
 func CheckSecretsApart(config map[string]string) error {
-	for _, key := range slices.Sorted(maps.Keys(config)) {
-		if MayBeSecret(key, config[key]) && isMisspelledSecret(key) && reference.ReplaceAllString(config[key], "") != "" {
+	for key, written := range collect.InOrder(config) {
+		value := reference.ReplaceAllString(written, "")
+		if isMisspelledSecret(key) && MayBeSecret(key, written) && value != "" {
 			return fmt.Errorf("the key %q looks like a misspelled secret setting, whose value would not be redacted: correct its name", userfile.KeyName(key))
 		}
-		value, redacted := reference.ReplaceAllString(config[key], ""), offsetmap.IsSecretSetting(key)
+		redacted := offsetmap.IsSecretSetting(key)
 		included := func(setting string) error {
 			return fmt.Errorf("the value of %q includes %s: give that setting a key of its own, with the same indentation as the other keys", key, setting)
 		}
@@ -237,8 +241,8 @@ var (
 var (
 	textSetting = regexp.MustCompile(`(?:^|\.)(?:name|id|rack|location|path|file|cmd|url|scope|aud|iss|sub|audience|issuer|separator|listeners|origin|config|version|groups(?:\.exclude|\.blacklist)?)$`)
 	// pluginSetting matches the settings of Kafka's own plugins that name a class, a field, a header
-	// or a topic. It leaves out the literals that a transformation inserts.
-	pluginSetting = regexp.MustCompile(`(?:^|\.)(?:topic\.creation\..+|config\.providers\.[^.]+\.class|converter\.schema\.registry\.url|` +
+	// or a topic, and a cluster's alias. It leaves out the literals that a transformation inserts.
+	pluginSetting = regexp.MustCompile(`(?:^|\.)(?:alias|topic\.creation\..+|config\.providers\.[^.]+\.class|converter\.schema\.registry\.url|` +
 		`(?:transforms|predicates)\..+\.(?:type|predicate|regex|replacement|pattern|headers?|operation|fields?|include|exclude|renames|spec|format))$`)
 	// quantity matches a setting whose key says what its number counts.
 	quantity = regexp.MustCompile(`^[^=]*\.(?:ms|seconds|bytes|size|records)=-?\d+\s*$`)

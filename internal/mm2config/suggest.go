@@ -37,7 +37,7 @@ func Suggest(key string, candidates []string) (nearest []string, distance int) {
 }
 
 // typos is the Damerau-Levenshtein distance of two texts, with no letter moved
-// twice (optimal string alignment).
+// twice (optimal string alignment). A distance above MostTypos is not exact.
 func typos(a, b string) int {
 	if d := len(a) - len(b); d > MostTypos || -d > MostTypos {
 		return MostTypos + 1
@@ -58,6 +58,9 @@ func typos(a, b string) int {
 				row[j+1] = min(row[j+1], before[j-1]+1)
 			}
 		}
+		if slices.Min(row) > MostTypos { // no later row has less
+			return MostTypos + 1
+		}
 		before, last, row = last, row, before
 	}
 	return last[len(b)]
@@ -68,7 +71,10 @@ var camel = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 // wordsOf returns the words of a key, sorted. sourceClusterAlias and source.cluster.alias
 // have the same words.
 func wordsOf(key string) []string {
-	words := strings.FieldsFunc(strings.ToLower(camel.ReplaceAllString(key, "$1.$2")), func(r rune) bool { return strings.ContainsRune(".-_ /:", r) })
+	if key != strings.ToLower(key) {
+		key = strings.ToLower(camel.ReplaceAllString(key, "$1.$2"))
+	}
+	words := strings.FieldsFunc(key, func(r rune) bool { return strings.ContainsRune(".-_ /:", r) })
 	slices.Sort(words)
 	return words
 }

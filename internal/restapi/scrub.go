@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -50,7 +51,7 @@ func NewScrubber(secrets ...string) func(string) string {
 	}
 	exact := strings.NewReplacer(pairs...)
 	return func(text string) string {
-		text = exact.Replace(text)
+		text = userfile.HideDefaults(exact.Replace(text))
 		text = authorizationText.ReplaceAllString(text, "${1}${2}"+offsetmap.SecretMark)
 		return userInfoText.ReplaceAllString(text, "${1}"+offsetmap.SecretMark+"@")
 	}

@@ -54,7 +54,7 @@ func RequiredACLs(m *config.Migration, principal, connectGroup string) []Cluster
 		writer = connect[i].Principal
 	}
 	scratch := []string{shadow.Prefix} // what the names of a rehearsal's topics begin with
-	if m.Config["emit.offset-syncs.enabled"] != "false" {
+	if (mm2config.Settings{Config: m.Config}).MayBeOn("emit.offset-syncs.enabled", "true") {
 		scratch = append(scratch, shadow.SyncsPrefix)
 	}
 	for _, prefix := range scratch {

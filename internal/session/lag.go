@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -82,7 +83,8 @@ func (pair clusters) firstNewer(ctx context.Context, all []runningCopy, now time
 // keepsTimestamps reports whether the target gets neither LogAppendTime nor transaction markers. Both make a late copy look new.
 func (c runningCopy) keepsTimestamps() bool {
 	stamped := func(f offsetmap.Finding) bool { return f.Check == checkid.TargetTimestampType }
-	return !slices.ContainsFunc(c.plan.Body.Findings, stamped) && c.session.Config["exactly.once.support"] != "required"
+	exactlyOnce, _ := mm2config.Settings{Config: c.session.Config}.ExactlyOnce()
+	return !slices.ContainsFunc(c.plan.Body.Findings, stamped) && !exactlyOnce
 }
 
 // partitions returns the source partitions. It has partition 0 of a topic that the source does not list, whose lag is then unknown.

@@ -87,9 +87,11 @@ func TestValues_SecretsMustBeReferences(t *testing.T) {
 		with := func(secret string) []string {
 			return []string{"--set-json", name + "=" + strings.Replace(value, "SECRET", secret, 1)}
 		}
-		_, err := template(append(example("connector.name=copy"), with("hunter2")...)...)
-		if _, message, _ := strings.Cut(fmt.Sprint(err), "Error:"); !strings.Contains(message, name+" contains a plaintext secret") || strings.Contains(message, "hunter2") {
-			t.Errorf("%s: got %v, want a refusal that hides the secret", name, err)
+		for _, secret := range []string{"hunter2", "${PW:-hunter2}"} {
+			_, err := template(append(example("connector.name=copy"), with(secret)...)...)
+			if _, message, _ := strings.Cut(fmt.Sprint(err), "Error:"); !strings.Contains(message, name+" contains a plaintext secret") || strings.Contains(message, "hunter2") {
+				t.Errorf("%s with %s: got %v, want a refusal that hides the secret", name, secret, err)
+			}
 		}
 		references = append(references, with("${file:/etc/secret:password}")...)
 	}

@@ -2,12 +2,12 @@ package lint
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -29,9 +29,9 @@ var keyConfigChecks = checks{
 		}
 	},
 	checkid.ConfigPluginVersion: func(c *Connector) {
-		for key := range c.Config {
+		for key, value := range c.Config {
 			if key == "connector.plugin.version" || strings.HasSuffix(key, ".converter.plugin.version") {
-				c.Warn(key, "%s is %q", key, c.Config[key])
+				c.Warn(key, "%s is %q", key, value)
 			}
 		}
 	},
@@ -147,19 +147,30 @@ func isKnownOrCovered(d mm2config.DefinedKeys, key string) bool {
 		hasPrefix(key, "offset-syncs.topic.", "offset-syncs-") // config/offset-syncs-keys
 }
 
+// maxSuggested is the number of unknown keys that are compared with every known key, which is slow.
+const maxSuggested = 1000
+
 func unknownKeys(c *Connector) {
+	if c.WorkerConfig != nil {
+		return // driver/unknown-key
+	}
 	d := c.Defined
 	c.Saw("", "%s, %s", english.Count(len(c.Config), "key"), d.Origin())
 	if d.WorkerErr != nil { // the built-in table is used instead, and is less precise
 		c.Unmade("", d.WorkerErr)
 	}
-	for key := range c.Config {
+	unknown := 0
+	for key := range collect.InOrder(c.Config) {
 		if isKnownOrCovered(d, key) {
 			continue
 		}
 		p, name, prefixed := mm2config.ClientSetting(key)
 		if prefixed && d.ClientHas(p.Of, name) {
 			continue
+		}
+		if unknown++; unknown > maxSuggested { // one of the rest may be a misspelling that blocks
+			c.Unmade(key, fmt.Errorf("the config has more than %d unknown keys: remove them", maxSuggested))
+			return
 		}
 		what := fmt.Sprintf("%s is an unknown key %s", key, d.Origin())
 		if prefixed {
@@ -199,7 +210,7 @@ func didYouMean(keys []string) string {
 
 // candidates returns the keys that the user may have meant by an unknown key.
 func candidates(d mm2config.DefinedKeys, key string) []string {
-	out := slices.Collect(maps.Keys(d.Worker))
+	out := collect.SortedKeys(d.Worker)
 	for k := range d.Source {
 		if d.Worker == nil && d.Has(k) {
 			out = append(out, k)
@@ -330,9 +341,9 @@ func foreignClassesOf(s mm2config.Settings) []foreignClass {
 		"metric.reporters":             "org.apache.kafka.common.metrics.JmxReporter",
 	}
 	var out []foreignClass
-	for _, key := range slices.Sorted(maps.Keys(own)) {
+	for key, kafkas := range collect.InOrder(own) {
 		for _, class := range mm2config.SplitList(s.Config[key]) {
-			if class != "" && class != own[key] {
+			if class != "" && class != kafkas {
 				out = append(out, foreignClass{key, class})
 			}
 		}

@@ -13,16 +13,14 @@ import (
 )
 
 func malformedValues(c *Connector) {
-	defined := c.Defined
-	table := mm2config.Source()
-	for key := range c.Config {
-		value := userfile.Trim(c.Config[key])
+	for key, value := range c.Config {
+		value = userfile.Trim(value)
 		_, _, ofClient := mm2config.ClientSetting(key)
-		_, ofCheckpoints := defined.Clients[mm2config.Checkpoint][key]
+		_, ofCheckpoints := c.Defined.Clients[mm2config.Checkpoint][key]
 		switch {
 		case key == "name", strings.HasSuffix(key, "client.id"): // any text is valid
-		case !ofClient && !ofCheckpoints && !defined.Has(key), repeatsCluster(c.Config, key):
-		case slices.ContainsFunc(table, func(k mm2config.Key) bool { return k.Name == key && k.Wants(value) != "" }): // config/invalid-value
+		case !ofClient && !ofCheckpoints && !c.Defined.Has(key), repeatsCluster(c.Config, key):
+		case slices.ContainsFunc(mm2config.Source(), func(k mm2config.Key) bool { return k.Name == key && k.Wants(value) != "" }): // config/invalid-value
 		default:
 			if why := malformed(key, value); why != "" {
 				c.Block(key, "%s", why)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -313,7 +314,7 @@ func transforms(c *Connector) {
 		}
 		return
 	}
-	topics := slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Topics, c.Earlier))))
+	topics := collect.SortedUnique(slices.Concat(c.Topics, c.Earlier))
 	sourceOf := map[string]string{}
 	var stray []string
 	for _, topic := range topics {

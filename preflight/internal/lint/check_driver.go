@@ -2,11 +2,11 @@ package lint
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -29,9 +29,11 @@ var DriverChecks = map[string]func(*Driver, Reporter){
 func driverClusters(d *Driver, r Reporter) {
 	const key = "clusters"
 	switch {
+	case d.tooLarge:
+		r.Block(key, "%v", errTooLarge)
 	case len(d.clusters) == 0:
 		r.Block(key, "%s is not set", key)
-	case len(slices.Compact(slices.Sorted(slices.Values(d.clusters)))) < 2:
+	case len(collect.SortedUnique(d.clusters)) < 2:
 		r.Block(key, "%s is %q, but replication needs two clusters", key, d.properties[key])
 	}
 	for i, alias := range d.clusters {
@@ -53,13 +55,13 @@ func flowKey(key string) (source, target, name string, ok bool) {
 // keyWithArrow returns the corrected key if a key joins two aliases with something other than "->".
 func (d *Driver) keyWithArrow(key string) (meant string, ok bool) {
 	for _, source := range d.clusters {
+		rest, begins := strings.CutPrefix(key, source)
+		if !begins {
+			continue
+		}
 		for _, target := range d.clusters {
-			rest, begins := strings.CutPrefix(key, source)
-			if source == target || !begins {
-				continue
-			}
 			between, name, found := strings.Cut(rest, target+".")
-			if found && between != "->" && strings.Trim(between, "-_>= .:/") == "" {
+			if found && source != target && between != "->" && strings.Trim(between, "-_>= .:/") == "" {
 				return source + "->" + target + "." + name, true
 			}
 		}
@@ -76,6 +78,7 @@ func driverFlowKeys(d *Driver, r Reporter) {
 	for key, value := range d.properties {
 		meant, lacksArrow := d.keyWithArrow(key)
 		source, target, name, ofFlow := flowKey(key)
+		on, errFlag := mm2config.ParseFlag(key, userfile.Trim(value))
 		switch {
 		case lacksArrow:
 			r.Block(key, "nothing reads %s; did you mean %s?", key, meant)
@@ -88,8 +91,11 @@ func driverFlowKeys(d *Driver, r Reporter) {
 			r.Block(key, "nothing reads %s: clusters has no %q", key, target)
 		case source == target:
 			r.Block(key, "nothing reads %s: a replication flow needs two different clusters", key)
-		case name == "enabled" && !d.isOn(key, false) && !strings.EqualFold(userfile.Trim(value), "false"):
-			r.Block(key, "%s is %q, and only exactly \"true\" enables a flow%s", key, value, describeStrayText(value))
+		case name != "enabled":
+		case errFlag != nil:
+			r.Block(key, "%s is %q, and only \"true\" enables a flow%s", key, value, describeStrayText(value))
+		case on && !d.runs(strings.TrimSuffix(key, name)):
+			r.Block(key, "%s is %q: remove the white space, which keeps a flow without heartbeats from starting", key, value)
 		}
 	}
 	if len(d.clusters) > 1 && !d.copies() {
@@ -159,10 +165,12 @@ func driverDefaults(d *Driver, r Reporter) {
 
 // driverUnknownKeys reports the properties that no component reads.
 func driverUnknownKeys(d *Driver, r Reporter) {
-	for key := range d.properties {
+	unknown := 0
+	for key := range collect.InOrder(d.properties) {
 		if _, lost := d.keyWithArrow(key); lost || d.spacedArrow(key) || d.reads(key) {
 			continue
 		}
+		unknown++
 		_, _, name, isFlow := flowKey(key)
 		if !isFlow {
 			name = key
@@ -179,6 +187,8 @@ func driverUnknownKeys(d *Driver, r Reporter) {
 			r.Warn(key, "dedicated mode reads this key only with a flow prefix: SOURCE->TARGET.%s", key)
 		case name == key && isClient(key):
 			r.Warn(key, "dedicated mode reads client settings only with an alias prefix: ALIAS.%s", key)
+		case unknown > maxSuggested:
+			r.Warn(key, "nothing reads %s", key)
 		default:
 			r.Warn(key, "nothing reads %s%s", key, cmp.Or(d.suggest(strings.TrimSuffix(key, name), name), describeLookalike(key)))
 		}
@@ -238,7 +248,7 @@ func (d *Driver) reads(key string) bool {
 		}
 		client, setting, _ := strings.Cut(name, ".")
 		ofClient := isClient(client) && d.defined.ClientHas(mm2config.Definition(client), setting)
-		if ofClient || d.defined.ClientHas(mm2config.Worker, name) || d.defined.ClientHas(mm2config.Admin, name) {
+		if ofClient || name == "alias" || d.defined.ClientHas(mm2config.Worker, name) || d.defined.ClientHas(mm2config.Admin, name) {
 			return true
 		}
 	}
@@ -247,7 +257,7 @@ func (d *Driver) reads(key string) bool {
 
 // known returns the names that the user may have meant by an unknown property.
 func (d *Driver) known() []string {
-	out := slices.Collect(maps.Keys(d.defined.Source))
+	out := collect.SortedKeys(d.defined.Source)
 	for _, of := range []mm2config.Definition{mm2config.Checkpoint, mm2config.Heartbeat, mm2config.Driver} {
 		for name := range d.defined.Clients[of] {
 			if d.defined.ClientHas(of, name) {

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // Convert returns the configs with which the connectors of a flow, such as "A->B", run on a Connect cluster.
@@ -18,10 +20,13 @@ func (d *Driver) Convert(flow string) (copying, checkpoints, heartbeats Generate
 		return copying, checkpoints, heartbeats, err
 	}
 	from := d.origins(f)
-	for _, key := range slices.Sorted(maps.Keys(f.Copying)) {
+	for key, value := range collect.InOrder(f.Copying) {
 		// The default of an omitted setting, such as that of topics, would change what is copied.
-		if value := f.Copying[key]; mm2config.Withheld(value) != "" && mm2config.Withheld(value) != value && !mm2config.PluginKey(key) {
-			return copying, checkpoints, heartbeats, fmt.Errorf("%s is %q: fix that line first", from[key], value)
+		mark := mm2config.Withheld(value)
+		broken := mark != "" && mark != value && !mm2config.PluginKey(key)
+		hidesTopics := slices.Contains(topicLists, key) && hasDefault(value)
+		if broken || hidesTopics {
+			return copying, checkpoints, heartbeats, fmt.Errorf("%s is %q: fix that line first", from[key], userfile.HideDefaults(value))
 		}
 	}
 	copying = d.convert(f, f.Copying)
@@ -54,6 +59,11 @@ func (d *Driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 	worker, from := d.Cluster(f.Target), d.origins(f)
 	for _, key := range converterKeys {
 		g.set(key, cmp.Or(worker[key], byteArrayConverter), "dedicated mode uses this converter; Connect workers may have a different default")
+		if _, own := config[key]; !own {
+			for name, value := range withPrefix(worker, key+".") {
+				g.set(key+"."+name, value, "the workers' converter has this setting in dedicated mode")
+			}
+		}
 	}
 	for name, value := range withPrefix(worker, "producer.") {
 		g.set(mm2config.ProducerPrefix+name, value, "the data producer uses this setting in dedicated mode; the workers must allow overrides (connector.client.config.override.policy)")
@@ -63,6 +73,7 @@ func (d *Driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 		case key == "name", key == "enabled" && f.Enabled, repeatsCluster(config, key):
 		case strings.HasPrefix(key, "config.providers"):
 			g.list(key, from[key], "it belongs in the workers' properties file")
+			g.Needed = append(g.Needed, key)
 		case strings.HasPrefix(key, "target.producer.") && worker[strings.TrimPrefix(key, "target.")] == value: // already converted to an override
 			override := mm2config.ProducerPrefix + strings.TrimPrefix(key, "target.producer.")
 			if own, set := config[override]; set && own != value {
@@ -82,11 +93,15 @@ func (d *Driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 	for key, value := range g.Config {
 		if mm2config.Withheld(key) != "" || mm2config.Withheld(value) != "" {
 			g.omit(key, from[key], "it may contain a secret, so it is not printed: check its line, and add the setting yourself")
+			g.Needed = append(g.Needed, key)
 		}
 	}
 	for _, key := range PlaintextSecrets(g.Config) {
-		g.omit(key, from[key], "this setting is required, but is a plaintext secret: add it as a reference to a config provider on the workers")
+		g.omit(key, from[key], "this setting is required, but is a plaintext secret or has a shell variable's default: "+
+			"add it yourself, with a reference to a config provider on the workers for a secret")
+		g.Needed = append(g.Needed, key)
 	}
+	slices.Sort(g.Needed)
 	return g
 }
 

@@ -2,6 +2,7 @@ package lint
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -25,11 +27,35 @@ type DriverFlow struct {
 // Prefix returns what the flow's own properties begin with, such as "A->B.".
 func (f DriverFlow) Prefix() string { return f.Source + "->" + f.Target + "." }
 
+// The limits of a file. Each pair of clusters may be a flow, and each flow is derived from all keys.
+const (
+	maxClusters = 500
+	maxFlows    = 10_000
+	maxFlowKeys = 10_000_000 // flows times keys
+)
+
+var errTooLarge = errors.New("the file is too large to check: the limits are 500 clusters, 10,000 flows, and 10 million for flows times keys; " +
+	"each pair of clusters is a flow unless emit.heartbeats.enabled is false; check a copy of the file that has fewer clusters")
+
 // NewDriver parses the properties as the version does.
 func NewDriver(properties map[string]string, v connectrest.Version) *Driver {
 	d := &Driver{properties: properties, defined: mm2config.KeysOf(v)}
 	d.clusters = slices.DeleteFunc(mm2config.SplitList(properties["clusters"]), func(a string) bool { return a == "" })
-	d.Flows = d.flows()
+	if len(d.clusters) > maxClusters {
+		return &Driver{tooLarge: true}
+	}
+	d.Flows = d.pairs()
+	if len(d.Flows) > maxFlows || len(d.Flows)*len(properties) > maxFlowKeys {
+		return &Driver{tooLarge: true}
+	}
+	for i := range d.Flows {
+		f := &d.Flows[i]
+		f.Copying = d.connector(*f, "MirrorSourceConnector")
+		f.Checkpoints = d.connector(*f, "MirrorCheckpointConnector")
+		f.Heartbeats = d.connector(*f, "MirrorHeartbeatConnector")
+		// Once a flow runs, its connector decides. The connector trims the value, and inherits a top-level one.
+		f.Enabled, _ = mm2config.Settings{Config: f.Copying}.Flag("enabled", "false")
+	}
 	return d
 }
 
@@ -38,6 +64,7 @@ type Driver struct {
 	properties map[string]string
 	clusters   []string
 	defined    mm2config.DefinedKeys
+	tooLarge   bool // the other fields are then empty
 
 	// Flows lists the flows that would run, sorted.
 	Flows []DriverFlow
@@ -51,24 +78,20 @@ func (d *Driver) isOn(key string, def bool) bool {
 	return def
 }
 
-// flows follows MirrorMakerConfig.clusterPairs, and adds the configs of connectorBaseConfig.
-func (d *Driver) flows() []DriverFlow {
+// runs reports whether dedicated mode starts the workers of the flow with a prefix (MirrorMakerConfig.clusterPairs).
+func (d *Driver) runs(flow string) bool {
 	const heartbeats = "emit.heartbeats.enabled"
-	everywhere := d.isOn(heartbeats, true)
-	var out []DriverFlow
-	aliases := slices.Compact(slices.Sorted(slices.Values(d.clusters)))
+	return d.isOn(flow+"enabled", false) || d.isOn(flow+heartbeats, d.isOn(heartbeats, true))
+}
+
+// pairs returns the flows that run, without their configs.
+func (d *Driver) pairs() (out []DriverFlow) {
+	aliases := collect.SortedUnique(d.clusters)
 	for _, source := range aliases {
 		for _, target := range aliases {
-			flow := source + "->" + target + "."
-			f := DriverFlow{Source: source, Target: target, Enabled: d.isOn(flow+"enabled", false)}
-			runs := f.Enabled || d.isOn(flow+heartbeats, everywhere)
-			if source == target || !runs {
-				continue
+			if f := (DriverFlow{Source: source, Target: target}); source != target && d.runs(f.Prefix()) {
+				out = append(out, f)
 			}
-			f.Copying = d.connector(f, "MirrorSourceConnector")
-			f.Checkpoints = d.connector(f, "MirrorCheckpointConnector")
-			f.Heartbeats = d.connector(f, "MirrorHeartbeatConnector")
-			out = append(out, f)
 		}
 	}
 	return out
@@ -159,7 +182,7 @@ func WithWorkerConverters(config connectrest.Config) connectrest.Config {
 // In dedicated mode the key is either read, or reported by driver/unknown-key.
 func (d *Driver) OfConnect(flow DriverFlow, f offsetmap.Finding) bool {
 	switch f.Check {
-	case checkid.ConfigUnknownKey, checkid.ConfigKeyWithoutEffect, checkid.ConfigWorkerKey:
+	case checkid.ConfigKeyWithoutEffect, checkid.ConfigWorkerKey:
 		return true
 	case checkid.ConfigUnreadPrefix:
 		_, ofFlow := d.properties[flow.Prefix()+f.Scope]
@@ -186,13 +209,16 @@ func (d *Driver) Predecessor(flow string) (predecessor.Flow, error) {
 		return predecessor.Flow{}, fmt.Errorf("%s or group.id refers to a config provider (%s): put the value into a copy of the file", topicKey, ref)
 	case f.Copying[ownTopicKey] != "":
 		return predecessor.Flow{}, fmt.Errorf("%s.%s spreads the flow's offsets over two topics, which is not supported", flow, ownTopicKey)
-	case f.Copying[mm2config.KeySourceAlias] != f.Source:
+	case userfile.Trim(f.Copying[mm2config.KeySourceAlias]) != f.Source:
 		return predecessor.Flow{}, fmt.Errorf("source.cluster.alias differs from the source alias of flow %s, which is not supported", flow)
 	}
 	return out, offsetmap.ValidateTopic(out.OffsetsTopic)
 }
 
 func (d *Driver) flow(name string) (DriverFlow, error) {
+	if d.tooLarge {
+		return DriverFlow{}, errTooLarge
+	}
 	var names []string
 	for _, f := range d.Flows {
 		is := f.Source + "->" + f.Target

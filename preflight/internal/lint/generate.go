@@ -45,6 +45,7 @@ type GeneratedConfig struct {
 	Reasons  map[string]string
 	Left     map[string]string
 	LeftFrom map[string][]string
+	Needed   []string
 }
 
 // Generate returns the config of a template that has passed [Template.Check].

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -49,7 +49,7 @@ func Renamed(config connectrest.Config, rename map[string]string) (connectrest.C
 	}
 	remote := regexp.QuoteMeta(plain.SourceAlias) + ":"
 	// The aliases are numbered, because a key that contains a topic name such as "tokens" would be redacted.
-	for i, topic := range slices.Sorted(maps.Keys(rename)) {
+	for i, topic := range collect.SortedKeys(rename) {
 		add("rename-"+strconv.Itoa(i+1), mm2config.RegexRouter, map[string]string{"regex": remote + regexp.QuoteMeta(topic), "replacement": rename[topic]})
 	}
 	// MirrorMaker 2 reads heartbeats even if topics does not select it. The new separator also
@@ -92,8 +92,7 @@ func checkRename(s mm2config.Settings, plain mm2config.Policy, rename map[string
 		}
 	}
 	var errs []error
-	for _, topic := range slices.Sorted(maps.Keys(rename)) {
-		target := rename[topic]
+	for topic, target := range collect.InOrder(rename) {
 		other, taken := sourceOf[target]
 		sourceOf[target] = topic
 		switch errSource, errTarget := offsetmap.ValidateTopic(topic), offsetmap.ValidateTopic(target); {

@@ -1,12 +1,12 @@
 package lint
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -39,16 +39,21 @@ var onlyReferences = regexp.MustCompile(`^(?:\$\{[^}:]+:[^}]*\})+$`)
 
 // PlaintextSecrets returns the sorted keys whose values contain a secret instead of a reference to a config provider.
 func PlaintextSecrets(config connectrest.Config) (keys []string) {
-	for _, key := range slices.Sorted(maps.Keys(config)) {
+	for key, value := range collect.InOrder(config) {
 		name := key
 		if strings.HasSuffix(key, ".sasl.jaas.config") {
 			name = "sasl.jaas.config"
 		}
-		if hasSecret(name, config[key]) {
+		if hasSecret(name, value) {
 			keys = append(keys, key)
 		}
 	}
 	return keys
+}
+
+// hasDefault reports whether a value has a shell-style variable with a default, which may be redacted already.
+func hasDefault(value string) bool {
+	return strings.Contains(userfile.HideDefaults(value), offsetmap.SecretMark)
 }
 
 // hasSecret reports whether a value contains a plaintext secret. A JAAS config does if it
@@ -56,6 +61,9 @@ func PlaintextSecrets(config connectrest.Config) (keys []string) {
 // setting does unless its whole value is a reference.
 func hasSecret(key, value string) bool {
 	value = userfile.Trim(value)
+	if hasDefault(value) {
+		return true
+	}
 	if !offsetmap.IsSecretSetting(key) {
 		return offsetmap.RedactSetting(key, value) != value
 	}
