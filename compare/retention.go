@@ -27,8 +27,10 @@ import (
 const (
 	// mostRetries limits the passes over a partition that stays unprovable.
 	mostRetries = 3
-	// checkConcurrency bounds the partitions whose last expired records are read at once.
+	// checkConcurrency bounds the partitions whose last expired records are read at once, and
+	// checkBytes is the size of one fetch.
 	checkConcurrency = 64
+	checkBytes       = 4 << 10
 )
 
 // byPartition holds an offset or a timestamp for each partition.
@@ -60,17 +62,17 @@ func (r *round) skipExpired(ctx context.Context, due []*Partition) map[offsetmap
 	moments := byPartition{}
 	var movable []*Partition
 	for _, p := range due {
-		first := timeOf(sources[p.source()])
-		if moment, ok := r.expiredBefore(p, first, targets); ok {
+		first, inDoubt := sources[p.source()]
+		if moment, ok := r.expiredBefore(p, timeOf(first), targets); ok {
 			movable = append(movable, p)
-			if moment > first {
+			if inDoubt && moment > 0 {
 				moments[p.source()] = moment
 			}
 		}
 	}
 	listed, _ := kafkaread.SinceEach(ctx, r.source.client, moments) // without an answer, every record needs a copy
 	starts := make([]int64, len(movable))
-	parallel.Each(len(movable), checkConcurrency, func(i int) { starts[i] = r.firstNeeded(ctx, movable[i], listed) })
+	parallel.Each(len(movable), checkConcurrency, func(i int) { starts[i] = r.firstNeeded(ctx, movable[i], moments, listed) })
 
 	moved := map[offsetmap.TopicPartition]bool{}
 	for i, p := range movable {
@@ -147,21 +149,26 @@ func (r *round) expiredBefore(p *Partition, sourceFirst int64, targets kafkaread
 	return moment, wereOld || p.logStart <= compared
 }
 
-// firstNeeded returns the first source offset that needs a copy, given the first records that are not too old.
-func (r *round) firstNeeded(ctx context.Context, p *Partition, listed kafkaread.Offsets) int64 {
-	start := min(p.logStart, p.To)
-	found, answered := listed[p.source()]
-	from := found.OrEnd(p.To)
-	if !answered || from <= max(start, p.next) {
+// firstNeeded returns the first source offset that needs a copy, given what the time index has listed for
+// the moments. It checks the records around that offset. The index passes over records without a timestamp,
+// whose age is unknown. It also stops at a transaction marker, which can be much newer than the next records.
+func (r *round) firstNeeded(ctx context.Context, p *Partition, moments byPartition, listed kafkaread.Offsets) int64 {
+	tp, start := p.source(), min(p.logStart, p.To)
+	found, answered := listed[tp]
+	if !answered {
 		return start
 	}
-	// The time index passes over records without a timestamp, whose age is unknown. The last offset may be a marker.
-	areOld := true
-	_, err := r.source.engine.Fetcher.Scan(ctx, p.source(), max(start, from-2), from, kafkaread.Reading{Bytes: 1 << 10}, func(last *kafkaread.Record) bool {
-		areOld = last.Timestamp >= 0 && last.Timestamp < p.horizon
-		return areOld
+	from := found.OrEnd(p.To)
+	_, err := r.source.engine.Fetcher.Scan(ctx, tp, max(start, p.next, from-2), p.To, kafkaread.Reading{Bytes: checkBytes}, func(record *kafkaread.Record) bool {
+		isOld := record.Timestamp >= 0 && record.Timestamp < moments[tp]
+		if isOld {
+			from = max(from, record.Offset+1)
+		} else if record.Offset < from {
+			from = start
+		}
+		return isOld
 	})
-	if unread := err != nil && !errors.Is(err, kerr.OffsetOutOfRange); unread || !areOld {
+	if err != nil && !errors.Is(err, kerr.OffsetOutOfRange) {
 		return start
 	}
 	return from

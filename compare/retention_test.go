@@ -2,7 +2,9 @@ package compare_test
 
 import (
 	"errors"
+	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -26,6 +28,8 @@ const (
 	forEver   = "retention.ms=-1"
 	compacted = "cleanup.policy=compact,delete"
 )
+
+var retentionSeeds = flag.Int("retention.seeds", 4, "how many healthy mirrors to generate for each method")
 
 // retaining starts a cluster in a bubble. Its topic has the settings, and deletes only what the test expires.
 func retaining(t *testing.T, settings ...string) *cluster {
@@ -330,4 +334,94 @@ func TestACheckpointWithUnprovableOldRecordsRecovers(t *testing.T) {
 		check(t, err)
 		run(t, o, compare.Proven)
 	})
+}
+
+// A marker has the broker's time, so it keeps old records on the source that the target deletes.
+func TestOldRecordsAfterANewTransactionMarkerNeedNoCopy(t *testing.T) {
+	t.Parallel()
+	for _, sourceStart := range []int64{0, 10} {
+		inBubble(t, fmt.Sprint("the source begins at ", sourceStart), func(t *testing.T) {
+			log := aged()
+			source, target := retaining(t, oneDay), retaining(t, oneDay).write(log)
+			producer, err := kgo.NewClient(append([]kgo.Opt{kgo.TransactionalID("writer"), kgo.DisableClientMetrics()}, source.options...)...)
+			check(t, err)
+			defer producer.Close()
+			for records := range slices.Chunk(log, 10) {
+				check(t, producer.BeginTransaction())
+				(&cluster{t: t, client: producer}).write(records)
+				check(t, producer.EndTransaction(t.Context(), kgo.TryCommit))
+			}
+			source.expire(sourceStart)
+			target.expire(35)
+			if r := run(t, options(source, target), compare.Proven); r.Copied != 64 {
+				t.Errorf("%+v, want the 64 records after the target's first", r.Counts)
+			}
+		})
+	}
+}
+
+func TestOldRecordsNeedNoCopyOnATargetWithItsOwnTimestamps(t *testing.T) {
+	t.Parallel()
+	for start, want := range map[int64]compare.Outcome{30: compare.Proven, 60: compare.NotProven} {
+		inBubble(t, string(want), func(t *testing.T) {
+			log := aged()
+			target := retaining(t, oneDay, "message.timestamp.type=LogAppendTime").write(restamp(log))
+			target.expire(start)
+			run(t, options(retaining(t, oneDay).write(log), target), want)
+		})
+	}
+}
+
+// deleteSegments makes the broker slow. Before it answers a fetch or a listing, it sometimes deletes the
+// segments of so many records whose newest record is older than the retention.
+func (c *cluster) deleteSegments(random *rand.Rand, log []kgo.Record, segment int, retention time.Duration) {
+	start, busy := 0, false
+	c.broker.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
+		if key := kmsg.Key(req.Key()); busy || key != kmsg.Fetch && key != kmsg.ListOffsets {
+			return nil, nil, false
+		}
+		busy = true
+		delay, deletes := time.Duration(random.IntN(200))*time.Millisecond, random.IntN(6) == 0
+		c.broker.SleepControl(func() {
+			time.Sleep(delay)
+			for deletes && start+segment <= len(log) && time.Since(log[start+segment-1].Timestamp) > retention {
+				start += segment
+			}
+			c.expire(int64(start))
+		})
+		busy = false
+		return nil, nil, false
+	})
+}
+
+func TestAHealthyMirrorIsProvenWhileRetentionDeletesSegments(t *testing.T) {
+	t.Parallel()
+	for method, m := range everyMethod {
+		for seed := range uint64(*retentionSeeds) {
+			inBubble(t, fmt.Sprint(method, " ", seed), func(t *testing.T) {
+				const retention = 5 * time.Minute
+				log := changed(orders(0, 400), func(i int, r *kgo.Record) {
+					r.Key, r.Timestamp = fmt.Append(nil, i/3), time.Now().Add(time.Duration(i-400)*time.Second)
+				})
+				side := func(n uint64) *cluster {
+					settings := []string{fmt.Sprint("retention.ms=", retention.Milliseconds())}
+					if method == compare.LatestValue {
+						settings = append(settings, compacted)
+					}
+					c, random := retaining(t, settings...), rand.New(rand.NewPCG(seed, n))
+					for batch := range slices.Chunk(log, 40) {
+						c.write(batch)
+					}
+					c.deleteSegments(random, log, 10+random.IntN(30), retention)
+					return c
+				}
+				o := options(side(0), side(1))
+				o.Ignore, o.Checkpoint = m.ignore, filepath.Join(t.TempDir(), "progress.json")
+				for range 3 {
+					run(t, o, compare.Proven)
+					time.Sleep(20 * time.Second)
+				}
+			})
+		}
+	}
 }

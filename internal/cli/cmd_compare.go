@@ -47,6 +47,7 @@ func (a *app) compareCommand() *cobra.Command {
 		`compare verifies that the target has every record of the source topics, unaltered and in
 order, up to the source's current end offsets. It finds the start of the copy by content,
 so the offsets may differ. A compacted source is compared by the latest value of each key.
+Records that are older than the retention of both sides need no copy; the last line counts them.
 
 It needs no migration file, and writes nothing to the clusters. It exits with status 0 only
 if everything is proven, 7 if records are missing, altered or reordered, and 8 if it could
