@@ -30,7 +30,7 @@ func (r *round) awaitTransactions(ctx context.Context) {
 		earlier, waited := r.hidden[tp]
 		if outlasted := waited && earlier.From >= s.end; s.hidesRecords() && !outlasted {
 			awaited[tp] = proof.OffsetRun{From: s.end, To: s.written}
-			r.forgetRanges()
+			r.outdated = true
 		}
 	}
 	proof.AwaitStable(ctx, r.source.engine.Admin, awaited, r.transactionWait)

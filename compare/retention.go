@@ -89,13 +89,13 @@ func (r *round) skipExpired(ctx context.Context, due []*Partition) map[offsetmap
 }
 
 // readFirstRecords reads the first timestamps of the logs whose start is in doubt. That costs a broker two
-// reads, so it leaves out a copy in order that seems long enough. If it is not, a second pass follows.
+// reads, so it leaves out an uncompacted copy that seems long enough. If it is not, a second pass follows.
 func (r *round) readFirstRecords(ctx context.Context, due []*Partition) (sources, targets kafkaread.Offsets) {
 	ofSource, ofTarget := byPartition{}, byPartition{}
 	for _, p := range due {
 		for _, tp := range r.targetsOf(p) {
 			log := r.target.logs[tp]
-			seemsLongEnough := p.Method == InOrder && p.retries == 0 && log.end-log.start >= p.To-p.next
+			seemsLongEnough := p.Method != LatestValue && p.retries == 0 && log.end-log.start >= p.To-p.next
 			inDoubt := p.logStart > p.next || log.start > 0 && !seemsLongEnough
 			if p.sourceHorizon > 0 && inDoubt {
 				ofSource[p.source()] = 0

@@ -33,7 +33,7 @@ type round struct {
 	handled map[offsetmap.TopicPartition]int64      // see [proof.Options.Handled]
 
 	began time.Time
-	// outdated says that a comparison has run since the logs were measured, which may have taken hours.
+	// outdated says that a wait or a comparison has passed since the logs were measured.
 	outdated bool
 }
 
@@ -110,9 +110,6 @@ func (r *round) measure(ctx context.Context) error {
 	}
 	return r.source.measure(ctx, r.Since)
 }
-
-// forgetRanges makes the engine measure the logs itself, once the survey is out of date.
-func (r *round) forgetRanges() { r.source.engine.Ranges, r.target.engine.Ranges = nil, nil }
 
 // list adds the shard's partitions of a source topic to the report, as not compared.
 func (r *round) list(topic string) error {
