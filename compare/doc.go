@@ -51,6 +51,6 @@
 // # Consumer groups
 //
 // With [Options.Groups], each group's unread source records are looked up by content on the target, after
-// the comparison. A [Group] counts those whose copies are all before its offsets there, and has the
-// offsets that repair it. The check needs no offset syncs, and is not limited by [Options.BytesPerSecond].
+// the comparison. A [Group] counts those whose copies are all before its offsets there.
+// The check needs no offset syncs, and is not limited by [Options.BytesPerSecond].
 package compare

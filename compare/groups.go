@@ -35,9 +35,9 @@ type Group struct {
 	// Repeated counts what the group gets on the target in addition to its unread source records: records that
 	// it has read, duplicates, and records that the source does not have.
 	Repeated int64 `json:"repeated"`
-	// Repairs has a safe target offset for each partition that needs one, if one is known: that of the
-	// first unread record. To repair the group, pass it to [kadm.Client.CommitAllOffsets] on the target.
-	Repairs kadm.Offsets `json:"-"`
+	// NeedsTranslation reports that an offset on the target is missing, outside the log, or after an unread
+	// record. Package translate plans and commits new offsets.
+	NeedsTranslation bool `json:"needsTranslation,omitempty"`
 }
 
 // position is a group's committed offsets in one partition. Each is -1 if there is none.
@@ -165,7 +165,7 @@ func (l *logEnds) read(ctx context.Context, positions []position, ignore proof.I
 	return cmp.Or(err, scan(l.target, min(first, targetFrom), &l.copies))
 }
 
-// judge adds a position's counts and repair to its group. It returns why the position is not proven safe, if it is not.
+// judge adds a position's counts to its group. It returns why the position is not proven safe, if it is not.
 //
 // Each unread record is paired with its last copy, so a duplicate at or after the target offset is no skip.
 // Equal records are counted: the group must get as many as it has not read.
@@ -219,9 +219,9 @@ func (l *logEnds) judge(at position) (reason string) {
 	default:
 		return ""
 	}
-	// A rewind is always safe. Any other offset is known to be safe only if all unread records were found.
+	// A new offset may not be found while unread records are absent, but one that skips must be replaced.
 	if inRange || absent == 0 {
-		at.Repairs.AddOffset(l.TargetTopic, l.Partition.Partition, resume, -1)
+		at.NeedsTranslation = true
 	}
 	return reason
 }

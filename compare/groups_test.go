@@ -68,7 +68,7 @@ func TestGroups(t *testing.T) {
 		onTarget          int64
 		report, group     compare.Outcome // the group's is the report's by default
 		skipped, repeated int64
-		repair            int64
+		repair            int64 // the target offset that the group needs, or none
 		reason            string
 	}{
 		{name: "exact", source: all, target: orders(-7, 100), onSource: 40, onTarget: 47, report: compare.Proven, repair: none},
@@ -150,15 +150,13 @@ func TestGroups(t *testing.T) {
 				if tt.group == "" {
 					tt.group = tt.report
 				}
-				g, repair := r.Groups[0], int64(none)
-				if offset, found := g.Repairs.Lookup("orders", 0); found {
-					repair = offset.At
+				g := r.Groups[0]
+				counted := g.Skipped == tt.skipped && g.Repeated == tt.repeated
+				if len(r.Groups) != 1 || g.Outcome != tt.group || !counted || g.NeedsTranslation != (tt.repair != none) || !strings.Contains(g.Reason, tt.reason) {
+					t.Fatalf("%+v; want %s, %d skipped, %d repeated, the repair %d and %q", r.Groups, tt.group, tt.skipped, tt.repeated, tt.repair, tt.reason)
 				}
-				if len(r.Groups) != 1 || g.Outcome != tt.group || g.Skipped != tt.skipped || g.Repeated != tt.repeated || repair != tt.repair || !strings.Contains(g.Reason, tt.reason) {
-					t.Fatalf("%+v with the repair %d; want %s, %d skipped, %d repeated, the repair %d and %q", r.Groups, repair, tt.group, tt.skipped, tt.repeated, tt.repair, tt.reason)
-				}
-				if repair != none && r.Pending == 0 {
-					check(t, target.admin.CommitAllOffsets(t.Context(), g.Name, g.Repairs))
+				if g.NeedsTranslation && r.Pending == 0 {
+					target.commit(g.Name, tt.repair)
 					run(t, o, compare.Proven)
 				}
 			})

@@ -114,6 +114,8 @@ type RecordOptions struct {
 	// Groups lists groups on the source. The default is every group that has an offset for
 	// the flow's topics and that the client may describe.
 	Groups []string
+	// Filter, if not nil, narrows the default of Groups to the groups for which it returns true.
+	Filter func(group string) bool
 	// Previous is the last recording of the flow, and is not modified. Its offset syncs are
 	// carried over, because compaction keeps only the newest in MirrorMaker 2's topic.
 	Previous *Recording
@@ -139,7 +141,7 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 	}
 	r.Serial = before.Serial + 1
 	// This order ensures that no commit, sync or copy is beyond the measured source end offsets.
-	committed, err := r.readGroups(ctx, source, o.Groups)
+	committed, err := r.readGroups(ctx, source, o.Groups, o.Filter)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-func (r *recorded) readGroups(ctx context.Context, client *kgo.Client, named []string) (map[offsetmap.TopicPartition]groupsAt, error) {
+func (r *recorded) readGroups(ctx context.Context, client *kgo.Client, named []string, filter func(string) bool) (map[offsetmap.TopicPartition]groupsAt, error) {
 	admin, names := kadm.NewClient(client), collect.SortedUnique(named)
 	if len(named) == 0 {
 		listed, err := admin.ListGroups(ctx)
@@ -23,8 +23,9 @@ func (r *recorded) readGroups(ctx context.Context, client *kgo.Client, named []s
 			return nil, fmt.Errorf("list groups: %w", err)
 		}
 		for _, g := range listed.Sorted() {
+			wanted := filter == nil || filter(g.Group)
 			// Connect workers, registries and share groups have no committed offsets.
-			if slices.Contains([]string{"", "consumer", "streams"}, g.ProtocolType) {
+			if wanted && slices.Contains([]string{"", "consumer", "streams"}, g.ProtocolType) {
 				names = append(names, g.Group)
 			}
 		}

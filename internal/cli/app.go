@@ -45,6 +45,8 @@ type app struct {
 	fileExported bool // file comes from the environment
 	isSet        bool // file is a directory of migrations
 
+	translated copyFlags // replace the migration file for translate and its subcommands
+
 	chart *chartJob // nil unless the program runs as a Job of the Helm chart
 	only  []string  // the migrations of a directory that such a Job works on
 }

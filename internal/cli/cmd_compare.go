@@ -60,7 +60,8 @@ ones, and partition counts and topic settings that would hurt after a failover.
 
 With --groups, compare also counts the records that each consumer group would skip or read
 again if it resumed on the target at its present offsets. A skip exits with status 7, and a
-group without offsets on the target with 8. Repeats are not faults.
+group without offsets on the target with 8. Repeats are not faults. If groups need other
+offsets, compare prints the translate command that plans them.
 
 With --connect and --connector, the brokers, the topics, their target names and the
 isolation level come from a MirrorSourceConnector's config. Other flags override them.
@@ -70,17 +71,7 @@ The connector's Kafka credentials are never used.`, "",
 		"  {program} compare --connect http://connect-1:8083 --connector mirror --since 24h"
 	flags := cmd.Flags()
 	f.flags = flags
-	flags.StringSliceVar(&f.source.Bootstrap, "source", nil, "brokers of the source, HOST:PORT (default bootstrap.servers of --source-properties)")
-	flags.StringSliceVar(&f.target.Bootstrap, "target", nil, "brokers of the target, HOST:PORT (default bootstrap.servers of --target-properties)")
-	flags.StringVar(&f.source.Properties, "source-properties", "", "a Java client's properties file for the source, as for --command-config")
-	flags.StringVar(&f.target.Properties, "target-properties", "", "a Java client's properties file for the target, as for --command-config")
-	flags.StringSliceVar(&f.topics, "topic", nil, "a source topic, or SOURCE=TARGET if its copy has another name (repeatable)")
-	flags.StringVar(&f.pattern, "topic-pattern", "", "a regular expression for whole names of source topics; internal topics are left out")
-	flags.StringArrayVar(&f.exclude, "exclude", nil, "a regular expression for whole names of source topics that --topic-pattern and --connector leave out (repeatable)")
-	flags.StringVar(&f.prefix, "target-prefix", "", "the prefix of the target's topic names, including its separator, as in --target-prefix=east.")
-	flags.StringSliceVar(&f.connect.URLs, "connect", nil, "URLs of the workers that run --connector")
-	flags.StringVar(&f.connector, "connector", "", "the MirrorSourceConnector that makes the copy")
-	accessFlags(flags, "connect", "the workers", &f.connect.Access)
+	f.define(flags)
 	flags.StringVar(&f.since, "since", "", "compare the records since a time, such as 2026-03-01T00:00:00Z, or of the last period, such as 24h (default all)")
 	flags.StringSliceVar(&f.ignore, "ignore", nil, "what the copy does not keep: key, headers, timestamp, partition, or header:NAME for one header (repeatable)")
 	flags.BoolVar(&f.how.EqualJSON, "equal-json", false, "compare JSON values regardless of white space, escapes, the order of members and the notation of numbers")
@@ -210,7 +201,8 @@ func (a *app) compare(ctx context.Context, f *compareFlags) error {
 	if ctx.Err() != nil {
 		return verdict
 	}
-	return a.concludeGroups(ctx, f, r, o, f.withHint(verdict, r, o))
+	a.suggestTranslation(&f.copyFlags, r.Groups)
+	return f.withHint(verdict, r, o)
 }
 
 func invalidAsUsage(err error) error {

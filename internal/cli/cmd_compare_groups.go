@@ -1,62 +1,32 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"slices"
-
-	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
+	"regexp"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/compare"
-	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 )
 
-// repairCommand is compare with another ending: see [app.concludeGroups].
-func (a *app) repairCommand() *cobra.Command {
-	cmd := a.compareCommand()
-	cmd.Use = "repair"
-	cmd.Short = "Repair the group offsets that compare --groups reports, without a migration file"
-	cmd.Long = `repair runs compare --groups, and takes the same flags. It then commits a new offset on the
-target wherever a group would skip records, has no offset, or has one outside the log. The new
-offset is that of the group's first unread record. Other offsets are not changed.
-
-Do not repair a group that has already moved to the target: it would be rewound. The brokers
-refuse a group that has members there, but they cannot see consumers that assign partitions
-themselves, such as Flink's.
-
-The report that repair prints is from before the change. Exit status 0 means that every offset
-for which a repair is known was written; run compare again for a verdict. If there is nothing
-to repair, the exit status is that of compare.`
-	cmd.Example = "  {program} translate repair --connect http://connect-1:8083 --connector mirror --groups 'billing.*'"
-	return cmd
-}
-
-// concludeGroups repairs the groups if that is the command. Otherwise it prints the command that does, and returns the verdict.
-func (a *app) concludeGroups(ctx context.Context, f *compareFlags, r *compare.Report, o compare.Options, verdict error) error {
-	groups := slices.DeleteFunc(r.Groups, func(g compare.Group) bool { return g.Repairs == nil })
-	if len(groups) == 0 {
-		return verdict
-	}
-	if a.running != "repair" {
-		f.given["connect"], _ = config.WithoutPasswords(config.PasswordVariable, f.given["connect"]...)
-		a.note("hint: unless the groups have already moved to the target, repair their offsets: {program} translate repair %s", f.given.commandLine(f.flags))
-		return verdict
-	}
-	admin, err := kadm.NewOptClient(o.Target...)
-	if err != nil {
-		return err
-	}
-	defer admin.Close()
-	a.note("repair: committing new offsets; the report above is from before the change")
+// suggestTranslation prints the command that plans new offsets for the groups that need them.
+func (a *app) suggestTranslation(f *copyFlags, groups []compare.Group) {
+	var names []string
+	var waiver string
 	for _, g := range groups {
-		if refused := admin.CommitAllOffsets(ctx, g.Name, g.Repairs); refused != nil {
-			err = fmt.Errorf("group %s was not repaired; stop its consumers on the target: %w", g.Name, refused)
+		if g.NeedsTranslation {
+			names = append(names, regexp.QuoteMeta(g.Name))
+		}
+		if g.Skipped > 0 { // only a rewind repairs a skip; the plan lists each one for approval
+			waiver = " --accept 'translate/rewind=*' --reason 'compare found skipped records'"
 		}
 	}
-	return err
+	if names != nil {
+		a.note("hint: unless the groups have already moved to the target, stop any checkpoint connector that syncs them, "+
+			"and plan the repair: {program} translate %s --groups %s%s", f.typed, escape.Argument(strings.Join(names, "|")), waiver)
+	}
 }
 
 // printGroups lists the groups that are not proven, or all under -o wide, and then the totals.

@@ -79,7 +79,10 @@ type givenFlags map[string][]string
 // flagsGiven must be called before a reference to a password is resolved.
 func flagsGiven(flags *pflag.FlagSet) givenFlags {
 	given := givenFlags{}
-	flags.Visit(func(f *pflag.Flag) {
+	flags.VisitAll(func(f *pflag.Flag) { // Visit omits the flags that another set has parsed
+		if !f.Changed {
+			return
+		}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			given[f.Name] = slices.Clone(list.GetSlice())
 		} else {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/compare"
@@ -18,7 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// copyFlags say which copy to compare: its clusters and its topics.
+// copyFlags say which copy is meant: its clusters and its topics.
 type copyFlags struct {
 	source, target  config.ClusterSection
 	topics, exclude []string
@@ -26,7 +27,37 @@ type copyFlags struct {
 	connect         config.ConnectSection
 	connector       string
 
-	clusters map[string]config.Cluster // by side; selectCopy sets it
+	set *pflag.FlagSet // defines the flags above
+
+	// findCopy sets these.
+	typed    string                    // see arguments
+	clusters map[string]config.Cluster // by side
+	workers  *connectrest.Client       // nil without a connector
+}
+
+// define adds the flags to those of a command.
+func (f *copyFlags) define(to *pflag.FlagSet) {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.StringSliceVar(&f.source.Bootstrap, "source", nil, "brokers of the source, HOST:PORT (default bootstrap.servers of --source-properties)")
+	flags.StringSliceVar(&f.target.Bootstrap, "target", nil, "brokers of the target, HOST:PORT (default bootstrap.servers of --target-properties)")
+	flags.StringVar(&f.source.Properties, "source-properties", "", "a Java client's properties file for the source, as for --command-config")
+	flags.StringVar(&f.target.Properties, "target-properties", "", "a Java client's properties file for the target, as for --command-config")
+	flags.StringSliceVar(&f.topics, "topic", nil, "a source topic, or SOURCE=TARGET if its copy has another name (repeatable)")
+	flags.StringVar(&f.pattern, "topic-pattern", "", "a regular expression for whole names of source topics; internal topics are left out")
+	flags.StringArrayVar(&f.exclude, "exclude", nil, "a regular expression for whole names of source topics that --topic-pattern and --connector leave out (repeatable)")
+	flags.StringVar(&f.prefix, "target-prefix", "", "the prefix of the target's topic names, including its separator, as in --target-prefix=east.")
+	flags.StringSliceVar(&f.connect.URLs, "connect", nil, "URLs of the workers that run --connector")
+	flags.StringVar(&f.connector, "connector", "", "the MirrorSourceConnector that makes the copy")
+	accessFlags(flags, "connect", "the workers", &f.connect.Access)
+	f.set = flags
+	to.AddFlagSet(flags)
+}
+
+// arguments writes the given flags for a shell. A reference to a variable replaces each password.
+func (f *copyFlags) arguments() string {
+	given := flagsGiven(f.set)
+	given["connect"], _ = config.WithoutPasswords(config.PasswordVariable, given["connect"]...)
+	return given.commandLine(f.set)
 }
 
 // namedTopics validates the flags, and returns the topics of --topic. A copy without a typed
@@ -36,7 +67,7 @@ func (f *copyFlags) namedTopics() (map[string]string, error) {
 	case (f.connector == "") != (len(f.connect.URLs) == 0), f.connector == "" && f.connect.Access != config.Access{}:
 		return nil, hint.Usagef("to use a connector's config, give both --connect URL and --connector NAME")
 	case f.connector == "" && f.pattern == "" && len(f.topics) == 0:
-		return nil, hint.Usagef("no topics to compare: give --topic, --topic-pattern, or --connect and --connector")
+		return nil, hint.Usagef("no topics are selected: give --topic, --topic-pattern, or --connect and --connector")
 	}
 	topics := map[string]string{}
 	for _, typed := range f.topics {
@@ -52,26 +83,33 @@ func (f *copyFlags) namedTopics() (map[string]string, error) {
 	return topics, nil
 }
 
-// selectCopy fills in the clusters and the topics, and a connector's isolation level.
-func (a *app) selectCopy(ctx context.Context, f *copyFlags, o *compare.Options) (err error) {
+// findCopy fills in the clusters and the named topics, and returns the selection of the others. It contacts no broker.
+func (a *app) findCopy(ctx context.Context, f *copyFlags, o *compare.Options) (s compare.Selection, err error) {
+	f.typed = f.arguments()
 	if o.Topics, err = f.namedTopics(); err != nil {
-		return err
+		return s, err
 	}
-	s := compare.Selection{Pattern: f.pattern, Prefix: f.prefix, Exclude: strings.Join(f.exclude, ",")}
+	s = compare.Selection{Pattern: f.pattern, Prefix: f.prefix, Exclude: strings.Join(f.exclude, ",")}
 	var sourceBrokers, targetBrokers string
 	if f.connector != "" {
 		if s.Connector, err = a.readConnector(ctx, f); err != nil {
-			return err
+			return s, err
 		}
 		sourceBrokers = s.Connector.Source
 		targetBrokers = s.Connector.Target
 	}
 	source, sourceErr := a.comparedCluster("source", f.source, sourceBrokers, &o.Source)
 	target, targetErr := a.comparedCluster("target", f.target, targetBrokers, &o.Target)
-	if err := errors.Join(sourceErr, targetErr); err != nil {
+	f.clusters = map[string]config.Cluster{"source": source, "target": target}
+	return s, errors.Join(sourceErr, targetErr)
+}
+
+// selectCopy fills in the clusters and the topics, and a connector's isolation level.
+func (a *app) selectCopy(ctx context.Context, f *copyFlags, o *compare.Options) error {
+	s, err := a.findCopy(ctx, f, o)
+	if err != nil {
 		return err
 	}
-	f.clusters = map[string]config.Cluster{"source": source, "target": target}
 	typed := len(o.Topics)
 	warnings, err := o.Select(ctx, s)
 	for _, w := range warnings {
@@ -139,5 +177,6 @@ func (a *app) readConnector(ctx context.Context, f *copyFlags) (*compare.Connect
 	if err != nil {
 		return nil, err
 	}
+	f.workers = connect
 	return compare.ReadConnector(ctx, connect, f.connector)
 }

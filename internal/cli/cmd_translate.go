@@ -5,13 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -34,10 +38,16 @@ While the source is available, run translate --record regularly, with state.dir 
 target's site. If the source is lost, translate --recorded makes the plan from the last
 recording and the target only.
 
-The migration file must list topics; positions and attest are optional. The command does
+A migration file must list topics; positions and attest are optional. The command then does
 not contact Connect, so connector.config must match the running connector's config.
 
-Without a migration file, use compare --groups and translate repair.`
+In place of a file, give translate and its subcommands the flags that name a copy for compare.
+With --connect and --connector, the config and the offset syncs are that connector's. Without
+them, records are found by content and timestamp. compare --groups prints such a command.
+The state directory is then flinkmm2-state, in the current directory.`
+
+// stateWithoutFile is the state directory of a translation that has no migration file.
+const stateWithoutFile = "flinkmm2-state"
 
 // waiverFlags adds the flags that waive findings for one run, and parses them before the command runs.
 // It returns the value of --by. The accept list in the migration file is for the offset plan; an entry
@@ -64,6 +74,7 @@ func (a *app) translateCommand() *cobra.Command {
 	var (
 		record, recorded bool
 		every            time.Duration
+		groups           string
 		o                translate.PlanOptions
 	)
 	cmd := a.step("translate", "Translate consumer group offsets from the source to the target", translateHelp,
@@ -72,12 +83,17 @@ func (a *app) translateCommand() *cobra.Command {
 			if every != 0 && (!record || every < time.Second) {
 				return hint.Usagef("--every %s: want 1s or more, together with --record", every)
 			}
+			pattern, err := regexp.Compile("(?s)^(?:" + groups + ")$")
+			if err != nil {
+				return hint.Usagef("--groups: %v", err)
+			}
+			t.groups = translate.RecordOptions{Groups: o.Groups, Filter: pattern.MatchString}
 			if record {
-				return a.keepRecording(ctx, t, o.Groups, every)
+				return a.keepRecording(ctx, t, every)
 			}
 			recording, err := t.store.Recording()
 			if err == nil && !recorded {
-				recording, err = t.record(ctx, o.Groups, recording)
+				recording, err = t.record(ctx, recording)
 			}
 			switch {
 			case err != nil:
@@ -97,6 +113,7 @@ func (a *app) translateCommand() *cobra.Command {
 		}))
 	f := cmd.Flags()
 	f.StringArrayVar(&o.Groups, "group", nil, "a group on the source; repeatable (default all groups with offsets for the topics)")
+	f.StringVar(&groups, "groups", ".*", "a regular expression for whole names of groups on the source")
 	f.BoolVar(&record, "record", false, "make no plan; save the data that a plan will need if the source is lost")
 	f.DurationVar(&every, "every", 0, "with --record: record at this interval until interrupted")
 	f.BoolVar(&recorded, "recorded", false, "plan from the last recording, without contacting the source")
@@ -106,19 +123,22 @@ func (a *app) translateCommand() *cobra.Command {
 	for _, other := range []string{"recorded", "shadow", "timestamp-only", "accept"} {
 		cmd.MarkFlagsMutuallyExclusive("record", other)
 	}
+	cmd.MarkFlagsMutuallyExclusive("groups", "group")
+	cmd.MarkFlagsMutuallyExclusive("groups", "recorded")
+	a.translated.define(cmd.PersistentFlags())
 	cmd.AddCommand(a.translationSteps()...)
 	return cmd
 }
 
 // keepRecording stops at the first failure and keeps the last good recording. A recorder
 // that failed silently would be noticed only after the source is lost.
-func (a *app) keepRecording(ctx context.Context, t *translation, groups []string, every time.Duration) error {
+func (a *app) keepRecording(ctx context.Context, t *translation, every time.Duration) error {
 	last, err := t.store.Recording()
 	if err != nil {
 		return err
 	}
 	for {
-		if last, err = t.record(ctx, groups, last); err != nil {
+		if last, err = t.record(ctx, last); err != nil {
 			return err
 		}
 		if err := t.store.SaveRecording(last); err != nil {
@@ -172,8 +192,7 @@ func translationTable(w io.Writer, plan *translate.Plan) {
 
 func (a *app) translationSteps() []*cobra.Command {
 	return []*cobra.Command{
-		a.repairCommand(),
-		a.step("show", "Print the last translation plan", "show prints state.dir/translate/plan.json for review. It does not contact any cluster.",
+		a.step("show", "Print the last translation plan", "show prints state.dir/translate/plan.json for review. It does not contact any broker.",
 			"{program} -f migration.yaml translate apply --digest DIGEST",
 			a.translating(func(_ context.Context, t *translation) error {
 				plan, err := t.store.Plan()
@@ -235,7 +254,9 @@ func (a *app) printCommitted(plan *translate.Plan, which string, written int) er
 // are used, since the source may be gone.
 type translation struct {
 	*session.Session
-	store translate.Store
+	store  translate.Store
+	groups translate.RecordOptions // selects the groups to record
+	flow   func(*config.Migration) (translate.Flow, error)
 }
 
 func translationStore(m *config.Migration) translate.Store {
@@ -250,16 +271,53 @@ func withoutPositions(m *config.Migration) { m.NoPositions = true }
 
 func (a *app) translating(do func(context.Context, *translation) error) func(context.Context) error {
 	return func(ctx context.Context) error {
-		if err := a.readFile(withoutPositions); err != nil {
+		t := &translation{flow: translatedFlow}
+		m, err := a.migrationToTranslate(ctx, t)
+		if err != nil {
 			return err
 		}
-		t := &translation{session.New(a.read, a.options()), translationStore(a.read)}
+		t.Session = session.New(m, a.options())
+		t.store = translationStore(m)
 		defer t.Close()
 		if err := t.OpenKafka(); err != nil {
 			return err
 		}
 		return hintTranslation(do(ctx, t))
 	}
+}
+
+// migrationToTranslate reads the migration file, or describes the copy that the flags name. It then
+// replaces t.flow, which lists the topics only for a recording, since the source may be gone.
+func (a *app) migrationToTranslate(ctx context.Context, t *translation) (*config.Migration, error) {
+	f := &a.translated
+	if f.arguments() == "" {
+		err := a.readFile(withoutPositions)
+		return a.read, err
+	}
+	if a.ignoreExportedFile(); a.file != "" {
+		return nil, hint.Usagef("give either -f or the flags that name the clusters and the topics, not both")
+	}
+	var o compare.Options
+	selection, err := a.findCopy(ctx, f, &o)
+	if err != nil {
+		return nil, invalidAsUsage(err)
+	}
+	t.flow = func(m *config.Migration) (translate.Flow, error) {
+		flow := translate.Flow{Isolation: offsetmap.ReadCommitted}
+		_, err := o.Select(ctx, selection)
+		if err == nil && f.connector != "" {
+			if m.Config, err = f.workers.Config(ctx, f.connector); err == nil {
+				flow, err = translate.FlowOf(m.Config, slices.Sorted(maps.Keys(o.Topics))...)
+			}
+		}
+		flow.Topics = o.Topics
+		return flow, invalidAsUsage(f.explainLogin(err))
+	}
+	m := &config.Migration{SourceCluster: f.clusters["source"], TargetCluster: f.clusters["target"]}
+	m.State.Dir = stateWithoutFile
+	m.Connector.Name = f.connector
+	a.note("note: the state directory is %s; it holds the plans and their backups", stateWithoutFile)
+	return m, nil
 }
 
 // hintTranslation adds hints for a translation plan, in place of those for an offset plan.
@@ -288,18 +346,19 @@ func translatedFlow(m *config.Migration) (translate.Flow, error) {
 	return flow, nil
 }
 
-func (t *translation) record(ctx context.Context, groups []string, previous *translate.Recording) (*translate.Recording, error) {
+func (t *translation) record(ctx context.Context, previous *translate.Recording) (*translate.Recording, error) {
 	if err := t.ReadConnectorConfig(ctx, t.Migration); err != nil {
 		return nil, err
 	}
-	flow, err := translatedFlow(t.Migration)
+	flow, err := t.flow(t.Migration)
 	if err != nil {
 		return nil, err
 	}
 	if err := t.ReachKafka(ctx); err != nil {
 		return nil, err
 	}
-	r, err := translate.Record(ctx, t.SourceClient, t.TargetClient, flow, translate.RecordOptions{Groups: groups, Previous: previous})
+	t.groups.Previous = previous
+	r, err := translate.Record(ctx, t.SourceClient, t.TargetClient, flow, t.groups)
 	if err != nil {
 		return nil, hint.Next(fmt.Errorf("cannot record the groups: %w", err), "{run:translate --recorded}, if the source is lost")
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -83,7 +84,7 @@ func (a *app) nextAfter(command string, err error) string {
 		return r.Again + ", after you fix the values or the command; the chart's values.yaml explains each value"
 	case misuse && h.Usual.IsZero():
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
-	case command == "compare", command == "translate repair":
+	case command == "compare":
 		return a.compareHint(err)
 	case misuse:
 	case command == "audit": // the migration may be long gone
@@ -105,6 +106,11 @@ func (a *app) reader() hint.Reader {
 	}
 	r := hint.Program(program.Name, a.file)
 	r.NoFile = a.file == ""
+	if plain := r.Command; a.translated.typed != "" {
+		r.Command = func(step hint.Step) string {
+			return plain(step) + either(slices.Contains(step, "translate"), " "+a.translated.typed, "")
+		}
+	}
 	return r
 }
 
