@@ -124,7 +124,7 @@ type Partition struct {
 	skipped error // why the partition could not be compared, if a caller can branch on that
 
 	progress *partitionProgress // saved only for InOrder
-	resumed  bool               // an earlier round has left a mark
+	resumed  bool               // an earlier round has left its progress
 	first    int64              // the first source offset that would be compared if no record expired
 	next     int64              // the first source offset that the next pass has to compare
 	retries  int                // the passes that retention has overtaken

@@ -121,18 +121,14 @@ func timeOf(l kafkaread.Listed) int64 {
 // expiredBefore returns the timestamp below which the first source records need no copy. It returns
 // false if the source has deleted offsets that were not compared, and that may not have been old.
 func (r *round) expiredBefore(p *Partition, sourceFirst int64, targets kafkaread.Offsets) (moment int64, ok bool) {
-	old := p.sourceHorizon
-	if p.resumed {
-		old = p.horizon
-	}
 	// A deleted record has no timestamp to read. It was old if the target's first record is, or if the
 	// target has deleted it too.
 	wereOld := false
 	for _, tp := range r.targetsOf(p) {
 		first, trimmed := timeOf(targets[tp]), r.target.logs[tp].start > 0
 		hasDeleted := trimmed || offsetOf(targets[tp].Offset) > 0 // compaction leaves the log start
-		deletedToo := old > 0 && hasDeleted && sourceFirst <= first
-		wereOld = wereOld || first < old || deletedToo
+		deletedToo := p.sourceHorizon > 0 && hasDeleted && sourceFirst <= first
+		wereOld = wereOld || first < p.sourceHorizon || deletedToo
 		switch {
 		case !trimmed:
 		case p.retries == 0 && first < p.horizon:
@@ -144,6 +140,12 @@ func (r *round) expiredBefore(p *Partition, sourceFirst int64, targets kafkaread
 	// After a complete round, the time is known at which the later records did not exist yet.
 	if !p.progress.Complete.IsNone() {
 		wereOld = p.progress.CompleteAt < p.horizon
+	}
+	// An earlier round may have missed the copies. The deletion shows that the records are old on both
+	// sides only if the source deletes by age alone, and no sooner than the target.
+	deletesOnlyOld := p.horizon == p.sourceHorizon && r.source.engine.Topics[p.Topic].RetentionBytes == 0
+	if p.resumed && !deletesOnlyOld {
+		wereOld = wereOld && sourceFirst < p.horizon
 	}
 	compared := max(p.next, offsetOf(p.progress.Complete))
 	return moment, wereOld || p.logStart <= compared

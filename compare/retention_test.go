@@ -303,6 +303,46 @@ func TestRecordsThatExpireBetweenRunsNeedNoCopyOnceTheyAreOld(t *testing.T) {
 	}
 }
 
+func TestRecordsWithinARetentionThatAreDeletedBetweenRunsAreNotExcused(t *testing.T) {
+	t.Parallel()
+	const oneHour = "retention.ms=3600000"
+	for name, tt := range map[string]struct {
+		source, target []string
+		copierIsDead   bool          // at the first run
+		age            time.Duration // of the lost records at the second
+	}{
+		"the target keeps them for longer": {source: []string{oneHour}, target: []string{oneDay}, age: 2 * time.Hour},
+		"the copier had not begun":         {source: []string{oneHour}, target: []string{forEver}, copierIsDead: true, age: 2 * time.Hour},
+		"the source deletes them for size": {source: []string{oneDay, "retention.bytes=1000000"}, target: []string{oneDay}},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			now := func(from, to int) []kgo.Record {
+				return changed(orders(from, to), func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
+			}
+			log := now(0, 10)
+			source, target := retaining(t, tt.source...).write(log), retaining(t, tt.target...)
+			o := options(source, target)
+			o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+			if tt.copierIsDead {
+				run(t, o, compare.NotProven)
+			} else {
+				target.write(log)
+				run(t, o, compare.Proven)
+			}
+			time.Sleep(25*time.Hour - tt.age)
+			source.write(now(10, 20))
+			log = now(20, 30)
+			source.write(log).expire(20)
+			target.write(log)
+			time.Sleep(tt.age)
+			log = now(30, 40)
+			source.write(log)
+			target.write(log)
+			run(t, o, compare.NotProven)
+		})
+	}
+}
+
 func TestAnExpiredTransactionMarkerDoesNotSpoilAResumedRun(t *testing.T) {
 	t.Parallel()
 	source, target := start(t, 1), start(t, 1).write(orders(0, 10))

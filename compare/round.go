@@ -201,11 +201,12 @@ func (r *round) assign(p *Partition) error {
 	at := &partitionProgress{Start: proof.Alignment{Source: source.from}}
 	if p.Method == InOrder {
 		saved := r.progress.Topics[p.Topic].Partitions
+		p.resumed = saved[p.Partition] != nil
 		at = cmp.Or(saved[p.Partition], at)
 		saved[p.Partition] = at
 	}
 	p.progress = at
-	if p.resumed = at.Mark != nil; p.resumed {
+	if at.Mark != nil {
 		p.next = at.Mark.Source
 	} else {
 		// The source offset of an earlier round is kept, so that records that were deleted since are not left out.
