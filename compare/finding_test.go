@@ -59,6 +59,8 @@ func TestRunNamesTheSelectedTopicsThatTheConnectorSkips(t *testing.T) {
 		o := compare.Options{Source: source.options, Target: target.options}
 		_, err = o.Select(t.Context(), tt.selection)
 		check(t, err)
+		_, err = o.Select(t.Context(), compare.Selection{Pattern: "orders"}) // a further selection hides nothing
+		check(t, err)
 		o.Topics["orders"] = "orders"
 		o.Shards = 2
 		var named []string

@@ -100,10 +100,13 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 			return nil, err
 		}
 	}
+	earlier := o.notCopied // it stays, as the topics of an earlier selection do
 	o.Topics = topics
 	o.ReadUncommitted = uncommitted
 	o.flow = f
-	o.notCopied = notCopied
+	o.notCopied = map[string]string{}
+	maps.Copy(o.notCopied, earlier)
+	maps.Copy(o.notCopied, notCopied)
 	o.writesElsewhere = f != nil && s.Connector.writesElsewhere(target)
 	return warnings, nil
 }

@@ -117,6 +117,24 @@ func TestUpdate_GoesThroughStrimzisResource(t *testing.T) {
 	}
 }
 
+func TestUpdate_ApprovesAVariablesDefaultWithoutStoringIt(t *testing.T) {
+	t.Parallel()
+	w := started(t)
+	w.copied("orders", 50)
+	w.changes = map[string]string{"producer.override.client.id": "${ID-hunter2}"}
+	steps := w.migrationWith(w.source.admin, w.journal)
+	_, err := w.approveUpdate(steps)
+	w.must(err)
+	if status, err := steps.Status(t.Context(), w.plan); err != nil || len(status.DriftedKeys) > 0 {
+		t.Errorf("got %+v and %v, want no drift after the update", status, err)
+	}
+	entries, err := w.journal.Read(t.Context())
+	w.must(err)
+	if text := fmt.Sprint(entries); strings.Contains(text, "hunter2") || !strings.Contains(text, "${ID-<secret>}") {
+		t.Errorf("got the journal %s, want the default redacted", text)
+	}
+}
+
 // releasedJournal lacks the config of a start, as the journals of earlier releases do.
 type releasedJournal struct{ journal.Journal }
 

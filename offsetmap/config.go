@@ -42,16 +42,24 @@ var azureContainer = regexp.MustCompile(`^(?:abfs|wasb)s?://[a-z0-9$][a-z0-9-]*@
 // [SecretMark]. Secrets are the values of settings for which [IsSecretSetting] is true, the
 // credentials in URLs, and the default in ${NAME:-default}. References to config providers are kept.
 func RedactConfig(config map[string]string) map[string]string {
+	return redactEach(config, RedactSetting)
+}
+
+func redactEach(config map[string]string, redactOne func(key, value string) string) map[string]string {
 	out := make(map[string]string, len(config))
 	for k, v := range config {
-		out[k] = RedactSetting(k, v)
+		out[k] = redactOne(k, v)
 	}
 	return out
 }
 
 // RedactSetting redacts the value of one setting, as [RedactConfig] does.
 func RedactSetting(key, value string) string {
-	value = userfile.HideDefaults(value)
+	return redactCredentials(key, userfile.HideDefaults(value))
+}
+
+// redactCredentials is the redaction that digests cover. Stored plans depend on it, so it must not change.
+func redactCredentials(key, value string) string {
 	if IsSecretSetting(key) {
 		return redact(value)
 	}
@@ -111,14 +119,15 @@ func redact(v string) string {
 
 // ConfigDigest returns the digest of a connector's config with its secrets redacted. Two
 // configs that differ only in a password have the same digest, so the digest reveals
-// nothing about the password. It returns an error if a setting is not UTF-8.
+// nothing about the password. The digest does cover the default in ${NAME:-default}, which
+// [RedactConfig] hides. It returns an error if a setting is not UTF-8.
 func ConfigDigest(config map[string]string) (string, error) {
 	for k, v := range config {
 		if !utf8.ValidString(k) || !utf8.ValidString(v) {
 			return "", fmt.Errorf("config setting %q is not UTF-8", k)
 		}
 	}
-	raw, err := json.Marshal(RedactConfig(config))
+	raw, err := json.Marshal(redactEach(config, redactCredentials))
 	if err != nil {
 		return "", err
 	}

@@ -115,6 +115,15 @@ func TestConfigDigestIgnoresOnlySecrets(t *testing.T) {
 	}
 }
 
+// Released plans have digests that cover such a default.
+func TestConfigDigestCoversTheDefaultOfAVariable(t *testing.T) {
+	got, err := offsetmap.ConfigDigest(map[string]string{"client.id": "a-${ID:-x}", "a.password": "${PW:-y}z"})
+	want, _ := offsetmap.Digest([]byte(`{"a.password":"${PW:-y}<secret>","client.id":"a-${ID:-x}"}`))
+	if err != nil || got != want {
+		t.Errorf("got %s and %v, want %s", got, err, want)
+	}
+}
+
 func TestConfigThatIsNotTextHasNoDigest(t *testing.T) {
 	for _, c := range []map[string]string{{"topics": "\xff"}, {"\xff": "x"}} {
 		if d, err := offsetmap.ConfigDigest(c); err == nil {

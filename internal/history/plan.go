@@ -210,7 +210,8 @@ func (r *replay) addUpdate(e *journal.Entry) {
 	switch e.Phase {
 	case journal.PhaseDone:
 		r.Update, r.Config = e, e.Config
-		r.UpdatedConfig, _ = offsetmap.ConfigDigest(e.Config) // a journal has only UTF-8
+		digest, _ := offsetmap.ConfigDigest(e.Config) // a journal has only UTF-8
+		r.UpdatedConfig = cmp.Or(e.ConfigDigest, digest)
 	case journal.PhaseBegin, journal.PhaseUnknown:
 		r.Updating = e
 	}

@@ -114,6 +114,8 @@ type Entry struct {
 	// one that the update replaces. Secrets are redacted. The starts of earlier releases lack Config.
 	Config         map[string]string `json:"config,omitempty"`
 	PreviousConfig map[string]string `json:"previousConfig,omitempty"`
+	// ConfigDigest is the digest of the config that an update sets. If it is empty, the digest is that of Config.
+	ConfigDigest string `json:"configDigest,omitempty"`
 	// Stop describes the Flink job and its stop. It is set by [OpStopJob].
 	Stop *JobStop `json:"stop,omitempty"`
 	// Sample is what a large sample of the running job has shown. It is set by a draft, and by a stop that a cutover begins.
