@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -56,6 +57,7 @@ type logEnds struct {
 type hashedRecord struct {
 	offset int64
 	hash   uint64
+	key    uint64
 }
 
 // checkGroups adds the groups to the report, after the partitions have their outcomes.
@@ -87,7 +89,10 @@ func (r *round) judgeGroups(ctx context.Context) (groups []Group, _ error) {
 	// and every target record has its original below the source's end.
 	onTarget := kadm.NewClient(r.target.client).FetchManyOffsets(ctx, names...)
 	onSource := admin.FetchManyOffsets(ctx, names...)
-	if err := cmp.Or(err, onSource.Error()); err != nil { // an unreadable group on the target has no offsets
+	for _, group := range onSource { // an unreadable group on the target has no offsets
+		err = cmp.Or(err, group.Err, group.Fetched.Error())
+	}
+	if err != nil {
 		return nil, err
 	}
 	targets := peek.Open(ctx, r.target.client, kgo.ReadCommitted(), collect.SortedKeys(r.target.Topics)...)
@@ -153,7 +158,7 @@ func (l *logEnds) read(ctx context.Context, positions []position, ignore proof.I
 			if r.Timestamp.Before(oldest.Timestamp) {
 				oldest = r
 			}
-			*into = append(*into, hashedRecord{offset, maphash.Comparable(seed, digester.Print(r, proof.Kept))})
+			*into = append(*into, hashedRecord{offset, maphash.Comparable(seed, digester.Print(r, proof.Kept)), maphash.Bytes(seed, r.Key)})
 			return true
 		})
 	}
@@ -175,10 +180,12 @@ func (l *logEnds) judge(at position) (reason string) {
 	}
 	inRange := at.target >= max(l.target.Start, l.target.End-maxGroupLag) && at.target <= l.target.End
 	wanted, last := map[uint64]int64{}, map[uint64]int64{}
+	latest := map[uint64]uint64{} // the hash of each key's latest record
 	for _, r := range l.originals {
 		if r.offset >= at.source {
 			wanted[r.hash]++
 			last[r.hash] = r.offset
+			latest[r.key] = r.hash
 		}
 	}
 	// A record from this offset on may not be copied yet. An equal record on the target is no evidence of a skip.
@@ -198,12 +205,15 @@ func (l *logEnds) judge(at position) (reason string) {
 			at.Repeated++
 		}
 	}
-	// A record after the compared ones is on its way, and a compacted copy needs only the latest values.
-	superseded := l.Method == LatestValue && l.isComplete()
+	// A compacted copy needs only the latest record of each key, which may be a tombstone that the target has purged.
+	needed := maps.Keys(wanted)
+	if l.Method == LatestValue {
+		needed = maps.Values(latest)
+	}
 	var absent int64
-	for hash, n := range wanted {
-		if last[hash] < l.To && !superseded {
-			absent += n
+	for hash := range needed {
+		if last[hash] < l.To { // a later record is on its way
+			absent += wanted[hash]
 		}
 	}
 	at.Repeated += max(0, l.Pending-absent) // the group is ahead of the copy

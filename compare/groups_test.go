@@ -72,6 +72,10 @@ func TestGroups(t *testing.T) {
 		reason            string
 	}{
 		{name: "exact", source: all, target: orders(-7, 100), onSource: 40, onTarget: 47, report: compare.Proven, repair: none},
+		{
+			name: "unread tombstone that the target has purged", policy: "compact", source: join(all, log{{Key: []byte("gone"), Timestamp: at(100)}}), target: all,
+			onSource: 40, onTarget: 40, report: compare.NotProven, repair: none, reason: "unread records are not on the target",
+		},
 		{name: "behind", source: all, target: orders(-7, 100), onSource: 40, onTarget: 17, report: compare.Proven, repeated: 30, repair: none},
 		{name: "one skip", source: all, target: orders(-7, 100), onSource: 40, onTarget: 48, report: compare.Failed, skipped: 1, repair: 47},
 		{name: "at the end", source: all, target: all, onSource: 100, onTarget: 90, report: compare.Proven, repeated: 10, repair: none},
