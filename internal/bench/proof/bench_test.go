@@ -29,7 +29,7 @@ import (
 
 var (
 	cases        = flag.String("cases", "distant-1,distant-12,distant-small,distant-mixed,uncompressed,lz4,wide,mirror", "the cases to run; there is also long, with ten times the records")
-	pairs        = flag.Int("pairs", 4_000_000, "records of a local case on each cluster; distant-1, distant-12 and mirror have a quarter, distant-small has half, and distant-mixed 4%")
+	pairs        = flag.Int("pairs", 4_000_000, "records of a local case on each cluster; distant-1, distant-12 and mirror have a quarter, distant-small has half, and distant-mixed has a fixed size")
 	mirrorTopics = flag.Int("topics", 300, "topics of the case mirror")
 	rounds       = flag.Int("rounds", 5, "measured rounds, after one that warms up")
 	keep         = flag.Bool("keep", false, "measure nothing: fill the brokers, print their addresses and wait for an interrupt")

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -18,10 +19,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-const (
-	valueBytes   = 200
-	largestBatch = 4000 // records, in a topic with mixed batches
-)
+const valueBytes = 200
+
+// mixedSizes are the sizes of 64 MB of values, from 100 bytes to 900 KB. The size changes after every 5 MB, which
+// misleads a reader that estimates offsets from the records that it has seen.
+var mixedSizes = sync.OnceValue(func() (sizes []int) {
+	random := rand.New(rand.NewPCG(3, 4))
+	for range 13 {
+		size := int(100 * math.Pow(9000, random.Float64()))
+		sizes = append(sizes, slices.Repeat([]int{size}, 5_000_000/size)...)
+	}
+	return sizes
+})
 
 // A topic is one case of the benchmark. Both clusters have it, with the same records.
 type topic struct {
@@ -30,7 +39,7 @@ type topic struct {
 	share      float64 // the number of records, as a multiple of -pairs
 	codec      kgo.CompressionCodec
 	small      bool // a record is only a 4-byte value
-	mixed      bool // a batch has from one record to 900 KB
+	mixed      bool // the values have the sizes of mixedSizes
 	mirror     bool // the case is not one topic, but the running mirror of package oldmirror
 	expires    bool // the source has lost its oldest records, and the target still has their copies
 	distant    bool // the readers use the link
@@ -45,7 +54,7 @@ var topics = []topic{
 	{name: "distant-1", partitions: 1, share: 0.25, distant: true, leastSpeed: 2},
 	{name: "distant-12", partitions: 12, share: 0.25, distant: true, unordered: true, leastSpeed: 2},
 	{name: "distant-small", partitions: 1, share: 0.5, codec: kgo.ZstdCompression(), small: true, distant: true, leastSpeed: 1},
-	{name: "distant-mixed", partitions: 1, share: 0.04, mixed: true, distant: true, leastSpeed: 1},
+	{name: "distant-mixed", partitions: 1, mixed: true, distant: true, leastSpeed: 1},
 	{name: "uncompressed", partitions: 8, share: 1, leastSpeed: 1.2},
 	{name: "lz4", partitions: 8, share: 1, codec: kgo.Lz4Compression(), leastSpeed: 1.6},
 	{name: "wide", partitions: 5000, share: 1, codec: kgo.Lz4Compression(), expires: true, mostTime: 3},
@@ -54,7 +63,12 @@ var topics = []topic{
 }
 
 // perPartition is the number of records that a source partition has, and expired the number that it has lost.
-func (t topic) perPartition() int { return max(int(float64(*pairs)*t.share)/t.partitions, 1) }
+func (t topic) perPartition() int {
+	if t.mixed {
+		return len(mixedSizes())
+	}
+	return max(int(float64(*pairs)*t.share)/t.partitions, 1)
+}
 
 func (t topic) expired() int {
 	if t.expires {
@@ -72,6 +86,8 @@ func (t topic) records() [2]int64 {
 func (t topic) diskBytes() int64 {
 	each := int64(150)
 	switch {
+	case t.mixed:
+		return 150e6
 	case t.small:
 		each = 15
 	case t.codec == kgo.NoCompression():
@@ -126,12 +142,11 @@ func (t topic) write(ctx context.Context, address string, oldest time.Time, l la
 		return fmt.Errorf("writing %s: %w", t.name, err)
 	}
 	random := rand.New(rand.NewPCG(1, 2))
-	sizes := rand.New(rand.NewPCG(3, uint64(l.batchRecords)))
 	each := t.expired() + t.perPartition()
 	for p := range int32(t.partitions) {
 		for first, size := 0, l.batchRecords; first < each; first += size {
-			if t.mixed {
-				size = int(math.Pow(largestBatch, sizes.Float64()))
+			if t.mixed { // about 10 KB, or one record
+				size = max(5*l.batchRecords/mixedSizes()[first], 1)
 			}
 			batch := make([]*kgo.Record, 0, size)
 			for i := first; i < min(first+size, each); i++ {
@@ -156,6 +171,9 @@ func (t topic) write(ctx context.Context, address string, oldest time.Time, l la
 func (t topic) record(i int, random *rand.Rand) *kgo.Record {
 	if t.small {
 		return &kgo.Record{Value: binary.BigEndian.AppendUint32(nil, uint32(i))}
+	}
+	if t.mixed {
+		return &kgo.Record{Key: strconv.AppendInt(nil, int64(i), 10), Value: make([]byte, mixedSizes()[i])}
 	}
 	value := make([]byte, valueBytes)
 	for at := 0; at < valueBytes/2; at += 4 {

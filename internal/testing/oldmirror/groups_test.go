@@ -109,22 +109,29 @@ func (m *Mirror) testGroups(t *testing.T) {
 		t.Errorf("want status %d and the name of the group that has no offsets on the target", statusNotProven)
 	}
 
-	for group, r := range map[string]result{aheadGroup: skipping, unsyncedGroup: unsynced} {
-		repair := repairHint.FindStringSubmatch(r.all)
-		if repair == nil {
-			t.Errorf("%s: no repair was printed", group)
-			continue
-		}
-		repaired := shell(t, t.TempDir(), repair[1])
-		t.Logf("\n%s", repaired)
-		if repaired.status != 0 {
-			t.Errorf("%s: the repair has status %d, want 0", group, repaired.status)
-		}
-		m.checkGroup(t, group, 0)
-	}
+	must(t, m.connect.Stop(t.Context(), checkpointConnector)) // as the hint says
+	repair(t, skipping)
+	m.checkGroup(t, aheadGroup, 0)
+	repair(t, unsynced)
+	m.checkGroup(t, unsyncedGroup, 0)
 }
 
-var repairHint = regexp.MustCompile(`(?m)^hint: .*repair.*?: (flinkmm2 .*)$`)
+// repair runs the command of a hint, which makes a plan, and then the command that the plan ends with.
+func repair(t *testing.T, r result) {
+	t.Helper()
+	dir := t.TempDir()
+	for _, line := range []string{`hint: .*repair: `, `next: `} {
+		printed := regexp.MustCompile(`(?m)^` + line + `(flinkmm2 .*)$`).FindStringSubmatch(r.all)
+		if printed == nil {
+			t.Fatalf("want a line that begins with %q, and ends with a command", line)
+		}
+		r = shell(t, dir, printed[1])
+		t.Logf("\n%s", r)
+		if r.status != 0 {
+			t.Fatalf("status %d, want 0", r.status)
+		}
+	}
+}
 
 // checkGroup requires a status, and counts that agree with a real consumer's.
 func (m *Mirror) checkGroup(t *testing.T, group string, status int) result {
