@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -41,18 +42,26 @@ var damages = []damage{
 
 func (m *Mirror) testDamaged(t *testing.T) {
 	m.damage(t)
-	r := m.compare(t)
+	// The last record of the idle topic makes each run wait, so they run at the same time.
+	var r result
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { r = m.compare(t) })
+	report := m.report(t, statusFailed)
+	wg.Wait()
 	t.Logf("\n%s", r)
 	if r.status != statusFailed {
 		t.Errorf("status %d, want %d", r.status, statusFailed)
 	}
+	// These lines say what was compared and how, as they do for a healthy mirror.
+	findings := regexp.MustCompile(`(?m)^(note: comparing|limit:) .*$`).ReplaceAllString(r.all, "")
 	for _, of := range m.topics {
 		damaged := slices.ContainsFunc(damages, func(d damage) bool { return d.topic == of })
-		if named := regexp.MustCompile(regexp.QuoteMeta(of.name()) + `\b`).MatchString(r.all); named != damaged {
+		if named := regexp.MustCompile(regexp.QuoteMeta(of.name()) + `\b`).MatchString(findings); named != damaged {
 			t.Errorf("%s: named is %t, want %t", of.name(), named, damaged)
 		}
 	}
-	for _, p := range m.report(t, statusFailed).Partitions {
+	for _, p := range report.Partitions {
 		i := slices.IndexFunc(damages, func(d damage) bool { return d.topic.name() == p.Topic && p.Partition == 0 })
 		if i < 0 {
 			if p.Outcome != compare.Proven && p.Outcome != compare.Empty {

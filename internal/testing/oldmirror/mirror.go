@@ -59,10 +59,10 @@ type Mirror struct {
 // A side is one of the clusters.
 type side struct {
 	*kgo.Client
-	admin    *kadm.Client
-	address  string
-	prefix   string // of the topics' names
-	segments int    // into which a topic's history is divided
+	admin   *kadm.Client
+	address string
+	prefix  string // of the topics' names
+	number  int    // 0 for the source, and 1 for the target
 }
 
 type partition struct {
@@ -79,8 +79,8 @@ func Start(t testing.TB, o Options) *Mirror {
 		m.topics = append(m.topics, topic{kinds[i%len(kinds)], i / len(kinds)})
 	}
 	m.Lab = lab.Start(t, lab.Options{Source: brokerSettings(2 * time.Second), Target: brokerSettings(3 * time.Second), Front: o.Front})
-	m.source = newSide(t, m.Source.Bootstrap, "", 6)
-	m.target = newSide(t, m.Target.Bootstrap, alias+".", 4)
+	m.source = newSide(t, m.Source.Bootstrap, "", 0)
+	m.target = newSide(t, m.Target.Bootstrap, alias+".", 1)
 	m.transactions = newClient(t, m.Source.Bootstrap, kgo.TransactionalID("app"))
 	var err error
 	m.connect, err = connectrest.New(m.Worker.RESTURL)
@@ -132,10 +132,10 @@ func newClient(t testing.TB, address string, more ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-func newSide(t testing.TB, address, prefix string, segments int) side {
+func newSide(t testing.TB, address, prefix string, number int) side {
 	t.Helper()
 	client := newClient(t, address)
-	return side{Client: client, admin: kadm.NewClient(client), address: address, prefix: prefix, segments: segments}
+	return side{Client: client, admin: kadm.NewClient(client), address: address, prefix: prefix, number: number}
 }
 
 func (m *Mirror) sides() []side { return []side{m.source, m.target} }
@@ -143,7 +143,7 @@ func (m *Mirror) sides() []side { return []side{m.source, m.target} }
 func (s side) create(ctx context.Context, topics []topic) error {
 	return inParallel(topics, func(t topic) error {
 		settings := map[string]*string{}
-		for name, value := range t.initialSettings(s.segments) {
+		for name, value := range t.initialSettings(s.number) {
 			settings[name] = &value
 		}
 		_, err := s.admin.CreateTopic(ctx, t.partitions(), 1, settings, s.prefix+t.name())

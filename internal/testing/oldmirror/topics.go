@@ -66,8 +66,9 @@ func (t topic) age() time.Duration {
 }
 
 // initialSettings keep every record. A broker rolls segments by the timestamps of the records, so the history
-// is divided as it would have been in real time.
-func (t topic) initialSettings(segments int) map[string]string {
+// is divided as it would have been in real time. Which side has the shorter segments alternates.
+func (t topic) initialSettings(sideNumber int) map[string]string {
+	segments := []int{6, 4}[(t.number+sideNumber)%2]
 	span := t.age()
 	if t.kind == compacted {
 		span = 90 * time.Second // the cleaner leaves the active segment alone
