@@ -108,7 +108,7 @@ func pkcs12Cipher(scheme pkix.AlgorithmIdentifier, password string) (block ciphe
 	if !parses(scheme.Parameters.FullBytes, &p) || p.Iterations > maxIterations {
 		return nil, nil, errParameters
 	}
-	key := func(size int) []byte { return derive(sha1.New(), 1, size, password, p.Salt, p.Iterations) }
+	key := func(size int) []byte { return derive(sha1.New(), 1, size, password, p.Salt, p.Iterations) } //nolint:gosec // to read existing keys
 	switch id := scheme.Algorithm.String(); id {
 	case oidPBESHA13DES:
 		block, err = des.NewTripleDESCipher(key(24)) //nolint:gosec // to read existing keys and stores
@@ -119,7 +119,7 @@ func pkcs12Cipher(scheme pkix.AlgorithmIdentifier, password string) (block ciphe
 	default:
 		return nil, nil, fmt.Errorf("the encryption scheme %s is not supported", id)
 	}
-	return block, derive(sha1.New(), 2, des.BlockSize, password, p.Salt, p.Iterations), err
+	return block, derive(sha1.New(), 2, des.BlockSize, password, p.Salt, p.Iterations), err //nolint:gosec // to read existing keys
 }
 
 // parses reports whether der begins with a value of the type that into points to, and stores it there.

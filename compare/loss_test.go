@@ -49,10 +49,11 @@ func updates(text string) (log []kgo.Record) {
 func TestRunTellsLossFromLagOnACleanedTopicWithFewKeys(t *testing.T) {
 	t.Parallel()
 	// The first key keeps kfake from moving the log start when it compacts.
-	history := "first=1@0"
+	records := []string{"first=1@0"}
 	for n := 1; n < 200; n++ {
-		history += fmt.Sprintf(" %c=%d@%d", 'a'+n%10, n, n)
+		records = append(records, fmt.Sprintf("%c=%d@%d", 'a'+n%10, n, n))
 	}
+	history := strings.Join(records, " ")
 	const five = " b=x@301 c=x@302 d=x@303 e=x@304 f=x@305"
 	const fiveAtOnce = " b=x@300 c=x@300 d=x@300 e=x@300 f=x@300"
 	for _, tt := range []struct {

@@ -178,7 +178,7 @@ func TestSeveralRangesOfADistantPartitionAreFetchedAtOnce(t *testing.T) {
 func anySize(random *rand.Rand) int { return int(100 * math.Pow(9000, random.Float64())) }
 
 // A plain reader takes more than 60 round trips for one partition.
-func TestADistantLogCostsLittleMoreThanAPlainReaderFetches(t *testing.T) {
+func TestADistantLogCostsLittleMoreThanAPlainReaderFetches(t *testing.T) { //nolint:tparallel // each case holds 60 MB
 	t.Parallel()
 	const logBytes = 60 << 20
 	for name, c := range map[string]struct {

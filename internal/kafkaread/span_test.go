@@ -50,7 +50,7 @@ func (h *history) draw(partition int32, offset int64) *rand.Rand {
 
 // delay is usually up to four times the least, and sometimes up to 100 times.
 func delay(random *rand.Rand, least time.Duration) time.Duration {
-	most := []time.Duration{4, 4, 4, 100}[random.IntN(4)] * least
+	most := []time.Duration{4 * least, 4 * least, 4 * least, 100 * least}[random.IntN(4)]
 	return least + time.Duration(random.Int64N(int64(most-least)))
 }
 

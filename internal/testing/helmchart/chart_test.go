@@ -14,7 +14,7 @@ import (
 )
 
 // TestChart runs three releases at the same time, because each spends most of its time waiting.
-func TestChart(t *testing.T) {
+func TestChart(t *testing.T) { //nolint:tparallel // it sets environment variables
 	dir := os.Getenv(nodeDirEnv)
 	if dir == "" {
 		runInNamespaces(t)
