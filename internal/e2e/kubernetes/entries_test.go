@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -233,6 +234,7 @@ func TestEntries_TakeTurnsAndWaitForAPausedOne(t *testing.T) {
 }
 
 func TestValues_ForAnotherJobThanTheJournalsAreRefused(t *testing.T) {
+	t.Parallel()
 	for entry, name := range map[string]string{"": "migration", "orders": "orders"} {
 		t.Run(name, func(t *testing.T) {
 			r := newRelease(t)
@@ -264,10 +266,7 @@ func TestEntries_HaveTheirOwnSourceConfigAndWaivers(t *testing.T) {
 	r.run("orders draft", 3, `in migrations\.orders in the values file`)
 	r.set("orders", "attest: {}")
 
-	config := ""
-	for _, line := range find(t, `(?m)^config +(.*)$`, r.run("orders draft", 0)) {
-		config += line + "\n"
-	}
+	config := strings.Join(find(t, `(?m)^config +(.*)$`, r.run("orders draft", 0)), "\n") + "\n"
 	r.set("orders", "{topics: [orders], connector: {file: %q}}", config+"offset.lag.max=100\n")
 	r.cutOver("orders")
 	r.wantRunning(flink, false)

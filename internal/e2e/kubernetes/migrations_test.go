@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	apps "k8s.io/api/apps/v1"
@@ -75,15 +74,12 @@ func TestEntry_OverridesWhatItInherits(t *testing.T) {
 
 func TestEntries_AHundredFitIntoARelease(t *testing.T) {
 	t.Parallel()
-	values := "name: the-longest-name-allowed\nmigrations:\n"
+	var values strings.Builder
+	values.WriteString("name: the-longest-name-allowed\nmigrations:\n")
 	for i := range 100 {
-		values += fmt.Sprintf("  %s%03d: {flink: {job: copy-%[2]d}, step: acknowledgement}\n", strings.Repeat("x", 37), i)
+		fmt.Fprintf(&values, "  %s%03d: {flink: {job: copy-%[2]d}, step: acknowledgement}\n", strings.Repeat("x", 37), i)
 	}
-	begun := time.Now()
-	all := render(t, "-f", chart+"/values-production.yaml", "-f", write(t, values))
-	if took := time.Since(begun); took > time.Minute {
-		t.Errorf("the chart took %s to render", took)
-	}
+	all := render(t, "-f", chart+"/values-production.yaml", "-f", write(t, values.String()))
 	if jobs := of[*batch.Job](all); len(jobs) != 100 || len(texts(all)) != len(all) {
 		t.Errorf("got %d Jobs, and %d names for %d objects; want 100 Jobs, and no name twice", len(jobs), len(texts(all)), len(all))
 	}

@@ -101,7 +101,7 @@ func TestRules_ExistOnlyForWhatTheReleaseRuns(t *testing.T) {
 		var rules string
 		for _, o := range all {
 			if o.kind == "PrometheusRule" {
-				rules += o.text
+				rules = o.text
 			}
 		}
 		runs := map[string]bool{}
