@@ -14,16 +14,16 @@ import (
 
 // This file tells a restart of the job from another job that has the same name.
 
-// dropOtherJobs removes the namesakes that are known not to be runs of the migration's job.
+// dropOtherJobs removes the jobs with the same name that are known not to be runs of the migration's job.
 func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence) {
-	namesakes := valueOf(e.Namesakes)
-	if len(namesakes) == 0 {
+	sameName := valueOf(e.Namesakes)
+	if len(sameName) == 0 {
 		return
 	}
 	job := valueOf(e.Job)
 	end := valueOf(job.End)
 	stop := m.readJournal(ctx).StopRequest
-	e.Namesakes = offsetmap.Known(collect.Without(namesakes, func(other flinkrest.JobSummary) bool {
+	e.Namesakes = offsetmap.Known(collect.Without(sameName, func(other flinkrest.JobSummary) bool {
 		// The checks before the stop have judged such a job, which may have no metrics now. The end is
 		// compared too, because only that time is from Flink's clock.
 		judged := stop != nil && stop.Stop.Job == string(job.ID) && other.Start.Before(stop.At) && other.Start.Before(end)

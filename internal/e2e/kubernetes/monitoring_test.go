@@ -79,10 +79,10 @@ func TestRules_IgnoreTheSeriesOfOtherReleases(t *testing.T) {
           - {labels: '{alertname="MirrorNoWorkers",namespace="mm2",job="dr-connect"}', value: 1}
           - {labels: '{alertname="MirrorNoWatcher",namespace="mm2",job="dr-migration"}', value: 1}`
 	series := regexp.MustCompile(`(?m)^ +- \{series: .+$`)
-	neighbors, namesakes := ruleTests(t, namespace, "dr-connect"), ruleTests(t, "other", "dr")
+	neighbors, sameName := ruleTests(t, namespace, "dr-connect"), ruleTests(t, "other", "dr")
 	var tests []string
 	for i, test := range neighbors {
-		inputs := slices.Compact(slices.Sorted(slices.Values(series.FindAllString(test+"\n"+namesakes[i], -1))))
+		inputs := slices.Compact(slices.Sorted(slices.Values(series.FindAllString(test+"\n"+sameName[i], -1))))
 		if len(inputs) == 0 || !strings.Contains(test, "exp_labels") {
 			continue
 		}
