@@ -31,7 +31,7 @@ type cluster struct {
 	kafkaread.Cluster
 	logs        map[offsetmap.TopicPartition]span
 	unmeasured  error
-	undescribed map[string]error // why the settings of a topic are unknown
+	undescribed map[string]error // why the settings of a topic are unknown, or nil
 }
 
 // span is the readable offsets start..end-1 of a log. From is the first offset at or after
@@ -90,7 +90,7 @@ func (c *cluster) dial(ctx context.Context, wg *sync.WaitGroup) {
 // readSettings reads the settings of those topics that exist.
 func (c *cluster) readSettings(ctx context.Context) (err error) {
 	existing := slices.DeleteFunc(collect.SortedKeys(c.Topics), func(name string) bool { return c.Topics[name].Missing() })
-	if c.engine.Topics, c.undescribed, err = proof.DescribeOrAssume(ctx, c.engine.Admin, existing...); err != nil {
+	if c.engine.Topics, c.undescribed, err = proof.DescribeOrAssume(ctx, c.client, existing...); err != nil {
 		return fmt.Errorf("%s: %w", c.side, err)
 	}
 	return nil

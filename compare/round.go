@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -48,11 +49,9 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 	defer dialing.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	stored := r.readStored(ctx)
 	if err := r.survey(ctx, &dialing); err != nil {
 		return nil, err
 	}
-	r.handled = r.handledBelow(stored)
 	r.awaitTransactions(ctx)
 	ordered, unordered := r.divide()
 	err := r.compareUnexpired(ctx, ordered, r.compareInOrder)
@@ -77,7 +76,9 @@ func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
 	ctx = kafkaread.WithPatience(ctx, r.Wait)
 	topics := collect.SortedKeys(r.Topics)
 	var sourceErr, targetErr, measureErr error
+	var stored flow.Offsets
 	parallel.Do(
+		func() { stored = r.readStored(ctx) },
 		func() { sourceErr = r.source.describe(ctx, topics) },
 		func() { targetErr = r.target.describe(ctx, slices.Sorted(maps.Values(r.Topics))) },
 	)
@@ -99,6 +100,7 @@ func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
 			return err
 		}
 	}
+	r.handled = r.handledBelow(stored)
 	return measureErr
 }
 
@@ -305,7 +307,7 @@ func nextOffset(offset int64) offsetmap.NextOffset {
 func (r *round) engineOptions(ctx context.Context, compared []*Partition) proof.Options {
 	o := proof.Options{
 		Source: r.source.engine, Target: r.target.engine, Bound: unbounded, Quiet: r.Wait, Window: window, Lookback: -1, Since: r.progress.Since,
-		Ignore: r.ignored(), Futile: r.futile(ctx, compared), Handled: r.handled,
+		Ignore: r.ignored(), Futile: r.futile(ctx, compared), Handled: r.handled, OmitsLag: true,
 		BytesPerSecond: r.BytesPerSecond, OtherWriters: r.OtherWriters, Interval: min(time.Second, max(r.Wait/4, 10*time.Millisecond)),
 	}
 	if r.Progress == nil {

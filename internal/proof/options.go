@@ -206,6 +206,8 @@ type Options struct {
 
 	// Progress is called about once in each Interval and at the end, always from one goroutine.
 	Progress func(Progress)
+	// OmitsLag leaves the replication lag out of the progress, which saves the requests that measure it.
+	OmitsLag bool
 }
 
 const (

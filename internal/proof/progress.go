@@ -78,7 +78,7 @@ func (r *runner) lagIsDue() bool {
 	if r.undecided.Load() == 0 {
 		return r.lagged
 	}
-	return r.Progress != nil && time.Since(r.measuredAt) >= lagIntervals*r.Interval
+	return r.Progress != nil && !r.OmitsLag && time.Since(r.measuredAt) >= lagIntervals*r.Interval
 }
 
 // replicationLag returns how many source records the target lacked when the log ends were
@@ -87,6 +87,9 @@ func (r *runner) lagIsDue() bool {
 // Each offset that has not been compared yet counts as one record, on both sides. Transaction
 // markers and duplicates therefore distort the result until the comparison reaches them.
 func (r *runner) replicationLag() (total int64, known bool) {
+	if r.OmitsLag {
+		return 0, false
+	}
 	for _, p := range r.parts {
 		source := r.source.bounds(p.Source).readable
 		target := r.target.bounds(p.Target).readable

@@ -11,10 +11,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
 )
 
 // Describe returns the settings of the topics of a side, "source" or "target". It fails if a topic
@@ -99,42 +99,54 @@ func topicOf(name string, described kadm.ResourceConfigs) (Topic, error) {
 	return t, nil
 }
 
-// DescribeOrAssume is like [Describe], but a topic whose settings the brokers do
-// not report gets the zero [Topic], and the second result says why. A topic that does not exist is
-// an error.
-func DescribeOrAssume(ctx context.Context, admin Admin, names ...string) (topics map[string]Topic, unknown map[string]error, err error) {
+// settingNames lists what topicOf reads.
+var settingNames = []string{"cleanup.policy", "message.timestamp.type", "max.message.bytes", "delete.retention.ms", "retention.ms", "retention.bytes"}
+
+// DescribeOrAssume is like [Describe], but a topic whose settings the brokers do not report gets the zero
+// [Topic], and the second result says why. A topic that does not exist is an error.
+func DescribeOrAssume(ctx context.Context, client kmsg.Requestor, names ...string) (topics map[string]Topic, unknown map[string]error, _ error) {
 	topics = map[string]Topic{}
 	unknown = map[string]error{}
-	if len(names) == 0 {
-		return topics, unknown, nil
-	}
-	described, failed := admin.DescribeTopicConfigs(ctx, names...)
-	// kadm drops the rest of a response at its first authorization failure.
-	_, cut := errors.AsType[*kadm.AuthError](failed)
-	found, errs := make([]Topic, len(names)), make([]error, len(names))
-	parallel.Each(len(names), describeConcurrency, func(i int) {
-		if errs[i] = failed; failed == nil {
-			found[i], errs[i] = topicOf(names[i], described)
+	for attempt := 0; attempt < 2 && len(names) > 0; attempt++ {
+		described, failed := requestSettings(ctx, client, names)
+		var again []string
+		for _, name := range names {
+			t, err := topicOf(name, described)
+			switch {
+			case failed != nil:
+				err = failed
+			case errors.Is(err, kerr.UnknownTopicOrPartition):
+				return nil, nil, fmt.Errorf("topic %s: %w", name, err)
+			case kafkaread.Transient(err):
+				again = append(again, name)
+			}
+			topics[name] = t
+			unknown[name] = err
 		}
-		mayClear := failed == nil && kafkaread.Transient(errs[i]) && !errors.Is(errs[i], kerr.UnknownTopicOrPartition)
-		if !cut && !mayClear {
-			return
-		}
-		var alone kadm.ResourceConfigs
-		if alone, errs[i] = admin.DescribeTopicConfigs(ctx, names[i]); errs[i] == nil {
-			found[i], errs[i] = topicOf(names[i], alone)
-		}
-	})
-	for i, name := range names {
-		if errors.Is(errs[i], kerr.UnknownTopicOrPartition) {
-			return nil, nil, fmt.Errorf("topic %s: %w", name, errs[i])
-		}
-		if topics[name] = found[i]; errs[i] != nil {
-			unknown[name] = errs[i]
-		}
+		names = again
 	}
 	return topics, unknown, ctx.Err()
 }
 
-// describeConcurrency bounds the requests for the settings of single topics.
-const describeConcurrency = 16
+// requestSettings does not use kadm, which drops the rest of a response at the first authorization failure.
+// kadm also asks for every setting and its synonyms, which takes a broker more than twice as long.
+func requestSettings(ctx context.Context, client kmsg.Requestor, names []string) (described kadm.ResourceConfigs, _ error) {
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	for _, name := range names {
+		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: settingNames,
+		})
+	}
+	response, err := request.RequestWith(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range response.Resources {
+		topic := kadm.ResourceConfig{Name: r.ResourceName, Err: kerr.ErrorForCode(r.ErrorCode)}
+		for _, c := range r.Configs {
+			topic.Configs = append(topic.Configs, kadm.Config{Key: c.Name, Value: c.Value})
+		}
+		described = append(described, topic)
+	}
+	return described, nil
+}
