@@ -86,10 +86,35 @@ func TestRunTellsLossFromLagOnACleanedTopicWithFewKeys(t *testing.T) {
 				if tt.lost != nil {
 					want = compare.Failed
 				}
-				if got := exportedOffsets(t, run(t, options(source, target), want), source); !slices.Equal(got, tt.lost) {
-					t.Errorf("exported the offsets %v, want %v", got, tt.lost)
+				r := run(t, options(source, target), want)
+				if got := exportedOffsets(t, r, source); !slices.Equal(got, tt.lost) || r.Missing != int64(len(tt.lost)) {
+					t.Errorf("%d missing, and exported the offsets %v; want %v", r.Missing, got, tt.lost)
 				}
 			})
+		})
+	}
+}
+
+func TestRunTellsALostLatestValueFromAnAlteredOne(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name, source, target string
+		ignore               compare.Ignore
+		missing, altered     int64
+	}{
+		{name: "a lost value in the same millisecond", source: "a=1@1 a=2@1", target: "a=1@1", missing: 1},
+		{name: "a lost tombstone without timestamps", source: "a=1@1 a=@2", target: "a=1@9", ignore: compare.IgnoreTimestamp, missing: 1},
+		{name: "a changed value", source: "a=1@1 a=2@2", target: "a=1@1 a=x@2", altered: 1},
+		{name: "a later value", source: "a=1@1", target: "a=1@1 a=x@2", altered: 1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			const later = " b=1@10 c=1@11 d=1@12"
+			o := options(start(t, 1, "cleanup.policy=compact").write(updates(tt.source+later)), start(t, 1, "cleanup.policy=compact").write(updates(tt.target+later)))
+			o.Ignore = tt.ignore
+			if r := run(t, o, compare.Failed); r.Missing != tt.missing || r.Altered != tt.altered {
+				t.Errorf("%d missing and %d altered, want %d and %d", r.Missing, r.Altered, tt.missing, tt.altered)
+			}
 		})
 	}
 }

@@ -198,9 +198,6 @@ func (p *Partition) take(r proof.PartitionReport) {
 	case proof.PartitionFailed:
 		p.Outcome = Failed
 		p.Reason = p.faults() + r.Remarks
-		if p.Method == LatestValue && p.Altered > 0 {
-			p.Reason += "; the latest record of each altered key is missing on the target"
-		}
 	default:
 		p.Outcome = NotProven
 	}

@@ -75,6 +75,7 @@ type match struct {
 	passed         int64 // of the required, those that the copier has passed and that are not classified yet
 	used           int64 // copies that are assigned to a required record
 	updated        bool  // the target's latest record is one that was written after the end
+	outdated       bool  // it is one that the source has, but not as the latest
 	// earlier counts the equal source records before the span, whose copies may be among those
 	// that were read. Timestamps rule that out, so these records are read only without them.
 	earlier int64
@@ -205,6 +206,7 @@ func (m matching) classify(x *match, e entry) {
 	case e.key != null && e.offset >= l.end:
 		x.updated = x.updated || x.agrees(e)
 	case e.key != null:
+		x.outdated = x.outdated || x.agrees(e)
 		f.ambiguous = f.ambiguous || x.source.spread || x.target.spread
 	case e.offset < l.end:
 		// Among equal records, the copies go first to those that the copier has passed.
@@ -269,11 +271,16 @@ func (m matching) concludeDigest(x *match) {
 		f.Repeated += surplus
 		f.addExample(example(Repeated, s.offset, t.offset))
 	}
-	mayEqualUnreadEarlier := t.early && m.logs[s.log].from != 0
+	mayEqualUnreadEarlier := m.isEarly(t) && m.logs[s.log].from != 0
 	if x.earliest() != unknownOffset && !mayEqualUnreadEarlier {
 		highestFirst := func(a, b witness) int { return cmp.Compare(b.offset, a.offset) }
 		f.witnesses = keepLowest(f.witnesses, witness{x.first, t, s.dated}, maxWitnesses, highestFirst)
 	}
+}
+
+// isEarly reports whether a record is older than [Options.Since], so that it may equal one before the span.
+func (m matching) isEarly(e entry) bool {
+	return m.logs[e.log].group.timed && m.Since != 0 && e.time < m.Since
 }
 
 // concludeKey compares the latest records of a key, by the first case that applies.
@@ -293,6 +300,7 @@ func (m matching) concludeKey(x *match) {
 		f.Copied++
 	case x.target.n > 0:
 		absent.instead = &t
+		absent.replaced = !x.outdated && t.time >= s.time // untimed records have equal times
 		absent.excused = g.otherWriters
 		m.classifyAbsent(absent)
 	case s.offset < m.logs[s.log].trusted && g.target.any((*logState).hasExpired):
@@ -347,6 +355,8 @@ func lower(lowest *offsetmap.NextOffset, offset int64) {
 type absence struct {
 	record  entry
 	instead *entry // the target's latest record of the key, if it has one
+	// replaced says that instead is not known to be an earlier record of the key.
+	replaced bool
 	// earliest is the lowest offset at which the record may be, among equal records.
 	earliest int64
 	excused  bool // the copy may have been compacted or overwritten
@@ -378,29 +388,25 @@ func (m matching) classifyAbsent(a absence) {
 	}
 }
 
-// count counts an absent record as unprovable or missing. If the target has another record for
-// its key, a missing record is altered.
+// count counts an absent record as unprovable or missing. A missing record that was replaced is altered.
 func (m matching) count(a absence, fault Fault) {
 	f := &m.found[a.record.log]
 	offset := a.record.offset
+	e := example(fault, offset, unknownOffset)
 	switch {
 	case fault == Unprovable:
 		f.Unprovable++
-	case a.instead == nil:
-		f.Missing++
-	default:
+	case a.replaced:
 		f.Altered++
-		fault = Altered
+		e = example(Altered, offset, a.instead.offset)
+	default:
+		f.Missing++
 	}
 	if fault != Unprovable {
 		if f.missing == nil {
 			f.missing = map[int64]uint64{}
 		}
 		f.missing[offset/64] |= 1 << (offset % 64)
-	}
-	e := example(fault, offset, unknownOffset)
-	if a.instead != nil {
-		e.Target = nextOffset(a.instead.offset)
 	}
 	f.addExample(e)
 }
@@ -438,7 +444,7 @@ func (m matching) copierHasPassed(s entry, instead *entry) bool {
 		case instead == nil:
 			return true
 		case w.log != instead.log:
-			return !instead.early && l.found.Repeated == 0 && !l.group.replayed
+			return !m.isEarly(*instead) && l.found.Repeated == 0 && !l.group.replayed
 		}
 		return w.offset > instead.offset
 	}

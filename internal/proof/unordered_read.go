@@ -198,7 +198,7 @@ func (l *logState) noteRemoved(first, n int64) {
 func (u *unordered) store(l *logState, p Print) {
 	g := l.group
 	byKey := g.latest && p.parts.key != null
-	e := entry{sum: p.sum, offset: p.offset, log: l.index, early: g.timed && u.Since != 0 && p.parts.time < u.Since}
+	e := entry{sum: p.sum, offset: p.offset, time: p.parts.time, log: l.index}
 	// The proof of a migration does not rely on the order of timestamps, because its failure advises a rollback.
 	if g.timed && !g.beginsWithCopier {
 		l.date(&e, p.parts.time)

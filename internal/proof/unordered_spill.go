@@ -13,18 +13,17 @@ type entry struct {
 	sum    sum
 	key    uint64 // the hash of the key, if the entry is filed by key; otherwise null
 	offset int64
+	time   int64  // as in [parts]
 	log    uint32 // the index of the partition in unordered.logs
 	// tombstone is set if the entry is filed by key and the record has no value. An entry
 	// that is filed by digest has superseded set if another entry files the record by key.
 	tombstone, superseded bool
-	// early is set if the record is older than [Options.Since], so it may equal one before the span.
-	early bool
 	// These are for source records; see [logState.date].
 	backdated, dated bool
 }
 
 const (
-	entryBytes = 37
+	entryBytes = 45
 	// spillEntries is how many entries stay in memory.
 	spillEntries = 1 << 19
 )
@@ -38,12 +37,12 @@ func (e entry) hash() uint64 {
 }
 
 func (e entry) appendTo(b []byte) []byte {
-	for _, n := range [...]uint64{e.sum.a, e.sum.b, e.key, uint64(e.offset)} {
+	for _, n := range [...]uint64{e.sum.a, e.sum.b, e.key, uint64(e.offset), uint64(e.time)} {
 		b = binary.LittleEndian.AppendUint64(b, n)
 	}
 	b = binary.LittleEndian.AppendUint32(b, e.log)
 	var flags byte
-	for bit, set := range [...]bool{e.tombstone, e.superseded, e.early, e.backdated, e.dated} {
+	for bit, set := range [...]bool{e.tombstone, e.superseded, e.backdated, e.dated} {
 		if set {
 			flags |= 1 << bit
 		}
@@ -55,8 +54,8 @@ func decodeEntry(b []byte) entry {
 	le := binary.LittleEndian
 	return entry{
 		sum{le.Uint64(b), le.Uint64(b[8:])},
-		le.Uint64(b[16:]), int64(le.Uint64(b[24:])), le.Uint32(b[32:]),
-		b[36]&1 != 0, b[36]&2 != 0, b[36]&4 != 0, b[36]&8 != 0, b[36]&16 != 0,
+		le.Uint64(b[16:]), int64(le.Uint64(b[24:])), int64(le.Uint64(b[32:])), le.Uint32(b[40:]),
+		b[44]&1 != 0, b[44]&2 != 0, b[44]&4 != 0, b[44]&8 != 0,
 	}
 }
 

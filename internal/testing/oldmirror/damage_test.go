@@ -69,12 +69,8 @@ func (m *Mirror) testDamaged(t *testing.T) {
 			}
 			continue
 		}
-		lost := p.Missing
-		if p.Method == compare.LatestValue { // the target has an earlier value of the key
-			lost += p.Altered
-		}
-		if d := damages[i]; p.Outcome != compare.Failed || lost != int64(len(d.lost)) {
-			t.Errorf("%s: %s-0 is %s (%s) with %+v, want failed with %d lost", d.what, p.Topic, p.Outcome, p.Reason, p.Counts, len(d.lost))
+		if d := damages[i]; p.Outcome != compare.Failed || p.Missing != int64(len(d.lost)) {
+			t.Errorf("%s: %s-0 is %s (%s) with %+v, want failed with %d missing", d.what, p.Topic, p.Outcome, p.Reason, p.Counts, len(d.lost))
 		}
 	}
 }
