@@ -19,9 +19,15 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/translate"
 )
 
-// maxGroupLag is how many offsets at the end of a log are read for its groups, at most. It limits the memory.
+// Near the end of a log, each record that a group has not read is paired with its copy, so the counts are exact
+// whatever the copier changes or repeats. Further back, the search of package translate finds the offset from
+// which the group gets every unread record.
+
+// maxGroupLag is how many offsets at the end of a log are paired, at most. It limits the memory.
 const maxGroupLag = 250_000
 
 // A Group says what a consumer group would read if it resumed on the target at its present offsets.
@@ -44,7 +50,35 @@ type Group struct {
 // position is a group's committed offsets in one partition. Each is -1 if there is none.
 type position struct {
 	*Group
+	partition      offsetmap.TopicPartition // of the source
+	copy           peek.Log
 	source, target int64
+}
+
+// conclude adds why the position is not proven safe, if it is not, to the group's outcome.
+func (at position) conclude(reason string) {
+	if reason != "" && at.Outcome != Failed {
+		at.Outcome = NotProven
+		at.Reason = fmt.Sprintf("%s: %s", at.partition, reason)
+	}
+	if at.Outcome = cmp.Or(at.Outcome, Proven); at.Skipped > 0 {
+		at.Outcome = Failed
+	}
+}
+
+// isInLog reports whether a consumer would use the target offset, and not auto.offset.reset.
+func (at position) isInLog() bool { return at.copy.Start <= at.target && at.target <= at.copy.End }
+
+// misplaced says why the target offset must be replaced, given the offset from which the group gets
+// every unread record. It returns "" for an offset that is safe.
+func (at position) misplaced(resume int64) string {
+	switch {
+	case !at.isInLog():
+		return "the target offset is missing, or outside the log"
+	case resume < at.target:
+		return fmt.Sprintf("the target offset is %d, but unread records may begin at %d", at.target, resume)
+	}
+	return ""
 }
 
 // logEnds holds the last records of a partition and of its copy.
@@ -99,30 +133,41 @@ func (r *round) judgeGroups(ctx context.Context) (groups []Group, _ error) {
 	sources := peek.Open(ctx, r.source.client, kafkaread.Level(r.source.engine.Isolation), collect.SortedKeys(r.Topics)...)
 
 	var judging sync.Mutex
+	distant := map[string][]position{} // by group
 	err = parallel.Try(ctx, len(r.report.Partitions), 8, func(ctx context.Context, i int) error {
 		p := r.report.Partitions[i]
-		var positions []position
-		for i, name := range names {
-			at := position{&groups[i], committed(onSource[name], p.Topic, p.Partition), committed(onTarget[name], p.TargetTopic, p.Partition)}
-			if max(at.source, at.target) >= 0 {
-				positions = append(positions, at)
-			}
-		}
 		ends := logEnds{Partition: p, source: sources[p.Topic].Log(p.Partition), target: targets[p.TargetTopic].Log(p.Partition)}
-		err := ends.read(ctx, positions, r.ignored())
+		var near []position
 		judging.Lock()
-		for _, at := range positions {
-			if reason := ends.judge(at); reason != "" && at.Outcome != Failed {
-				at.Outcome = NotProven
-				at.Reason = fmt.Sprintf("%s: %s", p.source(), reason)
+		for i, name := range names {
+			at := position{
+				&groups[i], p.source(), ends.target,
+				committed(onSource[name], p.Topic, p.Partition), committed(onTarget[name], p.TargetTopic, p.Partition),
 			}
-			if at.Outcome = cmp.Or(at.Outcome, Proven); at.Skipped > 0 {
-				at.Outcome = Failed
+			switch {
+			case max(at.source, at.target) < 0:
+			case p.Ignored&IgnorePartition != 0:
+				at.conclude("not checked, because the partition is ignored")
+			case at.source > ends.source.High:
+				at.conclude("the group is beyond the source's end offset")
+			case ends.source.End-max(at.source, ends.source.Start) > maxGroupLag, at.isInLog() && ends.target.End-at.target > maxGroupLag:
+				distant[name] = append(distant[name], at)
+			default:
+				near = append(near, at)
 			}
 		}
 		judging.Unlock()
+		err := ends.read(ctx, near, r.ignored())
+		judging.Lock()
+		defer judging.Unlock()
+		for _, at := range near {
+			at.conclude(ends.judge(at))
+		}
 		return err
 	})
+	if err == nil && len(distant) > 0 {
+		err = r.judgeDistant(ctx, distant)
+	}
 	groups = slices.DeleteFunc(groups, func(g Group) bool { return g.Outcome == "" })
 	if len(groups) == 0 && r.Shards <= 1 {
 		err = cmp.Or(err, errors.New("no matching group has an offset for the topics; a group without the Describe ACL is not listed"))
@@ -175,10 +220,7 @@ func (l *logEnds) read(ctx context.Context, positions []position, ignore proof.I
 // Each unread record is paired with its last copy, so a duplicate at or after the target offset is no skip.
 // Equal records are counted: the group must get as many as it has not read.
 func (l *logEnds) judge(at position) (reason string) {
-	if at.source > l.source.High || l.source.End-max(at.source, l.source.Start) > maxGroupLag || l.Ignored&IgnorePartition != 0 {
-		return "not checked: the group is beyond the source's end, it lags by more than 250,000 offsets, or the partition is ignored"
-	}
-	inRange := at.target >= max(l.target.Start, l.target.End-maxGroupLag) && at.target <= l.target.End
+	inRange := at.isInLog()
 	wanted, last := map[uint64]int64{}, map[uint64]int64{}
 	latest := map[uint64]uint64{} // the hash of each key's latest record
 	for _, r := range l.originals {
@@ -217,20 +259,71 @@ func (l *logEnds) judge(at position) (reason string) {
 		}
 	}
 	at.Repeated += max(0, l.Pending-absent) // the group is ahead of the copy
-	switch {
+	switch reason = at.misplaced(resume); {
 	case len(wanted) == 0 && l.target.Start == resume && at.target <= resume: // MirrorMaker 2 syncs no offset for an empty partition
 		return ""
-	case !inRange: // a consumer would apply auto.offset.reset
-		reason = "the target offset is missing, outside the log, or more than 250,000 behind"
-	case resume < at.target:
-		reason = fmt.Sprintf("the target offset is %d, but unread records may begin at %d", at.target, resume)
-	case absent > 0:
+	case reason == "" && absent > 0:
 		return "unread records are not on the target"
-	default:
-		return ""
+	case reason == "":
+	case inRange, absent == 0: // a new offset may not be found while unread records are absent, but one that skips must be replaced
+		at.NeedsTranslation = true
 	}
-	// A new offset may not be found while unread records are absent, but one that skips must be replaced.
-	if inRange || absent == 0 {
+	return reason
+}
+
+// judgeDistant judges each group's positions by the plan that would repair them.
+func (r *round) judgeDistant(ctx context.Context, distant map[string][]position) error {
+	var copying translate.Flow
+	if r.flow != nil {
+		copying, _ = translate.FlowOf(r.flow.Config) // for its offset syncs; the error says that it has no topics yet
+	}
+	copying.Isolation = r.source.engine.Isolation
+	copying.Topics = map[string]string{}
+	for _, positions := range distant {
+		for _, at := range positions {
+			copying.Topics[at.partition.Topic] = r.Topics[at.partition.Topic]
+		}
+	}
+	recording, failed := translate.Record(ctx, r.source.client, r.target.client, copying, translate.RecordOptions{Groups: collect.SortedKeys(distant)})
+	rewinds := []offsetmap.Acceptance{{Check: translate.CheckRewind, Scope: "*", By: "compare", Reason: "the plan is not applied"}}
+	for name, positions := range distant {
+		plan, err := translate.MakePlan(ctx, r.target.client, recording, translate.PlanOptions{Groups: []string{name}, Acceptances: rewinds})
+		if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
+			err = errors.New(blocked.Findings[0].Detail)
+		}
+		for _, at := range positions {
+			at.conclude(at.judgeByPlan(ctx, plan, cmp.Or(failed, err)))
+		}
+	}
+	return ctx.Err()
+}
+
+// judgeByPlan is like [logEnds.judge]. It counts the records between the target offset and the planned one.
+// The error is that of making the plan.
+func (at position) judgeByPlan(ctx context.Context, plan *translate.Plan, err error) (reason string) {
+	if err != nil {
+		return "the group is more than 250,000 offsets behind, and its offset cannot be translated: " + err.Error()
+	}
+	i := slices.IndexFunc(plan.Body.Rows, func(row translate.Row) bool { return row.Source == at.partition })
+	if i < 0 {
+		return "the group has no offset on the source"
+	}
+	row := plan.Body.Rows[i]
+	resume := offsetOf(row.Translated)
+	var between int64
+	if at.isInLog() {
+		err = at.copy.Scan(ctx, min(at.target, resume), max(at.target, resume), func(*kgo.Record) bool {
+			between++
+			return true
+		})
+	}
+	switch reason = at.misplaced(resume); {
+	case err != nil:
+		return err.Error()
+	case reason == "":
+		at.Repeated += between + row.RepeatsAtMost
+	default:
+		at.Skipped += max(0, between-row.RepeatsAtMost)
 		at.NeedsTranslation = true
 	}
 	return reason

@@ -1,6 +1,7 @@
 package compare_test
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -165,6 +166,50 @@ func TestGroups(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// offsetSync returns the record with which MirrorMaker 2 pairs two offsets of orders-0.
+func offsetSync(source, target uint64) *kgo.Record {
+	return &kgo.Record{
+		Topic: "mm2-offset-syncs.target.internal", Key: []byte("\x00\x06orders\x00\x00\x00\x00"),
+		Value: binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, source), target),
+	}
+}
+
+func TestGroupsFarBehindAreFoundByTheirOffsetSyncs(t *testing.T) {
+	t.Parallel()
+	const n = 251_000
+	source, target := start(t, 1), start(t, 1).write(orders(-7, 0))
+	for from := 0; from < n; from += 1000 {
+		source.write(orders(from, from+1000))
+		target.write(orders(from, from+1000))
+	}
+	check(t, source.broker.CreateTopic(offsetSync(0, 0).Topic, 1, nil))
+	check(t, source.client.ProduceSync(t.Context(), offsetSync(0, 7), offsetSync(100, 107), offsetSync(n-1, n+6)).FirstErr())
+	source.commit("billing-ahead", 40).commit("billing-behind", 40).commit("billing-new", 40).commit("billing-stale", n-10)
+	target.commit("billing-ahead", 50).commit("billing-behind", 17).commit("billing-stale", 7)
+	o := withGroups(source, target)
+	stale := compare.Group{Name: "billing-stale", Outcome: compare.Proven, Repeated: n - 10}
+
+	// Without a connector there are no syncs, so only the target offset may be that far behind.
+	groups := run(t, o, compare.NotProven).Groups
+	if !strings.Contains(groups[1].Reason, "no offset sync") || groups[3] != stale {
+		t.Errorf("without a connector: %+v; want the second group to lack a sync, and %+v", groups, stale)
+	}
+
+	check(t, o.SetStoredOffsets(nil))
+	want := []compare.Group{
+		{
+			Name: "billing-ahead", Outcome: compare.Failed, Skipped: 3, NeedsTranslation: true,
+			Reason: "orders-0: the target offset is 50, but unread records may begin at 47",
+		},
+		{Name: "billing-behind", Outcome: compare.Proven, Repeated: 30},
+		{Name: "billing-new", Outcome: compare.NotProven, Reason: "orders-0: the target offset is missing, or outside the log", NeedsTranslation: true},
+		stale,
+	}
+	if groups := run(t, o, compare.Failed).Groups; !slices.Equal(groups, want) {
+		t.Errorf("got %+v, want %+v", groups, want)
 	}
 }
 

@@ -96,7 +96,18 @@ func (m *Mirror) failOver(t *testing.T, group string) (skipped, repeated int64) 
 	return skipped, int64(len(received))
 }
 
+// fallBehind writes so many records to one partition that only the search of translate finds its groups' offsets.
+func (m *Mirror) fallBehind(t *testing.T) {
+	t.Helper()
+	const n = 260_000
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	must(t, m.write(t.Context(), []topic{{idle, 3}}, n, func(topic, int) time.Time { return time.Now() }))
+	m.awaitCopies(t)
+}
+
 func (m *Mirror) testGroups(t *testing.T) {
+	m.fallBehind(t)
 	m.awaitSync(t, syncedGroup)
 	m.awaitSync(t, aheadGroup)
 	must(t, m.target.commit(t.Context(), aheadGroup, 10))
