@@ -288,7 +288,8 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 		}
 		fmt.Fprintln(w)
 	}
-	var faults, lesser, failed, undecided [][]any
+	var faults, lesser [][]any
+	var unproven []compare.Partition
 	for _, p := range r.Partitions {
 		explains := func(f compare.Finding) bool { return f.Topic == p.Topic && f.Kind == compare.FindingNotCopied }
 		if settled := p.Outcome == compare.Proven || slices.ContainsFunc(r.Findings, explains); settled && !wide {
@@ -302,16 +303,12 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 				faults = append(faults, row)
 			}
 		}
-		switch row := []any{partitionName(p), p.Outcome, p.Reason}; p.Outcome {
-		case compare.Failed:
-			failed = append(failed, row)
-		case compare.NotProven:
-			undecided = append(undecided, row)
-		case compare.Proven, compare.Empty:
+		if p.Reason != "" && p.Outcome != compare.Proven {
+			unproven = append(unproven, p)
 		}
 	}
 	screenOfRows(w, []any{"PARTITION", "RECORD", "SOURCE OFFSET", "TARGET OFFSET", "DIFFERS"}, append(faults, lesser...))
-	screenOfRows(w, []any{"PARTITION", "OUTCOME", "REASON"}, append(failed, undecided...))
+	screenOfRows(w, []any{"PARTITION", "OUTCOME", "REASON"}, outcomeRows(unproven, wide))
 	for _, text := range r.Explanation() {
 		tables.Line(w, "cause: "+text)
 	}
@@ -330,6 +327,23 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 		limits = []string{"see the limits above"}
 	}
 	tables.Line(w, verdictLine(r, limits))
+}
+
+// outcomeRows lists the failed partitions first. Unless the table is wide, partitions with the same reason share a row.
+func outcomeRows(partitions []compare.Partition, wide bool) (rows [][]any) {
+	slices.SortStableFunc(partitions, func(a, b compare.Partition) int { return cmp.Compare(a.Outcome, b.Outcome) })
+	sharing := map[string][]string{}
+	for _, p := range partitions {
+		sharing[p.Reason] = append(sharing[p.Reason], partitionName(p))
+	}
+	for _, p := range partitions {
+		if name := partitionName(p); wide {
+			rows = append(rows, []any{name, p.Outcome, p.Reason})
+		} else if names := sharing[p.Reason]; names[0] == name {
+			rows = append(rows, []any{english.List(names, 3), p.Outcome, p.Reason})
+		}
+	}
+	return rows
 }
 
 // longestClauses is how many columns the limits may add to the last line of a comparison.

@@ -71,6 +71,17 @@ func TestComparisonTableGroupsEqualCauses(t *testing.T) {
 	}), 3, "east.TOPIC", "problem: no topic (topic-000, ", "and 295 more)")
 }
 
+func TestComparisonTableGroupsPartitionsWithTheSameReason(t *testing.T) {
+	t.Parallel()
+	wantScreen(t, tableOf300(compare.NotProven, func(i int, _ *compare.Report, p *compare.Partition) {
+		p.Reason = "the broker does not answer"
+		if i == 200 {
+			p.Outcome = compare.Failed
+			p.Reason = "1 missing"
+		}
+	}), 5, "REASON\ntopic-200-0\tfailed", "and 296 more\tnot-proven\tthe broker does not answer")
+}
+
 func TestCommandLineKeepsEveryExclusion(t *testing.T) {
 	t.Parallel()
 	flags := pflag.NewFlagSet("compare", pflag.ContinueOnError)
