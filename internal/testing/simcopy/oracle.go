@@ -317,6 +317,8 @@ func (v view) losses() (least, most int64) {
 		return 0, 0
 	case v.startIsUncertain():
 		return 0, 0
+	case (v.SourceCompacted || v.Repartitioned) && slices.ContainsFunc(v.logs, func(l *Log) bool { return l.stable() < l.end() }):
+		return 0, 0 // without order, an open transaction can hide the copy of any record
 	}
 	present, last := map[int64]bool{}, int64(-1)
 	for _, e := range v.target {
