@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"net"
 	"os"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/kerberos"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/krb5"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 )
@@ -107,7 +107,7 @@ func (r *reader) knownOptions(options map[string]string) bool {
 		return false
 	}
 	known := true
-	for _, name := range slices.Sorted(maps.Keys(options)) {
+	for _, name := range collect.SortedKeys(options) {
 		if !slices.Contains(kerberosOptions, name) && !slices.Contains(ignoredOptions, name) {
 			r.fail(keyJAAS, "the option %q is not supported: the supported options are %s", name, strings.Join(kerberosOptions, ", "))
 			known = false

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -32,7 +33,7 @@ var foreignPrefixes = []string{"schema.registry.", "basic.auth.", "bearer.auth."
 func (r *reader) checkUnreadKeys() {
 	known := clientKeys()
 	var unknown []string
-	for _, key := range slices.Sorted(maps.Keys(r.values)) {
+	for _, key := range collect.SortedKeys(r.values) {
 		if r.taken[key] {
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -163,7 +164,7 @@ func unlistedTopics(ctx context.Context, f *flow.Flow, topics []string) ([]strin
 	if len(unlisted) == 0 {
 		return nil, nil
 	}
-	names := slices.Sorted(maps.Keys(unlisted))
+	names := collect.SortedKeys(unlisted)
 	found, err := kafkaread.Topics(ctx, kadm.NewClient(f.Source.Client), names...)
 	if _, denied := errors.AsType[*kadm.AuthError](err); err != nil && !denied {
 		return nil, fmt.Errorf("source: %w", err)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -93,8 +93,7 @@ func (o *Options) validate() error {
 		bad("no topic is given")
 	}
 	sourceOf := map[string]string{}
-	for _, source := range slices.Sorted(maps.Keys(o.Topics)) {
-		target := o.Topics[source]
+	for source, target := range collect.InOrder(o.Topics) {
 		if err := errors.Join(offsetmap.ValidateTopic(source), offsetmap.ValidateTopic(target)); err != nil {
 			bad("topic %q and its copy %q: %w", source, target, err)
 		} else if other, taken := sourceOf[target]; taken {
@@ -119,7 +118,7 @@ func (o *Options) validate() error {
 
 // ignoredHeaders returns IgnoredHeaders in the form that reports and checkpoints have.
 func (o *Options) ignoredHeaders() []string {
-	return slices.Compact(slices.Sorted(slices.Values(o.IgnoredHeaders)))
+	return collect.SortedUnique(o.IgnoredHeaders)
 }
 
 // ignored returns what the digests of records leave out.

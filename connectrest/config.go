@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -74,7 +75,7 @@ func (c Config) Scrub(text string) string { return restapi.NewScrubber(c.secrets
 // String returns the redacted configuration, sorted by key.
 func (c Config) String() string {
 	var pairs []string
-	for k, v := range sorted(c.Redacted()) {
+	for k, v := range collect.InOrder(c.Redacted()) {
 		pairs = append(pairs, fmt.Sprintf("%s=%q", k, v))
 	}
 	return "{" + strings.Join(pairs, " ") + "}"
@@ -246,7 +247,7 @@ func (c *Config) UnmarshalJSON(b []byte) error {
 	}
 	read := make(Config, len(raw))
 	var errs []error
-	for k, v := range sorted(raw) {
+	for k, v := range collect.InOrder(raw) {
 		text := string(v)
 		if kind := invalidValues[v[0]]; kind != "" {
 			errs = append(errs, fmt.Errorf("configuration of a connector: the value of %q is %s, want a string, a number or a boolean", k, kind))

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
-	"maps"
 	"net/url"
 	"slices"
 	"strconv"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 )
 
 // ConnectorInfo is the response of GET /connectors/NAME and POST /connectors. It does
@@ -157,7 +158,7 @@ type ListedConnector struct {
 type ConnectorList map[string]ListedConnector
 
 // Sorted returns the connectors in the order of their names.
-func (l ConnectorList) Sorted() iter.Seq2[string, ListedConnector] { return sorted(l) }
+func (l ConnectorList) Sorted() iter.Seq2[string, ListedConnector] { return collect.InOrder(l) }
 
 // ListConnectors lists all connectors with the given expansions, in one request. With
 // no expansion given, it requests all of them.
@@ -195,16 +196,5 @@ func (l ConnectorList) clean(scrub func(string) string) {
 	for name, one := range l {
 		one.Status.clean(scrub)
 		l[name] = one
-	}
-}
-
-// sorted iterates over m in the order of its keys.
-func sorted[V any](m map[string]V) iter.Seq2[string, V] {
-	return func(yield func(string, V) bool) {
-		for _, k := range slices.Sorted(maps.Keys(m)) {
-			if !yield(k, m[k]) {
-				return
-			}
-		}
 	}
 }

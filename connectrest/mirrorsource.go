@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -197,7 +197,7 @@ func MirrorSourceWrites(alias string, writes map[offsetmap.TopicPartition]offset
 	cluster, err := json.Marshal(alias)
 	errs = append(errs, err)
 	entries := make([]Offset, 0, len(writes))
-	for _, tp := range slices.SortedFunc(maps.Keys(writes), offsetmap.TopicPartition.Compare) {
+	for _, tp := range collect.KeysInOrder(writes) {
 		if err := tp.Validate(); err != nil {
 			errs = append(errs, err)
 			continue

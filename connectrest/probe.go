@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 )
 
@@ -202,7 +203,7 @@ func (c *Client) view(ctx context.Context) WorkerView {
 // difference describes the first connector on which two workers disagree. It returns ""
 // if they all agree.
 func difference(views []WorkerView) string {
-	views = slices.DeleteFunc(slices.Clone(views), func(v WorkerView) bool { return v.Connectors == nil })
+	views = collect.Without(views, func(v WorkerView) bool { return v.Connectors == nil })
 	for i := 1; i < len(views); i++ {
 		first, v := views[0], views[i]
 		for name, one := range first.Connectors.Sorted() {
@@ -304,7 +305,7 @@ func judgeViews(views []WorkerView, differ string) ProbeReport {
 
 func groups(by map[string][]string) string {
 	var parts []string
-	for value, urls := range sorted(by) {
+	for value, urls := range collect.InOrder(by) {
 		parts = append(parts, fmt.Sprintf("%q at %s", value, strings.Join(urls, ", ")))
 	}
 	return strings.Join(parts, "; ")
@@ -323,7 +324,7 @@ func advertised(views []WorkerView) []string {
 		}
 	}
 	delete(seen, "")
-	return slices.Sorted(maps.Keys(seen))
+	return collect.SortedKeys(seen)
 }
 
 func countTasks(l ConnectorList) int {

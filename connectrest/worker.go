@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 )
 
 // WorkerInfo is the response of GET /.
@@ -172,7 +174,7 @@ func (l LoggerLevel) Modified() (time.Time, bool) {
 type LoggerLevels map[string]LoggerLevel
 
 // Sorted returns the loggers in the order of their names.
-func (l LoggerLevels) Sorted() iter.Seq2[string, LoggerLevel] { return sorted(l) }
+func (l LoggerLevels) Sorted() iter.Seq2[string, LoggerLevel] { return collect.InOrder(l) }
 
 // LoggerScope says on which workers [Client.SetLogger] sets a level.
 type LoggerScope string

@@ -180,9 +180,9 @@ func (f measured) held(ctx context.Context, partitions []delay.Partition) {
 		}
 		by[verdict] = append(by[verdict], fmt.Sprintf("%s at offset %s %s", p.TopicPartition, p.End, since))
 	}
-	for _, verdict := range collect.SortedKeys(by) {
+	for verdict, held := range collect.InOrder(by) {
 		f.add(Stalled, verdict, "If the transaction does not end, find its producer with kafka-transactions.sh describe-producers and find-hanging.",
-			"an open transaction on %s has held up %s", f.Source.Name, english.Few(by[verdict]))
+			"an open transaction on %s has held up %s", f.Source.Name, english.Few(held))
 	}
 }
 

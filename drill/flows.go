@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -53,7 +54,7 @@ func (r *run) flowsWith(ctx context.Context, runs *side) (flow.Set, error) {
 		return flow.Set{}, err
 	}
 	set := flow.Set{Clusters: all.Clusters, Copiers: all.Copiers}
-	own := slices.DeleteFunc(slices.Clone(all.Connectors), func(c flow.Connector) bool { return !r.from.owns(c) && !r.to.owns(c) })
+	own := collect.Without(all.Connectors, func(c flow.Connector) bool { return !r.from.owns(c) && !r.to.owns(c) })
 	copies := func(c flow.Connector) bool {
 		return !c.Held() && !slices.ContainsFunc(own, func(o flow.Connector) bool { return same(c, o) })
 	}
@@ -63,7 +64,7 @@ func (r *run) flowsWith(ctx context.Context, runs *side) (flow.Set, error) {
 		}
 	}
 	for _, u := range all.Unread {
-		named := slices.DeleteFunc(slices.Clone(all.Connectors), func(c flow.Connector) bool { return c.Name != u.Name })
+		named := collect.Without(all.Connectors, func(c flow.Connector) bool { return c.Name != u.Name })
 		if len(named) == 0 || slices.ContainsFunc(named, copies) {
 			set.Unread = append(set.Unread, u)
 		}

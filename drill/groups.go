@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -37,7 +37,7 @@ func (r *run) translation(ctx context.Context, prefix string) (*translate.Plan, 
 	if err != nil {
 		return nil, err
 	}
-	waivers := slices.DeleteFunc(slices.Clone(r.consent.Acceptances), func(a offsetmap.Acceptance) bool { return !hasPrefix(a.Check, "translate/") })
+	waivers := collect.Without(r.consent.Acceptances, func(a offsetmap.Acceptance) bool { return !hasPrefix(a.Check, "translate/") })
 	return translate.MakePlan(ctx, r.to.client, recording, translate.PlanOptions{Prefix: prefix, Acceptances: waivers})
 }
 
@@ -77,8 +77,8 @@ func (r *run) apply(ctx context.Context, plan *translate.Plan) (string, error) {
 		repeats[row.Method] += row.RepeatsAtMost
 	}
 	var methods []string
-	for _, m := range slices.Sorted(maps.Keys(offsets)) {
-		methods = append(methods, fmt.Sprintf("%d by %s (at most %s)", offsets[m], m, english.Count(repeats[m], "repeat")))
+	for m, n := range collect.InOrder(offsets) {
+		methods = append(methods, fmt.Sprintf("%d by %s (at most %s)", n, m, english.Count(repeats[m], "repeat")))
 	}
 	return fmt.Sprintf("offsets committed and read back: %s; plan %s", strings.Join(methods, ", "), plan.Digest), nil
 }

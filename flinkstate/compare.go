@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -281,7 +282,7 @@ type UnexplainedError struct {
 func (e *UnexplainedError) Error() string {
 	const most = 3
 	var first []string
-	for _, tp := range slices.SortedFunc(maps.Keys(e.Reasons), offsetmap.TopicPartition.Compare)[:min(most, len(e.Reasons))] {
+	for _, tp := range collect.KeysInOrder(e.Reasons)[:min(most, len(e.Reasons))] {
 		first = append(first, fmt.Sprintf("%s: %v", tp, e.Reasons[tp]))
 	}
 	text := "could not read the records between the Flink state's next offset and the group's committed offset: " + strings.Join(first, "; ")

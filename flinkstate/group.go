@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -170,7 +170,7 @@ func (r *GroupReader) pollUntilStable(ctx context.Context, group string, topics 
 			err = r.sleep(ctx, unstablePause)
 		}
 		if over || err != nil {
-			pending := slices.SortedFunc(maps.Keys(read.unstable), offsetmap.TopicPartition.Compare)
+			pending := collect.KeysInOrder(read.unstable)
 			return nil, &UnstableOffsetsError{Group: group, Partitions: pending, Waited: r.now().Sub(started), Cause: err}
 		}
 	}
@@ -210,7 +210,7 @@ func (l *groupRead) read(ctx context.Context, topics []string) error {
 	for tp := range l.committed {
 		wanted[tp.Topic] = true
 	}
-	if err := l.addMissing(ctx, slices.Sorted(maps.Keys(wanted))); err != nil {
+	if err := l.addMissing(ctx, collect.SortedKeys(wanted)); err != nil {
 		return err
 	}
 	return l.fetchMissing(ctx)
@@ -255,7 +255,7 @@ func (l *groupRead) addMissing(ctx context.Context, topics []string) error {
 		default:
 			return fmt.Errorf("topic %s: %w", topic, detail.Err)
 		}
-		for _, p := range slices.Sorted(maps.Keys(detail.Partitions)) {
+		for _, p := range collect.SortedKeys(detail.Partitions) {
 			tp := offsetmap.TopicPartition{Topic: topic, Partition: p}
 			if _, there := l.committed[tp]; !there && !l.unstable[tp] {
 				l.group.Missing = append(l.group.Missing, tp)

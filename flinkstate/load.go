@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
@@ -136,8 +137,7 @@ func (s *store) fill(metadata string, wants []want) error {
 		}
 	}
 	var files []*wantedFile
-	for _, path := range slices.Sorted(maps.Keys(wanted)) {
-		f := wanted[path]
+	for _, f := range collect.InOrder(wanted) {
 		err := f.disjoint()
 		if f.optional() && !s.sinkFiles {
 			err = errNotOpened

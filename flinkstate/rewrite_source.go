@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -279,7 +280,7 @@ func (w *rewriting) notFound() []offsetmap.TopicPartition {
 	for i := range w.changes {
 		delete(left, w.changes[i].TopicPartition)
 	}
-	return slices.SortedFunc(maps.Keys(left), offsetmap.TopicPartition.Compare)
+	return collect.KeysInOrder(left)
 }
 
 // addToReaders adds the new partitions to the reader with the fewest splits, and

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -323,7 +324,7 @@ func (s *Snapshot) Source(selector string) (Source, error) {
 		func(id, uid, name string) bool { return identifies(id, uid, name) || name == selector },
 		func(id, _, _ string) bool { return len(digits) >= minPrefix && strings.HasPrefix(id, digits) },
 	} {
-		found := slices.DeleteFunc(slices.Clone(s.Sources), func(src Source) bool { return !fits(src.OperatorID, src.UID, src.Name) })
+		found := collect.Without(s.Sources, func(src Source) bool { return !fits(src.OperatorID, src.UID, src.Name) })
 		if len(found) > 1 {
 			return Source{}, s.selectorError(selector, "%q matches %d sources", selector, len(found))
 		}

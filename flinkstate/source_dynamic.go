@@ -2,8 +2,9 @@ package flinkstate
 
 import (
 	"fmt"
-	"maps"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 )
 
 // parseDynamic reads a split of DynamicKafkaSourceSplitSerializer version 1: a cluster
@@ -128,8 +129,7 @@ func (p *dynamicParser) states(e *enumState, topics *topicTable, known knownFunc
 // duplicates.
 func (p *dynamicParser) sorted() (all []Cluster) {
 	all = slices.Grow(all, len(p.clusters)) // growing step by step would use several times as much memory
-	for _, id := range slices.Sorted(maps.Keys(p.clusters)) {
-		c := p.clusters[id]
+	for id, c := range collect.InOrder(p.clusters) {
 		all = append(all, Cluster{id, sortedSet(c.BootstrapServers), sortedSet(c.Topics)})
 	}
 	return all
@@ -162,7 +162,7 @@ func (s *Snapshot) InCluster(id string) (*Snapshot, error) {
 	if !found {
 		return nil, s.noCluster(id)
 	}
-	out.Warnings = slices.DeleteFunc(slices.Clone(s.Warnings), func(w Warning) bool {
+	out.Warnings = collect.Without(s.Warnings, func(w Warning) bool {
 		return w.Code == SeveralClusters || w.Code == PartitionsShared
 	})
 	out.Warnings = append(out.Warnings, amongSources(out.Sources)...)
@@ -213,5 +213,5 @@ func (s *Source) clusterIDs() []string {
 	for i := range s.Partitions {
 		seen[s.Partitions[i].Cluster] = true
 	}
-	return slices.Sorted(maps.Keys(seen))
+	return collect.SortedKeys(seen)
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
@@ -265,7 +265,7 @@ type mapping struct {
 // target into a place.
 func newMappings(m map[string]string, open func(target string) (place, error)) ([]mapping, error) {
 	var ms []mapping
-	for _, from := range slices.Sorted(maps.Keys(m)) {
+	for _, from := range collect.SortedKeys(m) {
 		from, target := withoutUser(from), m[from]
 		prefix := strings.TrimRight(canonicalURI(from), "/")
 		if prefix == "" || !isAbsolute(prefix+"/") {

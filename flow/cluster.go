@@ -3,7 +3,6 @@ package flow
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
@@ -48,5 +48,5 @@ func (c *Cluster) Topics(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("topics of %s: %w", c.Name, err)
 	}
-	return slices.Sorted(maps.Keys(all.Topics)), nil
+	return collect.SortedKeys(all.Topics), nil
 }

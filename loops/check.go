@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -128,7 +129,7 @@ func named(s flow.Set) (nodes []node) {
 		}
 	}
 	for _, c := range s.Copiers {
-		for _, topic := range slices.Sorted(maps.Keys(c.Topics)) {
+		for _, topic := range collect.SortedKeys(c.Topics) {
 			nodes = append(nodes, node{c.Source.ID, topic})
 		}
 	}
@@ -188,5 +189,5 @@ func flowsOf(hops []hop) string {
 	for _, h := range hops {
 		names[h.by.name] = true
 	}
-	return strings.Join(slices.Sorted(maps.Keys(names)), ", ")
+	return strings.Join(collect.SortedKeys(names), ", ")
 }

@@ -91,7 +91,7 @@ func (m *Migration) backupOf(plan *offsetmap.Plan, f preflight.Facts) (*OffsetsB
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range distinct(sortedPartitions(view.Stored), func(tp offsetmap.TopicPartition) string { return tp.Topic }) {
+	for _, name := range distinct(collect.KeysInOrder(view.Stored), func(tp offsetmap.TopicPartition) string { return tp.Topic }) {
 		b.Topics = append(b.Topics, BackupTopic{name, source.Topics[name].ID})
 	}
 	return sealBackup(b)

@@ -203,7 +203,7 @@ func flowTopics(ctx context.Context, admin Admin) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, tp := range sortedPartitions(ends) {
+	for _, tp := range collect.KeysInOrder(ends) {
 		out[tp.Topic] += fmt.Sprintf("%d:%s ", tp.Partition, ends[tp].Offset)
 	}
 	return out, nil

@@ -195,7 +195,7 @@ func (k *progressMarks) save(ctx context.Context) error {
 		APIVersion: offsetmap.APIVersion, Kind: CheckpointKind, CreatedAt: offsetmap.At(k.m.now()), Plan: k.plan.Digest, Connector: k.plan.Body.Connector.Name,
 		TargetTopics: topicList(k.targets), SourceTopics: topicList(k.sources), Partitions: make([]partitionCheckpoint, 0, len(k.at)),
 	}
-	for _, tp := range sortedPartitions(k.at) {
+	for _, tp := range collect.KeysInOrder(k.at) {
 		c.Partitions = append(c.Partitions, partitionCheckpoint{tp, k.at[tp]})
 	}
 	data, err := json.Marshal(c)

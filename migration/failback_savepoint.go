@@ -210,7 +210,7 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 			delete(missing, p.TopicPartition)
 		}
 	}
-	rewrite.Added = slices.SortedFunc(maps.Keys(missing), offsetmap.TopicPartition.Compare)
+	rewrite.Added = collect.KeysInOrder(missing)
 	rewrite.Readers = readersByPattern(sources, rewrite.Added, config["topics"])
 	p, err := flinkstate.PrepareRewrite(r.FS, from, rewrite, r.Read...)
 	if err != nil {

@@ -249,7 +249,7 @@ func fixedEnds(plan *offsetmap.Plan, measured measuredByPartition) history.Ends 
 func differences[V comparable](what string, before, after map[offsetmap.TopicPartition]V) (texts []string) {
 	all := maps.Clone(after)
 	maps.Copy(all, before)
-	for _, tp := range sortedPartitions(all) {
+	for _, tp := range collect.KeysInOrder(all) {
 		if before[tp] != after[tp] {
 			texts = append(texts, fmt.Sprintf("%s of %s went from %v to %v", what, tp, before[tp], after[tp]))
 		}

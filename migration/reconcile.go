@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -467,7 +468,7 @@ func (r *reconciler) resume(ctx context.Context, waived []offsetmap.Finding) err
 	intent := journal.Entry{Act: journal.OpResume, Plan: r.plan.Digest, Approved: r.approvedBy, Accepted: waived, Request: r.m.changeRequest("/resume")}
 	if r.goal == engine.Continue {
 		stored := valueOf(r.seen.Stored)
-		for _, tp := range sortedPartitions(stored.Offsets) {
+		for _, tp := range collect.KeysInOrder(stored.Offsets) {
 			intent.From = append(intent.From, journal.PartitionOffset{TopicPartition: tp, Offset: stored.Offsets[tp]})
 		}
 	}
@@ -482,11 +483,6 @@ func (r *reconciler) resume(ctx context.Context, waived []offsetmap.Finding) err
 
 func partitionOf(topic string, partition int32) offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: topic, Partition: partition}
-}
-
-// sortedPartitions returns the keys of a map in order.
-func sortedPartitions[V any](all map[offsetmap.TopicPartition]V) []offsetmap.TopicPartition {
-	return slices.SortedFunc(maps.Keys(all), offsetmap.TopicPartition.Compare)
 }
 
 // stopIntent returns the journal entry for a stop. A stop for another wave is recorded as

@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -300,7 +301,7 @@ func (m *Migration) checkForeignWrites(
 		delete(ahead, tp)
 	}
 	request, err := m.copiedRequest(ctx, r, config)
-	for _, tp := range sortedPartitions(ahead) {
+	for _, tp := range collect.KeysInOrder(ahead) {
 		if end := request.Ranges[tp].End; !end.IsNone() && ahead[tp].Next().Compare(end) > 0 {
 			conflict(tp, "the source end offset is "+end.String())
 		} else if err == nil && request.TargetTopic(tp.Topic) == "" {
@@ -316,7 +317,7 @@ func (m *Migration) checkForeignWrites(
 			break
 		}
 		request.Positions = nil
-		for _, tp := range sortedPartitions(ahead) {
+		for _, tp := range collect.KeysInOrder(ahead) {
 			upTo := ahead[tp].Next()
 			from, _ := request.From[tp].Value()
 			if early, _ := offsetmap.Next(from + firstCopied); onlyFirst && early.Compare(upTo) < 0 {
@@ -339,7 +340,7 @@ func (m *Migration) checkForeignWrites(
 		}
 	}
 	if err != nil {
-		for _, tp := range sortedPartitions(ahead) {
+		for _, tp := range collect.KeysInOrder(ahead) {
 			doubt(tp, err.Error())
 		}
 	}

@@ -108,9 +108,9 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 		states[t.ID] = "is " + string(t.State)
 	}
 	var late []string
-	for _, id := range collect.SortedKeys(states) {
-		if states[id] != "is "+string(connectrest.StateRunning) {
-			late = append(late, fmt.Sprintf("task %d %s", id, states[id]))
+	for id, state := range collect.InOrder(states) {
+		if state != "is "+string(connectrest.StateRunning) {
+			late = append(late, fmt.Sprintf("task %d %s", id, state))
 		}
 	}
 	if running := len(states) - len(late); len(late) > 0 {

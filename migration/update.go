@@ -453,7 +453,7 @@ func (u *updater) checkCopied(ctx context.Context, request preflight.DeliveryReq
 		found, _ = u.m.delivery.Deliveries(ctx, request) // after a failure, the partitions keep waiting
 	}
 	var waiting english.ListBuilder
-	for _, tp := range sortedPartitions(request.From) {
+	for _, tp := range collect.KeysInOrder(request.From) {
 		if outcome := found[tp].Outcome; outcome != preflight.Delivered && outcome != preflight.NothingBefore {
 			waiting.Add("%s", tp)
 		}

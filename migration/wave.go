@@ -283,7 +283,7 @@ func (m *Migration) awaitConfig(ctx context.Context, config connectrest.Config) 
 // earlierEnds returns the known target end offsets of earlier waves.
 func earlierEnds(seen engine.Observed) (ends []journal.PartitionEnd) {
 	earlier := valueOf(seen.MeasuredEarlier)
-	for _, tp := range sortedPartitions(earlier) {
+	for _, tp := range collect.KeysInOrder(earlier) {
 		if end := earlier[tp].TargetEnd; !end.IsNone() {
 			ends = append(ends, journal.PartitionEnd{TopicPartition: tp, End: end})
 		}

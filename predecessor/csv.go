@@ -3,12 +3,11 @@ package predecessor
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -69,7 +68,7 @@ func ParseCSV(text []byte, group string) ([]offsetmap.Position, error) {
 	if err != nil {
 		return nil, err
 	}
-	names := slices.Sorted(maps.Keys(groups))
+	names := collect.SortedKeys(groups)
 	some := names[:min(10, len(names))]
 	switch {
 	case len(names) == 0:

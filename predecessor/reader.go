@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -50,7 +51,7 @@ func (r Reading) In(topics []string) []offsetmap.Position {
 	for _, t := range topics {
 		wanted[t] = true
 	}
-	return slices.DeleteFunc(slices.Clone(r.Positions), func(p offsetmap.Position) bool { return len(topics) > 0 && !wanted[p.Topic] })
+	return collect.Without(r.Positions, func(p offsetmap.Position) bool { return len(topics) > 0 && !wanted[p.Topic] })
 }
 
 // Given returns a Reader for offsets that the caller knows, such as a cluster's end offsets

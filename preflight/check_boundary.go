@@ -123,7 +123,7 @@ func boundary(judge func(*Case, []partitionDelivery, *Reporter)) checkFunc {
 		}
 		found := valueOf(s.Delivery)
 		var all []partitionDelivery
-		for _, tp := range sortedPartitions(found) {
+		for _, tp := range collect.KeysInOrder(found) {
 			d := found[tp]
 			if d.Outcome != Delivered && c.Question.reformats(tp.Topic) {
 				d.Outcome = reformatted

@@ -116,7 +116,7 @@ func isolation(c *Case, s mm2config.Settings, r *Reporter) {
 // If the rules block and there are no rows, it lists every partition that might be cleared.
 func (c *Case) clearedPartitions() []offsetmap.TopicPartition {
 	planned := c.planned()
-	return collect.Without(sortedPartitions(c.Facts.Ranges), func(tp offsetmap.TopicPartition) bool {
+	return collect.Without(collect.KeysInOrder(c.Facts.Ranges), func(tp offsetmap.TopicPartition) bool {
 		return cmp.Or(planned[tp], c.Facts.Ranges[tp].Start) != offset0
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -118,7 +119,7 @@ func (c *Case) planned() byPartition[offsetmap.NextOffset] {
 func (c *Case) eachMoved(f func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64)) {
 	planned := c.planned()
 	stored := valueOf(c.stored).Stored
-	for _, tp := range sortedPartitions(stored) {
+	for _, tp := range collect.KeysInOrder(stored) {
 		next, ok := planned[tp].Value()
 		m, there := stored[tp].Value()
 		if by := next - 1 - m; ok && there && by != 0 {

@@ -2,8 +2,6 @@ package preflight
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -43,8 +41,3 @@ func firstClauses(clauses []string) string {
 
 // maxListed is the number of names that a finding lists before it counts the rest.
 const maxListed = 5
-
-// sortedPartitions returns the keys of a map, sorted by topic and partition.
-func sortedPartitions[V any](m byPartition[V]) []offsetmap.TopicPartition {
-	return slices.SortedFunc(maps.Keys(m), offsetmap.TopicPartition.Compare)
-}

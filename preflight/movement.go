@@ -190,7 +190,7 @@ func needsMovement(judge func(Movement, *Reporter)) checkFunc {
 // growthByTopic returns, for each topic, the number of offsets written and of partitions written to.
 func growthByTopic(partitions byPartition[Moved]) map[string]growth {
 	out := map[string]growth{}
-	for _, tp := range sortedPartitions(partitions) {
+	for _, tp := range collect.KeysInOrder(partitions) {
 		g := out[tp.Topic]
 		n, _ := partitions[tp].To.Sub(partitions[tp].From)
 		g.offsets += n

@@ -39,8 +39,8 @@ func (s Settings) Int(key string) (int64, error) {
 // group or a transactional id. It fails if any broker's value is missing or invalid.
 func SmallestSetting(brokers map[int32]Settings, key string) (int64, error) {
 	least, errs := int64(math.MaxInt64), error(nil)
-	for _, id := range collect.SortedKeys(brokers) {
-		v, err := brokers[id].Int(key)
+	for id, settings := range collect.InOrder(brokers) {
+		v, err := settings.Int(key)
 		switch {
 		case err != nil:
 			errs = errors.Join(errs, fmt.Errorf("broker %d: %w", id, err))

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -137,8 +138,8 @@ func proofOf(p *migration.Proof, planned partitionIndex) *Proof {
 			out.Added = append(out.Added, AddedPartition{one.TopicPartition, one.TargetTopic, partitionProofOf(one)})
 		}
 	}
-	for _, outcome := range slices.Sorted(maps.Keys(count)) {
-		out.Outcomes = append(out.Outcomes, OutcomeCount{outcome, count[outcome]})
+	for outcome, n := range collect.InOrder(count) {
+		out.Outcomes = append(out.Outcomes, OutcomeCount{outcome, n})
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -102,7 +103,7 @@ type chart struct {
 // chartOf returns nil if there are too few measurements for a line. The time axis begins at the
 // stop of the job, or else at the first measurement.
 func chartOf(d *Document) *chart {
-	lag := slices.DeleteFunc(slices.Clone(d.Lag), func(p LagPoint) bool { return p.MeasuredAt.IsZero() })
+	lag := collect.Without(d.Lag, func(p LagPoint) bool { return p.MeasuredAt.IsZero() })
 	if len(lag) < 2 {
 		return nil
 	}

@@ -3,11 +3,11 @@ package report
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -161,8 +161,8 @@ func about(partitions []Partition) string {
 			outcomes[p.Proof.Outcome]++
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(outcomes)) {
-		all = append(all, group(outcomes[name])+" "+name)
+	for name, n := range collect.InOrder(outcomes) {
+		all = append(all, group(n)+" "+name)
 	}
 	if lost > 0 {
 		all = append(all, "lost "+group(lost))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -30,7 +31,7 @@ type cutover struct {
 // cutoverOf leaves out earlier and later cutovers of the same connector. Their drafts and stops
 // have no plan digest, so they are told apart by the savepoint.
 func cutoverOf(plan *offsetmap.Plan, all []journal.Entry) (c cutover) {
-	all = slices.DeleteFunc(slices.Clone(all), func(e journal.Entry) bool { return e.Connector != plan.Body.Connector.Name })
+	all = collect.Without(all, func(e journal.Entry) bool { return e.Connector != plan.Body.Connector.Name })
 	if savepoint := plan.Body.Savepoint; savepoint != nil {
 		c.stop = history.Of(all, "").AnyStopOf(savepoint.Location)
 	}

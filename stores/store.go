@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -255,8 +256,8 @@ func (s *Store) PathMap(pathMap map[string]string) (flinkstate.Option, error) {
 		// would also match the files of other clusters.
 		mapped["hdfs:/"+top] = path.Join(s.home.mount(), top)
 	}
-	for _, from := range slices.Sorted(maps.Keys(pathMap)) {
-		dir, err := s.Mount(pathMap[from])
+	for from, to := range collect.InOrder(pathMap) {
+		dir, err := s.Mount(to)
 		if err != nil {
 			return nil, fmt.Errorf("path map: target of %q: %w", from, err)
 		}
@@ -288,7 +289,7 @@ func (s *Store) shown(err error) error {
 		e.File = uri(e.File)
 	}
 	text := err.Error()
-	for _, prefix := range slices.Sorted(maps.Keys(s.mounts)) {
+	for _, prefix := range collect.SortedKeys(s.mounts) {
 		text = strings.ReplaceAll(text, prefix, uri(prefix))
 		text = strings.ReplaceAll(text, escape.Line(prefix), escape.Line(uri(prefix)))
 	}

@@ -243,8 +243,8 @@ type groupsAt map[int64][]string
 func (part *partition) survey(source, target log, groups groupsAt, r *round) ([]*unsynced, error) {
 	part.Start, part.Readable, part.End, part.Positions = source.start, source.end, source.watermark, []position{}
 	part.Compacted, part.TargetEnd = source.compacted, target.watermark
-	for _, at := range collect.SortedKeys(groups) {
-		p := position{Committed: at, Groups: groups[at]}
+	for at, names := range collect.InOrder(groups) {
+		p := position{Committed: at, Groups: names}
 		if err := p.survey(source, part.Syncs, part.TargetEnd); err != nil {
 			return nil, err
 		}

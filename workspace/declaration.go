@@ -84,8 +84,8 @@ func (f declaredFile) checkSecrets() error {
 		sections["connector.file"], _ = file.Exact() // Open reports a malformed line
 	}
 	var p config.Problems
-	for _, name := range slices.Sorted(maps.Keys(sections)) {
-		for _, key := range preflight.PlaintextSecrets(sections[name]) {
+	for name, section := range collect.InOrder(sections) {
+		for _, key := range preflight.PlaintextSecrets(section) {
 			p.Add(name, "%s contains a secret: replace it with a reference that the workers resolve, such as ${env:MM2_PASSWORD}", key)
 		}
 	}
@@ -228,11 +228,11 @@ type copier struct {
 func (c *copier) rename(targets map[string]string) {
 	renamed := map[string]string{}
 	maps.Copy(renamed, c.Rename)
-	for _, topic := range collect.SortedKeys(targets) {
-		if targets[topic] == cmp.Or(c.Rename[topic], topic) {
+	for topic, target := range collect.InOrder(targets) {
+		if target == cmp.Or(c.Rename[topic], topic) {
 			continue
 		}
-		renamed[topic] = targets[topic]
+		renamed[topic] = target
 		c.Rename = renamed
 		if len(c.Topics) > 0 && !slices.Contains(c.Topics, topic) {
 			c.Topics = append(c.Topics, topic)

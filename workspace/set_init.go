@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
@@ -45,7 +46,7 @@ type FoundJob struct {
 // A Flink cluster or a migration file that cannot be read has a result with an error, which Init's error wraps too.
 // There are no results if the setup is wrong, or if the workers or the target cannot be reached.
 func (s Set) Init(ctx context.Context, setup Setup, flinks ...string) ([]Result[FoundJob], error) {
-	flinks = slices.Compact(slices.Sorted(slices.Values(flinks)))
+	flinks = collect.SortedUnique(flinks)
 	run := setInit{Set: s, o: s.Options.internal(), setup: setup}
 	if err := run.prepare(ctx, flinks); err != nil {
 		return nil, err

@@ -25,11 +25,10 @@ package catalog
 import (
 	"embed"
 	"io/fs"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -45,7 +44,7 @@ type Entry struct {
 }
 
 // IDs returns the ids of all checks, sorted.
-func IDs() []string { return slices.Sorted(maps.Keys(entries())) }
+func IDs() []string { return collect.SortedKeys(entries()) }
 
 // Lookup returns the entry of a check, and whether there is one.
 func Lookup(id string) (Entry, bool) {

@@ -133,8 +133,7 @@ func (t *study) explainHeaders(dropped sample.Tally) {
 	}
 	t.note(Base64Headers, "", encoded, true)
 	allLost := t.noteHabit(DroppedHeaders, "", dropped, usual, true)
-	for _, name := range collect.SortedKeys(named) {
-		h := named[name]
+	for name, h := range collect.InOrder(named) {
 		// Ignoring a header that the source also has would hide damage to the source's values.
 		mayBeEncoded := h.lost.Of > 0 && encoded.Count > 0
 		t.noteHabit(AddedHeader, name, h.added, common, h.lost.Count == 0 && h.changed.Count == 0 && !mayBeEncoded)

@@ -175,7 +175,7 @@ var positiveDurations = []string{"within", "between", "wait"}
 // Treating that flag as absent would change what is read: all sources instead of one, or
 // only the group instead of the savepoint.
 func checkValues(cmd *cobra.Command) error {
-	for _, f := range collect(cmd.Flags().Visit) {
+	for _, f := range visited(cmd.Flags().Visit) {
 		switch v := f.Value.String(); {
 		case v == "" && f.Name == "approve" && cmd.Name() == "cutover": // without the flag, cutover stops the job
 			return hint.Next(hint.Usagef("--approve is empty: give the digest of a draft or of the plan"), "{run:cutover --dry-run}, which prints a draft and its digest")
@@ -189,8 +189,8 @@ func checkValues(cmd *cobra.Command) error {
 	return nil
 }
 
-// collect returns the values that visit yields.
-func collect[F any](visit func(func(F))) (all []F) {
+// visited returns the values that visit yields.
+func visited[F any](visit func(func(F))) (all []F) {
 	visit(func(f F) { all = append(all, f) })
 	return all
 }

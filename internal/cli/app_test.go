@@ -37,7 +37,7 @@ func TestEveryFlagHasAVariableOfItsOwn(t *testing.T) {
 		if c.HasParent() && (c.PersistentPreRun != nil || c.PersistentPreRunE != nil) {
 			t.Errorf("%s replaces the hook that reads the environment", c.CommandPath())
 		}
-		for _, f := range collect(c.LocalFlags().VisitAll) {
+		for _, f := range visited(c.LocalFlags().VisitAll) {
 			name := variableOf(f)
 			if name == "" || taken[name] || strings.Count(f.Usage, "[$RUNBOOK_") != 1 {
 				t.Errorf("%s --%s: variable %q, help %q", c.CommandPath(), f.Name, name, f.Usage)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -471,7 +472,7 @@ func verdictText(w io.Writer, r *assess.Result) {
 
 // reasonsOf returns the reasons for the verdict. Decisions are moot for a job that cannot be replaced.
 func reasonsOf(r *assess.Result) []assess.Reason {
-	return slices.DeleteFunc(slices.Clone(r.Reasons), func(reason assess.Reason) bool { return reason.Verdict != r.Verdict })
+	return collect.Without(r.Reasons, func(reason assess.Reason) bool { return reason.Verdict != r.Verdict })
 }
 
 var reasonLines = page[[]assess.Reason](`{{range .}}  - {{line .Text}}

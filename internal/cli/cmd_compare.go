@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -356,7 +356,7 @@ func printFindings(w io.Writer, findings []compare.Finding) {
 		text := either(f.Blocks, "problem: ", "warning: ") + f.Text
 		topics[text] = append(topics[text], f.Topic)
 	}
-	shown, more := tables.First(w, slices.Sorted(maps.Keys(topics)), screenRows)
+	shown, more := tables.First(w, collect.SortedKeys(topics), screenRows)
 	for _, text := range shown {
 		tables.Line(w, text+" ("+english.List(topics[text], tables.Limit(w, 5))+")")
 	}

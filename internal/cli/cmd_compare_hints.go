@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -169,7 +170,7 @@ func (f *compareFlags) nameTargets(flags givenFlags, r *compare.Report, before, 
 		}
 		prefixes = append(prefixes, prefix)
 	}
-	prefixes = slices.Compact(slices.Sorted(slices.Values(prefixes)))
+	prefixes = collect.SortedUnique(prefixes)
 	if f.connector == "" && len(prefixes) == 1 && !strings.HasPrefix(prefixes[0], "/") && !strings.Contains(strings.Join(f.topics, ""), "=") {
 		flags["target-prefix"] = slices.DeleteFunc(prefixes, func(p string) bool { return p == "" })
 		return
@@ -182,15 +183,15 @@ func (f *compareFlags) nameTargets(flags givenFlags, r *compare.Report, before, 
 		}
 	}
 	flags["topic"] = nil
-	for _, source := range slices.Sorted(maps.Keys(named)) {
-		flags["topic"] = append(flags["topic"], strings.TrimSuffix(source+"="+named[source], "="))
+	for source, target := range collect.InOrder(named) {
+		flags["topic"] = append(flags["topic"], strings.TrimSuffix(source+"="+target, "="))
 	}
 }
 
 // commandLine writes the flags for a shell: first the clusters and the topics, then the others by name.
 func (g givenFlags) commandLine(defined *pflag.FlagSet) string {
 	first := []string{"connect", "connector", "source", "source-properties", "target", "target-properties", "topic", "topic-pattern", "target-prefix"}
-	others := slices.DeleteFunc(slices.Sorted(maps.Keys(g)), func(name string) bool { return slices.Contains(first, name) })
+	others := slices.DeleteFunc(collect.SortedKeys(g), func(name string) bool { return slices.Contains(first, name) })
 	var words []string
 	for _, name := range append(first, others...) {
 		values, flag := g[name], defined.Lookup(name)

@@ -5,15 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -152,14 +151,14 @@ func (f generateFlags) template() (t preflight.Template, err error) {
 // also valid YAML.
 func generatedYAML(w io.Writer, d generatedDocument) {
 	fmt.Fprintf(w, "# %s of MirrorMaker 2 %s\n", escape.Line(strings.TrimPrefix(d.Config["connector.class"], "org.apache.kafka.connect.mirror.")), d.Kafka)
-	for _, key := range slices.Sorted(maps.Keys(d.Config)) {
-		fmt.Fprintf(w, "\n# %s\n%s: %s\n", d.Reasons[key], yamlKey(key), strconv.Quote(d.Config[key]))
+	for key, value := range collect.InOrder(d.Config) {
+		fmt.Fprintf(w, "\n# %s\n%s: %s\n", d.Reasons[key], yamlKey(key), strconv.Quote(value))
 	}
 	if len(d.Left) > 0 {
 		fmt.Fprint(w, "\n# Left out:\n")
 	}
-	for _, key := range slices.Sorted(maps.Keys(d.Left)) {
-		fmt.Fprintf(w, "#   %s: %s\n", escape.Line(key), escape.Line(d.Left[key]))
+	for key, why := range collect.InOrder(d.Left) {
+		fmt.Fprintf(w, "#   %s: %s\n", escape.Line(key), escape.Line(why))
 	}
 }
 

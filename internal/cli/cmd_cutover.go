@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -221,7 +221,7 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 // configLines prints a connector's config without its secrets.
 func configLines(w io.Writer, config connectrest.Config) {
 	shown := config.Redacted()
-	for _, key := range slices.Sorted(maps.Keys(shown)) {
+	for _, key := range collect.SortedKeys(shown) {
 		if mm2config.MayBeSecret(key, shown[key]) {
 			shown[key] = "<not printed, because it may be a secret>"
 		}
@@ -343,7 +343,7 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 
 // topicList names the first source topics, with their targets if those have other names.
 func topicList(targets map[string]string) string {
-	topics := slices.Sorted(maps.Keys(targets))
+	topics := collect.SortedKeys(targets)
 	for i, topic := range topics {
 		if targets[topic] != topic {
 			topics[i] += " (as " + targets[topic] + ")"

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -79,7 +79,7 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 
 // notProven returns the criteria that are not proven.
 func notProven(list *migration.AcceptanceList) []migration.Criterion {
-	return slices.DeleteFunc(slices.Clone(list.Points), func(p migration.Criterion) bool { return p.State != migration.NotProven })
+	return collect.Without(list.Points, func(p migration.Criterion) bool { return p.State != migration.NotProven })
 }
 
 // remainingSteps says what each open criterion needs.

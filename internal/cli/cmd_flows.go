@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/diagnose"
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -133,8 +133,8 @@ func (d delayDocument) table(w io.Writer) {
 		if healthy != nil {
 			fmt.Fprintf(w, "idle, caught-up or keeping-up: %d, with a delay of at most %.1fs; -o wide lists them\n", len(healthy), slices.Max(healthy))
 		}
-		for _, note := range slices.Sorted(maps.Keys(notes)) {
-			tables.Line(w, english.Few(notes[note])+": "+note)
+		for note, names := range collect.InOrder(notes) {
+			tables.Line(w, english.Few(names)+": "+note)
 		}
 		tables.Line(w, "by heartbeats: "+withNote(f.Delay.Heartbeat))
 		tables.Line(w)
@@ -283,9 +283,9 @@ func (d loopsDocument) table(w io.Writer) {
 	}
 	tables.Line(w)
 	tables.Findings(w, d.Findings)
-	for _, check := range slices.Sorted(maps.Keys(d.Remedies)) {
+	for check, remedy := range collect.InOrder(d.Remedies) {
 		tables.Line(w)
-		tables.Line(w, check+": "+d.Remedies[check])
+		tables.Line(w, check+": "+remedy)
 	}
 }
 

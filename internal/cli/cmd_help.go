@@ -130,7 +130,7 @@ var referencePage = page[[]*cobra.Command]("# CLI reference\n\nGenerated from th
 {{- end}}
 {{end}}`)
 
-func localFlags(c *cobra.Command) []*pflag.Flag { return collect(c.LocalFlags().VisitAll) }
+func localFlags(c *cobra.Command) []*pflag.Flag { return visited(c.LocalFlags().VisitAll) }
 
 func flagRow(f *pflag.Flag) string {
 	kind, usage := pflag.UnquoteUsage(f)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
@@ -130,7 +130,7 @@ func areasTable(w io.Writer, results []preflight.Result, findings []offsetmap.Fi
 		count(f.Check, string(f.Severity))
 	}
 	tables.Line(w, "AREA", "BLOCK", "WARN", "INFO", "PASSED", "COULD NOT RUN", "SKIPPED")
-	for _, area := range slices.Concat(areaOrder, slices.Sorted(maps.Keys(all))) {
+	for _, area := range slices.Concat(areaOrder, collect.SortedKeys(all)) {
 		if c := all[area]; c != nil {
 			tables.Line(w, area, c[string(offsetmap.Block)], c[string(offsetmap.Warn)], c[string(offsetmap.Info)],
 				c[string(preflight.Passed)], c[string(preflight.NotMade)], c[string(preflight.NotAsked)])

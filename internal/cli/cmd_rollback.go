@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -344,7 +344,7 @@ func atLeast(n int64, more bool) string {
 func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan, done *workspace.RollbackResult) error {
 	old, back := *plan.Body.Predecessor, done.RolledBack
 	name := escape.Line(old.String())
-	if earlier := slices.Sorted(maps.Keys(offsetmap.EarlierTopics(plan.Body.Earlier))); len(earlier) > 0 {
+	if earlier := collect.SortedKeys(offsetmap.EarlierTopics(plan.Body.Earlier)); len(earlier) > 0 {
 		a.note("warning: earlier waves stay with MirrorMaker 2: if %s copied their topics (%s), remove those topics from it first, or it will duplicate their records",
 			name, english.List(earlier, 3))
 	}

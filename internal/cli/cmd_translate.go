@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -307,7 +306,7 @@ func (a *app) migrationToTranslate(ctx context.Context, t *translation) (*config
 		_, err := o.Select(ctx, selection)
 		if err == nil && f.connector != "" {
 			if m.Config, err = f.workers.Config(ctx, f.connector); err == nil {
-				flow, err = translate.FlowOf(m.Config, slices.Sorted(maps.Keys(o.Topics))...)
+				flow, err = translate.FlowOf(m.Config, collect.SortedKeys(o.Topics)...)
 			}
 		}
 		flow.Topics = o.Topics

@@ -66,7 +66,7 @@ func variableHelp(f *pflag.Flag) string { return " [$" + variableOf(f) + "]" }
 // form of the output is announced, also with --quiet. Its value is not: it may be a secret.
 func (a *app) fromEnvironment(cmd *cobra.Command) error {
 	var known []string
-	for _, f := range collect(cmd.Flags().VisitAll) {
+	for _, f := range visited(cmd.Flags().VisitAll) {
 		names := variablesOf(f)
 		known = append(known, names...)
 		at := slices.IndexFunc(names, func(name string) bool { _, set := os.LookupEnv(name); return set })

@@ -3,11 +3,10 @@ package cli
 import (
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -41,7 +40,7 @@ func (a *app) remedyReader() hint.Reader {
 
 // remedies returns the fixes of all findings that are not merely informational.
 func (a *app) remedies(findings []offsetmap.Finding) []remedy.Remedy {
-	serious := slices.DeleteFunc(slices.Clone(findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
+	serious := collect.Without(findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 	return remedy.Names[preflight.Brokers](a.names()).Filler().For(serious, a.remedyReader())
 }
 
@@ -70,15 +69,15 @@ func remediesTable(w io.Writer, all []remedy.Remedy) {
 		}
 		tables.Line(w, r.Check, english.List(scopes, 3), r.Text)
 	}
-	for _, check := range slices.Sorted(maps.Keys(left)) {
-		fmt.Fprintf(w, "and %d more similar fixes for %s: -o json lists all\n", left[check], check)
+	for check, n := range collect.InOrder(left) {
+		fmt.Fprintf(w, "and %d more similar fixes for %s: -o json lists all\n", n, check)
 	}
 }
 
 // printWaivers prints the YAML that waives an error's findings. Checks outside the catalog are
 // left out, because their commands may take waivers as flags.
 func (a *app) printWaivers(err error) {
-	findings := slices.DeleteFunc(slices.Clone(blocking(err)), func(f offsetmap.Finding) bool {
+	findings := collect.Without(blocking(err), func(f offsetmap.Finding) bool {
 		_, known := preflight.Explain(f.Check)
 		return !known
 	})

@@ -2,11 +2,10 @@ package cli
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -25,10 +24,10 @@ func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) 
 	}
 	var entries, flags []string
 	needsFile := a.file != "" // --path-map cannot take a path with =
-	for _, from := range slices.Sorted(maps.Keys(offers)) {
-		entries = append(entries, fmt.Sprintf("%q: %q", from, offers[from]))
-		flags = append(flags, "--path-map "+escape.Argument(from+"="+offers[from]))
-		needsFile = needsFile || strings.Contains(from+offers[from], "=")
+	for from, to := range collect.InOrder(offers) {
+		entries = append(entries, fmt.Sprintf("%q: %q", from, to))
+		flags = append(flags, "--path-map "+escape.Argument(from+"="+to))
+		needsFile = needsFile || strings.Contains(from+to, "=")
 	}
 	again, dir := a.again(command), commonDirectory(e.Files)
 	switch {

@@ -12,9 +12,18 @@ import (
 // SortedKeys returns the keys of m in ascending order, or nil if there are none.
 func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
+// A Key is a type such as a partition, which defines its own order.
+type Key[K any] interface {
+	comparable
+	Compare(K) int
+}
+
+// KeysInOrder is like [SortedKeys], for keys that define their own order.
+func KeysInOrder[K Key[K], V any](m map[K]V) []K { return slices.SortedFunc(maps.Keys(m), K.Compare) }
+
 // InOrder iterates over m in the ascending order of its keys.
-func InOrder[V any](m map[string]V) iter.Seq2[string, V] {
-	return func(yield func(string, V) bool) {
+func InOrder[K cmp.Ordered, V any](m map[K]V) iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) {
 		for _, key := range SortedKeys(m) {
 			if !yield(key, m[key]) {
 				return

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -254,7 +254,7 @@ func (m *Migration) checkRename(p *Problems) {
 	if len(m.Topics) == 0 || len(m.Earlier) > 0 {
 		return // preflight knows the topics of the savepoint and of earlier waves
 	}
-	for _, topic := range slices.Sorted(maps.Keys(m.Rename)) {
+	for _, topic := range collect.SortedKeys(m.Rename) {
 		if !slices.Contains(m.Topics, topic) {
 			p.Add("rename", "%s is not listed in topics; write each entry as SOURCE: TARGET, or add the topic to topics", topic)
 		}
@@ -290,9 +290,9 @@ func (m *Migration) CheckPositions(p *Problems) {
 			p.Add("positions.from", "%q is neither savepoint nor group, nor one of %s", s.From, predecessorKinds())
 		}
 	}
-	for _, prefix := range slices.Sorted(maps.Keys(s.PathMap)) {
-		if prefix == "" || s.PathMap[prefix] == "" {
-			p.Add("positions.pathMap", "%q is mapped to %q, but neither path may be empty", prefix, s.PathMap[prefix])
+	for prefix, to := range collect.InOrder(s.PathMap) {
+		if prefix == "" || to == "" {
+			p.Add("positions.pathMap", "%q is mapped to %q, but neither path may be empty", prefix, to)
 		}
 	}
 }

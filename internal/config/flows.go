@@ -5,15 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
@@ -105,8 +104,8 @@ func (c flowsCopier) Check(field string, f FlowsFile, p *Problems) {
 	if len(c.Topics) == 0 {
 		p.Add(field+".topics", "missing: each source topic with the name of its copy")
 	}
-	for _, from := range slices.Sorted(maps.Keys(c.Topics)) {
-		p.Check(field+".topics", cmp.Or(offsetmap.ValidateTopic(from), offsetmap.ValidateTopic(c.Topics[from])))
+	for from, to := range collect.InOrder(c.Topics) {
+		p.Check(field+".topics", cmp.Or(offsetmap.ValidateTopic(from), offsetmap.ValidateTopic(to)))
 	}
 }
 

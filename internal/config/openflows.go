@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/clientprops"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/schemaids"
@@ -57,8 +57,8 @@ func OpenFlows(path string, log *slog.Logger) (*Flows, error) {
 	if len(f.Workers)+len(f.Configs) == 0 {
 		p.Add("workers", "missing: list the Connect clusters, each with urls, or list config files under configs")
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.Clusters)) {
-		c := CheckCluster(new(f.Clusters[name].ClusterSection), "clusters."+name, &p)
+	for name, section := range collect.InOrder(f.Clusters) {
+		c := CheckCluster(new(section.ClusterSection), "clusters."+name, &p)
 		if len(p) > 0 {
 			continue
 		}
@@ -143,10 +143,10 @@ func (s *Flows) Registry(cluster string) (schemaids.Registry, error) {
 func (s *Flows) Find(ctx context.Context) (flow.Set, error) {
 	set := flow.Set{Unread: []flow.Unread{}}
 	byName := map[string]*flow.Cluster{}
-	for _, name := range slices.Sorted(maps.Keys(s.clients)) {
-		one, err := flow.NewCluster(ctx, name, s.clients[name].Client)
+	for name, opened := range collect.InOrder(s.clients) {
+		one, err := flow.NewCluster(ctx, name, opened.Client)
 		if err != nil {
-			reason := strings.TrimSuffix(err.Error()+"; "+s.clients[name].props.Explain(err), "; ")
+			reason := strings.TrimSuffix(err.Error()+"; "+opened.props.Explain(err), "; ")
 			set.Unread = append(set.Unread, flow.Unread{Name: name, Reason: reason})
 			continue
 		}
@@ -182,8 +182,8 @@ func (s *Flows) Find(ctx context.Context) (flow.Set, error) {
 // exclude removes the connectors that --without names.
 func exclude(set *flow.Set, names []string) error {
 	complete := len(set.Unread) == 0
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		if n := len(slices.DeleteFunc(slices.Clone(set.Connectors), func(c flow.Connector) bool { return c.Name != name })); n > 1 {
+	for _, name := range collect.SortedUnique(names) {
+		if n := len(collect.Without(set.Connectors, func(c flow.Connector) bool { return c.Name != name })); n > 1 {
 			return fmt.Errorf("--without %s: %d connectors have that name: remove the workers or the config of one of them from the file instead", name, n)
 		}
 		if !set.Remove(name) && complete {

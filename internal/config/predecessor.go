@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -31,7 +32,7 @@ func (s PositionsSection) OfPredecessor() bool {
 }
 
 func predecessorKinds() string {
-	return english.Join(slices.Sorted(maps.Keys(predecessorFields)))
+	return english.Join(collect.SortedKeys(predecessorFields))
 }
 
 // CheckPredecessor adds the problems of a previous replicator's settings to p. A field that
@@ -49,11 +50,11 @@ func (m *Migration) CheckPredecessor(p *Problems) {
 		}
 	}
 	fields := predecessorFields[s.Kind()]
-	for _, name := range slices.Sorted(maps.Keys(set)) {
+	for name, isSet := range collect.InOrder(set) {
 		switch needed := slices.Contains(fields.needs, name); {
-		case needed && !set[name]:
+		case needed && !isSet:
 			p.Add("positions."+name, "missing: this field is required with positions.from: %s", s.From)
-		case !needed && set[name] && !slices.Contains(fields.takes, name):
+		case !needed && isSet && !slices.Contains(fields.takes, name):
 			p.Add("positions."+name, "this field is not used with positions.from: %s; leave it out", s.From)
 		}
 	}

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
@@ -232,7 +231,7 @@ func (m *Migration) checkLock(p *Problems) {
 type acceptanceSection map[migration.AcceptanceID]offsetmap.Attestation[string]
 
 func (m *Migration) checkAcceptance(p *Problems) {
-	for _, id := range slices.Sorted(maps.Keys(m.Acceptance)) {
+	for _, id := range collect.SortedKeys(m.Acceptance) {
 		field := fmt.Sprintf("acceptance.%s", id)
 		if !id.Attestable() {
 			p.Add(field, "is not a criterion that can be attested; the command accept lists the criteria")

@@ -3,10 +3,9 @@ package engine
 import (
 	"crypto/sha256"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -122,7 +121,7 @@ func (d *decider) waive(f offsetmap.Finding) bool {
 // digests for a stopped connector.
 func DigestByTopic(stored Offsets) map[string]string {
 	lines := map[string][]byte{}
-	for _, tp := range slices.SortedFunc(maps.Keys(stored), offsetmap.TopicPartition.Compare) {
+	for _, tp := range collect.KeysInOrder(stored) {
 		lines[tp.Topic] = fmt.Appendf(lines[tp.Topic], "%d=%s\n", tp.Partition, stored[tp])
 	}
 	digests := map[string]string{}

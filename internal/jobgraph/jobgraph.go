@@ -7,12 +7,12 @@ package jobgraph
 
 import (
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -159,9 +159,9 @@ func (g *Graph) Surplus() (clauses []string) {
 			sourcesOf[described] = append(sourcesOf[described], source)
 		}
 	}
-	for _, sinks := range slices.Sorted(maps.Keys(sourcesOf)) {
+	for sinks, sources := range collect.InOrder(sourcesOf) {
 		clauses = append(clauses, fmt.Sprintf("the records of %s reach %s, %s, so it replaces at most one of these sinks",
-			english.List(sourcesOf[sinks], maxNamed), sinks, oneCopy))
+			english.List(sources, maxNamed), sinks, oneCopy))
 	}
 	return clauses
 }
@@ -173,7 +173,7 @@ func (g *Graph) SharesInput(sink int) bool {
 
 // sinksOf returns the sinks that get the Kafka records of a source.
 func (g *Graph) sinksOf(source *Source) []Sink {
-	return slices.DeleteFunc(slices.Clone(g.Sinks), func(s Sink) bool { return source.Other || !slices.ContainsFunc(s.Sources, source.overlaps) })
+	return collect.Without(g.Sinks, func(s Sink) bool { return source.Other || !slices.ContainsFunc(s.Sources, source.overlaps) })
 }
 
 // maxNamed limits the sources or sinks that one clause names.

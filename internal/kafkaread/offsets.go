@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -54,10 +55,10 @@ func WhyUnmeasured(err error, tp offsetmap.TopicPartition) error {
 func (e *UnmeasuredError) Error() string {
 	const most = 3
 	var texts []string
-	for _, t := range slices.Sorted(maps.Keys(e.Topics)) {
-		texts = append(texts, fmt.Sprintf("%s: %v", t, e.Topics[t]))
+	for t, err := range collect.InOrder(e.Topics) {
+		texts = append(texts, fmt.Sprintf("%s: %v", t, err))
 	}
-	for _, tp := range slices.SortedFunc(maps.Keys(e.Partitions), offsetmap.TopicPartition.Compare) {
+	for _, tp := range collect.KeysInOrder(e.Partitions) {
 		texts = append(texts, fmt.Sprintf("%s: %v", tp, e.Partitions[tp]))
 	}
 	if len(texts) > most {
@@ -203,7 +204,7 @@ func describe(ctx context.Context, admin Admin, names []string) (topics []Topic)
 	if len(names) == 0 { // Topics would read all topics
 		return nil
 	}
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	names = collect.SortedUnique(names)
 	c, err := Topics(ctx, admin, names...)
 	for _, name := range names {
 		t := c.Topics[name]

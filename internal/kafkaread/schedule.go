@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 )
 
 const (
@@ -306,7 +308,7 @@ func (s *Stream) compose(l *lane, calls []call, z sizes) *request {
 	if waits := r.small && l.small || needsRoom && !s.makeRoom(); waits {
 		return nil
 	}
-	r.calls = slices.DeleteFunc(slices.Clone(r.calls), func(c call) bool { return c.evicted && !c.urgent })
+	r.calls = collect.Without(r.calls, func(c call) bool { return c.evicted && !c.urgent })
 	r.limit = min(max(r.limit, z.response+z.response/8), s.maxBytes)
 	if r.bytes = min(asked, r.limit); asked <= r.limit {
 		r.limit = s.maxBytes // the limits of the partitions suffice

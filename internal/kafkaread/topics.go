@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -121,7 +121,7 @@ func clusterOf(meta kadm.Metadata) (Cluster, error) {
 		}
 		c.Topics[name] = t
 	}
-	if c.Leaders = slices.Sorted(maps.Keys(leaders)); c.ClusterID == "" {
+	if c.Leaders = collect.SortedKeys(leaders); c.ClusterID == "" {
 		return c, ErrNoClusterID
 	}
 	return c, nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/config"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
@@ -32,7 +33,7 @@ const maxIncludes = 8
 func ReadConf(files string) (*Conf, error) {
 	c := &Conf{Files: files, defaults: map[string]string{}, domains: map[string]string{}, kdcs: map[string][]string{}}
 	all := filepath.SplitList(files)
-	there := slices.DeleteFunc(slices.Clone(all), func(file string) bool {
+	there := collect.Without(all, func(file string) bool {
 		_, err := os.Stat(file)
 		return os.IsNotExist(err)
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
@@ -72,7 +73,7 @@ func (s *Login) readKeytab() (*keytab.Keytab, []int32, error) {
 		}
 		own.Entries = append(own.Entries, e)
 	}
-	offered := slices.DeleteFunc(slices.Clone(aesTypes), func(id int32) bool {
+	offered := collect.Without(aesTypes, func(id int32) bool {
 		_, _, err := own.GetEncryptionKey(s.User.parts(), s.User.Realm, 0, id)
 		return err != nil
 	})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
@@ -47,7 +48,7 @@ var Source = sync.OnceValue(func() (keys []Key) {
 
 // SourceAt returns the keys that a version has.
 func SourceAt(v Version) []Key {
-	return slices.DeleteFunc(slices.Clone(Source()), func(k Key) bool { return !k.Holds(v) })
+	return collect.Without(Source(), func(k Key) bool { return !k.Holds(v) })
 }
 
 // rows returns the cells of each line of an embedded table after its header. This package's tests

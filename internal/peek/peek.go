@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -103,7 +104,7 @@ func Open(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel,
 // and topic ids. The error comes from [kafkaread.Topics].
 func OpenCluster(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel, topics ...string) (kafkaread.Cluster, map[string]Topic, error) {
 	c, out := NewCluster(client), map[string]Topic{}
-	topics = slices.Compact(slices.Sorted(slices.Values(topics)))
+	topics = collect.SortedUnique(topics)
 	cluster, err := kafkaread.Topics(ctx, c.Admin, topics...)
 	there := slices.DeleteFunc(topics, func(name string) bool {
 		out[name] = Topic{Err: errors.Join(err, cluster.Topics[name].Err)}

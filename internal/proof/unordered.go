@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -234,7 +235,7 @@ func (u *unordered) addLogs(g *groupState, w sideID, spans []Span, topics map[st
 
 // undecided returns the logs of one side that are still read.
 func (u *unordered) undecided(w sideID) logStates {
-	return slices.DeleteFunc(slices.Clone(u.logs), func(l *logState) bool { return l.side != w || l.group.decided })
+	return collect.Without(u.logs, func(l *logState) bool { return l.side != w || l.group.decided })
 }
 
 func (u *unordered) run(ctx context.Context) error {

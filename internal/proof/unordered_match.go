@@ -3,9 +3,9 @@ package proof
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -482,9 +482,9 @@ func keepLowest[T any](list []T, v T, n int, compare func(a, b T) int) []T {
 // missingRuns converts the set of missing offsets, which has one bit for each.
 func (f *findings) missingRuns() []OffsetRun {
 	var runs []OffsetRun
-	for _, word := range slices.Sorted(maps.Keys(f.missing)) {
+	for word, bits := range collect.InOrder(f.missing) {
 		for bit := range int64(64) {
-			if f.missing[word]>>bit&1 != 0 {
+			if bits>>bit&1 != 0 {
 				runs = withOffset(runs, word*64+bit)
 			}
 		}

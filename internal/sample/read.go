@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
@@ -235,7 +236,7 @@ type Sample struct {
 
 // Lacks returns those of the records whose values are not in the sample.
 func (s Sample) Lacks(records []*Record) []*Record {
-	return slices.DeleteFunc(slices.Clone(records), NewIndex(s.Records, ValueOnly).Has)
+	return collect.Without(records, NewIndex(s.Records, ValueOnly).Has)
 }
 
 // Read reads the spans, up to 100,000 records and 256 MiB. After an error, the sample still has the

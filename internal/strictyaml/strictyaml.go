@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
@@ -113,9 +113,9 @@ func (d *decoder) decode(path string, n *node, v reflect.Value) {
 		d.decodeStruct(path, n, v)
 	case k == reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
-		for _, key := range slices.Sorted(maps.Keys(n.members)) {
+		for key, member := range collect.InOrder(n.members) {
 			one := reflect.New(v.Type().Elem()).Elem()
-			at, member := fmt.Sprintf("%s[%.300q]", path, userfile.KeyName(key)), n.members[key]
+			at := fmt.Sprintf("%s[%.300q]", path, userfile.KeyName(key))
 			if member.implied { // the key may be a secret that follows a stray comma
 				at = fmt.Sprintf("%s, line %d", orTop(path), member.keyLine)
 			}
@@ -141,8 +141,8 @@ func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
 		}
 	}
 	has := fmt.Sprintf("; %s has: %s", orTop(path), strings.Join(known, ", "))
-	for _, key := range slices.Sorted(maps.Keys(n.members)) {
-		at, member := strings.TrimPrefix(path+"."+userfile.KeyName(key), "."), n.members[key]
+	for key, member := range collect.InOrder(n.members) {
+		at := strings.TrimPrefix(path+"."+userfile.KeyName(key), ".")
 		switch f, ok := fields[key]; {
 		case len(d.problems) >= maxProblems:
 		case !ok && member.implied: // the key may be a secret that follows a stray comma

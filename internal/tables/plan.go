@@ -3,12 +3,12 @@ package tables
 import (
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -160,8 +160,8 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 		targets[row.Topic] = row.TargetTopic
 		partitions[row.Topic]++
 	}
-	for _, topic := range slices.Sorted(maps.Keys(targets)) {
-		Fieldf(w, "topic", "%s -> %s (partitions: %d)", topic, targets[topic], partitions[topic])
+	for topic, target := range collect.InOrder(targets) {
+		Fieldf(w, "topic", "%s -> %s (partitions: %d)", topic, target, partitions[topic])
 	}
 	if later := preflight.LaterTopics(b.Findings); later != "" {
 		Line(w, "later", later)
@@ -188,7 +188,7 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 }
 
 func warningsOf(b offsetmap.Body) []offsetmap.Finding {
-	return slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
+	return collect.Without(b.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 }
 
 // changes lists how the connector's copy will differ from the job's, the job's other migrations, and the custom checks.
@@ -214,7 +214,7 @@ func changes(w io.Writer, d *migration.Draft) {
 func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
 	var lines []string
 	names := map[string][]string{}
-	for _, name := range slices.Sorted(maps.Keys(drafts)) {
+	for _, name := range collect.SortedKeys(drafts) {
 		b := drafts[name].Body
 		page := &strings.Builder{}
 		attestations(page, b.Attestations, "attested", "assumed", "checklist")

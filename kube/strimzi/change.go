@@ -4,12 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/kube"
@@ -132,9 +131,9 @@ spec:
   state: %s # the cutover sets this to running
   config:
 `, apiVersion, quoted(ref.Name), quoted(ref.Namespace), clusterLabel, quoted(cluster), pauseAnnotation, config["connector.class"], config["tasks.max"], Stopped)
-	for _, key := range slices.Sorted(maps.Keys(config)) {
+	for key, value := range collect.InOrder(config) {
 		if key != "name" && key != "connector.class" && key != "tasks.max" {
-			fmt.Fprintf(&b, "    %s: %s\n", quoted(key), quoted(config[key]))
+			fmt.Fprintf(&b, "    %s: %s\n", quoted(key), quoted(value))
 		}
 	}
 	return b.String()

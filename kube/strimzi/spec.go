@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/kube"
@@ -128,7 +129,7 @@ func settings(section json.RawMessage) (connectrest.Config, error) {
 		}
 	}
 	config := connectrest.Config{}
-	for _, key := range slices.Sorted(maps.Keys(values)) {
+	for _, key := range collect.SortedKeys(values) {
 		switch value := values[key].(type) {
 		case string, json.Number, bool:
 			config[key] = fmt.Sprint(value)

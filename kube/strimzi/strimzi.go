@@ -8,11 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -121,7 +121,7 @@ func (r *Resource) Facts(ctx context.Context, config connectrest.Config) preflig
 	}
 	if config != nil {
 		f.OtherConfig = r.Differences(config)
-		f.Generated = slices.DeleteFunc(slices.Sorted(maps.Keys(config)), func(key string) bool { return r.Config[key] != "" })
+		f.Generated = slices.DeleteFunc(collect.SortedKeys(config), func(key string) bool { return r.Config[key] != "" })
 	}
 	if request := r.Meta.Annotations[offsetsAnnotation]; request != "list" {
 		f.OffsetsRequest = request

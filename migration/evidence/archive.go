@@ -9,11 +9,10 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -160,7 +159,7 @@ func decodeEvidence(in *recorder, source io.Reader) (*Bundle, error) {
 		delete(listed, f.Name)
 	}
 	if len(listed) > 0 {
-		return nil, fmt.Errorf("files listed in the manifest are missing: %s", strings.Join(slices.Sorted(maps.Keys(listed)), ", "))
+		return nil, fmt.Errorf("files listed in the manifest are missing: %s", strings.Join(collect.SortedKeys(listed), ", "))
 	}
 	if is.Digest != said.Digest {
 		return nil, fmt.Errorf("the content has the digest %s, but the manifest says %s", is.Digest, said.Digest)

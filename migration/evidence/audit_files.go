@@ -3,11 +3,11 @@ package evidence
 import (
 	"cmp"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -81,7 +81,7 @@ func (a *audit) positionsPoint() {
 			equal++
 		}
 	}
-	for _, tp := range slices.SortedFunc(maps.Keys(at), offsetmap.TopicPartition.Compare) {
+	for _, tp := range collect.KeysInOrder(at) {
 		if topics[tp.Topic] {
 			a.addViolation("%s: the partition is in the positions file, but not in the plan", tp)
 		}

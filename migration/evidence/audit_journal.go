@@ -3,10 +3,9 @@ package evidence
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -96,8 +95,8 @@ func (a *audit) orderPoint() {
 			a.addUnknown("journal entry %d resumed the connector for plan %s after this plan was made, so this plan cannot be started", i+1, e.Plan)
 		}
 	}
-	for _, op := range slices.Sorted(maps.Keys(a.unfinished)) {
-		a.addUnknown("%s: %s", op, a.unfinished[op])
+	for op, why := range collect.InOrder(a.unfinished) {
+		a.addUnknown("%s: %s", op, why)
 	}
 	if a.planned == nil {
 		a.addUnknown("the journal does not record that the plan was made")

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -110,7 +110,7 @@ func (a *audit) addedNotInProof(p *migration.Proof, recorded history.Proofs) *en
 		}
 	}
 	lacking := new(english.ListBuilder)
-	for _, tp := range slices.SortedFunc(maps.Keys(known), offsetmap.TopicPartition.Compare) {
+	for _, tp := range collect.KeysInOrder(known) {
 		if _, compared := p.Partition(tp); !compared {
 			lacking.Add("%s", tp)
 		}
