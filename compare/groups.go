@@ -41,6 +41,9 @@ type Group struct {
 	Skipped int64 `json:"skipped"`
 	// Repeated counts what the group gets on the target in addition to its unread source records: records that
 	// it has read, duplicates, and records that the source does not have.
+	//
+	// If an offset is more than 250,000 behind, both counts are only the distance from it to the copy of the
+	// group's next record.
 	Repeated int64 `json:"repeated"`
 	// NeedsTranslation reports that an offset on the target is missing, outside the log, or after an unread
 	// record. Package translate plans and commits new offsets.
@@ -50,7 +53,7 @@ type Group struct {
 // position is a group's committed offsets in one partition. Each is -1 if there is none.
 type position struct {
 	*Group
-	partition      offsetmap.TopicPartition // of the source
+	partition      *Partition
 	copy           peek.Log
 	source, target int64
 }
@@ -59,7 +62,7 @@ type position struct {
 func (at position) conclude(reason string) {
 	if reason != "" && at.Outcome != Failed {
 		at.Outcome = NotProven
-		at.Reason = fmt.Sprintf("%s: %s", at.partition, reason)
+		at.Reason = fmt.Sprintf("%s: %s", at.partition.source(), reason)
 	}
 	if at.Outcome = cmp.Or(at.Outcome, Proven); at.Skipped > 0 {
 		at.Outcome = Failed
@@ -141,7 +144,7 @@ func (r *round) judgeGroups(ctx context.Context) (groups []Group, _ error) {
 		judging.Lock()
 		for i, name := range names {
 			at := position{
-				&groups[i], p.source(), ends.target,
+				&groups[i], &p, ends.target,
 				committed(onSource[name], p.Topic, p.Partition), committed(onTarget[name], p.TargetTopic, p.Partition),
 			}
 			switch {
@@ -275,16 +278,24 @@ func (l *logEnds) judge(at position) (reason string) {
 func (r *round) judgeDistant(ctx context.Context, distant map[string][]position) error {
 	var copying translate.Flow
 	if r.flow != nil {
-		copying, _ = translate.FlowOf(r.flow.Config) // for its offset syncs; the error says that it has no topics yet
+		copying, _ = translate.FlowOf(r.flow.Config) // it has no offset syncs if the connector may change records
 	}
+	copying.CheckpointsTopic = ""
 	copying.Isolation = r.source.engine.Isolation
 	copying.Topics = map[string]string{}
 	for _, positions := range distant {
 		for _, at := range positions {
-			copying.Topics[at.partition.Topic] = r.Topics[at.partition.Topic]
+			copying.Topics[at.partition.Topic] = at.partition.TargetTopic
 		}
 	}
-	recording, failed := translate.Record(ctx, r.source.client, r.target.client, copying, translate.RecordOptions{Groups: collect.SortedKeys(distant)})
+	var recording *translate.Recording
+	var failed error
+	for _, copying.SyncsTopic = range []string{copying.SyncsTopic, ""} { // the search can often do without unreadable syncs
+		recording, failed = translate.Record(ctx, r.source.client, r.target.client, copying, translate.RecordOptions{Groups: collect.SortedKeys(distant)})
+		if failed == nil {
+			break
+		}
+	}
 	rewinds := []offsetmap.Acceptance{{Check: translate.CheckRewind, Scope: "*", By: "compare", Reason: "the plan is not applied"}}
 	for name, positions := range distant {
 		plan, err := translate.MakePlan(ctx, r.target.client, recording, translate.PlanOptions{Groups: []string{name}, Acceptances: rewinds})
@@ -304,27 +315,37 @@ func (at position) judgeByPlan(ctx context.Context, plan *translate.Plan, err er
 	if err != nil {
 		return "the group is more than 250,000 offsets behind, and its offset cannot be translated: " + err.Error()
 	}
-	i := slices.IndexFunc(plan.Body.Rows, func(row translate.Row) bool { return row.Source == at.partition })
+	i := slices.IndexFunc(plan.Body.Rows, func(row translate.Row) bool { return row.Source == at.partition.source() })
 	if i < 0 {
 		return "the group has no offset on the source"
 	}
 	row := plan.Body.Rows[i]
 	resume := offsetOf(row.Translated)
-	var between int64
-	if at.isInLog() {
-		err = at.copy.Scan(ctx, min(at.target, resume), max(at.target, resume), func(*kgo.Record) bool {
+	from, to := min(at.target, resume), max(at.target, resume)
+	between := to - from
+	if at.isInLog() && between <= maxGroupLag {
+		between = 0
+		err = at.copy.Scan(ctx, from, to, func(*kgo.Record) bool {
 			between++
 			return true
 		})
 	}
+	// The search takes a complete copy for granted. Without an offset sync, it finds the first copy of a record and not the last.
+	p := at.partition
+	unreadAreCopied := p.isComplete() && p.From <= at.source
+	hasNoLaterCopy := p.Duplicates+p.Extra == 0 || (row.Method == translate.BySyncs && at.source < p.To)
 	switch reason = at.misplaced(resume); {
 	case err != nil:
 		return err.Error()
-	case reason == "":
-		at.Repeated += between + row.RepeatsAtMost
-	default:
-		at.Skipped += max(0, between-row.RepeatsAtMost)
+	case reason != "":
 		at.NeedsTranslation = true
+		if at.isInLog() && unreadAreCopied && hasNoLaterCopy {
+			at.Skipped += max(0, between-row.RepeatsAtMost)
+		}
+	case !unreadAreCopied:
+		return "the copy of the unread records is not proven"
+	default:
+		at.Repeated += between + row.RepeatsAtMost
 	}
 	return reason
 }

@@ -211,6 +211,25 @@ func TestGroupsFarBehindAreFoundByTheirOffsetSyncs(t *testing.T) {
 	if groups := run(t, o, compare.Failed).Groups; !slices.Equal(groups, want) {
 		t.Errorf("got %+v, want %+v", groups, want)
 	}
+
+	late := o
+	late.Since = at(1000)
+	if g := run(t, late, compare.NotProven).Groups[1]; g.Outcome != compare.NotProven {
+		t.Errorf("%+v; want it not proven, because some of its unread records were not compared", g)
+	}
+
+	check(t, source.broker.DeleteTopic(offsetSync(0, 0).Topic))
+	if g := run(t, o, compare.NotProven).Groups[3]; g != stale {
+		t.Errorf("without the offset-syncs topic: %+v, want %+v", g, stale)
+	}
+
+	for from := 0; from < n; from += 1000 {
+		target.write(orders(from, from+1000))
+	}
+	target.commit("billing-stale", n+5)
+	if g := run(t, o, compare.NotProven).Groups[3]; g.Skipped != 0 || !g.NeedsTranslation {
+		t.Errorf("after a rewind of the copier: %+v; want no certain skip, because the duplicates follow", g)
+	}
 }
 
 func TestGroupsCountNeitherMarkersNorAbortedRecords(t *testing.T) {
