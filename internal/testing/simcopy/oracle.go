@@ -402,6 +402,9 @@ func (v view) isPassed(e entry, present map[int64]bool) bool {
 		gone = int64(len(filter(v.Source.entries, isCleaned)))
 	}
 	if v.LogAppendTime || v.Restamped {
+		if gone >= longRun { // even many later records can be copies of removed ones
+			return false
+		}
 		gone = max(gone, min(v.Source.start, 1))
 		if v.SourceCompacted && v.from > v.Source.start {
 			gone += v.from
