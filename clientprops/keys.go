@@ -3,7 +3,6 @@ package clientprops
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -103,7 +102,7 @@ func (r *reader) unknown(key string) {
 		r.fail(r.name(key), "%s: did you mean %s?", what, meant)
 		return
 	}
-	if meant := misspelled(r.printable(key), slices.Collect(maps.Keys(clientKeys()))); meant != "" {
+	if meant := misspelled(r.printable(key), collect.SortedKeys(clientKeys())); meant != "" {
 		r.warn(key, "%s, ignored: did you mean %s?", what, meant)
 		return
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -19,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -45,7 +45,7 @@ func (r *reader) bearer(options map[string]string) sasl.Mechanism {
 	retriever, hasRetriever := r.get(keyRetriever)
 	_, hasURL := r.get(keyTokenURL)
 	switch {
-	case slices.ContainsFunc(slices.Collect(maps.Keys(options)), func(o string) bool { return strings.HasPrefix(o, "unsecuredLogin") }):
+	case slices.ContainsFunc(collect.SortedKeys(options), func(o string) bool { return strings.HasPrefix(o, "unsecuredLogin") }):
 		r.fail(keyJAAS, "the unsecuredLogin... options create an unsigned token, which is not supported: set %s, %s and the options clientId and clientSecret", keyTokenURL, keyLogin)
 		r.markRead("sasl.")
 		return nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -110,7 +109,7 @@ func (c *cluster) measure(ctx context.Context, since time.Time) error {
 	if since.IsZero() {
 		return ctx.Err()
 	}
-	listed, err := kafkaread.Since(ctx, c.client, since.UnixMilli(), slices.Collect(maps.Keys(c.logs))...)
+	listed, err := kafkaread.Since(ctx, c.client, since.UnixMilli(), collect.KeysInOrder(c.logs)...)
 	if err != nil {
 		return fmt.Errorf("%s: find the offsets at %s: %w", c.side, since.Format(time.RFC3339), err)
 	}

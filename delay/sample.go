@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -31,7 +32,7 @@ func LookAll(ctx context.Context, set flow.Set, o Options, earlier Sample) (Samp
 	if err != nil {
 		return Sample{}, err
 	}
-	s := Sample{Unread: append([]flow.Unread{}, set.Unread...), Flows: []FlowReport{}}
+	s := Sample{Unread: collect.NonNil(set.Unread), Flows: []FlowReport{}}
 	for _, f := range set.Flows {
 		var chosen bool
 		if o.Topics, chosen = copying[f]; !chosen {

@@ -80,7 +80,7 @@ func (r *run) apply(ctx context.Context, plan *translate.Plan) (string, error) {
 	for m, n := range collect.InOrder(offsets) {
 		methods = append(methods, fmt.Sprintf("%d by %s (at most %s)", n, m, english.Count(repeats[m], "repeat")))
 	}
-	return fmt.Sprintf("offsets committed and read back: %s; plan %s", strings.Join(methods, ", "), plan.Digest), nil
+	return fmt.Sprintf("offsets committed and read back: %s; plan %s", english.Join(methods), plan.Digest), nil
 }
 
 func (r *run) shadowsTranslated(ctx context.Context) (string, error) {

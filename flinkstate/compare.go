@@ -180,7 +180,7 @@ func (c Comparison) String() string {
 		}
 		parts = append(parts, part)
 	}
-	return cmp.Or(strings.Join(parts, ", "), "no partition")
+	return cmp.Or(english.Join(parts), "no partition")
 }
 
 // Between says what the source partition contains between the Flink state's next offset and the

@@ -169,7 +169,7 @@ func (e *NoPositionError) Error() string {
 		}
 		text := label(o.ID, o.UID, o.Name)
 		if len(states) > 0 {
-			text += " [" + strings.Join(states, ", ") + "]"
+			text += " [" + english.Join(states) + "]"
 		}
 		operators = append(operators, text+" "+escape.Line(o.Skipped))
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -270,7 +269,7 @@ func (l *groupRead) finish(topics []string) (*Group, error) {
 	g := &l.group
 	if len(l.committed) == 0 {
 		if l.others > 0 {
-			return g, fmt.Errorf("consumer group %s: %w for %s (the group has %d for other topics)", g.ID, ErrNoCommit, strings.Join(topics, ", "), l.others)
+			return g, fmt.Errorf("consumer group %s: %w for %s (the group has %d for other topics)", g.ID, ErrNoCommit, english.Join(topics), l.others)
 		}
 		return g, fmt.Errorf("consumer group %s: %w, although the group exists and is %s; brokers omit topics that the client may not describe", g.ID, ErrNoCommit, g.State)
 	}

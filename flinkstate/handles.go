@@ -1,6 +1,10 @@
 package flinkstate
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+)
 
 const (
 	// readerState is SourceOperator.SPLITS_STATE_DESC.
@@ -113,7 +117,7 @@ func (p *metadataParser) visited(h handlePlace, depth int) stream {
 		h.subtask = p.subtask
 		h.to = p.off
 		if h.rest > 0 {
-			h.states = append([]opState{}, p.states...)
+			h.states = collect.NonNil(p.states)
 		}
 		p.visit(h)
 	}

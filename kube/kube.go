@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 )
@@ -159,7 +160,7 @@ var gitOpsTools = []struct{ prefix, name string }{
 // GitOpsOwner names the GitOps tool or the controller that would undo a patch of the resource's
 // spec. It returns "" if the metadata shows none.
 func (m Meta) GitOpsOwner() string {
-	signs := slices.AppendSeq(slices.Collect(maps.Keys(m.Labels)), maps.Keys(m.Annotations))
+	signs := slices.AppendSeq(collect.SortedKeys(m.Labels), maps.Keys(m.Annotations))
 	for _, f := range m.ManagedFields {
 		signs = append(signs, f.Manager)
 	}

@@ -2,7 +2,6 @@ package loops
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -108,7 +107,7 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 		g.add(r.check, offsetmap.Block, r.flows, "%s: %s (topics: %s)", what, g.example[r], english.Few(topics))
 	}
 	for _, e := range g.edges {
-		if flow.OnlyHeartbeats(slices.Collect(maps.Keys(e.copied))) {
+		if flow.OnlyHeartbeats(collect.SortedKeys(e.copied)) {
 			g.add(NoTopics, offsetmap.Warn, e.name, "the flow selects no visible topic on %s, so future or hidden topics could still form a loop", e.from.Name)
 		}
 	}
@@ -189,5 +188,5 @@ func flowsOf(hops []hop) string {
 	for _, h := range hops {
 		names[h.by.name] = true
 	}
-	return strings.Join(collect.SortedKeys(names), ", ")
+	return english.Join(collect.SortedKeys(names))
 }

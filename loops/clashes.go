@@ -1,10 +1,10 @@
 package loops
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -68,7 +68,7 @@ func (g *graph) sharedSyncs(flows []*flow.Flow) {
 		}
 		at, e := node{cluster.ID, topic}, g.edges[i]
 		for _, other := range users[at] {
-			both := slices.DeleteFunc(slices.Collect(maps.Keys(e.copied)), func(t string) bool { return !other.copied[t] || flow.IsHeartbeats(t) })
+			both := slices.DeleteFunc(collect.SortedKeys(e.copied), func(t string) bool { return !other.copied[t] || flow.IsHeartbeats(t) })
 			scope := flowsOf([]hop{{by: e}, {by: other}})
 			if len(both) > 0 {
 				g.add(SharedSyncs, offsetmap.Block, scope,

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -47,7 +48,7 @@ func (f *findings) couldNotRun(check, scope string, why any) {
 }
 
 func (f *findings) sorted() []offsetmap.Finding {
-	out := append([]offsetmap.Finding{}, *f...)
+	out := collect.NonNil(*f)
 	slices.SortFunc(out, offsetmap.Finding.Compare)
 	return slices.Compact(out)
 }

@@ -76,7 +76,7 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	if a, given := r.Attested[p.id]; given {
 		j.attested = &a
 	}
-	out := Criterion{ID: p.id, Title: p.title, State: NotProven, Evidence: nonNilCopy(j.evidence)}
+	out := Criterion{ID: p.id, Title: p.title, State: NotProven, Evidence: collect.NonNil(j.evidence)}
 	switch a := j.attested; {
 	case len(j.unverified) == 0:
 		out.State = Verified
@@ -91,7 +91,7 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 			j.addUnknown("the attestation by %s applies to %s, even if it names another partition", a.By, &j.idle)
 		}
 	}
-	out.Open = nonNilCopy(j.unverified)
+	out.Open = collect.NonNil(j.unverified)
 	if out.State != NotProven {
 		return out
 	}
@@ -669,5 +669,5 @@ func syncSettings(config connectrest.Config) string {
 		}
 		all = append(all, key+": "+value)
 	}
-	return strings.Join(all, ", ")
+	return english.Join(all)
 }

@@ -107,7 +107,7 @@ func sealBackup(b BackupBody) (*OffsetsBackup, error) {
 		}
 		canonical[string(o.Partition)] = name
 	}
-	b.Offsets = nonNilCopy(b.Offsets)
+	b.Offsets = collect.NonNil(b.Offsets)
 	slices.SortFunc(b.Offsets, func(x, y connectrest.Offset) int {
 		return bytes.Compare(canonical[string(x.Partition)], canonical[string(y.Partition)])
 	})

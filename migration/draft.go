@@ -32,18 +32,15 @@ type Draft struct {
 }
 
 func sealDraft(body offsetmap.Body, checks []string) (*Draft, error) {
-	body.Acceptances = nonNilCopy(body.Acceptances)
-	body.Findings = nonNilCopy(body.Findings)
-	body.Earlier = nonNilCopy(body.Earlier)
+	body.Acceptances = collect.NonNil(body.Acceptances)
+	body.Findings = collect.NonNil(body.Findings)
+	body.Earlier = collect.NonNil(body.Earlier)
 	digest, err := body.Digest()
 	if len(checks) > 0 {
 		digest = jsonfile.Sum([]byte(digest + "\n" + strings.Join(checks, "\n")))
 	}
 	return &Draft{APIVersion: offsetmap.APIVersion, Kind: DraftKind, Digest: digest, Body: body, Checks: checks}, err
 }
-
-// nonNilCopy returns a copy that is never nil, so that it is never null in JSON.
-func nonNilCopy[T any](list []T) []T { return append([]T{}, list...) }
 
 // DraftFile returns the name under which [Migration.Cutover] stores the draft with the digest.
 func DraftFile(digest string) string {

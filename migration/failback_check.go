@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
@@ -140,7 +139,7 @@ func (f *failback) checkStillStopped(ctx context.Context, result, write string) 
 	if stored, ok := now.Stored.Get(); !ok {
 		unknown(checkid.OffsetsUnknown, "whether the connector's offsets are unchanged", now.Stored.Err())
 	} else if d := differences("Connect's offset", previous.Offsets, stored.Offsets); len(d) > 0 {
-		moved(checkid.RollbackBoundaryChanged, "the connector has run, or another process wrote its offsets: "+strings.Join(d, ", "))
+		moved(checkid.RollbackBoundaryChanged, "the connector has run, or another process wrote its offsets: "+english.Join(d))
 	}
 	ended := valueOf(f.seen.Measured)
 	measured, ok := now.Measured.Get()
@@ -154,7 +153,7 @@ func (f *failback) checkStillStopped(ctx context.Context, result, write string) 
 	if !ok {
 		unknown(checkid.SourceRangeUnknown, "whether the target end offsets are unchanged", now.Measured.Err())
 	} else if d := differences("the target end offset", was, is); len(d) > 0 {
-		moved(checkid.RollbackBoundaryChanged, "the connector has run, or another producer is writing to the target: "+strings.Join(d, ", "))
+		moved(checkid.RollbackBoundaryChanged, "the connector has run, or another producer is writing to the target: "+english.Join(d))
 	}
 	if len(refusal.Findings) == 0 {
 		return nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -122,7 +121,7 @@ func groupRefusals(answer kadm.OffsetResponses) (r refusals) {
 		of[text] = append(of[text], fmt.Sprintf("%s-%d", o.Topic, o.Partition))
 	}
 	for _, reason := range reasons {
-		named := fmt.Errorf("%s: %w", strings.Join(of[reason.Error()], ", "), reason)
+		named := fmt.Errorf("%s: %w", english.Join(of[reason.Error()]), reason)
 		if isPermanentRefusal(reason) {
 			r.permanent = errors.Join(r.permanent, named)
 		} else {

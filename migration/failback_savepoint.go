@@ -167,7 +167,7 @@ func (f *failback) toSavepoint(ctx context.Context, r SavepointFailback) (*Rewri
 	}
 	return &RewrittenSavepoint{
 		Digest: f.plan.Digest, Location: dir, Savepoint: f.to.Savepoint, FlinkStopped: *r.FlinkStopped, Written: f.reached,
-		Splits: p.Changes(), Committables: nonNilCopy(p.Committables()), Findings: f.findings,
+		Splits: p.Changes(), Committables: collect.NonNil(p.Committables()), Findings: f.findings,
 		SourceID: f.offsets.SourceID, ResumePending: f.resumePending(),
 	}, f.checkStillStopped(ctx, "the savepoint with the rollback offsets is written", "write")
 }

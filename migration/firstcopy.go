@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -87,7 +88,7 @@ func (f *firstCopies) poll(ctx context.Context, freshMetadata bool) (missing boo
 	if len(names) == 0 {
 		return false
 	}
-	admin, topics := f.m.target.Admin, slices.Collect(maps.Keys(names))
+	admin, topics := f.m.target.Admin, collect.SortedKeys(names)
 	if freshMetadata {
 		_, _ = kafkaread.Topics(ctx, admin, topics...) // after a failure, the partitions keep waiting
 	}
@@ -140,7 +141,7 @@ func (f *firstCopies) forgetEmpty(ctx context.Context) {
 	reading := kafkaread.Reading{Isolation: kafkaread.Level(f.plan.Body.Isolation), Compacted: true, Bytes: 16 << 10}
 	fetcher := kafkaread.NewFetcher(client)
 	stalled, _ := f.stalled()
-	targets := slices.Collect(maps.Keys(stalled))
+	targets := collect.KeysInOrder(stalled)
 	_ = parallel.Try(ctx, len(targets), 4, func(ctx context.Context, i int) error { // it fails only if ctx ends
 		a, found := stalled[targets[i]], false
 		_, err := fetcher.Read(ctx, a.source, a.from, a.to, reading, func(*kgo.Record) bool { found = true; return false })

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -91,5 +92,5 @@ func mergeLag(parts [][]LagPoint) []LagPoint {
 		}
 		out.add(sum)
 	}
-	return nonNilCopy(out.points)
+	return collect.NonNil(out.points)
 }

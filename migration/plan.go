@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -388,7 +389,7 @@ func (m *Migration) planBody(c checkResult) (none offsetmap.Body, _ error) {
 	}
 	var topics []string // null in the plan when the worker does not track them
 	if active, tracked := f.Active.Get(); tracked {
-		topics = nonNilCopy(active)
+		topics = collect.NonNil(active)
 		slices.Sort(topics)
 	}
 	return offsetmap.Body{

@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -119,7 +118,7 @@ func checkedJobs(b offsetmap.Body) string {
 	for _, f := range findingsOf(b, checkid.FlinkJobEvidence) {
 		jobs = append(jobs, "job "+f.Scope)
 	}
-	return cmp.Or(strings.Join(jobs, ", "), "no job")
+	return cmp.Or(english.Join(jobs), "no job")
 }
 
 func rowDifference(was, now offsetmap.Body) string {

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -40,7 +41,7 @@ type Positions struct {
 func Export(s *flinkstate.Snapshot) *Positions {
 	return &Positions{
 		APIVersion: offsetmap.APIVersion, Kind: PositionsKind, From: offsetmap.FromSavepoint, Location: s.Location,
-		MetadataVersion: s.MetadataVersion, CheckpointID: s.CheckpointID, SnapshotKind: s.Kind, Sources: s.Sources, Warnings: nonNilCopy(s.Warnings),
+		MetadataVersion: s.MetadataVersion, CheckpointID: s.CheckpointID, SnapshotKind: s.Kind, Sources: s.Sources, Warnings: collect.NonNil(s.Warnings),
 	}
 }
 

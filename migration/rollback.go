@@ -143,13 +143,13 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	out := &RolledBack{Digest: plan.Digest, Restored: []offsetmap.TopicPartition{}, Halted: []string{}}
 	out.Deleted = past.Deleted && r.lastAction != engine.Reverse
 	if !out.Deleted {
-		out.Halted = nonNilCopy(collect.SortedKeys(engine.EarlierTopics(plan)))
+		out.Halted = collect.NonNil(collect.SortedKeys(engine.EarlierTopics(plan)))
 	}
 	for _, c := range r.written {
 		out.Restored = append(out.Restored, c.TopicPartition)
 	}
 	if r.lastAction != engine.Reverse {
-		out.Untouched = nonNilCopy(r.untouched)
+		out.Untouched = collect.NonNil(r.untouched)
 		return out, nil
 	}
 	rows, findings := reverseOffsets(plan, r.seen, o.Acceptances)
@@ -301,7 +301,7 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	}
 	out := &RollbackChoices{Digest: plan.Digest, At: offsetmap.At(m.now()), State: c.State, Partitions: []PartitionChoice{}}
 	rows, findings := reverseOffsets(plan, seen, nil)
-	out.Findings = nonNilCopy(findings)
+	out.Findings = collect.NonNil(findings)
 	if rows == nil { // the counts help to decide whether to waive the findings
 		rows, _ = reverseOffsets(plan, seen, waiversOf(findings))
 	}

@@ -89,7 +89,7 @@ func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started
 	if err != nil {
 		return nil, err
 	}
-	return &Started{Digest: r.plan.Digest, Tasks: len(status.Tasks), Doubts: nonNilCopy(doubts)}, nil
+	return &Started{Digest: r.plan.Digest, Tasks: len(status.Tasks), Doubts: collect.NonNil(doubts)}, nil
 }
 
 func allRunning(s connectrest.Status) bool {

@@ -164,7 +164,7 @@ func (u *updater) prepare(ctx context.Context, waivers []offsetmap.Acceptance) e
 	}
 	u.intent = journal.Entry{
 		Act: journal.OpUpdate, Plan: plan.Digest, Draft: u.Digest, Config: wanted, PreviousConfig: old,
-		Request: m.changeRequest("/config"), Detail: strings.Join(u.keys, ", "), OtherTopics: map[string]int{},
+		Request: m.changeRequest("/config"), Detail: english.Join(u.keys), OtherTopics: map[string]int{},
 	}
 	u.intent.ConfigDigest, _ = offsetmap.ConfigDigest(u.wanted) // if it fails, the journal's config gives the digest
 	if err := cmp.Or(err, (&disruptionFinder{m: m, plan: plan}).ofConnector(ctx, past.LastResume).Err()); err != nil {

@@ -468,7 +468,7 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	if shard := w.o.Shard; shard.Of > 0 {
 		out.Shard = &shard
 	}
-	out.Lag = nonNilCopy(w.lag.points)
+	out.Lag = collect.NonNil(w.lag.points)
 	if len(out.Lag) > 0 {
 		out.Lag[len(out.Lag)-1].Copied = r.Total.Copied
 	}

@@ -117,7 +117,7 @@ func (m *Migration) widenTo(ctx context.Context, plan *offsetmap.Plan, w wave, a
 	if err != nil {
 		return nil, err
 	}
-	out := &ReconfigureResult{Digest: plan.Digest, ConfigDigest: w.wantedConfig, Put: r.did(engine.PutConfig), Added: nonNilCopy(added), Halted: []string{}}
+	out := &ReconfigureResult{Digest: plan.Digest, ConfigDigest: w.wantedConfig, Put: r.did(engine.PutConfig), Added: collect.NonNil(added), Halted: []string{}}
 	if valueOf(r.seen.Connector).State == string(connectrest.StateStopped) {
 		out.Halted = collect.SortedKeys(engine.WaveTopics(plan))
 	}

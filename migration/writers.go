@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -72,7 +73,7 @@ func (o *observer) describeWriters(ctx context.Context, earlier map[producerStat
 	if len(writers) == 0 {
 		return text + "; the brokers list no active producer, so the writer is probably not idempotent: their request log or quota metrics show its client id"
 	}
-	transactions, _ := o.m.target.Admin.ListTransactions(ctx, slices.Collect(maps.Keys(writers)), nil) // the ids are enough
+	transactions, _ := o.m.target.Admin.ListTransactions(ctx, collect.SortedKeys(writers), nil) // the ids are enough
 	for _, t := range transactions {
 		if writers[t.ProducerID] != "" {
 			writers[t.ProducerID] += " with the transactional id " + escape.Name(t.TxnID)

@@ -1,6 +1,10 @@
 package offsetmap
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+)
 
 // An EarlierPlan identifies a plan that was started before on the same connector, and gives
 // the offsets that its partitions had reached when the later plan was made.
@@ -40,7 +44,7 @@ func (p *Plan) AsEarlier(stored map[TopicPartition]SourceOffset) EarlierPlan {
 // the stored one is higher. It adds the stored partitions of e's topics that e does not have.
 func (e EarlierPlan) CameTo(stored map[TopicPartition]SourceOffset) EarlierPlan {
 	topics, named := map[string]TopicID{}, make(map[TopicPartition]bool, len(e.Partitions))
-	e.Partitions = cloneNonNil(e.Partitions)
+	e.Partitions = collect.NonNil(e.Partitions)
 	for i, p := range e.Partitions {
 		topics[p.Topic] = p.TopicID
 		named[p.TopicPartition] = true
@@ -61,7 +65,7 @@ func (e EarlierPlan) CameTo(stored map[TopicPartition]SourceOffset) EarlierPlan 
 // they are lower or absent, because offsets of different logs cannot be compared. The old
 // topic id is kept, so that [Standstill.Recheck] reports the recreation.
 func (e EarlierPlan) InLogs(stored map[TopicPartition]SourceOffset, now map[TopicPartition]Measured) EarlierPlan {
-	e.Partitions = cloneNonNil(e.Partitions)
+	e.Partitions = collect.NonNil(e.Partitions)
 	for i, p := range e.Partitions {
 		if id := now[p.TopicPartition].TopicID; id != p.TopicID && id != (TopicID{}) && p.TopicID != (TopicID{}) {
 			e.Partitions[i].Offset = stored[p.TopicPartition]

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 )
 
@@ -42,25 +43,22 @@ func Seal(body Body) (*Plan, error) {
 
 // normalize copies the body's slices, and gives empty slices and times one form.
 func normalize(b *Body) {
-	b.Acceptances = cloneNonNil(b.Acceptances)
-	b.Findings = cloneNonNil(b.Findings)
-	b.Earlier = cloneNonNil(b.Earlier)
+	b.Acceptances = collect.NonNil(b.Acceptances)
+	b.Findings = collect.NonNil(b.Findings)
+	b.Earlier = collect.NonNil(b.Earlier)
 	for i := range b.Earlier {
-		b.Earlier[i].Partitions = cloneNonNil(b.Earlier[i].Partitions)
+		b.Earlier[i].Partitions = collect.NonNil(b.Earlier[i].Partitions)
 	}
-	b.Rows = cloneNonNil(b.Rows)
+	b.Rows = collect.NonNil(b.Rows)
 	b.Connector.ActiveTopics = slices.Clone(b.Connector.ActiveTopics) // null (not tracked) differs from an empty list
 	if b.Savepoint != nil {
 		s := *b.Savepoint
-		s.Files = cloneNonNil(s.Files)
+		s.Files = collect.NonNil(s.Files)
 		b.Savepoint = &s
 	}
 	b.CreatedAt = At(b.CreatedAt.Time)
 	b.ExpiresAt = At(b.ExpiresAt.Time)
 }
-
-// cloneNonNil returns a copy that is never nil, since nil would become null.
-func cloneNonNil[T any](list []T) []T { return append(make([]T, 0, len(list)), list...) }
 
 // Digest returns the [Digest] of the body's JSON text. It encodes one row at a time, so that the
 // text is never in memory as a whole.

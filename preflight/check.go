@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -230,7 +231,7 @@ type Result struct {
 
 // result returns the check's result before any findings are counted.
 func (r *Reporter) result() Result {
-	out := Result{Check: r.check.ID, State: Passed, Saw: append([]string{}, r.observations...)}
+	out := Result{Check: r.check.ID, State: Passed, Saw: collect.NonNil(r.observations)}
 	if more := len(r.observed) - len(r.observations); more > 0 {
 		out.Saw = append(out.Saw, fmt.Sprintf("and %d more", more))
 	}

@@ -289,7 +289,7 @@ func notPreserved(_ *Case, all []partitionDelivery, r *Reporter) {
 	for _, d := range perTopic(all) {
 		if len(d.NotCarried) > 0 {
 			r.Warn(d.Topic, "the Flink job's copies of %s do not preserve the original %s; MirrorMaker 2's copies will",
-				d.Topic, strings.Join(d.NotCarried, ", "))
+				d.Topic, english.Join(d.NotCarried))
 		}
 	}
 }

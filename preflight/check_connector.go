@@ -178,9 +178,9 @@ func (c *Case) reportOtherOperators(r *Reporter) {
 	}
 	switch {
 	case len(meanwhile) > 0:
-		r.Block(scope, "another user wrote to the journal during this check: %s", strings.Join(meanwhile, ", "))
+		r.Block(scope, "another user wrote to the journal during this check: %s", english.Join(meanwhile))
 	case len(before) > 0:
-		r.Warn(scope, "another user ran the latest operations: %s; agree on who continues", strings.Join(before, ", "))
+		r.Warn(scope, "another user ran the latest operations: %s; agree on who continues", english.Join(before))
 	}
 }
 

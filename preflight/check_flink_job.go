@@ -331,7 +331,7 @@ func verticesBeyondCopying(c *Case, r *Reporter) {
 			names = append(names, strconv.Quote(name))
 		}
 		text := fmt.Sprintf("%s %s may filter or change records (vertex %q)",
-			english.Agree(len(names), "operator", "operators"), strings.Join(names, ", "), v.Name)
+			english.Agree(len(names), "operator", "operators"), english.Join(names), v.Name)
 		if calc := v.ExplainCalc(beyond...); calc != "" {
 			text += "; " + calc
 		}

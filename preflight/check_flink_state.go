@@ -3,7 +3,6 @@ package preflight
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -136,7 +135,7 @@ func stateBeyondCopying(c *Case, r *Reporter) {
 	for _, op := range q.Operators {
 		name := cmp.Or(op.UID, op.Name, op.ID)
 		if len(op.BeyondCopying) > 0 {
-			r.Block(op.ID, "operator %s has %s; %s", name, strings.Join(op.BeyondCopying, ", "), attested)
+			r.Block(op.ID, "operator %s has %s; %s", name, english.Join(op.BeyondCopying), attested)
 			continue
 		}
 		var unread []string
@@ -146,7 +145,7 @@ func stateBeyondCopying(c *Case, r *Reporter) {
 			}
 		}
 		if unread != nil {
-			r.Warn(op.ID, "not proven: the state of operator %s could not be read: %s", name, strings.Join(unread, ", "))
+			r.Warn(op.ID, "not proven: the state of operator %s could not be read: %s", name, english.Join(unread))
 		}
 	}
 }

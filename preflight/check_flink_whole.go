@@ -217,7 +217,7 @@ func describeSinks(c *Case, r *Reporter) {
 	together := siblings != nil && unreplaced.findings == nil
 	if together {
 		r.Info(jobgraph.Together, "The job is replaced whole by the migrations %s together, so all of them must be cut over.",
-			strings.Join(siblings, ", "))
+			english.Join(siblings))
 	}
 	for i, copies := range c.copiesOf(sinks) {
 		sources := cmp.Or(english.List(sinks[i].Sources, maxListed), "a source that Flink does not show")

@@ -40,8 +40,8 @@ func (r Report) Document(at time.Time, names Names) Document {
 	serious := collect.Without(r.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 	return Document{
 		APIVersion: offsetmap.APIVersion, Kind: DocumentKind, CreatedAt: offsetmap.At(at), Blocked: r.Err() != nil,
-		Findings: append([]offsetmap.Finding{}, r.Findings...), Rows: append([]offsetmap.Row{}, r.Rows...),
-		Results: append([]Result{}, r.Results...), Forecast: r.Forecast, Remedies: RemediesFor(serious, names),
+		Findings: collect.NonNil(r.Findings), Rows: collect.NonNil(r.Rows),
+		Results: collect.NonNil(r.Results), Forecast: r.Forecast, Remedies: RemediesFor(serious, names),
 		LatestStart: LatestOf(r.LatestStart), LatestRollback: LatestOf(r.LatestRollback),
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -32,7 +32,7 @@ func (p Probe) SurveyFor(ctx context.Context, q Question) Facts {
 	p.GroupLook.Isolation = p.Isolation
 	p.Sinks = q.Sinks
 	p.Running = q.Running
-	p.Earlier = slices.DeleteFunc(slices.Collect(maps.Keys(offsetmap.EarlierTopics(q.Earlier))), func(topic string) bool {
+	p.Earlier = slices.DeleteFunc(collect.SortedKeys(offsetmap.EarlierTopics(q.Earlier)), func(topic string) bool {
 		return slices.Contains(p.Topics, topic)
 	})
 	if q.Config != nil {

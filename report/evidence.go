@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -37,7 +36,7 @@ func (s Sources) samePartitions(what string, got history.Ends) error {
 		delete(got, r.TopicPartition)
 	}
 	if len(got) > 0 {
-		first := slices.MinFunc(slices.Collect(maps.Keys(got)), offsetmap.TopicPartition.Compare)
+		first := collect.KeysInOrder(got)[0]
 		return fmt.Errorf("%w: the %s has %s, which the plan does not have", ErrSources, what, first)
 	}
 	return nil
@@ -88,7 +87,7 @@ func (s Sources) checkBoundary() error {
 func partitionProofOf(one migration.PartitionProof) *PartitionProof {
 	return &PartitionProof{
 		Outcome: one.Outcome, Reason: clean(one.Reason), First: one.First, End: one.End, Lag: one.Lag, Unread: one.Unread, ProofCounts: one.ProofCounts,
-		Examples: append([]migration.ProofExample{}, one.Examples...),
+		Examples: collect.NonNil(one.Examples),
 	}
 }
 

@@ -143,7 +143,7 @@ func faultsOf(partitions []Partition) (out []fault, left int) {
 			out = append(out, fault{Partition: p.String(), Outcome: outcome, Fault: "–", Source: "–", Target: "–"})
 		}
 		for _, e := range p.Proof.Examples {
-			out = append(out, fault{p.String(), outcome, e.Fault, orDash(e.Source), orDash(e.Target), strings.Join(e.Differs, ", ")})
+			out = append(out, fault{p.String(), outcome, e.Fault, orDash(e.Source), orDash(e.Target), english.Join(e.Differs)})
 		}
 	}
 	return out, left

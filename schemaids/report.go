@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -28,7 +29,7 @@ func CheckAll(ctx context.Context, set flow.Set, registryOf func(cluster string)
 	if err != nil {
 		return Report{}, err
 	}
-	r := Report{Unread: append([]flow.Unread{}, set.Unread...), Flows: []FlowReport{}}
+	r := Report{Unread: collect.NonNil(set.Unread), Flows: []FlowReport{}}
 	for _, f := range set.Flows {
 		var chosen bool
 		if o.Topics, chosen = copying[f]; !chosen {

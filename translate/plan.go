@@ -234,7 +234,7 @@ func (b *Body) accountForGroups(r recorded, o PlanOptions) {
 		}
 	}
 	if len(b.Rows) == 0 {
-		b.block(CheckGroupUnread, offsetmap.Never, "", "no group has an offset to translate for %s", strings.Join(r.Flow.sources(), ", "))
+		b.block(CheckGroupUnread, offsetmap.Never, "", "no group has an offset to translate for %s", english.Join(r.Flow.sources()))
 	}
 }
 

@@ -464,6 +464,6 @@ func (n *initializer) lint(ctx context.Context, config connectrest.Config) error
 		return err
 	}
 	d.Kafka = t.Version.String()
-	d.Findings = append([]offsetmap.Finding{}, preflight.Lint(config, preflight.LintOptions{Version: t.Version, Keys: validation.Keys, Topics: t.Topics})...)
+	d.Findings = collect.NonNil(preflight.Lint(config, preflight.LintOptions{Version: t.Version, Keys: validation.Keys, Topics: t.Topics}))
 	return preflight.Blocked(d.Findings)
 }

@@ -400,12 +400,7 @@ func factAt[T any](v *T, err error) offsetmap.Fact[T] {
 	return offsetmap.Known(*v)
 }
 
-func fact[T any](v T, err error) offsetmap.Fact[T] {
-	if err != nil {
-		return offsetmap.NotKnown[T](err)
-	}
-	return offsetmap.Known(v)
-}
+func fact[T any](v T, err error) offsetmap.Fact[T] { return factAt(&v, err) }
 
 // setNoValue makes a fact unknown because of err, or absent if err is nil.
 func setNoValue[T any](f *offsetmap.Fact[T], err error) {

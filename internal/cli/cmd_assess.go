@@ -220,7 +220,7 @@ func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result
 	document := struct {
 		*assess.Result
 		Findings []offsetmap.Finding `json:"findings"`
-	}{result, append([]offsetmap.Finding{}, found...)}
+	}{result, collect.NonNil(found)}
 	if err := a.printValue(document, func(w io.Writer) {
 		assessmentPage(w, result)
 		fmt.Fprintln(w, "\nChecks of the clusters, the workers and the connector config:")

@@ -427,7 +427,7 @@ func verdictLine(r *compare.Report, limits []string) string {
 	count(r.Extra, "extra on the target")
 	count(r.Expired, english.Agree(r.Expired, "offset expired", "offsets expired"))
 	count(r.Unread, english.Agree(r.Unread, "offset not read", "offsets not read"))
-	return fmt.Sprintf("%s: %s%s", r.Outcome, strings.Join(parts, ", "), limitClauses(limits))
+	return fmt.Sprintf("%s: %s%s", r.Outcome, english.Join(parts), limitClauses(limits))
 }
 
 // limitClauses continues a verdict line with its limits.

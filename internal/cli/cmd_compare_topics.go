@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -13,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -116,7 +115,7 @@ func (a *app) selectCopy(ctx context.Context, f *copyFlags, o *compare.Options) 
 		a.note("warning: %s", w)
 	}
 	if len(o.Topics) > typed {
-		a.note("note: comparing %s: %s", english.Count(len(o.Topics), "topic"), english.Few(slices.Collect(maps.Keys(o.Topics))))
+		a.note("note: comparing %s: %s", english.Count(len(o.Topics), "topic"), english.Few(collect.SortedKeys(o.Topics)))
 	}
 	return f.explainLogin(err)
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -128,13 +128,13 @@ func inventoryOf(s *flinkstate.Snapshot) inventory {
 	i := inventory{
 		header: headerOf("Inventory"), Location: s.Location, MetadataVersion: s.MetadataVersion,
 		CheckpointID: s.CheckpointID, WrittenFor: s.Kind, KindReason: s.KindReason, Operators: s.Operators,
-		Sources: []sourceSummary{}, Sinks: append([]flinkstate.Sink{}, s.Sinks...), InFlight: append([]flinkstate.InFlight{}, s.InFlight...),
+		Sources: []sourceSummary{}, Sinks: collect.NonNil(s.Sinks), InFlight: collect.NonNil(s.InFlight),
 		Files: s.Files, Warnings: s.Warnings,
 	}
 	for _, src := range s.Sources {
 		sum := sourceSummary{
 			OperatorID: src.OperatorID, UID: src.UID, Name: src.Name, Kind: src.Kind, Discovery: src.Discovery,
-			Clusters: src.Clusters, Topics: append([]string{}, session.TopicsOf(src.Partitions)...), Partitions: len(src.Partitions),
+			Clusters: src.Clusters, Topics: collect.NonNil(session.TopicsOf(src.Partitions)), Partitions: len(src.Partitions),
 		}
 		for _, p := range src.Partitions {
 			if p.Next.IsNone() {
@@ -200,7 +200,7 @@ func stateSize(o flinkstate.Operator) int64 {
 // listed names as many topics as fit on a table line.
 func listed(w io.Writer, topics []string) string {
 	shown, more := tables.First(w, topics, 10)
-	text := strings.Join(escape.Names(shown), ", ")
+	text := english.Join(escape.Names(shown))
 	if more > 0 {
 		text += fmt.Sprintf(" and %s (-o json names all)", english.Count(more, "more topic"))
 	}

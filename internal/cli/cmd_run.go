@@ -123,7 +123,7 @@ func (g *guide) precheck(ctx context.Context) error {
 		mapping = append(mapping, from+" -> "+to)
 	}
 	slices.Sort(mapping)
-	g.say("topics: %s", strings.Join(mapping, ", "))
+	g.say("topics: %s", english.Join(mapping))
 	return g.confirm(ctx, "Does the job only copy these topics, and do nothing else?")
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -103,7 +104,7 @@ var workerTopicsTable = page[[]topicText](`TOPIC	STATE	PARTITIONS	NAMED BY
 
 // printTopics prints the state of the topics, and fails if one is missing or wrong.
 func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) error {
-	d := topicsDocument{Findings: append([]offsetmap.Finding{}, state.Findings...), Remedies: a.remedies(state.Findings)}
+	d := topicsDocument{Findings: collect.NonNil(state.Findings), Remedies: a.remedies(state.Findings)}
 	var missing []string
 	for _, t := range state.Topics {
 		text := topicText{Name: t.Name, Setting: t.Key, State: "there", Partitions: len(t.Partitions)}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -112,5 +111,5 @@ put their wave's config back into {file}, then run
     {run:widen}
     %s
 `
-	fmt.Fprint(w, a.reader().Sprintf(text, strings.Join(halted, ", "), hint.Step{"continue", "--digest", last}))
+	fmt.Fprint(w, a.reader().Sprintf(text, english.Join(halted), hint.Step{"continue", "--digest", last}))
 }

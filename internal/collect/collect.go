@@ -41,3 +41,6 @@ func SortedUnique(names []string) []string {
 func Without[T any](all []T, drop func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), drop)
 }
+
+// NonNil returns a copy of list that is not nil, so that JSON has [] for an empty one, and not null.
+func NonNil[T any](list []T) []T { return append([]T{}, list...) }

@@ -344,7 +344,7 @@ func Since(ctx context.Context, client Sharder, moment int64, partitions ...offs
 
 // SinceEach is like [Since], with a moment for each partition. No moment may be negative.
 func SinceEach(ctx context.Context, client Sharder, moments map[offsetmap.TopicPartition]int64) (Offsets, error) {
-	return query{timestamps: moments}.send(ctx, client, slices.Collect(maps.Keys(moments))...)
+	return query{timestamps: moments}.send(ctx, client, collect.KeysInOrder(moments)...)
 }
 
 // The timestamps with which ListOffsets requests the log start offset, the end offset, and the

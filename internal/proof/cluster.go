@@ -89,7 +89,7 @@ func (c *Cluster) open(ctx context.Context, w sideID, names []string, p *pace) (
 	if err := c.describe(ctx, w, names); err != nil {
 		return nil, err
 	}
-	r := &clusterReader{Cluster: c, side: w, names: slices.Collect(maps.Keys(c.Topics)), fetcher: c.Fetcher, pace: p}
+	r := &clusterReader{Cluster: c, side: w, names: collect.SortedKeys(c.Topics), fetcher: c.Fetcher, pace: p}
 	if c.Fetcher == nil || p != nil {
 		client, err := kafkaread.NewClient(slices.Concat(c.Options, p.options())...)
 		if err != nil {

@@ -3,9 +3,9 @@ package proof
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -121,7 +121,7 @@ func (s *LimitSummary) Clauses() (clauses []string) {
 	for _, sum := range s.sums {
 		text := sum.String()
 		if len(sum.topics) < len(s.topics) {
-			text = fmt.Sprintf("%s (%s)", text, english.Few(slices.Collect(maps.Keys(sum.topics))))
+			text = fmt.Sprintf("%s (%s)", text, english.Few(collect.SortedKeys(sum.topics)))
 		}
 		clauses = append(clauses, text)
 	}

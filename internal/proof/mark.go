@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"sort"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 )
 
 // Mark is the saved progress of a comparison, from which another run can resume. It holds
@@ -119,7 +121,7 @@ func (c *Comparer) capture() Mark {
 		Source: c.headOffset(), Target: c.classifiedTo, Read: t.read - int64(c.queue.records),
 		Copied: n[copied], Missing: n[missing], Altered: n[altered], Unprovable: n[unprovable], OutOfOrder: n[reordered],
 		Repeated: n[repeated], Early: t.early, Foreign: t.foreign, Older: t.older,
-		First: c.first, Gaps: c.gapRuns(), Repeats: c.repeatRuns(), Examples: append([]Example{}, c.examples.sorted()...),
+		First: c.first, Gaps: c.gapRuns(), Repeats: c.repeatRuns(), Examples: collect.NonNil(c.examples.sorted()),
 	}
 	if c.head > 0 {
 		m.Window = c.src.offsets.at(c.windowStart())

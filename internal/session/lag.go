@@ -104,7 +104,7 @@ func (c runningCopy) lag(ctx context.Context, newer kafkaread.Offsets, now time.
 	var logs map[string]peek.Topic
 	read := sync.OnceValues(func() (connectrest.MirrorOffsets, error) {
 		offsets, err := c.session.StoredOffsets(ctx, c.plan) // first, so that no stored offset is beyond the end
-		logs = peek.Open(ctx, c.source.client, kafkaread.Level(c.plan.Body.Isolation), slices.Collect(maps.Keys(c.status.Topics))...)
+		logs = peek.Open(ctx, c.source.client, kafkaread.Level(c.plan.Body.Isolation), collect.SortedKeys(c.status.Topics)...)
 		return offsets, err
 	})
 	partitions := c.partitions()

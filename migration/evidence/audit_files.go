@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -135,7 +134,7 @@ func (a *audit) backup(digest string) *migration.OffsetsBackup {
 	case len(is) == 0:
 		a.addUnknown("the bundle has no backup")
 	default:
-		a.addViolation("the first write refers to the backup %q, but the bundle has %s", digest, strings.Join(is, ", "))
+		a.addViolation("the first write refers to the backup %q, but the bundle has %s", digest, english.Join(is))
 	}
 	return nil
 }

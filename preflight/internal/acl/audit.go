@@ -235,7 +235,7 @@ func (on Audit) report(scope string, unnamed bool, lacking []missingPermissions,
 }
 
 func (on Audit) text(l missingPermissions) string {
-	what := fmt.Sprintf("%s on %s for %s (%s)", Names(l.ops), l.Scope(), escape.Name(l.principal), strings.Join(l.clients, ", "))
+	what := fmt.Sprintf("%s on %s for %s (%s)", Names(l.ops), l.Scope(), escape.Name(l.principal), english.Join(l.clients))
 	switch p := l.permit; {
 	case p.refusedFromAllHosts() && p.deny != nil:
 		return fmt.Sprintf("%s is denied; remove the denial with %s", what, on.remove(*p.deny))
@@ -258,5 +258,5 @@ func hosts(names []string) string {
 		}
 		out = append(out, escape.Name(name))
 	}
-	return strings.Join(out, ", ")
+	return english.Join(out)
 }
