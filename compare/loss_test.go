@@ -119,6 +119,28 @@ func TestRunTellsALostLatestValueFromAnAlteredOne(t *testing.T) {
 	}
 }
 
+func TestSinceHidesOnlyThePurgedTombstonesOfEarlierValues(t *testing.T) {
+	t.Parallel()
+	source := start(t, 1, "cleanup.policy=compact").write(updates("a=1@1 b=1@10 c=1@30"))
+	o := options(source, start(t, 1, "cleanup.policy=compact").write(updates("a=1@1 b=1@10 deleted=1@20 c=1@30")))
+	o.Since = at(5)
+	if reason := run(t, o, compare.NotProven).Partitions[0].Reason; !strings.Contains(reason, "a tombstone may be lost") {
+		t.Errorf("got the reason %q, want it to name the tombstone", reason)
+	}
+	o.Since = at(25)
+	run(t, o, compare.Proven)
+}
+
+func TestRunIgnoresTheStoredOffsetIfOnlyTheTargetIsCompacted(t *testing.T) {
+	t.Parallel()
+	equal := slices.Repeat(updates("a=1@1"), 20)
+	target := start(t, 1, "cleanup.policy=compact").write(updates("first=1@0")).write(equal[:10]).write(equal[10:])
+	target.broker.Compact()
+	o := options(start(t, 1).write(equal), target)
+	check(t, o.SetStoredOffsets(map[string]int64{"orders": 19}))
+	run(t, o, compare.NotProven)
+}
+
 func TestRunCallsARecordLostIfTheStoredOffsetHasPassedIt(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

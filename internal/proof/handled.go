@@ -18,7 +18,7 @@ func (r *runner) skipHandled() (skipped bool) {
 // The target must be classified up to its high watermark. An exactly-once copier commits its offset and
 // its records in one transaction, but the offset can become visible first.
 func (p *partition) skipHandled() bool {
-	if p.decided {
+	if p.decided || p.target.compacted { // the cleaner can have removed any copy
 		return false
 	}
 	c := p.cmp

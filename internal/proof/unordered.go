@@ -137,12 +137,12 @@ func (g *groupState) mayHaveEarlierValues() bool {
 
 // mayLoseTombstones reports whether a key that only the target has may be due to a lost tombstone,
 // which the source has purged since.
-func (g *groupState) mayLoseTombstones() bool {
+func (g *groupState) mayLoseTombstones(originalWasInSpan bool) bool {
 	if g.beginsWithCopier {
 		return g.source.any((*logState).wasCleaned)
 	}
-	hasEveryKey := g.skipsOnlyExpired || !g.source.any((*logState).beginsAboveLogStart)
-	return !g.otherWriters && hasEveryKey
+	spanHadKey := originalWasInSpan || g.skipsOnlyExpired || !g.source.any((*logState).beginsAboveLogStart)
+	return !g.otherWriters && spanHadKey
 }
 
 // logStates is the logs of one side of a group.
@@ -514,7 +514,8 @@ func (l *logState) outcome(err error) (PartitionOutcome, string) {
 	case f.ambiguous:
 		return PartitionUnprovable, "several partitions have equal records, and the target has too few copies of them"
 	case g.hasOrphans():
-		return PartitionUnprovable, "the target has values for keys that the source does not have, so a tombstone may be lost"
+		return PartitionUnprovable, "the target has values for keys that the source does not have, so a tombstone may be lost; " +
+			"unless another producer wrote those keys, delete them on the source again"
 	case f.Source == 0:
 		return PartitionNothingToCopy, ""
 	}

@@ -329,7 +329,8 @@ func (m matching) concludeUnrequiredKey(x *match) {
 	case x.target.n > 0 && !x.updated && !isDeleted:
 		f := m.findingsOfPeer(t)
 		f.addForeign(t, 1)
-		if g.mayLoseTombstones() && t.offset >= m.Expired[m.logs[t.log].TopicPartition] {
+		originalWasInSpan := g.timed && m.Since != 0 && t.time >= m.Since
+		if g.mayLoseTombstones(originalWasInSpan) && t.offset >= m.Expired[m.logs[t.log].TopicPartition] {
 			f.orphans++
 			f.orphanIsRewritten = f.orphanIsRewritten || x.source.n > 0
 		}
