@@ -34,6 +34,7 @@ type Connector struct {
 	// The connector writes to workerCluster, unless its producer has its own brokers.
 	workerCluster string
 	ownProducer   bool
+	halted        bool // the connector or one of its tasks is not running
 }
 
 // ReadConnector reads a connector for [Selection]. It fails if the workers do not answer the
@@ -71,6 +72,11 @@ func ReadConnector(ctx context.Context, connect *connectrest.Client, name string
 	if err != nil {
 		return nil, err
 	}
+	status, unknown := connect.Status(ctx, name)
+	running := status.Connector.State == connectrest.StateRunning
+	for _, task := range status.Tasks {
+		running = running && task.State == connectrest.StateRunning
+	}
 	settings := mm2config.Settings{Config: config}
 	reads, _ := settings.Bootstrap(mm2config.SourceConsumer)
 	writes, _ := settings.Bootstrap(mm2config.DataProducer)
@@ -78,7 +84,7 @@ func ReadConnector(ctx context.Context, connect *connectrest.Client, name string
 	return &Connector{
 		Source: literal(reads), Target: literal(cmp.Or(writes, creates)),
 		connector:     flow.Connector{Name: name, Config: config, Version: version, Connect: connect},
-		workerCluster: worker.KafkaClusterID, ownProducer: writes != "",
+		workerCluster: worker.KafkaClusterID, ownProducer: writes != "", halted: unknown == nil && !running,
 	}, nil
 }
 
@@ -110,6 +116,9 @@ func (c *Connector) writesElsewhere(target *flow.Cluster) bool {
 func (c *Connector) warnings(target *flow.Cluster) (all []string) {
 	if c.writesElsewhere(target) {
 		all = append(all, fmt.Sprintf("the connector writes to its workers' cluster %s, but the target is cluster %s: check the target's brokers", c.workerCluster, target.ID))
+	}
+	if c.halted {
+		all = append(all, "the connector or one of its tasks is not running, so new records may not be copied")
 	}
 	if transforms := c.connector.Transforms(); transforms != "" {
 		all = append(all, fmt.Sprintf("the connector has transforms (%s): records that they change or drop count as faults", transforms))

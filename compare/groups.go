@@ -76,10 +76,12 @@ func (at position) isInLog() bool { return at.copy.Start <= at.target && at.targ
 // every unread record. It returns "" for an offset that is safe.
 func (at position) misplaced(resume int64) string {
 	switch {
+	case at.target < 0:
+		return "the target offset is missing"
 	case !at.isInLog():
-		return "the target offset is missing, or outside the log"
+		return fmt.Sprintf("the target offset %d is outside the log, so auto.offset.reset would apply", at.target)
 	case resume < at.target:
-		return fmt.Sprintf("the target offset is %d, but unread records may begin at %d", at.target, resume)
+		return fmt.Sprintf("the target offset is %d, but only offsets up to %d are safe", at.target, resume)
 	}
 	return ""
 }

@@ -92,7 +92,7 @@ func TestGroups(t *testing.T) {
 		{name: "equal records are counted", source: equal, target: equal, onSource: 40, onTarget: 43, report: compare.Failed, skipped: 3, repair: 40},
 		{
 			name: "equal records that lag are no evidence", source: equal, target: equal[:90], onSource: 40, onTarget: 40,
-			report: compare.NotProven, repeated: 10, repair: 30, reason: "may begin",
+			report: compare.NotProven, repeated: 10, repair: 30, reason: "only offsets up to 30 are safe",
 		},
 		{
 			name: "new timestamps", source: all, target: restamped, ignore: compare.IgnoreTimestamp,
@@ -123,7 +123,7 @@ func TestGroups(t *testing.T) {
 			name: "another partitioner", source: all, target: all, ignore: compare.IgnorePartition, onSource: 40, onTarget: 40,
 			report: compare.NotProven, repair: none, reason: "the partition is ignored",
 		},
-		{name: "no offset on the source", source: all, target: all, onSource: none, onTarget: 40, report: compare.NotProven, reason: "may begin at 0"},
+		{name: "no offset on the source", source: all, target: all, onSource: none, onTarget: 40, report: compare.NotProven, reason: "up to 0 are safe"},
 		{name: "beyond the source's end", source: all, target: all, onSource: 500, onTarget: 40, report: compare.NotProven, repair: none, reason: "beyond the source's end"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -202,10 +202,10 @@ func TestGroupsFarBehindAreFoundByTheirOffsetSyncs(t *testing.T) {
 	want := []compare.Group{
 		{
 			Name: "billing-ahead", Outcome: compare.Failed, Skipped: 3, NeedsTranslation: true,
-			Reason: "orders-0: the target offset is 50, but unread records may begin at 47",
+			Reason: "orders-0: the target offset is 50, but only offsets up to 47 are safe",
 		},
 		{Name: "billing-behind", Outcome: compare.Proven, Repeated: 30},
-		{Name: "billing-new", Outcome: compare.NotProven, Reason: "orders-0: the target offset is missing, or outside the log", NeedsTranslation: true},
+		{Name: "billing-new", Outcome: compare.NotProven, Reason: "orders-0: the target offset is missing", NeedsTranslation: true},
 		stale,
 	}
 	if groups := run(t, o, compare.Failed).Groups; !slices.Equal(groups, want) {

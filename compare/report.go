@@ -257,7 +257,10 @@ func (r *Report) Err() error {
 	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })
 	for _, g := range r.Groups {
 		if first < 0 && g.Outcome == r.Outcome {
-			return fmt.Errorf("%w: group %s: %s", map[Outcome]error{Failed: ErrFailed, NotProven: ErrNotProven}[g.Outcome], g.Name, g.Reason)
+			if g.Outcome == Failed { // the copy itself does not differ, so the message leaves out that of ErrFailed
+				return fmt.Errorf("%.0wgroup %s would skip records: %s", ErrFailed, g.Name, g.Reason)
+			}
+			return fmt.Errorf("%w: group %s: %s", ErrNotProven, g.Name, g.Reason)
 		}
 	}
 	for _, f := range r.Findings {

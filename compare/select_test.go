@@ -78,6 +78,9 @@ func TestSelectFromAConnector(t *testing.T) {
 	}})
 	check(t, err)
 
+	_, err = connect.AwaitStopped(t.Context(), "dr")
+	check(t, err)
+
 	if _, err := compare.ReadConnector(t.Context(), connect, "other"); !errors.Is(err, compare.ErrInvalid) {
 		t.Errorf("an unknown connector: got %v, want ErrInvalid", err)
 	}
@@ -97,15 +100,16 @@ func TestSelectFromAConnector(t *testing.T) {
 	} {
 		o := compare.Options{Source: source.options, Target: target.options, Topics: c.named}
 		warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector, Pattern: c.pattern})
-		if err != nil || warnings != nil || !maps.Equal(o.Topics, c.want) || !o.ReadUncommitted {
-			t.Errorf("%v, %q: got %v, %q, %v and ReadUncommitted %t, want %v uncommitted", c.named, c.pattern, o.Topics, warnings, err, o.ReadUncommitted, c.want)
+		warnsOfStop := len(warnings) == 1 && strings.Contains(warnings[0], "is not running")
+		if err != nil || !warnsOfStop || !maps.Equal(o.Topics, c.want) || !o.ReadUncommitted {
+			t.Errorf("%v, %q: got %v, %q, %v and ReadUncommitted %t, want %v uncommitted, and a warning that the connector is stopped", c.named, c.pattern, o.Topics, warnings, err, o.ReadUncommitted, c.want)
 		}
 	}
 	other, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID("other"))
 	check(t, err)
 	defer other.Close()
 	o := compare.Options{Source: source.options, Target: []kgo.Opt{kgo.SeedBrokers(other.ListenAddrs()...)}}
-	if warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector}); err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "workers' cluster") {
+	if warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector}); err != nil || len(warnings) != 2 || !strings.Contains(warnings[0], "workers' cluster") {
 		t.Errorf("another target: got %q and %v, want a warning about the workers' cluster", warnings, err)
 	}
 }

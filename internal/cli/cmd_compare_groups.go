@@ -42,6 +42,6 @@ func printGroups(w io.Writer, groups []compare.Group) {
 	}
 	screenOfRows(w, []any{"GROUP", "SKIPS", "REPEATS", "PROBLEM"}, rows)
 	if len(groups) > 0 && groups[0].Name != "*" {
-		fmt.Fprintf(w, "groups: %d checked; records that they would skip: %d, read again: %d (-o wide lists each group)\n", len(groups), skipped, repeated)
+		fmt.Fprintf(w, "groups: %d checked; records that they are known to skip: %d, to read again: %d (-o wide lists each group)\n", len(groups), skipped, repeated)
 	}
 }

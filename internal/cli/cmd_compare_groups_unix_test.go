@@ -45,7 +45,7 @@ func TestTheRepairOfGroupsWorksAsPrinted(t *testing.T) {
 
 	stdout, stderr, status := typeIn(t, comparison+" --follow")
 	t.Log(stdout, stderr)
-	const totals = "groups: 100 checked; records that they would skip: 10, read again: 6"
+	const totals = "groups: 100 checked; records that they are known to skip: 10, to read again: 6"
 	if status != 7 || !strings.Contains(stdout, totals) || strings.Count(stdout, "\n") > screenRows+5 {
 		t.Fatalf("status %d; want 7, one screen and %q", status, totals)
 	}
