@@ -52,7 +52,7 @@ func TestRunAgreesWithTheOracle(t *testing.T) {
 
 func compareWithOracle(t *testing.T, histories int) {
 	found := &findings{counts: map[string]int{}, wrong: map[string][]string{}}
-	t.Cleanup(func() { found.report(t) })
+	t.Cleanup(func() { found.report(t, 2+histories/2000) })
 	all := scenarios()
 	for i, name := range slices.Sorted(maps.Keys(all)) {
 		for j, brokers := range []string{"reliable", "unreliable"} {
@@ -120,6 +120,8 @@ type findings struct {
 	mu     sync.Mutex
 	counts map[string]int      // by outcome, and by doubt
 	wrong  map[string][]string // the histories, by kind of error
+	// inexact counts the wrong results that are still true about the copy, and untrue the others.
+	inexact, untrue int
 }
 
 func (f *findings) judge(scenario string, c *simcopy.Copy, p compare.Partition) {
@@ -131,19 +133,28 @@ func (f *findings) judge(scenario string, c *simcopy.Copy, p compare.Partition) 
 		f.counts["accepted: "+string(doubt)]++
 	}
 	if err != nil {
+		if simcopy.IsInexact(err) {
+			f.inexact++
+		} else {
+			f.untrue++
+		}
 		kind := fmt.Sprintf("%v (%s)", cmp.Or(errors.Unwrap(err), err), p.Method)
 		f.wrong[kind] = append(f.wrong[kind], fmt.Sprintf("%s %s: %v\n%s\n%s from target offset %d (%s) %+v", scenario, p.Topic, err, c, p.Outcome, p.TargetFrom, p.Reason, p.Counts))
 	}
 }
 
-// report prints the counts, and the shortest histories with a wrong result.
-func (f *findings) report(t *testing.T) {
+// report prints the counts, and the shortest histories with a wrong result. The oracle knows the history, and
+// the comparison only the logs, so a rare coincidence can make a result inexact. A fault makes many.
+func (f *findings) report(t *testing.T, mostInexact int) {
+	if f.untrue > 0 || f.inexact > mostInexact {
+		t.Errorf("%d results are untrue and %d inexact, want none untrue and at most %d inexact", f.untrue, f.inexact, mostInexact)
+	}
 	for _, what := range slices.Sorted(maps.Keys(f.counts)) {
 		t.Logf("%5d %s", f.counts[what], what)
 	}
 	for _, kind := range slices.Sorted(maps.Keys(f.wrong)) {
 		histories := f.wrong[kind]
-		t.Errorf("%5d WRONG: %s", len(histories), kind)
+		t.Logf("%5d WRONG: %s", len(histories), kind)
 		slices.SortFunc(histories, func(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) })
 		for _, history := range histories[:min(len(histories), *oracleExamples)] {
 			t.Log(history)

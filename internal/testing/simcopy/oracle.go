@@ -32,6 +32,7 @@ var (
 	errHidden        = errors.New("proven or empty, but an open transaction hides offsets")
 	errStandIn       = errors.New("proven, but only equal records hide a loss, and no faultless copier leaves such logs")
 	errDuplicates    = errors.New("the count of duplicates is wrong")
+	errNothingProven = errors.New("proven, but the source has no record")
 	errEmpty         = errors.New("empty, but the source has records")
 	errNotEmpty      = errors.New("not empty, but the source has no record")
 	errComplete      = errors.New("failed, but the copy is complete")
@@ -41,6 +42,13 @@ var (
 	errUnnoticed     = errors.New("not failed, but a record is certainly lost")
 	errMissing       = errors.New("the count of lost records is wrong")
 )
+
+// IsInexact reports whether a wrong result is still true about the copy: the result is not proven, has
+// a wrong count, or blames the copier for records that the target does lack.
+func IsInexact(err error) bool {
+	inexact := []error{errNotEmpty, errNoLoss, errUnproven, errUnnoticed, errMissing}
+	return slices.ContainsFunc(inexact, func(kind error) bool { return errors.Is(err, kind) })
+}
 
 // view is what can be read of a copy now.
 type view struct {
@@ -100,11 +108,15 @@ func (c *Copy) Judge(r Result) (Doubt, error) {
 		return "", nil
 	case c.TargetCompacted && !v.latestAgree(true): // the cleaner will keep a wrong value
 		return "", nil
+	case v.hasRecentKeyOutsideSpan(): // its tombstone may be lost
+		return "", nil
+	case v.hasOpenTransaction() && v.hasEqual(c.Source.written(true)): // it can hide the true copies
+		return UnknownOrigin, nil
 	case len(v.source) == 0:
 		return "", errNotEmpty
 	case v.exact():
 		return "", errExactUnproven
-	case v.from > 0 && v.hasEqual(c.Source.written(true)) && strings.Contains(r.Reason, "equal records"):
+	case v.from > 0 && (v.hasEqual(c.Source.written(true)) || v.startIsUncertain()) && strings.Contains(r.Reason, "equal records"):
 		return UnknownOrigin, nil
 	}
 	return "", errUnproven
@@ -117,7 +129,7 @@ func (v view) judgeProven(r Result) (Doubt, error) {
 	case v.SourceCompacted:
 		return "", nil
 	case len(v.source) == 0:
-		return "", errNotEmpty
+		return "", errNothingProven
 	case !slices.ContainsFunc(v.source, func(e entry) bool { return !v.copied[e.Offset] }):
 		if want, known := v.duplicates(); known && r.Duplicates != want {
 			return "", fmt.Errorf("%w: want %d", errDuplicates, want)
@@ -125,7 +137,7 @@ func (v view) judgeProven(r Result) (Doubt, error) {
 		return "", nil
 	case strings.Contains(r.Reason, "equal records"):
 		return NamedLoss, nil
-	case v.Repartitioned, v.fitsFullCopy(), v.fitsLateStart():
+	case v.Repartitioned, v.fitsFullCopy(), v.fitsLateStart(), v.beginsWithExpiredTwin():
 		return HiddenLoss, nil
 	}
 	return "", errStandIn
@@ -284,6 +296,31 @@ func (v view) fitsLateStart() bool {
 	return false
 }
 
+// beginsWithExpiredTwin reports whether the target has the copy of an expired record that equals the first
+// compared one, even in its timestamp. Nothing that can be read tells the two apart.
+func (v view) beginsWithExpiredTwin() bool {
+	return slices.ContainsFunc(v.target, func(e entry) bool {
+		isExpired := e.origin != foreign && e.origin < v.Source.start
+		return isExpired && !v.LogAppendTime && !v.Restamped && v.content(e) == v.content(v.source[0])
+	})
+}
+
+// hasRecentKeyOutsideSpan reports whether the target has a value from after the start of the comparison
+// for a key that the compared records of a compacted source lack.
+func (v view) hasRecentKeyOutsideSpan() bool {
+	compared := latest(v.source)
+	for key, e := range latest(v.target) {
+		if _, found := compared[key]; !found && e.Value != "" && e.Time >= 0 {
+			return v.SourceCompacted && v.Since && !v.LogAppendTime && !v.Restamped && !v.OtherWriters
+		}
+	}
+	return false
+}
+
+func (v view) hasOpenTransaction() bool {
+	return slices.ContainsFunc(v.logs, func(l *Log) bool { return l.stable() < l.end() })
+}
+
 // resemblesLoss reports whether the target has the copy of a record that the comparison cannot
 // account for, and that looks like a compared record.
 func (v view) resemblesLoss(r Result) bool {
@@ -294,11 +331,14 @@ func (v view) resemblesLoss(r Result) bool {
 		}
 		original := v.Source.entries[e.origin]
 		if !v.Uncommitted && (original.state == aborted || e.origin >= v.Source.stable()) {
-			return compared[v.content(e)] > 0 || r.Altered > 0
+			return compared[v.content(e)] > 0 || r.Altered > 0 || v.TargetCompacted && !v.latestAgree(true)
 		}
 		// After an earlier fault, the records before Since do not show where the copy begins.
 		unaccounted := original.cleaned || e.origin < v.Source.start || e.origin < v.from && v.lastFault >= 0
-		return unaccounted && compared[v.content(e)] > 0
+		looksAltered := r.Altered > 0 && slices.ContainsFunc(v.source, func(s entry) bool {
+			return s.Time == e.Time && (s.Key == e.Key || s.Value == e.Value)
+		})
+		return unaccounted && (compared[v.content(e)] > 0 || looksAltered)
 	})
 }
 
@@ -313,11 +353,11 @@ func (v view) losses() (least, most int64) {
 		return 0, 0
 	case v.OtherWriters && (v.LogAppendTime || v.Restamped): // a later record can be another writer's
 		return 0, 0
-	case v.rewound && (v.SourceCompacted && !v.caughtUp || v.Repartitioned && v.trimmed): // a replay can be under way
+	case v.rewound && (v.SourceCompacted && !v.caughtUp || v.Repartitioned && (v.trimmed || v.SourceCompacted)): // a replay can be under way
 		return 0, 0
 	case v.startIsUncertain():
 		return 0, 0
-	case (v.SourceCompacted || v.Repartitioned) && slices.ContainsFunc(v.logs, func(l *Log) bool { return l.stable() < l.end() }):
+	case (v.SourceCompacted || v.Repartitioned) && v.hasOpenTransaction():
 		return 0, 0 // without order, an open transaction can hide the copy of any record
 	}
 	present, last := map[int64]bool{}, int64(-1)
@@ -337,8 +377,8 @@ func (v view) losses() (least, most int64) {
 			most++
 		}
 		required := !v.SourceCompacted || byKey[e.Key].Offset == e.Offset && e.Value != ""
-		// Another writer can have overwritten the copy with any record of its key.
-		if _, hasKey := onTarget[e.Key]; hasKey && v.SourceCompacted && v.OtherWriters {
+		// Another writer can have overwritten the copy with any record of its key, and so can an uncommitted record.
+		if _, hasKey := onTarget[e.Key]; hasKey && v.SourceCompacted && (v.OtherWriters || v.copiesAborted) {
 			required = false
 		}
 		replayMayCopy := v.rewound && e.Offset >= v.Handled
@@ -356,8 +396,8 @@ func (v view) losses() (least, most int64) {
 const longRun = 64
 
 // startIsUncertain reports whether every match on the target can be the copy of an equal record from
-// before the comparison. That is so without timestamps, unless the matches are many, or two
-// neighbors from the start of the source are neighbors on the target too.
+// before the comparison. That is so without timestamps, unless the matches are many and begin near the start
+// of the source, or two neighbors from there are neighbors on the target too.
 func (v view) startIsUncertain() bool {
 	untimed := v.LogAppendTime || v.Restamped
 	if !untimed || v.from == 0 || v.Repartitioned || v.SourceCompacted {
@@ -367,7 +407,7 @@ func (v view) startIsUncertain() bool {
 	for i, e := range v.source {
 		position[e.Offset] = i
 	}
-	matches, next := map[int]bool{}, -1
+	matches, next, first := map[int]bool{}, -1, len(v.source)
 	for _, e := range v.target {
 		i, compared := position[e.origin]
 		if !compared {
@@ -377,9 +417,9 @@ func (v view) startIsUncertain() bool {
 		if i == next && i < longRun {
 			return false
 		}
-		matches[i], next = true, i+1
+		matches[i], next, first = true, i+1, min(first, i)
 	}
-	return len(matches) < longRun
+	return len(matches) < longRun || first > 8*longRun
 }
 
 // isPassed reports whether the target shows that the copier has passed a source record. A later
@@ -398,7 +438,8 @@ func (v view) isPassed(e entry, present map[int64]bool) bool {
 		return true
 	}
 	var gone int64
-	if isCleaned := func(e entry) bool { return e.cleaned }; slices.ContainsFunc(v.Source.entries[:e.Offset], isCleaned) {
+	// The gaps that transactions leave cannot be told from those of the cleaner.
+	if isCleaned := func(e entry) bool { return e.cleaned }; v.Source.hasTransactions() || slices.ContainsFunc(v.Source.entries[:e.Offset], isCleaned) {
 		gone = int64(len(filter(v.Source.entries, isCleaned)))
 	}
 	if v.LogAppendTime || v.Restamped {
