@@ -63,7 +63,7 @@ func TestTheRepairOfGroupsWorksAsPrinted(t *testing.T) {
 
 	stdout, stderr, status = typeIn(t, comparison)
 	t.Log(stdout, stderr)
-	if status != 0 || !strings.Contains(stdout, "skip: 0, read again: 6") || strings.Count(stdout+stderr, "\n") > 3 {
+	if status != 0 || !strings.Contains(stdout, "skip: 0, to read again: 6") || strings.Count(stdout+stderr, "\n") > 3 {
 		t.Errorf("status %d after the repair; want 0, the same repeats and three lines", status)
 	}
 	if _, _, status := typeIn(t, comparison+"("); status != 2 {
