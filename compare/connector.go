@@ -34,7 +34,7 @@ type Connector struct {
 	// The connector writes to workerCluster, unless its producer has its own brokers.
 	workerCluster string
 	ownProducer   bool
-	halted        bool // the connector or one of its tasks is not running
+	notRunning    bool // the connector or one of its tasks is not running
 }
 
 // ReadConnector reads a connector for [Selection]. It fails if the workers do not answer the
@@ -72,7 +72,7 @@ func ReadConnector(ctx context.Context, connect *connectrest.Client, name string
 	if err != nil {
 		return nil, err
 	}
-	status, unknown := connect.Status(ctx, name)
+	status, statusErr := connect.Status(ctx, name)
 	running := status.Connector.State == connectrest.StateRunning
 	for _, task := range status.Tasks {
 		running = running && task.State == connectrest.StateRunning
@@ -84,7 +84,7 @@ func ReadConnector(ctx context.Context, connect *connectrest.Client, name string
 	return &Connector{
 		Source: literal(reads), Target: literal(cmp.Or(writes, creates)),
 		connector:     flow.Connector{Name: name, Config: config, Version: version, Connect: connect},
-		workerCluster: worker.KafkaClusterID, ownProducer: writes != "", halted: unknown == nil && !running,
+		workerCluster: worker.KafkaClusterID, ownProducer: writes != "", notRunning: statusErr == nil && !running,
 	}, nil
 }
 
@@ -117,8 +117,8 @@ func (c *Connector) warnings(target *flow.Cluster) (all []string) {
 	if c.writesElsewhere(target) {
 		all = append(all, fmt.Sprintf("the connector writes to its workers' cluster %s, but the target is cluster %s: check the target's brokers", c.workerCluster, target.ID))
 	}
-	if c.halted {
-		all = append(all, "the connector or one of its tasks is not running, so new records may not be copied")
+	if c.notRunning {
+		all = append(all, "the connector or one of its tasks is not running, so new records might not be copied")
 	}
 	if transforms := c.connector.Transforms(); transforms != "" {
 		all = append(all, fmt.Sprintf("the connector has transforms (%s): records that they change or drop count as faults", transforms))

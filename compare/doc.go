@@ -52,5 +52,7 @@
 //
 // With [Options.Groups], each group's unread source records are looked up by content on the target, after
 // the comparison. A [Group] counts those whose copies are all before its offsets there.
-// The check needs no offset syncs, and is not limited by [Options.BytesPerSecond].
+// For an offset that is more than 250,000 behind, package translate finds the copy of the group's next record
+// instead. If the group lags that much on the source, that needs the offset syncs of [Selection.Connector].
+// The check is not limited by [Options.BytesPerSecond].
 package compare

@@ -24,7 +24,7 @@ import (
 )
 
 // Near the end of a log, each record that a group has not read is paired with its copy, so the counts are exact
-// whatever the copier changes or repeats. Further back, the search of package translate finds the offset from
+// even with duplicates or ignored parts. Further back, the search of package translate finds the offset from
 // which the group gets every unread record.
 
 // maxGroupLag is how many offsets at the end of a log are paired, at most. It limits the memory.

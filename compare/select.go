@@ -41,8 +41,8 @@ type Selection struct {
 
 // Select adds the chosen topics to [Options.Topics], and names each copy whose name is empty.
 // With a connector, it also sets [Options.ReadUncommitted]. It returns a warning for each
-// setting that could make a good copy differ, and if it leaves out the topic heartbeats. Source
-// and Target must be set. Select connects to them only for a pattern or a connector.
+// setting that could make a good copy differ, for a connector that is not running, and if it leaves out
+// the topic heartbeats. Source and Target must be set. Select connects to them only for a pattern or a connector.
 //
 // After an error, the options are unchanged. The error wraps [ErrInvalid] if the selection is
 // wrong or matches no topic, and is a [*ClusterError] if a cluster does not answer.

@@ -152,7 +152,8 @@ type Options struct {
 	// Handled has, for some source partitions, the offset below which the copier had handled every record
 	// before the target was first measured. A record below it that the target lacks is lost, even if
 	// no later record is there. The offset may be that of an earlier topic with the same name, so it counts
-	// only once Quiet has passed, and only if the target has some record of the partition.
+	// only once Quiet has passed, and only if the target has some record of the partition. [Run] ignores it
+	// for a compacted target.
 	Handled map[offsetmap.TopicPartition]int64
 
 	// Expired is for the latest values of [RunUnordered]. It has the offset of each target partition below
