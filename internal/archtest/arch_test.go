@@ -29,6 +29,7 @@ var layers = []string{
 	"kube/flinkoperator kube/strimzi",
 	"kube internal/stage internal/statedir internal/turn",
 	"migration/lock internal/history flow",
+	"internal/statetopic",
 	"assess migration/journal preflight",
 	"preflight/internal/acl preflight/internal/lint preflight/internal/probe",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",

@@ -97,6 +97,10 @@ type ConnectorSection struct {
 	File   string            `json:"file"`
 	// Resource is the KafkaConnector or KafkaMirrorMaker2 that owns the connector and holds its config.
 	Resource string `json:"resource"`
+	// State is running, stopped or absent. The default is running.
+	State string `json:"state"`
+	// Start is set for a copy that replaces no job: earliest, latest or a time in RFC 3339.
+	Start string `json:"start"`
 }
 
 // PositionsSection says where the old job's next offsets are read from.
@@ -116,9 +120,12 @@ type PositionsSection struct {
 	Access
 }
 
-// StateSection names the directory of the migration's files.
+// StateSection says where the state is kept.
 type StateSection struct {
+	// Dir is the directory of the cutover's files.
 	Dir string `json:"dir"`
+	// Topic is the topic on the target that holds the state of the running connector.
+	Topic string `json:"topic"`
 }
 
 // Migration is a validated migration.yaml, with absolute paths.

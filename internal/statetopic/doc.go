@@ -1,0 +1,13 @@
+// Package statetopic stores what must be remembered about running connectors, in a compacted topic on the target.
+//
+// The topic has one partition, and three kinds of key:
+//
+//	connector/KEY  a [Record], which only a cutover, an update or a rollback writes
+//	progress/KEY   a [Progress], which any comparison writes
+//	lease/ID       a claim of the [Lease], which keeps two updates apart
+//
+// The values are JSON. They hold no secret and no content of a record.
+package statetopic
+
+// Default is the name of the topic. Every version of MirrorMaker 2 leaves it out by default.
+const Default = "mm2-flinkmm2.internal"
