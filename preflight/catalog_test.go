@@ -234,7 +234,7 @@ func TestTheRemedyOfALaterStepSaysHowToWaive(t *testing.T) {
 			scope = "for <CONNECTOR>"
 		case "earlier/offsets-changed":
 			scope = "for <TOPIC>"
-		case "earlier/journal-missing", "rollback/operator":
+		case "earlier/journal-missing", "rollback/operator", "connector/no-files", "connector/records-lost", "connector/topic-removed":
 			scope = "for <SCOPE>"
 		case "widen/other-setting":
 			scope = "for <SCOPE>, the setting that the finding names"
