@@ -78,6 +78,9 @@ func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (r *Rehears
 	if o.Within < 0 {
 		return nil, hint.Usagef("RehearseOptions.Within is negative: %s", o.Within)
 	}
+	if err := w.session().RequirePositions(); err != nil && !o.CleanupOnly {
+		return nil, err
+	}
 	defer func() { err = adviseRehearsal(ctx, r, o.Savepoint, err) }()
 	if resource := w.session().Connector.Resource; resource != "" && !o.CleanupOnly {
 		return nil, hint.Next(hint.Blockedf("rehearse: Strimzi runs the workers of %s, and would delete the rehearsal's connector, which has no resource; "+

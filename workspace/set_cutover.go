@@ -31,7 +31,7 @@ const jobsAtOnce = 24
 
 // DryRun calls [Workspace.DryRun] for every migration that is not cut over yet, and returns one digest
 // for the drafts that are ready. All jobs keep running. The result of a migration that was cut over
-// earlier has neither a draft nor an error.
+// earlier has neither a draft nor an error. A file that replaces no job has no result.
 //
 // A migration is ready only if all migrations of its job are, and if no other one writes to its target topics.
 // One that is blocked or cannot be read has
@@ -203,8 +203,14 @@ func (s Set) openLocked(ctx context.Context) (members []member, unlock func(), e
 	if members, err = s.open(); len(members) == 0 {
 		return nil, nil, cmp.Or(err, hint.Usagef("%s has no migrations: {run:init --all} writes them", s.Dir))
 	}
+	members = slices.DeleteFunc(members, hasNoCutover)
 	unlock, err = statedir.TakeLock(ctx, s.stateDir(), "", osuser.Name())
 	return members, unlock, err
+}
+
+// hasNoCutover reports whether a member is a new copy or an adopted connector.
+func hasNoCutover(m member) bool {
+	return m.Err == nil && !m.Value.session().ReplacesJob() && !isPaused(m)
 }
 
 // jobsOf groups the members that could be read by their jobs, and keeps their order.

@@ -155,6 +155,9 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 		return err
 	}
 	defer s.Close()
+	if err := s.RequirePositions(); err != nil {
+		return err
+	}
 	if f.dryRun {
 		return a.dryRun(ctx, s, f)
 	}

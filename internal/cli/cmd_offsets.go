@@ -156,6 +156,9 @@ func (a *app) offsetsRequest(ctx context.Context, o offsetsFlags) (r offsetsRequ
 	if err != nil {
 		return r, err
 	}
+	if err := m.RequirePositions(); err != nil {
+		return r, err
+	}
 	if err := m.OpenState(); err != nil { // an unusable directory fails before anything is read
 		return r, err
 	}

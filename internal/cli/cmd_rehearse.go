@@ -68,6 +68,9 @@ func (a *app) rehearse(ctx context.Context, o workspace.RehearseOptions) error {
 		return err
 	}
 	m := a.read
+	if err := m.RequirePositions(); err != nil && !o.CleanupOnly {
+		return err
+	}
 	if o.Savepoint != "" {
 		m.Positions.From = "savepoint"
 		m.SavepointFlag = "--savepoint"

@@ -152,12 +152,12 @@ func TestEveryProblemNamesFileAndField(t *testing.T) {
 func TestAllProblemsAreNamedTogether(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "migration.yaml")
-	if err := os.WriteFile(path, nil, 0o600); err != nil {
+	if err := os.WriteFile(path, []byte("positions: {group: copy}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	_, err := config.Read(path)
 	if err == nil {
-		t.Fatal("an empty file was taken")
+		t.Fatal("an almost empty file was taken")
 	}
 	for _, field := range []string{"source.bootstrap", "target.bootstrap", "connect.urls", "connector.name", "connector.config", "positions.from", "state.dir"} {
 		if !strings.Contains(err.Error(), path+": "+field+": missing") {
@@ -236,7 +236,8 @@ func FuzzReadMigration(f *testing.F) {
 		}
 		m, err := config.Read(path)
 		if err == nil {
-			if len(m.Source.Bootstrap) == 0 || m.State.Dir == "" || !filepath.IsAbs(m.State.Dir) || m.Positions.From == "" || len(m.Config) == 0 {
+			lacksPositions := m.ReplacesJob() && m.Positions.From == ""
+			if len(m.Source.Bootstrap) == 0 || m.State.Dir == "" || !filepath.IsAbs(m.State.Dir) || lacksPositions || len(m.Config) == 0 {
 				t.Errorf("taken with something missing: %+v", m.File)
 			}
 			return

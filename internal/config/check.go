@@ -105,17 +105,22 @@ func (m *Migration) check() error {
 	m.CheckClusters(&p)
 	m.CheckConnect(&p)
 	m.checkWindow(&p)
-	m.checkFlink(&p)
+	m.checkLifecycle(&p)
+	if m.ReplacesJob() {
+		m.checkFlink(&p)
+	}
 	m.checkConnector(&p)
 	m.checkRename(&p)
 	m.Settings = m.Config
-	if !m.NoPositions {
+	if m.ReplacesJob() && !m.NoPositions {
 		m.CheckPositions(&p)
 		m.CheckPredecessor(&p)
 	}
 	m.checkBoundary(&p)
 	m.checkLock(&p)
-	m.checkAttest(&p)
+	if m.ReplacesJob() {
+		m.checkAttest(&p)
+	}
 	m.checkAcceptance(&p)
 	seen := map[string]int{}
 	for i, topic := range m.Topics {

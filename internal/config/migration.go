@@ -174,6 +174,7 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	if err != nil {
 		return nil, err
 	}
+	m.setStateDefaults()
 	if err := m.resolve(m.FileDir()); err != nil {
 		return nil, InFile(files, err)
 	}
@@ -212,6 +213,10 @@ func (m *Migration) Decode() (files string, err error) {
 	waivers := slices.Concat(m.Accept, own.Accept)
 	err = Decode(m.Path, &m.File)
 	m.Accept = waivers
+	if m.Connector.Start != "" { // the shared sections are for the migrations that replace a job
+		m.Flink = own.Flink
+		m.Positions = own.Positions
+	}
 	return m.Path + " with " + shared, err
 }
 

@@ -66,6 +66,12 @@ window: 5s
 
 connector:
   name: flink-to-mm2 # offsets are stored under this name: never change it
+  # What update makes of the connector: running (the default), stopped, or absent, which deletes
+  # the connector and keeps its offsets.
+  # state: running
+  # Only for a new copy that replaces no job: earliest, latest, or a time such as
+  # 2026-03-01T08:00:00Z. Such a file has no flink and no positions section, and needs no attest.
+  # start: earliest
   # The connector's config, here or in a separate file (file: connector.json). Keep secrets
   # in a config provider of the worker: ${file:/etc/kafka/secrets:password}
   config:
@@ -133,6 +139,8 @@ earlier: []
 
 state:
   dir: state # holds the journal, the plan and the proof: keep it until the rollback window ends
+  # The compacted topic on the target that holds the state of running connectors.
+  # topic: mm2-flinkmm2.internal
 
 # Steps that change something always lock state.dir/lock. Operators or Jobs that use different
 # directories can share one of these locks too. Safety does not depend on locks.

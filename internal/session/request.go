@@ -84,6 +84,9 @@ func (s *Session) FinalSavepoint(ctx context.Context) (string, error) {
 
 // StatedRequest returns the inputs of a plan that the migration file states.
 func (s *Session) StatedRequest() (migration.PlanRequest, error) {
+	if err := s.RequirePositions(); err != nil {
+		return migration.PlanRequest{}, err
+	}
 	if wrong := s.Misspelled(); wrong != nil {
 		return migration.PlanRequest{}, config.InFile(s.Path, errors.Join(wrong...))
 	}

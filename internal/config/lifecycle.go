@@ -1,0 +1,104 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// The values of connector.state. An empty field means StateRunning.
+const (
+	StateRunning = "running"
+	StateStopped = "stopped"
+	StateAbsent  = "absent"
+)
+
+// The values of connector.start, other than a time.
+const (
+	StartEarliest = "earliest"
+	StartLatest   = "latest"
+)
+
+// defaultStateDir is state.dir of a file that describes no cutover.
+const defaultStateDir = "state"
+
+// ParseStart validates a value of connector.start, and returns it as earliest, latest or a time in RFC 3339.
+// As in YAML, a space may separate the date from the time. The time zone is required, because a wrong guess would skip records.
+func ParseStart(text string) (string, error) {
+	if text == StartEarliest || text == StartLatest {
+		return text, nil
+	}
+	stamp := strings.Replace(strings.ToUpper(text), " ", "T", 1)
+	stamp = strings.ReplaceAll(stamp, " ", "")
+	at, err := time.Parse(time.RFC3339, stamp)
+	if err != nil {
+		return "", fmt.Errorf("%q is not earliest, latest or a time in RFC 3339 with its time zone, such as 2026-03-01T08:00:00Z or 2026-03-01T16:00:00+08:00", text)
+	}
+	if at.UnixMilli() < 0 { // Kafka gives negative timestamps other meanings
+		return "", fmt.Errorf("%s is before 1970: write earliest to copy every record", text)
+	}
+	return at.Format(time.RFC3339Nano), nil
+}
+
+// ReplacesJob reports whether the file describes a cutover from a Flink job or another replicator.
+// Otherwise it describes a new copy, or a connector that is already running.
+func (f File) ReplacesJob() bool {
+	return f.Connector.Start == "" && (f.hasFlink() || f.hasPositions())
+}
+
+func (f File) hasFlink() bool     { return !reflect.ValueOf(f.Flink).IsZero() }
+func (f File) hasPositions() bool { return !reflect.ValueOf(f.Positions).IsZero() }
+
+// RequirePositions returns a usage error unless the file says where the offsets of an old job are read.
+func (m *Migration) RequirePositions() error {
+	if m.Connector.Start != "" {
+		err := hint.Usagef("%s has connector.start, so this copy replaces no job, and it has no cutover", hint.File(m.Path))
+		return hint.Next(err, "{run:update --dry-run}")
+	}
+	if m.Positions.From != "" {
+		return nil
+	}
+	var p Problems
+	m.CheckPositions(&p)
+	return InFile(m.Path, errors.Join(p...))
+}
+
+// setStateDefaults fills in the state section. A cutover must name its directory, because the rollback depends on it.
+func (m *Migration) setStateDefaults() {
+	if m.State.Topic == "" {
+		m.State.Topic = statetopic.Default
+	}
+	if m.State.Dir == "" && !m.ReplacesJob() {
+		m.State.Dir = defaultStateDir
+	}
+}
+
+// checkLifecycle validates connector.state, connector.start and state.topic.
+func (m *Migration) checkLifecycle(p *Problems) {
+	switch m.Connector.State {
+	case "", StateRunning, StateStopped, StateAbsent:
+	default:
+		p.Add("connector.state", "%q is not running, stopped or absent", m.Connector.State)
+	}
+	p.Check("state.topic", offsetmap.ValidateTopic(m.State.Topic))
+	if m.Connector.Start == "" {
+		return
+	}
+	start, err := ParseStart(m.Connector.Start)
+	if p.Check("connector.start", err) {
+		m.Connector.Start = start
+	}
+	const conflict = "a copy with connector.start replaces no job: remove either this section or connector.start"
+	if m.hasFlink() {
+		p.Add("flink", conflict)
+	}
+	if m.hasPositions() {
+		p.Add("positions", conflict)
+	}
+}
