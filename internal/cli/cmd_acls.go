@@ -187,6 +187,7 @@ func (a *app) printMissingACLs(ctx context.Context) {
 	explained := false
 	for _, c := range session.RequiredACLs(a.read, "", "") {
 		c.Own = slices.DeleteFunc(c.Own, forRehearsal) // rehearse prints its own
+		c.Own = slices.DeleteFunc(c.Own, forState)     // no step of a cutover needs it
 		missing, unreported, err := c.MissingOwn(ctx)
 		if err != nil {
 			a.note("could not determine the missing ACLs: %v; {run:acls} lists all required ACLs", err)
@@ -209,6 +210,8 @@ func (a *app) printMissingACLs(ctx context.Context) {
 }
 
 func forRehearsal(acl preflight.ACL) bool { return acl.Only == session.ForRehearsal }
+
+func forState(acl preflight.ACL) bool { return acl.Only == session.ForState }
 
 // printRehearsalACLs prints the ACLs for the scratch topics.
 func (a *app) printRehearsalACLs() {

@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/shadow"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -35,6 +36,9 @@ type ClusterACLs struct {
 // ForRehearsal is the [preflight.ToolRight.Only] of the ACLs for scratch topics.
 const ForRehearsal = program.Default + " rehearse"
 
+// ForState is the [preflight.ToolRight.Only] of the ACL for the state topic. A cutover works without that ACL.
+const ForState = "the state of running connectors"
+
 // RequiredACLs returns the ACLs that a migration needs on the source and on the target. principal is
 // this program's, and by default the user in each cluster's properties. connectGroup is the workers' group.id.
 func RequiredACLs(m *config.Migration, principal, connectGroup string) []ClusterACLs {
@@ -45,6 +49,7 @@ func RequiredACLs(m *config.Migration, principal, connectGroup string) []Cluster
 		needs.Lock = lock.KafkaID(m.Connector.Name)
 	}
 	onSource, onTarget := preflight.ToolRights(needs)
+	onTarget = append(onTarget, stateRight(m))
 	connect := preflight.ConnectRights(preflight.ConnectNeeds{
 		Config: m.Config, Topics: topics, Prefixes: prefixes, Group: connectGroup, WorkerTopics: workers,
 		Principals: m.Connect.Principals(),
@@ -77,6 +82,17 @@ func RequiredACLs(m *config.Migration, principal, connectGroup string) []Cluster
 		return c
 	}
 	return []ClusterACLs{of(m.SourceCluster, onSource), of(m.TargetCluster, onTarget)}
+}
+
+// stateRight returns this program's permissions on the state topic. Read and Write imply Describe.
+func stateRight(m *config.Migration) preflight.ToolRight {
+	return preflight.ToolRight{
+		Resource:   kmsg.ACLResourceTypeTopic,
+		Name:       cmp.Or(m.State.Topic, statetopic.Default), // it is empty before the migration has a file
+		Operations: []kmsg.ACLOperation{kmsg.ACLOperationCreate, kmsg.ACLOperationRead, kmsg.ACLOperationWrite},
+		For:        "the state topic, which is optional",
+		Only:       ForState,
+	}
 }
 
 func (c ClusterACLs) acl(r preflight.ToolRight, principal string) preflight.ACL {
