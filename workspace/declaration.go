@@ -252,6 +252,10 @@ func (d *Declaration) setup() Setup {
 		Connector: f.Connector.Name, ConnectorResource: f.Connector.Resource, Rename: f.Rename, Group: f.Positions.Group, SourceCluster: f.Positions.Cluster,
 		TopicPattern: g.TopicPattern, Tasks: g.Tasks, SourceAlias: g.SourceAlias, Savepoint: g.Savepoint, Naming: g.Naming,
 	}
+	if f.Connector.Start != "" {
+		s.Start = f.Connector.Start
+		s.Topics = f.Topics
+	}
 	if f.Attest.Isolation != nil {
 		s.Isolation = f.Attest.Isolation.Value
 	}

@@ -122,7 +122,7 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 // checkPattern compares the topic pattern, if there is one, with the job's topics and the source's.
 func (n *initializer) checkPattern(ctx context.Context) error {
 	m := n.m
-	if n.TopicPattern == "" {
+	if n.TopicPattern == "" || n.Start != "" {
 		return nil
 	}
 	pattern, _, err := mm2config.CompileJobPattern(n.TopicPattern)
@@ -265,6 +265,11 @@ func (n *initializer) survey(ctx context.Context) error {
 	if len(m.Topics) == 0 {
 		m.Topics = session.TopicsOf(committed)
 	}
+	if n.Start != "" && n.TopicPattern != "" {
+		if err := n.addPatternTopics(ctx); err != nil {
+			return err
+		}
+	}
 	t.Topics = m.Topics
 	t.Isolation = cmp.Or(t.Isolation, offsetmap.ReadUncommitted)
 	if len(m.Rename) > 0 {
@@ -287,7 +292,7 @@ func (n *initializer) survey(ctx context.Context) error {
 		positions = append(positions, d.Assessment.Positions...)
 	}
 	if err := m.SourceCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
-		source, err = surveySource(ctx, admin, t)
+		source, err = n.surveySource(ctx, admin)
 		return err
 	}); err != nil {
 		return err
@@ -318,21 +323,29 @@ func (n *initializer) survey(ctx context.Context) error {
 		}
 		name = cmp.Or(m.Rename[topic], name)
 		one := discoveredTopic{topic, len(source.Topics[topic].Partitions), name, len(target.Topics[name].Partitions)}
-		if one.Partitions > one.TargetPartitions && d.Assessment == nil { // otherwise the checks report it
+		if one.Partitions > one.TargetPartitions && d.Assessment == nil && n.Start == "" { // otherwise the checks report it
 			n.Warnf("%s needs %s on the target, but has %d: no plan can be made until you fix that",
 				name, english.Count(one.Partitions, "partition"), one.TargetPartitions)
 		}
 		d.Topics = append(d.Topics, one)
 	}
+	if n.Start != "" {
+		return n.warnOfMissingTargets()
+	}
 	return nil
 }
 
 // surveySource finds the topics, and how large their records may be.
-func surveySource(ctx context.Context, admin *kadm.Client, t *preflight.Template) (kafkaread.Cluster, error) {
+func (n *initializer) surveySource(ctx context.Context, admin *kadm.Client) (kafkaread.Cluster, error) {
+	t := &n.template
+	reader := "the job reads"
+	if n.Start != "" {
+		reader = "is to be copied"
+	}
 	c, err := kafkaread.Topics(ctx, admin, t.Topics...)
 	for _, topic := range t.Topics {
 		if why := c.Topics[topic].Err; why != nil {
-			err = errors.Join(err, fmt.Errorf("topic %s, which the job reads: %w", topic, why))
+			err = errors.Join(err, fmt.Errorf("topic %s, which %s: %w", topic, reader, why))
 		}
 	}
 	if err != nil {
@@ -401,7 +414,8 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 		t.ProducerBootstrap = t.TargetBootstrap
 		t.ProducerSecurity = t.TargetSecurity
 	}
-	mayExist := m.Connector.Name == n.created || n.existing != nil
+	declaredCopy := n.declared && n.Start != "" // no journal records its creation
+	mayExist := m.Connector.Name == n.created || n.existing != nil || declaredCopy
 	switch _, err := workers.Connector(ctx, m.Connector.Name); {
 	case err == nil && mayExist:
 	case err == nil:

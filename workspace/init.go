@@ -27,7 +27,8 @@ import (
 )
 
 // A Setup describes a job and its clusters for [Init]. For a running job, set Flink, Job, Source,
-// Target, Connect and Attest. Everything else is discovered, or has a default.
+// Target, Connect and Attest. Everything else is discovered, or has a default. For a new copy that replaces
+// no job, set Start, Connector, Topics, Source, Target and Connect.
 type Setup struct {
 	// Flink is the URL of the JobManager's REST API, and Job is the name or id of the running job.
 	Flink, Job string
@@ -95,6 +96,11 @@ type Setup struct {
 	Topics []string
 	// Naming says how topics are named on the target. By default, it is detected.
 	Naming preflight.Naming
+
+	// Start describes a new copy that replaces no job, and says where it begins: "earliest", "latest" or a time in
+	// RFC 3339. It needs Connector, and Topics or TopicPattern. The fields about a job, including Attest, must be
+	// empty. By default, such a copy keeps the topics' names, has one task, and reads only committed records.
+	Start string
 }
 
 // A Cluster says how to reach a Kafka cluster.
@@ -192,6 +198,9 @@ type generatedConfig = struct {
 // takes a trial savepoint, which nothing deletes. What would make the dry run fail is not an error: see
 // [Discovery.Assessment] and [Discovery.Blocking].
 //
+// With [Setup.Start], Init writes the files of a new copy, which [Workspace.Update] creates and starts. If the parent of
+// the file's directory has a shared.yaml, the new file names it, and the setup may leave out its clusters and workers.
+//
 // Init never overwrites a file. If the migration file exists, it contacts no server, and its error
 // wraps [fs.ErrExist]: a tool that continues after a crash can ignore that error, and call [Open].
 //
@@ -205,6 +214,11 @@ func Init(ctx context.Context, path string, setup Setup, o Options) (*Discovery,
 func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 	if err := checkUnused(n.m.Path); err != nil {
 		return nil, err
+	}
+	if n.Start != "" {
+		if err := n.m.InheritShared(); err != nil {
+			return nil, err
+		}
 	}
 	found, err := n.discover(ctx)
 	if err != nil {
@@ -311,9 +325,12 @@ func (n *initializer) check() error {
 	n.ExtendClusters(m)
 	m.CheckConnect(&p)
 	m.CheckConnectorResource(&p)
-	if m.Flink.Configured() {
+	switch {
+	case n.Start != "":
+		n.checkNewCopy(&p)
+	case m.Flink.Configured():
 		n.checkRunningJob(&p)
-	} else {
+	default:
 		m.Connector.Name = cmp.Or(m.Connector.Name, defaultConnector)
 		n.checkJob(&p)
 		if m.Positions.From == "group" {
@@ -326,7 +343,7 @@ func (n *initializer) check() error {
 	if n.FlushTimeout < 0 {
 		p.Add("Setup.FlushTimeout", "%s is negative", n.FlushTimeout)
 	}
-	if a := n.Attest; a != nil {
+	if a := n.Attest; a != nil && n.Start == "" {
 		p.Require("Setup.Attest.By", strings.TrimSpace(a.By), "the name of the person who attests")
 		if !a.AutoRestartOff && n.FlinkResource == "" {
 			p.Add("Setup.Attest.AutoRestartOff", "false: first turn off everything that restarts the job, and then attest that")
@@ -429,6 +446,13 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 // write writes both files, with variables in place of the passwords in URLs.
 func (n *initializer) write() error {
 	file := n.m.File
+	flushTimeout := cmp.Or(n.FlushTimeout, 30*time.Second)
+	if n.Start != "" { // the file has only what the setup states, so that the shared file stays in effect
+		file.Source = n.Source.section()
+		file.Target = n.Target.section()
+		file.Connect = config.ConnectSection{Access: config.Access(n.ConnectLogin), Principal: n.ConnectPrincipal}
+		flushTimeout = n.FlushTimeout
+	}
 	flink, ofFlink := config.WithoutPasswords(config.FlinkPasswordVariable, n.Flink)
 	urls, ofWorkers := config.WithoutPasswords(config.PasswordVariable, n.Connect...)
 	file.Flink.REST = flink[0]
@@ -445,7 +469,7 @@ func (n *initializer) write() error {
 		targets[topic.Name] = topic.Target
 	}
 	g := config.Generated[*Discovery]{
-		File: file, Found: d, Template: n.template, FlushTimeout: cmp.Or(n.FlushTimeout, 30*time.Second),
+		File: file, Found: d, Template: n.template, FlushTimeout: flushTimeout,
 		Assessment: d.Assessment, ObservesRestart: d.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest), Manifest: d.Manifest,
 		UnknownTargets: n.unknownTargets, AsksIsolation: n.asksIsolation, Blocking: d.Blocking, Names: n.m.Names(targets),
 	}

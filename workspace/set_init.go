@@ -108,11 +108,11 @@ func (c *jobCopy) isOfSameJob(other *jobCopy) bool {
 // prepare fails once for what would fail for every job. It then writes the shared file, and reads the migrations.
 func (run *setInit) prepare(ctx context.Context, flinks []string) error {
 	s := run.setup
-	ofOneJob := s.Flink + s.Job + s.FlinkResource + s.Connector + s.ConnectorResource + s.TopicPattern + s.Group + s.SourceCluster + s.Savepoint
+	ofOneJob := s.Flink + s.Job + s.FlinkResource + s.Connector + s.ConnectorResource + s.TopicPattern + s.Group + s.SourceCluster + s.Savepoint + s.Start
 	if len(flinks) == 0 || ofOneJob+string(s.Naming) != "" || len(s.Rename) > 0 { // check refuses the other fields
 		return hint.Usagef("[[Set.Init needs the URL of each JobManager as an argument||--all needs --flink]], and takes nothing that describes one job: " +
 			"[[Setup.Flink, ||]]{set:Setup.Job}, {set:Setup.FlinkResource}, {set:Setup.Connector}, {set:Setup.ConnectorResource}, {set:Setup.Rename}, " +
-			"{set:Setup.TopicPattern}, {set:Setup.Naming}, {set:Setup.Group}, [[Setup.SourceCluster||--cluster]] or {set:Setup.Savepoint}")
+			"{set:Setup.TopicPattern}, {set:Setup.Naming}, {set:Setup.Group}, {set:Setup.SourceCluster}, {set:Setup.Start} or {set:Setup.Savepoint}")
 	}
 	s.Job = "any"
 	var n *initializer

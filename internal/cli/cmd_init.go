@@ -61,6 +61,13 @@ Every other job is listed with the reason, which is not a failure.
 Run it again after an interruption, or for other clusters: it adds only what is new.
 Flags that describe one job, such as --name and --rename, are refused.
 
+With --start, init writes a new copy, which replaces no job and needs no attestation. Give
+--name, and --topics or --topic-pattern. By default, the topics keep their names, one task
+copies them, and only committed records are copied. MirrorMaker 2 creates the missing target
+topics, unless you use --rename. If -f is DIR/NAME/migration.yaml and DIR has a shared.yaml,
+the new file names it, and you can leave out the clusters and workers that it lists.
+update --dry-run is then the next step, and update creates and starts the connector.
+
 A job in a restart loop cannot be stopped with a savepoint, and the savepoint of a Beam or
 SeaTunnel job cannot be read. For such a job, init prints the command that migrates it from
 its consumer group, and exits with status 3.
@@ -91,10 +98,13 @@ init changes nothing in Kafka or Connect, and overwrites no file.`,
 	cmd.Example = "  {program} init --flink http://jobmanager:8081 --job copy-orders --connect http://connect-1:8083 \\\n" +
 		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092\n" +
 		"  {program} -f migrations init --all --flink http://flink-a:8081 --flink http://flink-b:8081 \\\n" +
+		"    --connect http://connect-1:8083 --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092\n" +
+		"  {program} -f migrations/audit/migration.yaml init --start earliest --name audit --topics logins,grants \\\n" +
 		"    --connect http://connect-1:8083 --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
 	flags, setup := cmd.Flags(), &f.setup
 	f.all = flags
 	flags.BoolVar(&f.everyJob, "all", false, "write a migration for every job that copies between these clusters, into the directory -f (default migrations)")
+	flags.StringVar(&setup.Start, "start", "", "write a new copy that replaces no job, and begins at earliest, latest or a time such as 2026-03-01T08:00:00Z")
 	flags.StringArrayVar(&f.flinks, "flink", nil, "the URL of the JobManager's REST API (repeatable with --all)")
 	flags.StringVar(&setup.FlinkResource, "flink-resource", "", "the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME (default detected)")
 	jobFlags(flags, &setup.Job, (*config.Access)(&setup.FlinkLogin), &f.renames)
@@ -108,19 +118,19 @@ init changes nothing in Kafka or Connect, and overwrites no file.`,
 	accessFlags(flags, "connect", "the workers", (*config.Access)(&setup.ConnectLogin))
 	flags.StringVar(&setup.ConnectPrincipal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
 	flags.StringVar(&setup.Savepoint, "savepoint", "", "a savepoint of the job: a directory, or a URI such as hdfs:// or s3://")
-	flags.StringSliceVar(&setup.Topics, "topics", nil, "the topics that the job copies, if there is no savepoint (default the topics of --group)")
+	flags.StringSliceVar(&setup.Topics, "topics", nil, "the topics of a new copy, or those of a job without a savepoint (default the topics of --group)")
 	flags.StringVar(&setup.TopicPattern, "topic-pattern", "", "the job's topic pattern, a Java regex: later topics that match it are copied too")
 	flags.BoolVar(&setup.WorkersOnSource, "workers-on-source", false, "confirm that the workers' internal topics are on the source, and the clusters are not swapped")
 	flags.StringVar(&setup.Operator, "operator", "", "migrate only this source of the job: operator id, uid or name (default all)")
 	flags.StringVar(&setup.SourceCluster, "cluster", "", "which cluster of a DynamicKafkaSource")
 	flags.StringArrayVar(&f.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
 	flags.StringVar(&setup.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
-	flags.StringVar(&setup.Connector, "name", "", "the connector's name (default derived from the name of --job, or flink-to-mm2)")
+	flags.StringVar(&setup.Connector, "name", "", "the connector's name (default derived from the name of --job, or flink-to-mm2; required with --start)")
 	flags.StringVar(&setup.ConnectorResource, "connector-resource", "", "if Strimzi runs the workers: NAMESPACE/kafkaconnector/NAME or NAMESPACE/kafkamirrormaker2/NAME")
-	flags.StringVar((*string)(&setup.Isolation), "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink or --group)")
-	flags.StringVar((*string)(&setup.Naming), "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics)")
+	flags.StringVar((*string)(&setup.Isolation), "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink or --group; with --start, default read_committed)")
+	flags.StringVar((*string)(&setup.Naming), "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics; with --start, keep)")
 	flags.StringVar(&setup.SourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
-	flags.IntVar(&setup.Tasks, "tasks", 0, "how many tasks share the partitions (default the parallelism of the job's source)")
+	flags.IntVar(&setup.Tasks, "tasks", 0, "how many tasks share the partitions (default the parallelism of the job's source; with --start, 1)")
 	return cmd
 }
 
@@ -191,6 +201,11 @@ func (a *app) initialize(ctx context.Context, f *initFlags) error {
 		written += ", " + filepath.Join(filepath.Dir(path), config.ManifestFileName)
 	case setup.ConnectorResource == "":
 		written += ", " + filepath.Join(filepath.Dir(path), config.ConnectorFileName)
+	}
+	if setup.Start != "" {
+		a.note("%s", written)
+		a.next("update", "--dry-run")
+		return nil
 	}
 	if d.Assessment != nil {
 		a.note("%s; fill in the lines marked TODO in %s", written, path)

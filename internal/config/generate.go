@@ -107,6 +107,49 @@ func WriteShared(dir string, attest *ShortAttest) error {
 	return localfs.WriteFile(path, text)
 }
 
+// InheritShared is for a migration whose file is not written yet. If the parent of its directory has a shared file,
+// the migration names that file, and takes from it the settings of the clusters and the workers that it lacks.
+func (m *Migration) InheritShared() error {
+	const name = "../" + SharedFileName
+	dir := filepath.Dir(m.Path)
+	path := filepath.Join(dir, name)
+	if !exists(path) {
+		return nil
+	}
+	var shared File
+	if err := Decode(path, &shared); err != nil {
+		return err
+	}
+	shared.Connect.Resolve(dir)
+	resolveIn(dir, &shared.Source.Properties, &shared.Target.Properties)
+	m.Shared = name
+	inheritCluster(&m.Source, shared.Source)
+	inheritCluster(&m.Target, shared.Target)
+	inheritConnect(&m.Connect, shared.Connect)
+	m.Kube.Context = cmp.Or(m.Kube.Context, shared.Kube.Context)
+	return nil
+}
+
+func inheritCluster(c *ClusterSection, shared ClusterSection) {
+	if len(c.Bootstrap) == 0 {
+		c.Bootstrap = shared.Bootstrap
+	}
+	c.Properties = cmp.Or(c.Properties, shared.Properties)
+}
+
+func inheritConnect(c *ConnectSection, shared ConnectSection) {
+	if len(c.URLs) == 0 {
+		c.URLs = shared.URLs
+	}
+	c.User = cmp.Or(c.User, shared.User)
+	c.PasswordFile = cmp.Or(c.PasswordFile, shared.PasswordFile)
+	c.TokenFile = cmp.Or(c.TokenFile, shared.TokenFile)
+	c.CAFile = cmp.Or(c.CAFile, shared.CAFile)
+	c.CertFile = cmp.Or(c.CertFile, shared.CertFile)
+	c.KeyFile = cmp.Or(c.KeyFile, shared.KeyFile)
+	c.Principal = cmp.Or(c.Principal, shared.Principal)
+}
+
 // Write writes the migration file and the connector's config or manifest, or neither.
 func (g Generated[F]) Write(path string, connector map[string]string) error {
 	dir, err := filepath.Abs(filepath.Dir(path))
@@ -116,6 +159,9 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 	name := "migration"
 	if g.Assessment != nil || g.File.Positions.From == "group" {
 		name = "short"
+	}
+	if g.File.Connector.Start != "" {
+		name = "copy"
 	}
 	text, unrendered := render(name, dir, g)
 	config, err := jsonfile.Encode(connector)
