@@ -20,7 +20,8 @@ import (
 
 // Config is a connector's configuration as the worker stores it: a flat map of strings
 // that includes the key "name". Config provider references such as
-// ${file:/run/secrets/mm2:password} are not resolved.
+// ${file:/run/secrets/mm2:password} are not resolved. Keys that begin with "__internal."
+// belong to the worker, and are left out of its responses.
 //
 // When a Config is printed, logged or written as JSON, it appears as [Config.Redacted].
 // Convert it to a map[string]string to get the real values. Calls that send a Config
@@ -269,6 +270,17 @@ var invalidValues = map[byte]string{'{': "an object", '[': "an array", 'n': "nul
 // storedConfig is a configuration in a worker's answer. A connector may give its
 // tasks a null, which reads as empty.
 type storedConfig map[string]string
+
+// UnmarshalJSON leaves out the worker's own keys.
+func (c *storedConfig) UnmarshalJSON(b []byte) error {
+	var read map[string]string
+	if err := json.Unmarshal(b, &read); err != nil {
+		return err
+	}
+	restapi.DropWorkerKeys(read)
+	*c = read
+	return nil
+}
 
 // UnmarshalJSON reads a worker's response, in which every configuration value is a
 // string. A null value becomes an empty string.

@@ -178,3 +178,21 @@ func TestNullInAWorkersAnswerReadsAsEmpty(t *testing.T) {
 	_, err = s.client().Connector(t.Context(), "mm2")
 	checkMeanings(t, err, connectrest.ErrUnexpected)
 }
+
+func TestConfig_LeavesOutTheKeysOfTheWorker(t *testing.T) {
+	const config = `{"__internal.config.version":"1","name":"mm2"}`
+	c := newScript(t).on("GET /connectors/mm2/config", status(200, config)).
+		on("GET /connectors/mm2", status(200, `{"name":"mm2","config":`+config+`,"tasks":[]}`)).
+		on("GET /connectors/mm2/tasks", status(200, `[{"id":{"connector":"mm2","task":0},"config":`+config+`}]`)).client()
+	stored, errStored := c.Config(t.Context(), "mm2")
+	info, errInfo := c.Connector(t.Context(), "mm2")
+	tasks, errTasks := c.Tasks(t.Context(), "mm2")
+	if err := errors.Join(errStored, errInfo, errTasks); err != nil {
+		t.Fatal(err)
+	}
+	for _, got := range []connectrest.Config{stored, info.Config, tasks[0].Config} {
+		if diff := cmp.Diff(connectrest.Config{"name": "mm2"}, got); diff != "" {
+			t.Errorf("the config (-want +got):\n%s", diff)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -226,6 +227,7 @@ func (m *Migration) checkConnector(p *Problems) {
 	case len(m.Connector.Config) > 0:
 		if p.Check("connector.config", mm2config.CheckSecretsApart(m.Connector.Config)) {
 			m.Config = m.Connector.Config
+			restapi.DropWorkerKeys(m.Config)
 		}
 	case m.Connector.File == "" && m.Connector.Resource != "":
 		if len(m.Rename) > 0 {

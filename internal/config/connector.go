@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -46,6 +47,7 @@ type ConnectorFile struct {
 	Warnings []userfile.Warning
 
 	eventStreams bool // the resources are those of IBM Event Streams
+	commentLine  int  // of the first comment that YAML has read as a key or value, or 0
 }
 
 // Exact returns the first config as it is written, for sending it to a worker. It fails for a
@@ -83,14 +85,17 @@ func ReadConnectors(path string) (f ConnectorFile, _ error) {
 	meant := meantAsProperties(path, text)
 	switch {
 	case strings.HasPrefix(text, "HTTP/"):
-		err = errors.New("the file begins with HTTP headers: save the response again, without curl's option -i")
+		err = errors.New("the file begins with HTTP headers: remove them, or save only the body of the response")
 	case strimziAPI.MatchString(text):
 		f, err = readStrimzi(text)
 	case isProperties(text, meant):
 		f, err = readProperties(data, meant)
 	default:
 		f, err = readDocument(data)
-		f.Warnings = append(f.Warnings, notJSON(text)...)
+		if f.Form != FlatJSON {
+			f.Warnings = append(f.Warnings, notJSON(text)...)
+			f.commentLine = firstComment(text)
+		}
 	}
 	switch {
 	case err != nil:
@@ -101,6 +106,10 @@ func ReadConnectors(path string) (f ConnectorFile, _ error) {
 		return ConnectorFile{}, errNoConfig
 	case isDedicated(f.Configs[0]):
 		f.Form = Dedicated
+	}
+	restapi.DropWorkerKeys(f.exact)
+	for _, config := range f.Configs {
+		restapi.DropWorkerKeys(config)
 	}
 	if f.exact != nil { // properties have their line marks
 		return f, nil
@@ -261,6 +270,22 @@ func notJSON(text string) []userfile.Warning {
 	}}
 }
 
+// commentOrText matches the beginning of a comment of JavaScript, and the texts in which it would not be one.
+var commentOrText = regexp.MustCompile(`/[/*]|"(?:[^"\\]|\\.)*"|'[^'\n]*'|#.*|\w+://\S*`)
+
+// firstComment returns the line of the first comment that begins with a slash in a file in braces, or 0.
+func firstComment(text string) int {
+	if !inBraces.MatchString(text) || json.Valid([]byte(text)) {
+		return 0
+	}
+	for _, at := range commentOrText.FindAllStringIndex(text, -1) {
+		if text[at[0]] == '/' {
+			return 1 + strings.Count(text[:at[0]], "\n")
+		}
+	}
+	return 0
+}
+
 // readConnectorFile reads connector.file. A migration does not guess which of two values is meant.
 func (m *Migration) readConnectorFile() error {
 	f, err := ReadConnectors(m.Connector.File)
@@ -275,6 +300,8 @@ func (m *Migration) readConnectorFile() error {
 	case f.Form == Strimzi:
 		return errors.New("this is a resource of Strimzi, whose operator would undo what a migration does through the REST API: " +
 			"name the resource in connector.resource instead, as NAMESPACE/KIND/NAME")
+	case f.commentLine > 0:
+		return fmt.Errorf("line %d: JSON has no comments, so this one would become a part of the config: remove the comment", f.commentLine)
 	}
 	for _, w := range f.Warnings {
 		if w.Kind == userfile.Repeated {

@@ -160,3 +160,38 @@ func TestNamesHasTheTargetsThatThePolicyGives(t *testing.T) {
 		t.Errorf("got the target %q, want east.orders", got)
 	}
 }
+
+func TestReadConnectors_LeavesOutTheKeysOfTheWorker(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{
+		`{"connector.class": "MirrorSource", "__internal.config.version": "1"}`,
+		`{"config": {"connector.class": "MirrorSource", "__internal.config.version": "1"}}`,
+	} {
+		f, err := ReadConnectors(connectorFileOf(t, "c", text))
+		if diff := cmp.Diff([]connectrest.Config{{"connector.class": "MirrorSource"}}, f.Configs); err != nil || diff != "" {
+			t.Errorf("%s: error %v, config (-want +got):\n%s", text, err, diff)
+		}
+	}
+}
+
+func TestReadConnectorFile_RefusesAComment(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"{\n\"topics\": \"a\",\n// \"tasks.max\": \"4\",\n\"b\": \"c\"\n}": "line 3: JSON has no comments",
+		"{\n//\"tasks.max\": \"4\",\n\"topics\": \"a\"\n}":                 "line 2: JSON has no comments",
+		"{\"config\": {\n/* old */ \"topics\": \"a\"}}":                    "line 2: JSON has no comments",
+		"{\n\"tasks.max\": 4 // was 2\n}":                                  "line 2: JSON has no comments",
+		`{"//": "a note", "url": "http://a/*"}`:                            "",
+		"{\"a\": \"\\\" // b\", c: 'd // e', url: http://f, # g // h\n}":   "",
+	} {
+		var m Migration
+		m.Connector.File = connectorFileOf(t, "connector.json", text)
+		err := m.readConnectorFile()
+		switch {
+		case want == "" && err != nil:
+			t.Errorf("%s: got %v, want no error", text, err)
+		case want != "" && (err == nil || !strings.HasPrefix(err.Error(), want)):
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
