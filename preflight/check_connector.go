@@ -207,6 +207,7 @@ func (f Facts) reportOtherConfig(r *Reporter, given connectrest.Config) {
 			r.Block(key, "not set on the connector, but %q in the migration's config", w)
 		case !wanted:
 			r.Block(key, "%q on the connector, but not set in the migration's config", h)
+		case h == offsetmap.SecretMark && mm2config.IsMask(info.Config[key]): // the worker hides the value
 		default:
 			r.Block(key, "%q on the connector, but %q in the migration's config", h, w)
 		}

@@ -481,3 +481,14 @@ func TestAnotherConnectorsWritesBlockWhileTheJobRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherConfig_TakesAMaskAsAnUnknownSecret(t *testing.T) {
+	t.Parallel()
+	facts := preflight.Facts{Connector: offsetmap.Known(connectrest.ConnectorInfo{Config: connectrest.Config{
+		"ssl.key.password": "••••••••", "topics": "*",
+	}})}
+	found := facts.OtherConfig(connectrest.Config{"ssl.key.password": "${file:secrets.properties:key}", "topics": "orders"})
+	if len(found) != 1 || found[0].Scope != "topics" {
+		t.Errorf("got %v, want only a finding about topics", found)
+	}
+}

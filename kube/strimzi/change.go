@@ -3,6 +3,7 @@ package strimzi
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/kube"
 )
 
@@ -21,6 +23,18 @@ type operation struct {
 	Op    string `json:"op"`
 	Path  string `json:"path"`
 	Value any    `json:"value,omitempty"`
+
+	refusal error // why the operator may ignore the operation
+}
+
+// Err returns an error if the change sets a key that a cluster of a KafkaMirrorMaker2 also sets, such as an
+// address or a login. The error names the field of the resource to edit, and wraps [kube.ErrRefused].
+func (c Change) Err() error {
+	var errs []error
+	for _, op := range c {
+		errs = append(errs, op.refusal)
+	}
+	return errors.Join(errs...)
 }
 
 func (c Change) encode() []byte {
@@ -34,30 +48,36 @@ func pointer(path, key string) string {
 }
 
 // SetState returns the change that sets the connector's state.
-func (s Spec) SetState(state string) Change { return Change{{"add", s.path + "/state", state}} }
+func (s Spec) SetState(state string) Change {
+	return Change{{Op: "add", Path: s.path + "/state", Value: state}}
+}
 
 // SetConfig returns the change that sets the given keys of a stopped connector. It keeps the other
 // keys. The change fails unless the resource says that the connector is stopped, because a running
 // connector would copy a new topic from its first record.
 func (s Spec) SetConfig(settings connectrest.Config) Change {
-	return append(Change{{"test", s.path + "/state", Stopped}}, s.ChangeConfig(nil, settings)...)
+	return append(Change{{Op: "test", Path: s.path + "/state", Value: Stopped}}, s.ChangeConfig(nil, settings)...)
 }
 
 // ChangeConfig returns the change of the keys in which two configs differ, whatever the connector's
 // state is. It removes the keys that only from has, and keeps all other keys.
 func (s Spec) ChangeConfig(from, to connectrest.Config) (c Change) {
 	if !s.hasConfig {
-		c = Change{{"add", s.path + "/config", struct{}{}}}
+		c = Change{{Op: "add", Path: s.path + "/config", Value: struct{}{}}}
 	}
 	patterns := map[string]string{"topics": "topicsPattern", "topics.exclude": "topicsExcludePattern"}
 	for _, key := range mm2config.ChangedKeys(from, to) {
 		value, set := to[key]
-		op := operation{"add", pointer(s.path+"/config", key), value}
+		op := operation{Op: "add", Path: pointer(s.path+"/config", key), Value: value}
 		switch tasks, err := strconv.Atoi(value); {
 		case key == "tasks.max" && err == nil:
-			op = operation{"add", s.path + "/tasksMax", tasks}
+			op = operation{Op: "add", Path: s.path + "/tasksMax", Value: tasks}
 		case s.mirror != "" && patterns[key] != "":
 			op.Path = pointer(s.mirror, patterns[key])
+		}
+		if field := s.clusterFields[key]; field != "" && set && value != s.Config[key] {
+			op.refusal = restapi.WithText(kube.ErrRefused, fmt.Sprintf("up to Strimzi 0.48, the cluster's settings override %s in the connector's config: "+
+				"edit %s of the KafkaMirrorMaker2 instead, and remove the key from the connector's config", key, field))
 		}
 		if set {
 			c = append(c, op)
@@ -85,13 +105,17 @@ func (r *Resource) Unpause() Change {
 }
 
 // Apply changes the resource, unless its spec has changed since it was read. It does not wait for the
-// operator. The error wraps [kube.ErrRefused] if the resource is certain to be unchanged.
+// operator. The error wraps [kube.ErrRefused] if the resource is certain to be unchanged. That includes
+// the error of [Change.Err].
 func (r *Resource) Apply(ctx context.Context, c Change) error {
 	if len(c) == 0 {
 		return nil
 	}
+	if err := c.Err(); err != nil {
+		return fmt.Errorf("%s: %w", r.Ref, err)
+	}
 	// The resourceVersion would also change with every status that the operator writes.
-	unchanged := Change{{"test", "/metadata/uid", r.Meta.UID}, {"test", "/metadata/generation", r.Meta.Generation}}
+	unchanged := Change{{Op: "test", Path: "/metadata/uid", Value: r.Meta.UID}, {Op: "test", Path: "/metadata/generation", Value: r.Meta.Generation}}
 	_, err := r.api.Patch(ctx, r.Ref, kube.Patch{Body: append(unchanged, c...).encode()})
 	return err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/kube"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // A Spec is what a resource says about one of its connectors.
@@ -31,6 +32,8 @@ type Spec struct {
 	path      string // the JSON pointer of the connector's spec
 	hasConfig bool
 	hasTasks  bool
+	// clusterFields maps each key that an entry of spec.clusters sets to the field that sets it.
+	clusterFields map[string]string
 }
 
 // These are the states that a migration gives a resource.
@@ -56,9 +59,13 @@ type mirrorMakerSpec struct {
 }
 
 type clusterSpec struct {
-	Alias     string          `json:"alias"`
-	Bootstrap string          `json:"bootstrapServers"`
-	Config    json.RawMessage `json:"config"`
+	Alias          string          `json:"alias"`
+	Bootstrap      string          `json:"bootstrapServers"`
+	Config         json.RawMessage `json:"config"`
+	TLS            *struct{}       `json:"tls"`
+	Authentication *struct {
+		Type string `json:"type"`
+	} `json:"authentication"`
 }
 
 type mirrorSpec struct {
@@ -179,6 +186,35 @@ func (s mirrorMakerSpec) cluster(c *clusterSpec, alias string) (connectrest.Conf
 	return config, nil
 }
 
+// addClusterFields records which keys the entry of spec.clusters with an alias gives a connector, and from
+// which of its fields. Up to Strimzi 0.48, these keys override the connector's own config. A cluster that is
+// given in place needs a later version, in which the connector's config wins.
+func (s mirrorMakerSpec) addClusterFields(fields map[string]string, prefix, alias string, config connectrest.Config) {
+	i := slices.IndexFunc(s.Clusters, func(c clusterSpec) bool { return c.Alias == alias })
+	if i < 0 {
+		return
+	}
+	add := func(field string, keys ...string) {
+		for _, key := range keys {
+			fields[prefix+key] = fmt.Sprintf("spec.clusters[%d].%s", i, field)
+		}
+	}
+	add("tls or authentication", "security.protocol")
+	if s.Clusters[i].TLS != nil {
+		add("tls", "ssl.truststore.type", "ssl.truststore.location", "ssl.truststore.password")
+	}
+	switch login := s.Clusters[i].Authentication; {
+	case login == nil:
+	case login.Type == "tls":
+		add("authentication", "ssl.keystore.type", "ssl.keystore.location", "ssl.keystore.password")
+	default:
+		add("authentication", "sasl.mechanism", "sasl.jaas.config", "sasl.login.callback.handler.class")
+	}
+	add("config", collect.SortedKeys(config)...)
+	add("alias", "alias")
+	add("bootstrapServers", mm2config.BootstrapServers)
+}
+
 // connectors returns the connectors of the ith mirror.
 func (s mirrorMakerSpec) connectors(i int) ([]Spec, error) {
 	m, mirror := s.Mirrors[i], fmt.Sprintf("/spec/mirrors/%d", i)
@@ -195,6 +231,11 @@ func (s mirrorMakerSpec) connectors(i int) ([]Spec, error) {
 		if key == "alias" || mm2config.IsConnectionSetting(key) { // the others configure the workers
 			shared["target.cluster."+key] = value
 		}
+	}
+	fields := map[string]string{}
+	if m.Source == nil && s.Target == nil {
+		s.addClusterFields(fields, "source.cluster.", source["alias"], source)
+		s.addClusterFields(fields, "target.cluster.", target["alias"], target)
 	}
 	topics := map[string]*string{"topics": m.Topics, "topics.exclude": cmp.Or(m.TopicsExclude, m.TopicsBlacklist)}
 	groups := map[string]*string{"groups": m.Groups, "groups.exclude": cmp.Or(m.GroupsExclude, m.GroupsBlacklist)}
@@ -224,6 +265,7 @@ func (s mirrorMakerSpec) connectors(i int) ([]Spec, error) {
 			}
 		}
 		one.Config, one.Workers, one.mirror = config, target, mirror
+		one.clusterFields = fields
 		all = append(all, one)
 	}
 	return all, nil
@@ -232,6 +274,7 @@ func (s mirrorMakerSpec) connectors(i int) ([]Spec, error) {
 // Differences returns the keys in which a connector's config differs from the one that the operator
 // gives it, sorted. Secrets are not compared.
 func (s Spec) Differences(has connectrest.Config) []string {
+	shown := has
 	has, want := has.Redacted(), s.Config.Redacted()
 	keys := maps.Clone(want)
 	if s.mirror == "" {
@@ -247,6 +290,7 @@ func (s Spec) Differences(has connectrest.Config) []string {
 	delete(keys, ProbeKey)
 	return slices.DeleteFunc(mm2config.ChangedKeys(has, want), func(key string) bool {
 		_, compared := keys[key]
-		return !compared
+		masked := want[key] != "" && has[key] == offsetmap.SecretMark && mm2config.IsMask(shown[key])
+		return !compared || masked
 	})
 }

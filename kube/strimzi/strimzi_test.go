@@ -104,3 +104,54 @@ func TestCommandNamesTheVersionThatWasRead(t *testing.T) {
 		t.Errorf("got %s, want %q in it", got, want)
 	}
 }
+
+func TestDifferences_IgnoresTheMaskOfAReference(t *testing.T) {
+	r, err := read(t, strings.Replace(connector, `"one"`, `"${file:secrets:key}"`, 1), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	has := maps.Clone(r.Config)
+	has["ssl.key.password"] = "••••••••"
+	if got := r.Differences(has); len(got) > 0 {
+		t.Errorf("got %q, want no difference", got)
+	}
+}
+
+func TestApply_RefusesAKeyThatAClusterOverrides(t *testing.T) {
+	const listed = `{"spec": {"connectCluster": "b", "clusters": [
+		{"alias": "a", "bootstrapServers": "a:1", "tls": {}, "authentication": {"type": "scram-sha-512"}, "config": {"request.timeout.ms": 5}},
+		{"alias": "b", "bootstrapServers": "b:1"}],
+		"mirrors": [{"sourceCluster": "a", "targetCluster": "b", "sourceConnector": {}}]}}`
+	for _, c := range []struct{ text, key, field string }{
+		{listed, "source.cluster.bootstrap.servers", "spec.clusters[0].bootstrapServers"},
+		{listed, "target.cluster.bootstrap.servers", "spec.clusters[1].bootstrapServers"},
+		{listed, "source.cluster.sasl.jaas.config", "spec.clusters[0].authentication"},
+		{listed, "source.cluster.ssl.truststore.location", "spec.clusters[0].tls"},
+		{listed, "source.cluster.request.timeout.ms", "spec.clusters[0].config"},
+		{listed, "target.cluster.sasl.jaas.config", ""},
+		{listed, "topics", ""},
+		{mirrors, "source.cluster.bootstrap.servers", ""},
+	} {
+		ref := kube.Ref{Namespace: "kafka", Kind: kube.KafkaMirrorMaker2, Name: "copy"}
+		r, err := strimzi.Read(t.Context(), oneResource{text: c.text}, ref, "a->b.MirrorSourceConnector")
+		if err != nil {
+			t.Fatal(err)
+		}
+		wanted := maps.Clone(r.Config)
+		wanted[c.key] = "hunter2"
+		change := r.ChangeConfig(r.Config, wanted)
+		if c.field == "" {
+			if err := change.Err(); err != nil {
+				t.Errorf("%s: got %v, want no refusal", c.key, err)
+			}
+			continue
+		}
+		err = r.Apply(t.Context(), change)
+		if !errors.Is(err, kube.ErrRefused) || !strings.Contains(err.Error(), c.field) || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: got %v, want a refusal that names %s and no value", c.key, err, c.field)
+		}
+		if err := r.ChangeConfig(wanted, r.Config).Err(); err != nil {
+			t.Errorf("%s: got %v, want that the resource's own value can be restored", c.key, err)
+		}
+	}
+}
