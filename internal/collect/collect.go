@@ -10,7 +10,14 @@ import (
 )
 
 // SortedKeys returns the keys of m in ascending order, or nil if there are none.
-func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
+	if len(m) == 0 {
+		return nil
+	}
+	keys := slices.AppendSeq(make([]K, 0, len(m)), maps.Keys(m))
+	slices.Sort(keys)
+	return keys
+}
 
 // A Key is a type such as a partition, which defines its own order.
 type Key[K any] interface {

@@ -186,8 +186,12 @@ func (x Access) checkURLs(section string, urls []string, p *Problems) (sound boo
 	if len(*p) > before {
 		return false
 	}
-	_, err := connectrest.NewCluster(shapes)
-	return p.Check(section+".urls", err) && p.Check(section, x.check(urls...))
+	if len(shapes) > 1 {
+		if _, err := connectrest.NewCluster(shapes); !p.Check(section+".urls", err) {
+			return false
+		}
+	}
+	return p.Check(section, x.check(urls...))
 }
 
 // CheckWorkers adds the problems of the workers' URLs and credentials to p. It also reads the

@@ -82,11 +82,11 @@ func ReadConnectors(path string) (f ConnectorFile, _ error) {
 	if err != nil {
 		return ConnectorFile{}, err
 	}
-	meant := meantAsProperties(path, text)
+	meant := !inBraces.MatchString(text) && meantAsProperties(path, text)
 	switch {
 	case strings.HasPrefix(text, "HTTP/"):
 		err = errors.New("the file begins with HTTP headers: remove them, or save only the body of the response")
-	case strimziAPI.MatchString(text):
+	case strings.Contains(text, "apiVersion") && strimziAPI.MatchString(text): // the regex is slow
 		f, err = readStrimzi(text)
 	case isProperties(text, meant):
 		f, err = readProperties(data, meant)
@@ -199,8 +199,12 @@ func isDedicated(properties map[string]string) bool {
 }
 
 func readDocument(data []byte) (ConnectorFile, error) {
+	document, err := strictyaml.Parse(data)
+	if err != nil {
+		return ConnectorFile{}, err
+	}
 	var members map[string]json.RawMessage
-	warnings, err := strictyaml.UnmarshalLast(data, &members)
+	warnings, err := document.DecodeLast(&members)
 	if err != nil {
 		return ConnectorFile{}, err
 	}
@@ -212,7 +216,7 @@ func readDocument(data []byte) (ConnectorFile, error) {
 		if json.Valid(data) {
 			f.Form = FlatJSON
 		}
-		_, err = strictyaml.UnmarshalLast(data, &f.Configs[0])
+		_, err = document.DecodeLast(&f.Configs[0])
 		return f, err
 	}
 	var body struct {
@@ -222,7 +226,7 @@ func readDocument(data []byte) (ConnectorFile, error) {
 		Tasks        json.RawMessage    `json:"tasks"`
 		Type         json.RawMessage    `json:"type"`
 	}
-	if _, err := strictyaml.UnmarshalLast(data, &body); err != nil {
+	if _, err := document.DecodeLast(&body); err != nil {
 		return ConnectorFile{}, err
 	}
 	if body.Name != "" && len(body.Config) > 0 {

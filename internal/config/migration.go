@@ -194,8 +194,15 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 // the migration replaces the shared one. A relative path counts from the migration file, whichever file has it.
 func (m *Migration) Decode() (files string, err error) {
 	m.SignedIn = m.Path
-	if err := Decode(m.Path, &m.File); err != nil || m.Shared == "" {
+	document, err := parseFile(m.Path)
+	if err != nil {
 		return m.Path, err
+	}
+	if err := document.Decode(&m.File); err != nil {
+		return m.Path, InFile(m.Path, err)
+	}
+	if m.Shared == "" {
+		return m.Path, nil
 	}
 	own := m.File
 	shared := own.Shared
@@ -211,32 +218,48 @@ func (m *Migration) Decode() (files string, err error) {
 		m.SignedIn = shared
 	}
 	waivers := slices.Concat(m.Accept, own.Accept)
-	err = Decode(m.Path, &m.File)
+	if err := document.Decode(&m.File); err != nil {
+		return m.Path, InFile(m.Path, err)
+	}
 	m.Accept = waivers
 	if m.Connector.Start != "" { // the shared sections are for the migrations that replace a job
 		m.Flink = own.Flink
 		m.Positions = own.Positions
 	}
-	return m.Path + " with " + shared, err
+	return m.Path + " with " + shared, nil
 }
 
 // Decode reads a migration file strictly into each of the values, and validates nothing else.
 func Decode(path string, values ...any) error {
-	text, err := userfile.Read(path, userfile.ConfigFile)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return hint.Usage(restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path)))
-	case errors.Is(err, userfile.ErrTooLarge):
-		return NotRead(path, errors.Unwrap(err))
-	case err != nil:
+	document, err := parseFile(path)
+	if err != nil {
 		return err
 	}
 	for _, v := range values {
-		if err := strictyaml.Unmarshal(text, v); err != nil {
+		if err := document.Decode(v); err != nil {
 			return InFile(path, err)
 		}
 	}
 	return nil
+}
+
+// parseFile reads the syntax of a migration file.
+func parseFile(path string) (strictyaml.Document, error) {
+	var none strictyaml.Document
+	text, err := userfile.Read(path, userfile.ConfigFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return none, hint.Usage(restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path)))
+	case errors.Is(err, userfile.ErrTooLarge):
+		return none, NotRead(path, errors.Unwrap(err))
+	case err != nil:
+		return none, err
+	}
+	document, err := strictyaml.Parse(text)
+	if err != nil {
+		return none, InFile(path, err)
+	}
+	return document, nil
 }
 
 // InFile combines one or more errors into one error that names the file on each line.

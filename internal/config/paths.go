@@ -44,9 +44,10 @@ func joinRelative(dir, path string) string {
 // one. A file that exists under the literal name wins.
 func resolveIn(dir string, files ...*string) {
 	for _, file := range files {
-		expanded, err := expand(*file)
-		*file = joinRelative(dir, *file)
-		if err == nil && !exists(*file) {
+		written := *file
+		expanded, err := expand(written)
+		*file = joinRelative(dir, written)
+		if err == nil && expanded != written && !exists(*file) {
 			*file = joinRelative(dir, expanded)
 		}
 	}

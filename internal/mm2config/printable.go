@@ -79,26 +79,36 @@ var (
 // files have keys and values of any form.
 func CheckSecretsApart(config map[string]string) error {
 	for key, written := range collect.InOrder(config) {
-		value := reference.ReplaceAllString(written, "")
-		if isMisspelledSecret(key) && MayBeSecret(key, written) && value != "" {
+		value := written
+		if strings.Contains(written, "${") {
+			value = reference.ReplaceAllString(written, "")
+		}
+		known := KnownKey(key)
+		if !known && isMisspelledSecret(key) && MayBeSecret(key, written) && value != "" {
 			return fmt.Errorf("the key %q looks like a misspelled secret setting, whose value would not be redacted: correct its name", userfile.KeyName(key))
 		}
-		redacted := offsetmap.IsSecretSetting(key)
 		included := func(setting string) error {
 			return fmt.Errorf("the value of %q includes %s: give that setting a key of its own, with the same indentation as the other keys", key, setting)
 		}
 		for _, secret := range kafkaVocabulary().secrets {
-			if prefix, rest, _ := strings.Cut(key, secret); valueFollows.MatchString(rest) {
+			if prefix, rest, found := strings.Cut(key, secret); found && valueFollows.MatchString(rest) {
 				return fmt.Errorf("the key that begins with %q includes its value: separate the two with a colon and a space", userfile.KeyName(prefix+secret))
 			}
-			takesOneValue := KnownKey(key) || pluginSetting.MatchString(key)
+			_, rest, found := strings.Cut(value, secret)
+			if !found || !valueFollows.MatchString(rest) {
+				continue
+			}
 			// A plugin may take several settings as one value.
-			if _, rest, _ := strings.Cut(value, secret); valueFollows.MatchString(rest) && !redacted && takesOneValue {
+			takesOneValue := known || pluginSetting.MatchString(key)
+			if takesOneValue && !offsetmap.IsSecretSetting(key) {
 				return included("the setting " + secret)
 			}
 		}
+		if !known || !strings.ContainsAny(value, "=＝") || offsetmap.IsSecretSetting(key) {
+			continue
+		}
 		for _, m := range nextSetting.FindAllStringSubmatchIndex(value, -1) {
-			if !redacted && KnownKey(key) && offsetmap.IsSecretSetting(value[m[2]:m[3]]) && valueFollows.MatchString(value[m[3]:]) {
+			if offsetmap.IsSecretSetting(value[m[2]:m[3]]) && valueFollows.MatchString(value[m[3]:]) {
 				return included("a secret setting") // the name may be a part of the secret
 			}
 		}

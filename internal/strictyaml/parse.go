@@ -158,6 +158,7 @@ func (p *parser) build(from *yaml.Node, depth int) (*node, error) {
 	case n.kind == "" || (n.kind == mapping) != (from.Kind == yaml.MappingNode) || (n.kind == list) != (from.Kind == yaml.SequenceNode):
 		return nil, fmt.Errorf("line %d: a value begins with !, which YAML reads as a tag: put the value in quotes", from.Line)
 	}
+	n.items = slices.Grow(n.items, len(from.Content))
 	for _, child := range from.Content {
 		item, err := p.build(child, depth+1)
 		if err != nil {
@@ -215,12 +216,17 @@ func (p *parser) pair(n *node) error {
 
 // json does not escape HTML, which would make a text up to six times as long.
 func (n *node) json() []byte {
+	if n.kind == text && !strings.ContainsFunc(n.text, mayNeedEscape) {
+		return []byte(`"` + n.text + `"`)
+	}
 	var out bytes.Buffer
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
 	_ = e.Encode(n.value()) //nolint:errchkjson // every value of a node encodes
 	return bytes.TrimSpace(out.Bytes())
 }
+
+func mayNeedEscape(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }
 
 // value returns a number that JSON does not have, such as 010, as a text.
 func (n *node) value() any {
@@ -245,49 +251,78 @@ func (n *node) value() any {
 	return n.text
 }
 
-// A jsonReader reads valid JSON into the tree of YAML's library.
+// A jsonReader reads valid JSON into the tree of YAML's library. The tokens of [json.Decoder]
+// would take several times as long.
 type jsonReader struct {
-	tokens *json.Decoder
-	source string
-	offset int64
-	line   int
+	rest string
+	line int
 }
 
-func newJSONReader(source string) *jsonReader {
-	r := &jsonReader{tokens: json.NewDecoder(strings.NewReader(source)), source: source, line: 1}
-	r.tokens.UseNumber()
-	return r
+func newJSONReader(source string) *jsonReader { return &jsonReader{rest: source, line: 1} }
+
+// peek skips spaces and separators, and returns the first byte of the next token.
+func (r *jsonReader) peek() byte {
+	token := strings.TrimLeft(r.rest, " \t\r\n,:")
+	r.line += strings.Count(r.rest[:len(r.rest)-len(token)], "\n")
+	r.rest = token
+	return token[0]
+}
+
+// take consumes n bytes, and returns them.
+func (r *jsonReader) take(n int) string {
+	token := r.rest[:n]
+	r.rest = r.rest[n:]
+	return token
 }
 
 func (r *jsonReader) value(depth int) (*yaml.Node, error) {
-	token, err := r.tokens.Token()
-	if err != nil {
-		return nil, err
-	}
-	r.line += strings.Count(r.source[r.offset:r.tokens.InputOffset()], "\n")
-	r.offset = r.tokens.InputOffset()
+	first := r.peek()
 	n := &yaml.Node{Kind: yaml.ScalarNode, Line: r.line}
-	switch token := token.(type) {
-	case string:
-		n.Value, n.Style = token, yaml.DoubleQuotedStyle
-	case json.Number, bool:
-		n.Value = fmt.Sprint(token)
-	case json.Delim:
-		if depth > maxDepth {
-			return nil, tooDeep(r.line)
-		}
+	switch first {
+	case '"':
+		var err error
+		n.Style = yaml.DoubleQuotedStyle
+		n.Value, err = r.quoted()
+		return n, err
+	case '[':
 		n.Kind = yaml.SequenceNode
-		if token == '{' {
-			n.Kind = yaml.MappingNode
+	case '{':
+		n.Kind = yaml.MappingNode
+	default:
+		after := strings.TrimLeft(r.rest, "+-.0123456789Eaeflnrstu") // a number, true, false or null
+		if literal := r.take(len(r.rest) - len(after)); literal != "null" {
+			n.Value = literal
 		}
-		for r.tokens.More() {
-			child, err := r.value(depth + 1)
-			if err != nil {
-				return nil, err
-			}
-			n.Content = append(n.Content, child)
-		}
-		_, err = r.tokens.Token()
+		return n, nil
 	}
-	return n, err
+	if depth > maxDepth {
+		return nil, tooDeep(r.line)
+	}
+	r.take(1)
+	for r.peek() != ']' && r.peek() != '}' {
+		child, err := r.value(depth + 1)
+		if err != nil {
+			return nil, err
+		}
+		n.Content = append(n.Content, child)
+	}
+	r.take(1)
+	return n, nil
+}
+
+// quoted consumes a string, and returns its value.
+func (r *jsonReader) quoted() (string, error) {
+	end := 1
+	for ; r.rest[end] != '"'; end++ {
+		if r.rest[end] == '\\' {
+			end++
+		}
+	}
+	token := r.take(end + 1)
+	if !strings.Contains(token, `\`) {
+		return token[1:end], nil
+	}
+	var value string
+	err := json.Unmarshal([]byte(token), &value)
+	return value, err
 }

@@ -24,27 +24,44 @@ import (
 // wanted, an unquoted value is taken as it is written. A [json.RawMessage] takes any value.
 // A key that is repeated with another value is an error.
 func Unmarshal(data []byte, v any) error {
-	repeated, err := UnmarshalLast(data, v)
+	document, err := Parse(data)
+	if err != nil {
+		return err
+	}
+	return document.Decode(v)
+}
+
+// A Document is a parsed file, which can be decoded several times.
+type Document struct {
+	root     *node
+	repeated []userfile.Warning
+}
+
+// Parse reads the syntax of a document.
+func Parse(data []byte) (Document, error) {
+	root, repeated, err := parse(data, yamlDocument)
+	return Document{root, repeated}, err
+}
+
+// Decode reads the document into the value that v points to, as [Unmarshal] does.
+func (doc Document) Decode(v any) error {
+	repeated, err := doc.DecodeLast(v)
 	for _, w := range repeated {
 		err = errors.Join(err, fmt.Errorf("line %d: %q is repeated with another value: remove one of the two", w.Line, w.Key))
 	}
 	return err
 }
 
-// UnmarshalLast is like [Unmarshal], but takes the last value of a repeated key, as a Connect
+// DecodeLast is like [Document.Decode], but takes the last value of a repeated key, as a Connect
 // worker does, and returns a warning about it.
-func UnmarshalLast(data []byte, v any) ([]userfile.Warning, error) {
-	root, repeated, err := parse(data, yamlDocument)
-	if err != nil {
-		return nil, err
-	}
+func (doc Document) DecodeLast(v any) ([]userfile.Warning, error) {
 	var d decoder
-	d.decode("", root, reflect.ValueOf(v).Elem())
-	return repeated, errors.Join(d.problems...)
+	d.decode("", doc.root, reflect.ValueOf(v).Elem())
+	return doc.repeated, errors.Join(d.problems...)
 }
 
 // Documents returns each document of a Kubernetes manifest as JSON. Repeated keys are read as
-// by [UnmarshalLast].
+// by [Document.DecodeLast].
 func Documents(data []byte) ([]json.RawMessage, []userfile.Warning, error) {
 	root, repeated, err := parse(data, yamlDocuments)
 	if err != nil {
@@ -112,18 +129,30 @@ func (d *decoder) decode(path string, n *node, v reflect.Value) {
 	case k == reflect.Struct:
 		d.decodeStruct(path, n, v)
 	case k == reflect.Map:
-		v.Set(reflect.MakeMap(v.Type()))
-		for key, member := range collect.InOrder(n.members) {
-			one := reflect.New(v.Type().Elem()).Elem()
-			at := fmt.Sprintf("%s[%.300q]", path, userfile.KeyName(key))
-			if member.implied { // the key may be a secret that follows a stray comma
-				at = fmt.Sprintf("%s, line %d", orTop(path), member.keyLine)
-			}
-			d.decode(at, member, one)
-			v.SetMapIndex(reflect.ValueOf(key).Convert(v.Type().Key()), one)
-		}
+		d.decodeMap(path, n, v)
 	default:
 		d.decodeScalar(path, n, v)
+	}
+}
+
+func (d *decoder) decodeMap(path string, n *node, v reflect.Value) {
+	v.Set(reflect.MakeMapWithSize(v.Type(), len(n.members)))
+	name := reflect.New(v.Type().Key()).Elem()
+	one := reflect.New(v.Type().Elem()).Elem()
+	for key, member := range collect.InOrder(n.members) {
+		var at string
+		switch {
+		case one.Type() == reflect.TypeFor[json.RawMessage]():
+		case member.kind == text && one.Kind() == reflect.String: // neither case can fail, and the path is slow to format
+		case member.implied: // the key may be a secret that follows a stray comma
+			at = fmt.Sprintf("%s, line %d", orTop(path), member.keyLine)
+		default:
+			at = fmt.Sprintf("%s[%.300q]", path, userfile.KeyName(key))
+		}
+		name.SetString(key)
+		one.SetZero()
+		d.decode(at, member, one)
+		v.SetMapIndex(name, one)
 	}
 }
 
@@ -132,31 +161,12 @@ func (d *decoder) decode(path string, n *node, v reflect.Value) {
 var answer = regexp.MustCompile(`^(?i:true|false|yes|no|y|n)$`)
 
 func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
-	var known []string
-	fields := map[string]reflect.StructField{}
-	for _, f := range reflect.VisibleFields(v.Type()) {
-		if !f.Anonymous {
-			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-			known, fields[name] = append(known, name), f
-		}
-	}
-	has := fmt.Sprintf("; %s has: %s", orTop(path), strings.Join(known, ", "))
 	for key, member := range collect.InOrder(n.members) {
 		at := strings.TrimPrefix(path+"."+userfile.KeyName(key), ".")
-		switch f, ok := fields[key]; {
+		switch f, ok := fieldNamed(v.Type(), key); {
 		case len(d.problems) >= maxProblems:
-		case !ok && member.implied: // the key may be a secret that follows a stray comma
-			d.addf("line %d: unknown field without a value%s", member.keyLine, has)
 		case !ok:
-			cause := has
-			if odd := userfile.Lookalike(key); odd != "" {
-				cause = fmt.Sprintf(": line %d has %s", member.keyLine, odd)
-			} else if section, field, dotted := strings.Cut(userfile.KeyName(key), "."); dotted && path == "" && slices.Contains(known, section) {
-				cause = fmt.Sprintf(`: write %.300s on an indented line below "%s:"`, field, section)
-			} else if noted, ok := reflect.TypeAssert[interface{ Note() string }](v); ok {
-				cause += " (" + noted.Note() + ")"
-			}
-			d.addf("%.300s: unknown field%s", at, cause)
+			d.unknownField(path, at, key, member, v)
 		case member.kind == text && f.Tag.Get("commas") != "":
 			v.FieldByIndex(f.Index).Set(reflect.ValueOf(strings.Split(member.text, ",")))
 		case member.plain && answer.MatchString(member.text) && isText(f.Type):
@@ -165,6 +175,58 @@ func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
 			d.decode(at, member, v.FieldByIndex(f.Index))
 		}
 	}
+}
+
+// unknownField reports a member for which the struct v has no field.
+func (d *decoder) unknownField(path, at, key string, member *node, v reflect.Value) {
+	var known []string
+	for _, f := range reflect.VisibleFields(v.Type()) {
+		if !f.Anonymous {
+			known = append(known, jsonName(f))
+		}
+	}
+	cause := fmt.Sprintf("; %s has: %s", orTop(path), strings.Join(known, ", "))
+	if member.implied { // the key may be a secret that follows a stray comma
+		d.addf("line %d: unknown field without a value%s", member.keyLine, cause)
+		return
+	}
+	if odd := userfile.Lookalike(key); odd != "" {
+		cause = fmt.Sprintf(": line %d has %s", member.keyLine, odd)
+	} else if section, field, dotted := strings.Cut(userfile.KeyName(key), "."); dotted && path == "" && slices.Contains(known, section) {
+		cause = fmt.Sprintf(`: write %.300s on an indented line below "%s:"`, field, section)
+	} else if noted, ok := reflect.TypeAssert[interface{ Note() string }](v); ok {
+		cause += " (" + noted.Note() + ")"
+	}
+	d.addf("%.300s: unknown field%s", at, cause)
+}
+
+// fieldNamed finds a field of a struct, or else of a struct that it embeds, by its json tag.
+// It is several times as fast as [reflect.VisibleFields].
+func fieldNamed(t reflect.Type, name string) (reflect.StructField, bool) {
+	var embedded []reflect.StructField
+	for i := range t.NumField() {
+		f := t.Field(i)
+		if f.Anonymous {
+			embedded = append(embedded, f)
+		} else if strings.Contains(string(f.Tag), name) && jsonName(f) == name {
+			return f, true
+		}
+	}
+	for _, outer := range embedded {
+		if outer.Type.Kind() != reflect.Struct {
+			continue
+		}
+		if f, ok := fieldNamed(outer.Type, name); ok {
+			f.Index = slices.Concat(outer.Index, f.Index)
+			return f, true
+		}
+	}
+	return reflect.StructField{}, false
+}
+
+func jsonName(f reflect.StructField) string {
+	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+	return name
 }
 
 func isText(t reflect.Type) bool {

@@ -126,7 +126,11 @@ func TestAnErrorNamesThePlaceAndTheCause(t *testing.T) {
 func TestTheLastOfARepeatedKeyCountsWithAWarning(t *testing.T) {
 	t.Parallel()
 	var got map[string]string
-	warnings, err := UnmarshalLast([]byte("{\n\"a\": 1,\n\"b\": {},\n\"b\": 2, \"a\": 1}"), &got)
+	document, err := Parse([]byte("{\n\"a\": 1,\n\"b\": {},\n\"b\": 2, \"a\": 1}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	warnings, err := document.DecodeLast(&got)
 	if err != nil || got["b"] != "2" || len(warnings) != 1 || warnings[0].Key != "b" || !strings.HasPrefix(warnings[0].String(), "line 4: the key has another value in line 3") {
 		t.Errorf("%v, %v, %v", got, warnings, err)
 	}

@@ -113,4 +113,11 @@ var afterSeparator = regexp.MustCompile(`(?s)(\S[=:＝：\s])(?:[^/]|/[^/]).*`)
 
 // KeyName returns a key of JSON or YAML for use in an error. If a separator was mistyped, the key
 // includes its value, which may be a secret. That part is replaced with "...".
-func KeyName(key string) string { return afterSeparator.ReplaceAllString(key, "$1...") }
+func KeyName(key string) string {
+	if !strings.ContainsFunc(key, mayBeSeparator) { // the search below is slow, and decoders name every key
+		return key
+	}
+	return afterSeparator.ReplaceAllString(key, "$1...")
+}
+
+func mayBeSeparator(r rune) bool { return r == '=' || r == ':' || r <= ' ' || r >= utf8.RuneSelf }
