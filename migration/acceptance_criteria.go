@@ -110,7 +110,7 @@ func criteria() []criterion {
 	return []criterion{
 		{
 			AcceptImported, "The offset of every planned partition was written to Connect and read back",
-			"Start the plan, or find out who has changed the connector's offsets: `curl <WORKER>/connectors/<CONNECTOR>/offsets`" + back, checkOffsetsImported,
+			"Start the plan, or find out who has changed the connector's offsets, which GET <WORKER>/connectors/<CONNECTOR>/offsets shows" + back, checkOffsetsImported,
 		},
 		{
 			AcceptFirstRecord, "MirrorMaker 2 reads each partition from the cutover offset, or from the first visible record after it",
@@ -119,7 +119,7 @@ func criteria() []criterion {
 		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + back, checkNothingMissing},
 		{
 			AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero",
-			"Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, checkRunning,
+			"Read the worker's log, and run `flinkmm2 -f <MIGRATION> status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, checkRunning,
 		},
 		{AcceptOneWriter, "The connector is the only producer on the target: the old job does not run again", watch, checkOneWriter},
 		{
@@ -133,7 +133,7 @@ func criteria() []criterion {
 		},
 		{
 			AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector",
-			"Delete the other connector: `curl -X DELETE <WORKER>/connectors/<OTHER>`", checkNoCompanions,
+			"Delete the other connector with the request DELETE <WORKER>/connectors/<OTHER>", checkNoCompanions,
 		},
 		{
 			AcceptNoSynchronisation, "No offset-sync, group offset, topic config or ACL was synchronised since the start",

@@ -51,7 +51,7 @@ func programTerms(t *testing.T) *regexp.Regexp {
 func TestBlockedNamesNoCommandOrFieldOfTheProgram(t *testing.T) {
 	t.Parallel()
 	terms := programTerms(t)
-	otherTools := regexp.MustCompile("`(curl|flink|kubectl|kafka-[a-z-]+\\.sh) [^`]*`|--command-config")
+	otherTools := regexp.MustCompile("`(flink|kubectl|kafka-[a-z-]+\\.sh) [^`]*`|--command-config")
 	for _, text := range libraryErrors() {
 		if term := terms.FindString(otherTools.ReplaceAllString(text, "")); term != "" {
 			t.Errorf("write %q as a reference of package hint: %s", term, text)

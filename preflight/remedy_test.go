@@ -26,13 +26,13 @@ var shownNames = preflight.Names{
 var (
 	fillable = []string{"<SOURCE>", "<TARGET>", "<WORKER>", "<CONNECTOR>", "<ALIAS>", "<GROUP>", "<JOB>", "<MIGRATION>", "<SCOPE>", "<OTHER>", "<PARTITION>", "<N>", "<COUNT>", "<TOPIC>", "<TARGET-TOPIC>", "<TRANSACTIONAL-ID>"}
 	open     = []string{
-		"<DIR>", "<FILE>", "<FOLDER>", "<TEXT>", "<END>", "<SERVERS>", "<WORKERS-CLUSTER>", "<CONNECT-GROUP>", "<CONSUMER-GROUP>", "<RETURN-GROUP>", "<PRINCIPAL>", "<USER>", "<NAME>", "<NUMBER>",
+		"<DIR>", "<FOLDER>", "<TEXT>", "<END>", "<SERVERS>", "<WORKERS-CLUSTER>", "<CONNECT-GROUP>", "<CONSUMER-GROUP>", "<RETURN-GROUP>", "<PRINCIPAL>", "<USER>", "<NAME>", "<NUMBER>",
 		"<OFFSET>", "<M>", "<MS>", "<BYTES>", "<POLICY>", "<REPLICAS>", "<PARTITIONS>",
 	}
 	anyPlaceholder = regexp.MustCompile(`<[^<>\s]*>`)
 	// bareWord matches the wrong way to write a placeholder.
 	bareWord = regexp.MustCompile(`(^|[ /=:(])(TOPIC|NAME|TARGET|SOURCE|WORKER|GROUP|PARTITION|COUNT|OFFSET|ALIAS|SCOPE|PRINCIPAL|JOB|DIR|FILE|FOLDER|SERVERS|N|M|ID)\b`)
-	tool     = regexp.MustCompile(`kafka-[a-z-]+\.sh --|\bcurl |flinkmm2 -f|flink (stop|savepoint) -*<|kubectl `)
+	tool     = regexp.MustCompile(`kafka-[a-z-]+\.sh --|flinkmm2 -f|flink (stop|savepoint) -*<|kubectl `)
 )
 
 func TestEveryPlaceholderOfARemedyIsOneOfTheList(t *testing.T) {
@@ -110,11 +110,6 @@ func TestAShellTakesAFilledCommandAsItIsMeant(t *testing.T) {
 		{"target/retention", "east.orders", []string{"kafka-configs.sh", "--bootstrap-server", "target:9093", "--command-config", "/etc/kafka/my client.properties", "--alter", "--entity-type", "topics", "--entity-name", "east.orders"}},
 		{"target/retention", "east.orders-3", []string{"kafka-configs.sh", "--bootstrap-server", "target:9093", "--command-config", "/etc/kafka/my client.properties", "--alter", "--entity-type", "topics", "--entity-name", "east.orders"}},
 		{"source/retention", "orders-7", []string{"kafka-configs.sh", "--bootstrap-server", "source-1:9092,source-2:9092", "--alter", "--entity-type", "topics", "--entity-name", "orders"}},
-		{"connector/state", "", []string{"curl", "-X", "PUT", "http://connect:8083/connectors/flink%20to%2Fmm2/stop"}},
-		{"connector/double-writer", "the & other", []string{"curl", "-X", "PUT", "http://connect:8083/connectors/the%20&%20other/stop"}},
-		{"config/producer-timeouts", "x", []string{"curl", "-X", "POST", "http://connect:8083/connectors/flink%20to%2Fmm2/restart?includeTasks=true&onlyFailed=true"}},
-		{"offsets/unplanned", "gone-5", []string{"curl", "-X", "PATCH", "-H", "Content-Type: application/json", "http://connect:8083/connectors/flink%20to%2Fmm2/offsets", "-d", `{"offsets":[{"partition":{"cluster":"it's \"east\"","topic":"gone","partition":5},"offset":null}]}`}},
-		{"offsets/foreign", `{"cluster":"o'ld","topic":"x"}`, []string{"curl", "-X", "PATCH", "-H", "Content-Type: application/json", "http://connect:8083/connectors/flink%20to%2Fmm2/offsets", "-d", `{"offsets":[{"partition":{"cluster":"o'ld","topic":"x"},"offset":null}]}`}},
 		{"flink/sink-transactions", "copy-0-1", []string{"kafka-transactions.sh", "--bootstrap-server", "target:9093", "--command-config", "/etc/kafka/my client.properties", "describe", "--transactional-id", "copy-0-1"}},
 		{"plan/expired", "", []string{"flinkmm2", "-f", "migration.yaml", "plan"}},
 	} {
@@ -132,6 +127,28 @@ func TestAShellTakesAFilledCommandAsItIsMeant(t *testing.T) {
 		}
 		if diff := cmp.Diff(c.want, strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")); diff != "" {
 			t.Errorf("%s: %s (-want +got):\n%s", c.check, command, diff)
+		}
+	}
+}
+
+func TestRemediesFor_EscapesTheValuesInARequest(t *testing.T) {
+	for _, c := range []struct{ check, scope, want string }{
+		{"connector/state", "", "PUT http://connect:8083/connectors/flink%20to%2Fmm2/stop"},
+		{"connector/double-writer", "the & other", "PUT http://connect:8083/connectors/the%20&%20other/stop"},
+		{"offsets/unplanned", "gone-5", `{"offsets":[{"partition":{"cluster":"it's \"east\"","topic":"gone","partition":5},"offset":null}]}`},
+		{"offsets/foreign", `{"cluster":"o'ld","topic":"x"}`, `{"offsets":[{"partition":{"cluster":"o'ld","topic":"x"},"offset":null}]}`},
+	} {
+		all := preflight.RemediesFor([]offsetmap.Finding{{Check: c.check, Scope: c.scope}}, shownNames)
+		if len(all) != 1 || !strings.Contains(all[0].Text, c.want) {
+			t.Errorf("%s: got %+v, want %s in the remedy", c.check, all, c.want)
+		}
+	}
+}
+
+func TestNoRemedySendsTheUserToCurl(t *testing.T) {
+	for _, c := range preflight.Checks() {
+		if strings.Contains(c.Remedy, "curl") {
+			t.Errorf("%s: name a command of the program, or the request of Connect's REST API: %s", c.ID, c.Remedy)
 		}
 	}
 }

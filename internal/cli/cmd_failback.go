@@ -173,8 +173,8 @@ the job, check that ` + resource + " still has state: stopped."
 	}
 	return `a resume request was sent, and its outcome is unknown. If it still reaches the worker,
 the connector will run at the same time as Flink. After you give the rollback offsets to Flink,
-and before you start the job, delete the connector (its offsets are kept):
-    curl -X DELETE ` + escape.Argument(a.read.ConnectorURL())
+and before you start the job, delete the connector (its offsets are kept) with this request:
+    DELETE ` + a.read.ConnectorURL()
 }
 
 // forms lists the values of --form.

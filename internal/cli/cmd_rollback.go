@@ -369,7 +369,7 @@ func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan,
 		if back.ResumePending && s.Connector.Resource != "" {
 			fmt.Fprintln(w, a.pendingText())
 		} else if back.ResumePending {
-			fmt.Fprintf(w, "a resume request may still reach the worker, so delete the connector first (its offsets are kept):\n    curl -X DELETE %s\n", escape.Argument(s.ConnectorURL()))
+			fmt.Fprintf(w, "a resume request may still reach the worker, so delete the connector first (its offsets are kept) with this request:\n    DELETE %s\n", s.ConnectorURL())
 		}
 		fmt.Fprintf(w, "to roll back to %s:\n", name)
 		if commands != "" {
@@ -380,7 +380,7 @@ func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan,
 	})
 }
 
-// resumeCommands returns the commands that give the offsets in a file to a predecessor, or "" if
+// resumeCommands returns the commands or requests that give the offsets in a file to a predecessor, or "" if
 // there is no such file.
 func resumeCommands(s *session.Session, old offsetmap.Predecessor, file string) string {
 	if file == "" {
@@ -389,8 +389,8 @@ func resumeCommands(s *session.Session, old offsetmap.Predecessor, file string) 
 	if old.Kind == offsetmap.PredecessorConnector {
 		worker, _, _ := strings.Cut(old.Location, ",")
 		base := worker + "/connectors/" + url.PathEscape(old.Name)
-		return fmt.Sprintf("curl -f -X PATCH -H 'Content-Type: application/json' %s -d @%s &&\n    curl -f -X PUT %s",
-			escape.Argument(base+"/offsets"), escape.Argument(file), escape.Argument(base+"/resume"))
+		return fmt.Sprintf("send PATCH %s with the JSON in %s, and only if that succeeds,\n    send PUT %s",
+			escape.Line(base+"/offsets"), escape.Argument(file), escape.Line(base+"/resume"))
 	}
 	group := either(old.Kind == offsetmap.PredecessorGroup, escape.Argument(old.Name), "<GROUP>")
 	return fmt.Sprintf("kafka-consumer-groups.sh --bootstrap-server %s --group %s --reset-offsets --from-file %s --execute",

@@ -42,7 +42,7 @@ func TestAConnectorThatAResumeMayReachIsDeletedBeforeFlinkRuns(t *testing.T) {
 	if got := a.oneWriterText(plan, false); got != "leave connector mm2 STOPPED, or it and Flink would both write to the target" {
 		t.Error(got)
 	}
-	if got := a.oneWriterText(plan, true); strings.Contains(got, "STOPPED") || !strings.HasSuffix(got, "curl -X DELETE http://worker:8083/connectors/mm2") {
+	if got := a.oneWriterText(plan, true); strings.Contains(got, "STOPPED") || !strings.HasSuffix(got, "    DELETE http://worker:8083/connectors/mm2") {
 		t.Error(got)
 	}
 }
@@ -86,7 +86,7 @@ func TestAnErrorsCommandsHaveTheMigrationsNames(t *testing.T) {
 	}))
 	got := a.message(err, a.allFindings)
 	for _, want := range []string{
-		"-> Run `curl -X PUT http://connect-1:8083/connectors/shop/stop`, then",
+		"Otherwise send PUT http://connect-1:8083/connectors/shop/stop, and",
 		"`kafka-configs.sh --bootstrap-server source-1:9092,source-2:9092 --alter --entity-type topics --entity-name orders --add-config retention.ms=<MS>`",
 		"Abort it: `kafka-transactions.sh --bootstrap-server source-1:9092,source-2:9092 abort`",
 		"waives <PARTITION>:<COUNT>.", // each has its own, and its scope beside it
@@ -100,7 +100,7 @@ func TestAnErrorsCommandsHaveTheMigrationsNames(t *testing.T) {
 			t.Errorf("%s in\n%s", not, got)
 		}
 	}
-	if got := new(app).fitted(err); !strings.Contains(got, "-> Run `curl -X PUT <WORKER>/connectors/<CONNECTOR>/stop`, then") {
+	if got := new(app).fitted(err); !strings.Contains(got, "Otherwise send PUT <WORKER>/connectors/<CONNECTOR>/stop, and") {
 		t.Errorf("without a migration: %s", got)
 	}
 }

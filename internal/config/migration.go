@@ -311,20 +311,20 @@ func (c ClusterSection) Brokers() preflight.Brokers {
 	return preflight.Brokers{Servers: strings.Join(c.Bootstrap, ","), CommandConfig: c.Properties}
 }
 
-// HoldCommand returns the command that sets the connector's config to that of
+// HoldCommand returns the command or request that sets the connector's config to that of
 // migration.yaml. A STOPPED connector stays STOPPED.
 func (m *Migration) HoldCommand() string {
 	if ref := m.ConnectorRef; ref.Name != "" {
 		return fmt.Sprintf("kubectl -n %s edit %s %s", ref.Namespace, ref.Kind, ref.Name)
 	}
 	if len(m.Rename) > 0 || m.addsIsolation { // no file has these settings
-		return "curl -X DELETE " + escape.Argument(m.ConnectorURL()) + " and then " + program.Name + " -f " + escape.Argument(m.Path) + " create"
+		return "the request DELETE " + m.ConnectorURL() + " and then " + program.Name + " -f " + escape.Argument(m.Path) + " create"
 	}
-	file := "FILE, with connector.config in FILE as one JSON object"
+	body := "connector.config as one JSON object"
 	if m.connectorForm == FlatJSON {
-		file = escape.Argument(m.Connector.File)
+		body = "the JSON in " + escape.Argument(m.Connector.File)
 	}
-	return "curl -X PUT -H 'Content-Type: application/json' " + escape.Argument(m.ConnectorURL()+"/config") + " -d @" + file
+	return "the request PUT " + m.ConnectorURL() + "/config with " + body
 }
 
 // ConnectorURL returns the connector's REST URL without credentials, for messages.

@@ -130,10 +130,33 @@ func fill(text string, values map[string]string) string {
 			}
 			parts[i] = strings.Join(all, " ")
 		default:
-			parts[i] = replace(part, values, func(value string, _, _ int) (string, bool) { return value, true })
+			parts[i] = fillProse(part, values)
 		}
 	}
 	return strings.Join(parts, "`")
+}
+
+// fillProse fills the text between commands. It escapes the values in a request of Connect's REST API.
+func fillProse(text string, values map[string]string) string {
+	return replace(text, values, func(value string, from, _ int) (string, bool) {
+		switch {
+		case strings.HasSuffix(text[:from], "<WORKER>/connectors/"):
+			return url.PathEscape(value), true
+		case strings.HasSuffix(text[:from], `":"`):
+			return inJSONString(value)
+		default:
+			return value, true
+		}
+	})
+}
+
+// inJSONString escapes a value for use between the quotes of a JSON string.
+func inJSONString(value string) (string, bool) {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return "", false
+	}
+	return string(text[1 : len(text)-1]), true
 }
 
 // words splits a remedy's command into shell words.
@@ -181,11 +204,7 @@ func fillJSON(word string, values map[string]string) string {
 		if !strings.HasSuffix(inner[:from], `"`) || !strings.HasPrefix(inner[to:], `"`) {
 			return value, json.Valid([]byte(value))
 		}
-		text, err := json.Marshal(value)
-		if err != nil {
-			return "", false
-		}
-		return string(text[1 : len(text)-1]), true
+		return inJSONString(value)
 	})
 	if out == inner {
 		return word

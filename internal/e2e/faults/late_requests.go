@@ -112,7 +112,7 @@ func (tr *trial) afterRollback(ctx context.Context, late *Exchange, out *Outcome
 		return fmt.Errorf("rollback: exit %d:\n%s", again.Status, again.stderr)
 	}
 	out.Result = "rolled back; the request has no effect"
-	if strings.Contains(again.stdout, "curl -X DELETE") {
+	if strings.Contains(again.stdout, "    DELETE http") {
 		if err := tr.Env.Connect().Delete(ctx, tr.name); err != nil {
 			return err
 		}
