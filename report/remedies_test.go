@@ -62,7 +62,8 @@ func TestACommandOfTheReportCanBePasted(t *testing.T) {
 			t.Errorf("no %q in the %s", text, what)
 		}
 	}
-	for name, text := range map[string]string{"page": page, "Markdown": markdown, "JSON": json} {
+	rendered := strings.ReplaceAll(markdown, `\`, "") // a request is prose, in which Markdown escapes punctuation
+	for name, text := range map[string]string{"page": page, "Markdown": rendered, "JSON": json} {
 		if !strings.Contains(text, "PUT http://connect:8083/connectors/orders-mirror/topics/reset") || strings.Contains(text, "hunter2") {
 			t.Errorf("the %s has another command, or the password", name)
 		}
