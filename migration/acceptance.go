@@ -125,6 +125,7 @@ func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		if err := r.check(plan); err != nil {
 			return nil, err
 		}
+		m.catchUp(ctx, plan)
 		past := m.readJournal(ctx)
 		if past.Err != nil {
 			return nil, prefixed("the journal could not be read", past.Err)
@@ -235,7 +236,7 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	f.first = m.sampleConnector(ctx, plan)
 	sampledAt := m.now()
 	f.connector = factOf(m.connectorInfo(ctx))
-	f.drift = m.unapprovedKeys(plan, f.past, valueOf(f.connector).Config)
+	f.drift = m.drift(ctx, plan)
 	f.others = factOf(m.connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
 	f.current = m.readBaselineValues(ctx, plan)
 	f.source = partitionsOf(ctx, m.source.Admin, plan.Body.Source.ID, topicsOf(plan))

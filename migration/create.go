@@ -49,6 +49,9 @@ func (m *Migration) Create(ctx context.Context) (*Created, error) {
 
 func (m *Migration) createLocked(ctx context.Context) (_ *Created, err error) {
 	defer addPrefix(&err, "create")
+	if err := m.checkNotInService(ctx); err != nil {
+		return nil, err
+	}
 	config, err := m.intendedConfig(ctx)
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/turn"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -230,6 +231,8 @@ func (c *cutover) run(ctx context.Context) error {
 		if s := stored.Body.Savepoint; s != nil {
 			c.Savepoint = reportedLocation(past, s.Location)
 		}
+	} else if err := c.m.checkNotInService(ctx); err != nil {
+		return err
 	} else if err := c.prepare(ctx); err != nil {
 		return err
 	}
@@ -248,7 +251,11 @@ func (c *cutover) run(ctx context.Context) error {
 	defer release()
 	defer func() { c.closeDelivery() }()
 	if c.trial != nil {
+		c.m.hold(ctx, nil, statetopic.Cutover, true)
 		if err := c.stopJob(ctx); err != nil {
+			if keepsRunning := c.m.readJournal(ctx).IdleSince.IsZero(); keepsRunning && !errors.Is(err, ErrConflict) {
+				c.m.hold(context.WithoutCancel(ctx), nil, statetopic.Cutover, false)
+			}
 			return err
 		}
 	}

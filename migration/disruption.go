@@ -60,11 +60,17 @@ func (all Disruptions) Has(causes ...DisruptionCause) bool {
 }
 
 // Err returns nil if the list is empty. Otherwise the error wraps [ErrDisrupted] and [ErrDrift].
-func (all Disruptions) Err() error {
+func (all Disruptions) Err() error { return all.err(false) }
+
+func (all Disruptions) err(inService bool) error {
 	if len(all) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("%v:\n  %s", ErrDisrupted, strings.Join(all.details(), "\n  "))
+	what := ErrDisrupted.Error()
+	if inService {
+		what = "the copy is disrupted"
+	}
+	text := fmt.Sprintf("%s:\n  %s", what, strings.Join(all.details(), "\n  "))
 	return restapi.WithText(errors.Join(ErrDisrupted, ErrDrift), text)
 }
 
@@ -175,13 +181,12 @@ func (f *disruptionFinder) ofConnector(ctx context.Context, resume *journal.Entr
 	switch state := status.Connector.State; {
 	case errors.Is(err, connectrest.ErrNotFound):
 		return Disruptions{{CauseConnectorDeleted, fmt.Sprintf(
-			"connector %s has been deleted, so nothing is copied: create it again with the same name and config, and it continues from its stored offsets. "+
+			"connector %s has been deleted, so nothing is copied: an update creates it again, and it continues from its stored offsets. "+
 				"An operator such as Strimzi deletes a connector that has no resource", name)}}
 	case err != nil:
 	case state == connectrest.StateStopped, state == connectrest.StatePaused:
 		return Disruptions{{CauseConnectorStopped, fmt.Sprintf(
-			"connector %s is %s, so nothing is copied: find out who changed its state, and resume it with PUT /connectors/%[1]s/resume, "+
-				"or through the resource of the operator that owns it", name, state)}}
+			"connector %s is %s, so nothing is copied: find out who changed its state, and then let an update start it again", name, state)}}
 	}
 	return nil
 }

@@ -125,8 +125,8 @@ func TestStatusNamesAFailedTask(t *testing.T) {
 			failed = failed || task.State == connectrest.StateFailed
 		}
 	}
-	s := w.wantStatus(w.plan, migration.StageFailed, "watch")
-	if s.Failure != migration.FailureConnector || !strings.Contains(s.Why[0], " FAILED: ") || !strings.Contains(s.Next.Why, "/restart") || migration.ExitStatus(s.Err()) != migration.ExitNoProgress {
+	s := w.wantStatus(w.plan, migration.StageFailed, "update --dry-run")
+	if s.Failure != migration.FailureConnector || !strings.Contains(s.Why[0], " FAILED: ") || !strings.Contains(s.Next.Why, "restart") || migration.ExitStatus(s.Err()) != migration.ExitNoProgress {
 		t.Errorf("%+v", s)
 	}
 }

@@ -8,13 +8,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/memory"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 var (
 	// ErrDrift means that the clusters, the connector or the plan file changed since planning.
-	ErrDrift = hint.Sentinel(hint.Drift, "no longer matches the plan", "")
+	ErrDrift = outcome.ErrDrift
 	// ErrDisrupted means that the old job runs again, that another producer writes to the target, or
 	// that the connector was deleted, stopped or paused after the start. See [Disruption]. An error
 	// that wraps it also wraps [ErrDrift].
@@ -24,13 +25,13 @@ var (
 	ErrNotKnown = errors.New("could not be determined")
 	// ErrOutcomeUnknown means that a write could not be read back, so it may or may not
 	// have taken effect.
-	ErrOutcomeUnknown = hint.Sentinel(hint.Unknown, "outcome unknown", "{run:verify}")
+	ErrOutcomeUnknown = outcome.ErrOutcomeUnknown
 	// ErrPartlyCommitted means that the rollback offsets were committed to the group for
 	// only some partitions. Do not start Flink from the group until all are committed.
 	ErrPartlyCommitted = errors.New("only partly committed")
 	// ErrConflict means that another process wrote to the journal after an operation was
 	// validated. The operation was not performed.
-	ErrConflict = errors.New("another process is changing the connector")
+	ErrConflict = outcome.ErrConflict
 	// ErrNotJournaled means that an operation was performed, or may have been, but its
 	// result could not be written to the journal. After [Migration.Start] or
 	// [Migration.ResumeWave] the connector may be copying, so keep Flink stopped. Run the
@@ -39,20 +40,20 @@ var (
 	ErrNotJournaled = hint.Sentinel(hint.Failure, "the result is not recorded in the journal", repeatWhenJournaled)
 	// ErrNoProgress means that the connector is running but is not copying the pending
 	// records.
-	ErrNoProgress = hint.Sentinel(hint.NoProgress, "running without progress", "{run:watch}, after you check the worker's log; or {run:rollback}")
+	ErrNoProgress = outcome.ErrNoProgress
 	// ErrProgressWithoutRecords means that Connect stores the offsets of records that are
 	// not on the target. A transform drops them, errors.tolerance skips them, or the
 	// producer writes elsewhere. Treat the records as lost.
 	ErrProgressWithoutRecords = hint.Sentinel(hint.ProofFailed, "progress without records", "{run:rollback}")
 	// ErrProofFailed means that records are missing, altered or out of order.
-	ErrProofFailed = hint.Sentinel(hint.ProofFailed, "proof failed", "{run:rollback}")
+	ErrProofFailed = outcome.ErrProofFailed
 	// ErrTooManyDuplicates means that the target has every record, but more duplicates
 	// than the limit allows. See [DuplicatesError].
 	ErrTooManyDuplicates = hint.Sentinel(hint.ProofFailed, "too many duplicates", "")
 	// ErrNotProven means that the proof is incomplete, for example after a timeout.
-	ErrNotProven = hint.Sentinel(hint.NotProven, "not proven", "{run:watch}")
+	ErrNotProven = outcome.ErrNotProven
 	// ErrApproval means that an [Approval] has no name, or has the wrong digest.
-	ErrApproval = hint.Sentinel(hint.Drift, "not approved", "{run:show}, and start with the digest that it [[returns||prints]]")
+	ErrApproval = outcome.ErrApproval
 )
 
 const repeatWhenJournaled = "{again}, after you make the journal in {set:state.dir} writable; it detects what was already done. " +

@@ -10,6 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -104,7 +105,11 @@ func (f *failback) perform(ctx context.Context, intent journal.Entry, nothing st
 	intent.Rewritten, intent.Content = f.to.Savepoint, f.to.Content
 	intent.Savepoint, intent.Approved = history.SavepointID(f.plan.Body.Savepoint), f.flinkStopped.By
 	intent.Detail += fmt.Sprintf("Flink attested %s: %s", f.flinkStopped.Value, f.flinkStopped.Reason)
-	switch err := f.m.performAfter(ctx, f.entries, intent, do); {
+	err := f.m.performAfter(ctx, f.entries, intent, do)
+	if f.m.service != nil && f.m.readJournal(ctx).Plan(f.plan.Digest).ReturnedToFlink {
+		f.m.hold(context.WithoutCancel(ctx), f.plan, statetopic.Returned, false)
+	}
+	switch {
 	case errors.Is(err, ErrConflict):
 		return fmt.Errorf("%w, %s: %w", ErrDrift, nothing, err)
 	case f.reached:

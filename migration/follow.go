@@ -46,6 +46,10 @@ type Round struct {
 	// Offsets are those that Connect stores. OffsetsErr says why the request for them has failed.
 	Offsets    map[offsetmap.TopicPartition]offsetmap.SourceOffset
 	OffsetsErr error
+	// UpdateErr says why the last unattended update or restart has failed, or was refused. It is nil once there is nothing to apply.
+	UpdateErr error
+	// Restarts counts the restarts of failed tasks since they last ran for ten rounds.
+	Restarts int
 	// Unreadable is nil unless a file or a server could not be read.
 	Unreadable error
 }
@@ -74,11 +78,20 @@ const (
 //     [ErrProgressWithoutRecords], because no later round can fix the fault;
 //   - when ctx is done.
 //
+// With [WithService], a connector that has outlived its plan is compared as by [Migration.Watch], and without an end unless For is set.
+//
 // Too many duplicates and a [Disruption] do not end Follow early. Each round reports them again.
 // Nor does a rollback, after which the rounds judge the plan only as far as [Migration.Watch] does.
 func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (last *Proof, err error) {
 	ctx, end := m.beginStep(ctx, "follow", plan)
 	defer func() { end(err) }()
+	if o.Shard.Of == 0 {
+		if now, err := m.governedByService(ctx, plan); err != nil {
+			return nil, prefixed("follow", err)
+		} else if now != nil {
+			return m.followInService(ctx, plan, now, o)
+		}
+	}
 	w := &watcher{m: m, plan: plan, o: WatchOptions{Shard: o.Shard, Window: o.Window, Checkpoint: o.Checkpoint}, bytesPerSecond: o.BytesPerSecond}
 	if err := w.begin(ctx); err != nil {
 		return nil, fmt.Errorf("follow: %w", err)
@@ -157,6 +170,11 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 //
 // The error is not the verdict, which [Proof.Err] gives. It says why nothing was compared or saved.
 func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o FollowOptions, path string) (*Proof, error) {
+	if now, err := m.governedByService(ctx, plan); err != nil {
+		return nil, err
+	} else if now != nil {
+		return m.roundInService(ctx, plan, now, o)
+	}
 	w := &watcher{
 		m: m, plan: plan, past: m.readJournal(ctx), bytesPerSecond: o.BytesPerSecond,
 		o: WatchOptions{Within: o.Every, VisibleOnly: true, Window: o.Window, Checkpoint: o.Checkpoint},

@@ -108,6 +108,7 @@ type Migration struct {
 	connectorConfig connectrest.Config // as the worker shows it; nil when none was given
 
 	resource *connectorResource // nil unless Strimzi owns the connector
+	service  *Service           // nil without a state topic
 
 	log             *slog.Logger
 	now             func() time.Time
@@ -191,7 +192,7 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 	}
 	m.lifetime = cmp.Or(m.lifetime, offsetmap.DefaultLifetime)
 	err := errors.Join(m.checkParts(), connectrest.CheckName(cfg.Connector), prefixed("rename", renameErr), nameErr,
-		m.windows.check(m.lifetime), m.principals.Check(), m.connectTopics.Check())
+		m.windows.check(m.lifetime), m.principals.Check(), m.connectTopics.Check(), m.service.check())
 	if err != nil {
 		return nil, fmt.Errorf("new migration: %w", err)
 	}

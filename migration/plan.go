@@ -117,6 +117,9 @@ func (m *Migration) Preflight(ctx context.Context, req PlanRequest) (preflight.R
 // MakePlan records the plan in the journal, and writes nothing to Connect or Kafka. If any
 // finding blocks, the error is an [*offsetmap.BlockedError] that lists all of them.
 func (m *Migration) MakePlan(ctx context.Context, req PlanRequest) (*offsetmap.Plan, error) {
+	if err := m.checkNotInService(ctx); err != nil {
+		return nil, prefixed("plan", err)
+	}
 	return m.makePlan(ctx, m.planInput(req))
 }
 

@@ -9,9 +9,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -25,7 +27,7 @@ type Proof struct {
 	APIVersion string         `json:"apiVersion"`
 	Kind       string         `json:"kind"`
 	CreatedAt  offsetmap.Time `json:"createdAt"`
-	Plan       string         `json:"plan"` // digest
+	Plan       string         `json:"plan"` // digest; empty for a connector in service, whose comparison continues the earlier ones
 	Connector  string         `json:"connector"`
 	// Outcome is "proven", "failed", "not-proven", "no-progress",
 	// "progress-without-records", "nothing-to-copy", "too-many-repeated" (too many
@@ -130,7 +132,18 @@ func (p *Proof) Encode() ([]byte, error) { return jsonfile.Encode(p) }
 // the error wraps [ErrProofFailed], [ErrTooManyDuplicates], [ErrNoProgress],
 // [ErrProgressWithoutRecords] or [ErrNotProven]. With disruptions, it also wraps [ErrDisrupted].
 // The message has a line for each partition that has records and is not proven.
-func (p *Proof) Err() error { return errors.Join(p.Disruptions.Err(), p.outcomeErr()) }
+func (p *Proof) Err() error {
+	inService := p.Plan == ""
+	err := errors.Join(p.Disruptions.err(inService), p.outcomeErr())
+	switch {
+	case !inService:
+		return err
+	case isFault(err) && !p.Disruptions.Has(CauseJobRunning, CauseOtherWriter):
+		return hint.Next(err, "{run:update --dry-run --repair}")
+	default: // the usual steps include a rollback
+		return hint.Next(err, "{run:status}")
+	}
+}
 
 func (p *Proof) outcomeErr() error {
 	var kind error
@@ -227,6 +240,9 @@ func (u Until) reachesEnd() bool { return u == (Until{}) || u == UntilCaughtUp()
 func (p *Proof) Next() (NextStep, bool) {
 	switch {
 	case p == nil:
+	case p.Plan == "" && isFault(p.outcomeErr()):
+		return reactions[service.Damaged].step(), true
+	case p.Plan == "":
 	case p.Outcome == string(proof.Failed), p.Outcome == string(proof.ProgressWithoutRecords):
 		return NextStep{[]string{"rollback"}, "the target is not a correct copy"}, true
 	case p.Outcome == history.OutcomeTooManyRepeated:
@@ -292,23 +308,29 @@ func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
 		lost[row.TopicPartition] = row.Lost
 	}
 	for _, one := range r.Partitions {
-		part := PartitionProof{
-			TopicPartition: one.Source, TargetTopic: one.Target.Topic, Next: one.Next, End: one.End, First: one.First.Source,
-			Outcome: string(one.Outcome), Reason: one.Reason, Lag: one.Lag, Unread: one.Unread, ProofCounts: countsOf(one.Counts), Lost: lost[one.Source],
-		}
 		_, planned := lost[one.Source]
+		part := partitionProofOf(one, !planned)
+		part.Lost = lost[one.Source]
 		part.Added = !planned
 		if part.Foreign > 0 {
 			part.ForeignExpected = waivesWriters(plan, shared, part) || part.Added || one.Compacted || one.SourceExpired > 0
-		}
-		part.Limits = limitsOf(one, part.Added)
-		read, _ := one.TargetRead.Sub(one.TargetEnd)
-		part.TargetGaps = read > one.Counts.Target
-		for _, e := range one.Examples {
-			part.Examples = append(part.Examples, ProofExample{Fault: string(e.Fault), Source: e.Source, Target: e.Target, Differs: e.Differs})
 		}
 		p.Lost += part.Lost
 		p.Partitions = append(p.Partitions, part)
 	}
 	return p
+}
+
+// partitionProofOf converts the report of a partition. fromLogStart says that the copy may have begun before the comparison.
+func partitionProofOf(one proof.PartitionReport, fromLogStart bool) PartitionProof {
+	part := PartitionProof{
+		TopicPartition: one.Source, TargetTopic: one.Target.Topic, Next: one.Next, End: one.End, First: one.First.Source,
+		Outcome: string(one.Outcome), Reason: one.Reason, Lag: one.Lag, Unread: one.Unread, ProofCounts: countsOf(one.Counts), Limits: limitsOf(one, fromLogStart),
+	}
+	read, _ := one.TargetRead.Sub(one.TargetEnd)
+	part.TargetGaps = read > one.Counts.Target
+	for _, e := range one.Examples {
+		part.Examples = append(part.Examples, ProofExample{Fault: string(e.Fault), Source: e.Source, Target: e.Target, Differs: e.Differs})
+	}
+	return part
 }

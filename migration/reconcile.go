@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -215,6 +216,9 @@ func (r *reconciler) beginRollback(ctx context.Context) error {
 	}
 	err := r.m.journal(ctx, journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseBegin, Plan: r.plan.Digest})
 	r.rollbackBegun = err == nil
+	if r.rollbackBegun {
+		r.m.hold(ctx, r.plan, statetopic.Rollback, true)
+	}
 	return err
 }
 
@@ -278,6 +282,9 @@ func (r *reconciler) write(ctx context.Context, changes []engine.Change) error {
 // stop sends a stop request.
 func (r *reconciler) stop(ctx context.Context) error {
 	r.stops++
+	if r.stops == 1 && r.goal == engine.Widen {
+		r.m.hold(ctx, r.plan, statetopic.Cutover, true)
+	}
 	if r.stops > 1 { // the worker accepted the stop, but the status does not show it yet
 		if err := r.m.backOffBeforeStop(ctx, r.stops); err != nil {
 			return err

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -92,9 +94,11 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		if err := o.Tail.check(); err != nil {
 			return nil, fmt.Errorf("rollback: %w", err)
 		}
+		record, hasFault := m.catchUp(ctx, plan)
 		r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
 		var out *RolledBack
 		if err == nil {
+			r.seen.History = m.withFaultsInService(ctx, plan, r.seen.History, record.RepairedAt, hasFault)
 			out, err = m.rolledBack(ctx, plan, r, o)
 		}
 		if !r.rollbackBegun {
@@ -126,8 +130,25 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		if jerr := m.journalEnd(ctx, end); jerr != nil {
 			return nil, fmt.Errorf("rollback: %w", errors.Join(err, jerr))
 		}
+		m.hold(ctx, plan, statetopic.Rollback, out == nil || out.Started)
 		return out, err
 	})
+}
+
+// withFaultsInService corrects the history by what the state topic says: a comparison in service
+// is not journaled, and a repair has removed the faults of the proofs before it.
+func (m *Migration) withFaultsInService(
+	ctx context.Context, plan *offsetmap.Plan, fact offsetmap.Fact[engine.History], repairedAt time.Time, hasFault bool,
+) offsetmap.Fact[engine.History] {
+	h, known := fact.Get()
+	if !known {
+		return fact
+	}
+	if failed := m.readJournal(ctx).Plan(plan.Digest).Proofs.Failed; len(failed) > 0 && failed[len(failed)-1].At.Before(repairedAt) {
+		h.ProofFailed = false
+	}
+	h.ProofFailed = h.ProofFailed || hasFault
+	return offsetmap.Known(h)
 }
 
 // RollbackOptions configures [Migration.Rollback].

@@ -89,6 +89,7 @@ func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started
 	if err != nil {
 		return nil, err
 	}
+	m.enterService(ctx, r.plan)
 	return &Started{Digest: r.plan.Digest, Tasks: len(status.Tasks), Doubts: collect.NonNil(doubts)}, nil
 }
 

@@ -16,7 +16,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -33,7 +35,7 @@ const statusAttempts = 10
 // A Stage says how far a migration has progressed.
 type Stage string
 
-// These are the stages. Without a plan, only the first two and StageUnknown occur.
+// These are the stages. Without a plan and without [WithService], only the first two and StageUnknown occur.
 //
 // Four stages are spelled differently in JSON: StageConflict is "overtaken", StageAdopted
 // is "carried", StageSuperseded is "spent" and StageDrifted is "astray".
@@ -56,6 +58,8 @@ const (
 	StageHandedBack  = Stage(stage.HandedBack)  // offsets were returned to Flink, or may have been
 	StageSuperseded  = Stage(stage.Superseded)  // later operations have made the plan unusable
 	StageDrifted     = Stage(stage.Drifted)     // the live state has changes that the plan did not make
+	StageSuspended   = Stage("suspended")       // in service, and stopped because its state is "stopped"
+	StageEnded       = Stage("ended")           // in service, and deleted because its state is "absent"
 	StageUnknown     = Stage(stage.Unknown)     // the facts that determine the stage could not be read
 )
 
@@ -64,10 +68,14 @@ type Failure string
 
 // The failures. If several apply, the first of this list is given, and Status.Why has all.
 const (
-	FailureProof      Failure = stage.FailureProof      // records are missing, altered or out of order
-	FailureConnector  Failure = stage.FailureConnector  // the connector or one of its tasks is FAILED
-	FailureStalled    Failure = stage.FailureStalled    // the target lacks a partition that the connector does not create
-	FailureDuplicates Failure = stage.FailureDuplicates // more duplicates were counted than are allowed
+	FailureProof       Failure = stage.FailureProof      // records are missing, altered or out of order
+	FailureConnector   Failure = stage.FailureConnector  // the connector or one of its tasks is FAILED
+	FailureStalled     Failure = stage.FailureStalled    // the target lacks a partition that the connector does not create, or a task does not run
+	FailureDuplicates  Failure = stage.FailureDuplicates // more duplicates were counted than are allowed
+	FailureRetention   Failure = "retention"             // the connector is stopped, and retention will soon delete records that it has not read
+	FailureTopic       Failure = "topic-deleted"         // the config names a topic that the source no longer has
+	FailureUnexplained Failure = "unexplained-records"   // the target has grown by more than the source since the last comparison
+	FailureNoFiles     Failure = "no-files"              // the connector is in service, but no migration of the directory names it
 )
 
 // Status describes the current state of a migration.
@@ -79,6 +87,10 @@ type Status struct {
 	Plan       string         `json:"plan"` // digest; empty if no plan was given
 	Stage      Stage          `json:"stage"`
 	Why        []string       `json:"why"` // the observations that determine Stage
+	// InService is true if the connector has outlived its plan, or has none: see [WithService]. The status then has no deadlines.
+	InService bool `json:"inService,omitempty"`
+	// UpdatePending is true if [Migration.UpdateWith] has a change of the config or the state to apply.
+	UpdatePending bool `json:"updatePending,omitempty"`
 	// Failure says what has failed. It is empty unless the stage is StageFailed.
 	Failure Failure `json:"failure,omitempty"`
 	// Disruptions lists what has undone the cutover since the start. Why has their details too. Only a
@@ -108,7 +120,8 @@ type Status struct {
 	// LagSeconds is the age of the oldest record of Topics that is not copied yet, by its timestamp. It is
 	// 0 if there is no such record, and nil if it is unknown. Only the status of a directory measures it.
 	LagSeconds *float64 `json:"lagSeconds,omitempty"`
-	// LastProof is the outcome of the plan's last proof, and LastProofAt is its time. Both are zero without one.
+	// LastProof is the outcome of the last proof, and LastProofAt is its time. Both are zero without one.
+	// The outcome is "outdated" if a current fact contradicts a proof that found every record.
 	LastProof   string    `json:"lastProof,omitempty"`
 	LastProofAt time.Time `json:"lastProofAt,omitzero"`
 	// Down describes each server that the migration needs, and that has not answered within seconds.
@@ -169,7 +182,24 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	defer cancel()
 	informed := *m
 	informed.servers = stage.ServersOf(ctx)
+	var now *service.Status
+	var unread error
+	if len(informed.servers.Down) == 0 {
+		past := m.readJournal(readCtx)
+		now, unread = informed.readService(readCtx, plan, past)
+		if m.serviceGoverns(plan, past, now) {
+			return m.statusInService(now), ctx.Err()
+		}
+		if now != nil && plan == nil && !past.HasWrites() && past.Draft == nil {
+			if s := m.statusOnHold(now); s != nil {
+				return s, ctx.Err()
+			}
+		}
+	}
 	r := informed.readConsistently(readCtx, plan)
+	if r.replaced && now != nil && now.Managed {
+		r.drift, r.ToUpdate = now.Drift, now.ToUpdate
+	}
 	var files *stage.Files
 	if read := informed.servers.Files; read != nil {
 		files = read(r.past)
@@ -192,7 +222,29 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	if r.complete {
 		r.fillDeadlines(readCtx, s)
 	}
+	if m.service != nil {
+		r.fillService(s, now, unread)
+	}
 	return s, ctx.Err()
+}
+
+// fillService adds what the state topic shows to the status of a migration. now is nil if that could not be read.
+func (r *statusReading) fillService(s *Status, now *service.Status, unread error) {
+	if unread != nil && len(s.Down) == 0 {
+		s.Down = []string{unread.Error()}
+	}
+	runs := s.Copying == "mirrormaker2"
+	switch {
+	case now == nil && r.plan == nil && runs:
+		s.Next = NextStep{[]string{"status"}, "after you fix the cause of the read errors"}
+	case now == nil:
+	case now.Record.Phase == "" && !now.Exists && r.m.service.Start != "":
+		s.UpdatePending = r.m.service.State != string(statetopic.Absent)
+	case now.Managed && r.replaced:
+		s.addService(now)
+	case now.Record.Phase == statetopic.Rollback && now.Record.Origin != "" && s.Stage == StageDrifted && runs:
+		s.Next = cancelRollback
+	}
 }
 
 // A statusReading is one view of the journal, with the live state that was read after it.
@@ -265,9 +317,6 @@ func (r *statusReading) read(ctx context.Context) {
 		r.topics = engine.TargetsOf(plan.Body.Rows)
 	}
 	copies := listedAsCopying || r.replaced && r.Stored.Err() == nil // a silent worker is not asked again
-	if r.Connector.Err() == nil {
-		r.drift, r.ToUpdate = m.configDrift(ctx, plan, r.past)
-	}
 	started := past.Proven || copies
 	if !started || past.RolledBack || down {
 		return
@@ -326,7 +375,7 @@ func (r *statusReading) readConnector(ctx context.Context) {
 //   - [ErrNotKnown] if state that the next step needs could not be read, or if [Status.Down] is not empty;
 //   - [ErrDrift] if the plan cannot continue as it is, or if [Status.DriftedKeys] is not empty;
 //   - [ErrDisrupted] if [Status.Disruptions] is not empty;
-//   - [ErrProofFailed], [ErrNoProgress] or [ErrTooManyDuplicates] in [StageFailed].
+//   - [ErrProofFailed], [ErrNoProgress], [ErrTooManyDuplicates], [ErrNotProven] or [ErrDrift] in [StageFailed].
 func (s *Status) Err() error {
 	var down, ofStage error
 	if len(s.Down) > 0 {
@@ -335,7 +384,11 @@ func (s *Status) Err() error {
 	if explained := len(s.Disruptions) > 0 || down != nil; !explained || s.Failure != "" {
 		ofStage = s.stageErr()
 	}
-	return errors.Join(s.Disruptions.Err(), ofStage, down)
+	err := errors.Join(s.Disruptions.err(s.InService), ofStage, down)
+	if ownStep := s.InService || slices.Contains(s.Next.Command, "update"); ownStep && len(s.Next.Command) > 0 && down == nil {
+		return hint.Next(err, "%s, %s", hint.Step(s.Next.Command), s.Next.Why) // the usual steps include a rollback
+	}
+	return err
 }
 
 func (s *Status) stageErr() error {
@@ -344,6 +397,12 @@ func (s *Status) stageErr() error {
 	switch {
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
+	case s.Failure == FailureUnexplained:
+		return fmt.Errorf("%w: %s", ErrNotProven, why)
+	case s.Failure == FailureTopic, s.Failure == FailureNoFiles:
+		return restapi.WithText(ErrDrift, why)
+	case s.Failure == FailureRetention:
+		return restapi.WithText(ErrNoProgress, why)
 	case s.Failure == FailureConnector, s.Failure == FailureStalled:
 		return fmt.Errorf("%w: %s", ErrNoProgress, why)
 	case s.Failure == FailureDuplicates:
@@ -353,7 +412,7 @@ func (s *Status) stageErr() error {
 	case s.Stage == StageSuperseded || s.Stage == StageDrifted || s.Stage == StageConflict:
 		return fmt.Errorf("the live state %w: %s", ErrDrift, why)
 	case len(s.DriftedKeys) > 0:
-		return hint.Next(restapi.WithText(ErrDrift, describeDrift(s.DriftedKeys)), hint.ReviewUpdate)
+		return hint.Next(restapi.WithText(ErrDrift, service.DescribeDrift(s.DriftedKeys)), hint.ReviewUpdate)
 	case len(s.Against) == 0:
 		return nil
 	case onlyUnchecked:

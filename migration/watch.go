@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -104,16 +105,27 @@ const defaultWatchTimeout = 10 * time.Minute
 //   - [ErrNotProven] if the proof is incomplete, the journal has no start record, or there
 //     is nothing to copy.
 //
+// With [WithService], a connector that has outlived its plan is compared from where the last comparison ended, and the plan may be nil.
+// That proof has no plan, and is not journaled. There is none if the connector is stopped or deleted on purpose. Until and
+// Shard always select the plan's own proof.
+//
 // If records were compared, Watch returns the [Proof] even with an error. The journal
 // records the outcome and the SHA-256 of the proof file.
 func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOptions) (*Proof, error) {
 	return observedStep(ctx, m, "watch", plan, func(ctx context.Context) (*Proof, error) {
+		if ofPlan := o.Until != (Until{}) || o.Shard.Of > 0; !ofPlan {
+			if now, err := m.governedByService(ctx, plan); err != nil {
+				return nil, prefixed("watch", err)
+			} else if now != nil {
+				return m.watchInService(ctx, plan, now, o)
+			}
+		}
 		w := &watcher{m: m, plan: plan, o: o, endsAtRollback: true}
 		p, err := w.watch(ctx)
 		m.notifyProof(ctx, p)
 		if p != nil {
-			if keys, _ := m.configDrift(ctx, plan, m.readJournal(ctx)); len(keys) > 0 {
-				m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", m.connector, "detail", describeDrift(keys))
+			if keys := m.drift(ctx, plan); len(keys) > 0 {
+				m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", m.connector, "detail", service.DescribeDrift(keys))
 			}
 		}
 		return p, w.record(ctx, p, err)
@@ -135,6 +147,7 @@ type watcher struct {
 	topicIDs      map[string]offsetmap.TopicID // of added partitions, when they were first measured
 	stalls        map[string]string            // by source topic: why its target stalls the connector; set by remaining
 	marks         *progressMarks
+	reached       map[offsetmap.TopicPartition]proof.PartitionMark // for the state topic
 	lag           lagSeries
 	tasksDue      time.Time // when checkTasks asks the worker next
 	taskProblem   string    // what it has found last
@@ -247,6 +260,7 @@ func (w *watcher) begin(ctx context.Context) error {
 	}
 	earlier := recorded.Proofs
 	w.finder, w.foreign = disruptionFinder{m: m, plan: plan}, earlier.Foreign
+	w.reached = map[offsetmap.TopicPartition]proof.PartitionMark{}
 	w.hidden = map[offsetmap.TopicPartition]hiddenOffsets{}
 	w.failed, w.topicIDs = earlier.Unprovable, map[string]offsetmap.TopicID{}
 	if w.o.Checkpoint == nil { // a checkpoint skips records, so it cannot disprove a fault
@@ -415,11 +429,22 @@ func (w *watcher) options(ctx context.Context, partitions []proof.Partition, wit
 			}
 		},
 	}
-	if w.marks == nil {
-		return options, nil
+	if w.marks != nil {
+		if err := w.marks.attach(ctx, &options, w.partitions); err != nil {
+			return options, prefixed("checkpoint", err)
+		}
 	}
-	err := w.marks.attach(ctx, &options, w.partitions)
-	return options, prefixed("checkpoint", err)
+	if save := options.Marks; m.service != nil {
+		options.Marks = func(marks []proof.PartitionMark) {
+			for _, mark := range marks {
+				w.reached[mark.Source] = mark
+			}
+			if save != nil {
+				save(marks)
+			}
+		}
+	}
+	return options, nil
 }
 
 // checkTasks warns of a task that does not run, because the watch may wait long for its records.
@@ -477,6 +502,7 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 		out.Causes = append(out.Causes, w.skipped.details...)
 	}
 	out.Disruptions = w.disruptions(ctx, out)
+	w.noteInService(ctx, out, r)
 	var err error
 	if unsure {
 		err = fmt.Errorf("%w: the compared partitions are complete, but there may be others: %w", ErrNotProven, w.incomplete)
@@ -652,18 +678,10 @@ func (m *Migration) storedOffsets(ctx context.Context, plan *offsetmap.Plan) (hi
 	return stored.Offsets, err
 }
 
-// progressWithoutRecords finds the partitions where Connect stores the offset of
-// a record, or of a later one, that the target lacks. A worker stores the offset
-// of a record only when the producer has acknowledged it, or a transform or the
-// error handling has dropped it (AbstractWorkerSourceTask, SubmittedRecords). So every
-// record delivered up to a stored offset is below a target end offset that is read
-// afterwards. Once the proof has read to that end offset, no such record can still arrive.
+// progressWithoutRecords finds the partitions where Connect stores the offset of a record that the target lacks.
 func (w *watcher) progressWithoutRecords(ctx context.Context, r *proof.Report) {
 	m := w.m
-	waits := func(p proof.PartitionReport) bool {
-		return p.Outcome == proof.PartitionPending && !p.Waits.IsNone() && p.Counts.Undecided == 0
-	}
-	if !slices.ContainsFunc(r.Partitions, waits) {
+	if !slices.ContainsFunc(r.Partitions, proof.WaitsForRecords) {
 		return
 	}
 	stored, err := m.storedOffsets(ctx, w.plan)
@@ -671,21 +689,7 @@ func (w *watcher) progressWithoutRecords(ctx context.Context, r *proof.Report) {
 		m.log.DebugContext(ctx, "the stored offsets are not known", "connector", m.connector, "error", err)
 		return
 	}
-	ends := w.targetRanges(ctx) // a partition that cannot be measured is not reported
-	found := false
-	for i, p := range r.Partitions {
-		at, some := stored[p.Source].Value()
-		first, _ := p.Waits.Value()
-		end := ends[p.Target]
-		if !waits(p) || !some || at < first || end.End != p.TargetRead || end.Stable != p.TargetRead {
-			continue
-		}
-		found = true
-		r.Partitions[i].Outcome = proof.PartitionWithoutRecords
-		r.Partitions[i].Reason = fmt.Sprintf("Connect stores the source offset %d as copied, and the record at %d is not on the target: "+
-			"a transform drops it, errors.tolerance skips it, or the producer writes elsewhere; %s", at, first, p.Reason)
-	}
-	if found {
+	if proof.FindWithoutRecords(r.Partitions, stored, w.targetRanges(ctx)) { // a partition that cannot be measured is not reported
 		*r = proof.Conclude(r.Partitions)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -104,6 +103,7 @@ func (m *Migration) widen(ctx context.Context, plan *offsetmap.Plan, o Reconfigu
 	if err := errors.Join(m.checkPlan(plan), m.checkAborted(ctx, plan, o.GivenUp)); err != nil {
 		return nil, err
 	}
+	m.catchUp(ctx, plan)
 	added, accepted, err := m.checkNewConfig(ctx, plan, config, o.Acceptances)
 	if err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 	info := valueOf(facts.Connector)
 	past := m.readJournal(ctx)
 	onlySettings := len(added) == 0 && info.Config["topics"] == config["topics"] && isCopying(past, plan) // an update applies them without a stop
-	sameTargets := keepsTargets(maps.Keys(accountedTopics(plan)), info.Config, config)
+	sameTargets := mm2config.KeepsTargets(maps.Keys(accountedTopics(plan)), info.Config, config)
 	for _, d := range facts.OtherConfig(config) {
 		selectsTopics := slices.Contains([]string{"topics", "topics.exclude", "topics.blacklist"}, d.Scope)
 		onlyNamesNewTopics := sameTargets && mm2config.IsNamingKey(d.Scope)
@@ -212,23 +212,6 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 		}
 	}
 	return added, waived, preflight.Blocked(findings)
-}
-
-// keepsTargets reports whether a change to the renamed topics leaves the targets of all topics
-// that are already being copied as they are.
-func keepsTargets(topics iter.Seq[string], before, after connectrest.Config) bool {
-	was, errWas := mm2config.PolicyOf(mm2config.Settings{Config: before})
-	now, errNow := mm2config.PolicyOf(mm2config.Settings{Config: after})
-	renames := was.HasRoutes() || now.HasRoutes()
-	if errors.Join(errWas, errNow, was.Opaque, now.Opaque) != nil || !renames || was.InternalSeparator != now.InternalSeparator {
-		return false
-	}
-	for topic := range topics {
-		if was.Target(topic) != now.Target(topic) {
-			return false
-		}
-	}
-	return true
 }
 
 // putConfig sets the config of the STOPPED connector, and reads back the config and state.

@@ -292,6 +292,9 @@ var reportedElsewhere = map[string]testedBy{
 	"driver/unknown-key":            {"preflight.TestLintDriver", "preflight.TestLintDriver"},
 
 	"connector/config":         {beforeStart, beforeStart},
+	"connector/no-files":       {"workspace.TestSet_ReportsAConnectorWithoutExactlyOneMigration", "workspace.TestSet_ReportsAConnectorWithoutExactlyOneMigration"},
+	"connector/records-lost":   {"workspace.TestRepair_NeedsAWaiverForRecordsThatHaveExpired", "workspace.TestRepair_CopiesALostRecordAgain"},
+	"connector/topic-removed":  {"workspace.TestUpdate_RemovesATopicAndRevertsThat", "workspace.TestStatus_JudgesEachTopicAlone"},
 	"connector/unsafe-update":  {"workspace.TestUpdate_RefusesWhatLosesOrMisplacesRecords", "workspace.TestUpdate_ChangesSettingsAndAddsATopic"},
 	"journal/handed-back":      {journalTest, journalTest},
 	"journal/other-plan":       {journalTest, journalTest},

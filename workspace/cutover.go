@@ -195,6 +195,9 @@ func advance(
 // cutoverRequest connects, and returns the request that the migration file and the options describe.
 func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req migration.CutoverRequest, err error) {
 	s := w.session()
+	if err := s.RequirePositions(); err != nil {
+		return req, err
+	}
 	if err := s.Dial(ctx); err != nil {
 		return req, err
 	}

@@ -259,6 +259,7 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 	}
 	written, err := migration.ReadFailbackOffsets(path)
 	switch {
+	case err == nil && written.Plan == r.plan.Digest && !session.History(s.Dir).Plan(r.plan.Digest).RolledBack: // that rollback was canceled
 	case err == nil && written.Plan == r.plan.Digest:
 		s.Notef("using the rollback offsets in %s", path)
 		r.result.Offsets = written

@@ -80,6 +80,12 @@ func (s Set) optionsOf(name string) Options {
 	return o
 }
 
+// quiet returns the set without a logger, for work in which every migration would repeat the same warnings.
+func (s Set) quiet() Set {
+	s.Options.Logger = nil
+	return s
+}
+
 // stateDir holds the files that concern the whole set.
 func (s Set) stateDir() string { return filepath.Join(s.Dir, "state") }
 

@@ -49,12 +49,13 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 		join(ctx, job)
 	}
 	var round session.Round
+	defer round.Close()
 	results = each(members, jobsAtOnce, func(w *Workspace) (*migration.Draft, error) {
 		if w.history().Progress.Started {
 			return nil, nil //nolint:nilnil // it needs no draft
 		}
 		// The checks would retry for minutes, and take a savepoint in vain.
-		_, err := round.AskWorkers(ctx, w.session().Connect)
+		err := round.AskWorkers(ctx, w.session().Connect)
 		if errors.Is(err, connectrest.ErrUnreachable) || errors.Is(err, connectrest.ErrNoAnswer) {
 			return nil, err
 		}

@@ -156,7 +156,7 @@ func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.
 		t.Errorf("the proof is of plan %s, want a saved proof of the second plan", second.Proof.Plan)
 	}
 	w.must(os.Rename(path, path+".old"))
-	w.until("that the migration is gone", func(all roundsByName) bool { return len(all) == 0 })
+	w.until("that the connector has no files", func(all roundsByName) bool { return all["orders"].Status.Failure == migration.FailureNoFiles })
 	w.stop()
 	if !strings.Contains(w.log.String(), "stage rolled-back, copying: nothing") {
 		t.Errorf("the log does not mention the rollback:\n%s", &w.log)

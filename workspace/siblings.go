@@ -59,7 +59,7 @@ func join(ctx context.Context, group []member) {
 func (r *rollback) undoSiblings(ctx context.Context) error {
 	const why = "the restarted job also writes to the target of migration %s, which must be rolled back too: %w"
 	own := r.s
-	set := Set{Dir: filepath.Dir(own.FileDir()), Options: Options{own.Logger, own.Tool, own.StepsWith, own.OpenKubernetes, own.SourceKafka, own.TargetKafka}}
+	set := Set{Dir: filepath.Dir(own.FileDir()), Options: optionsOf(own)}
 	for _, name := range session.History(own.Dir).Sample.Copies[jobgraph.Siblings] {
 		m := set.locate(name)
 		if m.Value, m.Err = Open(m.Path, set.optionsOf(name)); m.Err != nil {
@@ -109,6 +109,11 @@ func (r *rollback) shareFailback(ctx context.Context) error {
 				return err
 			}
 		}
+		// An update without a difference passes the journal's news to the state topic, so that no directory can cancel the rollback.
+		if _, err := m.Value.Update(ctx, migration.Approval{By: e.By}); err != nil {
+			r.s.Warnf("the state topic does not show that migration %s was returned to Flink: %v", m.Name, err)
+		}
+		m.Value.Close()
 	}
 	return nil
 }

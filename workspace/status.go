@@ -10,7 +10,7 @@ import (
 
 // Status returns the stage of the migration and the next step, as [migration.Migration.Status] does. It
 // also takes the rehearsal, the drafts, the proofs and the acceptance list into account. It needs no
-// plan, and changes nothing. A server that does not answer within seconds is named in [migration.Status.Down].
+// state directory, and changes nothing. A server that does not answer within seconds is named in [migration.Status.Down].
 //
 // [migration.Status.Err] says whether the migration is healthy. After the start, it wraps
 // [migration.ErrDisrupted] if the old job runs again, or if the connector was deleted, stopped or paused.
@@ -26,14 +26,21 @@ func (w *Workspace) Status(ctx context.Context) (*migration.Status, error) {
 // A result has no Value if its migration cannot be read. Otherwise its Err is that of [migration.Status.Err].
 // The status of a healthy migration that is copying has no deadlines and no findings: [Workspace.Status] has both.
 //
+// Two migrations of one connector both have an error. A connector in service that no migration names has a result without a Path.
+//
 // The error wraps those of the results, which are valid with it.
 func (s Set) Status(ctx context.Context) ([]Result[*migration.Status], error) {
-	s.Options.Logger = nil // every migration would repeat the same warnings
-	members, err := s.open()
+	members, err := s.quiet().openConnectors()
 	if err != nil {
 		return nil, err
 	}
-	round := session.Round{OfSet: true}
+	results := s.statusOf(ctx, members, nil, nil)
+	return results, cmp.Or(ctx.Err(), failure(results))
+}
+
+// statusOf returns a result for each member, and then one for each connector without files. earlier and stores may be nil.
+func (s Set) statusOf(ctx context.Context, members, earlier []member, stores *session.Stores) []Result[*migration.Status] {
+	round := session.Round{OfSet: true, Stores: stores}
 	defer round.Close()
 	results := each(members, session.RoundWidth, func(w *Workspace) (*migration.Status, error) {
 		status, err := round.Status(ctx, w.session())
@@ -43,5 +50,8 @@ func (s Set) Status(ctx context.Context) ([]Result[*migration.Status], error) {
 		return status, status.Err()
 	})
 	round.MeasureLag(ctx)
-	return results, cmp.Or(ctx.Err(), failure(results))
+	for _, name := range s.withoutFiles(ctx, &round, members, earlier) {
+		results = append(results, rowWithoutFiles(name))
+	}
+	return results
 }

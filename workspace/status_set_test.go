@@ -85,7 +85,7 @@ func TestSet_Status_HasARowForEachMigration(t *testing.T) { //nolint:tparallel /
 		t.Errorf("want the broken file named, with status 2: %v", err)
 	}
 	for name, want := range map[string]string{
-		"busy": "proven mirrormaker2 proven accept", "idle": "running mirrormaker2  watch", "waiting": "no-connector flink  cutover --dry-run",
+		"busy": "proven mirrormaker2 proven", "idle": "running mirrormaker2  watch", "waiting": "no-connector flink  cutover --dry-run",
 	} {
 		s := rows[name].Value
 		got := strings.Join(append([]string{string(s.Stage), s.Copying, s.LastProof}, s.Next.Command...), " ")
@@ -136,13 +136,18 @@ func TestSet_Status_HasARowForEachMigration(t *testing.T) { //nolint:tparallel /
 		}
 	})
 	t.Run("a job that runs again is found", func(t *testing.T) {
-		if err := busyJob.Submit(t.Context(), nil); err != nil {
+		if err := errors.Join(busyJob.Submit(t.Context(), nil), busyJob.CatchUp(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		if rows, _ := statusRowsOf(t, e); rows["busy"].Value.Copying != "both" || !errors.Is(rows["busy"].Err, migration.ErrDisrupted) {
 			t.Errorf("want both copying, and a disruption: %+v", rows["busy"].Value)
 		}
 		busyJob.Cancel()
+		rows, _ := statusRowsOf(t, e)
+		if row := rows["busy"]; row.Value.Failure != migration.FailureUnexplained || row.Value.LastProof != "outdated" {
+			t.Errorf("want the job's duplicates to replace the proof: %+v", row.Value)
+		}
+		e.Edit(busy, "\nflink:\n", "\naccept: [{check: target/other-writers, scope: busy, reason: the job is canceled}]\nflink:\n")
 	})
 	t.Run("a change behind the journal is named", func(t *testing.T) {
 		workers, _ := connectrest.New(e.Worker.URL)
@@ -196,7 +201,6 @@ func TestSet_Status_MeasuresTheLagByTimestamps(t *testing.T) {
 	var fetches atomic.Int64
 	counter := []kgo.Opt{kgo.WithHooks(requestCounter{kmsg.Fetch, &fetches})}
 	e.Set.Options.SourceKafka = counter
-	e.Set.Options.TargetKafka = counter
 	awaitLag(t, e, "orders", func(seconds float64) bool { return seconds < 5 })
 	e.Idle("orders")
 	awaitLag(t, e, "orders", noLag)

@@ -111,7 +111,7 @@ func openTwin(ctx context.Context, s *session.Session, name shadow.Name, from mi
 		return nil, err
 	}
 	// The caller's own options are for the real migration: they may name its Flink job, locks or observers.
-	o := session.Options{Tool: s.Tool, StepsWith: []migration.Option{migration.WithDeliveryReader(nil), migration.WithPredecessor(given), migration.WithPartOfJob()}}
+	o := session.Options{Tool: s.Tool, Scratch: true, StepsWith: []migration.Option{migration.WithDeliveryReader(nil), migration.WithPredecessor(given), migration.WithPartOfJob()}}
 	if s.Logger != nil { // the twin logs a stop of the job too
 		o.Logger = s.Logger.With("rehearsal", true)
 	}

@@ -6,56 +6,52 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
-// DryRunUpdate compares the running connector with the config in the migration's files, checks the difference,
-// and returns it with a digest for [Workspace.Update]. It changes nothing. The errors
-// are those of [migration.Migration.Update]. A migration that is not cut over, or is rolled back, is no error.
-// It is an error if the connector has tasks, and the state directory has no plan.
-func (w *Workspace) DryRunUpdate(ctx context.Context) (*migration.Update, error) {
-	return w.update(ctx, nil)
+// SetConnector replaces the connector's config and its state for this Workspace, and changes no file. The state
+// is "running", "stopped" or "absent". A nil config or an empty state keeps the one in the files.
+// The settings for the migration file's rename are added to the config.
+func (w *Workspace) SetConnector(config connectrest.Config, state string) error {
+	w.Close() // the steps know the old values
+	return w.session().SetConnector(config, state)
 }
 
-// Update gives the running connector the config in the migration's files, as [migration.Migration.Update] does.
+// DryRunUpdate compares the connector with the migration's files, checks the difference, and returns it with a digest
+// for [Workspace.Update]. It changes nothing, and needs no state directory. The errors are those of
+// [migration.Migration.UpdateWith]. A migration that is not cut over, or is rolled back, is no error.
+func (w *Workspace) DryRunUpdate(ctx context.Context) (*migration.Update, error) {
+	return w.UpdateWith(ctx, migration.UpdateOptions{})
+}
+
+// Update makes the connector what the migration's files say, as [migration.Migration.UpdateWith] does.
 // The approval needs the digest from [Workspace.DryRunUpdate]. If nothing differs, Update changes nothing and succeeds.
 func (w *Workspace) Update(ctx context.Context, approval migration.Approval) (*migration.Update, error) {
-	return w.update(ctx, &approval)
+	approval.Digest = cmp.Or(approval.Digest, noDigest)
+	return w.UpdateWith(ctx, migration.UpdateOptions{Approval: approval})
 }
 
-func (w *Workspace) update(ctx context.Context, approval *migration.Approval) (*migration.Update, error) {
-	s, plan, err := w.planned(ctx)
-	if errors.Is(err, ErrNoPlan) {
-		if info, _ := s.Workers.Connector(ctx, s.Connector.Name); len(info.Tasks) > 0 { // as in a pipeline's fresh checkout
-			return nil, hint.Blockedf("connector %s has tasks, but %s has no plan: update needs the state directory of the cutover", info.Name, s.Dir)
-		}
-		return &migration.Update{State: migration.UpdateNotCopying, Digest: "none"}, nil
-	}
+// noDigest approves no difference.
+const noDigest = "none"
+
+// UpdateWith is [Workspace.Update] with options, such as a repair. Without an approval, it is a dry run.
+func (w *Workspace) UpdateWith(ctx context.Context, o migration.UpdateOptions) (*migration.Update, error) {
+	s, plan, err := w.running(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.Steps.Update(ctx, plan, approval, s.Waivers(config.OfCutover)...)
+	return s.Steps.UpdateWith(ctx, plan, o)
 }
 
 // DryRunUpdate calls [Workspace.DryRunUpdate] for each migration. It also returns one digest for all differences
 // that are not refused. That digest stays the same while they are applied. The error names the migrations that have one.
+// A connector in service that has no files gets a result with an error, and so do two migrations of one connector.
 func (s Set) DryRunUpdate(ctx context.Context) (_ []Result[*migration.Update], digest string, _ error) {
-	members, err := s.open()
-	if len(members) == 0 {
-		return nil, "", cmp.Or(err, hint.Usagef("%s has no migrations", s.Dir))
-	}
-	results := each(members, 8, func(w *Workspace) (*migration.Update, error) { return w.DryRunUpdate(ctx) })
-	digests := map[string]string{}
-	for _, r := range results {
-		if r.Err == nil && r.Value.Digest != "none" {
-			digests[r.Name] = r.Value.Digest
-		}
-	}
-	digest, err = history.DigestOf(digests)
-	return results, digest, errors.Join(err, failure(results))
+	return s.UpdateWith(ctx, migration.UpdateOptions{})
 }
 
 // Update applies the differences that the digest from [Set.DryRunUpdate] covers, one after another. It ends at the
@@ -64,24 +60,68 @@ func (s Set) DryRunUpdate(ctx context.Context) (_ []Result[*migration.Update], d
 //
 // The error wraps [migration.ErrApproval] if there is a difference and the digest is another one. Nothing is changed then.
 func (s Set) Update(ctx context.Context, approval migration.Approval) ([]Result[*migration.Update], error) {
-	results, digest, err := s.DryRunUpdate(ctx)
-	for i := range results {
+	approval.Digest = cmp.Or(approval.Digest, noDigest)
+	results, _, err := s.UpdateWith(ctx, migration.UpdateOptions{Approval: approval})
+	return results, err
+}
+
+// UpdateWith is [Set.Update] with options, such as a repair. Without an approval, it is [Set.DryRunUpdate].
+func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Result[*migration.Update], digest string, _ error) {
+	members, err := s.openConnectors()
+	if len(members) == 0 {
+		return nil, "", cmp.Or(err, hint.Usagef("%s has no migrations", s.Dir))
+	}
+	var round session.Round
+	defer round.Close()
+	dryRun := migration.UpdateOptions{Repair: o.Repair, CancelRollback: o.CancelRollback, OnlyRestart: o.OnlyRestart}
+	results := each(members, 8, func(w *Workspace) (*migration.Update, error) {
+		return w.UpdateWith(round.Share(ctx, w.session()), dryRun)
+	})
+	digests := map[string]string{}
+	for _, r := range results {
+		if r.Err == nil && r.Value.Digest != noDigest {
+			digests[r.Name] = r.Value.Digest
+		}
+	}
+	if digest, err = history.DigestOf(digests); err != nil {
+		return results, "", err
+	}
+	for _, name := range s.withoutFiles(ctx, &round, members, nil) {
+		results = append(results, Result[*migration.Update]{Name: name, Err: errNoFiles(name)})
+	}
+	if o.Approval.Digest == "" && !o.Unattended {
+		return results, digest, failure(results)
+	}
+
+	for i, m := range members {
 		r := &results[i]
 		if r.Err != nil || r.Value.State != migration.UpdatePending {
 			continue
 		}
-		if approval.Digest != digest {
-			wrong := fmt.Errorf("update: %w: the approval is for digest %q, but the differences have digest %s", migration.ErrApproval, approval.Digest, digest)
-			return results, hint.Next(wrong, hint.ReviewUpdate)
+		one := o
+		if !o.Unattended {
+			if o.Approval.Digest != digest {
+				return results, digest, errOtherDigest(o, digest)
+			}
+			one.Approval.Digest = r.Value.Digest
 		}
-		var w *Workspace
-		if w, r.Err = Open(r.Path, s.optionsOf(r.Name)); r.Err == nil {
-			r.Value, r.Err = w.Update(ctx, migration.Approval{Digest: r.Value.Digest, By: approval.By})
-			w.Close()
-		}
-		if r.Err != nil {
-			return results, failure(results)
+		r.Value, r.Err = m.Value.UpdateWith(round.Share(ctx, m.Value.session()), one)
+		m.Value.Close()
+		if needsPerson := o.Unattended && errors.Is(r.Err, migration.ErrApproval); r.Err != nil && !needsPerson {
+			break
 		}
 	}
-	return results, err
+	return results, digest, failure(results)
+}
+
+func errOtherDigest(o migration.UpdateOptions, digest string) error {
+	step := hint.Step{"update", "--dry-run"}
+	if o.Repair {
+		step = append(step, "--repair")
+	}
+	if o.CancelRollback {
+		step = append(step, "--cancel-rollback")
+	}
+	wrong := fmt.Errorf("update: %w: the approval is for digest %q, but the differences have digest %s", migration.ErrApproval, o.Approval.Digest, digest)
+	return hint.Next(wrong, "%s, which shows the differences and their digest", step)
 }

@@ -285,7 +285,7 @@ func TestUpdate_RefusesWhatLosesOrMisplacesRecords(t *testing.T) {
 		{"target.cluster.bootstrap.servers", other, "points to cluster other-cluster"},
 		{"producer.override.bootstrap.servers", other, "writes to cluster other-cluster"},
 		{"source.consumer.isolation.level", isolation, "config/isolation"},
-		{"topics", "payments", "config/topics-unselected orders"},
+		{"topics", "payments", "connector/topic-removed orders"},
 		{"topics", "orders,filled", "the target topic filled already has records"},
 		{"topics.exclud", "audit", "config/unknown-key"},
 		{"tasks.max", "many", "tasks.max"},
@@ -309,8 +309,8 @@ func TestUpdate_RefusesWhatLosesOrMisplacesRecords(t *testing.T) {
 	s.must(s.workers.Stop(t.Context(), s.name))
 	_, err = s.workers.AwaitStopped(t.Context(), s.name)
 	s.must(err)
-	if _, err := s.open().DryRunUpdate(t.Context()); !errors.Is(err, migration.ErrDisrupted) {
-		t.Errorf("a stopped connector gives %v, want ErrDisrupted", err)
+	if _, err := s.open().UpdateWith(t.Context(), migration.UpdateOptions{Unattended: true}); !errors.Is(err, migration.ErrApproval) {
+		t.Errorf("an unattended update of a stopped connector gives %v, want ErrApproval", err)
 	}
 	next, _ := offsetmap.Next(5)
 	write, _ := next.Write()
@@ -498,15 +498,9 @@ func TestUpdate_RestoresASecretThatDoesNotCopy(t *testing.T) {
 	}
 }
 
-func TestUpdate_FailsWithoutTheStateOrWithoutMigrations(t *testing.T) {
+func TestSet_UpdateRefusesADirectoryWithoutMigrations(t *testing.T) {
 	t.Parallel()
-	s := newService(t, settest.Start(t), "orders")
-	s.must(os.RemoveAll(filepath.Join(filepath.Dir(s.path), "state")))
-	s.edit("tasks.max", "3")
-	if _, err := s.Set.Update(t.Context(), s.cutover); migration.ExitStatus(err) != migration.ExitBlocked {
-		t.Errorf("a checkout without the state gives %v, want status 3", err)
-	}
-	if _, err := (workspace.Set{Dir: t.TempDir()}).Update(t.Context(), s.cutover); migration.ExitStatus(err) != 2 {
+	if _, err := (workspace.Set{Dir: t.TempDir()}).Update(t.Context(), migration.Approval{Digest: "none", By: "li"}); migration.ExitStatus(err) != 2 {
 		t.Errorf("an empty directory gives %v, want a usage error", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -35,6 +36,10 @@ type WatchOptions struct {
 	// Rounds, if not nil, is called by [Set.Watch] after each round of Follow. It gets every
 	// migration, in the order of their names.
 	Rounds func([]migration.Round)
+	// Apply needs Follow. It applies each change of the files without a digest, as [migration.UpdateOptions.Unattended]
+	// does, and restarts failed tasks. An attempt that fails is repeated after 1, 2, 4 and at most 32 rounds. Records are
+	// compared after the rollback window too. [Workspace.Watch] then works as [Set.Watch] does, and reads its file again in each round.
+	Apply bool
 
 	// At most one of the next three fields may be set.
 
@@ -48,23 +53,35 @@ type WatchOptions struct {
 }
 
 // Watch compares both clusters record by record, and saves the proof in the state directory,
-// whatever its outcome. It changes nothing on the clusters.
+// whatever its outcome. It changes no connector. A connector that has outlived its plan, or that has none,
+// is compared from where the last comparison ended, and the result is saved only in the state topic.
 //
 // The error is nil only if all records that Until and Shard select are proven, and there is no
 // [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
 // the proof says what was found. The proof is nil if nothing was compared, or if the plan was replaced meanwhile.
+// Both results are nil for a connector that is stopped or deleted on purpose.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
-	both, either := o.BeforeRestart && o.AfterRestart, o.BeforeRestart || o.AfterRestart
-	if several := both || either && o.Follow != nil; several {
-		return nil, hint.Usagef("WatchOptions: set only one of Follow, BeforeRestart and AfterRestart")
+	if err := o.check(); err != nil {
+		return nil, err
 	}
-	s, plan, err := w.planned(ctx)
+	if o.Apply {
+		return nil, w.follower(o).run(ctx)
+	}
+	s, plan, err := w.running(ctx)
 	if err != nil {
 		return nil, err
 	}
+	if needsPlan := o.BeforeRestart || o.AfterRestart || o.Shard.Of > 0 || o.Until != (migration.Until{}); plan == nil && needsPlan {
+		_, err := w.Plan()
+		return nil, hint.Next(err, "{run:watch}, which needs no plan if the connector is in service")
+	}
 	proof, verdict := o.run(ctx, s, plan)
-	if proof == nil {
-		return nil, verdict
+	if plan == nil && errors.Is(verdict, outcome.ErrNotInService) {
+		_, verdict = w.Plan()
+		return nil, hint.Next(verdict, "{run:status}")
+	}
+	if proof == nil || proof.Plan == "" {
+		return proof, verdict
 	}
 	if successor(s, plan) != "" { // the exit status 1 makes a Job watch the new plan
 		return nil, fmt.Errorf("plan %s has been replaced, so its proof was not saved: watch again to prove the new plan", plan.Digest)
@@ -79,9 +96,32 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	return proof, verdict
 }
 
+func (o WatchOptions) check() error {
+	both, either := o.BeforeRestart && o.AfterRestart, o.BeforeRestart || o.AfterRestart
+	if several := both || either && o.Follow != nil; several {
+		return hint.Usagef("WatchOptions: set only one of Follow, BeforeRestart and AfterRestart")
+	}
+	if o.Apply && (o.Follow == nil || o.Shard.Of > 0) {
+		return hint.Usagef("WatchOptions: Apply needs Follow, and takes no Shard")
+	}
+	return nil
+}
+
+// follower returns the follower of only this migration.
+func (w *Workspace) follower(o WatchOptions) *follower {
+	s := w.session()
+	name := s.Connector.Name
+	set := Set{Options: optionsOf(s), Only: []string{name}}
+	return newFollower(set, func() ([]member, error) {
+		m := member{Name: name, Path: s.Path}
+		m.Value, m.Err = Open(m.Path, set.quiet().Options)
+		return []member{m}, nil
+	}, o)
+}
+
 func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (_ *migration.Proof, err error) {
 	once := migration.WatchOptions{Until: o.Until, Shard: o.Shard, Within: o.Within, VisibleOnly: o.VisibleOnly, Progress: o.Progress}
-	if o.Resume {
+	if o.Resume && plan != nil {
 		if once.Checkpoint, err = checkpointOf(s, plan, shardFile(statedir.Checkpoint, o.Shard)); err != nil {
 			return nil, err
 		}
@@ -158,7 +198,9 @@ func follow(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o mig
 	name, round := shardFile(statedir.Proof, o.Shard), o.Round
 	last := s.PathOf(name)
 	o.Round = func(p *migration.Proof, verdict error) (err error) {
-		if next := successor(s, plan); next == "" {
+		if p.Plan == "" { // the state topic has the result
+			last = "the state topic"
+		} else if next := successor(s, plan); next == "" {
 			last, err = s.KeepProof(name, p)
 		} else if session.History(s.Dir).Plan(next).Start != nil { // before that, a new watch would fail
 			err = errors.New("another plan has been started")

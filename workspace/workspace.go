@@ -2,6 +2,7 @@ package workspace
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -38,6 +39,11 @@ func (o Options) internal() session.Options {
 		Logger: o.Logger, Tool: o.Tool, StepsWith: o.Steps, OpenKubernetes: o.Kubernetes,
 		SourceKafka: o.SourceKafka, TargetKafka: o.TargetKafka,
 	}
+}
+
+// optionsOf is the inverse of [Options.internal].
+func optionsOf(s *session.Session) Options {
+	return Options{s.Logger, s.Tool, s.StepsWith, s.OpenKubernetes, s.SourceKafka, s.TargetKafka}
 }
 
 // A Workspace is an open migration. It must not be used by several goroutines at once. Several
@@ -103,5 +109,18 @@ func (w *Workspace) planned(ctx context.Context) (*session.Session, *offsetmap.P
 		return nil, nil, err
 	}
 	plan, err := w.Plan()
+	return s, plan, err
+}
+
+// running connects without creating a state directory, and reads the plan. The plan is nil if there is none.
+func (w *Workspace) running(ctx context.Context) (*session.Session, *offsetmap.Plan, error) {
+	s := w.session()
+	if err := s.DialService(ctx); err != nil {
+		return nil, nil, err
+	}
+	plan, err := w.Plan()
+	if errors.Is(err, ErrNoPlan) {
+		return s, nil, nil
+	}
 	return s, plan, err
 }

@@ -43,6 +43,7 @@ type app struct {
 	brief   bool               // the files that were written or left out are not listed
 
 	fileExported bool // file comes from the environment
+	inList       bool // the app words the hints for one migration of a directory
 	isSet        bool // file is a directory of migrations
 
 	translated copyFlags // replace the migration file for translate and its subcommands

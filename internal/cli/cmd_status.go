@@ -27,7 +27,11 @@ After the start, it reports an old job that runs again, a connector that was del
 stopped or paused, and another producer that the last proof found. It then exits with
 status 4.
 
-It also shows two kinds of deadline, each with its cause: until when the plan can be
+status needs no state directory for a connector in service. It judges each topic by itself,
+and reports a recreated or deleted topic, a gap that a comparison has found, and a target that
+has grown by more than the source since. "Proven" has the time of the last comparison.
+
+During the rollback window, it also shows two kinds of deadline, each with its cause: until when the plan can be
 started without losing records, and until when each rollback method works. A deadline
 that cannot be determined is marked as such.
 
@@ -45,7 +49,7 @@ what is copying, the lag, the last proof and the next command. Details follow on
 that need attention. The lag is the age of the oldest record that is not copied yet, by its
 timestamp; status reads records only of a partition that seems to be behind. The exit status
 is 0 if every migration is healthy and no server is down. Otherwise it is that of the most
-serious problem. A high lag alone does not change it.`,
+serious problem, such as a connector in service that has no files. A high lag alone does not change it.`,
 		"the command that it prints",
 		func(ctx context.Context) error {
 			if a.isSet {

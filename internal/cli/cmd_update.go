@@ -3,42 +3,61 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
-	"slices"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 func (a *app) updateCommand() *cobra.Command {
-	var approval migration.Approval
-	cmd := a.step("update", "Apply the connector's config from the repository, while it keeps copying",
-		`update compares the running connector with the config in the migration's files.
---dry-run shows the difference and a digest, and --approve applies it. The connector keeps
-its offsets and is not stopped; its tasks restart. With Strimzi, update patches the resource.
+	var o migration.UpdateOptions
+	cmd := a.step("update", "Make the connector match its files: change, stop, end or repair it",
+		`update compares the connector with the migration's files. --dry-run shows the difference
+and a digest, and --approve applies it. update needs no state directory. With Strimzi, it
+patches the resource.
 
-Tasks, tuning, credentials, offset syncs and the addresses of the same clusters can change.
-A new topic is copied from its first record, and watch proves it. A change that would lose
-or misplace records is refused with status 3. A change that was made on the connector itself
-is restored, or approved if the files have it too.
+A change of the config does not stop the connector; its tasks restart. Tasks, tuning,
+credentials, offset syncs and the addresses of the same clusters can change. A new topic is
+copied from its first record. A topic is removed with a waiver that the dry run prints, or
+without one if it no longer exists. A change that would lose or misplace records is refused
+with status 3. If the new config does not copy, update restores the old one, and exits with
+status 6. A change that was made on the connector itself is restored, or approved if the
+files have it too.
 
-update waits until the tasks copy with the new config. If they do not, it restores the old
-config, and exits with status 6. After an interruption, run the same command again.
+connector.state is running, stopped or absent. For absent, update verifies the last records
+and deletes the connector; Connect keeps its offsets. update also starts a new copy, adopts a
+running connector, restarts failed tasks, and starts or creates a connector that a person has
+stopped or deleted. It never starts a connector that is in a cutover, that was rolled back,
+or whose target has another writer.
 
-If nothing differs, or the migration is not cut over or is rolled back, update writes
-nothing and exits with status 0, so a pipeline can run it on every commit. If -f is a
-directory, one digest covers all differences that are not refused. They are applied one
-after another, up to the first that fails.`,
+--repair compares both clusters, and rewinds each partition to its first missing record, or
+to the start of a recreated topic. The dry run counts the duplicates, and names what the
+source no longer has; a waiver accepts that loss. The approval stops the connector, writes
+the offsets, reads them back, resumes the connector and verifies the copy.
+
+--cancel-rollback starts the connector again after a rollback, unless Flink has been given
+its offsets.
+
+If nothing differs, or the migration is not cut over or is rolled back, update exits with
+status 0, so a pipeline can run it on every commit. After an interruption, run the same
+command again. If -f is a directory, one digest covers all differences that are not
+refused. They are applied one after another, up to the first that fails.`,
 		"{program} -f migration.yaml watch",
-		func(ctx context.Context) error { return a.update(ctx, approval) })
-	cmd.Example = "  {program} -f migrations update --dry-run\n  {program} -f migrations update --approve sha256:..."
+		func(ctx context.Context) error { return a.update(ctx, o) })
+	cmd.Example = "  {program} -f migrations update --dry-run\n  {program} -f migrations update --approve sha256:...\n  {program} -f migrations/orders update --dry-run --repair"
 	flags := cmd.Flags()
 	flags.Bool("dry-run", false, "only show the difference and its digest, which is the default")
-	flags.StringVar(&approval.Digest, "approve", "", "the digest of the difference that you approve")
-	flags.StringVar(&approval.By, "by", osuser.Name(), "who approves")
+	flags.StringVar(&o.Approval.Digest, "approve", "", "the digest of the difference that you approve")
+	flags.StringVar(&o.Approval.By, "by", osuser.Name(), "who approves")
+	flags.BoolVar(&o.Repair, "repair", false, "also copy again what the target lacks")
+	flags.BoolVar(&o.CancelRollback, "cancel-rollback", false, "start the connector again after a rollback that has not given Flink its offsets")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "approve")
 	return cmd
 }
@@ -49,58 +68,151 @@ type updateDocument struct {
 	Migrations []resultDocument[*migration.Update] `json:"migrations"`
 }
 
-const updatePage = `{{range .Migrations}}{{.Name}}: {{if .Error}}not updated
-{{else}}{{with .Result}}
-{{- if eq .State "not-copying"}}nothing to update: it is not cut over, is rolled back, or is stopped for a wave
-{{else if eq .State "unchanged"}}no difference
-{{else if eq .State "pending"}}to be updated
-{{else if .Copied}}updated, and the tasks copy with the new config
-{{else}}updated, and the tasks run; the source is idle, so no copy was seen
-{{end}}
-{{- range .Changes}}  {{.Key}}	{{with .Old}}{{printf "%q" .}}{{else}}(not set){{end}} -> {{with .New}}{{printf "%q" .}}{{else}}(not set){{end}}
-{{end}}
-{{- range .Drift}}  changed on the connector without an approval: {{.}}
-{{end}}
-{{- range .Added}}  new topic {{.}}: it is copied from its first record, and a rollback does not return it to Flink
-{{end}}{{end}}{{end}}{{end}}
-{{- with .Digest}}digest {{.}}
-{{end}}`
-
-func (a *app) update(ctx context.Context, approval migration.Approval) (err error) {
+func (a *app) update(ctx context.Context, o migration.UpdateOptions) (err error) {
 	var results []workspace.Result[*migration.Update]
 	var digest string
-	switch {
-	case !a.isSet:
-		s, err := a.openFiles()
-		if err != nil {
-			return err
+	isDryRun := o.Approval.Digest == ""
+	if a.isSet {
+		results, digest, err = a.set().UpdateWith(ctx, o)
+		defer explainEach(a, a.errs, results)
+	} else {
+		s, openErr := a.openFiles()
+		if openErr != nil {
+			return openErr
 		}
 		defer s.Close()
 		var u *migration.Update
-		if approval.Digest == "" {
-			u, err = workspaceOf(s).DryRunUpdate(ctx)
-		} else {
-			u, err = workspaceOf(s).Update(ctx, approval)
-		}
-		if err != nil {
+		u, err = workspaceOf(s).UpdateWith(ctx, o)
+		if u == nil || err != nil && (u.State != migration.UpdatePending && u.State != migration.UpdateApplied || a.output == "json") {
 			return err
 		}
-		results = append(results, workspace.Result[*migration.Update]{Name: s.Connector.Name, Path: a.file, Value: u})
-		digest = u.Digest
-	case approval.Digest == "":
-		results, digest, err = a.set().DryRunUpdate(ctx)
-	default:
-		results, err = a.set().Update(ctx, approval)
+		results = append(results, workspace.Result[*migration.Update]{Name: s.Connector.Name, Path: a.file, Value: u, Err: err})
+		if err == nil {
+			digest = u.Digest
+		}
 	}
-	document := updateDocument{digest, documentsOf(a, results)}
-	printErr := a.printValue(document, func(w io.Writer) { printPage(w, updatePage, document) })
-	explainEach(a, a.errs, results)
-	isPending := func(r workspace.Result[*migration.Update]) bool {
-		return r.Err == nil && r.Value.State == migration.UpdatePending
+	if a.isSet && !isDryRun {
+		digest = ""
 	}
-	if approval.Digest == "" && slices.ContainsFunc(results, isPending) {
-		a.note("note: the tasks will restart. A task that cannot commit its offsets first duplicates records, which count against the next proof's limit")
-		a.next("update", "--approve", digest)
+	printErr := a.printValue(updateDocument{digest, documentsOf(a, results)}, func(w io.Writer) {
+		for _, r := range results {
+			printUpdate(w, r, isDryRun)
+		}
+		if digest != "" {
+			fmt.Fprintf(w, "digest %s\n", digest)
+		}
+	})
+	if isDryRun {
+		a.adviseApproval(results, o, digest)
 	}
 	return cmp.Or(err, printErr)
+}
+
+// adviseApproval prints the command that applies the differences that are not refused.
+func (a *app) adviseApproval(results []workspace.Result[*migration.Update], o migration.UpdateOptions, digest string) {
+	pending, restartsTasks := false, false
+	for _, r := range results {
+		if r.Err == nil && r.Value.State == migration.UpdatePending {
+			pending = true
+			restartsTasks = restartsTasks || len(r.Value.Changes) > 0
+		}
+	}
+	if restartsTasks {
+		a.note("note: the tasks will restart. A task that cannot commit its offsets first duplicates records")
+	}
+	if !pending {
+		return
+	}
+	command := []string{"update", "--approve", digest}
+	if o.Repair {
+		command = append(command, "--repair")
+	}
+	if o.CancelRollback {
+		command = append(command, "--cancel-rollback")
+	}
+	a.next(command...)
+}
+
+var actionTexts = map[string]string{
+	"adopt":           "put the running connector in service",
+	"cancel-rollback": "cancel the rollback; the old job must stay stopped",
+	"create":          "create the connector, which continues from any offsets that Connect has for it",
+	"stop":            "stop the connector; its records wait on the source",
+	"delete":          "verify the last records, and delete the connector; Connect keeps its offsets",
+	"start":           "start the connector",
+	"restart":         "restart what has failed",
+}
+
+// printUpdate prints the state of one migration's update, and a line for each difference.
+func printUpdate(w io.Writer, r workspace.Result[*migration.Update], isDryRun bool) {
+	u := r.Value
+	fmt.Fprintf(w, "%s: %s\n", escape.Name(r.Name), summaryOfUpdate(r))
+	if u == nil || r.Err != nil && !isDryRun {
+		return
+	}
+	line := func(format string, args ...any) { fmt.Fprintf(w, "  "+format+"\n", args...) }
+	for _, action := range u.Actions {
+		line("%s", actionTexts[action])
+	}
+	for _, c := range u.Changes {
+		line("%s\t%s -> %s", escape.Name(c.Key), quoteSetting(c.Old), quoteSetting(c.New))
+	}
+	for _, key := range u.Drift {
+		line("changed on the connector without an approval: %s", escape.Name(key))
+	}
+	for _, topic := range u.Added {
+		switch u.Start {
+		case "":
+			line("new topic %s: it is copied from its first record, and a rollback does not return it to Flink", topic)
+		case "earliest":
+			line("new topic %s: it is copied from its first record", topic)
+		case "latest":
+			line("new topic %s: only the records after the start are copied", topic)
+		default:
+			line("new topic %s: it is copied from its first record since %s", topic, u.Start)
+		}
+	}
+	for _, topic := range u.Resumed {
+		line("topic %s is copied again, from where it was removed", topic)
+	}
+	for _, topic := range u.Removed {
+		line("topic %s is removed", topic)
+	}
+	for _, r := range u.Rewinds {
+		lost := ""
+		if r.Lost > 0 {
+			lost = ", and " + english.Phrase(r.Lost, "earlier offset is", "earlier offsets are") + " lost"
+		}
+		line("%s-%d is copied again from offset %s, with %s so far%s: %s", r.Topic, r.Partition, r.Next, english.Count(r.Duplicates, "duplicate"), lost, escape.Line(r.Reason))
+	}
+	if u.Proof != nil {
+		line("%s", summaryOf(u.Proof))
+	}
+}
+
+func summaryOfUpdate(r workspace.Result[*migration.Update]) string {
+	u := r.Value
+	switch {
+	case r.Err != nil && (u == nil || u.State != migration.UpdateApplied):
+		return "not updated"
+	case u.State == migration.UpdateNotCopying:
+		return "nothing to update: it is not cut over, is rolled back, or is stopped for a wave"
+	case u.State == migration.UpdateUnchanged:
+		return "no difference"
+	case u.State == migration.UpdatePending:
+		return "to be updated"
+	case u.Copied && r.Err == nil:
+		return "updated, and the tasks copy with the new config"
+	case u.Idle && r.Err == nil:
+		return "updated, and the tasks run; the source is idle, so no copy was seen"
+	default:
+		return "updated"
+	}
+}
+
+func quoteSetting(value string) string {
+	if value == "" {
+		return "(not set)"
+	}
+	return strconv.Quote(value)
 }

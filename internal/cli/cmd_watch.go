@@ -59,7 +59,7 @@ watch that has compared all partitions to their end, so not after boundary, reco
 or --shard.
 
 watch writes state.dir/proof.json for every outcome, and records the file's SHA-256 in
-state.dir/journal.jsonl. It changes nothing on the clusters. It exits with status 0 only
+state.dir/journal.jsonl. It notes its progress in the state topic. It exits with status 0 only
 if everything is proven, 7 if records are missing or altered or Connect has committed
 records that the target lacks, 8 if time ran out, and 6 if there is no progress.
 
@@ -94,6 +94,17 @@ It writes state.dir/restart.json. When all tasks are running again, run watch
 that no stored offset was rewound, and that there are no more duplicates than one restart
 can cause.
 
+After the rollback window, after a repair, or without a state directory, the connector is
+in service. watch then compares each topic by itself, from where the last comparison ended,
+and saves the result only in the state topic. --until and --shard need the plan.
+
+--follow --apply keeps the connectors as their files say. It applies each change without a
+digest, because the reviewed commit is the approval, and it restarts failed tasks. An attempt
+that fails is repeated after 1, 2, 4 and at most 32 rounds. A repair still needs a digest, and
+so does a connector that a person has stopped or deleted. Two such processes never act at
+once, and none acts during the pause of a cutover or a rollback. It has no end, and it also
+compares records after the rollback window.
+
 If -f is a directory of migrations, watch proves each one that was started and not rolled
 back, and prints a line for each. With --follow, it has no end, and a signal ends it with
 status 0. Each round reads the directory again, checks what status checks, and continues
@@ -109,7 +120,7 @@ continues. With --for, watch compares them nevertheless, and ends after that tim
 			if err := cmp.Or(f.check(), err); err != nil {
 				return err
 			}
-			if a.isSet {
+			if a.isSet || o.Apply {
 				return a.watchSet(ctx, o, f)
 			}
 			return a.watch(ctx, o, f)
@@ -123,8 +134,12 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 	if f.metricsAddr != "" {
 		a.metrics = prommetrics.NewWatch(time.Now)
 	}
-	return a.withPlan(func(ctx context.Context, s *session.Session, plan *offsetmap.Plan) error {
+	return a.inService(func(ctx context.Context, s *session.Session) error {
 		if f.duplicates.Value > 0 {
+			plan, err := session.ReadPlan(s.Dir)
+			if err != nil {
+				return err
+			}
 			if err := s.Steps.AcknowledgeDuplicates(ctx, plan, f.duplicates); err != nil {
 				return err
 			}
@@ -138,6 +153,8 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 				return err
 			}
 			defer stop()
+			alias, _ := s.SourceAlias(ctx)                                                                    // the watch reports a connector that cannot be read
+			plan := &offsetmap.Plan{Body: offsetmap.Body{Connector: offsetmap.Connector{SourceAlias: alias}}} // PollOffsets needs no more of it
 			polling, cancel := context.WithCancel(ctx)
 			var poller sync.WaitGroup
 			poller.Go(func() { a.metrics.PollOffsets(polling, s.Workers, plan, s.Connector.Name) })
@@ -153,8 +170,12 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 			a.metrics.Proof(proof)
 			a.awaitScrape(ctx, a.metrics.Comparison)
 		}
+		if proof == nil && err == nil {
+			a.note("nothing was compared, because the connector is stopped or deleted on purpose")
+			return nil
+		}
 		verdict := a.printProof(proof, err)
-		if o.Follow != nil && ctx.Err() == nil {
+		if ofPlan := proof == nil || proof.Plan != ""; ofPlan && o.Follow != nil && ctx.Err() == nil {
 			a.note("note: to watch without an end, also after the rollback window and after another cutover, " +
 				"run watch --follow with -f set to the parent of this migration's directory")
 		}
@@ -178,6 +199,12 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 		defer stop()
 		o.Rounds = metrics.Rounds
 	}
+	if !a.isSet {
+		return a.inService(func(ctx context.Context, s *session.Session) error {
+			_, err := workspaceOf(s).Watch(ctx, o)
+			return err
+		})(ctx)
+	}
 	results, err := a.set().Watch(ctx, o)
 	if o.Follow != nil {
 		return err
@@ -188,7 +215,7 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 	defer explainEach(a, a.errs, results)
 	return errors.Join(err, a.printValue(documentsOf(a, results), func(w io.Writer) {
 		for _, r := range results {
-			text := either(r.Err == nil, "skipped: not started, or rolled back", "not compared")
+			text := either(r.Err == nil, "skipped: not started, rolled back, or stopped on purpose", "not compared")
 			if r.Value != nil {
 				text = summaryOf(r.Value)
 			}
@@ -268,7 +295,7 @@ func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdi
 	case verdict != nil:
 	case o.BeforeRestart:
 		a.next("watch", "--after-restart")
-	case proof.Shard != nil || proof.RolledBack:
+	case proof.Shard != nil || proof.RolledBack || proof.Plan == "":
 	case !proof.ReachesEnd():
 		a.next("watch")
 	default:
@@ -321,8 +348,8 @@ since the last check before the restart, at {{.MarkedAt}}: {{count .Copied "reco
 task {{.ID}}: {{or .Before "none"}} -> {{.After}}, {{if .Restarted}}restarted{{else}}no restart was detected{{end}}
 {{- end}}
 {{end}}
-plan {{.Plan}}
-{{.Label}}: {{with .Shard}}shard {{.}}, {{end}}{{if not .ReachesEnd}}limited by --until {{.Until}}, {{end}}
+{{with .Plan}}plan {{.}}
+{{end}}{{.Label}}: {{with .Shard}}shard {{.}}, {{end}}{{if not .ReachesEnd}}limited by --until {{.Until}}, {{end}}
 {{- count (len .Partitions) "partition"}}, {{count .Records "record"}}, {{.Copied}} copied, missing {{.Missing}}, altered {{.Altered}}, out of order {{.OutOfOrder -}}
 , duplicates {{.Repeated}}{{.OtherCounts}}, accepted as lost {{.Lost}}{{.Clauses}}
 `)
@@ -378,6 +405,7 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 		"boundary or boundary=N (the first N records of each partition), records=N (N records in total), caught-up (when the lag is zero)")
 	f.runFlags.add(flags)
 	flags.BoolVar(&f.follow.on, "follow", false, "keep verifying, in rounds, until the rollback window has passed; on a directory, without an end")
+	flags.BoolVar(&f.how.Apply, "apply", false, "with --follow, also apply each change of the files without a digest, and restart failed tasks")
 	flags.DurationVar(&f.follow.For, "for", 0, "with --follow, how long (default until the rollback window has passed since the start; on a directory, without an end)")
 	flags.Int64Var(&f.follow.BytesPerSecond, "bytes-per-second", 0, "with --follow, the read limit for both clusters together (default no limit)")
 	flags.BoolVar(&f.how.BeforeRestart, "mark-restart", false,
@@ -407,6 +435,9 @@ func (f *watchFlags) check() error {
 		return hint.Usagef("--acknowledge-duplicates: %v", f.duplicates.Check())
 	}
 	with, without := []string{"every", "for", "bytes-per-second"}, []string{"within", "until"}
+	if f.how.Apply && (!f.follow.on || f.shard != "") {
+		return hint.Usagef("--apply requires --follow, and cannot be combined with --shard")
+	}
 	before, after := f.how.BeforeRestart, f.how.AfterRestart
 	restart, both := before || after, before && after
 	limitsRestart := restart && slices.ContainsFunc(append(with, "until", "shard", "follow"), changed)

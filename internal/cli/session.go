@@ -88,6 +88,21 @@ func (a *app) inSession(do func(context.Context, *session.Session) error) func(c
 	}
 }
 
+// inService is like inSession, but creates no state directory.
+func (a *app) inService(do func(context.Context, *session.Session) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		s, err := a.openUnconnected()
+		if err != nil {
+			return err
+		}
+		defer s.Close()
+		if err := s.DialService(ctx); err != nil {
+			return err
+		}
+		return do(ctx, s)
+	}
+}
+
 // withPlan returns a step that runs on the open migration and its plan.
 func (a *app) withPlan(do func(context.Context, *session.Session, *offsetmap.Plan) error) func(context.Context) error {
 	return a.inSession(func(ctx context.Context, s *session.Session) error {

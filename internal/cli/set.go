@@ -53,6 +53,11 @@ func (a *app) about(path string) *app {
 	one := *a
 	one.file = path
 	one.isSet = false
+	one.inList = true
+	if path == "" { // a connector without files
+		one.file = a.file
+		return &one
+	}
 	if a.chart != nil {
 		one.chart = a.chart.of(filepath.Base(filepath.Dir(path)))
 	}
@@ -95,7 +100,9 @@ func explainEach[T any](a *app, w io.Writer, results []workspace.Result[T]) {
 			var text strings.Builder
 			one := a.about(r.Path)
 			one.errs = &text
-			_ = one.readFile() // for the names in the fixes; if it fails, that is the error
+			if r.Path != "" {
+				_ = one.readFile() // for the names in the fixes; if it fails, that is the error
+			}
 			one.report(a.running, r.Err)
 			causes = append(causes, cause)
 			texts[cause] = text.String()

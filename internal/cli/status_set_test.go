@@ -20,7 +20,7 @@ func TestStatus_OfADirectory(t *testing.T) {
 	out, errs, status := typeIn(t, "-f "+e.Set.Dir+" status")
 	t.Log(out, errs)
 	table := regexp.MustCompile(`^NAME +TOPICS +STAGE +COPYING +LAG +LAST PROOF +NEXT\n` +
-		`orders +orders +proven +mirrormaker2 +[\d.]+ s +proven \S+Z +accept\npayments +payments +no-connector +flink +- +- +cutover --dry-run\n$`)
+		`orders +orders +proven +mirrormaker2 +[\d.]+ s +proven \S+Z +-\npayments +payments +no-connector +flink +- +- +cutover --dry-run\n$`)
 	if status != 0 || !table.MatchString(out) || !strings.Contains(errs, e.Set.Dir+" cutover --dry-run") {
 		t.Errorf("status %d, want 0, only the table, and the directory's next command:\n%s%s", status, out, errs)
 	}

@@ -1,13 +1,16 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -101,4 +104,25 @@ func (m *Migration) checkLifecycle(p *Problems) {
 	if m.hasPositions() {
 		p.Add("positions", conflict)
 	}
+}
+
+// SetConnector replaces the connector's config and state in m, unless they are empty or invalid. It changes no file.
+func (m *Migration) SetConnector(config map[string]string, state string) error {
+	changed := *m
+	changed.Connector.State = cmp.Or(state, m.Connector.State)
+	var p Problems
+	changed.checkLifecycle(&p)
+	if config != nil {
+		changed.Connector.File = ""
+		changed.Connector.Config = maps.Clone(config)
+		restapi.DropWorkerKeys(changed.Connector.Config)
+		changed.checkConnector(&p)
+		changed.checkRename(&p)
+		changed.Settings = changed.Config
+	}
+	if len(p) > 0 {
+		return p.Usage(nil)
+	}
+	*m = changed
+	return nil
 }

@@ -228,6 +228,11 @@ func (r *replay) addOwnResume(e *journal.Entry) {
 	if e.Phase != journal.PhaseFailed {
 		r.StoppedForWave, r.Aborted = false, false
 	}
+	if e.CancelsRollback && e.Phase == journal.PhaseDone {
+		r.RolledBack, r.Stopped, r.LastRollbackDone = false, false, false
+		r.Undone = nil
+		clear(r.progress)
+	}
 	if e.Phase == journal.PhaseBegin {
 		r.openResumes++
 		r.ResumedFrom = offsetsOf(e.From)

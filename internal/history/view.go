@@ -123,6 +123,7 @@ func (v *View) add(e *journal.Entry, i int) {
 		v.LastResume = e
 		v.Progress.Started = e.Phase != journal.PhaseFailed
 		if done {
+			v.Progress.Planned = v.Progress.Planned || e.CancelsRollback
 			v.IdleSince = time.Time{}
 		}
 	case !done:

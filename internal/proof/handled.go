@@ -1,5 +1,11 @@
 package proof
 
+import (
+	"fmt"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
 // The last records of a partition have no later record that shows their loss. The copier's own
 // offset shows it instead; see [Options.Handled].
 
@@ -36,4 +42,31 @@ func (p *partition) skipHandled() bool {
 	}
 	p.throttle()
 	return true
+}
+
+// WaitsForRecords reports whether all that keeps a partition from being proven is records that are not on the target.
+func WaitsForRecords(p PartitionReport) bool {
+	return p.Outcome == PartitionPending && !p.Waits.IsNone() && p.Counts.Undecided == 0
+}
+
+// FindWithoutRecords gives the outcome [PartitionWithoutRecords] to each partition where Connect stores the offset
+// of a record, or of a later one, that the target lacks. It reports whether there is one.
+//
+// A worker stores the offset of a record only when the producer has acknowledged it, or a transform or the error
+// handling has dropped it (AbstractWorkerSourceTask, SubmittedRecords). So every record delivered up to a stored offset
+// is below a target end offset that is read afterwards. Once the proof has read to that end offset, no such record can still arrive.
+func FindWithoutRecords(parts []PartitionReport, stored map[offsetmap.TopicPartition]offsetmap.SourceOffset, targets map[offsetmap.TopicPartition]offsetmap.Range) (found bool) {
+	for i, p := range parts {
+		at, some := stored[p.Source].Value()
+		first, _ := p.Waits.Value()
+		end := targets[p.Target]
+		if !WaitsForRecords(p) || !some || at < first || end.End != p.TargetRead || end.Stable != p.TargetRead {
+			continue
+		}
+		found = true
+		parts[i].Outcome = PartitionWithoutRecords
+		parts[i].Reason = fmt.Sprintf("Connect stores the source offset %d as copied, and the record at %d is not on the target: "+
+			"a transform drops it, errors.tolerance skips it, or the producer writes elsewhere; %s", at, first, p.Reason)
+	}
+	return found
 }

@@ -8,17 +8,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // MirrorMaker 2 keeps timestamps, so a source record is not copied yet if its timestamp is above the
@@ -36,9 +36,28 @@ type clusters struct{ source, target *kafkaAnswer }
 // A runningCopy is a migration whose connector should be copying.
 type runningCopy struct {
 	clusters
-	session *Session
-	plan    *offsetmap.Plan
-	status  *migration.Status
+	workers   *connectrest.Client
+	connector string
+	copySettings
+	status *migration.Status
+}
+
+// copySettings are the parts of a connector's config that its lag depends on.
+type copySettings struct {
+	alias       string
+	isolation   offsetmap.Isolation
+	exactlyOnce bool
+}
+
+// settingsOf prefers the listed config, because the files of a connector that Strimzi owns have only a part of it.
+func settingsOf(s *Session, listed connectrest.ListedConnector) copySettings {
+	config := listed.Info.Config
+	if config == nil {
+		config = s.Config
+	}
+	level, _ := preflight.ConsumerValue(config, mm2config.KeyIsolation) // the default applies if it is not known
+	exactlyOnce, _ := mm2config.Settings{Config: config}.ExactlyOnce()
+	return copySettings{config[mm2config.KeySourceAlias], offsetmap.Isolation(level), exactlyOnce}
 }
 
 // MeasureLag sets the lag in each status that the round has returned, as far as it can within seconds.
@@ -48,7 +67,7 @@ func (r *Round) MeasureLag(ctx context.Context) {
 	now := time.Now()
 	parallel.Each(len(r.copies), RoundWidth, func(i int) {
 		c := r.copies[i]
-		newer, _ := once(r, func() (kafkaread.Offsets, error) { return c.firstNewer(ctx, r.copies, now) }, c.clusters)
+		newer, _ := once(r, c.clusters, func() (kafkaread.Offsets, error) { return c.firstNewer(ctx, r.copies, now) })
 		c.status.LagSeconds = c.lag(ctx, newer, now)
 	})
 }
@@ -59,11 +78,14 @@ func (pair clusters) firstNewer(ctx context.Context, all []runningCopy, now time
 	copies := collect.Without(all, func(c runningCopy) bool { return c.clusters != pair })
 	var targets []string
 	for _, c := range copies {
-		if c.keepsTimestamps() {
+		if !c.exactlyOnce { // transaction markers make a late copy look new
 			targets = slices.AppendSeq(targets, maps.Values(c.status.Topics))
 		}
 	}
-	admin := kadm.NewClient(pair.target.client)
+	targets = slices.DeleteFunc(targets, func(name string) bool { return pair.target.Topics[name].Name == "" })
+	settings, _, _ := proof.DescribeOrAssume(ctx, pair.target.client, targets...) // a topic that is not described counts as the usual one
+	targets = slices.DeleteFunc(targets, func(name string) bool { return settings[name].Timestamps == proof.Stamped })
+	admin := pair.target.admin
 	largest, _ := kafkaread.List(ctx, admin, "largest timestamp", admin.ListMaxTimestampOffsets, targets...) // the others count as empty
 	moments := map[offsetmap.TopicPartition]int64{}
 	for _, c := range copies {
@@ -80,13 +102,6 @@ func (pair clusters) firstNewer(ctx context.Context, all []runningCopy, now time
 	return kafkaread.SinceEach(ctx, pair.source.client, moments)
 }
 
-// keepsTimestamps reports whether the target gets neither LogAppendTime nor transaction markers. Both make a late copy look new.
-func (c runningCopy) keepsTimestamps() bool {
-	stamped := func(f offsetmap.Finding) bool { return f.Check == checkid.TargetTimestampType }
-	exactlyOnce, _ := mm2config.Settings{Config: c.session.Config}.ExactlyOnce()
-	return !slices.ContainsFunc(c.plan.Body.Findings, stamped) && !exactlyOnce
-}
-
 // partitions returns the source partitions. It has partition 0 of a topic that the source does not list, whose lag is then unknown.
 func (c runningCopy) partitions() (all []offsetmap.TopicPartition) {
 	for topic := range c.status.Topics {
@@ -100,11 +115,10 @@ func (c runningCopy) partitions() (all []offsetmap.TopicPartition) {
 // lag returns the highest lag of the copy's partitions, or nil if any is unknown. It fetches only from a partition that
 // seems to be behind, and only what follows Connect's stored offset, to tell a waiting record from a marker or an aborted one.
 func (c runningCopy) lag(ctx context.Context, newer kafkaread.Offsets, now time.Time) *float64 {
-	defer c.session.Workers.CloseIdleConnections()
 	var logs map[string]peek.Topic
-	read := sync.OnceValues(func() (connectrest.MirrorOffsets, error) {
-		offsets, err := c.session.StoredOffsets(ctx, c.plan) // first, so that no stored offset is beyond the end
-		logs = peek.Open(ctx, c.source.client, kafkaread.Level(c.plan.Body.Isolation), collect.SortedKeys(c.status.Topics)...)
+	read := sync.OnceValues(func() (history.Offsets, error) {
+		offsets, err := storedOffsets(ctx, c.workers, c.connector, c.alias) // first, so that no stored offset is beyond the end
+		logs = peek.Open(ctx, c.source.client, kafkaread.Level(c.isolation), collect.SortedKeys(c.status.Topics)...)
 		return offsets, err
 	})
 	partitions := c.partitions()
@@ -119,7 +133,7 @@ func (c runningCopy) lag(ctx context.Context, newer kafkaread.Offsets, now time.
 			lags[i] = age.Seconds()
 		default:
 			offsets, err := read()
-			stored, _ := offsets.Stored[tp].Next().Value()
+			stored, _ := offsets[tp].Next().Value()
 			if lags[i] = math.NaN(); err == nil && listed {
 				lags[i] = waited(ctx, logs[tp.Topic].Log(tp.Partition), max(from, stored), now)
 			}
@@ -145,11 +159,29 @@ func waited(ctx context.Context, source peek.Log, next int64, now time.Time) flo
 	}
 }
 
-// StoredOffsets returns the offsets that Connect stores for a plan's source.
-func (s *Session) StoredOffsets(ctx context.Context, plan *offsetmap.Plan) (none connectrest.MirrorOffsets, _ error) {
-	all, err := s.Workers.Offsets(ctx, s.Connector.Name)
+// StoredOffsets returns the offsets that Connect stores for the connector's source.
+func (s *Session) StoredOffsets(ctx context.Context) (history.Offsets, error) {
+	alias, err := s.SourceAlias(ctx)
 	if err != nil {
-		return none, err
+		return nil, err
 	}
-	return connectrest.MirrorSourceOffsets(plan.Body.Connector.SourceAlias, all)
+	return storedOffsets(ctx, s.Workers, s.Connector.Name, alias)
+}
+
+// SourceAlias returns the alias under which the connector stores its offsets.
+func (s *Session) SourceAlias(ctx context.Context) (string, error) {
+	if alias := s.Config[mm2config.KeySourceAlias]; alias != "" {
+		return alias, nil
+	}
+	config, err := s.Workers.Config(ctx, s.Connector.Name) // a resource holds the config
+	return config[mm2config.KeySourceAlias], err
+}
+
+func storedOffsets(ctx context.Context, workers *connectrest.Client, connector, alias string) (history.Offsets, error) {
+	all, err := workers.Offsets(ctx, connector)
+	if err != nil {
+		return nil, err
+	}
+	view, err := connectrest.MirrorSourceOffsets(alias, all)
+	return view.Stored, err
 }

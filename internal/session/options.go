@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -24,6 +25,8 @@ type Options struct {
 	Tool           offsetmap.Tool // see Program
 	StepsWith      []migration.Option
 	OpenKubernetes kube.Opener // nil if the program has no client for Kubernetes
+	// Scratch is for a rehearsal, whose connector is never put in service.
+	Scratch bool
 	// Command, if not nil, gives the command line of a step where the program cannot be run directly.
 	Command func(hint.Step) string
 
@@ -59,6 +62,16 @@ func (o Options) Notef(format string, args ...any) {
 // Warnf logs a warning for the operator.
 func (o Options) Warnf(format string, args ...any) {
 	o.loggerOf(FromWorkspace).Warn(fmt.Sprintf(format, args...)) //nolint:sloglint // see FromWorkspace
+}
+
+// WarnOf logs an error as a warning, with its next step as a command for the migration file at path.
+func (o Options) WarnOf(err error, path string) {
+	reader := hint.Program(program.Name, path)
+	text := reader.Message(err)
+	if next := reader.Advice(err).Next; next != "" && path != "" && !hint.Of(err).Next.Repeats() {
+		text += "\nhint: " + next
+	}
+	o.Warnf("%s", text)
 }
 
 // Program returns the name and version that stored files record. By default, they are those of the

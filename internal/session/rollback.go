@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -46,7 +45,7 @@ func (s *Session) WithoutPlan(ctx context.Context, err error) error {
 		}
 		return hint.Next(hint.Blocked(err), "{run:status}")
 	}
-	stop := ": curl -X PUT " + escape.Argument(s.ConnectorURL()+"/stop")
+	stop := ", set connector.state to stopped, and update it"
 	if s.Connector.Resource != "" {
 		stop = ", set its state to stopped in " + s.Connector.Resource
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -15,10 +16,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -27,10 +32,13 @@ import (
 type Round struct {
 	// OfSet trusts those answers for a migration that they show as healthy and copying.
 	OfSet bool
+	// Stores, if not nil, holds the state topics from one round to the next.
+	Stores *Stores
 
 	answers sync.Map // of once
+	own     Stores
 	mu      sync.Mutex
-	clients []*kgo.Client
+	closers []func()
 	copies  []runningCopy
 }
 
@@ -41,115 +49,250 @@ const (
 	answerWithin = 5 * time.Second
 )
 
-// once calls ask for the first caller with these settings, and gives its results to all.
-func once[T any](r *Round, ask func() (T, error), settings ...any) (T, error) {
-	stored, _ := r.answers.LoadOrStore(fmt.Sprintf("%#v", settings), sync.OnceValues(ask))
+// once calls ask for the first caller with this key, and gives its results to all. Each question has a key of its own type.
+func once[K comparable, T any](r *Round, key K, ask func() (T, error)) (T, error) {
+	stored, _ := r.answers.LoadOrStore(key, sync.OnceValues(ask))
 	answer, _ := stored.(func() (T, error))
 	return answer()
 }
 
-// Status connects the session, and returns its status.
+func (r *Round) onClose(closeClient func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.closers = append(r.closers, closeClient)
+}
+
+// Close closes the round's connections.
+func (r *Round) Close() {
+	for _, closeClient := range r.closers {
+		closeClient()
+	}
+	r.own.Close()
+}
+
+// A site is the first answers of the two Kafka clusters and the Connect cluster that a migration names.
+type site struct {
+	clusters
+	workers    *workersAnswer
+	store      *statetopic.Store
+	down       []string
+	kafkaErr   error
+	connectErr error
+	ends       func() service.Ends
+}
+
+type siteKey struct {
+	source, target clusterKey
+	workers        workersKey
+	stateTopic     string
+}
+
+// askSite reads the state topic first, because what it says must not be newer than the other answers.
+func (r *Round) askSite(ctx context.Context, s *Session) (*site, error) {
+	return once(r, siteKey{keyOf(s.SourceCluster), keyOf(s.TargetCluster), workersKeyOf(s.Connect), s.State.Topic}, func() (*site, error) {
+		at := &site{}
+		var storeErr, sourceErr, targetErr error
+		if at.store, storeErr = cmp.Or(r.Stores, &r.own).Of(s); storeErr != nil {
+			return nil, storeErr
+		}
+		brief, cancel := context.WithTimeout(ctx, answerWithin)
+		defer cancel()
+		if storeErr = at.store.Refresh(brief); storeErr != nil {
+			if _, err := r.askKafka(ctx, s.TargetCluster); err == nil { // a long topic takes more time
+				storeErr = at.store.Refresh(ctx)
+			}
+		}
+		parallel.Do(
+			func() { at.source, sourceErr = r.askKafka(ctx, s.SourceCluster) },
+			func() { at.target, targetErr = r.askKafka(ctx, s.TargetCluster) },
+			func() { at.workers, at.connectErr = r.askWorkers(ctx, s.Connect) },
+		)
+		at.kafkaErr = errors.Join(sourceErr, targetErr)
+		for _, err := range restapi.NonNil(sourceErr, cmp.Or(targetErr, storeErr), at.connectErr) {
+			at.down = append(at.down, err.Error())
+		}
+		at.ends = sync.OnceValue(func() service.Ends { return at.readEnds(ctx) })
+		return at, errors.Join(at.source.refusal, at.target.refusal)
+	})
+}
+
+// readEnds reads the end offsets of all topics that the state topic knows.
+func (at *site) readEnds(ctx context.Context) service.Ends {
+	ctx, cancel := context.WithTimeout(ctx, FirstAnswer)
+	defer cancel()
+	sources, targets := service.VerifiedTopics(at.store, at.source.Cluster, at.target.Cluster)
+	return service.ReadEnds(ctx, at.source.admin, at.target.admin, sources, targets)
+}
+
+// Status returns the status of a session. It creates no file.
 func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, error) {
 	s.reached = true
-	if err := s.Dial(ctx); err != nil {
-		return nil, err
+	if s.Flink.Resource != "" { // it gives Flink's address
+		if err := s.DialService(ctx); err != nil {
+			return nil, err
+		}
 	}
 	var servers stage.Servers
-	var kafka clusters
-	var sourceErr, targetErr, connectErr error
-	var connectors connectrest.ConnectorList
+	var at *site
+	var err error
 	parallel.Do(
-		func() { kafka.source, sourceErr = r.askKafka(ctx, s.SourceCluster) },
-		func() { kafka.target, targetErr = r.askKafka(ctx, s.TargetCluster) },
-		func() { connectors, connectErr = r.AskWorkers(ctx, s.Connect) },
+		func() { at, err = r.askSite(ctx, s) },
 		func() { servers.Jobs, servers.FlinkErr = r.askFlink(ctx, s) },
 	)
-	if err := errors.Join(kafka.source.refusal, kafka.target.refusal); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	servers.Source = kafka.source.Cluster
-	servers.Target = kafka.target.Cluster
-	for _, err := range restapi.NonNil(sourceErr, targetErr, connectErr) {
-		servers.Down = append(servers.Down, err.Error())
+	servers.Source, servers.Target, servers.Down = at.source.Cluster, at.target.Cluster, at.down
+	listed := at.workers.list[s.Connector.Name]
+	listing := &service.Listing{Source: servers.Source, Target: servers.Target, Version: at.workers.version}
+	if r.OfSet {
+		listing.Ends = at.ends
 	}
-	listed := connectors[s.Connector.Name]
 	trusted := r.OfSet && listed.Status.Connector.State == connectrest.StateRunning
-	if connectErr != nil {
+	if at.connectErr != nil {
 		servers.ConnectErr = errors.New("the workers do not answer") // Down has the details
 	}
-	if trusted || connectErr != nil {
-		servers.Connector = &listed
+	if trusted || at.connectErr != nil {
+		servers.Connector, listing.Connector = &listed, &listed
 	}
-	status, plan, err := s.status(ctx, servers, r.OfSet)
-	if err == nil && trusted && status.Err() != nil { // another process may have changed the connector since it was listed
-		servers.Connector = nil
-		status, plan, err = s.status(ctx, servers, r.OfSet)
+	ctx = service.WithShared(ctx, service.Shared{Store: at.store, Listing: listing})
+	status, err := r.read(ctx, s, at, servers)
+	if err == nil && len(at.down) == 0 && status.Err() != nil && (trusted || status.InService) {
+		// Another process may have changed the connector since the first answers.
+		servers.Connector, listing.Connector, listing.Ends = nil, nil, nil
+		if at.store.Refresh(ctx) == nil {
+			status, err = r.read(ctx, s, at, servers)
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	status.Selects = s.Config["topics"]
-	if status.Topics != nil && cmp.Or(sourceErr, targetErr) == nil {
+	if status.Topics != nil && at.kafkaErr == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.copies = append(r.copies, runningCopy{kafka, s, plan, status})
+		r.copies = append(r.copies, runningCopy{at.clusters, at.workers.client, s.Connector.Name, settingsOf(s, listed), status})
 	}
 	return status, nil
 }
 
-// Close closes the round's connections.
-func (r *Round) Close() {
-	for _, client := range r.clients {
-		client.Close()
+// read returns a status. For a connector in service, it needs neither clients of its own nor the state directory.
+func (r *Round) read(ctx context.Context, s *Session, at *site, servers stage.Servers) (*migration.Status, error) {
+	_, err := os.Stat(s.PathOf(statedir.Journal))
+	hasJournal := err == nil
+	records, _ := at.store.Records(s.Connector.Name) // the status reports a record that cannot be read
+	if len(records) > 0 && len(at.down) == 0 && (r.OfSet || !hasJournal) {
+		steps, err := s.newSteps(at.source.admin, at.target.admin, at.workers.client, noJournal{}, s.serviceOptions())
+		if err != nil {
+			return nil, err
+		}
+		servers.Files = func(*history.View) *stage.Files { return &stage.Files{} }
+		status, err := steps.Status(stage.WithServers(ctx, servers), nil)
+		if err != nil {
+			return nil, err
+		}
+		// Only the journal can explain a cutover that is not proven, or that has a problem.
+		if isSettled := status.Err() == nil && status.Stage != migration.StageRunning; status.InService && (isSettled || !hasJournal) {
+			return status, nil
+		}
 	}
+	if err := s.DialService(ctx); err != nil {
+		return nil, err
+	}
+	return s.status(ctx, servers, r.OfSet)
+}
+
+// Share returns a context in which the steps of a session use the round's state topic and its answers.
+func (r *Round) Share(ctx context.Context, s *Session) context.Context {
+	at, err := r.askSite(ctx, s)
+	if err != nil || len(at.down) > 0 {
+		return ctx
+	}
+	return service.WithShared(ctx, service.Shared{Store: at.store})
 }
 
 // A kafkaAnswer is a cluster's metadata, with the client that has read it.
 type kafkaAnswer struct {
 	kafkaread.Cluster
 	client  *kgo.Client
+	admin   *kadm.Client
 	refusal error // of the settings in its properties file
 }
 
+type clusterKey struct{ side, bootstrap, properties string }
+
+func keyOf(c config.Cluster) clusterKey {
+	return clusterKey{c.Side, strings.Join(c.Bootstrap, ","), c.File}
+}
+
 func (r *Round) askKafka(ctx context.Context, c config.Cluster) (*kafkaAnswer, error) {
-	return once(r, func() (_ *kafkaAnswer, err error) {
+	return once(r, keyOf(c), func() (_ *kafkaAnswer, err error) {
 		answer := new(kafkaAnswer)
 		if answer.client, err = c.NewClient(); err != nil {
 			return answer, err
 		}
-		r.mu.Lock()
-		r.clients = append(r.clients, answer.client)
-		r.mu.Unlock()
+		r.onClose(answer.client.Close)
+		answer.admin = kadm.NewClient(answer.client)
 		ctx, cancel := context.WithTimeout(ctx, FirstAnswer) // enough for a second broker
 		defer cancel()
-		answer.Cluster, err = kafkaread.Topics(ctx, kadm.NewClient(answer.client))
+		answer.Cluster, err = kafkaread.Topics(ctx, answer.admin)
 		if c.File != "" {
 			answer.refusal = c.Refusal(err)
 		}
 		return answer, silent("the "+c.Side+" cluster at "+strings.Join(c.Bootstrap, ","), err)
-	}, c.Side, c.Bootstrap, c.File)
+	})
 }
 
-// AskWorkers lists the connectors of a Connect cluster, without a retry.
-func (r *Round) AskWorkers(ctx context.Context, c config.ConnectSection) (connectrest.ConnectorList, error) {
-	return once(r, func() (connectrest.ConnectorList, error) {
-		client, err := c.ConnectClient(c.URLs, connectrest.WithAttemptTimeout(answerWithin))
-		if err != nil {
-			return nil, err
+// A workersAnswer is a Connect cluster's list of connectors, with the client that has read it.
+type workersAnswer struct {
+	client  *connectrest.Client
+	list    connectrest.ConnectorList
+	version connectrest.Version
+}
+
+type workersKey struct {
+	urls   string
+	access config.Access
+}
+
+func workersKeyOf(c config.ConnectSection) workersKey {
+	return workersKey{strings.Join(c.URLs, " "), c.Access}
+}
+
+// AskWorkers returns an error unless a Connect cluster answers, without a retry.
+func (r *Round) AskWorkers(ctx context.Context, c config.ConnectSection) error {
+	_, err := r.askWorkers(ctx, c)
+	return err
+}
+
+func (r *Round) askWorkers(ctx context.Context, c config.ConnectSection) (*workersAnswer, error) {
+	return once(r, workersKeyOf(c), func() (_ *workersAnswer, err error) {
+		answer := new(workersAnswer)
+		impatient := connectrest.WithRetry(connectrest.RetryPolicy{Budget: answerWithin, MaxPause: time.Second})
+		if answer.client, err = c.ConnectClient(c.URLs, connectrest.WithAttemptTimeout(answerWithin), impatient); err != nil {
+			return answer, err
 		}
-		defer client.CloseIdleConnections()
-		list, err := client.ListConnectors(restapi.WithoutRetries(ctx))
-		if errors.Is(err, connectrest.ErrForbidden) { // the login may be limited to its own connectors
-			err = nil
+		r.onClose(answer.client.CloseIdleConnections)
+		ctx := restapi.WithoutRetries(ctx)
+		answer.list, err = answer.client.ListConnectors(ctx)
+		if err != nil && !errors.Is(err, connectrest.ErrForbidden) { // the login may be limited to its own connectors
+			return answer, silent("Kafka Connect", err)
 		}
-		return list, silent("Kafka Connect", err)
-	}, c.URLs, c.Access)
+		plugins, _ := answer.client.Plugins(ctx) // an unknown version counts as the newest
+		answer.version = service.VersionOf(plugins)
+		return answer, nil
+	})
+}
+
+type flinkKey struct {
+	url    string
+	access config.Access
 }
 
 func (r *Round) askFlink(ctx context.Context, s *Session) ([]flinkrest.JobSummary, error) {
-	return once(r, func() ([]flinkrest.JobSummary, error) {
+	return once(r, flinkKey{s.Flink.REST, s.Flink.Access}, func() ([]flinkrest.JobSummary, error) {
 		client, err := s.FlinkClient(s.Flink.Access, s.Flink.REST)
-		if err != nil { // the server is not down: there is no address, or Dial has warned
+		if err != nil { // the server is not down: there is no address, or Dial warns
 			return nil, nil
 		}
 		defer client.CloseIdleConnections()
@@ -157,7 +300,7 @@ func (r *Round) askFlink(ctx context.Context, s *Session) ([]flinkrest.JobSummar
 		defer cancel()
 		jobs, err := client.Jobs(ctx)
 		return jobs, silent("Flink", err)
-	}, s.Flink.REST, s.Flink.Access)
+	})
 }
 
 // silent names the server of an error, unless that is nil.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 
@@ -43,8 +44,9 @@ type Session struct {
 	SourceClient *kgo.Client
 	TargetClient *kgo.Client
 
-	closers []func() // of the clients
-	reached bool     // a Round tests the connections to Kafka
+	closers   []func() // of the clients
+	stateless bool     // the steps take no lock in the state directory, which may not exist
+	reached   bool     // a Round tests the connections to Kafka
 }
 
 // A Handle holds a Session, and shows nothing of it. The public type Workspace is defined as a
@@ -71,12 +73,27 @@ func Open(ctx context.Context, m *config.Migration, o Options) (*Session, error)
 // Dial creates the state directory and the clients, unless the session has them. It tests the
 // connection to each cluster that has a properties file.
 func (s *Session) Dial(ctx context.Context) error {
-	if s.Steps != nil {
+	if s.Steps != nil && !s.stateless {
 		return nil
 	}
+	s.Close()
 	if err := s.OpenState(); err != nil {
 		return err
 	}
+	return s.connectOrClose(ctx)
+}
+
+// DialService is like [Session.Dial], but creates no state directory, which a connector in service does not need.
+func (s *Session) DialService(ctx context.Context) error {
+	if s.Steps != nil {
+		return nil
+	}
+	_, err := os.Stat(s.Dir)
+	s.stateless = errors.Is(err, fs.ErrNotExist)
+	return s.connectOrClose(ctx)
+}
+
+func (s *Session) connectOrClose(ctx context.Context) error {
 	if err := s.connect(ctx, s.Journal()); err != nil {
 		s.Close()
 		return err
@@ -100,6 +117,7 @@ func (s *Session) Close() {
 	}
 	s.closers = nil
 	s.Steps = nil
+	s.stateless = false
 }
 
 func (s *Session) onClose(closeClient func()) { s.closers = append(s.closers, closeClient) }
@@ -145,20 +163,39 @@ func (s *Session) connect(ctx context.Context, log journal.Journal) (err error) 
 	if s.StepOptions, err = s.stepOptions(ctx); err != nil {
 		return err
 	}
+	s.Steps, err = s.newSteps(kadm.NewClient(s.SourceClient), kadm.NewClient(s.TargetClient), s.Workers, log, s.StepOptions)
+	return err
+}
+
+func (s *Session) newSteps(source, target *kadm.Client, workers *connectrest.Client, log journal.Journal, options []migration.Option) (*migration.Migration, error) {
 	connector := s.Config
 	if s.Connector.Resource != "" { // the steps read the resource's config themselves
 		connector = s.Settings
 	}
-	s.Steps, err = migration.New(migration.Config{
-		Source:          migration.Cluster{Admin: kadm.NewClient(s.SourceClient), Options: s.SourceCluster.Options()},
-		Target:          migration.Cluster{Admin: kadm.NewClient(s.TargetClient), Options: s.TargetCluster.Options()},
-		Connect:         s.Workers,
+	return migration.New(migration.Config{
+		Source:          migration.Cluster{Admin: source, Options: s.SourceCluster.Options()},
+		Target:          migration.Cluster{Admin: target, Options: s.TargetCluster.Options()},
+		Connect:         workers,
 		Connector:       s.Connector.Name,
 		ConnectorConfig: connector,
 		Topics:          s.Topics,
 		Journal:         log,
-	}, s.StepOptions...)
-	return err
+	}, options...)
+}
+
+// serviceOptions returns the options that the status of a connector in service needs. The caller's own come last, and win.
+func (s *Session) serviceOptions() []migration.Option {
+	var options []migration.Option
+	if s.Connector.Resource != "" {
+		api, _ := s.KubernetesOf(s.Migration, "connector.resource") // a step that needs the resource reports the error
+		options = append(options, migration.WithConnectorResource(api, s.ConnectorRef))
+	}
+	if !s.Scratch {
+		options = append(options, migration.WithService(migration.Service{
+			Topic: s.State.Topic, State: s.Connector.State, Start: s.Connector.Start, Waivers: s.Waivers(config.OfCutover),
+		}))
+	}
+	return append(options, s.StepsWith...)
 }
 
 // stepOptions translates the migration file into options. The caller's own options come last, and win.
@@ -179,10 +216,6 @@ func (s *Session) stepOptions(ctx context.Context) ([]migration.Option, error) {
 		migration.WithConnectTopics(preflight.ConnectTopics(s.Connect.Topics)),
 		migration.WithBackup(func(_ context.Context, b *migration.OffsetsBackup) error { return s.Save(statedir.Backup(b.Digest), b) }),
 	}
-	if s.Connector.Resource != "" {
-		api, _ := s.KubernetesOf(s.Migration, "connector.resource") // a step that needs the resource reports the error
-		options = append(options, migration.WithConnectorResource(api, s.ConnectorRef))
-	}
 	if s.FlushTimeout > 0 {
 		options = append(options, migration.WithFlushTimeout(s.FlushTimeout))
 	}
@@ -195,7 +228,7 @@ func (s *Session) stepOptions(ctx context.Context) ([]migration.Option, error) {
 	if s.Operator = s.OperatorOf(ctx, s.Migration); s.Flink.REST != "" {
 		options = append(options, migration.WithFlink(s.openFlink(), s.Job), migration.WithFlinkOperator(s.Operator))
 	}
-	return append(options, s.StepsWith...), nil
+	return append(options, s.serviceOptions()...), nil
 }
 
 // KubernetesOf returns the API of the cluster that the migration names, for one of its fields. It contacts no
@@ -216,7 +249,7 @@ func (o Options) KubernetesOf(m *config.Migration, field string) (kube.API, erro
 
 // locks returns the migration's locks, the cheapest first.
 func (s *Session) locks() (all []lock.Locker, err error) {
-	if localfs.Locks {
+	if localfs.Locks && !s.stateless {
 		all = append(all, lock.NewFile(s.PathOf(statedir.Lock)))
 	}
 	if s.Lock.Lease != "" {

@@ -14,8 +14,8 @@ import (
 )
 
 // status returns the stage of the migration, with what package migration does not know: the migration
-// file, the files in the state directory, and the servers' first answers. It also returns the plan, which may be nil.
-func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool) (*migration.Status, *offsetmap.Plan, error) {
+// file, the files in the state directory, and the servers' first answers.
+func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool) (*migration.Status, error) {
 	var status *migration.Status
 	for { // a cutover may save a plan while the clusters are read
 		plan, err := ReadPlan(s.Dir)
@@ -23,21 +23,21 @@ func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool)
 		if err == nil {
 			digest = plan.Digest
 		} else if !errors.Is(err, ErrNoPlan) {
-			return nil, nil, err
+			return nil, err
 		}
 		if status != nil && status.Plan == digest {
-			if status.Failure == migration.FailureConnector {
-				status.Next.Why = s.Names(nil).Fill(status.Next.Why)
-			}
-			return status, plan, nil
+			return status, nil
 		}
 		servers.Files = func(past *history.View) *stage.Files { return s.filesFor(plan, past, inSet) }
 		status, err = s.Steps.Status(stage.WithServers(ctx, servers), plan)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
+		}
+		if status.InService || plan == nil && status.Plan != "" { // the plan is that of another state directory, or no longer matters
+			return status, nil
 		}
 		if servers.Connector != nil && status.Topics != nil && status.Failure == "" { // the plan is the one that is copying
-			return status, plan, nil
+			return status, nil
 		}
 	}
 }
@@ -50,6 +50,7 @@ func AfterReview(dir string, plan *offsetmap.Plan) []string {
 // filesFor reads what the files add to the journal. The plan may be nil.
 func (s *Session) filesFor(plan *offsetmap.Plan, past *history.View, inSet bool) *stage.Files {
 	f := &stage.Files{StopAttested: s.StopAttested(), FromSavepoint: s.Positions.From == "savepoint", Strimzi: s.Connector.Resource != "", InSet: inSet}
+	f.NoJob, f.NewCopy = !s.ReplacesJob(), s.Connector.Start != ""
 	_, f.Rehearsed = Rehearsed(s.Migration)
 	_, f.RestartAttested = s.Acceptance[migration.AcceptRestart]
 	f.DraftValid = s.validDraft(past.Draft) != nil

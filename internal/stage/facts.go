@@ -55,6 +55,8 @@ type Files struct {
 	FromSavepoint bool // the offsets come from a savepoint
 	Strimzi       bool // a KafkaConnector resource owns the connector
 	Rehearsed     bool // the migration, as it is set up now, has passed a rehearsal
+	NoJob         bool // the migration file describes no cutover
+	NewCopy       bool // it describes a copy that an update starts
 	InSet         bool // the step is for a directory of migrations, which has no rehearsal
 
 	// DraftValid is true if the draft in [history.View.Draft] has not expired.

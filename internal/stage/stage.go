@@ -377,8 +377,7 @@ func (j *judge) next(s Status) Step {
 	case len(j.Live.ToUpdate) > 0:
 		return step("update --dry-run", "to review the difference in the connector's config; the connector keeps copying")
 	case s.Failure == FailureConnector:
-		return step("watch", "first fix the cause and restart what failed with "+
-			"`curl -X POST <WORKER>/connectors/<CONNECTOR>/restart?includeTasks=true&onlyFailed=true`; or roll back")
+		return step("update --dry-run", "to restart what has failed, after you fix the cause; or roll back")
 	case s.Failure == FailureStalled:
 		return step("watch", "after you have added the missing partitions to the target")
 	case s.Failure == FailureDuplicates:
@@ -447,6 +446,10 @@ func (j *judge) nextWithoutConnector() Step {
 	switch files := j.Files; {
 	case j.Plan != nil:
 		return step("create", "then make a new plan, because the plan's connector no longer exists")
+	case files != nil && files.NewCopy:
+		return step("update --dry-run", "to start the new copy")
+	case files != nil && files.NoJob:
+		return step("", "the files name neither a job to replace nor the start of a new copy: set connector.start, or check connector.name")
 	case files == nil || files.StopAttested:
 		return step("create", "to create the connector in the STOPPED state")
 	case files.InSet && files.FromSavepoint:

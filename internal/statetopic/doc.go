@@ -4,7 +4,7 @@
 //
 //	connector/KEY  a [Record], which only a cutover, an update or a rollback writes
 //	progress/KEY   a [Progress], which any comparison writes
-//	lease/ID       a claim of the [Lease], which keeps two updates apart
+//	lease/ID       a claim of [Store.Lease], which keeps two updates apart
 //
 // The values are JSON. They hold no secret and no content of a record.
 package statetopic

@@ -16,6 +16,7 @@ const auditSkew = 5 * time.Minute
 
 // timeline is the plan's history according to the journal.
 type timeline struct {
+	returned bool // the job was, or may have been, given its offsets
 	// Each is the last such entry, except start, which is the first. Each is nil if there was
 	// none.
 	planned, start, applied, resumed, rollback *journal.Entry
@@ -141,6 +142,14 @@ func (a *audit) add(n int, e *journal.Entry) {
 	if onlyReads || e.Phase == journal.PhaseFailed {
 		return
 	}
+	if e.CancelsRollback && a.resumed != nil && !a.returned {
+		a.rollback = nil
+		if e.Phase == journal.PhaseDone {
+			a.addEvidence("entry %d: the rollback was canceled, approved by %s", n, e.Approved)
+		}
+		return
+	}
+	a.returned = a.returned || history.IsFailback(e.Act)
 	forward := e.Act == journal.OpApply || e.Act == journal.OpStart || e.Act == journal.OpResume
 	partOfRollback := e.Act == journal.OpRestore || e.Act == journal.OpDelete
 	switch {

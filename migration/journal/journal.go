@@ -125,6 +125,8 @@ type Entry struct {
 	Lag *int64 `json:"lag,omitempty"`
 	// Pause is set by [OpFirstCopy].
 	Pause *Pause `json:"pause,omitempty"`
+	// CancelsRollback is set by the resume of a connector whose rollback was canceled before the job got its offsets.
+	CancelsRollback bool `json:"cancelsRollback,omitempty"`
 	// From holds Connect's offsets at the final check before a stopped wave was resumed.
 	From      []PartitionOffset `json:"from,omitempty"`
 	AfterTorn bool              `json:"afterTorn,omitempty"` // a crash truncated the previous line

@@ -59,6 +59,12 @@ func (m *Watch) setRound(r migration.Round) {
 	set(gauges(registry, "copying", "1 for what copies the records: flink, mirrormaker2, both, nothing or unknown.", "by"), 1, s.Copying)
 	set(gauges(registry, "connector_state", "1 for the state that the connector is in.", "state"), 1, cmp.Or(s.ConnectorState, "UNKNOWN"))
 	set(gauges(registry, "drifted_keys", "Keys in which the connector's config differs from the approved one."), len(s.DriftedKeys))
+	set(gauges(registry, "update_pending", "Whether the files have a change that is not applied."), series.OneIf(s.UpdatePending))
+	set(gauges(registry, "update_failed", "Whether the last unattended update or restart has failed, or was refused."), series.OneIf(r.UpdateErr != nil))
+	set(gauges(registry, "restarts", "Unattended restarts of failed tasks since they last ran for ten rounds."), r.Restarts)
+	if s.Failure != "" {
+		set(gauges(registry, "failure", "1 for the reason why the migration is in the stage failed.", "reason"), 1, string(s.Failure))
+	}
 	setAge(gauges(registry, "lag_seconds", "Age of the oldest source record that is next to be copied; 0 if there is none."), s.LagSeconds)
 	tasks := gauges(registry, "tasks", "The connector's tasks, by state.", "state")
 	for state, n := range s.Tasks {

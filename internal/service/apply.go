@@ -1,0 +1,481 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// The values of [Connector.Start] that are no time.
+const (
+	earliest = "earliest"
+	latest   = "latest"
+)
+
+// apply carries out the update. It first records its intent, so that a second call continues after a kill.
+func (u *updater) apply(ctx context.Context) error {
+	if u.onlyRestarts() {
+		if err := u.restart(ctx); err != nil {
+			return err
+		}
+		u.Applied = true
+		return nil
+	}
+	if u.record.Phase == statetopic.Returned { // it stays out of service
+		err := u.stop(ctx)
+		u.Applied = err == nil
+		return err
+	}
+	if u.does(Delete) {
+		if err := u.verifyLast(ctx); err != nil {
+			return err
+		}
+	}
+	if err := u.begin(ctx); err != nil {
+		return err
+	}
+	var err error
+	switch u.State {
+	case statetopic.Absent:
+		err = u.end(ctx)
+	case statetopic.Stopped:
+		err = u.prepareStopped(ctx)
+	default:
+		err = u.run(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if err := u.finish(ctx); err != nil {
+		return err
+	}
+	if len(u.Rewinds) > 0 && u.State == statetopic.Running {
+		return u.proveRepair(ctx)
+	}
+	return nil
+}
+
+// remember saves the record. It does without the store if that is denied and has never had the record.
+func (u *updater) remember(ctx context.Context) error {
+	u.record.ChangedAt = u.Now()
+	err := u.save(ctx)
+	if errors.Is(err, statetopic.ErrDenied) && u.stored == nil {
+		return nil
+	}
+	return err
+}
+
+// begin records the intent, with the start of each new topic.
+func (u *updater) begin(ctx context.Context) error {
+	r := &u.record
+	if u.Store != nil && u.Store.Denied() != nil {
+		u.Log.WarnContext(ctx, "without the state topic, a change by hand or a recreated topic is noticed only where the state directory is", "error", u.Store.Denied())
+	}
+	if u.does(Adopt) {
+		*r = statetopic.Record{Key: r.Key, Connector: u.Name, Config: u.live.Redacted(), Job: u.Job, Topics: map[string]statetopic.Topic{}}
+		for _, t := range u.topics(u.live) {
+			r.Topics[t.name] = t.withIDs()
+		}
+	}
+	for _, t := range u.topics(u.approved()) {
+		if !u.isNew {
+			r.Topics[t.name] = t.withIDs()
+		}
+	}
+	if err := u.recordAdded(ctx); err != nil {
+		return err
+	}
+	stops := u.does(Create, Stop, Delete, Start) || len(u.Rewinds) > 0
+	if !r.Phase.InService() {
+		r.Phase = statetopic.Running
+	}
+	if u.isNew {
+		r.Config = u.After
+	}
+	r.By = u.req.By
+	r.PausedAt = time.Time{}
+	r.SourceCluster = u.source.ClusterID
+	r.TargetCluster = u.target.ClusterID
+	r.Pending = &statetopic.Pending{
+		Digest: u.Digest, At: u.Now(), Phase: u.State, Config: u.After, Before: u.Before,
+		Stops: stops, Repairs: u.req.Repair, Creates: u.isNew,
+	}
+	return u.remember(ctx)
+}
+
+// recordAdded records where the copy of each new topic begins. Until the update has finished, it counts as removed.
+func (u *updater) recordAdded(ctx context.Context) error {
+	var topics []*topic
+	for _, name := range u.Added {
+		if _, recorded := u.record.Topics[name]; !recorded { // an interrupted update may have begun to copy it
+			topics = append(topics, u.topic(name, u.wanted))
+		}
+	}
+	targets, err := u.targetEnds(ctx, topics)
+	if err != nil {
+		return err
+	}
+	starts, err := u.firstOffsets(ctx, topics)
+	if err != nil {
+		return err
+	}
+	for _, t := range topics {
+		recorded := statetopic.Topic{Target: t.Target, ID: t.source.ID, TargetID: t.target.ID, Epoch: u.Digest, Removed: !u.isNew}
+		if alreadyCopied := u.exists && u.selectionOf(u.live).copies(t.name); !alreadyCopied {
+			recorded.Start = map[int32]statetopic.Position{}
+			for _, partition := range t.source.Partitions {
+				recorded.Start[partition] = statetopic.Position{Source: starts[t.sourceOf(partition)], Target: targets[t.targetOf(partition)]}
+			}
+		}
+		u.record.Topics[t.name] = recorded
+	}
+	return nil
+}
+
+// firstOffsets returns the offset of the first record to copy in each partition of new topics.
+func (u *updater) firstOffsets(ctx context.Context, topics []*topic) (map[offsetmap.TopicPartition]int64, error) {
+	logs, err := kafkaread.Ranges(ctx, u.Source.Admin, sourceNames(topics)...)
+	if err != nil {
+		return nil, fmt.Errorf("read the source's offsets: %w", err)
+	}
+	starts := map[offsetmap.TopicPartition]int64{}
+	for tp, log := range logs {
+		starts[tp] = valueOf(log.Start)
+		if u.isNew && u.Start != earliest {
+			starts[tp] = u.readableEnd(log)
+		}
+	}
+	if !u.isNew || u.Start == earliest || u.Start == latest || len(logs) == 0 {
+		return starts, nil
+	}
+	at, err := time.Parse(time.RFC3339, u.Start)
+	if err != nil {
+		return nil, hint.Usagef("{set:connector.start}: %w", err)
+	}
+	client, err := kafkaread.NewClient(u.Source.Options...)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	found, err := kafkaread.Since(ctx, client, max(0, at.UnixMilli()), slices.Collect(maps.Keys(logs))...)
+	if err != nil {
+		return nil, fmt.Errorf("find the source's first records since %s: %w", u.Start, err)
+	}
+	for tp, end := range starts {
+		starts[tp] = found[tp].OrEnd(end)
+	}
+	return starts, nil
+}
+
+// finish records that the servers match the files.
+func (u *updater) finish(ctx context.Context) error {
+	r := &u.record
+	selected := u.selected(u.wanted)
+	var idle []*topic
+	for name, t := range r.Topics {
+		t.Removed = !slices.Contains(selected, name)
+		if !t.Removed && u.State == statetopic.Running {
+			t.Ends = nil
+		} else if u.exists && slices.Contains(u.Removed, name) || u.does(Stop) {
+			idle = append(idle, u.topic(name, u.wanted))
+		}
+		r.Topics[name] = t
+	}
+	if err := u.recordEnds(ctx, idle); err != nil {
+		return err
+	}
+	r.Phase = u.State
+	r.Config = u.After
+	r.ConfigDigest = u.ConfigDigest
+	r.Revision = u.Digest
+	r.Pending = nil
+	if err := u.remember(ctx); err != nil {
+		return hint.Next(fmt.Errorf("%w: the connector was updated, but that is not recorded: %w", outcome.ErrOutcomeUnknown, err), "{again}")
+	}
+	u.Applied = true
+	if u.does(Adopt) && u.State == statetopic.Running {
+		_, err := u.verify(ctx, VerifyOptions{Round: true}) // it fixes the offsets from which records are verified
+		u.saveQuietly(ctx, err)
+	}
+	return nil
+}
+
+// prepareStopped leaves the connector STOPPED, with the wanted config and offsets.
+func (u *updater) prepareStopped(ctx context.Context) error {
+	if u.exists {
+		if err := u.stop(ctx); err != nil {
+			return err
+		}
+	}
+	if !u.exists || u.hasIdleConfig() {
+		if err := u.create(ctx); err != nil {
+			return err
+		}
+	}
+	if err := u.put(ctx, u.wanted); err != nil {
+		return err
+	}
+	if err := u.awaitConfig(ctx, u.wanted); err != nil {
+		return err
+	}
+	return u.writeOffsets(ctx)
+}
+
+// hasIdleConfig reports whether the creation of the connector on an early worker was interrupted.
+func (u *updater) hasIdleConfig() bool {
+	return maps.Equal(u.live, connectrest.MirrorSourceIdle(u.wanted)) && !maps.Equal(u.live, u.wanted)
+}
+
+// run leaves the connector copying with the wanted config, or else with the old one.
+func (u *updater) run(ctx context.Context) error {
+	hadFailed := failureOf(u.status, u.live) != ""
+	changes := len(u.Keys) > 0 || u.wasInterrupted // that update may have replaced a secret
+	canRestore := changes && !u.does(Create) && !u.isNew
+	var cause error
+	switch {
+	case !u.isActive() || len(u.Rewinds) > 0 || u.hasIdleConfig():
+		if err := u.prepareStopped(ctx); err != nil {
+			return err
+		}
+		if err := u.remember(ctx); err != nil { // it fails if a rollback has begun meanwhile
+			return err
+		}
+		if err := u.resume(ctx); err != nil {
+			return err
+		}
+	case hadFailed && maps.Equal(u.live, u.wanted):
+		cause = u.requestRestart(ctx)
+	case changes || !maps.Equal(u.live, u.wanted):
+		cause = u.put(ctx, u.wanted)
+	default:
+		return nil
+	}
+	if cause == nil {
+		cause = u.awaitCopying(ctx, !hadFailed)
+	}
+	switch {
+	case cause == nil:
+		return nil
+	case canRestore:
+		return u.restore(ctx, cause, hadFailed)
+	case ctx.Err() != nil:
+		return cause
+	}
+	if err := u.finish(ctx); err != nil {
+		return err
+	}
+	return hint.Next(restapi.WithText(outcome.ErrNoProgress, "the connector is updated, but it does not copy: "+cause.Error()), "{run:status}, after you fix the cause")
+}
+
+// restore gives the connector its old config again, because the new one does not copy.
+func (u *updater) restore(ctx context.Context, cause error, hadFailed bool) error {
+	old := maps.Clone(u.old)
+	maps.DeleteFunc(old, func(_, value string) bool { return mm2config.IsMask(value) })
+	err := u.put(ctx, old)
+	if err == nil {
+		err = u.awaitConfig(ctx, old)
+	}
+	if err == nil {
+		_ = u.poll(ctx, u.StartWait, func() (bool, error) { // so that a status shows the restored tasks
+			_, err := u.checkTasks(ctx)
+			return err == nil || hadFailed, nil
+		})
+		for name, t := range u.record.Topics {
+			t.Ends = nil // the new config may have copied some records
+			u.record.Topics[name] = t
+		}
+		u.record.Phase = statetopic.Running
+		u.record.Pending = nil
+		err = u.remember(ctx)
+	}
+	if err != nil {
+		return hint.Next(fmt.Errorf("%w: the new config is not confirmed (%v), and the old one was not restored: %w", outcome.ErrOutcomeUnknown, cause, err), "{again}") //nolint:errorlint // the cause does not decide the status
+	}
+	restored := "the new config does not copy, so the old one was restored"
+	if u.wasInterrupted {
+		restored += ", except for any secret that the interrupted update had replaced"
+	}
+	// The cause is not wrapped, because the outcome is now known.
+	return hint.Next(restapi.WithText(outcome.ErrNoProgress, restored+": "+cause.Error()), "{run:update --dry-run}, after you correct the config")
+}
+
+// writeOffsets writes the offsets that the STOPPED connector must start from, and reads them back.
+// Those are the rewinds, the start of a new copy, and any offset that Connect has lost.
+func (u *updater) writeOffsets(ctx context.Context) error {
+	if len(u.Rewinds) > 0 && !u.does(Create) {
+		if err := u.awaitLateCommits(ctx); err != nil {
+			return err
+		}
+	}
+	stored, err := u.readOffsets(ctx)
+	if err != nil {
+		return err
+	}
+	topics := u.topics(u.wanted)
+	first := map[offsetmap.TopicPartition]int64{}
+	for _, t := range topics {
+		for _, partition := range t.source.Partitions {
+			tp := t.sourceOf(partition)
+			hasOwnStart := u.isNew || u.does(Create) && slices.Contains(u.Added, t.name)
+			if needed := t.needed(partition); hasOwnStart && needed >= 0 || stored[tp].IsNone() && needed > 0 {
+				first[tp] = needed
+			}
+		}
+	}
+	for _, r := range u.Rewinds {
+		first[r.TopicPartition] = r.To
+	}
+	writes := map[offsetmap.TopicPartition]offsetmap.Write{}
+	for tp, offset := range first {
+		if writes[tp], err = next(offset).Write(); err != nil {
+			return err
+		}
+	}
+	if len(writes) > 0 {
+		entries, err := connectrest.MirrorSourceWrites(u.alias(), writes)
+		if err != nil {
+			return err
+		}
+		if err := u.Connect.AlterOffsetsInParts(ctx, u.Name, entries); err != nil { // it reads them back
+			return err
+		}
+	}
+	if err := u.recordRewinds(ctx, topics); err != nil {
+		return err
+	}
+	u.record.Pending.Creates = false
+	if !u.does(Create) || u.State != statetopic.Running {
+		return nil
+	}
+	// Connect shows no offsets of a deleted connector, so the checks could not see them.
+	losses, err := u.expiredUnread(ctx, u.topics(u.wanted))
+	if err != nil || len(losses) == 0 {
+		return err
+	}
+	var reasons []string
+	for _, l := range losses {
+		reasons = append(reasons, l.String())
+	}
+	return needsRepair(reasons)
+}
+
+// awaitLateCommits waits until no task that was stopped can commit an offset any more.
+func (u *updater) awaitLateCommits(ctx context.Context) error {
+	u.Log.InfoContext(ctx, "wait", "for", "the stopped tasks' last offset commits", "duration", u.FlushTimeout, "connector", u.Name)
+	if err := u.Sleep(ctx, u.FlushTimeout); err != nil {
+		return err
+	}
+	_, err := u.Connect.AwaitStableOffsets(ctx, u.Name, 200*time.Millisecond, offsetsTimeout)
+	return err
+}
+
+// recordRewinds makes the rewinds the new starts of their partitions. That also voids their faults.
+func (u *updater) recordRewinds(ctx context.Context, topics []*topic) error {
+	if len(u.Rewinds) == 0 {
+		return nil
+	}
+	ends, err := u.targetEnds(ctx, topics)
+	if err != nil {
+		return err
+	}
+	for _, t := range topics {
+		recorded := t.withIDs()
+		if t.replacement() != "" {
+			recorded.ID, recorded.TargetID = t.source.ID, t.target.ID
+			recorded.Epoch = u.Digest
+			recorded.Adopted = false
+			recorded.Start = nil
+		}
+		recorded.Start = maps.Clone(recorded.Start)
+		for _, r := range u.Rewinds {
+			if r.Topic != t.name {
+				continue
+			}
+			if recorded.Start == nil {
+				recorded.Start = map[int32]statetopic.Position{}
+			}
+			recorded.Start[r.Partition] = statetopic.Position{Source: r.To, Target: ends[t.targetOf(r.Partition)]}
+		}
+		u.record.Topics[t.name] = recorded
+	}
+	u.record.RepairedAt = u.Now()
+	return nil
+}
+
+// proofWait limits the wait for the records of a repair, or of a copy that ends.
+const proofWait = 10 * time.Minute
+
+// proveRepair compares the topics after a repair.
+func (u *updater) proveRepair(ctx context.Context) (err error) {
+	if u.target, err = kafkaread.Topics(ctx, u.Target.Admin); err != nil { // the connector may have created a target topic
+		return err
+	}
+	u.logWait(ctx, "the copy of the rewound records", proofWait)
+	if u.Verification, err = u.verify(ctx, VerifyOptions{Within: proofWait}); err != nil {
+		return fmt.Errorf("the connector was rewound, but the copy could not be compared: %w", err)
+	}
+	return u.Verification.Err()
+}
+
+// verifyLast refuses to end a running copy before the target has the records that the source has now.
+func (u *updater) verifyLast(ctx context.Context) (err error) {
+	within := time.Duration(0)
+	if !u.isIdle() {
+		within = u.StartWait
+		u.logWait(ctx, "the last records to be copied", within)
+	}
+	if u.Verification, err = u.verify(ctx, VerifyOptions{Within: within}); err != nil {
+		return err
+	}
+	if err := u.judge(ctx, faultsOf(u.topics(u.live))); err != nil {
+		return err
+	}
+	if waiting := u.Verification.Count(proof.PartitionPending) + u.Verification.Count(proof.PartitionUnread); waiting > 0 && !u.isIdle() {
+		return hint.Next(fmt.Errorf("%w: the connector keeps running, because the target does not have the last records yet", outcome.ErrNotProven),
+			"{again}; or first set {set:connector.state} to stopped, to end the copy without those records")
+	}
+	return nil
+}
+
+// end stops the connector, verifies what it has copied meanwhile, and deletes it. Connect keeps its offsets.
+func (u *updater) end(ctx context.Context) (err error) {
+	if !u.exists {
+		return nil
+	}
+	if err := u.stop(ctx); err != nil {
+		return err
+	}
+	if u.Verification, err = u.verify(ctx, VerifyOptions{Round: true}); err != nil {
+		return err
+	}
+	if err := u.judge(ctx, faultsOf(u.topics(u.live))); err != nil {
+		return err
+	}
+	if err := u.recordEnds(ctx, u.topics(u.live)); err != nil {
+		return err
+	}
+	if err := u.Connect.Delete(ctx, u.Name); err != nil && !errors.Is(err, connectrest.ErrNotFound) {
+		return err
+	}
+	return u.poll(ctx, u.StopWait, func() (bool, error) {
+		_, err := u.Connect.Connector(ctx, u.Name)
+		if errors.Is(err, connectrest.ErrNotFound) {
+			return true, nil
+		}
+		return false, fmt.Errorf("%w: the deletion of connector %s is not confirmed: %w", outcome.ErrOutcomeUnknown, u.Name, cmp.Or(err, connectrest.ErrExists))
+	})
+}

@@ -1,0 +1,493 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
+	"github.com/flinkmm2/flinkmm2/internal/peek"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// blocking returns a finding that blocks and cannot be waived.
+func blocking(check, scope, format string, args ...any) offsetmap.Finding {
+	return offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never, Detail: fmt.Sprintf(format, args...)}
+}
+
+// waivable returns a blocking finding that a waiver of exactly its scope lifts.
+func waivable(check, scope, format string, args ...any) offsetmap.Finding {
+	f := blocking(check, scope, format, args...)
+	f.Acceptable = offsetmap.Exact
+	return f
+}
+
+func unsafe(scope, format string, args ...any) offsetmap.Finding {
+	return blocking(checkid.ConnectorUnsafeUpdate, scope, format, args...)
+}
+
+// check blocks an update that could lose or misplace records, or make two writers.
+func (u *updater) check(ctx context.Context) error {
+	if err := u.checkPossible(); err != nil {
+		return err
+	}
+	if err := u.checkNeedsNoRepair(ctx); err != nil {
+		return err
+	}
+	var found []offsetmap.Finding
+	for _, check := range []func(context.Context) ([]offsetmap.Finding, error){u.checkConfig, u.checkAdded, u.checkRemoved, u.checkWriters} {
+		some, err := check(ctx)
+		if err != nil {
+			return err
+		}
+		found = append(found, some...)
+	}
+	for _, l := range u.losses {
+		found = append(found, l.finding())
+	}
+	if u.does(Delete) {
+		found = append(found, faultsOf(u.topics(u.live))...)
+	}
+	return u.judge(ctx, found)
+}
+
+// judge applies the waivers to findings, and returns the error for those that still block.
+func (u *updater) judge(ctx context.Context, found []offsetmap.Finding) error {
+	found = offsetmap.Accept(found, u.Waivers)
+	for _, f := range found {
+		if f.Accepted != nil {
+			u.Waived = append(u.Waived, f)
+		} else if f.Severity == offsetmap.Warn && slices.Contains(u.Keys, f.Scope) { // such as an unknown key
+			u.warn(ctx, f.Detail)
+		}
+	}
+	return hint.Next(preflight.Blocked(found), "%s, after you fix or waive the findings", u.dryRunStep())
+}
+
+func (u *updater) warn(ctx context.Context, reason string) {
+	u.Log.WarnContext(ctx, "check the new config", "reason", reason)
+}
+
+// checkPossible refuses an update that this process cannot carry out, or cannot judge.
+func (u *updater) checkPossible() error {
+	for _, c := range []struct{ side, is, was string }{
+		{"source", u.source.ClusterID, u.record.SourceCluster}, {"target", u.target.ClusterID, u.record.TargetCluster},
+	} {
+		if c.was != "" && c.is != c.was {
+			return hint.Blocked(restapi.WithText(outcome.ErrDrift, fmt.Sprintf("the %s client options connect to cluster %s instead of %s", c.side, c.is, c.was)))
+		}
+	}
+	denied := errNoStore
+	if u.Store != nil {
+		denied = u.Store.Denied()
+	}
+	switch {
+	case u.record.Phase.InService() && u.record.Config == nil && !u.isNew:
+		return preflight.Blocked([]offsetmap.Finding{blocking(checkid.ConnectorConfig, "", "neither the connector nor the migration has the plan's config, "+
+			"and the journal has only its digest: first update the connector with the plan's config")})
+	case u.Resource != nil && u.does(Create):
+		return hint.Blockedf("connector %s does not exist, and only its operator may create it: apply the manifest of %s", u.Name, u.Resource.Ref)
+	case u.Resource != nil && u.does(Delete):
+		return hint.Blockedf("the operator would create connector %s again: first set {set:connector.state} to stopped, and then delete %s", u.Name, u.Resource.Ref)
+	case denied == nil:
+		return nil
+	case u.isNew:
+		return needsStore("a new copy", denied)
+	case len(u.Rewinds) > 0:
+		return needsStore("a repair", denied)
+	case u.does(CancelRollback):
+		return needsStore("canceling a rollback", denied)
+	case u.stored != nil:
+		return needsStore("a connector in service", denied)
+	default:
+		return nil
+	}
+}
+
+// starting returns the topics whose copy begins or resumes with this update.
+func (u *updater) starting() []*topic {
+	if u.State != statetopic.Running {
+		return nil
+	}
+	return slices.DeleteFunc(u.topics(u.wanted), func(t *topic) bool {
+		isCopied := !u.does(Start) && !t.Removed
+		return isCopied || t.isDeleted()
+	})
+}
+
+// checkNeedsNoRepair refuses to start what would skip records.
+func (u *updater) checkNeedsNoRepair(ctx context.Context) error {
+	if u.req.Repair || u.isNew || u.State != statetopic.Running {
+		return nil
+	}
+	topics := u.starting()
+	var reasons []string
+	for _, t := range topics {
+		if detail := t.replacement(); detail != "" {
+			reasons = append(reasons, detail)
+		}
+	}
+	if u.does(Restart) {
+		topics = u.topics(u.wanted)
+	}
+	losses, err := u.expiredUnread(ctx, topics)
+	if err != nil {
+		return err
+	}
+	for _, l := range losses {
+		reasons = append(reasons, l.String())
+	}
+	if len(reasons) == 0 {
+		return nil
+	}
+	return needsRepair(reasons)
+}
+
+func needsRepair(reasons []string) error {
+	return hint.Next(hint.Blockedf("the connector needs a repair before it copies:\n  %s", strings.Join(reasons, "\n  ")), "{run:update --dry-run --repair}")
+}
+
+// withConfig shows the connector as if it had another config, and reads no offsets.
+type withConfig struct {
+	Connect
+	config connectrest.Config
+}
+
+func (c withConfig) Connector(_ context.Context, name string) (connectrest.ConnectorInfo, error) {
+	return connectrest.ConnectorInfo{Name: name, Config: c.config}, nil
+}
+
+// AwaitStableOffsets returns none, because those of a running connector never stop changing.
+func (c withConfig) AwaitStableOffsets(context.Context, string, time.Duration, time.Duration) ([]connectrest.Offset, error) {
+	return nil, nil
+}
+
+// These checks of a cutover also apply to an update, as do those of the config. The second list applies if a topic begins to be copied.
+var (
+	updateChecks = []string{
+		checkid.SourceUnknown, checkid.TargetUnknown, checkid.WorkerUnknown, checkid.WorkerProducerCluster,
+		checkid.ConnectorResource, checkid.ConnectorGitOps, checkid.ConnectorOtherController,
+	}
+	startChecks = []string{
+		checkid.ConnectorDoubleWriter, checkid.ConnectorReverseFlow, checkid.TargetTopicMissing, checkid.TargetSameCluster,
+		checkid.TargetPartitionCount, checkid.TargetCleanupPolicy, checkid.TargetMaxMessageBytes, checkid.TargetTimestampLimits,
+	}
+)
+
+// checkConfig runs the checks of package preflight and the caller's own on the wanted config. It lets a connector be
+// stopped or ended whatever they would find.
+func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) {
+	changes := len(u.Keys)+len(u.Drift) > 0 || u.does(Create, Start, Adopt)
+	if !changes || u.State == statetopic.Absent {
+		return nil, nil
+	}
+	probe := u.Probe
+	probe.Topics = sourceNames(u.topics(u.wanted))
+	probe.Connect = withConfig{u.Connect, u.wanted}
+	if !u.exists {
+		probe.Connect, probe.Config, probe.Running = u.Connect, u.wanted, true
+	}
+	facts := probe.Survey(ctx)
+	facts.Connector = offsetmap.Known(connectrest.ConnectorInfo{Name: u.Name, Config: u.wanted})
+	if validator, can := u.Connect.(interface {
+		Validate(ctx context.Context, class string, config connectrest.Config) (connectrest.Validation, error)
+	}); can {
+		if validation, err := validator.Validate(ctx, mm2config.SourceClass, u.wanted); err == nil { // the worker also validates the write
+			facts.Surroundings.KnownKeys = offsetmap.Known(validation.Keys)
+		}
+	}
+	if u.Resource != nil {
+		var fact offsetmap.Fact[preflight.ConnectorResource]
+		if r, err := u.readResource(ctx); err != nil {
+			fact = offsetmap.NotKnown[preflight.ConnectorResource](err)
+		} else if err := r.ChangeConfig(u.live, u.wanted).Err(); err != nil {
+			return nil, hint.Blocked(err)
+		} else {
+			fact = offsetmap.Known(r.Facts(ctx, u.live))
+		}
+		facts.Resource = &fact
+	}
+
+	approved := u.approved()
+	if u.isNew {
+		approved = u.After
+	}
+	question := preflight.Question{Attestations: offsetmap.Attestations{Isolation: offsetmap.Attest(isolationOf(approved), u.Name, "the approved config has it")}}
+	found := preflight.Judge(facts, question, u.Checks...).Findings
+	var earlier []offsetmap.Finding
+	if !u.isNew {
+		facts.Connector = offsetmap.Known(connectrest.ConnectorInfo{Name: u.Name, Config: withSecrets(approved, u.old)})
+		facts.Topics = slices.DeleteFunc(slices.Clone(facts.Topics), func(name string) bool { return slices.Contains(u.Added, name) })
+		earlier = preflight.Judge(facts, question).Findings
+	}
+	found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !u.concerns(f, earlier) })
+	return append(found, u.checkKeys(ctx, approved)...), ctx.Err()
+}
+
+// concerns reports whether a finding counts against the update. earlier has the findings of the approved config,
+// which must not keep an unrelated change from being made.
+func (u *updater) concerns(f offsetmap.Finding, earlier []offsetmap.Finding) bool {
+	begins := len(u.Added)+len(u.Resumed) > 0
+	switch f.Check {
+	case checkid.ConfigOffsetSyncs: // they may be turned on
+		return f.Scope == "offset-syncs.topic.replication.factor"
+	case checkid.ConfigResetRule, checkid.ConfigTopicsUnplanned: // see checkKeys and checkAdded
+		return false
+	case checkid.ConfigSourceCluster: // it is judged by the new config's address in both lists
+		return true
+	case checkid.ConnectorGitOps: // the tool's own change can be approved
+		return len(u.Keys) > 0 || u.does(Start)
+	case checkid.ConnectorResource: // an interrupted update may have patched it
+		return f.Scope != preflight.ResourceState && u.record.Pending == nil
+	case checkid.TargetTopicMissing: // MirrorMaker 2 creates it, unless it is renamed
+		return begins && f.Acceptable == offsetmap.Never
+	case checkid.ConnectorDoubleWriter, checkid.ConnectorReverseFlow:
+		return begins || u.does(Start)
+	}
+	if strings.HasPrefix(f.Check, "config/") {
+		return !slices.ContainsFunc(earlier, func(e offsetmap.Finding) bool {
+			return e.Check == f.Check && e.Scope == f.Scope && e.Detail == f.Detail
+		})
+	}
+	isOwn := slices.ContainsFunc(u.Checks, func(c preflight.Check) bool { return c.ID == f.Check })
+	return isOwn || slices.Contains(updateChecks, f.Check) || begins && slices.Contains(startChecks, f.Check)
+}
+
+const resetKey = "auto.offset.reset"
+
+// readsFromStart reports whether a partition without an offset is copied from its first record.
+func readsFromStart(config connectrest.Config) bool {
+	rule, err := preflight.ConsumerValue(config, resetKey)
+	return err == nil && strings.EqualFold(cmp.Or(rule, "earliest"), "earliest")
+}
+
+// checkKeys blocks the changes that would lose the connector's place, or move its records.
+func (u *updater) checkKeys(ctx context.Context, approved connectrest.Config) (found []offsetmap.Finding) {
+	sameTargets := mm2config.KeepsTargets(slices.Values(u.selected(approved)), approved, u.wanted)
+	for _, key := range mm2config.ChangedKeys(approved, u.After) {
+		switch {
+		case slices.Contains([]string{mm2config.KeySourceAlias, mm2config.KeyTargetAlias, "connector.class", "offsets.storage.topic"}, key):
+			found = append(found, unsafe(key, "it identifies the connector's offsets or its internal topics, and must stay %q", approved[key]))
+		case mm2config.IsNamingKey(key) && !sameTargets:
+			found = append(found, unsafe(key, "the change may give the topics that are being copied other target names"))
+		case strings.HasSuffix(key, resetKey) && !readsFromStart(u.wanted):
+			found = append(found, unsafe(key, "a partition that is added later would lose its first records: leave it at earliest"))
+		case key == mm2config.KeyTargetBootstrap && u.Probe.ResolveProducer != nil: // only the admin client uses it, so no other check does
+			if id, _ := u.Probe.ResolveProducer(ctx, connectrest.Config{mm2config.KeyProducerBootstrap: u.wanted[key]}); id != "" && id != u.target.ClusterID {
+				found = append(found, unsafe(key, "it points to cluster %s, but the target is %s", id, u.target.ClusterID))
+			}
+		}
+	}
+	return found
+}
+
+// checkAdded checks the topics that are copied for the first time.
+func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ error) {
+	for _, name := range u.selectionOf(u.wanted).names {
+		if _, exists := u.source.Topics[name]; !exists && len(u.Keys) > 0 || !exists && u.isNew {
+			u.warn(ctx, "it lists topic "+name+", which the source does not have")
+		}
+	}
+	// A rewind to offset 0 removes the stored offset.
+	beginsAtFirst := len(u.Added) > 0 || slices.ContainsFunc(u.Rewinds, func(r Rewind) bool { return r.To == 0 })
+	if beginsAtFirst && !readsFromStart(u.wanted) {
+		found = append(found, unsafe(resetKey, "the connector would skip the records that a partition already has: set source.consumer.%s to earliest", resetKey))
+	}
+	if len(u.Added) == 0 {
+		return found, nil
+	}
+	var topics []*topic
+	for _, name := range u.Added {
+		topics = append(topics, u.topic(name, u.wanted))
+	}
+	u.warnOfAborted(ctx, topics)
+	targets, err := kafkaread.Ranges(ctx, u.Target.Admin, targetNames(topics)...)
+	if err != nil {
+		return nil, fmt.Errorf("read the target's offsets: %w", err)
+	}
+	var stored offsets
+	if u.exists && !u.isNew {
+		if stored, err = u.readOffsets(ctx); err != nil {
+			return nil, err
+		}
+	}
+	var stale []string
+	for _, t := range topics {
+		alreadyCopied := u.exists && u.selectionOf(u.live).copies(t.name) // by hand, or by an interrupted update
+		for _, partition := range t.source.Partitions {
+			tp := t.sourceOf(partition)
+			switch {
+			case alreadyCopied, u.isNew && u.Start != earliest:
+			case valueOf(targets[t.targetOf(partition)].End) > 0:
+				found = append(found, unsafe(tp.String(), "the target topic %s already has records, and a copy from the start would duplicate them", t.Target))
+			case !stored[tp].IsNone() && !u.req.Repair:
+				stale = append(stale, fmt.Sprintf("the connector has stale offsets of %s, and would skip the records before them", tp))
+			}
+		}
+	}
+	if len(stale) > 0 && len(found) == 0 {
+		return nil, needsRepair(stale)
+	}
+	return found, nil
+}
+
+// abortedSample is how many offsets at the end of a partition are searched for aborted records.
+const abortedSample = 1000
+
+// warnOfAborted warns if the connector would copy the aborted records of a new topic.
+func (u *updater) warnOfAborted(ctx context.Context, topics []*topic) {
+	if isolationOf(u.wanted) == offsetmap.ReadCommitted {
+		return
+	}
+	client, err := kafkaread.NewClient(u.Source.Options...)
+	if err != nil {
+		return
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	for name, topic := range collect.InOrder(peek.Open(ctx, client, kgo.ReadCommitted(), sourceNames(topics)...)) {
+		aborted := false
+		reading := kafkaread.Reading{Bytes: 1 << 20, Aborted: func(int64) { aborted = true }}
+		for _, log := range topic.Logs {
+			if !aborted && log.Err == nil {
+				_, _ = log.Fetch(ctx, max(log.Start, log.End-abortedSample), log.End, reading, func(*kgo.Record) bool { return !aborted }) // it is only a sample
+			}
+		}
+		if aborted {
+			u.warn(ctx, "topic "+name+" has aborted transactions, and the connector reads with read_uncommitted, so it copies their records as ordinary ones: "+
+				"to leave them out, give the topic a connector of its own")
+		}
+	}
+}
+
+// checkRemoved requires a waiver for each removed topic that still exists. It asks for them by name, because
+// the list of all topics also lacks those that this login may not describe.
+func (u *updater) checkRemoved(ctx context.Context) (found []offsetmap.Finding, _ error) {
+	if len(u.Removed) == 0 {
+		return nil, nil
+	}
+	source, err := kafkaread.Topics(ctx, u.Source.Admin, u.Removed...)
+	if err != nil {
+		return nil, fmt.Errorf("describe the removed topics: %w", err)
+	}
+	for _, name := range u.Removed {
+		if !source.Topics[name].Missing() {
+			found = append(found, waivable(checkid.ConnectorTopicRemoved, name, "the new config does not select topic %s, so its later records would not be copied", name))
+		}
+	}
+	return found, nil
+}
+
+// checkWriters blocks the start of a copy whose target has another writer.
+func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, _ error) {
+	if u.State == statetopic.Running && u.does(Start, Restart, CancelRollback) {
+		for _, id := range u.runningJobs(ctx) {
+			found = append(found, waivable(checkid.FlinkNamesakeRunning, id, "the old job is running, and would write the same records as the connector: cancel it first"))
+		}
+	}
+	topics := slices.DeleteFunc(u.starting(), func(t *topic) bool { return t.Shared || t.target.Name == "" })
+	if len(topics) == 0 || len(found) > 0 {
+		return found, nil
+	}
+	var stored offsets
+	if u.exists {
+		var err error
+		if stored, err = u.readOffsets(ctx); err != nil {
+			return nil, err
+		}
+	}
+	uncommitted, err := u.uncommittedCopies(ctx, topics, stored)
+	if err != nil {
+		return nil, err
+	}
+	before, err := u.targetEnds(ctx, topics)
+	if err != nil {
+		return nil, err
+	}
+	u.Log.InfoContext(ctx, "wait", "for", "a second sample of the target, which shows another writer", "duration", u.Observation)
+	if err := u.Sleep(ctx, u.Observation); err != nil {
+		return nil, err
+	}
+	after, err := u.targetEnds(ctx, topics)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range topics {
+		var growing, sinceStop int64
+		for _, partition := range t.target.Partitions {
+			tp := t.targetOf(partition)
+			growing += after[tp] - before[tp]
+			if end, recorded := t.Ends[partition]; recorded && t.replacement() == "" {
+				own := max(0, valueOf(stored[t.sourceOf(partition)].Next())-end.Source) // a person may have let the connector run
+				sinceStop += max(0, after[tp]-end.Target-own)
+			}
+		}
+		// A waiver with a count accepts what has happened, and not a writer that continues.
+		switch past := max(sinceStop, uncommitted[t.name]); {
+		case u.exists && u.isActive() && u.selectionOf(u.live).copies(t.name): // the connector itself writes there already
+		case growing > 0:
+			found = append(found, waivable(checkid.TargetOtherWriters, t.Target,
+				"topic %s on the target is growing, although the connector does not copy to it: stop the other producer, which may be the old job", t.Target))
+		case past > 0 && !u.waivesWriters(t):
+			found = append(found, waivable(checkid.TargetOtherWriters, fmt.Sprintf("%s:%d", t.Target, past),
+				"topic %s on the target has %s beyond the connector's last one: make sure that the producer, which may be the old job, has stopped",
+				t.Target, english.Count(past, "record")))
+		}
+	}
+	return found, nil
+}
+
+// uncommittedCopies counts, by topic, the copies of records after Connect's offsets, where no end offsets were recorded
+// at the stop. A task commits when it stops, so another producer has written them, unless the task had crashed.
+func (u *updater) uncommittedCopies(ctx context.Context, topics []*topic, stored offsets) (map[string]int64, error) {
+	topics = slices.DeleteFunc(slices.Clone(topics), func(t *topic) bool { return t.Ends != nil || t.Removed || slices.Contains(u.Added, t.name) })
+	if len(topics) == 0 || !u.exists || u.record.Pending != nil {
+		return nil, nil
+	}
+	if _, err := u.compare(ctx, topics, map[offsetmap.TopicPartition]int64{}, VerifyOptions{Round: true}, repairWait); err != nil {
+		return nil, err
+	}
+	counts := map[string]int64{}
+	for _, t := range topics {
+		for partition, p := range t.progress.Partitions {
+			tp := t.sourceOf(partition)
+			if committed := valueOf(stored[tp].Next()); committed >= 0 && p.Copied > 0 && t.replacement() == "" {
+				counts[t.name] += u.count(ctx, tp, committed, p.Source)
+			}
+		}
+	}
+	return counts, nil
+}
+
+// faultsOf returns a finding for each fault that will stay if the copy ends.
+func faultsOf(topics []*topic) (found []offsetmap.Finding) {
+	const way = "; to repair it first, set connector.state back to running"
+	for _, t := range topics {
+		if detail := t.replacement(); detail != "" {
+			found = append(found, waivable(checkid.ConnectorRecordsLost, t.sourceOf(0).String()+"@0", "%s"+way, detail))
+			continue
+		}
+		for partition, p := range collect.InOrder(t.progress.Partitions) {
+			if f := p.Fault; f != nil && !t.isDeleted() {
+				found = append(found, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s@%d", t.sourceOf(partition), f.First), "%s"+way, f.Detail))
+			}
+		}
+	}
+	return found
+}

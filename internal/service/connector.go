@@ -1,0 +1,335 @@
+// Package service runs a connector after its start. It knows neither a plan nor a journal.
+//
+// What the connector should be is in a [Connector], which the caller reads from its files. What it is, is in
+// Connect and Kafka. What must be remembered is in package statetopic. There are three operations:
+//
+//   - [Connector.Status] says what is wrong now, and reads no records;
+//   - [Connector.Verify] compares the records that are new since the last comparison;
+//   - [Connector.Update] makes the servers match the files.
+//
+// A cutover gives the connector to this package with [Connector.Enter], and a rollback takes it back with [Connector.Hold].
+package service
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/kube"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A Connector is what a connector should be, with the means to reach it.
+type Connector struct {
+	Name string
+	// Config is the wanted config. With a Resource, it has only the keys that replace the resource's. If it is nil, any config will do.
+	Config connectrest.Config
+	// State is Running, Stopped or Absent.
+	State statetopic.Phase
+	// Start is set for a new copy: earliest, latest or a time in RFC 3339.
+	Start   string
+	Waivers []offsetmap.Acceptance
+
+	Source, Target Cluster
+	Connect        Connect
+	Resource       *Resource         // nil unless Strimzi owns the connector
+	Store          *statetopic.Store // nil if nothing can be remembered
+	// Known is what the caller knows from elsewhere, or nil. It counts if the store has nothing newer.
+	Known *statetopic.Record
+	// Listing saves [Connector.Status] its requests when many connectors are read together. It may be nil.
+	Listing *Listing
+	// Jobs lists at least the jobs with a name or an id on the old job's Flink cluster. It returns none if that cluster does not answer.
+	Jobs func(ctx context.Context, name string) []flinkrest.JobSummary
+	// Job is the old job's name in the files. It counts if there is no record.
+	Job string
+
+	// Probe is the base of an update's checks, and Checks are the caller's own.
+	Probe    preflight.Probe
+	Checks   []preflight.Check
+	Delivery preflight.DeliveryReader // may be nil
+
+	Actor string // who runs this process, and where
+	Log   *slog.Logger
+	Now   func() time.Time
+	Sleep func(context.Context, time.Duration) error
+	// StartWait and StopWait limit the wait for the tasks. FlushTimeout is how long a stopped task may still
+	// commit. Observation is how long a target must not grow before the connector may start.
+	StartWait, StopWait, FlushTimeout, Observation time.Duration
+}
+
+// A Cluster gives access to one Kafka cluster.
+type Cluster struct {
+	Admin   preflight.Admin
+	Options []kgo.Opt
+}
+
+// Connect is the part of [connectrest.Client] that this package uses.
+type Connect interface {
+	preflight.Connect
+	AlterOffsetsInParts(ctx context.Context, name string, offsets []connectrest.Offset, opts ...connectrest.PartsOption) error
+	AwaitOffsets(ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration) ([]connectrest.Offset, error)
+	AwaitStopped(ctx context.Context, name string) (connectrest.Status, error)
+	CreateThenStop(ctx context.Context, req connectrest.CreateRequest, idle connectrest.Config) (connectrest.ConnectorInfo, error)
+	Delete(ctx context.Context, name string) error
+	ReplaceConfig(ctx context.Context, name string, config connectrest.Config) (connectrest.ConnectorInfo, error)
+	Resume(ctx context.Context, name string) error
+	Stop(ctx context.Context, name string) error
+}
+
+// A Resource is the KafkaConnector or KafkaMirrorMaker2 that owns a connector.
+type Resource struct {
+	API kube.API
+	Ref kube.Ref
+}
+
+// A Listing holds the answers that the connectors of one round share. The store was read before them.
+type Listing struct {
+	Source, Target kafkaread.Cluster // with all topics
+	Version        connectrest.Version
+	// Connector is nil if the workers' list must not be trusted.
+	Connector *connectrest.ListedConnector
+	// Ends returns the end offsets of at least the topics that the store knows. It may be nil.
+	Ends func() Ends
+}
+
+// Shared is what the connectors of one round share. Both fields may be nil.
+type Shared struct {
+	Store   *statetopic.Store
+	Listing *Listing
+}
+
+type sharedKey struct{}
+
+// WithShared returns a context that carries what is shared through the public API of package migration.
+func WithShared(ctx context.Context, s Shared) context.Context {
+	return context.WithValue(ctx, sharedKey{}, s)
+}
+
+// SharedOf returns the value of [WithShared], or the zero value.
+func SharedOf(ctx context.Context) Shared {
+	s, _ := ctx.Value(sharedKey{}).(Shared)
+	return s
+}
+
+// Ends holds end offsets of both clusters. The target's were read first.
+type Ends struct{ Source, Target kafkaread.Offsets }
+
+// A state is one reading of the connector, the clusters and the store.
+type state struct {
+	*Connector
+	source, target kafkaread.Cluster
+	version        connectrest.Version
+
+	exists bool
+	live   connectrest.Config // without masks
+	status connectrest.Status
+	tasks  int // how many the connector has configured
+
+	// record has no Phase if nothing is known about the connector. stored is its version in the store, or nil.
+	record   statetopic.Record
+	stored   *statetopic.Record
+	progress statetopic.Progress
+
+	selections map[string]*selection
+}
+
+// read asks every server.
+func (c *Connector) read(ctx context.Context) (*state, error) {
+	fresh := *c
+	fresh.Listing = nil
+	return fresh.readListed(ctx)
+}
+
+// readListed reads the store first, because what it says must be older than the offsets that it is compared with.
+func (c *Connector) readListed(ctx context.Context) (*state, error) {
+	s := &state{Connector: c, selections: map[string]*selection{}}
+	if c.Store != nil && c.Listing == nil {
+		if err := c.Store.Refresh(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.readClusters(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.readConnector(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.findRecord(); err != nil {
+		return nil, err
+	}
+	s.live = s.unmasked(s.live)
+	return s, nil
+}
+
+func (s *state) readClusters(ctx context.Context) (err error) {
+	if l := s.Listing; l != nil {
+		s.source, s.target, s.version = l.Source, l.Target, l.Version
+		return nil
+	}
+	if s.source, err = kafkaread.Topics(ctx, s.Source.Admin); err != nil {
+		return fmt.Errorf("list the source's topics: %w", err)
+	}
+	if s.target, err = kafkaread.Topics(ctx, s.Target.Admin); err != nil {
+		return fmt.Errorf("list the target's topics: %w", err)
+	}
+	plugins, err := s.Connect.Plugins(ctx)
+	s.version = VersionOf(plugins)
+	return err
+}
+
+// VersionOf returns the version of the workers' MirrorMaker 2. An unknown one counts as the newest.
+func VersionOf(plugins []connectrest.PluginInfo) connectrest.Version {
+	version, err := preflight.Facts{Plugins: offsetmap.Known(plugins)}.MirrorVersion()
+	if err != nil || !version.Known() {
+		newest := mm2config.Newest()
+		version, _ = connectrest.ParseVersion(fmt.Sprintf("%d.%d.%d", newest[0], newest[1], newest[2]))
+	}
+	return version
+}
+
+func (s *state) readConnector(ctx context.Context) error {
+	if s.Listing != nil && s.Listing.Connector != nil {
+		listed := s.Listing.Connector
+		s.exists, s.live, s.status, s.tasks = true, listed.Info.Config, listed.Status, len(listed.Info.Tasks)
+		return nil
+	}
+	info, err := s.Connect.Connector(ctx, s.Name)
+	if errors.Is(err, connectrest.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	s.exists, s.live, s.tasks = true, info.Config, len(info.Tasks)
+	s.status, err = s.Connect.Status(ctx, s.Name)
+	if errors.Is(err, connectrest.ErrNoStatus) { // it was created just now
+		s.status.Connector.State = connectrest.StateUnassigned
+		return nil
+	}
+	return err
+}
+
+// unmasked replaces the masks that some workers show in place of secrets. A mask is an unknown value, so it counts as
+// the approved one where that is not secret, and otherwise as the wanted one. A mask that is neither stays.
+func (s *state) unmasked(config connectrest.Config) connectrest.Config {
+	out := maps.Clone(config)
+	for key, value := range config {
+		if !mm2config.IsMask(value) {
+			continue
+		}
+		if approved, known := s.record.Config[key]; known && !isRedacted(approved) && !mm2config.IsMask(approved) {
+			out[key] = approved
+		} else if wanted, set := s.Config[key]; set {
+			out[key] = wanted
+		}
+	}
+	return out
+}
+
+// wanted returns the config that the connector should have.
+func (s *state) wanted() connectrest.Config {
+	if s.Resource == nil && s.Config != nil {
+		return s.Config
+	}
+	config := connectrest.Config{}
+	maps.Copy(config, s.live)
+	maps.Copy(config, s.Config)
+	return config
+}
+
+// effective returns the config that says which topics are copied, even if the connector was deleted.
+func (s *state) effective() connectrest.Config {
+	switch {
+	case s.exists:
+		return s.live
+	case s.record.Config != nil:
+		return s.record.Config
+	default:
+		return s.Config
+	}
+}
+
+// isStopped reports whether the connector exists, and was told not to copy.
+func (s *state) isStopped() bool {
+	state := s.status.Connector.State
+	return state == connectrest.StateStopped || state == connectrest.StatePaused
+}
+
+// isActive reports whether the connector exists, and was told to copy.
+func (s *state) isActive() bool { return s.exists && !s.isStopped() }
+
+// hasStarted reports whether the connector is a MirrorSourceConnector that has been started. A cutover's
+// connector can be UNASSIGNED or RUNNING for a moment, but it has no tasks before its start.
+func (s *state) hasStarted() bool {
+	return s.isActive() && s.tasks > 0 && connectrest.IsMirrorSource(s.live["connector.class"])
+}
+
+func isolationOf(config connectrest.Config) offsetmap.Isolation {
+	level, _ := preflight.ConsumerValue(config, mm2config.KeyIsolation) // the checks of an update report a value that is not known
+	if level == string(offsetmap.ReadCommitted) {
+		return offsetmap.ReadCommitted
+	}
+	return offsetmap.ReadUncommitted
+}
+
+// offsets holds the offsets that Connect stores.
+type offsets = map[offsetmap.TopicPartition]offsetmap.SourceOffset
+
+// offsetsTimeout limits the wait for Connect's offsets. A worker with exactly-once support can need seconds.
+const offsetsTimeout = 30 * time.Second
+
+// readOffsets returns the offsets that Connect stores now.
+func (s *state) readOffsets(ctx context.Context) (offsets, error) {
+	all, err := s.Connect.AwaitOffsets(ctx, s.Name, func([]connectrest.Offset) error { return nil }, offsetsTimeout)
+	if err != nil {
+		return nil, err
+	}
+	return s.decodeOffsets(all)
+}
+
+func (s *state) alias() string {
+	return cmp.Or(s.effective()[mm2config.KeySourceAlias], s.Config[mm2config.KeySourceAlias])
+}
+
+func (s *state) decodeOffsets(all []connectrest.Offset) (offsets, error) {
+	view, err := connectrest.MirrorSourceOffsets(s.alias(), all)
+	return view.Stored, err
+}
+
+// poll calls try until it is done or the limit has passed, and returns its last error.
+func (c *Connector) poll(ctx context.Context, limit time.Duration, try func() (done bool, _ error)) error {
+	for deadline := c.Now().Add(limit); ; {
+		if done, err := try(); done || !c.Now().Before(deadline) {
+			return err
+		}
+		if err := c.Sleep(ctx, 100*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+// valueOf returns an offset, or -1 if it is none.
+func valueOf(offset offsetmap.NextOffset) int64 {
+	if n, known := offset.Value(); known {
+		return n
+	}
+	return -1
+}
+
+// next returns an offset, or none if it is negative.
+func next(offset int64) offsetmap.NextOffset {
+	n, _ := offsetmap.Next(offset)
+	return n
+}

@@ -1,0 +1,409 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A Kind classifies a [Problem].
+type Kind int
+
+// These are the kinds of problem, the most urgent first.
+const (
+	JobRunning   Kind = iota // the old job runs again
+	OtherWriter              // the last comparison found signs of another producer
+	Damaged                  // the target lacks records, or may lack them
+	Deleted                  // a person or an operator has deleted the connector
+	Halted                   // a person has stopped or paused it, or an update was interrupted
+	TaskFailed               // the connector or a task is FAILED
+	Expiring                 // retention will soon delete records that the stopped connector has not read
+	Stalled                  // the target lacks a partition that the connector does not create
+	TasksMissing             // not every task is running
+	TopicDeleted             // the config names a topic that the source no longer has
+	Unexplained              // the target has grown by more than the source since the last comparison
+)
+
+// A Problem is a current fact against a healthy copy.
+type Problem struct {
+	Kind   Kind
+	Detail string
+}
+
+// Status is the present state of a connector.
+type Status struct {
+	// Record has no phase if nothing is known about the connector.
+	Record statetopic.Record
+	// Managed is true if the files govern the connector. That includes a running one that [Connector.Update] can adopt.
+	Managed bool
+	// Remembered is true if the store has the record.
+	Remembered bool
+	// Diverged is true if the copy is no longer just what its cutover began: it was repaired, stopped or
+	// ended, or a topic was removed, deleted or recreated.
+	Diverged bool
+
+	Exists    bool
+	Connector connectrest.Status
+	// Config is the connector's config, or the approved one if there is no connector.
+	Config connectrest.Config
+	// Topics maps the source topics that exist to their targets.
+	Topics map[string]string
+
+	Problems []Problem // the most urgent first
+	// Drift has the sorted keys that were changed on the connector without an approval.
+	Drift []string
+	// ToUpdate says how the servers differ from the files.
+	ToUpdate []string
+	// ProvenAt is when a comparison last found every record. It is zero if Unproven names a topic that none has covered.
+	ProvenAt time.Time
+	Unproven []string
+	// FailedAt is when a comparison last found a fault that is not repaired.
+	FailedAt time.Time
+	// Doubt is that of [statetopic.Progress].
+	Doubt string
+	Notes []string
+}
+
+// Has reports whether a problem has the kind.
+func (s *Status) Has(kind Kind) bool {
+	return slices.ContainsFunc(s.Problems, func(p Problem) bool { return p.Kind == kind })
+}
+
+func (s *Status) add(kind Kind, format string, args ...any) {
+	s.Problems = append(s.Problems, Problem{kind, fmt.Sprintf(format, args...)})
+}
+
+// Status returns the present state. It compares no records, and changes nothing.
+func (c *Connector) Status(ctx context.Context) (*Status, error) {
+	s, err := c.readListed(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out := &Status{Record: s.record, Managed: s.isManaged(), Remembered: s.isSaved(), Exists: s.exists, Connector: s.status, Config: s.effective(), Doubt: s.progress.Doubt}
+	if !out.Managed {
+		return out, nil
+	}
+	topics := s.topics(s.effective())
+	s.judgeConfig(out)
+	s.judgeConnector(out, topics)
+	if s.record.Phase != statetopic.Absent || s.exists {
+		s.judgeTopics(out, topics)
+		s.judgeEnds(ctx, out, topics)
+	}
+	if s.isActive() {
+		for _, job := range s.runningJobs(ctx) {
+			out.add(JobRunning, "the old job runs again, and duplicates what connector %s copies: cancel job %s, and turn off whatever has restarted it", s.Name, job)
+		}
+	}
+	if s.exists && s.isIdle() && !s.isUpdating() {
+		s.judgeRetention(ctx, out, topics)
+	}
+	out.Diverged = out.Diverged || s.hasDiverged()
+	slices.SortStableFunc(out.Problems, func(a, b Problem) int { return cmp.Compare(a.Kind, b.Kind) })
+	return out, ctx.Err()
+}
+
+// isManaged reports whether the files govern the connector. A connector that has tasks is past its cutover, even if
+// the cutover was killed before it could record that.
+func (s *state) isManaged() bool {
+	switch s.record.Phase {
+	case "":
+		return s.hasStarted()
+	case statetopic.Cutover:
+		return s.hasStarted() && s.Known == nil
+	default:
+		return s.record.Phase.InService()
+	}
+}
+
+// isIdle reports whether some partitions are not being copied, because the connector is stopped or a task has failed.
+func (s *state) isIdle() bool { return !s.isActive() || failureOf(s.status, s.live) != "" }
+
+func (s *state) hasDiverged() bool {
+	for _, t := range s.record.Topics {
+		if t.Removed && t.Epoch == s.record.Origin && t.Start != nil {
+			return true
+		}
+	}
+	isRunning := s.record.Phase == statetopic.Running && s.State == statetopic.Running
+	return !isRunning || !s.record.RepairedAt.IsZero()
+}
+
+// longestUpdate is the time after which an update without a lease counts as interrupted.
+const longestUpdate = 10 * time.Minute
+
+// isUpdating reports whether an update is in progress.
+func (s *state) isUpdating() bool {
+	switch pending := s.record.Pending; {
+	case pending == nil:
+		return false
+	case s.stored != nil:
+		return s.Store.Claimed(s.Name)
+	default:
+		return s.Now().Sub(pending.At) < longestUpdate
+	}
+}
+
+// drift returns the sorted keys in which the connector's config differs from the approved one. Secrets are not compared.
+func (s *state) drift() []string {
+	switch {
+	case !s.exists || !s.record.Phase.InService():
+		return nil
+	case s.record.Config == nil:
+		return []string{"unknown-keys"}
+	}
+	live := s.live.Redacted()
+	if pending := s.record.Pending; pending != nil && maps.Equal(live, pending.Config) {
+		return nil
+	}
+	return mm2config.ChangedKeys(s.record.Config, live)
+}
+
+// judgeConfig compares the connector and its record with the files.
+func (s *state) judgeConfig(out *Status) {
+	toUpdate := func(format string, args ...any) { out.ToUpdate = append(out.ToUpdate, fmt.Sprintf(format, args...)) }
+	if s.record.Pending != nil {
+		toUpdate("an update is in progress, or was interrupted")
+	}
+	if s.isUpdating() {
+		return
+	}
+	out.Drift = s.drift()
+	switch {
+	case len(out.Drift) > 0:
+		toUpdate("%s", DescribeDrift(out.Drift))
+	case s.exists && s.State != statetopic.Absent && !maps.Equal(s.wanted(), s.live):
+		toUpdate("the migration's config has changes that are not applied yet")
+	}
+	switch {
+	case !s.record.Phase.InService():
+		toUpdate("connector %s is running, but it is not in service yet, so a recreated topic or a change by hand is not noticed", s.Name)
+	case s.phase() != s.State:
+		toUpdate("the files say that connector %s should be %s, and that is not applied yet", s.Name, s.State)
+	}
+}
+
+// phase returns what the connector was last told to be. Without a record in the store, a connector that is
+// as the files say counts as told so.
+func (s *state) phase() statetopic.Phase {
+	actual := statetopic.Running
+	if !s.exists {
+		actual = statetopic.Absent
+	} else if s.isStopped() {
+		actual = statetopic.Stopped
+	}
+	if actual == statetopic.Running || s.stored == nil && actual == s.State {
+		return actual
+	}
+	return s.record.Phase
+}
+
+// DescribeDrift describes the keys of [Status.Drift].
+func DescribeDrift(keys []string) string {
+	return "the connector's config differs from the approved one in " + english.Join(escape.Names(keys))
+}
+
+// judgeConnector judges the state of the connector and its tasks.
+func (s *state) judgeConnector(out *Status, topics []*topic) {
+	switch phase := s.phase(); {
+	case s.isUpdating():
+	case !s.exists && phase != statetopic.Absent:
+		out.add(Deleted, "connector %s has been deleted, so nothing is copied. Connect keeps its offsets", s.Name)
+	case s.isStopped() && s.record.Pending != nil && s.record.Pending.Stops:
+		out.add(Halted, "connector %s is %s, because an update was interrupted", s.Name, s.status.Connector.State)
+	case s.isStopped() && phase == statetopic.Running:
+		out.add(Halted, "connector %s is %s, so nothing is copied: find out who changed its state", s.Name, s.status.Connector.State)
+	case !s.isActive():
+	case failureOf(s.status, s.live) != "":
+		out.add(TaskFailed, "%s", failureOf(s.status, s.live))
+	case len(sourceNames(topics)) > 0:
+		if problem := missingTasks(s.Name, s.status, s.tasks); problem != "" {
+			out.add(TasksMissing, "%s", problem)
+		}
+	}
+}
+
+// judgeTopics judges each topic by its ids and by the last comparison.
+func (s *state) judgeTopics(out *Status, topics []*topic) {
+	out.Topics = map[string]string{}
+	named := s.selectionOf(s.effective()).names
+	var copied, uncompared int64
+	for _, t := range topics {
+		if t.isDeleted() || t.replacement() != "" {
+			out.Diverged = true
+		}
+		if t.isDeleted() {
+			if slices.Contains(named, t.name) {
+				out.add(TopicDeleted, "the source no longer lists topic %s: remove it from the connector's topics, or create it again", t.name)
+			}
+			continue
+		}
+		out.Topics[t.name] = t.Target
+		if detail := t.replacement(); detail != "" {
+			out.add(Damaged, "%s", detail)
+			continue
+		}
+		if stall := preflight.MissingPartitions(s.effective(), t.name, len(t.source.Partitions), len(t.target.Partitions)); stall != "" {
+			out.add(Stalled, "%s", stall)
+		}
+		if sign := t.progress.OtherWriter; sign != "" && s.isActive() && !s.waivesWriters(t) {
+			out.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
+		}
+		for partition, p := range collect.InOrder(t.progress.Partitions) {
+			copied += p.Copied
+			uncompared += p.Uncompared
+			if f := p.Fault; f != nil {
+				out.add(Damaged, "the comparison at %s failed in %s, from source offset %d: %s", offsetmap.At(f.At), t.sourceOf(partition), f.First, f.Detail)
+				out.FailedAt = f.At
+			}
+		}
+		switch at := t.progress.ProvenAt; {
+		case at.IsZero() || len(t.progress.Partitions) < len(t.source.Partitions) && t.target.Name != "":
+			out.Unproven = append(out.Unproven, t.name)
+		case out.ProvenAt.IsZero() || at.Before(out.ProvenAt):
+			out.ProvenAt = at
+		}
+		if t.Adopted {
+			out.Notes = append(out.Notes, "topic "+t.name+" was adopted, so only the records since then are verified")
+		}
+	}
+	if copied == 0 || len(out.Unproven) > 0 {
+		out.ProvenAt = time.Time{}
+	}
+	if uncompared > 0 {
+		out.Notes = append(out.Notes, "retention removed "+english.Phrase(uncompared, "offset before it was", "offsets before they were")+" compared")
+	}
+}
+
+// waivesWriters reports whether other producers may write to a topic's target.
+func (s *state) waivesWriters(t *topic) bool {
+	return t.Shared || s.isWaived(checkid.TargetOtherWriters, t.Target)
+}
+
+func (s *state) isWaived(check, scope string) bool {
+	return slices.ContainsFunc(s.Waivers, func(a offsetmap.Acceptance) bool { return a.Check == check && a.Scope == scope })
+}
+
+// ReadEnds reads the end offsets of the target topics, and then those of the source topics. It leaves out what it cannot read.
+func ReadEnds(ctx context.Context, source, target preflight.Admin, sourceTopics, targetTopics []string) (ends Ends) {
+	ends.Target, _ = kafkaread.List(ctx, target, "end offset", target.ListEndOffsets, targetTopics...)
+	ends.Source, _ = kafkaread.List(ctx, source, "end offset", source.ListEndOffsets, sourceTopics...)
+	return ends
+}
+
+// judgeEnds compares the end offsets with the last comparison. Each new source offset explains at most one new
+// target record, so a target that has grown by more has duplicates, or another producer's records.
+func (s *state) judgeEnds(ctx context.Context, out *Status, topics []*topic) {
+	topics = collect.Without(topics, func(t *topic) bool { return t.isDeleted() || t.replacement() != "" || len(t.progress.Partitions) == 0 })
+	if len(topics) == 0 || s.isUpdating() {
+		return
+	}
+	var ends Ends
+	if s.Listing != nil && s.Listing.Ends != nil {
+		ends = s.Listing.Ends()
+	} else {
+		ends = ReadEnds(ctx, s.Source.Admin, s.Target.Admin, sourceNames(topics), targetNames(topics))
+	}
+	var extra int64
+	var where english.ListBuilder
+	for _, t := range topics {
+		for partition, p := range collect.InOrder(t.progress.Partitions) {
+			sourceEnd := valueOf(ends.Source[t.sourceOf(partition)].Offset)
+			targetEnd := valueOf(ends.Target[t.targetOf(partition)].Offset)
+			if p.Fault != nil || sourceEnd < 0 || targetEnd < 0 {
+				continue
+			}
+			if detail := truncation(p, sourceEnd, targetEnd); detail != "" {
+				out.add(Damaged, "%s: %s", t.sourceOf(partition), detail)
+				continue
+			}
+			offsetsAreCopies := p.Copied > 0 && !p.TargetGaps && !s.waivesWriters(t)
+			if n := targetEnd - p.Target - p.LaterRepeated - p.LaterForeign - (sourceEnd - p.Source); n > 0 && offsetsAreCopies {
+				extra += n
+				where.Add("%s", t.targetOf(partition))
+			}
+		}
+	}
+	if extra > 0 {
+		out.add(Unexplained, "since the last comparison, the target has received %s more than the source, in %s: "+
+			"they are duplicates after a crash, or another producer writes there", english.Count(extra, "record"), &where)
+	}
+}
+
+// runningJobs returns the ids of the running jobs that have the old job's name or id.
+func (s *state) runningJobs(ctx context.Context) (ids []string) {
+	name := s.record.Job
+	if s.record.Origin == "" {
+		name = cmp.Or(name, s.Job)
+	}
+	if name == "" || s.Jobs == nil {
+		return nil
+	}
+	for _, job := range s.Jobs(ctx, name) {
+		id := string(job.ID)
+		isOther := slices.Contains(s.record.OtherJobs, id) || s.isWaived(checkid.FlinkNamesakeRunning, id)
+		if isOld := job.Name == name || id == name; isOld && job.State.Alive() && !isOther {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// failureOf describes what has FAILED, or returns "". It gives the first line of the stack
+// trace and the root cause, without the values of the config's secrets.
+func failureOf(status connectrest.Status, config connectrest.Config) string {
+	var what, trace string
+	if status.Connector.State == connectrest.StateFailed {
+		what, trace = "the connector", status.Connector.Trace
+	}
+	for _, t := range status.Tasks {
+		if what == "" && t.State == connectrest.StateFailed {
+			what, trace = fmt.Sprintf("task %d", t.ID), t.Trace
+		}
+	}
+	if what == "" {
+		return ""
+	}
+	line, rest, _ := strings.Cut(trace, "\n")
+	const causedBy = "Caused by: "
+	if i := strings.LastIndex(rest, causedBy); i >= 0 {
+		cause, _, _ := strings.Cut(rest[i+len(causedBy):], "\n")
+		line += ": " + cause
+	}
+	return what + " FAILED: " + config.Scrub(line)
+}
+
+// missingTasks says which of the configured tasks are not RUNNING, or returns "". A task that has never started has no status.
+func missingTasks(name string, status connectrest.Status, configured int) string {
+	running := 0
+	for _, t := range status.Tasks {
+		if t.State == connectrest.StateRunning {
+			running++
+		}
+	}
+	switch all := max(configured, len(status.Tasks)); {
+	case all == 0:
+		return fmt.Sprintf("connector %s is %s, but it has no tasks: check its login to the source and its ACLs there, because it cannot list the topics without them",
+			name, status.Connector.State)
+	case running < all:
+		return fmt.Sprintf("only %d of %s of connector %s %s: a worker may have been lost, and Connect moves its tasks after scheduled.rebalance.max.delay.ms",
+			running, english.Count(all, "task"), name, english.Agree(running, "runs", "run"))
+	default:
+		return ""
+	}
+}

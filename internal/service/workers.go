@@ -1,0 +1,310 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/kube/strimzi"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file sends an update's requests to the connector's owner, which is Connect or Strimzi, and waits for their effect.
+
+func (s *state) readResource(ctx context.Context) (*strimzi.Resource, error) {
+	return strimzi.Read(ctx, s.Resource.API, s.Resource.Ref, s.Name)
+}
+
+// setResourceState gives the resource a state, unless it has it.
+func (u *updater) setResourceState(ctx context.Context, state string) error {
+	r, err := u.readResource(ctx)
+	if err != nil || r.State == state {
+		return err
+	}
+	return r.Apply(ctx, r.SetState(state))
+}
+
+// create creates the connector STOPPED.
+func (u *updater) create(ctx context.Context) error {
+	request := connectrest.CreateRequest{Name: u.Name, Config: u.wanted, InitialState: connectrest.StateStopped}
+	if _, err := u.Connect.CreateThenStop(ctx, request, connectrest.MirrorSourceIdle(u.wanted)); err != nil {
+		return err
+	}
+	u.exists = true
+	u.live = u.wanted
+	return u.awaitStopped(ctx)
+}
+
+// stop stops the connector, and waits until its tasks have ended.
+func (u *updater) stop(ctx context.Context) (err error) {
+	switch {
+	case u.Resource != nil:
+		err = u.setResourceState(ctx, strimzi.Stopped)
+	case u.status.Connector.State != connectrest.StateStopped:
+		err = u.Connect.Stop(ctx, u.Name)
+	}
+	if err != nil {
+		return err
+	}
+	return u.awaitStopped(ctx)
+}
+
+func (u *updater) awaitStopped(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, max(u.StopWait, u.StartWait))
+	defer cancel()
+	u.status, err = u.Connect.AwaitStopped(ctx, u.Name)
+	return hint.Next(err, "{again}")
+}
+
+func (u *updater) resume(ctx context.Context) error {
+	if u.Resource != nil {
+		return u.setResourceState(ctx, strimzi.Running)
+	}
+	return u.Connect.Resume(ctx, u.Name)
+}
+
+// put gives the config to the connector, which keeps its state.
+func (u *updater) put(ctx context.Context, config connectrest.Config) error {
+	from := u.live
+	u.live = config // even a request that fails may take effect
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	if u.Resource != nil {
+		r, err := u.readResource(ctx)
+		if err != nil {
+			return err
+		}
+		if u.wasInterrupted { // the operator may not have acted on the last patch
+			from = maps.Clone(from)
+			maps.Copy(from, r.Config)
+		}
+		return r.Apply(ctx, r.ChangeConfig(from, config))
+	}
+	if maps.Equal(from, config) {
+		return nil
+	}
+	_, err := u.Connect.ReplaceConfig(ctx, u.Name, config)
+	return err
+}
+
+// knownDifferences returns the keys in which a config that a worker shows differs from another. A mask equals any value.
+func knownDifferences(shown, config connectrest.Config) []string {
+	return slices.DeleteFunc(mm2config.ChangedKeys(shown, config), func(key string) bool { return mm2config.IsMask(shown[key]) })
+}
+
+// awaitConfig waits until the workers report a config, and until a stopped connector has been restarted with it.
+func (u *updater) awaitConfig(ctx context.Context, config connectrest.Config) error {
+	err := u.poll(ctx, u.StartWait, func() (bool, error) {
+		info, err := u.Connect.Connector(ctx, u.Name)
+		if err == nil && len(knownDifferences(info.Config, config)) == 0 {
+			return true, nil
+		}
+		return false, errors.Join(fmt.Errorf("%w: the workers do not report the new config of connector %s", outcome.ErrOutcomeUnknown, u.Name), err)
+	})
+	if err == nil && u.isStopped() {
+		return u.awaitStopped(ctx)
+	}
+	return err
+}
+
+// requestRestart restarts the connector and the tasks that have failed.
+func (u *updater) requestRestart(ctx context.Context) error {
+	restarter, can := u.Connect.(interface {
+		Restart(ctx context.Context, name string, r connectrest.RestartRequest) (connectrest.Status, error)
+	})
+	if !can {
+		return errors.New("the Connect client has no method Restart")
+	}
+	_, err := restarter.Restart(ctx, u.Name, connectrest.RestartRequest{IncludeTasks: true, OnlyFailed: true})
+	return err
+}
+
+const (
+	// patience is how long the tasks must run. The old ones can still copy for a moment, and new ones can fail at their first request.
+	patience = 2 * time.Second
+	// restartWait limits the wait for a restarted task. Its status does not show whether it is still FAILED, or FAILED again.
+	restartWait = 10 * time.Second
+)
+
+// restart restarts what has failed, and waits until it has run for a moment.
+func (u *updater) restart(ctx context.Context) error {
+	if err := u.requestRestart(ctx); err != nil {
+		return err
+	}
+	var since time.Time
+	err := u.poll(ctx, min(restartWait, u.StartWait), func() (bool, error) {
+		_, err := u.checkTasks(ctx)
+		if err != nil {
+			return !since.IsZero(), err
+		}
+		if since.IsZero() {
+			since = u.Now()
+		}
+		return u.Now().Sub(since) >= patience, nil
+	})
+	if err != nil && ctx.Err() == nil {
+		return hint.Next(restapi.WithText(outcome.ErrNoProgress, "the restart has not helped: "+err.Error()), "{run:update --dry-run}, after you fix the cause")
+	}
+	return err
+}
+
+// errNoTasks means that the connector has found no partition to copy.
+var errNoTasks = errors.New("the connector has no tasks, so it could not list the source's topics: check its login to the source, and its ACLs there")
+
+// checkTasks returns an error unless all tasks have the config that was set, and are RUNNING. The old tasks keep
+// copying until the connector has listed the source's topics, so the status alone shows nothing.
+func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
+	lister, can := u.Connect.(interface {
+		Tasks(ctx context.Context, name string) ([]connectrest.TaskInfo, error)
+	})
+	if !can {
+		return true, errors.New("the Connect client has no method Tasks")
+	}
+	tasks, err := lister.Tasks(ctx, u.Name)
+	if err != nil {
+		return false, err
+	}
+	if u.status, err = u.Connect.Status(ctx, u.Name); err != nil {
+		return false, err
+	}
+	if failure := failureOf(u.status, u.live); failure != "" {
+		return true, errors.New(failure)
+	}
+	if state := u.status.Connector.State; state != connectrest.StateRunning {
+		return false, fmt.Errorf("connector %s is %s", u.Name, state)
+	}
+	if len(sourceNames(u.topics(u.live))) == 0 { // it has nothing to copy yet
+		return false, nil
+	}
+	if len(tasks) == 0 {
+		return false, errNoTasks
+	}
+	if problem := missingTasks(u.Name, u.status, len(tasks)); problem != "" {
+		return false, errors.New(problem)
+	}
+	isOld := func(t connectrest.TaskInfo) bool {
+		return slices.ContainsFunc(knownDifferences(t.Config, u.live), func(key string) bool {
+			return slices.Contains(u.Keys, key) || offsetmap.IsSecretSetting(key) // an interrupted update may have replaced a secret
+		})
+	}
+	if slices.ContainsFunc(tasks, isOld) {
+		return false, errors.New("the tasks have not received the new config: check that the connector can list the source's topics, and that its operator is running")
+	}
+	return false, nil
+}
+
+// awaitCopying waits until the tasks run with the config that was set, and no partition has stalled. The target must
+// grow twice, because a producer can stall after its first batch. failFast is false if a task had failed before.
+func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
+	u.logWait(ctx, "the tasks to copy", u.StartWait)
+	wasCopying := u.isActive() && u.tasks > 0
+	g := &growth{topics: u.topics(u.live), times: map[offsetmap.TopicPartition]int{}}
+	var runningSince, emptySince time.Time
+	return u.poll(ctx, u.StartWait, func() (bool, error) {
+		failed, err := u.checkTasks(ctx)
+		if !errors.Is(err, errNoTasks) || !wasCopying {
+			emptySince = time.Time{}
+		} else if emptySince.IsZero() {
+			emptySince = u.Now()
+		}
+		if err != nil {
+			// A running connector gives up its tasks only when it has tried to list the topics, and has found none.
+			hasGivenUp := !emptySince.IsZero() && u.Now().Sub(emptySince) >= patience
+			return failed && failFast || hasGivenUp, err
+		}
+		if runningSince.IsZero() {
+			runningSince = u.Now()
+		}
+		waited := u.Now().Sub(runningSince) >= patience
+		request, err := u.measureGrowth(ctx, g)
+		if err != nil {
+			return false, err
+		}
+		if !waited {
+			return false, errors.New("the tasks have only just started")
+		}
+		err = u.checkCopied(ctx, request)
+		u.Idle = err == nil && !u.Copied
+		return err == nil, err
+	})
+}
+
+// growth counts how often the target of each source partition has grown.
+type growth struct {
+	topics []*topic
+	last   ranges
+	times  map[offsetmap.TopicPartition]int
+}
+
+// measureGrowth measures both clusters, and returns the request for the partitions that have waiting records and have not grown twice.
+func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflight.DeliveryRequest, _ error) {
+	stored, err := u.readOffsets(ctx)
+	if err != nil {
+		return request, err
+	}
+	source, err := kafkaread.Ranges(ctx, u.Source.Admin, sourceNames(g.topics)...)
+	if err != nil {
+		return request, err
+	}
+	targets := map[string]string{}
+	for _, t := range g.topics {
+		targets[t.name] = t.Target
+	}
+	targetTopics := collect.SortedUnique(slices.Collect(maps.Values(targets)))
+	target, _ := kafkaread.Ranges(ctx, u.Target.Admin, targetTopics...) // the connector may have yet to create a topic
+	request = preflight.DeliveryRequest{
+		Isolation: isolationOf(u.live), TargetTopic: func(topic string) string { return targets[topic] },
+		SourceMayBeCompacted: compacted(ctx, u.Source.Admin, sourceNames(g.topics)), MayBeCompacted: compacted(ctx, u.Target.Admin, targetTopics),
+		From: map[offsetmap.TopicPartition]offsetmap.NextOffset{}, Ranges: ranges{},
+	}
+	for _, t := range g.topics {
+		for _, partition := range t.source.Partitions {
+			tp := t.sourceOf(partition)
+			if grown, _ := target[t.targetOf(partition)].End.Sub(g.last[t.targetOf(partition)].End); grown > 0 && !t.Shared {
+				g.times[tp]++
+				u.Copied = true
+			}
+			from, end := max(valueOf(stored[tp].Next()), valueOf(source[tp].Start)), u.readableEnd(source[tp])
+			if g.times[tp] < 2 && from < end && t.replacement() == "" {
+				request.From[tp] = next(from)
+				request.Ranges[tp] = source[tp]
+				request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: next(end)})
+			}
+		}
+	}
+	g.last = target
+	return request, nil
+}
+
+// checkCopied returns an error unless the target has the last records of the partitions in the request. Connect's offsets
+// cannot show that: they are stored late, and never include a transaction marker at the end of a log.
+func (u *updater) checkCopied(ctx context.Context, request preflight.DeliveryRequest) error {
+	var found map[offsetmap.TopicPartition]preflight.Delivery
+	if u.Delivery != nil && len(request.Positions) > 0 {
+		found, _ = u.Delivery.Deliveries(ctx, request) // after a failure, the partitions keep waiting
+	}
+	var waiting english.ListBuilder
+	for _, tp := range collect.KeysInOrder(request.From) {
+		if result := found[tp].Outcome; result != preflight.Delivered && result != preflight.NothingBefore {
+			waiting.Add("%s", tp)
+		}
+	}
+	if waiting.N == 0 {
+		return nil
+	}
+	return fmt.Errorf("records are waiting in %s, and are not copied: Connect reports RUNNING even if the worker cannot read the source or write to the target, "+
+		"so search the worker's log for authentication, authorization or TLS warnings", &waiting)
+}

@@ -1,0 +1,75 @@
+package session
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+)
+
+// Stores holds one store for each state topic that the sessions name. The zero value is ready to use.
+type Stores struct {
+	mu   sync.Mutex
+	open map[storeKey]*statetopic.Store
+}
+
+type storeKey struct {
+	target clusterKey
+	topic  string
+}
+
+// Of returns the store of a session.
+func (all *Stores) Of(s *Session) (*statetopic.Store, error) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	key := storeKey{keyOf(s.TargetCluster), s.State.Topic}
+	if store := all.open[key]; store != nil {
+		return store, nil
+	}
+	store, err := statetopic.Open(s.State.Topic, s.TargetCluster.Options()...)
+	if err != nil {
+		return nil, err
+	}
+	if all.open == nil {
+		all.open = map[storeKey]*statetopic.Store{}
+	}
+	all.open[key] = store
+	return store, nil
+}
+
+// Close closes all stores.
+func (all *Stores) Close() {
+	for _, store := range all.open {
+		store.Close()
+	}
+	all.open = nil
+}
+
+// WithoutFiles returns the sorted names of the connectors in service that none of the sessions names or waives.
+// It looks at the servers of the sessions, and at those of the earlier ones.
+func (r *Round) WithoutFiles(ctx context.Context, sessions, earlier []*Session) []string {
+	known := map[string]bool{}
+	for _, s := range sessions {
+		known[s.Connector.Name] = true
+		for _, waiver := range s.Accept {
+			if waiver.Check == checkid.ConnectorNoFiles {
+				known[waiver.Scope] = true
+			}
+		}
+	}
+	var names []string
+	seen := map[*site]bool{}
+	for _, s := range slices.Concat(sessions, earlier) {
+		at, err := r.askSite(ctx, s)
+		if err != nil || seen[at] || len(at.down) > 0 { // the session's own status reports it
+			continue
+		}
+		seen[at] = true
+		names = append(names, service.InService(at.store, at.workers.list, at.workers.version, func(name string) bool { return known[name] })...)
+	}
+	return collect.SortedUnique(names)
+}

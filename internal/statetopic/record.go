@@ -1,0 +1,167 @@
+package statetopic
+
+import (
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A Phase says what a connector is meant to do.
+type Phase string
+
+// In the first three phases, the connector's files govern it. In the others, a migration does.
+const (
+	Running  Phase = "running"
+	Stopped  Phase = "stopped"
+	Absent   Phase = "absent"
+	Cutover  Phase = "cutover"
+	Rollback Phase = "rollback" // the old job has not been given its offsets yet
+	Returned Phase = "returned" // it has, or may have
+)
+
+// InService reports whether the connector's files govern it.
+func (p Phase) InService() bool { return p == Running || p == Stopped || p == Absent }
+
+// A Record is what was last decided about a connector.
+type Record struct {
+	// Key is the connector's name and one of its topics, because two Connect clusters can use the same name.
+	Key       string    `json:"-"`
+	Connector string    `json:"connector"`
+	Phase     Phase     `json:"phase"`
+	ChangedAt time.Time `json:"changedAt"`
+	By        string    `json:"by,omitempty"`
+	// PausedAt is when a cutover or a rollback began its pause.
+	PausedAt time.Time `json:"pausedAt,omitzero"`
+	// Origin identifies the cutover that put the connector in service, and Revision the last update since.
+	Origin   string `json:"origin,omitempty"`
+	Revision string `json:"revision,omitempty"`
+
+	SourceCluster string `json:"sourceCluster,omitempty"`
+	TargetCluster string `json:"targetCluster,omitempty"`
+	// Config is the approved config, with its secrets redacted.
+	Config map[string]string `json:"config,omitempty"`
+	// ConfigDigest is the digest of that config. The journals of early releases have only the digest.
+	ConfigDigest string `json:"configDigest,omitempty"`
+	// Topics has the source topics. It lacks those that a pattern has matched since the last update.
+	Topics map[string]Topic `json:"topics,omitempty"`
+
+	// Job names the job that the connector has replaced. Jobs with the ids in OtherJobs only share its name.
+	Job       string   `json:"job,omitempty"`
+	OtherJobs []string `json:"otherJobs,omitempty"`
+	// RollbackUntil is the end of the rollback window. It is zero if there is none.
+	RollbackUntil time.Time `json:"rollbackUntil,omitzero"`
+	// RepairedAt is the time of the last repair.
+	RepairedAt time.Time `json:"repairedAt,omitzero"`
+
+	// Pending is set from the start of an update until its outcome is known.
+	Pending *Pending `json:"pending,omitempty"`
+}
+
+// Pending is an approved update that has not finished.
+type Pending struct {
+	Digest string            `json:"digest"`
+	At     time.Time         `json:"at"`
+	Phase  Phase             `json:"phase"`
+	Config map[string]string `json:"config"`   // redacted
+	Before map[string]string `json:"previous"` // the connector's config before the update, redacted
+	// Stops is true if the update stops or creates the connector, so that a STOPPED state is its own work.
+	Stops   bool `json:"stops,omitempty"`
+	Repairs bool `json:"repairs,omitempty"`
+	// Creates is true for a new copy, whose first offsets may not be written yet.
+	Creates bool `json:"creates,omitempty"`
+}
+
+// A Topic says where the copy of a source topic begins.
+type Topic struct {
+	Target   string            `json:"target"`
+	ID       offsetmap.TopicID `json:"id,omitzero"`
+	TargetID offsetmap.TopicID `json:"targetId,omitzero"`
+	// Epoch changes when the topic is copied from the start again. Progress of another epoch is void.
+	Epoch string `json:"epoch"`
+	// Start has the first offsets of the copy. A partition that it lacks is copied from its first record.
+	Start map[int32]Position `json:"start,omitempty"`
+	// Adopted says that the start is not known, so that only records after the first comparison can be verified.
+	Adopted bool `json:"adopted,omitempty"`
+	// Removed says that the connector no longer selects the topic. Connect still has its offsets.
+	Removed bool `json:"removed,omitempty"`
+	// Shared allows other producers on the target. LatestValues allows a compacted target.
+	Shared       bool `json:"shared,omitempty"`
+	LatestValues bool `json:"latestValues,omitempty"`
+	// Ends has Connect's next offsets and the target's end offsets from when the copying stopped. It is nil while the topic is copied.
+	Ends map[int32]Position `json:"ends,omitempty"`
+}
+
+// A Position is a source offset, and a target offset before which no later source record has its copy.
+type Position struct {
+	Source int64 `json:"source"`
+	Target int64 `json:"target"`
+}
+
+// Progress is how far the topics of a connector are verified.
+type Progress struct {
+	Topics map[string]TopicProgress `json:"topics"`
+	// Doubt is the outcome of the cutover's last proof, if that needs a person's attention.
+	Doubt string `json:"doubt,omitempty"`
+}
+
+// TopicProgress is how far one topic is verified.
+type TopicProgress struct {
+	Epoch    string            `json:"epoch"`
+	ID       offsetmap.TopicID `json:"id,omitzero"`
+	TargetID offsetmap.TopicID `json:"targetId,omitzero"`
+	// ProvenAt is when a comparison last found every record of every partition.
+	ProvenAt time.Time `json:"provenAt,omitzero"`
+	// OtherWriter describes the signs of another producer that the last comparison found.
+	OtherWriter string                      `json:"otherWriter,omitempty"`
+	Partitions  map[int32]PartitionProgress `json:"partitions,omitempty"`
+}
+
+// PartitionProgress is how far one partition is verified.
+type PartitionProgress struct {
+	// Position is where the next comparison continues. It never passes a fault.
+	Position
+	// From is the partition's entry in [Topic.Start]. A repair changes that entry, which makes the progress void.
+	From Position `json:"from"`
+	// Window is the source offset from which records are read again, to recognize their duplicates.
+	Window int64 `json:"window"`
+	// Verified is the source offset below which the target had every record.
+	Verified int64 `json:"verified"`
+	// Base limits how far back a comparison searches. NextBase replaces it some time after NextBaseAt.
+	Base       Position  `json:"base"`
+	NextBase   Position  `json:"nextBase"`
+	NextBaseAt time.Time `json:"nextBaseAt,omitzero"`
+
+	// These count the target records before Position.
+	Copied   int64 `json:"copied,omitempty"`
+	Repeated int64 `json:"repeated,omitempty"`
+	Foreign  int64 `json:"foreign,omitempty"`
+	// These count the records that the last comparison found after Position.
+	LaterRepeated int64 `json:"laterRepeated,omitempty"`
+	LaterForeign  int64 `json:"laterForeign,omitempty"`
+	// Uncompared counts the offsets that retention removed before they were compared.
+	Uncompared int64 `json:"uncompared,omitempty"`
+	// Doubled counts the consecutive comparisons that found both new copies and new duplicates.
+	Doubled int `json:"doubled,omitempty"`
+
+	// SourceGaps and TargetGaps say that a log has offsets without a record, such as transaction markers.
+	SourceGaps bool `json:"sourceGaps,omitempty"`
+	TargetGaps bool `json:"targetGaps,omitempty"`
+	// Timestamp and Untimed are those of the comparison's mark.
+	Timestamp int64 `json:"timestamp,omitempty"`
+	Untimed   bool  `json:"untimed,omitempty"`
+
+	Fault *Fault `json:"fault,omitempty"`
+}
+
+// A Fault is what a comparison found wrong in a partition.
+type Fault struct {
+	At     time.Time `json:"at"`
+	Detail string    `json:"detail"`
+	// First is the source offset of the first record that the target lacks.
+	First      int64 `json:"first"`
+	Missing    int64 `json:"missing,omitempty"`
+	Altered    int64 `json:"altered,omitempty"`
+	OutOfOrder int64 `json:"outOfOrder,omitempty"`
+	// Truncated says that a log has lost records that were compared, so that Position is void.
+	Truncated bool `json:"truncated,omitempty"`
+}

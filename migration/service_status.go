@@ -1,0 +1,252 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file gives the status of a connector in service the form of a migration's.
+
+// readService returns the connector's present state. It returns nil if the journal shows that the
+// connector has not been started, and there is no state topic to say otherwise. The plan may be nil.
+func (m *Migration) readService(ctx context.Context, plan *offsetmap.Plan, past *history.View) (*service.Status, error) {
+	copying := plan != nil && isCopying(past, plan)
+	if m.service == nil && !copying || past.Err != nil {
+		return nil, nil //nolint:nilnil // see above
+	}
+	c, done := m.inService(ctx, plan, past)
+	defer done()
+	return c.Status(ctx)
+}
+
+// drift returns the keys that were changed on the plan's connector without an approval. It returns none if a server cannot be read.
+func (m *Migration) drift(ctx context.Context, plan *offsetmap.Plan) []string {
+	if now, _ := m.readService(ctx, plan, m.readJournal(ctx)); now != nil {
+		return now.Drift
+	}
+	return nil
+}
+
+// serviceGoverns reports whether the connector has outlived the plan, which may be nil.
+func (m *Migration) serviceGoverns(plan *offsetmap.Plan, past *history.View, now *service.Status) bool {
+	if m.service == nil || now == nil || !now.Managed {
+		return false
+	}
+	if plan == nil {
+		return true
+	}
+	if h := past.Plan(plan.Digest); h.OtherStarted != "" && h.RolledBack && !h.ReturnedToFlink { // this wave has yet to be returned to Flink
+		return false
+	}
+	return now.Diverged || !isCopying(past, plan) || now.Record.Origin != plan.Digest || m.now().After(now.Record.RollbackUntil)
+}
+
+// A reaction is what a status says about a kind of problem.
+type reaction struct {
+	cause        DisruptionCause
+	failure      Failure
+	command, why string
+}
+
+var reactions = map[service.Kind]reaction{
+	service.JobRunning:   {CauseJobRunning, "", "watch", "after you have canceled the old job"},
+	service.OtherWriter:  {CauseOtherWriter, "", "watch", "after you have stopped the other producer"},
+	service.Damaged:      {"", FailureProof, "update --dry-run --repair", "to copy again what the target lacks"},
+	service.Deleted:      {CauseConnectorDeleted, "", "update --dry-run", "to create the connector again; if the copy should end, first set connector.state to absent"},
+	service.Halted:       {CauseConnectorStopped, "", "update --dry-run", "to start the connector; if it should stay stopped, first set connector.state to stopped"},
+	service.TaskFailed:   {"", FailureConnector, "update --dry-run", "to restart what has failed, after you fix the cause"},
+	service.Expiring:     {"", FailureRetention, "update --dry-run", "after you have set connector.state to running"},
+	service.Stalled:      {"", FailureStalled, "watch", "after you have added the missing partitions to the target"},
+	service.TasksMissing: {"", FailureStalled, "status", "in a moment, and check the workers if it does not change"},
+	service.TopicDeleted: {"", FailureTopic, "update --dry-run", "after you have removed the topic from the connector's topics"},
+	service.Unexplained:  {"", FailureUnexplained, "watch", "to compare the new records"},
+}
+
+// step returns the next step of a reaction.
+func (r reaction) step() NextStep { return NextStep{strings.Fields(r.command), r.why} }
+
+// newStatus returns the status of a connector without a plan, with all but its stage and its next step.
+func (m *Migration) newStatus(now *service.Status) *Status {
+	s := &Status{
+		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.connector, Plan: now.Record.Origin, InService: true,
+		ConnectorState: string(now.Connector.Connector.State), Tasks: map[string]int{}, Topics: now.Topics, DriftedKeys: now.Drift, Copying: "nothing",
+		Why: []string{}, Against: []offsetmap.Finding{}, Unknown: []offsetmap.Finding{}, LatestRollback: []RollbackPath{}, Earlier: []string{},
+	}
+	for _, task := range now.Connector.Tasks {
+		s.Tasks[string(task.State)]++
+	}
+	switch mirrors := s.Tasks[string(connectrest.StateRunning)] > 0; {
+	case mirrors && now.Has(service.JobRunning):
+		s.Copying = "both"
+	case mirrors:
+		s.Copying = "mirrormaker2"
+	case now.Has(service.JobRunning):
+		s.Copying = "flink"
+	}
+	return s
+}
+
+// statusInService returns the status of a connector that its files govern.
+func (m *Migration) statusInService(now *service.Status) *Status {
+	s := m.newStatus(now)
+	s.addProblems(now.Problems)
+	s.setLastProof(now)
+	tasks := len(now.Connector.Tasks)
+	stage := func(stage Stage, format string, args ...any) {
+		s.Stage = stage
+		s.Why = append(s.Why, fmt.Sprintf(format, args...))
+	}
+	switch {
+	case s.Failure != "":
+		s.Stage = StageFailed
+	case now.Has(service.Deleted):
+		s.Stage = StageNoConnector
+	case now.Has(service.Halted):
+		s.Stage = StageStopped
+	case len(s.Disruptions) > 0:
+		s.Stage = StageDrifted
+	case !now.Exists:
+		stage(StageEnded, "the copy has ended: the connector is deleted, and Connect keeps its offsets")
+		s.Topics = nil
+	case s.ConnectorState == string(connectrest.StateStopped) || s.ConnectorState == string(connectrest.StatePaused):
+		stage(StageSuspended, "the connector is %s on purpose", s.ConnectorState)
+	case now.Doubt != "":
+		stage(StageRunning, "the connector is %s, tasks: %d, and the cutover's last proof ended with %s", s.ConnectorState, tasks, now.Doubt)
+	case now.ProvenAt.IsZero():
+		stage(StageRunning, "the connector is %s, tasks: %d, and not every topic has been compared yet", s.ConnectorState, tasks)
+	default:
+		stage(StageProven, "the connector is %s, tasks: %d, and the comparison at %s found every record on the target", s.ConnectorState, tasks, offsetmap.At(now.ProvenAt))
+	}
+	s.Why = slices.Concat(s.Why, now.ToUpdate, now.Notes)
+	switch {
+	case len(now.Problems) > 0:
+		s.Next = reactions[now.Problems[0].Kind].step()
+	case len(now.ToUpdate) > 0:
+		s.Next = NextStep{[]string{"update", "--dry-run"}, "to review the difference"}
+	case s.Stage == StageRunning:
+		s.Next = NextStep{[]string{"watch"}, "the connector is running, but the copy is not proven yet"}
+	case s.Stage == StageEnded:
+		s.Next.Why = "you can remove the migration's files"
+	default:
+		s.Next.Why = "there is nothing to do"
+	}
+	s.UpdatePending = len(now.ToUpdate) > 0
+	return s
+}
+
+// addProblems adds problems to the disruptions, the failure and the reasons. The reasons begin with the disruptions.
+func (s *Status) addProblems(problems []service.Problem) {
+	others := slices.Clone(s.Why[len(s.Disruptions):])
+	var details []string
+	for _, p := range problems {
+		r := reactions[p.Kind]
+		if r.cause == "" {
+			s.Failure = cmp.Or(s.Failure, r.failure)
+			details = append(details, p.Detail)
+		} else if !s.Disruptions.Has(r.cause) {
+			s.Disruptions = append(s.Disruptions, Disruption{r.cause, p.Detail})
+		}
+	}
+	s.Why = slices.Concat([]string{}, s.Disruptions.details(), details, others)
+	if s.Why == nil {
+		s.Why = []string{}
+	}
+}
+
+// setLastProof sets the last comparison, unless a current fact contradicts it.
+func (s *Status) setLastProof(now *service.Status) {
+	switch {
+	case !now.FailedAt.IsZero():
+		s.LastProof, s.LastProofAt = "failed", now.FailedAt
+	case now.ProvenAt.After(s.LastProofAt) && now.Doubt == "":
+		s.LastProof, s.LastProofAt = history.OutcomeProven, now.ProvenAt.UTC().Truncate(time.Microsecond)
+	}
+	contradicted := now.Has(service.Damaged) || now.Has(service.Unexplained) || now.Has(service.OtherWriter) || now.Has(service.JobRunning)
+	if s.LastProof == history.OutcomeProven && contradicted {
+		s.LastProof = "outdated"
+	}
+}
+
+// addService adds to the status of a plan that is copying what only the state topic shows, and the steps that keep the connector.
+func (s *Status) addService(now *service.Status) {
+	if s.Failure == "" && len(s.Disruptions) == 0 {
+		unseen := slices.DeleteFunc(slices.Clone(now.Problems), func(p service.Problem) bool {
+			return p.Kind != service.Damaged && p.Kind != service.OtherWriter && p.Kind != service.Unexplained
+		})
+		if len(unseen) > 0 {
+			s.Why = slices.Concat(now.ToUpdate, now.Notes)
+			s.addProblems(unseen)
+			s.Next = reactions[unseen[0].Kind].step()
+			s.Stage = StageDrifted
+		}
+		if s.Failure != "" {
+			s.Stage = StageFailed
+		}
+	}
+	s.setLastProof(now)
+	s.UpdatePending = len(now.ToUpdate) > 0
+	switch {
+	case s.Disruptions.Has(CauseJobRunning, CauseOtherWriter):
+	case s.Failure == FailureProof && now.Has(service.Damaged):
+		s.Next = reactions[service.Damaged].step()
+		s.Next.Why += "; or roll back"
+	case s.Disruptions.Has(CauseConnectorDeleted):
+		s.Next = reactions[service.Deleted].step()
+	case s.Disruptions.Has(CauseConnectorStopped):
+		s.Next = reactions[service.Halted].step()
+	}
+	if !now.Remembered {
+		s.Why = append(s.Why, "the state topic does not have the connector yet, so only this state directory can show a recreated topic or a change by hand")
+	}
+}
+
+// statusOnHold returns the status of a connector that another state directory has taken out of service, or nil if there is none.
+func (m *Migration) statusOnHold(now *service.Status) *Status {
+	s := m.newStatus(now)
+	s.InService = false
+	since := offsetmap.At(now.Record.ChangedAt)
+	runs := s.Copying == "mirrormaker2"
+	switch phase := now.Record.Phase; {
+	case phase == statetopic.Rollback && runs:
+		s.Stage = StageDrifted
+		s.Why = append(s.Why, fmt.Sprintf("a rollback began at %s, but the connector is %s", since, s.ConnectorState))
+		s.Next = cancelRollback
+	case phase == statetopic.Rollback && now.Exists && now.Record.Origin != "":
+		s.Stage = StageRolledBack
+		s.Why = append(s.Why, fmt.Sprintf("the connector was stopped for a rollback at %s, and the old job has not been given its offsets", since))
+		s.Next.Why = "finish the rollback where the state directory is; or cancel it with the update command"
+		s.NotCopyingSince = &since
+	case phase == statetopic.Returned && runs:
+		s.Stage = StageDrifted
+		s.Why = append(s.Why, fmt.Sprintf("the topics were returned to Flink at %s, but the connector is %s: the target may have two writers", since, s.ConnectorState))
+		s.Next = NextStep{[]string{"update", "--dry-run"}, "after you have set connector.state to stopped, unless the old job is not running"}
+	case phase == statetopic.Returned:
+		s.Stage = StageHandedBack
+		s.Copying = "unknown"
+		s.Why = append(s.Why, fmt.Sprintf("the topics were returned to Flink at %s", since))
+		s.Next.Why = "to migrate again, make a new cutover once the job runs"
+	case phase == statetopic.Cutover && !now.Record.PausedAt.IsZero():
+		s.Stage = StageCreated
+		s.Copying = "unknown"
+		s.Why = append(s.Why, fmt.Sprintf("a cutover began at %s, and has not started the connector", since))
+		s.Next.Why = "the status in the cutover's state directory gives the next step"
+	default:
+		return nil
+	}
+	return s
+}
+
+var cancelRollback = NextStep{
+	[]string{"update", "--dry-run", "--cancel-rollback"},
+	"to keep the connector, if the old job has not been restarted; otherwise finish the rollback",
+}
