@@ -8,11 +8,14 @@
   rules:
   - alert: MirrorProofFailed
     annotations:
-      description: '{{ $value }} records are missing, altered, out of order, or from
-        before the cutover offset.'
+      description: Records are missing, altered, out of order or from before the cutover
+        offset, or a topic was recreated.
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorprooffailed
       summary: The proof of the migration failed
-    expr: sum by (namespace, job, migration) (max_over_time(flinkmm2_proof_records{namespace="__NAMESPACE__",job="__NAME__-migration",state=~"missing|altered|out-of-order|early"}[30m]))
+    expr: max by (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="proof"}
+      or flinkmm2_proof_records{namespace="__NAMESPACE__",job="__NAME__-migration",state=~"missing|altered|out-of-order|early"}
+      or (max_over_time(flinkmm2_proof_records{namespace="__NAMESPACE__",job="__NAME__-migration",state=~"missing|altered|out-of-order|early"}[30m])
+      unless on (namespace, job, migration) max_over_time(flinkmm2_unreadable{namespace="__NAMESPACE__",job="__NAME__-migration"}[30m])))
       > 0
     labels:
       severity: critical
@@ -85,7 +88,7 @@
       summary: Some partitions have lag, but no record was copied
     expr: count by (namespace, job, migration) (flinkmm2_lag_records{namespace="__NAMESPACE__",job="__NAME__-migration"}
       > 0 unless on (namespace, job, migration, topic, partition) flinkmm2_first_copied_offset{namespace="__NAMESPACE__",job="__NAME__-migration"})
-      > 0
+      > 0 unless on (namespace, job, migration) flinkmm2_connector_state{namespace="__NAMESPACE__",job="__NAME__-migration",state=~"STOPPED|PAUSED"}
     for: 15m
     labels:
       severity: critical
@@ -98,7 +101,7 @@
         not advance
     expr: flinkmm2_stored_offset_age_seconds{namespace="__NAMESPACE__",job="__NAME__-migration"}
       > 900 and on (namespace, job, migration, topic, partition) flinkmm2_lag_records{namespace="__NAMESPACE__",job="__NAME__-migration"}
-      > 0
+      > 0 unless on (namespace, job, migration) flinkmm2_connector_state{namespace="__NAMESPACE__",job="__NAME__-migration",state=~"STOPPED|PAUSED"}
     for: 5m
     labels:
       severity: critical
@@ -140,7 +143,7 @@
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorlagsinseconds
       summary: Migration {{ $labels.migration }} lags
     expr: migration:flinkmm2_lag_seconds:max{namespace="__NAMESPACE__",job="__NAME__-migration"}
-      > 600
+      > 600 unless on (namespace, job, migration) flinkmm2_connector_state{namespace="__NAMESPACE__",job="__NAME__-migration",state=~"STOPPED|PAUSED"}
     for: 5m
     labels:
       severity: warning
@@ -152,7 +155,7 @@
       summary: No stored offset of {{ $labels.migration }} advances
     expr: min by (namespace, job, migration) (flinkmm2_stored_offset_age_seconds{namespace="__NAMESPACE__",job="__NAME__-migration"})
       > 900 and migration:flinkmm2_lag_seconds:max{namespace="__NAMESPACE__",job="__NAME__-migration"}
-      > 300
+      > 300 unless on (namespace, job, migration) flinkmm2_connector_state{namespace="__NAMESPACE__",job="__NAME__-migration",state=~"STOPPED|PAUSED"}
     for: 5m
     labels:
       severity: critical
@@ -164,8 +167,9 @@
       summary: Nothing copies the records of {{ $labels.migration }}
     expr: max by (namespace, job, migration) (flinkmm2_copying{namespace="__NAMESPACE__",job="__NAME__-migration",by="nothing"}
       or flinkmm2_stage{namespace="__NAMESPACE__",job="__NAME__-migration",stage="rolling-back"})
-      > 0 unless on (namespace, job, migration) flinkmm2_disrupted{namespace="__NAMESPACE__",job="__NAME__-migration",cause=~"connector-.+"}
-      > 0
+      > 0 unless on (namespace, job, migration) (flinkmm2_disrupted{namespace="__NAMESPACE__",job="__NAME__-migration",cause=~"connector-.+"}
+      > 0 or flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration"}
+      or flinkmm2_stage{namespace="__NAMESPACE__",job="__NAME__-migration",stage=~"suspended|ended"})
     for: 15m
     labels:
       severity: critical
@@ -181,34 +185,74 @@
       severity: warning
   - alert: MirrorMigrationTasksFailed
     annotations:
-      description: Connect does not restart them automatically, so partitions are
-        not copied.
+      description: They were not restarted, or have failed again after a restart,
+        so partitions are not copied.
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationtasksfailed
       summary: The connector of {{ $labels.migration }} or its tasks have failed
     expr: max by (namespace, job, migration) (flinkmm2_tasks{namespace="__NAMESPACE__",job="__NAME__-migration",state="FAILED"}
-      or flinkmm2_connector_state{namespace="__NAMESPACE__",job="__NAME__-migration",state="FAILED"})
+      or flinkmm2_connector_state{namespace="__NAMESPACE__",job="__NAME__-migration",state="FAILED"}
+      or (flinkmm2_restarts{namespace="__NAMESPACE__",job="__NAME__-migration"} >
+      1 and on (namespace, job, migration) max_over_time(flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="connector"}[5m])))
       > 0
     for: 3m
     labels:
       severity: critical
+  - alert: MirrorCopyStalled
+    annotations:
+      description: Some tasks do not run, as after the loss of a worker, or the target
+        lacks a partition.
+      runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorcopystalled
+      summary: Partitions of {{ $labels.migration }} are not copied
+    expr: max by (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="stalled"})
+      > 0
+    for: 10m
+    labels:
+      severity: critical
+  - alert: MirrorRecordsExpiring
+    annotations:
+      description: The connector is stopped, and the records that wait have used up
+        half of the retention on the source.
+      runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordsexpiring
+      summary: Retention threatens the unread records of {{ $labels.migration }}
+    expr: max by (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="retention"})
+      > 0
+    for: 2m
+    labels:
+      severity: critical
+  - alert: MirrorUpdatePending
+    annotations:
+      description: The change was refused or has failed, or it has waited for an hour.
+      runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorupdatepending
+      summary: A change of {{ $labels.migration }} is not applied
+    expr: max by (namespace, job, migration) (flinkmm2_update_pending{namespace="__NAMESPACE__",job="__NAME__-migration"}
+      > 0 and (flinkmm2_update_failed{namespace="__NAMESPACE__",job="__NAME__-migration"}
+      > 0 or (min_over_time(flinkmm2_update_pending{namespace="__NAMESPACE__",job="__NAME__-migration"}[1h])
+      > 0 and flinkmm2_update_pending{namespace="__NAMESPACE__",job="__NAME__-migration"}
+      offset 1h)) unless flinkmm2_drifted_keys{namespace="__NAMESPACE__",job="__NAME__-migration"}
+      > 0)
+    for: 10m
+    labels:
+      severity: warning
   - alert: MirrorMigrationFailed
     annotations:
       description: The status command names the cause and the next step.
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationfailed
       summary: Migration {{ $labels.migration }} needs attention
     expr: max by (namespace, job, migration) (flinkmm2_stage{namespace="__NAMESPACE__",job="__NAME__-migration",stage=~"failed|overtaken|astray"})
-      > 0
+      > 0 unless on (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason=~"proof|connector|stalled|retention|no-files"}
+      or flinkmm2_disrupted{namespace="__NAMESPACE__",job="__NAME__-migration"} >
+      0)
     for: 10m
     labels:
       severity: warning
   - alert: MirrorMigrationUnreadable
     annotations:
-      description: A file of the migration cannot be read, or a server does not answer.
-        Its other alerts may not fire.
+      description: A file of the migration is missing or cannot be read, or a server
+        does not answer. Its other alerts may not fire.
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationunreadable
       summary: Migration {{ $labels.migration }} cannot be watched
-    expr: max by (namespace, job, migration) (flinkmm2_unreadable{namespace="__NAMESPACE__",job="__NAME__-migration"})
-      > 0
+    expr: max by (namespace, job, migration) (flinkmm2_unreadable{namespace="__NAMESPACE__",job="__NAME__-migration"}
+      > 0 or flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="no-files"})
     for: 5m
     labels:
       severity: warning

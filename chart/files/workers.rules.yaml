@@ -23,7 +23,7 @@
       summary: Connector {{ $labels.connector }} has failed
     expr: max by (namespace, job, connector) (kafka_connect_connector_status{namespace="__NAMESPACE__",job="__NAME__-connect",status="failed"})
       > 0
-    for: 1m
+    for: 3m
     labels:
       severity: critical
   - alert: MirrorTaskFailed
@@ -34,7 +34,7 @@
       summary: Tasks of {{ $labels.connector }} have failed
     expr: max by (namespace, job, connector) (kafka_connect_worker_connector_failed_task_count{namespace="__NAMESPACE__",job="__NAME__-connect"})
       > 0
-    for: 1m
+    for: 3m
     labels:
       severity: critical
   - alert: MirrorNoTasks

@@ -5,7 +5,7 @@ groups:
     rules:
       - alert: MirrorConnectorFailed
         expr: 'max by (namespace, job, connector) (kafka_connect_connector_status{status="failed"}) > 0'
-        for: 1m
+        for: 3m
         labels: {severity: critical}
         annotations:
           summary: 'Connector {{ $labels.connector }} has failed'
@@ -13,7 +13,7 @@ groups:
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconnectorfailed
       - alert: MirrorTaskFailed
         expr: 'max by (namespace, job, connector) (kafka_connect_worker_connector_failed_task_count) > 0'
-        for: 1m
+        for: 3m
         labels: {severity: critical}
         annotations:
           summary: 'Tasks of {{ $labels.connector }} have failed'
@@ -188,12 +188,14 @@ groups:
           summary: '{{ $labels.instance }} spends too much time on garbage collection'
           description: 'Garbage collection takes {{ $value | humanizePercentage }} of the time.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorworkergarbagecollection
+      # The watch of one migration exits at a failure, so its result counts for 30 minutes. The watch of a directory, which
+      # serves flinkmm2_unreadable, keeps running and reports a repair.
       - alert: MirrorProofFailed
-        expr: 'sum by (namespace, job, migration) (max_over_time(flinkmm2_proof_records{state=~"missing|altered|out-of-order|early"}[30m])) > 0'
+        expr: 'max by (namespace, job, migration) (flinkmm2_failure{reason="proof"} or flinkmm2_proof_records{state=~"missing|altered|out-of-order|early"} or (max_over_time(flinkmm2_proof_records{state=~"missing|altered|out-of-order|early"}[30m]) unless on (namespace, job, migration) max_over_time(flinkmm2_unreadable[30m]))) > 0'
         labels: {severity: critical}
         annotations:
           summary: 'The proof of the migration failed'
-          description: '{{ $value }} records are missing, altered, out of order, or from before the cutover offset.'
+          description: 'Records are missing, altered, out of order or from before the cutover offset, or a topic was recreated.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorprooffailed
       - alert: MirrorTooManyRepeated
         expr: 'sum by (namespace, job, migration) (max_over_time(flinkmm2_proof_records{state="repeated"}[30m])) > sum by (namespace, job, migration) (max_over_time(flinkmm2_max_duplicates[30m]))'
@@ -240,7 +242,7 @@ groups:
           description: 'Nothing is copied, and the journal records neither a rollback nor a later wave.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconnectorstopped
       - alert: MirrorBoundaryNotReached
-        expr: 'count by (namespace, job, migration) (flinkmm2_lag_records > 0 unless on (namespace, job, migration, topic, partition) flinkmm2_first_copied_offset) > 0'
+        expr: 'count by (namespace, job, migration) (flinkmm2_lag_records > 0 unless on (namespace, job, migration, topic, partition) flinkmm2_first_copied_offset) > 0 unless on (namespace, job, migration) flinkmm2_connector_state{state=~"STOPPED|PAUSED"}'
         for: 15m
         labels: {severity: critical}
         annotations:
@@ -248,7 +250,7 @@ groups:
           description: '{{ $value }} partitions have source records at or after the cutover offset, and none of these records is on the target.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorboundarynotreached
       - alert: MirrorStoredOffsetStands
-        expr: 'flinkmm2_stored_offset_age_seconds > 900 and on (namespace, job, migration, topic, partition) flinkmm2_lag_records > 0'
+        expr: 'flinkmm2_stored_offset_age_seconds > 900 and on (namespace, job, migration, topic, partition) flinkmm2_lag_records > 0 unless on (namespace, job, migration) flinkmm2_connector_state{state=~"STOPPED|PAUSED"}'
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -278,7 +280,7 @@ groups:
           description: '{{ $value | humanize }} requests failed in the last 15 minutes because of a rebalance, or because a worker had not read the latest config.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#connectrebalanceanswers
       - alert: MirrorLagsInSeconds
-        expr: 'migration:flinkmm2_lag_seconds:max > 600'
+        expr: 'migration:flinkmm2_lag_seconds:max > 600 unless on (namespace, job, migration) flinkmm2_connector_state{state=~"STOPPED|PAUSED"}'
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -294,7 +296,7 @@ groups:
           description: 'The oldest record that is not yet copied is {{ $value | humanizeDuration }} old.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorflowdelayed
       - alert: MirrorNothingCommitted
-        expr: 'min by (namespace, job, migration) (flinkmm2_stored_offset_age_seconds) > 900 and migration:flinkmm2_lag_seconds:max > 300'
+        expr: 'min by (namespace, job, migration) (flinkmm2_stored_offset_age_seconds) > 900 and migration:flinkmm2_lag_seconds:max > 300 unless on (namespace, job, migration) flinkmm2_connector_state{state=~"STOPPED|PAUSED"}'
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -302,7 +304,7 @@ groups:
           description: 'No offset has changed for {{ $value | humanizeDuration }}, although records wait to be copied.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrornothingcommitted
       - alert: MirrorNothingCopies
-        expr: 'max by (namespace, job, migration) (flinkmm2_copying{by="nothing"} or flinkmm2_stage{stage="rolling-back"}) > 0 unless on (namespace, job, migration) flinkmm2_disrupted{cause=~"connector-.+"} > 0'
+        expr: 'max by (namespace, job, migration) (flinkmm2_copying{by="nothing"} or flinkmm2_stage{stage="rolling-back"}) > 0 unless on (namespace, job, migration) (flinkmm2_disrupted{cause=~"connector-.+"} > 0 or flinkmm2_failure or flinkmm2_stage{stage=~"suspended|ended"})'
         for: 15m
         labels: {severity: critical}
         annotations:
@@ -318,15 +320,39 @@ groups:
           description: 'Keys that differ from the approved config: {{ $value }}.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconfigdrift
       - alert: MirrorMigrationTasksFailed
-        expr: 'max by (namespace, job, migration) (flinkmm2_tasks{state="FAILED"} or flinkmm2_connector_state{state="FAILED"}) > 0'
+        expr: 'max by (namespace, job, migration) (flinkmm2_tasks{state="FAILED"} or flinkmm2_connector_state{state="FAILED"} or (flinkmm2_restarts > 1 and on (namespace, job, migration) max_over_time(flinkmm2_failure{reason="connector"}[5m]))) > 0'
         for: 3m
         labels: {severity: critical}
         annotations:
           summary: 'The connector of {{ $labels.migration }} or its tasks have failed'
-          description: 'Connect does not restart them automatically, so partitions are not copied.'
+          description: 'They were not restarted, or have failed again after a restart, so partitions are not copied.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationtasksfailed
+      - alert: MirrorCopyStalled
+        expr: 'max by (namespace, job, migration) (flinkmm2_failure{reason="stalled"}) > 0'
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Partitions of {{ $labels.migration }} are not copied'
+          description: 'Some tasks do not run, as after the loss of a worker, or the target lacks a partition.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorcopystalled
+      - alert: MirrorRecordsExpiring
+        expr: 'max by (namespace, job, migration) (flinkmm2_failure{reason="retention"}) > 0'
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Retention threatens the unread records of {{ $labels.migration }}'
+          description: 'The connector is stopped, and the records that wait have used up half of the retention on the source.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordsexpiring
+      - alert: MirrorUpdatePending
+        expr: 'max by (namespace, job, migration) (flinkmm2_update_pending > 0 and (flinkmm2_update_failed > 0 or (min_over_time(flinkmm2_update_pending[1h]) > 0 and flinkmm2_update_pending offset 1h)) unless flinkmm2_drifted_keys > 0)'
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A change of {{ $labels.migration }} is not applied'
+          description: 'The change was refused or has failed, or it has waited for an hour.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorupdatepending
       - alert: MirrorMigrationFailed
-        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"}) > 0'
+        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"}) > 0 unless on (namespace, job, migration) (flinkmm2_failure{reason=~"proof|connector|stalled|retention|no-files"} or flinkmm2_disrupted > 0)'
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -334,12 +360,12 @@ groups:
           description: 'The status command names the cause and the next step.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationfailed
       - alert: MirrorMigrationUnreadable
-        expr: 'max by (namespace, job, migration) (flinkmm2_unreadable) > 0'
+        expr: 'max by (namespace, job, migration) (flinkmm2_unreadable > 0 or flinkmm2_failure{reason="no-files"})'
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Migration {{ $labels.migration }} cannot be watched'
-          description: 'A file of the migration cannot be read, or a server does not answer. Its other alerts may not fire.'
+          description: 'A file of the migration is missing or cannot be read, or a server does not answer. Its other alerts may not fire.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationunreadable
       - alert: MirrorWatcherStopped
         expr: 'time() - max by (namespace, job) (max_over_time(flinkmm2_round_timestamp_seconds[1d])) > 900'

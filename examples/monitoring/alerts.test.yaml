@@ -617,7 +617,7 @@ tests:
           - exp_labels: {job: 'mm2', namespace: 'mm2', severity: 'critical'}
             exp_annotations:
               summary: 'The proof of the migration failed'
-              description: '2 records are missing, altered, out of order, or from before the cutover offset.'
+              description: 'Records are missing, altered, out of order or from before the cutover offset, or a topic was recreated.'
               runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorprooffailed'
   - name: 'MirrorProofFailed: repeated and pending ones fail no proof'
     interval: 1m
@@ -993,7 +993,7 @@ tests:
           - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
             exp_annotations:
               summary: 'The connector of orders or its tasks have failed'
-              description: 'Connect does not restart them automatically, so partitions are not copied.'
+              description: 'They were not restarted, or have failed again after a restart, so partitions are not copied.'
               runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationtasksfailed'
   - name: 'MirrorMigrationTasksFailed: the tasks run'
     interval: 1m
@@ -1036,7 +1036,7 @@ tests:
           - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
             exp_annotations:
               summary: 'Migration orders cannot be watched'
-              description: 'A file of the migration cannot be read, or a server does not answer. Its other alerts may not fire.'
+              description: 'A file of the migration is missing or cannot be read, or a server does not answer. Its other alerts may not fire.'
               runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationunreadable'
   - name: 'MirrorMigrationUnreadable: one round failed'
     interval: 1m
@@ -1171,4 +1171,251 @@ tests:
     alert_rule_test:
       - eval_time: 20m
         alertname: MirrorRecordsUnprovable
+        exp_alerts: []
+  - name: 'MirrorProofFailed: a topic was recreated, and no records are compared'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="proof"}', values: '1x30'}
+      - {series: 'flinkmm2_unreadable{job="mm2",namespace="mm2",migration="orders"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorProofFailed
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'The proof of the migration failed'
+              description: 'Records are missing, altered, out of order or from before the cutover offset, or a topic was recreated.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorprooffailed'
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+  - name: 'MirrorProofFailed: the copy was repaired'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="proof"}', values: '1x15 stale'}
+      - {series: 'flinkmm2_proof_records{job="mm2",namespace="mm2",migration="orders",state="missing"}', values: '2x15 0x15'}
+      - {series: 'flinkmm2_unreadable{job="mm2",namespace="mm2",migration="orders"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorProofFailed
+        exp_alerts: []
+  - name: 'MirrorRecordsExpiring: retention threatens a stopped connector'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="retention"}', values: '1x30'}
+      - {series: 'flinkmm2_copying{job="mm2",namespace="mm2",migration="orders",by="nothing"}', values: '1x30'}
+      - {series: 'flinkmm2_connector_state{job="mm2",namespace="mm2",migration="orders",state="STOPPED"}', values: '1x30'}
+      - {series: 'flinkmm2_lag_seconds{job="mm2",namespace="mm2",migration="orders"}', values: '900x30'}
+      - {series: 'flinkmm2_stored_offset_age_seconds{job="mm2",namespace="mm2",migration="orders",topic="orders",partition="0"}', values: '1200x30'}
+      - {series: 'flinkmm2_lag_records{job="mm2",namespace="mm2",migration="orders",topic="orders",partition="0"}', values: '5x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorRecordsExpiring
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'Retention threatens the unread records of orders'
+              description: 'The connector is stopped, and the records that wait have used up half of the retention on the source.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordsexpiring'
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorNothingCopies
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorLagsInSeconds
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorNothingCommitted
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorStoredOffsetStands
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorBoundaryNotReached
+        exp_alerts: []
+  - name: 'MirrorRecordsExpiring: a connector that is stopped on purpose raises no alert'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="suspended"}', values: '1x30'}
+      - {series: 'flinkmm2_copying{job="mm2",namespace="mm2",migration="orders",by="nothing"}', values: '1x30'}
+      - {series: 'flinkmm2_connector_state{job="mm2",namespace="mm2",migration="orders",state="STOPPED"}', values: '1x30'}
+      - {series: 'flinkmm2_lag_seconds{job="mm2",namespace="mm2",migration="orders"}', values: '900x30'}
+      - {series: 'flinkmm2_stored_offset_age_seconds{job="mm2",namespace="mm2",migration="orders",topic="orders",partition="0"}', values: '1200x30'}
+      - {series: 'flinkmm2_lag_records{job="mm2",namespace="mm2",migration="orders",topic="orders",partition="0"}', values: '5x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorRecordsExpiring
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorNothingCopies
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorLagsInSeconds
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorNothingCommitted
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorStoredOffsetStands
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorBoundaryNotReached
+        exp_alerts: []
+  - name: 'MirrorNothingCopies: the copy was ended on purpose'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="ended"}', values: '1x30'}
+      - {series: 'flinkmm2_copying{job="mm2",namespace="mm2",migration="orders",by="nothing"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorNothingCopies
+        exp_alerts: []
+  - name: 'MirrorMigrationUnreadable: a connector has no files'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="no-files"}', values: '1x30'}
+      - {series: 'flinkmm2_unreadable{job="mm2",namespace="mm2",migration="orders"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationUnreadable
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'Migration orders cannot be watched'
+              description: 'A file of the migration is missing or cannot be read, or a server does not answer. Its other alerts may not fire.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationunreadable'
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+  - name: 'MirrorCopyStalled: the tasks of a lost worker do not run'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="stalled"}', values: '1x30'}
+      - {series: 'flinkmm2_copying{job="mm2",namespace="mm2",migration="orders",by="nothing"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorCopyStalled
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'Partitions of orders are not copied'
+              description: 'Some tasks do not run, as after the loss of a worker, or the target lacks a partition.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorcopystalled'
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: MirrorNothingCopies
+        exp_alerts: []
+  - name: 'MirrorCopyStalled: the tasks are moved after the rebalance delay'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="stalled"}', values: '_x14 1x6'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorCopyStalled
+        exp_alerts: []
+  - name: 'MirrorMigrationTasksFailed: a task runs for a moment after each restart'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="connector"}', values: '_x12 1 stale 1 stale _ 1 stale _ _'}
+      - {series: 'flinkmm2_restarts{job="mm2",namespace="mm2",migration="orders"}', values: '0x12 1 1 2 2 2 3x5'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationTasksFailed
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'The connector of orders or its tasks have failed'
+              description: 'They were not restarted, or have failed again after a restart, so partitions are not copied.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationtasksfailed'
+  - name: 'MirrorMigrationTasksFailed: one restart has fixed the failure'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="connector"}', values: '_x15 1 1 stale'}
+      - {series: 'flinkmm2_tasks{job="mm2",namespace="mm2",migration="orders",state="FAILED"}', values: '_x15 1 1 stale'}
+      - {series: 'flinkmm2_restarts{job="mm2",namespace="mm2",migration="orders"}', values: '0x15 1x10'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationTasksFailed
+        exp_alerts: []
+  - name: 'MirrorUpdatePending: a change is refused'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_update_pending{job="mm2",namespace="mm2",migration="orders"}', values: '1x30'}
+      - {series: 'flinkmm2_update_failed{job="mm2",namespace="mm2",migration="orders"}', values: '1x30'}
+      - {series: 'flinkmm2_drifted_keys{job="mm2",namespace="mm2",migration="orders"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorUpdatePending
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'A change of orders is not applied'
+              description: 'The change was refused or has failed, or it has waited for an hour.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorupdatepending'
+  - name: 'MirrorUpdatePending: a change has waited for more than an hour'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_update_pending{job="mm2",namespace="mm2",migration="orders"}', values: '1x80'}
+      - {series: 'flinkmm2_update_failed{job="mm2",namespace="mm2",migration="orders"}', values: '0x80'}
+    alert_rule_test:
+      - eval_time: 75m
+        alertname: MirrorUpdatePending
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'A change of orders is not applied'
+              description: 'The change was refused or has failed, or it has waited for an hour.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorupdatepending'
+  - name: 'MirrorUpdatePending: a change waits for its turn'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_update_pending{job="mm2",namespace="mm2",migration="orders"}', values: '1x30'}
+      - {series: 'flinkmm2_update_failed{job="mm2",namespace="mm2",migration="orders"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorUpdatePending
+        exp_alerts: []
+  - name: 'MirrorUpdatePending: a change by hand has its own alert'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_update_pending{job="mm2",namespace="mm2",migration="orders"}', values: '1x30'}
+      - {series: 'flinkmm2_update_failed{job="mm2",namespace="mm2",migration="orders"}', values: '1x30'}
+      - {series: 'flinkmm2_drifted_keys{job="mm2",namespace="mm2",migration="orders"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorUpdatePending
+        exp_alerts: []
+  - name: 'MirrorMigrationFailed: a source topic was deleted'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="topic-deleted"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'Migration orders needs attention'
+              description: 'The status command names the cause and the next step.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationfailed'
+  - name: 'MirrorMigrationFailed: another producer has its own alert'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="astray"}', values: '1x30'}
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",migration="orders",cause="other-writer"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
         exp_alerts: []

@@ -65,7 +65,9 @@ func TestSet_ServesOnlyTheLastRound(t *testing.T) {
 func TestSet_ServesTheMetricsOfTheList(t *testing.T) {
 	t.Parallel()
 	var s Set
-	s.Rounds([]migration.Round{healthyRound("orders")})
+	failed := healthyRound("audit")
+	failed.Status.Failure = migration.FailureProof
+	s.Rounds([]migration.Round{healthyRound("orders"), failed})
 	all, err := s.Gather()
 	if err != nil {
 		t.Fatal(err)
