@@ -57,7 +57,7 @@ func TestWatch_OnADirectory(t *testing.T) {
 	go func() { _, _ = io.Copy(io.Discard, said) }()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSpace(strings.TrimPrefix(first, "metrics: ")), nil)
 	var metrics []byte
-	for err == nil && len(metrics) == 0 { // until the first round has ended
+	for err == nil && !strings.Contains(string(metrics), "flinkmm2_proof_records") { // until a round has the first proof
 		var answer *http.Response
 		if answer, err = http.DefaultClient.Do(request); err == nil {
 			metrics, err = io.ReadAll(answer.Body)
