@@ -108,6 +108,9 @@ all-jobs: ## cut over 20 jobs on three Flink clusters at once, then update, roll
 bench-all-jobs: ## compare the cutover of 20 jobs and the status of 100 with those of one, and measure the memory of watching 100 (Linux)
 	@go test -C internal/testing/alljobs -tags slow,e2e -run '^$$' -bench '^BenchmarkAllJobs$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
+bench-service: ## compare the status of 1,000 connectors with that of a release, and time faults until they are in the metrics (Linux, GNU time)
+	@go test -tags slow ./internal/bench/service -run '^$$' -bench . -benchtime 1x -timeout 60m $(BENCHFLAGS)
+
 bench-rebalance: ## measure how long tasks pause when one of three workers is replaced, for each rebalance delay (Docker)
 	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 

@@ -110,6 +110,13 @@ func (e *Env) Idle(topic string) {
 	delete(e.busy, topic)
 }
 
+// SourceEnd returns the end offset of each partition of a topic that only the load writes to.
+func (e *Env) SourceEnd(topic string) int64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return int64(e.produced[topic])
+}
+
 func value(topic string, partition int32, n int) string {
 	return fmt.Sprintf("%s %d-%d", topic, partition, n)
 }
