@@ -28,6 +28,8 @@ const JobName = "copy-orders"
 type Config struct {
 	// Source and Target are the brokers of each Kafka cluster, as HOST:PORT. Both are required.
 	Source, Target []string
+	// KafkaOptions are added to the options of every Kafka client, for example a dialer.
+	KafkaOptions []kgo.Opt
 	// SinkOptions are added to the options of the job's producer, for example to compress large records.
 	SinkOptions []kgo.Opt
 	// Name is the name of the job. By default, [JobName].
@@ -66,6 +68,8 @@ type Config struct {
 	Version string
 	// Refresh is web.refresh-interval, how long responses are cached. By default, 20 ms.
 	Refresh time.Duration
+	// Listen opens the REST port, so that a test can stay off the network. By default, [net.Listen].
+	Listen func(network, address string) (net.Listener, error)
 }
 
 // A Cluster is a JobManager with at most one running job. Its methods may be called concurrently.
@@ -102,7 +106,10 @@ func NewCluster(ctx context.Context, cfg Config) (*Cluster, error) {
 	if cfg.LegacySource && releaseOf(cfg.Version) > 20 {
 		return nil, fmt.Errorf("flinktest: Flink %s has no FlinkKafkaConsumer", cfg.Version)
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if cfg.Listen == nil {
+		cfg.Listen = net.Listen
+	}
+	listener, err := cfg.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("flinktest: %w", err)
 	}
@@ -211,7 +218,7 @@ func (c *Cluster) Restore(ctx context.Context, savepoint string) error {
 
 // endOffsets returns the offsets up to which the job can read its topics on the source.
 func (c *Cluster) endOffsets(ctx context.Context) (offsets, error) {
-	admin, err := kadm.NewOptClient(kgo.SeedBrokers(c.cfg.Source...))
+	admin, err := kadm.NewOptClient(append([]kgo.Opt{kgo.SeedBrokers(c.cfg.Source...)}, c.cfg.KafkaOptions...)...)
 	if err != nil {
 		return nil, fmt.Errorf("flinktest: %w", err)
 	}

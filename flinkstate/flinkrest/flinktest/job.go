@@ -72,15 +72,15 @@ func (c *Cluster) startJob(ctx context.Context, next, ends offsets) (*job, error
 	if c.cfg.ReadCommitted {
 		isolation = kgo.ReadCommitted()
 	}
-	source, err := kgo.NewClient(
-		kgo.SeedBrokers(c.cfg.Source...), kgo.FetchMaxWait(100*time.Millisecond), kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
-	)
+	source, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.SeedBrokers(c.cfg.Source...), kgo.FetchMaxWait(100 * time.Millisecond), kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
+	}, c.cfg.KafkaOptions...)...)
 	if err != nil {
 		return nil, err
 	}
-	target, err := kgo.NewClient(append([]kgo.Opt{
+	target, err := kgo.NewClient(slices.Concat([]kgo.Opt{
 		kgo.SeedBrokers(c.cfg.Target...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()),
-	}, c.cfg.SinkOptions...)...)
+	}, c.cfg.KafkaOptions, c.cfg.SinkOptions)...)
 	if err != nil {
 		source.Close()
 		return nil, err

@@ -1,0 +1,5 @@
+//go:build !slow
+
+package life
+
+const defaultCount = 6

@@ -1,0 +1,81 @@
+package life
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+var (
+	firstSeed = flag.Uint64("life.seed", 1, "the seed of the first life")
+	count     = flag.Uint64("life.count", defaultCount, "the number of lives")
+)
+
+const (
+	// sideBySide is how many lives run at once. A life waits only for the disk.
+	sideBySide = 4
+	// visits is how often the operator looks at the connector.
+	visits = 5
+	// longestLife is the real time after which a life counts as stuck.
+	longestLife = 2 * time.Minute
+)
+
+func TestMain(m *testing.M) {
+	http.DefaultTransport = &http.Transport{DialContext: dialAsProgram} // the product's clients clone it
+	os.Exit(m.Run())
+}
+
+// The test holds four properties, which properties_test.go and [life.visit] check:
+//
+//  1. Nothing is called proven that is missing, unless a waiver has accepted its loss.
+//  2. Each loss is reported while records are compared, and a recreated topic always.
+//  3. No hint stops a healthy copy, makes two writers, contains curl, or advises a rollback after the window.
+//  4. The hints reach status 0 within three steps. A dry run with its waivers and its approval is one step.
+func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
+	var lives sync.WaitGroup
+	defer lives.Wait()
+	turns := make(chan struct{}, sideBySide)
+	for i := range *count {
+		seed := *firstSeed + i
+		turns <- struct{}{}
+		lives.Go(func() {
+			defer func() { <-turns }()
+			// The virtual clock stands still while a goroutine waits for a mutex.
+			stuck := time.AfterFunc(longestLife, func() { panic(fmt.Sprintf("the life with seed %d is stuck", seed)) })
+			defer stuck.Stop()
+			t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { live(t, seed) })
+			})
+		})
+	}
+}
+
+func live(t *testing.T, seed uint64) {
+	l := &life{
+		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
+		everCopied: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
+	}
+	t.Cleanup(func() { time.Sleep(time.Minute) }) // the goroutines of closed clients end
+	defer func() {
+		if t.Failed() || testing.Verbose() {
+			t.Logf("the life of -life.seed %d -life.count 1:\n%s", seed, strings.Join(l.story, "\n"))
+		}
+	}()
+	l.startServers()
+	l.begin()
+	l.pass()
+	for range visits {
+		for range pick(l, 1, 1, 2, 2, 3) {
+			l.drawEvent()
+		}
+		l.note("the operator comes")
+		l.visit()
+	}
+}

@@ -1,0 +1,198 @@
+package life
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// This file holds the network in memory. No connection of a life leaves the process.
+
+var (
+	listeners sync.Map // of all lives, by address
+	networks  atomic.Int64
+
+	errRefused = errors.New("connection refused")
+)
+
+// A network holds the servers of one life, and the program that is running there.
+type network struct {
+	id      int64
+	program atomic.Pointer[process]
+}
+
+func newNetwork() *network { return &network{id: networks.Add(1)} }
+
+type address string
+
+func (address) Network() string  { return "tcp" }
+func (a address) String() string { return string(a) }
+
+type listener struct {
+	network *network
+	address address
+	conns   chan net.Conn
+	closed  chan struct{}
+	once    sync.Once
+}
+
+// listenAs returns a function that listens under a host name, whatever address it is given.
+func (n *network) listenAs(host string) func(_, _ string) (net.Listener, error) {
+	return func(_, _ string) (net.Listener, error) {
+		l := &listener{network: n, address: address(fmt.Sprintf("%s-%d.test:9000", host, n.id)), conns: make(chan net.Conn), closed: make(chan struct{})}
+		listeners.Store(string(l.address), l)
+		return l, nil
+	}
+}
+
+func (l *listener) Addr() net.Addr { return l.address }
+
+func (l *listener) Accept() (net.Conn, error) {
+	select {
+	case conn := <-l.conns:
+		return conn, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *listener) Close() error {
+	l.once.Do(func() {
+		listeners.Delete(string(l.address))
+		close(l.closed)
+	})
+	return nil
+}
+
+func listenerAt(to string) (*listener, error) {
+	found, ok := listeners.Load(to)
+	if !ok {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: address(to), Err: errRefused}
+	}
+	return found.(*listener), nil
+}
+
+// dial connects a server or the test itself.
+func dial(ctx context.Context, _, to string) (net.Conn, error) {
+	l, err := listenerAt(to)
+	if err != nil {
+		return nil, err
+	}
+	server, client := net.Pipe()
+	select {
+	case l.conns <- server:
+		return client, nil
+	case <-l.closed:
+		return nil, errRefused
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// dialAsProgram connects the program that is running in the server's life.
+func dialAsProgram(ctx context.Context, network, to string) (net.Conn, error) {
+	l, err := listenerAt(to)
+	if err != nil {
+		return nil, err
+	}
+	p := l.network.program.Load()
+	if p == nil || p.isKilled() {
+		return nil, errRefused
+	}
+	conn, err := dial(ctx, network, to)
+	if err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.conns = append(p.conns, conn)
+	return &programConn{Conn: conn, process: p}, nil
+}
+
+// A process is one run of the program. It can be killed at a request.
+type process struct {
+	// The process is killed when it has sent killAfterWrites requests that change something, and then
+	// killAfterRequests of any kind. onKill is nil if it is never killed.
+	killAfterWrites, killAfterRequests int
+	onKill                             func()
+
+	mu      sync.Mutex
+	killed  bool
+	conns   []net.Conn
+	changes []string // its requests to Connect that change something, such as "PUT /connectors/copy/stop"
+}
+
+func (p *process) isKilled() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.killed
+}
+
+// allows notes a request, and reports whether the process lives to send it.
+func (p *process) allows(request []byte) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.onKill != nil && !p.killed && p.killAfterWrites == 0 {
+		p.killed = p.killAfterRequests == 0
+		p.killAfterRequests--
+		if p.killed {
+			p.onKill()
+		}
+	}
+	if p.killed {
+		return false
+	}
+	change := changeOf(request)
+	if change != "" {
+		p.changes = append(p.changes, change)
+	}
+	if (change != "" || isProduce(request)) && p.killAfterWrites > 0 {
+		p.killAfterWrites--
+	}
+	return true
+}
+
+// exit closes the connections, as the operating system does.
+func (p *process) exit() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, conn := range p.conns {
+		_ = conn.Close() // a pipe has no error
+	}
+}
+
+// changeOf returns the method and the path of an HTTP request that changes a connector, or "".
+func changeOf(request []byte) string {
+	for _, method := range []string{"PUT", "POST", "PATCH", "DELETE"} {
+		if bytes.HasPrefix(request, []byte(method+" /connectors")) {
+			line, _, _ := strings.Cut(string(request), " HTTP/")
+			line, _, _ = strings.Cut(line, "?")
+			return line
+		}
+	}
+	return ""
+}
+
+func isProduce(request []byte) bool {
+	const key = 4 // the offset of the API key, after the length
+	return len(request) > key+1 && request[key] == 0 && kmsg.Key(request[key+1]) == kmsg.Produce
+}
+
+type programConn struct {
+	net.Conn
+	process *process
+}
+
+func (c *programConn) Write(request []byte) (int, error) {
+	if !c.process.allows(request) {
+		return 0, net.ErrClosed
+	}
+	return c.Conn.Write(request)
+}
