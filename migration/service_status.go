@@ -75,6 +75,39 @@ var reactions = map[service.Kind]reaction{
 // step returns the next step of a reaction.
 func (r reaction) step() NextStep { return NextStep{strings.Fields(r.command), r.why} }
 
+// condition returns what a person must do before the step, or "".
+func (r reaction) condition() string {
+	const after = "after you "
+	if _, what, found := strings.Cut(r.why, after); found {
+		return after + what
+	}
+	return ""
+}
+
+var reviewUpdate = reaction{command: "update --dry-run", why: "to review the difference"}
+
+// stepForProblems returns one step for all problems, with the conditions of each. An update comes first, because it fixes
+// all that is wrong with the connector at once. A comparison before it would wait for records, and would have to be repeated.
+func stepForProblems(now *service.Status) NextStep {
+	var all []reaction
+	for _, p := range now.Problems {
+		all = append(all, reactions[p.Kind])
+	}
+	if len(now.ToUpdate) > 0 {
+		all = append(all, reviewUpdate)
+	}
+	first := all[max(0, slices.IndexFunc(all, func(r reaction) bool { return r.step().isUpdate() }))]
+	var why []string
+	for _, r := range slices.Compact(all) {
+		if r != first && r.condition() != "" {
+			why = append(why, r.condition())
+		}
+	}
+	return NextStep{first.step().Command, strings.Join(append(why, first.why), ", ")}
+}
+
+func (n NextStep) isUpdate() bool { return slices.Contains(n.Command, "update") }
+
 // newStatus returns the status of a connector without a plan, with all but its stage and its next step.
 func (m *Migration) newStatus(now *service.Status) *Status {
 	s := &Status{
@@ -129,10 +162,8 @@ func (m *Migration) statusInService(now *service.Status) *Status {
 	}
 	s.Why = slices.Concat(s.Why, now.ToUpdate, now.Notes)
 	switch {
-	case len(now.Problems) > 0:
-		s.Next = reactions[now.Problems[0].Kind].step()
-	case len(now.ToUpdate) > 0:
-		s.Next = NextStep{[]string{"update", "--dry-run"}, "to review the difference"}
+	case len(now.Problems)+len(now.ToUpdate) > 0:
+		s.Next = stepForProblems(now)
 	case s.Stage == StageRunning:
 		s.Next = NextStep{[]string{"watch"}, "the connector is running, but the copy is not proven yet"}
 	case s.Stage == StageEnded:
@@ -195,15 +226,11 @@ func (s *Status) addService(now *service.Status) {
 	}
 	s.setLastProof(now)
 	s.UpdatePending = len(now.ToUpdate) > 0
-	switch {
-	case s.Disruptions.Has(CauseJobRunning, CauseOtherWriter):
-	case s.Failure == FailureProof && now.Has(service.Damaged):
-		s.Next = reactions[service.Damaged].step()
-		s.Next.Why += "; or roll back"
-	case s.Disruptions.Has(CauseConnectorDeleted):
-		s.Next = reactions[service.Deleted].step()
-	case s.Disruptions.Has(CauseConnectorStopped):
-		s.Next = reactions[service.Halted].step()
+	if len(now.Problems) > 0 && stepForProblems(now).isUpdate() && s.Stage != StageConflict {
+		s.Next = stepForProblems(now)
+		if s.Failure != "" {
+			s.Next.Why += "; or roll back"
+		}
 	}
 	if !now.Remembered {
 		s.Why = append(s.Why, "the state topic does not have the connector yet, so only this state directory can show a recreated topic or a change by hand")

@@ -233,6 +233,9 @@ func (r *statusReading) fillService(s *Status, now *service.Status, unread error
 	if unread != nil && len(s.Down) == 0 {
 		s.Down = []string{unread.Error()}
 	}
+	if now == nil && s.LastProof == history.OutcomeProven { // the state topic may have a later comparison, or a fact against this one
+		s.LastProof, s.LastProofAt = "", time.Time{}
+	}
 	runs := s.Copying == "mirrormaker2"
 	switch {
 	case now == nil && r.plan == nil && runs:

@@ -183,11 +183,15 @@ func (u *updater) firstOffsets(ctx context.Context, topics []*topic) (map[offset
 
 // finish records that the servers match the files.
 func (u *updater) finish(ctx context.Context) error {
+	if target, err := kafkaread.Topics(ctx, u.Target.Admin); err == nil { // otherwise a comparison records the ids of new target topics
+		u.target = target
+	}
 	r := &u.record
 	selected := u.selected(u.wanted)
 	var idle []*topic
 	for name, t := range r.Topics {
 		t.Removed = !slices.Contains(selected, name)
+		t.TargetID = u.topic(name, u.wanted).withIDs().TargetID
 		if !t.Removed && u.State == statetopic.Running {
 			t.Ends = nil
 		} else if u.exists && slices.Contains(u.Removed, name) || u.does(Stop) {
@@ -370,7 +374,7 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 	for _, l := range losses {
 		reasons = append(reasons, l.String())
 	}
-	return needsRepair(reasons)
+	return u.needsRepair(reasons)
 }
 
 // awaitLateCommits waits until no task that was stopped can commit an offset any more.
@@ -421,9 +425,6 @@ const proofWait = 10 * time.Minute
 
 // proveRepair compares the topics after a repair.
 func (u *updater) proveRepair(ctx context.Context) (err error) {
-	if u.target, err = kafkaread.Topics(ctx, u.Target.Admin); err != nil { // the connector may have created a target topic
-		return err
-	}
 	u.logWait(ctx, "the copy of the rewound records", proofWait)
 	if u.Verification, err = u.verify(ctx, VerifyOptions{Within: proofWait}); err != nil {
 		return fmt.Errorf("the connector was rewound, but the copy could not be compared: %w", err)

@@ -155,11 +155,15 @@ func (u *updater) checkNeedsNoRepair(ctx context.Context) error {
 	if len(reasons) == 0 {
 		return nil
 	}
-	return needsRepair(reasons)
+	return u.needsRepair(reasons)
 }
 
-func needsRepair(reasons []string) error {
-	return hint.Next(hint.Blockedf("the connector needs a repair before it copies:\n  %s", strings.Join(reasons, "\n  ")), "{run:update --dry-run --repair}")
+func (u *updater) needsRepair(reasons []string) error {
+	step := hint.Step{"update", "--dry-run", "--repair"}
+	if u.does(CancelRollback) {
+		step = append(step, "--cancel-rollback")
+	}
+	return hint.Next(hint.Blockedf("the connector needs a repair before it copies:\n  %s", strings.Join(reasons, "\n  ")), "%s", step)
 }
 
 // withConfig shows the connector as if it had another config, and reads no offsets.
@@ -341,7 +345,7 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 		}
 	}
 	if len(stale) > 0 && len(found) == 0 {
-		return nil, needsRepair(stale)
+		return nil, u.needsRepair(stale)
 	}
 	return found, nil
 }

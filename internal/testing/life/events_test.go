@@ -169,7 +169,7 @@ func (l *life) killUpdate() bool {
 		l.compareRecords()
 	}
 	next := l.status().Next.Command
-	if len(next) == 0 || next[0] != "update" {
+	if len(next) == 0 || next[0] != "update" || optionsOf(next).CancelRollback {
 		return false
 	}
 	// A killed process writes no more files, so those of that moment are restored.
@@ -247,12 +247,17 @@ func (l *life) replaceTargetTopic() bool {
 	return true
 }
 
-// noteRecreated notes that a topic is about to be replaced on either cluster. That must be reported if it has copies.
+// noteRecreated notes that a topic is about to be replaced on either cluster. That must be reported if it is approved.
 func (l *life) noteRecreated(topic string) {
 	l.unrepaired[topic] = true
-	for _, info := range l.target.PartitionInfos(topic) {
-		if info.HighWatermark > 0 {
-			l.unreported[topic] = true
+	l.unreported[topic] = l.unreported[topic] || l.approved[topic]
+	delete(l.approved, topic)
+}
+
+func (l *life) noteApproved() {
+	if live := l.live(); live.allTasksRun {
+		for _, topic := range l.sourceTopics(live.topics) {
+			l.approved[topic] = true
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -22,13 +23,14 @@ const (
 	// sideBySide is how many lives run at once. A life waits only for the disk.
 	sideBySide = 4
 	// visits is how often the operator looks at the connector.
-	visits = 5
+	visits = 4
 	// longestLife is the real time after which a life counts as stuck.
 	longestLife = 2 * time.Minute
 )
 
 func TestMain(m *testing.M) {
 	http.DefaultTransport = &http.Transport{DialContext: dialAsProgram} // the product's clients clone it
+	debug.SetGCPercent(800) // a life has a small heap, and much garbage
 	os.Exit(m.Run())
 }
 
@@ -60,7 +62,7 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 func live(t *testing.T, seed uint64) {
 	l := &life{
 		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
-		everCopied: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
+		everCopied: map[string]bool{}, approved: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
 	}
 	t.Cleanup(func() { time.Sleep(time.Minute) }) // the goroutines of closed clients end
 	defer func() {

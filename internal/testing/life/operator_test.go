@@ -61,8 +61,13 @@ func (l *life) visit() {
 			l.t.Fatalf("the status is not 0 after %d steps", steps)
 		}
 		steps++
+		wasWatch := slices.Contains(next.command, "watch")
 		next = l.follow(next)
-		l.pass()
+		if wasWatch && len(next.command) == 0 && l.oneIn(2) {
+			compared = true
+		} else {
+			l.pass()
+		}
 	}
 	l.t.Fatalf("the hints do not end within %d steps", mostStepsOfAVisit)
 }
@@ -266,12 +271,14 @@ func (l *life) update(o migration.UpdateOptions, p *process) error {
 	o.Approval = migration.Approval{Digest: u.Digest, By: "li"}
 	err = l.run(p, call)
 	if p.isKilled() {
-		l.rollingBack = l.rollingBack && !(o.CancelRollback && l.status().Plan != "" && l.status().UpdatePending)
 		return nil
 	}
 	l.noteError(command+" --approve", err)
-	if u.State == migration.UpdateApplied && o.CancelRollback {
+	if o.CancelRollback && (u.State == migration.UpdateApplied || len(p.changes) > 0) {
 		l.rollingBack = false
+	}
+	if err == nil {
+		l.noteApproved()
 	}
 	if u.Proof != nil && l.files().state == running {
 		l.checkProof(u.Proof, began)

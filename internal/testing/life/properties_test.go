@@ -149,6 +149,7 @@ func (l *life) checkSettled() {
 	if len(missing) > 0 {
 		l.t.Fatalf("no hint is left, but the target lacks %v", missing)
 	}
+	l.noteApproved()
 	for _, topic := range l.sourceTopics(live.topics) {
 		delete(l.unrepaired, topic)
 	}

@@ -75,6 +75,9 @@ type life struct {
 	waivedLosses []waivedLoss
 	// everCopied has the topics that the connector has ever selected.
 	everCopied map[string]bool
+	// approved has the topics whose present logs were copied when a cutover or an update ended. The program
+	// cannot know the earlier log of any other topic, such as one that was added by hand.
+	approved map[string]bool
 	// unreported has the recreated topics for which no repair was approved. unrepaired also has those whose repair may not have finished.
 	unreported, unrepaired map[string]bool
 }
@@ -359,5 +362,6 @@ func (l *life) cutOver() {
 	load.Wait()
 	l.must(err)
 	l.observe(l.files().topics...)
+	l.noteApproved()
 	l.windowEnd = time.Now().Add(window)
 }
