@@ -108,7 +108,7 @@ func (s *state) note(v *Verification, topics []*topic, reports []proof.Partition
 
 		_, hasStart := t.Start[partition]
 		followsEarlierCopies := !hasStart && before.Copied == 0
-		v.Shared[r.Source] = t.Shared || r.Compacted || r.SourceExpired > 0 || followsEarlierCopies || after.Fault != nil
+		v.Shared[r.Source] = t.Shared || r.Compacted || r.SourceExpired > 0 || followsEarlierCopies || before.Fault != nil || after.Fault != nil
 		foreign := after.Foreign + after.LaterForeign - before.Foreign - before.LaterForeign
 		repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
 		after.Doubled = 0

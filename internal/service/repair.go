@@ -123,11 +123,16 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*topic, source ra
 
 // rewindFaults rewinds each partition with a fault to its first missing record.
 func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source ranges) error {
+	hadFault := slices.ContainsFunc(topics, (*topic).hasFault)
 	v, err := u.compare(ctx, topics, map[offsetmap.TopicPartition]int64{}, VerifyOptions{}, repairWait)
 	if err != nil {
 		return err
 	}
-	u.saveProgress(ctx, topics) // a fault that a person has repaired by hand is cleared
+	// A person may have repaired the fault by hand. A cutover's proof also fails for copies of records before its offsets.
+	if hadFault && !slices.ContainsFunc(topics, (*topic).hasFault) {
+		u.progress.Overruled = u.record.Origin
+	}
+	u.saveProgress(ctx, topics)
 	unread, err := u.expiredUnread(ctx, topics)
 	if err != nil {
 		return err

@@ -141,7 +141,8 @@ func (s *state) hasDiverged() bool {
 		}
 	}
 	isRunning := s.record.Phase == statetopic.Running && s.State == statetopic.Running
-	return !isRunning || !s.record.RepairedAt.IsZero()
+	isOverruled := s.progress.Overruled != "" && s.progress.Overruled == s.record.Origin
+	return !isRunning || isOverruled || !s.record.RepairedAt.IsZero()
 }
 
 // longestUpdate is the time after which an update without a lease counts as interrupted.

@@ -102,6 +102,8 @@ type Progress struct {
 	Topics map[string]TopicProgress `json:"topics"`
 	// Doubt is the outcome of the cutover's last proof, if that needs a person's attention.
 	Doubt string `json:"doubt,omitempty"`
+	// Overruled is the origin of a cutover whose proof has failed, although the comparison of a repair has found every record.
+	Overruled string `json:"overruled,omitempty"`
 }
 
 // TopicProgress is how far one topic is verified.
