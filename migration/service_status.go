@@ -154,7 +154,7 @@ func (m *Migration) statusInService(now *service.Status) *Status {
 	case s.ConnectorState == string(connectrest.StateStopped) || s.ConnectorState == string(connectrest.StatePaused):
 		stage(StageSuspended, "the connector is %s on purpose", s.ConnectorState)
 	case now.Doubt != "":
-		stage(StageRunning, "the connector is %s, tasks: %d, and the cutover's last proof ended with %s", s.ConnectorState, tasks, now.Doubt)
+		stage(StageRunning, "the connector is %s, tasks: %d, and the last comparison ended with %s", s.ConnectorState, tasks, now.Doubt)
 	case now.ProvenAt.IsZero():
 		stage(StageRunning, "the connector is %s, tasks: %d, and not every topic has been compared yet", s.ConnectorState, tasks)
 	default:
@@ -248,7 +248,12 @@ func (m *Migration) statusOnHold(now *service.Status) *Status {
 		s.Stage = StageDrifted
 		s.Why = append(s.Why, fmt.Sprintf("a rollback began at %s, but the connector is %s", since, s.ConnectorState))
 		s.Next = cancelRollback
-	case phase == statetopic.Rollback && now.Exists && now.Record.Origin != "":
+	case phase == statetopic.Rollback && !now.Exists && now.Record.Origin != "":
+		s.Stage = StageNoConnector
+		s.Why = append(s.Why, fmt.Sprintf("a rollback began at %s, and the connector has been deleted since", since))
+		s.Next = recreateInRollback
+		s.NotCopyingSince = &since
+	case phase == statetopic.Rollback && now.Record.Origin != "":
 		s.Stage = StageRolledBack
 		s.Why = append(s.Why, fmt.Sprintf("the connector was stopped for a rollback at %s, and the old job has not been given its offsets", since))
 		s.Next.Why = "finish the rollback where the state directory is; or cancel it with the update command"
@@ -271,6 +276,11 @@ func (m *Migration) statusOnHold(now *service.Status) *Status {
 		return nil
 	}
 	return s
+}
+
+var recreateInRollback = NextStep{
+	cancelRollback.Command,
+	"to create the connector again, unless the old job has been restarted: neither the copy nor its rollback can continue without it",
 }
 
 var cancelRollback = NextStep{

@@ -247,6 +247,8 @@ func (r *statusReading) fillService(s *Status, now *service.Status, unread error
 		s.addService(now)
 	case now.Record.Phase == statetopic.Rollback && now.Record.Origin != "" && s.Stage == StageDrifted && runs:
 		s.Next = cancelRollback
+	case now.Record.Phase == statetopic.Rollback && now.Record.Origin == s.Plan && s.Plan != "" && !now.Exists:
+		s.Next = recreateInRollback
 	}
 }
 

@@ -82,21 +82,25 @@ func (s *state) verify(ctx context.Context, o VerifyOptions) (*Verification, err
 	deadline := time.Now().Add(o.Within)
 	ends := map[offsetmap.TopicPartition]int64{}
 	var otherWriters []string
-	s.progress.Doubt = ""
 	for {
 		topics := s.topics(s.effective())
 		v, err := s.compare(ctx, topics, ends, o, max(time.Until(deadline), quietPass))
 		if err != nil {
 			return nil, err
 		}
+		waits := v.Count(proof.PartitionPending)+v.Count(proof.PartitionHidden) > 0 && v.Outcome != proof.Failed && v.Outcome != proof.ProgressWithoutRecords
+		isOverdue := time.Until(deadline) < passInterval
+		s.progress.Doubt = ""
+		if waits && isOverdue && !o.Round {
+			s.progress.Doubt = string(v.Outcome)
+		}
 		s.saveProgress(ctx, topics)
 		if len(v.OtherWriters) > 0 {
 			otherWriters = v.OtherWriters
 		}
 		v.OtherWriters = otherWriters
-		waits := v.Count(proof.PartitionPending)+v.Count(proof.PartitionHidden) > 0 && v.Outcome != proof.Failed && v.Outcome != proof.ProgressWithoutRecords
 		unsure := v.doubled && len(otherWriters) == 0
-		if o.Round || !waits && !unsure || time.Until(deadline) < passInterval {
+		if o.Round || !waits && !unsure || isOverdue {
 			return v, nil
 		}
 		if !waits {

@@ -100,7 +100,7 @@ type Position struct {
 // Progress is how far the topics of a connector are verified.
 type Progress struct {
 	Topics map[string]TopicProgress `json:"topics"`
-	// Doubt is the outcome of the cutover's last proof, if that needs a person's attention.
+	// Doubt is the outcome of the last comparison, if it has waited in vain or needs a person's attention.
 	Doubt string `json:"doubt,omitempty"`
 	// Overruled is the origin of a cutover whose proof has failed, although the comparison of a repair has found every record.
 	Overruled string `json:"overruled,omitempty"`
