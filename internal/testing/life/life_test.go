@@ -25,7 +25,7 @@ const (
 	// visits is how often the operator looks at the connector.
 	visits = 4
 	// longestLife is the real time after which a life counts as stuck.
-	longestLife = 2 * time.Minute
+	longestLife = 90 * time.Second
 )
 
 func TestMain(m *testing.M) {
@@ -49,7 +49,7 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 		turns <- struct{}{}
 		lives.Go(func() {
 			defer func() { <-turns }()
-			// The virtual clock stands still while a goroutine waits for a mutex.
+			// The virtual clock stands still while a goroutine is busy, or waits for a mutex.
 			stuck := time.AfterFunc(longestLife, func() { panic(fmt.Sprintf("the life with seed %d is stuck", seed)) })
 			defer stuck.Stop()
 			t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -79,7 +80,7 @@ func listenerAt(to string) (*listener, error) {
 	return found.(*listener), nil
 }
 
-// dial connects a server or the test itself.
+// dial connects the test itself.
 func dial(ctx context.Context, _, to string) (net.Conn, error) {
 	l, err := listenerAt(to)
 	if err != nil {
@@ -94,6 +95,34 @@ func dial(ctx context.Context, _, to string) (net.Conn, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// dialAsCopier connects the worker or the job.
+func dialAsCopier(ctx context.Context, network, to string) (net.Conn, error) {
+	conn, err := dial(ctx, network, to)
+	if err != nil {
+		return nil, err
+	}
+	return &pacedConn{Conn: conn}, nil
+}
+
+// A pacedConn delays a client that repeats a request at once, as a consumer of a deleted topic does. The virtual clock would stand still otherwise.
+type pacedConn struct {
+	net.Conn
+	at       time.Time
+	requests int // at that time
+}
+
+func (c *pacedConn) Write(request []byte) (int, error) {
+	if c.requests == 20 {
+		time.Sleep(500 * time.Millisecond)
+	}
+	if now := time.Now(); now.After(c.at) {
+		c.at = now
+		c.requests = 0
+	}
+	c.requests++
+	return c.Conn.Write(request)
 }
 
 // dialAsProgram connects the program that is running in the server's life.

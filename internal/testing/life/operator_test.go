@@ -47,10 +47,10 @@ func (l *life) visit() {
 			next = advice{status.Next.Command, status.Next.Why}
 		}
 		switch {
-		case status.Err() == nil && isOptional(next) && compared:
+		case status.Err() == nil && l.isOptional(next) && compared:
 			l.checkSettled()
 			return
-		case status.Err() == nil && isOptional(next):
+		case status.Err() == nil && l.isOptional(next):
 			compared = true
 			next = advice{}
 			if l.isInService() {
@@ -73,8 +73,12 @@ func (l *life) visit() {
 }
 
 // isOptional reports whether a hint that comes with status 0 leaves the decision to the operator.
-func isOptional(a advice) bool {
-	return len(a.command) == 0 || slices.Contains([]string{"accept", "rollback", "cutover", "report"}, a.command[0])
+func (l *life) isOptional(a advice) bool {
+	optional := []string{"accept", "report", "rollback"}
+	if l.returned { // these begin another migration
+		optional = append(optional, "create", "cutover", "rehearse")
+	}
+	return len(a.command) == 0 || slices.Contains(optional, a.command[0])
 }
 
 // preconditions says what the operator does on reading some words in a hint.

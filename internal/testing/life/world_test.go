@@ -109,7 +109,7 @@ func (l *life) startServers() {
 
 	var err error
 	l.worker, err = connecttest.NewWorker(l.ctx, l.target.ListenAddrs(),
-		connecttest.WithListen(l.network.listenAs("connect")), connecttest.WithKafkaOptions(kgo.Dialer(dial)),
+		connecttest.WithListen(l.network.listenAs("connect")), connecttest.WithKafkaOptions(kgo.Dialer(dialAsCopier)),
 		connecttest.WithOffsetFlushInterval(pick(l, time.Second, 10*time.Second, time.Minute)), connecttest.WithTopicRefreshInterval(5*time.Second))
 	l.must(err)
 	l.t.Cleanup(l.worker.Close)
@@ -322,7 +322,7 @@ func (l *life) startJob(topics []string) {
 	var err error
 	l.flink, err = flinktest.NewCluster(l.ctx, flinktest.Config{
 		Source: l.source.ListenAddrs(), Target: l.target.ListenAddrs(), Topics: topics, SavepointDir: "file://" + l.t.TempDir(),
-		KafkaOptions: []kgo.Opt{kgo.Dialer(dial)}, Listen: l.network.listenAs("flink"),
+		KafkaOptions: []kgo.Opt{kgo.Dialer(dialAsCopier)}, Listen: l.network.listenAs("flink"),
 	})
 	l.must(err)
 	l.t.Cleanup(l.flink.Close)
