@@ -131,6 +131,8 @@ func WithDeliveryReader(r preflight.DeliveryReader) Option {
 // in its Case: that field is false once the job has stopped. A [Draft] records the ids of the checks, and
 // a caller that lacks one of them cannot stop the job with an approval of that draft.
 //
+// [Migration.UpdateWith] runs them on the new config.
+//
 // By default, there are none.
 func WithChecks(checks ...preflight.Check) Option {
 	return func(m *Migration) { m.checks = append(m.checks, checks...) }

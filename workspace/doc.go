@@ -16,6 +16,12 @@
 // If that call returns no error, MirrorMaker 2 is copying, the proof has passed, and the report and
 // the evidence are in the state directory. [Workspace.Rollback] returns the topics to Flink.
 //
+// # After the cutover
+//
+// [Workspace.Status], [Workspace.Watch] and [Workspace.UpdateWith] need only the files, Kafka and Connect. What they
+// must remember is in a compacted topic on the target. [Set.Watch] with [WatchOptions.Apply] keeps all
+// connectors of a directory as their files describe them.
+//
 // # After a crash
 //
 // The state directory holds everything that is needed to continue. Call Open, and call Cutover
