@@ -138,12 +138,14 @@ func fill(text string, values map[string]string) string {
 
 // fillProse fills the text between commands. It escapes the values in a request of Connect's REST API.
 func fillProse(text string, values map[string]string) string {
-	return replace(text, values, func(value string, from, _ int) (string, bool) {
+	return replace(text, values, func(value string, from int) (string, bool) {
 		switch {
 		case strings.HasSuffix(text[:from], "<WORKER>/connectors/"):
 			return url.PathEscape(value), true
 		case strings.HasSuffix(text[:from], `":"`):
 			return inJSONString(value)
+		case strings.HasSuffix(text[:from], `":`):
+			return value, json.Valid([]byte(value))
 		default:
 			return value, true
 		}
@@ -172,18 +174,11 @@ func fillWord(word string, values map[string]string, asAdmin bool) string {
 	switch {
 	case !Placeholder.MatchString(word):
 		return word
-	case strings.HasPrefix(word, `'{`):
-		return fillJSON(word, values)
 	case strings.HasPrefix(word, "'"):
 		return word
 	}
 	put := func(quote func(string) string) string {
-		return replace(word, values, func(value string, from, _ int) (string, bool) {
-			if from > 0 && strings.HasPrefix(word, "<WORKER>/") {
-				value = url.PathEscape(value)
-			}
-			return quote(value), true
-		})
+		return replace(word, values, func(value string, _ int) (string, bool) { return quote(value), true })
 	}
 	if Placeholder.MatchString(put(func(string) string { return "" })) {
 		return put(escape.Argument) // a remaining placeholder is not quoted, so that a shell does not run the command
@@ -197,24 +192,9 @@ func fillWord(word string, values map[string]string, asAdmin bool) string {
 	return out
 }
 
-// fillJSON fills a word that is quoted JSON.
-func fillJSON(word string, values map[string]string) string {
-	inner := strings.Trim(word, "'")
-	out := replace(inner, values, func(value string, from, to int) (string, bool) {
-		if !strings.HasSuffix(inner[:from], `"`) || !strings.HasPrefix(inner[to:], `"`) {
-			return value, json.Valid([]byte(value))
-		}
-		return inJSONString(value)
-	})
-	if out == inner {
-		return word
-	}
-	return escape.Argument(out)
-}
-
 // replace substitutes values for placeholders. It skips a value with a backtick, which would
 // end a command, or with unprintable characters.
-func replace(text string, values map[string]string, as func(value string, from, to int) (string, bool)) string {
+func replace(text string, values map[string]string, as func(value string, from int) (string, bool)) string {
 	var b strings.Builder
 	done := 0
 	for _, at := range Placeholder.FindAllStringIndex(text, -1) {
@@ -222,7 +202,7 @@ func replace(text string, values map[string]string, as func(value string, from, 
 		if value == "" || strings.Contains(value, "`") || escape.Line(value) != value {
 			continue
 		}
-		if out, ok := as(value, at[0], at[1]); ok {
+		if out, ok := as(value, at[0]); ok {
 			b.WriteString(text[done:at[0]])
 			b.WriteString(out)
 			done = at[1]
