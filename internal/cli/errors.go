@@ -144,7 +144,7 @@ func (a *app) again(command string) string {
 		return a.command(a.retry...)
 	case a.chart != nil:
 		return a.command(a.chart.words...)
-	case a.file == "", command == "config generate": // the flags may hold secrets
+	case a.file == "", command == "config generate", slices.ContainsFunc(a.typed, isSecurityFlag): // the flags may hold secrets
 		return "the same command"
 	}
 	words := make([]string, len(a.typed))
@@ -152,6 +152,10 @@ func (a *app) again(command string) string {
 		words[i] = offsetmap.RedactSetting("location", arg)
 	}
 	return hint.Program(program.Name, "").Command(words)
+}
+
+func isSecurityFlag(arg string) bool {
+	return strings.HasPrefix(arg, "--source-security") || strings.HasPrefix(arg, "--target-security")
 }
 
 // command returns the command line that runs a subcommand on the same file.
