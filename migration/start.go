@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -102,31 +103,16 @@ func allRunning(s connectrest.Status) bool {
 	return s.Connector.State == connectrest.StateRunning && len(s.Tasks) > 0
 }
 
-// failure describes what has FAILED, or returns "". It gives the first line of the stack
-// trace and the root cause, without the values of the connector's secret settings.
+// failure describes what has FAILED, or returns "".
 func (m *Migration) failure(ctx context.Context, s connectrest.Status) string {
-	var what, trace string
-	if s.Connector.State == connectrest.StateFailed {
-		what, trace = "the connector", s.Connector.Trace
-	}
-	for _, t := range s.Tasks {
-		if what == "" && t.State == connectrest.StateFailed {
-			what, trace = fmt.Sprintf("task %d", t.ID), t.Trace
-		}
-	}
-	if what == "" {
+	if service.FailureOf(s, nil) == "" {
 		return ""
 	}
 	info, err := m.connectorInfo(ctx)
 	if err != nil {
-		return what + " FAILED; the stack trace is hidden, because the connector config is needed to redact secrets and could not be read"
+		return "the connector or a task FAILED; the stack trace is hidden, because the connector config is needed to redact secrets and could not be read"
 	}
-	line, rest, _ := strings.Cut(trace, "\n")
-	if _, cause, more := cutLast(rest, "Caused by: "); more {
-		cause, _, _ = strings.Cut(cause, "\n")
-		line += ": " + cause
-	}
-	return what + " FAILED: " + info.Config.Scrub(line)
+	return service.FailureOf(s, info.Config)
 }
 
 func cutLast(s, sep string) (before, after string, found bool) {

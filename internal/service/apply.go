@@ -246,7 +246,7 @@ func (u *updater) hasIdleConfig() bool {
 
 // run leaves the connector copying with the wanted config, or else with the old one.
 func (u *updater) run(ctx context.Context) error {
-	hadFailed := failureOf(u.status, u.live) != ""
+	hadFailed := FailureOf(u.status, u.live) != ""
 	changes := len(u.Keys) > 0 || u.wasInterrupted // that update may have replaced a secret
 	canRestore := changes && !u.does(Create) && !u.isNew
 	var cause error

@@ -132,7 +132,7 @@ func (s *state) isManaged() bool {
 }
 
 // isIdle reports whether some partitions are not being copied, because the connector is stopped or a task has failed.
-func (s *state) isIdle() bool { return !s.isActive() || failureOf(s.status, s.live) != "" }
+func (s *state) isIdle() bool { return !s.isActive() || FailureOf(s.status, s.live) != "" }
 
 func (s *state) hasDiverged() bool {
 	for _, t := range s.record.Topics {
@@ -230,8 +230,8 @@ func (s *state) judgeConnector(out *Status, topics []*topic) {
 	case s.isStopped() && phase == statetopic.Running:
 		out.add(Halted, "connector %s is %s, so nothing is copied: find out who changed its state", s.Name, s.status.Connector.State)
 	case !s.isActive():
-	case failureOf(s.status, s.live) != "":
-		out.add(TaskFailed, "%s", failureOf(s.status, s.live))
+	case FailureOf(s.status, s.live) != "":
+		out.add(TaskFailed, "%s", FailureOf(s.status, s.live))
 	case len(sourceNames(topics)) > 0:
 		if problem := missingTasks(s.Name, s.status, s.tasks); problem != "" {
 			out.add(TasksMissing, "%s", problem)
@@ -365,9 +365,9 @@ func (s *state) runningJobs(ctx context.Context) (ids []string) {
 	return ids
 }
 
-// failureOf describes what has FAILED, or returns "". It gives the first line of the stack
+// FailureOf describes what has FAILED, or returns "". It gives the first line of the stack
 // trace and the root cause, without the values of the config's secrets.
-func failureOf(status connectrest.Status, config connectrest.Config) string {
+func FailureOf(status connectrest.Status, config connectrest.Config) string {
 	var what, trace string
 	if status.Connector.State == connectrest.StateFailed {
 		what, trace = "the connector", status.Connector.Trace

@@ -381,7 +381,7 @@ func (u *updater) findActions() {
 		if u.exists && u.record.Phase != statetopic.Stopped && !isOwnWork {
 			u.needsPerson = "the connector was stopped"
 		}
-	case failureOf(u.status, u.live) != "":
+	case FailureOf(u.status, u.live) != "":
 		do(Restart)
 	}
 }

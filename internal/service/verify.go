@@ -115,7 +115,7 @@ func (s *state) verify(ctx context.Context, o VerifyOptions) (*Verification, err
 			return nil, err
 		}
 		s.target, s.exists, s.status = again.target, again.exists, again.status
-		if !s.isActive() || failureOf(s.status, s.live) != "" {
+		if !s.isActive() || FailureOf(s.status, s.live) != "" {
 			return v, nil
 		}
 	}

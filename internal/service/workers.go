@@ -180,7 +180,7 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	if u.status, err = u.Connect.Status(ctx, u.Name); err != nil {
 		return false, err
 	}
-	if failure := failureOf(u.status, u.live); failure != "" {
+	if failure := FailureOf(u.status, u.live); failure != "" {
 		return true, errors.New(failure)
 	}
 	if state := u.status.Connector.State; state != connectrest.StateRunning {
