@@ -343,3 +343,11 @@ func TestRemediesNameTheTargetTopicAlthoughTheFileIsNotComplete(t *testing.T) {
 		t.Errorf("got %q, want the topic's name", got)
 	}
 }
+
+func TestACommandWithSecuritySettingsIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	a := &app{file: "migrations", typed: []string{"-f", "migrations", "init", "--all", "--source-security=ssl.key.password=hunter2"}}
+	if got := a.again("init"); strings.Contains(got, "hunter2") {
+		t.Errorf("the hint has the secret: %s", got)
+	}
+}
