@@ -270,7 +270,7 @@ func (s *Store) write(ctx context.Context, key string, value []byte) error {
 	return nil
 }
 
-// maxMessageBytes leaves room for the progress of about 100,000 partitions.
+// maxMessageBytes limits a value before its compression. The brokers' own limit applies after it.
 const maxMessageBytes = 32 << 20
 
 // create creates the topic, unless the last reading has found it.
