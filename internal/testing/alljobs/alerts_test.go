@@ -14,15 +14,19 @@ import (
 	"testing"
 )
 
-// A prometheus scrapes the watching process every second, and evaluates the rule files of examples/monitoring as often.
+// A prometheus scrapes the watching process every second, and evaluates the rules as often.
 type prometheus struct {
 	t   testing.TB
 	url string
 }
 
-func startPrometheus(t testing.TB, target string) prometheus {
+// monitoring is the directory of the released rule files.
+const monitoring = "../../../examples/monitoring"
+
+// startPrometheus loads the rule files from a directory.
+func startPrometheus(t testing.TB, target, rules string) prometheus {
 	t.Helper()
-	rules, err := filepath.Abs("../../../examples/monitoring")
+	rules, err := filepath.Abs(rules)
 	must(t, err)
 	dir := t.TempDir()
 	config := filepath.Join(dir, "prometheus.yaml")
@@ -44,8 +48,8 @@ scrape_configs:
 	return p
 }
 
-// query returns the labels of each series that an expression selects now.
-func (p prometheus) query(expression string) (series []string) {
+// labels returns the labels of each series that an expression selects now.
+func (p prometheus) labels(expression string) (series []map[string]string) {
 	p.t.Helper()
 	type answer struct {
 		Data struct {
@@ -53,7 +57,16 @@ func (p prometheus) query(expression string) (series []string) {
 		}
 	}
 	for _, r := range get[answer](p.t, p.url+"/api/v1/query?query="+url.QueryEscape(expression)).Data.Result {
-		series = append(series, fmt.Sprint(r.Metric))
+		series = append(series, r.Metric)
+	}
+	return series
+}
+
+// query is like labels, and returns sorted text.
+func (p prometheus) query(expression string) (series []string) {
+	p.t.Helper()
+	for _, labels := range p.labels(expression) {
+		series = append(series, fmt.Sprint(labels))
 	}
 	slices.Sort(series)
 	return series

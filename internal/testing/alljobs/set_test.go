@@ -53,7 +53,7 @@ func TestAllJobsAndLifeAfterTheCutover(t *testing.T) {
 	f.checkCount("after the cutover")
 
 	watcher, metrics := f.watch(directory, every)
-	p := startPrometheus(t, metrics)
+	p := startPrometheus(t, metrics, monitoring)
 	p.await("a proof of each migration", fmt.Sprintf("count(flinkmm2_proof_timestamp_seconds) == %d", len(f.migrations(directory))))
 	f.update()
 	f.awaitQuiet(p, "after the update")
@@ -208,13 +208,13 @@ func (f *fleet) checkCount(when string) {
 }
 
 // configure changes a migration's connector.json.
-func (f *fleet) configure(name string, changed map[string]string) {
+func (s *stage) configure(name string, changed map[string]string) {
 	file := filepath.Join(directory, name, "connector.json")
-	config := decode[map[string]string](f.t, []byte(f.read(file)))
+	config := decode[map[string]string](s.t, []byte(s.read(file)))
 	maps.Copy(config, changed)
 	text, err := json.MarshalIndent(config, "", "  ")
-	must(f.t, err)
-	f.write(file, string(text))
+	must(s.t, err)
+	s.write(file, string(text))
 }
 
 // update changes the settings of two connectors, and adds a topic to a third. One of them is rolled back later.

@@ -129,10 +129,15 @@ func freeAddress(t testing.TB) string {
 type output struct {
 	stdout, stderr string
 	took           time.Duration
+	status         int
 }
 
-// killed is the exit status of a process that was ended by a signal.
-const killed = -1
+const (
+	// killed is the exit status of a process that was ended by a signal.
+	killed = -1
+	// anyStatus makes run accept every exit status.
+	anyStatus = -2
+)
 
 func (s *stage) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, s.program, args...)
@@ -163,13 +168,14 @@ func (s *stage) runUntil(ctx context.Context, status int, args ...string) output
 		must(s.t, err)
 	}
 	transcript := fmt.Sprintf("$ flinkmm2 %s (%.1f s)\n%s%s", strings.Join(args, " "), took.Seconds(), &stdout, &stderr)
-	if got := cmd.ProcessState.ExitCode(); got != status {
+	got := cmd.ProcessState.ExitCode()
+	if got != status && status != anyStatus {
 		s.t.Fatalf("exit status %d, want %d\n%s", got, status, transcript)
 	}
 	if _, isTest := s.t.(*testing.T); isTest { // a benchmark always prints its log
 		s.t.Log(transcript)
 	}
-	return output{stdout.String(), stderr.String(), took}
+	return output{stdout.String(), stderr.String(), took, got}
 }
 
 // A daemon is a process that runs until it is stopped or the test ends.
@@ -228,8 +234,15 @@ func (d *daemon) running() bool {
 func (s *stage) watch(dir string, every time.Duration) (*daemon, string) {
 	s.t.Helper()
 	address := freeAddress(s.t)
+	return s.watchAt(address, dir, every), address
+}
+
+// watchAt starts watch --follow with further flags, and returns when it serves metrics at the address.
+func (s *stage) watchAt(address, dir string, every time.Duration, flags ...string) *daemon {
+	s.t.Helper()
+	args := []string{"-f", dir, "watch", "--follow", "--every", every.String(), "--metrics-addr", address}
 	watcher := startDaemon(s.t, func(ctx context.Context) *exec.Cmd {
-		return s.command(ctx, "-f", dir, "watch", "--follow", "--every", every.String(), "--metrics-addr", address)
+		return s.command(ctx, append(args, flags...)...)
 	})
 	await(s.t, "the metrics of watch", func() bool {
 		_, err := call(s.t.Context(), http.MethodGet, "http://"+address+"/metrics")
@@ -238,7 +251,7 @@ func (s *stage) watch(dir string, every time.Duration) (*daemon, string) {
 	if !watcher.running() {
 		s.t.Fatal("the watching process has ended")
 	}
-	return watcher, address
+	return watcher
 }
 
 // initAll runs init --all on the Flink clusters.
@@ -289,9 +302,12 @@ func (s *stage) read(file string) string {
 	return string(text)
 }
 
+// write replaces a file in one step, because the watching process may read it at any time.
 func (s *stage) write(file, text string) {
 	s.t.Helper()
-	must(s.t, os.WriteFile(filepath.Join(s.dir, file), []byte(text), 0o600))
+	path := filepath.Join(s.dir, file)
+	must(s.t, os.WriteFile(path+".new", []byte(text), 0o600))
+	must(s.t, os.Rename(path+".new", path))
 }
 
 // edit replaces old with new strings in a file, and returns how many lines it has changed.

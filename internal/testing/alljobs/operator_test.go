@@ -1,0 +1,207 @@
+//go:build e2e && service
+
+package alljobs
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// This file is the user of the connectors in service, who edits files, reads alerts and follows hints.
+
+const (
+	// speedUp divides every duration of the rules, and the interval of the rounds.
+	speedUp = 30
+	round   = time.Minute / speedUp
+)
+
+var (
+	ruleDuration  = regexp.MustCompile(`(\[|:|for: |offset |interval: )(\d+)([smhd])\b`)
+	ruleThreshold = regexp.MustCompile(`> (300|600|900|1800)\b`) // these are seconds
+)
+
+// scaledRules returns a directory with the released rules, whose durations are divided by speedUp.
+func (s *stage) scaledRules() string {
+	units := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}
+	dir := s.t.TempDir()
+	for _, file := range []string{"recording.rules.yaml", "alerts.rules.yaml"} {
+		released, err := os.ReadFile(filepath.Join(monitoring, file))
+		must(s.t, err)
+		text := ruleDuration.ReplaceAllStringFunc(string(released), func(match string) string {
+			parts := ruleDuration.FindStringSubmatch(match)
+			n, err := strconv.Atoi(parts[2])
+			must(s.t, err)
+			scaled := time.Duration(n) * units[parts[3]] / speedUp
+			return fmt.Sprintf("%s%dms", parts[1], scaled.Milliseconds())
+		})
+		text = ruleThreshold.ReplaceAllStringFunc(text, func(match string) string {
+			seconds, err := strconv.Atoi(strings.TrimPrefix(match, "> "))
+			must(s.t, err)
+			return fmt.Sprint("> ", seconds/speedUp)
+		})
+		must(s.t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600))
+	}
+	return dir
+}
+
+// An operator handles one event in the life of the directory.
+type operator struct {
+	*stage
+	site       *site
+	prometheus prometheus
+	began      time.Time
+	// expected has the alerts that may fire, each as "ALERT MIGRATION".
+	expected []string
+}
+
+// lagAlerts follow from any fault that stops the copy for long enough.
+var lagAlerts = []string{"MirrorLagsInSeconds", "MirrorNothingCommitted", "MirrorStoredOffsetStands"}
+
+// tolerate lets alerts of a migration fire.
+func (o *operator) tolerate(name string, alerts ...string) {
+	for _, alert := range alerts {
+		o.expected = append(o.expected, alert+" "+name)
+	}
+}
+
+// awaitAlert waits until an alert of a migration fires.
+func (o *operator) awaitAlert(name, alert string) {
+	o.t.Helper()
+	o.tolerate(name, alert)
+	began := time.Now()
+	o.awaitSeries(fmt.Sprintf(`ALERTS{alertstate="firing", alertname=%q, migration=%q}`, alert, name))
+	o.t.Logf("%s fires for %s after %.0f s", alert, name, time.Since(began).Seconds())
+}
+
+// awaitSeries waits until an expression selects a series. No rule takes as long as its limit.
+func (o *operator) awaitSeries(expression string) {
+	o.t.Helper()
+	for deadline := time.Now().Add(45 * round); len(o.prometheus.query(expression)) == 0; time.Sleep(250 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			o.run(anyStatus, "-f", directory, "status")
+			o.t.Fatalf("nothing matches %s; the alerts are %q", expression, o.prometheus.query(alerts))
+		}
+	}
+}
+
+// awaitStage waits until the watching process reports a stage, and has applied the files.
+func (o *operator) awaitStage(name, stage string) {
+	o.t.Helper()
+	o.awaitRounds(2)
+	o.awaitSeries(fmt.Sprintf(`flinkmm2_stage{migration=%q, stage=%q} and on (migration) flinkmm2_update_pending == 0`, name, stage))
+}
+
+func (o *operator) awaitRounds(n int) {
+	o.t.Helper()
+	for range n {
+		o.awaitSeries(fmt.Sprintf("flinkmm2_round_timestamp_seconds > %d", time.Now().Unix()))
+	}
+}
+
+// checkAlerts waits until every alert has ended, and requires that only the expected ones have fired.
+func (o *operator) checkAlerts() {
+	o.t.Helper()
+	o.awaitRounds(1)
+	o.awaitSeries("absent(" + alerts + ")")
+	fired := fmt.Sprintf(`max_over_time(ALERTS{alertname!="MirrorNoWorkers", alertstate="firing"}[%dms])`, time.Since(o.began).Milliseconds())
+	var all []string
+	for _, labels := range o.prometheus.labels(fired) {
+		alert := labels["alertname"] + " " + labels["migration"]
+		all = append(all, alert)
+		if !slices.Contains(o.expected, alert) {
+			o.t.Errorf("the false alert %s has fired", alert)
+		}
+	}
+	o.t.Logf("alerts that have fired and ended: %q", all)
+}
+
+// A status is the part of the program's status that a user acts on.
+type status struct {
+	Stage, LastProof string
+	Next             struct{ Command []string }
+	exit             int
+}
+
+func pathOf(name string) string { return filepath.Join(directory, name) }
+
+func fileOf(name string) string { return filepath.Join(directory, name, "migration.yaml") }
+
+func (o *operator) status(name string) status {
+	o.t.Helper()
+	out := o.run(anyStatus, "-f", fileOf(name), "status", "-o", "json")
+	if strings.Contains(out.stdout+out.stderr, "curl") {
+		o.t.Error("the status mentions curl")
+	}
+	s := decode[status](o.t, []byte(out.stdout))
+	s.exit = out.status
+	return s
+}
+
+// wantHint requires an exit status and a next command.
+func (o *operator) wantHint(name string, exit int, command string) status {
+	o.t.Helper()
+	s := o.status(name)
+	if got := strings.Join(s.Next.Command, " "); s.exit != exit || got != command {
+		o.t.Errorf("%s has status %d and the hint %q, want %d and %q", name, s.exit, got, exit, command)
+	}
+	return s
+}
+
+// followHints runs the commands that status names, and approves their digests. Three steps must reach status 0.
+func (o *operator) followHints(name string) {
+	o.t.Helper()
+	for step := 0; ; step++ {
+		s := o.status(name)
+		if s.exit == 0 {
+			return
+		}
+		if step == 3 || len(s.Next.Command) == 0 {
+			o.t.Fatalf("after %d steps, %s has status %d and the hint %q", step, name, s.exit, s.Next.Command)
+		}
+		args := append([]string{"-f", fileOf(name)}, s.Next.Command...)
+		out := o.run(anyStatus, args...)
+		if approvalHint.MatchString(out.stderr) {
+			args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--dry-run" })
+			o.run(anyStatus, append(args, "--by", "li", "--approve", o.digest(out))...)
+		}
+	}
+}
+
+var waiverLine = regexp.MustCompile(`- \{check: .*\}`)
+
+// addWaivers fills in the waivers that a refusal has printed, and adds them to a migration that has none.
+func (o *operator) addWaivers(name string, refusal output) {
+	o.t.Helper()
+	lines := waiverLine.FindAllString(refusal.stderr, -1)
+	if lines == nil {
+		o.t.Fatal("the refusal prints no waiver")
+	}
+	waivers := strings.NewReplacer(`by: ""`, "by: li", `reason: ""`, "reason: it is intended").Replace(strings.Join(lines, "\n  "))
+	o.write(fileOf(name), o.read(fileOf(name))+"\naccept:\n  "+waivers+"\n")
+}
+
+var stateField = regexp.MustCompile(`\nconnector:.*(\n  state: \w+)?`)
+
+// setState sets connector.state in a migration's file.
+func (o *operator) setState(name, state string) {
+	o.write(fileOf(name), stateField.ReplaceAllString(o.read(fileOf(name)), "\nconnector:\n  state: "+state))
+}
+
+func (o *operator) move(from, to string) {
+	o.t.Helper()
+	must(o.t, os.Rename(filepath.Join(o.dir, from), filepath.Join(o.dir, to)))
+}
+
+// wantText requires that the program has printed a text.
+func (o *operator) wantText(out output, text string) {
+	o.t.Helper()
+	if !strings.Contains(strings.Join(strings.Fields(out.stdout+out.stderr), " "), text) {
+		o.t.Errorf("the output lacks %q", text)
+	}
+}

@@ -1,0 +1,561 @@
+//go:build e2e && service
+
+package alljobs
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A site is a directory of connectors in service, with its servers and its watching process.
+type site struct {
+	*stage
+	second         *lab.Worker
+	connect        *connectrest.Client // for changes by hand
+	source, target *kadm.Client
+	routes         []route
+
+	metrics string
+	watcher *daemon
+}
+
+const password = "correct-horse"
+
+// TestConnectorsInService takes one directory through the events of a first year. After each, all alerts must end, no
+// other alert may have fired, and a plain consumer must find every record. Each event also runs alone.
+func TestConnectorsInService(t *testing.T) {
+	lab.Require(t, lab.Promtool)
+	s := startSite(t)
+	defer s.holdServers()
+	s.cutOver()
+	s.restartWatcher("--apply")
+	p := startPrometheus(t, s.metrics, s.scaledRules())
+	p.await("the proven migrations", `count(flinkmm2_stage{stage="proven"}) == 4`)
+
+	began := time.Now()
+	for _, event := range []struct {
+		name   string
+		handle func(*operator)
+	}{
+		{"fresh clone", (*operator).useFreshClone},
+		{"renamed migration", (*operator).renameMigration},
+		{"copied migration", (*operator).copyMigration},
+		{"missing files", (*operator).loseFiles},
+		{"refused rollback", (*operator).cancelRollback},
+		{"recreated topic", (*operator).recreateTopic},
+		{"deleted topic and lost records", (*operator).deleteTopic},
+		{"failed task", (*operator).failTaskOnce},
+		{"task that keeps failing", (*operator).failTaskAlways},
+		{"deleted connector", (*operator).deleteConnector},
+		{"new copy until its end", (*operator).startAndEndCopy},
+		{"new topic with reset to latest", (*operator).addTrimmedTopic},
+		{"wrong password", (*operator).changePassword},
+		{"old job at another address", (*operator).restartOldJob},
+		{"dead worker", (*operator).killWorker},
+		{"dead workers", (*operator).killAllWorkers},
+	} {
+		isRepaired := true
+		t.Run(event.name, func(t *testing.T) {
+			isRepaired = false
+			own := *s.stage
+			own.t = t
+			o := &operator{stage: &own, site: s, prometheus: prometheus{t, p.url}, began: began}
+			event.handle(o)
+			o.checkAlerts()
+			began = time.Now()
+			o.checkCount()
+			isRepaired = true
+		})
+		if !isRepaired {
+			break // the fault would raise alerts during the next event
+		}
+	}
+	t.Logf("$ flinkmm2 -f %s watch --follow --apply\n%s", directory, s.watcher.output())
+}
+
+func startSite(t *testing.T) *site {
+	// The rebalance delay is longer than the wait of the alert about a lost worker, so that this alert can be seen.
+	worker := lab.Properties{
+		"session.timeout.ms": "6000", "heartbeat.interval.ms": "1000", "scheduled.rebalance.max.delay.ms": "35000", "offset.flush.timeout.ms": "2000",
+	}
+	s := &site{metrics: freeAddress(t)}
+	s.stage = newStage(t, lab.Options{
+		Worker: worker, OffsetFlushInterval: round,
+		Users: map[string]string{"mm2": password}, Source: lab.Properties{"super.users": "User:ANONYMOUS;User:mm2"},
+	})
+	s.second = s.StartWorker(t, lab.WorkerOptions{Properties: worker, OffsetFlushInterval: round})
+	var err error
+	s.connect, err = connectrest.New(s.Worker.RESTURL)
+	must(t, err)
+	s.source = kadm.NewClient(client(t, s.Source))
+	s.target = kadm.NewClient(client(t, s.Target))
+	t.Cleanup(s.source.Close)
+	t.Cleanup(s.target.Close)
+	return s
+}
+
+// flags returns the flags of init that name the clusters and both workers.
+func (s *site) flags() []string { return append(s.clusterFlags(), "--connect", s.second.RESTURL) }
+
+// startJob runs a job on an in-memory Flink cluster of its own.
+func (s *stage) startJob(j *job, atLatest bool) *flinktest.Cluster {
+	cluster, err := flinktest.NewCluster(s.t.Context(), flinktest.Config{
+		Name: j.sources()[0], Source: []string{s.Source.Bootstrap}, Target: []string{s.Target.Bootstrap}, Topics: j.sources(),
+		SavepointDir: s.t.TempDir(), StartAtLatest: atLatest,
+		Change: func(r *kgo.Record) bool {
+			if j.To != "" {
+				r.Topic = j.To
+			}
+			return true
+		},
+	})
+	must(s.t, err)
+	s.t.Cleanup(cluster.Close)
+	must(s.t, cluster.CatchUp(s.t.Context()))
+	return cluster
+}
+
+// cutOver replaces four jobs. Only the ledger keeps its state directory, and the rollback window of the clicks has passed.
+func (s *site) cutOver() {
+	jobs := []*job{
+		{Copy: flinklab.Copy{From: "orders", To: "orders_dr"}},
+		{Copy: flinklab.Copy{Topics: []string{"payments", "refunds"}}},
+		{Copy: flinklab.Copy{From: "clicks"}},
+		{Copy: flinklab.Copy{From: "ledger"}},
+	}
+	s.prepare(tick, jobs...)
+	s.routes = routesOf(jobs...)
+	args := []string{"-f", directory, "init", "--all"}
+	for _, j := range jobs {
+		args = append(args, "--flink", s.startJob(j, false).URL)
+	}
+	s.run(0, append(args, s.flags()...)...)
+	shared := filepath.Join(directory, "shared.yaml")
+	s.attest(shared)
+	s.write(shared, s.read(shared)+"window: 1s\n")
+	for _, file := range s.migrations(directory) {
+		s.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
+	}
+	s.edit(fileOf("clicks"), "  isolation: {", "  rollbackWindow: {value: 1s}\n  isolation: {")
+	s.configure("payments", map[string]string{"tasks.max": "4"}) // so that both workers have some
+	s.run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.digest(s.run(0, "-f", directory, "cutover", "--dry-run")))
+	for _, name := range []string{"orders", "payments", "clicks"} {
+		s.deleteState(name)
+	}
+}
+
+func (s *stage) deleteState(name string) {
+	must(s.t, os.RemoveAll(filepath.Join(s.dir, pathOf(name), "state")))
+}
+
+func (s *site) restartWatcher(flags ...string) {
+	if s.watcher != nil {
+		s.watcher.stop()
+	}
+	s.watcher = s.watchAt(s.metrics, directory, round, flags...)
+}
+
+// checkCount requires every record at least once.
+func (o *operator) checkCount() {
+	o.t.Helper()
+	got := o.count(o.site.routes)
+	o.t.Logf("independent count: %d target topics, %+v", len(o.site.routes), got)
+	if got.foreign > 0 {
+		o.t.Errorf("the target has %d foreign records, want none", got.foreign)
+	}
+}
+
+// drain ends the load of a topic, and returns when the connector has copied and the watching process has compared it.
+func (o *operator) drain(topic string) {
+	o.load.end(topic)
+	o.awaitRounds(1)
+	o.checkCount()
+	o.awaitRounds(2)
+}
+
+func (o *operator) stopByHand(name string) {
+	must(o.t, o.site.connect.Stop(o.t.Context(), name))
+	_, err := o.site.connect.AwaitStopped(o.t.Context(), name)
+	must(o.t, err)
+}
+
+func (o *operator) resumeByHand(name string) {
+	must(o.t, o.site.connect.Resume(o.t.Context(), name))
+	o.awaitTask(name, connectrest.StateRunning)
+}
+
+// awaitTask waits until Connect reports a task in a state.
+func (o *operator) awaitTask(name string, state connectrest.State) {
+	await(o.t, fmt.Sprintf("a %s task of %s", state, name), func() bool {
+		status, err := o.site.connect.Status(o.t.Context(), name)
+		return err == nil && slices.ContainsFunc(status.Tasks, func(t connectrest.TaskStatus) bool { return t.State == state })
+	})
+}
+
+// loseRecords makes the connector of a topic's name skip some records of partition 0, as a wrong offset by hand does.
+func (o *operator) loseRecords(name string) {
+	o.stopByHand(name)
+	o.awaitAlert(name, "MirrorConnectorStopped")
+	ends, err := o.site.source.ListEndOffsets(o.t.Context(), name)
+	must(o.t, err)
+	next, err := offsetmap.Next(ends[name][0].Offset)
+	must(o.t, err)
+	write, err := next.Write()
+	must(o.t, err)
+	offsets, err := connectrest.MirrorSourceWrites("source", map[offsetmap.TopicPartition]offsetmap.Write{{Topic: name}: write})
+	must(o.t, err)
+	must(o.t, o.site.connect.AlterOffsetsInParts(o.t.Context(), name, offsets))
+	o.resumeByHand(name)
+	o.awaitAlert(name, "MirrorProofFailed")
+	o.tolerate(name, lagAlerts...)
+}
+
+func (o *operator) setTopicConfig(cluster *kadm.Client, topic, key, value string) {
+	altered, err := cluster.AlterTopicConfigs(o.t.Context(), []kadm.AlterConfig{{Name: key, Value: &value}}, topic)
+	must(o.t, err)
+	must(o.t, altered[0].Err)
+}
+
+func (o *operator) awaitConfig(name, key, value string) {
+	o.awaitStage(name, "proven")
+	if live := get[map[string]string](o.t, o.Worker.RESTURL+"/connectors/"+name+"/config"); live[key] != value {
+		o.t.Fatalf("%s has %s=%s, want %s", name, key, live[key], value)
+	}
+}
+
+func (o *operator) useFreshClone() {
+	o.wantHint("orders", 0, "")
+	refusal := o.run(3, "-f", fileOf("orders"), "cutover", "--dry-run")
+	o.wantText(refusal, "connector orders")
+	o.wantText(refusal, "status")
+	o.configure("orders", map[string]string{"tasks.max": "2"})
+	o.awaitConfig("orders", "tasks.max", "2")
+}
+
+func (o *operator) renameMigration() {
+	o.move(pathOf("orders"), pathOf("shop"))
+	must(o.t, os.MkdirAll(filepath.Join(o.dir, pathOf("shop"), "state"), 0o700))
+	o.awaitStage("shop", "proven")
+	o.wantText(o.run(3, "-f", fileOf("shop"), "cutover", "--dry-run"), "connector orders")
+	o.run(anyStatus, "-f", directory, "cutover", "--dry-run")
+	o.wantHint("shop", 0, "")
+	o.deleteState("shop")
+	o.move(pathOf("shop"), pathOf("orders"))
+	o.awaitStage("orders", "proven")
+}
+
+func (o *operator) copyMigration() {
+	backup := filepath.Join(o.dir, pathOf("orders.bak"))
+	must(o.t, os.CopyFS(backup, os.DirFS(filepath.Join(o.dir, pathOf("orders")))))
+	o.awaitAlert("orders", "MirrorMigrationUnreadable")
+	o.awaitAlert("orders.bak", "MirrorMigrationUnreadable")
+	o.wantText(o.run(3, "-f", directory, "update", "--dry-run"), "both describe connector orders")
+	must(o.t, os.RemoveAll(backup))
+	o.awaitStage("orders", "proven")
+}
+
+func (o *operator) loseFiles() {
+	misnamed := filepath.Join(pathOf("orders"), "migration.yml")
+	o.move(fileOf("orders"), misnamed)
+	o.awaitAlert("orders", "MirrorMigrationUnreadable")
+	o.wantText(o.run(3, "-f", directory, "status"), "no migration of the directory names it")
+	o.move(misnamed, fileOf("orders"))
+	o.awaitStage("orders", "proven")
+}
+
+func (o *operator) cancelRollback() {
+	o.loseRecords("ledger")
+	o.run(3, "-f", fileOf("ledger"), "rollback")
+	o.resumeByHand("ledger")
+	o.wantHint("ledger", 4, "update --dry-run --cancel-rollback")
+	o.awaitAlert("ledger", "MirrorMigrationFailed")
+	o.followHints("ledger")
+	o.configure("ledger", map[string]string{"tasks.max": "2"})
+	o.awaitConfig("ledger", "tasks.max", "2")
+	o.deleteState("ledger")
+	o.wantHint("ledger", 0, "")
+}
+
+// recreateTopic reloads a topic beyond the stored offsets, while the watching process compares none of its records.
+func (o *operator) recreateTopic() {
+	o.drain("clicks")
+	o.site.restartWatcher()
+	o.stopByHand("clicks")
+	o.tolerate("clicks", "MirrorConnectorStopped")
+	_, err := o.site.source.DeleteTopic(o.t.Context(), "clicks")
+	must(o.t, err)
+	createTopics(o.t, o.Source, "clicks")
+	o.load.producer.PurgeTopicsFromProducing("clicks") // it remembers the old id
+	o.load.write(10_000, "clicks")
+	o.load.keepWriting(tick, "clicks")
+	o.resumeByHand("clicks")
+	o.awaitAlert("clicks", "MirrorProofFailed")
+	if proofs := o.prometheus.query(`flinkmm2_proof_records{migration="clicks"}`); proofs != nil {
+		o.t.Errorf("got %q, want no comparison after the rollback window", proofs)
+	}
+	if s := o.wantHint("clicks", 7, "update --dry-run --repair"); s.LastProof == "proven" {
+		o.t.Error("the status still calls the last proof proven")
+	}
+	o.followHints("clicks")
+	o.site.restartWatcher("--apply")
+	o.awaitStage("clicks", "proven")
+}
+
+// deleteTopic loses records of one topic, after the connector's other topic was deleted.
+func (o *operator) deleteTopic() {
+	o.drain("refunds")
+	_, err := o.site.source.DeleteTopic(o.t.Context(), "refunds")
+	must(o.t, err)
+	o.awaitAlert("payments", "MirrorMigrationFailed")
+	o.wantHint("payments", 4, "update --dry-run")
+	o.loseRecords("payments")
+	o.wantHint("payments", 7, "update --dry-run --repair")
+	o.configure("payments", map[string]string{"topics": "payments"})
+	o.followHints("payments")
+	o.awaitConfig("payments", "topics", "payments")
+}
+
+// rejectRecords makes a target topic reject every record, which fails the task. It returns the function that ends this.
+func (o *operator) rejectRecords(topic string) (undo func()) {
+	const key = "message.timestamp.before.max.ms"
+	o.setTopicConfig(o.site.target, topic, key, "0")
+	return func() { o.setTopicConfig(o.site.target, topic, key, "86400000") }
+}
+
+func (o *operator) failTaskOnce() {
+	o.site.watcher.stop() // it must not restart the task before the cause is gone
+	undo := o.rejectRecords("clicks")
+	o.awaitTask("clicks", connectrest.StateFailed)
+	undo()
+	o.site.restartWatcher("--apply")
+	o.awaitSeries(`flinkmm2_restarts{migration="clicks"} == 1`)
+	o.awaitStage("clicks", "proven")
+}
+
+func (o *operator) failTaskAlways() {
+	undo := o.rejectRecords("orders_dr")
+	o.awaitAlert("orders", "MirrorMigrationTasksFailed")
+	o.tolerate("orders", lagAlerts...)
+	o.awaitSeries(`flinkmm2_restarts{migration="orders"} >= 2`)
+	o.awaitTask("orders", connectrest.StateFailed)
+	undo()
+	o.awaitStage("orders", "proven")
+}
+
+// deleteConnector deletes the connector whose topic is renamed.
+func (o *operator) deleteConnector() {
+	_, err := call(o.t.Context(), http.MethodDelete, o.Worker.RESTURL+"/connectors/orders")
+	must(o.t, err)
+	o.awaitAlert("orders", "MirrorConnectorDeleted")
+	o.wantHint("orders", 4, "update --dry-run")
+	o.followHints("orders")
+	topics, err := o.site.target.ListTopics(o.t.Context())
+	must(o.t, err)
+	if topics.Has("orders") {
+		o.t.Error("the target has the topic orders, want only orders_dr")
+	}
+}
+
+// initCopy writes a new copy outside the directory, as a branch that is not merged yet.
+func (o *operator) initCopy(name string, topics ...string) {
+	args := []string{"-f", filepath.Join(name, "migration.yaml"), "init", "--start", "earliest", "--name", name, "--topics", strings.Join(topics, ",")}
+	o.run(0, append(args, o.site.flags()...)...)
+	o.edit(filepath.Join(name, "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 2s")
+}
+
+// startAndEndCopy starts a copy without a job, removes one of its topics, stops it for a while, and ends it.
+func (o *operator) startAndEndCopy() {
+	j := &job{Copy: flinklab.Copy{Topics: []string{"audit", "grants"}}}
+	o.prepare(tick, j)
+	o.site.routes = append(o.site.routes, routesOf(j)...)
+	o.initCopy("audit", j.Topics...)
+	o.move("audit", pathOf("audit"))
+	o.awaitStage("audit", "proven")
+
+	o.drain("grants")
+	o.configure("audit", map[string]string{"topics": "audit"})
+	o.awaitAlert("audit", "MirrorUpdatePending")
+	o.addWaivers("audit", o.run(3, "-f", fileOf("audit"), "update", "--dry-run"))
+	o.awaitConfig("audit", "topics", "audit")
+
+	o.setState("audit", "stopped")
+	o.awaitStage("audit", "suspended")
+	o.awaitSeries(fmt.Sprintf(`flinkmm2_stored_offset_age_seconds{migration="audit"} > %d`, 960/speedUp))
+	if pending := o.prometheus.query(`ALERTS{migration="audit"}`); pending != nil {
+		o.t.Errorf("the conditions of %q hold, want none for a connector that is stopped on purpose", pending)
+	}
+	o.wantHint("audit", 0, "")
+	o.setTopicConfig(o.site.source, "audit", "retention.ms", "60000")
+	o.awaitAlert("audit", "MirrorRecordsExpiring")
+	o.setTopicConfig(o.site.source, "audit", "retention.ms", "86400000")
+	o.setState("audit", "running")
+	o.awaitStage("audit", "proven")
+
+	o.load.end("audit")
+	o.setState("audit", "absent")
+	o.awaitStage("audit", "ended")
+	o.wantHint("audit", 0, "")
+}
+
+// addTrimmedTopic adopts a connector that was created by hand with auto.offset.reset=latest. It would skip a new topic's records.
+func (o *operator) addTrimmedTopic() {
+	const reset = "source.consumer.auto.offset.reset"
+	createTopics(o.t, o.Source, "mails", "bounces")
+	createTopics(o.t, o.Target, "mails", "bounces")
+	o.initCopy("mails", "mails")
+	file := filepath.Join("..", "mails")
+	o.configure(file, map[string]string{reset: "latest"})
+	config := decode[connectrest.Config](o.t, []byte(o.read(filepath.Join("mails", "connector.json"))))
+	_, err := o.site.connect.Create(o.t.Context(), connectrest.CreateRequest{Name: "mails", Config: config})
+	must(o.t, err)
+	o.awaitTask("mails", connectrest.StateRunning)
+	o.move("mails", pathOf("mails"))
+	o.awaitStage("mails", "running")
+	o.load.keepWriting(tick, "mails")
+	o.awaitStage("mails", "proven")
+	o.configure("mails", map[string]string{"tasks.max": "2"})
+	o.awaitConfig("mails", "tasks.max", "2")
+
+	// The load numbers its records from zero again, so that the count does not need the deleted ones.
+	o.load.write(10*partitions, "bounces")
+	ends, err := o.site.source.ListEndOffsets(o.t.Context(), "bounces")
+	must(o.t, err)
+	_, err = o.site.source.DeleteRecords(o.t.Context(), ends.Offsets())
+	must(o.t, err)
+	o.load.forget("bounces")
+	o.load.write(backlog, "bounces")
+	o.configure("mails", map[string]string{"topics": "mails,bounces"})
+	o.wantText(o.run(3, "-f", fileOf("mails"), "update", "--dry-run"), "would skip the records")
+	o.configure("mails", map[string]string{reset: "earliest"})
+	o.awaitConfig("mails", "topics", "mails,bounces")
+	o.site.routes = append(o.site.routes, route{from: "mails", to: "mails"}, route{from: "bounces", to: "bounces"})
+}
+
+func (l *load) forget(topic string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.written, topic)
+}
+
+func (o *operator) changePassword() {
+	login := func(password string) {
+		o.configure("clicks", map[string]string{
+			"source.cluster.bootstrap.servers": o.Source.Login,
+			"source.cluster.security.protocol": "SASL_PLAINTEXT",
+			"source.cluster.sasl.mechanism":    "PLAIN",
+			"source.cluster.sasl.jaas.config":  fmt.Sprintf(`org.apache.kafka.common.security.plain.PlainLoginModule required username="mm2" password=%q;`, password),
+		})
+	}
+	login(password)
+	o.addWaivers("clicks", o.run(3, "-f", fileOf("clicks"), "update", "--dry-run")) // the program itself has no login for that address
+	o.awaitConfig("clicks", "source.cluster.sasl.mechanism", "PLAIN")
+
+	o.site.restartWatcher()
+	login("wrong-horse")
+	digest := o.digest(o.run(0, "-f", fileOf("clicks"), "update", "--dry-run"))
+	failure := o.run(6, "-f", fileOf("clicks"), "update", "--by", "li", "--approve", digest)
+	o.wantText(failure, "login")
+	if failure.took > 20*time.Second {
+		o.t.Errorf("the update has failed after %s, want seconds", failure.took)
+	}
+	if strings.Contains(failure.stdout+failure.stderr, "-horse") {
+		o.t.Error("the update prints a password")
+	}
+	o.site.restartWatcher("--apply")
+	o.awaitAlert("clicks", "MirrorUpdatePending")
+	login(password)
+	o.awaitStage("clicks", "proven")
+}
+
+func (o *operator) restartOldJob() {
+	cluster := o.startJob(&job{Copy: flinklab.Copy{From: "orders", To: "orders_dr"}}, true)
+	o.awaitAlert("orders", "MirrorOtherWriter")
+	if s := o.wantHint("orders", 4, "watch"); s.LastProof == "proven" {
+		o.t.Error("the status still calls the last proof proven")
+	}
+	cluster.Cancel()
+	o.awaitRounds(1)
+	o.followHints("orders")
+}
+
+// follower returns the worker that does not lead the group.
+func (o *operator) follower() *lab.Worker {
+	groups, err := o.site.target.DescribeGroups(o.t.Context(), o.Worker.Group)
+	must(o.t, err)
+	assignment, isConnect := groups[o.Worker.Group].Members[0].Assigned.AsConnect()
+	if !isConnect {
+		o.t.Fatal("the workers' group has no assignment")
+	}
+	if strings.TrimSuffix(assignment.LeaderURL, "/") == o.Worker.RESTURL {
+		return o.site.second
+	}
+	return o.Worker
+}
+
+// killWorker stalls every connector that has a task on one worker. It spares the leader, whose tasks would be moved without a delay.
+func (o *operator) killWorker() {
+	worker := o.follower()
+	all, err := o.site.connect.ListConnectors(o.t.Context())
+	must(o.t, err)
+	var stalled []string
+	for name, c := range all {
+		if slices.ContainsFunc(c.Status.Tasks, func(t connectrest.TaskStatus) bool { return "http://"+t.WorkerID == worker.RESTURL }) {
+			stalled = append(stalled, name)
+			o.tolerate(name, lagAlerts...)
+		}
+	}
+	if len(stalled) == 0 {
+		o.t.Fatal("the worker has no task")
+	}
+	worker.Kill(o.t)
+	o.logRoundsUntil(fmt.Sprintf(`count(flinkmm2_failure{reason="stalled"}) == %d`, len(stalled)))
+	o.wantText(o.run(6, "-f", fileOf(stalled[0]), "status"), "worker")
+	for _, name := range stalled {
+		o.awaitAlert(name, "MirrorCopyStalled")
+	}
+	worker.Start(o.t)
+	for _, name := range stalled {
+		o.awaitStage(name, "proven")
+	}
+}
+
+func (o *operator) killAllWorkers() {
+	o.Worker.Kill(o.t)
+	o.site.second.Kill(o.t)
+	files := o.migrations(directory)
+	o.logRoundsUntil(fmt.Sprintf(`sum(flinkmm2_unreadable) == %d`, len(files)))
+	for _, file := range files {
+		name := filepath.Base(filepath.Dir(file))
+		o.awaitAlert(name, "MirrorMigrationUnreadable")
+		o.tolerate(name, lagAlerts...)
+		o.tolerate(name, "ConnectRequestsFail")
+	}
+	o.Worker.Start(o.t)
+	o.site.second.Start(o.t)
+	o.checkCount()
+}
+
+// logRoundsUntil waits until an expression selects a series, and logs how many rounds have ended meanwhile.
+func (o *operator) logRoundsUntil(expression string) {
+	o.t.Helper()
+	began := time.Now()
+	o.awaitSeries(expression)
+	took := time.Since(began)
+	rounds := o.prometheus.labels(fmt.Sprintf(`count_values("n", changes(flinkmm2_round_timestamp_seconds[%dms]))`, (took + time.Second).Milliseconds()))
+	o.t.Logf("%s holds after %.1f s and %s rounds", expression, took.Seconds(), rounds[0]["n"])
+}
