@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -67,6 +68,15 @@ func (o Options) Warnf(format string, args ...any) {
 // WarnOf logs an error as a warning, with its next step as a command for the migration file at path.
 func (o Options) WarnOf(err error, path string) {
 	reader := hint.Program(program.Name, path)
+	reader.Word = func(err error) (string, bool) {
+		blocked, ok := err.(*offsetmap.BlockedError) //nolint:errorlint // the reader calls this for each wrapped error
+		if !ok {
+			return "", false
+		}
+		worded := *blocked // its own remedies name Go methods
+		worded.Remedies = remedy.ByCheck(blocked.Findings, hint.Program(program.Name, path))
+		return worded.Error(), true
+	}
 	text := reader.Message(err)
 	if next := reader.Advice(err).Next; next != "" && path != "" && !hint.Of(err).Next.Repeats() {
 		text += "\nhint: " + next
