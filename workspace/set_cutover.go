@@ -59,7 +59,11 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 		if errors.Is(err, connectrest.ErrUnreachable) || errors.Is(err, connectrest.ErrNoAnswer) {
 			return nil, err
 		}
-		return w.DryRun(ctx)
+		draft, err := w.DryRun(ctx)
+		if migration.ExitStatus(err) == migration.ExitBlocked && w.isInService(ctx, &round) {
+			return nil, nil //nolint:nilnil // it was cut over from another state directory
+		}
+		return draft, err
 	})
 	checkTargets(members, results)
 	drafts, paused := map[string]string{}, false
@@ -84,6 +88,12 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 	text, _ := jsonfile.Encode(drafts) // it has only strings
 	digest = jsonfile.Sum(text)
 	return results, digest, statedir.Write(s.draftPath(digest), drafts)
+}
+
+// isInService reports whether the connector is in service as the files describe it. One that differs may be another job's.
+func (w *Workspace) isInService(ctx context.Context, round *session.Round) bool {
+	status, err := round.Status(ctx, w.session())
+	return err == nil && status.InService && !status.UpdatePending
 }
 
 // checkTargets refuses each draft with a target topic that another draft, or a migration that is cut over, has too.
