@@ -67,6 +67,7 @@ var reactions = map[service.Kind]reaction{
 	service.TaskFailed:   {"", FailureConnector, "update --dry-run", "to restart what has failed, after you fix the cause"},
 	service.Expiring:     {"", FailureRetention, "update --dry-run", "after you have set connector.state to running"},
 	service.Stalled:      {"", FailureStalled, "watch", "after you have added the missing partitions to the target"},
+	service.WorkerLost:   {"", FailureStalled, "status", "after you have started the worker, or Connect has moved its tasks"},
 	service.TasksMissing: {"", FailureStalled, "status", "in a moment, and check the workers if it does not change"},
 	service.TopicDeleted: {"", FailureTopic, "update --dry-run", "after you have removed the topic from the connector's topics"},
 	service.Unexplained:  {"", FailureUnexplained, "watch", "to compare the new records"},
@@ -112,9 +113,16 @@ func (n NextStep) isUpdate() bool { return slices.Contains(n.Command, "update") 
 func (m *Migration) newStatus(now *service.Status) *Status {
 	s := &Status{
 		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.connector, Plan: now.Record.Origin, InService: true,
-		ConnectorState: string(now.Connector.Connector.State), Tasks: map[string]int{}, Topics: now.Topics, DriftedKeys: now.Drift, Copying: "nothing",
+		ConnectorState: string(now.Connector.Connector.State), Topics: now.Topics, DriftedKeys: now.Drift,
 		Why: []string{}, Against: []offsetmap.Finding{}, Unknown: []offsetmap.Finding{}, LatestRollback: []RollbackPath{}, Earlier: []string{},
 	}
+	s.setTasks(now)
+	return s
+}
+
+// setTasks counts the tasks, and sets what copies the records.
+func (s *Status) setTasks(now *service.Status) {
+	s.Tasks = map[string]int{}
 	for _, task := range now.Connector.Tasks {
 		s.Tasks[string(task.State)]++
 	}
@@ -125,8 +133,9 @@ func (m *Migration) newStatus(now *service.Status) *Status {
 		s.Copying = "mirrormaker2"
 	case now.Has(service.JobRunning):
 		s.Copying = "flink"
+	default:
+		s.Copying = "nothing"
 	}
-	return s
 }
 
 // statusInService returns the status of a connector that its files govern.
@@ -210,9 +219,12 @@ func (s *Status) setLastProof(now *service.Status) {
 
 // addService adds to the status of a plan that is copying what only the state topic shows, and the steps that keep the connector.
 func (s *Status) addService(now *service.Status) {
+	if now.Has(service.WorkerLost) {
+		s.setTasks(now)
+	}
 	if s.Failure == "" && len(s.Disruptions) == 0 {
 		unseen := slices.DeleteFunc(slices.Clone(now.Problems), func(p service.Problem) bool {
-			return p.Kind != service.Damaged && p.Kind != service.OtherWriter && p.Kind != service.Unexplained
+			return p.Kind != service.Damaged && p.Kind != service.OtherWriter && p.Kind != service.Unexplained && p.Kind != service.WorkerLost
 		})
 		if len(unseen) > 0 {
 			s.Why = slices.Concat(now.ToUpdate, now.Notes)

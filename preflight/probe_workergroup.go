@@ -65,7 +65,8 @@ type ConnectMember struct {
 	// that worker's tasks (scheduled.rebalance.max.delay.ms).
 	Delay time.Duration
 
-	idle   bool // the worker has no connector and no task
+	idle   bool // the last rebalance gave the worker no connector and no task
+	busy   bool // it already had a connector or a task when it joined
 	behind bool // it joined before it had read the config topic as far as another member
 }
 
@@ -219,6 +220,16 @@ func (g ConnectGroup) MemberIDs() map[string]string {
 	return out
 }
 
+// Lacks reports whether the group shows that no worker runs anything at an address, in worker_id form. Either
+// no member has the address, or the member has no work, as after a restart. A group that is not stable shows nothing.
+func (g ConnectGroup) Lacks(address string) bool {
+	works := func(m ConnectMember) bool {
+		hasWork := m.busy || !m.idle
+		return hasWork && hostPort(m.URL) == address
+	}
+	return g.State == groupStable && !slices.ContainsFunc(g.Members, works)
+}
+
 // findGroup implements [FindConnectGroup]. Fresh workers, which have no connector, do not show
 // their addresses. Their group is the only one that has nothing assigned.
 func findGroup(ctx context.Context, admin Admin, addresses []string, fresh bool) (ConnectGroup, error) {
@@ -320,6 +331,10 @@ func connectMember(m kadm.DescribedGroupMember) (ConnectMember, error) {
 	}
 	out.LeaderURL = assigned.LeaderURL
 	out.idle = len(assigned.Assignment) == 0
+	if len(joined.CurrentAssignment) > 0 {
+		kept, _, err := probe.Assignment(joined.CurrentAssignment)
+		out.busy = err != nil || len(kept) > 0
+	}
 	out.behind = joined.ConfigOffset < assigned.ConfigOffset
 	return out, nil
 }

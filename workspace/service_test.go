@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -189,6 +190,52 @@ func TestStatus_NeedsNoStateDirectory(t *testing.T) {
 		t.Errorf("a new cutover gives %v, want a refusal that points to the status", err)
 	}
 	s.CheckCopy("orders", s.Target, "orders")
+}
+
+func TestSet_DryRunNeedsNoDraftForAConnectorInService(t *testing.T) {
+	s := newClone(t)
+	if results, digest, err := s.Set.DryRun(t.Context()); err != nil || digest != "" {
+		t.Errorf("got %+v, the digest %q and %v; want nothing to cut over", results, digest, err)
+	}
+}
+
+// answerWorkersGroup makes the target describe a stable Connect group with one member, which has joined with or without work.
+func (s *service) answerWorkersGroup(hasWork *atomic.Bool) {
+	s.Target.ControlKey(int16(kmsg.ListGroups), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		s.Target.KeepControl()
+		response := req.ResponseKind().(*kmsg.ListGroupsResponse)
+		response.Groups = []kmsg.ListGroupsResponseGroup{{Group: "workers", ProtocolType: "connect"}}
+		return response, nil, true
+	})
+	s.Target.ControlKey(int16(kmsg.DescribeGroups), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		s.Target.KeepControl()
+		joined := kmsg.ConnectMemberMetadata{Version: 2, URL: s.Worker.URL}
+		if hasWork.Load() {
+			work := kmsg.ConnectMemberAssignment{Assignment: []kmsg.ConnectMemberAssignmentAssignment{{Connector: s.name, Tasks: []int16{0, 0}}}}
+			joined.CurrentAssignment = work.AppendTo(nil)
+		}
+		member := kmsg.DescribeGroupsResponseGroupMember{ProtocolMetadata: joined.AppendTo(nil), MemberAssignment: new(kmsg.ConnectMemberAssignment).AppendTo(nil)}
+		response := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
+		response.Groups = []kmsg.DescribeGroupsResponseGroup{{
+			Group: "workers", State: "Stable", ProtocolType: "connect", Members: []kmsg.DescribeGroupsResponseGroupMember{member},
+		}}
+		return response, nil, true
+	})
+}
+
+func TestStatus_NoticesTasksThatTheirWorkerHasLost(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	var hasWork atomic.Bool
+	s.answerWorkersGroup(&hasWork)
+	for range 2 { // with the state directory, and without it
+		if status := s.expect(migration.StageFailed, migration.ExitNoProgress, "status"); status.Copying != "nothing" || status.Failure != migration.FailureStalled {
+			t.Errorf("got %+v, want a stall in which nothing copies", status)
+		}
+		s.loseState()
+	}
+	hasWork.Store(true)
+	s.expect(migration.StageProven, 0, "")
 }
 
 func TestUpdate_AdoptsARunningConnector(t *testing.T) {

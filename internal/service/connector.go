@@ -102,6 +102,8 @@ type Listing struct {
 	Connector *connectrest.ListedConnector
 	// Ends returns the end offsets of at least the topics that the store knows. It may be nil.
 	Ends func() Ends
+	// LostWorkers returns the ids of the workers that have died with their tasks. It may be nil.
+	LostWorkers func() []string
 }
 
 // Shared is what the connectors of one round share. Both fields may be nil.

@@ -34,6 +34,7 @@ const (
 	TaskFailed               // the connector or a task is FAILED
 	Expiring                 // retention will soon delete records that the stopped connector has not read
 	Stalled                  // the target lacks a partition that the connector does not create
+	WorkerLost               // Connect reports tasks as RUNNING on a worker that has died
 	TasksMissing             // not every task is running
 	TopicDeleted             // the config names a topic that the source no longer has
 	Unexplained              // the target has grown by more than the source since the last comparison
@@ -94,12 +95,17 @@ func (c *Connector) Status(ctx context.Context) (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
+	lost := s.unassignLostTasks()
 	out := &Status{Record: s.record, Managed: s.isManaged(), Remembered: s.isSaved(), Exists: s.exists, Connector: s.status, Config: s.effective(), Doubt: s.progress.Doubt}
 	if !out.Managed {
 		return out, nil
 	}
 	topics := s.topics(s.effective())
 	s.judgeConfig(out)
+	if len(lost) > 0 {
+		out.add(WorkerLost, "Connect reports tasks of connector %s as RUNNING on %s, but the workers' group has lost that worker: "+
+			"Connect moves its tasks after scheduled.rebalance.max.delay.ms", s.Name, english.Join(escape.Names(lost)))
+	}
 	s.judgeConnector(out, topics)
 	if s.record.Phase != statetopic.Absent || s.exists {
 		s.judgeTopics(out, topics)
@@ -116,6 +122,22 @@ func (c *Connector) Status(ctx context.Context) (*Status, error) {
 	out.Diverged = out.Diverged || s.hasDiverged()
 	slices.SortStableFunc(out.Problems, func(a, b Problem) int { return cmp.Compare(a.Kind, b.Kind) })
 	return out, ctx.Err()
+}
+
+// unassignLostTasks corrects the status of the tasks whose worker has died, and returns those workers. A worker
+// writes the status of its own tasks, so they stay RUNNING until another worker starts them.
+func (s *state) unassignLostTasks() (workers []string) {
+	if s.Listing == nil || s.Listing.LostWorkers == nil || !s.isManaged() || !s.isActive() {
+		return nil
+	}
+	s.status.Tasks = slices.Clone(s.status.Tasks)
+	for i, t := range s.status.Tasks {
+		if t.State == connectrest.StateRunning && slices.Contains(s.Listing.LostWorkers(), t.WorkerID) {
+			s.status.Tasks[i].State = connectrest.StateUnassigned
+			workers = append(workers, t.WorkerID)
+		}
+	}
+	return collect.SortedUnique(workers)
 }
 
 // isManaged reports whether the files govern the connector. A connector that has tasks is past its cutover, even if
@@ -232,6 +254,7 @@ func (s *state) judgeConnector(out *Status, topics []*topic) {
 	case !s.isActive():
 	case FailureOf(s.status, s.live) != "":
 		out.add(TaskFailed, "%s", FailureOf(s.status, s.live))
+	case out.Has(WorkerLost):
 	case len(sourceNames(topics)) > 0:
 		if problem := missingTasks(s.Name, s.status, s.tasks); problem != "" {
 			out.add(TasksMissing, "%s", problem)

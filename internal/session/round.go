@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,6 +17,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -25,6 +28,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // A Round reads the status of any number of migrations, concurrently. It first sends one request to each
@@ -79,6 +83,7 @@ type site struct {
 	kafkaErr   error
 	connectErr error
 	ends       func() service.Ends
+	lost       func() []string
 }
 
 type siteKey struct {
@@ -112,6 +117,7 @@ func (r *Round) askSite(ctx context.Context, s *Session) (*site, error) {
 			at.down = append(at.down, err.Error())
 		}
 		at.ends = sync.OnceValue(func() service.Ends { return at.readEnds(ctx) })
+		at.lost = sync.OnceValue(func() []string { return at.readLostWorkers(ctx, s.Connect.URLs) })
 		return at, errors.Join(at.source.refusal, at.target.refusal)
 	})
 }
@@ -122,6 +128,31 @@ func (at *site) readEnds(ctx context.Context) service.Ends {
 	defer cancel()
 	sources, targets := service.VerifiedTopics(at.store, at.source.Cluster, at.target.Cluster)
 	return service.ReadEnds(ctx, at.source.admin, at.target.admin, sources, targets)
+}
+
+// readLostWorkers returns the workers that Connect names for a task, but that their group on the target lacks.
+// It returns none if the group cannot be found.
+func (at *site) readLostWorkers(ctx context.Context, urls []string) []string {
+	var named, addresses []string
+	for _, connector := range at.workers.list {
+		addresses = append(addresses, connector.Status.Connector.WorkerID)
+		for _, task := range connector.Status.Tasks {
+			named = append(named, task.WorkerID)
+		}
+	}
+	for _, text := range urls {
+		if u, err := url.Parse(text); err == nil {
+			addresses = append(addresses, u.Host)
+		}
+	}
+	named = collect.SortedUnique(named)
+	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	defer cancel()
+	group, err := preflight.FindConnectGroup(ctx, at.target.admin, append(addresses, named...)...)
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(named, func(worker string) bool { return !group.Lacks(worker) })
 }
 
 // Status returns the status of a session. It creates no file.
@@ -144,7 +175,7 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 	}
 	servers.Source, servers.Target, servers.Down = at.source.Cluster, at.target.Cluster, at.down
 	listed := at.workers.list[s.Connector.Name]
-	listing := &service.Listing{Source: servers.Source, Target: servers.Target, Version: at.workers.version}
+	listing := &service.Listing{Source: servers.Source, Target: servers.Target, Version: at.workers.version, LostWorkers: at.lost}
 	if r.OfSet {
 		listing.Ends = at.ends
 	}

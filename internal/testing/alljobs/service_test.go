@@ -252,7 +252,7 @@ func (o *operator) renameMigration() {
 	must(o.t, os.MkdirAll(filepath.Join(o.dir, pathOf("shop"), "state"), 0o700))
 	o.awaitStage("shop", "proven")
 	o.wantText(o.run(3, "-f", fileOf("shop"), "cutover", "--dry-run"), "connector orders")
-	o.run(anyStatus, "-f", directory, "cutover", "--dry-run")
+	o.run(0, "-f", directory, "cutover", "--dry-run")
 	o.wantHint("shop", 0, "")
 	o.deleteState("shop")
 	o.move(pathOf("shop"), pathOf("orders"))
