@@ -21,7 +21,7 @@ import (
 )
 
 // releases are the released commits. Each has a directory in testdata.
-var releases = []string{"544b173", "55ed8d94", "9153ab63"}
+var releases = []string{"544b173", "55ed8d94", "9153ab63", "6364410e"}
 
 func read(t *testing.T, path string) []byte {
 	t.Helper()
@@ -90,6 +90,8 @@ func TestStoredFilesOpenAndAreWrittenBackUnchanged(t *testing.T) {
 	for name, rewrite := range map[string]rewriter{
 		"plan.json":                  fromPath(migration.ReadPlan),
 		"draft.json":                 fromPath(migration.ReadDraft),
+		"draft-*.json":               fromPath(migration.ReadDraft),
+		"offsets-*.json":             fromPath(migration.ReadOffsetsBackup),
 		"offsets.json":               fromPath(migration.ReadOffsetsBackup),
 		"proof.json":                 fromPath(migration.ReadProof),
 		"restart-proof.json":         fromPath(migration.ReadProof),
@@ -131,6 +133,7 @@ func TestStoredFilesOpenAndAreWrittenBackUnchanged(t *testing.T) {
 		},
 	} {
 		paths := must(filepath.Glob(filepath.Join("testdata", "*", name)))
+		paths = append(paths, must(filepath.Glob(filepath.Join("testdata", "*", "migrations", "*", "state", name)))...)
 		if len(paths) == 0 {
 			t.Errorf("no release has a %s in testdata", name)
 		}
