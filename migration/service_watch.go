@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
@@ -37,7 +38,8 @@ func (m *Migration) governedByService(ctx context.Context, plan *offsetmap.Plan)
 
 // isIdleOnPurpose reports whether the connector is stopped or deleted, as its files say.
 func isIdleOnPurpose(now *service.Status) bool {
-	return now.Record.Phase == statetopic.Stopped || now.Record.Phase == statetopic.Absent
+	wasResumed := now.Connector.Connector.State == connectrest.StateRunning
+	return !wasResumed && (now.Record.Phase == statetopic.Stopped || now.Record.Phase == statetopic.Absent)
 }
 
 // verifyInService compares the records that are new since the last comparison. It returns no proof

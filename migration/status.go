@@ -236,6 +236,9 @@ func (r *statusReading) fillService(s *Status, now *service.Status, unread error
 	if now == nil && s.LastProof == history.OutcomeProven { // the state topic may have a later comparison, or a fact against this one
 		s.LastProof, s.LastProofAt = "", time.Time{}
 	}
+	if len(r.Unproven) > 0 && s.LastProof == history.OutcomeProven { // it does not cover the partitions that were added since
+		s.LastProof = "outdated"
+	}
 	runs := s.Copying == "mirrormaker2"
 	switch {
 	case now == nil && r.plan == nil && runs:

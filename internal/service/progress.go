@@ -287,9 +287,11 @@ func (c *Connector) Note(ctx context.Context, done Comparison) error {
 	topics := slices.DeleteFunc(s.topics(s.effective()), func(t *topic) bool { return t.Epoch != done.Origin || t.Adopted || t.replacement() != "" })
 	byName := topicsByName(topics)
 	var reports []proof.PartitionReport
+	unnoted := map[string]bool{}
 	for _, r := range done.Partitions {
 		t := byName[r.Source.Topic]
 		if t == nil || r.TargetEnd.IsNone() || r.Outcome == proof.PartitionUnprovable {
+			unnoted[r.Source.Topic] = true
 			continue
 		}
 		if !done.Whole && isComplete(r) {
@@ -310,5 +312,15 @@ func (c *Connector) Note(ctx context.Context, done Comparison) error {
 	}
 	s.progress.Doubt = done.Doubt
 	s.saveProgress(ctx, topics)
+
+	// The status compares the end offsets with the progress, so progress that the proof cannot continue must not stay behind.
+	behind := slices.DeleteFunc(s.topics(s.effective()), func(t *topic) bool { return !unnoted[t.name] || len(t.progress.Partitions) == 0 })
+	if len(behind) == 0 {
+		return nil
+	}
+	if _, err := s.compare(ctx, behind, map[offsetmap.TopicPartition]int64{}, VerifyOptions{Round: true}, quietPass); err != nil {
+		return err
+	}
+	s.saveProgress(ctx, behind)
 	return nil
 }

@@ -158,7 +158,8 @@ func (s *state) isIdle() bool { return !s.isActive() || FailureOf(s.status, s.li
 
 func (s *state) hasDiverged() bool {
 	for _, t := range s.record.Topics {
-		if t.Removed && t.Epoch == s.record.Origin && t.Start != nil {
+		ofCutover := t.Epoch == s.record.Origin && t.Start != nil
+		if wasCopied := ofCutover || t.Ends != nil; t.Removed && wasCopied {
 			return true
 		}
 	}
@@ -216,7 +217,7 @@ func (s *state) judgeConfig(out *Status) {
 	switch {
 	case !s.record.Phase.InService():
 		toUpdate("connector %s is running, but it is not in service yet, so a recreated topic or a change by hand is not noticed", s.Name)
-	case s.phase() != s.State:
+	case s.phase() != s.State, s.stored != nil && s.record.Phase != s.State:
 		toUpdate("the files say that connector %s should be %s, and that is not applied yet", s.Name, s.State)
 	}
 }

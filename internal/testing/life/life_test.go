@@ -59,6 +59,7 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 	}
 }
 
+// live runs one life. Its seed fixes the events, but not the order of the goroutines.
 func live(t *testing.T, seed uint64) {
 	l := &life{
 		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),

@@ -145,8 +145,8 @@ func (l *life) adviceOf(err error, failed []string) advice {
 
 func (l *life) execute(command []string, p *process) error {
 	switch line := strings.Join(command, " "); {
-	case line == "status":
-		return nil // it follows each step
+	case line == "status", line == "report": // neither changes anything, and the status follows each step
+		return nil
 	case line == "watch":
 		return l.watch(migration.Until{})
 	case line == "watch --until caught-up":
