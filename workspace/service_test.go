@@ -23,6 +23,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -624,6 +625,19 @@ func TestWatch_AppliesTheFilesAndRestartsFailedTasks(t *testing.T) {
 	s.edit("tasks.max", "2")
 	until("that a person must approve", func(r migration.Round) bool { return errors.Is(r.UpdateErr, migration.ErrApproval) })
 	s.expect(migration.StageStopped, migration.ExitDrift, "update --dry-run")
+}
+
+func TestWatch_ReportsTheOldJobAtAnotherAddress(t *testing.T) {
+	s := newClone(t)
+	until := s.keep()
+	job, err := flinktest.NewCluster(t.Context(), flinktest.Config{
+		Source: s.Source.ListenAddrs(), Target: s.Target.ListenAddrs(), Topics: []string{"orders"}, StartAtLatest: true,
+	})
+	s.must(err)
+	defer job.Close()
+	for range 3 { // it stays reported
+		until("the other writer", func(r migration.Round) bool { return r.Status.Disruptions.Has(migration.CauseOtherWriter) })
+	}
 }
 
 func TestUpdate_IsNotUnattendedDuringAnotherPause(t *testing.T) {

@@ -112,7 +112,8 @@ func (s *state) note(v *Verification, topics []*topic, reports []proof.Partition
 		foreign := after.Foreign + after.LaterForeign - before.Foreign - before.LaterForeign
 		repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
 		after.Doubled = 0
-		if repeated > 0 && after.Copied > before.Copied && before.Fault == nil {
+		hasNewCopies := after.Copied > before.Copied || after.Verified > before.Verified // on a busy topic, the position rarely moves
+		if repeated > 0 && hasNewCopies && before.Fault == nil {
 			after.Doubled = before.Doubled + 1
 		}
 		sign := ""

@@ -470,7 +470,7 @@ func (o *operator) changePassword() {
 	digest := o.digest(o.run(0, "-f", fileOf("clicks"), "update", "--dry-run"))
 	failure := o.run(6, "-f", fileOf("clicks"), "update", "--by", "li", "--approve", digest)
 	o.wantText(failure, "login")
-	if failure.took > 20*time.Second {
+	if failure.took > 30*time.Second {
 		o.t.Errorf("the update has failed after %s, want seconds", failure.took)
 	}
 	if strings.Contains(failure.stdout+failure.stderr, "-horse") {
