@@ -53,14 +53,14 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 			stuck := time.AfterFunc(longestLife, func() { panic(fmt.Sprintf("the life with seed %d is stuck", seed)) })
 			defer stuck.Stop()
 			t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) { live(t, seed) })
+				synctest.Test(t, func(t *testing.T) { live(t, seed, (*life).drawAll) })
 			})
 		})
 	}
 }
 
 // live runs one life. Its seed fixes the events, but not the order of the goroutines.
-func live(t *testing.T, seed uint64) {
+func live(t *testing.T, seed uint64, happen func(*life)) {
 	l := &life{
 		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
 		everCopied: map[string]bool{}, approved: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
@@ -74,6 +74,10 @@ func live(t *testing.T, seed uint64) {
 	l.startServers()
 	l.begin()
 	l.pass()
+	happen(l)
+}
+
+func (l *life) drawAll() {
 	for range visits {
 		for range pick(l, 1, 1, 2, 2, 3) {
 			l.drawEvent()
