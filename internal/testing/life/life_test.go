@@ -30,7 +30,7 @@ const (
 
 func TestMain(m *testing.M) {
 	http.DefaultTransport = &http.Transport{DialContext: dialAsProgram} // the product's clients clone it
-	debug.SetGCPercent(800) // a life has a small heap, and much garbage
+	debug.SetGCPercent(800)                                             // a life has a small heap, and much garbage
 	os.Exit(m.Run())
 }
 
