@@ -48,7 +48,25 @@ func (m *Migration) serviceGoverns(plan *offsetmap.Plan, past *history.View, now
 	if h := past.Plan(plan.Digest); h.OtherStarted != "" && h.RolledBack && !h.ReturnedToFlink { // this wave has yet to be returned to Flink
 		return false
 	}
-	return now.Diverged || !isCopying(past, plan) || now.Record.Origin != plan.Digest || m.now().After(now.Record.RollbackUntil)
+	hasExpired := m.now().After(now.Record.RollbackUntil) && !now.Denied // without the state topic, only the journal can keep a proof
+	return hasExpired || now.Diverged || !isCopying(past, plan) || now.Record.Origin != plan.Digest
+}
+
+// statusWithJournal is statusInService, in which the plan's last proof counts until the state topic has a comparison. The plan may be nil.
+func (m *Migration) statusWithJournal(now *service.Status, plan *offsetmap.Plan, past *history.View) *Status {
+	if now.Compared || now.Diverged || plan == nil || now.Record.Origin != plan.Digest {
+		return m.statusInService(now)
+	}
+	h := past.Plan(plan.Digest)
+	last := h.Proofs.Last
+	if h.Proven && last.ProofOutcome() == history.OutcomeProven && (len(h.AddedTopics) == 0 || h.Update != nil && last.At.After(h.Update.At)) {
+		now.ProvenAt = last.At
+	}
+	if h.ProofFailed {
+		now.FailedAt = h.Proofs.Failed[0].At
+		now.Problems = append(now.Problems, service.Problem{Kind: service.FailedEarlier, Detail: "the journal has a failed proof, and no later one has found every record"})
+	}
+	return m.statusInService(now)
 }
 
 // A reaction is what a status says about a kind of problem.
@@ -59,18 +77,19 @@ type reaction struct {
 }
 
 var reactions = map[service.Kind]reaction{
-	service.JobRunning:   {CauseJobRunning, "", "watch", "after you have canceled the old job"},
-	service.OtherWriter:  {CauseOtherWriter, "", "watch", "after you have stopped the other producer"},
-	service.Damaged:      {"", FailureProof, "update --dry-run --repair", "to copy again what the target lacks"},
-	service.Deleted:      {CauseConnectorDeleted, "", "update --dry-run", "to create the connector again; if the copy should end, first set connector.state to absent"},
-	service.Halted:       {CauseConnectorStopped, "", "update --dry-run", "to start the connector; if it should stay stopped, first set connector.state to stopped"},
-	service.TaskFailed:   {"", FailureConnector, "update --dry-run", "to restart what has failed, after you fix the cause"},
-	service.Expiring:     {"", FailureRetention, "update --dry-run", "after you have set connector.state to running"},
-	service.Stalled:      {"", FailureStalled, "watch", "after you have added the missing partitions to the target"},
-	service.WorkerLost:   {"", FailureStalled, "status", "after you have started the worker, or Connect has moved its tasks"},
-	service.TasksMissing: {"", FailureStalled, "status", "in a moment, and check the workers if it does not change"},
-	service.TopicDeleted: {"", FailureTopic, "update --dry-run", "after you have removed the topic from the connector's topics"},
-	service.Unexplained:  {"", FailureUnexplained, "watch", "to compare the new records"},
+	service.JobRunning:    {CauseJobRunning, "", "watch", "after you have canceled the old job"},
+	service.OtherWriter:   {CauseOtherWriter, "", "watch", "after you have stopped the other producer"},
+	service.Damaged:       {"", FailureProof, "update --dry-run --repair", "to copy again what the target lacks"},
+	service.Deleted:       {CauseConnectorDeleted, "", "update --dry-run", "to create the connector again; if the copy should end, first set connector.state to absent"},
+	service.Halted:        {CauseConnectorStopped, "", "update --dry-run", "to start the connector; if it should stay stopped, first set connector.state to stopped"},
+	service.TaskFailed:    {"", FailureConnector, "update --dry-run", "to restart what has failed, after you fix the cause"},
+	service.Expiring:      {"", FailureRetention, "update --dry-run", "after you have set connector.state to running"},
+	service.Stalled:       {"", FailureStalled, "watch", "after you have added the missing partitions to the target"},
+	service.WorkerLost:    {"", FailureStalled, "status", "after you have started the worker, or Connect has moved its tasks"},
+	service.TasksMissing:  {"", FailureStalled, "status", "in a moment, and check the workers if it does not change"},
+	service.TopicDeleted:  {"", FailureTopic, "update --dry-run", "after you have removed the topic from the connector's topics"},
+	service.FailedEarlier: {"", FailureProof, "watch", "to find out what the target lacks"},
+	service.Unexplained:   {"", FailureUnexplained, "watch", "to compare the new records"},
 }
 
 // step returns the next step of a reaction.

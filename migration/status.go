@@ -188,7 +188,7 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 		past := m.readJournal(readCtx)
 		now, unread = informed.readService(readCtx, plan, past)
 		if m.serviceGoverns(plan, past, now) {
-			return m.statusInService(now), ctx.Err()
+			return m.statusWithJournal(now, plan, past), ctx.Err()
 		}
 		if now != nil && plan == nil && !past.HasWrites() && past.Draft == nil {
 			if s := m.statusOnHold(now); s != nil {

@@ -33,9 +33,7 @@ func TestAStoredDirectoryWithUpdatesKeepsWorking(t *testing.T) {
 		s.run("-f", "migrations", "status")
 		s.wantStage("orders", migration.StageProven)
 		s.wantStage("payments", migration.StageRunning)
-		if status := result[migration.Status](s, "clicks", "status"); len(status.DriftedKeys) > 0 {
-			t.Errorf("clicks has the drifted keys %q, want none", status.DriftedKeys)
-		}
+		s.wantStage("clicks", migration.StageProven) // its rollback window has ended
 	})
 	for _, name := range []string{"orders", "clicks"} {
 		t.Run("update finds nothing to change in "+name, func(t *testing.T) {
@@ -52,9 +50,11 @@ func TestAStoredDirectoryWithUpdatesKeepsWorking(t *testing.T) {
 			restoreSite(t, program, true).wantRollbackWithoutAddedTopic(name)
 		})
 	}
-	t.Run("watch exports the metrics of a directory during the rollback window", func(t *testing.T) {
+	t.Run("watch exports the metrics of a directory", func(t *testing.T) {
 		want := storedSeries(t, "directory.txt")
-		maps.DeleteFunc(want, func(name string, _ bool) bool { return strings.Contains(name, `migration="clicks"`) })
+		maps.DeleteFunc(want, func(name string, _ bool) bool {
+			return strings.HasPrefix(name, `flinkmm2_max_duplicates{migration="clicks"`)
+		}) // the limit ends with the rollback window
 		restoreSite(t, program, true).wantSeries("migrations", want)
 	})
 	t.Run("watch exports the metrics of one migration", func(t *testing.T) {

@@ -26,18 +26,19 @@ type Kind int
 
 // These are the kinds of problem, the most urgent first.
 const (
-	JobRunning   Kind = iota // the old job runs again
-	OtherWriter              // the last comparison found signs of another producer
-	Damaged                  // the target lacks records, or may lack them
-	Deleted                  // a person or an operator has deleted the connector
-	Halted                   // a person has stopped or paused it, or an update was interrupted
-	TaskFailed               // the connector or a task is FAILED
-	Expiring                 // retention will soon delete records that the stopped connector has not read
-	Stalled                  // the target lacks a partition that the connector does not create
-	WorkerLost               // Connect reports tasks as RUNNING on a worker that has died
-	TasksMissing             // not every task is running
-	TopicDeleted             // the config names a topic that the source no longer has
-	Unexplained              // the target has grown by more than the source since the last comparison
+	JobRunning    Kind = iota // the old job runs again
+	OtherWriter               // the last comparison found signs of another producer
+	Damaged                   // the target lacks records, or may lack them
+	Deleted                   // a person or an operator has deleted the connector
+	Halted                    // a person has stopped or paused it, or an update was interrupted
+	TaskFailed                // the connector or a task is FAILED
+	Expiring                  // retention will soon delete records that the stopped connector has not read
+	Stalled                   // the target lacks a partition that the connector does not create
+	WorkerLost                // Connect reports tasks as RUNNING on a worker that has died
+	TasksMissing              // not every task is running
+	TopicDeleted              // the config names a topic that the source no longer has
+	Unexplained               // the target has grown by more than the source since the last comparison
+	FailedEarlier             // the caller knows of a failed comparison that the store lacks
 )
 
 // A Problem is a current fact against a healthy copy.
@@ -54,6 +55,10 @@ type Status struct {
 	Managed bool
 	// Remembered is true if the store has the record.
 	Remembered bool
+	// Denied is true if the brokers do not allow the use of the store.
+	Denied bool
+	// Compared is true if the store has the result of a comparison.
+	Compared bool
 	// Diverged is true if the copy is no longer just what its cutover began: it was repaired, stopped or
 	// ended, or a topic was removed, deleted or recreated.
 	Diverged bool
@@ -97,6 +102,8 @@ func (c *Connector) Status(ctx context.Context) (*Status, error) {
 	}
 	lost := s.unassignLostTasks()
 	out := &Status{Record: s.record, Managed: s.isManaged(), Remembered: s.isSaved(), Exists: s.exists, Connector: s.status, Config: s.effective(), Doubt: s.progress.Doubt}
+	out.Denied = s.Store != nil && s.Store.Denied() != nil
+	out.Compared = len(s.progress.Topics) > 0
 	if !out.Managed {
 		return out, nil
 	}
