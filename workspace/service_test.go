@@ -638,6 +638,7 @@ func TestWatch_ReportsTheOldJobAtAnotherAddress(t *testing.T) {
 	for range 3 { // it stays reported
 		until("the other writer", func(r migration.Round) bool { return r.Status.Disruptions.Has(migration.CauseOtherWriter) })
 	}
+	s.expect(migration.StageDrifted, migration.ExitDrift, "watch")
 }
 
 func TestUpdate_IsNotUnattendedDuringAnotherPause(t *testing.T) {

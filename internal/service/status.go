@@ -371,7 +371,7 @@ func (s *state) judgeEnds(ctx context.Context, out *Status, topics []*topic) {
 			}
 		}
 	}
-	if extra > 0 && s.phase() == statetopic.Running { // nothing compares a stopped copy, and its start checks for another writer
+	if extra > 0 && !out.Has(OtherWriter) && s.phase() == statetopic.Running { // nothing compares a stopped copy, and its start checks for another writer
 		out.add(Unexplained, "since the last comparison, the target has received %s more than the source, in %s: "+
 			"they are duplicates after a crash, or another producer writes there", english.Count(extra, "record"), &where)
 	}
