@@ -105,10 +105,10 @@ func (f *failback) perform(ctx context.Context, intent journal.Entry, nothing st
 	intent.Rewritten, intent.Content = f.to.Savepoint, f.to.Content
 	intent.Savepoint, intent.Approved = history.SavepointID(f.plan.Body.Savepoint), f.flinkStopped.By
 	intent.Detail += fmt.Sprintf("Flink attested %s: %s", f.flinkStopped.Value, f.flinkStopped.Reason)
-	err := f.m.performAfter(ctx, f.entries, intent, do)
-	if f.m.service != nil && f.m.readJournal(ctx).Plan(f.plan.Digest).ReturnedToFlink {
-		f.m.hold(context.WithoutCancel(ctx), f.plan, statetopic.Returned, false)
-	}
+	err := f.m.performAfter(ctx, f.entries, intent, func(ctx context.Context) error {
+		f.m.hold(ctx, f.plan, statetopic.Returned, false) // first, so that no kill leaves a rollback that can still be canceled
+		return do(ctx)
+	})
 	switch {
 	case errors.Is(err, ErrConflict):
 		return fmt.Errorf("%w, %s: %w", ErrDrift, nothing, err)

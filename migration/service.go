@@ -284,7 +284,10 @@ func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) (r statet
 	c, done := m.inService(ctx, plan, past)
 	defer done()
 	r, hasFault, err := c.Record(ctx)
-	if err != nil || past.Err != nil || r.Origin != plan.Digest { // the step reports a server or a journal that cannot be read
+	if err != nil && !errors.Is(err, context.Canceled) {
+		m.log.WarnContext(ctx, "faults and updates that only the state topic has are not taken into account", "connector", m.connector, "error", err)
+	}
+	if err != nil || past.Err != nil || r.Origin != plan.Digest { // the step reports a journal that cannot be read
 		return statetopic.Record{}, false
 	}
 	h := past.Plan(plan.Digest)

@@ -275,6 +275,11 @@ func (m *Migration) statusOnHold(now *service.Status) *Status {
 	since := offsetmap.At(now.Record.ChangedAt)
 	runs := s.Copying == "mirrormaker2"
 	switch phase := now.Record.Phase; {
+	case now.Unaccounted != "":
+		s.Stage = StageStopped
+		s.Copying = "unknown"
+		s.addProblems([]service.Problem{{Kind: service.Halted, Detail: now.Unaccounted}})
+		s.Next.Why = "find out why the connector is stopped"
 	case phase == statetopic.Rollback && runs:
 		s.Stage = StageDrifted
 		s.Why = append(s.Why, fmt.Sprintf("a rollback began at %s, but the connector is %s", since, s.ConnectorState))

@@ -241,8 +241,7 @@ func TestStatus_NoticesTasksThatTheirWorkerHasLost(t *testing.T) {
 
 func TestUpdate_AdoptsARunningConnector(t *testing.T) {
 	s := newClone(t)
-	_, err := s.admin(s.Target).DeleteTopic(t.Context(), statetopic.Default)
-	s.must(err)
+	s.loseStateTopic()
 	s.expect(migration.StageRunning, 0, "update --dry-run")
 	if draft, _ := s.approve(migration.UpdateOptions{}); !slices.Equal(draft.Actions, []string{"adopt"}) {
 		t.Errorf("the update has the actions %q, want only the adoption", draft.Actions)
@@ -662,4 +661,133 @@ func TestUpdate_IsNotUnattendedDuringAnotherPause(t *testing.T) {
 	s.must(err)
 	_, err = s.open().UpdateWith(t.Context(), unattended)
 	s.must(err)
+}
+
+// keepUp applies the files without a digest.
+func (s *service) keepUp() error {
+	_, err := s.open().UpdateWith(s.t.Context(), migration.UpdateOptions{Unattended: true})
+	return err
+}
+
+func (s *service) loseStateTopic() {
+	_, err := s.admin(s.Target).DeleteTopic(s.t.Context(), statetopic.Default)
+	s.must(err)
+}
+
+// newCopy returns the files of a copy of an idle topic, which is not started yet.
+func newCopy(t *testing.T, start string) *service {
+	t.Helper()
+	t.Parallel()
+	const name = "audit"
+	env := settest.Start(t, connecttest.WithOffsetFlushInterval(100*time.Millisecond))
+	s := &service{Env: env, t: t, name: name, path: filepath.Join(env.Set.Dir, name, "migration.yaml")}
+	env.AddTopic(name)
+	env.Idle(name)
+	setup := env.Setup()
+	setup.Attest, setup.Start, setup.Connector, setup.Topics = nil, start, name, []string{name}
+	_, err := workspace.Init(t.Context(), s.path, setup, workspace.Options{})
+	s.must(err)
+	return s
+}
+
+func (s *service) wantTargetEnd(want int64) {
+	s.t.Helper()
+	ends, err := s.admin(s.Target).ListEndOffsets(s.t.Context(), s.name)
+	if got := ends[s.name][0].Offset; err != nil || got != want {
+		s.t.Errorf("the target ends at %d (%v), want %d", got, err, want)
+	}
+}
+
+func TestRepair_IsNotProvenUntilTheRecordHasArrived(t *testing.T) {
+	s := newClone(t)
+	s.lose("orders")
+	s.Worker.Inject(connecttest.SilencePartition{Topic: "orders"})
+	impatient := workspace.Options{Steps: []migration.Option{migration.WithStartTimeout(2 * time.Second)}}
+	draft, err := s.open().UpdateWith(t.Context(), repair)
+	s.must(err)
+	approved := migration.UpdateOptions{Repair: true, Approval: migration.Approval{Digest: draft.Digest, By: "li"}}
+	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+	defer cancel()
+	if _, err := s.open(impatient).UpdateWith(ctx, approved); err == nil {
+		t.Fatal("the repair has succeeded without the record")
+	}
+	_, _ = s.open().Watch(t.Context(), workspace.WatchOptions{Within: time.Second}) // the record is pending
+	if status, err := s.open().Status(t.Context()); err != nil || status.Stage == migration.StageProven || status.LastProof == "proven" {
+		t.Errorf("got %+v and %v, want a copy that is not proven", status, err)
+	}
+}
+
+func TestUpdate_AnAdoptionElsewhereDoesNotHideAFailedProof(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t, connecttest.WithOffsetFlushInterval(100*time.Millisecond)), "orders")
+	s.lose("orders")
+	s.loseStateTopic()
+	away := filepath.Join(t.TempDir(), "state")
+	s.must(os.Rename(s.stateDir(), away))
+	s.must(s.keepUp())
+	s.loseState()
+	s.must(os.Rename(away, s.stateDir()))
+	if _, err := s.open().Watch(t.Context(), workspace.WatchOptions{}); migration.ExitStatus(err) != migration.ExitProof {
+		t.Errorf("got %v, want a failed proof", err)
+	}
+	s.loseState()
+	s.expect(migration.StageFailed, migration.ExitProof, "update --dry-run --repair")
+}
+
+func TestUpdate_KeepsTheBacklogOfAnAdoptedConnector(t *testing.T) {
+	s := newCopy(t, "earliest")
+	fail := s.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: s.name}})
+	if s.keepUp() == nil {
+		t.Fatal("the task has not failed")
+	}
+	s.loseStateTopic()
+	_ = s.keepUp() // it adopts the connector, whose task fails again
+	s.setState("stopped")
+	s.must(s.keepUp())
+	fail.Remove()
+	s.setState("running")
+	s.must(s.keepUp())
+	s.write(s.name, 3)
+	s.prove()
+	s.wantTargetEnd(s.sourceEnd(s.name))
+}
+
+func TestUpdate_ContinuesACopyThatOnlySeemsNew(t *testing.T) {
+	s := newCopy(t, "latest")
+	before := s.sourceEnd(s.name)
+	s.must(s.keepUp())
+	s.write(s.name, 3)
+	s.prove()
+	s.setState("absent")
+	s.must(s.keepUp())
+	s.write(s.name, 100)
+	s.loseStateTopic()
+	s.setState("running")
+	s.must(s.keepUp())
+	s.prove()
+	s.wantTargetEnd(s.sourceEnd(s.name) - before)
+}
+
+func TestUpdate_DoesNotEndACopyWithAFailedTaskAndABacklog(t *testing.T) {
+	s := newClone(t)
+	s.Idle("orders")
+	s.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: "orders", Offset: s.sourceEnd("orders") + 2}})
+	s.write("orders", 100)
+	s.expect(migration.StageFailed, migration.ExitNoProgress, "update --dry-run")
+	s.setState("absent")
+	if err := s.keepUp(); !errors.Is(err, migration.ErrNotProven) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestStatus_ReportsAStoppedConnectorThatNothingExplains(t *testing.T) {
+	s := newClone(t)
+	s.setState("stopped")
+	s.must(s.keepUp())
+	s.loseStateTopic()
+	s.setState("running")
+	if err := s.keepUp(); migration.ExitStatus(err) != migration.ExitBlocked {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	s.expect(migration.StageStopped, migration.ExitDrift, "")
 }

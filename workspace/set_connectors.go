@@ -17,18 +17,21 @@ import (
 // This file finds the connectors that do not have exactly one migration in a directory.
 
 // openConnectors is open for the methods that work on running connectors. Two migrations of one connector
-// would undo each other's updates, so both get an error. The waves of a migration share their connector on purpose.
+// would undo each other's updates, so both get an error. Different waves share their connector on purpose.
 func (s Set) openConnectors() ([]member, error) {
 	members, err := s.open()
-	type connector struct{ worker, name string }
+	type connector struct {
+		worker, name string
+		wave         int
+	}
 	first := map[connector]int{}
 	for i, m := range members {
-		if m.Value == nil || len(m.Value.session().Earlier) > 0 {
+		if m.Value == nil {
 			continue
 		}
 		file := m.Value.session()
 		for _, url := range file.Connect.URLs {
-			key := connector{strings.TrimSuffix(url, "/"), file.Connector.Name}
+			key := connector{strings.TrimSuffix(url, "/"), file.Connector.Name, len(file.Earlier)}
 			other, found := first[key]
 			if !found || other == i {
 				first[key] = i

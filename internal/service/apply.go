@@ -329,6 +329,9 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if u.isNew {
+		u.continueEarlierCopy(ctx, stored)
+	}
 	topics := u.topics(u.wanted)
 	first := map[offsetmap.TopicPartition]int64{}
 	for _, t := range topics {
@@ -375,6 +378,21 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		reasons = append(reasons, l.String())
 	}
 	return u.needsRepair(reasons)
+}
+
+// continueEarlierCopy moves the start of a new copy back to the offsets that Connect has kept under its name.
+// The copy may only seem new, because its record was lost.
+func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) {
+	for tp, offset := range stored {
+		t := u.record.Topics[tp.Topic]
+		start, planned := t.Start[tp.Partition]
+		if kept := valueOf(offset.Next()); planned && u.Start != earliest && kept >= 0 && kept < start.Source {
+			u.warn(ctx, fmt.Sprintf("%s continues at offset %d, where an earlier connector of this name has ended", tp, kept))
+			t.Start = maps.Clone(t.Start)
+			t.Start[tp.Partition] = statetopic.Position{Source: kept, Target: start.Target}
+			u.record.Topics[tp.Topic] = t
+		}
+	}
 }
 
 // awaitLateCommits waits until no task that was stopped can commit an offset any more.
@@ -432,7 +450,7 @@ func (u *updater) proveRepair(ctx context.Context) (err error) {
 	return u.Verification.Err()
 }
 
-// verifyLast refuses to end a running copy before the target has the records that the source has now.
+// verifyLast refuses to end a copy that should be running before the target has the records that the source has now.
 func (u *updater) verifyLast(ctx context.Context) (err error) {
 	within := time.Duration(0)
 	if !u.isIdle() {
@@ -445,11 +463,15 @@ func (u *updater) verifyLast(ctx context.Context) (err error) {
 	if err := u.judge(ctx, faultsOf(u.topics(u.live))); err != nil {
 		return err
 	}
-	if waiting := u.Verification.Count(proof.PartitionPending) + u.Verification.Count(proof.PartitionUnread); waiting > 0 && !u.isIdle() {
-		return hint.Next(fmt.Errorf("%w: the connector keeps running, because the target does not have the last records yet", outcome.ErrNotProven),
-			"{again}; or first set {set:connector.state} to stopped, to end the copy without those records")
+	wasStoppedOnPurpose := u.isStopped() && (u.record.Phase == statetopic.Stopped || u.wasInterrupted || u.stored == nil)
+	if u.Verification.Count(proof.PartitionPending)+u.Verification.Count(proof.PartitionUnread) == 0 || wasStoppedOnPurpose {
+		return nil
 	}
-	return nil
+	err = fmt.Errorf("%w: the connector is not deleted, because the target does not have the last records yet", outcome.ErrNotProven)
+	if u.isIdle() {
+		return hint.Next(err, "{run:update --dry-run}, after you have set {set:connector.state} to running; or to stopped, to end the copy without those records")
+	}
+	return hint.Next(err, "{again}; or first set {set:connector.state} to stopped, to end the copy without those records")
 }
 
 // end stops the connector, verifies what it has copied meanwhile, and deletes it. Connect keeps its offsets.

@@ -29,7 +29,7 @@ func (s *state) findRecord() (err error) {
 	case s.Known != nil && s.stored == nil:
 		s.record = *s.Known
 	case s.Known != nil:
-		s.record = newer(*s.stored, *s.Known)
+		s.record = newer(withOrigin(*s.stored, *s.Known), *s.Known)
 	case s.stored != nil:
 		s.record = *s.stored
 	}
@@ -78,6 +78,25 @@ func (s *state) findStored() (*statetopic.Record, error) {
 		}
 	}
 	return withoutTopics, nil
+}
+
+// withOrigin adds what a migration knows of its cutover to the record of a connector that was adopted without that knowledge.
+func withOrigin(stored, known statetopic.Record) statetopic.Record {
+	isCurrent := known.Phase.InService() || known.ChangedAt.After(stored.ChangedAt)
+	if stored.Origin != "" || !stored.Phase.InService() || known.Origin == "" || !isCurrent {
+		return stored
+	}
+	stored.Origin = known.Origin
+	stored.Job, stored.OtherJobs = known.Job, known.OtherJobs
+	stored.RollbackUntil = known.RollbackUntil
+	stored.Topics = maps.Clone(stored.Topics)
+	for name, topic := range known.Topics {
+		if adopted := stored.Topics[name]; adopted.Adopted && adopted.Start == nil && !topic.Adopted {
+			topic.Removed, topic.Ends, topic.TargetID = adopted.Removed, adopted.Ends, adopted.TargetID
+			stored.Topics[name] = topic
+		}
+	}
+	return stored
 }
 
 // newer returns the stored record, with what a migration has done since.
@@ -231,6 +250,9 @@ func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses boo
 	r := &s.record
 	if r.Phase == statetopic.Returned && phase == statetopic.Rollback { // a repeated rollback does not stop the old job
 		return nil
+	}
+	if phase == statetopic.Cutover { // if this cutover is rolled back before its start, there is no copy to continue
+		r.Origin = ""
 	}
 	r.Phase = phase
 	r.ChangedAt = c.Now()

@@ -59,6 +59,8 @@ type Status struct {
 	Denied bool
 	// Compared is true if the store has the result of a comparison.
 	Compared bool
+	// Unaccounted is not empty if the connector has offsets and should run, but nothing says why it is stopped.
+	Unaccounted string
 	// Diverged is true if the copy is no longer just what its cutover began: it was repaired, stopped or
 	// ended, or a topic was removed, deleted or recreated.
 	Diverged bool
@@ -103,11 +105,12 @@ func (c *Connector) Status(ctx context.Context) (*Status, error) {
 	lost := s.unassignLostTasks()
 	out := &Status{Record: s.record, Managed: s.isManaged(), Remembered: s.isSaved(), Exists: s.exists, Connector: s.status, Config: s.effective(), Doubt: s.progress.Doubt}
 	out.Denied = s.Store != nil && s.Store.Denied() != nil
-	out.Compared = len(s.progress.Topics) > 0
 	if !out.Managed {
-		return out, nil
+		out.Unaccounted, err = s.unaccounted(ctx)
+		return out, err
 	}
 	topics := s.topics(s.effective())
+	out.Compared = slices.ContainsFunc(topics, func(t *topic) bool { return len(t.progress.Partitions) > 0 })
 	s.judgeConfig(out)
 	if len(lost) > 0 {
 		out.add(WorkerLost, "Connect reports tasks of connector %s as RUNNING on %s, but the workers' group has lost that worker: "+
@@ -158,6 +161,20 @@ func (s *state) isManaged() bool {
 	default:
 		return s.record.Phase.InService()
 	}
+}
+
+// unaccounted describes a stopped connector that has offsets, no record, and no running job in its place. Otherwise it returns "".
+func (s *state) unaccounted(ctx context.Context) (string, error) {
+	if s.record.Phase != "" || !s.isStopped() || s.State != statetopic.Running || len(s.runningJobs(ctx)) > 0 {
+		return "", nil
+	}
+	stored, err := s.readOffsets(ctx)
+	if err != nil || len(stored) == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("connector %s is %s and has offsets, but neither the state topic nor a state directory says why. "+
+		"If it is in a cutover or was rolled back, continue where that state directory is. "+
+		"If nothing else copies its topics, resume it through Connect's REST API or its operator, and the next update adopts it", s.Name, s.status.Connector.State), nil
 }
 
 // isIdle reports whether some partitions are not being copied, because the connector is stopped or a task has failed.
@@ -297,7 +314,7 @@ func (s *state) judgeTopics(out *Status, topics []*topic) {
 			out.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
 		}
 		for partition, p := range collect.InOrder(t.progress.Partitions) {
-			copied += p.Copied
+			copied += p.Copied + p.Verified - p.Source // on a busy topic, the position may not have moved yet
 			uncompared += p.Uncompared
 			if f := p.Fault; f != nil {
 				out.add(Damaged, "the comparison at %s failed in %s, from source offset %d: %s", offsetmap.At(f.At), t.sourceOf(partition), f.First, f.Detail)

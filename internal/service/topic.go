@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -133,6 +134,9 @@ func (s *state) topic(name string, config connectrest.Config) *topic {
 		t.progress = progress
 		t.progress.Partitions = maps.Clone(progress.Partitions)
 		maps.DeleteFunc(t.progress.Partitions, func(partition int32, p statetopic.PartitionProgress) bool { return p.From != t.Start[partition] })
+		if wasRewound := len(t.progress.Partitions) < len(progress.Partitions); wasRewound {
+			t.progress.ProvenAt = time.Time{}
+		}
 	}
 	t.progress.Epoch = t.Epoch
 	t.ID = cmp.Or(t.ID, t.progress.ID)
@@ -199,13 +203,18 @@ func (t *topic) hasFault() bool {
 // needed returns the source offset from which the target still needs records, as far as the store knows.
 // It is -1 if the partition is copied from whatever its first record is.
 func (t *topic) needed(partition int32) int64 {
-	if p, found := t.progress.Partitions[partition]; found {
+	start, hasStart := t.Start[partition]
+	p, found := t.progress.Partitions[partition]
+	switch {
+	case t.Adopted && !hasStart && p.Copied == 0: // its comparison begins at the source's end, which the connector may not have reached
+		return -1
+	case found:
 		return max(p.Source, p.Verified)
-	}
-	if start, found := t.Start[partition]; found {
+	case hasStart:
 		return start.Source
+	default:
+		return -1
 	}
-	return -1
 }
 
 // sourceNames returns the names of the topics that the source has.

@@ -215,6 +215,11 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	if u.state, err = c.read(ctx); err != nil {
 		return u, err
 	}
+	if why, err := u.unaccounted(ctx); err != nil {
+		return u, err
+	} else if why != "" {
+		return u, hint.Blockedf("%s", why)
+	}
 	if err := u.findOwner(); err != nil || !u.Managed {
 		return u, err
 	}
@@ -224,7 +229,7 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	if req.OnlyRestart {
 		u.Actions = nil
 		u.old, u.wanted = u.live, u.live
-		if u.record.Phase == statetopic.Running && pending == nil && u.isActive() && u.isIdle() {
+		if u.record.Phase == statetopic.Running && u.State == statetopic.Running && pending == nil && u.isActive() && u.isIdle() {
 			u.Actions = []Action{Restart}
 			u.Pending = true
 		}
@@ -262,6 +267,8 @@ func (u *updater) findOwner() error {
 			"{run:cutover --dry-run}, once the job runs again")
 	case u.req.CancelRollback && phase == statetopic.Rollback && u.record.Origin != "":
 		u.Actions = append(u.Actions, CancelRollback)
+	case u.req.CancelRollback && phase == statetopic.Rollback:
+		return hint.Next(hint.Blockedf("the rollback of connector %s cannot be canceled, because its last cutover never started it", u.Name), "{run:status}")
 	case phase == statetopic.Rollback && u.hasStarted():
 		return hint.Next(hint.Blockedf("connector %s is running, but its rollback was begun and not finished", u.Name),
 			"{run:update --dry-run --cancel-rollback}, to keep the connector")
