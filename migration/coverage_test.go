@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -275,6 +276,7 @@ func TestATopicThatMatchesAndIsNeverCopiedIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.proves(aMinute)
+	w.await(connectrest.StateRunning)
 	w.wantStatus(w.plan, migration.StageProven, "update --dry-run")
 }
 

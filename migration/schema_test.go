@@ -60,7 +60,7 @@ func TestSchemasListTheConstants(t *testing.T) {
 		"stage": {member(schematest.New(t, migration.StatusSchema()).Root, "stage"), texts(
 			migration.StageNoConnector, migration.StageCreated, migration.StagePlanned, migration.StageApplying, migration.StageApplied, migration.StageStarted,
 			migration.StageRunning, migration.StageProven, migration.StageFailed, migration.StageConflict, migration.StageStopped, migration.StageAdopted, migration.StageHalted, migration.StageRollingBack, migration.StageRolledBack,
-			migration.StageHandedBack, migration.StageSuperseded, migration.StageDrifted, migration.StageUnknown)},
+			migration.StageHandedBack, migration.StageSuperseded, migration.StageDrifted, migration.StageSuspended, migration.StageEnded, migration.StageUnknown)},
 		"cause in a proof":  {member(proofs.Def("disruption"), "cause"), texts(migration.DisruptionCauses()...)},
 		"cause in a status": {member(schematest.New(t, migration.StatusSchema()).Def("disruption"), "cause"), texts(migration.DisruptionCauses()...)},
 		"state of a point":  {member(lists.Def("point"), "state"), texts(migration.Verified, migration.Attested, migration.NotProven)},
