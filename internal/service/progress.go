@@ -112,7 +112,7 @@ func (s *state) note(v *Verification, topics []*topic, reports []proof.Partition
 		foreign := after.Foreign + after.LaterForeign - before.Foreign - before.LaterForeign
 		repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
 		after.Doubled = 0
-		hasNewCopies := after.Copied > before.Copied || after.Verified > before.Verified // on a busy topic, the position rarely moves
+		hasNewCopies := after.Copied > before.Copied || after.Verified > before.Verified // the position does not move while duplicates keep arriving
 		if repeated > 0 && hasNewCopies && before.Fault == nil {
 			after.Doubled = before.Doubled + 1
 		}

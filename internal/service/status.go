@@ -314,7 +314,7 @@ func (s *state) judgeTopics(out *Status, topics []*topic) {
 			out.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
 		}
 		for partition, p := range collect.InOrder(t.progress.Partitions) {
-			copied += p.Copied + p.Verified - p.Source // on a busy topic, the position may not have moved yet
+			copied += p.Copied + p.Verified - p.Source // the position may not have moved yet
 			uncompared += p.Uncompared
 			if f := p.Fault; f != nil {
 				out.add(Damaged, "the comparison at %s failed in %s, from source offset %d: %s", offsetmap.At(f.At), t.sourceOf(partition), f.First, f.Detail)
