@@ -188,7 +188,7 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 	}
 	ctx = service.WithShared(ctx, service.Shared{Store: at.store, Listing: listing})
 	status, err := r.read(ctx, s, at, servers)
-	if err == nil && len(at.down) == 0 && status.Err() != nil && (trusted || status.InService) {
+	if err == nil && len(at.down) == 0 && status.Err() != nil && (trusted || status.InService || len(status.DriftedKeys) > 0) {
 		// Another process may have changed the connector since the first answers.
 		servers.Connector, listing.Connector, listing.Ends = nil, nil, nil
 		if at.store.Refresh(ctx) == nil {
