@@ -164,6 +164,9 @@ func (p *Proof) outcomeErr() error {
 	case proof.ProgressWithoutRecords:
 		kind = ErrProgressWithoutRecords
 	case proof.NothingToCopy:
+		if inService := p.Plan == ""; inService { // an idle topic is no fault of a running connector
+			return nil
+		}
 		return fmt.Errorf("%w: there is nothing to copy yet; watch again when the source has new records", ErrNotProven)
 	default:
 		kind = ErrNotProven

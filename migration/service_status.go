@@ -118,6 +118,9 @@ func stepForProblems(now *service.Status) NextStep {
 	}
 	first := all[max(0, slices.IndexFunc(all, func(r reaction) bool { return r.step().isUpdate() }))]
 	var why []string
+	if now.Ending && now.Has(service.Damaged) {
+		why = append(why, "after you have set connector.state to running")
+	}
 	for _, r := range slices.Compact(all) {
 		if r != first && r.condition() != "" {
 			why = append(why, r.condition())
@@ -183,6 +186,8 @@ func (m *Migration) statusInService(now *service.Status) *Status {
 		stage(StageSuspended, "the connector is %s on purpose", s.ConnectorState)
 	case now.Doubt != "":
 		stage(StageRunning, "the connector is %s, tasks: %d, and the last comparison ended with %s", s.ConnectorState, tasks, now.Doubt)
+	case now.ProvenAt.IsZero() && len(now.Unproven) == 0:
+		stage(StageRunning, "the connector is %s, tasks: %d, and the last comparison found nothing to copy", s.ConnectorState, tasks)
 	case now.ProvenAt.IsZero():
 		stage(StageRunning, "the connector is %s, tasks: %d, and not every topic has been compared yet", s.ConnectorState, tasks)
 	default:
@@ -192,7 +197,7 @@ func (m *Migration) statusInService(now *service.Status) *Status {
 	switch {
 	case len(now.Problems)+len(now.ToUpdate) > 0:
 		s.Next = stepForProblems(now)
-	case s.Stage == StageRunning:
+	case s.Stage == StageRunning && (now.Doubt != "" || len(now.Unproven) > 0):
 		s.Next = NextStep{[]string{"watch"}, "the connector is running, but the copy is not proven yet"}
 	case s.Stage == StageEnded:
 		s.Next.Why = "you can remove the migration's files"

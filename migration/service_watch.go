@@ -73,7 +73,7 @@ func (m *Migration) verifyInService(ctx context.Context, plan *offsetmap.Plan, b
 func (m *Migration) proofInService(v *service.Verification) *Proof {
 	p := &Proof{
 		APIVersion: offsetmap.APIVersion, Kind: ProofKind, CreatedAt: offsetmap.At(m.now()), Connector: m.connector,
-		Outcome: string(v.Outcome), ProofCounts: countsOf(v.Total), Partitions: []PartitionProof{}, Lag: []LagPoint{},
+		Outcome: string(v.Outcome), ProofCounts: countsOf(v.Total), Lost: v.Lost, Partitions: []PartitionProof{}, Lag: []LagPoint{},
 	}
 	for _, one := range v.Partitions {
 		part := partitionProofOf(one, v.Shared[one.Source])

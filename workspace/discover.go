@@ -419,7 +419,8 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 	switch _, err := workers.Connector(ctx, m.Connector.Name); {
 	case err == nil && mayExist:
 	case err == nil:
-		return hint.Usagef("connector %s already exists on the workers: choose another {set:Setup.Connector}", m.Connector.Name)
+		return hint.Usagef("connector %s already exists on the workers: choose another {set:Setup.Connector}. "+
+			"If it already makes this copy, adopt it instead, as docs/running.md describes", m.Connector.Name)
 	case !errors.Is(err, connectrest.ErrNotFound):
 		return err
 	}

@@ -2,6 +2,7 @@ package workspace_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -242,6 +243,11 @@ func TestStatus_NoticesTasksThatTheirWorkerHasLost(t *testing.T) {
 func TestUpdate_AdoptsARunningConnector(t *testing.T) {
 	s := newClone(t)
 	s.loseStateTopic()
+	const file = "source: {bootstrap: [%q]}\ntarget: {bootstrap: [%q]}\nconnect: {urls: [%q]}\nconnector: {name: orders, file: connector.json}\n" // as in docs/running.md
+	config, err := json.Marshal(s.live())
+	s.must(err)
+	s.must(os.WriteFile(filepath.Join(filepath.Dir(s.path), "connector.json"), config, 0o600))
+	s.must(os.WriteFile(s.path, fmt.Appendf(nil, file, s.Source.ListenAddrs()[0], s.Target.ListenAddrs()[0], s.Worker.URL), 0o600))
 	s.expect(migration.StageRunning, 0, "update --dry-run")
 	if draft, _ := s.approve(migration.UpdateOptions{}); !slices.Equal(draft.Actions, []string{"adopt"}) {
 		t.Errorf("the update has the actions %q, want only the adoption", draft.Actions)
@@ -380,7 +386,9 @@ func TestRepair_NeedsAWaiverForRecordsThatHaveExpired(t *testing.T) {
 		t.Errorf("got %#v, want one lost offset and no duplicates", draft.Rewinds)
 	}
 	s.write("orders", 1)
-	s.prove()
+	if p := s.prove(); p.Lost != 1 {
+		t.Errorf("the proof has %d accepted losses, want 1", p.Lost)
+	}
 
 	s.stopByHand()
 	s.write("orders", 5)
@@ -777,6 +785,21 @@ func TestUpdate_DoesNotEndACopyWithAFailedTaskAndABacklog(t *testing.T) {
 	s.setState("absent")
 	if err := s.keepUp(); !errors.Is(err, migration.ErrNotProven) {
 		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestStatus_HasNothingToDoForAnIdleNewCopy(t *testing.T) {
+	s := newCopy(t, "latest")
+	s.must(s.keepUp())
+	_, err := s.open().Watch(t.Context(), workspace.WatchOptions{})
+	s.must(err)
+	s.expect(migration.StageRunning, 0, "")
+}
+
+func TestUpdate_SeesTheCopyOfAShortBacklog(t *testing.T) {
+	s := newCopy(t, "earliest")
+	if u := s.apply(); !u.Copied || u.Idle {
+		t.Errorf("got %+v, want a copy that was seen", u)
 	}
 }
 

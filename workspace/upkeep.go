@@ -190,7 +190,7 @@ func describe(u *migration.Update) string {
 		what = append(what, c.Key)
 	}
 	if len(what) == 0 {
-		return "the state topic"
+		return "recorded that the connector is as its files say"
 	}
 	return strings.Join(what, ", ")
 }

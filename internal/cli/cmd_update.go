@@ -186,7 +186,11 @@ func printUpdate(w io.Writer, r workspace.Result[*migration.Update], isDryRun bo
 		line("%s-%d is copied again from offset %s, with %s so far%s: %s", r.Topic, r.Partition, r.Next, english.Count(r.Duplicates, "duplicate"), lost, escape.Line(r.Reason))
 	}
 	if u.Proof != nil {
-		line("%s", summaryOf(u.Proof))
+		since := ""
+		if len(u.Rewinds) > 0 {
+			since = "; a rewound partition is counted from its rewind"
+		}
+		line("%s%s", summaryOf(u.Proof), since)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -250,11 +251,13 @@ func (u *updater) run(ctx context.Context) error {
 	changes := len(u.Keys) > 0 || u.wasInterrupted // that update may have replaced a secret
 	canRestore := changes && !u.does(Create) && !u.isNew
 	var cause error
+	idleSize := int64(-1) // of the target, if the connector was not copying
 	switch {
 	case !u.isActive() || len(u.Rewinds) > 0 || u.hasIdleConfig():
 		if err := u.prepareStopped(ctx); err != nil {
 			return err
 		}
+		idleSize = u.targetSize(ctx)
 		if err := u.remember(ctx); err != nil { // it fails if a rollback has begun meanwhile
 			return err
 		}
@@ -262,6 +265,7 @@ func (u *updater) run(ctx context.Context) error {
 			return err
 		}
 	case hadFailed && maps.Equal(u.live, u.wanted):
+		idleSize = u.targetSize(ctx)
 		cause = u.requestRestart(ctx)
 	case changes || !maps.Equal(u.live, u.wanted):
 		cause = u.put(ctx, u.wanted)
@@ -270,6 +274,9 @@ func (u *updater) run(ctx context.Context) error {
 	}
 	if cause == nil {
 		cause = u.awaitCopying(ctx, !hadFailed)
+	}
+	if u.Idle && idleSize >= 0 && u.targetSize(ctx) > idleSize { // the backlog was copied before the first measurement
+		u.Idle, u.Copied = false, true
 	}
 	switch {
 	case cause == nil:
@@ -283,6 +290,21 @@ func (u *updater) run(ctx context.Context) error {
 		return err
 	}
 	return hint.Next(restapi.WithText(outcome.ErrNoProgress, "the connector is updated, but it does not copy: "+cause.Error()), "{run:status}, after you fix the cause")
+}
+
+// targetSize returns the sum of the end offsets of the target topics that have no other writer. A topic that cannot be read counts as empty.
+func (u *updater) targetSize(ctx context.Context) (size int64) {
+	var names []string
+	for _, t := range u.topics(u.wanted) {
+		if !t.Shared {
+			names = append(names, t.Target)
+		}
+	}
+	logs, _ := kafkaread.Ranges(ctx, u.Target.Admin, collect.SortedUnique(names)...) // the connector may have yet to create a topic
+	for _, log := range logs {
+		size += max(0, valueOf(log.End))
+	}
+	return size
 }
 
 // restore gives the connector its old config again, because the new one does not copy.
@@ -435,6 +457,9 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic) error {
 		u.record.Topics[t.name] = recorded
 	}
 	u.record.RepairedAt = u.Now()
+	for _, r := range u.Rewinds {
+		u.record.Lost += r.Lost
+	}
 	return nil
 }
 

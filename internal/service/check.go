@@ -76,6 +76,9 @@ func (u *updater) judge(ctx context.Context, found []offsetmap.Finding) error {
 			u.warn(ctx, f.Detail)
 		}
 	}
+	if u.does(Delete) && slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == checkid.ConnectorRecordsLost }) {
+		return hint.Next(preflight.Blocked(found), "{run:update --dry-run --repair}, after you have set {set:connector.state} to running")
+	}
 	return hint.Next(preflight.Blocked(found), "%s, after you fix or waive the findings", u.dryRunStep())
 }
 
@@ -424,7 +427,7 @@ func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, 
 	if err != nil {
 		return nil, err
 	}
-	u.Log.InfoContext(ctx, "wait", "for", "a second sample of the target, which shows another writer", "duration", u.Observation)
+	u.Log.InfoContext(ctx, "wait", "for", "a second sample of the target, to check for other writers", "duration", u.Observation)
 	if err := u.Sleep(ctx, u.Observation); err != nil {
 		return nil, err
 	}

@@ -59,6 +59,8 @@ type Status struct {
 	Denied bool
 	// Compared is true if the store has the result of a comparison.
 	Compared bool
+	// Ending is true if the files say that the connector should be absent.
+	Ending bool
 	// Unaccounted is not empty if the connector has offsets and should run, but nothing says why it is stopped.
 	Unaccounted string
 	// Diverged is true if the copy is no longer just what its cutover began: it was repaired, stopped or
@@ -104,6 +106,7 @@ func (c *Connector) Status(ctx context.Context) (*Status, error) {
 	}
 	lost := s.unassignLostTasks()
 	out := &Status{Record: s.record, Managed: s.isManaged(), Remembered: s.isSaved(), Exists: s.exists, Connector: s.status, Config: s.effective(), Doubt: s.progress.Doubt}
+	out.Ending = s.State == statetopic.Absent
 	out.Denied = s.Store != nil && s.Store.Denied() != nil
 	if !out.Managed {
 		out.Unaccounted, err = s.unaccounted(ctx)
@@ -291,7 +294,7 @@ func (s *state) judgeConnector(out *Status, topics []*topic) {
 func (s *state) judgeTopics(out *Status, topics []*topic) {
 	out.Topics = map[string]string{}
 	named := s.selectionOf(s.effective()).names
-	var copied, uncompared int64
+	var copied, uncompared, foreign int64
 	for _, t := range topics {
 		if t.isDeleted() || t.replacement() != "" {
 			out.Diverged = true
@@ -316,6 +319,9 @@ func (s *state) judgeTopics(out *Status, topics []*topic) {
 		for partition, p := range collect.InOrder(t.progress.Partitions) {
 			copied += p.Copied + p.Verified - p.Source // the position may not have moved yet
 			uncompared += p.Uncompared
+			if _, hasStart := t.Start[partition]; hasStart && !s.waivesWriters(t) && !p.TargetGaps && p.Uncompared == 0 {
+				foreign += p.Foreign + p.LaterForeign
+			}
 			if f := p.Fault; f != nil {
 				out.add(Damaged, "the comparison at %s failed in %s, from source offset %d: %s", offsetmap.At(f.At), t.sourceOf(partition), f.First, f.Detail)
 				out.FailedAt = f.At
@@ -333,6 +339,12 @@ func (s *state) judgeTopics(out *Status, topics []*topic) {
 	}
 	if copied == 0 || len(out.Unproven) > 0 {
 		out.ProvenAt = time.Time{}
+	}
+	if foreign > 0 {
+		out.Notes = append(out.Notes, "the target has "+english.Phrase(foreign, "record that is no copy", "records that are no copies")+" of a source record")
+	}
+	if lost := s.record.Lost; lost > 0 {
+		out.Notes = append(out.Notes, "repairs have accepted the loss of "+english.Count(lost, "offset")+", which no comparison covers")
 	}
 	if uncompared > 0 {
 		out.Notes = append(out.Notes, "retention removed "+english.Phrase(uncompared, "offset before it was", "offsets before they were")+" compared")

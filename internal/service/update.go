@@ -125,7 +125,7 @@ func (c *Connector) Update(ctx context.Context, req Request) (*Update, error) {
 			u.saveQuietly(ctx, u.saveKnown(ctx))
 		}
 		return &u.Update, nil
-	case req.Unattended && u.needsPerson != "":
+	case req.Unattended && u.needsPerson != "" && !u.isUpdating():
 		return &u.Update, u.approve()
 	}
 

@@ -36,6 +36,8 @@ type Verification struct {
 	OtherWriters []string
 	// Shared has the source partitions in which records that are no copies are expected.
 	Shared map[offsetmap.TopicPartition]bool
+	// Lost is that of [statetopic.Record].
+	Lost int64
 
 	doubled bool // a partition may be written twice
 }
@@ -280,7 +282,7 @@ func truncation(at statetopic.PartitionProgress, sourceEnd, targetEnd int64) str
 
 // conclude notes the reports in the progress of the topics.
 func (p *pass) conclude(topics []*topic, compared []proof.PartitionReport, marks []proof.PartitionMark) *Verification {
-	v := &Verification{Shared: map[offsetmap.TopicPartition]bool{}}
+	v := &Verification{Shared: map[offsetmap.TopicPartition]bool{}, Lost: p.record.Lost}
 	byName := topicsByName(topics)
 	for i := range compared {
 		r := &compared[i]

@@ -75,7 +75,7 @@ func (o Options) WarnOf(err error, path string) {
 		}
 		worded := *blocked // its own remedies name Go methods
 		worded.Remedies = remedy.ByCheck(blocked.Findings, hint.Program(program.Name, path))
-		return worded.Error(), true
+		return strings.ReplaceAll(worded.Error(), "<SCOPE>", "that scope"), true
 	}
 	text := reader.Message(err)
 	if next := reader.Advice(err).Next; next != "" && path != "" && !hint.Of(err).Next.Repeats() {

@@ -50,8 +50,9 @@ type Record struct {
 	OtherJobs []string `json:"otherJobs,omitempty"`
 	// RollbackUntil is the end of the rollback window. It is zero if there is none.
 	RollbackUntil time.Time `json:"rollbackUntil,omitzero"`
-	// RepairedAt is the time of the last repair.
+	// RepairedAt is the time of the last repair. Lost counts the source offsets whose loss all repairs have accepted.
 	RepairedAt time.Time `json:"repairedAt,omitzero"`
+	Lost       int64     `json:"lost,omitempty"`
 
 	// Pending is set from the start of an update until its outcome is known.
 	Pending *Pending `json:"pending,omitempty"`
