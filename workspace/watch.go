@@ -94,7 +94,7 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 		verdict = hint.Next(verdict, "{run:status}, which shows whether the connector is still stopped: the plan was rolled back")
 	}
 	if lacks := errors.Is(verdict, migration.ErrProofFailed) || errors.Is(verdict, migration.ErrProgressWithoutRecords); lacks && !proof.RolledBack {
-		verdict = hint.Next(verdict, "{run:update --dry-run --repair}, to copy again what the target lacks; or {run:rollback}")
+		verdict = hint.Next(verdict, "{run:update --dry-run --repair}, to copy again what the target lacks")
 	}
 	return proof, verdict
 }
