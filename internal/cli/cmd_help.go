@@ -32,7 +32,6 @@ Commands, in the order of a migration:
   status    Show the stage of the migration and the next command
   explain   Explain a check and how to fix its findings
   watch     Prove the copy again, record by record
-  accept    Sign off the migration
   update    Make the running connector match its files
   rollback  Undo the cutover, and show where Flink resumes
 
