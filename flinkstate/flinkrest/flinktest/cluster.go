@@ -84,7 +84,7 @@ type Cluster struct {
 	tasks   sync.WaitGroup
 	closed  chan struct{}
 
-	mu         sync.Mutex
+	mu         mutex
 	jobs       []*job // oldest first; never empty once NewCluster has returned
 	operations map[string]*operation
 	cache      map[string]cached

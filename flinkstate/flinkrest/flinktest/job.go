@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -53,10 +52,10 @@ type job struct {
 	taken    int64
 	stopping *operation
 
-	copying sync.Mutex // held while records are written, and while a savepoint is taken
-	next    offsets    // as in the job's state: after the last record, or the start offset, or a marker
-	fetched offsets    // the consumer's position, which also passes transaction markers
-	emitted offsets    // the number of records since the job's start
+	copying mutex   // held while records are written, and while a savepoint is taken
+	next    offsets // as in the job's state: after the last record, or the start offset, or a marker
+	fetched offsets // the consumer's position, which also passes transaction markers
+	emitted offsets // the number of records since the job's start
 }
 
 func randomHex(bytes int) string {
