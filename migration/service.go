@@ -162,6 +162,15 @@ func (m *Migration) knownRecord(plan *offsetmap.Plan, past *history.View) *state
 // defaultRollbackWindow is how long a plan governs its connector if no window is attested.
 const defaultRollbackWindow = 72 * time.Hour
 
+// hasOutlivedWindow reports whether the plan's connector is in service, and its rollback window has ended.
+func (m *Migration) hasOutlivedWindow(plan *offsetmap.Plan, past *history.View) bool {
+	if m.service == nil {
+		return false
+	}
+	r := m.knownRecord(plan, past)
+	return r != nil && r.Phase.InService() && m.now().After(r.RollbackUntil)
+}
+
 // recordOf returns the record of a plan that was started, with the updates in the journal.
 func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *history.Plan) *statetopic.Record {
 	window, err := rollbackWindow(plan.Body.Attestations)

@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -128,7 +129,11 @@ func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOpti
 				m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", m.connector, "detail", service.DescribeDrift(keys))
 			}
 		}
-		return p, w.record(ctx, p, err)
+		err = w.record(ctx, p, err)
+		if err != nil && p != nil && m.hasOutlivedWindow(plan, w.past) { // the usual steps include a rollback
+			err = hint.Next(err, "{run:status}")
+		}
+		return p, err
 	})
 }
 
