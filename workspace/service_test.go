@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -353,6 +354,7 @@ func TestUpdate_CreatesADeletedConnectorWithItsWholeConfig(t *testing.T) {
 }
 
 func TestRepair_CopiesALostRecordAgain(t *testing.T) {
+	t.Parallel()
 	for _, keepsState := range []bool{false, true} {
 		t.Run(fmt.Sprint("with the state directory: ", keepsState), func(t *testing.T) {
 			t.Parallel()
@@ -363,7 +365,7 @@ func TestRepair_CopiesALostRecordAgain(t *testing.T) {
 			lost := s.lose("orders")
 			s.expect(migration.StageFailed, migration.ExitProof, "update --dry-run --repair")
 			draft, done := s.approve(repair)
-			if r := draft.Rewinds; len(r) != 1 || r[0].Next.String() != fmt.Sprint(lost) || r[0].Duplicates != 7 || done.Proof.Outcome != "proven" {
+			if r := draft.Rewinds; len(r) != 1 || r[0].Next.String() != strconv.FormatInt(lost, 10) || r[0].Duplicates != 7 || done.Proof.Outcome != "proven" {
 				t.Errorf("got %+v and the proof %+v, want a rewind to %d with 7 duplicates, and a proof", r, done.Proof, lost)
 			}
 			s.expect(migration.StageProven, 0, "")
@@ -401,6 +403,7 @@ func TestRepair_NeedsAWaiverForRecordsThatHaveExpired(t *testing.T) {
 }
 
 func TestRepair_CopiesARecreatedTopicFromItsStart(t *testing.T) {
+	t.Parallel()
 	for _, side := range []string{"source", "target"} {
 		t.Run(side, func(t *testing.T) {
 			s := newClone(t)

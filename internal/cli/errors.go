@@ -76,7 +76,7 @@ func (a *app) nextAfter(command string, err error) string {
 	ofPredecessor := a.read != nil && a.read.Positions.OfPredecessor()
 	readsSavepoint := command == "offsets" || command == "inspect"
 	isStage := h.Kind == hint.ProofFailed || h.Kind == hint.NoProgress || errors.Is(err, migration.ErrDisrupted)
-	isStage = isStage && !(a.inList && !h.Next.IsZero()) // a row of a directory has no line with its command
+	isStage = isStage && (!a.inList || h.Next.IsZero()) // a row of a directory has no line with its command
 	switch {
 	case command == "status" && isStage: // status has said what to do
 		return ""

@@ -204,8 +204,7 @@ func (d *decoder) unknownField(path, at, key string, member *node, v reflect.Val
 // It is several times as fast as [reflect.VisibleFields].
 func fieldNamed(t reflect.Type, name string) (reflect.StructField, bool) {
 	var embedded []reflect.StructField
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range t.Fields() {
 		if f.Anonymous {
 			embedded = append(embedded, f)
 		} else if strings.Contains(string(f.Tag), name) && jsonName(f) == name {

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -47,7 +48,7 @@ func BenchmarkService(b *testing.B) {
 	released, current := program{*peer, build(b, source)}, program{"current", build(b, "../../..")}
 
 	for _, size := range []int{10, *most} {
-		b.Run(fmt.Sprint(size), func(b *testing.B) {
+		b.Run(strconv.Itoa(size), func(b *testing.B) {
 			f := newFleet(b, size)
 			fmt.Printf("\n%d connectors\n\n| `status` | Time | Processor time | Peak memory |\n|---|---:|---:|---:|\n", size)
 			f.measureStatus(released, current)

@@ -50,7 +50,7 @@ type commit struct {
 // A life is one connector, with its servers, its files and what has happened to it.
 type life struct {
 	t      *testing.T
-	ctx    context.Context
+	ctx    context.Context //nolint:containedctx // it ends with the life
 	random *rand.Rand
 	began  time.Time
 	story  []string
@@ -238,7 +238,7 @@ func (l *life) edit(pattern, replacement string) {
 	if !matcher.Match(text) {
 		l.t.Fatalf("the migration file lacks %s:\n%s", pattern, text)
 	}
-	l.must(os.WriteFile(l.path(), matcher.ReplaceAll(text, []byte(replacement)), 0o600)) //nolint:gosec // the test's own file
+	l.must(os.WriteFile(l.path(), matcher.ReplaceAll(text, []byte(replacement)), 0o600))
 }
 
 // commit writes the files.
