@@ -262,7 +262,8 @@ func (s *Status) addService(now *service.Status) {
 	}
 	s.setLastProof(now)
 	s.UpdatePending = len(now.ToUpdate) > 0
-	if len(now.Problems) > 0 && stepForProblems(now).isUpdate() && s.Stage != StageConflict {
+	isUnfinished := now.Record.Pending != nil && s.Disruptions.Has(CauseConnectorStopped, CauseConnectorDeleted)
+	if (len(now.Problems) > 0 || isUnfinished) && stepForProblems(now).isUpdate() && s.Stage != StageConflict {
 		s.Next = stepForProblems(now)
 		if s.Failure != "" {
 			s.Next.Why += "; or roll back"

@@ -289,7 +289,11 @@ func (u *updater) run(ctx context.Context) error {
 	if err := u.finish(ctx); err != nil {
 		return err
 	}
-	return hint.Next(restapi.WithText(outcome.ErrNoProgress, "the connector is updated, but it does not copy: "+cause.Error()), "{run:status}, after you fix the cause")
+	notCopying := restapi.WithText(outcome.ErrNoProgress, "the connector is updated, but it does not copy: "+cause.Error())
+	if FailureOf(u.status, u.live) != "" {
+		return hint.Next(notCopying, "{run:update --dry-run}, to restart what has failed, after you fix the cause")
+	}
+	return hint.Next(notCopying, "{run:status}, after you fix the cause")
 }
 
 // targetSize returns the sum of the end offsets of the target topics that have no other writer. A topic that cannot be read counts as empty.

@@ -621,5 +621,5 @@ func Acknowledge(counted int64) Step {
 // Unprovable is the step after a proof in which records were gone before they were compared.
 func Unprovable() Step {
 	return step("report", "another comparison cannot check records that are gone, unless it resumes from a checkpoint that has them (watch --resume); "+
-		"check the unprovable partitions against the consumers' or producers' own data and keep the connector running without a proof, or roll back")
+		"check the unprovable partitions against the consumers' or producers' own data, and decide whether to keep the connector running without a proof")
 }

@@ -168,7 +168,11 @@ func (o *operator) followHints(name string) {
 		out := o.run(anyStatus, args...)
 		if approvalHint.MatchString(out.stderr) {
 			args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--dry-run" })
-			o.run(anyStatus, append(args, "--by", "li", "--approve", o.digest(out))...)
+			approved := o.run(anyStatus, append(args, "--by", "li", "--approve", o.digest(out))...)
+			if strings.Contains(approved.stderr, "after the lock holder has finished") { // the watching process is applying the files
+				time.Sleep(time.Second)
+				step--
+			}
 		}
 	}
 }
