@@ -34,6 +34,7 @@ func (u *updater) apply(ctx context.Context) error {
 			return err
 		}
 		u.Applied = true
+		u.countDuplicates(ctx)
 		return nil
 	}
 	if u.record.Phase == statetopic.Returned { // it stays out of service
@@ -67,7 +68,22 @@ func (u *updater) apply(ctx context.Context) error {
 	if len(u.Rewinds) > 0 && u.State == statetopic.Running {
 		return u.proveRepair(ctx)
 	}
+	if u.does(Start, Restart) {
+		u.countDuplicates(ctx)
+	}
 	return nil
+}
+
+// countDuplicates compares the topics for a moment after tasks have started. They copy their uncommitted
+// records again, which a status could not tell from another producer's.
+func (u *updater) countDuplicates(ctx context.Context) {
+	topics := slices.DeleteFunc(u.topics(u.live), func(t *topic) bool { return len(t.progress.Partitions) == 0 })
+	if len(topics) == 0 {
+		return
+	}
+	if _, err := u.compare(ctx, topics, map[offsetmap.TopicPartition]int64{}, VerifyOptions{Round: true}, quietPass); err == nil { // otherwise the next watch counts them
+		u.saveProgress(ctx, topics)
+	}
 }
 
 // remember saves the record. It does without the store if that is denied and has never had the record.
