@@ -66,7 +66,6 @@ type ConnectMember struct {
 	Delay time.Duration
 
 	idle   bool // the last rebalance gave the worker no connector and no task
-	busy   bool // it already had a connector or a task when it joined
 	behind bool // it joined before it had read the config topic as far as another member
 }
 
@@ -220,13 +219,9 @@ func (g ConnectGroup) MemberIDs() map[string]string {
 	return out
 }
 
-// Lacks reports whether the group shows that no worker runs anything at an address, in worker_id form. Either
-// no member has the address, or the member has no work, as after a restart. A group that is not stable shows nothing.
+// Lacks reports whether the group has no member at an address, in worker_id form. A group that is not stable shows nothing.
 func (g ConnectGroup) Lacks(address string) bool {
-	works := func(m ConnectMember) bool {
-		hasWork := m.busy || !m.idle
-		return hasWork && hostPort(m.URL) == address
-	}
+	works := func(m ConnectMember) bool { return hostPort(m.URL) == address }
 	return g.State == groupStable && !slices.ContainsFunc(g.Members, works)
 }
 
@@ -331,10 +326,6 @@ func connectMember(m kadm.DescribedGroupMember) (ConnectMember, error) {
 	}
 	out.LeaderURL = assigned.LeaderURL
 	out.idle = len(assigned.Assignment) == 0
-	if len(joined.CurrentAssignment) > 0 {
-		kept, _, err := probe.Assignment(joined.CurrentAssignment)
-		out.busy = err != nil || len(kept) > 0
-	}
 	out.behind = joined.ConfigOffset < assigned.ConfigOffset
 	return out, nil
 }

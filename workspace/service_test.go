@@ -202,8 +202,8 @@ func TestSet_DryRunNeedsNoDraftForAConnectorInService(t *testing.T) {
 	}
 }
 
-// answerWorkersGroup makes the target describe a stable Connect group with one member, which has joined with or without work.
-func (s *service) answerWorkersGroup(hasWork *atomic.Bool) {
+// answerWorkersGroup makes the target describe a stable Connect group with one member, at the URL that is stored.
+func (s *service) answerWorkersGroup(url *atomic.Pointer[string]) {
 	s.Target.ControlKey(int16(kmsg.ListGroups), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		s.Target.KeepControl()
 		response := req.ResponseKind().(*kmsg.ListGroupsResponse)
@@ -212,11 +212,7 @@ func (s *service) answerWorkersGroup(hasWork *atomic.Bool) {
 	})
 	s.Target.ControlKey(int16(kmsg.DescribeGroups), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		s.Target.KeepControl()
-		joined := kmsg.ConnectMemberMetadata{Version: 2, URL: s.Worker.URL}
-		if hasWork.Load() {
-			work := kmsg.ConnectMemberAssignment{Assignment: []kmsg.ConnectMemberAssignmentAssignment{{Connector: s.name, Tasks: []int16{0, 0}}}}
-			joined.CurrentAssignment = work.AppendTo(nil)
-		}
+		joined := kmsg.ConnectMemberMetadata{Version: 2, URL: *url.Load()}
 		member := kmsg.DescribeGroupsResponseGroupMember{ProtocolMetadata: joined.AppendTo(nil), MemberAssignment: new(kmsg.ConnectMemberAssignment).AppendTo(nil)}
 		response := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
 		response.Groups = []kmsg.DescribeGroupsResponseGroup{{
@@ -226,18 +222,22 @@ func (s *service) answerWorkersGroup(hasWork *atomic.Bool) {
 	})
 }
 
-func TestStatus_NoticesTasksThatTheirWorkerHasLost(t *testing.T) {
+func TestStatus_NoticesTheTasksOfADeadWorker(t *testing.T) {
 	t.Parallel()
 	s := newService(t, settest.Start(t), "orders")
-	var hasWork atomic.Bool
-	s.answerWorkersGroup(&hasWork)
+	survivor, err := s.Worker.StartFollower()
+	s.must(err)
+	s.Edit(s.path, s.Worker.URL, s.Worker.URL+`", "`+survivor.URL)
+	var member atomic.Pointer[string]
+	member.Store(&survivor.URL)
+	s.answerWorkersGroup(&member)
 	for range 2 { // with the state directory, and without it
 		if status := s.expect(migration.StageFailed, migration.ExitNoProgress, "status"); status.Copying != "nothing" || status.Failure != migration.FailureStalled {
 			t.Errorf("got %+v, want a stall in which nothing copies", status)
 		}
 		s.loseState()
 	}
-	hasWork.Store(true)
+	member.Store(&s.Worker.URL)
 	s.expect(migration.StageProven, 0, "")
 }
 
