@@ -164,6 +164,7 @@ func TestCutoverOfANewJobAfterAnInterruption(t *testing.T) {
 				j.flink.Cancel()
 			}
 			j.must(j.flink.Submit(j.Context(), j.copied()))
+			j.source.produce(t, 0, 5) // the draft needs a copy by the new job, and the load may be late
 			j.load()
 			j.catchUp()
 			j.process().reach(migration.StageProven, j.draft())

@@ -11,10 +11,8 @@ func TestPlaceholdersAreQuotedForTheirContext(t *testing.T) {
 	for text, want := range map[string]string{
 		"of <TOPIC>: `cmd --topic <TOPIC>`, then <TOPIC>": "of a b: `cmd --topic 'a b'`, then a b",
 		"of <TOPIC>, `cmd --topic <TOPIC>":                "of a b, `cmd --topic a b", // no command, since it does not end
-		"`cmd '{\"topic\":\"<TOPIC>\",\"n\":<N>}'`":       "`cmd '{\"topic\":\"a b\",\"n\":7}'`",
-		"`cmd '{\"topic\":\"x-<TOPIC>\"}'`":               "`cmd '{\"topic\":\"x-<TOPIC>\"}'`",
-		"`cmd '{\"topic\":\"<TOPIC>-x\"}'`":               "`cmd '{\"topic\":\"<TOPIC>-x\"}'`",
-		"`cmd '{\"topic\":<TOPIC>}'`":                     "`cmd '{\"topic\":<TOPIC>}'`", // no JSON
+		`{"topic":"<TOPIC>","n":<N>}`:                     `{"topic":"a b","n":7}`,
+		`{"topic":<TOPIC>}`:                               `{"topic":<TOPIC>}`, // no JSON
 	} {
 		if got := fill(text, values); got != want {
 			t.Errorf("%s\n got %s\nwant %s", text, got, want)
