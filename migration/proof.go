@@ -38,8 +38,8 @@ type Proof struct {
 	// Shard is the part of the plan that was watched, null for all of it.
 	Shard *Shard `json:"shard"`
 	ProofCounts
-	// Lost counts the offsets whose loss was waived in the plan. They are before C, so
-	// they are not compared.
+	// Lost counts the offsets whose loss was waived in the plan or for a repair.
+	// They are not compared.
 	Lost       int64            `json:"lost"`
 	Partitions []PartitionProof `json:"partitions"` // sorted
 	// Lag is the replication lag during the watch, oldest first, in at most 512 points.

@@ -219,12 +219,6 @@ func (g ConnectGroup) MemberIDs() map[string]string {
 	return out
 }
 
-// Lacks reports whether the group has no member at an address, in worker_id form. A group that is not stable shows nothing.
-func (g ConnectGroup) Lacks(address string) bool {
-	works := func(m ConnectMember) bool { return hostPort(m.URL) == address }
-	return g.State == groupStable && !slices.ContainsFunc(g.Members, works)
-}
-
 // findGroup implements [FindConnectGroup]. Fresh workers, which have no connector, do not show
 // their addresses. Their group is the only one that has nothing assigned.
 func findGroup(ctx context.Context, admin Admin, addresses []string, fresh bool) (ConnectGroup, error) {

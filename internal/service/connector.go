@@ -3,7 +3,7 @@
 // What the connector should be is in a [Connector], which the caller reads from its files. What it is, is in
 // Connect and Kafka. What must be remembered is in package statetopic. There are three operations:
 //
-//   - [Connector.Status] says what is wrong now, and reads no records;
+//   - [Connector.Status] says what is wrong now, and compares no records;
 //   - [Connector.Verify] compares the records that are new since the last comparison;
 //   - [Connector.Update] makes the servers match the files.
 //

@@ -149,10 +149,15 @@ func (at *site) readLostWorkers(ctx context.Context, urls []string) []string {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	group, err := preflight.FindConnectGroup(ctx, at.target.admin, append(addresses, named...)...)
-	if err != nil {
+	if err != nil || group.State != "Stable" { // a group shows no addresses while it rebalances
 		return nil
 	}
-	return slices.DeleteFunc(named, func(worker string) bool { return !group.Lacks(worker) })
+	return slices.DeleteFunc(named, func(worker string) bool {
+		return slices.ContainsFunc(group.Members, func(m preflight.ConnectMember) bool {
+			u, err := url.Parse(m.URL)
+			return err != nil || u.Host == worker
+		})
+	})
 }
 
 // Status returns the status of a session. It creates no file.

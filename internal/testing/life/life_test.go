@@ -49,7 +49,7 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 		turns <- struct{}{}
 		lives.Go(func() {
 			defer func() { <-turns }()
-			// The virtual clock stands still while a goroutine is busy, or waits for a mutex.
+			// The virtual clock does not advance while a goroutine is busy, or waits for a mutex.
 			stuck := time.AfterFunc(longestLife, func() { panic(fmt.Sprintf("the life with seed %d is stuck", seed)) })
 			defer stuck.Stop()
 			t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {

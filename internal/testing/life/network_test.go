@@ -106,7 +106,7 @@ func dialAsCopier(ctx context.Context, network, to string) (net.Conn, error) {
 	return &pacedConn{Conn: conn}, nil
 }
 
-// A pacedConn delays a client that repeats a request at once, as a consumer of a deleted topic does. The virtual clock would stand still otherwise.
+// A pacedConn delays a client that repeats a request at once, as a consumer of a deleted topic does. The virtual clock would not advance otherwise.
 type pacedConn struct {
 	net.Conn
 	at       time.Time
