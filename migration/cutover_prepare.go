@@ -444,12 +444,21 @@ func (c *cutover) checkMatchesDraft(now offsetmap.Body) error {
 	return nil
 }
 
+// draftLifetime is how long a draft can be approved. It is longer than the lifetime of a plan, because the
+// approval repeats every check on the offsets of a new savepoint, and refuses any other difference.
+const draftLifetime = 14 * 24 * time.Hour
+
 // saveDraft sets c.Draft to a new draft of the trial's plan.
 func (c *cutover) saveDraft(ctx context.Context) error {
-	for i := range c.trial.body.Findings {
-		c.trial.body.Findings[i].SinceDraft = ""
+	body := &c.trial.body
+	for i := range body.Findings {
+		body.Findings[i].SinceDraft = ""
 	}
-	draft, err := sealDraft(c.trial.body, c.m.customCheckIDs())
+	if c.m.lifetime == offsetmap.DefaultLifetime {
+		body.ExpiresAt = offsetmap.At(body.CreatedAt.Add(draftLifetime))
+		body.Findings = collect.Without(body.Findings, func(f offsetmap.Finding) bool { return f.Check == offsetmap.CheckPlanLifetime })
+	}
+	draft, err := sealDraft(*body, c.m.customCheckIDs())
 	if err == nil {
 		err = writeEncoded(c.path(DraftFile(draft.Digest)), draft)
 	}

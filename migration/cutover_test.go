@@ -150,7 +150,7 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 			return digest
 		}},
 		"an expired draft": {is: migration.ErrApproval, text: "expired at", arrange: func(j *runningJob) string {
-			defer func() { j.ahead += offsetmap.DefaultLifetime }()
+			defer func() { j.ahead += 14 * 24 * time.Hour }()
 			return j.draft()
 		}},
 		"an unknown draft": {is: migration.ErrApproval, text: "is not the digest of a draft", arrange: func(*runningJob) string { return "sha256:12" }},
@@ -698,10 +698,22 @@ func TestCutoverChecksAgainBeforeItRepeatsAnOldStop(t *testing.T) {
 	draft := j.draft()
 	_, err := j.process().cutover(draft)
 	j.wantError(err, migration.ErrOutcomeUnknown)
-	j.must(j.sleep(t.Context(), 48*time.Hour))
+	j.must(j.sleep(t.Context(), 15*24*time.Hour))
 	_, err = j.process().cutover(draft)
 	if j.wantError(err, migration.ErrApproval, "expired"); calls != 1 {
 		t.Errorf("the Stopper was called %d times, want 1", calls)
+	}
+}
+
+func TestCutover_AcceptsADraftAfterAWeekend(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	draft := j.draft()
+	j.ahead += 72 * time.Hour
+	done, err := j.process().cutover(draft)
+	if err != nil || done.Stage != migration.StageProven {
+		t.Errorf("got the stage %q and %v, want a proven cutover", done.Stage, err)
 	}
 }
 

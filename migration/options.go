@@ -51,7 +51,7 @@ func WithTool(name, version string) Option {
 }
 
 // WithLifetime sets how long after planning a plan can be applied and started.
-// By default, it is [offsetmap.DefaultLifetime].
+// By default, it is [offsetmap.DefaultLifetime]. Any other lifetime also replaces the 14 days in which a [Draft] can be approved.
 func WithLifetime(d time.Duration) Option { return func(m *Migration) { m.lifetime = d } }
 
 // WithFlushTimeout sets how long a stopped task may still commit an offset. Set it to

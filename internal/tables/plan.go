@@ -237,7 +237,7 @@ func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
 		}
 		fmt.Fprint(w, who, "\t", line)
 	}
-	fmt.Fprintf(w, "\n%s ready. An approval confirms the checklist, the waivers and the warnings, and is valid for at most 24 hours.\ndraft %s\n",
+	fmt.Fprintf(w, "\n%s ready. An approval confirms the checklist, the waivers and the warnings, and is valid for 14 days.\ndraft %s\n",
 		english.Phrase(len(drafts), "migration is", "migrations are"), digest)
 }
 
