@@ -69,14 +69,19 @@ const (
 	KafkaConnect      Kind = "kafkaconnect"
 	KafkaConnector    Kind = "kafkaconnector"
 	KafkaMirrorMaker2 Kind = "kafkamirrormaker2"
+	ConfigMap         Kind = "configmap"
 )
 
 // Group returns the kind's API group, and its versions from the newest to the oldest.
 func (k Kind) Group() (group string, versions []string) {
-	if k == FlinkDeployment || k == FlinkSessionJob {
+	switch k {
+	case FlinkDeployment, FlinkSessionJob:
 		return "flink.apache.org", []string{"v1beta1"}
+	case ConfigMap:
+		return "", []string{"v1"}
+	default:
+		return "kafka.strimzi.io", []string{"v1", "v1beta2"}
 	}
-	return "kafka.strimzi.io", []string{"v1", "v1beta2"}
 }
 
 // A Ref names a resource. The zero value names none.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -184,6 +185,9 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 	}
 	if len(preflight.NotReplaced(plan.Body.Findings)) == 0 {
 		r.Job = m.jobName(past)
+	}
+	if s := plan.Body.Savepoint; s != nil {
+		r.Savepoint = strings.TrimSuffix(reportedLocation(past, s.Location), "/_metadata")
 	}
 	for _, f := range past.LastResume.Accepted {
 		if f.Check == checkid.FlinkNamesakeRunning {

@@ -135,7 +135,7 @@ func (n NextStep) isUpdate() bool { return slices.Contains(n.Command, "update") 
 func (m *Migration) newStatus(now *service.Status) *Status {
 	s := &Status{
 		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.connector, Plan: now.Record.Origin, InService: true,
-		ConnectorState: string(now.Connector.Connector.State), Topics: now.Topics, DriftedKeys: now.Drift,
+		Savepoint: now.Record.Savepoint, ConnectorState: string(now.Connector.Connector.State), Topics: now.Topics, DriftedKeys: now.Drift,
 		Why: []string{}, Against: []offsetmap.Finding{}, Unknown: []offsetmap.Finding{}, LatestRollback: []RollbackPath{}, Earlier: []string{},
 	}
 	s.setTasks(now)
@@ -149,11 +149,11 @@ func (s *Status) setTasks(now *service.Status) {
 		s.Tasks[string(task.State)]++
 	}
 	switch mirrors := s.Tasks[string(connectrest.StateRunning)] > 0; {
-	case mirrors && now.Has(service.JobRunning):
+	case mirrors && now.JobRuns:
 		s.Copying = "both"
 	case mirrors:
 		s.Copying = "mirrormaker2"
-	case now.Has(service.JobRunning):
+	case now.JobRuns:
 		s.Copying = "flink"
 	default:
 		s.Copying = "nothing"
@@ -299,19 +299,25 @@ func (m *Migration) statusOnHold(now *service.Status) *Status {
 		s.Stage = StageRolledBack
 		s.Why = append(s.Why, fmt.Sprintf("the connector was stopped for a rollback at %s, and the old job has not been given its offsets", since))
 		s.Next.Why = "finish the rollback where the state directory is; or cancel it with the update command"
-		s.NotCopyingSince = &since
+		if !now.JobRuns {
+			s.NotCopyingSince = &since
+		}
 	case phase == statetopic.Returned && runs:
 		s.Stage = StageDrifted
 		s.Why = append(s.Why, fmt.Sprintf("the topics were returned to Flink at %s, but the connector is %s: the target may have two writers", since, s.ConnectorState))
 		s.Next = NextStep{[]string{"update", "--dry-run"}, "after you have set connector.state to stopped, unless the old job is not running"}
 	case phase == statetopic.Returned:
 		s.Stage = StageHandedBack
-		s.Copying = "unknown"
+		if !now.JobRuns { // it may run on another cluster
+			s.Copying = "unknown"
+		}
 		s.Why = append(s.Why, fmt.Sprintf("the topics were returned to Flink at %s", since))
 		s.Next.Why = "to migrate again, make a new cutover once the job runs"
 	case phase == statetopic.Cutover && !now.Record.PausedAt.IsZero():
 		s.Stage = StageCreated
-		s.Copying = "unknown"
+		if s.Copying == "nothing" {
+			s.NotCopyingSince = &since
+		}
 		s.Why = append(s.Why, fmt.Sprintf("a cutover began at %s, and has not started the connector", since))
 		s.Next.Why = "the status in the cutover's state directory gives the next step"
 	default:

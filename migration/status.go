@@ -87,6 +87,8 @@ type Status struct {
 	Plan       string         `json:"plan"` // digest; empty if no plan was given
 	Stage      Stage          `json:"stage"`
 	Why        []string       `json:"why"` // the observations that determine Stage
+	// Savepoint is the final savepoint of the old job. It is empty until a cutover has stopped the job with one.
+	Savepoint string `json:"savepoint,omitempty"`
 	// InService is true if the connector has outlived its plan, or has none: see [WithService]. The status then has no deadlines.
 	InService bool `json:"inService,omitempty"`
 	// UpdatePending is true if [Migration.UpdateWith] has a change of the config or the state to apply.
@@ -211,6 +213,9 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 		Against: collect.NonNil(verdict.Blockers), Unknown: r.unknownFindings(), LatestRollback: []RollbackPath{}, Earlier: []string{},
 	}
 	s.DriftedKeys = r.drift
+	if r.past.StopState == history.StopDone {
+		s.Savepoint = r.past.Stop.Stop.Savepoint
+	}
 	if !verdict.IdleSince.IsZero() {
 		s.NotCopyingSince = new(offsetmap.At(verdict.IdleSince))
 	}

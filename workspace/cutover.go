@@ -64,7 +64,7 @@ var ErrUnapproved = errors.New("the plan needs a person's approval")
 
 // DryRun takes a trial savepoint, runs every check, and returns the draft of the plan. The job keeps
 // running, and nothing is written to Kafka or Connect. A person can approve the draft's digest for
-// 24 hours. DryRun fails if a finding would block the cutover, or if the job has stopped.
+// 14 days. DryRun fails if a finding would block the cutover, or if the job has stopped.
 func (w *Workspace) DryRun(ctx context.Context) (_ *migration.Draft, err error) {
 	defer func() {
 		if hint.Of(err).Next.IsZero() {

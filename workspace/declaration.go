@@ -3,14 +3,11 @@ package workspace
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -21,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -117,9 +115,9 @@ type CompleteOptions struct {
 //
 // The errors and the Discovery are those of [Init], but Complete does not run the checks of the dry run.
 // If connector.resource names a KafkaConnector that does not exist, Complete fails, and the Discovery has its manifest.
-// It also fails if the declaration names another job than the journal does.
+// It also fails if the declaration names another job than the journal does, or a job that a connector has replaced without that journal.
 func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path string, found *Discovery, err error) {
-	var known discovered
+	var known statetopic.Discovered
 	have, err := readRecord(filepath.Join(d.Dir(), statedir.Discovered), &known)
 	if err != nil {
 		return "", nil, err
@@ -142,13 +140,19 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	}
 	stopped := progress.Stop > 0
 	if fresh && generated {
-		var now discovered
+		var now statetopic.Discovered
 		now, found, err = d.discover(ctx, progress.Created)
 		switch running := found != nil && found.Assessment != nil; {
 		case err == nil:
-			known, stopped = now, false
-		case running || !have || !stopped:
+			known = now
+			stopped = false
+			if err := statedir.Write(filepath.Join(d.Dir(), statedir.Discovered), known); err != nil {
+				return "", found, err
+			}
+		case running:
 			return "", found, err
+		case !have || !stopped:
+			return "", found, d.explainMissingJob(d.lookUp(ctx), err)
 		default: // the dry run says how to continue with a job that is still stopped
 			found = nil
 		}
@@ -177,7 +181,7 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 
 // checkJob refuses a declaration for another job than the one that this migration has stopped.
 // Every step would take that job for the old one, and advise to stop it.
-func (d *Declaration) checkJob(known discovered) error {
+func (d *Declaration) checkJob(known statetopic.Discovered) error {
 	past, flink := session.History(d.Dir()), d.file.Flink
 	old := &journal.JobStop{Job: known.Job, Name: known.JobName}
 	if past.Stop != nil {
@@ -209,37 +213,6 @@ func (d *Declaration) progress() history.Progress {
 	return past.Progress
 }
 
-// discovered holds the fields of the migration file that [Init] has filled in.
-type discovered struct {
-	Job       string `json:"job,omitempty"`
-	JobName   string `json:"jobName,omitempty"`
-	Connector copier `json:"connector"`
-}
-
-// A copier is a connector with its topics.
-type copier struct {
-	Name   string            `json:"name"`
-	Config map[string]string `json:"config"`
-	Topics []string          `json:"topics,omitempty"`
-	Rename map[string]string `json:"rename,omitempty"`
-}
-
-// rename gives topics other target names. A migration file must list each topic that it renames.
-func (c *copier) rename(targets map[string]string) {
-	renamed := map[string]string{}
-	maps.Copy(renamed, c.Rename)
-	for topic, target := range collect.InOrder(targets) {
-		if target == cmp.Or(c.Rename[topic], topic) {
-			continue
-		}
-		renamed[topic] = target
-		c.Rename = renamed
-		if len(c.Topics) > 0 && !slices.Contains(c.Topics, topic) {
-			c.Topics = append(c.Topics, topic)
-		}
-	}
-}
-
 // setup returns the declaration as the input of [Init].
 func (d *Declaration) setup() Setup {
 	f, g := d.file, d.file.Generate
@@ -262,8 +235,8 @@ func (d *Declaration) setup() Setup {
 	return s
 }
 
-// discover finds out what [Init] would, and stores that.
-func (d *Declaration) discover(ctx context.Context, created string) (discovered, *Discovery, error) {
+// discover finds out what [Init] would. created is the connector that may exist already, or "".
+func (d *Declaration) discover(ctx context.Context, created string) (statetopic.Discovered, *Discovery, error) {
 	setup := d.setup()
 	setup.Connector = cmp.Or(setup.Connector, created) // the job may have another name by now
 	n := newInitializer(d.path, setup, d.o)
@@ -273,10 +246,10 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 	n.m.Kube = d.file.Kube
 	found, err := n.discover(ctx)
 	if err != nil {
-		return discovered{}, found, err
+		return statetopic.Discovered{}, found, err
 	}
 	if found.Manifest != "" {
-		return discovered{}, found, hint.Blockedf("%s does not exist yet: create it from the generated manifest", setup.ConnectorResource)
+		return statetopic.Discovered{}, found, hint.Blockedf("%s does not exist yet: create it from the generated manifest", setup.ConnectorResource)
 	}
 	f := n.m.File
 	if setup.TopicPattern != "" {
@@ -285,101 +258,14 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 	if !found.Renames {
 		f.Rename = nil // as a later run reads it, so that both write the same file
 	}
-	now := discovered{
+	now := statetopic.Discovered{
 		Job: f.Flink.Job, JobName: f.Flink.Name,
-		Connector: copier{Name: f.Connector.Name, Config: found.Connector.Config, Topics: f.Topics, Rename: f.Rename},
+		Connector: statetopic.Copy{Name: f.Connector.Name, Config: found.Connector.Config, Topics: f.Topics, Rename: f.Rename},
 	}
 	if setup.ConnectorResource != "" {
 		now.Connector.Config = map[string]string{} // the resource holds it
 	}
-	return now, found, statedir.Write(filepath.Join(d.Dir(), statedir.Discovered), now)
-}
-
-// connector returns the discovered connector with the declared changes, or the pinned one if there is a plan.
-func (d *Declaration) connector(known discovered, planned bool, o CompleteOptions) (copier, error) {
-	c, path := known.Connector, filepath.Join(d.Dir(), statedir.Pinned)
-	c.Name, c.Config = cmp.Or(d.file.Connector.Name, c.Name), maps.Clone(c.Config)
-	if planned && len(c.Config) > 0 { // the stopped job cannot be discovered again, and a resource holds its own config
-		d.regenerate(c.Config)
-	}
-	maps.Copy(c.Config, d.file.Connector.Config)
-	if len(d.file.Topics) > 0 {
-		c.Topics = d.file.Topics
-	}
-	pinned := c
-	if planned {
-		pinned = copier{}
-		if have, err := readRecord(path, &pinned); !have {
-			return c, err
-		}
-	}
-	if o.Update {
-		pinned.Config = c.Config
-		pinned.rename(d.file.Rename)
-	}
-	if planned {
-		c.rename(pinned.Rename) // an update may have added a renamed topic
-	}
-	switch {
-	case c.Name != pinned.Name || !slices.Equal(c.Topics, pinned.Topics):
-		d.o.Warnf("changes to connector.name and topics are ignored until a rollback, because the plan was made for connector %s as it is. "+
-			"To add a topic, set the key topics in connector.config, and rename if needed", pinned.Name)
-	case !maps.Equal(c.Config, pinned.Config):
-		d.o.Warnf("changes to the config of connector %s take effect only when an update is approved", pinned.Name)
-	}
-	if o.Pin && (o.Update || !planned) {
-		return pinned, statedir.Write(path, pinned)
-	}
-	return pinned, nil
-}
-
-// regenerate sets the keys of a generated config that come from the declaration, and not from the job.
-func (d *Declaration) regenerate(config map[string]string) {
-	g := d.file.Generate
-	if g.Tasks > 0 {
-		config["tasks.max"] = strconv.Itoa(g.Tasks)
-	}
-	connect := func(prefix string, brokers []string, security map[string]string) {
-		config[prefix+"bootstrap.servers"] = strings.Join(brokers, ",")
-		for key, value := range security {
-			config[prefix+key] = value
-		}
-	}
-	connect("source.cluster.", d.file.Source.Bootstrap, g.SourceSecurity)
-	connect("target.cluster.", d.file.Target.Bootstrap, g.TargetSecurity)
-}
-
-// merged returns the fields of the migration file.
-func (d *Declaration) merged(known discovered, c copier) fields {
-	f := maps.Clone(d.tree)
-	f.set("connector", "name", c.Name)
-	f.set("connector", "config", c.Config)
-	f["topics"], f["rename"] = encoded(c.Topics), encoded(c.Rename)
-	// A name stands for the job that was running when it was discovered.
-	if job := cmp.Or(d.file.Flink.Job, d.file.Flink.Name); known.Job != "" && (job == known.Job || job == known.JobName) {
-		f.set("flink", "job", known.Job)
-		f.set("flink", "name", known.JobName)
-	}
-	return f
-}
-
-// fields is a YAML mapping, with its values as JSON.
-type fields map[string]json.RawMessage
-
-// set sets a field of a section.
-func (f fields) set(section, field string, value any) {
-	var members fields
-	_ = json.Unmarshal(f[section], &members) // the section was validated, or is absent
-	if members == nil {
-		members = fields{}
-	}
-	members[field] = encoded(value)
-	f[section] = encoded(members)
-}
-
-func encoded(value any) json.RawMessage {
-	text, _ := json.Marshal(value) //nolint:errchkjson // only strings, valid JSON, and maps and lists of them
-	return text
+	return now, found, nil
 }
 
 // reconfigure gives the config of a migration file to the STOPPED connector that a failed stop or a

@@ -75,7 +75,7 @@ func (r Request) Claim(ctx context.Context) (resumed bool, err error) {
 		return false, hint.Usagef("a request needs a state directory, an action, the id of its run, and an attempt from 1 on")
 	}
 	err = r.update(ctx, func(all []claim) ([]claim, error) {
-		since := slices.IndexFunc(all, func(c claim) bool { return c.Action == r.After })
+		since := r.firstThatCounts(all)
 		for i, c := range slices.Backward(all) {
 			switch last := c.Dir == r.Dir && !slices.ContainsFunc(all[i+1:], func(later claim) bool { return later.Dir == r.Dir }); {
 			case i < since || c.Action != r.Action || c.Attempt < r.Attempt:
@@ -92,6 +92,11 @@ func (r Request) Claim(ctx context.Context) (resumed bool, err error) {
 		return append(all, claim{Request: r, At: offsetmap.At(time.Now()), Entries: len(entries)}), nil
 	})
 	return resumed, err
+}
+
+// firstThatCounts returns the index of the claim of [Request.After], or 0.
+func (r Request) firstThatCounts(all []claim) int {
+	return max(0, slices.IndexFunc(all, func(c claim) bool { return c.Action == r.After }))
 }
 
 // HasPaused reports whether the run has begun to stop the job, or to continue a cutover that had stopped
@@ -128,10 +133,10 @@ func (r Request) End(ctx context.Context, result error) error {
 	})
 }
 
-// LastAttempt returns the highest attempt of the action that was claimed, or 0 if there is none.
+// LastAttempt returns the highest attempt of the action that was claimed and that counts, or 0 if there is none.
 func (r Request) LastAttempt() (last int, err error) {
 	all, err := r.claims()
-	for _, c := range all {
+	for _, c := range all[r.firstThatCounts(all):] {
 		if c.Action == r.Action {
 			last = max(last, c.Attempt)
 		}

@@ -81,8 +81,8 @@ func checkDirectory(to string) error {
 		return os.Remove(to)
 	case !errors.Is(err, fs.ErrExist):
 		return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)),
-			"give a directory [[that can be written||that this program can write||in an object store or below /state. "+
-				"For the savepoints' volume, set savepoints.writable to true at the top level, and let the Jobs' user write to the parent directory]]"))
+			"give a directory [[that can be written||that this program can write||in an object store or below /state, as rollback.savepoint or in the step. "+
+				"On the savepoints' volume, the Jobs' user must be able to write to the parent directory, and a step also needs savepoints.writable]]"))
 	}
 	// An earlier call may have written this directory. That is checked later.
 	if _, err := os.Stat(filepath.Join(to, "_metadata")); err != nil {

@@ -247,7 +247,7 @@ func TestSet_Cutover_StopsNoJobWhoseDraftHasExpiredWhileItWaited(t *testing.T) {
 	events := observeSet(e)
 	events.after = func(event string) {
 		if event == "a ended create" {
-			late.Store(int64(25 * time.Hour))
+			late.Store(int64(15 * 24 * time.Hour))
 		}
 	}
 	now := func() time.Time { return time.Now().Add(time.Duration(late.Load())) }

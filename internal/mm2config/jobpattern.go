@@ -25,6 +25,23 @@ func CompileJobPattern(pattern string) (list JavaList, entry string, err error) 
 	return list, entry, err
 }
 
+// TopicEntries returns the entries of the setting topics that select a job's pattern, which may be empty, and each topic that it does not match.
+func TopicEntries(pattern string, topics []string) (entries []string, _ error) {
+	matcher, entry, err := CompileJobPattern(pattern)
+	if err != nil {
+		return nil, err
+	}
+	if pattern != "" {
+		entries = []string{entry}
+	}
+	for _, topic := range topics {
+		if pattern == "" || !matcher.Matches(topic) {
+			entries = append(entries, strings.ReplaceAll(topic, ".", `\.`))
+		}
+	}
+	return entries, nil
+}
+
 var (
 	classOrProperty = regexp.MustCompile(`\[[^\]]*\]|\\p\{\w+\}`)
 	// posixClasses has those classes of java.util.regex.Pattern that suit a topic name.

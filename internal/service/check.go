@@ -285,7 +285,14 @@ func readsFromStart(config connectrest.Config) bool {
 
 // checkKeys blocks the changes that would lose the connector's place, or move its records.
 func (u *updater) checkKeys(ctx context.Context, approved connectrest.Config) (found []offsetmap.Finding) {
-	sameTargets := mm2config.KeepsTargets(slices.Values(u.selected(approved)), approved, u.wanted)
+	wanted := u.selectionOf(u.wanted)
+	for _, name := range u.Resumed {
+		if was := u.record.Topics[name].Target; wanted.hasPolicy && wanted.target(name) != was {
+			found = append(found, unsafe(name, "the topic continues where it was removed, so its target must stay %s", was))
+		}
+	}
+	kept := collect.Without(u.selected(approved), func(name string) bool { return slices.Contains(u.Removed, name) })
+	sameTargets := mm2config.KeepsTargets(slices.Values(kept), approved, u.wanted)
 	for _, key := range mm2config.ChangedKeys(approved, u.After) {
 		switch {
 		case slices.Contains([]string{mm2config.KeySourceAlias, mm2config.KeyTargetAlias, "connector.class", "offsets.storage.topic"}, key):

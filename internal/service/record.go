@@ -88,6 +88,7 @@ func withOrigin(stored, known statetopic.Record) statetopic.Record {
 	}
 	stored.Origin = known.Origin
 	stored.Job, stored.OtherJobs = known.Job, known.OtherJobs
+	stored.Savepoint = known.Savepoint
 	stored.RollbackUntil = known.RollbackUntil
 	stored.Topics = maps.Clone(stored.Topics)
 	for name, topic := range known.Topics {
@@ -253,6 +254,7 @@ func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses boo
 	}
 	if phase == statetopic.Cutover { // if this cutover is rolled back before its start, there is no copy to continue
 		r.Origin = ""
+		r.Savepoint = ""
 	}
 	r.Phase = phase
 	r.ChangedAt = c.Now()
@@ -317,15 +319,19 @@ const longestPause = 15 * time.Minute
 
 // Paused returns a connector whose cutover or rollback is in its pause, or "".
 func Paused(store *statetopic.Store, now time.Time) string {
-	for _, name := range store.Connectors() {
-		records, _ := store.Records(name) // its own status reports a record that cannot be read
-		for _, r := range records {
-			if !r.Phase.InService() && now.Sub(r.PausedAt) < longestPause {
-				return name
-			}
+	for _, r := range store.AllRecords() {
+		if !r.Phase.InService() && now.Sub(r.PausedAt) < longestPause {
+			return r.Connector
 		}
 	}
 	return ""
+}
+
+// RecordOf returns the record of the connector with a name and a config. It returns nil if the store has none that can be read.
+func RecordOf(store *statetopic.Store, name string, config connectrest.Config, version connectrest.Version) *statetopic.Record {
+	s := &state{Connector: &Connector{Name: name, Store: store}, version: version, live: config, selections: map[string]*selection{}}
+	r, _ := s.findStored() // the connector's own status reports the error
+	return r
 }
 
 // InService returns the sorted names of the listed connectors that should be running or stopped.
@@ -335,8 +341,7 @@ func InService(store *statetopic.Store, listed connectrest.ConnectorList, versio
 		if except(name) {
 			continue
 		}
-		s := &state{Connector: &Connector{Name: name, Store: store}, version: version, live: listed[name].Info.Config, selections: map[string]*selection{}}
-		if r, _ := s.findStored(); r != nil && r.Phase.InService() {
+		if r := RecordOf(store, name, listed[name].Info.Config, version); r != nil && r.Phase.InService() {
 			names = append(names, name)
 		}
 	}
@@ -352,18 +357,15 @@ func (c *Connector) logWait(ctx context.Context, what string, limit time.Duratio
 
 // VerifiedTopics returns the source topics that have progress in the store, and their targets, as far as the clusters list them.
 func VerifiedTopics(store *statetopic.Store, source, target kafkaread.Cluster) (sources, targets []string) {
-	for _, name := range store.Connectors() {
-		records, _ := store.Records(name) // its own status reports a record that cannot be read
-		for _, r := range records {
-			s := &state{Connector: &Connector{}, source: source, target: target, record: r, selections: map[string]*selection{}}
-			s.progress, _ = store.Progress(r.Key)
-			var topics []*topic
-			for name := range s.progress.Topics {
-				topics = append(topics, s.topic(name, r.Config))
-			}
-			sources = append(sources, sourceNames(topics)...)
-			targets = append(targets, targetNames(topics)...)
+	for _, r := range store.AllRecords() {
+		s := &state{Connector: &Connector{}, source: source, target: target, record: r, selections: map[string]*selection{}}
+		s.progress, _ = store.Progress(r.Key)
+		var topics []*topic
+		for name := range s.progress.Topics {
+			topics = append(topics, s.topic(name, r.Config))
 		}
+		sources = append(sources, sourceNames(topics)...)
+		targets = append(targets, targetNames(topics)...)
 	}
 	return collect.SortedUnique(sources), collect.SortedUnique(targets)
 }

@@ -67,6 +67,9 @@ type Status struct {
 	// ended, or a topic was removed, deleted or recreated.
 	Diverged bool
 
+	// JobRuns is true if the old job is running. For a connector in service, it is checked only if that should be copying.
+	JobRuns bool
+
 	Exists    bool
 	Connector connectrest.Status
 	// Config is the connector's config, or the approved one if there is no connector.
@@ -109,6 +112,7 @@ func (c *Connector) Status(ctx context.Context) (*Status, error) {
 	out.Ending = s.State == statetopic.Absent
 	out.Denied = s.Store != nil && s.Store.Denied() != nil
 	if !out.Managed {
+		out.JobRuns = s.record.Phase != "" && len(s.runningJobs(ctx)) > 0
 		out.Unaccounted, err = s.unaccounted(ctx)
 		return out, err
 	}
@@ -126,6 +130,7 @@ func (c *Connector) Status(ctx context.Context) (*Status, error) {
 	}
 	if s.isActive() {
 		for _, job := range s.runningJobs(ctx) {
+			out.JobRuns = true
 			out.add(JobRunning, "the old job runs again, and duplicates what connector %s copies: cancel job %s, and turn off whatever has restarted it", s.Name, job)
 		}
 	}

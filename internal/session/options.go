@@ -81,8 +81,17 @@ func (o Options) WarnOf(err error, path string) {
 	if next := reader.Advice(err).Next; next != "" && path != "" && !hint.Of(err).Next.Repeats() {
 		text += "\nhint: " + next
 	}
-	o.Warnf("%s", text)
+	o.loggerOf(FromWorkspace).Warn(text, "problem", Problem{err, path}) //nolint:sloglint // see FromWorkspace
 }
+
+// A Problem carries the arguments of [Options.WarnOf] to a handler that words errors for another reader. Other handlers see nothing.
+type Problem struct {
+	Err  error
+	Path string
+}
+
+// LogValue returns an empty group, which a handler leaves out.
+func (Problem) LogValue() slog.Value { return slog.GroupValue() }
 
 // Program returns the name and version that stored files record. By default, they are those of the
 // program's main package.

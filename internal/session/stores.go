@@ -7,6 +7,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 )
@@ -24,13 +25,18 @@ type storeKey struct {
 
 // Of returns the store of a session.
 func (all *Stores) Of(s *Session) (*statetopic.Store, error) {
+	return all.On(s.TargetCluster, s.State.Topic)
+}
+
+// On returns the store of a topic on a target.
+func (all *Stores) On(target config.Cluster, topic string) (*statetopic.Store, error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	key := storeKey{keyOf(s.TargetCluster), s.State.Topic}
+	key := storeKey{keyOf(target), topic}
 	if store := all.open[key]; store != nil {
 		return store, nil
 	}
-	store, err := statetopic.Open(s.State.Topic, s.TargetCluster.Options()...)
+	store, err := statetopic.Open(topic, target.Options()...)
 	if err != nil {
 		return nil, err
 	}

@@ -1,10 +1,11 @@
 // Package statetopic stores what must be remembered about running connectors, in a compacted topic on the target.
 //
-// The topic has one partition, and three kinds of key:
+// The topic has one partition, and four kinds of key:
 //
-//	connector/KEY  a [Record], which only a cutover, an update or a rollback writes
-//	progress/KEY   a [Progress], which any comparison writes
-//	lease/ID       a claim of [Store.Lease], which keeps two updates apart
+//	connector/KEY   a [Record], which only a cutover, an update or a rollback writes
+//	progress/KEY    a [Progress], which any comparison writes
+//	lease/ID        a claim of [Store.Lease], which keeps two updates apart
+//	discovered/KEY  a [Discovered], for a connector whose config is not in Git
 //
 // The values are JSON. They hold no secret and no content of a record.
 package statetopic

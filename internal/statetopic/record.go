@@ -48,6 +48,8 @@ type Record struct {
 	// Job names the job that the connector has replaced. Jobs with the ids in OtherJobs only share its name.
 	Job       string   `json:"job,omitempty"`
 	OtherJobs []string `json:"otherJobs,omitempty"`
+	// Savepoint is that job's final savepoint, if it has one.
+	Savepoint string `json:"savepoint,omitempty"`
 	// RollbackUntil is the end of the rollback window. It is zero if there is none.
 	RollbackUntil time.Time `json:"rollbackUntil,omitzero"`
 	// RepairedAt is the time of the last repair. Lost counts the source offsets whose loss all repairs have accepted.
@@ -167,4 +169,21 @@ type Fault struct {
 	OutOfOrder int64 `json:"outOfOrder,omitempty"`
 	// Truncated says that a log has lost records that were compared, so that Position is void.
 	Truncated bool `json:"truncated,omitempty"`
+}
+
+// Discovered is what was found out about a copy whose config is generated. Its declaration changes this config.
+type Discovered struct {
+	Job       string `json:"job,omitempty"`
+	JobName   string `json:"jobName,omitempty"`
+	Connector Copy   `json:"connector"`
+	// Adopted says that the config was not generated, but taken from the running connector.
+	Adopted bool `json:"adopted,omitempty"`
+}
+
+// A Copy is a connector with its topics. The config lacks the settings for Rename, and has no plaintext secret.
+type Copy struct {
+	Name   string            `json:"name"`
+	Config map[string]string `json:"config"`
+	Topics []string          `json:"topics,omitempty"`
+	Rename map[string]string `json:"rename,omitempty"`
 }

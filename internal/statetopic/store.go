@@ -1,6 +1,7 @@
 package statetopic
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,9 +24,10 @@ import (
 var ErrDenied = errors.New("this login may not use it")
 
 const (
-	recordPrefix   = "connector/"
-	progressPrefix = "progress/"
-	leasePrefix    = "lease/"
+	recordPrefix     = "connector/"
+	progressPrefix   = "progress/"
+	leasePrefix      = "lease/"
+	discoveredPrefix = "discovered/"
 
 	// requestTimeout limits one reading or one write.
 	requestTimeout = 20 * time.Second
@@ -84,17 +86,21 @@ func (s *Store) Denied() error {
 	return s.denied
 }
 
-// Refresh reads the topic to its end. A topic that does not exist, or that this login may not read, counts as empty.
+// Refresh is like [Store.Read], but a topic that this login may not read counts as empty too.
 func (s *Store) Refresh(ctx context.Context) error {
+	if err := s.Read(ctx); !errors.Is(err, ErrDenied) {
+		return err
+	}
+	return nil
+}
+
+// Read reads the topic to its end. A topic that does not exist counts as empty.
+func (s *Store) Read(ctx context.Context) error {
 	s.reading.Lock()
 	defer s.reading.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	err := s.explain("read", s.readToEnd(ctx))
-	if errors.Is(err, ErrDenied) {
-		return nil
-	}
-	return err
+	return s.explain("read", s.readToEnd(ctx))
 }
 
 func (s *Store) readToEnd(ctx context.Context) error {
@@ -170,7 +176,7 @@ func (s *Store) explain(action string, err error) error {
 }
 
 // load decodes the value of a key, and reports whether there is one.
-func load[T Record | Progress](s *Store, key string) (value T, found bool, _ error) {
+func load[T Record | Progress | Discovered](s *Store, key string) (value T, found bool, _ error) {
 	s.mu.Lock()
 	e, found := s.entries[key]
 	s.mu.Unlock()
@@ -209,6 +215,15 @@ func (s *Store) Records(connector string) ([]Record, error) {
 	return all, nil
 }
 
+// AllRecords returns the records of all connectors. It leaves out those that cannot be read.
+func (s *Store) AllRecords() (all []Record) {
+	for _, name := range s.Connectors() {
+		records, _ := s.Records(name) // the connector's own status reports the error
+		all = append(all, records...)
+	}
+	return all
+}
+
 // Progress returns the progress of the record with a key. It is empty if nothing was verified yet.
 func (s *Store) Progress(key string) (Progress, error) {
 	p, _, err := load[Progress](s, progressPrefix+key)
@@ -216,6 +231,26 @@ func (s *Store) Progress(key string) (Progress, error) {
 		p.Topics = map[string]TopicProgress{}
 	}
 	return p, err
+}
+
+// Discovered returns what was saved under a key, and reports whether there is anything.
+func (s *Store) Discovered(key string) (Discovered, bool, error) {
+	return load[Discovered](s, discoveredPrefix+key)
+}
+
+// SaveDiscovered writes what was discovered, unless the key has that value.
+func (s *Store) SaveDiscovered(ctx context.Context, key string, d Discovered) error {
+	value, err := json.Marshal(d)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	saved := s.entries[discoveredPrefix+key].value
+	s.mu.Unlock()
+	if bytes.Equal(saved, value) {
+		return nil
+	}
+	return s.write(ctx, discoveredPrefix+key, value)
 }
 
 // SaveRecord writes a record, and creates the topic if needed.

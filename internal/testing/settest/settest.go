@@ -94,6 +94,12 @@ func (e *Env) CreateTopic(c *kfake.Cluster, topic string) {
 	e.must(err)
 }
 
+// DeleteTopic deletes a topic of a cluster.
+func (e *Env) DeleteTopic(c *kfake.Cluster, topic string) {
+	_, err := kadm.NewClient(e.client(c)).DeleteTopic(e.t.Context(), topic)
+	e.must(err)
+}
+
 // AddTopic creates a topic on the source, writes 20 records to each partition, and adds it to the load.
 func (e *Env) AddTopic(topic string) {
 	e.CreateTopic(e.Source, topic)

@@ -228,19 +228,12 @@ func (t Template[_]) setCopyKeys(g GeneratedConfig) {
 	g.Left["source.consumer.group.id"] = "the group's committed offsets would determine where a partition without a stored offset starts"
 }
 
-// setTopics selects the pattern, and each topic that it does not match.
 func (t Template[_]) setTopics(g GeneratedConfig) {
-	var entries []string
 	why := "only the migration's topics"
-	pattern, entry, _ := mm2config.CompileJobPattern(t.TopicPattern) // Check has compiled it
 	if t.TopicPattern != "" {
-		entries, why = []string{entry}, "the job's topic pattern, and its other topics"
+		why = "the job's topic pattern, and its other topics"
 	}
-	for _, topic := range t.Topics {
-		if t.TopicPattern == "" || !pattern.Matches(topic) {
-			entries = append(entries, strings.ReplaceAll(topic, ".", `\.`))
-		}
-	}
+	entries, _ := mm2config.TopicEntries(t.TopicPattern, t.Topics) // Check has compiled the pattern
 	g.set("topics", strings.Join(entries, ","), why+"; each entry is a regex, so dots are escaped")
 }
 
