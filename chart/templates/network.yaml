@@ -2,6 +2,9 @@
 {{- $n := .Values.networkPolicy }}
 {{- $workers := dict "podSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (print $name "-connect"))) }}
 {{- $jobs := dict "podSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (print $name "-migration"))) }}
+{{- $dnsPorts := list }}
+{{- /* A policy sees the port of the pod, which is 5353 on OpenShift. */}}
+{{- range list 53 5353 }}{{ $dnsPorts = concat $dnsPorts (list (dict "protocol" "UDP" "port" .) (dict "protocol" "TCP" "port" .)) }}{{ end }}
 {{- $strimzi := dict }}
 {{- $strimziNamespace := "" }}
 {{- range include "flinkmm2.migrations" . | fromJson }}
@@ -36,7 +39,7 @@ spec:
   {{- if $egress }}
   egress:
     - to: {{ toJson $n.dns }}
-      ports: [{protocol: UDP, port: 53}, {protocol: TCP, port: 53}]
+      ports: {{ toJson $dnsPorts }}
     - to: [{{ toJson $workers }}]
       ports: [{protocol: TCP, port: 8088}]
     {{- toYaml $n.brokers | nindent 4 }}
@@ -60,7 +63,7 @@ spec:
   {{- if $egress }}
   egress:
     - to: {{ toJson $n.dns }}
-      ports: [{protocol: UDP, port: 53}, {protocol: TCP, port: 53}]
+      ports: {{ toJson $dnsPorts }}
     {{- if .Values.workers.enabled }}
     - to: [{{ toJson $workers }}]
       ports: [{protocol: TCP, port: 8088}]

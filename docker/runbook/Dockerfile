@@ -2,10 +2,12 @@
 # The program of examples/runbook for Jobs: one static binary on nothing. The folder that it is built in holds the binary,
 # runbook, built outside for the architecture of the image (make runbook-image; see README.md).
 ARG BASE_IMAGE=debian:bookworm-slim
+# Only BuildKit sets BUILDPLATFORM, and buildah refuses a platform without an architecture.
+ARG BUILDER_PLATFORM=${BUILDPLATFORM:-linux/amd64}
 
-# Without an architecture this stage runs on the builder's own, so that an image for another needs no emulator.
+# This stage runs on the builder's own architecture, so that an image for another needs no emulator.
 # hadolint ignore=DL3029
-FROM --platform=linux ${BASE_IMAGE} AS certificates
+FROM --platform=${BUILDER_PLATFORM} ${BASE_IMAGE} AS certificates
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates \
  && rm -rf /var/lib/apt/lists/* \

@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -138,7 +139,7 @@ func BuildRunbook(t testing.TB) string {
 	}
 	if err := errors.Join(
 		os.WriteFile(filepath.Join(dir, "Dockerfile"), text, 0o600),
-		dockerBuild(t.Context(), dir, tag, onBaseImage(map[string]string{"VERSION": "test"})),
+		dockerBuild(t.Context(), dir, tag, onBaseImage(map[string]string{"VERSION": "test", "BUILDER_PLATFORM": "linux/" + runtime.GOARCH})),
 	); err != nil {
 		t.Fatal(err)
 	}
