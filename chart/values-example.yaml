@@ -1,5 +1,6 @@
 # Copy this file, and fill it in. values.yaml explains every value.
 name: "" # the objects are named after the release
+apply: true # each commit reaches the running connectors
 images:
   worker: registry.example.com/mm2:4.3.1 # docker/mm2
 source:
@@ -7,6 +8,9 @@ source:
 target:
   bootstrap: kafka-target.example.com:9092
 networkPolicy: {enabled: true, egress: false} # only this release's pods reach the workers' REST API
+workers:
+  # How long the tasks of a replaced worker wait. With the default of five minutes, an install would outlast Flux's timeout.
+  properties: {scheduled.rebalance.max.delay.ms: 30000}
 
 # Every migration inherits these.
 flink:

@@ -5,7 +5,7 @@
 # which have neither the connectors nor their offsets.
 name: flink-mm2
 commonLabels: {}
-# How the commands in the Jobs' logs name this chart and your values files.
+# Only for an earlier images.runbook: how its hints name this chart and your values files.
 chart: ./chart
 valuesFiles: [values.yaml]
 
@@ -16,19 +16,26 @@ images:
 
 # --- The migrations ---
 
-# One entry for each copy that a Flink job makes. Its key names its connector, and its directory below /state/migrations, so never
-# rename it. An entry takes source and the values of the next two sections. Removing it ends its watch, but not its connector.
+# One entry for each copy. Its key names its connector, and its directory below /state/migrations, so never rename it.
+# An entry takes source and the values of the next two sections. Removing it ends its watch, but not its connector.
 # Do not remove an entry while nothing copies its topics: other cutovers wait until you finish its cutover or its rollback.
 #
 #   migrations:
-#     orders:
+#     orders: # replaces a Flink job
 #       flink: {job: copy-orders}
+#     audit: # a new copy, which needs apply
+#       connector: {start: earliest}
+#       topics: [audit]
 #
 # Entries that name the same Flink job share one stop. Give each its target in rename. The Job of each drafts them all,
 # and an approval in one of them covers them all.
 migrations: {}
 
-# The watching process, a Deployment with metrics on port 9464. "" runs it if migrations has an entry.
+# true makes the watching process apply each change of the values to the running connectors, and restart failed tasks.
+# The reviewed commit is then the approval. It needs the state topic, and no volume.
+# With false, a Job prints each change, and applies it once its digest is in approve.
+apply: false
+# The watching process, a Deployment with metrics on port 9464. "" runs it if migrations has an entry, or with apply.
 follow: ""
 followEvery: "" # by default, 1m
 files: false # a pod for kubectl cp, which reads the volume and has no credentials
@@ -58,10 +65,14 @@ approve: ""
 by: ""
 approveAttempt: 1 # raise it to use an approval again whose Job has failed
 within: 30m # how long the proof of a cutover waits for all records; entries inherit it
-# Any flinkmm2 command with its flags, such as "rollback". If step and approve are both empty, the dry run runs.
+# {by: NAME} stops the connector, and writes a savepoint from which you start Flink. That person states that the job is not
+# running. The key savepoint names its new directory. By default, that is next to the final savepoint, or in the nearest
+# directory above it that can be written. This Job mounts savepoints.claim for writing.
+rollback: {}
+# Any flinkmm2 command with its flags, such as "accept". If step and approve are both empty, the dry run runs.
 # Without a job at the top level, a step there reads all migrations: status, report or watch.
 step: ""
-attempt: 1 # raise it to run the same step or the dry run again
+attempt: 1 # raise it to run the same step, the rollback or the dry run again
 
 # --- How a migration is described ---
 # These values are the fields of migration.yaml (docs/configuration.md). The dry run discovers the topics and their target names.
@@ -77,9 +88,9 @@ rename: {}
 positions: {}
 boundary: {}
 window: ""
-# The dry run generates the connector's config, and connector.config overrides single keys. After the cutover, a change needs
-# an approval, like one of the brokers, their security or generate.tasks. To use your own config instead, put its text into
-# connector.file. The dry run then discovers nothing, so also set topics, and at the top level connector.name.
+# The dry run generates the connector's config, and connector.config overrides single keys. To use your own config instead, put
+# its text into connector.file. The dry run then discovers nothing, so also set topics, and at the top level connector.name.
+# connector.state is running, stopped or absent. connector.start begins a new copy: earliest, latest or a time.
 # With Strimzi, set a resource such as kafka/kafkaconnector/copy-orders.
 connector: {}
 # How the config is generated, as with the flags of init: topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity
@@ -88,10 +99,12 @@ generate: {}
 
 # --- The Jobs and the watching process ---
 
-# The volume with the journals, the plans and the proofs. It outlives the release. Keep it as long as the connectors run.
+# The volume with the journals, the plans and the proofs. It outlives the release. A rollback needs it, and without apply,
+# so do the running connectors.
 # Its file system must support locks. A ConfigMap is too small for these files, and an object store cannot append to a journal.
 state:
   dir: /state/migration # of the top level's migration; the volume is mounted at /state
+  topic: "" # the state topic on the target; by default, mm2-flinkmm2.internal
   existingClaim: ""
   size: 1Gi
   storageClass: ""
@@ -102,8 +115,8 @@ state:
 savepoints:
   claim: ""
   mountPath: /savepoints
-  # Lets a rollback write a new savepoint to this volume. First create a directory for it that the Jobs' user can write.
-  # Kubernetes may then change the group of all files on the volume to the Jobs' group.
+  # Mounts this volume for writing in every Job, and not only in that of the value rollback. Whenever it is mounted so,
+  # Kubernetes may change the group of all its files to the Jobs' group.
   writable: false
 
 jobs:
@@ -142,7 +155,7 @@ workers:
   # three *.storage.replication.factor, because the workers then create their internal topics.
   properties: {}
   # How long a rolling update waits after each worker. The default is ten seconds more than scheduled.rebalance.max.delay.ms:
-  # 310 s, or 16 minutes for three workers, and twice that with tls. The Jobs do not wait for that, but helm --wait may.
+  # 310 s, and twice that with tls. helm --wait and Flux wait for it, so values-example.yaml has a shorter delay.
   minReadySeconds: ""
   antiAffinity: preferred # required puts each worker on its own node
   resources:
@@ -188,6 +201,7 @@ networkPolicy:
   dns:
     - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}
       podSelector: {matchLabels: {k8s-app: kube-dns}}
+    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: openshift-dns}}
   prometheus:
     - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
       podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}

@@ -1,8 +1,12 @@
 {{/*
-The Jobs that the values ask for, as JSON. A Job is immutable, so its name has a hash of its spec. That spec has only the files of
+The Jobs that the values ask for, as JSON. A Job is immutable, so its name has a hash of its spec. That spec names only the files of
 one Flink job, so a change to another migration replaces no Job. The approval's Job depends on neither step nor attempt.
+
+A Job runs again when its "trigger" changes. Without apply, that is the text of its files, because the Job must show each change.
+With apply, only a Job that reads has one, and it leaves out the inherited values.
 */}}
 {{- define "flinkmm2.jobs" -}}
+{{- $applies := .Values.apply }}
 {{- $all := include "flinkmm2.migrations" . | fromJson }}
 {{- $siblings := dict }}
 {{- range $name, $m := $all }}
@@ -10,23 +14,42 @@ one Flink job, so a change to another migration replaces no Job. The approval's 
 {{- end }}
 {{- $wanted := list }}
 {{- range $name, $m := $all }}
-  {{- $job := dict "migration" $name "suffix" $m.suffix "attempt" ($m.attempt | default 1) "files" (include "flinkmm2.files" (list $ (get $siblings $m.flinkJob)) | fromJson) }}
+  {{- $files := include "flinkmm2.files" (list $ (get $siblings $m.flinkJob)) | fromJson }}
+  {{- $acts := dict "migration" $name "suffix" $m.suffix "attempt" ($m.attempt | default 1) "files" (keys $files | sortAlpha) }}
+  {{- $reads := deepCopy $acts }}
+  {{- if $applies }}
+    {{- $own := dict }}
+    {{- range $sibling, $values := get $siblings $m.flinkJob }}{{ $_ := set $own $sibling $values.own }}{{ end }}
+    {{- $_ := set $reads "trigger" $own }}
+  {{- else }}
+    {{- $_ := set $reads "trigger" $files }}
+    {{- $_ := set $acts "trigger" $files }}
+  {{- end }}
   {{- $step := regexFind "^[a-z]{1,10}" ($m.step | default "") }}
   {{- /* The dry run's log has a digest, so it stays beside a step that decides nothing. */}}
   {{- $onlyReads := has $step (list "" "accept" "acls" "assess" "audit" "compare" "evidence" "explain" "inspect" "lint" "preflight" "proof" "report" "show" "status" "verify" "version" "watch") }}
-  {{- if and $m.approve (ne $step "rollback") }}
-    {{- $command := printf "cutover --approve %s --by \"%s\" --within %s" $m.approve ($m.by | replace "\\" "\\\\" | replace "\"" "\\\"") $m.within }}
-    {{- $wanted = append $wanted (merge (dict "step" "approve" "command" $command "attempt" ($m.approveAttempt | default 1)) $job) }}
-  {{- else if and $onlyReads (not $m.approve) }}
-    {{- $wanted = append $wanted (merge (dict "step" "draft" "command" "cutover --dry-run") $job) }}
+  {{- /* An approval that has failed must not fail the upgrade that brings its rollback or its repair. */}}
+  {{- $replacesApproval := or (eq $step "rollback") (and $applies (eq $step "update")) }}
+  {{- if $m.rollback }}
+    {{- $command := printf "rollback --rewrite-savepoint %s --flink-stopped stopped-with-savepoint --reason \"stated in the chart's values\" --by %s"
+      (include "flinkmm2.word" ($m.rollback.savepoint | default "auto")) (include "flinkmm2.word" $m.rollback.by) }}
+    {{- $wanted = append $wanted (merge (dict "step" "rollback" "command" $command "approval" $m.approve "writesSavepoint" true) $acts) }}
+  {{- else if and $m.approve (not $replacesApproval) }}
+    {{- $command := printf "cutover --approve %s --by %s" $m.approve (include "flinkmm2.word" $m.by) }}
+    {{- if not $applies }}{{ $command = print $command " --within " $m.within }}{{ end }}
+    {{- $wanted = append $wanted (merge (dict "step" "approve" "command" $command "attempt" ($m.approveAttempt | default 1)) $acts) }}
+  {{- else if and $onlyReads (not $m.approve) $m.replacesJob }}
+    {{- $wanted = append $wanted (merge (dict "step" "draft" "command" "cutover --dry-run") $reads) }}
   {{- end }}
   {{- if $step }}
+    {{- $job := or $onlyReads (contains "--dry-run" $m.step) | ternary $reads $acts }}
     {{- $wanted = append $wanted (merge (dict "step" $step "command" $m.step "approval" (eq $step "rollback" | ternary $m.approve "")) $job) }}
   {{- end }}
 {{- end }}
 {{- if and .Values.step (not $all.migration) }}
-  {{- $wanted = append $wanted (dict "suffix" "-all" "step" (regexFind "^[a-z]{1,10}" .Values.step) "command" .Values.step "attempt" .Values.attempt
-    "files" (include "flinkmm2.files" (list $ $all) | fromJson)) }}
+  {{- $job := dict "suffix" "-all" "step" (regexFind "^[a-z]{1,10}" .Values.step) "command" .Values.step "attempt" .Values.attempt }}
+  {{- if not $applies }}{{ $_ := set $job "trigger" (include "flinkmm2.files" (list $ $all)) }}{{ end }}
+  {{- $wanted = append $wanted $job }}
 {{- end }}
 {{- $jobs := list }}
 {{- range $job := $wanted }}
@@ -35,6 +58,11 @@ one Flink job, so a change to another migration replaces no Job. The approval's 
   {{- $jobs = append $jobs (merge (dict "name" (printf "%s-%s-%s" $begin $job.step (sha256sum $spec | trunc 8)) "spec" $spec) (pick $job "migration" "step" "command")) }}
 {{- end }}
 {{- toJson $jobs }}
+{{- end }}
+
+{{/* A text as one word of a command. */}}
+{{- define "flinkmm2.word" -}}
+"{{ . | replace "\\" "\\\\" | replace "\"" "\\\"" }}"
 {{- end }}
 
 {{/* The spec of a Job. The arguments are those of flinkmm2.programPod. */}}
@@ -61,8 +89,8 @@ template:
 {{- end }}
 
 {{/*
-The template of a pod that runs the program. The arguments are the root, and a dict with step, command, attempt and files.
-Without its key migration, the command is for all migrations, and the files come from the ConfigMap of watch.yaml.
+The template of a pod that runs the program. The arguments are the root, and a dict with step, command, attempt and trigger.
+With its keys migration and files, the command is for that migration. Otherwise it is for all.
 */}}
 {{- define "flinkmm2.programPod" -}}
 {{- $root := first . }}
@@ -70,16 +98,23 @@ Without its key migration, the command is for all migrations, and the files come
 {{- $v := $root.Values }}
 {{- $name := include "flinkmm2.name" $root }}
 {{- $follow := eq $job.step "follow" }}
-{{- $labels := dict "app.kubernetes.io/name" (print $name "-migration") "app.kubernetes.io/instance" $root.Release.Name "flink-mm2/step" $job.step "flink-mm2/volume" $name }}
-{{- $annotations := dict }}
-{{- if $job.migration }}
-  {{- $_ := set $labels "flink-mm2/migration" $job.migration }}
-  {{- /* The Job holds its own files, so an upgrade cannot change them under a pod that is replaced. */}}
-  {{- range $file, $text := $job.files }}{{ $_ := set $annotations (print "flink-mm2/" $file) $text }}{{ end }}
-{{- else }}
-  {{- $_ := set $annotations "flink-mm2/files" (toJson $job.files | sha256sum) }}
+{{- $hasVolume := not (and $follow $v.apply) }}
+{{- $labels := dict "app.kubernetes.io/name" (print $name "-migration") "app.kubernetes.io/instance" $root.Release.Name "flink-mm2/step" $job.step }}
+{{- if $hasVolume }}{{ $_ := set $labels "flink-mm2/volume" $name }}{{ end }}
+{{- with $job.migration }}{{ $_ := set $labels "flink-mm2/migration" . }}{{ end }}
+{{- $settings := $v.jobs }}
+{{- /* These end a pause, so they must start beside the Jobs that wait for that, also if those have filled the volume's node, or it is cordoned. */}}
+{{- if or (eq $job.step "rollback") (and (eq $job.step "approve") (gt (int $job.attempt) 1)) }}
+  {{- $settings = deepCopy $v.jobs }}
+  {{- $_ := set $settings "resources" (set ($settings.resources | default dict) "requests" (dict "cpu" "0" "memory" "0")) }}
+  {{- $cordon := dict "key" "node.kubernetes.io/unschedulable" "operator" "Exists" "effect" "NoSchedule" }}
+  {{- $_ := set $settings "tolerations" (append ($settings.tolerations | default list) $cordon) }}
 {{- end }}
+{{- $writesSavepoint := or $v.savepoints.writable $job.writesSavepoint }}
+{{- $annotations := dict }}
+{{- with $job.trigger }}{{ $_ := set $annotations "flink-mm2/files" (toJson . | sha256sum) }}{{ end }}
 {{- if $follow }}{{ $_ := merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "9464") }}{{ end }}
+{{- /* Only an earlier image uses this command, in its hints. */}}
 {{- $upgrade := printf "helm upgrade %s %s -n %s" $root.Release.Name $v.chart $root.Release.Namespace }}
 {{- range kindIs "slice" $v.valuesFiles | ternary $v.valuesFiles (list "values.yaml") }}{{ $upgrade = print $upgrade " -f " . }}{{ end }}
 {{- $savepoints := and (not $follow) $v.savepoints.claim }}
@@ -99,14 +134,16 @@ spec:
   {{- end }}
   serviceAccountName: {{ $name }}-migration
   automountServiceAccountToken: true
-  {{- include "flinkmm2.pod" (list $root $v.jobs (include "flinkmm2.nearVolume" $root)) | nindent 2 }}
+  {{- include "flinkmm2.pod" (list $root $settings ($hasVolume | ternary (include "flinkmm2.nearVolume" $root) "{}")) | nindent 2 }}
   containers:
     - name: runbook
       image: {{ $v.images.runbook | default (print "ghcr.io/flinkmm2/runbook:" $root.Chart.AppVersion) | quote }}
       args:
         - --file=/work/{{ $job.migration | default "migration" }}.yaml
         - job
+        {{- if not $v.apply }}
         - {{ print "--upgrade=" $upgrade | quote }}
+        {{- end }}
         {{- if eq ($job.migration | default "") "migration" }}
         - --claims=/state/.claims # of the whole volume, so that another state.dir repeats no command
         {{- end }}
@@ -120,7 +157,11 @@ spec:
         - {name: JOB_NAME, valueFrom: {fieldRef: {fieldPath: "metadata.labels['job-name']"}}}
         - {name: JOB_UID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-uid']"}}}
         {{- end }}
-        - {name: JOB_DIRECTORY, value: /state/migrations}
+        - {name: JOB_DIRECTORY, value: {{ $hasVolume | ternary "/state" "/tmp" }}/migrations}
+        - {name: JOB_RELEASE, value: {{ quote $name }}}
+        {{- if $v.apply }}
+        - {name: JOB_APPLY, value: "true"}
+        {{- end }}
         {{- if not $job.migration }}
         - {name: JOB_WHOLE_DIRECTORY, value: "true"}
         {{- end }}
@@ -137,11 +178,13 @@ spec:
         - {name: metrics, containerPort: 9464}
       readinessProbe: {tcpSocket: {port: metrics}, periodSeconds: 5}
       {{- end }}
-      resources: {{ toJson $v.jobs.resources }}
+      resources: {{ toJson $settings.resources }}
       {{- include "flinkmm2.containerSecurity" $v.jobs | nindent 6 }}
       volumeMounts:
         - {name: work, mountPath: /work, readOnly: true}
+        {{- if $hasVolume }}
         - {name: state, mountPath: /state}
+        {{- end }}
         {{- if $v.jobs.clientsSecret }}
         - {name: clients, mountPath: /clients, readOnly: true}
         {{- end }}
@@ -149,7 +192,7 @@ spec:
         - {name: ca, mountPath: /etc/mm2/tls, readOnly: true}
         {{- end }}
         {{- if $savepoints }}
-        - {name: savepoints, mountPath: {{ quote $v.savepoints.mountPath }}, readOnly: {{ not $v.savepoints.writable }}}
+        - {name: savepoints, mountPath: {{ quote $v.savepoints.mountPath }}, readOnly: {{ not $writesSavepoint }}}
         {{- end }}
         {{- if not $hasTmp }}
         - {name: temporary-files, mountPath: /tmp}
@@ -157,17 +200,19 @@ spec:
         {{- with $v.jobs.extraVolumeMounts }}{{ toYaml . | nindent 8 }}{{ end }}
   volumes:
     - name: work
-      {{- if $job.migration }}
-      downwardAPI:
+      configMap:
+        name: {{ $name }}-migrations
+        {{- with $job.files }}
+        optional: true # the pod of an entry that was removed must still start, in order to end
         items:
-          {{- range $file, $_ := $job.files }}
-          - {path: {{ $file }}, fieldRef: {fieldPath: "metadata.annotations['flink-mm2/{{ $file }}']"}}
+          {{- range . }}
+          - {key: {{ . }}, path: {{ . }}}
           {{- end }}
-      {{- else }}
-      configMap: {name: {{ $name }}-migrations}
-      {{- end }}
+        {{- end }}
+    {{- if $hasVolume }}
     - name: state
       persistentVolumeClaim: {claimName: {{ include "flinkmm2.claim" $root | quote }}}
+    {{- end }}
     {{- with $v.jobs.clientsSecret }}
     - name: clients
       secret: {secretName: {{ quote . }}, defaultMode: 0440}
@@ -178,7 +223,7 @@ spec:
     {{- end }}
     {{- with $savepoints }}
     - name: savepoints
-      persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: {{ not $v.savepoints.writable }}}
+      persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: {{ not $writesSavepoint }}}
     {{- end }}
     {{- if not $hasTmp }}
     - {name: temporary-files, emptyDir: {}}

@@ -12,23 +12,33 @@
 
 {{/* Not empty if the release has the watching process. */}}
 {{- define "flinkmm2.watches" -}}
-{{- $follow := kindIs "bool" .Values.follow | ternary .Values.follow .Values.migrations }}
+{{- $follow := kindIs "bool" .Values.follow | ternary .Values.follow (or .Values.migrations .Values.apply) }}
+{{- if and .Values.apply (not $follow) }}{{ fail "apply: the watching process applies the changes: remove follow: false" }}{{ end }}
 {{- if and $follow (include "flinkmm2.migrates" .) }}true{{ end }}
+{{- end }}
+
+{{/* Not empty unless a migration only describes a connector, which needs apply. The arguments are all values, and the migration's own. */}}
+{{- define "flinkmm2.replacesJob" -}}
+{{- $own := last . }}
+{{- if or (not (first .).apply) $own.flink $own.positions ($own.generate).savepoint }}true{{ end }}
 {{- end }}
 
 {{/*
 The values of each migration by its name, with what it inherits, as JSON. That of the top level has the name "migration".
-Each also has "suffix" for the names of its objects, "prefix" for those of its files, and "flinkJob", which siblings share.
+Each also has "suffix" for the names of its objects, "prefix" for those of its files, "flinkJob", which siblings share,
+"own" with the values that describe only this migration, and "replacesJob", which is false for a new copy or an adopted connector.
 */}}
 {{- define "flinkmm2.migrations" -}}
 {{- $v := .Values }}
 {{- include "flinkmm2.refuseSecrets" (list "" $v) }}
 {{- $all := dict }}
 {{- if include "flinkmm2.hasTopLevelJob" . }}
-  {{- $_ := set $all "migration" (merge (dict "suffix" "" "prefix" "") (omit $v "migrations")) }}
+  {{- $own := pick $v "flink" "attest" "accept" "acceptance" "topics" "rename" "positions" "boundary" "window" "connector" "generate" "source" }}
+  {{- $_ := set $all "migration" (merge (dict "suffix" "" "prefix" "" "own" $own "replacesJob" (include "flinkmm2.replacesJob" (list $v $own))) (omit $v "migrations")) }}
 {{- else }}
   {{- range $key, $value := dict "approve" $v.approve "accept" $v.accept "acceptance" $v.acceptance "topics" $v.topics "rename" $v.rename "positions" $v.positions
     "flink.name" ($v.flink).name "connector.name" $v.connector.name "connector.file" $v.connector.file "connector.resource" $v.connector.resource
+    "connector.state" $v.connector.state "connector.start" $v.connector.start "rollback" $v.rollback
     "generate.topicPattern" $v.generate.topicPattern "generate.savepoint" $v.generate.savepoint "step" (and (not $v.migrations) $v.step) }}
     {{- if $value }}{{ fail (printf "%s concerns one migration: move it to migrations.NAME.%s" $key $key) }}{{ end }}
   {{- end }}
@@ -40,15 +50,22 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
   {{- $path := printf "migrations.%s." $name }}
   {{- include "flinkmm2.refuseSecrets" (list $path $own) }}
   {{- $m := deepCopy $inherited }}
+  {{- $replacesJob := include "flinkmm2.replacesJob" (list $v $own) }}
+  {{- if not $replacesJob }}{{ $_ := set $m "attest" (pick $v.attest "by") }}{{ end }}
   {{- /* Without a Flink job, as after its cluster is gone, the migration must not inherit an address. */}}
   {{- if $own.flink }}{{ $_ := set $m "flink" (omit ($v.flink | default dict) "job" "name" "resource" (empty $own.flink.resource | ternary "" "rest")) }}{{ end }}
   {{- $_ := set $m "connector" (($own.connector).file | empty | ternary (pick $v.connector "config") dict | deepCopy) }}
   {{- if not ($own.connector).resource }}{{ $_ := set $m.connector "name" $name }}{{ end }}
   {{- $m = mergeOverwrite $m (deepCopy $own) (dict "suffix" (print "-" $name) "prefix" (print $name ".") "state" (dict "dir" (printf "/state/migrations/%s/state" $name))) }}
   {{- $isByREST := and $m.flink (not ($m.flink).resource) }}
-  {{- range $key, $isGiven := dict "source.bootstrap" $m.source.bootstrap "attest.by" $m.attest.by "attest.isolation" $m.attest.isolation "attest.maxDuplicates" $m.attest.maxDuplicates
-    "attest.autoRestartOff" (or (not $isByREST) $m.attest.autoRestartOff) "flink.rest" (or (not $isByREST) ($m.flink).rest) }}
-    {{- if not $isGiven }}{{ fail (printf "%s%s: missing: set it there, or at the top level for all migrations" $path $key) }}{{ end }}
+  {{- if and ($own.connector).start (or $own.flink (not $v.apply)) }}
+    {{- fail (printf "%sconnector.start: a new copy needs apply: true at the top level, and has no flink" $path) }}
+  {{- end }}
+  {{- $needed := dict "source.bootstrap" $m.source.bootstrap }}
+  {{- if $replacesJob }}{{ range list "by" "isolation" "maxDuplicates" }}{{ $_ := set $needed (print "attest." .) (get $m.attest .) }}{{ end }}{{ end }}
+  {{- if $isByREST }}{{ $_ := merge $needed (dict "attest.autoRestartOff" (get $m.attest "autoRestartOff") "flink.rest" (get $m.flink "rest")) }}{{ end }}
+  {{- range $key, $value := $needed }}
+    {{- if not $value }}{{ fail (printf "%s%s: missing: set it there, or at the top level for all migrations" $path $key) }}{{ end }}
   {{- end }}
   {{- if and $isByREST (not ($m.flink).job) }}{{ fail (printf "%sflink.job: missing: the name or the id of the Flink job" $path) }}{{ end }}
   {{- if and $m.connector.resource $v.workers.enabled }}{{ fail (printf "%sconnector.resource: Strimzi has its own workers: set workers.enabled to false, and set connect.urls" $path) }}{{ end }}
@@ -57,9 +74,14 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
   {{- if and $needsLogin (include "flinkmm2.security" $ | contains $login | not) }}
     {{- fail (printf "%ssource.security: only the top level takes its login from authSecret: add sasl.jaas.config: ${env:MM2_NAME}, and set that variable in jobs.env and workers.env" $path) }}
   {{- end }}
+  {{- $_ := set $m "replacesJob" $replacesJob }}
+  {{- $_ := set $m "own" (omit $own "approve" "by" "approveAttempt" "within" "step" "attempt" "rollback") }}
   {{- $_ := set $all $name $m }}
 {{- end }}
 {{- range $name, $m := $all }}
+  {{- if and $m.rollback (regexMatch "^(rollback|cutover)" ($m.step | default "")) }}
+    {{- fail (printf "migration %s has both rollback and the step %s: remove one of them" $name (regexFind "^[a-z]+" $m.step)) }}
+  {{- end }}
   {{- $_ := set $m "flinkJob" (($m.flink).resource | default (empty $m.flink | ternary $name (print ($m.flink).rest " " ($m.flink).job))) }}
 {{- end }}
 {{- toJson $all }}
@@ -108,8 +130,9 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
   {{- end }}
   {{- $_ := set $file "connector" $connector }}
   {{- $_ := set $file "generate" $generate }}
-  {{- $_ := set $file "positions" (merge (dict) ($m.positions | default dict) (dict "from" "savepoint")) }}
+  {{- if $m.replacesJob }}{{ $_ := set $file "positions" (merge (dict) ($m.positions | default dict) (dict "from" "savepoint")) }}{{ end }}
   {{- $_ := set $file "state" (dict "dir" $m.state.dir) }}
+  {{- with $v.state.topic }}{{ $_ := set $file.state "topic" . }}{{ end }}
   {{- $_ := set $file "lock" (dict "lease" (printf "%s/%s-migration-lock%s" $root.Release.Namespace $name $m.suffix)) }}
   {{- $_ := set $files (print $migration ".yaml") (toPrettyJson $file) }}
 {{- end }}

@@ -1,5 +1,6 @@
 {{- if include "flinkmm2.migrates" . }}
-{{- $account := print (include "flinkmm2.name" .) "-migration" }}
+{{- $name := include "flinkmm2.name" . }}
+{{- $account := print $name "-migration" }}
 {{- $leases := list }}
 {{- $roles := list }}
 {{- range $m := include "flinkmm2.migrations" . | fromJson }}
@@ -20,7 +21,9 @@
 {{- /* RBAC cannot restrict create to a name. */}}
 {{- $roles = prepend $roles (dict "name" $account "namespace" .Release.Namespace "rules" (list
   (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "create"))
-  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "resourceNames" $leases "verbs" (list "get" "update")))) }}
+  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "resourceNames" $leases "verbs" (list "get" "update"))
+  (dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list (print $name "-migrations")) "verbs" (list "get"))
+  (dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list (print $name "-status")) "verbs" (list "get" "patch")))) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

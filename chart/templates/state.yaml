@@ -1,5 +1,7 @@
 {{- $name := include "flinkmm2.name" . }}
-{{- if and (include "flinkmm2.migrates" .) (not .Values.state.existingClaim) }}
+{{- /* A claim without a pod may stay Pending, which fails an upgrade that waits. */}}
+{{- $isUsed := or (not .Values.apply) .Values.files (include "flinkmm2.jobs" . | fromJsonArray) }}
+{{- if and (include "flinkmm2.migrates" .) $isUsed (not .Values.state.existingClaim) }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

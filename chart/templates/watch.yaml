@@ -1,19 +1,5 @@
+{{- if include "flinkmm2.watches" . }}
 {{- $name := include "flinkmm2.name" . }}
-{{- $watches := include "flinkmm2.watches" . }}
-{{- if or $watches .Values.migrations }}
-{{- $files := include "flinkmm2.files" (list . (include "flinkmm2.migrations" . | fromJson)) | fromJson }}
-# The files of all migrations, for the watching process and for a step at the top level.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ $name }}-migrations
-  namespace: {{ quote .Release.Namespace }}
-  labels:
-    {{- include "flinkmm2.labels" (list $ (print $name "-migration")) | nindent 4 }}
-data:
-  {{- toYaml $files | nindent 2 }}
-{{- if $watches }}
----
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -27,8 +13,9 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: {{ $name }}-migration, flink-mm2/step: follow}
   template:
-    {{- $command := "watch --follow --resume --metrics-addr :9464" }}
+    {{- $command := printf "watch --follow --%s --metrics-addr :9464" (empty .Values.apply | ternary "resume" "apply") }}
     {{- with .Values.followEvery }}{{ $command = print $command " --every " . }}{{ end }}
-    {{- include "flinkmm2.programPod" (list . (dict "step" "follow" "command" $command "attempt" 1 "files" $files)) | nindent 4 }}
-{{- end }}
+    {{- /* A change replaces the pod, because the kubelet would need a minute to show it in the files. */}}
+    {{- $files := include "flinkmm2.files" (list . (include "flinkmm2.migrations" . | fromJson)) }}
+    {{- include "flinkmm2.programPod" (list . (dict "step" "follow" "command" $command "attempt" 1 "trigger" $files)) | nindent 4 }}
 {{- end }}

@@ -19,6 +19,7 @@ const (
 // layers lists the library from the top. A package may import only packages of later
 // lines. Programs and test support are above all of them.
 var layers = []string{
+	"internal/chart",
 	"workspace",
 	"internal/session",
 	"internal/config internal/shadow kube/kubeclient",
@@ -49,7 +50,7 @@ var layers = []string{
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "kube/kubeclient", "stores", "telemetry/otelobserver", "telemetry/prommetrics", "telemetry/promobserver", "workspace"}
+	adapters    = []string{"clientprops", "internal/awscreds", "internal/chart", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "kube/kubeclient", "stores", "telemetry/otelobserver", "telemetry/prommetrics", "telemetry/promobserver", "workspace"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress", "github.com/pierrec/lz4"}
 )
 

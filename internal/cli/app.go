@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/flinkmm2/flinkmm2/internal/chart"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -48,8 +49,9 @@ type app struct {
 
 	translated copyFlags // replace the migration file for translate and its subcommands
 
-	chart *chartJob // nil unless the program runs as a Job of the Helm chart
-	only  []string  // the migrations of a directory that such a Job works on
+	pod   *chart.Pod // nil unless the program runs in a pod of the Helm chart
+	entry string     // the migration that the hints are for, if it is not the pod's own
+	only  []string   // the migrations of a directory that such a pod works on
 }
 
 const longHelp = `{program} performs the cutover from a Flink job that copies Kafka topics to
@@ -218,10 +220,20 @@ func (a *app) note(format string, args ...any) {
 	message := a.findingsReader(a.allFindings).Sprintf(format, args...)
 	switch label, _, _ := strings.Cut(message, ": "); {
 	case a.brief && (label == "written" || label == "left out"):
+	case label == "next" && a.pod != nil:
+		a.tell(message)
 	case slices.Contains([]string{"next", "hint", "note", "written"}, label):
 		term.Tell(a.asides(), message)
 	default:
 		term.Tell(a.errs, message)
+	}
+}
+
+// tell prints an error or a next step. In a Job of the Helm chart, it is also a part of the result.
+func (a *app) tell(message string) {
+	term.Tell(a.errs, message)
+	if a.pod != nil {
+		a.pod.Said(message)
 	}
 }
 

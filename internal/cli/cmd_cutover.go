@@ -164,8 +164,8 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	a.brief = !a.wide
 	progress := a.progress()
 	o.Progress = progress.Show
-	if a.chart != nil && a.chart.proving != nil {
-		o.Progress = func(p migration.WatchProgress) { a.chart.proving(); progress.Show(p) }
+	if a.pod != nil {
+		o.Progress = func(p migration.WatchProgress) { a.pod.Proving(); progress.Show(p) }
 	}
 	a.addQuestions(&o, f)
 	done, err := workspaceOf(s).Cutover(ctx, o)
@@ -175,7 +175,11 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	}
 	switch {
 	case errors.Is(err, migration.ErrNotProven) && isIdle(done.Proof) && !errors.Is(err, migration.ErrDisrupted):
-		a.note("next: {run:cutover}, when the source has new records")
+		if a.pod != nil && a.hints().IsWatched() {
+			a.note("note: the release's watching process proves the copy when the source has new records, unless follow is false")
+		} else {
+			a.note("next: {run:cutover}, when the source has new records")
+		}
 		return printedError{err}
 	case errors.Is(err, errStopUnseen):
 		again := hint.Step(strings.Fields("cutover" + either(f.approve != "", " --approve "+f.approve, "") + " --savepoint PATH"))
@@ -185,7 +189,7 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	case done.Stage == migration.StageApplied:
 		a.note("the Flink job is stopped, and nothing is copied until the plan is approved")
 		a.next("cutover", "--approve", done.Plan.Digest)
-	case a.chart != nil && a.chart.isEntry():
+	case a.pod != nil && a.hints().IsWatched():
 		a.note("note: the release's watching process keeps verifying the copy, unless follow is false")
 	default:
 		a.note("note: the next command is optional; it keeps verifying the copy")
@@ -207,14 +211,14 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 		}
 	}
 	if err := a.printValue(cutoverDocument{Stage: migration.StageDrafted, Draft: draft}, func(w io.Writer) {
-		if a.chart != nil || a.wide { // the approver of a chart has no file to read it in
+		if a.pod != nil || a.wide { // the approver of a chart has no file to read it in
 			configLines(w, s.Config)
 		}
 		tables.Draft(w, draft, a.reader())
 	}); err != nil {
 		return err
 	}
-	if a.chart == nil && f.by == osuser.Name() {
+	if a.pod == nil && f.by == osuser.Name() {
 		a.note("note: the approver is recorded as %s, unless you add --by NAME to the next command", escape.Name(f.by))
 	}
 	a.next("cutover", "--approve", draft.Digest)
@@ -237,7 +241,7 @@ var errStopUnseen = hint.Blockedf("this program cannot see when the job stops")
 // addQuestions makes the cutover print what is to be approved, and ask if a person can answer.
 func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 	o.ConfirmDraft = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
-		if a.chart != nil { // the log must offer only the plan's digest
+		if a.pod != nil { // the log must offer only the plan's digest
 			return migration.Approval{}, nil
 		}
 		if err := a.printPage(func(w io.Writer) { tables.Draft(w, d, a.reader()) }); err != nil || f.in == nil {

@@ -202,7 +202,7 @@ group	{{line .ID}}
 
 // configDigest shortens the digest of a config in the log of a Job, where it must not look like one to approve.
 func (a *app) configDigest(digest string) string {
-	if a.chart == nil {
+	if a.pod == nil {
 		return digest
 	}
 	return fmt.Sprintf("%.12s", strings.TrimPrefix(digest, "sha256:"))

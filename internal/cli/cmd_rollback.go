@@ -113,7 +113,7 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	done, err := w.Rollback(ctx, f.options())
 	printErr := a.printRollback(s, plan, done, err)
 	if done.Resume != "" {
-		a.note("%s", resumeText(done))
+		a.tell(resumeText(done))
 	}
 	return errors.Join(a.withRetry(f, plan, err), printErr)
 }

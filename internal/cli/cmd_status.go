@@ -91,7 +91,7 @@ func (a *app) statusOfSet(ctx context.Context) error {
 		explainEach(a, w, results)
 	})
 	// Otherwise the steps in the rows come first. In a Helm release, each migration's own Job makes its draft.
-	if verdict == nil && copiedBy["flink"] && !copiedBy["nothing"] && a.chart == nil {
+	if verdict == nil && copiedBy["flink"] && !copiedBy["nothing"] && a.pod == nil {
 		a.next("cutover", "--dry-run")
 	}
 	return cmp.Or(err, verdict)
@@ -113,6 +113,9 @@ var rollbackLabels = map[string]string{
 var statusHead = page[*migration.Status](`connector	{{line .Connector}}
 plan	{{line (dash .Plan)}}
 stage	{{line .Stage}}
+{{- if and .InService .Savepoint}}
+savepoint	{{line .Savepoint}}
+{{- end}}
 {{- with .NotCopyingSince}}
 copying	nothing since {{.}}
 {{- end}}

@@ -5,13 +5,12 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -133,16 +132,6 @@ func (a *app) adviseApproval(results []workspace.Result[*migration.Update], o mi
 	a.next(command...)
 }
 
-var actionTexts = map[string]string{
-	"adopt":           "put the running connector in service",
-	"cancel-rollback": "cancel the rollback; the old job must stay stopped",
-	"create":          "create the connector, which continues from any offsets that Connect has for it",
-	"stop":            "stop the connector; its records wait on the source",
-	"delete":          "verify the last records, and delete the connector; Connect keeps its offsets",
-	"start":           "start the connector",
-	"restart":         "restart what has failed",
-}
-
 // printUpdate prints the state of one migration's update, and a line for each difference.
 func printUpdate(w io.Writer, r workspace.Result[*migration.Update], isDryRun bool) {
 	u := r.Value
@@ -150,47 +139,15 @@ func printUpdate(w io.Writer, r workspace.Result[*migration.Update], isDryRun bo
 	if u == nil || r.Err != nil && !isDryRun {
 		return
 	}
-	line := func(format string, args ...any) { fmt.Fprintf(w, "  "+format+"\n", args...) }
-	for _, action := range u.Actions {
-		line("%s", actionTexts[action])
-	}
-	for _, c := range u.Changes {
-		line("%s\t%s -> %s", escape.Name(c.Key), quoteSetting(c.Old), quoteSetting(c.New))
-	}
-	for _, key := range u.Drift {
-		line("changed on the connector without an approval: %s", escape.Name(key))
-	}
-	for _, topic := range u.Added {
-		switch u.Start {
-		case "":
-			line("new topic %s: it is copied from its first record, and a rollback does not return it to Flink", topic)
-		case "earliest":
-			line("new topic %s: it is copied from its first record", topic)
-		case "latest":
-			line("new topic %s: only the records after the start are copied", topic)
-		default:
-			line("new topic %s: it is copied from its first record since %s", topic, u.Start)
-		}
-	}
-	for _, topic := range u.Resumed {
-		line("topic %s is copied again, from where it was removed", topic)
-	}
-	for _, topic := range u.Removed {
-		line("topic %s is removed", topic)
-	}
-	for _, r := range u.Rewinds {
-		lost := ""
-		if r.Lost > 0 {
-			lost = ", and " + english.Phrase(r.Lost, "earlier offset is", "earlier offsets are") + " lost"
-		}
-		line("%s-%d is copied again from offset %s, with %s so far%s: %s", r.Topic, r.Partition, r.Next, english.Count(r.Duplicates, "duplicate"), lost, escape.Line(r.Reason))
+	for _, line := range tables.UpdateLines(u) {
+		fmt.Fprintf(w, "  %s\n", line)
 	}
 	if u.Proof != nil {
 		since := ""
 		if len(u.Rewinds) > 0 {
 			since = "; a rewound partition is counted from its rewind"
 		}
-		line("%s%s", summaryOf(u.Proof), since)
+		fmt.Fprintf(w, "  %s%s\n", summaryOf(u.Proof), since)
 	}
 }
 
@@ -212,11 +169,4 @@ func summaryOfUpdate(r workspace.Result[*migration.Update]) string {
 	default:
 		return "updated"
 	}
-}
-
-func quoteSetting(value string) string {
-	if value == "" {
-		return "(not set)"
-	}
-	return strconv.Quote(value)
 }

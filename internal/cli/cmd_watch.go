@@ -205,6 +205,9 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 			return err
 		})(ctx)
 	}
+	if a.pod != nil && o.Follow != nil {
+		return a.pod.Follow(ctx, a.set(), o)
+	}
 	results, err := a.set().Watch(ctx, o)
 	if o.Follow != nil {
 		return err

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -56,13 +55,13 @@ func blocking(err error) []offsetmap.Finding {
 
 // report prints an error, which includes the fixes of its findings, and the exact next command.
 func (a *app) report(command string, err error) {
-	term.Tell(a.errs, program.Name+": "+userfile.HideDefaults(a.fitted(err)))
+	a.tell(program.Name + ": " + userfile.HideDefaults(a.fitted(err)))
 	if fix := a.reader().Advice(err).Fix; fix != "" {
-		term.Tell(a.errs, "  -> "+escape.Line(fix))
+		a.tell("  -> " + escape.Line(fix))
 	}
 	a.printWaivers(err)
 	if next := a.nextAfter(command, err); next != "" {
-		term.Tell(a.errs, "hint: "+escape.Line(next))
+		a.tell("hint: " + escape.Line(next))
 	}
 }
 
@@ -81,7 +80,7 @@ func (a *app) nextAfter(command string, err error) string {
 	case command == "status" && isStage: // status has said what to do
 		return ""
 	case !h.Next.IsZero():
-	case misuse && a.chart != nil:
+	case misuse && a.pod != nil:
 		return r.Again + ", after you fix the values or the command; the chart's values.yaml explains each value"
 	case misuse && h.Usual.IsZero():
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
@@ -102,8 +101,8 @@ func (a *app) nextAfter(command string, err error) string {
 
 // reader words advice for this run of the program.
 func (a *app) reader() hint.Reader {
-	if a.chart != nil {
-		return hint.Reader{Audience: hint.ForChart, Name: program.Name, Command: a.chart.command, Facts: map[string]string{"values": a.chart.values()}}
+	if a.pod != nil {
+		return hint.Reader{Audience: hint.ForChart, Name: program.Name, Command: a.hints().Command, Facts: map[string]string{"values": a.hints().Values()}}
 	}
 	r := hint.Program(program.Name, a.file)
 	r.NoFile = a.file == ""
@@ -142,8 +141,8 @@ func (a *app) again(command string) string {
 	switch {
 	case a.retry != nil:
 		return a.command(a.retry...)
-	case a.chart != nil:
-		return a.command(a.chart.words...)
+	case a.pod != nil:
+		return a.command(a.pod.Words()...)
 	case a.file == "", command == "config generate", slices.ContainsFunc(a.typed, isSecurityFlag): // the flags may hold secrets
 		return "the same command"
 	}

@@ -41,7 +41,6 @@ func TestExitStatus_KnowsTheErrorsOfEveryPackage(t *testing.T) {
 		{&migration.DuplicatesError{Counted: 2}, 7, "watch --acknowledge-duplicates 2 --reason WHY"},
 		{errors.Join(migration.ErrDisrupted, migration.ErrProofFailed), 7, "watch"},
 		{migration.ErrNotKnown, 1, ""},
-		{errPodEnded, 143, ""},
 	} {
 		err := fmt.Errorf("step: %w", c.err)
 		if status, next := migration.ExitStatus(err), strings.Join(advice.Of(err).Command, " "); status != c.status || next != c.next {

@@ -59,6 +59,9 @@ func (r router) printNamed(record slog.Record) {
 	defer r.shared.mu.Unlock()
 	label, _, _ := strings.Cut(record.Message, ": ")
 	switch change := fmt.Sprint(attrsOf(record)["name"]); {
+	case r.pod != nil && problemOf(record).Err != nil: // the status has the next step
+		problem := problemOf(record)
+		r.note("warning: %s: %s", r.name, r.about(problem.Path).describe(problem.Err))
 	case record.Level >= slog.LevelWarn:
 		r.note("warning: %s: %s", r.name, sentence(record))
 	case change == journal.OpStopJob, change == journal.OpResume:
@@ -66,6 +69,16 @@ func (r router) printNamed(record slog.Record) {
 	case r.sentences && !slices.Contains([]string{"note", "written", "left out"}, label):
 		term.Tell(r.errs, r.name+": "+record.Message)
 	}
+}
+
+// problemOf returns the error that a warning is about, if it has one.
+func problemOf(record slog.Record) (problem session.Problem) {
+	for a := range record.Attrs {
+		if found, ok := a.Value.Any().(session.Problem); ok {
+			problem = found
+		}
+	}
+	return problem
 }
 
 func (r router) WithAttrs(attrs []slog.Attr) slog.Handler {
@@ -163,6 +176,7 @@ func sentence(r slog.Record) string {
 		switch a.Key {
 		case "pause":
 			text += " in " + said
+		case "problem":
 		case "reason":
 			why, _, _ = strings.Cut(": "+said, "\n")
 		default:

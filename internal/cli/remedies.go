@@ -5,7 +5,6 @@ import (
 	"io"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -32,7 +31,7 @@ func (a *app) names() preflight.Names {
 
 // remedyReader is like reader, but leaves the file as a placeholder if there is none.
 func (a *app) remedyReader() hint.Reader {
-	if a.chart != nil {
+	if a.pod != nil {
 		return a.reader()
 	}
 	return remedy.Program
@@ -74,23 +73,29 @@ func remediesTable(w io.Writer, all []remedy.Remedy) {
 	}
 }
 
-// printWaivers prints the YAML that waives an error's findings. Checks outside the catalog are
-// left out, because their commands may take waivers as flags.
+// printWaivers prints the YAML that waives an error's findings.
 func (a *app) printWaivers(err error) {
+	if text := a.waiversOf(err); text != "" {
+		a.tell(text)
+	}
+}
+
+// waiversOf returns that YAML, or "". Checks outside the catalog are left out, because their commands may take waivers as flags.
+func (a *app) waiversOf(err error) string {
 	findings := collect.Without(blocking(err), func(f offsetmap.Finding) bool {
 		_, known := preflight.Explain(f.Check)
 		return !known
 	})
-	if a.read == nil || len(findings) == 0 {
-		return
+	if hasFile := a.read != nil || a.pod != nil; !hasFile || len(findings) == 0 {
+		return ""
 	}
 	items := preflight.Waivers(findings, a.names())
 	if len(items) == 0 {
-		return
+		return ""
 	}
 	if more := len(items) - tables.MostOfACheck; more > 0 && !a.wide {
 		items = append(items[:tables.MostOfACheck], fmt.Sprintf("# and %d more: -o wide lists all", more))
 	}
 	const how = `to waive a finding instead of fixing it, add its line to {file} and fill in "by" and "reason":` + "\naccept:\n  %s"
-	term.Tell(a.errs, a.reader().Sprintf(how, strings.Join(items, "\n  ")))
+	return a.reader().Sprintf(how, strings.Join(items, "\n  "))
 }

@@ -19,8 +19,8 @@ import (
 // options returns the library's options for this run of the program.
 func (a *app) options(more ...migration.Option) session.Options {
 	o := session.Options{Logger: slog.New(router{app: a}), Tool: offsetmap.Tool{Name: program.Earlier, Version: version()}, StepsWith: more, OpenKubernetes: kubeclient.Open}
-	if a.chart != nil {
-		o.Command = a.chart.command
+	if a.pod != nil {
+		o.Command = a.hints().Command
 	}
 	return o
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/chart"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -58,9 +59,7 @@ func (a *app) about(path string) *app {
 		one.file = a.file
 		return &one
 	}
-	if a.chart != nil {
-		one.chart = a.chart.of(filepath.Base(filepath.Dir(path)))
-	}
+	one.entry = chart.NameOf(path)
 	return &one
 }
 

@@ -23,7 +23,7 @@ func TestReader_Text(t *testing.T) {
 		text hint.Text
 		want [3]string
 	}{
-		{hint.Textf("run `{run:plan --replace}`"), [3]string{"run Migration.MakePlan", "run `runbook -f 'my 100%.yaml' plan --replace`", "run `helm step=plan --replace`"}},
+		{hint.Textf("run `{run:plan --replace}`"), [3]string{"run Migration.MakePlan", "run `runbook -f 'my 100%.yaml' plan --replace`", "helm step=plan --replace"}},
 		{hint.Textf("{run:explain <CHECK>}"), [3]string{"preflight.Explain", "runbook explain <CHECK>", "helm step=explain <CHECK>"}},
 		{hint.Textf("%s", hint.Step{"compare", "--topic", "a b"}), [3]string{"the command compare --topic a b", "runbook compare --topic 'a b'", "helm step=compare --topic a b"}},
 		{hint.Textf("{set:Setup.Flink} {set:flink.job} {set:attest.by}"), [3]string{"Setup.Flink Job.ID attest.by", "--flink flink.job attest.by", "flink.rest flink.job attest.by"}},

@@ -61,6 +61,9 @@ var (
 	stepOrVerb = regexp.MustCompile(`\{run:([^{}]+)\}|\{again\}|%`)
 	// quotedStep matches a step in backticks, which mark a command. A Go name is not a command.
 	quotedStep = regexp.MustCompile("`(\\{run:[^{}]+\\})`")
+	// runStep matches a step with the verb before it. A user of the chart sets values instead, and the step's wording has that verb.
+	runStep         = regexp.MustCompile("\\b(?:([Rr])un|use) [`\"]?(\\{run:[^{}]+\\})[`\"]?")
+	stepOrReference = regexp.MustCompile(runStep.String() + "|" + reference.String())
 	// placeholder matches what the user or preflight.Names still has to fill in, such as <GROUP>.
 	placeholder = regexp.MustCompile(`^<[A-Z-]+>$`)
 )
@@ -159,8 +162,20 @@ func (r Reader) format(format string) string {
 	if r.Audience == ForGo {
 		format = quotedStep.ReplaceAllString(format, "$1")
 	}
-	return reference.ReplaceAllStringFunc(format, func(found string) string {
-		return strings.ReplaceAll(r.name(strings.Trim(found, "{}")), "%", "%%")
+	word := func(ref string) string { return strings.ReplaceAll(r.name(strings.Trim(ref, "{}")), "%", "%%") }
+	if r.Audience != ForChart {
+		return reference.ReplaceAllStringFunc(format, word)
+	}
+	return stepOrReference.ReplaceAllStringFunc(format, func(found string) string {
+		m := runStep.FindStringSubmatch(found)
+		switch {
+		case m == nil:
+			return word(found)
+		case m[1] == "R":
+			return "S" + strings.TrimPrefix(word(m[2]), "s")
+		default:
+			return word(m[2])
+		}
 	})
 }
 

@@ -12,6 +12,9 @@ import (
 // plainStages replaces the names that the JSON of a status must keep.
 var plainStages = map[migration.Stage]migration.Stage{"overtaken": "conflict", "carried": "adopted", "spent": "superseded", "astray": "drifted"}
 
+// PlainStage returns the name under which a stage is printed.
+func PlainStage(s migration.Stage) migration.Stage { return cmp.Or(plainStages[s], s) }
+
 // Overview returns the cells of a migration in the overview of a directory: the name, the topics, the stage, what
 // is copying, the lag, the last proof and the next step. The status is nil if the migration cannot be read.
 func Overview(name string, s *migration.Status) []any {
@@ -27,5 +30,5 @@ func Overview(name string, s *migration.Status) []any {
 	if s.LastProof != "" {
 		proof = fmt.Sprint(s.LastProof, " ", offsetmap.At(s.LastProofAt))
 	}
-	return []any{name, fmt.Sprintf("%.40s", s.Selects), cmp.Or(plainStages[s.Stage], s.Stage), s.Copying, lag, proof, Dash(strings.Join(s.Next.Command, " "))}
+	return []any{name, fmt.Sprintf("%.40s", s.Selects), PlainStage(s.Stage), s.Copying, lag, proof, Dash(strings.Join(s.Next.Command, " "))}
 }

@@ -9,19 +9,29 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 )
 
-// These tests edit one values file, run each Job that is new, and follow the hints in the logs.
+// These tests edit one values file without apply, run each Job that is new, and follow the hints in the logs.
 
 // wantSetting checks a setting of a connector.
 func (r *release) wantSetting(connector, key, want string) {
 	r.t.Helper()
+	if got := r.setting(connector, key); got != want {
+		r.t.Fatalf("connector %s has %s=%s, want %s", connector, key, got, want)
+	}
+}
+
+func (r *release) setting(connector, key string) string {
+	r.t.Helper()
+	config, err := r.workers().Config(r.t.Context(), connector)
+	must(r.t, err)
+	return config[key]
+}
+
+func (r *release) workers() *connectrest.Client {
+	r.t.Helper()
 	workers, err := connectrest.New(r.Worker.URL)
 	must(r.t, err)
-	defer workers.CloseIdleConnections()
-	config, err := workers.Config(r.t.Context(), connector)
-	must(r.t, err)
-	if config[key] != want {
-		r.t.Fatalf("connector %s has %s=%s, want %s", connector, key, config[key], want)
-	}
+	r.t.Cleanup(workers.CloseIdleConnections)
+	return workers
 }
 
 // wantRunning checks whether a Flink job runs.
@@ -36,7 +46,7 @@ func (r *release) wantRunning(flink *flinktest.Cluster, want bool) {
 // It returns the log of that step.
 func (r *release) returnToFlink(entry, log string, flink *flinktest.Cluster) string {
 	r.t.Helper()
-	line := find(r.t, `(?m)^(.*first set .*--rewrite-savepoint .*)$`, log)[0]
+	line := find(r.t, `(?m)^(.*set \{.*--rewrite-savepoint .*)$`, log)[0]
 	savepoint := filepath.Join(r.t.TempDir(), "back")
 	r.follow(line, find(r.t, `--rewrite-savepoint (\S+)`, line)[0], savepoint, "|canceled|failed", "", "TEXT", "checked")
 	log = r.run(entry+" rollback", 0)
@@ -46,7 +56,7 @@ func (r *release) returnToFlink(entry, log string, flink *flinktest.Cluster) str
 }
 
 func TestEntries_AreAddedApprovedAndWatched(t *testing.T) {
-	r := newRelease(t)
+	r := newReleaseWithoutApply(t)
 	r.apply(nil)
 	orders := r.add("orders")
 	draft := r.sync()["orders draft"]
@@ -85,7 +95,7 @@ func TestEntries_AreAddedApprovedAndWatched(t *testing.T) {
 }
 
 func TestEntries_ChangeASettingThroughUpdate(t *testing.T) {
-	r := newRelease(t)
+	r := newReleaseWithoutApply(t)
 	r.add("orders")
 	r.set("orders", "connector: {config: {refresh.topics.interval.seconds: 77}}")
 	r.cutOver("orders")
@@ -121,7 +131,7 @@ func TestEntries_ChangeASettingThroughUpdate(t *testing.T) {
 }
 
 func TestEntries_AddARenamedTopicThroughUpdate(t *testing.T) {
-	r := newRelease(t)
+	r := newReleaseWithoutApply(t)
 	r.add("orders")
 	r.cutOver("orders")
 	r.AddTopic("late")
@@ -138,7 +148,7 @@ func TestEntries_AddARenamedTopicThroughUpdate(t *testing.T) {
 }
 
 func TestEntries_RollBackTwiceAndUseEachRequestOnce(t *testing.T) {
-	r := newRelease(t)
+	r := newReleaseWithoutApply(t)
 	flink := r.add("orders")
 	r.follow(r.run("orders draft", 0))
 	flink.FailNextStop()
@@ -173,7 +183,7 @@ func TestEntries_RollBackTwiceAndUseEachRequestOnce(t *testing.T) {
 }
 
 func TestEntries_OfOneJobAreCutOverAndRolledBackTogether(t *testing.T) {
-	r := newRelease(t)
+	r := newReleaseWithoutApply(t)
 	flink := r.AddJobWithSinks("orders", r.Sink("orders", "archive"))
 	for _, name := range []string{"archive", "orders"} {
 		r.set(name, "{flink: {rest: %q, job: orders}, rename: {orders: %s}, generate: {sourceAlias: %[2]s}}", flink.URL, name)
@@ -210,7 +220,7 @@ func TestEntries_OfOneJobAreCutOverAndRolledBackTogether(t *testing.T) {
 }
 
 func TestEntries_TakeTurnsAndWaitForAPausedOne(t *testing.T) {
-	r := newRelease(t)
+	r := newReleaseWithoutApply(t)
 	r.add("audit")
 	orders, payments := r.add("orders"), r.add("payments")
 	logs := r.apply(map[string]int{"audit draft": 0, "orders draft": 0, "payments draft": 0})
@@ -237,7 +247,7 @@ func TestValues_ForAnotherJobThanTheJournalsAreRefused(t *testing.T) {
 	t.Parallel()
 	for entry, name := range map[string]string{"": "migration", "orders": "orders"} {
 		t.Run(name, func(t *testing.T) {
-			r := newRelease(t)
+			r := newReleaseWithoutApply(t)
 			orders, next := r.AddJob("orders"), r.AddJob("payments")
 			r.set(entry, "flink: {rest: %q, job: orders}", orders.URL)
 			digest := find(t, `approve[=: "]+(sha256:\w+)`, r.run(name+" draft", 0))[0]
@@ -258,7 +268,7 @@ func TestValues_ForAnotherJobThanTheJournalsAreRefused(t *testing.T) {
 }
 
 func TestEntries_HaveTheirOwnSourceConfigAndWaivers(t *testing.T) {
-	r := newRelease(t)
+	r := newReleaseWithoutApply(t)
 	flink := r.add("orders")
 	r.set("orders", "source: {bootstrap: %q, security: {security.protocol: PLAINTEXT}}", r.Source.ListenAddrs()[0])
 	r.set("", "source: {bootstrap: %q}", r.Kafka("another-source").ListenAddrs()[0])

@@ -46,10 +46,13 @@ func mount(t *testing.T, all []object, j *batch.Job, dir string) {
 func ownFile(j *batch.Job) string { return j.Labels["flink-mm2/migration"] + ".yaml" }
 
 // declared returns the fields of a Job's migration file.
-func declared(t *testing.T, j *batch.Job) config.File {
+func declared(t *testing.T, all []object, j *batch.Job) config.File {
 	t.Helper()
 	var file config.File
-	text := j.Spec.Template.Annotations["flink-mm2/"+ownFile(j)]
+	text := j.Spec.Template.Annotations["flink-mm2/"+ownFile(j)] // as the chart of 9153ab63 has it
+	if text == "" {
+		text = filesOf(t, all, j.Spec.Template)[ownFile(j)]
+	}
 	for _, brokers := range find(t, `"bootstrap": (".*")`, text) {
 		text = strings.Replace(text, `"bootstrap": `+brokers, `"bootstrap": [`+brokers+"]", 1)
 	}
@@ -57,18 +60,13 @@ func declared(t *testing.T, j *batch.Job) config.File {
 	return file
 }
 
-// The released values have one job at their top level, whose hints use --set.
-func TestJobs_MigrateWithTheCommandsInTheirLogs(t *testing.T) {
-	r := newRelease(t)
+// The released values have one job at their top level.
+func TestJobs_MigrateWithTheValuesInTheirLogs(t *testing.T) {
+	r := newReleaseWithoutApply(t)
 	flink := r.AddJob("orders")
 	r.set("", "flink: {rest: %q, job: %q}", flink.URL, flink.JobID())
-	follow := func(log, name string) {
-		t.Helper()
-		hints := find(t, `(?m)^(?:next|hint): helm upgrade release \./chart -n mm2 -f values\.yaml --reuse-values --set ('.*'|\S*[^\s,])`, log)
-		r.flags = append(r.flags, "--set", strings.Replace(strings.Trim(hints[0], "'"), "NAME", name, 1))
-	}
-	follow(r.run("migration draft", 0), `Ana "A" O'Neil`)
-	follow(r.run("migration approve", 0), "")
+	r.follow(r.run("migration draft", 0), "NAME", `Ana "A" O'Neil`)
+	r.follow(r.run("migration approve", 0))
 	r.apply(nil)
 	watcher := r.watch()
 	watcher.await("migration: stage proven")
@@ -77,20 +75,20 @@ func TestJobs_MigrateWithTheCommandsInTheirLogs(t *testing.T) {
 		t.Errorf("the journal lacks the approver:\n%s", text)
 	}
 	r.set("", "connector: {config: {tasks.max: 2}}")
-	approved := slices.Clone(r.flags)
-	follow(r.run("migration approve", 0, "to be updated"), "bo")
+	approved, digest := r.snapshot(), r.values["approve"]
+	r.follow(r.run("migration approve", 0, "to be updated"))
 	r.run("migration approve", 0, "orders: updated")
 	r.CheckCopy("orders", r.Target, "orders")
 
-	r.flags = append(r.flags, "--set", "step=rollback")
+	r.set("", "step: rollback")
 	r.run("migration rollback", 0)
-	r.flags = append(slices.Clip(approved), "--set", "state.dir=/state/second")
+	approved()
+	r.set("", "state: {dir: /state/second}")
 	r.run("migration approve", 3, "only once")
-	r.flags = approved
-	r.run("migration approve", 3, "step=,approve=, if you want a new cutover")
-	digest := find(t, `approve=(sha256:\w+)`, strings.Join(r.flags, " "))[0]
-	r.flags = append(r.flags, "--set", "step=cutover --approve "+digest+" --by bo,approve=,attempt=2")
-	r.run("migration cutover", 3, "offsets/rewind")
+	approved()
+	r.run("migration approve", fails+3, `approve: "", attempt: 2\} at the top level of the values, if you want a new cutover`)
+	r.set("", `{step: cutover --approve %s --by bo, approve: "", attempt: 2}`, digest)
+	r.run("migration cutover", fails+3, "offsets/rewind")
 }
 
 func TestJobs_AgreeWithTheProgramAndTheWorkers(t *testing.T) {
@@ -101,7 +99,7 @@ func TestJobs_AgreeWithTheProgramAndTheWorkers(t *testing.T) {
 	}
 	each(t, func(t *testing.T, all []object) {
 		for _, j := range of[*batch.Job](all) {
-			dir, c, file := t.TempDir(), j.Spec.Template.Spec.Containers[0], declared(t, j)
+			dir, c, file := t.TempDir(), j.Spec.Template.Spec.Containers[0], declared(t, all, j)
 			mount(t, all, j, dir)
 			_, err := workspace.ReadDeclaration(dir+"/"+ownFile(j), workspace.Options{})
 			must(t, err)
@@ -127,7 +125,7 @@ func TestJobs_AgreeWithTheProgramAndTheWorkers(t *testing.T) {
 			if want := []string{workers["CONNECT_BOOTSTRAP_SERVERS"], workers["CONNECT_CONFIG_STORAGE_TOPIC"], workers["CONNECT_OFFSET_STORAGE_TOPIC"], workers["CONNECT_STATUS_STORAGE_TOPIC"]}; !slices.Equal(got, want) {
 				t.Errorf("%s has %q, and the workers %q", j.Name, got, want)
 			}
-			for name, text := range j.Spec.Template.Annotations {
+			for name, text := range filesOf(t, all, j.Spec.Template) {
 				reader := workers // the connector's settings
 				if strings.HasSuffix(name, ".properties") {
 					reader = has
@@ -214,7 +212,7 @@ func TestValuesContinue_KeepWhatTheEarlierManifestsHad(t *testing.T) {
 	j := job(t, all, "status")
 	var before config.File
 	must(t, yaml.UnmarshalStrict([]byte(read(t, "testdata/migration.yaml")), &before))
-	now, workers := declared(t, j), workerVariables(t, all)
+	now, workers := declared(t, all, j), workerVariables(t, all)
 	for what, pair := range map[string][2]string{
 		"state.dir": {before.State.Dir, now.State.Dir}, "connector.name": {before.Connector.Name, now.Connector.Name},
 		"the Lease":          {filepath.Base(before.Lock.Lease), filepath.Base(now.Lock.Lease)},
@@ -222,7 +220,7 @@ func TestValuesContinue_KeepWhatTheEarlierManifestsHad(t *testing.T) {
 		"the config topic":   {before.Connect.Topics.Config, workers["CONNECT_CONFIG_STORAGE_TOPIC"]},
 		"the status topic":   {before.Connect.Topics.Status, workers["CONNECT_STATUS_STORAGE_TOPIC"]},
 		"source.properties":  {before.Source.Properties, now.Source.Properties},
-		"the config":         {read(t, "testdata/connector.json"), j.Spec.Template.Annotations["flink-mm2/connector.json"]},
+		"the config":         {read(t, "testdata/connector.json"), filesOf(t, all, j.Spec.Template)["connector.json"]},
 		"the group":          {"flink-mm2-connect", workers["CONNECT_GROUP_ID"]},
 		"the source's login": {"mm2-connect-auth/source-sasl-jaas-config", workers["MM2_SOURCE_SASL_JAAS_CONFIG"]},
 		"the volume":         {"flink-mm2-migration-state", j.Spec.Template.Spec.Volumes[1].PersistentVolumeClaim.ClaimName},

@@ -61,11 +61,46 @@ func TestEntry_ChangesNeitherTheWorkersNorAnotherEntry(t *testing.T) {
 	}
 }
 
+func TestApply_ASharedValueReplacesOnlyTheWatcher(t *testing.T) {
+	t.Parallel()
+	const entry = "migrations.payments."
+	base := []string{
+		entry + "flink.job=a," + entry + "by=li," + entry + "approve=" + digest, "step=status",
+		"migrations.audit.flink.job=b,migrations.audit.rollback.by=li",
+	}
+	first := texts(render(t, entries(base...)...))
+	for _, change := range []string{"source.bootstrap=other:9092", `connector.config.tasks\.max=3`, "generate.tasks=2", "attest.by=bo", "within=1h", entry + "topics={a,b}"} {
+		later := texts(render(t, entries(append(base, change)...)...))
+		for name, text := range first {
+			if strings.HasPrefix(name, "Job ") && later[name] != text {
+				t.Errorf("%s replaces %s", change, name)
+			}
+		}
+		if watcher := "Deployment mm2/release-watch"; (later[watcher] == first[watcher]) != (change == "within=1h") {
+			t.Errorf("%s: want a new watcher exactly if a file changes", change)
+		}
+	}
+}
+
+func TestApply_OnlyJobsHaveTheVolume(t *testing.T) {
+	t.Parallel()
+	watcher := pods(render(t, entries()...))["release-watch"]
+	if slices.ContainsFunc(watcher.Spec.Volumes, func(v core.Volume) bool { return v.PersistentVolumeClaim != nil }) ||
+		watcher.Spec.Affinity != nil || watcher.Labels["flink-mm2/volume"] != "" {
+		t.Errorf("the watcher has a claim, or is tied to the Jobs' node: %v", watcher)
+	}
+	all := render(t, example("apply=true,flink.job=,migrations.audit.connector.start=earliest,migrations.audit.topics={audit}")...)
+	if n := len(of[*batch.Job](all)) + len(of[*core.PersistentVolumeClaim](all)); n > 0 {
+		t.Errorf("a release with only a new copy has %d Jobs and claims, want none", n)
+	}
+}
+
 func TestEntry_OverridesWhatItInherits(t *testing.T) {
 	t.Parallel()
 	const entry = "migrations.orders."
-	file := declared(t, job(t, render(t, entries("connector.config.a=1,connector.config.b=1", entry+"connector.config.b=0",
-		entry+"attest.maxDuplicates.value=0", entry+"attest.autoRestartOff.value=false")...), "draft"))
+	all := render(t, entries("connector.config.a=1,connector.config.b=1", entry+"connector.config.b=0",
+		entry+"attest.maxDuplicates.value=0", entry+"attest.autoRestartOff.value=false")...)
+	file := declared(t, all, job(t, all, "draft"))
 	got := fmt.Sprint(file.Connector.Config, file.Attest.MaxDuplicates.Value, file.Attest.AutoRestartOff.Value)
 	if want := "map[a:1 b:0] 0 false"; got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -149,9 +184,9 @@ func TestUpgrade_KeepsTheReleasedObjectsAndWorkers(t *testing.T) {
 			if diff := cmp.Diff(pods(before)[workersName], pods(after)[workersName]); diff != "" {
 				t.Errorf("%s, %s: the workers are replaced:\n%s", setup, dir, diff)
 			}
-			old, file := of[*batch.Job](before)[0], declared(t, of[*batch.Job](after)[0])
+			old, file := of[*batch.Job](before)[0], declared(t, after, of[*batch.Job](after)[0])
 			old.Labels["flink-mm2/migration"] = "migration"
-			if diff := cmp.Diff(fmt.Sprint(declared(t, old).State, declared(t, old).Lock), fmt.Sprint(file.State, file.Lock)); diff != "" {
+			if diff := cmp.Diff(fmt.Sprint(declared(t, before, old).State, declared(t, before, old).Lock), fmt.Sprint(file.State, file.Lock)); diff != "" {
 				t.Errorf("%s, %s: the journal or the Lease moves:\n%s", setup, dir, diff)
 			}
 		}
@@ -166,8 +201,9 @@ func TestPods_TakeTheUsualSettings(t *testing.T) {
 	all := render(t, append(entries(), "-f", write(t, "files: true\ncommonLabels: {cost: d}\njobs: "+settings+"\nworkers: "+settings))...)
 	for name, p := range pods(all) {
 		s, c := p.Spec, p.Spec.Containers[0]
+		hasOwnAffinity := s.Affinity.PodAffinity != nil || s.Affinity.PodAntiAffinity != nil || name == "release-watch"
 		got := fmt.Sprintln(p.Labels["team"], p.Labels["cost"], p.Labels["app.kubernetes.io/instance"], p.Annotations["note"], s.PriorityClassName,
-			*s.SecurityContext.RunAsUser, *c.SecurityContext.RunAsGroup, s.Affinity.NodeAffinity != nil, s.Affinity.PodAffinity != nil || s.Affinity.PodAntiAffinity != nil)
+			*s.SecurityContext.RunAsUser, *c.SecurityContext.RunAsGroup, s.Affinity.NodeAffinity != nil, hasOwnAffinity)
 		if want := "a d release b high 7 8 true true\n"; got != want {
 			t.Errorf("%s has %q, want %q", name, got, want)
 		}

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,13 +22,16 @@ import (
 	apps "k8s.io/api/apps/v1"
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/kubelab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 )
 
-// This file stands in for Kubernetes: it runs the rendered pods as processes, on in-memory servers.
+// This file stands in for the kubelet: it runs the rendered pods as processes, on in-memory servers and a real API server.
 
 var programDir string
 
@@ -36,7 +42,18 @@ func TestMain(m *testing.M) {
 	}
 	defer os.RemoveAll(programDir)
 	m.Run()
+	if startedServer != nil {
+		_ = startedServer.Close() // the tests have ended
+	}
 }
+
+var startedServer *kubelab.Server
+
+// apiServer starts the API server that all tests share.
+var apiServer = sync.OnceValues(func() (_ *kubelab.Server, err error) {
+	startedServer, err = kubelab.Start(context.Background(), kubelab.Options{})
+	return startedServer, err
+})
 
 // program builds the program of the Jobs' image.
 var program = sync.OnceValues(func() (string, error) {
@@ -50,25 +67,42 @@ var program = sync.OnceValues(func() (string, error) {
 // A tree is a part of the values.
 type tree = map[string]any
 
-// A release is a values file, its volume and its Jobs.
+// A release is a values file, its namespace, its volume and its pods.
 type release struct {
 	*settest.Env
-	t       *testing.T
-	values  tree
-	flags   []string // more arguments of helm
-	volume  string
-	objects []object
-	jobs    map[string]*pod // by the name of the Job
+	t         *testing.T
+	api       *kubelab.Server
+	namespace string
+	values    tree
+	flags     []string // more arguments of helm
+	keepsJobs bool     // nothing is pruned
+	volume    string
+	objects   []object
+	jobs      map[string]*pod // by the name of the Job
+	// watcher is the watching process, which only a release with apply starts by itself.
+	watcher *pod
+	watched core.PodTemplateSpec
 }
 
+// newRelease starts from the example values, which have apply.
 func newRelease(t *testing.T) *release {
 	t.Helper()
 	t.Parallel()
-	r := &release{Env: settest.Start(t), t: t, volume: t.TempDir(), jobs: map[string]*pod{}}
+	api, err := apiServer()
+	must(t, err)
+	r := &release{Env: settest.Start(t), t: t, api: api, namespace: api.Namespace(t), volume: t.TempDir(), jobs: map[string]*pod{}}
 	must(t, yaml.Unmarshal([]byte(read(t, chart+"/values-example.yaml")), &r.values))
 	delete(r.values, "migrations")
 	r.set("", "{workers: {enabled: false}, connect: {urls: [%q], flushTimeout: 200ms}, window: 100ms, followEvery: 1s}", r.Worker.URL)
 	r.set("", "{source: {bootstrap: %q}, target: {bootstrap: %q}}", r.Source.ListenAddrs()[0], r.Target.ListenAddrs()[0])
+	return r
+}
+
+// newReleaseWithoutApply has the values of a released chart.
+func newReleaseWithoutApply(t *testing.T) *release {
+	t.Helper()
+	r := newRelease(t)
+	delete(r.values, "apply")
 	return r
 }
 
@@ -100,8 +134,7 @@ func (r *release) add(name string, changes ...func(*flinktest.Config)) *flinktes
 // follow edits the values as the last hint of a log says. pairs replace its placeholders.
 func (r *release) follow(log string, pairs ...string) {
 	r.t.Helper()
-	hints := regexp.MustCompile(`helm upgrade release \./chart -n mm2 -f values\.yaml \(first set (\{.*?\}) (?:under migrations\.(\S+)|at the top level)\)`).
-		FindAllStringSubmatch(log, -1)
+	hints := regexp.MustCompile(`[Ss]et (\{.*?\}) (?:under migrations\.([\w-]+)|at the top level)`).FindAllStringSubmatch(log, -1)
 	if hints == nil {
 		r.t.Fatalf("the log has no hint:\n%s", log)
 	}
@@ -109,12 +142,17 @@ func (r *release) follow(log string, pairs ...string) {
 	r.set(last[2], "%s", strings.NewReplacer(append(pairs, "NAME", "li")...).Replace(last[1]))
 }
 
-// sync renders the values, ends the Jobs that are gone, and starts the new ones. It returns those by "MIGRATION STEP".
+// sync renders the values, applies the ConfigMaps, ends the Jobs that are gone, and starts the new ones. It returns those by "MIGRATION STEP".
 func (r *release) sync() map[string]*pod {
 	r.t.Helper()
 	text, err := yaml.Marshal(r.values)
 	must(r.t, err)
-	r.objects = render(r.t, append([]string{"-f", write(r.t, string(text))}, r.flags...)...)
+	r.objects = render(r.t, append([]string{"-n", r.namespace, "-f", write(r.t, string(text))}, r.flags...)...)
+	for _, o := range r.objects {
+		if o.kind == "ConfigMap" {
+			must(r.t, r.api.Apply(r.t.Context(), o.text))
+		}
+	}
 	started, kept := map[string]*pod{}, map[string]*pod{}
 	for _, j := range of[*batch.Job](r.objects) {
 		if kept[j.Name] = r.jobs[j.Name]; kept[j.Name] == nil {
@@ -123,14 +161,65 @@ func (r *release) sync() map[string]*pod {
 		}
 		delete(r.jobs, j.Name)
 	}
-	for _, p := range r.jobs {
-		p.end()
+	for name, p := range r.jobs {
+		if r.keepsJobs {
+			kept[name] = p
+		} else {
+			p.end()
+		}
 	}
 	r.jobs = kept
+	if template, watches := pods(r.objects)["release-watch"]; watches && r.values["apply"] == true && !reflect.DeepEqual(template, r.watched) {
+		r.endWatcher()
+		r.watcher, r.watched = r.watch(), template
+	}
 	return started
 }
 
-// apply is sync, and waits for the new Jobs. They must be the named ones, with those exit statuses. It returns their logs.
+func (r *release) endWatcher() {
+	if r.watcher != nil {
+		r.watcher.end()
+	}
+	r.watcher, r.watched = nil, core.PodTemplateSpec{}
+}
+
+// rebuild moves the release to an empty namespace with an empty volume.
+func (r *release) rebuild() {
+	r.endWatcher()
+	r.recreate()
+	r.namespace, r.volume = r.api.Namespace(r.t), r.t.TempDir()
+}
+
+// status returns the data of the status ConfigMap.
+func (r *release) status() map[string]string {
+	r.t.Helper()
+	found, err := r.api.Resource("v1", "ConfigMap", r.namespace).Get(r.t.Context(), "release-status", meta.GetOptions{})
+	must(r.t, err)
+	data, _, err := unstructured.NestedStringMap(found.Object, "data")
+	must(r.t, err)
+	return data
+}
+
+// awaitStatus waits until a key of the status is as [matches] requires, and returns its text.
+func (r *release) awaitStatus(key string, patterns ...string) (text string) {
+	r.t.Helper()
+	r.await(func() bool {
+		text = r.status()[key]
+		return len(mismatches(text, patterns)) == 0
+	}, func() string { return fmt.Sprintf("%q in the status of %s:\n%s", patterns, key, text) })
+	return text
+}
+
+func (r *release) await(done func() bool, what func() string) {
+	r.t.Helper()
+	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(end) {
+			r.t.Fatalf("waited in vain for %s", what())
+		}
+	}
+}
+
+// apply is sync, and waits for the new Jobs. They must be the named ones, with results of those statuses. It returns their logs.
 func (r *release) apply(want map[string]int) map[string]string {
 	r.t.Helper()
 	started, logs := r.sync(), map[string]string{}
@@ -189,11 +278,14 @@ type pod struct {
 func (r *release) start(job string, template core.PodTemplateSpec) *pod {
 	r.t.Helper()
 	work := r.t.TempDir()
-	move := strings.NewReplacer(`"/work/`, `"`+work+"/", "=/work/", "="+work+"/", `"/state/`, `"`+r.volume+"/", "=/state/", "="+r.volume+"/",
-		":9464", "127.0.0.1:0").Replace
-	lease := regexp.MustCompile(`"lease": ".*"`) // there is no API server
+	volume := filepath.Join(os.DevNull, "no-volume")
+	if slices.ContainsFunc(template.Spec.Volumes, func(v core.Volume) bool { return v.Name == "state" }) {
+		volume = r.volume
+	}
+	move := strings.NewReplacer(`"/work/`, `"`+work+"/", "=/work/", "="+work+"/", `"/state/`, `"`+volume+"/", "=/state/", "="+volume+"/",
+		"=/tmp/migrations", "="+r.t.TempDir(), ":9464", "127.0.0.1:0").Replace
 	for name, text := range filesOf(r.t, r.objects, template) {
-		must(r.t, os.WriteFile(filepath.Join(work, name), []byte(move(lease.ReplaceAllString(text, ""))), 0o600))
+		must(r.t, os.WriteFile(filepath.Join(work, name), []byte(move(text)), 0o600))
 	}
 	path, err := program()
 	must(r.t, err)
@@ -203,7 +295,7 @@ func (r *release) start(job string, template core.PodTemplateSpec) *pod {
 	for _, arg := range c.Args {
 		p.cmd.Args = append(p.cmd.Args, move(arg))
 	}
-	p.cmd.Env = []string{"JOB_UID=" + work, "JOB_NAME=" + job}
+	p.cmd.Env = []string{"JOB_UID=" + work, "JOB_NAME=" + job, "POD_NAMESPACE=" + r.namespace, "KUBECONFIG=" + r.api.Kubeconfig}
 	for _, e := range c.Env {
 		if e.ValueFrom == nil {
 			p.cmd.Env = append(p.cmd.Env, move(e.Name+"="+e.Value))
@@ -228,27 +320,47 @@ func (r *release) start(job string, template core.PodTemplateSpec) *pod {
 // filesOf returns the files that a pod has in /work.
 func filesOf(t *testing.T, all []object, template core.PodTemplateSpec) map[string]string {
 	t.Helper()
-	work := template.Spec.Volumes[0]
-	if work.ConfigMap != nil {
-		return named[*core.ConfigMap](t, all, work.ConfigMap.Name).Data
-	}
-	files := map[string]string{}
-	for _, item := range work.DownwardAPI.Items {
-		files[item.Path] = template.Annotations[find(t, `\['(.*)'\]`, item.FieldRef.FieldPath)[0]]
-	}
+	work := template.Spec.Volumes[0].ConfigMap
+	files := maps.Clone(named[*core.ConfigMap](t, all, work.Name).Data)
+	maps.DeleteFunc(files, func(key, _ string) bool {
+		return work.Items != nil && !slices.Contains(work.Items, core.KeyToPath{Key: key, Path: key})
+	})
 	return files
 }
 
 func (p *pod) log() string { return read(p.t, p.logFile) }
 
-// wait returns the log of a pod that has ended with the exit status.
+// fails marks the status of a result that fails its Job.
+const fails = 100
+
+// wait returns the log of a pod whose result has the status. The pod exits with 0, unless fails is added.
 func (p *pod) wait(status int) string {
 	p.t.Helper()
 	<-p.done
-	if got := p.cmd.ProcessState.ExitCode(); got != status {
-		p.t.Fatalf("%q: exit status %d, want %d", p.cmd.Args[1:], got, status)
+	got := p.cmd.ProcessState.ExitCode()
+	if got != 0 {
+		got += fails
+	} else if m := regexp.MustCompile(`the result has status (\d)`).FindStringSubmatch(p.log()); m != nil {
+		got = number(p.t, m[1])
+	}
+	if got != status {
+		p.t.Fatalf("%q: status %d, want %d", p.cmd.Args[1:], got, status)
 	}
 	return p.log()
+}
+
+// metrics returns what the watching process exports.
+func (p *pod) metrics() string {
+	p.t.Helper()
+	p.await("metrics: http")
+	request, err := http.NewRequestWithContext(p.t.Context(), http.MethodGet, find(p.t, `metrics: (\S+)`, p.log())[0], http.NoBody)
+	must(p.t, err)
+	response, err := http.DefaultClient.Do(request)
+	must(p.t, err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	must(p.t, err)
+	return string(text)
 }
 
 // await waits until the log matches a pattern.
@@ -275,12 +387,16 @@ func (p *pod) end() {
 // matches requires that a log matches each pattern, or does not match one that begins with "!".
 func matches(t *testing.T, log string, patterns ...string) {
 	t.Helper()
-	for _, pattern := range patterns {
-		rest, negated := strings.CutPrefix(pattern, "!")
-		if regexp.MustCompile("(?m)"+rest).MatchString(log) == negated {
-			t.Errorf("want %s in:\n%s", pattern, log)
-		}
+	for _, pattern := range mismatches(log, patterns) {
+		t.Errorf("want %s in:\n%s", pattern, log)
 	}
+}
+
+func mismatches(text string, patterns []string) []string {
+	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
+		rest, negated := strings.CutPrefix(pattern, "!")
+		return regexp.MustCompile("(?m)"+rest).MatchString(text) != negated
+	})
 }
 
 // write returns a new file with the text.

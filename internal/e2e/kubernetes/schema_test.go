@@ -62,6 +62,12 @@ func TestValues_MistakesInAnEntryAreRefused(t *testing.T) {
 		"topics={a}":                                           "topics concerns one migration",
 		"source.bootstrap=":                                    entry + "source.bootstrap: missing",
 		approval:                                               "move it to migrations.NAME.approve",
+		"connector.state=stopped":                              "move it to migrations.NAME.connector.state",
+		"follow=false":                                         "remove follow: false",
+		entry + "connector.start=earliest":                     "has no flink",
+		entry + "rollback.savepoint=/a":                        "by",
+		entry + "rollback.by=li," + entry + "step=rollback":    "both rollback and the step",
+		"apply=false,migrations.audit.connector.start=latest":  "needs apply: true",
 		"generate.topicPattern=a":                              "move it to migrations.NAME.generate.topicPattern",
 	} {
 		_, err := template(entries(change)...)
@@ -100,7 +106,8 @@ func TestValues_SecretsMustBeReferences(t *testing.T) {
 
 func TestValues_FlinkCanBeRemoved(t *testing.T) {
 	t.Parallel()
-	if got := declared(t, job(t, render(t, example("flink=null,step=status")...), "status")).Flink; got.REST != "" || got.Job != "" {
+	all := render(t, example("flink=null,step=status")...)
+	if got := declared(t, all, job(t, all, "status")).Flink; got.REST != "" || got.Job != "" {
 		t.Errorf("the migration file still has %+v", got)
 	}
 }

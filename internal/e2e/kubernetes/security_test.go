@@ -33,8 +33,9 @@ func TestPods_AreRestricted(t *testing.T) {
 			if *s.RunAsUser != 10001 || *s.RunAsGroup != 10001 || *s.FSGroup != 10001 || !*c.SecurityContext.ReadOnlyRootFilesystem {
 				t.Errorf("%s runs with %v and %v, want the image's user and a read-only root", name, s, c.SecurityContext)
 			}
-			if c.Resources.Requests.Memory().IsZero() || c.Resources.Requests.Cpu().IsZero() || c.Resources.Limits.Memory().IsZero() {
-				t.Errorf("%s has no resources of its own", name)
+			requestsNothing := c.Resources.Requests.Memory().IsZero() || c.Resources.Requests.Cpu().IsZero()
+			if requestsNothing != (p.Labels["flink-mm2/step"] == "rollback") || c.Resources.Limits.Memory().IsZero() {
+				t.Errorf("%s has %v, want a limit, and requests unless it is a rollback", name, c.Resources)
 			}
 			if got := *p.Spec.AutomountServiceAccountToken; got != (p.Labels["flink-mm2/step"] != "") || len(p.Spec.InitContainers) > 0 {
 				t.Errorf("%s: token %t, init containers %v; want a token only for the program, and no init container", name, got, p.Spec.InitContainers)
@@ -49,7 +50,10 @@ func TestPods_AreRestricted(t *testing.T) {
 
 func TestRoles_AllowOnlyTheNamedResources(t *testing.T) {
 	t.Parallel()
-	lease := []string{"mm2 [coordination.k8s.io] [leases] [] [create]", "mm2 [coordination.k8s.io] [leases] [flink-mm2-migration-lock] [get update]"}
+	lease := []string{
+		"mm2 [] [configmaps] [flink-mm2-migrations] [get]", "mm2 [] [configmaps] [flink-mm2-status] [get patch]",
+		"mm2 [coordination.k8s.io] [leases] [] [create]", "mm2 [coordination.k8s.io] [leases] [flink-mm2-migration-lock] [get update]",
+	}
 	for _, c := range []struct{ args, want []string }{
 		{setups["default"], nil},
 		{setups["operators"], []string{
@@ -108,7 +112,7 @@ func admits(t *testing.T, all []object, pod place, direction networking.PolicyTy
 				if one.NamespaceSelector != nil {
 					inside = selects(t, one.NamespaceSelector, map[string]string{core.LabelMetadataName: peer.namespace})
 				}
-				return inside && one.PodSelector != nil && selects(t, one.PodSelector, peer.labels)
+				return inside && one.IPBlock == nil && (one.PodSelector == nil || selects(t, one.PodSelector, peer.labels))
 			})
 			open = open || (hasPort || len(r.Ports) == 0) && (hasPeer || len(r.From) == 0)
 		}
@@ -123,14 +127,14 @@ func TestNetworkPolicies_AllowOnlyNeededConnections(t *testing.T) {
 	places := map[string]place{
 		"worker": {namespace, pods(production)[workersName].Labels}, "job": {namespace, pods(production)[watcherName].Labels},
 		"other": {namespace, nil}, "prometheus": {"monitoring", prometheus}, "stranger": {"other", prometheus},
-		"dns": {"kube-system", map[string]string{"k8s-app": "kube-dns"}}, "strimzi": {"kafka", map[string]string{"strimzi.io/name": "dr-connect"}},
+		"dns": {"kube-system", map[string]string{"k8s-app": "kube-dns"}}, "openshift": {"openshift-dns", nil}, "strimzi": {"kafka", map[string]string{"strimzi.io/name": "dr-connect"}},
 	}
 	places["peer"] = places["worker"]
 	for setup, connections := range map[string]map[string]bool{
 		"production": {
 			"worker peer 8088": true, "job worker 8088": true, "other worker 8088": false, "worker other 8088": false,
 			"prometheus worker 18088": true, "prometheus worker 8088": false, "stranger worker 18088": false, "job worker 18088": false,
-			"prometheus job 9464": true, "worker job 9464": false, "worker dns 53": true, "job dns 53": true, "job strimzi 8083": false,
+			"prometheus job 9464": true, "worker job 9464": false, "worker dns 53": true, "job dns 53": true, "job openshift 5353": true, "job strimzi 8083": false,
 		},
 		"entries":   {"job worker 8088": true, "other worker 8088": false},
 		"operators": {"job strimzi 8083": true, "other strimzi 8083": false},

@@ -108,6 +108,17 @@ func TestDefaults_NeedNothingButABareCluster(t *testing.T) {
 	}
 }
 
+// Flux waits five minutes for an install and for an upgrade. A worker needs about half a minute to stop and start.
+func TestWorkers_OfTheExampleAreReplacedWithinFiveMinutes(t *testing.T) {
+	t.Parallel()
+	all := render(t, entries("name=flink-mm2")...)
+	d := named[*apps.Deployment](t, all, workersName).Spec
+	delay := number(t, properties(workerProperties(t, all))["scheduled.rebalance.max.delay.ms"]) / 1000
+	if int(d.MinReadySeconds) <= delay || *d.Replicas*(d.MinReadySeconds+30) > 300 {
+		t.Errorf("%d workers have minReadySeconds %d and a rebalance delay of %d s", *d.Replicas, d.MinReadySeconds, delay)
+	}
+}
+
 func TestWorkers_AreReplacedOneByOneAndInTime(t *testing.T) {
 	t.Parallel()
 	all := render(t, example()...) // Argo CD renders every revision as an install

@@ -1,87 +1,81 @@
-package cli
+package chart
 
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"unicode"
-
-	"github.com/spf13/pflag"
 )
 
-// This file parses the command line that the Helm chart gives a pod, and says what the command does.
-
-// A stepCommand is a parsed command line.
-type stepCommand struct {
-	name  string // such as "proof merge"
-	flags map[string]string
-	args  []string
+// A Command is a parsed command line of the program.
+type Command struct {
+	Name  string // such as "proof merge"
+	Flags map[string]string
+	Args  []string
 }
 
-// parseStep parses a command line without running it. It returns what it has read even with an error.
-func parseStep(words []string) (stepCommand, error) {
-	root := (&app{out: io.Discard, errs: io.Discard}).root()
-	cmd, rest, err := root.Find(words)
-	c := stepCommand{name: strings.TrimPrefix(cmd.CommandPath(), root.Name()+" "), flags: map[string]string{}}
-	if err != nil {
-		return c, err
+// isDryRun reports whether the command prints a digest to approve.
+func (c Command) isDryRun() bool {
+	if c.Name == "update" {
+		return c.Flags["approve"] == ""
 	}
-	if cmd == root || cmd.Name() == "job" {
-		return c, errors.New("want a command, such as status")
-	}
-	err = cmd.ParseFlags(rest)
-	cmd.Flags().Visit(func(f *pflag.Flag) { c.flags[f.Name] = f.Value.String() })
-	c.args = cmd.Flags().Args()
-	if err == nil && c.flags["file"] != "" {
-		err = errors.New("leave out -f, because the chart's values describe the migration")
-	}
-	return c, err
+	return c.Name == "cutover" && c.Flags["dry-run"] == "true"
 }
 
-// isDryRun reports whether the command prints a digest for the value approve.
-func (c stepCommand) isDryRun() bool {
-	if c.name == "update" {
-		return c.flags["approve"] == ""
-	}
-	return c.name == "cutover" && c.flags["dry-run"] == "true"
+// isDraft reports whether the command is the dry run that a migration gets without a step.
+func (c Command) isDraft() bool {
+	return c.isDryRun() && c.Flags["repair"] == "" && c.Flags["cancel-rollback"] == ""
 }
 
 // approvalAction is the action of an approval, without its digest.
 const approvalAction = "cutover --approve="
 
 // isApproval reports whether the value approve can run the command.
-func (c stepCommand) isApproval() bool { return c.action() == approvalAction+c.flags["approve"] }
+func (c Command) isApproval() bool { return c.action() == approvalAction+c.Flags["approve"] }
 
 // changes reports whether the command may stop or start something, or records a person's decision.
-func (c stepCommand) changes() bool {
-	switch c.name {
+func (c Command) changes() bool {
+	switch c.Name {
 	case "accept", "acls", "assess", "audit", "compare", "evidence", "explain", "inspect", "lint", "preflight", "proof merge", "report", "show", "status", "verify", "version":
 		return false
 	case "watch":
-		return c.flags["acknowledge-duplicates"] != ""
+		return c.Flags["acknowledge-duplicates"] != ""
 	case "rollback":
-		return c.flags["choices"] != "true"
+		return c.Flags["choices"] != "true"
 	default:
 		return !c.isDryRun()
 	}
 }
 
+// takesTurns reports whether the command's checks or its rebalance could disturb another migration's cutover.
+func (c Command) takesTurns() bool {
+	return c.Name == "cutover" || c.Name == "update" || c.Name == "rehearse"
+}
+
+// namesPerson reports whether the command records a decision under a person's name.
+func (c Command) namesPerson() bool {
+	return c.changes() && c.Flags["approve"]+c.Flags["digest"]+c.Flags["flink-stopped"]+c.Flags["acknowledge-duplicates"] != ""
+}
+
 // action identifies what the command decides. Another name or time limit does not make it a new decision.
-// The chart runs an update as a cutover, because one value approves both.
-func (c stepCommand) action() string {
-	if c.isDryRun() {
+// An update counts as a cutover, because one value can approve both.
+func (c Command) action() string {
+	if c.isDraft() {
 		return "cutover --dry-run"
 	}
 	var flags []string
-	for name, value := range c.flags {
+	for name, value := range c.Flags {
 		if !slices.Contains([]string{"by", "reason", "within", "output", "quiet"}, name) {
 			flags = append(flags, fmt.Sprintf("--%s=%s", name, value))
 		}
 	}
 	slices.Sort(flags)
-	return strings.Join(slices.Concat([]string{either(c.name == "update", "cutover", c.name)}, flags, c.args), " ")
+	name := c.Name
+	if name == "update" {
+		name = "cutover"
+	}
+	return strings.Join(slices.Concat([]string{name}, flags, c.Args), " ")
 }
 
 // splitWords splits a command line at white space. As in a shell, quotes keep a word together, and

@@ -1,0 +1,28 @@
+{{- if include "flinkmm2.migrates" . }}
+{{- $name := include "flinkmm2.name" . }}
+{{- $all := include "flinkmm2.migrations" . | fromJson }}
+{{- $jobs := dict "wanted" list "migrations" dict }}
+{{- range include "flinkmm2.jobs" . | fromJsonArray }}{{ $_ := set $jobs "wanted" (append $jobs.wanted .name) }}{{ end }}
+{{- range $migration, $m := $all }}
+  {{- $_ := set $jobs.migrations $migration (dict "attempt" ($m.attempt | default 1) "rollback" (not (empty $m.rollback)) "within" $m.within) }}
+{{- end }}
+# The files of all migrations, and the values that must not be part of a Job's spec.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-migrations
+  namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "flinkmm2.labels" (list $ (print $name "-migration")) | nindent 4 }}
+data:
+  {{- set (include "flinkmm2.files" (list . $all) | fromJson) "jobs" (toJson $jobs) | toYaml | nindent 2 }}
+---
+# The Jobs and the watching process write its data. The chart sets none, so no upgrade replaces it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-status
+  namespace: {{ quote .Release.Namespace }}
+  labels:
+    {{- include "flinkmm2.labels" (list $ (print $name "-migration")) | nindent 4 }}
+{{- end }}

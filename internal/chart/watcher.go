@@ -1,0 +1,205 @@
+package chart
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+// Follow is the watching process. It does what [workspace.Set.Watch] does with o.Follow, and writes the status after each round.
+func (p *Pod) Follow(ctx context.Context, set workspace.Set, o workspace.WatchOptions) error {
+	if p.objects != nil && p.name == "" {
+		w := &watcher{Pod: p, rounds: make(chan []migration.Round, 1), proposals: map[string]*proposal{}}
+		ctx, cancel := context.WithCancel(ctx)
+		var writer sync.WaitGroup
+		defer writer.Wait()
+		defer cancel()
+		writer.Go(func() { w.run(ctx) })
+		export := o.Rounds
+		o.Rounds = func(rounds []migration.Round) {
+			if export != nil {
+				export(rounds)
+			}
+			w.offer(rounds)
+		}
+	}
+	if !p.applies || p.name != "" {
+		_, err := set.Watch(ctx, o)
+		return err
+	}
+	release := p.asRelease()
+	release.Options = set.Options
+	return release.Watch(ctx, p.directory, o)
+}
+
+// A watcher writes the status. It works behind the rounds, because a dry run may compare records.
+type watcher struct {
+	*Pod
+	rounds    chan []migration.Round
+	proposals map[string]*proposal // by name
+	failed    bool                 // the last write has failed
+}
+
+// offer replaces the round that waits to be written.
+func (w *watcher) offer(rounds []migration.Round) {
+	select {
+	case <-w.rounds:
+	default:
+	}
+	w.rounds <- rounds
+}
+
+func (w *watcher) run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case rounds := <-w.rounds:
+			err := w.write(ctx, rounds)
+			if err != nil && !w.failed && ctx.Err() == nil {
+				w.Program.Notef("warning: the status is not written: %v", err)
+			}
+			w.failed = err != nil
+		}
+	}
+}
+
+// write writes the state of each migration, and removes the keys of those that are gone.
+func (w *watcher) write(ctx context.Context, rounds []migration.Round) error {
+	old, err := w.objects.read(ctx, w.objects.status)
+	if err != nil {
+		return err
+	}
+	// A Job may have written the result of an entry that is newer than this pod.
+	values, err := w.objects.read(ctx, w.objects.values)
+	if err != nil {
+		return err
+	}
+	keys := map[string]*string{}
+	for key := range old {
+		if name, _, _ := strings.Cut(key, "."); values[name+".yaml"] == nil {
+			keys[key] = nil
+		}
+	}
+	for _, r := range rounds {
+		keys[keyOf(r.Name)] = new(w.describe(ctx, r).String())
+	}
+	maps.DeleteFunc(w.proposals, func(_ string, p *proposal) bool { return p.age > proposalRounds })
+	for _, p := range w.proposals {
+		p.age++
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+	return w.objects.setStatus(ctx, keys)
+}
+
+// keyOf returns a valid key for a name. That of a connector without an entry may have any character.
+func keyOf(name string) string {
+	return strings.Map(func(r rune) rune {
+		if isValid := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-'; isValid {
+			return r
+		}
+		return '_'
+	}, name[:min(len(name), 200)])
+}
+
+// describe returns the state of a migration, with its problems and any change that is not applied.
+func (w *watcher) describe(ctx context.Context, r migration.Round) state {
+	s := stateOf(r.Status)
+	switch {
+	case r.Status == nil:
+		s.add("problem", w.Program.Describe(r.Name, r.Unreadable))
+		return s
+	case r.Status.Failure == migration.FailureNoFiles:
+		s.add("problem", fmt.Sprintf("connector %s is in service, but has no entry, so nothing verifies or updates it", r.Status.Connector))
+		s.add("next", "restore its entry under migrations; to end the copy, set {connector: {state: absent}} there")
+		return s
+	case r.Status.Err() != nil:
+		s.add("problem", w.Program.Describe(r.Name, r.Status.Err()))
+	case r.Unreadable != nil:
+		s.add("problem", w.Program.Describe(r.Name, r.Unreadable))
+	}
+	proposed := w.propose(ctx, r)
+	switch {
+	case len(proposed) > 0:
+		s = append(s, proposed...)
+	case r.UpdateErr != nil:
+		s.add("not applied", w.Program.Describe(r.Name, r.UpdateErr))
+	case r.Status.UpdatePending && w.applies:
+		s.add("pending", "the values have a change that is not applied yet")
+	}
+	return s
+}
+
+// A proposal is the dry run of an update that needs a person's approval.
+type proposal struct {
+	cause string
+	lines state
+	age   int // in rounds
+}
+
+// proposalRounds is how many rounds a proposal is kept, unless its cause changes.
+const proposalRounds = 10
+
+// propose returns the lines for an update that only a person may approve, or none. That is a repair, the
+// cancellation of a rollback, or the start of a connector that a person has stopped or deleted.
+func (w *watcher) propose(ctx context.Context, r migration.Round) state {
+	next := r.Status.Next.Command
+	if updateNext := hint.Of(r.UpdateErr).Next.Step(); slices.Contains(updateNext, "--repair") {
+		next = updateNext
+	}
+	o := migration.UpdateOptions{Repair: slices.Contains(next, "--repair"), CancelRollback: slices.Contains(next, "--cancel-rollback")}
+	wasHalted := r.Status.Disruptions.Has(migration.CauseConnectorStopped, migration.CauseConnectorDeleted)
+	if needsPerson := o.Repair || o.CancelRollback || wasHalted || errors.Is(r.UpdateErr, migration.ErrApproval); !needsPerson || !w.applies {
+		delete(w.proposals, r.Name)
+		return nil
+	}
+	cause := fmt.Sprint(o.Repair, o.CancelRollback, r.Status.Stage, r.Status.ConnectorState, r.Status.LastProofAt)
+	if known := w.proposals[r.Name]; known == nil || known.cause != cause {
+		w.proposals[r.Name] = &proposal{cause: cause, lines: w.dryRun(ctx, r.Name, o)}
+	}
+	return w.proposals[r.Name].lines
+}
+
+// dryRun describes an update, and names the values that approve it.
+func (w *watcher) dryRun(ctx context.Context, name string, o migration.UpdateOptions) (s state) {
+	files, err := workspace.Open(w.pathOf(name), w.quiet())
+	if err != nil {
+		return nil // the next round reports it
+	}
+	defer files.Close()
+	u, err := files.UpdateWith(ctx, o)
+	if err != nil {
+		s.add("refused", w.Program.Describe(name, err))
+		return s
+	}
+	if u.State != migration.UpdatePending {
+		return nil
+	}
+	for _, line := range tables.UpdateLines(u) {
+		s.add("needs an approval", line)
+	}
+	step := hint.Step{"update", "--approve", u.Digest}
+	if o.Repair {
+		step = append(step, "--repair")
+	}
+	if o.CancelRollback {
+		step = append(step, "--cancel-rollback")
+	}
+	s.add("next", w.Hints(name).Command(step))
+	return s
+}
+
+// NameOf returns the name of the migration that has a file in the release's directory.
+func NameOf(path string) string { return filepath.Base(filepath.Dir(path)) }
