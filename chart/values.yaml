@@ -11,7 +11,7 @@ valuesFiles: [values.yaml]
 
 images:
   worker: "" # built from docker/mm2
-  runbook: "" # by default, ghcr.io/flinkmm2/runbook in the chart's version
+  runbook: "" # by default, ghcr.io/flinkmm2/runbook in the chart's version; apply and rollback need that version
   pullSecrets: []
 
 # --- The migrations ---

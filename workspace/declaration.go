@@ -182,13 +182,19 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 // checkJob refuses a declaration for another job than the one that this migration has stopped.
 // Every step would take that job for the old one, and advise to stop it.
 func (d *Declaration) checkJob(known statetopic.Discovered) error {
-	past, flink := session.History(d.Dir()), d.file.Flink
+	past := session.History(d.Dir())
 	old := &journal.JobStop{Job: known.Job, Name: known.JobName}
 	if past.Stop != nil {
 		old = past.Stop.Stop
 	} else if !past.Progress.Planned {
 		return nil
 	}
+	return d.checkSameJob(old, "the journal in "+d.Dir())
+}
+
+// checkSameJob refuses a declaration that names another job than old. owner names what has recorded the old job.
+func (d *Declaration) checkSameJob(old *journal.JobStop, owner string) error {
+	flink := d.file.Flink
 	named := cmp.Or(flink.Resource, flink.Job, flink.Name)
 	recorded := cmp.Or(old.Name, old.Job)
 	if flink.Resource != "" && !old.REST {
@@ -198,9 +204,19 @@ func (d *Declaration) checkJob(known statetopic.Discovered) error {
 	if recorded == "" || isConfirmed || slices.Contains([]string{"", old.Resource, old.Name, old.Job}, named) {
 		return nil
 	}
-	return fmt.Errorf("flink: the journal in %s belongs to job %s, and not to %s. Keep that job here, and give the other one a migration of its own. "+
+	return fmt.Errorf("flink: %s belongs to job %s, and not to %s. Keep that job here, and give the other one a migration of its own. "+
 		"If it is the same job, which a rollback has given a new id, name or resource, also set flink.name to %q",
-		d.Dir(), escape.Name(recorded), escape.Name(named), old.Name)
+		owner, escape.Name(recorded), escape.Name(named), old.Name)
+}
+
+// checkSavedJob refuses a declaration for another job than the one that a connector in service has replaced.
+// That job would count as replaced too.
+func (d *Declaration) checkSavedJob(known statetopic.Discovered) error {
+	old := &journal.JobStop{Job: known.Job, Name: known.JobName, Resource: known.JobResource}
+	if err := d.checkSameJob(old, "connector "+known.Connector.Name); err != nil {
+		return config.InFile(d.path, err)
+	}
+	return nil
 }
 
 // progress returns how far the migration in the state directory has come.

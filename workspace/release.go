@@ -45,8 +45,13 @@ func (r Release) declaration(name string) (*Declaration, error) {
 }
 
 // keyOf returns the key of a migration in the state topic. It stays the same if a migration is renamed and keeps its connector.
+// It names the workers, because releases with one name may use different Connect clusters on the same target.
 func (r Release) keyOf(name string, d *Declaration) string {
-	return r.Name + "/" + cmp.Or(d.file.Connector.Name, name)
+	workers := d.file.Workers.Group
+	if workers == "" && len(d.file.Connect.URLs) > 0 {
+		workers = statedir.Hash([]byte(d.file.Connect.URLs[0])) // a URL may have a password
+	}
+	return r.Name + "/" + workers + "/" + cmp.Or(d.file.Connector.Name, name)
 }
 
 // Save copies what [Declaration.Complete] has discovered for a migration from its state directory to the state topic.
@@ -83,6 +88,7 @@ func (r Release) Save(ctx context.Context, name string) error {
 	if isInUse := found && !saved.Adopted && now.isInService(); isInUse {
 		return nil
 	}
+	known.JobResource = d.file.Flink.Resource
 	var pinned statetopic.Copy
 	if have, _ := readRecord(filepath.Join(d.Dir(), statedir.Pinned), &pinned); have && d.progress().Started {
 		known.Connector.Rename = pinned.Rename // an approved update may have added a renamed topic
@@ -151,8 +157,12 @@ func (r Release) fileOf(ctx context.Context, name string, d *Declaration, store 
 	if err != nil {
 		return nil, err
 	}
+	var record *statetopic.Record
+	if found {
+		record = recordOf(store, known.Connector)
+	}
 	switch {
-	case d.file.Connector.Start != "" && (!found || !hasRecord(store, known.Connector)): // until it starts, any of its values may change
+	case d.file.Connector.Start != "" && record == nil: // until it starts, any of its values may change
 		known, _, err = d.discover(ctx, "")
 	case !found:
 		now := d.existingIn(ctx, store)
@@ -160,6 +170,8 @@ func (r Release) fileOf(ctx context.Context, name string, d *Declaration, store 
 			return nil, d.explainMissingJob(now, errNotDiscovered)
 		}
 		known, err = d.adopt(now)
+	case record != nil && record.Phase.InService():
+		err = d.checkSavedJob(known)
 	}
 	if err != nil {
 		return nil, err
@@ -176,9 +188,13 @@ func (r Release) fileOf(ctx context.Context, name string, d *Declaration, store 
 	return d.merged(known, c), nil
 }
 
-func hasRecord(store *statetopic.Store, c statetopic.Copy) bool {
+// recordOf returns the record of a discovered connector, or nil.
+func recordOf(store *statetopic.Store, c statetopic.Copy) *statetopic.Record {
 	config, err := preflight.Renamed(c.Config, c.Rename)
-	return err == nil && service.RecordOf(store, c.Name, config, service.VersionOf(nil)) != nil
+	if err != nil {
+		return nil
+	}
+	return service.RecordOf(store, c.Name, config, service.VersionOf(nil))
 }
 
 // adopt takes the config of the existing connector as the discovered one.

@@ -57,7 +57,8 @@ func (p *Pod) hasStarted(name string) bool { return p.history(name).Progress.Sta
 
 // isPaused reports whether a journal of the pod's Flink job says that nothing copies.
 func (p *Pod) isPaused() bool {
-	return slices.ContainsFunc(p.names, func(name string) bool { return !p.history(name).IdleSince.IsZero() })
+	isIdle := func(name string) bool { return !p.history(name).IdleSince.IsZero() }
+	return slices.ContainsFunc(p.names, isIdle) || p.name != "" && isIdle(p.name) // names is empty if a declaration cannot be read
 }
 
 // pathOf returns the file of a migration in the release's directory.

@@ -104,7 +104,7 @@ func (h Hints) settings(args hint.Step) []string {
 			settings = append(settings, `approve: ""`)
 		}
 	}
-	if p.values.Migrations[h.name].Rollback && (c.changes() || c.isDryRun()) {
+	if p.entry(h.name).Rollback && (c.changes() || c.isDryRun()) {
 		settings = append(settings, "rollback: null")
 	}
 	if attempt > 0 {
@@ -132,7 +132,7 @@ func (h Hints) nextAttempt(c Command, isOwnCommand bool) int {
 	case !hasRun:
 		return 0
 	case p.objects != nil:
-		return max(1, p.values.Migrations[h.name].Attempt) + 1
+		return max(1, p.entry(h.name).Attempt) + 1
 	default:
 		return p.Attempt + 1
 	}

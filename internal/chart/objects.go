@@ -66,23 +66,46 @@ const withdrawnEvery = 2 * time.Second
 
 // values is the key "jobs" of the ConfigMap with the declarations.
 type values struct {
-	Wanted     []string `json:"wanted"` // the names of the Jobs
-	Migrations map[string]struct {
-		Attempt  int    `json:"attempt"`
-		Rollback bool   `json:"rollback"`
-		Within   string `json:"within"`
-	} `json:"migrations"`
+	Wanted     []string         `json:"wanted"` // the names of the Jobs
+	Migrations map[string]entry `json:"migrations"`
+}
+
+// An entry has the values of a migration that are neither in its declaration nor in a Job's spec.
+type entry struct {
+	Attempt  int    `json:"attempt"`
+	Rollback bool   `json:"rollback"`
+	Within   string `json:"within"`
+}
+
+// parseValues reads the data of that ConfigMap. It reports whether the data has the key.
+func parseValues(data map[string]*string) (v values, ok bool) {
+	ok = data["jobs"] != nil && json.Unmarshal([]byte(*data["jobs"]), &v) == nil
+	return v, ok
+}
+
+func (p *Pod) entry(name string) entry {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.values.Migrations[name]
+}
+
+func (p *Pod) setValues(v values) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.values = v
 }
 
 // readValues returns what the values say now, and whether they no longer ask for the pod's Job. Helm deletes such a Job,
-// but Argo CD does so only if it may prune. While the API server does not answer, no command can take its Lease.
+// but Argo CD does so only if it may prune. If the API server does not answer, the Job counts as wanted. That is safe,
+// because its command cannot take its Lease either.
 func (p *Pod) readValues(ctx context.Context) (v values, isWithdrawn bool) {
 	job := os.Getenv(journal.EnvJob)
 	if p.objects == nil || job == "" {
 		return v, false
 	}
 	data, err := p.objects.read(ctx, p.objects.values)
-	if err != nil || data["jobs"] == nil || json.Unmarshal([]byte(*data["jobs"]), &v) != nil {
+	v, ok := parseValues(data)
+	if err != nil || !ok {
 		return v, errors.Is(err, kube.ErrNotFound)
 	}
 	return v, !slices.Contains(v.Wanted, job)
@@ -96,8 +119,9 @@ func (p *Pod) isWithdrawn(ctx context.Context) bool {
 // untilWithdrawn returns a context that ends when the values no longer ask for the pod's Job, as if the Job was deleted. Call stop afterwards.
 func (p *Pod) untilWithdrawn(ctx context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	var isWithdrawn bool
-	if p.values, isWithdrawn = p.readValues(ctx); isWithdrawn {
+	v, isWithdrawn := p.readValues(ctx)
+	p.setValues(v)
+	if isWithdrawn {
 		cancel(errWithdrawn)
 	}
 	var poller sync.WaitGroup

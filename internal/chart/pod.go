@@ -67,7 +67,6 @@ type Pod struct {
 	release   string
 	applies   bool
 	objects   *objects // nil with a chart that has no status
-	values    values   // as they were when the pod started
 
 	asked Command  // what the values ask for
 	words []string // what is run, which differs from that for an update and for the value rollback
@@ -81,8 +80,9 @@ type Pod struct {
 	declined bool   // its Job has been run before, or has nothing left to do
 	proving  func() // if not nil, is called repeatedly during the proof of a cutover
 
-	mu   sync.Mutex
-	said []string
+	mu     sync.Mutex
+	said   []string
+	values values // as they were when the Job started, or in the watcher's last round
 }
 
 // errEnded reports that Kubernetes has ended the pod. Its exit status, that of SIGTERM, makes the Job retry.
@@ -92,6 +92,7 @@ var errEnded = hint.Sentinel(hint.Terminated, "the pod was ended", "")
 func (p *Pod) Run(ctx context.Context, line string) error {
 	if err := p.start(line); err != nil {
 		p.Program.Report(p.name, nil, err)
+		_ = p.readDeclarations() // only to find the journals, which show a pause
 		return p.finish(ctx, err)
 	}
 	if p.asked.Name == "explain" || p.asked.Name == "version" { // they need no file, and a declaration is no migration file
@@ -99,7 +100,7 @@ func (p *Pod) Run(ctx context.Context, line string) error {
 	}
 	work, stop := p.untilWithdrawn(ctx)
 	defer stop()
-	if within := p.values.Migrations[p.name].Within; within != "" && p.asked.Name == "cutover" && p.asked.isApproval() && p.asked.Flags["within"] == "" {
+	if within := p.entry(p.name).Within; within != "" && p.asked.Name == "cutover" && p.asked.isApproval() && p.asked.Flags["within"] == "" {
 		p.words = append(p.words, "--within", within)
 	}
 	err := p.perform(work)
@@ -356,14 +357,25 @@ func (p *Pod) cutoverIsOver(ctx context.Context) bool {
 	isOver := !slices.ContainsFunc(p.names, func(name string) bool { return !p.hasStarted(name) }) && !p.isPaused()
 	if s := p.statusWithoutVolume(ctx); s != nil {
 		isOver = s.InService
-	} else if isOver { // the cutover may have been made without the value apply
-		_ = p.save(ctx, p.name) // after the stop, it only warns
+	} else if isOver {
+		if isOver = p.declaresItsJob(ctx); isOver {
+			_ = p.save(ctx, p.name) // for a cutover that was made without the value apply; after the stop, it only warns
+		}
 	}
 	if isOver {
 		p.declined = true
 		p.Program.Notef("there is nothing left to do: the connector is in service, and the watching process applies each change of the values")
 	}
 	return isOver
+}
+
+// declaresItsJob reports whether the values still describe the cutover that the journal has. Otherwise the command says why not.
+func (p *Pod) declaresItsJob(ctx context.Context) bool {
+	declared, err := workspace.ReadDeclaration(p.File, p.quiet())
+	if err == nil {
+		_, _, err = declared.Complete(ctx, workspace.CompleteOptions{})
+	}
+	return err == nil
 }
 
 // decline ends a Job whose claim has failed with err.

@@ -55,10 +55,11 @@ func (p *Pod) finish(ctx context.Context, err error) error {
 	states := map[string]*string{}
 	if p.name != "" && (p.asked.changes() || p.asked.isDryRun()) {
 		for name := range p.completed {
-			if s := p.statusOf(ctx, name); s != nil {
+			s := p.statusOf(ctx, name)
+			if s != nil {
 				states[name] = new(stateOf(s).String())
-				fails = fails || err != nil && p.claimed && isBroken(s)
 			}
+			fails = fails || err != nil && p.claimed && p.isBroken(name, s)
 		}
 	}
 	p.publish(ctx, states)
@@ -75,8 +76,11 @@ func (p *Pod) finish(ctx context.Context, err error) error {
 	return nil
 }
 
-// isBroken reports whether records are missing, or are not being copied although they should be.
-func isBroken(s *migration.Status) bool {
+// isBroken reports whether records are missing, or may be waiting for a copy that does not run. s is nil if it cannot be read.
+func (p *Pod) isBroken(name string, s *migration.Status) bool {
+	if s == nil || s.Copying == "unknown" {
+		return p.hasStarted(name)
+	}
 	switch s.Failure {
 	case migration.FailureProof, migration.FailureConnector, migration.FailureStalled:
 		return true
@@ -177,6 +181,9 @@ func stateOf(status *migration.Status) (s state) {
 	if status.LastProof != "" {
 		s.add("last proof", fmt.Sprint(status.LastProof, " ", offsetmap.At(status.LastProofAt)))
 	}
-	s.add("final savepoint", status.Savepoint)
+	// After a rollback, Flink must start from the savepoint that its Job names.
+	if status.Stage != migration.StageRolledBack && status.Stage != migration.StageHandedBack {
+		s.add("final savepoint", status.Savepoint)
+	}
 	return s
 }

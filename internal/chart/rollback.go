@@ -19,20 +19,23 @@ const automatic = "auto"
 
 // isRollbackValue reports whether the value rollback has made this Job.
 func (p *Pod) isRollbackValue() bool {
-	return p.asked.Name == "rollback" && (p.values.Migrations[p.name].Rollback || p.asked.Flags["rewrite-savepoint"] == automatic) && p.asked.changes()
+	return p.asked.Name == "rollback" && (p.entry(p.name).Rollback || p.asked.Flags["rewrite-savepoint"] == automatic) && p.asked.changes()
 }
 
 // chooseSavepoint replaces automatic with a directory near the final savepoint.
 func (p *Pod) chooseSavepoint() {
-	final := p.finalSavepoint()
-	if !p.hasRun() || final == "" { // the rollback has no offsets to write, or says how else to return them
+	if !p.hasRun() { // the rollback has no offsets to write
 		p.words = []string{"rollback"}
+		return
+	}
+	final := p.finalSavepoint()
+	if final == "" { // the rollback refuses before it stops the connector
 		return
 	}
 	p.words = slices.Clone(p.words)
 	for i, word := range p.words {
 		if word == automatic && i > 0 && p.words[i-1] == "--rewrite-savepoint" {
-			p.words[i] = besides(final)
+			p.words[i] = writableDirNear(final)
 		}
 	}
 }
@@ -56,9 +59,9 @@ func (p *Pod) finalSavepoint() string {
 	return cmp.Or(session.Of((*session.Handle)(w)).ReportedSavepoint(plan), session.PlannedSavepoint(plan))
 }
 
-// besides returns a new directory next to a savepoint. On a volume, only Flink can usually write
-// to the directories that it has made, so the nearest one above that can be written is used.
-func besides(savepoint string) string {
+// writableDirNear returns a new directory next to a savepoint. On a volume, only Flink can usually write
+// to the directories that it has made, so the nearest one above that can be written is used. That is never the pod's temporary directory.
+func writableDirNear(savepoint string) string {
 	next := strings.TrimSuffix(savepoint, "/") + "-rollback"
 	if localfs.IsRemote(next) {
 		return next
@@ -67,7 +70,7 @@ func besides(savepoint string) string {
 	if localfs.IsURI(next) {
 		path, _ = localfs.FromURI(next) // the cutover has read this location
 	}
-	for dir := filepath.Dir(path); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(path); dir != filepath.Dir(dir) && dir != os.TempDir(); dir = filepath.Dir(dir) {
 		if probe, err := os.MkdirTemp(dir, ".flinkmm2-"); err == nil {
 			_ = os.Remove(probe) // it is empty
 			return filepath.Join(dir, filepath.Base(path))

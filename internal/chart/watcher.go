@@ -81,13 +81,16 @@ func (w *watcher) write(ctx context.Context, rounds []migration.Round) error {
 		return err
 	}
 	// A Job may have written the result of an entry that is newer than this pod.
-	values, err := w.objects.read(ctx, w.objects.values)
+	declared, err := w.objects.read(ctx, w.objects.values)
 	if err != nil {
 		return err
 	}
+	if v, ok := parseValues(declared); ok {
+		w.setValues(v)
+	}
 	keys := map[string]*string{}
 	for key := range old {
-		if name, _, _ := strings.Cut(key, "."); values[name+".yaml"] == nil {
+		if name, _, _ := strings.Cut(key, "."); declared[name+".yaml"] == nil {
 			keys[key] = nil
 		}
 	}

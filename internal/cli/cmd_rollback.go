@@ -112,6 +112,9 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	}
 	done, err := w.Rollback(ctx, f.options())
 	printErr := a.printRollback(s, plan, done, err)
+	if isPending := done.RolledBack != nil && done.RolledBack.ResumePending || done.Savepoint != nil && done.Savepoint.ResumePending; isPending && a.pod != nil {
+		a.pod.Said("warning: " + a.pendingText())
+	}
 	if done.Resume != "" {
 		a.tell(resumeText(done))
 	}

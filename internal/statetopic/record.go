@@ -176,6 +176,8 @@ type Discovered struct {
 	Job       string `json:"job,omitempty"`
 	JobName   string `json:"jobName,omitempty"`
 	Connector Copy   `json:"connector"`
+	// JobResource is the job's resource of the Flink Kubernetes Operator, as it was declared.
+	JobResource string `json:"jobResource,omitempty"`
 	// Adopted says that the config was not generated, but taken from the running connector.
 	Adopted bool `json:"adopted,omitempty"`
 }

@@ -266,6 +266,10 @@ func TestApply_AJobFailsOnlyIfNothingCopies(t *testing.T) {
 	result := r.awaitStatus("orders.approve", "needs a person now", "approveAttempt: 2")
 	r.awaitStatus("orders", "^copying: nothing")
 	r.awaitMetrics(`^flinkmm2_copying\{by="nothing",migration="orders"\} 1`)
+	withoutMistake := r.snapshot()
+	r.set("orders", "step: rollback --mistake")
+	r.run("orders rollback", fails+2)
+	withoutMistake()
 	refusal.Remove()
 
 	// An approval that is removed while it waits stops no job, although nothing deletes its Job.
@@ -283,6 +287,19 @@ func TestApply_AJobFailsOnlyIfNothingCopies(t *testing.T) {
 	r.wantRunning(orders, false)
 	r.wantRunning(payments, true)
 	r.CheckCopy("orders", r.Target, "orders")
+}
+
+func TestApply_RefusesAnotherJobInAnEntryThatIsInService(t *testing.T) {
+	r := newRelease(t)
+	r.migrate("orders")
+	original := r.snapshot()
+	other := r.AddJob("payments")
+	r.set("orders", `{flink: {rest: %q, job: payments}, approve: ""}`, other.URL)
+	r.run("orders draft", 2, "belongs to job orders, and not to payments")
+	r.awaitStatus("orders", "connector orders belongs to job orders, and not to payments")
+	original()
+	r.run("orders approve", 0, "the connector is in service")
+	r.awaitStatus("orders", settled...)
 }
 
 func TestApply_TakesOverFromTheJobsOnlyWhenAskedTo(t *testing.T) {
