@@ -38,16 +38,16 @@ matrix: ## the tests of make e2e and make containers, also on Kafka 3.9 and on e
 race: ## the tests of make e2e, with the race detector
 	go test -tags slow,e2e -timeout 60m -p 1 -race $(TESTFLAGS) ./...
 
-containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, Helm, promtool, kubernetes-validate)
+containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, .ci/kubernetes-tools.sh, promtool, kubernetes-validate)
 	go test -C internal/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
-kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real one-node cluster (root, containerd; see docs/testing.md)
+kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real cluster (root, containerd; see docs/testing.md)
 	@.ci/kubernetes-tools.sh >/dev/null
-	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 -parallel 3 $(TESTFLAGS)
+	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 -parallel 4 $(TESTFLAGS)
 
 runbook-image: ## build the image of the program as IMAGE (flinkmm2/runbook:dev), for GOARCH
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && CGO_ENABLED=0 go build -C examples/runbook -trimpath -ldflags '-s -w' -o "$$dir/runbook" . && \
-		docker build -q -t '$(IMAGE)' -f docker/runbook/Dockerfile "$$dir"
+		docker build -q -t '$(IMAGE)' --build-arg BUILDER_PLATFORM=linux/$$(go env GOHOSTARCH) -f docker/runbook/Dockerfile "$$dir"
 
 versions: ## the cutover suite on brokers and workers of VERSIONS (3.9.2,4.3.1); prints its record counts
 	@figures=$$(mktemp) && trap 'rm -f "$$figures"' EXIT && go test -tags slow,e2e ./internal/testing/cutover -count=1 -timeout 30m \

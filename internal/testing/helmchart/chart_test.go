@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 )
 
-// TestChart runs three releases at the same time, because each spends most of its time waiting.
+// TestChart runs four releases at the same time, because each spends most of its time waiting. The last scenario needs the cluster for itself.
 func TestChart(t *testing.T) { //nolint:tparallel // it sets environment variables
 	dir := os.Getenv(nodeDirEnv)
 	if dir == "" {
@@ -26,25 +26,29 @@ func TestChart(t *testing.T) { //nolint:tparallel // it sets environment variabl
 	for _, kind := range []string{"PodMonitor", "ServiceMonitor", "PrometheusRule"} {
 		must(t, c.Define(t.Context(), "monitoring.coreos.com", kind, "v1"))
 	}
-	own, shared := c.newTenant(t), c.newTenant(t)
+	shared := c.newTenant(t)
 	scenarios := map[string]func(*testing.T){
-		"service":        func(t *testing.T) { runService(t, own) },
+		"helm":           func(t *testing.T) { runService(t, c, "helm", helmSync) },
+		"kubectl":        func(t *testing.T) { runService(t, c, "kubectl", kubectlSync) },
 		"upgrade-during": func(t *testing.T) { upgradeDuringMigration(t, shared) },
 		"upgrade-after":  func(t *testing.T) { upgradeAfterMigration(t, shared) },
 	}
 	var ended atomic.Int64
-	t.Cleanup(func() {
-		if int(ended.Load()) == len(scenarios) { // One scenario runs hints that another only prints.
+	t.Run("releases", func(t *testing.T) {
+		for name, scenario := range scenarios {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				scenario(t)
+				ended.Add(1)
+			})
+		}
+	})
+	t.Run("nodes", func(t *testing.T) {
+		runOnSeveralNodes(t, c.newTenant(t))
+		if int(ended.Load()) == len(scenarios) { // One scenario follows hints that another only prints.
 			c.hints.requireAllFollowed(t)
 		}
 	})
-	for name, scenario := range scenarios {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			scenario(t)
-			ended.Add(1)
-		})
-	}
 }
 
 // cluster is what all scenarios share.

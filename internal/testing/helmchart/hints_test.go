@@ -11,25 +11,21 @@ import (
 	"testing"
 )
 
-// A hint is a command that a Job has printed.
+// A hint is a change of the values that a Job or the status has named.
 type hint struct {
-	command  string // without "(first set ...)"
-	settings string // the YAML to set first, or the argument of --set
-	isEdit   bool
-	entry    string // the key under migrations that gets the YAML; empty for the top level
+	settings string // as YAML
+	entry    string // the key under migrations that gets them; empty for the top level
 }
 
 var (
-	hintForm = regexp.MustCompile(`(helm upgrade \S+ \S+ -n \S+(?: -f \S+)*)` +
-		`(?: \(first set (\{.*?\}) (?:under migrations\.([\w-]+)|at the top level)\)| --reuse-values --set ('[^']*'|\S*[^\s,]))`)
-	approval     = regexp.MustCompile(`approve(=|: ")sha256:`)
-	stepSetting  = regexp.MustCompile(`step(?:=|: ")([^,"']*)`)
+	hintForm     = regexp.MustCompile(`[Ss]et (\{.*?\}) (?:under migrations\.([\w-]+)|at the top level)`)
+	stepSetting  = regexp.MustCompile(`step: "([^"]*)`)
 	alternatives = regexp.MustCompile(`\|[\w|-]+`)
 )
 
 func hintsOf(log string) (hints []hint) {
 	for _, m := range hintForm.FindAllStringSubmatch(log, -1) {
-		hints = append(hints, hint{command: m[1], settings: m[2] + m[4], isEdit: m[2] != "", entry: m[3]})
+		hints = append(hints, hint{settings: m[1], entry: m[2]})
 	}
 	return hints
 }
@@ -38,10 +34,10 @@ func hintsOf(log string) (hints []hint) {
 func (h hint) kind() string {
 	step := stepSetting.FindStringSubmatch(h.settings)
 	switch {
-	case approval.MatchString(h.settings):
+	case strings.Contains(h.settings, `approve: "sha256:`):
 		return "approve"
 	case step == nil:
-		return strings.Trim(h.settings[:strings.IndexAny(h.settings, "=:")], "{'")
+		return h.settings[1:strings.Index(h.settings, ":")]
 	case step[1] == "":
 		return "draft"
 	}
@@ -59,17 +55,19 @@ type hintBook struct {
 	followed map[string]bool
 }
 
-// collect records the hints of a log. A hint that a user of the chart cannot run fails the test.
+// collect records the hints of a log. A hint that a user of the chart cannot follow fails the test.
 func (b *hintBook) collect(t *testing.T, log string) {
 	t.Helper()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for line := range strings.Lines(log) {
+		if isReleased := strings.Contains(line, "helm upgrade"); isReleased {
+			continue
+		}
 		hints := hintsOf(line)
 		isAdvice := strings.HasPrefix(line, "next:") || strings.HasPrefix(line, "hint:")
-		lacksCommand := isAdvice && len(hints) == 0
-		if lacksCommand || len(hints) != strings.Count(line, "helm upgrade") {
-			t.Errorf("this hint has no command that can be run: %s", line)
+		if isAdvice && len(hints) == 0 && !strings.HasPrefix(line, "next: start the Flink job from savepoint /") {
+			t.Errorf("this hint names no value to set: %s", line)
 		}
 		for _, h := range hints {
 			b.printed[h.kind()] = line
@@ -86,9 +84,9 @@ func (b *hintBook) requireAllFollowed(t *testing.T) {
 	t.Logf("the kinds of hints that were followed: %q", slices.Sorted(maps.Keys(b.followed)))
 }
 
-// take makes the edit of the log's last hint of a kind, and returns the command that applies it. It fills in the placeholders as a
+// take makes the edit of the log's last hint of a kind. It fills in the placeholders as a
 // user would, takes the first of any alternatives, and replaces the pairs of old and new texts.
-func (r *release) take(log, kind string, oldnew ...string) (command string) {
+func (r *release) take(log, kind string, oldnew ...string) {
 	r.t.Helper()
 	hints := slices.DeleteFunc(hintsOf(log), func(h hint) bool { return h.kind() != kind })
 	if len(hints) == 0 {
@@ -100,22 +98,16 @@ func (r *release) take(log, kind string, oldnew ...string) (command string) {
 	h := hints[len(hints)-1]
 	settings := strings.NewReplacer(append(oldnew, "NAME", "li", "TEXT", "flink-list-is-empty")...).Replace(h.settings)
 	settings = alternatives.ReplaceAllString(settings, "")
-	if !h.isEdit {
-		return h.command + " --reuse-values --set " + settings
-	}
 	if h.entry != "" {
 		settings = "migrations: {" + h.entry + ": " + settings + "}"
 	}
 	r.t.Log("values.yaml gets " + settings)
 	r.edit("%s", settings)
-	if r.sync != "" {
-		return r.sync
-	}
-	return h.command
 }
 
 // follow does what a hint says.
 func (r *release) follow(log, kind string, oldnew ...string) jobs {
 	r.t.Helper()
-	return r.apply(r.take(log, kind, oldnew...))
+	r.take(log, kind, oldnew...)
+	return r.apply(r.sync)
 }

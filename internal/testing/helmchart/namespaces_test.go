@@ -5,6 +5,7 @@ package helmchart
 import (
 	"cmp"
 	"context"
+	"flag"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -66,13 +67,13 @@ func runInNamespaces(t *testing.T) {
 }
 
 // releasedCommit has the chart and the program from which a release is upgraded.
-const releasedCommit = "9153ab63"
+var releasedCommit = flag.String("helmchart.released", "6364410e", "the commit from which a release is upgraded; 9153ab63 runs only upgrade-after")
 
 // releasedDir is a directory of the cache with the program "runbook" and the directory "chart" of releasedCommit.
 func releasedDir(t *testing.T) string {
 	cache, err := lab.CacheDir()
 	must(t, err)
-	return filepath.Join(cache, "released-"+releasedCommit)
+	return filepath.Join(cache, "released-"+*releasedCommit)
 }
 
 // buildRelease fills releasedDir from the repository's history, unless an earlier run has done so.
@@ -82,8 +83,8 @@ func buildRelease(t *testing.T) {
 		return
 	}
 	source := t.TempDir()
-	if out, err := try("git", "-C", root, "archive", "-o", source+"/source.tar", releasedCommit); err != nil {
-		t.Fatalf("the test needs commit %s: in a shallow clone, run git fetch --unshallow\n%s", releasedCommit, out)
+	if out, err := try("git", "-C", root, "archive", "-o", source+"/source.tar", *releasedCommit); err != nil {
+		t.Fatalf("the test needs commit %s: in a shallow clone, run git fetch --unshallow\n%s", *releasedCommit, out)
 	}
 	run(t, "tar", "-xf", source+"/source.tar", "-C", source)
 	must(t, os.MkdirAll(dir, 0o755))
@@ -167,8 +168,8 @@ func try(program string, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// patience limits every wait and every command.
-const patience = 5 * time.Minute
+// patience limits every wait and every command. It exceeds the five minutes that Helm is given.
+const patience = 8 * time.Minute
 
 func await(t *testing.T, what string, done func() bool) {
 	t.Helper()

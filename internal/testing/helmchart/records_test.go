@@ -5,6 +5,7 @@ package helmchart
 import (
 	"context"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -21,7 +22,8 @@ const partitions = 4
 type records struct {
 	source        *kgo.Client
 	target, topic string
-	written       int // Each partition has the records from 0 to written-1.
+	written       int  // Each partition has the records from 0 to written-1.
+	mayRepeat     bool // A task has failed, so records may be duplicated.
 	// pause waits until the load has stopped.
 	pause func()
 }
@@ -68,7 +70,7 @@ func (r *records) resume(t *testing.T) {
 	t.Cleanup(r.pause)
 }
 
-// count requires that the target has every record exactly once and in order. It pauses the load, and waits for the
+// count requires that the target has every record in order, and exactly once unless mayRepeat is set. It pauses the load, and waits for the
 // last record. The load runs for a while before that, so that whatever copies now must continue from the right offsets.
 func (r *records) count(t *testing.T) {
 	t.Helper()
@@ -81,12 +83,17 @@ func (r *records) count(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	var next [partitions]int
+	repeated := 0
 	for total := 0; total < partitions*r.written; {
 		fetches := c.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
 			t.Fatalf("the target's partitions have %v records, want %d in each: %v", next, r.written, err)
 		}
 		for record := range fetches.RecordsAll() {
+			if n, _ := strconv.Atoi(strings.TrimPrefix(string(record.Value), r.topic+"-")); r.mayRepeat && n < next[record.Partition] {
+				repeated++
+				continue
+			}
 			if want := r.value(next[record.Partition]); string(record.Value) != want {
 				t.Fatalf("offset %d of partition %d on the target is record %s, want record %s", record.Offset, record.Partition, record.Value, want)
 			}
@@ -94,5 +101,20 @@ func (r *records) count(t *testing.T) {
 			total++
 		}
 	}
-	t.Logf("the target has all %d records of %s exactly once and in order", partitions*r.written, r.topic)
+	t.Logf("the target has all %d records of %s in order, with %d duplicates", partitions*r.written, r.topic, repeated)
+}
+
+// reject makes the target refuse the topic's records, which fails the task that writes them.
+func (r *records) reject(t *testing.T) (undo func()) {
+	c, err := kgo.NewClient(kgo.SeedBrokers(r.target))
+	must(t, err)
+	t.Cleanup(c.Close)
+	alter := func(op kadm.IncrementalOp) {
+		changed, err := kadm.NewClient(c).AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Op: op, Name: "message.timestamp.before.max.ms", Value: new("0")}}, r.topic)
+		must(t, err)
+		must(t, changed[0].Err)
+	}
+	r.mayRepeat = true
+	alter(kadm.SetConfig)
+	return func() { alter(kadm.DeleteConfig) }
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 )
 
@@ -24,21 +25,23 @@ type release struct {
 	home   string // has ./chart and values.yaml
 	state  string // the directory of the volume that the chart claims
 	values map[string]any
-	// sync is the command that applies values.yaml without Helm's release state. It is empty for a release of Helm.
-	sync string
-	seen []string // the UIDs of the Jobs that earlier commands have created
+	sync   string   // the command that applies values.yaml
+	seen   []string // the UIDs of the Jobs that earlier commands have created
 }
 
 // newRelease prepares a directory with a chart, and a values.yaml that has this cluster's addresses.
 // It starts from the chart's values-example.yaml.
 func (n *tenant) newRelease(t *testing.T, name, chart, listener string) *release {
-	r := &release{tenant: n, t: t, name: name, home: t.TempDir(), state: filepath.Join(n.dir, name), values: map[string]any{}}
+	r := &release{tenant: n, t: t, name: name, home: t.TempDir(), values: map[string]any{}}
 	t.Cleanup(func() {
 		if t.Failed() {
 			r.showPods()
 		}
+		// The other scenarios need the processor time.
+		_, _ = try("kubectl", "delete", "deployments,statefulsets,jobs", "-n", r.namespace, "--wait=false",
+			"-l", "app.kubernetes.io/name in ("+name+"-connect,"+name+"-migration)")
 	})
-	n.addVolume(t, n.namespace, name+"-migration-state", r.state)
+	r.moveTo(n)
 	r.useChart(chart)
 	r.edit("%s", r.shell("cat chart/values-example.yaml"))
 	protocol := map[string]string{loginListener: "SASL_PLAINTEXT", tlsListener: "SASL_SSL"}[listener]
@@ -54,9 +57,16 @@ jobs: {resources: {requests: {cpu: 10m}}}
 workers:
   replicas: 2
   resources: {requests: {cpu: 50m}}
-  properties: {scheduled.rebalance.max.delay.ms: 1000, offset.flush.timeout.ms: 5000}
+  properties: {offset.flush.timeout.ms: 5000}
 `, workerImage, n.servers.flinkURL(), n.servers.Source.Listeners[listener], protocol, mechanism, n.servers.Target.Listeners[listener], savepointDir)
 	return r
+}
+
+// moveTo gives the release a namespace and an empty volume.
+func (r *release) moveTo(n *tenant) {
+	r.tenant = n
+	r.state = filepath.Join(n.dir, n.namespace, r.name)
+	n.addVolume(r.t, n.namespace, r.name+"-migration-state", r.state)
 }
 
 // useChart replaces ./chart.
@@ -271,6 +281,37 @@ func (r *release) requireKept(before, now []string) {
 	}
 }
 
+// status returns a key of the status ConfigMap. It is called too often to start kubectl.
+func (r *release) status(key string) string {
+	r.t.Helper()
+	found, err := r.Resource("v1", "ConfigMap", r.namespace).Get(r.t.Context(), r.name+"-status", metav1.GetOptions{})
+	must(r.t, err)
+	text, _, err := unstructured.NestedString(found.Object, "data", key)
+	must(r.t, err)
+	return text
+}
+
+// awaitStatus waits until a key of the status has each of the texts, and returns it.
+func (r *release) awaitStatus(key string, texts ...string) (status string) {
+	r.t.Helper()
+	await(r.t, fmt.Sprintf("%q in the status of %s", texts, key), func() bool {
+		status = r.status(key)
+		return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(status, text) })
+	})
+	r.t.Logf("the status of %s:\n%s", key, status)
+	return status
+}
+
+// requireNoFailedJob also covers the Jobs that nothing has pruned.
+func (r *release) requireNoFailedJob() {
+	r.t.Helper()
+	for _, j := range r.listJobs() {
+		if strings.HasPrefix(j.Metadata.Name, r.name+"-") && j.outcome() != complete {
+			r.t.Errorf("Job %s is %q, want it complete", j.Metadata.Name, j.outcome())
+		}
+	}
+}
+
 // journal returns the journal in a directory below /state.
 func (r *release) journal(dir string) string {
 	r.t.Helper()
@@ -279,6 +320,7 @@ func (r *release) journal(dir string) string {
 
 func (r *release) showPods() {
 	out, _ := try("env", "KUBECONFIG="+r.kubeconfig, "bash", "-c", `kubectl get pods,jobs,pvc -o wide; kubectl events --types=Warning
+kubectl get configmap `+r.name+`-status -o yaml
 for pod in $(kubectl get pods -o name --field-selector status.phase!=Succeeded | grep /`+r.name+`-); do
   echo "--- $pod"; kubectl logs --tail=1000 "$pod" | grep -v RestServer: | tail -n 15
 done`)

@@ -3,6 +3,7 @@
 package helmchart
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -48,15 +49,48 @@ type connector struct {
 	}
 }
 
-// requireConnector requires a state of a connector on workers without TLS, and returns the connector.
-func (r *release) requireConnector(name, state string) connector {
+// connectors returns the connectors of workers without TLS.
+func (r *release) connectors() map[string]connector {
 	r.t.Helper()
 	path := "/api/v1/namespaces/" + r.namespace + "/services/" + r.name + "-connect:rest/proxy/connectors?expand=status&expand=info"
-	c := get[map[string]connector](r, "--raw '"+path+"'")[name]
+	return get[map[string]connector](r, "--raw '"+path+"'")
+}
+
+// requireConnector requires a state of a connector, and returns the connector.
+func (r *release) requireConnector(name, state string) connector {
+	r.t.Helper()
+	c := r.connectors()[name]
 	if c.Status.Connector.State != state {
 		r.t.Fatalf("connector %s is %+v, want it %s", name, c.Status, state)
 	}
 	return c
+}
+
+// awaitSetting waits until the watching process has given a connector a setting, and has nothing left to apply.
+func (r *release) awaitSetting(name, key, value string) {
+	r.t.Helper()
+	await(r.t, key+"="+value+" in connector "+name, func() bool { return r.connectors()[name].Info.Config[key] == value })
+	r.awaitSettled(name)
+}
+
+// awaitSettled waits for a later round in which the connector is proven, and is as the values say.
+func (r *release) awaitSettled(name string) {
+	r.t.Helper()
+	earlier := r.status(name)
+	await(r.t, name+" to be proven and settled", func() bool {
+		status := r.status(name)
+		return status != earlier && strings.Contains(status, "stage: proven") && !unsettled.MatchString(status)
+	})
+}
+
+var unsettled = regexp.MustCompile(`(?m)^(problem|pending|not applied|refused|next):`)
+
+// rollBack makes the one commit of a rollback, and returns its result and the savepoint for Flink.
+func (r *release) rollBack(name string) (result, savepoint string) {
+	r.t.Helper()
+	r.commit("migrations: {%s: {rollback: {by: li}}}", name).want(name + "/rollback")
+	result = r.awaitStatus(name+".rollback", "has succeeded")
+	return result, r.find(result, `start the Flink job from savepoint (\S+)`)
 }
 
 // rewriteTarget returns the directory that the log of a rollback proposes for the new savepoint.

@@ -12,19 +12,22 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
+// withoutDelay lets the workers of a released chart be replaced quickly.
+const withoutDelay = "workers: {properties: {scheduled.rebalance.max.delay.ms: 1000}}"
+
 // upgradeDuringMigration halts a cutover on the released chart, and approves its plan on this one. It runs values-production.yaml.
 func upgradeDuringMigration(t *testing.T, n *tenant) {
-	const (
-		files = " secure ./chart -f chart/values-production.yaml -f values.yaml"
-		set   = "helm upgrade secure ./chart --reuse-values --set "
-	)
 	r := n.newRelease(t, "secure", filepath.Join(releasedDir(t), "chart"), tlsListener)
+	r.sync = "helm upgrade --install secure ./chart -f chart/values-production.yaml -f values.yaml"
 	r.createCertificates()
+	r.edit(withoutDelay)
 	// The cluster has one node, and no object store.
 	r.edit(`
 name: secure
 images: {runbook: %s}
-flink: {job: copy-invoices, savepointDir: "file://%s"}
+followEvery: 10s
+flink: {savepointDir: "file://%s"}
+migrations: {orders: null, invoices: {flink: {job: copy-invoices}}}
 connect: {calm: 5s}
 jobs: {envFrom: []}
 workers: {antiAffinity: preferred}
@@ -33,85 +36,92 @@ workers: {antiAffinity: preferred}
 
 	var plan string
 	stage(t, "the released chart, up to the halt", func() {
-		r.apply("helm install" + files).want("draft")
-		plan = r.apply(set + "step='cutover --no-start'").want("cutover")
+		r.apply(r.sync).want("invoices/draft")
+		plan = r.commit("migrations: {invoices: {step: cutover --no-start}}").want("invoices/cutover")
 	})
-	requireKept := r.remember()
+	requireKept := r.remember("migrations/invoices/state")
 	r.useChart(root + "/chart")
 	stage(t, "an upgrade with --reuse-values", func() {
-		r.says(r.apply("helm upgrade secure ./chart --reuse-values").want("cutover"), alreadyDone)
+		r.says(r.apply("helm upgrade secure ./chart --reuse-values").want("invoices/cutover"), alreadyDone)
 		requireKept()
 	})
-	stage(t, "an upgrade with -f and the new image, and the approval", func() {
-		r.edit("{images: {runbook: %s}, valuesFiles: [chart/values-production.yaml, values.yaml]}", runbookImage)
-		// The file lacks the step that --set gave, so the dry run finds a stopped job. The cutover offers the same plan again.
-		refusal := r.says(r.apply("helm upgrade"+files).want("draft fails"), "the job has already stopped")
-		halt := r.says(r.follow(refusal, "cutover").want("cutover fails"), r.find(plan, `(approve=sha256:\w+)`))
-		r.says(r.follow(halt, "approve").want("approve"), cutoverProven)
+	stage(t, "an upgrade with the new image and apply, and the approval", func() {
+		r.edit("{images: {runbook: %s}, apply: true}", runbookImage)
+		r.says(r.follow(plan, "approve").want("invoices/approve"), cutoverProven)
 		invoices.count(t)
+		r.awaitSettled("invoices")
 		requireKept()
 	})
-	stage(t, "a restart of the workers, and its proof", func() {
-		mark := r.apply(set + "step='watch --mark-restart'").want("watch")
+	stage(t, "a restart of the workers, its proof and the sign-off", func() {
+		mark := r.commit("migrations: {invoices: {step: watch --mark-restart}}").want("invoices/watch")
 		r.restartWorkers("statefulset")
-		r.says(r.follow(mark, "watch --after-restart").want("watch"), watchProven, "restarted")
+		proof := r.says(r.follow(mark, "watch --after-restart").want("invoices/watch"), watchProven, "restarted")
+		r.follow(r.follow(proof, "accept").want("invoices/accept"), "report").want("invoices/report")
+		r.shell("test -s " + filepath.Join(r.state, "migrations/invoices/state/report.html"))
 	})
 	stage(t, "the proof in four shards", func() {
-		r.apply(set + "step='watch --shard auto/4 --resume'").want("watch")
-		r.says(r.apply(set+"step='proof merge'").want("proof"), watchProven)
+		r.commit("migrations: {invoices: {step: watch --shard auto/4 --resume}}").want("invoices/watch")
+		r.says(r.commit("migrations: {invoices: {step: proof merge}}").want("invoices/proof"), watchProven)
 	})
 	r.find(r.shell("kubectl get --raw /api/v1/namespaces/"+n.namespace+"/pods/secure-connect-0:18088/proxy/metrics"), `(?m)^(kafka_connect_\w+)`)
 	r.shell("kubectl get prometheusrule/secure-rules")
 	invoices.count(t)
+	r.requireNoFailedJob()
 }
 
-// upgradeAfterMigration finishes a migration on the released chart, and adds the next one on this chart.
+// upgradeAfterMigration finishes a migration at the top level of the released chart's values, and continues on this chart.
 func upgradeAfterMigration(t *testing.T, n *tenant) {
-	const set = "helm upgrade mm2 ./chart --reuse-values --set "
 	r := n.newRelease(t, "flink-mm2", filepath.Join(releasedDir(t), "chart"), loginListener)
-	r.edit("{images: {runbook: %s}, flink: {job: copy-clicks}, workers: {replicas: 1}}", releasedImage)
+	r.sync = "helm upgrade --install mm2 ./chart -f values.yaml"
+	r.edit(withoutDelay)
+	r.edit("{name: flink-mm2, images: {runbook: %s}, flink: {job: copy-clicks}, migrations: null, workers: {replicas: 1}}", releasedImage)
 	clicks := r.startCopy("clicks")
 	watcher := r.observeWatcher()
 
-	var done string
 	stage(t, "a migration with the released chart", func() {
-		draft := r.apply("helm install mm2 ./chart -f values.yaml").want("draft")
-		done = r.says(r.follow(draft, "approve").want("approve"), cutoverProven)
+		digest := r.find(r.apply(r.sync).want("draft"), `approve=(sha256:\w+)`)
+		r.says(r.commit("{approve: %s, by: li}", digest).want("approve"), cutoverProven)
 		clicks.count(t)
 	})
 	approval := r.find(r.shell("helm status mm2"), `REVISION: (\d+)`)
-	requireKept := r.remember()
+	requireKept := r.remember(topLevel)
 	r.useChart(root + "/chart")
 	stage(t, "an upgrade with --reuse-values", func() {
-		r.says(r.follow(done, "follow").want("approve"), alreadyDone)
-		watcher.awaitProof("")
+		r.says(r.apply("helm upgrade mm2 ./chart --reuse-values").want("approve"), alreadyDone)
 		requireKept()
 	})
-	var views *records
-	stage(t, "an upgrade with -f, the new image and an entry", func() {
-		views = r.startCopy("views")
-		r.edit("{images: {runbook: %s}, followEvery: 5s, migrations: {views: {flink: {job: copy-views}}}}", runbookImage)
-		drafts := r.apply(r.find(r.shell("cat chart/README.md"), `(?m)^(helm upgrade .*)`))
-		r.says(drafts.want("draft", "views/draft"), "no difference")
+	stage(t, "an upgrade with the new image, which applies no change without a digest", func() {
+		change := r.commit("{images: {runbook: %s}, follow: true, followEvery: 5s, connector: {config: {tasks.max: 2}}}", runbookImage).want("approve")
+		r.says(change, `"1" -> "2"`)
 		r.shell(r.find(r.shell("helm get notes mm2"), `(.*kubectl logs .*job/.*)`))
-		r.says(r.follow(drafts.log("views/draft"), "approve").want("views/approve"), cutoverProven)
-		watcher.awaitProof(topLevel, "views")
+		watcher.awaitProof(topLevel)
+		if got := r.requireConnector("copy-clicks", "RUNNING").Info.Config["tasks.max"]; got != "1" {
+			t.Errorf("before the approval, tasks.max is %s, want 1", got)
+		}
+		r.says(r.follow(r.status(topLevel+".draft"), "approve").want("approve"), "updated, and the tasks copy")
+		requireKept()
+	})
+	stage(t, "apply", func() {
+		r.says(r.commit("{apply: true, connector: {config: null}}").want("approve"), alreadyDone)
+		r.awaitStatus(topLevel, "final savepoint: file:")
+		await(t, "the old setting", func() bool { return r.connectors()["copy-clicks"].Info.Config["tasks.max"] == "1" })
+		r.awaitSettled(topLevel)
 		clicks.count(t)
 		requireKept()
 	})
-	stage(t, "a rollback of the first job, with kubectl cp", func() {
-		log := r.apply(set + "step=rollback").want("rollback")
+	stage(t, "a rollback in two steps, with kubectl cp", func() {
+		log := r.commit("step: rollback").want("rollback")
 		proposed, _ := r.rewriteTarget(log) // The savepoints' volume is read-only.
 		r.says(r.follow(log, "rollback --rewrite-savepoint", proposed, "/state/migration/back").want("rollback"), "written and read back")
-		notes := r.shell(set + "files=true")
+		r.edit("files: true")
+		notes := r.shell(r.sync)
 		r.shell(r.find(notes, `(kubectl rollout status .*)`) + " && " + r.find(notes, `(kubectl cp .*)`))
-		r.resumeFlink(clicks, filepath.Join(r.home, "state", "migration", "back"))
+		r.resumeFlink(clicks, filepath.Join(r.home, "state", "back"))
 	})
-	stage(t, "helm rollback to the approval", func() {
+	stage(t, "helm rollback to the released chart's approval", func() {
 		r.says(r.apply("helm rollback mm2 "+approval).want("approve fails"), refusedRepeat)
 		r.requireConnector("copy-clicks", "STOPPED")
 		clicks.count(t) // The load's last records arrive only if Flink still runs.
-		views.count(t)
 	})
 	stage(t, "helm uninstall", func() {
 		before := r.journal(topLevel)
@@ -126,14 +136,14 @@ func upgradeAfterMigration(t *testing.T, n *tenant) {
 }
 
 // remember returns a check that the release still has its present objects, workers' pods and journal entries.
-func (r *release) remember() (requireKept func()) {
+func (r *release) remember(dir string) (requireKept func()) {
 	const kinds = "deployments,statefulsets,services,configmaps,serviceaccounts,roles,rolebindings,pdb,pvc,networkpolicies,leases,podmonitors,servicemonitors"
-	objects, workers, journal := r.objects(kinds), r.workers(), r.journal(topLevel)
+	objects, workers, journal := r.objects(kinds), r.workers(), r.journal(dir)
 	return func() {
 		r.t.Helper()
 		r.requireKept(objects, r.objects(kinds))
 		r.requireKept(workers, r.workers())
-		if now := r.journal(topLevel); !strings.HasPrefix(now, journal) {
+		if now := r.journal(dir); !strings.HasPrefix(now, journal) {
 			r.t.Errorf("the journal has changed from:\n%s\nto:\n%s", journal, now)
 		}
 	}

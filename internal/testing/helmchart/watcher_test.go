@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -29,9 +30,12 @@ var (
 // watcher observes all pods that the release's watching process ever has.
 type watcher struct {
 	*release
+	pods    string // the pattern of the pods' logs
 	url     string
 	scrapes int
 	losses  map[string]bool
+	// failing is set once a task is made to fail, which puts its migration in the stage failed.
+	failing atomic.Bool
 	logs    map[string]*os.File // An open file stays readable when the kubelet removes it with its pod.
 }
 
@@ -44,7 +48,7 @@ kind: Service
 metadata: {name: scrape-%[1]s, namespace: %[2]s}
 spec: {selector: {app.kubernetes.io/name: %[1]s-migration, flink-mm2/step: follow}, ports: [{port: 9464}]}`, r.name, r.namespace)))
 	address := r.shell("kubectl get service scrape-" + r.name + " -o jsonpath={.spec.clusterIP}")
-	w := &watcher{release: r, url: "http://" + address + ":9464/metrics", losses: map[string]bool{}, logs: map[string]*os.File{}}
+	w := &watcher{release: r, pods: "/var/log/pods/" + r.namespace + "_" + r.name + "-watch-*/runbook/*.log", url: "http://" + address + ":9464/metrics", losses: map[string]bool{}, logs: map[string]*os.File{}}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for ; r.t.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
@@ -59,7 +63,7 @@ spec: {selector: {app.kubernetes.io/name: %[1]s-migration, flink-mm2/step: follo
 }
 
 func (w *watcher) observe() {
-	paths, _ := filepath.Glob("/var/log/pods/" + w.namespace + "_" + w.name + "-watch-*/runbook/*.log") // the pattern is valid
+	paths, _ := filepath.Glob(w.pods) // the pattern is valid
 	for _, path := range paths {
 		if w.logs[path] == nil {
 			if log, err := os.Open(path); err == nil {
@@ -72,7 +76,7 @@ func (w *watcher) observe() {
 		w.scrapes++
 	}
 	for _, series := range lossMetric.FindAllString(metrics, -1) {
-		if !w.losses[series] {
+		if isExpected := w.failing.Load() && strings.Contains(series, `stage="failed"`); !w.losses[series] && !isExpected {
 			w.losses[series] = true
 			w.t.Errorf("at %s, the watching process exports %s", time.Now().Format(time.TimeOnly), series)
 		}
