@@ -220,7 +220,7 @@ func (j *job) savepoint(dir string, stop bool, state string) (string, error) {
 	}
 	err := errors.New("no file system for this location")
 	if filepath.IsAbs(path) {
-		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), metadata(j.release, j.legacy, j.taken+1, j.bySource(j.listed), stop), 0o600))
+		err = errors.Join(os.MkdirAll(path, 0o755), os.WriteFile(filepath.Join(path, "_metadata"), metadata(j.release, j.legacy, j.taken+1, j.bySource(j.listed), stop), 0o644)) //nolint:gosec // as Flink makes them
 	}
 	if err != nil {
 		return "", fmt.Errorf("java.io.IOException: Failed to create savepoint directory at %s: %w", dir, err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -56,6 +57,15 @@ type cluster struct {
 	*node
 	servers *servers
 	hints   *hintBook
+	empty   sync.Mutex
+}
+
+// withEmptyWorkers runs the steps from an install to its first connector. The group of empty workers is found only if no other
+// group on the target is empty. If another appears after a draft, the approval is refused for the new warning.
+func (c *cluster) withEmptyWorkers(steps func()) {
+	c.empty.Lock()
+	defer c.empty.Unlock()
+	steps()
 }
 
 // tenant is a namespace with the restricted Pod Security level, the Secret with the logins, and the claim of Flink's savepoints.

@@ -57,7 +57,8 @@ func startServers(t *testing.T) *servers {
 		c.Close()
 		must(t, errors.Join(err, users.Error()))
 	}
-	must(t, os.MkdirAll(savepointDir, 0o755))
+	// A rollback writes there. The kubelet applies no fsGroup to a local volume that another pod has mounted.
+	must(t, errors.Join(os.MkdirAll(savepointDir, 0o755), os.Chmod(savepointDir, 0o777)))
 	s.flink = flinklab.StartSession(t, flinkVersion, flinklab.WithSavepointDir("file://"+savepointDir), flinklab.WithSetting("rest.bind-address", "0.0.0.0"))
 	return s
 }

@@ -35,9 +35,11 @@ workers: {antiAffinity: preferred}
 	invoices := r.startCopy("invoices")
 
 	var plan string
-	stage(t, "the released chart, up to the halt", func() {
-		r.apply(r.sync).want("invoices/draft")
-		plan = r.commit("migrations: {invoices: {step: cutover --no-start}}").want("invoices/cutover")
+	n.withEmptyWorkers(func() {
+		stage(t, "the released chart, up to the halt", func() {
+			r.apply(r.sync).want("invoices/draft")
+			plan = r.commit("migrations: {invoices: {step: cutover --no-start}}").want("invoices/cutover")
+		})
 	})
 	requireKept := r.remember("migrations/invoices/state")
 	r.useChart(root + "/chart")
@@ -78,10 +80,12 @@ func upgradeAfterMigration(t *testing.T, n *tenant) {
 	clicks := r.startCopy("clicks")
 	watcher := r.observeWatcher()
 
-	stage(t, "a migration with the released chart", func() {
-		digest := r.find(r.apply(r.sync).want("draft"), `approve=(sha256:\w+)`)
-		r.says(r.commit("{approve: %s, by: li}", digest).want("approve"), cutoverProven)
-		clicks.count(t)
+	n.withEmptyWorkers(func() {
+		stage(t, "a migration with the released chart", func() {
+			digest := r.find(r.apply(r.sync).want("draft"), `approve=(sha256:\w+)`)
+			r.says(r.commit("{approve: %s, by: li}", digest).want("approve"), cutoverProven)
+			clicks.count(t)
+		})
 	})
 	approval := r.find(r.shell("helm status mm2"), `REVISION: (\d+)`)
 	requireKept := r.remember(topLevel)
