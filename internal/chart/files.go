@@ -53,6 +53,12 @@ func (p *Pod) dirOf(name string) string {
 
 func (p *Pod) history(name string) *history.View { return session.History(p.dirOf(name)) }
 
+// hasJournal reports whether the volume has a journal of a migration, even one that cannot be read.
+func (p *Pod) hasJournal(name string) bool {
+	past := p.history(name)
+	return past.Err != nil || past.HasWrites() || past.Draft != nil
+}
+
 func (p *Pod) hasStarted(name string) bool { return p.history(name).Progress.Started }
 
 // isPaused reports whether a journal of the pod's Flink job says that nothing copies.
@@ -81,7 +87,7 @@ func (p *Pod) quiet() workspace.Options {
 // completeWithoutVolume writes the file of a migration that the volume has no journal of, if the state topic knows the
 // migration. It reports whether it has done so.
 func (p *Pod) completeWithoutVolume(ctx context.Context, name string) (bool, error) {
-	if past := p.history(name); !p.applies || past.Err != nil || past.HasWrites() || past.Draft != nil {
+	if !p.applies || p.hasJournal(name) {
 		return false, nil
 	}
 	err := p.asRelease().Complete(ctx, name, p.pathOf(name))

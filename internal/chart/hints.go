@@ -116,6 +116,9 @@ func (h Hints) settings(args hint.Step) []string {
 // nextAttempt returns the attempt with which a command runs, or 0 if the values need not change it.
 func (h Hints) nextAttempt(c Command, isOwnCommand bool) int {
 	p := h.pod
+	if c.changes() && c.Name == "update" && p.applies && p.name == "" { // the watching process cannot see the volume, which records the attempts
+		return max(1, p.entry(h.name).Attempt) + 1
+	}
 	if c.changes() {
 		last, _ := p.request(h.name, c).LastAttempt() // the Job reports a file that cannot be read
 		if isOwnCommand && p.objects != nil {         // its Job exists, even if that has claimed nothing

@@ -80,9 +80,10 @@ type Pod struct {
 	declined bool   // its Job has been run before, or has nothing left to do
 	proving  func() // if not nil, is called repeatedly during the proof of a cutover
 
-	mu     sync.Mutex
-	said   []string
-	values values // as they were when the Job started, or in the watcher's last round
+	mu      sync.Mutex
+	said    []string
+	updates map[string][]string // what the watching process has logged about the updates of each migration
+	values  values              // as they were when the Job started, or in the watcher's last round
 }
 
 // errEnded reports that Kubernetes has ended the pod. Its exit status, that of SIGTERM, makes the Job retry.
@@ -118,6 +119,7 @@ func (p *Pod) start(line string) (err error) {
 	p.release = os.Getenv(releaseVariable)
 	p.applies = os.Getenv(applyVariable) != ""
 	p.completed = map[string]string{}
+	p.updates = map[string][]string{}
 	if os.Getenv(wholeVariable) == "" {
 		p.name = nameOf(p.File)
 	}

@@ -25,12 +25,13 @@ const (
 	approvalKind = "approve"
 	rollbackKind = "rollback"
 	stepKind     = "step"
+	updateKind   = "update"   // not a Job, but the watching process
 	declinedKind = "declined" // a Job that was created again must not replace the result of the first
 )
 
-var kinds = []string{draftKind, approvalKind, rollbackKind, stepKind, declinedKind}
+var kinds = []string{draftKind, approvalKind, rollbackKind, stepKind, updateKind, declinedKind}
 
-// Said adds an error or a next step that the program has printed to the result of the Job.
+// Said adds an error, a warning or a next step that the program has printed to the result of the Job.
 func (p *Pod) Said(text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -57,7 +58,7 @@ func (p *Pod) finish(ctx context.Context, err error) error {
 		for name := range p.completed {
 			s := p.statusOf(ctx, name)
 			if s != nil {
-				states[name] = new(stateOf(s).String())
+				states[name] = new(block(stateOf(s)))
 			}
 			fails = fails || err != nil && p.claimed && p.isBroken(name, s)
 		}
@@ -68,7 +69,7 @@ func (p *Pod) finish(ctx context.Context, err error) error {
 		p.publishResult(ctx, "has failed, and needs a person now")
 		return err
 	case err != nil:
-		p.Program.Notef("note: the result has status %d, but the Job does not fail, because it has interrupted no copy and found no missing record", migration.ExitStatus(err))
+		p.Program.Notef("note: the result has status %d, but the Job does not fail, because it has neither interrupted a copy nor found a missing record itself", migration.ExitStatus(err))
 		p.publishResult(ctx, fmt.Sprintf("has ended with status %d", migration.ExitStatus(err)))
 	default:
 		p.publishResult(ctx, "has succeeded")
@@ -166,8 +167,6 @@ func (s *state) add(label, text string) {
 		*s = append(*s, label+": "+text)
 	}
 }
-
-func (s state) String() string { return block(s) }
 
 // stateOf describes a status, which may be nil.
 func stateOf(status *migration.Status) (s state) {

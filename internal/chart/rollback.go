@@ -79,6 +79,9 @@ func writableDirNear(savepoint string) string {
 	return path // the rollback refuses it before it stops the connector
 }
 
+// startFlink begins the step after a rollback.
+const startFlink = "next: start the Flink job from savepoint "
+
 // adviseAfterRollback says where Flink resumes, if that is a savepoint, and how to migrate again.
 func (p *Pod) adviseAfterRollback() {
 	c, _ := p.Program.Parse(p.words) // the command has run
@@ -87,7 +90,7 @@ func (p *Pod) adviseAfterRollback() {
 		savepoint = p.finalSavepoint()
 	}
 	if savepoint != "" {
-		p.Program.Notef("next: start the Flink job from savepoint %s", savepoint)
+		p.Program.Notef(startFlink+"%s", savepoint)
 	}
 	if !p.isPaused() {
 		p.adviseNewCutover()

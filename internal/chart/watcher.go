@@ -95,7 +95,13 @@ func (w *watcher) write(ctx context.Context, rounds []migration.Round) error {
 		}
 	}
 	for _, r := range rounds {
-		keys[keyOf(r.Name)] = new(w.describe(ctx, r).String())
+		keys[keyOf(r.Name)] = new(block(w.describe(ctx, r)))
+		if lines := w.updatesOf(r.Name); len(lines) > 0 {
+			keys[keyOf(r.Name)+"."+updateKind] = new(block(lines))
+		}
+		if r.Status != nil && r.Status.Copying == "flink" {
+			retireRollback(r.Name, old, keys)
+		}
 	}
 	maps.DeleteFunc(w.proposals, func(_ string, p *proposal) bool { return p.age > proposalRounds })
 	for _, p := range w.proposals {
@@ -105,6 +111,36 @@ func (w *watcher) write(ctx context.Context, rounds []migration.Round) error {
 		return nil
 	}
 	return w.objects.setStatus(ctx, keys)
+}
+
+// Updating keeps a line about an update for the status, because the next commit replaces the watching process and its log.
+func (p *Pod) Updating(name, line string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.updates[name]) == 0 {
+		p.updates[name] = []string{"The watching process has begun an update (" + now() + ")"}
+	}
+	if !slices.Contains(p.updates[name], line) {
+		p.updates[name] = append(p.updates[name], line)
+	}
+}
+
+func (p *Pod) updatesOf(name string) []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.updates[name])
+}
+
+// retireRollback keeps the result of a rollback from asking for a second start of the Flink job, which runs. A later draft replaces that result.
+func retireRollback(name string, old, keys map[string]*string) {
+	key := name + "." + rollbackKind
+	switch result := old[key]; {
+	case result == nil:
+	case old[name+"."+draftKind] != nil:
+		keys[key] = nil
+	case strings.Contains(*result, startFlink):
+		keys[key] = new(strings.ReplaceAll(*result, startFlink, "done: the Flink job runs again, and was to start from savepoint "))
+	}
 }
 
 // keyOf returns a valid key for a name. That of a connector without an entry may have any character.
@@ -168,7 +204,7 @@ func (w *watcher) propose(ctx context.Context, r migration.Round) state {
 		delete(w.proposals, r.Name)
 		return nil
 	}
-	cause := fmt.Sprint(o.Repair, o.CancelRollback, r.Status.Stage, r.Status.ConnectorState, r.Status.LastProofAt)
+	cause := fmt.Sprint(o.Repair, o.CancelRollback, r.Status.Stage, r.Status.ConnectorState, r.Status.LastProofAt, w.entry(r.Name).Attempt)
 	if known := w.proposals[r.Name]; known == nil || known.cause != cause {
 		w.proposals[r.Name] = &proposal{cause: cause, lines: w.dryRun(ctx, r.Name, o)}
 	}

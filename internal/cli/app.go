@@ -220,7 +220,7 @@ func (a *app) note(format string, args ...any) {
 	message := a.findingsReader(a.allFindings).Sprintf(format, args...)
 	switch label, _, _ := strings.Cut(message, ": "); {
 	case a.brief && (label == "written" || label == "left out"):
-	case label == "next" && a.pod != nil:
+	case (label == "next" || label == "warning") && a.pod != nil:
 		a.tell(message)
 	case slices.Contains([]string{"next", "hint", "note", "written"}, label):
 		term.Tell(a.asides(), message)
@@ -229,7 +229,7 @@ func (a *app) note(format string, args ...any) {
 	}
 }
 
-// tell prints an error or a next step. In a Job of the Helm chart, it is also a part of the result.
+// tell prints an error, a warning or a next step. In a Job of the Helm chart, it is also a part of the result.
 func (a *app) tell(message string) {
 	term.Tell(a.errs, message)
 	if a.pod != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -58,6 +59,9 @@ func (r router) printNamed(record slog.Record) {
 	r.shared.mu.Lock()
 	defer r.shared.mu.Unlock()
 	label, _, _ := strings.Cut(record.Message, ": ")
+	if r.pod != nil && (label == "updated" || record.Message == service.LogCheckConfig) {
+		r.pod.Updating(r.name, sentence(record))
+	}
 	switch change := fmt.Sprint(attrsOf(record)["name"]); {
 	case r.pod != nil && problemOf(record).Err != nil: // the status has the next step
 		problem := problemOf(record)

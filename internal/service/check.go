@@ -82,8 +82,11 @@ func (u *updater) judge(ctx context.Context, found []offsetmap.Finding) error {
 	return hint.Next(preflight.Blocked(found), "%s, after you fix or waive the findings", u.dryRunStep())
 }
 
+// LogCheckConfig is the message of a warning about the config of an update.
+const LogCheckConfig = "check the new config"
+
 func (u *updater) warn(ctx context.Context, reason string) {
-	u.Log.WarnContext(ctx, "check the new config", "reason", reason)
+	u.Log.WarnContext(ctx, LogCheckConfig, "reason", reason)
 }
 
 // checkPossible refuses an update that this process cannot carry out, or cannot judge.

@@ -52,7 +52,7 @@ func UpdateLines(u *migration.Update) (lines []string) {
 	for _, r := range u.Rewinds {
 		lost := ""
 		if r.Lost > 0 {
-			lost = ", and " + english.Phrase(r.Lost, "earlier offset is", "earlier offsets are") + " lost"
+			lost = ", and up to " + english.Phrase(r.Lost, "earlier offset is", "earlier offsets are") + " lost"
 		}
 		line("%s-%d is copied again from offset %s, with %s so far%s: %s", r.Topic, r.Partition, r.Next, english.Count(r.Duplicates, "duplicate"), lost, escape.Line(r.Reason))
 	}

@@ -200,7 +200,8 @@ func (r *release) rollBack(name string, flink *flinktest.Cluster) (result string
 	result = r.status()[name+".rollback"]
 	must(r.t, flink.Restore(r.t.Context(), find(r.t, `start the Flink job from savepoint (\S+)`, result)[0]))
 	must(r.t, flink.CatchUp(r.t.Context()))
-	r.awaitStatus(name, "^copying: flink", "!problem")
+	r.awaitStatus(name, "^copying: flink", "!problem", "!final savepoint")
+	r.awaitStatus(name+".rollback", "^done: the Flink job runs again", "!start the Flink job")
 	return result
 }
 
@@ -300,6 +301,21 @@ func TestApply_RefusesAnotherJobInAnEntryThatIsInService(t *testing.T) {
 	original()
 	r.run("orders approve", 0, "the connector is in service")
 	r.awaitStatus("orders", settled...)
+}
+
+func TestApply_KeepsTheWarningsOfAnUpdateInTheStatus(t *testing.T) {
+	r := newRelease(t)
+	r.migrate("orders")
+	r.commit("orders", "topics: [orders, refnds]")
+	r.awaitStatus("orders.update", "it lists topic refnds, which the source does not have", "^updated: topics")
+	r.AddTopic("refunds")
+	r.commit("orders", "topics: [orders, refunds]")
+	r.awaitStatus("orders.update", "!refnds", "^updated: topics")
+	r.awaitStatus("orders", settled...)
+
+	r.set("orders", "rollback: {by: li}")
+	r.run("orders rollback", 0)
+	r.awaitStatus("orders.rollback", "^warning: topics that an update has added are not returned to the old job")
 }
 
 func TestApply_TakesOverFromTheJobsOnlyWhenAskedTo(t *testing.T) {

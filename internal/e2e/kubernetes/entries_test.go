@@ -243,7 +243,7 @@ func TestEntries_TakeTurnsAndWaitForAPausedOne(t *testing.T) {
 	}
 }
 
-func TestValues_ForAnotherJobThanTheJournalsAreRefused(t *testing.T) {
+func TestValues_ForAnotherJobThanTheJournalsAreRefused(t *testing.T) { //nolint:tparallel // a new release makes its test parallel
 	t.Parallel()
 	for entry, name := range map[string]string{"": "migration", "orders": "orders"} {
 		t.Run(name, func(t *testing.T) {

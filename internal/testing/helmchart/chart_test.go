@@ -15,7 +15,7 @@ import (
 )
 
 // TestChart runs four releases at the same time, because each spends most of its time waiting. The last scenario needs the cluster for itself.
-func TestChart(t *testing.T) { //nolint:tparallel // it sets environment variables
+func TestChart(t *testing.T) {
 	dir := os.Getenv(nodeDirEnv)
 	if dir == "" {
 		runInNamespaces(t)

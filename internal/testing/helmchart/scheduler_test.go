@@ -50,7 +50,7 @@ func (c *crowd) add(name string) {
 
 func (c *crowd) prepare() {
 	// Six Jobs fill the node's two cores, or any number that it has.
-	cores := c.find(c.shell("kubectl get node node -o jsonpath={.status.allocatable.cpu}"), `^(\d+)$`)
+	cores := c.find(c.shell("kubectl get node/node -o jsonpath={.status.allocatable.cpu}"), `^(\d+)$`)
 	c.edit(`{migrations: {orders: null}, images: {runbook: %s}, followEvery: 30s, window: 500ms, workers: {replicas: 1}}`, runbookImage)
 	c.edit("jobs: {resources: {requests: {cpu: %s}}}", c.shell("echo $(("+cores+" * 1000 / 7))m"))
 	for i := range approvedTogether {
