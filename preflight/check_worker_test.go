@@ -165,6 +165,7 @@ type member struct {
 	id       string
 	url      string
 	assigned kmsg.ConnectMemberAssignment
+	held     []byte // what the worker runs when it joins
 }
 
 func (l *lab) member(c *kfake.Cluster, group, url string) *member {
@@ -278,7 +279,7 @@ func (m *member) enter(ctx context.Context) (*kmsg.JoinGroupResponse, error) {
 		req.Group, req.MemberID, req.ProtocolType, req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = m.group, m.id, "connect", 60_000, 60_000
 		p := kmsg.NewJoinGroupRequestProtocol()
 		p.Name = "sessioned"
-		p.Metadata = (&kmsg.ConnectMemberMetadata{Version: 2, URL: m.url, ConfigOffset: 1}).AppendTo(nil)
+		p.Metadata = (&kmsg.ConnectMemberMetadata{Version: 2, URL: m.url, ConfigOffset: 1, CurrentAssignment: m.held}).AppendTo(nil)
 		req.Protocols = append(req.Protocols, p)
 		joined, err := req.RequestWith(ctx, m.cl)
 		if err == nil {
@@ -560,6 +561,20 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestEmptyWorkersAreFoundBesideAGroupWhoseLastRebalanceAssignedNothing(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.answer("/connectors", map[string]connectrest.ListedConnector{})
+	l.workerMember.url = "http://10.9.9.9:8083/"
+	l.workerMember.assigned.Assignment = nil
+	l.grow()
+	other := l.member(l.target, "other-cluster", "http://10.8.8.8:8083/")
+	other.held = encodeAssignment(other.assigned)
+	other.assigned.Assignment = nil
+	l.together(other)
+	l.finds("worker/rebalancing")
 }
 
 func TestOneRebalanceInTheObservationWindowDoesNotBlock(t *testing.T) {

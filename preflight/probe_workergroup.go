@@ -65,7 +65,7 @@ type ConnectMember struct {
 	// that worker's tasks (scheduled.rebalance.max.delay.ms).
 	Delay time.Duration
 
-	idle   bool // the last rebalance gave the worker no connector and no task
+	idle   bool // the worker had no connector and no task when it joined, and the last rebalance gave it none
 	behind bool // it joined before it had read the config topic as far as another member
 }
 
@@ -319,7 +319,9 @@ func connectMember(m kadm.DescribedGroupMember) (ConnectMember, error) {
 		return out, errors.New("the member's assignment is not in Kafka Connect's format")
 	}
 	out.LeaderURL = assigned.LeaderURL
-	out.idle = len(assigned.Assignment) == 0
+	// An incremental rebalance assigns only what is new.
+	held, _, _ := probe.Assignment(joined.CurrentAssignment) // a worker without work sends no bytes
+	out.idle = len(assigned.Assignment) == 0 && len(held) == 0
 	out.behind = joined.ConfigOffset < assigned.ConfigOffset
 	return out, nil
 }
