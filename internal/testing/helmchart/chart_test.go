@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,6 +14,9 @@ import (
 )
 
 // TestChart runs four releases at the same time, because each spends most of its time waiting. The last scenario needs the cluster for itself.
+//
+// A release calls t.Parallel only once it has a connector. The group of empty workers is found only if no other group
+// on the target seems empty, and an approval is refused if that has changed since its draft.
 func TestChart(t *testing.T) {
 	dir := os.Getenv(nodeDirEnv)
 	if dir == "" {
@@ -38,7 +40,6 @@ func TestChart(t *testing.T) {
 	t.Run("releases", func(t *testing.T) {
 		for name, scenario := range scenarios {
 			t.Run(name, func(t *testing.T) {
-				t.Parallel()
 				scenario(t)
 				ended.Add(1)
 			})
@@ -57,15 +58,6 @@ type cluster struct {
 	*node
 	servers *servers
 	hints   *hintBook
-	empty   sync.Mutex
-}
-
-// withEmptyWorkers runs the steps from an install to its first connector. The group of empty workers is found only if no other
-// group on the target is empty. If another appears after a draft, the approval is refused for the new warning.
-func (c *cluster) withEmptyWorkers(steps func()) {
-	c.empty.Lock()
-	defer c.empty.Unlock()
-	steps()
 }
 
 // tenant is a namespace with the restricted Pod Security level, the Secret with the logins, and the claim of Flink's savepoints.

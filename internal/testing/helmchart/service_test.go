@@ -26,12 +26,10 @@ func runService(t *testing.T, c *cluster, name, sync string) {
 	s := &service{release: c.newTenant(t).newRelease(t, name, root+"/chart", loginListener)}
 	s.sync = strings.ReplaceAll(sync, "RELEASE", name)
 	s.watcher = s.observeWatcher()
-	var workers []string
-	c.withEmptyWorkers(func() {
-		stage(t, "the install, with two drafts", s.install)
-		workers = s.workers()
-		stage(t, "two jobs, approved in one commit", s.approveBoth)
-	})
+	stage(t, "the install, with two drafts", s.install)
+	workers := s.workers()
+	stage(t, "two jobs, approved in one commit", s.approveBoth)
+	t.Parallel()
 	stage(t, "a change of a shared value, and its revert", s.changeAndRevert)
 	stage(t, "a topic and a copy are added, and the topic is removed", s.addAndRemove)
 	stage(t, "a failed task", s.failTask)

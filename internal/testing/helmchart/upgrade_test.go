@@ -35,12 +35,11 @@ workers: {antiAffinity: preferred}
 	invoices := r.startCopy("invoices")
 
 	var plan string
-	n.withEmptyWorkers(func() {
-		stage(t, "the released chart, up to the halt", func() {
-			r.apply(r.sync).want("invoices/draft")
-			plan = r.commit("migrations: {invoices: {step: cutover --no-start}}").want("invoices/cutover")
-		})
+	stage(t, "the released chart, up to the halt", func() {
+		r.apply(r.sync).want("invoices/draft")
+		plan = r.commit("migrations: {invoices: {step: cutover --no-start}}").want("invoices/cutover")
 	})
+	t.Parallel()
 	requireKept := r.remember("migrations/invoices/state")
 	r.useChart(root + "/chart")
 	stage(t, "an upgrade with --reuse-values", func() {
@@ -80,13 +79,12 @@ func upgradeAfterMigration(t *testing.T, n *tenant) {
 	clicks := r.startCopy("clicks")
 	watcher := r.observeWatcher()
 
-	n.withEmptyWorkers(func() {
-		stage(t, "a migration with the released chart", func() {
-			digest := r.find(r.apply(r.sync).want("draft"), `approve=(sha256:\w+)`)
-			r.says(r.commit("{approve: %s, by: li}", digest).want("approve"), cutoverProven)
-			clicks.count(t)
-		})
+	stage(t, "a migration with the released chart", func() {
+		digest := r.find(r.apply(r.sync).want("draft"), `approve=(sha256:\w+)`)
+		r.says(r.commit("{approve: %s, by: li}", digest).want("approve"), cutoverProven)
+		clicks.count(t)
 	})
+	t.Parallel()
 	approval := r.find(r.shell("helm status mm2"), `REVISION: (\d+)`)
 	requireKept := r.remember(topLevel)
 	r.useChart(root + "/chart")
