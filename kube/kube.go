@@ -69,7 +69,6 @@ const (
 	KafkaConnect      Kind = "kafkaconnect"
 	KafkaConnector    Kind = "kafkaconnector"
 	KafkaMirrorMaker2 Kind = "kafkamirrormaker2"
-	ConfigMap         Kind = "configmap"
 )
 
 // Group returns the kind's API group, and its versions from the newest to the oldest.
@@ -77,7 +76,7 @@ func (k Kind) Group() (group string, versions []string) {
 	switch k {
 	case FlinkDeployment, FlinkSessionJob:
 		return "flink.apache.org", []string{"v1beta1"}
-	case ConfigMap:
+	case "configmap": // the Helm chart keeps its status in one
 		return "", []string{"v1"}
 	default:
 		return "kafka.strimzi.io", []string{"v1", "v1beta2"}

@@ -26,7 +26,7 @@ func openObjects(open kube.Opener, namespace, release string) (*objects, error) 
 		return nil, err
 	}
 	ref := func(suffix string) kube.Ref {
-		return kube.Ref{Namespace: namespace, Kind: kube.ConfigMap, Name: release + suffix}
+		return kube.Ref{Namespace: namespace, Kind: "configmap", Name: release + suffix}
 	}
 	return &objects{api: api, values: ref("-migrations"), status: ref("-status")}, nil
 }

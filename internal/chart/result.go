@@ -77,7 +77,8 @@ func (p *Pod) finish(ctx context.Context, err error) error {
 	return nil
 }
 
-// isBroken reports whether records are missing, or may be waiting for a copy that does not run. s is nil if it cannot be read.
+// isBroken reports whether records are missing, or nothing copies them. s is nil if it cannot be read.
+// A started connector whose state is unknown counts as broken.
 func (p *Pod) isBroken(name string, s *migration.Status) bool {
 	if s == nil || s.Copying == "unknown" {
 		return p.hasStarted(name)

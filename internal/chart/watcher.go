@@ -131,7 +131,7 @@ func (p *Pod) updatesOf(name string) []string {
 	return slices.Clone(p.updates[name])
 }
 
-// retireRollback keeps the result of a rollback from asking for a second start of the Flink job, which runs. A later draft replaces that result.
+// retireRollback removes the step that starts the Flink job from a rollback's result, once that job runs. After a new draft, it removes the whole result.
 func retireRollback(name string, old, keys map[string]*string) {
 	key := name + "." + rollbackKind
 	switch result := old[key]; {
@@ -139,7 +139,7 @@ func retireRollback(name string, old, keys map[string]*string) {
 	case old[name+"."+draftKind] != nil:
 		keys[key] = nil
 	case strings.Contains(*result, startFlink):
-		keys[key] = new(strings.ReplaceAll(*result, startFlink, "done: the Flink job runs again, and was to start from savepoint "))
+		keys[key] = new(strings.ReplaceAll(*result, startFlink, "done: the Flink job runs again, so do not start it. The rollback's savepoint is "))
 	}
 }
 

@@ -36,8 +36,8 @@ and the Jobs of that directory take turns. The other *.yaml files beside -f desc
 copies of the same Flink job, or all migrations if JOB_WHOLE_DIRECTORY is set.
 
 If JOB_RELEASE is set, the result is written to the release's status ConfigMap, and a Job ends
-when the values no longer ask for it. It then exits with status 0, unless nothing is copying or
-records are missing.
+when the values no longer ask for it. Whatever its command returns, a Job exits with status 0,
+unless nothing is copying or records are missing.
 
 If JOB_APPLY is set, the running connectors are described by the values and the state topic alone.
 Otherwise, once the connector has started, a dry run and an approval are those of update, and the
