@@ -12,6 +12,7 @@ import (
 	"maps"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -32,6 +33,7 @@ import (
 var (
 	sizes  = flag.String("pause.partitions", "6,1000,5000", "the numbers of partitions at which the pause is measured")
 	trials = flag.Int("pause.trials", 3, "how often each way is measured at each number of partitions")
+	peer   = flag.String("pause.peer", "", "a commit whose program is measured too, in turns with the current one")
 )
 
 // BenchmarkPause compares the pause of cutover with that of a script without any check.
@@ -40,13 +42,28 @@ func BenchmarkPause(b *testing.B) {
 	busy := func(partitions int) load {
 		return load{perSecond: 1000, every: max(20*time.Millisecond, time.Duration(partitions)*50*time.Microsecond)}
 	}
-	tabulate(b, "| flinkmm2 cutover | Bare script | Target | Reached |", busy, func(p *pauses) string {
-		var program, script []float64
-		for range *trials {
-			program, script = append(program, p.measure("cutover", p.byProgram)), append(script, p.measure("script", p.byScript))
+	header, peerProgram := "| flinkmm2 cutover | Bare script | Ratio |", ""
+	if *peer != "" {
+		source := b.TempDir()
+		if out, err := exec.CommandContext(b.Context(), "sh", "-c", `git -C ../../.. archive "$0" | tar -x -C "$1"`, *peer, source).CombinedOutput(); err != nil {
+			b.Fatalf("git archive: %v\n%s", err, out)
 		}
-		target := max(1.2*stats.Median(script), stats.Median(script)+0.1)
-		return fmt.Sprintf("| %s | %s | %.2f s | %t |", spread(program), spread(script), target, stats.Median(program) <= target)
+		header, peerProgram = header+" "+*peer+" |", build(b, source)
+	}
+	tabulate(b, header, busy, func(p *pauses) string {
+		var program, script, ofPeer []float64
+		for range *trials {
+			program = append(program, p.measure("cutover", p.by(p.program)))
+			script = append(script, p.measure("script", p.byScript))
+			if peerProgram != "" {
+				ofPeer = append(ofPeer, p.measure(*peer, p.by(peerProgram)))
+			}
+		}
+		row := fmt.Sprintf("| %s | %s | %.2f |", spread(program), spread(script), stats.Median(program)/stats.Median(script))
+		if peerProgram != "" {
+			row += " " + spread(ofPeer) + " |"
+		}
+		return row
 	})
 }
 
@@ -58,7 +75,7 @@ func BenchmarkRehearsal(b *testing.B) {
 	tabulate(b, "| rehearse | cutover |", light, func(p *pauses) string {
 		p.rehearse, p.reported = true, nil
 		for range *trials {
-			p.measure("cutover", p.byProgram)
+			p.measure("cutover", p.by(p.program))
 		}
 		return fmt.Sprintf("| %s | %s |", spread(p.rehearsed), spread(p.reported))
 	})
@@ -80,7 +97,7 @@ func tabulate(b *testing.B, header string, loadFor func(partitions int) load, ro
 		l.topic, l.partitions, l.backlog = p.topic, partitions, 80 // more than the delivery check reads of each partition
 		stopLoad := l.start(b, s.Source)
 		if i == 0 {
-			p.measure("warm-up", p.byProgram)
+			p.measure("warm-up", p.by(p.program))
 		}
 		table = append(table, "| "+size+" "+row(p))
 		stopLoad()
@@ -160,8 +177,13 @@ func (p *pauses) remove(connector string) {
 	})
 }
 
-func (p *pauses) byProgram(name, _ string) {
-	u := p.user(p.b)
+// by returns the way to replace a job with the cutover of a built flinkmm2.
+func (p *pauses) by(program string) func(name, id string) {
+	return func(name, _ string) { p.cutOver(&stage{p.Lab, program}, name) }
+}
+
+func (p *pauses) cutOver(s *stage, name string) {
+	u := s.user(p.b)
 	u.initialize(p.session.URL, name)
 	pauseIn := func(o output) float64 {
 		return decode[struct{ PauseMillis float64 }](p.b, []byte(o.stdout)).PauseMillis / 1000

@@ -36,11 +36,18 @@ type stage struct {
 
 func newStage(t testing.TB) *stage {
 	t.Helper()
+	program := build(t, "../../..")
+	return &stage{lab.Start(t, lab.Options{}), program}
+}
+
+// build returns the program of a source tree.
+func build(t testing.TB, source string) string {
+	t.Helper()
 	program := filepath.Join(t.TempDir(), "flinkmm2")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", source, "-o", program, "./cmd/flinkmm2").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	return &stage{lab.Start(t, lab.Options{}), program}
+	return program
 }
 
 func client(t testing.TB, broker *lab.Broker, opts ...kgo.Opt) *kgo.Client {
