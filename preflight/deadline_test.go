@@ -164,10 +164,13 @@ func TestTheRollbackDeadlineIsTheEarliestExpiry(t *testing.T) {
 	}
 }
 
+// newestRecord is the request that confirms a search by time which has found nothing.
+const newestRecord = "ListOffsets since -3"
+
 // timestampQueryCount estimates how many timestamps were looked up on the source.
 func timestampQueryCount(asked map[string][]int32) (n int) {
 	for kind := range asked {
-		if strings.HasPrefix(kind, "ListOffsets since ") {
+		if strings.HasPrefix(kind, "ListOffsets since ") && kind != newestRecord {
 			n++
 		}
 	}

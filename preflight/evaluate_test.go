@@ -300,6 +300,8 @@ func TestManyPartitionsCostOneListOffsetsPerKind(t *testing.T) {
 			switch kind {
 			case "ListOffsets end": // once for each sample
 				most = 2
+			case newestRecord: // once for each moment
+				most = 9
 			case "DescribeConfigs": // one for the broker, one for all topics, and one for the workers' topics
 				most = 2
 				if what == "target" {

@@ -324,32 +324,9 @@ type Sharder interface {
 	RequestSharded(ctx context.Context, req kmsg.Request) []kgo.ResponseShard
 }
 
-// Since returns the first offset of each partition whose timestamp is at or after moment, in
-// milliseconds. It sends one ListOffsets request to each leader. If there is no such record,
-// the offset is unset, whereas kadm would send a second request for the end offset.
-//
-// A partition that could not be read is not in the map, and the error, an
-// [*UnmeasuredError], says why.
-func Since(ctx context.Context, client Sharder, moment int64, partitions ...offsetmap.TopicPartition) (Offsets, error) {
-	if moment >= 0 {
-		return query{timestamp: moment}.send(ctx, client, partitions...)
-	}
-	// Negative values request special offsets, such as the log start or end.
-	failed := UnmeasuredError{Partitions: reasons{}}
-	for _, tp := range partitions {
-		failed.Partitions[tp] = fmt.Errorf("invalid timestamp %d", moment)
-	}
-	return Offsets{}, failed.orNil()
-}
-
-// SinceEach is like [Since], with a moment for each partition. No moment may be negative.
-func SinceEach(ctx context.Context, client Sharder, moments map[offsetmap.TopicPartition]int64) (Offsets, error) {
-	return query{timestamps: moments}.send(ctx, client, collect.KeysInOrder(moments)...)
-}
-
-// The timestamps with which ListOffsets requests the log start offset, the end offset, and the
-// first offset on the broker's own disk.
-const earliest, latest, earliestLocal = -2, -1, -4
+// The timestamps with which ListOffsets requests the log start offset, the end offset, the record with
+// the largest timestamp, and the first offset on the broker's own disk.
+const earliest, latest, newest, earliestLocal = -2, -1, -3, -4
 
 // Starts is like [Bounds], but reads only the log start offsets.
 func Starts(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) Offsets {
@@ -440,7 +417,7 @@ func (q query) request(partitions []offsetmap.TopicPartition) *kmsg.ListOffsetsR
 	for _, tp := range partitions {
 		part := kmsg.NewListOffsetsRequestTopicPartition()
 		part.Partition = tp.Partition
-		part.Timestamp = cmp.Or(q.timestamp, q.timestamps[tp])
+		part.Timestamp = q.momentOf(tp)
 		t := topicIn(&req.Topics, at, tp.Topic, kmsg.ListOffsetsRequestTopic{Topic: tp.Topic})
 		t.Partitions = append(t.Partitions, part)
 	}
@@ -464,16 +441,4 @@ func takeShard(shard kgo.ResponseShard, out Offsets, failed reasons) {
 			}
 		}
 	}
-}
-
-// FirstSince is like [Since], for one partition. It returns otherwise if there is no such record, and with an error.
-func FirstSince(ctx context.Context, client Sharder, tp offsetmap.TopicPartition, moment, otherwise int64) (int64, error) {
-	listed, err := Since(ctx, client, moment, tp)
-	if err != nil {
-		return otherwise, fmt.Errorf("list offsets: %w", err)
-	}
-	if first, found := listed[tp].Offset.Value(); found {
-		return first, nil
-	}
-	return otherwise, nil
 }

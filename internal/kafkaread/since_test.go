@@ -20,8 +20,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// If no record is recent enough, kadm would send each broker a second request, for the end offset.
-func TestATimestampLookupCostsEachBrokerOneRequest(t *testing.T) {
+// The second request confirms that the other partitions have no such record.
+func TestATimestampLookupCostsEachBrokerTwoRequests(t *testing.T) {
 	c, cl, _ := cluster(t)
 	create(t, c, "orders", 20)
 	create(t, c, "payments", 20)
@@ -57,8 +57,35 @@ func TestATimestampLookupCostsEachBrokerOneRequest(t *testing.T) {
 	}
 	mu.Lock()
 	defer mu.Unlock()
-	if n := slices.Collect(maps.Values(asked)); len(n) < 2 || slices.Max(n) != 1 {
+	if n := slices.Collect(maps.Values(asked)); len(n) < 2 || slices.Max(n) != 2 {
 		t.Errorf("requests by broker: %v", asked)
+	}
+}
+
+func TestSince_FindsTheRecordsAfterASegmentThatCompactionHasEmptied(t *testing.T) {
+	c, cl, _ := cluster(t)
+	create(t, c, "orders", 1)
+	const first = 1_700_000_000_000
+	for i := range int64(5) {
+		if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("v"), Timestamp: time.UnixMilli(first + i)}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.ControlKey(int16(kmsg.ListOffsets), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		c.KeepControl()
+		list, _ := req.(*kmsg.ListOffsetsRequest)
+		if list.Topics[0].Partitions[0].Timestamp < 0 {
+			return nil, nil, false
+		}
+		resp, _ := list.ResponseKind().(*kmsg.ListOffsetsResponse)
+		none := kmsg.ListOffsetsResponseTopicPartition{Offset: -1, Timestamp: -1}
+		resp.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: "orders", Partitions: []kmsg.ListOffsetsResponseTopicPartition{none}}}
+		return resp, nil, true
+	})
+	for moment, want := range map[int64]int64{0: 0, first + 2: 2, first + 4: 4, first + 5: -1} {
+		if got, err := kafkaread.FirstSince(t.Context(), cl, tp("orders", 0), moment, -1); got != want || err != nil {
+			t.Errorf("the first offset since %d is %d (%v), want %d", moment, got, err, want)
+		}
 	}
 }
 
