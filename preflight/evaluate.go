@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -188,7 +190,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	remedies := map[string]string{}
 	for _, check := range own {
 		if check.Judge != nil {
-			run(check.Judge, ownReporter(check))
+			run(recovering(check.Judge), ownReporter(check))
 		}
 		remedies[check.ID] = check.Remedy
 	}
@@ -287,6 +289,37 @@ func ownReporter(check Check) *Reporter {
 		check.Acceptable = offsetmap.Never
 	}
 	return &Reporter{check: check, unwaivable: !waivable}
+}
+
+// recovering turns the panic of a custom check into a finding that cannot be waived. A cutover may be in its pause,
+// and its caller must learn how to continue.
+func recovering(judge checkFunc) checkFunc {
+	return func(c *Case, r *Reporter) {
+		defer func() {
+			if cause := recover(); cause != nil {
+				r.report(offsetmap.Block, "", "the check panicked: %v; its stack: %s", cause, stackOfPanic()).Unmade = true
+			}
+		}()
+		judge(c, r)
+	}
+}
+
+// stackOfPanic returns the frames of a custom check in one line, the innermost first. It must be called by the function that recovers.
+func stackOfPanic() string {
+	callers := make([]uintptr, 32)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(3, callers)])
+	var stack []string
+	for more := true; more; {
+		var f runtime.Frame
+		f, more = frames.Next()
+		if strings.Contains(f.Function, ".recovering.") {
+			break
+		}
+		if !strings.HasPrefix(f.Function, "runtime.") {
+			stack = append(stack, fmt.Sprintf("%s (%s:%d)", f.Function, f.File, f.Line))
+		}
+	}
+	return strings.Join(stack, ", called by ")
 }
 
 // misnamed reports custom checks that have no id, no Judge function, or a duplicate id. One
