@@ -28,15 +28,18 @@ type Plan struct {
 
 // Body is the content of a [Plan], which its digest covers.
 type Body struct {
-	Tool         Tool         `json:"tool"`
-	CreatedAt    Time         `json:"createdAt"`
-	ExpiresAt    Time         `json:"expiresAt"` // limits apply and start, but not watch and rollback
-	Source       Cluster      `json:"source"`
-	Target       Cluster      `json:"target"`
-	Connector    Connector    `json:"connector"`
-	Worker       Worker       `json:"worker"`
-	Savepoint    *Savepoint   `json:"savepoint"` // null when planned only from a group, or from a predecessor
-	Group        *Group       `json:"group"`     // null when no group was read
+	Tool      Tool       `json:"tool"`
+	CreatedAt Time       `json:"createdAt"`
+	ExpiresAt Time       `json:"expiresAt"` // limits apply and start, but not watch and rollback
+	Source    Cluster    `json:"source"`
+	Target    Cluster    `json:"target"`
+	Connector Connector  `json:"connector"`
+	Worker    Worker     `json:"worker"`
+	Savepoint *Savepoint `json:"savepoint"` // null when planned only from a group, or from a predecessor
+	Group     *Group     `json:"group"`     // null when no group was named
+	// FoundGroup is the group whose offsets are nearest to the savepoint's, if none was named. [Row.Group]
+	// then has its offsets. It may be another reader's, so no check depends on it.
+	FoundGroup   *Group       `json:"foundGroup,omitempty"`
 	Isolation    Isolation    `json:"isolation"` // the old job's
 	Attestations Attestations `json:"attestations"`
 	Acceptances  []Acceptance `json:"acceptances"`

@@ -91,9 +91,11 @@ type Plan struct {
 	WorkerCluster string              `json:"workerClusterId"`
 	Plugin        string              `json:"pluginVersion"`
 	Savepoint     *Savepoint          `json:"savepoint"` // null when planned only from a group
-	Group         string              `json:"group"`     // empty when none was read
+	Group         string              `json:"group"`     // empty when none was named
 	Isolation     offsetmap.Isolation `json:"isolation"`
 	Earlier       []string            `json:"earlier"` // digests of earlier plans of the connector
+	// FoundGroup is the group whose offsets were nearest to the savepoint's, if none was named. It may be another reader's.
+	FoundGroup string `json:"foundGroup,omitempty"`
 	// Predecessor is the replicator that the positions come from, if it is not Flink.
 	Predecessor string `json:"predecessor,omitempty"`
 }

@@ -144,6 +144,9 @@ func headOf(p *offsetmap.Plan) Plan {
 	if b.Group != nil {
 		out.Group = b.Group.ID
 	}
+	if b.FoundGroup != nil {
+		out.FoundGroup = b.FoundGroup.ID
+	}
 	for _, e := range b.Earlier {
 		out.Earlier = append(out.Earlier, e.Digest)
 	}
