@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/memory"
+	"github.com/flinkmm2/flinkmm2/internal/savepointdir"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -195,13 +196,13 @@ func (s *store) noMetadata(f file, err error) error {
 		if e.IsDir() {
 			name += "/"
 			if dirs++; dirs <= maxListed && s.hasMetadata(name) {
-				savepoints = append(savepoints, escape.Name(name))
+				savepoints = append(savepoints, e.Name())
 			}
 		}
 		names = append(names, escape.Name(name))
 	}
 	if len(savepoints) > 0 {
-		return fmt.Errorf("%w does not exist; a metadata file was found in the subdirectory %s", absent, english.Join(savepoints))
+		return &savepointdir.ParentError{Err: absent, Savepoints: savepoints}
 	}
 	return fmt.Errorf("%w does not exist%s; the directory contains %s", absent, uncompleted(full), cmp.Or(english.List(names, maxListed), "nothing"))
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 )
 
 // A Client sends requests to one JobManager or history server. It is safe for
@@ -27,7 +28,9 @@ type Client struct {
 // New returns a client for the server at baseURL, such as "http://jobmanager:8081". A
 // path is kept, as in the reverse proxy URL
 // "https://gateway.example/flink/copy-orders". User-info in the URL is used for basic
-// authentication. New sends no request. It fails if the URL or an option is invalid.
+// authentication. The URL can also be YARN's tracking URL of an application, "http://resourcemanager:8088/proxy/APPLICATION".
+// Savepoints and stops then go to the JobManager that the ResourceManager names at that moment, in plain HTTP
+// and without the credentials. New sends no request. It fails if the URL or an option is invalid.
 func New(baseURL string, opts ...Option) (*Client, error) {
 	s := &settings{
 		log:            slog.New(slog.DiscardHandler),
@@ -62,7 +65,7 @@ func New(baseURL string, opts ...Option) (*Client, error) {
 	return &Client{
 		settings: s,
 		base:     strings.TrimRight(u.String(), "/"),
-		http:     &http.Client{Transport: s.transport, Timeout: s.attemptTimeout, CheckRedirect: restapi.CheckRedirect},
+		http:     &http.Client{Transport: yarn.Transport{Next: s.transport}, Timeout: s.attemptTimeout, CheckRedirect: restapi.CheckRedirect},
 		retry:    s.policy,
 	}, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 )
 
 // Sentinel errors for [errors.Is].
@@ -98,7 +99,7 @@ type answer struct {
 	hint    string
 }
 
-const hintBase = "check that the base URL points to Flink's REST API (rest.port of the JobManager, or historyserver.web.port), and that it includes the path of any reverse proxy"
+const hintBase = "check that the base URL points to Flink's REST API (rest.port of the JobManager, or historyserver.web.port), and that it includes the path of any reverse proxy, such as /proxy/APPLICATION on YARN"
 
 // judgeAnswer classifies an error response. The texts come from
 // org.apache.flink.runtime.rest.handler and HistoryServerStaticFileServerHandler.
@@ -130,6 +131,12 @@ const historyNotFound = "File not found."
 func judgeFailure(ctx context.Context, err error) answer {
 	if _, ok := errors.AsType[*restapi.AnswerError](err); ok {
 		return answer{meaning: ErrUnexpected, hint: hintBase}
+	}
+	if errors.Is(err, yarn.ErrEnded) {
+		return answer{meaning: ErrUnreachable}
+	}
+	if errors.Is(err, yarn.ErrStarting) {
+		return answer{meaning: ErrNotReady, retry: restapi.Patiently}
 	}
 	if retry, hint, ok := restapi.NotConnected(err, "server"); ok {
 		return answer{meaning: ErrUnreachable, retry: retry, hint: hint}

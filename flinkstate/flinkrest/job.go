@@ -112,17 +112,19 @@ func (c *Client) Jobs(ctx context.Context) ([]JobSummary, error) {
 			return errors.New(`it has no "jobs"`)
 		}
 		jobs = make([]JobSummary, 0, len(out.Jobs))
-		seen := map[JobID]bool{}
+		seen := map[JobID]int{}
 		for i, j := range out.Jobs {
 			s, err := j.summary()
 			if err != nil {
 				return fmt.Errorf("job %d: %w", i, err)
 			}
-			if seen[s.ID] {
-				return fmt.Errorf("job %s is listed twice", s.ID)
+			// Flink up to 1.13.5 and 1.14.2 lists a job twice while it ends (FLINK-20195). It has not ended until both agree.
+			if first, twice := seen[s.ID]; !twice {
+				seen[s.ID] = len(jobs)
+				jobs = append(jobs, s)
+			} else if !s.State.Ended() {
+				jobs[first] = s
 			}
-			seen[s.ID] = true
-			jobs = append(jobs, s)
 		}
 		return nil
 	})

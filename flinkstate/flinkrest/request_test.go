@@ -64,7 +64,6 @@ func TestWhatAnAnswerMeans(t *testing.T) {
 		"no id":                {200, `{"jobs":[{"name":"a","state":"RUNNING"}]}`, ErrJobID, 1, `job 0: "jid": not a job id: ""`},
 		"an id that is a path": {200, `{"jobs":[{"jid":"../../config","name":"a","state":"RUNNING"}]}`, ErrJobID, 1, "want 32 hex digits"},
 		"no state":             {200, `{"jobs":[{"jid":"` + otherID + `","name":"a"}]}`, ErrUnexpected, 1, "has no state"},
-		"a job twice":          {200, `{"jobs":[{"jid":"` + otherID + `","state":"RUNNING"},{"jid":"` + otherID + `","state":"FINISHED"}]}`, ErrUnexpected, 1, "is listed twice"},
 		"a number too large":   {200, `{"jobs":[{"jid":"` + otherID + `","state":"RUNNING","start-time":99999999999999999999}]}`, ErrUnexpected, 1, "cannot unmarshal number"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -201,7 +202,7 @@ func (c *Client) jobsAfter(ctx context.Context, s Stopped) ([]JobSummary, error)
 // or a proxy answers for it. A JobManager that is slow, or that elects a leader, still exists.
 func hasExited(err error) bool {
 	e, failed := errors.AsType[*Error](err)
-	if !failed {
+	if !failed || errors.Is(err, yarn.ErrStarting) {
 		return false
 	}
 	timeout, _ := errors.AsType[net.Error](err)

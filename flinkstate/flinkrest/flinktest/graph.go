@@ -54,6 +54,7 @@ func (c *Cluster) metricsOf(j *job, vertex string) map[string]int64 {
 		}
 		if vertex == sinkVertex {
 			values[prefix(sink[0])+".numRecordsIn"] += records
+			values[prefix(sink[0])+".KafkaProducer.record-send-total"] += records
 		}
 		if vertex != vertexID(i) {
 			continue
