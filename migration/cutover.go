@@ -16,8 +16,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/statetopic"
-	"github.com/flinkmm2/flinkmm2/internal/turn"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -141,17 +139,12 @@ func (r *CutoverResult) NewFindings() []offsetmap.Finding {
 // and [ErrOutcomeUnknown] if the job may have stopped. It wraps [ErrNoProgress] if a task does not
 // run, or if a partition with waiting records gets no copy. Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
-	c := m.newCutover(req)
-	err := c.run(ctx)
-	switch {
-	case err != nil:
-		err = c.explainFailure(ctx, err)
-	case c.Stage == StageApplied && c.Savepoint != "":
-		c.Resume = m.ResumeCommand(ctx, c.Savepoint)
-	case c.Stage == StageStarted && req.Until != StageStarted:
-		err = c.prove(ctx)
+	p := m.PhasedCutover(req)
+	defer p.c.release(ctx) // also after a panic of the caller's code
+	if _, err := p.Check(ctx); err == nil && req.Until != StageDrafted && p.CreateConnector(ctx) == nil {
+		ReplaceJob(ctx, p)
 	}
-	return &c.CutoverResult, err
+	return p.Finish(ctx)
 }
 
 // cutover is one call of [Migration.Cutover]. It never changes the Migration: it passes to each step
@@ -161,12 +154,22 @@ type cutover struct {
 	m   *Migration
 	req CutoverRequest
 
-	trial    *trial // nil unless this call has found the job running
-	approved *Draft // read before the stop, so that the pause does not include the read
+	err error // of the phase that has failed
 
-	prior         priorReads
-	closeDelivery func()
-	saving        sync.WaitGroup // the results of the checks are being saved
+	stored   *offsetmap.Plan // the plan that was in the directory, or nil
+	resumed  bool            // the connector was resumed for that plan
+	jobRuns  bool            // this call has found the job running, and has not stopped it yet
+	trial    *trial          // nil unless this call has found the job running
+	approved *Draft          // read before the stop, so that the pause does not include the read
+
+	intent      journal.Entry // to stop the job
+	repeatsStop bool          // a Stopper was already called for this stop
+
+	locks          heldLocks
+	announcedPause bool // the state topic says that the job is about to be stopped
+	prior          priorReads
+	closeDelivery  func()
+	saving         sync.WaitGroup // the results of the checks are being saved
 }
 
 func (m *Migration) newCutover(req CutoverRequest) *cutover {
@@ -200,8 +203,7 @@ func (c *cutover) goalInput() goalInput {
 	}
 }
 
-// check validates the request.
-func (req CutoverRequest) check() error {
+func (req CutoverRequest) validate() error {
 	switch {
 	case req.Dir == "":
 		return errors.New("the cutover needs a directory for its files")
@@ -215,20 +217,20 @@ func (req CutoverRequest) check() error {
 	return nil
 }
 
-// run takes the cutover up to the start of the connector.
-func (c *cutover) run(ctx context.Context) error {
-	if err := c.req.check(); err != nil {
+// check finds out how far earlier cutovers have come, and checks a job that still runs.
+func (c *cutover) check(ctx context.Context) (err error) {
+	if err := c.req.validate(); err != nil {
 		return err
 	}
-	stored, err := ReadPlan(c.path(statedir.Plan))
+	c.stored, err = ReadPlan(c.path(statedir.Plan))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	past := c.m.readJournal(ctx)
-	resumed := wasResumed(past, stored)
-	if resumed {
-		c.Plan = stored
-		if s := stored.Body.Savepoint; s != nil {
+	c.resumed = wasResumed(past, c.stored)
+	if c.resumed {
+		c.Plan = c.stored
+		if s := c.stored.Body.Savepoint; s != nil {
 			c.Savepoint = reportedLocation(past, s.Location)
 		}
 	} else if err := c.m.checkNotInService(ctx); err != nil {
@@ -237,41 +239,13 @@ func (c *cutover) run(ctx context.Context) error {
 		return err
 	}
 	if c.req.Until == StageDrafted {
-		return c.endAtDraft(resumed)
+		return c.endAtDraft()
 	}
-	if err := turn.Wait(ctx); err != nil && c.trial != nil { // a pause is never abandoned
-		return err
-	}
-
-	// The locks are kept from before the stop until the start, so that the pause includes no wait for one.
-	ctx, release, err := c.m.lock(ctx)
-	if err != nil {
-		return fmt.Errorf("cutover: %w", err)
-	}
-	defer release()
-	defer func() { c.closeDelivery() }()
-	if c.trial != nil {
-		c.m.hold(ctx, nil, statetopic.Cutover, true)
-		if err := c.stopJob(ctx); err != nil {
-			if keepsRunning := c.m.readJournal(ctx).IdleSince.IsZero(); keepsRunning && !errors.Is(err, ErrConflict) {
-				c.m.hold(context.WithoutCancel(ctx), nil, statetopic.Cutover, false)
-			}
-			return err
-		}
-	}
-	if !resumed {
-		if err := c.apply(ctx, stored); err != nil {
-			return err
-		}
-	}
-	if c.m.operator != nil {
-		return c.startWithoutJobManager(ctx)
-	}
-	return c.start(ctx)
+	return nil
 }
 
 // endAtDraft ends a cutover that was asked only for a draft, or says why there is none.
-func (c *cutover) endAtDraft(resumed bool) error {
+func (c *cutover) endAtDraft() error {
 	switch {
 	case c.Draft != nil:
 		c.Stage = StageDrafted
@@ -279,7 +253,7 @@ func (c *cutover) endAtDraft(resumed bool) error {
 	case c.req.Origin == offsetmap.FromGroup:
 		return hint.Usagef("there is no draft to make, because a consumer group shows the final offsets only after the stop: " +
 			"rehearse while the job runs, stop the job yourself, and then run the cutover")
-	case resumed:
+	case c.resumed:
 		return errors.New("there is no draft to make, because the connector has already been started: run the cutover to compare both clusters again")
 	}
 	return errors.New("there is no draft to make, because the job has already stopped: run the cutover to finish it")
@@ -361,6 +335,24 @@ func (c *cutover) mayCopy(past *history.View, failure error) bool {
 func (c *cutover) connectorRuns(ctx context.Context) bool {
 	status, _ := c.m.connectorStatus(ctx)
 	return status.Connector.State == connectrest.StateRunning
+}
+
+// planAndStart is the part of the pause after the stop.
+func (c *cutover) planAndStart(ctx context.Context) error {
+	ctx, err := c.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.release(ctx)
+	if !c.resumed {
+		if err := c.apply(ctx, c.stored); err != nil {
+			return err
+		}
+	}
+	if c.m.operator != nil {
+		return c.startWithoutJobManager(ctx)
+	}
+	return c.start(ctx)
 }
 
 // start resumes the connector if the approval covers the plan.

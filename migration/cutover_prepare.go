@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -18,7 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/turn"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -51,7 +51,7 @@ func (c *cutover) prepare(ctx context.Context) error {
 	if awaitsResult := pending && (last.Stop.IsOwn() || req.Until != StageDrafted); awaitsResult {
 		stop := *last.Stop
 		m.log.WarnContext(ctx, "an earlier cutover has begun to stop the job, so this one waits for the result")
-		if err := m.sendStop(ctx, &stop, req.Stopper, true); !errors.Is(err, flinkrest.ErrNoSuchStop) {
+		if err := c.sendStop(ctx, &stop, true); !errors.Is(err, flinkrest.ErrNoSuchStop) {
 			return c.endStop(ctx, journal.Entry{Act: journal.OpStopJob, Draft: last.Draft, Stop: &stop}, err)
 		}
 		id = stop.ID // the earlier request may still arrive
@@ -136,7 +136,9 @@ func (c *cutover) adopt(ctx context.Context, past *history.View) error {
 		*e.Stop = *last.Stop
 		e.Draft = last.Draft
 	}
-	if !canceled {
+	// The directory of a stop through the REST API is its own, so the pause began with that request.
+	leftBehind := pending && last.Stop.Directory != "" && path.Base(path.Dir(strings.TrimSuffix(location, "/"))) == path.Base(last.Stop.Directory)
+	if !canceled && !leftBehind {
 		e.Stop.REST = false
 		e.Stop.Suspend = false
 		e.Stop.CancelAt = ""
@@ -155,6 +157,7 @@ func (c *cutover) isFresh(at time.Time) bool { return c.m.now().Sub(at) < freshF
 // prepareStop checks the running job, makes the draft and asks for its approval. past is the
 // journal from when the job was found running. If id is not empty, it identifies a stop that was begun earlier.
 func (c *cutover) prepareStop(ctx context.Context, job flinkrest.Job, past *history.View, id string) error {
+	c.jobRuns = true
 	c.prior.job = job
 	c.trial = &trial{entries: len(past.Entries), earlierID: id}
 	if err := c.checkApproval(past); err != nil {
@@ -181,50 +184,83 @@ func (c *cutover) prepareStop(ctx context.Context, job flinkrest.Job, past *hist
 	return c.confirm(ctx)
 }
 
-// stopJob creates the connector, repeats the checks, and stops the job. The caller holds the locks.
-func (c *cutover) stopJob(ctx context.Context) error {
-	stop := &turn.Stop{}
-	if gate := turn.From(ctx); gate != nil {
-		stop = gate.Stop
-	}
-	recheckErr := c.createAndRecheck(ctx)
-	if recheckErr == nil {
-		c.readAhead(ctx) // first, because the job duplicates what it copies after the next savepoint
-		recheckErr = c.shareStop(ctx, stop)
-	}
-	past := c.m.readJournal(ctx)
-	if past.Since(c.trial.entries).Stop != nil { // this wins, because recheckErr says that the job keeps running
-		return fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
-	}
-	if err := cmp.Or(recheckErr, past.Err); err != nil {
+// createBeforeStop creates the connector, and waits until the workers have settled.
+func (c *cutover) createBeforeStop(ctx context.Context) error {
+	ctx, err := c.lock(ctx)
+	if err != nil {
 		return err
 	}
-	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop.JobStop, Sample: c.trial.sample, Approved: c.req.Approval.By}
-	c.trial = &trial{} // its facts are large with 100,000 partitions
-	return c.m.performAfter(ctx, len(past.Entries), intent, func(ctx context.Context) error {
-		err := turn.Wait(ctx)
-		if err == nil {
-			err = stop.Send()
-		}
-		c.Savepoint = stop.Savepoint
-		return err
-	})
+	c.m.hold(ctx, nil, statetopic.Cutover, true)
+	c.announcedPause = true
+	err = c.createConnector(ctx)
+	if err == nil {
+		err = c.m.settleBeforeStop(ctx, c.Draft.Body)
+	}
+	return c.unlessOvertaken(c.m.readJournal(ctx), prefixed("the job keeps running", err))
 }
 
-// shareStop waits until the other migrations of the job are checked too, and makes the trial's stop the one that
-// all of them record. If another one was first, its stop counts.
-func (c *cutover) shareStop(ctx context.Context, shared *turn.Stop) error {
-	if err := turn.Wait(ctx); err != nil {
+// unlessOvertaken returns err, unless another cutover has begun to stop the job. That comes first, because err says that the job keeps running.
+func (c *cutover) unlessOvertaken(past *history.View, err error) error {
+	if past.Since(c.trial.entries).Stop != nil {
+		return fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
+	}
+	return err
+}
+
+// recheck repeats the quick checks just before the stop. Only now does the worker show the offsets
+// that a deleted connector of the same name has left.
+func (c *cutover) recheck(ctx context.Context) error {
+	switch {
+	case !c.jobRuns:
+		return hint.Blockedf("the job keeps running, because this migration has recorded its stop, but another migration of the job has found it running")
+	case !c.announcedPause:
+		return errors.New("the job keeps running, because the connector has not been created")
+	}
+	if err := c.checkStillApproved(ctx); err != nil {
+		return c.unlessOvertaken(c.m.readJournal(ctx), err)
+	}
+	c.readAhead(ctx) // before the last savepoint of a FlinkKafkaConsumer, because the job duplicates what it copies after that
+	return nil
+}
+
+func (c *cutover) checkStillApproved(ctx context.Context) error {
+	if c.req.Approval.Digest != "" { // this call will start the connector
+		if err := c.readApprovedDraft(c.m.readJournal(ctx)); err != nil { // it may have expired meanwhile
+			return err
+		}
+		c.prior.baseline = c.m.baseline(ctx, &offsetmap.Plan{Body: c.Draft.Body}) // the baseline cannot halt the cutover
+	}
+	if c.isFresh(c.trial.facts.At) {
+		c.prior.beforeStop = &c.trial.facts
+	}
+	now, err := c.checkRunningJob(ctx)
+	if err != nil {
 		return err
 	}
-	if shared.JobStop != nil {
-		return c.awaitCancelable(ctx, shared.CancelAt)
+	c.prior.beforeStop = new(now.facts)
+	return c.checkMatchesDraft(now.body)
+}
+
+// recordIntent journals that the job is about to be stopped. All migrations of a job record the same stop.
+func (c *cutover) recordIntent(ctx context.Context, stop *journal.JobStop) error {
+	past := c.m.readJournal(ctx)
+	if err := c.unlessOvertaken(past, past.Err); err != nil {
+		return err
 	}
-	stop := c.trial.stop
-	repeated := c.trial.earlierID != "" && !stop.IsOwn()
-	shared.JobStop = stop
-	shared.Send = sync.OnceValue(func() error { return c.m.sendStop(ctx, stop, c.req.Stopper, repeated) })
-	return c.saveLegacyOffsets(ctx)
+	c.intent = journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Sample: c.trial.sample, Approved: c.req.Approval.By}
+	c.repeatsStop = c.trial.earlierID != "" && !stop.IsOwn()
+	c.trial = &trial{} // its facts are large with 100,000 partitions
+	return c.m.recordIntent(ctx, len(past.Entries), c.intent)
+}
+
+// recordStop journals the result of the stop.
+func (c *cutover) recordStop(ctx context.Context, result error) error {
+	c.Savepoint = c.intent.Stop.Savepoint
+	if result == nil {
+		c.jobRuns = false
+		c.announcedPause = false
+	}
+	return errors.Join(result, c.m.journalEnd(ctx, outcomeOf(c.intent, result)))
 }
 
 // checkApproval reads the draft that the request approves, if it has an approval.
@@ -288,6 +324,7 @@ func (c *cutover) trialInput() planInput {
 	in := c.planInput()
 	in.Running = true
 	in.Snapshot = c.trial.snapshot
+	in.findsGroup = c.prior.beforeStop == nil
 	if stopsUnapproved := c.Draft != nil && c.req.Approval.Digest == ""; !stopsUnapproved { // its plan would tolerate nothing
 		in.tolerates = c.approved.isBadTiming
 	}
@@ -295,7 +332,7 @@ func (c *cutover) trialInput() planInput {
 }
 
 // LogTrialSavepoint is the message of the log record whose attribute "location" names a trial savepoint
-// of [Migration.Cutover]. Nothing deletes that savepoint, and nothing needs it after the cutover.
+// of [Migration.Cutover]. Such savepoints are in the subdirectory flinkmm2-trial. Nothing deletes them, and nothing needs them after the cutover.
 const LogTrialSavepoint = "trial savepoint"
 
 // runTrial runs every check. A stop through the REST API always takes a trial savepoint, which also
@@ -305,7 +342,7 @@ func (c *cutover) runTrial(ctx context.Context) (err error) {
 	t.snapshot = c.req.Snapshot
 	given := t.snapshot != nil && c.req.Stopper != nil
 	if !given {
-		location, err := c.m.TakeSavepoint(ctx, c.prior.job, c.req.SavepointDir)
+		location, err := c.m.takeTrialSavepoint(ctx, c.prior.job, c.req.SavepointDir)
 		if err != nil {
 			return err
 		}
@@ -396,36 +433,6 @@ func (c *cutover) checkRunningJob(ctx context.Context) (checkResult, error) {
 		return c.m.checkAndPlan(ctx, c.trialInput())
 	})
 	return result, prefixed("the job keeps running, because the cutover would fail", err)
-}
-
-// createAndRecheck creates the connector and repeats the checks. Only now does the worker show
-// the offsets that a deleted connector of the same name has left.
-func (c *cutover) createAndRecheck(ctx context.Context) error {
-	err := c.createConnector(ctx)
-	if err == nil {
-		err = c.m.settleBeforeStop(ctx, c.Draft.Body)
-	}
-	if err != nil {
-		return fmt.Errorf("the job keeps running: %w", err)
-	}
-	if err := turn.Wait(ctx); err != nil {
-		return err
-	}
-	if c.req.Approval.Digest != "" { // this call will start the connector
-		if err := c.readApprovedDraft(c.m.readJournal(ctx)); err != nil { // it may have expired meanwhile
-			return err
-		}
-		c.prior.baseline = c.m.baseline(ctx, &offsetmap.Plan{Body: c.Draft.Body}) // the baseline cannot halt the cutover
-	}
-	if c.isFresh(c.trial.facts.At) {
-		c.prior.beforeStop = &c.trial.facts
-	}
-	now, err := c.checkRunningJob(ctx)
-	if err != nil {
-		return err
-	}
-	c.prior.beforeStop = new(now.facts)
-	return c.checkMatchesDraft(now.body)
 }
 
 // createConnector creates the connector, if its config is known.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/sharedlock"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -12,9 +13,13 @@ import (
 // WithLock adds the locks that every step that changes something must hold. Locks are taken
 // in the given order. A step that cannot take all of them does nothing. A step also checks
 // that it still holds them before each write.
-// By default, there are none.
+// The migrations of a workspace.Set hold such a lock together. By default, there are none.
 func WithLock(locks ...lock.Locker) Option {
-	return func(m *Migration) { m.locks = append(m.locks, locks...) }
+	var shared []*sharedlock.Lock
+	for _, l := range locks {
+		shared = append(shared, &sharedlock.Lock{Locker: l})
+	}
+	return func(m *Migration) { m.locks = append(m.locks, shared...) }
 }
 
 // heldLocks are the locks that a call holds, in its context.
@@ -23,29 +28,46 @@ type heldLocks []lock.Handle
 type heldKey struct{ m *Migration }
 
 // lock takes the locks, unless the context has them.
-func (m *Migration) lock(ctx context.Context) (context.Context, func(), error) {
-	if _, has := ctx.Value(heldKey{m}).(heldLocks); has || len(m.locks) == 0 {
-		return ctx, func() {}, nil
+func (m *Migration) lock(ctx context.Context) (_ context.Context, release func(), _ error) {
+	held, err := m.acquireLocks(ctx)
+	if err != nil {
+		return ctx, nil, err
 	}
-	var all heldLocks
-	release := func() {
-		for _, held := range slices.Backward(all) {
-			// A failed release does not undo the operation, so it is only logged.
-			if err := held.Release(); err != nil {
-				m.log.WarnContext(ctx, "a lock could not be released", "connector", m.connector, "error", err)
-			}
-		}
+	return m.holding(ctx, held), func() { m.releaseLocks(ctx, held) }, nil
+}
+
+// acquireLocks takes all locks or none. It returns none if the context already has them.
+func (m *Migration) acquireLocks(ctx context.Context) (all heldLocks, _ error) {
+	if _, has := ctx.Value(heldKey{m}).(heldLocks); has {
+		return nil, nil
 	}
 	owner := lock.Owner{Connector: m.connector, By: m.actor, Host: m.host, Job: m.job, Since: offsetmap.At(m.now())}
 	for _, l := range m.locks {
 		held, err := l.Acquire(ctx, owner)
 		if err != nil {
-			release()
-			return ctx, nil, fmt.Errorf("nothing was done: %w", err)
+			m.releaseLocks(ctx, all)
+			return nil, fmt.Errorf("nothing was done: %w", err)
 		}
 		all = append(all, held)
 	}
-	return context.WithValue(ctx, heldKey{m}, all), release, nil
+	return all, nil
+}
+
+// holding returns a context that has the locks, if there are any.
+func (m *Migration) holding(ctx context.Context, all heldLocks) context.Context {
+	if all == nil {
+		return ctx
+	}
+	return context.WithValue(ctx, heldKey{m}, all)
+}
+
+// releaseLocks only logs a failure, which does not undo the operation.
+func (m *Migration) releaseLocks(ctx context.Context, all heldLocks) {
+	for _, held := range slices.Backward(all) {
+		if err := held.Release(); err != nil {
+			m.log.WarnContext(ctx, "a lock could not be released", "connector", m.connector, "error", err)
+		}
+	}
 }
 
 // checkLocksHeld checks that the call still holds all of its locks.

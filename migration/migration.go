@@ -21,11 +21,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/sharedlock"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
-	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -116,7 +116,7 @@ type Migration struct {
 	actor           string
 	host            string
 	job             *journal.JobIdentity
-	locks           []lock.Locker
+	locks           []*sharedlock.Lock
 	observers       []Observer
 	tool            offsetmap.Tool
 	lifetime        time.Duration
@@ -219,7 +219,7 @@ func (m *Migration) checkParts() (err error) {
 	reject(strings.TrimSpace(m.actor) == "", "the name passed to WithActor is blank")
 	// Ignoring these nil values would silently skip the locking or the Flink checks.
 	for _, l := range m.locks {
-		reject(isNil(l), "a lock passed to WithLock is nil")
+		reject(isNil(l.Locker), "a lock passed to WithLock is nil")
 	}
 	reject(m.flink != nil && isNil(m.flink), "the server passed to WithFlink is nil")
 	if m.operator != nil {

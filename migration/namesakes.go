@@ -9,13 +9,21 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file tells a restart of the job from another job that has the same name.
 
 // dropOtherJobs removes the jobs with the same name that are known not to be runs of the migration's job.
-func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence) {
+// done is the journal's last completed stop, or nil.
+func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence, done *journal.Entry) {
+	// Before Flink 1.16, every application with high availability has the same job id, and YARN reuses ports.
+	listed := valueOf(e.Job)
+	if done != nil && listed.State.Alive() && string(listed.ID) == done.Stop.Job && m.isOtherJob(ctx, listed) {
+		*e = stoppedJob(done).Evidence(e.From, e.At)
+	}
 	sameName := valueOf(e.Namesakes)
 	if len(sameName) == 0 {
 		return
@@ -27,15 +35,40 @@ func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence) {
 		// The checks before the stop have judged such a job, which may have no metrics now. The end is
 		// compared too, because only that time is from Flink's clock.
 		judged := stop != nil && stop.Stop.Job == string(job.ID) && other.Start.Before(stop.At) && other.Start.Before(end)
-		return judged || m.readsOtherTopics(ctx, other)
+		return judged || m.isOtherJob(ctx, other)
 	}))
 }
 
-// readsOtherTopics reports whether the metrics of a job show Kafka partitions, and none of the migration's topics.
-func (m *Migration) readsOtherTopics(ctx context.Context, other flinkrest.JobSummary) bool {
-	server, hasMetrics := m.flink.(assess.Flink)
-	if !hasMetrics || other.State.Ended() || len(m.topics) == 0 {
+// isOtherJob reports whether a running job is known not to be a run of the migration's job. Its topics decide
+// that. If they are not known, a job of another YARN application is another job.
+func (m *Migration) isOtherJob(ctx context.Context, job flinkrest.JobSummary) bool {
+	if job.State.Ended() {
 		return false
+	}
+	if reads, known := m.readsOwnTopics(ctx, job); known {
+		return !reads
+	}
+	stop := m.readJournal(ctx).Stop
+	if stop == nil || stop.Stop.Cluster == "" {
+		return false
+	}
+	now := yarnApplication(m.clusterConfig(ctx))
+	return now != "" && now != stop.Stop.Cluster
+}
+
+// yarnApplication returns the id of a cluster's YARN application, or "".
+func yarnApplication(config flinkrest.Config) string {
+	if id := config["high-availability.cluster-id"]; yarn.IsApplication(id) {
+		return id
+	}
+	return ""
+}
+
+// readsOwnTopics reports whether a job reads any of the migration's topics. That is known if its metrics show Kafka partitions.
+func (m *Migration) readsOwnTopics(ctx context.Context, other flinkrest.JobSummary) (reads, known bool) {
+	server, hasMetrics := m.flink.(assess.Flink)
+	if !hasMetrics || len(m.topics) == 0 {
+		return false, false
 	}
 	var metrics strings.Builder
 	hasOffsets := false
@@ -55,7 +88,7 @@ func (m *Migration) readsOtherTopics(ctx context.Context, other flinkrest.JobSum
 		hasOffsets = strings.Contains(metrics.String(), ".currentOffset")
 		return hasOffsets, nil
 	})
-	return hasOffsets && !slices.ContainsFunc(m.topics, func(topic string) bool {
+	return slices.ContainsFunc(m.topics, func(topic string) bool {
 		return strings.Contains(metrics.String(), ".topic."+strings.ReplaceAll(topic, ".", "_")+".partition.")
-	})
+	}), hasOffsets
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/assess"
@@ -35,7 +36,8 @@ type PlanRequest struct {
 	// hashes, which is the default. It is nil with FromGroup.
 	Snapshot *flinkstate.Snapshot
 	// Group is the Flink job's consumer group on the source. Its offsets are compared with
-	// the snapshot, or used as C with FromGroup. If it is empty, no group is read.
+	// the snapshot, or used as C with FromGroup. If it is empty, a cutover looks for the group by its
+	// offsets, and records it as [offsetmap.Body.FoundGroup].
 	Group string
 	// Source chooses one of the snapshot's sources, by operator id, uid or name.
 	// By default, all sources are migrated.
@@ -76,6 +78,8 @@ type planInput struct {
 	prior   priorReads
 	// wholeJob requires that the plan replaces every source of the job.
 	wholeJob bool
+	// findsGroup looks for the job's consumer group while the job runs, unless the request names one.
+	findsGroup bool
 	// stoppedByOthers says that a [Stopper] stops the job.
 	stoppedByOthers bool
 	// approved is the draft whose approval is to start the plan, or nil.
@@ -92,10 +96,11 @@ func (m *Migration) planInput(req PlanRequest) planInput {
 // A checkResult is the result of the checks.
 type checkResult struct {
 	oldOffsets
-	facts  preflight.Facts
-	report preflight.Report
-	sample journal.JobSample
-	body   offsetmap.Body // set only by checkAndPlan
+	facts      preflight.Facts
+	report     preflight.Report
+	sample     journal.JobSample
+	foundGroup *offsetmap.Group
+	body       offsetmap.Body // set only by checkAndPlan
 }
 
 // Preflight runs every check and computes the offset of every partition. It writes
@@ -201,7 +206,20 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	if probe.Delivery != nil {
 		probe.Delivery = assessedReader{probe.Delivery, assessed}
 	}
+	var groups []nearGroup
+	var searching sync.WaitGroup
+	searching.Go(func() {
+		switch {
+		case req.Group != "" || question.Origin != offsetmap.FromSavepoint:
+		case req.findsGroup && req.Running:
+			groups = m.searchGroups(ctx, question.Positions)
+		case !req.Running:
+			groups = m.rereadGroups(ctx, assessed.sample.Groups, question.Positions)
+		}
+	})
 	facts := m.withResource(ctx, probe.Resurvey(ctx, *before)) // without earlier facts, this is a full survey
+	searching.Wait()
+	assessed.sample.Groups = idsOf(groups)
 	if !req.Running {
 		req.prior.recent.keep(facts, m.now(), len(past.Entries))
 	}
@@ -233,11 +251,12 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	report := preflight.Judge(facts, *question, m.checks...)
 	report.Findings = slices.Concat(report.Findings, checkNoLaterFailback(later, from.savepoint), m.shortLifetimeFindings(facts.At, report))
 	report.Findings = append(report.Findings, assessed.startFindings()...)
+	foundGroup := addFoundGroup(&report, groups, question.Positions, !req.Running && !hasLegacySource(req.Snapshot))
 	slices.SortStableFunc(report.Findings, offsetmap.Finding.Compare)
 	if report.Err() != nil {
 		report.Rows = nil
 	}
-	return checkResult{oldOffsets: from, facts: facts, report: report, sample: assessed.sample}, nil
+	return checkResult{oldOffsets: from, facts: facts, report: report, sample: assessed.sample, foundGroup: foundGroup}, nil
 }
 
 // attestsStop reports whether the attestations say how the job has ended.
@@ -407,6 +426,7 @@ func (m *Migration) planBody(c checkResult) (none offsetmap.Body, _ error) {
 		Savepoint:    c.savepoint,
 		Predecessor:  c.predecessor,
 		Group:        report.Group,
+		FoundGroup:   c.foundGroup,
 		Isolation:    question.Attestations.Isolation.Value,
 		Attestations: question.Attestations,
 		Acceptances:  question.Acceptances,

@@ -131,8 +131,8 @@ func rowDifference(was, now offsetmap.Body) string {
 			a.Next != b.Next || a.Rule != b.Rule || a.Lost != b.Lost {
 			return fmt.Sprintf("the plan has %s at cutover offset %s (%s), and would now have %s at cutover offset %s (%s)", a.TopicPartition, a.Next, a.Rule, b.TopicPartition, b.Next, b.Rule)
 		}
-		// A missing commit has only expired. A new commit means that a consumer is active.
-		if b.Group != a.Group && !b.Group.IsNone() {
+		// A missing commit has only expired. A new commit means that a consumer is active, unless the group was only found.
+		if hasNewCommit := b.Group != a.Group && !b.Group.IsNone(); hasNewCommit && now.Group != nil {
 			return fmt.Sprintf("%s has committed offset %s for %s, and the plan has %s: a consumer is still reading, possibly the Flink job", groupName(now.Group), b.Group, b.TopicPartition, a.Group)
 		}
 	}

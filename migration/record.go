@@ -150,6 +150,16 @@ func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Ent
 		return err
 	}
 	defer release()
+	if err := m.recordIntent(ctx, entries, e); err != nil {
+		return err
+	}
+	err = do(ctx)
+	return errors.Join(err, m.journalEnd(ctx, outcomeOf(e, err)))
+}
+
+// recordIntent is the first half of performAfter. Unless it fails, the caller, who holds the locks, must
+// perform the operation and journal its outcome.
+func (m *Migration) recordIntent(ctx context.Context, entries int, e journal.Entry) error {
 	e.Phase = journal.PhaseBegin
 	begin := m.stamp(e)
 	before, err := m.journalStore.Read(ctx)
@@ -169,23 +179,31 @@ func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Ent
 	if err == nil {
 		err = m.checkLocksHeld(ctx)
 	}
-	// A resume that was never sent has failed, even if it was canceled. The old job may then be restarted.
-	unsent := e.Act == journal.OpResume && (err != nil || ctx.Err() != nil)
-	if unsent {
-		err = cmp.Or(err, ctx.Err())
+	if err == nil && e.Act == journal.OpResume {
+		err = ctx.Err()
 	}
 	if err == nil {
 		m.log.InfoContext(ctx, LogAct, "name", e.Act, "connector", m.connector, "plan", e.Plan, "detail", e.Detail)
-		err = do(ctx)
+		return nil
 	}
+	end := outcomeOf(e, err)
+	if e.Act == journal.OpResume { // it was never sent, even if it was canceled, so the old job may be restarted
+		end.Phase = journal.PhaseFailed
+	}
+	return errors.Join(err, m.journalEnd(ctx, end))
+}
+
+// outcomeOf returns the entry that ends an intent whose operation has returned err.
+func outcomeOf(intent journal.Entry, err error) journal.Entry {
+	e := intent
 	e.Phase, e.Request, e.From, e.Settled = journal.PhaseDone, nil, nil, nil
 	if err != nil {
 		e.Phase, e.Detail = journal.PhaseFailed, err.Error()
-		if !unsent && isOutcomeUnknown(err) {
+		if isOutcomeUnknown(err) {
 			e.Phase = journal.PhaseUnknown
 		}
 	}
-	return errors.Join(err, m.journalEnd(ctx, e))
+	return e
 }
 
 // checkIntentIsFirst checks that the intent was appended after the first had entries, and that no

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -82,7 +83,8 @@ type RolledBack struct {
 //     record, so it is unknown whether the connector started at the cutover offsets.
 //   - rollback/proof-failed: a proof has failed. Records before M are not compared again,
 //     so a skipped record would stay lost. A later proof that finds every record of the
-//     same range clears this finding.
+//     same range clears this finding. With a plan from a savepoint, it blocks before the connector is stopped.
+//     Waive it for [journal.FormOldSavepoint], which copies those records again.
 //
 // If an earlier wave was resumed before the offsets were returned to Flink, call Rollback
 // again to stop that wave. Offsets cannot be returned while the connector is running.
@@ -95,6 +97,9 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 			return nil, fmt.Errorf("rollback: %w", err)
 		}
 		record, hasFault := m.catchUp(ctx, plan)
+		if err := m.checkBeforeRollback(ctx, plan, o.Acceptances, record.RepairedAt, hasFault); err != nil {
+			return nil, err
+		}
 		r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
 		var out *RolledBack
 		if err == nil {
@@ -133,6 +138,24 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		m.hold(ctx, plan, statetopic.Rollback, out == nil || out.Started)
 		return out, err
 	})
+}
+
+// checkBeforeRollback refuses a rollback whose offsets a failed proof would block, while the connector still copies.
+func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Plan, waivers []offsetmap.Acceptance, repairedAt time.Time, hasFault bool) error {
+	if m.checkPlan(plan) != nil { // the rollback reports it
+		return nil
+	}
+	h := valueOf(m.withFaultsInService(ctx, plan, m.readJournal(ctx).History(plan.Digest), repairedAt, hasFault))
+	// Only a savepoint can be restored without the rollback offsets. Any other job needs the stopped connector.
+	if !h.ProofFailed || h.RolledBack || h.StartConflict || plan.Body.Savepoint == nil {
+		return nil
+	}
+	failed := waivable(checkid.RollbackProofFailed, m.connector,
+		"a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
+	if err := preflight.Blocked(offsetmap.Accept([]offsetmap.Finding{failed}, waivers)); err != nil {
+		return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
+	}
+	return nil
 }
 
 // withFaultsInService corrects the history by what the state topic says: a comparison in service

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -112,15 +113,19 @@ func (m *Migration) jobName(past *history.View) string {
 
 // jobsNamed lists the jobs that may be the old one. Its cluster may be gone for good, so silence counts as no job.
 func (m *Migration) jobsNamed(ctx context.Context, name string) []flinkrest.JobSummary {
+	isOther := func(job flinkrest.JobSummary) bool {
+		hasName := job.Name == name || string(job.ID) == name
+		return !hasName || m.isOtherJob(ctx, job)
+	}
 	if m.servers.Files != nil || m.flink == nil { // the caller has asked Flink
-		return m.servers.Jobs
+		return collect.Without(m.servers.Jobs, isOther)
 	}
 	job := flinkrest.Job{Name: name}
 	if id, err := flinkrest.ParseJobID(name); err == nil {
 		job = flinkrest.Job{ID: id}
 	}
 	evidence, _ := impatientFlink{m.flink}.Evidence(ctx, job)
-	return valueOf(evidence.Running())
+	return collect.Without(valueOf(evidence.Running()), isOther)
 }
 
 // isCopying reports whether the journal says that the connector is copying, and that this plan has resumed it.

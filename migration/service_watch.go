@@ -149,7 +149,7 @@ func (w *watcher) noteInService(ctx context.Context, p *Proof, r proof.Report) {
 	done := service.Comparison{Origin: w.plan.Digest, Report: r, Marks: w.lastMarks(), Whole: p.ReachesEnd()}
 	if p.Disruptions.Has(CauseOtherWriter) {
 		_, where := p.otherWriters()
-		done.OtherWriter = "another producer has written to " + where
+		done.OtherWriter = "another producer has written to " + cmp.Or(where, "the target, where new records keep arriving twice")
 	}
 	if p.Outcome == history.OutcomeTooManyRepeated || r.Count(proof.PartitionUnprovable) > 0 || w.skipped.haveRecords {
 		done.Doubt = p.Outcome

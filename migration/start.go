@@ -90,8 +90,28 @@ func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started
 	if err != nil {
 		return nil, err
 	}
+	if err := m.recordResumeArrived(ctx, r.plan); err != nil {
+		return nil, err
+	}
 	m.enterService(ctx, r.plan)
 	return &Started{Digest: r.plan.Digest, Tasks: len(status.Tasks), Doubts: collect.NonNil(doubts)}, nil
+}
+
+// recordResumeArrived completes the journal's last resume of a running connector, if a kill or a lost response has left it without a result.
+func (m *Migration) recordResumeArrived(ctx context.Context, plan *offsetmap.Plan) error {
+	last := m.readJournal(ctx).LastResume
+	if last == nil || last.Plan != plan.Digest {
+		return nil
+	}
+	e := journal.Entry{Act: journal.OpResume, Plan: plan.Digest, Approved: last.Approved, Accepted: last.Accepted, Detail: "the connector was found running"}
+	switch last.Phase {
+	case journal.PhaseBegin:
+		return m.journalEnd(ctx, outcomeOf(e, nil))
+	case journal.PhaseUnknown: // that entry stays, because a retry of its request may still arrive
+		return m.perform(ctx, e, func(context.Context) error { return nil })
+	default:
+		return nil
+	}
 }
 
 func allRunning(s connectrest.Status) bool {

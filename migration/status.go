@@ -389,6 +389,8 @@ func (r *statusReading) readConnector(ctx context.Context) {
 //   - [ErrDrift] if the plan cannot continue as it is, or if [Status.DriftedKeys] is not empty;
 //   - [ErrDisrupted] if [Status.Disruptions] is not empty;
 //   - [ErrProofFailed], [ErrNoProgress], [ErrTooManyDuplicates], [ErrNotProven] or [ErrDrift] in [StageFailed].
+//
+// It is also an error, with [ExitBlocked], if nothing is being copied and the next step is to continue a cutover.
 func (s *Status) Err() error {
 	var down, ofStage error
 	if len(s.Down) > 0 {
@@ -398,6 +400,12 @@ func (s *Status) Err() error {
 		ofStage = s.stageErr()
 	}
 	err := errors.Join(s.Disruptions.err(s.InService), ofStage, down)
+	if inPause := s.NotCopyingSince != nil && len(s.Next.Command) > 0 && s.Next.Command[0] == "cutover"; inPause && down == nil {
+		if err == nil {
+			err = hint.Blockedf("nothing has been copied since %s, because a cutover has stopped the job and has not started the connector", s.NotCopyingSince)
+		}
+		return hint.Next(err, "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
+	}
 	if ownStep := s.InService || slices.Contains(s.Next.Command, "update"); ownStep && len(s.Next.Command) > 0 && down == nil {
 		return hint.Next(err, "%s, %s", hint.Step(s.Next.Command), s.Next.Why) // the usual steps include a rollback
 	}

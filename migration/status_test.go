@@ -265,8 +265,11 @@ func TestStatusAfterAKillInThePause(t *testing.T) {
 				t.Fatalf("the cutover was not killed: %v", err)
 			}
 			s, stop := status(), offsetmap.At(j.entries(journal.OpStopJob, journal.PhaseBegin)[0].At)
-			if next := strings.Join(s.Next.Command, " "); s.Stage != want || next != "cutover --approve "+draft+" --by ana" || s.Err() != nil {
-				t.Errorf("%s, next %q, %v; want %s and the same command", s.Stage, next, s.Err(), want)
+			if next := strings.Join(s.Next.Command, " "); s.Stage != want || next != "cutover --approve "+draft+" --by ana" {
+				t.Errorf("%s, next %q; want %s and the same command", s.Stage, next, want)
+			}
+			if err := s.Err(); migration.ExitStatus(err) != migration.ExitBlocked {
+				t.Errorf("the status has the error %v, want one with the exit status 3, because nothing is copying", err)
 			}
 			if s.NotCopyingSince == nil || !s.NotCopyingSince.Equal(stop.Time) {
 				t.Errorf("nothing is copying since %v, want %s", s.NotCopyingSince, stop)

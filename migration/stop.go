@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -13,7 +13,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/savepointdir"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -126,7 +127,7 @@ func isStopOf(e *journal.Entry, job flinkrest.Job) bool {
 
 // askFlink asks Flink about the job. stop is the journal's last completed stop, or nil.
 func (m *Migration) askFlink(ctx context.Context, job flinkrest.Job, stop *journal.Entry) (e flinkrest.Evidence, _ error) {
-	defer m.dropOtherJobs(ctx, &e)
+	defer m.dropOtherJobs(ctx, &e, stop)
 	if !isStopOf(stop, job) {
 		return m.flink.Evidence(ctx, job)
 	}
@@ -134,7 +135,8 @@ func (m *Migration) askFlink(ctx context.Context, job flinkrest.Job, stop *journ
 	if !ok {
 		return m.flink.Evidence(ctx, jobOf(stop.Stop))
 	}
-	if s := stop.Stop; !s.IsOwn() && !s.Application { // Flink confirms a savepoint that the user reported, until it forgets the job
+	// Flink confirms a savepoint that the user reported, until it forgets the job.
+	if s := stop.Stop; !s.IsOwn() && !s.ExitsWithJob && !m.hasExited(ctx, s) {
 		if now, err := m.flink.Evidence(ctx, jobOf(s)); err != nil || !now.Job.IsAbsent() {
 			return now, err
 		}
@@ -228,6 +230,15 @@ func pathOf(snapshot offsetmap.Fact[flinkrest.CompletedCheckpoint]) string {
 	return valueOf(valueOf(snapshot).Path)
 }
 
+// takeTrialSavepoint is [Migration.TakeSavepoint] in the subdirectory for trial savepoints.
+func (m *Migration) takeTrialSavepoint(ctx context.Context, job flinkrest.Job, dir string) (string, error) {
+	server, dir, err := m.savepointsIn(ctx, dir)
+	if err != nil {
+		return "", err
+	}
+	return m.takeSavepoint(ctx, server, job, savepointdir.ForTrials(dir))
+}
+
 // TakeSavepoint takes a savepoint of a running job, which keeps running, and returns its
 // location. If dir is empty, the cluster's savepoint directory is used. It needs [WithFlink]
 // with a [*flinkrest.Client].
@@ -236,8 +247,16 @@ func (m *Migration) TakeSavepoint(ctx context.Context, job flinkrest.Job, dir st
 	if err != nil {
 		return "", err
 	}
+	return m.takeSavepoint(ctx, server, job, dir)
+}
+
+func (m *Migration) takeSavepoint(ctx context.Context, server jobManager, job flinkrest.Job, dir string) (string, error) {
 	m.log.InfoContext(ctx, LogAct, "name", "savepoint", "connector", m.connector, "plan", "", "detail", "job "+job.String())
 	location, err := server.Savepoint(ctx, flinkrest.SavepointRequest{Job: job.ID, Directory: dir})
+	if refusal, failed := errors.AsType[*flinkrest.Error](err); failed && (refusal.StatusCode == 0 || refusal.StatusCode == http.StatusMethodNotAllowed) {
+		return "", hint.Fix(fmt.Errorf("job %s keeps running, but the request for a trial savepoint did not reach its JobManager: %w", job, err),
+			"set {set:flink.rest} to an address at which this program can send POST requests to the JobManager")
+	}
 	if err != nil {
 		return "", hint.Fix(fmt.Errorf("job %s keeps running, but a trial savepoint in %s could not be taken: %w; check that Flink can write to that directory", job, withoutUser(dir), err),
 			"to use another directory, set {set:flink.savepointDir}")
@@ -284,10 +303,11 @@ func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *jou
 		return s
 	}
 	server := valueOf(e.Server)
-	mode := m.clusterConfig(ctx).Deployment()
+	config := m.clusterConfig(ctx)
+	mode := config.Deployment()
 	*s = journal.JobStop{
 		ID: s.ID, Job: string(job.ID), Name: job.Name, Submitted: job.Start, FlinkVersion: server.FlinkVersion,
-		Application: mode.Application, ExitsWithJob: mode.ExitsWithJob, Vertices: map[string]string{}, Inputs: map[string]string{},
+		Application: mode.Application, ExitsWithJob: mode.ExitsWithJob, Cluster: yarnApplication(config), Vertices: map[string]string{}, Inputs: map[string]string{},
 	}
 	for _, v := range valueOf(e.Vertices) {
 		s.Vertices[v.ID] = v.Name
@@ -301,11 +321,20 @@ func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *jou
 	if e.Owner != nil {
 		s.Resource = e.Owner.Resource
 	}
-	if manager, ok := m.flink.(jobManager); ok && !s.Application && server.NoSubmission {
+	mayEndWithJob := server.NoSubmission || mayBeInProcess(config)
+	if manager, ok := m.flink.(jobManager); ok && !s.Application && mayEndWithJob {
 		jobs, err := manager.Jobs(ctx)
 		s.Application = err == nil && len(jobs) == 1
 	}
 	return s
+}
+
+// mayBeInProcess reports whether a cluster may run inside the program that has started its job, as with python job.py. Flink
+// shows such a cluster like a standalone session. Neither has high availability, so no job outlives its JobManager.
+func mayBeInProcess(config flinkrest.Config) bool {
+	target := config["execution.target"]
+	recovery := cmp.Or(config["high-availability.type"], config["high-availability"], "none")
+	return config != nil && (target == "" || target == "local") && strings.EqualFold(recovery, "none")
 }
 
 // clusterConfig returns nil if the cluster's configuration cannot be read, because a gateway may hide it.
@@ -327,8 +356,9 @@ func jobOf(s *journal.JobStop) flinkrest.Job {
 
 // sendStop stops the job, or waits for the result of an earlier attempt, and sets s.Savepoint.
 // An error wraps ErrNotStopped, ErrJobFailed, ErrOutcomeUnknown or flinkrest.ErrNoSuchStop.
-func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper Stopper, repeated bool) error {
-	savepoint, err := m.requestStop(ctx, s, stopper, repeated)
+func (c *cutover) sendStop(ctx context.Context, s *journal.JobStop, repeated bool) error {
+	m := c.m
+	savepoint, err := c.requestStop(ctx, s, repeated)
 	savepoint = withoutUser(strings.TrimSpace(savepoint))
 	switch failed, jobHasFailed := errors.AsType[*flinkrest.JobFailedError](err); {
 	case err == nil && savepoint != "":
@@ -358,8 +388,8 @@ func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper St
 }
 
 // requestStop ends the job in the way that s describes, and returns the final savepoint.
-func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper Stopper, repeated bool) (string, error) {
-	job := jobOf(s)
+func (c *cutover) requestStop(ctx context.Context, s *journal.JobStop, repeated bool) (string, error) {
+	m, stopper, job := c.m, c.req.Stopper, jobOf(s)
 	server, stops := m.flink.(jobManager)
 	canceler, cancels := m.flink.(canceler)
 	cancel, suspend := s.CancelAt != "" && cancels, s.Suspend && m.operator != nil
@@ -369,7 +399,7 @@ func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper
 	case cancel:
 		return s.CancelAt, canceler.Cancel(ctx, job.ID, s.ExitsWithJob)
 	case s.CancelAt == "" && s.REST && stops:
-		return m.stopByREST(ctx, server, s, repeated)
+		return c.stopByREST(ctx, server, s, repeated)
 	case suspend && repeated:
 		return m.operator.AwaitSuspend(ctx)
 	case suspend:
@@ -380,40 +410,48 @@ func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper
 	return stopper.Stop(ctx, StopRequest{ID: s.ID, Job: job, Repeated: repeated, ClusterExits: s.ExitsWithJob})
 }
 
-// stopByREST finds the savepoint in the stop's own directory if an application cluster has exited
-// without an answer.
-func (m *Migration) stopByREST(ctx context.Context, server jobManager, s *journal.JobStop, repeated bool) (string, error) {
-	leftBehind := func() string {
-		if savepoint := lastSavepointIn(s.Directory); savepoint != "" && m.hasExited(ctx, s) && ctx.Err() == nil {
-			return savepoint
-		}
-		return ""
-	}
+// stopByREST stops the job through Flink's REST API. A cluster that ends with its job may exit without an
+// answer, so the retries begin only if the stop's own directory has no savepoint.
+func (c *cutover) stopByREST(ctx context.Context, server jobManager, s *journal.JobStop, repeated bool) (string, error) {
+	req := flinkrest.SavepointRequest{Job: flinkrest.JobID(s.Job), Directory: s.Directory, TriggerID: s.ID, FlinkVersion: s.FlinkVersion}
 	send := server.Stop
 	if repeated {
-		if savepoint := leftBehind(); savepoint != "" {
-			return savepoint, nil
-		}
 		send = server.StopResult
 	}
-	savepoint, err := send(ctx, flinkrest.SavepointRequest{Job: flinkrest.JobID(s.Job), Directory: s.Directory, TriggerID: s.ID, FlinkVersion: s.FlinkVersion})
-	if _, unanswered := errors.AsType[*flinkrest.Error](err); unanswered && !errors.Is(err, flinkrest.ErrSavepointFailed) {
-		if savepoint := leftBehind(); savepoint != "" {
-			return savepoint, nil
-		}
+	if !s.Application {
+		return send(ctx, req)
 	}
-	return savepoint, err
+	isUnanswered := func(err error) bool {
+		_, failed := errors.AsType[*flinkrest.Error](err)
+		return failed && !errors.Is(err, flinkrest.ErrSavepointFailed)
+	}
+	savepoint, err := send(restapi.WithoutRetries(ctx), req)
+	if !isUnanswered(err) {
+		return savepoint, err
+	}
+	if found := c.leftBehind(ctx, s); found != "" {
+		return found, nil
+	}
+	if hasNoTriggerID := (flinkrest.Server{FlinkVersion: s.FlinkVersion}).Before(1, 15); hasNoTriggerID {
+		send = server.StopResult // a second stop would make both fail
+	}
+	savepoint, err = send(ctx, req)
+	if !isUnanswered(err) {
+		return savepoint, err
+	}
+	if found := c.leftBehind(ctx, s); found != "" {
+		return found, nil
+	}
+	return "", err
 }
 
-// lastSavepointIn returns the only complete savepoint in a stop's own directory, if that
-// directory is local. An application cluster reports the location only once.
-func lastSavepointIn(dir string) string {
-	path := dir
-	if localfs.IsURI(dir) {
-		path, _ = localfs.FromURI(dir)
+// leftBehind returns the only complete savepoint in a stop's own directory, if the cluster has exited.
+// An application cluster reports the location only once.
+func (c *cutover) leftBehind(ctx context.Context, s *journal.JobStop) string {
+	_, err := c.req.Read(ctx, s.Directory)
+	found := savepointdir.SavepointsIn(err)
+	if len(found) != 1 || !c.m.hasExited(ctx, s) || ctx.Err() != nil {
+		return ""
 	}
-	if found, _ := filepath.Glob(filepath.Join(path, "savepoint-*", "_metadata")); filepath.IsAbs(path) && len(found) == 1 {
-		return dir + "/" + filepath.Base(filepath.Dir(found[0]))
-	}
-	return ""
+	return s.Directory + "/" + found[0]
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -52,25 +53,25 @@ func (m *Migration) listedState(ctx context.Context, job flinkrest.Job) flinkres
 	return ""
 }
 
-// listJobs returns the jobs of the JobManager, and whether it has answered within two seconds.
-func (m *Migration) listJobs(ctx context.Context) (jobs []flinkrest.JobSummary, answered bool) {
+// listJobs returns the jobs of the JobManager, if it answers within two seconds.
+func (m *Migration) listJobs(ctx context.Context) ([]flinkrest.JobSummary, error) {
 	server, ok := m.flink.(jobManager)
 	if !ok {
-		return nil, false
+		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	jobs, err := server.Jobs(ctx)
-	return jobs, err == nil
+	return server.Jobs(ctx)
 }
 
-// hasExited reports whether the cluster of a stop was an application cluster, and no longer answers.
+// hasExited reports whether the cluster of a stop may end with its job, and no longer answers. A JobManager
+// that YARN starts again has not exited, because it may restore the job.
 func (m *Migration) hasExited(ctx context.Context, s *journal.JobStop) bool {
-	if _, ok := m.flink.(jobManager); !ok || !s.Application {
+	if !s.Application {
 		return false
 	}
-	_, answered := m.listJobs(ctx)
-	return !answered
+	_, err := m.listJobs(ctx)
+	return err != nil && !errors.Is(err, yarn.ErrStarting)
 }
 
 // snapshotOfFailedJob returns the latest snapshot that still exists, or "" unless the job is FAILED.

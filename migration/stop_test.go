@@ -67,7 +67,7 @@ func TestCutover_AnApprovedDraftDoesNotHaltOnOldVersions(t *testing.T) {
 			if got := append(warningsAboutFlink(done.Draft.Body), warningsAboutFlink(done.Plan.Body)...); !slices.Equal(got, want) {
 				t.Errorf("a healthy job has the warnings %q, want %q", got, want)
 			}
-			if stop := j.entries(journal.OpStopJob, journal.PhaseDone)[0].Stop; stop.Application != s.application {
+			if stop := j.entries(journal.OpStopJob, journal.PhaseDone)[0].Stop; stop.ExitsWithJob != s.application {
 				t.Errorf("the journal has %+v, want application mode: %t", stop, s.application)
 			}
 			j.wantExactCopy(1)

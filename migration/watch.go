@@ -122,7 +122,7 @@ func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOpti
 			}
 		}
 		w := &watcher{m: m, plan: plan, o: o, endsAtRollback: true}
-		p, err := w.watch(ctx)
+		p, err := w.watchUntilSure(ctx)
 		m.notifyProof(ctx, p)
 		if p != nil {
 			if keys := m.drift(ctx, plan); len(keys) > 0 {
@@ -160,6 +160,7 @@ type watcher struct {
 	finder        disruptionFinder
 	foreign       map[string]int64 // as in [history.Proofs]
 	hidden        map[offsetmap.TopicPartition]hiddenOffsets
+	doubling      doubling
 
 	// The fields below are set by refresh.
 	past       *history.View
@@ -529,6 +530,8 @@ func (w *watcher) disruptions(ctx context.Context, p *Proof) Disruptions {
 	}
 	if copying && grown {
 		found = append(found, otherWriter(p.otherWriters()))
+	} else if doubled := w.doubling.add(p); copying && len(doubled) > 0 {
+		found = append(found, secondCopier(doubled))
 	}
 	return found
 }

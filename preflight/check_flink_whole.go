@@ -122,6 +122,12 @@ func notReplaced(c *Case, r *Reporter) {
 			english.List(graph.Sources, maxListed), job.Sources, unreplaced(func(s *jobgraph.Source) bool { return s.Other }))
 	}
 	unexplained := graph.Surplus()
+	for _, topic := range c.Facts.Topics {
+		if copies, sinks := job.Copies[topic], graph.SinksOf(topic); sinks > 0 && len(copies) > sinks {
+			unexplained = append(unexplained, fmt.Sprintf("the job has %s for topic %s, but the migrations %s each copy it, so another job writes "+
+				"one of their targets: delete the migration of that target", english.Count(sinks, "sink"), topic, english.Join(copies)))
+		}
+	}
 	var unproven []jobgraph.Sink
 	for i, copies := range c.copiesOf(graph.Sinks) {
 		switch copies {

@@ -11,9 +11,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/turn"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/report"
 )
 
@@ -105,48 +105,78 @@ func (w *Workspace) DryRun(ctx context.Context) (_ *migration.Draft, err error) 
 // If it wraps [migration.ErrDrift] after the start, the old job may be running again: the error names it.
 //
 // A waiver can leave a part of the job out. Check [migration.CutoverResult.NotReplaced] even if the error is nil.
-func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (result *CutoverResult, err error) {
-	s, result := w.session(), &CutoverResult{}
-	defer func() { err = adviseCutover(ctx, o.step(), &result.CutoverResult, err) }()
-	if err := o.check(); err != nil {
-		return result, err
-	}
-	req, err := w.cutoverRequest(ctx, o)
-	if err == nil && s.Positions.From != "savepoint" && !hasLivePlan(ctx, s) {
-		err = s.ExportPositions(ctx)
-	}
+func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (*CutoverResult, error) {
+	c, err := w.newCutover(ctx, o, w.proveCutover)
 	if err != nil {
-		return result, err
+		return &CutoverResult{}, err
+	}
+	done, err := w.session().Steps.Cutover(ctx, c.req)
+	return c.finish(ctx, done, err)
+}
+
+// cutover is what a workspace adds to one call of [migration.Migration.Cutover].
+type cutover struct {
+	w        *Workspace
+	options  CutoverOptions
+	req      migration.CutoverRequest
+	compared bool // the proof has begun
+}
+
+// A prover makes and saves the proof of a started plan.
+type prover func(context.Context, *offsetmap.Plan, WatchOptions) (*migration.Proof, error)
+
+func (w *Workspace) proveCutover(ctx context.Context, _ *offsetmap.Plan, o WatchOptions) (*migration.Proof, error) {
+	return w.Watch(ctx, o)
+}
+
+// newCutover connects, and builds the request.
+func (w *Workspace) newCutover(ctx context.Context, o CutoverOptions, prove prover) (_ *cutover, err error) {
+	defer func() { err = adviseCutover(ctx, o.step(), &migration.CutoverResult{}, err) }()
+	if err := o.check(); err != nil {
+		return nil, err
+	}
+	s, c := w.session(), &cutover{w: w, options: o}
+	if c.req, err = w.cutoverRequest(ctx, o); err != nil {
+		return nil, err
+	}
+	if s.Positions.From != "savepoint" && !hasLivePlan(ctx, s) {
+		if err := s.ExportPositions(ctx); err != nil {
+			return nil, err
+		}
 	}
 	if o.Until == migration.StageApplied {
-		o.ConfirmPlan = nil
+		c.options.ConfirmPlan = nil
 	} else {
-		req.Until = o.Until
+		c.req.Until = o.Until
 	}
-	compared := false
-	req.Prove = func(ctx context.Context, started *migration.CutoverResult) (*migration.Proof, error) {
-		compared = true
+	c.req.Prove = func(ctx context.Context, started *migration.CutoverResult) (*migration.Proof, error) {
+		c.compared = true
 		noteDoubts(s, started)
 		s.Notef("note: connector %s has been started; comparing both clusters", s.Connector.Name)
-		watch := WatchOptions{Within: o.Within, VisibleOnly: true, Progress: o.Progress}
-		if turn.From(ctx) != nil {
-			return w.proveInSet(ctx, started.Plan, watch)
-		}
-		return w.Watch(ctx, watch)
+		return prove(ctx, started.Plan, WatchOptions{Within: o.Within, VisibleOnly: true, Progress: o.Progress})
 	}
-	done, err := advance(ctx, s, req, o.ConfirmPlan)
-	result.CutoverResult = *done
-	if compared {
-		return result, w.writeResults(ctx, result, err)
+	return c, nil
+}
+
+// finish takes the outcome of the request. It asks for an approval of the plan if that is needed, and writes the report and the evidence.
+func (c *cutover) finish(ctx context.Context, done *migration.CutoverResult, err error) (*CutoverResult, error) {
+	s, o := c.w.session(), c.options
+	if err == nil {
+		done, err = confirmHalted(ctx, s, c.req, done, o.ConfirmPlan)
+	}
+	result := &CutoverResult{CutoverResult: *done}
+	if c.compared {
+		err = c.w.writeResults(ctx, result, err)
+		return result, adviseCutover(ctx, o.step(), done, err)
 	}
 	noteDoubts(s, done)
 	if err == nil && done.Stage != o.Until {
 		err = unapproved(done)
 	}
-	if err != nil && done.Savepoint != "" && w.history().Sample.Copies != nil {
+	if err != nil && done.Savepoint != "" && c.w.history().Sample.Copies != nil {
 		err = hint.Errorf("another migration of this job may be copying, so restart the job only after {run:rollback}, which stops them all\n%w", err)
 	}
-	return result, err
+	return result, adviseCutover(ctx, o.step(), done, err)
 }
 
 // check rejects options that contradict each other.
@@ -168,15 +198,14 @@ func noteDoubts(s *session.Session, done *migration.CutoverResult) {
 	}
 }
 
-// advance runs a cutover. If that halts for an approval of the plan, advance asks for one and continues.
-// If that approval is not valid, the cutover is still at the halt. A rehearsal runs advance too.
-func advance(
-	ctx context.Context, s *session.Session, req migration.CutoverRequest,
+// confirmHalted asks for an approval of the plan if a cutover has halted for one, and continues that cutover.
+// If the approval is not valid, the cutover is still at the halt.
+func confirmHalted(
+	ctx context.Context, s *session.Session, req migration.CutoverRequest, halted *migration.CutoverResult,
 	confirmPlan func(context.Context, *migration.CutoverResult) (migration.Approval, error),
-) (*migration.CutoverResult, error) {
-	halted, err := s.Steps.Cutover(ctx, req)
-	if err != nil || halted.Stage != migration.StageApplied || confirmPlan == nil {
-		return halted, err
+) (_ *migration.CutoverResult, err error) {
+	if halted.Stage != migration.StageApplied || confirmPlan == nil {
+		return halted, nil
 	}
 	if req.Approval, err = confirmPlan(ctx, halted); err != nil {
 		return halted, errors.Join(unapproved(halted), err)

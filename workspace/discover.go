@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
@@ -21,6 +22,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -28,6 +30,44 @@ import (
 
 // defaultConnector is the connector's name if neither the setup nor the job's name gives one.
 const defaultConnector = "flink-to-mm2"
+
+// findApplication replaces the address of a YARN ResourceManager with the tracking URL of the job's application.
+func (n *initializer) findApplication(ctx context.Context) error {
+	if n.copies != nil || n.Flink == "" { // a set has found its applications already
+		return nil
+	}
+	n.flinks = session.JobManagers(ctx, n.m.Flink.Access, n.Flink)
+	if slices.Equal(n.flinks, []string{n.Flink}) {
+		return nil
+	}
+	hasJob := make([]bool, len(n.flinks))
+	parallel.Each(len(n.flinks), initsAtOnce, func(i int) {
+		client, err := n.m.Flink.FlinkClient(n.flinks[i], flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: session.FirstAnswer}))
+		if err != nil {
+			return
+		}
+		jobs, _ := session.ListJobs(ctx, client) // another team's application may not answer
+		hasJob[i] = slices.ContainsFunc(jobs, func(job flinkrest.JobSummary) bool { return job.ID == n.m.Job.ID || job.Name == n.Job })
+	})
+	var found []string
+	for i, url := range n.flinks {
+		if hasJob[i] {
+			found = append(found, url)
+		}
+	}
+	shown, _ := config.WithoutPasswords(config.FlinkPasswordVariable, found...)
+	switch {
+	case len(found) == 0:
+		return hint.Usagef("{set:Setup.Job}: none of YARN's %s runs job %q: {run:assess} lists the jobs", english.Count(len(n.flinks), "Flink application"), n.Job)
+	case len(found) > 1:
+		return hint.Usagef("{set:Setup.Flink}: several YARN applications run job %q, so give the tracking URL of one: %s", n.Job, english.List(shown, 5))
+	case n.declared:
+		return hint.Usagef("{set:Setup.Flink}: give the tracking URL of the job's application: %s", shown[0])
+	}
+	n.Flink = found[0]
+	n.m.Flink.REST = found[0]
+	return nil
+}
 
 // fromRunningJob assesses the job, and completes the migration and the template from the result.
 func (n *initializer) fromRunningJob(ctx context.Context) error {
@@ -48,6 +88,11 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	r.Topics = slices.DeleteFunc(r.Topics, func(topic assess.Topic) bool { // a sibling has it
 		return n.copies != nil && !slices.Contains(n.copies[topic.Source], n.Connector)
 	})
+	// A caller that gives the attestations edits no file, and has named the job with both of its clusters.
+	if personEdits := n.Attest == nil && !n.declared && n.ConnectorResource == ""; personEdits && r.Verdict != assess.CannotBeReplaced && n.flinks != nil {
+		n.relays = n.findRelays(ctx, n.otherJobsOf(ctx, n.flinks))
+	}
+	n.askWhoWrites(r)
 	for _, topic := range r.Topics {
 		m.Topics = append(m.Topics, topic.Source)
 		if topic.Target == "" {

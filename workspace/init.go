@@ -30,7 +30,8 @@ import (
 // Target, Connect and Attest. Everything else is discovered, or has a default. For a new copy that replaces
 // no job, set Start, Connector, Topics, Source, Target and Connect.
 type Setup struct {
-	// Flink is the URL of the JobManager's REST API, and Job is the name or id of the running job.
+	// Flink is the URL of the JobManager's REST API, and Job is the name or id of the running job. On YARN, Flink
+	// is the URL of the ResourceManager, or the application's tracking URL. The file then gets the tracking URL.
 	Flink, Job string
 	// FlinkResource is the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME. With
 	// it, Job is optional, and so is Flink inside the Kubernetes cluster. By default, it is detected. It
@@ -245,6 +246,9 @@ func (n *initializer) discover(ctx context.Context) (*Discovery, error) {
 		return nil, fmt.Errorf("init: %w", err)
 	}
 	if n.m.Flink.Configured() {
+		if err := n.findApplication(ctx); err != nil {
+			return nil, fmt.Errorf("init: %w", err)
+		}
 		if err := n.fromRunningJob(ctx); err != nil {
 			return n.found, fmt.Errorf("init: %w", err)
 		}
@@ -281,6 +285,12 @@ type initializer struct {
 	declared bool
 	// copies names the job's migrations in a set, by source topic: see [migration.PlanRequest].
 	copies map[string][]string
+	// hasOwnAttest means that the file needs the attestations, although it names a shared file.
+	hasOwnAttest bool
+	// flinks are the Flink clusters that the setup's address stands for, and relays are the jobs on them
+	// that may write what seems to be this job's copy. A set finds the relays itself.
+	flinks []string
+	relays relays
 	// unknownTargets are the source topics whose target a person must name. asksIsolation means that a
 	// person must state the isolation level.
 	unknownTargets []string
@@ -471,7 +481,7 @@ func (n *initializer) write() error {
 	g := config.Generated[*Discovery]{
 		File: file, Found: d, Template: n.template, FlushTimeout: flushTimeout,
 		Assessment: d.Assessment, ObservesRestart: d.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest), Manifest: d.Manifest,
-		UnknownTargets: n.unknownTargets, AsksIsolation: n.asksIsolation, Blocking: d.Blocking, Names: n.m.Names(targets),
+		HasOwnAttest: n.hasOwnAttest, UnknownTargets: n.unknownTargets, AsksIsolation: n.asksIsolation, Blocking: d.Blocking, Names: n.m.Names(targets),
 	}
 	if err := g.Write(n.m.Path, d.Connector.Config); err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -162,6 +163,17 @@ type rollback struct {
 
 func (r *rollback) waivers() []offsetmap.Acceptance { return r.s.Waivers(config.OfRollback) }
 
+// waiversOfStop returns the waivers for the stop of the connector. A job that is restored from its old savepoint copies
+// everything again, so a failed proof is no danger to it.
+func (r *rollback) waiversOfStop() []offsetmap.Acceptance {
+	if r.Form != journal.FormOldSavepoint {
+		return r.waivers()
+	}
+	return append(r.waivers(), offsetmap.Acceptance{
+		Check: checkid.RollbackProofFailed, Scope: r.s.Connector.Name, By: r.FlinkStopped.By, Reason: "the job is restored from its old savepoint",
+	})
+}
+
 // undo rolls the plan back, and saves the rollback offsets if there are any.
 func (r *rollback) undo(ctx context.Context) error {
 	s := r.s
@@ -169,7 +181,7 @@ func (r *rollback) undo(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	back, err := s.Steps.Rollback(ctx, r.plan, migration.RollbackOptions{Acceptances: r.waivers()})
+	back, err := s.Steps.Rollback(ctx, r.plan, migration.RollbackOptions{Acceptances: r.waiversOfStop()})
 	if err != nil {
 		return err
 	}

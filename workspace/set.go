@@ -1,18 +1,20 @@
 package workspace
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
@@ -27,6 +29,7 @@ type Set struct {
 	// Options apply to every migration. Each record of their Logger has the attribute "migration".
 	Options Options
 	// Only names the migrations that the methods work on. By default, all. It must have every migration of a job, or none.
+	// A name that the directory lacks has a result with an error.
 	Only []string
 }
 
@@ -51,19 +54,27 @@ func (s Set) open() ([]member, error) {
 	var members []member
 	for _, entry := range entries {
 		m := s.locate(entry.Name())
-		if s.Only != nil && !slices.Contains(s.Only, m.Name) {
-			continue
-		}
 		// A file next to the migrations is no directory, which is not reported as a missing file.
-		if _, err := os.Lstat(m.Path); err == nil || errors.Is(err, fs.ErrPermission) {
+		if _, err := os.Lstat(m.Path); s.Only == nil && (err == nil || errors.Is(err, fs.ErrPermission)) {
 			members = append(members, m)
 		}
+	}
+	for _, name := range collect.SortedUnique(s.Only) {
+		members = append(members, s.locate(name))
 	}
 	parallel.Each(len(members), runtime.GOMAXPROCS(0), func(i int) {
 		m := &members[i]
 		m.Value, m.Err = Open(m.Path, s.optionsOf(m.Name))
 	})
 	return members, nil
+}
+
+// lock takes the one lock of the directory, which every method holds that changes files, jobs or connectors.
+func (s Set) lock(ctx context.Context) (unlock func(), _ error) {
+	if err := statedir.Create(s.stateDir()); err != nil {
+		return nil, err
+	}
+	return statedir.TakeLock(ctx, s.stateDir(), "", osuser.Name())
 }
 
 // locate returns the member with a name, without opening it.

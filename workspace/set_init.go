@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -34,26 +35,37 @@ type FoundJob struct {
 }
 
 // Init writes a migration, as [Init] does, for each job of the Flink clusters whose records are found on the target.
-// flinks are the URLs of the JobManagers. The setup must leave out Flink, and the fields that describe one job.
-// Init creates the directory if needed, and writes the attestations to shared.yaml. It never overwrites a file, so
+// flinks are the URLs of JobManagers, of YARN ResourceManagers or of YARN applications. The setup must leave out Flink, and the fields that describe one job.
+// Init creates the directory if needed, and writes the attestations to shared.yaml. If that file has
+// others, it writes them to each new migration. It never overwrites a file, so
 // another call adds only what is new. A migration's subdirectory and its connector are named after the job.
 // If the job's name is not ASCII, the name of its first topic is added.
 //
 // There is a result for each job. A job that copies a topic to several topics of the target has a migration and a
 // result for each copy, if it has a sink for each and no other job may read that topic. Otherwise a person must name the target.
+// A person must also name it if a job without a migration reads a third cluster, and so may be the one that writes to the target.
+// A job never gets more copies of a topic than it has sinks for it.
 // The result of a job without a migration has the job's name, and no Path. A [FoundJob.Reason] is not an error.
 //
 // A Flink cluster or a migration file that cannot be read has a result with an error, which Init's error wraps too.
 // There are no results if the setup is wrong, or if the workers or the target cannot be reached.
 func (s Set) Init(ctx context.Context, setup Setup, flinks ...string) ([]Result[FoundJob], error) {
-	flinks = collect.SortedUnique(flinks)
 	run := setInit{Set: s, o: s.Options.internal(), setup: setup}
-	if err := run.prepare(ctx, flinks); err != nil {
+	if err := run.checkServers(ctx, flinks); err != nil {
 		return nil, err
 	}
-	byCluster := make([][]*jobCopy, len(flinks))
-	parallel.Each(len(flinks), initsAtOnce, func(i int) { byCluster[i] = run.assessCluster(ctx, flinks[i]) })
-	jobs := slices.Concat(byCluster...)
+	unlock, err := s.lock(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if run.hasOwnAttest, err = config.WriteShared(s.Dir, (*config.ShortAttest)(setup.Attest)); err != nil {
+		return nil, err
+	}
+	if err := run.readMigrations(ctx); err != nil {
+		return nil, err
+	}
+	jobs := run.assessJobs(ctx, flinks)
 	var copies []*jobCopy
 	for _, job := range jobs {
 		if job.assessment == nil {
@@ -61,6 +73,9 @@ func (s Set) Init(ctx context.Context, setup Setup, flinks ...string) ([]Result[
 		} else {
 			copies = append(copies, job.split(slices.Concat(run.onTarget, jobs))...)
 		}
+	}
+	if len(copies) > 0 {
+		run.relays = run.first.findRelays(ctx, run.unexplained(jobs))
 	}
 	for _, c := range copies { // one after another, so that no name depends on timing
 		run.place(c, slices.Concat(run.onTarget, copies))
@@ -78,8 +93,13 @@ const initsAtOnce = 6
 // setInit is one call of [Set.Init].
 type setInit struct {
 	Set
-	o     session.Options
-	setup Setup
+	o      session.Options
+	setup  Setup
+	first  *initializer // has the setup's clusters
+	target string       // the cluster's id, because its brokers can be written in many ways
+	// hasOwnAttest means that the shared file does not have the setup's attestations.
+	hasOwnAttest bool
+	relays       relays
 	// migrations holds the old and the new ones, and onTarget holds the old ones for this target.
 	migrations, onTarget []*jobCopy
 	taken                []string // the names of directories and connectors
@@ -99,14 +119,18 @@ type jobCopy struct {
 	setup      Setup
 	vertices   []flinkrest.Vertex
 	assessment *assess.Result
+	// unmatched is the assessment of a running job whose records are not on the target.
+	unmatched *assess.Result
+	// graph is nil unless the job was assessed.
+	graph *jobgraph.Graph
 }
 
 func (c *jobCopy) isOfSameJob(other *jobCopy) bool {
 	return c.Value.Flink == other.Value.Flink && c.Value.ID == other.Value.ID
 }
 
-// prepare fails once for what would fail for every job. It then writes the shared file, and reads the migrations.
-func (run *setInit) prepare(ctx context.Context, flinks []string) error {
+// checkServers fails once for what would fail for every job.
+func (run *setInit) checkServers(ctx context.Context, flinks []string) error {
 	s := run.setup
 	ofOneJob := s.Flink + s.Job + s.FlinkResource + s.Connector + s.ConnectorResource + s.TopicPattern + s.Group + s.SourceCluster + s.Savepoint + s.Start
 	if len(flinks) == 0 || ofOneJob+string(s.Naming) != "" || len(s.Rename) > 0 { // check refuses the other fields
@@ -128,16 +152,17 @@ func (run *setInit) prepare(ctx context.Context, flinks []string) error {
 	}
 	defer workers.CloseIdleConnections()
 	connectors, err := workers.Connectors(ctx)
-	target, unreached := preflight.ClusterID(ctx, n.m.TargetCluster.Options()...)
-	if err := cmp.Or(err, unreached, config.WriteShared(run.Dir, (*config.ShortAttest)(s.Attest))); err != nil {
+	if err != nil {
 		return err
 	}
+	run.first = n
 	run.taken = append(connectors, "state")
-	return run.readMigrations(ctx, target)
+	run.target, err = preflight.ClusterID(ctx, n.m.TargetCluster.Options()...)
+	return err
 }
 
-// readMigrations reads the directory's migrations. target is the id of the cluster, whose brokers can be written in many ways.
-func (run *setInit) readMigrations(ctx context.Context, target string) error {
+// readMigrations reads the directory's migrations.
+func (run *setInit) readMigrations(ctx context.Context) error {
 	members, err := run.open()
 	ids := map[string]string{} // by brokers
 	for _, file := range members {
@@ -162,7 +187,7 @@ func (run *setInit) readMigrations(ctx context.Context, target string) error {
 		maps.Copy(c.targets, m.Rename)
 		run.taken = append(run.taken, c.Name, m.Connector.Name)
 		run.migrations = append(run.migrations, c)
-		if cmp.Or(ids[brokers], target) == target {
+		if cmp.Or(ids[brokers], run.target) == run.target {
 			run.onTarget = append(run.onTarget, c)
 		}
 		if c.Err != nil {
@@ -172,13 +197,40 @@ func (run *setInit) readMigrations(ctx context.Context, target string) error {
 	return err
 }
 
+// assessJobs assesses the jobs of all Flink clusters at the addresses.
+func (run *setInit) assessJobs(ctx context.Context, addresses []string) []*jobCopy {
+	var flinks []string
+	for _, address := range addresses {
+		flinks = append(flinks, session.JobManagers(ctx, config.Access(run.setup.FlinkLogin), address)...)
+	}
+	flinks = collect.SortedUnique(flinks)
+	byCluster := make([][]*jobCopy, len(flinks))
+	parallel.Each(len(flinks), initsAtOnce, func(i int) { byCluster[i] = run.assessCluster(ctx, flinks[i]) })
+	return slices.Concat(byCluster...)
+}
+
+// unexplained returns the running jobs that neither copy between the clusters, nor have a migration.
+func (run *setInit) unexplained(jobs []*jobCopy) (others []otherJob) {
+	for _, job := range jobs {
+		if job.unmatched != nil && len(run.migrationsOf(job)) == 0 {
+			others = append(others, otherJob{job.setup.Flink, job.unmatched})
+		}
+	}
+	return others
+}
+
+// migrationsOf returns the migrations of a job, for any clusters.
+func (run *setInit) migrationsOf(job *jobCopy) []*jobCopy {
+	return collect.Without(run.migrations, func(m *jobCopy) bool { return !job.isOfSameJob(m) })
+}
+
 // assessCluster assesses the jobs of a Flink cluster. A cluster that fails is returned in their place.
 func (run *setInit) assessCluster(ctx context.Context, url string) []*jobCopy {
 	written, _ := config.WithoutPasswords(config.FlinkPasswordVariable, url)
 	var jobs []flinkrest.JobSummary
 	client, err := config.Access(run.setup.FlinkLogin).FlinkClient(url, flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: session.FirstAnswer}))
 	if err == nil {
-		jobs, err = session.ListJobs(ctx, client)
+		jobs, err = session.ListAllJobs(ctx, client)
 	}
 	if err != nil {
 		return []*jobCopy{{Result: Result[FoundJob]{Name: written[0], Err: err}}}
@@ -190,8 +242,15 @@ func (run *setInit) assessCluster(ctx context.Context, url string) []*jobCopy {
 		c.Value = FoundJob{Flink: written[0], ID: jobs[i].ID, Name: c.Name}
 		c.setup.Flink = url
 		c.setup.Job = string(c.Value.ID)
-		c.Err = run.assess(ctx, c)
 		found[i] = c
+		switch own := run.migrationsOf(c); {
+		case !jobs[i].State.Ended():
+			c.Err = run.assess(ctx, c)
+		case len(own) > 0:
+			c.yieldTo(own[0])
+		default:
+			c.Value.Reason = fmt.Sprintf("no migration: the job is %s, and only a running job can be assessed", jobs[i].State)
+		}
 	})
 	return found
 }
@@ -225,11 +284,19 @@ func (run *setInit) assess(ctx context.Context, c *jobCopy) error {
 		c.targets[t.Source] = t.Target
 		copies = copies || t.Compared > 0 || t.Transforms || len(t.Candidates) > 1 // a SQL format can transform every value
 	}
+	if own := run.migrationsOf(c); !copies && len(own) > 0 {
+		c.yieldTo(own[0])
+		return nil
+	}
+	if !copies {
+		c.unmatched = r
+	}
 	if !copies || r.Verdict == assess.CannotBeReplaced {
 		c.Value.Reason = refusal(r, "", hint.Textf("no migration")).Error()
 		return nil
 	}
 	c.assessment = r
+	c.graph = jobgraph.Of(c.vertices, r.SourceTopics)
 	name := r.JobName
 	if len(name) > utf8.RuneCountInString(name) { // connectorName keeps only ASCII, so little may be left
 		name += " " + r.Topics[0].Source
@@ -242,21 +309,18 @@ func (run *setInit) assess(ctx context.Context, c *jobCopy) error {
 // unless each of those topics has a sink of this job, and cannot have been written by one of the other jobs.
 func (c *jobCopy) split(others []*jobCopy) (copies []*jobCopy) {
 	for _, t := range c.assessment.Topics {
-		sinks := slices.DeleteFunc(jobgraph.Of(c.vertices, c.assessment.SourceTopics).Sinks, func(s jobgraph.Sink) bool {
-			return !slices.Contains(s.Topics(), t.Source)
-		})
 		mayRead := func(other *jobCopy) bool {
 			_, reads := other.targets[t.Source]
 			mayCopy := reads || other.Err != nil
 			return mayCopy && !c.isOfSameJob(other)
 		}
-		if len(sinks) != len(t.Candidates) || slices.ContainsFunc(others, mayRead) {
+		if c.graph.SinksOf(t.Source) != len(t.Candidates) || slices.ContainsFunc(others, mayRead) {
 			copies = nil
 			break
 		}
 		for i, target := range t.Candidates {
 			if i == len(copies) {
-				copies = append(copies, &jobCopy{Result: c.Result, setup: c.setup, targets: map[string]string{}})
+				copies = append(copies, &jobCopy{Result: c.Result, setup: c.setup, graph: c.graph, targets: map[string]string{}})
 			}
 			copies[i].targets[t.Source] = target
 		}
@@ -273,6 +337,18 @@ func (run *setInit) place(c *jobCopy, others []*jobCopy) {
 		c.yieldTo(others[i])
 		return
 	}
+	for _, topic := range collect.SortedKeys(c.targets) {
+		earlier := collect.Without(run.migrationsOf(c), func(m *jobCopy) bool {
+			_, copies := m.targets[topic]
+			return !copies && len(m.targets) > 0 // a migration with a topic pattern lists no topics
+		})
+		if sinks := c.graph.SinksOf(topic); sinks > 0 && len(earlier) >= sinks {
+			c.Value.Reason = fmt.Sprintf("no migration: the job has %s for topic %s, and %s already replaces it. Its records are also on this target, "+
+				"so another job passes them on. If the job writes to this target, delete that migration, and run init again",
+				english.Count(sinks, "sink"), topic, earlier[0].Path)
+			return
+		}
+	}
 	c.Name = c.setup.Connector
 	for i := 2; slices.Contains(run.taken, c.Name); i++ {
 		c.Name = fmt.Sprintf("%s-%d", c.setup.Connector, i)
@@ -286,6 +362,9 @@ func (run *setInit) place(c *jobCopy, others []*jobCopy) {
 func (c *jobCopy) overlaps(other *jobCopy) bool {
 	mayBeEarlierRun := other.absent && other.Value.Name == c.Value.Name
 	for topic, target := range c.targets {
+		if target != "" && slices.Contains(slices.Collect(maps.Values(other.targets)), target) {
+			return other != c
+		}
 		theirs, reads := other.targets[topic]
 		same := target == theirs
 		if target == "" || theirs == "" {
@@ -324,6 +403,8 @@ func (run *setInit) write(ctx context.Context, c *jobCopy) {
 	c.setup.Connector = c.Name
 	n := newInitializer(c.Path, c.setup, run.optionsOf(c.Name).internal())
 	n.m.Shared = "../" + config.SharedFileName
+	n.hasOwnAttest = run.hasOwnAttest
+	n.relays = run.relays
 	n.found.Assessment = c.assessment
 	if c.assessment == nil { // one of several copies, which is assessed with its own targets
 		n.Rename = c.targets

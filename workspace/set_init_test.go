@@ -122,7 +122,7 @@ func TestSetInit_WritesAMigrationForEachJobThatCopies(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), down.URL) {
 		t.Errorf("got %v, want an error that names the cluster that is down", err)
 	}
-	requireEntries(t, e.Set.Dir, "archive", "orders", "shared.yaml")
+	requireEntries(t, e.Set.Dir, "archive", "orders", "shared.yaml", "state")
 
 	shared := filepath.Join(e.Set.Dir, "shared.yaml")
 	dryRun := func(name string) error {
@@ -180,8 +180,8 @@ func TestSetInit_AddsOnlyWhatIsNew(t *testing.T) {
 	setup.Target.Bootstrap = []string{strings.Replace(setup.Target.Bootstrap[0], "127.0.0.1", "localhost", 1)}
 	both := []string{orders.URL, pay.URL}
 	results := initAll(t, e, setup, both, "orders: the migration exists", "pay: ready")
-	if by := *readMigration(t, e, "pay").Attest.By; by != "ana" {
-		t.Errorf("attest.by is %s, want the edited shared file", by)
+	if first, second := *readMigration(t, e, "orders").Attest.By, *readMigration(t, e, "pay").Attest.By; first != "ana" || second != "li" {
+		t.Errorf("%s and %s attest, want ana of the shared file, and li of the second call", first, second)
 	}
 
 	// A kill between the two files of a migration leaves only the connector's config.
@@ -197,7 +197,7 @@ func TestSetInit_AddsOnlyWhatIsNew(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	initAll(t, e, setup, both, "pay: ready",
+	initAll(t, e, setup, both, "pay: ready", "orders: the migration exists",
 		"orders: no migration: "+path+" may have the same topics. If that is this job's migration, as after a rollback, set flink.job to "+orders.JobID())
 
 	e.Edit(written.Path, "\nflink:", "\nflinck:")
@@ -206,7 +206,7 @@ func TestSetInit_AddsOnlyWhatIsNew(t *testing.T) {
 	if migration.ExitStatus(err) != 2 {
 		t.Errorf("got %v, want the error of the broken file", err)
 	}
-	requireEntries(t, e.Set.Dir, "orders", "pay", "shared.yaml")
+	requireEntries(t, e.Set.Dir, "orders", "pay", "shared.yaml", "state")
 }
 
 func TestSetInit_WritesAMigrationForEachCopyOfAJob(t *testing.T) {
@@ -284,8 +284,9 @@ func TestSetInit_ListsJobsWithoutKafkaAndTakesNoSavepointOfThem(t *testing.T) {
 	}))
 	defer flink.Close()
 	initAll(t, e, e.Setup(), []string{flink.URL},
-		"files: no migration: Flink's metrics do not show which Kafka partitions", "looping: no migration: the Flink job is not running")
-	requireEntries(t, e.Set.Dir, "shared.yaml")
+		"files: no migration: Flink's metrics do not show which Kafka partitions", "looping: no migration: the Flink job is not running",
+		"ended: no migration: the job is FINISHED")
+	requireEntries(t, e.Set.Dir, "shared.yaml", "state")
 }
 
 // A fixedResource is a Kubernetes API that has one resource, and that can only be read.

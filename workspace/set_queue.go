@@ -17,7 +17,8 @@ import (
 )
 
 // Await lets separate processes, such as Kubernetes Jobs, work on the migrations of one directory in turn. Otherwise
-// one cutover would cause a rebalance during the checks of another. Await returns when no other caller has the turn.
+// one cutover would cause a rebalance during the checks of another. Await returns when no other caller has the turn,
+// and no other method is changing the directory.
 // Call release to end the turn. The end of the process ends it too.
 //
 // If stopsJob is true, Await also waits while nothing copies the topics of a migration that is not in [Set.Only],
@@ -50,12 +51,15 @@ func (s Set) Await(ctx context.Context, stopsJob bool) (release func(), err erro
 
 // takeTurn takes the lock of [Set.Only], and that of the directory. A paused migration can do without the second.
 func (s Set) takeTurn(ctx context.Context) (release func(), _ error) {
+	if err := statedir.Create(s.stateDir()); err != nil {
+		return nil, err
+	}
 	dir := filepath.Join(s.stateDir(), "turn")
 	releaseOwn, err := statedir.TakeLock(ctx, filepath.Join(dir, statedir.Hash(encoded(s.Only))), "", osuser.Name())
 	if err != nil {
 		return nil, err
 	}
-	releaseAll, err := statedir.TakeLock(ctx, dir, "", osuser.Name())
+	releaseAll, err := s.takeTurnOfAll(ctx, dir)
 	if err == nil {
 		return func() {
 			releaseAll()
@@ -67,6 +71,22 @@ func (s Set) takeTurn(ctx context.Context) (release func(), _ error) {
 	}
 	releaseOwn()
 	return nil, err
+}
+
+// takeTurnOfAll fails while another caller has the turn, or holds the lock of the set. It does not keep that
+// lock, because the caller's next method takes it.
+func (s Set) takeTurnOfAll(ctx context.Context, dir string) (release func(), _ error) {
+	release, err := statedir.TakeLock(ctx, dir, "", osuser.Name())
+	if err != nil {
+		return nil, err
+	}
+	unlock, err := s.lock(ctx)
+	if err != nil {
+		release()
+		return nil, err
+	}
+	unlock()
+	return release, nil
 }
 
 // paused returns a migration whose topics nothing copies, or "". It prefers one of [Set.Only].

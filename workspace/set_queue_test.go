@@ -3,6 +3,7 @@ package workspace_test
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"strings"
 	"testing"
@@ -64,9 +65,10 @@ func TestSet_Await_WaitsForTheTurnAndForAPausedMigration(t *testing.T) {
 		release()
 	}
 
-	for only, want := range map[string]int{"orders": 1, "payments": 0} {
-		if rows, _ := (workspace.Set{Dir: e.Set.Dir, Only: []string{only}}).Status(t.Context()); len(rows) != want {
-			t.Errorf("with only %s, the status has %d rows, want %d", only, len(rows), want)
+	for only, exists := range map[string]bool{"orders": true, "ordres": false} {
+		rows, err := (workspace.Set{Dir: e.Set.Dir, Only: []string{only}}).Status(t.Context())
+		if len(rows) != 1 || errors.Is(err, fs.ErrNotExist) == exists {
+			t.Errorf("with only %s, the status has %d rows and the error %v; want one row, and a missing file only for the typo", only, len(rows), err)
 		}
 	}
 }

@@ -8,9 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/sharedlock"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -58,6 +61,7 @@ func join(ctx context.Context, group []member) {
 // stopped at the same time, because the job repeats what one has copied beyond another.
 func (r *rollback) undoSiblings(ctx context.Context) error {
 	const why = "the restarted job also writes to the target of migration %s, which must be rolled back too: %w"
+	ctx = sharedlock.WithSharing(ctx)
 	own := r.s
 	set := Set{Dir: filepath.Dir(own.FileDir()), Options: optionsOf(own)}
 	for _, name := range session.History(own.Dir).Sample.Copies[jobgraph.Siblings] {
@@ -67,13 +71,13 @@ func (r *rollback) undoSiblings(ctx context.Context) error {
 		}
 		r.group = append(r.group, m)
 	}
-	for _, one := range each(r.group, len(r.group), func(w *Workspace) (*migration.FailbackOffsets, error) {
+	undo := func(w *Workspace) (*migration.FailbackOffsets, error) {
 		// Only the journal shows that a connector never ran. A plan that is missing may be lost.
 		if past := w.history(); len(past.Entries) > 0 && past.LastOfPlan == nil {
 			return nil, nil //nolint:nilnil // there are no offsets
 		}
 		s, plan, err := w.planned(ctx)
-		sibling := rollback{s: s, plan: plan}
+		sibling := rollback{RollbackOptions: r.RollbackOptions, s: s, plan: plan}
 		if err == nil {
 			err = sibling.undo(ctx)
 		}
@@ -81,13 +85,30 @@ func (r *rollback) undoSiblings(ctx context.Context) error {
 			s.Warnf("a request to resume connector %s may still arrive: delete the connector before you start Flink", s.Connector.Name)
 		}
 		return sibling.result.Offsets, err
-	}) {
+	}
+	// A rollback that will be refused comes first, so that the other connectors keep copying.
+	for _, one := range each(collect.Without(r.group, r.passesProofCheck), 1, undo) {
+		if one.Err != nil {
+			return fmt.Errorf(why, one.Name, one.Err)
+		}
+	}
+	for _, one := range each(r.group, len(r.group), undo) {
 		if one.Err != nil {
 			return fmt.Errorf("do not start Flink yet: "+why, one.Name, one.Err)
 		}
 		r.siblings = append(r.siblings, one.Value)
 	}
 	return nil
+}
+
+// passesProofCheck reports whether the journal of a sibling has no failed proof, or its rollback waives one.
+func (r *rollback) passesProofCheck(m member) bool {
+	past := m.Value.history()
+	if past.LastOfPlan == nil || !past.Plan(past.LastOfPlan.Plan).ProofFailed {
+		return true
+	}
+	sibling := rollback{RollbackOptions: r.RollbackOptions, s: m.Value.session()}
+	return slices.ContainsFunc(sibling.waiversOfStop(), func(a offsetmap.Acceptance) bool { return a.Check == checkid.RollbackProofFailed })
 }
 
 // shareFailback copies the journal's record that the job was returned to Flink to the journals of the

@@ -183,13 +183,17 @@ func (t *twin) cutover(ctx context.Context) (*migration.CutoverResult, error) {
 	approve := func(digest string) (migration.Approval, error) {
 		return migration.Approval{Digest: digest, By: session.StandInName}, nil
 	}
-	done, err := advance(ctx, t.Session, migration.CutoverRequest{
+	req := migration.CutoverRequest{
 		PlanRequest: t.request, Dir: t.Dir, Stopper: t, Until: migration.StageStarted,
 		Read:    func(context.Context, string) (*flinkstate.Snapshot, error) { return t.request.Snapshot, nil },
 		Confirm: func(_ context.Context, d *migration.Draft) (migration.Approval, error) { return approve(d.Digest) },
-	}, func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
-		return approve(halted.Plan.Digest)
-	})
+	}
+	done, err := t.Steps.Cutover(ctx, req)
+	if err == nil {
+		done, err = confirmHalted(ctx, t.Session, req, done, func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
+			return approve(halted.Plan.Digest)
+		})
+	}
 	noteDoubts(t.Session, done)
 	// The real job was not stopped, so the error must not say that nothing is being copied.
 	if stopped, ok := errors.AsType[*migration.StoppedError](err); ok {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -70,6 +71,15 @@ func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Res
 	members, err := s.openConnectors()
 	if len(members) == 0 {
 		return nil, "", cmp.Or(err, hint.Usagef("%s has no migrations", s.Dir))
+	}
+	// Without a state directory, no cutover of this directory can be running.
+	_, noState := os.Stat(s.stateDir())
+	if applies := o.Approval.Digest != "" || o.Unattended; applies && noState == nil {
+		unlock, err := s.lock(ctx)
+		if err != nil {
+			return nil, "", err
+		}
+		defer unlock()
 	}
 	var round session.Round
 	defer round.Close()

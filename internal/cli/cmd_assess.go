@@ -136,8 +136,15 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 			return err
 		}
 	}
+	var urls []string
+	for _, address := range f.urls {
+		urls = append(urls, session.JobManagers(ctx, flink.Access, address)...)
+	}
+	if len(urls) == 0 {
+		return hint.Blockedf("YARN runs no Flink application")
+	}
 	var clusters []*flinkrest.Client
-	for _, url := range f.urls {
+	for _, url := range urls {
 		client, err := a.options().FlinkClient(flink.Access, url)
 		if err != nil {
 			return hint.Usagef("--flink: %w", err)

@@ -25,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/savepointdir"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -309,43 +310,73 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 	}
 	state := either(done.Stage == migration.StageProven, "is copying", "was started for")
 	fmt.Fprintf(w, "\nConnector %s %s %s: %s.\n", escape.Name(b.Connector.Name), state, english.Count(len(targets), "topic"), topicList(targets))
-	if later := preflight.LaterTopics(b.Findings); later != "" {
-		fmt.Fprintln(w, later)
-	}
-	for _, line := range tables.SinkLines(b, jobgraph.Unproven) {
-		tables.Line(w, "Unproven sink: "+line+".")
-	}
+	printEach(w, notCovered(done))
 	fmt.Fprintf(w, "The old job must stay stopped.\nTo be able to roll back, keep %s%s\n",
 		dir, either(done.Savepoint != "", " and the final savepoint "+done.Savepoint, ""))
+	printEach(w, trialSavepoints(done))
 	if done.Report != nil {
 		fmt.Fprintf(w, "The report is %s\n", filepath.Join(dir, "report.html"))
 	}
 	fmt.Fprintln(w)
 
 	fmt.Fprintln(w, verdictOf(done))
-	var expected *preflight.Forecast
-	if done.Report != nil {
-		expected = done.Report.Forecast
-	}
-	copiedTwice, upTo, why := tables.CopiedTwice(expected)
 	if p := done.Proof; p != nil && !isIdle(p) {
+		copiedTwice, upTo, _ := tables.CopiedTwice(forecastOf(done))
 		fmt.Fprintf(w, "The target has %d of %s since the stop: missing %d, altered %d, out of order %d, duplicates %s%d.\n",
 			p.Copied, english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, upTo, p.Repeated+copiedTwice)
-		if i := slices.IndexFunc(p.Partitions, func(one migration.PartitionProof) bool { return one.Outcome == "proven" && one.Reason != "" }); i >= 0 {
-			fmt.Fprintf(w, "In %s, %s.\n", p.Partitions[i].TopicPartition, p.Partitions[i].Reason)
-		}
-		if p.Foreign > 0 {
-			fmt.Fprintf(w, "The target also has %s that another producer wrote.\n", english.Count(p.Foreign, "record"))
-		}
-		if p.Lost > 0 {
-			fmt.Fprintf(w, "A waiver allows the loss of %s.\n", english.Count(p.Lost, "expired offset"))
-		}
 	}
-	if why != "" {
-		fmt.Fprintln(w, why)
-	}
+	printEach(w, proofRemarks(done))
 	printEach(w, tables.SinkLines(b, jobgraph.Together))
 	printCaveats(w, done)
+}
+
+func forecastOf(done *workspace.CutoverResult) *preflight.Forecast {
+	if done.Report == nil {
+		return nil
+	}
+	return done.Report.Forecast
+}
+
+// notCovered returns a sentence for each thing that the connector may not copy although the job did.
+func notCovered(done *workspace.CutoverResult) (sentences []string) {
+	if later := preflight.LaterTopics(done.Plan.Body.Findings); later != "" {
+		sentences = append(sentences, later)
+	}
+	for _, line := range tables.SinkLines(done.Plan.Body, jobgraph.Unproven) {
+		sentences = append(sentences, "Unproven sink: "+line+".")
+	}
+	return sentences
+}
+
+// trialSavepoints returns the sentence about the savepoints that are no longer needed, if their directory is known.
+func trialSavepoints(done *workspace.CutoverResult) []string {
+	if done.Draft == nil || done.Draft.Body.Savepoint == nil {
+		return nil
+	}
+	dir := savepointdir.TrialsOf(done.Draft.Body.Savepoint.Location)
+	if dir == "" {
+		return nil
+	}
+	return []string{"The savepoints in " + dir + " only served the checks. You can delete them when no cutover is left to do."}
+}
+
+// proofRemarks returns a sentence for each way in which the target differs from the source, although the proof allows it.
+func proofRemarks(done *workspace.CutoverResult) (sentences []string) {
+	if p := done.Proof; p != nil && !isIdle(p) {
+		if i := slices.IndexFunc(p.Partitions, func(one migration.PartitionProof) bool { return one.Outcome == "proven" && one.Reason != "" }); i >= 0 {
+			sentences = append(sentences, fmt.Sprintf("In %s, %s.", p.Partitions[i].TopicPartition, p.Partitions[i].Reason))
+		}
+		if p.Foreign > 0 {
+			sentences = append(sentences, fmt.Sprintf("The target also has %s that another producer wrote.", english.Count(p.Foreign, "record")))
+		}
+		if p.Lost > 0 {
+			sentences = append(sentences, fmt.Sprintf("A waiver allows the loss of %s.", english.Count(p.Lost, "expired offset")))
+		}
+	}
+	if _, _, why := tables.CopiedTwice(forecastOf(done)); why != "" {
+		sentences = append(sentences, why)
+	}
+	return sentences
 }
 
 // topicList names the first source topics, with their targets if those have other names.

@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -49,7 +50,7 @@ func (a *app) dryRunSet(ctx context.Context) error {
 	case err != nil:
 		return err
 	case failure != nil:
-		return hint.Next(failure, "{again}, after you fix the cause")
+		return failure
 	case digest == "":
 		a.note("note: every migration is cut over")
 		a.next("status")
@@ -85,11 +86,40 @@ func (a *app) cutoverSet(ctx context.Context, o workspace.CutoverOptions) error 
 				printCaveats(w, r.Value)
 			}
 		}
+		printRemarks(w, results)
 	})
 	if failure != nil {
-		return hint.Next(failure, "{again}, which continues after you fix the cause; if the fix changes a draft, or you roll back, {run:cutover --dry-run}")
+		return failure
 	}
 	a.note("note: the replaced jobs must stay stopped; to be able to roll back, keep %s and the final savepoints", a.file)
 	a.next("status")
 	return err
+}
+
+// printRemarks prints what the last screen of each single cutover would add. A sentence that several have is printed once.
+func printRemarks(w io.Writer, results []workspace.Result[*workspace.CutoverResult]) {
+	var sentences []string
+	names := map[string][]string{}
+	for _, r := range results {
+		done := r.Value
+		if done == nil || done.Plan == nil || r.Err != nil {
+			continue
+		}
+		own := slices.Concat(notCovered(done), proofRemarks(done), trialSavepoints(done))
+		if p := done.Proof; p != nil && p.Repeated > 0 {
+			own = append(own, fmt.Sprintf("The proof has counted %s.", english.Count(p.Repeated, "duplicate")))
+		}
+		for _, sentence := range own {
+			if names[sentence] == nil {
+				sentences = append(sentences, sentence)
+			}
+			names[sentence] = append(names[sentence], escape.Name(r.Name))
+		}
+	}
+	if len(sentences) > 0 {
+		fmt.Fprintln(w)
+	}
+	for _, sentence := range sentences {
+		tables.Line(w, english.List(names[sentence], 3)+": "+sentence)
+	}
 }

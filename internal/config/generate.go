@@ -60,6 +60,8 @@ type Generated[F any] struct {
 	Attest *ShortAttest
 	// Manifest is the connector's resource, if that does not exist yet.
 	Manifest string
+	// HasOwnAttest writes the attestations, although there is a shared file.
+	HasOwnAttest bool
 	// UnknownTargets are the source topics whose target a person must name.
 	UnknownTargets []string
 	// AsksIsolation means that a person must state the isolation level.
@@ -98,13 +100,18 @@ func render(name, dir string, data any) ([]byte, error) {
 }
 
 // WriteShared writes the shared file of a directory of migrations, unless it exists. attest may be nil.
-func WriteShared(dir string, attest *ShortAttest) error {
+// It reports whether the file exists, and is not the one that it would write for these attestations.
+func WriteShared(dir string, attest *ShortAttest) (differs bool, _ error) {
 	path := filepath.Join(dir, SharedFileName)
 	text, err := render("shared", dir, Generated[any]{Attest: attest})
-	if err != nil || exists(path) {
-		return err
+	if err != nil {
+		return false, err
 	}
-	return localfs.WriteFile(path, text)
+	if !exists(path) {
+		return false, localfs.WriteFile(path, text)
+	}
+	old, _ := os.ReadFile(path) // each migration reports a file that cannot be read
+	return attest != nil && !bytes.Contains(old, text), nil
 }
 
 // InheritShared is for a migration whose file is not written yet. If the parent of its directory has a shared file,

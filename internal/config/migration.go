@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/kube"
@@ -337,7 +337,7 @@ func (m *Migration) FileDir() string { return filepath.Dir(m.abs) }
 
 // OpenState creates the state directory if needed.
 func (m *Migration) OpenState() error {
-	if err := os.MkdirAll(m.State.Dir, 0o700); err != nil {
+	if err := statedir.Create(m.State.Dir); err != nil {
 		return fmt.Errorf("%s: state.dir: %w", m.Path, err)
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 // BenchmarkRead reads one migration of a directory that init --all has written.
 func BenchmarkRead(b *testing.B) {
 	dir := b.TempDir()
-	if err := WriteShared(dir, &ShortAttest{By: "li"}); err != nil {
+	if _, err := WriteShared(dir, &ShortAttest{By: "li"}); err != nil {
 		b.Fatal(err)
 	}
 	g := Generated[struct{}]{

@@ -126,6 +126,8 @@ func (v *View) add(e *journal.Entry, i int) {
 			v.Progress.Planned = v.Progress.Planned || e.CancelsRollback
 			v.IdleSince = time.Time{}
 		}
+	case e.Act == journal.OpWatch && v.Progress.Started && v.IdleSince.Before(v.LastResume.At) && FoundEveryRecord(e.ProofOutcome()):
+		v.IdleSince = time.Time{} // the resume has arrived, even if a kill has left it without a result
 	case !done:
 	case e.Act == journal.OpPlan: // a plan requires that the job has stopped
 		v.Progress.Planned = true

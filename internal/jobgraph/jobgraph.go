@@ -166,6 +166,14 @@ func (g *Graph) Surplus() (clauses []string) {
 	return clauses
 }
 
+// SinksOf returns how many sinks get the records of a topic. It returns 0 if that is not known.
+func (g *Graph) SinksOf(topic string) int {
+	if g.incomplete {
+		return 0
+	}
+	return len(collect.Without(g.Sinks, func(s Sink) bool { return !slices.Contains(s.Topics(), topic) }))
+}
+
 // SharesInput reports whether another sink gets Kafka records that the sink with the given index gets too.
 func (g *Graph) SharesInput(sink int) bool {
 	return slices.ContainsFunc(g.Sinks[sink].Sources, func(source *Source) bool { return len(g.sinksOf(source)) > 1 })

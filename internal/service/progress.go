@@ -18,9 +18,9 @@ import (
 const (
 	// baseAge is how far back a comparison can recognize a duplicate, at least.
 	baseAge = time.Hour
-	// doubledPasses is how many consecutive comparisons must find new copies and new duplicates to show a second
+	// DoubledPasses is how many consecutive comparisons must find new copies and new duplicates to show a second
 	// writer. A task that replays records after a crash copies nothing new meanwhile, so it affects at most two.
-	doubledPasses = 3
+	DoubledPasses = 3
 )
 
 func startAt(p statetopic.Position) statetopic.PartitionProgress {
@@ -121,7 +121,7 @@ func (s *state) note(v *Verification, topics []*topic, reports []proof.Partition
 		case v.Shared[r.Source]:
 		case foreign > 0:
 			sign = fmt.Sprintf("another producer has written %s to %s", english.Count(foreign, "record"), r.Target)
-		case after.Doubled >= doubledPasses:
+		case after.Doubled >= DoubledPasses:
 			sign = fmt.Sprintf("new records keep arriving twice in %s", r.Target)
 		case after.Doubled > 0:
 			v.doubled = true
@@ -132,6 +132,16 @@ func (s *state) note(v *Verification, topics []*topic, reports []proof.Partition
 		}
 		t.setProgress(partition, after)
 	}
+}
+
+// isDoubled reports whether new records keep arriving twice in any of the topic's partitions.
+func (t *topic) isDoubled() bool {
+	for _, at := range t.progress.Partitions {
+		if at.Doubled >= DoubledPasses {
+			return true
+		}
+	}
+	return false
 }
 
 // advance returns the progress of a partition after a comparison. The mark may be nil.
@@ -309,7 +319,10 @@ func (c *Connector) Note(ctx context.Context, done Comparison) error {
 		s.noteProven(topics, slices.DeleteFunc(slices.Clone(done.Partitions), isFault))
 	}
 	for _, t := range topics {
-		t.progress.OtherWriter = done.OtherWriter
+		// Each round of a follower is a new proof, so only the progress shows duplicates that keep arriving.
+		if done.OtherWriter != "" || !t.isDoubled() {
+			t.progress.OtherWriter = done.OtherWriter
+		}
 	}
 	s.progress.Doubt = done.Doubt
 	s.saveProgress(ctx, topics)

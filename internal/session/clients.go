@@ -16,7 +16,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/savepointdir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -79,14 +81,46 @@ func (o Options) FlinkClient(access config.Access, url string) (*flinkrest.Clien
 	return access.FlinkClient(url, flinkrest.WithLogger(o.loggerOf(FromFlink)))
 }
 
+// JobManagers returns the tracking URL of each Flink application if an address is that of a YARN ResourceManager.
+// Otherwise it returns the address itself, and the next request reports whatever is wrong with it.
+func JobManagers(ctx context.Context, access config.Access, address string) []string {
+	resourceManager, application := yarn.SplitAddress(address)
+	if application != "" {
+		return []string{yarn.TrackingURL(resourceManager, application)}
+	}
+	client, err := access.FlinkClient(resourceManager, flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: -1}), flinkrest.WithAttemptTimeout(FirstAnswer))
+	if err != nil {
+		return []string{address}
+	}
+	defer client.CloseIdleConnections()
+	if _, err := client.Jobs(ctx); !errors.Is(err, flinkrest.ErrUnexpected) {
+		return []string{address}
+	}
+	ids, err := client.YARNApplications(ctx)
+	if err != nil {
+		return []string{address}
+	}
+	var urls []string
+	for _, id := range ids {
+		urls = append(urls, yarn.TrackingURL(resourceManager, id))
+	}
+	return urls
+}
+
 // ListJobs returns the jobs of a Flink cluster that have not ended, sorted by name and id.
 func ListJobs(ctx context.Context, client *flinkrest.Client) ([]flinkrest.JobSummary, error) {
+	jobs, err := ListAllJobs(ctx, client)
+	return slices.DeleteFunc(jobs, func(j flinkrest.JobSummary) bool { return j.State.Ended() }), err
+}
+
+// ListAllJobs is [ListJobs] with the jobs that have ended.
+func ListAllJobs(ctx context.Context, client *flinkrest.Client) ([]flinkrest.JobSummary, error) {
 	defer client.CloseIdleConnections()
 	jobs, err := client.Jobs(ctx)
 	slices.SortFunc(jobs, func(a, b flinkrest.JobSummary) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 	})
-	return slices.DeleteFunc(jobs, func(j flinkrest.JobSummary) bool { return j.State.Ended() }), err
+	return jobs, err
 }
 
 // AddBrokers adds both clusters to a request, after it has tested their TLS and SASL settings.
@@ -158,7 +192,14 @@ func (o Options) TrialSavepoint(ctx context.Context, m *config.Migration, id fli
 		return "", err
 	}
 	defer client.CloseIdleConnections()
-	location, err := client.Savepoint(ctx, flinkrest.SavepointRequest{Job: id, Directory: m.Flink.SavepointDir})
+	dir := m.Flink.SavepointDir
+	if dir == "" {
+		dir, _ = client.SavepointDirectory(ctx) // Flink refuses a savepoint without a directory
+	}
+	if dir != "" {
+		dir = savepointdir.ForTrials(dir)
+	}
+	location, err := client.Savepoint(ctx, flinkrest.SavepointRequest{Job: id, Directory: dir})
 	if err == nil {
 		o.Notef("note: the trial savepoint is %s; you can delete it", offsetmap.RedactSetting("location", location))
 	}

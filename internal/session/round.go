@@ -218,7 +218,14 @@ func (r *Round) read(ctx context.Context, s *Session, at *site, servers stage.Se
 	hasJournal := err == nil
 	records, _ := at.store.Records(s.Connector.Name) // the status reports a record that cannot be read
 	if len(records) > 0 && len(at.down) == 0 && (r.OfSet || !hasJournal) {
-		steps, err := s.newSteps(at.source.admin, at.target.admin, at.workers.client, noJournal{}, s.serviceOptions())
+		options := s.serviceOptions()
+		isNamesake := func(job flinkrest.JobSummary) bool {
+			return job.State.Alive() && (job.ID == s.Job.ID || job.Name == s.Job.Name)
+		}
+		if slices.ContainsFunc(servers.Jobs, isNamesake) { // its metrics show whether it is the old job
+			options = append(options, migration.WithFlink(s.openFlink(), s.Job))
+		}
+		steps, err := s.newSteps(at.source.admin, at.target.admin, at.workers.client, noJournal{}, options)
 		if err != nil {
 			return nil, err
 		}

@@ -116,6 +116,17 @@ func Write(path string, v any) error {
 	return localfs.WriteFile(path, text)
 }
 
+// Create creates a state directory unless it exists. It keeps a new one out of Git, because the migration's files are usually in a checkout.
+func Create(dir string) error {
+	if _, err := os.Stat(dir); err == nil {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o600)
+}
+
 // TakeLock takes the lock of a directory, where the operating system has file locks.
 func TakeLock(ctx context.Context, dir, connector, by string) (release func(), _ error) {
 	if !localfs.Locks {

@@ -204,6 +204,9 @@ func changes(w io.Writer, d *migration.Draft) {
 			Line(w, "skipped", f.Detail)
 		}
 	}
+	if g := d.Body.FoundGroup; g != nil {
+		Fieldf(w, "group", "%s may be the job's, by its offsets; it is recorded, and never blocks", escape.Name(g.ID))
+	}
 	for _, id := range d.Checks {
 		Line(w, "check", id+" (custom)")
 	}
@@ -218,6 +221,12 @@ func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
 		b := drafts[name].Body
 		page := &strings.Builder{}
 		attestations(page, b.Attestations, "attested", "assumed", "checklist")
+		if later := preflight.LaterTopics(b.Findings); later != "" {
+			Line(page, "later", later)
+		}
+		for _, line := range SinkLines(b, jobgraph.Unproven) {
+			Line(page, "sink", line)
+		}
 		changes(page, drafts[name])
 		for _, f := range waivers(page, b.Acceptances, warningsOf(b)) {
 			Fieldf(page, "warning", "%s for %s: %s", f.Check, Dash(f.Scope), f.Detail)

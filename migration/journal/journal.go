@@ -198,6 +198,8 @@ type JobStop struct {
 	OnlySelects []string `json:"onlySelects,omitempty"`
 	// Application is true if the cluster has only this job, and may be gone after the stop.
 	Application bool `json:"application,omitempty"`
+	// Cluster is the id of the job's YARN application, if it has one.
+	Cluster string `json:"cluster,omitempty"`
 	// ExitsWithJob is true if the cluster is configured to exit as soon as the job has ended.
 	ExitsWithJob bool `json:"exitsWithJob,omitempty"`
 }
@@ -211,6 +213,8 @@ type JobSample struct {
 	KeysStay []string `json:"keysStay,omitempty"`
 	// DropsTombstones lists the topics whose tombstones the job does not copy.
 	DropsTombstones []string `json:"dropsTombstones,omitempty"`
+	// Groups are the consumer groups that may be the job's, if none was named.
+	Groups []string `json:"groups,omitempty"`
 	// Copies is that of the PlanRequest, if several migrations of the job are cut over together.
 	Copies map[string][]string `json:"copies,omitempty"`
 }

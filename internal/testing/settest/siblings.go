@@ -71,7 +71,7 @@ func (e *Env) AddJobWithSinks(topic string, more ...Sink) *flinktest.Cluster {
 	})
 	const writer = "Sink: Writer -> Sink: Committer"
 	if sinks := 1 + len(more) - len(sources); sinks > 1 {
-		firstChain := regexp.MustCompile(`("vertices":\[\{"id":"\w+","name":"Source: Kafka -\\u003e )[^"]*`)
+		firstChain := regexp.MustCompile(`("vertices":\[\{"id":"\w+","name":"Source: [\w ]+ -\\u003e )[^"]*`)
 		forked := "${1}(" + strings.Join(slices.Repeat([]string{writer}, sinks), ", ") + ")"
 		direct := flink.URL
 		flink.URL = e.serve(func(r *http.Request) (int, []byte) {

@@ -1,0 +1,134 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file finds the job's consumer group by its offsets, if nobody has named it. Flink does not show the name, and
+// another reader can have the same offsets. So such a group is compared and recorded, but it never blocks.
+
+// groupLister is the part of [*kadm.Client] that the search needs.
+type groupLister interface {
+	ListGroups(ctx context.Context, states ...string) (kadm.ListedGroups, error)
+	FetchManyOffsets(ctx context.Context, groups ...string) kadm.FetchOffsetsResponses
+}
+
+const (
+	// mostGroups is how many of the nearest groups are read again after the stop.
+	mostGroups = 5
+	// groupSearchTime limits the search among all groups, and groupReadTime limits the read in the pause.
+	groupSearchTime, groupReadTime = 20 * time.Second, time.Second
+)
+
+// A nearGroup is a group with offsets in the job's partitions.
+type nearGroup struct {
+	id        string
+	committed map[offsetmap.TopicPartition]offsetmap.NextOffset
+	distance  int64 // from the job's offsets, in all partitions together
+}
+
+// searchGroups returns the groups without members whose offsets are nearest to the job's. A Flink job never joins its group.
+func (m *Migration) searchGroups(ctx context.Context, positions []offsetmap.Position) []nearGroup {
+	admin, canList := m.source.Admin.(groupLister)
+	if !canList {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, groupSearchTime)
+	defer cancel()
+	listed, _ := admin.ListGroups(ctx) // the groups of the brokers that have answered are enough
+	var ids []string
+	for _, g := range listed.Sorted() {
+		if g.State == "Empty" || g.State == "" { // brokers before 2.6 report no state
+			ids = append(ids, g.Group)
+		}
+	}
+	near := nearestGroups(ctx, admin, ids, positions)
+	return near[:min(len(near), mostGroups)]
+}
+
+// rereadGroups returns the current offsets of the groups that a search has found.
+func (m *Migration) rereadGroups(ctx context.Context, ids []string, positions []offsetmap.Position) []nearGroup {
+	admin, canList := m.source.Admin.(groupLister)
+	if !canList {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, groupReadTime)
+	defer cancel()
+	return nearestGroups(ctx, admin, ids, positions)
+}
+
+// nearestGroups reads groups, and sorts them by their distance. It leaves out those that cannot be read.
+func nearestGroups(ctx context.Context, admin groupLister, ids []string, positions []offsetmap.Position) (near []nearGroup) {
+	const groupsPerRequest = 200
+	for some := range slices.Chunk(ids, groupsPerRequest) {
+		for id, answer := range admin.FetchManyOffsets(ctx, some...) {
+			g := nearGroup{id: id, committed: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
+			for _, p := range positions {
+				next, _ := p.Next.Value()
+				at := int64(0)
+				if found, has := answer.Fetched.Lookup(p.Topic, p.Partition); has && found.Err == nil && found.At >= 0 {
+					at = found.At
+					g.committed[p.TopicPartition], _ = offsetmap.Next(at)
+				}
+				g.distance += max(at-next, next-at)
+			}
+			if len(g.committed) > 0 {
+				near = append(near, g)
+			}
+		}
+	}
+	slices.SortFunc(near, func(a, b nearGroup) int { return cmp.Or(cmp.Compare(a.distance, b.distance), cmp.Compare(a.id, b.id)) })
+	return near
+}
+
+func idsOf(groups []nearGroup) (ids []string) {
+	for _, g := range groups {
+		ids = append(ids, g.id)
+	}
+	return ids
+}
+
+// addFoundGroup compares the nearest group with the savepoint, and adds its offsets to the report. It returns
+// that group, or nil if none is nearer than the others. If final is true, the job has committed nothing after the savepoint.
+func addFoundGroup(report *preflight.Report, near []nearGroup, positions []offsetmap.Position, final bool) *offsetmap.Group {
+	if len(near) == 0 {
+		return nil
+	}
+	add := func(check string, severity offsetmap.Severity, scope, format string, args ...any) {
+		report.Findings = append(report.Findings, offsetmap.Finding{
+			Check: check, Severity: severity, Scope: scope, Acceptable: offsetmap.Never, Detail: fmt.Sprintf(format, args...),
+		})
+	}
+	best := near[0]
+	compared := flinkstate.Compare(positions, best.committed)
+	if equal := slices.DeleteFunc(slices.Clone(near), func(g nearGroup) bool { return g.distance > best.distance }); len(equal) > 1 {
+		add(checkid.SourceGroupCompared, offsetmap.Info, "", "the offsets of the groups %s are equally near to the savepoint's, so the job's group is not known",
+			english.Join(escape.Names(idsOf(equal))))
+		return nil
+	}
+	add(checkid.SourceGroupCompared, offsetmap.Info, best.id, "group %s has the offsets that are nearest to the savepoint's, so it may be the job's: %s", escape.Name(best.id), compared)
+	isAhead := func(p flinkstate.Compared) bool { return p.Relation == flinkstate.Ahead && p.By > 1 } // one offset can be a transaction marker
+	if i := slices.IndexFunc(compared, isAhead); i >= 0 && final {
+		p := compared[i]
+		add(checkid.SourceGroupAhead, offsetmap.Warn, p.TopicPartition.String(),
+			"group %s has committed %s, %d ahead of the cutover offset %s; if that is the job's group, something has read on after the savepoint",
+			escape.Name(best.id), p.Committed, p.By, p.Next)
+	}
+	for i := range report.Rows {
+		report.Rows[i].Group = best.committed[report.Rows[i].TopicPartition]
+	}
+	return &offsetmap.Group{ID: best.id}
+}
