@@ -37,26 +37,36 @@ const sideBySide = 6
 //  2. An approved cutover ends with status 0, unless the test has injected a danger. Then it does not.
 //  3. After status 0, every sink still gets its records and no others, or the last lines name that sink.
 func TestACutoverReplacesTheWholeJobWithoutAHalt(t *testing.T) {
-	path := *program
-	if path == "" {
-		path = filepath.Join(t.TempDir(), "flinkmm2")
-		if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", path, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
-			t.Fatalf("go build: %v\n%s", err, out)
-		}
+	path := builtProgram(t)
+	forEachSeed(t, *jobs, func(t *testing.T, seed uint64) {
+		j := draw(seed)
+		t.Log(j.describe())
+		(&owner{world: j.run(t), program: path, dir: t.TempDir()}).migrate()
+	})
+}
+
+func builtProgram(t *testing.T) string {
+	if *program != "" {
+		return *program
 	}
+	path := filepath.Join(t.TempDir(), "flinkmm2")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", path, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	return path
+}
+
+// forEachSeed runs a subtest for each of count seeds.
+func forEachSeed(t *testing.T, count uint64, test func(*testing.T, uint64)) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	turns := make(chan struct{}, sideBySide)
-	for i := range *jobs {
+	for i := range count {
 		seed := *firstSeed + i
 		turns <- struct{}{}
 		wg.Go(func() { // t.Parallel would allow only one job for each core
 			defer func() { <-turns }()
-			t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
-				j := draw(seed)
-				t.Log(j.describe())
-				(&owner{world: j.run(t), program: path, dir: t.TempDir()}).migrate()
-			})
+			t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) { test(t, seed) })
 		})
 	}
 }
