@@ -105,6 +105,9 @@ ordinary-jobs: ## run init and cutover on every kind of job, on Flink 1.13, 1.15
 all-jobs: ## cut over 20 jobs on three Flink clusters at once, then update, roll back and watch them (Java 17, Maven, micromamba, Prometheus)
 	@go test -C internal/testing/alljobs -tags slow,e2e -count=1 -v -timeout 30m -alljobs.twenty $(TESTFLAGS)
 
+yarn: ## cut over three applications on real YARN and HDFS, a job in its own process, a chain and a compacted topic (Linux, Java 17, Maven, pip)
+	@go test -C internal/testing/alljobs -tags e2e,yarn -count=1 -v -timeout 40m -run 'YARN|OwnProcess|Chain|Compacted' $(TESTFLAGS)
+
 service: ## take a directory of connectors in service through their faults and repairs, on two real workers (Java 17, Maven, Prometheus)
 	@go test -C internal/testing/alljobs -tags e2e,service -count=1 -v -timeout 30m -run '^TestConnectorsInService$$' $(TESTFLAGS)
 

@@ -254,12 +254,15 @@ func (s *stage) watchAt(address, dir string, every time.Duration, flags ...strin
 	return watcher
 }
 
-// initAll runs init --all on the Flink clusters.
+// initAll runs init --all on the Flink clusters. Further flags can follow their URLs.
 func (s *stage) initAll(dir string, flinks ...string) output {
 	s.t.Helper()
 	args := []string{"-f", dir, "init", "--all"}
 	for _, url := range flinks {
-		args = append(args, "--flink", url)
+		if strings.HasPrefix(url, "http") {
+			args = append(args, "--flink")
+		}
+		args = append(args, url)
 	}
 	return s.run(0, append(args, s.clusterFlags()...)...)
 }

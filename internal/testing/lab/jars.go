@@ -20,7 +20,7 @@ import (
 
 // The script is embedded, because a test binary may run far away from the source tree.
 //
-//go:embed jars/fetch.sh jars/pom.xml jars/tiered.xml jars/tools.xml jars/agent.xml jars/kdc.xml jars/hdfs.xml jars/zookeeper.xml jars/flink-s3.xml
+//go:embed jars/fetch.sh jars/pom.xml jars/tiered.xml jars/tools.xml jars/agent.xml jars/kdc.xml jars/hdfs.xml jars/yarn.xml jars/zookeeper.xml jars/flink-s3.xml
 var jarsFS embed.FS
 
 // fetchWithin is ample for 100 MB, and shorter than the timeout of a test binary.
@@ -35,6 +35,7 @@ const (
 	agentJars     = "agent.xml"    // of the metrics agent's release, not of Kafka's
 	kdcJars       = "kdc.xml"      // of Kerby's release
 	hdfsJars      = "hdfs.xml"     // of Hadoop's release
+	yarnJars      = "yarn.xml"     // of Hadoop's release
 	flinkS3Jars   = "flink-s3.xml" // of Flink's release
 )
 

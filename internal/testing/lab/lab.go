@@ -96,7 +96,9 @@ func (l *Lab) open(ctx context.Context, o Options) error {
 	var wg sync.WaitGroup
 	var sourceErr, targetErr error
 	wg.Go(func() { l.Source, sourceErr = l.startCluster(ctx, "source", SourceClusterID, o, o.Source) })
-	wg.Go(func() { l.Target, targetErr = l.startCluster(ctx, "target", TargetClusterID, o, o.Target) })
+	wg.Go(func() {
+		l.Target, targetErr = l.startCluster(ctx, "target", cmp.Or(o.TargetID, TargetClusterID), o, o.Target)
+	})
 	wg.Wait()
 	if err := errors.Join(sourceErr, targetErr); err != nil || o.BrokersOnly {
 		return err

@@ -32,6 +32,8 @@ type Options struct {
 	Tiered bool
 	// Source and Target are extra settings of the brokers.
 	Source, Target Properties
+	// TargetID is the target's cluster id, for a test with two stages. By default, [TargetClusterID].
+	TargetID string
 	// ExtraNodes is how many more brokers each cluster has ([Broker.Nodes]). They get the cluster's extra settings.
 	ExtraNodes int
 	// BrokersOnly starts no worker, so that [Lab.Worker] is nil. It is not for a [Shared] stage.

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # fetch.sh VERSION [POM]: put the jars of one release into the cache and print their folder.
-# POM says which: of Kafka, pom.xml (the default), tiered.xml, tools.xml or zookeeper.xml; of the metrics agent, agent.xml; of Kerby, kdc.xml; of Hadoop, hdfs.xml; of Flink, flink-s3.xml.
+# POM says which: of Kafka, pom.xml (the default), tiered.xml, tools.xml or zookeeper.xml; of the metrics agent, agent.xml; of Kerby, kdc.xml; of Hadoop, hdfs.xml or yarn.xml; of Flink, flink-s3.xml.
 # The cache is $FLINKMM2_CACHE, else ${XDG_CACHE_HOME:-~/.cache}/flinkmm2. A folder is either whole or absent,
 # and its name holds a digest of POM, so that a changed one never meets yesterday's jars.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-usage='usage: fetch.sh VERSION [pom.xml|tiered.xml|tools.xml|zookeeper.xml|agent.xml|kdc.xml|hdfs.xml|flink-s3.xml], e.g. fetch.sh 4.3.1'
+usage='usage: fetch.sh VERSION [pom.xml|tiered.xml|tools.xml|zookeeper.xml|agent.xml|kdc.xml|hdfs.xml|yarn.xml|flink-s3.xml], e.g. fetch.sh 4.3.1'
 version=${1:?$usage}
 pom=${2:-pom.xml}
 [[ $version =~ ^[0-9]+(\.[0-9]+)+$ ]] || { echo "fetch.sh: not a version: $version" >&2; exit 2; }
@@ -15,7 +15,7 @@ pom.xml) ((${version%%.*} < 4)) && profile=-Pkafka3 || profile=-Pkafka4 ;;
 tiered.xml | tools.xml | zookeeper.xml) ;;
 agent.xml) what="the metrics agent" ;;
 kdc.xml) what=Kerby ;;
-hdfs.xml) what=Hadoop ;;
+hdfs.xml | yarn.xml) what=Hadoop ;;
 flink-s3.xml) what="the S3 file system of Flink" ;;
 *) echo "$usage" >&2; exit 2 ;;
 esac
