@@ -28,6 +28,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // RollbackOptions configure [Workspace.Rollback]. NewSavepoint, Group and Form are the three ways to
@@ -188,7 +189,8 @@ func (r *rollback) undo(ctx context.Context) error {
 	if warning := history.RestoreWarning(r.plan.Body.Rows); warning != "" {
 		s.Warnf("%s", warning)
 	}
-	if back.Boundary != nil {
+	// A later call would use saved offsets without a waiver, and skip the records that the proof has missed.
+	if unwaived := r.Form == journal.FormOldSavepoint && back.ProofFailure != ""; back.Boundary != nil && !unwaived {
 		if err := r.save(back.Boundary, other); err != nil {
 			return err
 		}
@@ -366,8 +368,11 @@ func (r *rollback) prepareOldSavepoint(ctx context.Context) (*flinkstate.Snapsho
 		return nil, err
 	}
 	snapshot, err := session.ReadSavepoint(ctx, from, r.s.Positions.PathMap, "", flinkstate.WithSinkFiles())
-	if err != nil { // Failback reports a finding
+	if err != nil {
 		r.s.Notef("the savepoint of the plan could not be read: %v", err)
+		if err := r.checkUnreadIsWaived(); err != nil {
+			return nil, err
+		}
 	}
 	err = r.undoSiblings(ctx)
 	past := session.History(r.s.Dir)
@@ -377,6 +382,21 @@ func (r *rollback) prepareOldSavepoint(ctx context.Context) (*flinkstate.Snapsho
 	}
 	r.result.Offsets = nil
 	return snapshot, err
+}
+
+// checkUnreadIsWaived refuses a savepoint that was not read while the connector still copies. Failback would refuse it after the stop.
+func (r *rollback) checkUnreadIsWaived() error {
+	if !session.History(r.s.Dir).IdleSince.IsZero() {
+		return nil
+	}
+	unread := offsetmap.Finding{
+		Check: checkid.RollbackPartitionKept, Severity: offsetmap.Block, Scope: history.SavepointID(r.plan.Body.Savepoint), Acceptable: offsetmap.Exact, Unmade: true,
+		Detail: "the savepoint was not read, so it is unknown whether the job can be restored from it, and which partitions it would read",
+	}
+	if err := preflight.Blocked(offsetmap.Accept([]offsetmap.Finding{unread}, r.waivers())); err != nil {
+		return refused(err)
+	}
+	return nil
 }
 
 // startingOffsets returns the offsets as Java or SQL, or "" for the old savepoint.

@@ -3,6 +3,7 @@ package workspace
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -87,7 +88,7 @@ func (r *rollback) undoSiblings(ctx context.Context) error {
 		return sibling.result.Offsets, err
 	}
 	// A rollback that will be refused comes first, so that the other connectors keep copying.
-	for _, one := range each(collect.Without(r.group, r.passesProofCheck), 1, undo) {
+	for _, one := range each(collect.Without(r.group, func(m member) bool { return r.passesProofCheck(ctx, m) }), 1, undo) {
 		if one.Err != nil {
 			return fmt.Errorf(why, one.Name, one.Err)
 		}
@@ -101,14 +102,19 @@ func (r *rollback) undoSiblings(ctx context.Context) error {
 	return nil
 }
 
-// passesProofCheck reports whether the journal of a sibling has no failed proof, or its rollback waives one.
-func (r *rollback) passesProofCheck(m member) bool {
-	past := m.Value.history()
-	if past.LastOfPlan == nil || !past.Plan(past.LastOfPlan.Plan).ProofFailed {
-		return true
-	}
+// passesProofCheck reports whether a sibling has no failed proof, or its rollback waives one.
+func (r *rollback) passesProofCheck(ctx context.Context, m member) bool {
 	sibling := rollback{RollbackOptions: r.RollbackOptions, s: m.Value.session()}
-	return slices.ContainsFunc(sibling.waiversOfStop(), func(a offsetmap.Acceptance) bool { return a.Check == checkid.RollbackProofFailed })
+	waived := slices.ContainsFunc(sibling.waiversOfStop(), func(a offsetmap.Acceptance) bool { return a.Check == checkid.RollbackProofFailed })
+	past := m.Value.history()
+	switch {
+	case past.LastOfPlan == nil, waived:
+		return true
+	case past.Plan(past.LastOfPlan.Plan).ProofFailed:
+		return false
+	}
+	status, _ := m.Value.Status(ctx) // a comparison in service is not journaled
+	return status == nil || !errors.Is(status.Err(), migration.ErrProofFailed)
 }
 
 // shareFailback copies the journal's record that the job was returned to Flink to the journals of the
