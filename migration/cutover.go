@@ -141,7 +141,7 @@ func (r *CutoverResult) NewFindings() []offsetmap.Finding {
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
 	p := m.PhasedCutover(req)
 	defer p.c.release(ctx) // also after a panic of the caller's code
-	if _, err := p.Check(ctx); err == nil && req.Until != StageDrafted && p.CreateConnector(ctx) == nil {
+	if _, err := p.Check(ctx); err == nil && p.CreateConnector(ctx) == nil {
 		ReplaceJob(ctx, p)
 	}
 	return p.Finish(ctx)

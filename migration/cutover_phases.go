@@ -13,7 +13,8 @@ import (
 
 // A PhasedCutover is a [Migration.Cutover] whose phases the caller runs, so that it can prepare many jobs at
 // once and pause one at a time. Call Check, CreateConnector, [ReplaceJob] and Finish, in that order.
-// Finish must always be called. A phase does nothing after one that has failed. Most programs need only
+// Finish must always be called. A phase does nothing after one that has failed, or after the draft of a request
+// that ends with [StageDrafted]. Most programs need only
 // Migration.Cutover, or the type Set of package workspace.
 type PhasedCutover struct{ c *cutover }
 
@@ -33,7 +34,7 @@ func (p *PhasedCutover) Check(ctx context.Context) (jobRuns bool, _ error) {
 // CreateConnector takes the migration's locks, and creates the STOPPED connector while the job runs. A new
 // connector causes a rebalance, so do not call it while the Check of another cutover observes the same workers.
 func (p *PhasedCutover) CreateConnector(ctx context.Context) error {
-	if !p.c.jobRuns {
+	if !p.c.jobRuns || p.c.req.Until == StageDrafted {
 		return p.c.err
 	}
 	return p.c.do(ctx, (*cutover).createBeforeStop)
@@ -44,10 +45,13 @@ func (p *PhasedCutover) CreateConnector(ctx context.Context) error {
 func ReplaceJob(ctx context.Context, migrations ...*PhasedCutover) {
 	var job jobCutovers
 	for _, p := range migrations {
+		if p.c.req.Until == StageDrafted {
+			return
+		}
 		job = append(job, p.c)
 	}
 	if slices.ContainsFunc(job, func(c *cutover) bool { return c.jobRuns }) {
-		if !job.each(ctx, (*cutover).recheck) {
+		if !job.each(ctx, job.checkSameJob) || !job.each(ctx, (*cutover).recheck) {
 			return
 		}
 		first, stop := job[0], job[0].trial.stop
@@ -105,6 +109,14 @@ func (job jobCutovers) each(ctx context.Context, run phase) (ok bool) {
 	}
 	parallel.Each(len(job), len(job), func(i int) { _ = job[i].do(ctx, run) }) // each keeps its error
 	return !slices.ContainsFunc(job, func(c *cutover) bool { return c.err != nil })
+}
+
+// checkSameJob refuses a cutover that has found another job running than the first one has.
+func (job jobCutovers) checkSameJob(c *cutover, _ context.Context) error {
+	if first := job[0]; c.jobRuns && first.jobRuns && c.prior.job != first.prior.job {
+		return fmt.Errorf("the jobs keep running, because one stop cannot end both job %s and job %s", first.prior.job, c.prior.job)
+	}
+	return nil
 }
 
 var errSiblingFailed = errors.New("the job keeps running, because another migration of the job has failed")

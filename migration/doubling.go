@@ -19,7 +19,7 @@ type doubling map[offsetmap.TopicPartition]doubledCounts
 
 type doubledCounts struct {
 	copied, repeated int64
-	// passes counts the consecutive proofs that have found both new copies and new duplicates.
+	// passes counts the proofs with new copies and new duplicates, since the last one that had only new copies.
 	passes int
 }
 
@@ -31,7 +31,10 @@ func (d *doubling) add(p *Proof) (doubled []offsetmap.TopicPartition) {
 			continue
 		}
 		before, now := (*d)[one.TopicPartition], doubledCounts{copied: one.Copied, repeated: one.Repeated}
-		if now.copied > before.copied && now.repeated > before.repeated {
+		switch {
+		case now.copied == before.copied: // a quiet partition shows nothing
+			now.passes = before.passes
+		case now.repeated > before.repeated:
 			now.passes = before.passes + 1
 		}
 		if now.passes >= service.DoubledPasses {
@@ -44,7 +47,7 @@ func (d *doubling) add(p *Proof) (doubled []offsetmap.TopicPartition) {
 }
 
 // isUnsure reports whether a second copier may explain the last proof: in some partition, the duplicates have
-// just grown, and are at least a quarter of the copies.
+// grown with the copies, and are at least a quarter of them.
 func (d doubling) isUnsure() bool {
 	for _, counts := range d {
 		if counts.passes > 0 && 4*counts.repeated >= counts.copied {
@@ -55,11 +58,24 @@ func (d doubling) isUnsure() bool {
 }
 
 // watchUntilSure repeats a proof that has found many duplicates, until it is known whether they keep arriving.
+// Only new records can show that, so it gives up if none arrives for a while. The proof then counts the duplicates.
 func (w *watcher) watchUntilSure(ctx context.Context) (*Proof, error) {
-	for pass := 1; ; pass++ {
+	const mostPasses, mostIdlePasses = 20, 5
+	var copied int64
+	for pass, idle := 1, 0; ; pass++ {
 		p, err := w.watch(ctx)
-		decided := p == nil || !history.FoundEveryRecord(p.Outcome) || len(p.Disruptions) > 0 || !w.doubling.isUnsure()
-		if decided || pass == 2*service.DoubledPasses || ctxtime.Sleep(ctx, time.Second) != nil { // in real time, as the comparison waits
+		if p == nil || !history.FoundEveryRecord(p.Outcome) || len(p.Disruptions) > 0 || !w.doubling.isUnsure() {
+			return p, err
+		}
+		idle++
+		if p.Copied > copied {
+			idle = 0
+		}
+		copied = p.Copied
+		if pass == mostPasses || idle == mostIdlePasses {
+			return p, err
+		}
+		if ctxtime.Sleep(ctx, time.Second) != nil { // in real time, as the comparison waits
 			return p, err
 		}
 	}

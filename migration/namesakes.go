@@ -9,7 +9,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
-	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -39,36 +38,12 @@ func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence, do
 	}))
 }
 
-// isOtherJob reports whether a running job is known not to be a run of the migration's job. Its topics decide
-// that. If they are not known, a job of another YARN application is another job.
-func (m *Migration) isOtherJob(ctx context.Context, job flinkrest.JobSummary) bool {
-	if job.State.Ended() {
-		return false
-	}
-	if reads, known := m.readsOwnTopics(ctx, job); known {
-		return !reads
-	}
-	stop := m.readJournal(ctx).Stop
-	if stop == nil || stop.Stop.Cluster == "" {
-		return false
-	}
-	now := yarnApplication(m.clusterConfig(ctx))
-	return now != "" && now != stop.Stop.Cluster
-}
-
-// yarnApplication returns the id of a cluster's YARN application, or "".
-func yarnApplication(config flinkrest.Config) string {
-	if id := config["high-availability.cluster-id"]; yarn.IsApplication(id) {
-		return id
-	}
-	return ""
-}
-
-// readsOwnTopics reports whether a job reads any of the migration's topics. That is known if its metrics show Kafka partitions.
-func (m *Migration) readsOwnTopics(ctx context.Context, other flinkrest.JobSummary) (reads, known bool) {
+// isOtherJob reports whether the metrics of a running job show Kafka partitions, and none of the migration's topics.
+// Neither its port nor its YARN application tells a job from a restart of the old one.
+func (m *Migration) isOtherJob(ctx context.Context, other flinkrest.JobSummary) bool {
 	server, hasMetrics := m.flink.(assess.Flink)
-	if !hasMetrics || len(m.topics) == 0 {
-		return false, false
+	if !hasMetrics || other.State.Ended() || len(m.topics) == 0 {
+		return false
 	}
 	var metrics strings.Builder
 	hasOffsets := false
@@ -88,7 +63,7 @@ func (m *Migration) readsOwnTopics(ctx context.Context, other flinkrest.JobSumma
 		hasOffsets = strings.Contains(metrics.String(), ".currentOffset")
 		return hasOffsets, nil
 	})
-	return slices.ContainsFunc(m.topics, func(topic string) bool {
+	return hasOffsets && !slices.ContainsFunc(m.topics, func(topic string) bool {
 		return strings.Contains(metrics.String(), ".topic."+strings.ReplaceAll(topic, ".", "_")+".partition.")
-	}), hasOffsets
+	})
 }

@@ -307,7 +307,7 @@ func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *jou
 	mode := config.Deployment()
 	*s = journal.JobStop{
 		ID: s.ID, Job: string(job.ID), Name: job.Name, Submitted: job.Start, FlinkVersion: server.FlinkVersion,
-		Application: mode.Application, ExitsWithJob: mode.ExitsWithJob, Cluster: yarnApplication(config), Vertices: map[string]string{}, Inputs: map[string]string{},
+		Application: mode.Application, ExitsWithJob: mode.ExitsWithJob, Vertices: map[string]string{}, Inputs: map[string]string{},
 	}
 	for _, v := range valueOf(e.Vertices) {
 		s.Vertices[v.ID] = v.Name

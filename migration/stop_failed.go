@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -70,8 +71,15 @@ func (m *Migration) hasExited(ctx context.Context, s *journal.JobStop) bool {
 	if !s.Application {
 		return false
 	}
-	_, err := m.listJobs(ctx)
-	return err != nil && !errors.Is(err, yarn.ErrStarting)
+	_, err := m.listJobs(restapi.WithoutRetries(ctx))
+	switch {
+	case err == nil, errors.Is(err, yarn.ErrStarting), errors.Is(err, flinkrest.ErrUnauthorized):
+		return false
+	case errors.Is(err, context.DeadlineExceeded): // any other cluster may only be slow
+		return s.ExitsWithJob
+	default:
+		return true
+	}
 }
 
 // snapshotOfFailedJob returns the latest snapshot that still exists, or "" unless the job is FAILED.

@@ -310,3 +310,20 @@ func TestCutover_ContinuesWithALocalCopyOfTheFinalSavepoint(t *testing.T) {
 	j.process().reach(migration.StageStarted, draft, until(migration.StageStarted), func(r *migration.CutoverRequest) { r.StoppedAt = *local.Load() })
 	j.wantExactCopy(1)
 }
+
+func TestPhasedCutover_DoesNotStopTheJobForADraft(t *testing.T) {
+	t.Parallel()
+	j := flinkSetup{version: "1.20.3"}.start(t)
+	req := j.request
+	req.Until = migration.StageDrafted
+	p := j.process().PhasedCutover(req)
+	_, err := p.Check(t.Context())
+	j.must(err)
+	j.must(p.CreateConnector(t.Context()))
+	migration.ReplaceJob(t.Context(), p)
+	done, err := p.Finish(t.Context())
+	j.must(err)
+	if stops := j.entries(journal.OpStopJob, journal.PhaseBegin); done.Stage != migration.StageDrafted || len(stops) > 0 {
+		t.Errorf("the stage is %s, after %d stops; want a draft and no stop", done.Stage, len(stops))
+	}
+}

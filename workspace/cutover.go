@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
@@ -78,6 +79,8 @@ func (w *Workspace) DryRun(ctx context.Context) (_ *migration.Draft, err error) 
 	req.Until = migration.StageDrafted
 	done, err := w.session().Steps.Cutover(ctx, req)
 	switch {
+	case err != nil && done.Savepoint != "" && continuation(w.history()) != nil:
+		return nil, hint.Next(err, "%s, to continue the interrupted cutover", continuation(w.history()))
 	case err != nil && done.Savepoint != "":
 		return nil, hint.Next(err, "{run:cutover}")
 	case err != nil:
@@ -177,6 +180,16 @@ func (c *cutover) finish(ctx context.Context, done *migration.CutoverResult, err
 		err = hint.Errorf("another migration of this job may be copying, so restart the job only after {run:rollback}, which stops them all\n%w", err)
 	}
 	return result, adviseCutover(ctx, o.step(), done, err)
+}
+
+// continuation returns the command that continues an approved cutover in its pause, or nil.
+func continuation(past *history.View) hint.Step {
+	request := past.StopRequest
+	stopped := past.StopState == history.StopPending || past.StopState == history.StopDone && past.Progress.Stop > 0
+	if !stopped || past.IdleSince.IsZero() || request == nil || request.Approved == "" {
+		return nil
+	}
+	return hint.Step{"cutover", "--approve", request.Draft, "--by", request.Approved}
 }
 
 // check rejects options that contradict each other.

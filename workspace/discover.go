@@ -88,8 +88,7 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	r.Topics = slices.DeleteFunc(r.Topics, func(topic assess.Topic) bool { // a sibling has it
 		return n.copies != nil && !slices.Contains(n.copies[topic.Source], n.Connector)
 	})
-	// A caller that gives the attestations edits no file, and has named the job with both of its clusters.
-	if personEdits := n.Attest == nil && !n.declared && n.ConnectorResource == ""; personEdits && r.Verdict != assess.CannotBeReplaced && n.flinks != nil {
+	if r.Verdict != assess.CannotBeReplaced && n.flinks != nil {
 		n.relays = n.findRelays(ctx, n.otherJobsOf(ctx, n.flinks))
 	}
 	n.askWhoWrites(r)
@@ -283,7 +282,8 @@ func checkDirection(ctx context.Context, m *config.Migration, positions []offset
 	}
 	p := positions[beyond]
 	if fits := m.TargetCluster.Ask(ctx, measure) == nil && beyond < 0; fits {
-		return swapped(fmt.Sprintf("the job has read %s up to offset %s, which exists on the target but not on the source", p.TopicPartition, p.Next), "")
+		return swapped(fmt.Sprintf("the job has read %s up to offset %s, which exists on the target but not on the source", p.TopicPartition, p.Next),
+			"; or, if the job copies from this target to a third cluster, with those two clusters")
 	}
 	return nil
 }

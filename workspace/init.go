@@ -265,11 +265,14 @@ func checkUnused(path string) error {
 	if path == "" || filepath.Base(path) == config.ConnectorFileName {
 		return hint.Usagef("the migration file needs a name other than %s, which init uses for the connector config", config.ConnectorFileName)
 	}
-	_, err := os.Lstat(path)
-	if errors.Is(err, fs.ErrNotExist) {
+	found, err := os.Lstat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return nil
-	} else if err != nil {
+	case err != nil:
 		return err
+	case found.IsDir():
+		return hint.Usage(restapi.WithText(fs.ErrExist, path+" is a directory: name a new file, such as "+filepath.Join(path, "NAME", config.FileName)))
 	}
 	return hint.Usage(restapi.WithText(fs.ErrExist, path+config.NeverOverwritten))
 }
@@ -290,7 +293,9 @@ type initializer struct {
 	// flinks are the Flink clusters that the setup's address stands for, and relays are the jobs on them
 	// that may write what seems to be this job's copy. A set finds the relays itself.
 	flinks []string
-	relays relays
+	relays []relay
+	// otherWriters names the relays that may write a target topic.
+	otherWriters string
 	// unknownTargets are the source topics whose target a person must name. asksIsolation means that a
 	// person must state the isolation level.
 	unknownTargets []string
@@ -481,7 +486,8 @@ func (n *initializer) write() error {
 	g := config.Generated[*Discovery]{
 		File: file, Found: d, Template: n.template, FlushTimeout: flushTimeout,
 		Assessment: d.Assessment, ObservesRestart: d.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest), Manifest: d.Manifest,
-		HasOwnAttest: n.hasOwnAttest, UnknownTargets: n.unknownTargets, AsksIsolation: n.asksIsolation, Blocking: d.Blocking, Names: n.m.Names(targets),
+		HasOwnAttest: n.hasOwnAttest, UnknownTargets: n.unknownTargets, OtherWriters: n.otherWriters,
+		AsksIsolation: n.asksIsolation, Blocking: d.Blocking, Names: n.m.Names(targets),
 	}
 	if err := g.Write(n.m.Path, d.Connector.Config); err != nil {
 		return err

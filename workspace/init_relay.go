@@ -53,33 +53,35 @@ func (n *initializer) otherJobsOf(ctx context.Context, flinks []string) []otherJ
 	return slices.Concat(byCluster...)
 }
 
-// relays are the jobs that may pass records on to the target.
-type relays struct {
-	// ofThirdCluster read a topic that neither cluster has.
-	ofThirdCluster []otherJob
-	// ofTarget seem to read the target, but a third cluster may have a topic with the same name.
-	ofTarget []otherJob
+// A relay is a job that may pass records on to the target.
+type relay struct {
+	otherJob
+	readsThirdCluster bool // it reads a topic that neither cluster has
 }
 
-func (n *initializer) findRelays(ctx context.Context, jobs []otherJob) (found relays) {
+// mayWrite reports whether the job may be the writer of a target topic. A plain copy of a topic with
+// that name may be, because a third cluster can have the same topic with the same offsets.
+func (r relay) mayWrite(target string) bool {
+	changesRecords := slices.ContainsFunc(r.Operators, func(op assess.Operator) bool { return !op.Passive })
+	readsNamesake := slices.ContainsFunc(r.Positions, func(p offsetmap.Position) bool { return inMetrics(p.Topic) == inMetrics(target) })
+	return r.readsThirdCluster || readsNamesake && !changesRecords
+}
+
+// findRelays returns the jobs that read Kafka, keep most records, and write to Kafka.
+func (n *initializer) findRelays(ctx context.Context, jobs []otherJob) (found []relay) {
 	var positions []offsetmap.Position
 	for _, job := range jobs {
 		positions = append(positions, job.Positions...)
 	}
 	if len(positions) == 0 {
-		return found
+		return nil
 	}
 	source, target := endsOf(ctx, n.m.SourceCluster, positions), endsOf(ctx, n.m.TargetCluster, positions)
-	notOnSource := func(p offsetmap.Position) bool { return !source.has(p) }
 	onNeither := func(p offsetmap.Position) bool { return !source.has(p) && !target.has(p) }
 	dropsMost := func(op assess.Operator) bool { return !op.Passive && op.RecordsOut < op.RecordsIn/2 }
 	for _, job := range jobs {
-		switch {
-		case !slices.ContainsFunc(job.Positions, notOnSource), slices.ContainsFunc(job.Operators, dropsMost), !n.writesToKafka(ctx, job):
-		case slices.ContainsFunc(job.Positions, onNeither):
-			found.ofThirdCluster = append(found.ofThirdCluster, job)
-		default:
-			found.ofTarget = append(found.ofTarget, job)
+		if len(job.Positions) > 0 && !slices.ContainsFunc(job.Operators, dropsMost) && n.writesToKafka(ctx, job) {
+			found = append(found, relay{job, slices.ContainsFunc(job.Positions, onNeither)})
 		}
 	}
 	return found
@@ -132,38 +134,37 @@ func (n *initializer) writesToKafka(ctx context.Context, job otherJob) bool {
 	})
 }
 
-// askWhoWrites leaves it to a person to name each target topic that only its records have shown, if a job
-// reads a third cluster. A job that seems to read that topic is much more common, so it only gets a warning.
+// askWhoWrites leaves it to a person to name each target topic that only its records have shown, if another job may write it.
 func (n *initializer) askWhoWrites(r *assess.Result) {
-	var doubtful []string
+	var doubtful, writers []string
 	for i := range r.Topics {
 		t := &r.Topics[i]
 		if t.Compared == 0 || n.Rename[t.Source] != "" {
 			continue
 		}
-		if len(n.relays.ofThirdCluster) > 0 {
-			doubtful = append(doubtful, t.Target)
-			t.Target, t.TargetPartitions = "", 0
+		others := collect.Without(n.relays, func(job relay) bool { return !job.mayWrite(t.Target) })
+		if len(others) == 0 {
 			continue
 		}
-		readsIt := func(p offsetmap.Position) bool { return inMetrics(p.Topic) == inMetrics(t.Target) }
-		for _, job := range n.relays.ofTarget {
-			if onlyCopies := !slices.ContainsFunc(job.Operators, func(op assess.Operator) bool { return !op.Passive }); onlyCopies && slices.ContainsFunc(job.Positions, readsIt) {
-				n.Warnf("job %s copies a topic named %s: check that it reads that topic on the target, and is not the job that writes it there", job, t.Target)
-			}
+		for _, job := range others {
+			writers = append(writers, job.String())
 		}
+		doubtful = append(doubtful, t.Target)
+		t.Target = ""
+		t.TargetPartitions = 0
 	}
 	if len(doubtful) == 0 {
 		return
 	}
+	n.otherWriters = english.List(collect.SortedUnique(writers), 3)
 	if r.Verdict == assess.Ready {
 		r.Verdict = assess.NeedsDecision
 	}
 	r.Reasons = append(r.Reasons, assess.Reason{
 		Verdict: assess.NeedsDecision,
-		Text: fmt.Sprintf("The job's records are in %s on the target, but another job may have written them there. "+
-			"These running jobs read a third cluster, and write to Kafka: %s.", english.Few(doubtful), english.List(n.relays.ofThirdCluster, 3)),
-		Fix: "Look up the brokers of this job's sink. If they are the target's, name the target topic in the migration file. " +
-			"Otherwise delete this migration, and migrate each job of the chain by itself.",
+		Text: fmt.Sprintf("The job's records are in %s on the target, but they may have come through a third cluster. "+
+			"These running jobs may pass them on from there: %s.", english.Few(doubtful), n.otherWriters),
+		Fix: "Look up the brokers of this job's sink. If they are the target's, name the target topic. " +
+			"Otherwise delete this migration, and migrate each job of the chain with its own source and target.",
 	})
 }

@@ -79,7 +79,13 @@ func (s Set) Cutover(ctx context.Context, o CutoverOptions) ([]Result[*CutoverRe
 			others = append(others, job)
 		}
 	}
-	if o.Savepoint != "" && len(paused) != 1 {
+	isUsed := func(m member) bool {
+		return m.Err == nil && !isPaused(m) && m.Value.history().StopOf(o.Savepoint) != nil
+	}
+	if o.Savepoint != "" && slices.ContainsFunc(approved, isUsed) { // the same command is being repeated
+		c.options.Savepoint = ""
+	}
+	if c.options.Savepoint != "" && len(paused) != 1 {
 		return nil, hint.Usagef("{set:CutoverOptions.Savepoint} is for the one job whose stop was interrupted, but %s in a pause",
 			english.Phrase(len(paused), "approved job is", "approved jobs are"))
 	}
@@ -163,10 +169,8 @@ func isPaused(m member) bool { return m.Err == nil && !m.Value.history().IdleSin
 // errPaused describes a migration in its pause, with the step that ends that pause.
 func errPaused(w *Workspace) error {
 	err := hint.Blockedf("nothing is being copied, and no other job is stopped until this migration copies again")
-	past := w.history()
-	inCutover := past.StopState == history.StopPending || past.StopState == history.StopDone && past.Progress.Stop > 0
-	if request := past.StopRequest; inCutover && request != nil && request.Approved != "" {
-		return hint.Next(err, "%s, to continue the interrupted cutover", hint.Step{"cutover", "--approve", request.Draft, "--by", request.Approved})
+	if step := continuation(w.history()); step != nil {
+		return hint.Next(err, "%s, to continue the interrupted cutover", step)
 	}
 	return hint.Next(err, "{run:status}, which gives the next step")
 }

@@ -43,7 +43,7 @@ type FoundJob struct {
 //
 // There is a result for each job. A job that copies a topic to several topics of the target has a migration and a
 // result for each copy, if it has a sink for each and no other job may read that topic. Otherwise a person must name the target.
-// A person must also name it if a job without a migration reads a third cluster, and so may be the one that writes to the target.
+// A person must also name it if a job without a migration may pass the records on to the target from a third cluster.
 // A job never gets more copies of a topic than it has sinks for it.
 // The result of a job without a migration has the job's name, and no Path. A [FoundJob.Reason] is not an error.
 //
@@ -99,7 +99,7 @@ type setInit struct {
 	target string       // the cluster's id, because its brokers can be written in many ways
 	// hasOwnAttest means that the shared file does not have the setup's attestations.
 	hasOwnAttest bool
-	relays       relays
+	relays       []relay
 	// migrations holds the old and the new ones, and onTarget holds the old ones for this target.
 	migrations, onTarget []*jobCopy
 	taken                []string // the names of directories and connectors
@@ -247,7 +247,7 @@ func (run *setInit) assessCluster(ctx context.Context, url string) []*jobCopy {
 		case !jobs[i].State.Ended():
 			c.Err = run.assess(ctx, c)
 		case len(own) > 0:
-			c.yieldTo(own[0])
+			run.yield(c, own[0])
 		default:
 			c.Value.Reason = fmt.Sprintf("no migration: the job is %s, and only a running job can be assessed", jobs[i].State)
 		}
@@ -266,7 +266,7 @@ func (run *setInit) assess(ctx context.Context, c *jobCopy) error {
 		if c.isOfSameJob(old) {
 			old.absent = false
 			if jobgraph.Of(c.vertices, nil).Surplus() == nil { // otherwise a kill may have come between two of its migrations
-				c.yieldTo(old)
+				run.yield(c, old)
 				return nil
 			}
 		}
@@ -285,7 +285,7 @@ func (run *setInit) assess(ctx context.Context, c *jobCopy) error {
 		copies = copies || t.Compared > 0 || t.Transforms || len(t.Candidates) > 1 // a SQL format can transform every value
 	}
 	if own := run.migrationsOf(c); !copies && len(own) > 0 {
-		c.yieldTo(own[0])
+		run.yield(c, own[0])
 		return nil
 	}
 	if !copies {
@@ -334,7 +334,7 @@ func (c *jobCopy) split(others []*jobCopy) (copies []*jobCopy) {
 // place names the migration of a copy, unless one of the other migrations or jobs may make that copy.
 func (run *setInit) place(c *jobCopy, others []*jobCopy) {
 	if i := slices.IndexFunc(others, c.overlaps); i >= 0 {
-		c.yieldTo(others[i])
+		run.yield(c, others[i])
 		return
 	}
 	for _, topic := range collect.SortedKeys(c.targets) {
@@ -378,9 +378,10 @@ func (c *jobCopy) overlaps(other *jobCopy) bool {
 	return len(other.targets) == 0 && strings.HasPrefix(other.Name, c.setup.Connector) && other.absent
 }
 
-// yieldTo leaves a copy to another migration or job.
-func (c *jobCopy) yieldTo(other *jobCopy) {
+// yield leaves a copy to another migration or job.
+func (run *setInit) yield(c, other *jobCopy) {
 	job := &c.Value
+	alone := fmt.Sprintf("run init for only this job, with the file %s and the connector name NAME", run.locate("NAME").Path)
 	switch {
 	case c.isOfSameJob(other):
 		c.Name = other.Name
@@ -388,10 +389,10 @@ func (c *jobCopy) yieldTo(other *jobCopy) {
 		job.Reason = "the migration exists"
 	case other.absent:
 		job.Reason = fmt.Sprintf("no migration: %s may have the same topics. If that is this job's migration, as after a rollback, "+
-			"set flink.job to %s there, and check flink.rest. Otherwise run init for only this job", other.Path, job.ID)
+			"set flink.job to %s and flink.rest to %s there. Otherwise %s", other.Path, job.ID, job.Flink, alone)
 	default:
-		job.Reason = fmt.Sprintf("no migration: job %s seems to make the same copy, and no record shows which of the two writes it. "+
-			"If this job does, run init for only this job", other.Value.ID)
+		job.Reason = fmt.Sprintf("no migration: job %s (%q) may write the same target topic, or one job may pass the other's records on. "+
+			"No record shows which job has written it. If this job's source and sink have these brokers, %s", other.Value.ID, other.Value.Name, alone)
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/advice"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -153,8 +155,10 @@ func TestSet_Cutover_TakesTheSavepointOfThePausedJob(t *testing.T) {
 	if o.Savepoint, err = flink.Stop("file://" + t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
-	results, _ := e.Set.Cutover(t.Context(), o)
-	wantStages(t, results, "a:proven b:proven")
+	for range 2 { // the same call can be repeated
+		results, _ := e.Set.Cutover(t.Context(), o)
+		wantStages(t, results, "a:proven b:proven")
+	}
 }
 
 func TestSet_Cutover_FindsTheSavepointThatAnApplicationLeftBehind(t *testing.T) {
@@ -241,5 +245,91 @@ func TestSet_Cutover_IsNotDoneIfEveryRecordArrivesTwice(t *testing.T) {
 	}
 	if _, err := e.Set.Status(t.Context()); !errors.Is(err, migration.ErrDisrupted) {
 		t.Errorf("the status gives %v, want the second copier too", err)
+	}
+}
+
+// One job copies A to B, and another B to C, and the topic keeps its name and its offsets.
+func TestInit_AsksWhoWritesIfAnotherJobCopiesATopicOfTheSameName(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	b := e.Kafka("between")
+	e.CreateTopic(b, "orders")
+	first := e.AddJob("orders", func(c *flinktest.Config) { c.Target = b.ListenAddrs() })
+	second, err := flinktest.NewCluster(t.Context(), flinktest.Config{Name: "relay", Source: b.ListenAddrs(), Target: e.Target.ListenAddrs(), Topics: []string{"orders"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(second.Close)
+	if err := second.CatchUp(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	e.ShareCluster(first, second)
+	reasons := func(rename map[string]string) string {
+		setup := e.Setup()
+		setup.Flink, setup.Job, setup.Rename = first.URL, first.JobID(), rename
+		found, err := workspace.Init(t.Context(), filepath.Join(t.TempDir(), "migration.yaml"), setup, workspace.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprint(found.Assessment.Reasons)
+	}
+	if got := reasons(nil); !strings.Contains(got, `"relay"`) {
+		t.Errorf("the reasons are %s, want a question about the second job", got)
+	}
+	if got := reasons(map[string]string{"orders": "orders"}); got != "[]" {
+		t.Errorf("with the answer, the reasons are %s, want none", got)
+	}
+}
+
+func TestRollback_RefusesBeforeItStopsTheConnector(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	_, path := e.AddMigration("a")
+	w := e.StartAlone(path)
+	e.Idle("a")
+	e.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "a", Offset: e.SourceEnd("a") + 2}})
+	client, err := kgo.NewClient(kgo.SeedBrokers(e.Source.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	for i := range 10 {
+		if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "a", Value: fmt.Append(nil, i)}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := w.Watch(t.Context(), workspace.WatchOptions{}); !errors.Is(err, migration.ErrProofFailed) {
+		t.Fatalf("the proof gives %v, want it to fail", err)
+	}
+	toNew := rollbackTo(filepath.Join(t.TempDir(), "new"))
+	toOld := workspace.RollbackOptions{Form: journal.FormOldSavepoint, FlinkStopped: toNew.FlinkStopped}
+	toLost := toOld
+	toLost.From = t.TempDir()
+	for check, o := range map[string]workspace.RollbackOptions{"rollback/proof-failed": toNew, "rollback/partition-kept": toLost} {
+		if _, err := w.Rollback(t.Context(), o); err == nil || !strings.Contains(err.Error(), check) {
+			t.Errorf("the rollback gives %v, want %s", err, check)
+		}
+		if state := connectorState(t, e.Sink("a", "a"), "a"); state != connectrest.StateRunning {
+			t.Errorf("after %s, the connector is %s, want RUNNING", check, state)
+		}
+	}
+	if _, err := w.Rollback(t.Context(), toOld); err != nil {
+		t.Errorf("the old savepoint gives %v, want it to need no waiver", err)
+	}
+	if _, err := w.Rollback(t.Context(), toNew); err == nil || !strings.Contains(err.Error(), "rollback/proof-failed") {
+		t.Errorf("the rollback offsets then give %v, want them still refused", err)
+	}
+}
+
+func TestSet_Status_IgnoresAnotherJobAtTheOldJobsAddress(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	old, other := e.AddJob("a"), e.AddJob("logs", jobNamed("a"))
+	e.ShareCluster(old, other)
+	e.AddSibling("a", old, e.Sink("a", "a"))
+	cutOverSet(t, e)
+	old.Close()
+	if _, err := e.Set.Status(t.Context()); err != nil {
+		t.Errorf("the status gives %v, want no problem", err)
 	}
 }

@@ -30,7 +30,7 @@ type Client struct {
 // "https://gateway.example/flink/copy-orders". User-info in the URL is used for basic
 // authentication. The URL can also be YARN's tracking URL of an application, "http://resourcemanager:8088/proxy/APPLICATION".
 // Savepoints and stops then go to the JobManager that the ResourceManager names at that moment, in plain HTTP
-// and without the credentials. New sends no request. It fails if the URL or an option is invalid.
+// and without the Authorization header, unless [WithTransport] adds one. New sends no request. It fails if the URL or an option is invalid.
 func New(baseURL string, opts ...Option) (*Client, error) {
 	s := &settings{
 		log:            slog.New(slog.DiscardHandler),

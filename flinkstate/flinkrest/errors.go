@@ -133,7 +133,7 @@ func judgeFailure(ctx context.Context, err error) answer {
 		return answer{meaning: ErrUnexpected, hint: hintBase}
 	}
 	if errors.Is(err, yarn.ErrEnded) {
-		return answer{meaning: ErrUnreachable}
+		return answer{meaning: ErrUnreachable, hint: "if the job was submitted again, use the tracking URL of its new application"}
 	}
 	if errors.Is(err, yarn.ErrStarting) {
 		return answer{meaning: ErrNotReady, retry: restapi.Patiently}

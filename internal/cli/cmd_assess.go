@@ -68,7 +68,7 @@ finds none or several, name the topic with --rename.`,
 		"  {program} assess --flink http://flink-a:8081 --job copy-orders \\\n" +
 		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.urls, "flink", nil, "the URL of a JobManager's REST API (repeatable)")
+	flags.StringArrayVar(&f.urls, "flink", nil, "the URL of a JobManager's REST API, or of a YARN ResourceManager (repeatable)")
 	jobFlags(flags, &f.file.Flink.Job, &f.file.Flink.Access, &f.rename)
 	clusterFlags(flags, "source", &f.file.Source.Bootstrap, &f.file.Source.Properties)
 	clusterFlags(flags, "target", &f.file.Target.Bootstrap, &f.file.Target.Properties)

@@ -350,10 +350,10 @@ func notCovered(done *workspace.CutoverResult) (sentences []string) {
 
 // trialSavepoints returns the sentence about the savepoints that are no longer needed, if their directory is known.
 func trialSavepoints(done *workspace.CutoverResult) []string {
-	if done.Draft == nil || done.Draft.Body.Savepoint == nil {
-		return nil
+	dir := savepointdir.TrialsOf(done.Savepoint)
+	if d := done.Draft; d != nil && d.Body.Savepoint != nil {
+		dir = savepointdir.TrialsOf(d.Body.Savepoint.Location)
 	}
-	dir := savepointdir.TrialsOf(done.Draft.Body.Savepoint.Location)
 	if dir == "" {
 		return nil
 	}

@@ -105,7 +105,7 @@ init changes nothing in Kafka or Connect, and overwrites no file.`,
 	f.all = flags
 	flags.BoolVar(&f.everyJob, "all", false, "write a migration for every job that copies between these clusters, into the directory -f (default migrations)")
 	flags.StringVar(&setup.Start, "start", "", "write a new copy that replaces no job, and begins at earliest, latest or a time such as 2026-03-01T08:00:00Z")
-	flags.StringArrayVar(&f.flinks, "flink", nil, "the URL of the JobManager's REST API (repeatable with --all)")
+	flags.StringArrayVar(&f.flinks, "flink", nil, "the URL of the JobManager's REST API, or of a YARN ResourceManager (repeatable with --all)")
 	flags.StringVar(&setup.FlinkResource, "flink-resource", "", "the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME (default detected)")
 	jobFlags(flags, &setup.Job, (*config.Access)(&setup.FlinkLogin), &f.renames)
 	flags.StringVar(&setup.SavepointDir, "savepoint-dir", "", "where Flink writes the savepoint of the cutover (default the Flink cluster's savepoint directory)")
@@ -242,6 +242,10 @@ func (a *app) initializeAll(ctx context.Context, setup workspace.Setup, flinks [
 		return cmp.Or(err, hint.Blockedf("no job is running on these Flink clusters"))
 	}
 	err = cmp.Or(a.printValue(documentsOf(a, results), func(w io.Writer) { a.foundJobsText(w, results) }), err)
+	if !slices.ContainsFunc(results, func(r workspace.Result[workspace.FoundJob]) bool { return r.Path != "" }) {
+		a.note("note: no migration was written")
+		return err
+	}
 	a.note("next: fill in any lines marked TODO in shared.yaml and in the migrations that need a decision, then run {run:cutover --dry-run}")
 	return err
 }

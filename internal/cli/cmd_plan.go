@@ -123,7 +123,7 @@ func (a *app) show(ctx context.Context) error {
 }
 
 func planTable(w io.Writer, plan *offsetmap.Plan) {
-	rowsTable(w, plan.Body.Rows, plan.Body.Group != nil)
+	rowsTable(w, plan.Body.Rows, plan.Body.Group != nil || plan.Body.FoundGroup != nil)
 	fmt.Fprintln(w)
 	tables.Findings(w, plan.Body.Findings)
 }

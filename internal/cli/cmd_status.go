@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -21,7 +22,7 @@ which command ran last. If there is no plan, it shows whether the connector exis
 After a successful proof, it uses the proofs and the acceptance list to say what remains.
 
 If neither the old job nor the connector is copying, it says since when. After a cutover
-was killed in its pause, the next command is the one that began it.
+was killed in its pause, the next command continues it, and the exit status is 3.
 
 After the start, it reports an old job that runs again, a connector that was deleted,
 stopped or paused, and another producer that the last proof found. It then exits with
@@ -80,18 +81,26 @@ func (a *app) statusOfSet(ctx context.Context) error {
 		return a.errNoMigration(verdict)
 	}
 	copiedBy := map[string]bool{}
+	var interrupted []string // continues a cutover whose job may still be stopping
 	err := a.printValue(documentsOf(a, results), func(w io.Writer) {
 		tables.Line(w, "NAME", "TOPICS", "STAGE", "COPYING", "LAG", "LAST PROOF", "NEXT")
 		for _, r := range results {
 			tables.Line(w, tables.Overview(r.Name, r.Value)...)
 			if r.Value != nil {
 				copiedBy[r.Value.Copying] = true
+				if next := r.Value.Next.Command; slices.Contains(next, "--approve") && slices.Contains(next, "--by") {
+					interrupted = next
+				}
 			}
 		}
 		explainEach(a, w, results)
 	})
 	// Otherwise the steps in the rows come first. In a Helm release, each migration's own Job makes its draft.
-	if verdict == nil && copiedBy["flink"] && !copiedBy["nothing"] && a.pod == nil {
+	switch {
+	case verdict != nil, a.pod != nil:
+	case interrupted != nil:
+		a.next(interrupted...)
+	case copiedBy["flink"] && !copiedBy["nothing"]:
 		a.next("cutover", "--dry-run")
 	}
 	return cmp.Or(err, verdict)

@@ -64,6 +64,8 @@ type Generated[F any] struct {
 	HasOwnAttest bool
 	// UnknownTargets are the source topics whose target a person must name.
 	UnknownTargets []string
+	// OtherWriters names the jobs that may be the writers of those topics, in one line.
+	OtherWriters string
 	// AsksIsolation means that a person must state the isolation level.
 	AsksIsolation bool
 	// Blocking holds the findings that will block the dry run. Names fill in their fixes.

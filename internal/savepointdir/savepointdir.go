@@ -4,6 +4,7 @@ package savepointdir
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -16,14 +17,17 @@ const trials = "flinkmm2-trial"
 // ForTrials returns where trial savepoints are written, so that all of them can be deleted together.
 func ForTrials(dir string) string { return strings.TrimSuffix(dir, "/") + "/" + trials }
 
-// TrialsOf returns the directory of a trial savepoint, or "" if the location is that of another savepoint.
+// TrialsOf returns the directory of the trial savepoints, given one of them or the final savepoint of a cutover,
+// which is in a subdirectory flinkmm2-ID. It returns "" for any other savepoint.
 func TrialsOf(location string) string {
-	dir, _, found := strings.Cut(location, "/"+trials+"/")
-	if !found {
+	parts := ownSavepoint.FindStringSubmatch(location)
+	if parts == nil {
 		return ""
 	}
-	return ForTrials(dir)
+	return ForTrials(parts[1])
 }
+
+var ownSavepoint = regexp.MustCompile(`^(.*)/flinkmm2-(?:trial|[0-9a-f]{8})/[^/]+/?$`)
 
 // A ParentError means that a directory was read as a savepoint, but only has savepoints in its subdirectories.
 type ParentError struct {

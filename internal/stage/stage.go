@@ -488,6 +488,9 @@ func (j *judge) pendingCutover() (why string, next Step) {
 	stop := j.Journal.Stop
 	switch at := offsetmap.At(stop.At); j.Journal.StopState {
 	case history.StopDone:
+		if request := j.Journal.StopRequest; request != nil && stop.Stop.IsOwn() { // a later process may have recorded the result
+			at = offsetmap.At(request.At)
+		}
 		why = fmt.Sprintf("the Flink job was stopped at %s with savepoint %s, and the connector has not been started", at, stop.Stop.Savepoint)
 		if j.Live.JobRuns {
 			return why, step("cutover --dry-run", "the job has been restarted since, so another cutover needs a new draft")

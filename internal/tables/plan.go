@@ -205,7 +205,7 @@ func changes(w io.Writer, d *migration.Draft) {
 		}
 	}
 	if g := d.Body.FoundGroup; g != nil {
-		Fieldf(w, "group", "%s may be the job's, by its offsets; it is recorded, and never blocks", escape.Name(g.ID))
+		Fieldf(w, "group", "the offsets of %s are nearest to the job's, so the plan will record that group; no action is needed", escape.Name(g.ID))
 	}
 	for _, id := range d.Checks {
 		Line(w, "check", id+" (custom)")

@@ -31,9 +31,6 @@ var (
 	applicationID = regexp.MustCompile(`^application_\d+_\d+$`)
 )
 
-// IsApplication reports whether a text is the id of an application.
-func IsApplication(id string) bool { return applicationID.MatchString(id) }
-
 // SplitAddress returns the ResourceManager of an address, and the application if the address is that of its page.
 func SplitAddress(address string) (resourceManager, application string) {
 	parts := webPage.FindStringSubmatch(address)
@@ -71,7 +68,7 @@ type List struct {
 // OfFlink returns the ids of Flink's applications. Platforms set a type of their own, such as "StreamPark Flink".
 func (l List) OfFlink() (ids []string) {
 	for _, app := range l.Apps.App {
-		if strings.Contains(strings.ToLower(app.Type), "flink") && IsApplication(app.ID) {
+		if strings.Contains(strings.ToLower(app.Type), "flink") && applicationID.MatchString(app.ID) {
 			ids = append(ids, app.ID)
 		}
 	}

@@ -198,8 +198,6 @@ type JobStop struct {
 	OnlySelects []string `json:"onlySelects,omitempty"`
 	// Application is true if the cluster has only this job, and may be gone after the stop.
 	Application bool `json:"application,omitempty"`
-	// Cluster is the id of the job's YARN application, if it has one.
-	Cluster string `json:"cluster,omitempty"`
 	// ExitsWithJob is true if the cluster is configured to exit as soon as the job has ended.
 	ExitsWithJob bool `json:"exitsWithJob,omitempty"`
 }

@@ -118,7 +118,7 @@ func (m *team) initialize(p pair) {
 			continue
 		}
 		l, _ := m.linkNamed(row.Result.JobName)
-		asks := bytes.Contains(row.Result.Discovery, []byte("another job may have written them"))
+		asks := bytes.Contains(row.Result.Discovery, []byte("may have come through a third cluster"))
 		switch {
 		case l.pair == p:
 			text, err := os.ReadFile(row.File)
