@@ -27,7 +27,7 @@ func TrialsOf(location string) string {
 	return ForTrials(parts[1])
 }
 
-var ownSavepoint = regexp.MustCompile(`^(.*)/flinkmm2-(?:trial|[0-9a-f]{8})/[^/]+/?$`)
+var ownSavepoint = regexp.MustCompile(`^(.*)/flinkmm2-(?:trial|[0-9a-f]{8})/savepoint-`)
 
 // A ParentError means that a directory was read as a savepoint, but only has savepoints in its subdirectories.
 type ParentError struct {
