@@ -51,7 +51,7 @@ func ReplaceJob(ctx context.Context, migrations ...*PhasedCutover) {
 		job = append(job, p.c)
 	}
 	if slices.ContainsFunc(job, func(c *cutover) bool { return c.jobRuns }) {
-		if !job.each(ctx, job.checkSameJob) || !job.each(ctx, (*cutover).recheck) {
+		if !job.isOneJob() || !job.each(ctx, (*cutover).recheck) {
 			return
 		}
 		first, stop := job[0], job[0].trial.stop
@@ -111,12 +111,16 @@ func (job jobCutovers) each(ctx context.Context, run phase) (ok bool) {
 	return !slices.ContainsFunc(job, func(c *cutover) bool { return c.err != nil })
 }
 
-// checkSameJob refuses a cutover that has found another job running than the first one has.
-func (job jobCutovers) checkSameJob(c *cutover, _ context.Context) error {
-	if first := job[0]; c.jobRuns && first.jobRuns && c.prior.job != first.prior.job {
-		return fmt.Errorf("the jobs keep running, because one stop cannot end both job %s and job %s", first.prior.job, c.prior.job)
+// isOneJob fails a cutover that has found another job running than the first one has.
+func (job jobCutovers) isOneJob() bool {
+	first := job[0]
+	for _, c := range job[1:] {
+		if c.err == nil && c.jobRuns && first.jobRuns && c.prior.job != first.prior.job {
+			c.err = fmt.Errorf("the jobs keep running, because one stop cannot end both job %s and job %s", first.prior.job, c.prior.job)
+			return false
+		}
 	}
-	return nil
+	return true
 }
 
 var errSiblingFailed = errors.New("the job keeps running, because another migration of the job has failed")

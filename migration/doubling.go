@@ -48,8 +48,8 @@ func (d *doubling) add(p *Proof) (doubled []offsetmap.TopicPartition) {
 
 // isUnsure reports whether a second copier may explain the last proof: in some partition, the duplicates have
 // grown with the copies, and are at least a quarter of them.
-func (d doubling) isUnsure() bool {
-	for _, counts := range d {
+func (d *doubling) isUnsure() bool {
+	for _, counts := range *d {
 		if counts.passes > 0 && 4*counts.repeated >= counts.copied {
 			return true
 		}

@@ -142,7 +142,7 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 
 // checkBeforeRollback refuses a rollback whose offsets a failed proof would block, while the connector still copies.
 func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Plan, waivers []offsetmap.Acceptance, repairedAt time.Time, hasFault bool) error {
-	if m.checkPlan(plan) != nil { // the rollback reports it
+	if isOwnPlan := m.checkPlan(plan) == nil; !isOwnPlan { // the rollback reports it
 		return nil
 	}
 	h := valueOf(m.withFaultsInService(ctx, plan, m.readJournal(ctx).History(plan.Digest), repairedAt, hasFault))

@@ -67,7 +67,7 @@ func TestClient_OnYARN_SendsEachSavepointToTheCurrentJobManager(t *testing.T) {
 	rm := &resourceManager{}
 	active := serveUntilEnd(t, rm)
 	standby := serveUntilEnd(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		http.Redirect(w, r, active+r.URL.RequestURI(), http.StatusTemporaryRedirect) //nolint:gosec // the test's own server
+		http.Redirect(w, r, active+r.URL.RequestURI(), http.StatusTemporaryRedirect)
 	}))
 	for _, url := range []string{active, standby} {
 		if ids, err := clientOf(t, url).YARNApplications(t.Context()); err != nil || !slices.Equal(ids, []string{application}) {

@@ -156,7 +156,7 @@ func (t Transport) lookUp(like *http.Request, prefix, id string) (_ Application,
 	if err != nil {
 		return Application{}, false
 	}
-	defer resp.Body.Close() //nolint:errcheck // it was only read
+	defer resp.Body.Close()
 	var answer struct {
 		App Application `json:"app"`
 	}

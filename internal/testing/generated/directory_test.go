@@ -127,7 +127,7 @@ func (m *team) initialize(p pair) {
 			if l.to == l.from { // the file says to remove the line
 				answer = ""
 			}
-			m.must(os.WriteFile(row.File, bytes.Replace(text, fmt.Appendf(nil, `  %q: ""`, l.from), []byte(answer), 1), 0o600)) //nolint:gosec // the test's own file
+			m.must(os.WriteFile(row.File, bytes.Replace(text, fmt.Appendf(nil, `  %q: ""`, l.from), []byte(answer), 1), 0o600))
 		case asks:
 			m.must(os.RemoveAll(filepath.Dir(row.File)))
 		default:

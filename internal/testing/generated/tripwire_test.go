@@ -73,9 +73,9 @@ func (w *tripwire) proxy(t *testing.T, url string, change func([]byte) []byte) s
 			kill()
 			return
 		}
-		req, _ := http.NewRequestWithContext(context.WithoutCancel(r.Context()), r.Method, url+r.URL.RequestURI(), bytes.NewReader(sent)) //nolint:gosec // the test's own server
+		req, _ := http.NewRequestWithContext(context.WithoutCancel(r.Context()), r.Method, url+r.URL.RequestURI(), bytes.NewReader(sent))
 		req.Header = r.Header
-		resp, err := http.DefaultClient.Do(req) //nolint:gosec // the test's own server
+		resp, err := http.DefaultClient.Do(req)
 		if kill != nil {
 			kill()
 		}
@@ -89,7 +89,7 @@ func (w *tripwire) proxy(t *testing.T, url string, change func([]byte) []byte) s
 		}
 		out.Header().Set("Content-Type", resp.Header.Get("Content-Type"))
 		out.WriteHeader(resp.StatusCode)
-		_, _ = out.Write(body) //nolint:gosec // the answer of the test's own server
+		_, _ = out.Write(body)
 	}))
 	t.Cleanup(server.Close)
 	return server.URL
