@@ -156,7 +156,10 @@ func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.
 		t.Errorf("the proof is of plan %s, want a saved proof of the second plan", second.Proof.Plan)
 	}
 	w.must(os.Rename(path, path+".old"))
-	w.until("that the connector has no files", func(all roundsByName) bool { return all["orders"].Status.Failure == migration.FailureNoFiles })
+	w.until("that the connector has no files", func(all roundsByName) bool {
+		status := all["orders"].Status // a round that the rename has interrupted has none
+		return status != nil && status.Failure == migration.FailureNoFiles
+	})
 	w.stop()
 	if !strings.Contains(w.log.String(), "stage rolled-back, copying: nothing") {
 		t.Errorf("the log does not mention the rollback:\n%s", &w.log)
