@@ -13,9 +13,8 @@ import (
 
 // A PhasedCutover is a [Migration.Cutover] whose phases the caller runs, so that it can prepare many jobs at
 // once and pause one at a time. Call Check, CreateConnector, [ReplaceJob] and Finish, in that order.
-// Finish must always be called. A phase does nothing after one that has failed, or after the draft of a request
-// that ends with [StageDrafted]. Most programs need only
-// Migration.Cutover, or the type Set of package workspace.
+// Finish must always be called. After a failure, the later phases do nothing. They also do nothing if the request
+// only asks for a draft. Most programs need only Migration.Cutover, or the type Set of package workspace.
 type PhasedCutover struct{ c *cutover }
 
 // PhasedCutover returns the cutover of a request. It does nothing yet.
@@ -111,7 +110,7 @@ func (job jobCutovers) each(ctx context.Context, run phase) (ok bool) {
 	return !slices.ContainsFunc(job, func(c *cutover) bool { return c.err != nil })
 }
 
-// isOneJob fails a cutover that has found another job running than the first one has.
+// isOneJob reports whether all cutovers have found the same running job. If not, it fails the first one that differs.
 func (job jobCutovers) isOneJob() bool {
 	first := job[0]
 	for _, c := range job[1:] {

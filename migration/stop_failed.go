@@ -75,7 +75,7 @@ func (m *Migration) hasExited(ctx context.Context, s *journal.JobStop) bool {
 	switch {
 	case err == nil, errors.Is(err, yarn.ErrStarting), errors.Is(err, flinkrest.ErrUnauthorized):
 		return false
-	case errors.Is(err, context.DeadlineExceeded): // any other cluster may only be slow
+	case errors.Is(err, context.DeadlineExceeded): // a cluster that is not known to exit may only be slow
 		return s.ExitsWithJob
 	default:
 		return true

@@ -79,9 +79,10 @@ func (w *Workspace) DryRun(ctx context.Context) (_ *migration.Draft, err error) 
 	req.Until = migration.StageDrafted
 	done, err := w.session().Steps.Cutover(ctx, req)
 	switch {
-	case err != nil && done.Savepoint != "" && continuation(w.history()) != nil:
-		return nil, hint.Next(err, "%s, to continue the interrupted cutover", continuation(w.history()))
 	case err != nil && done.Savepoint != "":
+		if step := continuation(w.history()); step != nil {
+			return nil, hint.Next(err, "%s, to continue the interrupted cutover", step)
+		}
 		return nil, hint.Next(err, "{run:cutover}")
 	case err != nil:
 		return nil, err

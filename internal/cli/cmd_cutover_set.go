@@ -24,7 +24,7 @@ type setDocument[T any] struct {
 }
 
 func (a *app) dryRunSet(ctx context.Context) error {
-	a.note("note: checking every job; a dry run stops none")
+	a.note("note: checking every job; a dry run does not stop any job")
 	results, digest, failure := a.set().DryRun(ctx)
 	if results == nil || ctx.Err() != nil {
 		return failure

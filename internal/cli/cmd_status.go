@@ -88,7 +88,7 @@ func (a *app) statusOfSet(ctx context.Context) error {
 			tables.Line(w, tables.Overview(r.Name, r.Value)...)
 			if r.Value != nil {
 				copiedBy[r.Value.Copying] = true
-				if next := r.Value.Next.Command; slices.Contains(next, "--approve") && slices.Contains(next, "--by") {
+				if next := r.Value.Next.Command; slices.Contains(next, "cutover") && slices.Contains(next, "--by") {
 					interrupted = next
 				}
 			}
