@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -119,6 +120,12 @@ func (m *Migration) jobsNamed(ctx context.Context, name string) []flinkrest.JobS
 	}
 	if m.servers.Files != nil || m.flink == nil { // the caller has asked Flink
 		return collect.Without(m.servers.Jobs, isOther)
+	}
+	if server, ok := m.flink.(jobManager); ok { // the evidence about a job that has just ended would wait for Flink's cache
+		listing, cancel := context.WithTimeout(restapi.WithoutRetries(ctx), silentFlink)
+		defer cancel()
+		jobs, _ := server.Jobs(listing)
+		return collect.Without(jobs, isOther)
 	}
 	job := flinkrest.Job{Name: name}
 	if id, err := flinkrest.ParseJobID(name); err == nil {
