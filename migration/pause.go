@@ -141,7 +141,5 @@ func (c *cutover) readAhead(ctx context.Context) {
 	for _, row := range rows {
 		request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: row.TopicPartition})
 	}
-	for range delivery.ReadsAhead {
-		session.ReadAhead(ctx, request)
-	}
+	session.CatchUp(ctx, request)
 }

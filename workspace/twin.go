@@ -178,7 +178,7 @@ func (t *twin) cutover(ctx context.Context) (*migration.CutoverResult, error) {
 	t.search = search
 	if t.request.Snapshot == nil { // a cutover stops only a Flink job, and only with a savepoint
 		t.stopped = time.Now()
-		t.readRealTopics(ctx, t.positions)
+		t.search.ReadAhead(ctx, t.realSearch(t.positions))
 	}
 	approve := func(digest string) (migration.Approval, error) {
 		return migration.Approval{Digest: digest, By: session.StandInName}, nil
@@ -219,9 +219,7 @@ func (t *twin) Stop(ctx context.Context, _ migration.StopRequest) (string, error
 	for i, p := range t.positions {
 		ends[i].TopicPartition = p.TopicPartition
 	}
-	for range delivery.ReadsAhead {
-		t.readRealTopics(ctx, ends)
-	}
+	t.search.CatchUp(ctx, t.realSearch(ends))
 	t.stopped = time.Now()
 	if job.Running {
 		var err error
@@ -234,23 +232,23 @@ func (t *twin) Stop(ctx context.Context, _ migration.StopRequest) (string, error
 		sources, _ := snapshot.Select(t.request.Source)
 		positions = sources.Positions()
 	}
-	t.readRealTopics(ctx, positions)
+	t.search.ReadAhead(ctx, t.realSearch(positions))
 	return t.request.Snapshot.Location, nil
 }
 
-// readRealTopics reads what a search of the real target at the positions would read. Only its
-// duration matters: the checks of the real migration have judged that search.
-func (t *twin) readRealTopics(ctx context.Context, positions []offsetmap.Position) {
+// realSearch returns the search of the real target at the positions. Only the time to read for it
+// matters: the checks of the real migration have judged that search.
+func (t *twin) realSearch(positions []offsetmap.Position) preflight.DeliveryRequest {
 	targets := map[string]string{}
 	for _, topic := range t.Topics {
 		targets[topic], _ = preflight.TargetTopic(t.real.Config, topic) // survey has checked it
 	}
 	never := func(string) bool { return false }
-	t.search.ReadAhead(ctx, preflight.DeliveryRequest{
+	return preflight.DeliveryRequest{
 		Positions:   collect.Without(positions, func(p offsetmap.Position) bool { return targets[p.Topic] == "" }),
 		TargetTopic: func(topic string) string { return targets[topic] }, Isolation: t.request.Attestations.Isolation.Value,
 		MayBeCompacted: never, SourceMayBeCompacted: never,
-	})
+	}
 }
 
 // standIns returns the attestations of a rehearsal. The twin's journal shows how the job "ended".

@@ -20,10 +20,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// ReadsAhead is how often a cutover calls [Session.ReadAhead]. The second call is short, and reads
-// what was written during the first.
-const ReadsAhead = 2
-
 const (
 	// The default [Bounds]. Those of a topic grow with its partitions, because each partition is read
 	// around its own C.
@@ -89,6 +85,24 @@ func orDefault[N ~int | ~int64](bound, usual N) N {
 
 func (s *Session) timeLimit(req Request) time.Duration {
 	return orDefault(s.bounds.Within, kafkaread.TimeFor(len(req.Positions), minTimeLimit))
+}
+
+// CatchUp repeats [Session.ReadAhead] for as long as that becomes quicker. Each call reads what was written during
+// the one before it, and so does the search after the last one.
+func (s *Session) CatchUp(ctx context.Context, req Request) {
+	const mostCalls, quickEnough = 6, 50 * time.Millisecond
+	began := time.Now()
+	var before time.Duration
+	for call := 1; ; call++ {
+		from := time.Now()
+		s.ReadAhead(ctx, req)
+		took := time.Since(from)
+		hasSettled := call > 1 && (took > before*9/10 || time.Since(began) > readAheadLimit)
+		if hasSettled || took < quickEnough || call == mostCalls {
+			return
+		}
+		before = took
+	}
 }
 
 // ReadAhead reads what a search would read first if the job stopped now, and remembers it in place
