@@ -23,8 +23,8 @@ func (m *Migration) awaitLateCommits(ctx context.Context) error {
 // settleBeforeStop waits while Flink still runs, if the connector may have run and the journal
 // does not show that it has settled. Otherwise that wait would be part of the pause. If the
 // connector does not settle, nothing is recorded, and the checks or the apply step deal with it.
-func (m *Migration) settleBeforeStop(ctx context.Context, draft offsetmap.Body) error {
-	o := &observer{m: m, plan: &offsetmap.Plan{Body: draft}, goal: engine.Apply}
+func (m *Migration) settleBeforeStop(ctx context.Context, draft offsetmap.Body, connect Connect) error {
+	o := &observer{m: m, plan: &offsetmap.Plan{Body: draft}, goal: engine.Apply, prior: priorReads{connect: connect}}
 	idle := func(seen engine.Observed) (history.Offsets, bool) {
 		_, exists := seen.Connector.Get()
 		stored, read := seen.Stored.Get()
