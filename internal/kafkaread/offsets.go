@@ -328,6 +328,9 @@ type Sharder interface {
 // the largest timestamp, and the first offset on the broker's own disk.
 const earliest, latest, newest, earliestLocal = -2, -1, -3, -4
 
+// newestSince is the version of ListOffsets that Kafka 3.0 has added for the largest timestamp.
+const newestSince = 7
+
 // Starts is like [Bounds], but reads only the log start offsets.
 func Starts(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) Offsets {
 	listed, _ := query{timestamp: earliest}.send(ctx, client, partitions...)
@@ -393,6 +396,9 @@ func (q query) send(ctx context.Context, client Sharder, partitions ...offsetmap
 	retry(ctx, func() (wait time.Duration) {
 		failed.Partitions = reasons{}
 		for _, shard := range client.RequestSharded(ctx, q.request(partitions)) {
+			if q.timestamp == newest && shard.Err == nil && shard.Resp.GetVersion() < newestSince {
+				shard.Err = kerr.UnsupportedVersion // the broker has taken the value for a timestamp
+			}
 			takeShard(shard, out, failed.Partitions)
 		}
 		var left []offsetmap.TopicPartition

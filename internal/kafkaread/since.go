@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -19,7 +20,7 @@ import (
 //
 // A partition that could not be read is not in the map, and the error, an
 // [*UnmeasuredError], says why.
-func Since(ctx context.Context, client Sharder, moment int64, partitions ...offsetmap.TopicPartition) (Offsets, error) {
+func Since(ctx context.Context, client *kgo.Client, moment int64, partitions ...offsetmap.TopicPartition) (Offsets, error) {
 	if moment >= 0 {
 		return query{timestamp: moment}.search(ctx, client, partitions...)
 	}
@@ -32,12 +33,12 @@ func Since(ctx context.Context, client Sharder, moment int64, partitions ...offs
 }
 
 // SinceEach is like [Since], with a moment for each partition. No moment may be negative.
-func SinceEach(ctx context.Context, client Sharder, moments map[offsetmap.TopicPartition]int64) (Offsets, error) {
+func SinceEach(ctx context.Context, client *kgo.Client, moments map[offsetmap.TopicPartition]int64) (Offsets, error) {
 	return query{timestamps: moments}.search(ctx, client, collect.KeysInOrder(moments)...)
 }
 
 // FirstSince is like [Since], for one partition. It returns otherwise if there is no such record, and with an error.
-func FirstSince(ctx context.Context, client Sharder, tp offsetmap.TopicPartition, moment, otherwise int64) (int64, error) {
+func FirstSince(ctx context.Context, client *kgo.Client, tp offsetmap.TopicPartition, moment, otherwise int64) (int64, error) {
 	listed, err := Since(ctx, client, moment, tp)
 	if err != nil {
 		return otherwise, fmt.Errorf("list offsets: %w", err)
@@ -49,9 +50,9 @@ func FirstSince(ctx context.Context, client Sharder, tp offsetmap.TopicPartition
 }
 
 // search sends a search by time, and checks each answer that there is no such record. A broker searches only the
-// first segment whose largest timestamp is late enough, and a segment that compaction has emptied reports its
-// file time instead. The broker then finds nothing, although later segments have such records.
-func (q query) search(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) (Offsets, error) {
+// first segment whose largest timestamp is late enough. It finds nothing if compaction or a purge has removed that
+// segment's records, although later segments have such records.
+func (q query) search(ctx context.Context, client *kgo.Client, partitions ...offsetmap.TopicPartition) (Offsets, error) {
 	found, err := q.send(ctx, client, partitions...)
 	var empty []offsetmap.TopicPartition
 	for _, tp := range partitions {
@@ -59,35 +60,42 @@ func (q query) search(ctx context.Context, client Sharder, partitions ...offsetm
 			empty = append(empty, tp)
 		}
 	}
-	// A broker before 3.0 does not know this request, and answers with its first record or not at all.
-	newestOf, _ := query{timestamp: newest}.send(ctx, client, empty...)
-	var missed []offsetmap.TopicPartition
-	for _, tp := range empty {
-		if last := newestOf[tp]; !last.Offset.IsNone() && last.Timestamp >= q.momentOf(tp) {
-			missed = append(missed, tp)
-		}
-	}
-	if len(missed) == 0 {
+	newestOf, newestErr := query{timestamp: newest}.send(ctx, client, empty...)
+	doubtful := collect.Without(empty, func(tp offsetmap.TopicPartition) bool {
+		last := newestOf[tp]
+		return !last.Offset.IsNone() && last.Timestamp < q.momentOf(tp)
+	})
+	if len(doubtful) == 0 {
 		return found, err
 	}
 
-	// The record may have been written between the two requests.
-	again, _ := q.send(ctx, client, missed...)
+	// The record may have been written after the search.
+	var again Offsets
+	var ranges map[offsetmap.TopicPartition]offsetmap.Range
+	var rangesErr error
+	parallel.Do(
+		func() { again, _ = q.send(ctx, client, doubtful...) },
+		func() { ranges, rangesErr = Bounds(ctx, client, doubtful...) },
+	)
 	failed, _ := errors.AsType[*UnmeasuredError](err)
 	failed = cmp.Or(failed, &UnmeasuredError{Partitions: reasons{}})
+	fetcher := NewFetcher(client)
 	var mu sync.Mutex
-	parallel.Each(len(missed), scansAtOnce, func(i int) {
-		tp, first := missed[i], again[missed[i]]
-		var err error
-		if first.Offset.IsNone() {
-			first, err = scanSince(ctx, client, tp, q.momentOf(tp), newestOf[tp])
+	parallel.Each(len(doubtful), scansAtOnce, func(i int) {
+		tp := doubtful[i]
+		first, err := again[tp], WhyUnmeasured(rangesErr, tp)
+		if !first.Offset.IsNone() {
+			err = nil
+		} else if err == nil {
+			isOldBroker := errors.Is(WhyUnmeasured(newestErr, tp), kerr.UnsupportedVersion)
+			first, err = fetcher.readSince(ctx, tp, ranges[tp], q.momentOf(tp), isOldBroker)
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		found[tp] = first
 		if err != nil {
 			delete(found, tp)
-			failed.Partitions[tp] = fmt.Errorf("the broker's search by time has missed records, and reading them failed: %w", err)
+			failed.Partitions[tp] = fmt.Errorf("the broker's search by time may have missed records, and reading them failed: %w", err)
 		}
 	})
 	return found, failed.orNil()
@@ -98,23 +106,33 @@ func (q query) momentOf(tp offsetmap.TopicPartition) int64 {
 }
 
 const (
-	scansAtOnce = 8
+	scansAtOnce = 64
 	// mostScanned limits the bytes that are read of one partition. An emptied segment is usually the first of
 	// its log, and the record follows it closely.
 	mostScanned = 256 << 20
+	// lastOffsets is how much of a log's end stands in for its largest timestamp.
+	lastOffsets = 16
 )
 
-// scanSince reads a log from its start up to the first record at or after a moment. last is such a record.
-func scanSince(ctx context.Context, client Sharder, tp offsetmap.TopicPartition, moment int64, last Listed) (Listed, error) {
-	reader, canFetch := client.(*kgo.Client)
-	from, hasStart := Starts(ctx, client, tp)[tp].Offset.Value()
-	if !canFetch || !hasStart {
-		return Listed{}, errNoOffset
+// readSince reads a log from its start up to the first record at or after a moment. A broker before Kafka 3.0 cannot
+// tell the largest timestamp, so every idle log would be read whole. Such a log is read only if it ends with such a record.
+func (f *Fetcher) readSince(ctx context.Context, tp offsetmap.TopicPartition, log offsetmap.Range, moment int64, isOldBroker bool) (Listed, error) {
+	start, _ := log.Start.Value()
+	end, _ := log.End.Value()
+	if isOldBroker {
+		last, err := f.scanSince(ctx, tp, max(start, end-lastOffsets), end, moment)
+		if err != nil || last.Offset.IsNone() {
+			return last, err
+		}
 	}
-	to, _ := last.Offset.Value()
-	first, scanned := last, 0
+	return f.scanSince(ctx, tp, start, end, moment)
+}
+
+// scanSince returns the first record of the offsets from..to-1 that is at or after a moment.
+func (f *Fetcher) scanSince(ctx context.Context, tp offsetmap.TopicPartition, from, to, moment int64) (Listed, error) {
+	first, scanned := Listed{Timestamp: -1}, 0
 	how := Reading{
-		Compacted: true, Bytes: 1 << 20,
+		Compacted: true, Bytes: 64 << 10,
 		Fetched: func(bytes int) { scanned += bytes },
 		Ahead: func() error {
 			if scanned > mostScanned {
@@ -123,11 +141,11 @@ func scanSince(ctx context.Context, client Sharder, tp offsetmap.TopicPartition,
 			return nil
 		},
 	}
-	_, err := NewFetcher(reader).Read(ctx, tp, from, to, how, func(r *kgo.Record) bool {
-		if r.Timestamp.UnixMilli() < moment {
+	_, err := f.Scan(ctx, tp, from, to, how, func(r *Record) bool {
+		if r.Timestamp < moment {
 			return true
 		}
-		first = listedAt(r.Offset, r.Timestamp.UnixMilli())
+		first = listedAt(r.Offset, r.Timestamp)
 		return false
 	})
 	return first, err

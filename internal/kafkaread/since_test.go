@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -26,7 +27,14 @@ func TestATimestampLookupCostsEachBrokerTwoRequests(t *testing.T) {
 	create(t, c, "orders", 20)
 	create(t, c, "payments", 20)
 	at := time.UnixMilli(1_700_000_000_000)
-	if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Partition: 7, Value: []byte("v"), Timestamp: at}).FirstErr(); err != nil {
+	var records []*kgo.Record
+	for p := range int32(20) {
+		for _, topic := range []string{"orders", "payments"} {
+			records = append(records, &kgo.Record{Topic: topic, Partition: p, Timestamp: at.Add(-time.Second)})
+		}
+	}
+	records = append(records, &kgo.Record{Topic: "orders", Partition: 7, Timestamp: at})
+	if err := cl.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	var mu sync.Mutex
@@ -49,7 +57,7 @@ func TestATimestampLookupCostsEachBrokerTwoRequests(t *testing.T) {
 	for _, one := range partitions {
 		want := kafkaread.Listed{Timestamp: -1}
 		if one == tp("orders", 7) {
-			want = kafkaread.Listed{Offset: next(t, 0), Timestamp: at.UnixMilli()}
+			want = kafkaread.Listed{Offset: next(t, 1), Timestamp: at.UnixMilli()}
 		}
 		if d := cmp.Diff(want, got[one], values); d != "" {
 			t.Errorf("%s (-want +got):\n%s", one, d)
@@ -82,9 +90,16 @@ func TestSince_FindsTheRecordsAfterASegmentThatCompactionHasEmptied(t *testing.T
 		resp.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: "orders", Partitions: []kmsg.ListOffsetsResponseTopicPartition{none}}}
 		return resp, nil, true
 	})
-	for moment, want := range map[int64]int64{0: 0, first + 2: 2, first + 4: 4, first + 5: -1} {
-		if got, err := kafkaread.FirstSince(t.Context(), cl, tp("orders", 0), moment, -1); got != want || err != nil {
-			t.Errorf("the first offset since %d is %d (%v), want %d", moment, got, err, want)
+	old, err := kafkaread.NewClient(kgo.SeedBrokers(c.ListenAddrs()...), kgo.MaxVersions(kversion.V2_4_0()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer old.Close()
+	for version, client := range map[string]*kgo.Client{"newest": cl, "2.4": old} {
+		for moment, want := range map[int64]int64{0: 0, first + 2: 2, first + 4: 4, first + 5: -1} {
+			if got, err := kafkaread.FirstSince(t.Context(), client, tp("orders", 0), moment, -1); got != want || err != nil {
+				t.Errorf("Kafka %s: the first offset since %d is %d (%v), want %d", version, moment, got, err, want)
+			}
 		}
 	}
 }
