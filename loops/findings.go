@@ -25,7 +25,7 @@ const (
 func Remedy(check string) string {
 	return map[string]string{
 		Cycle:        "Never run all of these flows at once. Remove the topics from one direction, or use DefaultReplicationPolicy.",
-		GrowingNames: "Give each cluster the same alias in every flow, use one replication policy and separator, and narrow the topics setting. Then delete the extra topics.",
+		GrowingNames: "Give each cluster the same alias in every flow, use one replication policy and separator, and narrow the topics setting.",
 		NoTopics:     "Check the flow's topics setting, and that you have the Describe ACL on the topics. Run the check again once the topics exist.",
 		Returned:     "Stop one direction, then find what writes to the partition: kafka-transactions.sh describe-producers.",
 		Growth:       "Find what writes to the partition: kafka-transactions.sh describe-producers. The writer is a replication flow, or a producer that was not stopped.",
