@@ -18,7 +18,7 @@ import (
 
 const checkpointKind = "CompareCheckpoint"
 
-// checkpoint is the progress of the partitions that are compared in order. It lasts from one
+// checkpoint is the progress of the partitions. It lasts from one
 // round to the next, and is the format of Options.Checkpoint.
 type checkpoint struct {
 	APIVersion      string   `json:"apiVersion"`
@@ -37,18 +37,8 @@ type checkpoint struct {
 type topicProgress struct {
 	Source string `json:"source"` // see cluster.identity
 	Target string `json:"target"`
-	// Partitions is by partition number. One that has not been aligned is null.
+	// Partitions is by partition number. One that has not been compared is null.
 	Partitions []*partitionProgress `json:"partitions"`
-}
-
-type partitionProgress struct {
-	// Complete is the end offset of the last round that found the copy complete. CompleteAt is when that
-	// round began, in milliseconds. Checkpoints of earlier releases have neither.
-	Complete   offsetmap.NextOffset `json:"complete,omitzero"`
-	CompleteAt int64                `json:"completeAt,omitempty"`
-
-	Start proof.Alignment `json:"start"`
-	Mark  *proof.Mark     `json:"mark"`
 }
 
 // openCheckpoint reads o.Checkpoint, or creates it, so that an unusable path fails early.

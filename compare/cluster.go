@@ -128,7 +128,8 @@ func (c *cluster) log(tp offsetmap.TopicPartition) (span, error) {
 		return s, nil
 	case t.Missing():
 		return s, hint.Next(fmt.Errorf("the %s has %w %s", c.side, ErrNoTopic, tp.Topic),
-			"check the topic's name; if the copy has another name, [[give it in Options.Topics||use --topic SOURCE=TARGET or --target-prefix]]")
+			"check the topic's name; if the copy has another name, [[give it in Options.Topics||use --topic SOURCE=TARGET or --target-prefix]]; "+
+				"if it is not meant to be copied, leave it out with [[Selection.Exclude||--exclude REGEX]]")
 	case !t.Has(tp.Partition):
 		return s, fmt.Errorf("the %s has %w %s", c.side, ErrNoPartition, tp)
 	}

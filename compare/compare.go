@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
@@ -98,9 +97,8 @@ type comparison struct {
 	// transactionWait is Options.Wait, which Follow does not shorten for open transactions.
 	transactionWait time.Duration
 	// hidden has the source offsets that open transactions hid after the last wait.
-	hidden map[offsetmap.TopicPartition]proof.OffsetRun
-	// aborted has a key for each source partition in which an aborted transaction was read.
-	aborted sync.Map
+	hidden  map[offsetmap.TopicPartition]proof.OffsetRun
+	aborted abortions
 }
 
 func open(o Options) (*comparison, error) {
@@ -108,7 +106,7 @@ func open(o Options) (*comparison, error) {
 	if err != nil {
 		return nil, invalidError{err}
 	}
-	c := &comparison{Options: o}
+	c := &comparison{Options: o, aborted: abortions{records: map[offsetmap.TopicPartition][]int64{}}}
 	if c.progress, err = openCheckpoint(&o); err != nil {
 		return nil, err
 	}
@@ -122,7 +120,7 @@ func open(o Options) (*comparison, error) {
 	if c.source, err = connect("source", o.Source, isolation); err != nil {
 		return nil, err
 	}
-	c.source.engine.Aborted = func(tp offsetmap.TopicPartition) { c.aborted.Store(tp, true) }
+	c.source.engine.Aborted = c.aborted.add
 	if c.target, err = connect("target", o.Target, offsetmap.ReadCommitted); err != nil {
 		c.source.close()
 		return nil, err

@@ -25,10 +25,11 @@
 // pending, and the result is not proven. The result is also not proven if the target may have
 // deleted a copy that is still needed.
 //
-// Each topic is judged by its own retention.ms. If the target has deleted its first records, the source's
-// first records need no copy as far as they are older than the retention of both sides. Neither do those
-// that expire on the source before they are read. [Counts.Expired] counts both. A size limit says nothing
-// about the age of a record, so newer records that retention.bytes has removed from the target are not proven.
+// Both sides may delete their first records, by time, by size or by a purge. [LimitDeletedStart] counts the offsets
+// that the source no longer has. If the target begins with the copy of a later record than the source's first,
+// [Counts.NotFound] counts the records before it. They keep the result from being proven unless the target can have
+// deleted their copies. A resumed run confirms that the last compared records are still there, and remembers the
+// records that lacked a copy, even after the source has deleted them.
 //
 // If the source is compacted, the latest value of each key is compared instead. If only the target
 // is compacted, that needs [Options.LatestValues]. With

@@ -30,6 +30,9 @@ const (
 	// FindingNotCopied means that the topic is selected, but the connector does not copy it, or the
 	// target lacks it. It blocks, unless the target only lacks a topic that has never had a record.
 	FindingNotCopied FindingKind = "not-copied"
+	// FindingNothingCopied means that the topic has records that wait for their copies, and that no topic of the
+	// target has received a record during [Options.Wait]. It blocks.
+	FindingNothingCopied FindingKind = "nothing-copied"
 	// FindingAbortedCopied means that records of aborted transactions are ordinary records on the target.
 	FindingAbortedCopied FindingKind = "aborted-copied"
 	// FindingPartitions means that the copy has another number of partitions.
@@ -97,29 +100,14 @@ func (r *round) findDifferences(partitions []*Partition) {
 
 func cleanupPolicy(t proof.Topic) string {
 	switch {
-	case !t.Compacted:
-		return "delete"
-	case t.Deletes:
+	case t.Compacted && t.Deletes:
 		return "compact,delete"
+	case t.Compacted:
+		return "compact"
+	case t.Deletes:
+		return "delete"
 	}
-	return "compact"
-}
-
-// findAborted names a topic whose aborted records the copier has made ordinary ones. The source's
-// cleaner removes aborted records, and later their markers, so an altered key may be the only trace.
-func (r *round) findAborted(partitions []*Partition) {
-	for _, p := range partitions {
-		switch _, aborts := r.aborted.Load(p.source()); {
-		case p.Method == LatestValue && p.Altered > 0:
-			r.find(FindingAbortedCopied, p.Topic, false, "the copier reads with read_uncommitted, "+
-				"so an altered key may have an aborted value on the target, which the source's cleaner has removed")
-			return
-		case aborts && (p.Outcome == Proven || r.copiedByConnector(p.Topic)):
-			r.find(FindingAbortedCopied, p.Topic, false,
-				"records of aborted transactions are ordinary records on the target, because the copier reads with read_uncommitted")
-			return
-		}
-	}
+	return "empty"
 }
 
 // copiedByConnector reports whether a connector copies every record of a source topic to the topic

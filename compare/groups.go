@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -46,7 +47,7 @@ type Group struct {
 	// group's next record.
 	Repeated int64 `json:"repeated"`
 	// NeedsTranslation reports that an offset on the target is missing, outside the log, or after an unread
-	// record. Package translate plans and commits new offsets.
+	// record, and that package translate can plan and commit new offsets. It cannot for a streams group.
 	NeedsTranslation bool `json:"needsTranslation,omitempty"`
 }
 
@@ -118,21 +119,32 @@ func (r *round) judgeGroups(ctx context.Context) (groups []Group, _ error) {
 	listed, err := admin.ListGroups(ctx)
 	matches, _ := compilePattern(r.Groups) // it was validated
 	var names []string
+	var unchecked []Group
 	for _, name := range listed.Groups() {
-		if matches(name) {
+		switch {
+		case !matches(name):
+		case listed[name].ProtocolType == "share":
+			unchecked = append(unchecked, Group{Name: name, Outcome: NotProven, Reason: "not checked, because a share group has no committed offsets"})
+		default:
 			names = append(names, name)
-			groups = append(groups, Group{Name: name})
 		}
 	}
 	// The target follows the source, so it is read first. Then a live group cannot seem to be ahead there,
 	// and every target record has its original below the source's end.
 	onTarget := kadm.NewClient(r.target.client).FetchManyOffsets(ctx, names...)
 	onSource := admin.FetchManyOffsets(ctx, names...)
-	for _, group := range onSource { // an unreadable group on the target has no offsets
-		err = cmp.Or(err, group.Err, group.Fetched.Error())
-	}
 	if err != nil {
 		return nil, err
+	}
+	names = slices.DeleteFunc(names, func(name string) bool {
+		err := cmp.Or(whyUnread("source", onSource[name]), whyUnread("target", onTarget[name]))
+		if err != nil && (r.hasOffsets(onSource[name]) || whyUnread("source", onSource[name]) != nil) {
+			unchecked = append(unchecked, Group{Name: name, Outcome: NotProven, Reason: "not checked, because " + err.Error()})
+		}
+		return err != nil
+	})
+	for _, name := range names {
+		groups = append(groups, Group{Name: name})
 	}
 	targets := peek.Open(ctx, r.target.client, kgo.ReadCommitted(), collect.SortedKeys(r.target.Topics)...)
 	sources := peek.Open(ctx, r.source.client, kafkaread.Level(r.source.engine.Isolation), collect.SortedKeys(r.Topics)...)
@@ -174,10 +186,40 @@ func (r *round) judgeGroups(ctx context.Context) (groups []Group, _ error) {
 		err = r.judgeDistant(ctx, distant)
 	}
 	groups = slices.DeleteFunc(groups, func(g Group) bool { return g.Outcome == "" })
-	if len(groups) == 0 && r.Shards <= 1 {
+	for i := range groups {
+		if g := &groups[i]; g.NeedsTranslation && listed[g.Name].ProtocolType == "streams" {
+			g.NeedsTranslation = false
+			g.Reason += "; translate cannot move a streams group, so set its offsets with kafka-streams-groups.sh"
+		}
+	}
+	groups = append(groups, unchecked...)
+	slices.SortFunc(groups, func(a, b Group) int { return cmp.Compare(a.Name, b.Name) })
+	otherShardHasOne := slices.ContainsFunc(names, func(name string) bool { return r.hasOffsets(onSource[name]) })
+	if len(groups) == 0 && !otherShardHasOne {
 		err = cmp.Or(err, errors.New("no matching group has an offset for the topics; a group without the Describe ACL is not listed"))
 	}
 	return groups, err
+}
+
+// whyUnread returns why a cluster has not told the offsets of a group. One that does not know the group has none.
+func whyUnread(side string, group kadm.FetchOffsetsResponse) error {
+	err := cmp.Or(group.Err, group.Fetched.Error())
+	if err == nil || errors.Is(err, kerr.GroupIDNotFound) {
+		return nil
+	}
+	return fmt.Errorf("its offsets on the %s could not be read: %w", side, err)
+}
+
+// hasOffsets reports whether a group of the source has an offset for any of the topics, in whichever shard.
+func (r *round) hasOffsets(group kadm.FetchOffsetsResponse) bool {
+	for topic := range r.Topics {
+		for _, offset := range group.Fetched[topic] {
+			if offset.At >= 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func committed(group kadm.FetchOffsetsResponse, topic string, partition int32) int64 {

@@ -290,7 +290,7 @@ func TestGroupsThatCannotBeCheckedAreNotProven(t *testing.T) {
 		want("no matching group")
 		source.commit("billing", 5)
 		target.commit("billing", 5).broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetFetch}, Err: kerr.GroupAuthorizationFailed, Count: 100})
-		want("is missing")
+		want("its offsets on the target could not be read")
 		source.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetFetch}, Err: kerr.GroupAuthorizationFailed, Count: 100})
 		want(kerr.GroupAuthorizationFailed.Message)
 		o.Groups = "("
@@ -298,4 +298,43 @@ func TestGroupsThatCannotBeCheckedAreNotProven(t *testing.T) {
 			t.Errorf("the error is %v, want ErrInvalid", err)
 		}
 	})
+}
+
+func TestEveryShardReportsAPatternThatMatchesNoGroup(t *testing.T) {
+	t.Parallel()
+	log := spread(orders(0, 20), 2)
+	o := withGroups(start(t, 2).write(log).commit("billing", 5, -1), start(t, 2).write(log).commit("billing", 5, -1))
+	checked := 0
+	for o.Shards = 2; o.Shard < o.Shards; o.Shard++ {
+		checked += len(run(t, o, compare.Proven).Groups)
+		mistyped := o
+		mistyped.Groups = "biling"
+		run(t, mistyped, compare.NotProven)
+	}
+	if checked != 1 {
+		t.Errorf("%d shards have checked the group, want 1", checked)
+	}
+}
+
+// listGroups makes the broker list groups with the given protocol types.
+func (c *cluster) listGroups(types map[string]string) *cluster {
+	c.broker.ControlKey(int16(kmsg.ListGroups), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		c.broker.KeepControl()
+		resp := req.ResponseKind().(*kmsg.ListGroupsResponse)
+		for name, kind := range types {
+			resp.Groups = append(resp.Groups, kmsg.ListGroupsResponseGroup{Group: name, ProtocolType: kind})
+		}
+		return resp, nil, true
+	})
+	return c
+}
+
+func TestGroupsOfOtherTypesAreNamed(t *testing.T) {
+	t.Parallel()
+	log := orders(0, 20)
+	source := start(t, 1).write(log).commit("billing-app", 5).listGroups(map[string]string{"billing-app": "streams", "billing-queue": "share"})
+	groups := run(t, withGroups(source, start(t, 1).write(log)), compare.NotProven).Groups
+	if len(groups) != 2 || groups[0].NeedsTranslation || !strings.Contains(groups[0].Reason, "kafka-streams-groups.sh") || !strings.Contains(groups[1].Reason, "share group") {
+		t.Errorf("got %+v, want a streams group that translate does not repair, and a share group", groups)
+	}
 }

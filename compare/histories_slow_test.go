@@ -9,3 +9,8 @@ func TestManyHistoriesAgreeWithTheOracle(t *testing.T) {
 	t.Parallel()
 	compareWithOracle(t, 5120)
 }
+
+func TestManyLivesAgreeWithTheOracle(t *testing.T) {
+	t.Parallel()
+	compareLives(t, 2400)
+}

@@ -115,6 +115,13 @@ func compareCopies(t *testing.T, r *rand.Rand, copies []*simcopy.Copy, unreliabl
 	return report.Partitions
 }
 
+func resultOf(p compare.Partition) simcopy.Result {
+	return simcopy.Result{
+		Outcome: string(p.Outcome), Reason: fmt.Sprint(p.Reason, p.Limits), From: p.From,
+		Missing: p.Missing, Altered: p.Altered, Duplicates: p.Duplicates, Pending: p.Pending, NotFound: p.NotFound,
+	}
+}
+
 // findings collects the oracle's judgements of all scenarios.
 type findings struct {
 	mu     sync.Mutex
@@ -125,7 +132,7 @@ type findings struct {
 }
 
 func (f *findings) judge(scenario string, c *simcopy.Copy, p compare.Partition) {
-	doubt, err := c.Judge(simcopy.Result{Outcome: string(p.Outcome), Reason: fmt.Sprint(p.Reason, p.Limits), Missing: p.Missing, Altered: p.Altered, Duplicates: p.Duplicates})
+	doubt, err := c.Judge(resultOf(p))
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.counts[string(p.Outcome)]++

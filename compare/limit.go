@@ -1,10 +1,12 @@
 package compare
 
 import (
+	"context"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 )
 
@@ -23,7 +25,7 @@ const (
 	// LimitOtherWriter means that another producer wrote Count target records.
 	LimitOtherWriter = proof.LimitOtherWriter
 	// LimitUnmatched means that Count target records equal no compared source record. They may be
-	// another producer's, or copies of the source records that Detail names, such as expired ones.
+	// another producer's, or copies of the source records that Detail names, such as deleted ones.
 	LimitUnmatched = proof.LimitUnmatched
 	// LimitIgnored means that the parts of a record that Detail names were not compared.
 	LimitIgnored = proof.LimitIgnored
@@ -41,6 +43,9 @@ const (
 	LimitEqualRecords = proof.LimitEqualRecords
 	// LimitResumed means that Count records were not read, because an earlier run has compared them.
 	LimitResumed = proof.LimitResumed
+	// LimitDeletedStart means that the source has deleted Count offsets before the compared ones.
+	// Nothing shows whether they were copied.
+	LimitDeletedStart = proof.LimitDeletedStart
 	// LimitUnchecked means that a topic that was recreated after an earlier run or round would go
 	// unnoticed. The brokers have no topic ids, and the records that could tell are gone.
 	LimitUnchecked = proof.LimitUnchecked
@@ -85,7 +90,7 @@ func (p *Partition) limitsOfMethod(r *Report) (limits []Limit) {
 
 // explainExtra says who wrote the extra records of a topic's complete partitions. In an incomplete
 // partition, they may also be altered or repartitioned copies.
-func (r *round) explainExtra(topic []*Partition) {
+func (r *round) explainExtra(topic []*Partition, hasAbortedCopies bool) {
 	var ofTopic []string
 	complete := true
 	for _, p := range topic {
@@ -100,6 +105,7 @@ func (r *round) explainExtra(topic []*Partition) {
 		}
 		switch {
 		case p.Extra == 0, p.Outcome != Proven && !complete:
+		case hasAbortedCopies && p.Method == InOrder && p.Extra <= p.To-p.From-p.Records: // a finding names them
 		case len(kinds) == 0:
 			p.Limits = append(p.Limits, Limit{Kind: LimitOtherWriter, Count: p.Extra})
 		default:
@@ -118,31 +124,47 @@ func (r *round) uncompared(p *Partition) (kinds []string) {
 	if mayBeCompacted := hasGaps && r.source.undescribed[p.Topic] != nil; compacted || mayBeCompacted {
 		kinds = append(kinds, "compacted")
 	}
-	if p.From-p.Expired > log.start {
+	if p.From > log.start {
 		kinds = append(kinds, "earlier")
 	}
-	if log.start+p.Expired > 0 {
-		kinds = append(kinds, "expired")
+	if log.start > 0 {
+		kinds = append(kinds, "deleted")
 	}
 	return kinds
 }
 
+// explainStart counts what precedes the compared offsets of a partition.
+func (r *round) explainStart(p *Partition) {
+	if p.progress == nil {
+		return
+	}
+	logStart := r.source.logs[p.source()].start
+	p.Expired = p.deleted
+	p.NotFound = p.progress.notFoundSince(logStart)
+	beginsAtSince := !r.Since.IsZero() && p.From > logStart
+	if deleted := min(logStart, p.From); deleted > 0 && !beginsAtSince {
+		p.Limits = append(p.Limits, Limit{Kind: LimitDeletedStart, Count: deleted})
+	}
+}
+
 // explain completes the counts and the limits of all partitions, once they are compared.
-func (r *round) explain() {
-	topics := map[string][]*Partition{}
+func (r *round) explain(ctx context.Context, isInterrupted bool) {
+	byTopic := map[string][]*Partition{}
 	for i := range r.report.Partitions {
 		p := &r.report.Partitions[i]
-		p.Expired = max(0, p.From-p.first)
+		r.explainStart(p)
+		r.remember(p, isInterrupted)
 		r.explainHidden(p)
 		p.Limits = append(p.Limits, r.limitsOfSettings(p)...)
-		topics[p.Topic] = append(topics[p.Topic], p)
+		byTopic[p.Topic] = append(byTopic[p.Topic], p)
 	}
-	for _, partitions := range collect.InOrder(topics) {
-		r.explainExtra(partitions)
-		r.findDifferences(partitions)
-		if r.ReadUncommitted {
-			r.findAborted(partitions)
-		}
+	topics := collect.SortedKeys(byTopic)
+	hasAbortedCopies := make([]bool, len(topics))
+	parallel.Each(len(topics), logsAtOnce, func(i int) { hasAbortedCopies[i] = r.hasAbortedCopies(ctx, byTopic[topics[i]]) })
+	for i, topic := range topics {
+		r.explainExtra(byTopic[topic], hasAbortedCopies[i])
+		r.findDifferences(byTopic[topic])
+		r.findAborted(byTopic[topic], hasAbortedCopies[i])
 	}
 	r.findNotCopied()
 }

@@ -148,6 +148,7 @@ func TestAnInterruptDuringTheWaitForATransactionIsNotProven(t *testing.T) {
 
 func TestExtraRecordsAreAnotherWritersOnlyIfTheyCannotBeCopies(t *testing.T) {
 	t.Parallel()
+	const deleted = "10 earlier offsets are deleted on the source, and were not compared"
 	strangers := changed(orders(500, 503), func(_ int, r *kgo.Record) { r.Key = nil })
 	for name, tt := range map[string]struct {
 		target  []kgo.Record
@@ -156,9 +157,9 @@ func TestExtraRecordsAreAnotherWritersOnlyIfTheyCannotBeCopies(t *testing.T) {
 		want    string
 	}{
 		"a plain copy":                 {target: orders(0, 20)},
-		"a copy of expired records":    {target: orders(0, 20), expired: 10},
+		"a copy of expired records":    {target: orders(0, 20), expired: 10, want: deleted},
 		"another writer":               {target: slices.Concat(orders(0, 20), strangers), want: "another producer wrote 3 target records"},
-		"another writer, or a replay":  {target: slices.Concat(orders(0, 20), strangers), expired: 10, want: "3 target records are another producer's, or copies of expired records"},
+		"another writer, or a replay":  {target: slices.Concat(orders(0, 20), strangers), expired: 10, want: deleted + "; 3 target records are another producer's, or copies of deleted records"},
 		"another writer, in any order": {target: slices.Concat(strangers, orders(0, 20)), ignore: compare.IgnorePartition, want: "compared in any partition and order; another producer wrote 3 target records"},
 	} {
 		t.Run(name, func(t *testing.T) {

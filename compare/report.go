@@ -93,9 +93,11 @@ type Counts struct {
 	Duplicates int64 `json:"duplicates"` // further copies of copied records
 	Extra      int64 `json:"extra"`      // target records that equal no compared source record
 	Unread     int64 `json:"unread"`     // source offsets that were not read
-	// Expired counts the source offsets before the compared ones that need no copy: their records are
-	// older than the retention of both sides, or the source's retention deleted them before they were read.
+	// Expired counts the offsets that the source has deleted during this run or since the last one, before they were read.
 	Expired int64 `json:"expired,omitempty"`
+	// NotFound counts the source records before the compared ones. They were not found on the target, which can have
+	// deleted their copies. Nothing shows that it has ever had them.
+	NotFound int64 `json:"notFound,omitempty"`
 }
 
 // Partition is the result for one source partition.
@@ -123,15 +125,13 @@ type Partition struct {
 	topicID offsetmap.TopicID
 	skipped error // why the partition could not be compared, if a caller can branch on that
 
-	progress *partitionProgress // saved only for InOrder
-	resumed  bool               // an earlier round has left its progress
-	first    int64              // the first source offset that would be compared if no record expired
-	next     int64              // the first source offset that the next pass has to compare
-	retries  int                // the passes that retention has overtaken
-
-	// What the latest pass has found: the source's log start, and the timestamps below which a record
-	// is older than the retention of the source, and than that of both sides.
-	logStart, sourceHorizon, horizon int64
+	progress  *partitionProgress // nil if the partition cannot be compared
+	resumedAt *offsetPair        // where the last round ended, if that is known
+	next      int64              // the first source offset that the next pass has to compare
+	retries   int                // the passes that a deletion has overtaken
+	deleted   int64              // see [Counts.Expired]
+	// deletedOnTarget is the sum of the target's log start offsets before the latest pass.
+	deletedOnTarget int64
 }
 
 // A Fault names one record by its offsets. An offset is -1 if there is none, or it is not known.
@@ -166,7 +166,7 @@ func (c Counts) plus(o Counts) Counts {
 	return Counts{
 		c.Records + o.Records, c.Copied + o.Copied, c.Missing + o.Missing, c.Altered + o.Altered, c.Pending + o.Pending,
 		c.Unprovable + o.Unprovable, c.Reordered + o.Reordered, c.Duplicates + o.Duplicates, c.Extra + o.Extra, c.Unread + o.Unread,
-		c.Expired + o.Expired,
+		c.Expired + o.Expired, c.NotFound + o.NotFound,
 	}
 }
 
@@ -248,11 +248,17 @@ func (r *Report) interrupted(err error) *Report {
 }
 
 // Err returns nil if the report is proven, or if it is one of several shards and is empty.
-// Otherwise it returns an error that wraps [ErrFailed] or [ErrNotProven], and names the first
-// partition with that outcome, or else the first such group, or the first finding that blocks.
+// Otherwise it returns an error that wraps [ErrFailed] or [ErrNotProven]. It says that nothing is being copied, or
+// names the first partition with that outcome, or else the first such group, or the first finding that blocks.
 func (r *Report) Err() error {
 	if isEmptyShard := r.Outcome == Empty && r.Shards > 1; isEmptyShard || r.Outcome == Proven {
 		return nil
+	}
+	for _, f := range r.Findings {
+		if f.Kind == FindingNothingCopied && r.Outcome == NotProven {
+			return hint.Next(fmt.Errorf("%w: %s", ErrNotProven, f.Text),
+				"check that the copier runs, and read its log; if it is only slow, [[compare again||run the same command]] with a longer [[Options.Wait||--wait]]")
+		}
 	}
 	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })
 	for _, g := range r.Groups {
@@ -260,7 +266,11 @@ func (r *Report) Err() error {
 			if g.Outcome == Failed { // the copy itself does not differ, so the message leaves out that of ErrFailed
 				return fmt.Errorf("%.0wgroup %s would skip records: %s", ErrFailed, g.Name, g.Reason)
 			}
-			return fmt.Errorf("%w: group %s: %s", ErrNotProven, g.Name, g.Reason)
+			err := fmt.Errorf("%w: group %s: %s", ErrNotProven, g.Name, g.Reason)
+			if g.Name == "*" || g.NeedsTranslation {
+				return err
+			}
+			return hint.Next(err, "if the group is no longer used or will not move to the target, leave it out of [[Options.Groups||--groups]]")
 		}
 	}
 	for _, f := range r.Findings {
@@ -268,6 +278,9 @@ func (r *Report) Err() error {
 			return hint.Next(fmt.Errorf("%w: %s: %s", ErrNotProven, f.Topic, f.Text),
 				"fix each problem, or leave its topics out with [[Selection.Exclude||--exclude REGEX]]")
 		}
+	}
+	if r.Outcome == Empty && r.NotFound > 0 {
+		return fmt.Errorf("%w: the target is empty, and its retention can have deleted every copy", ErrNotProven)
 	}
 	if first < 0 || r.Outcome == Empty {
 		return fmt.Errorf("%w: the source has no record to compare", ErrNotProven)

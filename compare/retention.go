@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,29 +15,25 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A broker deletes a segment once its newest record is older than retention.ms. The two sides have
-// other segments, so each may still have old records that the other has deleted.
+// The two sides delete their first records at different moments, so each may still have records that the other has deleted.
 //
-// The engine excuses no record. Instead, a partition begins after the records that need no copy, and
-// one that retention overtakes is compared again from a later offset. Two kinds of offsets are left out:
+// The engine excuses no record. Instead, a partition begins after the records that need no copy, and one that
+// a deletion overtakes is compared again from a later offset. Two kinds of offsets are left out, and both are counted:
 //
-//   - Records at the start of the source that are older than the retention of both sides, if the target
-//     has deleted its own start. A first pass leaves out only those up to the target's first timestamp.
-//   - Offsets that the source has deleted before they were read, if their age explains that.
+//   - Those that the source has deleted, for whatever reason. Nothing can show whether they were copied.
+//   - The source's records before the one with whose copy the target begins, if the target can have deleted their copies.
 
 const (
-	// mostRetries limits the passes over a partition that stays unprovable.
+	// mostRetries limits the passes over a partition whose target keeps deleting records.
 	mostRetries = 3
-	// checkConcurrency bounds the partitions whose last expired records are read at once, and
-	// checkBytes is the size of one fetch.
-	checkConcurrency = 64
-	checkBytes       = 4 << 10
+	// headRecords is how many of the target's first records are looked for in the source.
+	headRecords = 64
 )
 
 // byPartition holds an offset or a timestamp for each partition.
 type byPartition = map[offsetmap.TopicPartition]int64
 
-// horizon returns the timestamp below which a record is older than a topic's retention. Zero says that no record is.
+// horizon returns the timestamp below which a topic's retention.ms lets a record be deleted. Zero says that it lets none.
 func horizon(t proof.Topic) int64 {
 	if t.Retention == 0 {
 		return 0
@@ -44,136 +41,219 @@ func horizon(t proof.Topic) int64 {
 	return max(0, time.Now().Add(-t.Retention).UnixMilli())
 }
 
-// isOvertaken reports whether retention may be what keeps a partition from being proven.
+// isOvertaken reports whether a deletion may be what keeps a partition from being proven.
 func (p *Partition) isOvertaken() bool {
-	mayRetry := p.found.Outcome == proof.PartitionUnprovable && p.retries < mostRetries
-	return p.Outcome == NotProven && (p.found.SourceExpired > 0 || mayRetry)
+	if p.Outcome != NotProven || p.faults() != "" {
+		return false
+	}
+	lacksRecords := p.found.Outcome == proof.PartitionUnprovable || p.hasWaitedInVain()
+	return p.found.SourceExpired > 0 || lacksRecords && p.retries < mostRetries
 }
 
-// skipExpired moves the start of each partition past the offsets that need no copy. It returns the
-// units (see [round.unit]) in which a start has moved.
-func (r *round) skipExpired(ctx context.Context, due []*Partition) map[offsetmap.TopicPartition]bool {
-	for _, p := range due {
-		p.logStart = r.source.logs[p.source()].start
-		p.sourceHorizon = horizon(r.source.engine.Topics[p.Topic])
-		p.horizon = min(p.sourceHorizon, horizon(r.target.engine.Topics[p.TargetTopic]))
-	}
-	sources, targets := r.readFirstRecords(ctx, due)
-	moments := byPartition{}
-	var movable []*Partition
-	for _, p := range due {
-		first, inDoubt := sources[p.source()]
-		if moment, ok := r.expiredBefore(p, timeOf(first), targets); ok {
-			movable = append(movable, p)
-			if inDoubt && moment > 0 {
-				moments[p.source()] = moment
-			}
-		}
-	}
-	listed, _ := kafkaread.SinceEach(ctx, r.source.client, moments) // without an answer, every record needs a copy
-	starts := make([]int64, len(movable))
-	parallel.Each(len(movable), checkConcurrency, func(i int) { starts[i] = r.firstNeeded(ctx, movable[i], moments, listed) })
+// hasWaitedInVain reports whether the last pass has read records whose copies did not arrive.
+func (p *Partition) hasWaitedInVain() bool {
+	return p.found.Outcome == proof.PartitionPending && p.Pending > 0
+}
 
+// A prefix is the first source records of a partition.
+type prefix struct {
+	end     int64 // the offset after them
+	records int64
+	newest  int64  // their largest timestamp; a record without one is newer than any other
+	next    digest // the record after them, if the target has its copy
+}
+
+func (x *prefix) add(r digest) {
+	x.end = r.offset + 1
+	x.records++
+	x.newest = max(x.newest, r.timestamp)
+	if r.timestamp < 0 {
+		x.newest = math.MaxInt64
+	}
+}
+
+// skipDeleted moves the start of each partition past the offsets that need no copy. It returns the
+// units (see [round.unit]) in which a start has moved.
+func (r *round) skipDeleted(ctx context.Context, due []*Partition) map[offsetmap.TopicPartition]bool {
+	excused := r.excusedPrefixes(ctx, due)
 	moved := map[offsetmap.TopicPartition]bool{}
-	for i, p := range movable {
-		// A further pass is useless unless it leaves out as many offsets as the last one has lacked.
-		if from := starts[i]; from > p.next && from-p.From >= p.Unprovable {
-			p.From = from
-			p.Counts = Counts{Unread: p.To - from}
-			p.progress.Start.Source = from
-			p.progress.Mark = nil
-			moved[r.unit(p)] = true
+	for i, p := range due {
+		p.deletedOnTarget = r.deletedOnTarget(p)
+		logStart := min(r.source.logs[p.source()].start, p.To)
+		from := max(logStart, excused[i].end)
+		// A record that was seen to have no copy is not excused by its deletion on the source.
+		if p.hasWaitedInVain() && (excused[i].records == 0 || logStart > p.From) {
+			continue
 		}
+		// A further pass is useless unless it leaves out as many offsets as the last one has lacked.
+		if from <= p.next || from-p.From < p.Unprovable {
+			continue
+		}
+		p.deleted += max(0, logStart-max(p.next, offsetOf(p.progress.Complete)))
+		p.moveStart(from, logStart, excused[i].records)
+		moved[r.unit(p)] = true
 	}
 	return moved
 }
 
-// readFirstRecords reads the first timestamps of the logs whose start is in doubt. That costs a broker two
-// reads, so it leaves out an uncompacted copy that seems long enough. If it is not, a second pass follows.
-func (r *round) readFirstRecords(ctx context.Context, due []*Partition) (sources, targets kafkaread.Offsets) {
-	ofSource, ofTarget := byPartition{}, byPartition{}
-	for _, p := range due {
-		for _, tp := range r.targetsOf(p) {
-			log := r.target.logs[tp]
-			seemsLongEnough := p.Method != LatestValue && p.retries == 0 && log.end-log.start >= p.To-p.next
-			inDoubt := p.logStart > p.next || log.start > 0 && !seemsLongEnough
-			if p.sourceHorizon > 0 && inDoubt {
-				ofSource[p.source()] = 0
-				ofTarget[tp] = 0
-			}
-		}
-	}
-	parallel.Do(
-		func() { sources, _ = kafkaread.SinceEach(ctx, r.source.client, ofSource) },
-		func() { targets, _ = kafkaread.SinceEach(ctx, r.target.client, ofTarget) },
-	)
-	return sources, targets
-}
-
-// timeOf returns the timestamp of a listed record. If there is none, it is later than any other.
-func timeOf(l kafkaread.Listed) int64 {
-	if l.Offset.IsNone() {
-		return math.MaxInt64
-	}
-	return l.Timestamp
-}
-
-// expiredBefore returns the timestamp below which the first source records need no copy. It returns
-// false if the source has deleted offsets that were not compared, and that may not have been old.
-func (r *round) expiredBefore(p *Partition, sourceFirst int64, targets kafkaread.Offsets) (moment int64, ok bool) {
-	// A deleted record has no timestamp to read. It was old if the target's first record is, or if the
-	// target has deleted it too.
-	wereOld := false
+// deletedOnTarget returns how many offsets the target has deleted of the partitions that may have the copies.
+func (r *round) deletedOnTarget(p *Partition) (offsets int64) {
 	for _, tp := range r.targetsOf(p) {
-		first, trimmed := timeOf(targets[tp]), r.target.logs[tp].start > 0
-		hasDeleted := trimmed || offsetOf(targets[tp].Offset) > 0 // compaction leaves the log start
-		deletedToo := p.sourceHorizon > 0 && hasDeleted && sourceFirst <= first
-		wereOld = wereOld || first < p.sourceHorizon || deletedToo
-		switch {
-		case !trimmed:
-		case p.retries == 0 && first < p.horizon:
-			moment = max(moment, first+1) // records with the same timestamp may be gone
-		default:
-			moment = p.horizon
-		}
+		offsets += r.target.logs[tp].start
 	}
-	// After a complete round, the time is known at which the later records did not exist yet.
-	if !p.progress.Complete.IsNone() {
-		wereOld = p.progress.CompleteAt < p.horizon
-	}
-	// An earlier round may have missed the copies. The deletion shows that the records are old on both
-	// sides only if the source deletes by age alone, and no sooner than the target.
-	deletesOnlyOld := p.horizon == p.sourceHorizon && r.source.engine.Topics[p.Topic].RetentionBytes == 0
-	if p.resumed && !deletesOnlyOld {
-		wereOld = wereOld && sourceFirst < p.horizon
-	}
-	compared := max(p.next, offsetOf(p.progress.Complete))
-	return moment, wereOld || p.logStart <= compared
+	return offsets
 }
 
-// firstNeeded returns the first source offset that needs a copy, given what the time index has listed for
-// the moments. It checks the records around that offset. The index passes over records without a timestamp,
-// whose age is unknown. It also stops at a transaction marker, which can be much newer than the next records.
-func (r *round) firstNeeded(ctx context.Context, p *Partition, moments byPartition, listed kafkaread.Offsets) int64 {
-	tp, start := p.source(), min(p.logStart, p.To)
-	found, answered := listed[tp]
-	if !answered {
-		return start
+// excusedPrefixes returns the excused prefix of each partition. If a log cannot be read, every record needs a copy.
+func (r *round) excusedPrefixes(ctx context.Context, due []*Partition) []prefix {
+	excused, errs := make([]prefix, len(due)), make([]error, len(due))
+	isOvertaken := func(err error) bool { return errors.Is(err, kerr.OffsetOutOfRange) }
+	for attempt := 0; ; attempt++ {
+		parallel.Each(len(due), logsAtOnce, func(i int) {
+			if attempt == 0 || isOvertaken(errs[i]) {
+				excused[i], errs[i] = r.excusedPrefix(ctx, due[i])
+			}
+		})
+		if attempt == mostRetries || !slices.ContainsFunc(errs, isOvertaken) || r.measure(ctx) != nil {
+			return excused
+		}
 	}
-	from := found.OrEnd(p.To)
-	_, err := r.source.engine.Fetcher.Scan(ctx, tp, max(start, p.next, from-2), p.To, kafkaread.Reading{Bytes: checkBytes}, func(record *kafkaread.Record) bool {
-		isOld := record.Timestamp >= 0 && record.Timestamp < moments[tp]
+}
+
+// excusedPrefix returns the first records that the source still has, and whose copies the target can have deleted.
+func (r *round) excusedPrefix(ctx context.Context, p *Partition) (none prefix, err error) {
+	deleted, settings := r.deletedOnTarget(p), r.target.engine.Topics[p.TargetTopic]
+	cleanerMayLoseRecords := settings.Compacted && p.Method != LatestValue
+	isUnchanged := p.hasWaitedInVain() && deleted == p.deletedOnTarget
+	if deleted == 0 || !settings.Deletes || cleanerMayLoseRecords || isUnchanged || !r.mayLackStart(p) {
+		return none, nil
+	}
+	var head []digest // the first records of each target partition that has deleted some
+	isEmpty := true
+	for _, tp := range r.targetsOf(p) {
+		log := r.reader(r.target, tp, p)
+		records, err := log.first(ctx, log.start, headRecords)
+		if err != nil {
+			return none, err
+		}
+		isEmpty = isEmpty && len(records) == 0
+		if log.start > 0 {
+			head = append(head, records...)
+		}
+	}
+	source := r.reader(r.source, p.source(), p)
+	source.end = p.To
+	var skipped prefix
+	switch {
+	case isEmpty:
+		skipped, err = r.expiredPrefix(ctx, p, source)
+	case len(head) == 0:
+	case len(r.targetsOf(p)) == 1 && len(r.source.Topics[p.Topic].Partitions) == 1, p.Ignored&IgnorePartition == 0:
+		skipped, err = r.prefixBefore(ctx, p, source, head)
+	}
+	if err == nil && skipped.records == 0 && len(head) > 0 && p.found.TrimmedBelow > 0 {
+		skipped, err = prefixBelow(ctx, p, source)
+	}
+	if err != nil || skipped.records == 0 || skipped.records > deleted || !isEmpty && !r.targetCanDelete(p, skipped, head[0]) {
+		return none, err
+	}
+	return skipped, nil
+}
+
+// mayLackStart reports whether the target's first records are worth reading. If a first pass is wrong about that, a second one follows.
+func (r *round) mayLackStart(p *Partition) bool {
+	if p.retries > 0 {
+		return true
+	}
+	var offsets int64
+	for _, tp := range r.targetsOf(p) {
+		offsets += r.target.logs[tp].end - r.target.logs[tp].start
+	}
+	if mark := p.progress.Mark; mark != nil {
+		return r.deletedOnTarget(p) > mark.Target
+	}
+	return offsets < p.To-max(p.next, r.source.logs[p.source()].start)
+}
+
+// expiredPrefix returns the records whose copies retention.ms can have deleted from a target that is empty.
+// Retention by size leaves some records, and nothing tells when a copy got a timestamp of its own.
+func (r *round) expiredPrefix(ctx context.Context, p *Partition, source logReader) (expired prefix, err error) {
+	if source.timestamps == proof.Stamped {
+		return prefix{}, nil
+	}
+	below := horizon(r.target.engine.Topics[p.TargetTopic])
+	err = source.scan(ctx, p.next, func(record digest) bool {
+		isOld := record.timestamp >= 0 && record.timestamp < below
 		if isOld {
-			from = max(from, record.Offset+1)
-		} else if record.Offset < from {
-			from = start
+			expired.add(record)
 		}
 		return isOld
 	})
-	if err != nil && !errors.Is(err, kerr.OffsetOutOfRange) {
-		return start
+	return expired, err
+}
+
+// prefixBefore returns the source records before the one with whose copy the target begins.
+func (r *round) prefixBefore(ctx context.Context, p *Partition, source logReader, head []digest) (skipped prefix, _ error) {
+	if source.timestamps == proof.Stamped && p.retries == 0 {
+		return prefix{}, nil // nothing would end the search if the target begins before the source
 	}
-	return from
+	index := map[proof.Sum]int64{}
+	for i, record := range slices.Backward(head) {
+		index[record.sum] = int64(i)
+	}
+	skipped.end = max(p.next, source.start)
+	deleted, newer, found := r.deletedOnTarget(p), 0, false
+	err := source.scan(ctx, skipped.end, func(record digest) bool {
+		if earlier, isCopied := index[record.sum]; isCopied {
+			// The target's earlier records must be copies of aborted or compacted records just before this one.
+			// Otherwise it has older records, and cannot have deleted any later copy.
+			found = earlier <= record.offset-skipped.end || r.OtherWriters
+			skipped.next = record
+			return false
+		}
+		skipped.add(record)
+		newer++
+		if p.retries > 0 || record.timestamp <= head[0].timestamp {
+			newer = 0
+		}
+		return newer < newerInARow && skipped.records <= deleted
+	})
+	if !found {
+		return prefix{}, err
+	}
+	return skipped, err
+}
+
+// prefixBelow is like prefixBefore, for the start that a comparison without order has found.
+func prefixBelow(ctx context.Context, p *Partition, source logReader) (skipped prefix, _ error) {
+	err := source.scan(ctx, p.next, func(record digest) bool {
+		if record.offset >= p.found.TrimmedBelow {
+			skipped.next = record
+			return false
+		}
+		skipped.add(record)
+		return true
+	})
+	if p.Method == AnyPartition { // the others have copies in partitions that begin earlier
+		skipped.records = min(skipped.records, p.Unprovable)
+	}
+	return skipped, err
+}
+
+// targetCanDelete reports whether the target's settings explain why it lacks the copies of a prefix, and begins with firstCopy.
+func (r *round) targetCanDelete(p *Partition, skipped prefix, firstCopy digest) bool {
+	source, target := r.source.engine.Topics[p.Topic], r.target.engine.Topics[p.TargetTopic]
+	isPurged := source.Deletes && source.Retention == 0 && source.RetentionBytes == 0 && r.source.logs[p.source()].start > 0
+	if target.RetentionBytes > 0 || isPurged {
+		return true
+	}
+	below := horizon(target)
+	if p.Ignored&IgnoreTimestamp == 0 {
+		return skipped.newest < below
+	}
+	// The copies have the time at which they were written. Those that are gone were about as late as the first that is left.
+	delay := firstCopy.timestamp - skipped.next.timestamp
+	return below > 0 && (firstCopy.timestamp < below || skipped.newest < below-delay)
 }
 
 // expiredCopies returns [proof.Options.Expired].
@@ -181,9 +261,10 @@ func (r *round) expiredCopies(ctx context.Context, due []*Partition) byPartition
 	below := byPartition{}
 	moments := byPartition{}
 	for _, p := range due {
-		if p.sourceHorizon > 0 && p.Method == LatestValue && p.From > 0 {
+		old := horizon(r.source.engine.Topics[p.Topic])
+		if p.Method == LatestValue && old > 0 && r.source.logs[p.source()].start > 0 {
 			for _, tp := range r.targetsOf(p) {
-				moments[tp] = p.sourceHorizon
+				moments[tp] = old
 			}
 		}
 	}

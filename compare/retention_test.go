@@ -65,56 +65,69 @@ func inBubble(t *testing.T, name string, test func(*testing.T)) {
 	})
 }
 
-func TestEachTopicIsJudgedByItsRetention(t *testing.T) {
+func TestFirstRecordsNeedNoCopyIfTheTargetCanHaveDeletedThem(t *testing.T) {
 	t.Parallel()
+	const bySize = "retention.bytes=1000000"
+	reloaded := each(func(i int, r *kgo.Record) {
+		r.Timestamp = time.Now().Add(time.Duration(i)*time.Millisecond - 72*time.Hour)
+	})
+	afterOthers := func(n int, c copier) copier {
+		return func(log []kgo.Record) []kgo.Record {
+			return slices.Concat(changed(orders(-n, 0), func(_ int, r *kgo.Record) { r.Key, r.Timestamp = nil, time.Now() }), c(log))
+		}
+	}
 	for name, tt := range map[string]struct {
 		source, target           []string // one day by default
 		change, damage           copier   // of both logs, and of the copy
 		sourceStart, targetStart int64
 		since                    time.Duration
 		outcome                  compare.Outcome
-		expired                  int64
+		failsInOrder             bool
+		notFound                 int64
 		finding                  string
 	}{
-		"the target has deleted more":       {sourceStart: 10, targetStart: 30, outcome: compare.Proven, expired: 21},
-		"the target has no old record":      {targetStart: 50, outcome: compare.Proven, expired: 50},
+		"the target has deleted more":       {sourceStart: 10, targetStart: 30, outcome: compare.Proven, notFound: 20},
+		"the target has no old record":      {targetStart: 50, outcome: compare.Proven, notFound: 50},
 		"the source has deleted more":       {sourceStart: 30, targetStart: 10, outcome: compare.Proven},
-		"the target has deleted a new one":  {targetStart: 51, outcome: compare.NotProven, expired: 50},
-		"a gap in old records":              {damage: without(40, 41), targetStart: 30, outcome: compare.Failed, expired: 31},
-		"a gap in new records":              {damage: without(70, 71), targetStart: 50, outcome: compare.Failed, expired: 50},
+		"the target has deleted a new one":  {targetStart: 51, outcome: compare.NotProven},
+		"a gap in old records":              {damage: without(40, 41), targetStart: 30, outcome: compare.Failed, notFound: 30},
+		"a gap in new records":              {damage: without(70, 71), targetStart: 50, outcome: compare.Failed, notFound: 50},
 		"old records were never copied":     {damage: without(0, 30), outcome: compare.Failed},
-		"an idle topic, expired on one":     {change: without(50, 100), targetStart: 50, outcome: compare.Empty, expired: 50},
+		"an idle topic, expired on one":     {change: without(50, 100), targetStart: 50, outcome: compare.Empty, notFound: 50},
 		"an idle topic, expired on both":    {change: without(50, 100), sourceStart: 50, targetStart: 50, outcome: compare.Empty},
-		"since an earlier time":             {targetStart: 30, since: 72 * time.Hour, outcome: compare.Proven, expired: 31},
+		"since an earlier time":             {targetStart: 30, since: 72 * time.Hour, outcome: compare.Proven, notFound: 30},
 		"since a later time":                {targetStart: 30, since: 2 * time.Hour, outcome: compare.Proven},
 		"the target keeps records longer":   {target: []string{oneWeek}, targetStart: 30, outcome: compare.NotProven},
 		"the target keeps records for ever": {target: []string{forEver}, targetStart: 30, outcome: compare.NotProven},
 		"a shorter retention": {
-			source: []string{oneWeek}, targetStart: 30, outcome: compare.NotProven,
+			source: []string{oneWeek}, targetStart: 30, outcome: compare.Proven, notFound: 30,
 			finding: "retention.ms is 604800000 on the source and 86400000 on the target",
 		},
 		"a source that keeps records for ever": {
 			source: []string{forEver}, outcome: compare.Proven, finding: "retention.ms is -1 on the source and 86400000 on the target",
 		},
-		"a size gives no age": {
-			target: []string{oneDay, "retention.bytes=1000000"}, targetStart: 60, outcome: compare.NotProven, expired: 50,
-			finding: "retention.bytes is -1 on the source and 1000000 on the target",
+		"retention by size": {
+			source: []string{oneDay, bySize}, target: []string{oneDay, bySize}, sourceStart: 5, targetStart: 60, outcome: compare.Proven, notFound: 55,
+		},
+		"a purge on both sides": {
+			source: []string{forEver}, target: []string{forEver}, sourceStart: 5, targetStart: 60, outcome: compare.Proven, notFound: 55,
 		},
 		"timestamps out of order": {
 			change:      only(30, each(func(_ int, r *kgo.Record) { r.Timestamp = r.Timestamp.Add(-time.Hour) })),
-			targetStart: 30, outcome: compare.Proven, expired: 50,
+			targetStart: 30, outcome: compare.Proven, notFound: 30,
 		},
 		"a new record among deleted old ones": {
 			change:      only(10, each(func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })),
-			targetStart: 30, outcome: compare.NotProven, expired: 10,
+			targetStart: 30, outcome: compare.NotProven,
 		},
-		"records without a timestamp": {
-			change: each(func(i int, r *kgo.Record) {
-				if i >= 20 {
-					r.Timestamp = time.UnixMilli(-1)
-				}
-			}),
-			damage: without(50, 100), targetStart: 50, outcome: compare.NotProven,
+		"reloaded records that the target can have deleted": {
+			change: reloaded, damage: afterOthers(30, without(0, 30)), targetStart: 30, outcome: compare.Proven, notFound: 30,
+		},
+		"reloaded records after others on the target": {
+			change: reloaded, damage: afterOthers(40, without(0, 30)), targetStart: 30, outcome: compare.NotProven,
+		},
+		"more reloaded records than the target has deleted": {
+			change: reloaded, damage: afterOthers(10, without(0, 30)), targetStart: 10, outcome: compare.NotProven, failsInOrder: true,
 		},
 	} {
 		for method, m := range everyMethod {
@@ -142,9 +155,13 @@ func TestEachTopicIsJudgedByItsRetention(t *testing.T) {
 				if o.Ignore = m.ignore; tt.since > 0 {
 					o.Since = time.Now().Add(-tt.since)
 				}
-				r := run(t, o, tt.outcome)
-				if r.Expired != tt.expired {
-					t.Errorf("%d offsets have expired, want %d: %+v", r.Expired, tt.expired, r.Partitions)
+				want := tt.outcome
+				if tt.failsInOrder && method == compare.InOrder {
+					want = compare.Failed
+				}
+				r := run(t, o, want)
+				if r.Expired != 0 || r.NotFound != tt.notFound {
+					t.Errorf("%d records were not found, want %d and no expired offset: %+v", r.NotFound, tt.notFound, r.Partitions)
 				}
 				i := slices.IndexFunc(r.Findings, func(f compare.Finding) bool { return f.Kind == compare.FindingShorterRetention })
 				if (i >= 0) != (tt.finding != "") || i >= 0 && !strings.Contains(r.Findings[i].Text, tt.finding) {
@@ -182,13 +199,13 @@ func TestRecordsThatExpireDuringARunDoNotSpoilIt(t *testing.T) {
 		damage         copier
 		outcome        compare.Outcome
 	}{
-		"on the source":                   {source: 30, outcome: compare.Proven},
-		"on the target":                   {target: 30, outcome: compare.Proven},
-		"on both":                         {source: 50, target: 50, outcome: compare.Proven},
-		"with a target that keeps them":   {source: 30, targetKeeps: forEver, outcome: compare.Proven},
-		"before a loss":                   {source: 30, target: 20, damage: without(70, 71), outcome: compare.Failed},
-		"new records, on the target":      {target: 60, outcome: compare.NotProven},
-		"new records, which are not sent": {source: 60, damage: without(0, 60), outcome: compare.NotProven},
+		"on the source":                 {source: 30, outcome: compare.Proven},
+		"on the target":                 {target: 30, outcome: compare.Proven},
+		"on both":                       {source: 50, target: 50, outcome: compare.Proven},
+		"with a target that keeps them": {source: 30, targetKeeps: forEver, outcome: compare.Proven},
+		"before a loss":                 {source: 30, target: 20, damage: without(70, 71), outcome: compare.Failed},
+		"new records, on the target":    {target: 60, outcome: compare.NotProven},
+		"new records, on the source":    {source: 60, outcome: compare.Proven},
 	} {
 		for method, m := range everyMethod {
 			inBubble(t, name+", "+string(method), func(t *testing.T) {
@@ -210,8 +227,8 @@ func TestRecordsThatExpireDuringARunDoNotSpoilIt(t *testing.T) {
 				o := options(source, target)
 				o.Ignore, o.Checkpoint = m.ignore, filepath.Join(t.TempDir(), "progress.json")
 				if r := run(t, o, tt.outcome); tt.outcome == compare.Proven {
-					if r.Expired < max(tt.source, tt.target) || r.Expired+r.Copied != 100 {
-						t.Errorf("%+v, want each record to be copied or expired", r.Counts)
+					if r.Expired != tt.source || r.Expired+r.NotFound+r.Copied != 100 {
+						t.Errorf("%+v, want each record to be copied or counted", r.Counts)
 					}
 					run(t, o, compare.Proven)
 				}
@@ -279,28 +296,6 @@ func TestFollowOutlastsTheRetention(t *testing.T) {
 			t.Errorf("round %d: %v", rounds, err)
 		}
 	})
-}
-
-func TestRecordsThatExpireBetweenRunsNeedNoCopyOnceTheyAreOld(t *testing.T) {
-	t.Parallel()
-	for targetKeeps, want := range map[string]compare.Outcome{"retention.ms=60000": compare.Proven, forEver: compare.NotProven} {
-		inBubble(t, targetKeeps, func(t *testing.T) {
-			now := func(from, to int) []kgo.Record {
-				return changed(orders(from, to), func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
-			}
-			log := now(0, 10)
-			source, target := retaining(t, "retention.ms=60000").write(log), retaining(t, targetKeeps).write(log)
-			o := options(source, target)
-			o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
-			run(t, o, compare.Proven)
-			source.write(now(10, 20))
-			time.Sleep(2 * time.Minute)
-			log = now(20, 30)
-			source.write(log).expire(20)
-			target.write(log)
-			run(t, o, want)
-		})
-	}
 }
 
 func TestRecordsWithinARetentionThatAreDeletedBetweenRunsAreNotExcused(t *testing.T) {
@@ -393,21 +388,31 @@ func TestOldRecordsAfterANewTransactionMarkerNeedNoCopy(t *testing.T) {
 			}
 			source.expire(sourceStart)
 			target.expire(35)
-			if r := run(t, options(source, target), compare.Proven); r.Copied != 64 {
-				t.Errorf("%+v, want the 64 records after the target's first", r.Counts)
+			if r := run(t, options(source, target), compare.Proven); r.Copied != 65 {
+				t.Errorf("%+v, want the target's 65 records", r.Counts)
 			}
 		})
 	}
 }
 
-func TestOldRecordsNeedNoCopyOnATargetWithItsOwnTimestamps(t *testing.T) {
+func TestATargetWithItsOwnTimestampsDeletesByTheTimeOfCopying(t *testing.T) {
 	t.Parallel()
-	for start, want := range map[int64]compare.Outcome{30: compare.Proven, 60: compare.NotProven} {
-		inBubble(t, string(want), func(t *testing.T) {
+	copiedNow := each(func(_ int, r *kgo.Record) { r.Timestamp = time.Now() })
+	for name, tt := range map[string]struct {
+		copier copier
+		start  int64
+		want   compare.Outcome
+	}{
+		"old copies":                {restamp, 30, compare.Proven},
+		"all old copies":            {restamp, 50, compare.Proven},
+		"new copies":                {restamp, 60, compare.NotProven},
+		"new copies of old records": {copiedNow, 30, compare.NotProven},
+	} {
+		inBubble(t, name, func(t *testing.T) {
 			log := aged()
-			target := retaining(t, oneDay, "message.timestamp.type=LogAppendTime").write(restamp(log))
-			target.expire(start)
-			run(t, options(retaining(t, oneDay).write(log), target), want)
+			target := retaining(t, oneDay, "message.timestamp.type=LogAppendTime").write(tt.copier(log))
+			target.expire(tt.start)
+			run(t, options(retaining(t, oneDay).write(log), target), tt.want)
 		})
 	}
 }

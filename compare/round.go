@@ -33,7 +33,12 @@ type round struct {
 	results map[offsetmap.TopicPartition]*Partition // the elements of report.Partitions
 	handled map[offsetmap.TopicPartition]int64      // see [proof.Options.Handled]
 
-	began time.Time
+	// The reads outside the engine share these.
+	digester *proof.Digester
+	paced    kafkaread.Reading
+
+	began         time.Time
+	firstOfTarget map[offsetmap.TopicPartition]offsetmap.Range // its first measurement
 	// outdated says that a wait or a comparison has passed since the logs were measured.
 	outdated bool
 }
@@ -52,20 +57,26 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 	if err := r.survey(ctx, &dialing); err != nil {
 		return nil, err
 	}
+	r.firstOfTarget = r.target.engine.Ranges
+	r.digester = proof.NewDigester(r.ignored())
+	r.paced = proof.Paced(ctx, r.BytesPerSecond)
 	r.awaitTransactions(ctx)
+	r.includeUncopied(ctx)
 	ordered, unordered := r.divide()
-	err := r.compareUnexpired(ctx, ordered, r.compareInOrder)
+	err := r.compareRetained(ctx, ordered, r.compareInOrder)
 	if err == nil {
-		err = r.compareUnexpired(ctx, unordered, r.compareWithoutOrder)
+		err = r.compareRetained(ctx, unordered, r.compareWithoutOrder)
 	}
-	if i := slices.IndexFunc(r.report.Partitions, func(p Partition) bool { return p.found.Recreated }); i >= 0 {
+	if i := slices.IndexFunc(r.report.Partitions, func(p Partition) bool { return p.found.Recreated && r.lacksTopicIDs(&p) }); i >= 0 {
 		return nil, r.progress.recreated(r.report.Partitions[i].Topic)
 	}
-	r.explain()
+	r.explain(ctx, err != nil)
+	err = cmp.Or(r.progress.save(), err) // a deadline must not hide the failure to save
 	err = cmp.Or(err, r.checkGroups(ctx))
 	r.report.conclude()
 	if err == nil {
 		r.findCauses(ctx)
+		r.findStall(ctx)
 	}
 	return r.report, err
 }
@@ -187,7 +198,6 @@ func (r *round) assign(p *Partition) error {
 		return err
 	}
 	p.From = source.from
-	p.first = source.from
 	p.To = source.end
 	p.Unread = source.end - source.from
 	for _, tp := range r.targetsOf(p) {
@@ -200,24 +210,37 @@ func (r *round) assign(p *Partition) error {
 			return err
 		}
 	}
+	saved := r.progress.Topics[p.Topic].Partitions
 	at := &partitionProgress{Start: proof.Alignment{Source: source.from}}
-	if p.Method == InOrder {
-		saved := r.progress.Topics[p.Topic].Partitions
-		p.resumed = saved[p.Partition] != nil
-		at = cmp.Or(saved[p.Partition], at)
-		saved[p.Partition] = at
+	if earlier := saved[p.Partition]; earlier != nil && p.Method == InOrder {
+		at = earlier
+		p.resumedAt = at.position()
+	} else if earlier != nil {
+		at.Lacking = earlier.Lacking
 	}
+	saved[p.Partition] = at
 	p.progress = at
-	if at.Mark != nil {
-		p.next = at.Mark.Source
-	} else {
-		// The source offset of an earlier round is kept, so that records that were deleted since are not left out.
+	if at.Mark == nil {
+		// The source offset of an earlier round is kept, so that the offsets that were deleted since are counted.
 		at.Start.Source = min(source.from, at.Start.Source)
-		p.next = at.Start.Source
+		at.NotFound = 0
 	}
 	p.From = at.Start.Source
-	p.first = min(p.first, p.next)
+	p.next = p.From
+	if at.Mark == nil {
+		return nil
+	}
+	p.next = at.Mark.Source
+	isTruncated := source.written < at.Mark.Source || r.target.logs[r.targetsOf(p)[0]].written < at.Mark.Target
+	if isTruncated && !r.lacksTopicIDs(p) {
+		p.forgetMark()
+	}
 	return nil
+}
+
+// lacksTopicIDs reports whether a truncated log cannot be told from a recreated topic.
+func (r *round) lacksTopicIDs(p *Partition) bool {
+	return r.source.Topics[p.Topic].ID == offsetmap.TopicID{} || r.target.Topics[p.TargetTopic].ID == offsetmap.TopicID{}
 }
 
 // targetsOf returns the target partitions that may have the copies of a source partition.
@@ -240,17 +263,18 @@ func (r *round) unit(p *Partition) offsetmap.TopicPartition {
 	return p.source()
 }
 
-// compareUnexpired compares partitions without the records that need no copy. It compares those again
-// that retention has overtaken meanwhile, as long as their start moves towards their fixed end.
-func (r *round) compareUnexpired(ctx context.Context, due []*Partition, compare func(context.Context, []*Partition) error) error {
+// compareRetained compares partitions without the records that need no copy. It compares those again that a
+// deletion has overtaken meanwhile, as long as their start moves towards their fixed end, and those whose mark was wrong.
+func (r *round) compareRetained(ctx context.Context, due []*Partition, compare func(context.Context, []*Partition) error) error {
+	hasWrongMark := func(p *Partition) bool { return p.found.Recreated && !r.lacksTopicIDs(p) }
 	for movable, again := due, false; len(movable) > 0; again = true {
 		if r.outdated {
 			if err := r.measure(ctx); err != nil {
 				return err
 			}
 		}
-		if moved := r.skipExpired(ctx, movable); again {
-			due = collect.Without(due, func(p *Partition) bool { return !moved[r.unit(p)] })
+		if moved := r.skipDeleted(ctx, movable); again {
+			due = collect.Without(due, func(p *Partition) bool { return !moved[r.unit(p)] && !hasWrongMark(p) })
 		}
 		if len(due) == 0 {
 			break
@@ -259,10 +283,18 @@ func (r *round) compareUnexpired(ctx context.Context, due []*Partition, compare 
 		if err := compare(ctx, due); err != nil {
 			return err
 		}
-		movable = collect.Without(due, func(p *Partition) bool { return !p.isOvertaken() })
-		for _, p := range movable {
-			p.next = p.From
-			p.retries++
+		movable = nil
+		for _, p := range due {
+			switch {
+			case hasWrongMark(p):
+				p.forgetMark()
+			case p.isOvertaken():
+				p.next = p.From
+				p.retries++
+			default:
+				continue
+			}
+			movable = append(movable, p)
 		}
 	}
 	return nil
@@ -378,8 +410,7 @@ func (r *round) inOrder(p *Partition) proof.Partition {
 		Source: p.source(), Next: nextOffset(p.From), End: nextOffset(p.To),
 		Target: copied, TargetEnd: nextOffset(at.Start.Target), OtherWriters: r.OtherWriters,
 		Align: at.Mark == nil && p.From < p.To, Start: at.Start, From: at.Mark,
-		EndsAtExpiry: at.Mark == nil && r.source.engine.Topics[p.Topic].Retention > 0,
-		NoTopicID:    r.source.Topics[p.Topic].ID == offsetmap.TopicID{} || r.target.Topics[p.TargetTopic].ID == offsetmap.TopicID{},
+		EndsAtExpiry: at.Mark == nil, ChecksMark: true, NoTopicID: r.lacksTopicIDs(p),
 	}
 }
 
@@ -399,12 +430,11 @@ func (r *round) compareInOrder(ctx context.Context, due []*Partition) error {
 		result.TargetFrom = p.Start.Target
 		if result.isComplete() {
 			result.progress.Complete = p.End
-			result.progress.CompleteAt = r.began.UnixMilli()
 		}
 		lacksFirstRecords := p.First.Fault == proof.TooLate || result.Unprovable > 0
 		if lacksFirstRecords && offsetOf(p.First.Source) > result.From {
 			result.Reason += fmt.Sprintf("; the target begins at source offset %s", p.First.Source)
 		}
 	}
-	return cmp.Or(r.progress.save(), err) // a deadline must not hide the failure to save
+	return err
 }

@@ -26,7 +26,8 @@ type Selection struct {
 	// internal topics nor topics that the client may not describe. It may have one negative
 	// lookahead after a fixed beginning, as in orders-(?!test).*.
 	Pattern string
-	// Prefix precedes the names of the copies, and includes its separator: "east.".
+	// Prefix precedes the names of the copies, and includes its separator: "east.". Pattern then
+	// leaves out the topics that a flow in the opposite direction has copied from the target.
 	Prefix string
 	// Exclude leaves out topics that Pattern or Connector would choose. Like a connector's
 	// topics.exclude, it is a comma-separated list of regular expressions for whole names.
@@ -82,7 +83,7 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 	topics := map[string]string{}
 	var notCopied map[string]string
 	if allOfConnector := f != nil && len(o.Topics) == 0; allOfConnector || s.Pattern != "" {
-		if topics, notCopied, err = s.choose(ctx, source, f, chooses); err != nil {
+		if topics, notCopied, err = s.choose(ctx, source, target, f, chooses); err != nil {
 			return nil, err
 		}
 	}
@@ -153,7 +154,7 @@ func isInternal(topic string) bool {
 
 // choose returns the chosen topics, each without the name of its copy, and the reason for each chosen
 // topic that the flow does not copy. The flow is nil without a connector.
-func (s Selection) choose(ctx context.Context, source *flow.Cluster, f *flow.Flow, chooses func(string) bool) (topics, notCopied map[string]string, _ error) {
+func (s Selection) choose(ctx context.Context, source, target *flow.Cluster, f *flow.Flow, chooses func(string) bool) (topics, notCopied map[string]string, _ error) {
 	listed, err := source.Topics(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -171,6 +172,12 @@ func (s Selection) choose(ctx context.Context, source *flow.Cluster, f *flow.Flo
 			copied, _ := f.Copies(topic)
 			return !copied || !chooses(topic)
 		})
+	} else if s.Prefix != "" {
+		opposite, err := oppositeTopics(ctx, source, target, s.Prefix, chosen)
+		if err != nil {
+			return nil, nil, err
+		}
+		chosen = slices.DeleteFunc(chosen, func(topic string) bool { return slices.Contains(opposite, topic) })
 	}
 	topics = map[string]string{}
 	for _, topic := range chosen {

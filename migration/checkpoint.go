@@ -150,6 +150,7 @@ func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []
 		k.sources[p.Topic] = p.TopicID
 	}
 	for i, p := range o.Partitions {
+		o.Partitions[i].ChecksMark = true
 		o.Partitions[i].NoTopicID = noID[p.Source.Topic]
 		if mark, some := k.at[p.Source]; some {
 			o.Partitions[i].From = &mark

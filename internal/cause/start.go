@@ -154,6 +154,9 @@ func (s *search) commonStart(ctx context.Context, late []*study, all []proof.Par
 				setBy = offsetmap.TopicPartition{Topic: t.source.Name, Partition: partition}
 			}
 		}
+		if since == 0 { // the sampled records have been deleted meanwhile
+			break
+		}
 		listed, err := kafkaread.Since(ctx, s.clusters.Source.Client, since, partitions...)
 		if err != nil {
 			break

@@ -47,7 +47,8 @@ func (a *app) compareCommand() *cobra.Command {
 		`compare verifies that the target has every record of the source topics, unaltered and in
 order, up to the source's current end offsets. It finds the start of the copy by content,
 so the offsets may differ. A compacted source is compared by the latest value of each key.
-Records that are older than the retention of both sides need no copy; the last line counts them.
+The source's first records need no copy if the target can have deleted them; the last line
+counts them.
 
 It needs no migration file, and writes nothing to the clusters. It exits with status 0 only
 if everything is proven, 7 if records are missing, altered or reordered, and 8 if it could
@@ -192,6 +193,9 @@ func (a *app) compare(ctx context.Context, f *compareFlags) error {
 	if err := printAs(a, r, comparisonTable); err != nil {
 		return errors.Join(verdict, err)
 	}
+	if o.Groups != "" && len(r.Groups) == 0 {
+		a.note("note: this shard has checked no group, because the matching groups have offsets only in other shards")
+	}
 	if f.export != "" {
 		verdict = errors.Join(verdict, a.exportMissing(ctx, f.export, r, o))
 	}
@@ -232,6 +236,9 @@ func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, 
 			m.Report(r)
 			bar.End()
 			a.note("%s %s", time.Now().UTC().Format(time.RFC3339), verdictLine(r, r.Limits()))
+			if err := r.Err(); err != nil {
+				a.note("  reason: %s", strings.TrimPrefix(err.Error(), compare.ErrNotProven.Error()+": "))
+			}
 			return nil
 		})
 	} else {
@@ -279,6 +286,8 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 // comparisonTable lists what needs attention, and ends with the verdict. -o wide lists every partition.
 func comparisonTable(w io.Writer, r *compare.Report) {
 	_, wide := w.(tables.Wide)
+	isStalled := slices.ContainsFunc(r.Findings, isStall)
+	printFindings(w, collect.Without(r.Findings, func(f compare.Finding) bool { return !isStall(f) }))
 	if wide {
 		tables.Line(w, "PARTITION", "TARGET TOPIC", "FROM", "TO", "TARGET FROM",
 			"RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "OUTCOME")
@@ -291,7 +300,9 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	var faults, lesser [][]any
 	var unproven []compare.Partition
 	for _, p := range r.Partitions {
-		explains := func(f compare.Finding) bool { return f.Topic == p.Topic && f.Kind == compare.FindingNotCopied }
+		explains := func(f compare.Finding) bool {
+			return f.Topic == p.Topic && (f.Kind == compare.FindingNotCopied || isStall(f) && p.Outcome != compare.Failed)
+		}
 		if settled := p.Outcome == compare.Proven || slices.ContainsFunc(r.Findings, explains); settled && !wide {
 			continue
 		}
@@ -317,9 +328,13 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 			tables.Line(w, "note: --since is not suggested, because "+c.NoSince)
 		}
 	}
-	printFindings(w, r.Findings)
+	findings, limits := collect.Without(r.Findings, isStall), r.Limits()
+	if isStalled && !wide { // warnings and limits qualify a proof, and there is none
+		findings = slices.DeleteFunc(findings, func(f compare.Finding) bool { return !f.Blocks })
+		limits = nil
+	}
+	printFindings(w, findings)
 	printGroups(w, r.Groups)
-	limits := r.Limits()
 	if len(limitClauses(limits)) > longestClauses {
 		for _, limit := range limits {
 			tables.Line(w, "limit: "+limit)
@@ -328,6 +343,8 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	}
 	tables.Line(w, verdictLine(r, limits))
 }
+
+func isStall(f compare.Finding) bool { return f.Kind == compare.FindingNothingCopied }
 
 // outcomeRows lists the failed partitions first. Unless the table is wide, partitions with the same reason share a row.
 func outcomeRows(partitions []compare.Partition, wide bool) (rows [][]any) {
@@ -425,7 +442,8 @@ func verdictLine(r *compare.Report, limits []string) string {
 	count(r.Pending, "pending")
 	count(r.Unprovable, "unprovable")
 	count(r.Extra, "extra on the target")
-	count(r.Expired, english.Agree(r.Expired, "offset expired", "offsets expired"))
+	count(r.NotFound, english.Agree(r.NotFound, "earlier record", "earlier records")+" not found on the target")
+	count(r.Expired, english.Agree(r.Expired, "offset", "offsets")+" deleted before the comparison")
 	count(r.Unread, english.Agree(r.Unread, "offset not read", "offsets not read"))
 	return fmt.Sprintf("%s: %s%s", r.Outcome, english.Join(parts), limitClauses(limits))
 }

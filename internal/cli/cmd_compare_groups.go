@@ -32,8 +32,12 @@ func (a *app) suggestTranslation(f *copyFlags, groups []compare.Group) {
 // printGroups lists the groups that are not proven, or all under -o wide, and then the totals.
 func printGroups(w io.Writer, groups []compare.Group) {
 	var rows [][]any
+	var checked int
 	var skipped, repeated int64
 	for _, g := range groups {
+		if !strings.HasPrefix(g.Reason, "not checked") {
+			checked++
+		}
 		skipped += g.Skipped
 		repeated += g.Repeated
 		if _, wide := w.(tables.Wide); wide || g.Reason != "" {
@@ -42,6 +46,6 @@ func printGroups(w io.Writer, groups []compare.Group) {
 	}
 	screenOfRows(w, []any{"GROUP", "SKIPS", "REPEATS", "PROBLEM"}, rows)
 	if len(groups) > 0 && groups[0].Name != "*" {
-		fmt.Fprintf(w, "groups: %d checked; records that they are known to skip: %d, to read again: %d (-o wide lists each group)\n", len(groups), skipped, repeated)
+		fmt.Fprintf(w, "groups: %d checked; records that they are known to skip: %d, to read again: %d (-o wide lists each group)\n", checked, skipped, repeated)
 	}
 }

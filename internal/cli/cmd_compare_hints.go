@@ -29,6 +29,7 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 	onlyReordered := r.Reordered > 0 && !acceptable
 	switch {
 	case !errors.Is(verdict, compare.ErrFailed) && !errors.Is(verdict, compare.ErrNotProven):
+	case r.Outcome == compare.NotProven && slices.ContainsFunc(r.Findings, isStall): // the verdict has the hint
 	case olderCopiesExplain(r) && !onlyReordered:
 		return hint.Next(verdict, "if another copier wrote the older copies, its records may be in other partitions and count as missing. "+
 			"After a cutover, use watch, which compares from the cutover offsets. "+
@@ -36,6 +37,8 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 			"To check those for loss, compare once more without --since, and with --ignore partition,timestamp,key,headers")
 	case acceptable:
 		return hint.Next(verdict, "%s", f.acceptingHint(r, o, accepting))
+	case r.Outcome == compare.Empty && r.NotFound > 0:
+		return hint.Next(verdict, "run the same command when the source has new records")
 	case r.Outcome == compare.Empty && o.Since.IsZero():
 		return hint.Next(verdict, "check --source and the topics")
 	case r.Outcome == compare.Empty:

@@ -57,6 +57,8 @@ type Piece struct {
 	Last bool
 	// aborts says that the range has the marker of an aborted transaction, at any isolation level.
 	aborts bool
+	// lastAborted is the offset of the last of the Aborted records, if there are any.
+	lastAborted int64
 
 	// A detailed decoder passes each batch on separately, and also its markers and aborted records.
 	kind  recordKind
@@ -372,6 +374,7 @@ func (d *decoder) records(a *answer, header, in []byte) error {
 			}
 		} else if p.kind == abortedRecord && offset >= p.Next {
 			p.Aborted++
+			p.lastAborted = offset
 		}
 		if passed && offset >= p.Next {
 			millis := firstTime + timeDelta

@@ -36,7 +36,8 @@ type Streaming struct {
 	// stopped the cursor: after an offset out of range, or an error that will not clear.
 	Failed func(id int, err error, stopped bool)
 	// Aborted, if set, is told each time that a partition is found to have an aborted transaction.
-	Aborted func(offsetmap.TopicPartition)
+	// Under read_committed, record is the offset of one of its records. Otherwise it is -1.
+	Aborted func(tp offsetmap.TopicPartition, record int64)
 }
 
 // Stream reads many partitions at once, as a consumer does, but allocates nothing for a
@@ -244,8 +245,12 @@ func (s *Stream) work(ctx context.Context) {
 			return
 		}
 		c.consume(d, sp, func(int64) bool { return !c.paused.Load() }, func(p *Piece) bool {
-			if p.aborts && s.Aborted != nil {
-				s.Aborted(c.tp)
+			switch {
+			case s.Aborted == nil:
+			case p.Aborted > 0:
+				s.Aborted(c.tp, p.lastAborted)
+			case p.aborts:
+				s.Aborted(c.tp, -1)
 			}
 			take(c.id, p)
 			return true

@@ -248,6 +248,18 @@ func newPace(bytesPerSecond int64) *pace {
 	return &pace{limit: bytesPerSecond}
 }
 
+// Paced returns a Reading whose scans share a limit of bytes for each second. Zero is no limit.
+func Paced(ctx context.Context, bytesPerSecond int64) kafkaread.Reading {
+	p := newPace(bytesPerSecond)
+	if p == nil {
+		return kafkaread.Reading{}
+	}
+	return kafkaread.Reading{Fetched: p.add, Ahead: func() error {
+		p.wait(ctx)
+		return ctx.Err()
+	}}
+}
+
 // Bounds on the fetch size of a rate-limited client.
 const (
 	minFetch = 16 << 10
@@ -266,9 +278,12 @@ func (p *pace) options() []kgo.Opt {
 
 // OnBrokerRead counts the bytes of fetch responses.
 func (p *pace) OnBrokerRead(_ kgo.BrokerMetadata, key int16, bytesRead int, _, _ time.Duration, _ error) {
-	if key != int16(kmsg.Fetch) {
-		return
+	if key == int16(kmsg.Fetch) {
+		p.add(bytesRead)
 	}
+}
+
+func (p *pace) add(bytesRead int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.bytesRead += int64(bytesRead)

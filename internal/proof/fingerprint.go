@@ -100,6 +100,12 @@ func (d *Digester) Print(r *kgo.Record, ts Timestamps) Print {
 	return d.printOf(&raw, ts)
 }
 
+// A Sum is equal for two records of one Digester exactly if their compared parts are.
+type Sum = sum
+
+// Sum returns the digest of a record that was read in place. It is safe for concurrent use.
+func (d *Digester) Sum(r *kafkaread.Record, ts Timestamps) Sum { return d.printOf(r, ts).sum }
+
 // printOf is Print for a record that was read in place. It is safe for concurrent use.
 func (d *Digester) printOf(r *kafkaread.Record, ts Timestamps) (p Print) {
 	d.digest(&p, r, ts)

@@ -34,6 +34,7 @@ const (
 	LimitCompactedTarget LimitKind = "compacted-target"
 	LimitEqualRecords    LimitKind = "equal-records"
 	LimitResumed         LimitKind = "resumed"
+	LimitDeletedStart    LimitKind = "deleted-start"
 	LimitUnchecked       LimitKind = "unchecked-topic"
 	LimitUnknownSettings LimitKind = "unknown-settings"
 )
@@ -61,6 +62,8 @@ func (l Limit) String() string {
 		return "where the source has or had equal records, a duplicate can stand in for a lost record"
 	case LimitResumed:
 		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
+	case LimitDeletedStart:
+		return english.Phrase(l.Count, "earlier offset is deleted on the source, and was", "earlier offsets are deleted on the source, and were") + " not compared"
 	case LimitUnchecked:
 		return "not checked for a recreated topic, because the brokers have no topic ids"
 	case LimitUnknownSettings: // Detail is the whole clause

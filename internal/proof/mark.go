@@ -30,7 +30,7 @@ type Mark struct {
 	Older      int64 `json:"older"`
 	Expired    int64 `json:"expired"` // source offsets that were gone before they could be read
 
-	// Timestamp is that of the last compared source record. It is set only for a topic without an id.
+	// Timestamp is that of the last compared source record. It is set only if the Mark is to be checked.
 	Timestamp int64 `json:"timestamp,omitempty"`
 	// Untimed says that timestamps were not compared, because a source record has none.
 	Untimed bool `json:"untimed,omitempty"`

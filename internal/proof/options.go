@@ -45,9 +45,8 @@ type Cluster struct {
 	// follow each other can share one, which saves them the round trips to connect and to find the leaders.
 	Fetcher *kafkaread.Fetcher
 
-	// Aborted, if set, is told the partitions in which a run passes the marker of an aborted
-	// transaction. It is called from several goroutines.
-	Aborted func(offsetmap.TopicPartition)
+	// Aborted, if set, is that of [kafkaread.Streaming]. It is called from several goroutines.
+	Aborted func(tp offsetmap.TopicPartition, record int64)
 
 	// Ranges, if set, replaces a run's first measurement of the logs. The caller has measured
 	// every partition of the run, and the target before the source.
@@ -116,8 +115,11 @@ type Partition struct {
 	// From is the saved progress of an earlier run on the same source and target logs.
 	// Without it, the run starts at Next.
 	From *Mark
-	// NoTopicID says that a recreated topic on either side has to be noticed by its records, at the
-	// start of a resumed run and after each round.
+	// ChecksMark makes a resumed run confirm that the last records before From are still in both logs. A log
+	// that was truncated and has grown again would otherwise be compared from a wrong offset.
+	ChecksMark bool
+	// NoTopicID says that a recreated topic on either side has to be noticed by its records. It implies
+	// ChecksMark, and repeats that check after each round.
 	NoTopicID bool
 
 	// Hidden is the source offsets that an open transaction hid when End was measured.
@@ -157,8 +159,9 @@ type Options struct {
 	Handled map[offsetmap.TopicPartition]int64
 
 	// Expired is for the latest values of [RunUnordered]. It has the offset of each target partition below
-	// which the records are older than the source's retention, so that the source need not have their keys.
-	// If it is not nil and Since is zero, the source records before the spans are that old too.
+	// which the timestamps are older than the source's retention, so that the source need not have their keys.
+	// In a single pair of partitions, the offsets come first: see [logState.judgeOrphansByOffset].
+	// If Expired is not nil and Since is zero, the target has no copies of the source records before the spans.
 	Expired map[offsetmap.TopicPartition]int64
 
 	// Until says how far the run goes. Zero is each partition's End.

@@ -98,7 +98,7 @@ type PartitionReport struct {
 	Compacted bool `json:"compacted,omitempty"`
 	// Untimed says that timestamps were not compared.
 	Untimed bool `json:"untimed,omitempty"`
-	// Recreated says that the records of a topic without an id are not those that were compared earlier.
+	// Recreated says that the last records that were compared earlier have changed.
 	Recreated bool `json:"recreated,omitempty"`
 	// Moved says whether any record of the source was seen on the target.
 	Moved bool `json:"moved"`
@@ -112,6 +112,10 @@ type PartitionReport struct {
 	// Waits is the offset of the first readable source record that is not there
 	// yet, null when none is known.
 	Waits offsetmap.NextOffset `json:"waits"`
+
+	// TrimmedBelow is set by [RunUnordered]. It follows the last source record that the target lacks, and
+	// that precedes the copies with which a trimmed target partition begins. It is 0 if there is none.
+	TrimmedBelow int64 `json:"-"`
 
 	// Start is where the comparison began.
 	Start Alignment `json:"-"`

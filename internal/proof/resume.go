@@ -20,7 +20,7 @@ func (p *partition) noteMark() {
 	}
 	m.Expired = p.expired
 	m.Untimed = p.learned.hasUntimedRecords
-	if !p.NoTopicID || p.timestamps == Stamped {
+	if !p.checksMarks() || p.timestamps == Stamped {
 		m.Timestamp = 0
 	}
 	if p.From != nil {
@@ -33,6 +33,8 @@ func (p *partition) noteMark() {
 	p.markToCheck = cmp.Or(p.markToCheck, &m)
 	p.markedStart = p.startOfCopy()
 }
+
+func (p *partition) checksMarks() bool { return p.ChecksMark || p.NoTopicID }
 
 func (p *partition) isRecreated() bool { return errors.Is(p.source.fatal, errRecreated) }
 
@@ -61,7 +63,7 @@ func (r *runner) noteMarks() (marks []PartitionMark) {
 // rereadConcurrency bounds the partitions whose old records are read at once, and
 // rereadBytes is the size of one fetch.
 const (
-	rereadConcurrency = 8
+	rereadConcurrency = 64
 	rereadBytes       = 64 << 10
 )
 
@@ -114,8 +116,8 @@ func (r *runner) readKnown(ctx context.Context, p *partition) error {
 	return l.err
 }
 
-// Brokers before Kafka 2.8 have no topic ids, so the offsets of a Mark look valid in a topic that was
-// deleted and created again. The records tell the difference: the source record before the Mark
+// The offsets of a Mark look valid in a log that was truncated and has grown again. Before Kafka 2.8, which has
+// added topic ids, they also do in a recreated topic. The records tell the difference: the source record before the Mark
 // must have the timestamp that the Mark holds, and its copy must be where the Mark's counts put it.
 
 var errRecreated = errors.New("the records that were compared earlier have changed, so the topic or its copy was recreated or truncated: compare again without the saved progress")
@@ -129,12 +131,12 @@ const (
 	markStale
 )
 
-// checkMarks checks the marks from which the partitions without topic ids continued, and keeps the
+// checkMarks checks the marks from which the partitions continued, and keeps the
 // current ones for the next call. A partition with a stale mark is read no further.
 func (r *runner) checkMarks(ctx context.Context) error {
 	return r.eachPartition(func(p *partition) error {
 		p.mu.Lock()
-		skip := !p.NoTopicID || p.decided || p.isUnreadable()
+		skip := !p.checksMarks() || p.decided || p.isUnreadable()
 		earlier := p.markToCheck
 		current := cmp.Or(p.mark, earlier) // a resumed run has no mark of its own yet
 		p.mu.Unlock()
@@ -147,9 +149,11 @@ func (r *runner) checkMarks(ctx context.Context) error {
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.unchecked = found == markUnknown || l.err != nil
+		p.unchecked = p.NoTopicID && (found == markUnknown || l.err != nil)
 		switch {
 		case errors.Is(l.err, kerr.OffsetOutOfRange): // retention has removed the records during the check
+		case l.err != nil && !p.NoTopicID && r.Round == nil: // the other partitions can still be compared
+			p.source.fatal = fmt.Errorf("check the records that were compared earlier: %w", l.err)
 		case l.err != nil:
 			p.markToCheck = earlier
 			return fmt.Errorf("%s: check the records that were compared earlier: %w", p.Source, l.err)

@@ -119,6 +119,7 @@ type groupState struct {
 
 	mayFindFaults bool // the pass may find faults: every log is read, and no old transaction hides a copy
 	sourceIsRead  bool
+	wasRead       bool // every log was, when the pass began
 	decided       bool
 	onlyOrphans   bool // the previous round left nothing else open
 	// The best values so far. Only an improvement on them prolongs the wait.
@@ -178,6 +179,7 @@ type logState struct {
 
 	records, first        int64 // how many were read, and the offset of the first
 	trimmed               bool  // the log starts above offset 0
+	hasMarkers            bool  // of transactions
 	skipsStart            bool  // the span begins above the log start
 	expired               int64 // offsets that retention removed before they were read
 	removed, firstRemoved int64 // offsets that compaction removed
@@ -257,6 +259,9 @@ func (u *unordered) run(ctx context.Context) error {
 		began := time.Now()
 		// In this order, every copy that is read has its original below the source's end.
 		u.startRound(ctx, u.target)
+		if round > 0 {
+			u.awaitTransactions(ctx)
+		}
 		u.startRound(ctx, u.source)
 		if err := u.awaitReads(ctx); err != nil {
 			return err
@@ -305,9 +310,10 @@ func (u *unordered) judge(ctx context.Context) error {
 		}
 		improved = g.noteImprovement() || improved
 		mayUseWitnesses := g.keepsOrder() && (grown || !g.mayFindFaults)
+		mayUseRetained := grown && g.target.any((*logState).hasExpired)
 		if g.waitsForNothing() {
 			u.end(g)
-		} else if mayUseWitnesses || !g.sourceIsRead {
+		} else if mayUseWitnesses || mayUseRetained || !g.sourceIsRead {
 			u.compareAgain = true
 		}
 	}
@@ -367,7 +373,9 @@ func (g *groupState) waitsForNothing() bool {
 		g.needsWholeTarget = g.beginsWithCopier && hasPassedPurged
 	}
 	// A key can seem to be an orphan for one round, if the source was cleaned while it was read.
-	orphansLast := g.onlyOrphans && !rewritten && g.keepsOrder()
+	// The key of an aborted record can seem so until its producer has tried again.
+	mayBeAborted := !g.beginsWithCopier && g.source[0].hasMarkers
+	orphansLast := g.onlyOrphans && !rewritten && g.keepsOrder() && !mayBeAborted
 	g.onlyOrphans = complete && !rewritten
 	isSettled := complete && (!g.hasOrphans() || orphansLast)
 	broken, _ := g.failure()
@@ -447,6 +455,7 @@ func (g *groupState) reports() (parts []PartitionReport) {
 			Source: l.TopicPartition, Target: l.peer.TopicPartition, Next: l.From, End: l.To, TargetEnd: l.peer.From,
 			SourceRead: nextOffset(l.at), TargetRead: nextOffset(l.peer.at), SourceExpired: l.expired, Compacted: l.wasCleaned(),
 			Moved: f.arrived > 0, Lag: f.Pending, Unread: l.unread(), Counts: f.Counts, Missing: f.missingRuns(), Waits: f.awaited,
+			TrimmedBelow: f.trimmedBelow,
 		}
 		p.Counts.Target = records[l]
 		p.Counts.Repeated = l.duplicates()
@@ -514,8 +523,8 @@ func (l *logState) outcome(err error) (PartitionOutcome, string) {
 	case f.ambiguous:
 		return PartitionUnprovable, "several partitions have equal records, and the target has too few copies of them"
 	case g.hasOrphans():
-		return PartitionUnprovable, "the target has values for keys that the source does not have, so a tombstone may be lost; " +
-			"unless another producer wrote those keys, delete them on the source again"
+		return PartitionUnprovable, "the target has values for keys that the source does not have: a tombstone may be lost, " +
+			"or an aborted transaction or another producer wrote them"
 	case f.Source == 0:
 		return PartitionNothingToCopy, ""
 	}

@@ -31,6 +31,11 @@ type findings struct {
 	// beginsLate is for a target partition. Its oldest remaining record is the copy of one in a
 	// source span, so other such copies may have expired.
 	beginsLate bool
+	// beginsWithCopy is for a target partition too. Its oldest remaining record equals one in a source span.
+	beginsWithCopy bool
+
+	trimmedBelow int64 // see [PartitionReport.TrimmedBelow]
+	orphansBelow int64 // follows the last target record of an orphan, even of one that [Options.Expired] excuses
 }
 
 // A witness is a source record that has a copy, and equals no record before it or in another
@@ -129,7 +134,8 @@ func (u *unordered) compare(ctx context.Context, final bool) error {
 	for _, g := range u.groups {
 		g.sourceIsRead = !g.source.any((*logState).isUnread)
 		needsNoWait := final || g.keepsOrder()
-		g.mayFindFaults = needsNoWait && g.isRead() && !g.target.any((*logState).isHidden)
+		g.wasRead = g.isRead()
+		g.mayFindFaults = needsNoWait && g.wasRead && !g.target.any((*logState).isHidden)
 	}
 	table := matchTable{index: map[uint64]int{}}
 	err := u.entries.eachBucket(func(scan entryScan) error {
@@ -163,6 +169,7 @@ func (u *unordered) compare(ctx context.Context, final bool) error {
 	for i, l := range u.logs {
 		if !l.group.decided {
 			l.found = m.found[i]
+			l.judgeOrphansByOffset()
 			l.group.replayed = l.group.replayed || l.found.replayed
 		}
 	}
@@ -330,10 +337,36 @@ func (m matching) concludeUnrequiredKey(x *match) {
 		f := m.findingsOfPeer(t)
 		f.addForeign(t, 1)
 		originalWasInSpan := g.timed && m.Since != 0 && t.time >= m.Since
-		if g.mayLoseTombstones(originalWasInSpan) && t.offset >= m.Expired[m.logs[t.log].TopicPartition] {
+		if !g.mayLoseTombstones(originalWasInSpan) {
+			return
+		}
+		f.orphansBelow = max(f.orphansBelow, t.offset+1)
+		if t.offset >= m.Expired[m.logs[t.log].TopicPartition] {
 			f.orphans++
 			f.orphanIsRewritten = f.orphanIsRewritten || x.source.n > 0
 		}
+	}
+}
+
+// judgeOrphansByOffset decides whether the keys that only the target has are those of the source's deleted first records.
+// Their copies precede that of the source's first remaining record. So do those of the records that compaction has removed
+// between the log start and that record, and only those can have a lost tombstone.
+func (l *logState) judgeOrphansByOffset() {
+	f := &l.found
+	if l.side != sourceSide || !l.group.keepsOrder() || l.group.beginsWithCopier || f.orphansBelow == 0 {
+		return
+	}
+	hasDeletedStart := l.topic.Deletes && l.trimmed && !l.skipsStart
+	firstCopy, hasCopy := f.first.Target.Value()
+	compacted := min(offsetOf(f.first.Source)-l.from, l.removed)
+	if l.hasMarkers && l.topic.RetentionBytes > 0 {
+		compacted = 0 // neither the offsets nor the timestamps tell the two kinds apart
+	}
+	switch {
+	case hasCopy && f.orphansBelow > firstCopy:
+		f.orphans = max(f.orphans, 1)
+	case hasDeletedStart && hasCopy && f.orphansBelow <= firstCopy-compacted, hasDeletedStart && l.records == 0 && !l.wasCleaned():
+		f.orphans = 0
 	}
 }
 
@@ -374,6 +407,9 @@ func (m matching) classifyAbsent(a absence) {
 	excused := a.excused || l.expired > 0
 	expiry := l.chanceOfExpiry(a)
 	switch {
+	case l.precedesTrimmedStart(a): // no wait can bring its copy
+		f.trimmedBelow = max(f.trimmedBelow, a.earliest+1)
+		m.claimExpired(a, likely)
 	case excused && passed, excused && m.final, !passed && m.final && expiry == likely:
 		m.count(a, Unprovable)
 	case !passed:
@@ -522,6 +558,7 @@ func (m matching) noteRetained(x *match, e entry) {
 		undated := !l.group.timed && x.earlier == 0 && l.group.source.any((*logState).wasCleaned)
 		mayBeCopy := x.source.n > 0 || undated
 		m.found[e.log].beginsLate = mayBeginLate && mayBeCopy
+		m.found[e.log].beginsWithCopy = x.source.n > 0
 	}
 	isTrimmed := l.expired > 0 || mayBeginLate
 	mayBeAnotherWriters := l.group.otherWriters && !l.group.timed
@@ -580,6 +617,21 @@ func (l *logState) chanceOfExpiry(a absence) (c expiryChance) {
 		}
 	}
 	return c
+}
+
+// precedesTrimmedStart reports whether an absent record of l is older than the copies with which a trimmed
+// target partition begins. A partition that begins with an older record cannot have deleted its copy.
+func (l *logState) precedesTrimmedStart(a absence) bool {
+	g := l.group
+	if a.earliest < 0 || a.instead != nil || g.beginsWithCopier || !g.wasRead || len(l.found.retained) == 0 {
+		return false
+	}
+	originalMayBeGone := g.source.any(func(source *logState) bool { return source.wasCleaned() || source != l && source.trimmed })
+	return g.target.any(func(target *logState) bool {
+		r, known := l.found.retained[target]
+		mayBeginWithCopy := target.found.beginsWithCopy || originalMayBeGone || g.otherWriters
+		return known && target.hasExpired() && a.earliest <= r.low && mayBeginWithCopy
+	})
 }
 
 func (l *logState) hasCopyBefore(offset int64) bool {

@@ -8,7 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // startRound sets the offsets up to which this round reads the logs of one cluster, and starts reading.
@@ -29,6 +31,26 @@ func (u *unordered) startRound(ctx context.Context, c *clusterReader) {
 			u.read(l)
 		}
 	}
+}
+
+// awaitTransactions waits for the open transactions of the source partitions whose latest values do not agree yet.
+// A copier that reads with read_uncommitted has written their records to the target, where they hide the committed
+// values. The copier of a migration has the isolation level of the comparison.
+func (u *unordered) awaitTransactions(ctx context.Context) {
+	logs := collect.Without(u.undecided(sourceSide), func(l *logState) bool { return !l.group.latest || l.group.beginsWithCopier })
+	if len(logs) == 0 || u.Source.Isolation != offsetmap.ReadCommitted {
+		return
+	}
+	var partitions []offsetmap.TopicPartition
+	for _, l := range logs {
+		partitions = append(partitions, l.TopicPartition)
+	}
+	ranges, _ := kafkaread.Bounds(ctx, u.source.fetcher.Client, partitions...) // the round reports a log that cannot be measured
+	hidden := map[offsetmap.TopicPartition]OffsetRun{}
+	for tp, r := range ranges {
+		hidden[tp] = HiddenIn(r, offsetmap.ReadCommitted)
+	}
+	AwaitStable(ctx, u.Source.Admin, hidden, u.Quiet)
 }
 
 func (u *unordered) setRange(l *logState, log bounds) {
@@ -181,6 +203,7 @@ func (u *unordered) take(l *logState, f fetched) {
 	if l.topic.Compacted {
 		l.noteRemoved(firstGap, gaps)
 	}
+	l.hasMarkers = l.hasMarkers || f.markers > 0
 	l.at = to
 	l.failing = nil
 	u.caughtUp = u.caughtUp || from < l.existing

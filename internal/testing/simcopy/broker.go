@@ -26,6 +26,7 @@ const Epoch = 946_598_400_000
 type Topic struct {
 	Name                     string
 	Compacted, LogAppendTime bool
+	Retention                Retention
 	Partitions               []*Log
 }
 
@@ -47,7 +48,8 @@ type partition struct {
 	*Log
 	stableOffset int64
 	batches      []batch
-	segment      int // a fetch returns batches of one segment, which has so many
+	segment      int   // a fetch returns batches of one segment, which has so many
+	searched     int64 // the number of offsets in a segment of the search by time
 	// Each fetch that finds records takes the next trouble, and each ListOffsets request the next error.
 	troubles   []trouble
 	listErrors []*kerr.Error
@@ -78,6 +80,22 @@ func StartBroker(ctx context.Context, r *rand.Rand, unreliable bool, topics []To
 		Options: []kgo.Opt{kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.Dialer(network.DialContext)},
 		cluster: cluster, names: map[[16]byte]string{}, topics: map[string][]*partition{},
 	}
+	b.Serve(r, unreliable, topics)
+	if err := b.create(ctx, topics); err != nil {
+		cluster.Close()
+		return nil, err
+	}
+	serve(b, b.fetch)
+	serve(b, b.listOffsets)
+	serve(b, b.endOfEpoch)
+	return b, nil
+}
+
+// Serve replaces the logs of the broker's topics.
+func (b *Broker) Serve(r *rand.Rand, unreliable bool, topics []Topic) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	clear(b.topics)
 	for _, t := range topics {
 		for _, l := range t.Partitions {
 			p := store(r, l, t.LogAppendTime)
@@ -87,14 +105,6 @@ func StartBroker(ctx context.Context, r *rand.Rand, unreliable bool, topics []To
 			b.topics[t.Name] = append(b.topics[t.Name], p)
 		}
 	}
-	if err := b.create(ctx, topics); err != nil {
-		cluster.Close()
-		return nil, err
-	}
-	serve(b, b.fetch)
-	serve(b, b.listOffsets)
-	serve(b, b.endOfEpoch)
-	return b, nil
 }
 
 // Close stops the broker.
@@ -111,16 +121,19 @@ func (b *Broker) create(ctx context.Context, topics []Topic) error {
 		policy, stamps := "delete", "CreateTime"
 		if t.Compacted {
 			policy = "compact"
-			if slices.ContainsFunc(t.Partitions, func(l *Log) bool { return l.start > 0 }) {
+			if t.Retention != "" || slices.ContainsFunc(t.Partitions, func(l *Log) bool { return l.start > 0 }) {
 				policy = "compact,delete"
 			}
 		}
 		if t.LogAppendTime {
 			stamps = "LogAppendTime"
 		}
+		configs := []kmsg.CreateTopicsRequestTopicConfig{{Name: "cleanup.policy", Value: &policy}, {Name: "message.timestamp.type", Value: &stamps}}
+		for name, value := range retentionSettings[t.Retention] {
+			configs = append(configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
+		}
 		req.Topics = append(req.Topics, kmsg.CreateTopicsRequestTopic{
-			Topic: t.Name, NumPartitions: int32(len(t.Partitions)), ReplicationFactor: 1,
-			Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "cleanup.policy", Value: &policy}, {Name: "message.timestamp.type", Value: &stamps}},
+			Topic: t.Name, NumPartitions: int32(len(t.Partitions)), ReplicationFactor: 1, Configs: configs,
 		})
 	}
 	resp, err := req.RequestWith(ctx, client)
@@ -240,7 +253,7 @@ func (p *partition) read(offset int64, committedOnly bool, room int, first bool)
 }
 
 func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) (kmsg.Response, time.Duration) {
-	const latest, earliest, earliestLocal = -1, -2, -4
+	const latest, earliest, newest, earliestLocal = -1, -2, -3, -4
 	resp := &kmsg.ListOffsetsResponse{Version: req.Version}
 	for _, t := range req.Topics {
 		topic := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
@@ -257,10 +270,12 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) (kmsg.Response, time.
 				got.Offset, got.LeaderEpoch = limit, 0
 			case want.Timestamp == earliest, want.Timestamp == earliestLocal:
 				got.Offset, got.LeaderEpoch = p.start, 0
-			case want.Timestamp < 0:
-				got.ErrorCode = kerr.UnsupportedVersion.Code
+			case want.Timestamp == newest:
+				if e, exists := p.newest(); exists {
+					got.Offset, got.Timestamp, got.LeaderEpoch = e.Offset, Epoch+e.Time, 0
+				}
 			default:
-				if offset := p.firstAt(want.Timestamp - Epoch); offset < limit {
+				if offset := p.search(want.Timestamp - Epoch); offset < limit {
 					got.Offset, got.Timestamp, got.LeaderEpoch = offset, Epoch+p.entries[offset].Time, 0
 				}
 			}
@@ -269,6 +284,40 @@ func (b *Broker) listOffsets(req *kmsg.ListOffsetsRequest) (kmsg.Response, time.
 		resp.Topics = append(resp.Topics, topic)
 	}
 	return resp, 0
+}
+
+// segments returns what the cleaner has left of each segment that retention has not removed. The first can
+// have entries before the log start.
+func (p *partition) segments() (all [][]entry) {
+	for segment := range slices.Chunk(p.entries[p.start/p.searched*p.searched:], int(p.searched)) {
+		all = append(all, filter(segment, func(e entry) bool { return !e.cleaned }))
+	}
+	return all
+}
+
+// search is Kafka's search by time, which returns the end offset here if it finds nothing. It looks only into the first
+// segment whose largest timestamp is late enough. For an emptied segment, that is the time of its file.
+func (p *partition) search(timestamp int64) int64 {
+	for _, segment := range p.segments() {
+		late := filter(segment, func(e entry) bool { return e.Time >= timestamp })
+		if len(segment) > 0 && len(late) == 0 {
+			continue
+		}
+		if i := slices.IndexFunc(late, func(e entry) bool { return e.Offset >= p.start }); i >= 0 {
+			return late[i].Offset
+		}
+		break
+	}
+	return p.end()
+}
+
+// newest returns the entry with the largest timestamp, which can be before the log start.
+func (p *partition) newest() (_ entry, exists bool) {
+	all := slices.Concat(p.segments()...)
+	if len(all) == 0 {
+		return entry{}, false
+	}
+	return slices.MaxFunc(all, func(a, b entry) int { return cmp.Compare(a.Time, b.Time) }), true
 }
 
 func (b *Broker) endOfEpoch(req *kmsg.OffsetForLeaderEpochRequest) (kmsg.Response, time.Duration) {
@@ -299,6 +348,7 @@ func store(r *rand.Rand, l *Log, appendTime bool) *partition {
 	if p.segment = len(p.batches) + 1; oneIn(r, 3) {
 		p.segment = 1 + len(p.batches)/(2+r.IntN(4))
 	}
+	p.searched = 1 + r.Int64N(1+r.Int64N(l.end()+1))
 	return p
 }
 

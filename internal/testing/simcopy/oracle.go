@@ -11,7 +11,9 @@ import (
 type Result struct {
 	Outcome                      string // proven, failed, not-proven or empty
 	Reason                       string
+	From                         int64 // the first source offset that was compared
 	Missing, Altered, Duplicates int64
+	Pending, NotFound            int64
 }
 
 // Doubt names a result that is not true to the history, but is accepted because the logs fit
@@ -29,6 +31,7 @@ const (
 // The ways in which a result can be wrong.
 var (
 	errIncomplete    = errors.New("proven, but the copy is not complete")
+	errLeftOut       = errors.New("a record that must be compared is before the start of the comparison")
 	errHidden        = errors.New("proven or empty, but an open transaction hides offsets")
 	errStandIn       = errors.New("proven, but only equal records hide a loss, and no faultless copier leaves such logs")
 	errDuplicates    = errors.New("the count of duplicates is wrong")
@@ -61,8 +64,8 @@ type view struct {
 	trimmed bool           // the target
 }
 
-func (c *Copy) view() view {
-	v := view{Copy: c, from: c.from(), logs: c.Target, copied: map[int64]bool{}}
+func (c *Copy) view(from int64) view {
+	v := view{Copy: c, from: from, logs: c.Target, copied: map[int64]bool{}}
 	v.source = filter(c.Source.visible(c.Uncommitted), func(e entry) bool { return e.Offset >= v.from })
 	if !c.Repartitioned {
 		v.logs = v.logs[:1]
@@ -87,7 +90,11 @@ func (c *Copy) view() view {
 // only exceptions are the doubts, where the logs fit such a history too. "Not proven" is wrong only where the logs
 // leave no doubt: see [view.exact] for a complete copy, and [view.losses] for a loss.
 func (c *Copy) Judge(r Result) (Doubt, error) {
-	v := c.view()
+	isLeftOut := func(e entry) bool { return e.Offset < r.From && (!c.Since || e.Time >= 0) }
+	if slices.ContainsFunc(c.Source.visible(c.Uncommitted), isLeftOut) {
+		return "", errLeftOut
+	}
+	v := c.view(r.From)
 	hidden := !c.Uncommitted && max(v.from, c.Source.stable()) < c.Source.end()
 	switch {
 	case hidden && (r.Outcome == "proven" || r.Outcome == "empty"):

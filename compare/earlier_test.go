@@ -1,0 +1,121 @@
+package compare_test
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+)
+
+// recent returns the records from..to-1 of an endless log, with the current time.
+func recent(from, to int) []kgo.Record {
+	return changed(orders(from, to), func(i int, r *kgo.Record) { r.Timestamp = time.Now().Add(time.Duration(i) * time.Millisecond) })
+}
+
+func resumable(t *testing.T, source, target *cluster) compare.Options {
+	t.Helper()
+	o := options(source, target)
+	o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
+	return o
+}
+
+func TestRecordsThatLackedACopyAreNotExcusedByTheirDeletion(t *testing.T) {
+	t.Parallel()
+	for name, damage := range map[string]copier{"pending": without(50, 100), "missing": without(40, 90)} {
+		for method, m := range everyMethod {
+			inBubble(t, name+", "+string(method), func(t *testing.T) {
+				settings := []string{oneDay}
+				if method == compare.LatestValue {
+					settings = append(settings, compacted)
+				}
+				log := changed(recent(0, 110), func(_ int, r *kgo.Record) { r.Key = r.Value })
+				source, target := retaining(t, settings...).write(log[:100]), retaining(t, settings...).write(damage(log[:100]))
+				o := resumable(t, source, target)
+				o.Ignore = m.ignore
+				if r, _ := compare.Run(t.Context(), o); r.Pending+r.Missing != 50 {
+					t.Fatalf("%+v, want 50 records without a copy", r.Counts)
+				}
+				source.write(log[100:]).expire(100)
+				target.write(log[100:]).expire(50)
+				for range 2 {
+					r := run(t, o, compare.NotProven)
+					if r.Unprovable != 50 || !strings.Contains(r.Partitions[0].Reason, "the target lacked 50 records") {
+						t.Errorf("%+v, want the 50 records to be remembered", r.Partitions[0])
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestRecordsThatArePurgedBetweenRunsAreCounted(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := recent(0, 40)
+		source, target := retaining(t, forEver).write(log[:10]), retaining(t, forEver).write(log[:10])
+		o := resumable(t, source, target)
+		run(t, o, compare.Proven)
+		source.write(log[10:]).expire(25)
+		target.write(log[10:])
+		for _, expired := range []int64{15, 0} {
+			r := run(t, o, compare.Proven)
+			if r.Expired != expired || !slices.Contains(r.Partitions[0].Limits, compare.Limit{Kind: compare.LimitDeletedStart, Count: 25}) {
+				t.Errorf("%+v, want %d expired offsets, and a limit that names all 25", r.Partitions[0], expired)
+			}
+		}
+	})
+}
+
+func TestAStoppedCopierIsNamedInEachRound(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := recent(0, 60)
+		source, target := retaining(t, oneDay).write(log), retaining(t, oneDay).write(log[:10])
+		var reasons []string
+		enough := errors.New("enough")
+		_, err := compare.Follow(t.Context(), options(source, target), time.Minute, func(r *compare.Report) error {
+			if r.Outcome != compare.NotProven || r.Pending+r.Unprovable != 50 {
+				t.Errorf("round %d is %s with %+v, want 50 records that are not proven", len(reasons), r.Outcome, r.Counts)
+				return enough
+			}
+			source.expire(60)
+			if reasons = append(reasons, r.Err().Error()); len(reasons) == 3 {
+				return enough
+			}
+			return nil
+		})
+		if !errors.Is(err, enough) || !strings.Contains(reasons[0], "nothing is being copied") || !strings.Contains(reasons[len(reasons)-1], "lacked 50 records") {
+			t.Errorf("the reasons are %q, and the error is %v", reasons, err)
+		}
+	})
+}
+
+func TestSinceFindsRecordsWithOldTimestampsThatWereNotCopied(t *testing.T) {
+	t.Parallel()
+	log := orders(0, 100)
+	for name, tt := range map[string]struct {
+		copied []kgo.Record
+		want   compare.Outcome
+	}{
+		"a stopped copier":            {log[:60], compare.NotProven},
+		"a complete copy":             {log, compare.Empty},
+		"a copier that began later":   {nil, compare.Empty},
+		"the copies of an older copy": {restamp(log), compare.Empty},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := options(start(t, 1).write(log), start(t, 1).write(tt.copied))
+			o.Since = at(1000)
+			if r := run(t, o, tt.want); tt.want == compare.NotProven && r.Pending != 40 {
+				t.Errorf("%+v, want 40 pending records", r.Counts)
+			}
+		})
+	}
+}

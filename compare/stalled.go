@@ -1,0 +1,81 @@
+package compare
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
+)
+
+// This file finds a copier that has stopped.
+
+// includeUncopied looks at the partitions that have no record since [Options.Since]. A timestamp does not tell when
+// a record was written. So if the target ends with the copy of an earlier record than the last, the comparison begins there.
+func (r *round) includeUncopied(ctx context.Context) {
+	if r.Since.IsZero() || r.Ignore&IgnorePartition != 0 {
+		return
+	}
+	partitions := r.report.Partitions
+	lastCopied := make([][]int64, len(partitions))
+	parallel.Each(len(partitions), logsAtOnce, func(i int) {
+		p := &partitions[i]
+		if log := r.source.logs[p.source()]; log.from < log.end || log.start == log.end {
+			return
+		}
+		source, target := r.reader(r.source, p.source(), p), r.reader(r.target, r.targetsOf(p)[0], p)
+		lastCopy, exists := target.last(ctx)
+		if !exists {
+			return
+		}
+		if last, exists := source.last(ctx); !exists || last.sum != lastCopy.sum {
+			lastCopied[i] = source.find(ctx, lastCopy)
+		}
+	})
+	for i, offsets := range lastCopied {
+		if len(offsets) > 0 {
+			tp := partitions[i].source()
+			log := r.source.logs[tp]
+			log.from = offsets[len(offsets)-1]
+			r.source.logs[tp] = log
+		}
+	}
+}
+
+// findStall says that nothing is being copied, if records wait and no target partition has grown since the round began.
+// It drops the causes that only blame retention for that.
+func (r *round) findStall(ctx context.Context) {
+	var topics []string
+	for _, p := range r.report.Partitions {
+		if p.Outcome == NotProven && (p.hasWaitedInVain() || p.hasNoCopy()) {
+			topics = append(topics, p.Topic)
+		}
+	}
+	copiesDiffer := slices.ContainsFunc(r.report.Causes, Cause.AffectsEveryRecord)
+	if len(topics) == 0 || copiesDiffer || time.Since(r.began) < r.Wait {
+		return
+	}
+	now, err := kafkaread.Bounds(ctx, r.target.client, r.target.AllPartitions()...)
+	if err != nil {
+		return
+	}
+	for tp, log := range now {
+		if log.End != r.firstOfTarget[tp].End {
+			return
+		}
+	}
+	topics = slices.Compact(topics)
+	for _, topic := range topics {
+		r.find(FindingNothingCopied, topic, true, "nothing is being copied: records are waiting, and no target topic has received one for %s", r.Wait)
+	}
+	r.report.Causes = slices.DeleteFunc(r.report.Causes, func(c Cause) bool {
+		return c.Kind == CauseShorterRetention && slices.Contains(topics, c.Topic)
+	})
+}
+
+// hasNoCopy reports whether a comparison without order has found no copy at all. It counts the records as
+// unprovable instead of pending if the target has deleted any.
+func (p *Partition) hasNoCopy() bool {
+	return p.Method != InOrder && p.found.Counts.Unprovable > 0 && !p.found.Moved
+}
