@@ -36,12 +36,7 @@ func TestOldMirror(t *testing.T) {
 	if least := len(kinds) * len(retentions); *topicCount < least {
 		t.Fatalf("-oldmirror.topics is %d, want at least %d", *topicCount, least)
 	}
-	if *program == "" {
-		*program = filepath.Join(t.TempDir(), "flinkmm2")
-		if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", *program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
-			t.Fatalf("building the program: %v\n%s", err, out)
-		}
-	}
+	buildProgram(t)
 	m := Start(t, Options{Topics: *topicCount, Records: recordsPerTopic * *topicCount})
 	m.commitGroups(t)
 	t.Run("healthy", m.testHealthy)
@@ -49,12 +44,24 @@ func TestOldMirror(t *testing.T) {
 	t.Run("damaged", m.testDamaged)
 }
 
-func (m *Mirror) testHealthy(t *testing.T) {
-	before := m.startsOf(t, m.source)
-	m.requireDifferentBorders(t)
-	passed := 0
+// buildProgram builds the program for one test, unless the flag names one.
+func buildProgram(t *testing.T) {
+	t.Helper()
+	if *program != "" {
+		return
+	}
+	*program = filepath.Join(t.TempDir(), "flinkmm2")
+	t.Cleanup(func() { *program = "" })
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", *program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
+		t.Fatalf("building the program: %v\n%s", err, out)
+	}
+}
+
+// requireHealthy runs a command again and again, and returns how often it has proven the mirror in a few lines.
+func requireHealthy(t *testing.T, command string) (passed int) {
+	t.Helper()
 	for i := range *runs {
-		r := m.compare(t)
+		r := shell(t, t.TempDir(), command)
 		lines := strings.Count(r.all, "\n")
 		switch {
 		case r.status != 0 || lines > mostLines:
@@ -69,6 +76,13 @@ func (m *Mirror) testHealthy(t *testing.T) {
 		// The runs must meet the brokers' retention at different moments.
 		time.Sleep(time.Second)
 	}
+	return passed
+}
+
+func (m *Mirror) testHealthy(t *testing.T) {
+	before := m.startsOf(t, m.source)
+	m.requireDifferentBorders(t)
+	passed := requireHealthy(t, m.command())
 	trimmed := 0
 	for p, start := range m.startsOf(t, m.source) {
 		if start > before[p] {
