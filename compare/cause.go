@@ -51,7 +51,7 @@ const (
 	// CauseLateStart means that the source's first records were never copied.
 	CauseLateStart = cause.LateStart
 	// CauseShorterRetention means that the target has deleted its first records and lacks some that the
-	// source still has, and that its retention does not explain that.
+	// source still has, and that nothing shows that those were among them.
 	CauseShorterRetention = cause.ShorterRetention
 	// CauseCompactedTarget means that only the target is compacted, and that it lacks records.
 	CauseCompactedTarget = cause.CompactedTarget

@@ -28,8 +28,11 @@ func TestAPatternLeavesOutTheTopicsOfTheOppositeFlow(t *testing.T) {
 		}
 	}
 	o := compare.Options{Source: source.options, Target: target.options}
-	_, err := o.Select(t.Context(), compare.Selection{Pattern: ".*", Prefix: "east."})
+	warnings, err := o.Select(t.Context(), compare.Selection{Pattern: ".*", Prefix: "east."})
 	check(t, err)
+	if len(warnings) != 1 || !strings.HasSuffix(warnings[0], "us.west.orders, us.west.unused") {
+		t.Errorf("the warnings are %q, want one that names the topics that are left out", warnings)
+	}
 	// The name app.orders also ends with a topic of the target, but its records are not those of that topic.
 	if want := (topics{"orders": "east.orders", "app.orders": "east.app.orders", "us.west.own": "east.us.west.own"}); !maps.Equal(o.Topics, want) {
 		t.Errorf("the topics are %v, want %v", o.Topics, want)
@@ -55,6 +58,17 @@ func TestAbortedRecordsOnTheTargetAreRecognizedWithoutAConnector(t *testing.T) {
 				t.Errorf("the findings are %+v, and the limits %q", r.Findings, r.Limits())
 			}
 		})
+	}
+}
+
+func TestATargetMayBeginWithTheCopyOfAnAbortedRecord(t *testing.T) {
+	t.Parallel()
+	const bySize = "retention.bytes=1000000"
+	source := start(t, 1, bySize).write(orders(0, 10)).transact(kgo.TryAbort, orders(10, 15)).write(orders(15, 30))
+	target := start(t, 1, bySize).write(orders(0, 30))
+	target.expire(12)
+	if r := run(t, options(source, target), compare.Proven); r.NotFound != 10 || r.Copied != 15 {
+		t.Errorf("%+v, want 10 records that were not found, and 15 copied", r.Counts)
 	}
 }
 

@@ -24,8 +24,10 @@ type partitionProgress struct {
 
 	// NotFound is [Counts.NotFound], of the records before Start.
 	NotFound int64 `json:"notFound,omitempty"`
-	// Lacking is the records that the target lacked at the end of a round.
+	// Lacking is the records that the last round has not found on the target. Gone is those of earlier rounds
+	// that have left the compared offsets since.
 	Lacking lacking `json:"lacking,omitzero"`
+	Gone    lacking `json:"gone,omitzero"`
 	// Anchor is the last pair of offsets that was compared before the start moved on. The target must have an
 	// offset for each source offset since then, if the source has shown records, and no offset without one.
 	Anchor     *offsetPair `json:"anchor,omitempty"`
@@ -36,6 +38,17 @@ type partitionProgress struct {
 type lacking struct {
 	First   int64 `json:"first"` // a source offset
 	Records int64 `json:"records"`
+	// ByOffsets says that the records were never read, and that only the anchor suggests them.
+	ByOffsets bool `json:"byOffsets,omitempty"`
+}
+
+func (l lacking) String() string {
+	if l.ByOffsets {
+		return fmt.Sprintf("the source has deleted its offsets from %d on before they were compared, and the target has %d fewer in their place; "+
+			"they were records that are lost, or transaction markers", l.First, l.Records)
+	}
+	return fmt.Sprintf("an earlier run did not find up to %s from source offset %d on, and a deletion now keeps them from being compared",
+		english.Count(l.Records, "record"), l.First)
 }
 
 type offsetPair struct {
@@ -67,6 +80,17 @@ func (p *Partition) moveStart(to, logStart, notFound int64) {
 	at.Mark = nil
 }
 
+// earlierCopies returns how many of the target's first offsets belong to source records before the offset next.
+func (at *partitionProgress) earlierCopies(next, logStart int64) int64 {
+	switch {
+	case at.Mark == nil:
+		return at.notFoundSince(logStart)
+	case at.Mark.Source == next:
+		return at.Mark.Target
+	}
+	return max(at.Start.Target, at.notFoundSince(logStart))
+}
+
 // notFoundSince returns NotFound without the records that the source has deleted since.
 func (at *partitionProgress) notFoundSince(logStart int64) int64 {
 	return max(0, min(at.NotFound, at.Start.Source-logStart))
@@ -76,7 +100,7 @@ func (at *partitionProgress) notFoundSince(logStart int64) int64 {
 func (p *Partition) forgetMark() {
 	at := p.progress
 	if at.Lacking.Records == 0 {
-		at.Lacking = lacking{at.Mark.Source - 1, 1}
+		at.Lacking = lacking{First: at.Mark.Source - 1, Records: 1}
 	}
 	at.Anchor = cmp.Or(at.Anchor, &offsetPair{at.Start.Source, at.Start.Target})
 	at.Mark = nil
@@ -86,7 +110,7 @@ func (p *Partition) forgetMark() {
 
 // remember judges a partition by what earlier rounds have found, and notes what this one has.
 func (r *round) remember(p *Partition, isInterrupted bool) {
-	at, log := p.progress, r.source.logs[p.source()]
+	at := p.progress
 	if at == nil {
 		return
 	}
@@ -94,63 +118,61 @@ func (r *round) remember(p *Partition, isInterrupted bool) {
 	at.HasGaps = at.HasGaps || transactions.Stable != transactions.End || p.isComplete() && p.Records < p.To-p.From
 	at.HasRecords = at.HasRecords || p.Outcome == Proven
 
-	var gone int64 // records that lacked a copy, and that can no longer be compared
-	if first := at.Lacking.First; first < p.From && (first < log.start || p.NotFound > 0) {
-		gone = min(at.Lacking.Records, p.From-first)
+	if first := at.Lacking.First; at.Lacking.Records > 0 && first < p.From {
+		if at.Gone.Records == 0 {
+			at.Gone.First = first
+		}
+		at.Gone.Records += min(at.Lacking.Records, p.From-first)
+		at.Lacking = lacking{}
 	}
 	now := p.Missing + p.Altered + p.Reordered
 	isUnfinished := isInterrupted || p.found.Outcome == "" || p.found.Outcome == proof.PartitionUnread
 	if !isUnfinished {
 		now += p.Pending
-		if p.hasNoCopy() {
-			now += p.Unprovable
-		}
+	}
+	if keptDeleting := p.retries >= mostRetries; !isUnfinished && !keptDeleting {
+		now += p.Unprovable
 	}
 	switch {
-	case gone > 0:
-		at.Lacking.Records = gone + now
 	case now > 0 && (!isUnfinished || at.Lacking.Records == 0):
-		at.Lacking = lacking{p.firstLacking(), now}
+		at.Lacking = lacking{First: p.firstLacking(), Records: now}
 	case p.isComplete():
 		at.Lacking = lacking{}
 	}
 
-	first := at.Lacking.First
-	if gone == 0 && p.isComplete() && at.Anchor != nil {
-		first = at.Anchor.Source
-		gone = p.missingSinceAnchor()
+	gone := at.Gone
+	if gone.Records == 0 && p.isComplete() && at.Anchor != nil {
+		gone = p.lackingSinceAnchor()
 	}
-	if gone == 0 {
-		return
-	}
-	p.Records += gone
-	p.Unprovable += gone
-	if p.isComplete() {
+	p.Records += gone.Records
+	p.Unprovable += gone.Records
+	if gone.Records > 0 && p.isComplete() {
 		p.Outcome = NotProven
-		p.Reason = fmt.Sprintf("the target lacked %s from source offset %d on, which can no longer be compared", english.Count(gone, "record"), first)
-		p.skipped = hint.Next(errors.New(p.Reason), "once you have dealt with that loss, begin again without the saved progress: "+
-			"[[delete the file in Options.Checkpoint, and call Run or Follow again||remove the --resume file, if there is one, and run the same command]]")
+		p.Reason = gone.String()
+		p.skipped = hint.Next(errors.New(p.Reason), "nothing can show any more whether those records were copied. To accept that, "+
+			"[[remove the file of Options.Checkpoint, if there is one, and compare again||run the command again, without the old --resume file if it has one]]")
 	}
 }
 
-// missingSinceAnchor returns how many offsets the target lacks between the anchor and the start of a complete copy.
-func (p *Partition) missingSinceAnchor() int64 {
+// lackingSinceAnchor returns the offsets that the target lacks between the anchor and the start of a complete copy.
+func (p *Partition) lackingSinceAnchor() (none lacking) {
 	at := p.progress
 	firstCopy, exists := p.found.First.Target.Value()
 	if !exists {
 		firstCopy = p.TargetFrom
 	}
-	missing := (p.From - at.Anchor.Source) - (firstCopy - at.Anchor.Target)
+	fewer := lacking{First: at.Anchor.Source, Records: (p.From - at.Anchor.Source) - (firstCopy - at.Anchor.Target), ByOffsets: true}
+	hasLaterCopy := at.Mark != nil // otherwise the records may still be on their way
 	switch {
-	case !at.HasRecords:
-		return 0
-	case at.HasGaps, missing <= 0 && at.Mark != nil:
+	case at.HasGaps, fewer.Records <= 0 && hasLaterCopy:
 		at.Anchor = nil
-		return 0
-	case missing > 0 && at.Mark != nil: // without a later copy, the records may still be on their way
-		at.Lacking = lacking{at.Anchor.Source, missing}
+		return none
+	case !at.HasRecords, fewer.Records <= 0:
+		return none
+	case hasLaterCopy:
+		at.Gone = fewer
 	}
-	return max(0, missing)
+	return fewer
 }
 
 // firstLacking returns the lowest source offset at which the last pass has found no copy.

@@ -46,7 +46,7 @@ func TestRecordsThatLackedACopyAreNotExcusedByTheirDeletion(t *testing.T) {
 				target.write(log[100:]).expire(50)
 				for range 2 {
 					r := run(t, o, compare.NotProven)
-					if r.Unprovable != 50 || !strings.Contains(r.Partitions[0].Reason, "the target lacked 50 records") {
+					if r.Unprovable != 50 || !strings.Contains(r.Partitions[0].Reason, "did not find up to 50 records") {
 						t.Errorf("%+v, want the 50 records to be remembered", r.Partitions[0])
 					}
 				}
@@ -91,7 +91,7 @@ func TestAStoppedCopierIsNamedInEachRound(t *testing.T) {
 			}
 			return nil
 		})
-		if !errors.Is(err, enough) || !strings.Contains(reasons[0], "nothing is being copied") || !strings.Contains(reasons[len(reasons)-1], "lacked 50 records") {
+		if !errors.Is(err, enough) || !strings.Contains(reasons[0], "nothing is being copied") || !strings.Contains(reasons[len(reasons)-1], "did not find up to 50 records") {
 			t.Errorf("the reasons are %q, and the error is %v", reasons, err)
 		}
 	})
@@ -118,4 +118,53 @@ func TestSinceFindsRecordsWithOldTimestampsThatWereNotCopied(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFirstRecordsThatWereNotExcusedAreRemembered(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := recent(0, 100)
+		source, target := retaining(t, oneDay).write(log), retaining(t, oneDay).write(log)
+		target.expire(30)
+		o := resumable(t, source, target)
+		if p := run(t, o, compare.NotProven).Partitions[0]; !strings.Contains(p.Reason, "its retention.ms does not explain that") {
+			t.Errorf("the reason %q does not name the setting", p.Reason)
+		}
+		source.expire(30)
+		for range 2 {
+			if r := run(t, o, compare.NotProven); r.Unprovable != 30 {
+				t.Errorf("%+v, want 30 unprovable records", r.Counts)
+			}
+		}
+	})
+}
+
+func TestKeysThatLackedACopyAreComparedAgainAlthoughTheyAreOlderThanSince(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := changed(aged(), func(i int, r *kgo.Record) { r.Timestamp = time.Now().Add(time.Duration(i/99-1) * 2 * time.Hour) })
+		source, target := retaining(t, "cleanup.policy=compact").write(log[:99]), retaining(t, "cleanup.policy=compact").write(log[:60])
+		o := resumable(t, source, target)
+		o.Since = time.Now().Add(-time.Hour)
+		run(t, o, compare.NotProven)
+		source.write(log[99:])
+		target.write(log[99:])
+		if r, err := compare.Run(t.Context(), o); err == nil || r.Missing+r.Pending != 39 {
+			t.Errorf("%+v and the error %v, want 39 keys without a copy", r.Counts, err)
+		}
+	})
+}
+
+func TestOffsetsBeforeTheMarkExcuseNoLaterRecord(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const bySize = "retention.bytes=1000000"
+		log := recent(0, 200)
+		source, target := retaining(t, bySize).transact(kgo.TryCommit, log[:100]), retaining(t, bySize).write(log[:100])
+		o := resumable(t, source, target)
+		run(t, o, compare.Proven)
+		source.write(log[100:])
+		target.write(log[160:]).expire(101)
+		run(t, o, compare.Failed)
+	})
 }

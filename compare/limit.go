@@ -2,9 +2,11 @@ package compare
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -141,6 +143,12 @@ func (r *round) explainStart(p *Partition) {
 	logStart := r.source.logs[p.source()].start
 	p.Expired = p.deleted
 	p.NotFound = p.progress.notFoundSince(logStart)
+	if lacksStart := p.found.Outcome == proof.PartitionUnprovable && p.Unprovable > 0 && p.found.Moved; lacksStart && p.unexcused != "" {
+		p.Reason = fmt.Sprintf("the target lacks %s, and nothing shows that it has deleted their copies: %s", english.Count(p.Unprovable, "record"), p.unexcused)
+		if first := offsetOf(p.found.First.Source); first > p.From {
+			p.Reason += fmt.Sprintf("; the target begins at source offset %d", first)
+		}
+	}
 	beginsAtSince := !r.Since.IsZero() && p.From > logStart
 	if deleted := min(logStart, p.From); deleted > 0 && !beginsAtSince {
 		p.Limits = append(p.Limits, Limit{Kind: LimitDeletedStart, Count: deleted})

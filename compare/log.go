@@ -3,6 +3,9 @@ package compare
 import (
 	"context"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -92,4 +95,21 @@ func (l logReader) find(ctx context.Context, want digest) (offsets []int64) {
 		return newer < newerInARow
 	})
 	return offsets
+}
+
+// explains reports whether records of the other side can be copies of what is not readable from an offset to the
+// end. Each must equal an aborted record, or stand for an offset that compaction has removed.
+func (l logReader) explains(ctx context.Context, from int64, copies []digest) (bool, error) {
+	removed := l.end - from
+	l.reading.Isolation = kgo.ReadUncommitted()
+	l.reading.Bytes = smallFetch
+	l.reading.Skipped = func(int64) { removed-- }
+	aborted := map[proof.Sum]bool{}
+	_, err := l.fetcher.Read(ctx, l.TopicPartition, from, l.end, l.reading, func(r *kgo.Record) bool {
+		aborted[l.digester.Sum(new(kafkaread.RecordOf(r, nil)), l.timestamps)] = true
+		removed--
+		return true
+	})
+	others := collect.Without(copies, func(r digest) bool { return aborted[r.sum] })
+	return err == nil && int64(len(others)) <= removed, err
 }

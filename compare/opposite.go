@@ -49,7 +49,7 @@ func oppositeTopics(ctx context.Context, source, target *flow.Cluster, prefix st
 			opposite = append(opposite, alias+name)
 		}
 	}
-	return opposite, nil
+	return collect.SortedUnique(opposite), nil
 }
 
 // isCopy reports whether a topic ends with a record of the original topic, which is on the other cluster.

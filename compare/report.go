@@ -130,6 +130,7 @@ type Partition struct {
 	next      int64              // the first source offset that the next pass has to compare
 	retries   int                // the passes that a deletion has overtaken
 	deleted   int64              // see [Counts.Expired]
+	unexcused string             // why the target cannot have deleted the first records, if it lacks any
 	// deletedOnTarget is the sum of the target's log start offsets before the latest pass.
 	deletedOnTarget int64
 }
@@ -257,7 +258,7 @@ func (r *Report) Err() error {
 	for _, f := range r.Findings {
 		if f.Kind == FindingNothingCopied && r.Outcome == NotProven {
 			return hint.Next(fmt.Errorf("%w: %s", ErrNotProven, f.Text),
-				"check that the copier runs, and read its log; if it is only slow, [[compare again||run the same command]] with a longer [[Options.Wait||--wait]]")
+				"check that the copier runs, and read its log; if it is only slow, raise [[Options.Wait, and the interval of Follow||--wait, and with --follow also --every]]")
 		}
 	}
 	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })

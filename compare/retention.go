@@ -76,9 +76,16 @@ func (x *prefix) add(r digest) {
 // units (see [round.unit]) in which a start has moved.
 func (r *round) skipDeleted(ctx context.Context, due []*Partition) map[offsetmap.TopicPartition]bool {
 	excused := r.excusedPrefixes(ctx, due)
+	needed := byPartition{} // by unit: the deleted offsets of the target that the excuses take
+	for i, p := range due {
+		needed[r.unit(p)] += excused[i].records
+	}
 	moved := map[offsetmap.TopicPartition]bool{}
 	for i, p := range due {
 		p.deletedOnTarget = r.deletedOnTarget(p)
+		if needed[r.unit(p)] > p.deletedOnTarget {
+			excused[i] = prefix{}
+		}
 		logStart := min(r.source.logs[p.source()].start, p.To)
 		from := max(logStart, excused[i].end)
 		// A record that was seen to have no copy is not excused by its deletion on the source.
@@ -122,6 +129,7 @@ func (r *round) excusedPrefixes(ctx context.Context, due []*Partition) []prefix 
 
 // excusedPrefix returns the first records that the source still has, and whose copies the target can have deleted.
 func (r *round) excusedPrefix(ctx context.Context, p *Partition) (none prefix, err error) {
+	p.unexcused = ""
 	deleted, settings := r.deletedOnTarget(p), r.target.engine.Topics[p.TargetTopic]
 	cleanerMayLoseRecords := settings.Compacted && p.Method != LatestValue
 	isUnchanged := p.hasWaitedInVain() && deleted == p.deletedOnTarget
@@ -154,10 +162,21 @@ func (r *round) excusedPrefix(ctx context.Context, p *Partition) (none prefix, e
 	if err == nil && skipped.records == 0 && len(head) > 0 && p.found.TrimmedBelow > 0 {
 		skipped, err = prefixBelow(ctx, p, source)
 	}
-	if err != nil || skipped.records == 0 || skipped.records > deleted || !isEmpty && !r.targetCanDelete(p, skipped, head[0]) {
+	deleted -= p.progress.earlierCopies(p.next, source.start)
+	switch {
+	case err != nil:
 		return none, err
+	case skipped.records == 0 && !isEmpty:
+		p.unexcused = "it does not begin with the copy of a later record"
+	case skipped.records == 0:
+	case skipped.records > deleted:
+		p.unexcused = "it has deleted fewer offsets than that"
+	case !isEmpty && !r.targetCanDelete(p, skipped, head[0]):
+		p.unexcused = "it has no retention.bytes, and its retention.ms does not explain that"
+	default:
+		return skipped, nil
 	}
-	return skipped, nil
+	return none, nil
 }
 
 // mayLackStart reports whether the target's first records are worth reading. If a first pass is wrong about that, a second one follows.
@@ -197,17 +216,14 @@ func (r *round) prefixBefore(ctx context.Context, p *Partition, source logReader
 	if source.timestamps == proof.Stamped && p.retries == 0 {
 		return prefix{}, nil // nothing would end the search if the target begins before the source
 	}
-	index := map[proof.Sum]int64{}
+	index := map[proof.Sum]int{}
 	for i, record := range slices.Backward(head) {
-		index[record.sum] = int64(i)
+		index[record.sum] = i
 	}
 	skipped.end = max(p.next, source.start)
 	deleted, newer, found := r.deletedOnTarget(p), 0, false
 	err := source.scan(ctx, skipped.end, func(record digest) bool {
-		if earlier, isCopied := index[record.sum]; isCopied {
-			// The target's earlier records must be copies of aborted or compacted records just before this one.
-			// Otherwise it has older records, and cannot have deleted any later copy.
-			found = earlier <= record.offset-skipped.end || r.OtherWriters
+		if _, found = index[record.sum]; found {
 			skipped.next = record
 			return false
 		}
@@ -218,6 +234,11 @@ func (r *round) prefixBefore(ctx context.Context, p *Partition, source logReader
 		}
 		return newer < newerInARow && skipped.records <= deleted
 	})
+	if earlier := head[:index[skipped.next.sum]]; found && skipped.records > 0 && len(earlier) > 0 && !r.OtherWriters {
+		// If the target has older records, it cannot have deleted any later copy.
+		source.end = skipped.next.offset
+		found, err = source.explains(ctx, skipped.end, earlier)
+	}
 	if !found {
 		return prefix{}, err
 	}
@@ -243,7 +264,8 @@ func prefixBelow(ctx context.Context, p *Partition, source logReader) (skipped p
 // targetCanDelete reports whether the target's settings explain why it lacks the copies of a prefix, and begins with firstCopy.
 func (r *round) targetCanDelete(p *Partition, skipped prefix, firstCopy digest) bool {
 	source, target := r.source.engine.Topics[p.Topic], r.target.engine.Topics[p.TargetTopic]
-	isPurged := source.Deletes && source.Retention == 0 && source.RetentionBytes == 0 && r.source.logs[p.source()].start > 0
+	hasNoRetention := source.Retention == 0 && source.RetentionBytes == 0 && target.Retention == 0
+	isPurged := hasNoRetention && source.Deletes && r.source.logs[p.source()].start > 0
 	if target.RetentionBytes > 0 || isPurged {
 		return true
 	}

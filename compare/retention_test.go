@@ -112,6 +112,10 @@ func TestFirstRecordsNeedNoCopyIfTheTargetCanHaveDeletedThem(t *testing.T) {
 		"a purge on both sides": {
 			source: []string{forEver}, target: []string{forEver}, sourceStart: 5, targetStart: 60, outcome: compare.Proven, notFound: 55,
 		},
+		"a purge only on the source": {
+			source: []string{forEver}, sourceStart: 5, targetStart: 60, outcome: compare.NotProven,
+			finding: "retention.ms is -1 on the source and 86400000 on the target",
+		},
 		"timestamps out of order": {
 			change:      only(30, each(func(_ int, r *kgo.Record) { r.Timestamp = r.Timestamp.Add(-time.Hour) })),
 			targetStart: 30, outcome: compare.Proven, notFound: 30,
@@ -350,6 +354,31 @@ func TestAnExpiredTransactionMarkerDoesNotSpoilAResumedRun(t *testing.T) {
 	run(t, o, compare.Proven)
 }
 
+// asReleased removes the fields that released versions did not save from a checkpoint.
+func asReleased(t *testing.T, path string) []byte {
+	t.Helper()
+	saved, err := os.ReadFile(path)
+	check(t, err)
+	saved = regexp.MustCompile(`,\s*"(notFound|hasRecords|lacking)":\s*(\w+|\{[^}]*\})`).ReplaceAll(saved, nil)
+	check(t, os.WriteFile(path, saved, 0o600))
+	return saved
+}
+
+func TestRecordsThatAReleasedVersionHasLeftOutAreCounted(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := aged()
+		source, target := retaining(t, oneDay).write(log), retaining(t, oneDay).write(log)
+		target.expire(30)
+		o := resumable(t, source, target)
+		run(t, o, compare.Proven)
+		asReleased(t, o.Checkpoint)
+		if r := run(t, o, compare.Proven); r.NotFound != 30 {
+			t.Errorf("%+v, want 30 records that were not found", r.Counts)
+		}
+	})
+}
+
 // Released versions saved such a checkpoint for a healthy mirror.
 func TestACheckpointWithUnprovableOldRecordsRecovers(t *testing.T) {
 	t.Parallel()
@@ -360,12 +389,11 @@ func TestACheckpointWithUnprovableOldRecordsRecovers(t *testing.T) {
 		o := options(source, target)
 		o.Checkpoint = filepath.Join(t.TempDir(), "progress.json")
 		run(t, o, compare.NotProven)
-		saved, err := os.ReadFile(o.Checkpoint)
-		check(t, err)
+		saved := asReleased(t, o.Checkpoint)
 		if !regexp.MustCompile(`"unprovable": *30`).Match(saved) || strings.Contains(string(saved), "complete") {
 			t.Fatalf("the checkpoint is not like a released one: %s", saved)
 		}
-		_, err = target.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("86400000")}}, "orders")
+		_, err := target.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("86400000")}}, "orders")
 		check(t, err)
 		run(t, o, compare.Proven)
 	})

@@ -216,13 +216,20 @@ func (r *round) assign(p *Partition) error {
 		at = earlier
 		p.resumedAt = at.position()
 	} else if earlier != nil {
-		at.Lacking = earlier.Lacking
+		at.Lacking, at.Gone = earlier.Lacking, earlier.Gone
+	}
+	if at.Start.Source > source.from && at.NotFound == 0 { // an earlier release has left out records without counting them
+		at.Mark = nil
+		p.resumedAt = nil
 	}
 	saved[p.Partition] = at
 	p.progress = at
 	if at.Mark == nil {
 		// The source offset of an earlier round is kept, so that the offsets that were deleted since are counted.
 		at.Start.Source = min(source.from, at.Start.Source)
+		if at.Lacking.Records > 0 { // the records may be older than Options.Since
+			at.Start.Source = min(at.Start.Source, max(source.start, at.Lacking.First))
+		}
 		at.NotFound = 0
 	}
 	p.From = at.Start.Source

@@ -43,7 +43,7 @@ type Selection struct {
 // Select adds the chosen topics to [Options.Topics], and names each copy whose name is empty.
 // With a connector, it also sets [Options.ReadUncommitted]. It returns a warning for each
 // setting that could make a good copy differ, for a connector that is not running, and if it leaves out
-// the topic heartbeats. Source and Target must be set. Select connects to them only for a pattern or a connector.
+// the topic heartbeats or those of the opposite flow. Source and Target must be set. Select connects to them only for a pattern or a connector.
 //
 // After an error, the options are unchanged. The error wraps [ErrInvalid] if the selection is
 // wrong or matches no topic, and is a [*ClusterError] if a cluster does not answer.
@@ -83,8 +83,20 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 	topics := map[string]string{}
 	var notCopied map[string]string
 	if allOfConnector := f != nil && len(o.Topics) == 0; allOfConnector || s.Pattern != "" {
-		if topics, notCopied, err = s.choose(ctx, source, target, f, chooses); err != nil {
+		if topics, notCopied, err = s.choose(ctx, source, f, chooses); err != nil {
 			return nil, err
+		}
+	}
+	if f == nil && s.Prefix != "" && s.Pattern != "" {
+		opposite, err := oppositeTopics(ctx, source, target, s.Prefix, collect.SortedKeys(topics))
+		if err != nil {
+			return nil, err
+		}
+		for _, topic := range opposite {
+			delete(topics, topic)
+		}
+		if len(opposite) > 0 {
+			warnings = append(warnings, "the pattern leaves out what the opposite flow seems to have copied from the target: "+english.Few(opposite))
 		}
 	}
 	// Each cluster has its own heartbeats. MirrorMaker 2 prefixes their copy under every replication policy.
@@ -154,7 +166,7 @@ func isInternal(topic string) bool {
 
 // choose returns the chosen topics, each without the name of its copy, and the reason for each chosen
 // topic that the flow does not copy. The flow is nil without a connector.
-func (s Selection) choose(ctx context.Context, source, target *flow.Cluster, f *flow.Flow, chooses func(string) bool) (topics, notCopied map[string]string, _ error) {
+func (s Selection) choose(ctx context.Context, source *flow.Cluster, f *flow.Flow, chooses func(string) bool) (topics, notCopied map[string]string, _ error) {
 	listed, err := source.Topics(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -172,12 +184,6 @@ func (s Selection) choose(ctx context.Context, source, target *flow.Cluster, f *
 			copied, _ := f.Copies(topic)
 			return !copied || !chooses(topic)
 		})
-	} else if s.Prefix != "" {
-		opposite, err := oppositeTopics(ctx, source, target, s.Prefix, chosen)
-		if err != nil {
-			return nil, nil, err
-		}
-		chosen = slices.DeleteFunc(chosen, func(topic string) bool { return slices.Contains(opposite, topic) })
 	}
 	topics = map[string]string{}
 	for _, topic := range chosen {

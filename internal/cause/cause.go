@@ -86,7 +86,7 @@ func (c Cause) String() string {
 		AbortedCopied:    "the target has records of aborted transactions as ordinary records, because the copier reads with read_uncommitted",
 		AbortedSkipped:   "the copier leaves out the records of aborted transactions, because it reads with read_committed",
 		LateStart:        "the copy begins later than the source, and the earlier records are not on the target",
-		ShorterRetention: "the target lacks the source's first records, and its retention.ms and retention.bytes do not explain that",
+		ShorterRetention: "the target lacks the source's first records, and nothing shows that it has deleted their copies",
 		CompactedTarget:  "only the target is compacted; to keep every record, give it the source's cleanup.policy, and copy the topic again",
 		OlderCopies:      "only the older copies have new timestamps or have lost their keys, so another copier may have written them",
 	}

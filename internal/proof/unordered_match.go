@@ -626,10 +626,11 @@ func (l *logState) precedesTrimmedStart(a absence) bool {
 	if a.earliest < 0 || a.instead != nil || g.beginsWithCopier || !g.wasRead || len(l.found.retained) == 0 {
 		return false
 	}
-	originalMayBeGone := g.source.any(func(source *logState) bool { return source.wasCleaned() || source != l && source.trimmed })
+	mayBeOfOtherPartition := g.source.any(func(source *logState) bool { return source != l && (source.trimmed || source.wasCleaned()) })
 	return g.target.any(func(target *logState) bool {
 		r, known := l.found.retained[target]
-		mayBeginWithCopy := target.found.beginsWithCopy || originalMayBeGone || g.otherWriters
+		mayBeCompacted := l.wasCleaned() && r.at-target.first < r.low-a.earliest
+		mayBeginWithCopy := target.found.beginsWithCopy || mayBeCompacted || mayBeOfOtherPartition || g.otherWriters
 		return known && target.hasExpired() && a.earliest <= r.low && mayBeginWithCopy
 	})
 }

@@ -101,7 +101,7 @@ func (s Site) removeTopics(ctx context.Context, l *ledger) error {
 	return errors.Join(errs...)
 }
 
-var errForeign = errors.New("the topic was not deleted, because nothing shows that the rehearsal created it; delete it yourself if it is not needed")
+var errForeign = errors.New("the topic was not deleted, because nothing shows that the rehearsal created it; find out who uses it")
 
 func (s Site) removeTopic(ctx context.Context, t entry) error {
 	admin := kadm.NewClient(s.Target)

@@ -22,7 +22,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/compare"
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -204,24 +203,26 @@ func (l *logs) testLag(t *testing.T) {
 		}
 		return r
 	}
-	run(fmt.Sprintf("flinkmm2 -f migration.yaml init --start earliest --name lagging --topics lagging --source-bootstrap %s --target-bootstrap %s --connect %s",
+	run(fmt.Sprintf("mkdir -p migrations/lagging; flinkmm2 -f migrations/lagging/migration.yaml init --start earliest --name lagging --topics lagging --source-bootstrap %s --target-bootstrap %s --connect %s",
 		l.source.address, l.target.address, l.Worker.RESTURL))
-	run("flinkmm2 -f migration.yaml update --by li --approve " + regexp.MustCompile(`sha256:\w+`).FindString(run("flinkmm2 -f migration.yaml update --dry-run").all))
-	connect, err := connectrest.New(l.Worker.RESTURL)
+	run("flinkmm2 -f migrations update --by li --approve " + regexp.MustCompile(`sha256:\w+`).FindString(run("flinkmm2 -f migrations update --dry-run").all))
+	// The quota stalls the running connector after its first batches.
+	altered, err := l.target.admin.AlterClientQuotas(t.Context(), []kadm.AlterClientQuotaEntry{{
+		Entity: kadm.ClientQuotaEntity{{Type: "client-id", Name: new("connector-producer-lagging-0")}},
+		Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 1}},
+	}})
 	must(t, err)
-	defer connect.CloseIdleConnections()
-	must(t, connect.Stop(t.Context(), topic))
-	_, err = connect.AwaitStopped(t.Context(), topic)
-	must(t, err)
+	must(t, altered[0].Err)
 
 	l.source.add(t, topic, updates(3500))
 	l.source.emptySegment(t, topic, "compact", l.since)
-	r := shell(t, dir, "flinkmm2 -f migration.yaml status -o json")
-	var status struct{ LagSeconds float64 }
-	if err := json.Unmarshal(r.stdout, &status); err != nil || status.LagSeconds < 55 {
+	r := shell(t, dir, "flinkmm2 -f migrations status -o json")
+	var seconds float64
+	_, rest, _ := strings.Cut(string(r.stdout), `"lagSeconds": `)
+	if _, err := fmt.Sscan(strings.Split(rest, ",")[0], &seconds); err != nil || seconds < 55 {
 		t.Errorf("want a lag of a minute or more (%v):\n%s", err, r)
 	}
-	t.Logf("the lag is %.1f s", status.LagSeconds)
+	t.Logf("the lag is %.1f s", seconds)
 }
 
 // testTruncated cuts the target's segment, which is what an unclean leader election does to the log.
