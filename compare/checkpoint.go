@@ -91,7 +91,7 @@ func (c *checkpoint) outdated(why string) error {
 	if c.path == "" {
 		return invalidf("%s", why)
 	}
-	return invalidf("the checkpoint %s cannot be used, because %s: delete the file to start again", c.path, why)
+	return invalidf("the saved progress in %s cannot be used, because %s: delete the file to start again", c.path, why)
 }
 
 func (c *checkpoint) recreated(topic string) error {

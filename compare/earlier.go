@@ -35,8 +35,10 @@ type partitionProgress struct {
 	HasGaps    bool        `json:"hasGaps,omitempty"`
 }
 
+// lacking is about so many records among the source offsets First..End-1. Only [partitionProgress.Gone] has an End.
 type lacking struct {
-	First   int64 `json:"first"` // a source offset
+	First   int64 `json:"first"`
+	End     int64 `json:"end,omitempty"`
 	Records int64 `json:"records"`
 	// ByOffsets says that the records were never read, and that only the anchor suggests them.
 	ByOffsets bool `json:"byOffsets,omitempty"`
@@ -44,11 +46,11 @@ type lacking struct {
 
 func (l lacking) String() string {
 	if l.ByOffsets {
-		return fmt.Sprintf("the source has deleted its offsets from %d on before they were compared, and the target has %d fewer in their place; "+
-			"they were records that are lost, or transaction markers", l.First, l.Records)
+		return fmt.Sprintf("the source has deleted its offsets %d to %d before they were compared, and the target has %d fewer in their place; "+
+			"those were records that are lost, or transaction markers", l.First, l.End-1, l.Records)
 	}
-	return fmt.Sprintf("an earlier run did not find up to %s from source offset %d on, and a deletion now keeps them from being compared",
-		english.Count(l.Records, "record"), l.First)
+	return fmt.Sprintf("an earlier run did not find about %s of the source offsets %d to %d, and a deletion now keeps them from being compared",
+		english.Count(l.Records, "record"), l.First, l.End-1)
 }
 
 type offsetPair struct {
@@ -122,6 +124,7 @@ func (r *round) remember(p *Partition, isInterrupted bool) {
 		if at.Gone.Records == 0 {
 			at.Gone.First = first
 		}
+		at.Gone.End = p.From
 		at.Gone.Records += min(at.Lacking.Records, p.From-first)
 		at.Lacking = lacking{}
 	}
@@ -161,7 +164,7 @@ func (p *Partition) lackingSinceAnchor() (none lacking) {
 	if !exists {
 		firstCopy = p.TargetFrom
 	}
-	fewer := lacking{First: at.Anchor.Source, Records: (p.From - at.Anchor.Source) - (firstCopy - at.Anchor.Target), ByOffsets: true}
+	fewer := lacking{First: at.Anchor.Source, End: p.From, Records: (p.From - at.Anchor.Source) - (firstCopy - at.Anchor.Target), ByOffsets: true}
 	hasLaterCopy := at.Mark != nil // otherwise the records may still be on their way
 	switch {
 	case at.HasGaps, fewer.Records <= 0 && hasLaterCopy:

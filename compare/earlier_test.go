@@ -46,7 +46,7 @@ func TestRecordsThatLackedACopyAreNotExcusedByTheirDeletion(t *testing.T) {
 				target.write(log[100:]).expire(50)
 				for range 2 {
 					r := run(t, o, compare.NotProven)
-					if r.Unprovable != 50 || !strings.Contains(r.Partitions[0].Reason, "did not find up to 50 records") {
+					if r.Unprovable != 50 || !strings.Contains(r.Partitions[0].Reason, "did not find about 50 records") {
 						t.Errorf("%+v, want the 50 records to be remembered", r.Partitions[0])
 					}
 				}
@@ -91,7 +91,7 @@ func TestAStoppedCopierIsNamedInEachRound(t *testing.T) {
 			}
 			return nil
 		})
-		if !errors.Is(err, enough) || !strings.Contains(reasons[0], "nothing is being copied") || !strings.Contains(reasons[len(reasons)-1], "did not find up to 50 records") {
+		if !errors.Is(err, enough) || !strings.Contains(reasons[0], "nothing is being copied") || !strings.Contains(reasons[len(reasons)-1], "did not find about 50 records") {
 			t.Errorf("the reasons are %q, and the error is %v", reasons, err)
 		}
 	})

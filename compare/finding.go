@@ -30,7 +30,7 @@ const (
 	// FindingNotCopied means that the topic is selected, but the connector does not copy it, or the
 	// target lacks it. It blocks, unless the target only lacks a topic that has never had a record.
 	FindingNotCopied FindingKind = "not-copied"
-	// FindingNothingCopied means that the topic has records that wait for their copies, and that no topic of the
+	// FindingNothingCopied means that the target lacks the last records of the topic, and that no topic of the
 	// target has received a record during [Options.Wait]. It blocks.
 	FindingNothingCopied FindingKind = "nothing-copied"
 	// FindingAbortedCopied means that records of aborted transactions are ordinary records on the target.

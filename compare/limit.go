@@ -48,6 +48,8 @@ const (
 	// LimitDeletedStart means that the source has deleted Count offsets before the compared ones.
 	// Nothing shows whether they were copied.
 	LimitDeletedStart = proof.LimitDeletedStart
+	// LimitNotFound means that the partition has records in [Counts.NotFound].
+	LimitNotFound = proof.LimitNotFound
 	// LimitUnchecked means that a topic that was recreated after an earlier run or round would go
 	// unnoticed. The brokers have no topic ids, and the records that could tell are gone.
 	LimitUnchecked = proof.LimitUnchecked
@@ -143,11 +145,14 @@ func (r *round) explainStart(p *Partition) {
 	logStart := r.source.logs[p.source()].start
 	p.Expired = p.deleted
 	p.NotFound = p.progress.notFoundSince(logStart)
-	if lacksStart := p.found.Outcome == proof.PartitionUnprovable && p.Unprovable > 0 && p.found.Moved; lacksStart && p.unexcused != "" {
+	if p.found.BlamesRemoval && p.unexcused != "" {
 		p.Reason = fmt.Sprintf("the target lacks %s, and nothing shows that it has deleted their copies: %s", english.Count(p.Unprovable, "record"), p.unexcused)
 		if first := offsetOf(p.found.First.Source); first > p.From {
 			p.Reason += fmt.Sprintf("; the target begins at source offset %d", first)
 		}
+	}
+	if p.NotFound > 0 {
+		p.Limits = append(p.Limits, Limit{Kind: LimitNotFound})
 	}
 	beginsAtSince := !r.Since.IsZero() && p.From > logStart
 	if deleted := min(logStart, p.From); deleted > 0 && !beginsAtSince {

@@ -271,7 +271,8 @@ func (r *Report) Err() error {
 			if g.Name == "*" || g.NeedsTranslation {
 				return err
 			}
-			return hint.Next(err, "if the group is no longer used or will not move to the target, leave it out of [[Options.Groups||--groups]]")
+			return hint.Next(err, "if the group will move to the target, let it read up to the source's end first; "+
+				"otherwise leave it out of [[Options.Groups||--groups]]")
 		}
 	}
 	for _, f := range r.Findings {

@@ -166,15 +166,18 @@ func (r *round) excusedPrefix(ctx context.Context, p *Partition) (none prefix, e
 	switch {
 	case err != nil:
 		return none, err
-	case skipped.records == 0 && !isEmpty:
-		p.unexcused = "it does not begin with the copy of a later record"
+	case skipped.records == 0 && isEmpty:
+		p.unexcused = "it is empty, and they are not known to be older than its retention.ms"
 	case skipped.records == 0:
+		p.unexcused = "it does not begin with the copy of a later record"
 	case skipped.records > deleted:
 		p.unexcused = "it has deleted fewer offsets than that"
-	case !isEmpty && !r.targetCanDelete(p, skipped, head[0]):
-		p.unexcused = "it has no retention.bytes, and its retention.ms does not explain that"
-	default:
+	case isEmpty || r.targetCanDelete(p, skipped, head[0]):
 		return skipped, nil
+	case source.timestamps == proof.Stamped && settings.Retention > 0:
+		p.unexcused = "the copies have timestamps of their own, so their age is not known"
+	default:
+		p.unexcused = "it has no retention.bytes, and its retention.ms does not explain that"
 	}
 	return none, nil
 }

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file finds a copier that has stopped.
@@ -43,39 +45,51 @@ func (r *round) includeUncopied(ctx context.Context) {
 	}
 }
 
-// findStall says that nothing is being copied, if records wait and no target partition has grown since the round began.
-// It drops the causes that only blame retention for that.
+// findStall says that nothing is being copied, if the target lacks the last records, and none of its partitions
+// grows within [Options.Wait] of the round's start. It drops the causes that only blame retention for that.
 func (r *round) findStall(ctx context.Context) {
 	var topics []string
 	for _, p := range r.report.Partitions {
-		if p.Outcome == NotProven && (p.hasWaitedInVain() || p.hasNoCopy()) {
+		if p.Outcome == NotProven && r.lacksLastRecords(&p) {
 			topics = append(topics, p.Topic)
 		}
 	}
 	copiesDiffer := slices.ContainsFunc(r.report.Causes, Cause.AffectsEveryRecord)
-	if len(topics) == 0 || copiesDiffer || time.Since(r.began) < r.Wait {
+	if len(topics) == 0 || copiesDiffer || !r.targetStandsStill(ctx) {
 		return
-	}
-	now, err := kafkaread.Bounds(ctx, r.target.client, r.target.AllPartitions()...)
-	if err != nil {
-		return
-	}
-	for tp, log := range now {
-		if log.End != r.firstOfTarget[tp].End {
-			return
-		}
 	}
 	topics = slices.Compact(topics)
 	for _, topic := range topics {
-		r.find(FindingNothingCopied, topic, true, "nothing is being copied: records are waiting, and no target topic has received one for %s", r.Wait)
+		r.find(FindingNothingCopied, topic, true, "nothing is being copied: the target lacks the last records, and none of its topics has grown for %s", r.Wait)
 	}
 	r.report.Causes = slices.DeleteFunc(r.report.Causes, func(c Cause) bool {
 		return c.Kind == CauseShorterRetention && slices.Contains(topics, c.Topic)
 	})
 }
 
-// hasNoCopy reports whether a comparison without order has found no copy at all. It counts the records as
-// unprovable instead of pending if the target has deleted any.
-func (p *Partition) hasNoCopy() bool {
-	return p.Method != InOrder && p.found.Counts.Unprovable > 0 && !p.found.Moved
+// lacksLastRecords reports whether records are pending. They count as unprovable instead if the target has
+// deleted records, and has no later copy.
+func (r *round) lacksLastRecords(p *Partition) bool {
+	isEmpty := !slices.ContainsFunc(r.targetsOf(p), func(tp offsetmap.TopicPartition) bool { return r.target.logs[tp].start < r.target.logs[tp].end })
+	hasNoCopy := isEmpty || p.Method != InOrder && !p.found.Moved
+	return p.hasWaitedInVain() || p.found.Counts.Unprovable > 0 && hasNoCopy
+}
+
+// targetStandsStill waits for the rest of [Options.Wait], unless a partition of the target grows.
+func (r *round) targetStandsStill(ctx context.Context) bool {
+	for {
+		left := r.Wait - time.Since(r.began)
+		now, err := kafkaread.Bounds(ctx, r.target.client, r.target.AllPartitions()...)
+		for tp, log := range now {
+			if log.End != r.firstOfTarget[tp].End {
+				return false
+			}
+		}
+		if err != nil || left <= 0 {
+			return err == nil
+		}
+		if ctxtime.Sleep(ctx, min(left, time.Second)) != nil {
+			return false
+		}
+	}
 }

@@ -290,10 +290,10 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	printFindings(w, collect.Without(r.Findings, func(f compare.Finding) bool { return !isStall(f) }))
 	if wide {
 		tables.Line(w, "PARTITION", "TARGET TOPIC", "FROM", "TO", "TARGET FROM",
-			"RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "OUTCOME")
+			"RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "NOT FOUND", "OUTCOME")
 		for _, p := range r.Partitions {
 			tables.Line(w, partitionName(p), p.TargetTopic, p.From, p.To, offsetCell(p.TargetFrom),
-				p.Records, p.Copied, p.Missing, p.Altered, p.Reordered, p.Duplicates, p.Pending, p.Unprovable, p.Extra, p.Outcome)
+				p.Records, p.Copied, p.Missing, p.Altered, p.Reordered, p.Duplicates, p.Pending, p.Unprovable, p.Extra, p.NotFound, p.Outcome)
 		}
 		fmt.Fprintln(w)
 	}
@@ -443,8 +443,13 @@ func verdictLine(r *compare.Report, limits []string) string {
 	count(r.Unprovable, "unprovable")
 	count(r.Extra, "extra on the target")
 	count(r.NotFound, english.Agree(r.NotFound, "earlier record", "earlier records")+" not found on the target")
-	count(r.Expired, english.Agree(r.Expired, "offset", "offsets")+" deleted before the comparison")
 	count(r.Unread, english.Agree(r.Unread, "offset not read", "offsets not read"))
+	groups := map[compare.Outcome]int64{}
+	for _, g := range r.Groups {
+		groups[g.Outcome]++
+	}
+	count(groups[compare.Failed], english.Agree(groups[compare.Failed], "group", "groups")+" that would skip records")
+	count(groups[compare.NotProven], english.Agree(groups[compare.NotProven], "group", "groups")+" not proven")
 	return fmt.Sprintf("%s: %s%s", r.Outcome, english.Join(parts), limitClauses(limits))
 }
 

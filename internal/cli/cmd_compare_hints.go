@@ -53,6 +53,9 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 		return hint.Next(verdict, "run the same command with a longer time limit")
 	case r.Lags():
 		return hint.Next(verdict, "if the copy lags, run the same command with a longer --wait")
+	case r.Unprovable > 0 && hint.Of(verdict).Next.IsZero():
+		return hint.Next(verdict, "find out whether somebody has deleted records on the target. If so, rewind the copier to copy them again, "+
+			"or give --since a later time if they need no copy")
 	}
 	return verdict
 }

@@ -87,8 +87,10 @@ func (q query) search(ctx context.Context, client *kgo.Client, partitions ...off
 		if !first.Offset.IsNone() {
 			err = nil
 		} else if err == nil {
-			isOldBroker := errors.Is(WhyUnmeasured(newestErr, tp), kerr.UnsupportedVersion)
-			first, err = fetcher.readSince(ctx, tp, ranges[tp], q.momentOf(tp), isOldBroker)
+			first, err = timeScan{
+				fetcher: fetcher, tp: tp, moment: q.momentOf(tp), mayBeEmptied: newestOf[tp].Offset.IsNone(),
+				isOldBroker: errors.Is(WhyUnmeasured(newestErr, tp), kerr.UnsupportedVersion),
+			}.first(ctx, ranges[tp])
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -114,25 +116,35 @@ const (
 	lastOffsets = 16
 )
 
-// readSince reads a log from its start up to the first record at or after a moment. A broker before Kafka 3.0 cannot
-// tell the largest timestamp, so every idle log would be read whole. Such a log is read only if it ends with such a record.
-func (f *Fetcher) readSince(ctx context.Context, tp offsetmap.TopicPartition, log offsetmap.Range, moment int64, isOldBroker bool) (Listed, error) {
+// A timeScan reads a log for its first record at or after a moment.
+type timeScan struct {
+	fetcher *Fetcher
+	tp      offsetmap.TopicPartition
+	moment  int64
+	// mayBeEmptied says that the broker has named no record at all, so that offsets without a batch can count as empty.
+	mayBeEmptied bool
+	isOldBroker  bool
+}
+
+// first reads the log from its start. A broker before Kafka 3.0 cannot tell the largest timestamp, so every idle
+// log would be read whole. There, a log is read only if it ends with such a record.
+func (s timeScan) first(ctx context.Context, log offsetmap.Range) (Listed, error) {
 	start, _ := log.Start.Value()
 	end, _ := log.End.Value()
-	if isOldBroker {
-		last, err := f.scanSince(ctx, tp, max(start, end-lastOffsets), end, moment)
+	if s.isOldBroker {
+		last, err := s.firstIn(ctx, max(start, end-lastOffsets), end)
 		if err != nil || last.Offset.IsNone() {
 			return last, err
 		}
 	}
-	return f.scanSince(ctx, tp, start, end, moment)
+	return s.firstIn(ctx, start, end)
 }
 
-// scanSince returns the first record of the offsets from..to-1 that is at or after a moment.
-func (f *Fetcher) scanSince(ctx context.Context, tp offsetmap.TopicPartition, from, to, moment int64) (Listed, error) {
+// firstIn reads the offsets from..to-1.
+func (s timeScan) firstIn(ctx context.Context, from, to int64) (Listed, error) {
 	first, scanned := Listed{Timestamp: -1}, 0
 	how := Reading{
-		Compacted: true, Bytes: 64 << 10,
+		Compacted: s.mayBeEmptied, Bytes: 64 << 10,
 		Fetched: func(bytes int) { scanned += bytes },
 		Ahead: func() error {
 			if scanned > mostScanned {
@@ -141,8 +153,8 @@ func (f *Fetcher) scanSince(ctx context.Context, tp offsetmap.TopicPartition, fr
 			return nil
 		},
 	}
-	_, err := f.Scan(ctx, tp, from, to, how, func(r *Record) bool {
-		if r.Timestamp < moment {
+	_, err := s.fetcher.Scan(ctx, s.tp, from, to, how, func(r *Record) bool {
+		if r.Timestamp < s.moment {
 			return true
 		}
 		first = listedAt(r.Offset, r.Timestamp)

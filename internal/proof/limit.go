@@ -35,6 +35,7 @@ const (
 	LimitEqualRecords    LimitKind = "equal-records"
 	LimitResumed         LimitKind = "resumed"
 	LimitDeletedStart    LimitKind = "deleted-start"
+	LimitNotFound        LimitKind = "not-found"
 	LimitUnchecked       LimitKind = "unchecked-topic"
 	LimitUnknownSettings LimitKind = "unknown-settings"
 )
@@ -64,6 +65,8 @@ func (l Limit) String() string {
 		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
 	case LimitDeletedStart:
 		return english.Phrase(l.Count, "earlier offset is deleted on the source, and was", "earlier offsets are deleted on the source, and were") + " not compared"
+	case LimitNotFound:
+		return "the records that were not found may have been deleted on the target, or never copied"
 	case LimitUnchecked:
 		return "not checked for a recreated topic, because the brokers have no topic ids"
 	case LimitUnknownSettings: // Detail is the whole clause

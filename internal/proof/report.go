@@ -113,6 +113,8 @@ type PartitionReport struct {
 	// yet, null when none is known.
 	Waits offsetmap.NextOffset `json:"waits"`
 
+	// BlamesRemoval says that the partition is unprovable only because the target may have removed copies.
+	BlamesRemoval bool `json:"-"`
 	// TrimmedBelow is set by [RunUnordered]. It follows the last source record that the target lacks, and
 	// that precedes the copies with which a trimmed target partition begins. It is 0 if there is none.
 	TrimmedBelow int64 `json:"-"`

@@ -467,6 +467,7 @@ func (g *groupState) reports() (parts []PartitionReport) {
 		}
 		p.Examples = slices.DeleteFunc(f.examples.sorted(), func(e Example) bool { return e.Fault == Repeated && p.Counts.Repeated == 0 })
 		p.Outcome, p.Reason = l.outcome(err)
+		p.BlamesRemoval = p.Outcome == PartitionUnprovable && f.Unprovable > 0 && l.expired == 0 && !f.ambiguous && !f.equalsEarlier
 		parts = append(parts, p)
 	}
 	return parts

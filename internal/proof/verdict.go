@@ -301,6 +301,7 @@ func (p *partition) reportOf(r Result, moved bool) PartitionReport {
 		Limits: p.limits(), Untimed: p.timestamps == Stamped, Recreated: p.isRecreated(),
 	}
 	report.Outcome, report.Reason = p.verdict(r.Counts, moved)
+	report.BlamesRemoval = report.Outcome == PartitionUnprovable && p.expired == 0 && report.Reason == p.describeUnprovable(r.Counts)
 	duplicateMayHideLoss := p.cmp.duplicateIsAmbiguous || p.mayUseEarlierCopies(r.Counts)
 	if duplicateMayHideLoss && report.Outcome == PartitionProven {
 		report.addLimit(LimitEqualRecords)

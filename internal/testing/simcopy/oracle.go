@@ -95,7 +95,8 @@ func (c *Copy) Judge(r Result) (Doubt, error) {
 		return "", errLeftOut
 	}
 	v := c.view(r.From)
-	hidden := !c.Uncommitted && max(v.from, c.Source.stable()) < c.Source.end()
+	isCompared := func(e entry) bool { return !c.Since || e.Time >= 0 }
+	hidden := !c.Uncommitted && c.Source.stable() < c.Source.end() && slices.ContainsFunc(c.Source.visible(true), isCompared)
 	switch {
 	case hidden && (r.Outcome == "proven" || r.Outcome == "empty"):
 		return "", errHidden
