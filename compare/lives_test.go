@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -68,7 +69,7 @@ func (w way) compare(t *testing.T, r *rand.Rand, n int) {
 		var results []compare.Partition
 		for o.Shard = range w.shards {
 			if w.resumed {
-				o.Checkpoint = filepath.Join(dir, fmt.Sprint(o.Shard))
+				o.Checkpoint = filepath.Join(dir, strconv.Itoa(o.Shard))
 			}
 			report, err := compare.Run(t.Context(), o)
 			if report == nil {

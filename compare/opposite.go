@@ -33,10 +33,8 @@ func oppositeTopics(ctx context.Context, source, target *flow.Cluster, prefix st
 		if targetHas(prefix + topic) {
 			continue
 		}
-		alias := ""
-		for part := range strings.SplitAfterSeq(topic, separator) { // an alias can contain the separator
-			alias += part
-			if original := strings.TrimPrefix(topic, alias); targetHas(original) {
+		for i := range len(topic) { // an alias can contain the separator
+			if alias, original := topic[:i], topic[i:]; strings.HasSuffix(alias, separator) && targetHas(original) {
 				originals[alias] = append(originals[alias], original)
 			}
 		}

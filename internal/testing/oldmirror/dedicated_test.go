@@ -107,13 +107,15 @@ func (s *site) command() string {
 // startDriver returns when each flow has copied a heartbeat.
 func startDriver(t *testing.T, version string, a, b *site) *lab.Process {
 	t.Helper()
-	text := fmt.Sprintf("clusters=A,B\nA.bootstrap.servers=%s\nB.bootstrap.servers=%s\nA->B.enabled=true\nB->A.enabled=true\n", a.address, b.address)
-	text += "refresh.topics.interval.seconds=5\n"
+	lines := []string{
+		"clusters=A,B", "A.bootstrap.servers=" + a.address, "B.bootstrap.servers=" + b.address,
+		"A->B.enabled=true", "B->A.enabled=true", "refresh.topics.interval.seconds=5",
+	}
 	for _, of := range []string{"", "offset.storage.", "config.storage.", "status.storage.", "heartbeats.topic.", "checkpoints.topic.", "offset-syncs.topic."} {
-		text += of + "replication.factor=1\n"
+		lines = append(lines, of+"replication.factor=1")
 	}
 	file := filepath.Join(t.TempDir(), "mm2.properties")
-	must(t, os.WriteFile(file, []byte(text), 0o600))
+	must(t, os.WriteFile(file, []byte(strings.Join(lines, "\n")), 0o600))
 	hasHeartbeat := func(s *site) bool {
 		ends, _ := s.admin.ListEndOffsets(t.Context(), s.other.alias+".heartbeats") // the topic may not exist yet
 		end, _ := ends.Lookup(s.other.alias+".heartbeats", 0)
