@@ -303,7 +303,8 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 		explains := func(f compare.Finding) bool {
 			return f.Topic == p.Topic && (f.Kind == compare.FindingNotCopied || isStall(f) && p.Outcome != compare.Failed)
 		}
-		if settled := p.Outcome == compare.Proven || slices.ContainsFunc(r.Findings, explains); settled && !wide {
+		isComplete := p.Outcome == compare.Proven || p.Outcome == compare.Empty
+		if settled := isComplete || slices.ContainsFunc(r.Findings, explains); settled && !wide {
 			continue
 		}
 		for _, f := range p.Faults {
