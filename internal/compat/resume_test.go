@@ -52,7 +52,8 @@ func TestCompareResumesFromAStoredCheckpoint(t *testing.T) {
 		Topics: map[string]string{"orders": "orders"}, Checkpoint: scratchCopy(t, stored),
 	}
 	must(compare.Run(t.Context(), o))
-	added := regexp.MustCompile(` *"complete(At)?": \d+,\n`) // a complete round notes its end and its time
+	// A complete round notes its end and its time, and that the source has shown records.
+	added := regexp.MustCompile(` *"complete(At)?": \d+,\n|,\n *"hasRecords": true`)
 	wantUnchanged(t, read(t, stored), added.ReplaceAll(read(t, o.Checkpoint), nil))
 
 	// Only the checkpoint knows the records that retention removes.
