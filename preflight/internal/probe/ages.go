@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"time"
 
@@ -105,12 +106,21 @@ func (r *AgeReader) Read(ctx context.Context, wanted Queries) Ages {
 func (r *AgeReader) since(ctx context.Context, moment int64, partitions []offsetmap.TopicPartition) FirstRecords {
 	what := "first record since " + time.UnixMilli(moment).UTC().Format(time.RFC3339)
 	failed := map[offsetmap.TopicPartition]error{}
-	var listed map[offsetmap.TopicPartition]kafkaread.Listed
+	listed := kafkaread.Offsets{}
 	var unmeasured *kafkaread.UnmeasuredError
 	if r.Err == nil {
-		var err error
-		listed, err = kafkaread.Since(ctx, r.Client, moment, partitions...)
+		// A search that finds nothing costs further requests, so an empty log is not searched.
+		var withRecords []offsetmap.TopicPartition
+		for _, tp := range partitions {
+			if log := r.Ranges[tp]; !log.End.IsNone() && log.Start == log.End {
+				listed[tp] = kafkaread.Listed{Timestamp: -1}
+			} else {
+				withRecords = append(withRecords, tp)
+			}
+		}
+		found, err := kafkaread.Since(ctx, r.Client, moment, withRecords...)
 		errors.As(err, &unmeasured) // its only error
+		maps.Copy(listed, found)
 	}
 	for _, tp := range partitions {
 		if one, ok := listed[tp]; ok && one.Offset.IsNone() {
