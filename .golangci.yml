@@ -127,6 +127,9 @@ linters:
       # The linter does not know this directive of Go 1.26.
       - linters: [gocheckcompilerdirectives]
         text: //go:fix
+      # These names are deprecated so that the documentation folds them away. Our own packages still need them.
+      - linters: [staticcheck]
+        text: "SA1019: .* It only joins the packages of this module"
       # Programs own their process.
       - path: ^(cmd|examples|internal/(cli|bench|tools))/
         linters: [forbidigo]

@@ -13,10 +13,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -59,6 +59,8 @@ type PlanRequest struct {
 	// Copies is set by package workspace for the migrations of one job that share a stop. It names, by source
 	// topic, those that each copy the topic to a different target. The key "" has all of them. flink/not-replaced
 	// counts these copies, but looks only for its own, so every one of them must pass its checks before the stop.
+	//
+	// Deprecated: It only joins the packages of this module. Use workspace.Set.
 	Copies map[string][]string
 	// Earlier holds the plans of earlier waves that use the same connector.
 	Earlier []*offsetmap.Plan
@@ -158,11 +160,18 @@ func (m *Migration) makePlan(ctx context.Context, req planInput) (*offsetmap.Pla
 // checkAndPlan runs the checks, and builds the body of the plan. It fails if a finding blocks.
 func (m *Migration) checkAndPlan(ctx context.Context, req planInput) (checkResult, error) {
 	result, err := m.runChecks(ctx, req)
-	if err := cmp.Or(err, result.report.Err()); err != nil {
+	if err != nil {
 		return result, err
 	}
-	result.body, err = m.planBody(result)
-	return result, err
+	if err := result.report.Err(); err != nil {
+		return result, err
+	}
+	result.body, err = result.report.PlanBody(preflight.PlanOptions{Tool: m.tool, Lifetime: m.lifetime})
+	if err != nil { // a fact is missing on which no finding has blocked
+		return result, restapi.WithText(errors.Join(ErrNotKnown, err), err.Error())
+	}
+	result.body.FoundGroup = result.foundGroup
+	return result, nil
 }
 
 // runChecks reads the old job's offsets and the facts, and runs every check on them.
@@ -223,7 +232,10 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	if !req.Running {
 		req.prior.recent.keep(facts, m.now(), len(past.Entries))
 	}
-	if err := cmp.Or(m.checkSameClusters(ctx, facts, *before), ctx.Err()); err != nil {
+	if err := m.checkSameClusters(ctx, facts, *before); err != nil {
+		return none, err
+	}
+	if err := ctx.Err(); err != nil {
 		return none, err
 	}
 
@@ -249,7 +261,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 		}
 	}
 	report := preflight.Judge(facts, *question, m.checks...)
-	report.Findings = slices.Concat(report.Findings, checkNoLaterFailback(later, from.savepoint), m.shortLifetimeFindings(facts.At, report))
+	report.Findings = slices.Concat(report.Findings, checkNoLaterFailback(later, question.Savepoint), m.shortLifetimeFindings(facts.At, report))
 	report.Findings = append(report.Findings, assessed.startFindings()...)
 	foundGroup := addFoundGroup(&report, groups, question.Positions, !req.Running && !hasLegacySource(req.Snapshot))
 	slices.SortStableFunc(report.Findings, offsetmap.Finding.Compare)
@@ -349,20 +361,9 @@ func earlierFindings(past *history.View, waves []offsetmap.EarlierPlan, plans []
 	return append(found, engine.CheckEarlierOffsets(waves, topics, histories, view.Stored)...)
 }
 
-// expiry returns when a plan made now expires: at the latest when retention may delete
-// records that it must copy. If less than an hour is left, source/retention blocks, and a
-// plan that waives that finding gets one hour.
-func (m *Migration) expiry(now time.Time, report preflight.Report) time.Time {
-	lifetime := m.lifetime
-	if d, ends := report.LatestStart.Get(); ends {
-		lifetime = min(lifetime, max(d.At.Sub(now), preflight.StartMargin))
-	}
-	return now.Add(lifetime)
-}
-
 // shortLifetimeFindings returns a finding if the plan expires before its configured lifetime.
 func (m *Migration) shortLifetimeFindings(now time.Time, report preflight.Report) []offsetmap.Finding {
-	end := m.expiry(now, report)
+	end := report.PlanExpiry(m.lifetime)
 	if !end.Before(now.Add(m.lifetime)) {
 		return nil
 	}
@@ -384,56 +385,6 @@ func earlierWaves(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.Earlie
 		out = append(out, p.AsEarlier(view.Stored).InLogs(view.Stored, now))
 	}
 	return out
-}
-
-// planBody builds the plan from the observed facts. A missing fact is an error here, because
-// the report should already have blocked on it.
-func (m *Migration) planBody(c checkResult) (none offsetmap.Body, _ error) {
-	f, report, question := c.facts, c.report, c.question
-	from, sourceKnown := f.Source.Get()
-	to, targetKnown := f.Target.Get()
-	worker, workerKnown := f.Worker.Get()
-	connector, connectorKnown := f.Connector.Get()
-	reached, producerKnown := f.ProducerReached.Get()
-	if !sourceKnown || !targetKnown || !workerKnown || !connectorKnown || !producerKnown {
-		return none, fmt.Errorf("some facts that the plan needs %w", ErrNotKnown)
-	}
-	digest, err := offsetmap.ConfigDigest(connector.Config)
-	if err != nil {
-		return none, err
-	}
-	plugin, err := f.PluginVersion()
-	if err != nil {
-		return none, err
-	}
-	if err := f.Active.Err(); err != nil {
-		return none, fmt.Errorf("%w: the topics that the connector has written: %w", ErrNotKnown, err)
-	}
-	var topics []string // null in the plan when the worker does not track them
-	if active, tracked := f.Active.Get(); tracked {
-		topics = collect.NonNil(active)
-		slices.Sort(topics)
-	}
-	return offsetmap.Body{
-		Tool:      m.tool,
-		CreatedAt: offsetmap.At(f.At), ExpiresAt: offsetmap.At(m.expiry(f.At, report)),
-		Source: offsetmap.Cluster{ID: from.ClusterID}, Target: offsetmap.Cluster{ID: to.ClusterID},
-		Connector: offsetmap.Connector{Name: m.connector, SourceAlias: connector.Config["source.cluster.alias"], Config: digest, ActiveTopics: topics},
-		Worker: offsetmap.Worker{
-			Version: worker.Version.String(), Commit: worker.Commit, ClusterID: worker.KafkaClusterID,
-			PluginVersion: plugin, ProducerClusterID: reached,
-		},
-		Savepoint:    c.savepoint,
-		Predecessor:  c.predecessor,
-		Group:        report.Group,
-		FoundGroup:   c.foundGroup,
-		Isolation:    question.Attestations.Isolation.Value,
-		Attestations: question.Attestations,
-		Acceptances:  question.Acceptances,
-		Findings:     report.Findings,
-		Earlier:      question.Earlier,
-		Rows:         report.Rows,
-	}, nil
 }
 
 // checkNoLaterFailback blocks a plan from a savepoint that predates a failback in the journal.

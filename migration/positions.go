@@ -50,11 +50,8 @@ func (p *Positions) Encode() ([]byte, error) { return jsonfile.Encode(p) }
 
 // oldOffsets holds the old job's offsets and their origin.
 type oldOffsets struct {
-	question  preflight.Question   // the preflight input about the job
-	savepoint *offsetmap.Savepoint // nil when there is none
-
-	predecessor *offsetmap.Predecessor // nil when it is Flink
-	stableFor   time.Duration          // how long the predecessor's offsets must be stable
+	question  preflight.Question // the preflight input about the job
+	stableFor time.Duration      // how long a predecessor's offsets must be stable
 }
 
 // readOldOffsets reads the old job's offsets.
@@ -81,49 +78,20 @@ func offsetsFromSavepoint(req PlanRequest) (none oldOffsets, _ error) {
 	if s == nil {
 		return none, errors.New("no snapshot was given")
 	}
-	if err := checkHashed(s); err != nil {
-		return none, err
-	}
-	sources, err := s.Select(req.Source)
+	question, err := preflight.QuestionOf(s, req.Source)
 	if err != nil {
 		return none, err
 	}
-	warnings := s.Warnings
+	sources, _ := s.Select(req.Source) // QuestionOf has checked the selector
 	for _, source := range sources {
 		if req.Running && source.Kind == flinkstate.FlinkKafkaConsumer && s.Kind == flinkstate.KindSavepoint {
-			warnings = append(slices.Clone(warnings), flinkstate.Warning{
+			question.Warnings = append(slices.Clone(question.Warnings), flinkstate.Warning{
 				Code: flinkstate.OffsetsMayBeStale, OperatorID: source.OperatorID, UID: source.UID, Name: source.Name,
 				Text: "the stop will cancel this FlinkKafkaConsumer before its state is written, so the final savepoint may have the offsets of the last checkpoint",
 			})
 		}
 	}
-	return oldOffsets{
-		question: preflight.Question{
-			Origin:          offsetmap.FromSavepoint,
-			Positions:       sources.Positions(),
-			Job:             extentOf(s),
-			Warnings:        warnings,
-			Kind:            s.Kind,
-			KindReason:      s.KindReason,
-			MetadataVersion: s.MetadataVersion,
-			Location:        withoutUser(s.Location),
-			CheckpointID:    s.CheckpointID,
-			Operators:       s.Operators,
-			Sinks:           s.Sinks,
-		},
-		savepoint: savepointOf(s, sources),
-	}, nil
-}
-
-// extentOf returns everything that the job of a snapshot reads.
-func extentOf(s *flinkstate.Snapshot) preflight.JobExtent {
-	bySource := map[string][]string{}
-	for _, source := range s.Sources {
-		bySource[source.OperatorID] = flinkstate.Selection{source}.Topics()
-	}
-	return preflight.JobExtent{
-		Topics: flinkstate.Selection(s.Sources).Topics(), Sources: len(s.Sources), SourceTopics: bySource, OtherClusters: s.OtherClusters,
-	}
+	return oldOffsets{question: question}, nil
 }
 
 // offsetsFromGroup uses the group's committed offsets as the positions. The checks compare them with
@@ -142,35 +110,8 @@ func (m *Migration) offsetsFromGroup(ctx context.Context, req PlanRequest) (none
 	return oldOffsets{question: preflight.Question{Origin: offsetmap.FromGroup, Positions: group.Positions}}, nil
 }
 
-// savepointOf is what a plan records of the snapshot.
-func savepointOf(s *flinkstate.Snapshot, sources flinkstate.Selection) *offsetmap.Savepoint {
-	out := &offsetmap.Savepoint{
-		Location: withoutUser(s.Location), MetadataVersion: s.MetadataVersion, CheckpointID: s.CheckpointID,
-		OperatorID: sources[0].OperatorID, UID: sources[0].UID,
-	}
-	for _, source := range sources[1:] {
-		out.OperatorID, out.UID = out.OperatorID+","+source.OperatorID, ""
-	}
-	for _, file := range s.Files {
-		out.Files = append(out.Files, offsetmap.File{Name: withoutUser(file.Name), SHA256: file.SHA256})
-	}
-	return out
-}
-
 // withoutUser drops user and password from a URI that Flink has stored.
 func withoutUser(location string) string { return offsetmap.RedactSetting("location", location) }
-
-// checkHashed returns an error if the snapshot has no file hashes. Plans and the journal identify
-// a savepoint by those hashes.
-func checkHashed(s *flinkstate.Snapshot) error {
-	for _, f := range s.Files {
-		if f.SHA256 == "" {
-			return fmt.Errorf("snapshot %q: the plan needs the SHA-256 of %q: read the snapshot without flinkstate.WithoutHashes",
-				withoutUser(s.Location), withoutUser(f.Name))
-		}
-	}
-	return nil
-}
 
 // WithGroupWindow sets the time between the two samples that Preflight and MakePlan take of
 // [PlanRequest.Group]. An offset that changes in between means that the job is running, and
@@ -275,8 +216,8 @@ func (m *Migration) offsetsFromPredecessor(ctx context.Context, req planInput) (
 		stableFor = max(stableFor, m.flushTimeout) // a stopped task may commit until then
 	}
 	return oldOffsets{
-		question:    preflight.Question{Origin: offsetmap.FromPredecessor, Predecessor: first.Of, PredecessorRan: ran, Positions: at},
-		predecessor: &first.Of, stableFor: stableFor,
+		question:  preflight.Question{Origin: offsetmap.FromPredecessor, Predecessor: first.Of, PredecessorRan: ran, Positions: at},
+		stableFor: stableFor,
 	}, nil
 }
 

@@ -9,15 +9,19 @@
 // the attestations and the waivers) and returns a decision for every partition and a
 // finding for every problem.
 //
+//	question, err := preflight.QuestionOf(savepoint, "")
+//	question.Attestations = attested // what only a person knows; see [Facts.Attest]
 //	facts := probe.SurveyFor(ctx, question)
+//	question.Attestations = facts.Attest(question)
 //	report := preflight.Judge(facts, question)
-//	if err := report.Err(); err != nil { ... } // every blocking finding
+//	plan, err := report.Plan(preflight.PlanOptions{Tool: tool}) // the error lists every blocking finding
 //
 // The connector must exist and be STOPPED, unless [Question.Running] is set. Without a connector,
 // connector/absent blocks and the boundary checks are not asked, even if Question.Config is set.
 // The search covers only the last records before C, so it does not find an earlier loss.
 //
-// The example of [Probe.SurveyFor] is complete, from the savepoint to the finding of a lost record.
+// The example of [Probe.SurveyFor] is complete, from the savepoint to the finding of a lost record. The
+// program examples/steps continues with the plan, up to the proof.
 // [Probe.Observe] is faster, for reading the state again between two steps, but it skips the checks
 // against loss. A report that is made from its facts has the warning boundary/not-looked-at.
 //

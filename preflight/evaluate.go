@@ -57,6 +57,8 @@ type Question struct {
 	// Location and CheckpointID identify the snapshot, as Flink reports it.
 	Location     string
 	CheckpointID int64
+	// Savepoint is what a plan records of the snapshot. [QuestionOf] sets it with the other fields about the snapshot.
+	Savepoint *offsetmap.Savepoint
 	// Operators lists all operators in the snapshot. If the positions come from a snapshot
 	// and Operators is empty, flink/state-beyond-copying blocks.
 	Operators []flinkstate.Operator
@@ -73,6 +75,8 @@ type Question struct {
 	Acceptances []offsetmap.Acceptance
 	// Tolerates, if not nil, selects the blocking findings that a cutover with an approved draft only
 	// records. Each becomes a warning with [offsetmap.Finding.SinceDraft] set.
+	//
+	// Deprecated: It only joins the packages of this module. Use Acceptances.
 	Tolerates func(offsetmap.Finding) bool
 	// OtherActs lists the operations that other users performed on the connector since the
 	// caller's last operation.
@@ -129,6 +133,7 @@ type Report struct {
 	Forecast *Forecast
 
 	remedies map[string]string // of the custom checks, by id
+	basis    planBasis
 }
 
 // Err returns an [*offsetmap.BlockedError] with every blocking finding and its remedy, or
@@ -150,6 +155,7 @@ func (r Report) Err() error {
 // check of this package, and the custom checks in the parameter own. It does no I/O, and
 // the same input always gives the same report.
 func Judge(f Facts, q Question, own ...Check) Report {
+	basis := planBasisOf(f, q)
 	c := &Case{Facts: f, Question: q, own: len(own)}
 	if q.Running {
 		c = c.afterStop()
@@ -214,7 +220,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	q.tolerate(findings)
 	report := Report{
 		Rows: c.Rows, Findings: findings, Results: countAndSort(append(results, c.ruleResults()...), findings),
-		LatestStart: c.latestStart(), LatestRollback: c.latestRollback(), Topics: c.topicNames(), remedies: remedies,
+		LatestStart: c.latestStart(), LatestRollback: c.latestRollback(), Topics: c.topicNames(), remedies: remedies, basis: basis,
 	}
 	if !q.Running { // the final cutover offsets will be after the records that the job has copied since
 		report.Forecast = c.forecast()

@@ -39,16 +39,12 @@ func ExampleProbe_SurveyFor() {
 	// Describe the job by its last savepoint, and attest what no API shows.
 	savepoint := orPanic(flinkstate.ReadDir("../examples/verify/testdata/savepoint"))
 	const by, reason = "li", "read the job's code and its deployment"
-	question := preflight.Question{
-		Origin: offsetmap.FromSavepoint, Positions: flinkstate.Selection(savepoint.Sources).Positions(),
-		Location: savepoint.Location, CheckpointID: savepoint.CheckpointID, MetadataVersion: savepoint.MetadataVersion,
-		Kind: savepoint.Kind, Warnings: savepoint.Warnings, Operators: savepoint.Operators, Sinks: savepoint.Sinks,
-		Attestations: offsetmap.Attestations{
-			FlinkStopped:   offsetmap.Attest(offsetmap.StoppedWithSavepoint, by, reason),
-			AutoRestartOff: offsetmap.Attest(true, by, reason),
-			Isolation:      offsetmap.Attest(offsetmap.ReadUncommitted, by, reason),
-			MaxDuplicates:  offsetmap.Attest(int64(0), by, reason),
-		},
+	question := orPanic(preflight.QuestionOf(savepoint, ""))
+	question.Attestations = offsetmap.Attestations{
+		FlinkStopped:   offsetmap.Attest(offsetmap.StoppedWithSavepoint, by, reason),
+		AutoRestartOff: offsetmap.Attest(true, by, reason),
+		Isolation:      offsetmap.Attest(offsetmap.ReadUncommitted, by, reason),
+		MaxDuplicates:  offsetmap.Attest(int64(0), by, reason),
 	}
 
 	// Read the facts, and judge them.
@@ -65,7 +61,7 @@ func ExampleProbe_SurveyFor() {
 	question.Attestations = facts.Attest(question) // adds what the facts show
 	report := preflight.Judge(facts, question)
 
-	// Without a blocking finding, report.Rows has the offsets for connectrest.MirrorSourceWrites.
+	// Without a blocking finding, report.Plan returns the sealed plan.
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](report.Err()); ok {
 		for _, f := range blocked.Findings {
 			fmt.Println(f.Check, f.Scope)
