@@ -42,6 +42,8 @@ type Env struct {
 	Flink, Connect string
 	// Job is the name of the Flink job.
 	Job string
+	// Flinks has the URL of each job's cluster, for workspace.Set. The first is Flink: see [WithJobs].
+	Flinks []string
 
 	// These are the servers at those addresses. Use them to inject faults, and to restart the
 	// job after a rollback.
@@ -49,9 +51,11 @@ type Env struct {
 	JobManager                   *flinktest.Cluster
 	Worker                       *connecttest.Worker
 
-	producer *kgo.Client
-	closers  []func()
-	closing  sync.Once
+	topics      []string // by job
+	jobManagers []*flinktest.Cluster
+	producer    *kgo.Client
+	closers     []func()
+	closing     sync.Once
 
 	loading  sync.Mutex
 	stopLoad func() // nil unless the load is running
@@ -65,16 +69,21 @@ type Env struct {
 type Option func(*options)
 
 type options struct {
+	jobs   int
 	worker []connecttest.Option
 	flink  []func(*flinktest.Config)
 }
+
+// WithJobs starts n jobs instead of one, each on a Flink cluster of its own. The second job is named
+// copy-orders-2 and copies the topic orders-2, and so on. The load and [Env.CheckCopy] cover all topics.
+func WithJobs(n int) Option { return func(o *options) { o.jobs = n } }
 
 // WithWorker passes options to the Connect worker.
 func WithWorker(opts ...connecttest.Option) Option {
 	return func(o *options) { o.worker = append(o.worker, opts...) }
 }
 
-// WithFlink lets change edit the configuration of the Flink cluster before it starts. By default,
+// WithFlink lets change edit the configuration of each Flink cluster before it starts. By default,
 // it is a session cluster that writes savepoints to a temporary directory.
 func WithFlink(change func(*flinktest.Config)) Option {
 	return func(o *options) { o.flink = append(o.flink, change) }
@@ -87,7 +96,10 @@ func Start(ctx context.Context, opts ...Option) (*Env, error) {
 	for _, opt := range opts {
 		opt(&o)
 	}
-	e := &Env{Job: flinktest.JobName}
+	e := &Env{Job: flinktest.JobName, topics: []string{Topic}}
+	for n := 2; n <= o.jobs; n++ {
+		e.topics = append(e.topics, fmt.Sprintf("%s-%d", Topic, n))
+	}
 	if err := e.start(ctx, o); err != nil {
 		e.Close()
 		return nil, fmt.Errorf("workspacetest: %w", err)
@@ -118,11 +130,17 @@ func (e *Env) start(ctx context.Context, o options) (err error) {
 	if err := e.Produce(ctx, 100); err != nil {
 		return err
 	}
-	return e.startFlink(ctx, o)
+	for _, topic := range e.topics {
+		if err := e.startFlink(ctx, o, topic); err != nil {
+			return err
+		}
+	}
+	e.JobManager, e.Flink = e.jobManagers[0], e.Flinks[0]
+	return nil
 }
 
 func (e *Env) startKafka(id string) (*kfake.Cluster, error) {
-	c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id), kfake.SeedTopics(Partitions, Topic))
+	c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id), kfake.SeedTopics(Partitions, e.topics...))
 	if err != nil {
 		return nil, err
 	}
@@ -131,21 +149,24 @@ func (e *Env) startKafka(id string) (*kfake.Cluster, error) {
 	return c, nil
 }
 
-func (e *Env) startFlink(ctx context.Context, o options) error {
+func (e *Env) startFlink(ctx context.Context, o options, topic string) error {
 	savepoints, err := os.MkdirTemp("", "flinkmm2-savepoints-")
 	if err != nil {
 		return err
 	}
 	e.closers = append(e.closers, func() { _ = os.RemoveAll(savepoints) }) // Close cannot report a failure
-	cfg := flinktest.Config{Source: e.Source, Target: e.Target, Topics: []string{Topic}, SavepointDir: "file://" + savepoints}
+	cfg := flinktest.Config{Name: "copy-" + topic, Source: e.Source, Target: e.Target, Topics: []string{topic}, SavepointDir: "file://" + savepoints}
 	for _, change := range o.flink {
 		change(&cfg)
 	}
-	if e.JobManager, err = flinktest.NewCluster(ctx, cfg); err != nil {
+	cluster, err := flinktest.NewCluster(ctx, cfg)
+	if err != nil {
 		return err
 	}
-	e.closers, e.Flink = append(e.closers, e.JobManager.Close), e.JobManager.URL
-	return e.JobManager.CatchUp(ctx)
+	e.closers = append(e.closers, cluster.Close)
+	e.jobManagers = append(e.jobManagers, cluster)
+	e.Flinks = append(e.Flinks, cluster.URL)
+	return cluster.CatchUp(ctx)
 }
 
 // Close stops all parts, and deletes the temporary directory of the savepoints. A second call

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,7 +17,10 @@ import (
 // patience is how long the load and CheckCopy wait for a record.
 const patience = 30 * time.Second
 
-func value(partition int32, n int) string { return fmt.Sprintf("order %d-%d", partition, n) }
+// value differs between the topics, so that no job's output looks like another's.
+func value(topic string, partition int32, n int) string {
+	return fmt.Sprintf("order%s %d-%d", strings.TrimPrefix(topic, Topic), partition, n)
+}
 
 // Produce writes n records to each partition of the source. The record at offset 7 of partition 2
 // has the value "order 2-7". After one failure, every call of Produce and [Env.CheckCopy] fails.
@@ -28,8 +32,10 @@ func (e *Env) Produce(ctx context.Context, n int) error {
 	}
 	var records []*kgo.Record
 	for range n {
-		for p := range int32(Partitions) {
-			records = append(records, &kgo.Record{Topic: Topic, Partition: p, Key: fmt.Appendf(nil, "customer-%d", p), Value: []byte(value(p, e.produced))})
+		for _, topic := range e.topics {
+			for p := range int32(Partitions) {
+				records = append(records, &kgo.Record{Topic: topic, Partition: p, Key: fmt.Appendf(nil, "customer-%d", p), Value: []byte(value(topic, p, e.produced))})
+			}
 		}
 		e.produced++
 	}
@@ -78,12 +84,25 @@ func (e *Env) StopLoad() {
 // a record. It expects only records from [Env.Produce] and the load.
 func (e *Env) CheckCopy(ctx context.Context) error {
 	e.StopLoad()
-	if err := errors.Join(e.Produce(ctx, 1), e.JobManager.Err()); err != nil {
+	failures := []error{e.Produce(ctx, 1)}
+	for _, cluster := range e.jobManagers {
+		failures = append(failures, cluster.Err())
+	}
+	if err := errors.Join(failures...); err != nil {
 		return err
 	}
 	e.producing.Lock()
 	defer e.producing.Unlock()
-	reader, err := kgo.NewClient(kgo.SeedBrokers(e.Target...), kgo.ConsumeTopics(Topic))
+	for _, topic := range e.topics {
+		if err := e.checkTopic(ctx, topic); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *Env) checkTopic(ctx context.Context, topic string) error {
+	reader, err := kgo.NewClient(kgo.SeedBrokers(e.Target...), kgo.ConsumeTopics(topic))
 	if err != nil {
 		return err
 	}
@@ -98,8 +117,8 @@ func (e *Env) CheckCopy(ctx context.Context) error {
 			return fmt.Errorf("the target has %d of %d records: %w", total, Partitions*e.produced, err)
 		}
 		for r := range fetches.RecordsAll() {
-			if want := value(r.Partition, read[r.Partition]); string(r.Value) != want {
-				return fmt.Errorf("the target has %q at offset %d of %s-%d, want %q", r.Value, r.Offset, Topic, r.Partition, want)
+			if want := value(topic, r.Partition, read[r.Partition]); string(r.Value) != want {
+				return fmt.Errorf("the target has %q at offset %d of %s-%d, want %q", r.Value, r.Offset, topic, r.Partition, want)
 			}
 			read[r.Partition]++
 			total++
@@ -107,13 +126,13 @@ func (e *Env) CheckCopy(ctx context.Context) error {
 	}
 
 	// A duplicate of a last record may have arrived after the last fetch.
-	ends, err := kadm.NewClient(reader).ListEndOffsets(ctx, Topic)
+	ends, err := kadm.NewClient(reader).ListEndOffsets(ctx, topic)
 	if err := errors.Join(err, ends.Error()); err != nil {
 		return fmt.Errorf("list the end offsets of the target: %w", err)
 	}
-	for p, end := range ends[Topic] {
+	for p, end := range ends[topic] {
 		if end.Offset != int64(e.produced) {
-			return fmt.Errorf("the target has %d records in %s-%d, want %d", end.Offset, Topic, p, e.produced)
+			return fmt.Errorf("the target has %d records in %s-%d, want %d", end.Offset, topic, p, e.produced)
 		}
 	}
 	return nil
