@@ -60,6 +60,8 @@ type CutoverRequest struct {
 	Watch WatchOptions
 	// Prove, if not nil, makes and saves the proof of the started plan, and Watch is ignored. It returns
 	// what [Migration.Watch] does. The cutover still calls [Migration.ConfirmCopying] afterwards.
+	//
+	// Deprecated: It only joins the packages of this module. Use Watch.
 	Prove func(context.Context, *CutoverResult) (*Proof, error)
 }
 

@@ -14,10 +14,14 @@ import (
 // A PhasedCutover is a [Migration.Cutover] whose phases the caller runs, so that it can prepare many jobs at
 // once and pause one at a time. Call Check, CreateConnector, [ReplaceJob] and Finish, in that order.
 // Finish must always be called. After a failure, the later phases do nothing. They also do nothing if the request
-// only asks for a draft. Most programs need only Migration.Cutover, or the type Set of package workspace.
+// only asks for a draft.
+//
+// Deprecated: It only joins the packages of this module. Use [Migration.Cutover], or Set of package workspace.
 type PhasedCutover struct{ c *cutover }
 
 // PhasedCutover returns the cutover of a request. It does nothing yet.
+//
+// Deprecated: It only joins the packages of this module. Use [Migration.Cutover], or Set of package workspace.
 func (m *Migration) PhasedCutover(req CutoverRequest) *PhasedCutover {
 	return &PhasedCutover{m.newCutover(req)}
 }
@@ -41,6 +45,8 @@ func (p *PhasedCutover) CreateConnector(ctx context.Context) error {
 
 // ReplaceJob stops one job, and starts the connectors that replace it. It needs the cutover of each migration of
 // that job. The job is stopped once, and only if all of them are ready. [PhasedCutover.Finish] returns any error.
+//
+// Deprecated: It only joins the packages of this module. Use [Migration.Cutover], or Set of package workspace.
 func ReplaceJob(ctx context.Context, migrations ...*PhasedCutover) {
 	var job jobCutovers
 	for _, p := range migrations {

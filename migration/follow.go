@@ -169,6 +169,8 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 //   - The rollback window has passed, and o.For is zero. The proof is nil.
 //
 // The error is not the verdict, which [Proof.Err] gives. It says why nothing was compared or saved.
+//
+// Deprecated: It only joins the packages of this module. Use Set.Watch of package workspace.
 func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o FollowOptions, path string) (*Proof, error) {
 	if now, err := m.governedByService(ctx, plan); err != nil {
 		return nil, err

@@ -20,6 +20,8 @@ import (
 // The error says why a cutover would fail apart from its findings, for example because the trial savepoint
 // cannot be taken or read. If the request has an Assessment, the findings that need no savepoint are
 // returned with such an error.
+//
+// Deprecated: It only joins the packages of this module. Use Discovery.Blocking of package workspace.
 func (m *Migration) Foresee(ctx context.Context, req CutoverRequest) ([]offsetmap.Finding, error) {
 	state, err := m.JobState(ctx)
 	if err != nil {

@@ -2,6 +2,7 @@ package offsetmap_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -130,4 +131,36 @@ func ExamplePlan_Reverse() {
 	// ledger.eu_v1-0: Flink goes on at 9007199254740993, 0 copied
 	// orders-0: Flink goes on at 1150, 150 copied
 	// orders-1: Flink goes on at 0, 0 copied
+}
+
+// A plan's digest covers its whole body, so a changed body needs a new approval. Report.Plan of package
+// preflight fills in the body and seals it in one call.
+func ExampleSeal() {
+	f, err := os.Open("testdata/plan.golden.json")
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer f.Close()
+	approved, err := offsetmap.ReadPlan(f)
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+
+	body := approved.Body
+	body.ExpiresAt = offsetmap.At(body.ExpiresAt.Add(time.Hour))
+	extended, err := offsetmap.Seal(body)
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	fmt.Println("same digest:", extended.Digest == approved.Digest)
+
+	body.Connector.Name = ""
+	_, err = offsetmap.Seal(body)
+	fmt.Println("refused:", errors.Is(err, offsetmap.ErrPlan))
+	// Output:
+	// same digest: false
+	// refused: true
 }

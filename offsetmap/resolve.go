@@ -18,6 +18,8 @@ type Input struct {
 	// Tolerates, if not nil, selects blocking findings that do not withhold the rows. It may select
 	// source/offset-above-stable if that can be waived, and the findings about a partition without an
 	// offset, which then gets C = log start. The findings are returned unchanged.
+	//
+	// Deprecated: It only joins the packages of this module. Use Acceptances.
 	Tolerates func(Finding) bool
 }
 

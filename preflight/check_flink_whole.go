@@ -43,6 +43,8 @@ type JobExtent struct {
 	// sources that were not selected may be left for another migration.
 	Whole bool
 	// Copies is as in the PlanRequest of package migration.
+	//
+	// Deprecated: It only joins the packages of this module. Use workspace.Set.
 	Copies map[string][]string
 }
 

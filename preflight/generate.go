@@ -72,6 +72,8 @@ type GeneratedConfig struct {
 	LeftFrom map[string][]string `json:"leftFrom,omitempty"`
 	// Needed lists the keys in Left without which the connector does not behave as the flow did, sorted.
 	// Add them to the config or to the workers, as Left says. Only [ConvertFlow] sets it.
+	//
+	// Deprecated: It only joins the packages of this module. Left has every key, and what to do about it.
 	Needed []string `json:"needed,omitempty"`
 }
 

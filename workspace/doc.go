@@ -16,9 +16,26 @@
 // If that call returns no error, MirrorMaker 2 is copying, the proof has passed, and the report and
 // the evidence are in the state directory. [Workspace.Rollback] returns the topics to Flink.
 //
+// # Several jobs
+//
+// A [Set] is a directory with one workspace for each job. [Set.Init] finds the jobs, [Set.DryRun] returns
+// one digest for all their drafts, and [Set.Cutover] replaces them one after another:
+//
+//	set := workspace.Set{Dir: "migrations"}
+//	jobs, err := set.Init(ctx, setup, "http://flink-1:8081", "http://flink-2:8081")
+//	drafts, digest, err := set.DryRun(ctx)
+//	approval := migration.Approval{Digest: digest, By: "ana"}
+//	results, err := set.Cutover(ctx, workspace.CutoverOptions{Approval: approval})
+//
 // # After the cutover
 //
-// [Workspace.Status], [Workspace.Watch] and [Workspace.UpdateWith] need only the files, Kafka and Connect. What they
+// To change a setting, edit connector.json next to the migration file, and open the workspace again.
+// That file is a flat JSON object of strings, such as {"tasks.max": "3"}.
+// [Workspace.DryRunUpdate] then returns the difference with a digest, and [Workspace.Update] applies it
+// on an approval of that digest. A Set has the same two methods, and reads the files again in each call.
+// A change of settings compares no records. Call [Workspace.Watch] for that.
+//
+// [Workspace.Status], [Workspace.Watch] and the updates need only the files, Kafka and Connect. What they
 // must remember is in a compacted topic on the target. [Set.Watch] with [WatchOptions.Apply] keeps all
 // connectors of a directory as their files describe them.
 //

@@ -136,7 +136,7 @@ type Attestation struct {
 	// AutoRestartOff states that no operator, YARN attempt or scheduler will restart the job. The
 	// cutover is refused unless it is true, or unless [Setup.FlinkResource] shows it.
 	AutoRestartOff bool
-	// MaxDuplicates is how many duplicates consumers tolerate after a worker crash.
+	// MaxDuplicates is how many duplicates consumers tolerate after a worker crash. Zero means none.
 	MaxDuplicates int64
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
-// SetConnector replaces the connector's config and its state for this Workspace, and changes no file. The state
-// is "running", "stopped" or "absent". A nil config or an empty state keeps the one in the files.
+// SetConnector replaces the connector's config and its state for this Workspace, and changes no file. For a lasting
+// change, edit connector.json instead. The state is "running", "stopped" or "absent". A nil config or an empty state keeps the one in the files.
 // The settings for the migration file's rename are added to the config.
 func (w *Workspace) SetConnector(config connectrest.Config, state string) error {
 	w.Close() // the steps know the old values
