@@ -140,6 +140,9 @@ lint: ## linters, formatting, vet, tidy modules, known vulnerabilities
 cutover: ## a whole migration on real brokers and a real worker over SASL_SSL, shown as it runs (Java 17, Maven)
 	@go test -tags slow,e2e ./internal/cli -count=1 -timeout 30m -run '^TestAWholeMigrationOverSASLSSL$$' -transcript $(TESTFLAGS)
 
+api: ## write api.txt, the list of all exported names
+	@go test ./internal/compat -tags slow -run '^TestEveryExportedNameIsListed$$' -update-api
+
 cli-docs: ## generate docs/cli.md from the commands of the program
 	@page=$$(go run ./cmd/flinkmm2 manual) && printf '%s\n' "$$page" >docs/cli.md
 

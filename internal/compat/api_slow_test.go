@@ -4,6 +4,7 @@ package compat_test
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"go/ast"
 	"go/build"
@@ -52,6 +53,50 @@ func TestReleasedAPIStillWorks(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		if got[name] != want[name] {
 			t.Errorf("%s is %s, want %s", name, cmp.Or(got[name], "gone"), want[name])
+		}
+	}
+}
+
+var updateList = flag.Bool("update-api", false, "write api.txt again")
+
+// An exported name stays for ever, so each new one must be seen in a review.
+func TestEveryExportedNameIsListed(t *testing.T) {
+	t.Parallel()
+	const list = "../../api.txt"
+	fset := token.NewFileSet()
+	current := &sourceTree{dir: "../..", fset: fset, others: dependencies(t, fset)}
+	var objects []types.Object
+	for _, name := range current.publicPackages(t) {
+		scope := must(current.Import(name)).Scope()
+		for _, id := range scope.Names() {
+			if token.IsExported(id) {
+				objects = append(objects, scope.Lookup(id))
+			}
+		}
+	}
+	var names []string
+	for name := range describe(objects) {
+		// A method is listed once, as package.Type.Method.
+		if !strings.HasSuffix(name, " ==") {
+			names = append(names, strings.NewReplacer("(", "", "*", "", ")", "").Replace(name))
+		}
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if *updateList {
+		if err := os.WriteFile(list, []byte(strings.Join(names, "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	listed := strings.Fields(string(must(os.ReadFile(list))))
+	for _, name := range names {
+		if !slices.Contains(listed, name) {
+			t.Errorf("%s is new: make it internal, or run make api if users need it", name)
+		}
+	}
+	for _, name := range listed {
+		if !slices.Contains(names, name) {
+			t.Errorf("%s is gone: run make api if it was never released", name)
 		}
 	}
 }
