@@ -24,12 +24,12 @@ const (
 // A haltCondition is a state in which the start of the connector is dangerous.
 type haltCondition struct {
 	name, danger string
-	// checks has the ids, separated by spaces, of the checks that halt if they block or cannot run.
+	// checks has the ids of the checks that halt if they block or cannot run.
 	// AREA/* stands for every check of an area.
-	checks string
+	checks []string
 	// warnings has the ids of the checks that also halt with a warning that the draft lacks, because
 	// that warning says that the danger cannot be ruled out.
-	warnings string
+	warnings []string
 }
 
 // haltConditions is the closed list. docs/cutover.md repeats it. [Draft.Difference] finds the first
@@ -37,72 +37,100 @@ type haltCondition struct {
 var haltConditions = []haltCondition{
 	{
 		name: "The approval has expired, or does not cover the attestations and waivers", danger: wrongData,
-		checks: "attest/* confirm/* plan/*",
+		checks: []string{"attest/*", "confirm/*", "plan/*"},
 	},
 	{
 		name: "The connector's config or the workers' version has changed", danger: wrongData,
-		checks: "config/* connector/absent connector/class connector/config connector/other-config connector/unknown " +
-			"worker/plugin worker/unknown worker/version",
+		checks: []string{
+			"config/*", checkid.ConnectorAbsent, checkid.ConnectorClass, checkid.ConnectorConfig, checkid.ConnectorOtherConfig,
+			checkid.ConnectorUnknown, checkid.WorkerPlugin, checkid.WorkerUnknown, checkid.WorkerVersion,
+		},
 	},
 	{
 		name: "A cluster id has changed, or a cluster cannot be read", danger: wrongData,
-		checks: "source/cluster source/unknown target/cluster target/same-cluster target/unknown worker/producer-cluster",
+		checks: []string{
+			checkid.SourceCluster, checkid.SourceUnknown, checkid.TargetCluster, checkid.TargetSameCluster,
+			checkid.TargetUnknown, checkid.WorkerProducerCluster,
+		},
 	},
 	{
 		name: "The source's topics or partitions have changed", danger: wrongData,
-		checks: "source/no-partition source/partition-added source/partition-missing source/partitions-moved " +
-			"source/topic-missing source/topic-recreated",
+		checks: []string{
+			checkid.SourceNoPartition, checkid.SourcePartitionAdded, checkid.SourcePartitionMissing,
+			checkid.SourcePartitionsMoved, checkid.SourceTopicMissing, checkid.SourceTopicRecreated,
+		},
 	},
 	{
 		name: "The job did more than the connector will", danger: wrongData,
-		checks: "boundary/content-changed boundary/key-order flink/not-a-copy flink/not-replaced flink/state-beyond-copying " +
-			"flink/vertices-beyond-copying",
-		warnings: "flink/state-beyond-copying",
+		checks: []string{
+			checkid.BoundaryContentChanged, checkid.BoundaryKeyOrder, checkid.FlinkNotACopy, checkid.FlinkNotReplaced,
+			checkid.FlinkStateBeyondCopying, checkid.FlinkVerticesBeyondCopying,
+		},
+		warnings: []string{checkid.FlinkStateBeyondCopying},
 	},
 	{
 		name: "The savepoint does not show where the job stopped", danger: lostRecords,
-		checks: "flink/discovery-not-finished flink/end-contradicted flink/group-only flink/offsets-empty flink/operator-finished " +
-			"flink/partitions-shared flink/records-in-flight flink/savepoint-not-last flink/several-clusters flink/source-finished " +
-			"flink/source-unidentified flink/splits-finished flink/stop-contradicted flink/subtask-missing flink/warning-unknown " +
-			"source/marker-unknown source/position-missing source/unread source/unread-earliest",
-		warnings: "flink/savepoint-not-last",
+		checks: []string{
+			checkid.FlinkDiscoveryNotFinished, checkid.FlinkEndContradicted, checkid.FlinkGroupOnly, checkid.FlinkOffsetsEmpty,
+			checkid.FlinkOperatorFinished, checkid.FlinkPartitionsShared, checkid.FlinkRecordsInFlight,
+			checkid.FlinkSavepointNotLast, checkid.FlinkSeveralClusters, checkid.FlinkSourceFinished,
+			checkid.FlinkSourceUnidentified, checkid.FlinkSplitsFinished, checkid.FlinkStopContradicted,
+			checkid.FlinkSubtaskMissing, checkid.FlinkWarningUnknown, checkid.SourceMarkerUnknown,
+			checkid.SourcePositionMissing, checkid.SourceUnread, checkid.SourceUnreadEarliest,
+		},
+		warnings: []string{checkid.FlinkSavepointNotLast},
 	},
 	{
 		name: "The source cannot be read from a cutover offset", danger: lostRecords,
-		checks: "source/log-truncated source/offset-above-stable source/offset-beyond-end source/offset-expired " +
-			"source/range-inconsistent source/range-unknown",
-		warnings: "source/unread-expired",
+		checks: []string{
+			checkid.SourceLogTruncated, checkid.SourceOffsetAboveStable, checkid.SourceOffsetBeyondEnd,
+			checkid.SourceOffsetExpired, checkid.SourceRangeInconsistent, checkid.SourceRangeUnknown,
+		},
+		warnings: []string{checkid.SourceUnreadExpired},
 	},
 	{
 		name: "The target may lack the job's last records", danger: lostRecords,
-		checks: "boundary/cannot-tell boundary/not-delivered boundary/unproven flink/sink-guarantee-contradicted " +
-			"flink/sink-transactions target/end-unknown target/topic-missing",
-		warnings: "boundary/not-looked-at flink/sink-transactions",
+		checks: []string{
+			checkid.BoundaryCannotTell, checkid.BoundaryNotDelivered, checkid.BoundaryUnproven,
+			checkid.FlinkSinkGuaranteeContradicted, checkid.FlinkSinkTransactions, checkid.TargetEndUnknown,
+			checkid.TargetTopicMissing,
+		},
+		warnings: []string{checkid.BoundaryNotLookedAt, checkid.FlinkSinkTransactions},
 	},
 	{
 		name: "The target would delete the copies", danger: lostRecords,
-		checks: "target/cleanup-policy target/retention",
+		checks: []string{checkid.TargetCleanupPolicy, checkid.TargetRetention},
 	},
 	{
 		name: "The job has copied too far past the cutover offsets", danger: tooManyDuplicates,
-		checks: "boundary/delivered-beyond flink/offsets-may-be-stale flink/unclean-stop source/group-ahead",
+		checks: []string{
+			checkid.BoundaryDeliveredBeyond, checkid.FlinkOffsetsMayBeStale, checkid.FlinkUncleanStop,
+			checkid.SourceGroupAhead,
+		},
 	},
 	{
 		name: "The job runs, has run, or may run again", danger: twoWriters,
-		checks: "flink/job-running flink/job-unknown flink/namesake-ran flink/namesake-running flink/operator " +
-			"source/group-moved source/group-unknown",
-		warnings: "flink/namesake-running flink/operator flink/rest-not-asked",
+		checks: []string{
+			checkid.FlinkJobRunning, checkid.FlinkJobUnknown, checkid.FlinkNamesakeRan, checkid.FlinkNamesakeRunning,
+			checkid.FlinkOperator, checkid.SourceGroupMoved, checkid.SourceGroupUnknown,
+		},
+		warnings: []string{checkid.FlinkNamesakeRunning, checkid.FlinkOperator, checkid.FlinkRESTNotAsked},
 	},
 	{
 		name: "Another producer writes to the topics", danger: twoWriters,
-		checks: "connector/double-writer connector/reverse-flow flink/sink-transactions-open target/ends-moved " +
-			"target/open-transaction target/other-writers",
-		warnings: "target/other-writers",
+		checks: []string{
+			checkid.ConnectorDoubleWriter, checkid.ConnectorReverseFlow, checkid.FlinkSinkTransactionsOpen,
+			checkid.TargetEndsMoved, checkid.TargetOpenTransaction, checkid.TargetOtherWriters,
+		},
+		warnings: []string{checkid.TargetOtherWriters},
 	},
 	{
 		name: "Something else controls the connector or its offsets", danger: twoWriters,
-		checks: "connector/active-topics connector/gitops connector/other-controller connector/resource connector/state " +
-			"connector/topics-widened journal/* offsets/* worker/views-differ",
+		checks: []string{
+			checkid.ConnectorActiveTopics, checkid.ConnectorGitOps, checkid.ConnectorOtherController,
+			checkid.ConnectorResource, checkid.ConnectorState, checkid.ConnectorTopicsWidened, "journal/*", "offsets/*",
+			checkid.WorkerViewsDiffer,
+		},
 	},
 }
 
@@ -119,7 +147,7 @@ func (d *Draft) halts(f offsetmap.Finding) bool {
 		if isBlocking(f) {
 			ids = c.checks
 		}
-		return slices.ContainsFunc(strings.Fields(ids), isListed)
+		return slices.ContainsFunc(ids, isListed)
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 func HaltConditions() map[string][]string {
 	all := map[string][]string{}
 	for _, c := range haltConditions {
-		all[c.name] = strings.Fields(c.checks)
+		all[c.name] = c.checks
 	}
 	return all
 }
@@ -48,8 +48,8 @@ func TestEveryBlockingCheckIsDecided(t *testing.T) {
 	decisions := map[string]int{}
 	lists := slices.Collect(maps.Values(neverHalt))
 	for _, c := range haltConditions {
-		lists = append(lists, c.checks)
-		for id := range strings.FieldsSeq(c.warnings) {
+		lists = append(lists, c.checks...)
+		for _, id := range c.warnings {
 			if _, exists := catalog.Lookup(id); !exists {
 				t.Errorf("there is no check %s", id)
 			}
@@ -93,12 +93,12 @@ func TestHalts_ACheckThatCouldNotRunHaltsOnlyIfItGuardsRecords(t *testing.T) {
 
 func TestTheManualListsTheHaltConditions(t *testing.T) {
 	t.Parallel()
-	quoted := func(ids string) string { return "`" + strings.Join(strings.Fields(ids), "`, `") + "`" }
+	quoted := func(ids []string) string { return "`" + strings.Join(ids, "`, `") + "`" }
 	var want strings.Builder
 	want.WriteString("| Condition | Danger | [Checks](checks.md) |\n|---|---|---|\n")
 	for _, c := range haltConditions {
 		checks := quoted(c.checks)
-		if c.warnings != "" {
+		if len(c.warnings) > 0 {
 			checks += ". Also a new warning of " + quoted(c.warnings)
 		}
 		fmt.Fprintf(&want, "| %s | %s | %s |\n", c.name, c.danger, checks)
