@@ -160,8 +160,12 @@ it, and then sets the real config. If that is interrupted, run create again.`,
 			if err != nil {
 				return err
 			}
+			how := "created"
+			if created.Existed {
+				how = "already exists with the same config"
+			}
 			return a.conclude(created, textf("connector %s: %s, STOPPED with no tasks\nconfig %s\n", created.Name,
-				either(created.Existed, "already exists with the same config", "created"), a.configDigest(created.ConfigDigest)), "preflight")
+				how, a.configDigest(created.ConfigDigest)), "preflight")
 		}))
 }
 
@@ -244,8 +248,12 @@ func (a *app) unlock(ctx context.Context) error {
 		return err
 	}
 	id := lock.KafkaID(a.read.Connector.Name)
+	state := "is not held"
+	if held {
+		state = "was held, and is now released"
+	}
 	return a.printValue(struct {
 		ID   string `json:"transactionalId"`
 		Held bool   `json:"held"`
-	}{id, held}, textf("the Kafka lock (transactional id %s) %s\n", id, either(held, "was held, and is now released", "is not held")))
+	}{id, held}, textf("the Kafka lock (transactional id %s) %s\n", id, state))
 }

@@ -337,7 +337,11 @@ var jobsTable = page[[]*assessedJob](`FLINK	JOB	TOPICS	THE JOB	VERDICT{{if wide}
 func (j *assessedJob) Copies() string {
 	var topics []string
 	for _, t := range j.Topics {
-		topics = append(topics, t.Source+either(t.Renames, " -> "+t.Target, ""))
+		name := t.Source
+		if t.Renames {
+			name += " -> " + t.Target
+		}
+		topics = append(topics, name)
 	}
 	return english.Few(topics)
 }

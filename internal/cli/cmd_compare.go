@@ -371,7 +371,10 @@ const longestClauses = 140
 func printFindings(w io.Writer, findings []compare.Finding) {
 	topics := map[string][]string{}
 	for _, f := range findings {
-		text := either(f.Blocks, "problem: ", "warning: ") + f.Text
+		text := "warning: " + f.Text
+		if f.Blocks {
+			text = "problem: " + f.Text
+		}
 		topics[text] = append(topics[text], f.Topic)
 	}
 	shown, more := tables.First(w, collect.SortedKeys(topics), screenRows)

@@ -183,7 +183,11 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 		}
 		return printedError{err}
 	case errors.Is(err, errStopUnseen):
-		again := hint.Step(strings.Fields("cutover" + either(f.approve != "", " --approve "+f.approve, "") + " --savepoint PATH"))
+		again := hint.Step{"cutover"}
+		if f.approve != "" {
+			again = append(again, "--approve", f.approve)
+		}
+		again = append(again, "--savepoint", "PATH")
 		return hint.Next(errStopUnseen, "%s, with the path that flink stop prints", again)
 	case err != nil:
 		return err
@@ -248,9 +252,11 @@ func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 		if err := a.printPage(func(w io.Writer) { tables.Draft(w, d, a.reader()) }); err != nil || f.in == nil {
 			return migration.Approval{}, err
 		}
-		const question = "\nTo stop Flink and then review the final plan while copying pauses, type stop"
-		const orStart = ".\nTo stop Flink and start MirrorMaker 2 at once, type the draft's digest"
-		switch answer := a.answer(ctx, f.in, question+either(f.noStart, "", orStart)); {
+		question := "\nTo stop Flink and then review the final plan while copying pauses, type stop"
+		if !f.noStart {
+			question += ".\nTo stop Flink and start MirrorMaker 2 at once, type the draft's digest"
+		}
+		switch answer := a.answer(ctx, f.in, question); {
 		case answer == "stop":
 			return migration.Approval{}, nil
 		case answer == d.Digest && !f.noStart:
@@ -308,11 +314,17 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 			targets[p.Topic] = p.TargetTopic
 		}
 	}
-	state := either(done.Stage == migration.StageProven, "is copying", "was started for")
+	state := "was started for"
+	if done.Stage == migration.StageProven {
+		state = "is copying"
+	}
 	fmt.Fprintf(w, "\nConnector %s %s %s: %s.\n", escape.Name(b.Connector.Name), state, english.Count(len(targets), "topic"), topicList(targets))
 	printEach(w, notCovered(done))
-	fmt.Fprintf(w, "The old job must stay stopped.\nTo be able to roll back, keep %s%s\n",
-		dir, either(done.Savepoint != "", " and the final savepoint "+done.Savepoint, ""))
+	keep := dir
+	if done.Savepoint != "" {
+		keep += " and the final savepoint " + done.Savepoint
+	}
+	fmt.Fprintf(w, "The old job must stay stopped.\nTo be able to roll back, keep %s\n", keep)
 	printEach(w, trialSavepoints(done))
 	if done.Report != nil {
 		fmt.Fprintf(w, "The report is %s\n", filepath.Join(dir, "report.html"))
@@ -398,11 +410,17 @@ func verdictOf(done *workspace.CutoverResult) string {
 		verdict = "The cutover is disrupted."
 	case isIdle(done.Proof):
 		verdict = "The source has had no new records since the stop, so the cutover is not proven yet."
+	case done.Stage == migration.StageProven && len(done.NotReplaced()) > 0:
+		verdict = "The copy is proven, but only part of the job is replaced."
 	case done.Stage == migration.StageProven:
-		verdict = either(len(done.NotReplaced()) == 0, "The cutover is done and proven.", "The copy is proven, but only part of the job is replaced.")
+		verdict = "The cutover is done and proven."
 	}
 	if p := done.Pause; p != nil {
-		verdict += fmt.Sprintf(" Copying paused for %s%.1f s.", either(p.AtLeast, "at least ", ""), p.To.Sub(p.From).Seconds())
+		length := fmt.Sprintf("%.1f s", p.To.Sub(p.From).Seconds())
+		if p.AtLeast {
+			length = "at least " + length
+		}
+		verdict += " Copying paused for " + length + "."
 	}
 	return verdict
 }

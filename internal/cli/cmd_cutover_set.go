@@ -34,7 +34,11 @@ func (a *app) dryRunSet(ctx context.Context) error {
 		tables.Line(w, "MIGRATION", "STATE", "JOB", "TOPICS")
 		for _, r := range results {
 			if r.Value == nil {
-				tables.Line(w, escape.Name(r.Name), either(r.Err == nil, "cut over", "blocked"), "-", "-")
+				state := "cut over"
+				if r.Err != nil {
+					state = "blocked"
+				}
+				tables.Line(w, escape.Name(r.Name), state, "-", "-")
 				continue
 			}
 			drafts[escape.Name(r.Name)] = r.Value

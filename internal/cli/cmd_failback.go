@@ -114,7 +114,10 @@ func (f *rollbackFlags) with(method, value string) []string {
 		args = append(args, "--without-committables")
 	}
 	ends := flagWords["flink-stopped"]
-	end := either(slices.Contains(ends, f.flinkStopped), f.flinkStopped, strings.Join(ends, "|"))
+	end := f.flinkStopped
+	if !slices.Contains(ends, end) {
+		end = strings.Join(ends, "|")
+	}
 	args = append(args, "--flink-stopped", end, "--reason", cmp.Or(strings.TrimSpace(f.reason), "TEXT"))
 	if f.given != nil && f.given("by") {
 		args = append(args, "--by", cmp.Or(strings.TrimSpace(f.by), "NAME"))

@@ -386,7 +386,10 @@ It exits with status 3 unless every topic is equal, not-framed or empty.`,
 				return err
 			}
 			d := schemasDocument{headerOf("Schemas"), r}
-			return cmp.Or(a.printValue(d, d.table), hint.Blocked(r.Err()))
+			if err := a.printValue(d, d.table); err != nil {
+				return err
+			}
+			return hint.Blocked(r.Err())
 		})
 	cmd.Flags().StringArrayVar(&o.Topics, "topic", nil, "check only this source topic (repeatable)")
 	cmd.Flags().IntVar(&o.Records, "records", schemaids.DefaultRecords, "how many records of each partition are sampled")

@@ -179,7 +179,9 @@ func (a *app) initialize(ctx context.Context, f *initFlags) error {
 	d, err := workspace.Init(ctx, path, setup, o)
 	if err != nil {
 		if d != nil && len(d.FromGroup) > 0 {
-			err = cmp.Or(printAs(a, f.groupCommands(d.FromGroup), groupCommandsText), err)
+			if printErr := printAs(a, f.groupCommands(d.FromGroup), groupCommandsText); printErr != nil {
+				err = printErr
+			}
 		}
 		a.file = "" // no file was written, so hints must refer to flags
 		return assessFailure(a.initFailure(d, err))
@@ -241,7 +243,9 @@ func (a *app) initializeAll(ctx context.Context, setup workspace.Setup, flinks [
 		a.file = "" // no migration was written, so hints must refer to flags
 		return cmp.Or(err, hint.Blockedf("no job is running on these Flink clusters"))
 	}
-	err = cmp.Or(a.printValue(documentsOf(a, results), func(w io.Writer) { a.foundJobsText(w, results) }), err)
+	if printErr := a.printValue(documentsOf(a, results), func(w io.Writer) { a.foundJobsText(w, results) }); printErr != nil {
+		err = printErr
+	}
 	if !slices.ContainsFunc(results, func(r workspace.Result[workspace.FoundJob]) bool { return r.Path != "" }) {
 		a.note("note: no migration was written")
 		return err
@@ -252,7 +256,7 @@ func (a *app) initializeAll(ctx context.Context, setup workspace.Setup, flinks [
 
 // foundJobsPage has a row for each migration, and then a line for each other job. The job's name is
 // the last column, because a name in Chinese is wider than its number of characters.
-const foundJobsPage = `MIGRATION	RESULT	TOPICS	JOB ID	JOB
+var foundJobsPage = page[[]workspace.Result[workspace.FoundJob]](`MIGRATION	RESULT	TOPICS	JOB ID	JOB
 {{range .}}{{if and .Path (not .Err)}}{{.Name}}
 {{- with .Value.Discovery}}{{with .Assessment}}{{"\t"}}written: {{.Verdict}}{{"\t"}}
 {{- range $i, $t := .Topics}}{{if lt $i 2}}{{if $i}}, {{end}}{{.Source}}{{if ne .Source .Target}} -> {{or .Target "?"}}{{end}}{{end}}{{end}}
@@ -265,11 +269,11 @@ job {{printf "%q" .Value.Name}} ({{.Value.ID}}): {{.Value.Reason}}
 {{- range $r := .}}{{with .Value.Discovery}}{{with .StrimziResource}}
 {{$r.Name}}: Strimzi runs the workers, and --all writes no resources. If Strimzi is to own the connector,
   remove this migration, and run init --job {{$r.Value.ID}} --connector-resource {{.}}
-{{end}}{{end}}{{end}}`
+{{end}}{{end}}{{end}}`)
 
 // foundJobsText prints a line for each job, and then what a person must decide or fix.
 func (a *app) foundJobsText(w io.Writer, results []workspace.Result[workspace.FoundJob]) {
-	printPage(w, foundJobsPage, results)
+	foundJobsPage(w, results)
 	for _, r := range results {
 		if d := r.Value.Discovery; d != nil && d.Assessment.Verdict != assess.Ready {
 			fmt.Fprintf(w, "\n%s:", escape.Name(r.Path))
@@ -285,7 +289,9 @@ func (a *app) initFailure(d *workspace.Discovery, err error) error {
 	if about, ok := errors.AsType[*session.FileError](err); ok {
 		a.read = about.Migration // so that an authorization failure lists the missing ACLs, and remedies name the brokers
 	} else if d != nil && d.Assessment != nil && d.Assessment.Verdict == assess.CannotBeReplaced && len(d.FromGroup) == 0 {
-		err = cmp.Or(printAs(a, d.Assessment, assessmentPage), err)
+		if printErr := printAs(a, d.Assessment, assessmentPage); printErr != nil {
+			err = printErr
+		}
 	}
 	return err
 }
@@ -298,7 +304,8 @@ const groupSteps = `The remaining steps:
 
 // groupCommands returns the command line of each setup. It overwrites f.setup, from which the flags read their values.
 func (f *initFlags) groupCommands(setups []workspace.Setup) (commands []string) {
-	for _, f.setup = range setups {
+	for _, setup := range setups {
+		f.setup = setup
 		step := hint.Step{"init"}
 		f.all.VisitAll(func(flag *pflag.Flag) { step = append(step, argumentsOf(flag)...) })
 		commands = append(commands, hint.Program(program.Name, "").Command(step))

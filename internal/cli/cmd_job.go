@@ -115,7 +115,9 @@ func (p podProgram) Run(ctx context.Context, words []string, file string, only [
 func (p podProgram) Report(name string, found *workspace.Discovery, err error) {
 	a := p.of(name)
 	if found != nil && found.Manifest != "" {
-		err = cmp.Or(a.printPage(func(w io.Writer) { manifestText(w, found) }), err)
+		if printErr := a.printPage(func(w io.Writer) { manifestText(w, found) }); printErr != nil {
+			err = printErr
+		}
 	} else {
 		err = a.initFailure(found, err)
 	}

@@ -114,7 +114,10 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	}
 	d := lintDocument{
 		header: headerOf("Lint"), Of: cmp.Or(file, a.file), Kafka: r.Version.String(),
-		JudgedBy: either(r.ByWorker, "worker", "table"), Findings: r.Findings, Remedies: a.remedies(r.Findings),
+		JudgedBy: "table", Findings: r.Findings, Remedies: a.remedies(r.Findings),
+	}
+	if r.ByWorker {
+		d.JudgedBy = "worker"
 	}
 	if req.File.Form == config.Dedicated {
 		d.Flows = []flowText{}
@@ -151,12 +154,18 @@ func notLinted(file, kafka string, err error) error {
 }
 
 func lintTable(w io.Writer, d lintDocument) {
-	by := either(d.JudgedBy == "worker", "checked against the worker's key definitions", "checked against the built-in table of that version")
+	by := "checked against the built-in table of that version"
+	if d.JudgedBy == "worker" {
+		by = "checked against the worker's key definitions"
+	}
 	fmt.Fprintf(w, "%s, for MirrorMaker 2 %s, %s\n\n", d.Of, d.Kafka, by)
 	if d.Flows != nil {
 		tables.Line(w, "FLOW", "COPIES", "TOPICS")
 		for _, f := range d.Flows {
-			copies := either(f.Enabled, "records", "nothing: it only emits heartbeats")
+			copies := "records"
+			if !f.Enabled {
+				copies = "nothing: it only emits heartbeats"
+			}
 			tables.Line(w, f.Source+"->"+f.Target, copies, tables.Dash(f.Topics))
 		}
 		fmt.Fprintln(w)

@@ -247,7 +247,10 @@ func positionsTable(w io.Writer, p *migration.Positions, snapshot *flinkstate.Sn
 }
 
 func positionsHead(w io.Writer, p *migration.Positions, snapshot *flinkstate.Snapshot) {
-	kind := either(snapshot.Kind == flinkstate.KindUnknown, "kind unknown: "+escape.Line(snapshot.KindReason), "written for a "+string(snapshot.Kind))
+	kind := "written for a " + string(snapshot.Kind)
+	if snapshot.Kind == flinkstate.KindUnknown {
+		kind = "kind unknown: " + escape.Line(snapshot.KindReason)
+	}
 	fmt.Fprintf(w, "%s %s, metadata version %d, checkpoint %d, %s\n", p.From, escape.Name(p.Location), p.MetadataVersion, p.CheckpointID, kind)
 }
 

@@ -220,7 +220,10 @@ func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {
 	}
 	fmt.Fprintln(w)
 	if kept == nil || !reflect.DeepEqual(kept.Rows, plan.Body.Rows) {
-		why := statedir.Preflight + either(kept == nil, " is missing", " belongs to another plan")
+		why := statedir.Preflight + " belongs to another plan"
+		if kept == nil {
+			why = statedir.Preflight + " is missing"
+		}
 		unknown := preflight.Latest{Unknown: why}
 		deadlinesTable(w, &preflight.Document{LatestStart: unknown, LatestRollback: unknown})
 		fmt.Fprintf(w, "\nduplicates: not known: %s\n", why)

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -112,7 +111,10 @@ func (a *app) rehearse(ctx context.Context, o workspace.RehearseOptions) error {
 // cutoverOf returns the command that leads through the cutover. The cutover command can stop a job
 // only with a savepoint.
 func cutoverOf(m *config.Migration) []string {
-	return strings.Fields(either(m.Positions.From == "savepoint", "cutover --dry-run", "run"))
+	if m.Positions.From == "savepoint" {
+		return []string{"cutover", "--dry-run"}
+	}
+	return []string{"run"}
 }
 
 func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {

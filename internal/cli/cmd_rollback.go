@@ -218,7 +218,10 @@ func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) 
 		beyond, _ := next.Sub(r.Next) // copied, but not committed
 		copied += r.Copied + beyond
 		lost += r.Lost
-		loss := either(allUnknown || unknown[r.TopicPartition], "unknown", strconv.FormatInt(r.Lost, 10))
+		loss := strconv.FormatInt(r.Lost, 10)
+		if allUnknown || unknown[r.TopicPartition] {
+			loss = "unknown"
+		}
 		tables.Line(w, r.TopicPartition, next, r.Copied+beyond, loss, atLeast(b.Delivered[i].Beyond, b.Delivered[i].Doubt != ""))
 	}
 	return copied, lost
@@ -340,7 +343,10 @@ var choicesCounts = page[*migration.RollbackChoices](`{{with .Partitions}}PARTIT
 
 // atLeast is a count that may be too low.
 func atLeast(n int64, more bool) string {
-	return strconv.FormatInt(n, 10) + either(more, " or more", "")
+	if more {
+		return fmt.Sprintf("%d or more", n)
+	}
+	return strconv.FormatInt(n, 10)
 }
 
 // printPredecessorRollback prints how to resume the previous replicator after a rollback.
@@ -395,7 +401,10 @@ func resumeCommands(s *session.Session, old offsetmap.Predecessor, file string) 
 		return fmt.Sprintf("send PATCH %s with the JSON in %s, and only if that succeeds,\n    send PUT %s",
 			escape.Line(base+"/offsets"), escape.Argument(file), escape.Line(base+"/resume"))
 	}
-	group := either(old.Kind == offsetmap.PredecessorGroup, escape.Argument(old.Name), "<GROUP>")
+	group := "<GROUP>"
+	if old.Kind == offsetmap.PredecessorGroup {
+		group = escape.Argument(old.Name)
+	}
 	return fmt.Sprintf("kafka-consumer-groups.sh --bootstrap-server %s --group %s --reset-offsets --from-file %s --execute",
 		sourceArguments(s.Migration), group, escape.Argument(file))
 }

@@ -175,7 +175,10 @@ func (g *guide) stopJob(ctx context.Context) error {
 		g.say("Flink's REST API must still answer after the stop. If the cluster exits with the job, as in application mode, do not stop the job: run {run:cutover} instead.")
 		question = "Is the job stopped? Type yes"
 	default:
-		attest := either(m.Attest.By != nil, "flinkStopped and autoRestartOff", "flinkStopped, autoRestartOff and confirm.sinkEvidence")
+		attest := "flinkStopped and autoRestartOff"
+		if m.Attest.By == nil {
+			attest = "flinkStopped, autoRestartOff and confirm.sinkEvidence"
+		}
 		g.say("%s\nThen, in %s, set positions.savepoint to the final savepoint, and attest %s.", stop, g.file, attest)
 	}
 	if g.read.Positions.From == "group" && !stopObserved(g.read) {

@@ -116,8 +116,11 @@ After a migration's rollback window, its records are no longer compared, and all
 continues. With --for, watch compares them nevertheless, and ends after that time.`,
 		"keep proof.json; or {program} -f migration.yaml rollback",
 		func(ctx context.Context) error {
+			if err := f.check(); err != nil {
+				return err
+			}
 			o, err := f.options()
-			if err := cmp.Or(f.check(), err); err != nil {
+			if err != nil {
 				return err
 			}
 			if a.isSet || o.Apply {
@@ -218,9 +221,14 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 	defer explainEach(a, a.errs, results)
 	return errors.Join(err, a.printValue(documentsOf(a, results), func(w io.Writer) {
 		for _, r := range results {
-			text := either(r.Err == nil, "skipped: not started, rolled back, or stopped on purpose", "not compared")
-			if r.Value != nil {
+			var text string
+			switch {
+			case r.Value != nil:
 				text = summaryOf(r.Value)
+			case r.Err != nil:
+				text = "not compared"
+			default:
+				text = "skipped: not started, rolled back, or stopped on purpose"
 			}
 			fmt.Fprintf(w, "%s\t%s\n", escape.Name(r.Name), text)
 		}

@@ -47,7 +47,10 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 		return err
 	}
 	if err := a.printValue(done, func(w io.Writer) {
-		how := a.reader().Expand(either(done.Put, "now has the config from {file}", "already has this config"))
+		how := "already has this config"
+		if done.Put {
+			how = a.reader().Expand("now has the config from {file}")
+		}
 		fmt.Fprintf(w, "connector %s %s\nconfig %s\n", s.Connector.Name, how, a.configDigest(done.ConfigDigest))
 		waveTopics(w, done)
 	}); err != nil {

@@ -56,7 +56,10 @@ func variablesOf(f *pflag.Flag) (names []string) {
 // variableOf returns the variable that the help shows for a flag.
 func variableOf(f *pflag.Flag) string {
 	names := variablesOf(f)
-	return either(program.Name == program.Earlier, names[1], names[0])
+	if program.Name == program.Earlier {
+		return names[1]
+	}
+	return names[0]
 }
 
 func variableHelp(f *pflag.Flag) string { return " [$" + variableOf(f) + "]" }

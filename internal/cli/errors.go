@@ -108,7 +108,10 @@ func (a *app) reader() hint.Reader {
 	r.NoFile = a.file == ""
 	if plain := r.Command; a.translated.typed != "" {
 		r.Command = func(step hint.Step) string {
-			return plain(step) + either(slices.Contains(step, "translate"), " "+a.translated.typed, "")
+			if slices.Contains(step, "translate") {
+				return plain(step) + " " + a.translated.typed
+			}
+			return plain(step)
 		}
 	}
 	return r

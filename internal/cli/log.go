@@ -219,8 +219,14 @@ func printWait(w io.Writer, r slog.Record) {
 		term.TellPart(w, fmt.Sprintf("connector %s: %v", connector, attrs["what"]), done, total)
 	case migration.LogWait:
 		d, _ := attrs["duration"].(time.Duration)
-		term.TellWait(w, d, fmt.Sprintf("%swaiting %s%s for %v", either(connector != "", "connector "+connector+" is STOPPED; ", ""),
-			either(attrs["limit"] != nil, "up to ", ""), rounded(d), attrs["for"]))
+		text := "waiting "
+		if connector != "" {
+			text = "connector " + connector + " is STOPPED; waiting "
+		}
+		if attrs["limit"] != nil {
+			text += "up to "
+		}
+		term.TellWait(w, d, fmt.Sprintf("%s%s for %v", text, rounded(d), attrs["for"]))
 	}
 }
 

@@ -111,14 +111,6 @@ func textf(format string, args ...any) func(io.Writer) {
 	return func(w io.Writer) { fmt.Fprintf(w, format, args...) }
 }
 
-// either returns the word that fits a condition.
-func either(condition bool, then, otherwise string) string {
-	if condition {
-		return then
-	}
-	return otherwise
-}
-
 // printEach prints each item on its own line.
 func printEach[T any](w io.Writer, items []T) {
 	for _, item := range items {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"reflect"
 	"strings"
+	"sync"
 	"text/template"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -13,11 +14,25 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 )
 
-// printPage prints a text template. A template only lays out what Go code has decided. It escapes nothing
-// by itself, so a text from outside the program goes through row, line, name or argument.
-func printPage(w io.Writer, text string, data any) {
+// page returns a function that prints a text template. A template only lays out what Go code has decided. It
+// escapes nothing by itself, so a text from outside the program goes through row, line, name or argument.
+func page[T any](text string) func(io.Writer, T) {
+	parsed := sync.OnceValue(func() *template.Template {
+		return template.Must(template.New("").Funcs(pageFunctions(io.Discard)).Parse(text))
+	})
+	return func(w io.Writer, data T) {
+		t := template.Must(parsed().Clone()).Funcs(pageFunctions(w))
+		// w keeps its own errors. A fault of the template must not pass as the end of the page.
+		if err := t.Execute(w, data); err != nil {
+			fmt.Fprintln(w, err)
+		}
+	}
+}
+
+// pageFunctions returns the functions of a page that is printed to w.
+func pageFunctions(w io.Writer) template.FuncMap {
 	_, wide := w.(tables.Wide)
-	functions := template.FuncMap{
+	return template.FuncMap{
 		"row": tables.Row, "line": tables.Row, "name": escape.Name, "names": escape.Names, "argument": escape.Argument,
 		"dash": tables.Dash, "named": named, "called": called, "join": strings.Join, "atLeast": atLeast,
 		"tool": program.Shown, "content": content, "stopped": stoppedText, "stateSize": stateSize,
@@ -30,13 +45,4 @@ func printPage(w io.Writer, text string, data any) {
 		"replace": strings.ReplaceAll, "literally": literally.Replace, "fenced": fenced,
 		"description": description, "localFlags": localFlags, "flagRow": flagRow,
 	}
-	// w keeps its own errors. A fault of the template must not pass as the end of the page.
-	if err := template.Must(template.New("").Funcs(functions).Parse(text)).Execute(w, data); err != nil {
-		fmt.Fprintln(w, err)
-	}
-}
-
-// page returns a function that prints a template: see [printPage].
-func page[T any](text string) func(io.Writer, T) {
-	return func(w io.Writer, data T) { printPage(w, text, data) }
 }

@@ -70,9 +70,9 @@ func checkTemplate[T any](t *testing.T, printTo func(io.Writer, T)) {
 	}
 }
 
-func TestPrintPage_ShowsItsFailure(t *testing.T) {
+func TestPage_ShowsItsFailure(t *testing.T) {
 	var out strings.Builder
-	printPage(&out, "{{.Missing}}", buildInfo{})
+	page[buildInfo]("{{.Missing}}")(&out, buildInfo{})
 	if !strings.Contains(out.String(), "Missing") {
 		t.Errorf("printed %q, want an error that names the field", &out)
 	}

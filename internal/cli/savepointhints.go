@@ -34,12 +34,17 @@ func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) 
 	case mapped:
 		return again + ", after you put the files at the listed paths"
 	case len(offers) > 0 && needsFile:
-		where := either(a.file != "", a.reader().Sprintf("%s", hint.File(escape.Argument(a.file))), "a migration file")
+		where := "a migration file"
+		if a.file != "" {
+			where = a.reader().Sprintf("%s", hint.File(escape.Argument(a.file)))
+		}
 		return fmt.Sprintf("add to positions.pathMap of %s %s%s; then %s", where, strings.Join(entries, " and "), afterChecking, again)
 	case len(offers) > 0:
 		return again + " with " + strings.Join(flags, " ") + afterChecking
 	case needsFile, strings.Contains(dir, "="):
-		again = either(a.file != "", again, program.Name+" -f migration.yaml "+command)
+		if a.file == "" {
+			again = program.Name + " -f migration.yaml " + command
+		}
 		return again + ", after you map " + escape.Argument(dir) + " to its current location in positions.pathMap"
 	}
 	return again + " with --path-map " + escape.Argument(dir+"=FOLDER") + ", where FOLDER is the current location of those files" + afterChecking

@@ -123,7 +123,11 @@ func causeOf(err error, dir string) string {
 	}
 	var key strings.Builder
 	for _, f := range blocking(err) {
-		key.WriteString(either(f.Unmade, f.Check, f.String()))
+		if f.Unmade {
+			key.WriteString(f.Check)
+		} else {
+			key.WriteString(f.String())
+		}
 	}
 	return cmp.Or(key.String(), strings.ReplaceAll(err.Error(), dir+string(filepath.Separator), ""))
 }
