@@ -254,12 +254,17 @@ func (l *logEnds) read(ctx context.Context, positions []position, ignore proof.I
 			return true
 		})
 	}
-	err := scan(l.source, sourceFrom, &l.originals)
-	first := targetFrom
-	if err == nil && l.originals != nil && l.target.Start < first {
-		first, err = l.target.Since(ctx, oldest)
+	if err := scan(l.source, sourceFrom, &l.originals); err != nil {
+		return err
 	}
-	return cmp.Or(err, scan(l.target, min(first, targetFrom), &l.copies))
+	if l.originals != nil && l.target.Start < targetFrom {
+		first, err := l.target.Since(ctx, oldest)
+		if err != nil {
+			return err
+		}
+		targetFrom = min(first, targetFrom)
+	}
+	return scan(l.target, targetFrom, &l.copies)
 }
 
 // judge adds a position's counts to its group. It returns why the position is not proven safe, if it is not.
@@ -332,13 +337,12 @@ func (r *round) judgeDistant(ctx context.Context, distant map[string][]position)
 			copying.Topics[at.partition.Topic] = at.partition.TargetTopic
 		}
 	}
-	var recording *translate.Recording
-	var failed error
-	for _, copying.SyncsTopic = range []string{copying.SyncsTopic, ""} { // the search can often do without unreadable syncs
-		recording, failed = translate.Record(ctx, r.source.client, r.target.client, copying, translate.RecordOptions{Groups: collect.SortedKeys(distant)})
-		if failed == nil {
-			break
-		}
+	options := translate.RecordOptions{Groups: collect.SortedKeys(distant)}
+	recording, failed := translate.Record(ctx, r.source.client, r.target.client, copying, options)
+	if failed != nil {
+		// The search can often do without offset syncs that cannot be read.
+		copying.SyncsTopic = ""
+		recording, failed = translate.Record(ctx, r.source.client, r.target.client, copying, options)
 	}
 	rewinds := []offsetmap.Acceptance{{Check: translate.CheckRewind, Scope: "*", By: "compare", Reason: "the plan is not applied"}}
 	for name, positions := range distant {

@@ -226,10 +226,15 @@ func (r *Report) conclude() {
 			has[g.Outcome] = true
 		}
 	}
-	for _, r.Outcome = range []Outcome{Failed, NotProven, Proven, Empty} { // the first that a partition has
-		if has[r.Outcome] {
-			break
-		}
+	switch {
+	case has[Failed]:
+		r.Outcome = Failed
+	case has[NotProven]:
+		r.Outcome = NotProven
+	case has[Proven]:
+		r.Outcome = Proven
+	default:
+		r.Outcome = Empty
 	}
 }
 

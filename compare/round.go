@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,8 +70,13 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 		return nil, r.progress.recreated(r.report.Partitions[i].Topic)
 	}
 	r.explain(ctx, err != nil)
-	err = cmp.Or(r.progress.save(), err) // a deadline must not hide the failure to save
-	err = cmp.Or(err, r.checkGroups(ctx))
+	if saveErr := r.progress.save(); saveErr != nil {
+		err = saveErr // a deadline must not hide the failure to save
+	}
+	// The report says that the groups were not checked, even if an error has ended the round.
+	if groupsErr := r.checkGroups(ctx); err == nil {
+		err = groupsErr
+	}
 	r.report.conclude()
 	if err == nil {
 		r.findCauses(ctx)
@@ -151,7 +155,8 @@ func (r *round) list(topic string) error {
 	case r.Ignore&IgnorePartition != 0:
 		p.Method = AnyPartition
 	}
-	for _, p.Partition = range t.Partitions {
+	for _, partition := range t.Partitions {
+		p.Partition = partition
 		if r.selects(p.source()) {
 			r.report.Partitions = append(r.report.Partitions, p)
 		}

@@ -2,7 +2,6 @@ package connectrest
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -108,7 +107,10 @@ func (c *Client) streamOffsets(ctx context.Context, name string, sink offsetSink
 //     object, or a partition appears twice. Nothing is sent.
 //   - [ErrOutcomeUnknown] if some or all of the offsets may have been stored.
 func (c *Client) AlterOffsets(ctx context.Context, name string, offsets []Offset) error {
-	if err := cmp.Or(CheckName(name), writable(name, offsets)); err != nil {
+	if err := CheckName(name); err != nil {
+		return err
+	}
+	if err := writable(name, offsets); err != nil {
 		return err
 	}
 	return c.alter(ctx, name, offsets)

@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,7 +101,10 @@ func (f measured) readCheckpoints(ctx context.Context) (mm2record.Checkpoints, e
 
 func committed(ctx context.Context, c *flow.Cluster, group string) (kadm.OffsetResponses, error) {
 	offsets, err := kadm.NewClient(c.Client).FetchOffsets(ctx, group)
-	if err := cmp.Or(err, offsets.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+	if err == nil {
+		err = offsets.Error()
+	}
+	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return nil, fmt.Errorf("read the group's offsets on %s: %w", c.Name, err)
 	}
 	return offsets, nil

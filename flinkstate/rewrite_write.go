@@ -1,7 +1,6 @@
 package flinkstate
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -102,7 +101,10 @@ func (p *PreparedRewrite) copy(ctx context.Context, s *store, dir string) error 
 	}
 	for _, f := range append(slices.Clip(p.files), copiedFile{name: metadataName, content: p.metadata}) {
 		name := filepath.Join(dir, filepath.FromSlash(f.name))
-		if err := cmp.Or(ctx.Err(), os.MkdirAll(filepath.Dir(name), 0o755)); err != nil { //nolint:gosec // as Flink makes it
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // as Flink makes it
 			return err
 		}
 		out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) //nolint:gosec // Flink reads it

@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -49,7 +49,10 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 				names[topic] = name
 			}
 		}
-		job := cmp.Or(req.prior.job, m.selectedJob(ctx))
+		job := req.prior.job
+		if job == (flinkrest.Job{}) {
+			job = m.selectedJob(ctx)
+		}
 		request := assess.Request{Flink: server, Job: job, Source: m.source.Options, Target: m.target.Options, Topics: names}
 		var err error
 		if result, err = assess.Job(ctx, request); err != nil {

@@ -121,7 +121,10 @@ func (m *Migration) CommitBoundary(ctx context.Context, plan *offsetmap.Plan, b 
 }
 
 func (f *failback) toGroup(ctx context.Context) (*CommittedBoundary, error) {
-	if err := cmp.Or(CheckGroup(f.to.Group), checkRollbackOffsets(f.plan, f.offsets)); err != nil {
+	if err := CheckGroup(f.to.Group); err != nil {
+		return nil, err
+	}
+	if err := checkRollbackOffsets(f.plan, f.offsets); err != nil {
 		return nil, err
 	}
 	if err := f.check(ctx, checkFlinkEnded(f.flinkStopped)); err != nil {

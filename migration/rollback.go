@@ -326,7 +326,10 @@ type ChoicesOptions struct {
 // or the journal cannot be read.
 func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o ChoicesOptions) (_ *RollbackChoices, err error) {
 	defer addPrefix(&err, "rollback choices")
-	if err := cmp.Or(m.checkPlan(plan), o.Tail.check()); err != nil {
+	if err := m.checkPlan(plan); err != nil {
+		return nil, err
+	}
+	if err := o.Tail.check(); err != nil {
 		return nil, err
 	}
 	past := m.readJournal(ctx)

@@ -60,7 +60,10 @@ func (m *Migration) Start(ctx context.Context, plan *offsetmap.Plan, approval Ap
 
 func (m *Migration) start(ctx context.Context, in goalInput, approval Approval) (*Started, error) {
 	return lockedStep(ctx, m, "start", in.plan, func(ctx context.Context) (*Started, error) {
-		if err := cmp.Or(prefixed("start", approval.check(in.plan)), m.validate(engine.Start, in)); err != nil {
+		if err := approval.check(in.plan); err != nil {
+			return nil, prefixed("start", err)
+		}
+		if err := m.validate(engine.Start, in); err != nil {
 			return nil, err
 		}
 		tolerated := checkNothingTolerated(in.plan.Body)
@@ -265,8 +268,11 @@ func (r resumeCheck) refusal(kind error, found ...offsetmap.Finding) error {
 
 // unconfirmed returns the error for a check after the resume that could not run.
 func (r resumeCheck) unconfirmed(ctx context.Context, cause error) error {
-	return cmp.Or(ctx.Err(), r.refusal(ErrNotKnown, undecidedWrite("",
-		"the connector is running, but it could not be confirmed that it resumed with the offsets and config of the final check: %v", cause)))
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return r.refusal(ErrNotKnown, undecidedWrite("",
+		"the connector is running, but it could not be confirmed that it resumed with the offsets and config of the final check: %v", cause))
 }
 
 // configSinceResume compares the config with the plan's. If an earlier call sent the

@@ -1,7 +1,6 @@
 package predecessor
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -32,7 +31,11 @@ func ofReplicator(r *Reading, config connectrest.Config, stored []connectrest.Of
 		var last struct {
 			Offset offsetmap.SourceOffset `json:"offset"`
 		}
-		if err := cmp.Or(offsetmap.DecodeStrictly(o.Partition, &tp), offsetmap.DecodeStrictly(o.Offset, &last)); err != nil {
+		err := offsetmap.DecodeStrictly(o.Partition, &tp)
+		if err == nil {
+			err = offsetmap.DecodeStrictly(o.Offset, &last)
+		}
+		if err != nil {
 			return fmt.Errorf("stored offset %d is not in Replicator's known format: %w", i, err)
 		}
 		if err := tp.Validate(); err != nil {

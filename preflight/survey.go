@@ -40,7 +40,10 @@ func (p Probe) SurveyFor(ctx context.Context, q Question) Facts {
 	}
 	var err error
 	if p.Delivery == nil {
-		err = cmp.Or(sameCluster(ctx, "Source", p.Source, p.SourceOptions), sameCluster(ctx, "Target", p.Target, p.TargetOptions))
+		err = sameCluster(ctx, "Source", p.Source, p.SourceOptions)
+		if err == nil {
+			err = sameCluster(ctx, "Target", p.Target, p.TargetOptions)
+		}
 		if err == nil {
 			p.Delivery = delivery.New(p.SourceOptions, p.TargetOptions, DeliveryBounds{})
 		}

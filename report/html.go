@@ -2,13 +2,13 @@ package report
 
 import (
 	"bufio"
-	"cmp"
 	"crypto/sha256"
 	_ "embed"
 	"encoding/base64"
 	"fmt"
 	"html/template"
 	"io"
+	"sync"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -24,19 +24,26 @@ var (
 	scriptText string
 )
 
+var htmlPage = sync.OnceValue(func() *template.Template {
+	functions := template.FuncMap{"group": group, "tool": program.Shown}
+	return template.Must(template.New("page").Funcs(functions).Parse(pageText))
+})
+
 // WriteHTML writes the report as one self-contained page, whose content security policy
 // forbids network access. Without JavaScript the page shows only the first partitions, but
 // everything else.
 func (d *Document) WriteHTML(w io.Writer) error {
-	functions := template.FuncMap{"group": group, "tool": program.Shown}
-	t := template.Must(template.New("page").Funcs(functions).Parse(pageText))
-	return buffered(w, func(out *bufio.Writer) error { return t.Execute(escapeControls{out}, pageOf(d)) })
+	return buffered(w, func(out *bufio.Writer) error { return htmlPage().Execute(escapeControls{out}, pageOf(d)) })
 }
 
 // buffered writes a report through a buffer, which keeps the first error of any write.
 func buffered(w io.Writer, write func(*bufio.Writer) error) error {
 	out := bufio.NewWriterSize(w, 1<<16)
-	if err := cmp.Or(write(out), out.Flush()); err != nil {
+	err := write(out)
+	if err == nil {
+		err = out.Flush()
+	}
+	if err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	return nil

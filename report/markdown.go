@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"text/template"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -15,14 +16,17 @@ import (
 //go:embed page.md.tmpl
 var markdownText string
 
-// WriteMarkdown writes the document as GitHub-flavored Markdown, for a review or a ticket.
-// It includes every partition.
-func (d *Document) WriteMarkdown(w io.Writer) error {
+var markdownPage = sync.OnceValue(func() *template.Template {
 	functions := template.FuncMap{
 		"esc": esc, "cells": cells[string], "row": row, "table": tableHead, "line": escape.Line, "join": strings.Join, "tool": program.Shown,
 	}
-	t := template.Must(template.New("page").Funcs(functions).Parse(markdownText))
-	return buffered(w, func(out *bufio.Writer) error { return t.Execute(out, pageOf(d)) })
+	return template.Must(template.New("page").Funcs(functions).Parse(markdownText))
+})
+
+// WriteMarkdown writes the document as GitHub-flavored Markdown, for a review or a ticket.
+// It includes every partition.
+func (d *Document) WriteMarkdown(w io.Writer) error {
+	return buffered(w, func(out *bufio.Writer) error { return markdownPage().Execute(out, pageOf(d)) })
 }
 
 // special escapes the characters that format text or end a table cell.

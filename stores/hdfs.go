@@ -390,9 +390,13 @@ func (h *hdfsCluster) put(ctx context.Context, key string, content []byte) error
 			return err
 		}
 		_, err = f.Write(content)
-		// ErrReplicating means that the DataNodes have all bytes, and have not told the NameNode yet.
-		if err := cmp.Or(err, f.Close()); err != nil && !hdfs.IsErrReplicating(err) {
+		closeErr := f.Close()
+		if err != nil {
 			return err
+		}
+		// ErrReplicating means that the DataNodes have all bytes, and have not told the NameNode yet.
+		if closeErr != nil && !hdfs.IsErrReplicating(closeErr) {
+			return closeErr
 		}
 		return c.Rename(partial, name)
 	})

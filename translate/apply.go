@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,7 +63,10 @@ func Verify(ctx context.Context, target *kgo.Client, plan *Plan) error {
 func (p *Plan) move(ctx context.Context, client *kgo.Client, from, to func(Row) commit) (int, error) {
 	groups, err := p.checkAndReadGroups(ctx, client, to)
 	if err == nil {
-		err = cmp.Or(blocked(activeAmong(groups)), listed(ErrMoved, differences(groups, from, to)))
+		err = blocked(activeAmong(groups))
+	}
+	if err == nil {
+		err = listed(ErrMoved, differences(groups, from, to))
 	}
 	if err != nil {
 		return 0, fmt.Errorf("nothing was written: %w", err)

@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -85,8 +84,10 @@ var errUnusable = errors.New("not a usable recording")
 // ReadRecording reads a recording strictly, and refuses one that was changed.
 func ReadRecording(raw []byte) (*Recording, error) {
 	var f file[recorded]
-	err := offsetmap.DecodeKind(raw, RecordingKind, &f)
-	if err := cmp.Or(err, f.Body.Flow.check()); err != nil {
+	if err := offsetmap.DecodeKind(raw, RecordingKind, &f); err != nil {
+		return nil, fmt.Errorf("%w: %w", errUnusable, err)
+	}
+	if err := f.Body.Flow.check(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnusable, err)
 	}
 	if digest, err := history.DigestOf(f.Body); err != nil || digest != f.Digest {

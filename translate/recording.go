@@ -203,7 +203,10 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 // survey reads the records of both sides.
 func (r *recorded) survey(ctx context.Context, from, to *site, committed map[offsetmap.TopicPartition]groupsAt) error {
 	names := r.Flow.sources()
-	if err := cmp.Or(from.describe(ctx, "source"), to.describe(ctx, "target")); err != nil {
+	if err := from.describe(ctx, "source"); err != nil {
+		return err
+	}
+	if err := to.describe(ctx, "target"); err != nil {
 		return err
 	}
 	shared := &round{serial: r.Serial, partitions: len(r.Partitions)}

@@ -78,7 +78,9 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 		r, err = n.Assess(ctx, m, n.Rename)
 	}
 	if errors.Is(err, assess.ErrNotRunning) {
-		return cmp.Or(n.checkRestarts(ctx, err), err)
+		if restarting := n.checkRestarts(ctx, err); restarting != nil {
+			return restarting
+		}
 	}
 	if err != nil {
 		return err

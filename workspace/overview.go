@@ -1,7 +1,6 @@
 package workspace
 
 import (
-	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -11,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -59,14 +59,25 @@ func (s Set) Report(ctx context.Context) ([]Result[*report.Document], error) {
 	}
 	page.Rows, page.Problem = s.Status(ctx)
 	path := filepath.Join(s.stateDir(), "index.html")
-	index := template.Must(template.New("index").Funcs(template.FuncMap{"cells": tables.Overview, "line": escape.Line}).Parse(indexText))
-	write := func(w io.Writer) error { return cmp.Or(ctx.Err(), index.Execute(w, page)) }
-	if err := cmp.Or(os.MkdirAll(s.stateDir(), 0o700), localfs.Replace(path, write)); err != nil {
+	write := func(w io.Writer) error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return indexTemplate().Execute(w, page)
+	}
+	if err := os.MkdirAll(s.stateDir(), 0o700); err != nil {
+		return results, err
+	}
+	if err := localfs.Replace(path, write); err != nil {
 		return results, err
 	}
 	s.Options.internal().Notef("written: %s", path)
 	return results, failure(results)
 }
+
+var indexTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("index").Funcs(template.FuncMap{"cells": tables.Overview, "line": escape.Line}).Parse(indexText))
+})
 
 // linkTo returns the address of a file for a page in a directory.
 func linkTo(file, dir string) string {

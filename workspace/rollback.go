@@ -96,7 +96,11 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 	r := &rollback{RollbackOptions: o, s: s, plan: plan}
 	switch ways := len(slices.DeleteFunc([]string{o.NewSavepoint, o.Group, string(o.Form)}, func(way string) bool { return way == "" })); {
 	case errors.Is(err, ErrNoPlan):
-		err = cmp.Or(r.undoSiblings(ctx), w.session().WithoutPlan(ctx, err))
+		if failed := r.undoSiblings(ctx); failed != nil {
+			err = failed
+		} else {
+			err = w.session().WithoutPlan(ctx, err)
+		}
 	case err != nil:
 	case ways > 1:
 		err = hint.Usagef("RollbackOptions: set only one of NewSavepoint, Group and Form")

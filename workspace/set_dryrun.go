@@ -1,7 +1,6 @@
 package workspace
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,7 +65,10 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 		if r.Value == nil {
 			continue
 		}
-		if r.Err = cmp.Or(r.Err, checkSiblings(m.Value, members, results)); r.Err == nil {
+		if r.Err == nil {
+			r.Err = checkSiblings(m.Value, members, results)
+		}
+		if r.Err == nil {
 			drafts[r.Name] = r.Value.Digest
 		} else {
 			r.Value = nil

@@ -35,7 +35,10 @@ type FoundJob struct {
 }
 
 // Init writes a migration, as [Init] does, for each job of the Flink clusters whose records are found on the target.
-// flinks are the URLs of JobManagers, of YARN ResourceManagers or of YARN applications. The setup must leave out Flink, and the fields that describe one job.
+// flinks are the URLs of JobManagers, of YARN ResourceManagers or of YARN applications.
+// The setup needs Source, Target and Connect, and usually has Attest. It must leave out Flink, Job, and the other
+// fields that describe one job or one connector.
+//
 // Init creates the directory if needed, and writes the attestations to shared.yaml. If that file has
 // others, it writes them to each new migration. It never overwrites a file, so
 // another call adds only what is new. A migration's subdirectory and its connector are named after the job.
@@ -140,7 +143,8 @@ func (run *setInit) checkServers(ctx context.Context, flinks []string) error {
 	}
 	s.Job = "any"
 	var n *initializer
-	for _, s.Flink = range flinks { // a malformed URL could show its password in a result
+	for _, address := range flinks { // a malformed URL could show its password in a result
+		s.Flink = address
 		n = newInitializer("", s, run.o)
 		if err := n.check(); err != nil {
 			return err

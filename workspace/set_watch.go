@@ -41,5 +41,8 @@ func (s Set) Watch(ctx context.Context, o WatchOptions) ([]Result[*migration.Pro
 		}
 		return proof, err
 	})
-	return results, cmp.Or(err, failure(results))
+	if err != nil {
+		return results, err
+	}
+	return results, failure(results)
 }

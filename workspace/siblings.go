@@ -131,7 +131,8 @@ func (r *rollback) shareFailback(ctx context.Context) error {
 		e.Plan = past.LastOfPlan.Plan
 		e.Connector = past.LastOfPlan.Connector
 		e.At = time.Now().UTC()
-		for _, e.Phase = range []journal.Phase{journal.PhaseBegin, journal.PhaseDone} {
+		for _, phase := range []journal.Phase{journal.PhaseBegin, journal.PhaseDone} {
+			e.Phase = phase
 			if err := m.Value.session().Journal().Append(ctx, e); err != nil {
 				return err
 			}

@@ -1,7 +1,6 @@
 package workspace
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -35,7 +34,10 @@ func (s Set) Status(ctx context.Context) ([]Result[*migration.Status], error) {
 		return nil, err
 	}
 	results := s.statusOf(ctx, members, nil, nil)
-	return results, cmp.Or(ctx.Err(), failure(results))
+	if err := ctx.Err(); err != nil {
+		return results, err
+	}
+	return results, failure(results)
 }
 
 // statusOf returns a result for each member, and then one for each connector without files. earlier and stores may be nil.

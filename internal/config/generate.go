@@ -97,8 +97,10 @@ func render(name, dir string, data any) ([]byte, error) {
 		"fix":  preflight.RemedyFor,
 	}).Parse(fileTemplate))
 	var text bytes.Buffer
-	err := form.ExecuteTemplate(&text, name, data)
-	return text.Bytes(), cmp.Or(err, os.MkdirAll(dir, 0o700))
+	if err := form.ExecuteTemplate(&text, name, data); err != nil {
+		return nil, err
+	}
+	return text.Bytes(), os.MkdirAll(dir, 0o700)
 }
 
 // WriteShared writes the shared file of a directory of migrations, unless it exists. attest may be nil.
@@ -172,9 +174,12 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 	if g.File.Connector.Start != "" {
 		name = "copy"
 	}
-	text, unrendered := render(name, dir, g)
+	text, err := render(name, dir, g)
+	if err != nil {
+		return err
+	}
 	config, err := jsonfile.Encode(connector)
-	if err := cmp.Or(unrendered, err); err != nil {
+	if err != nil {
 		return err
 	}
 	beside := ConnectorFileName

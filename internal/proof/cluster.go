@@ -173,7 +173,9 @@ func (c clusterPair) sides() [2]*clusterReader { return [2]*clusterReader{c.sour
 
 // measure measures the target first, so that every copy below its end has its original below the source's end.
 func (c clusterPair) measure(ctx context.Context) error {
-	return cmp.Or(c.target.measure(ctx), c.source.measure(ctx))
+	targetErr := c.target.measure(ctx)
+	sourceErr := c.source.measure(ctx)
+	return cmp.Or(targetErr, sourceErr)
 }
 
 func (c clusterPair) close() {

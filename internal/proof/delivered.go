@@ -77,7 +77,10 @@ func Delivered(ctx context.Context, o DeliveredOptions) ([]Delivery, error) {
 		return nil, err
 	}
 	defer clusters.close()
-	if err := cmp.Or(clusters.source.prepare(bounded), clusters.target.prepare(bounded)); err != nil {
+	if err := clusters.source.prepare(bounded); err != nil {
+		return nil, err
+	}
+	if err := clusters.target.prepare(bounded); err != nil {
 		return nil, err
 	}
 	out := make([]Delivery, len(o.Partitions))

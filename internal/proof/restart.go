@@ -1,7 +1,6 @@
 package proof
 
 import (
-	"cmp"
 	"context"
 	"sync/atomic"
 
@@ -103,7 +102,9 @@ func (r *runner) restart(ctx context.Context, aligners slots) {
 		}
 		r.update(p)
 		next := r.newAttempt(i, p.Partition, *known, p)
-		next.source.fatal = cmp.Or(next.source.fatal, r.readKnown(ctx, next))
+		if err := r.readKnown(ctx, next); next.source.fatal == nil {
+			next.source.fatal = err
+		}
 		r.admission.enqueue(next)
 		r.admission.admit(0)
 	}

@@ -3,7 +3,6 @@
 package statedir
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -110,7 +109,10 @@ func Load[T any](path string, decode func([]byte) (T, error)) (v T, _ error) {
 // Write replaces a JSON file atomically, and creates its directory if needed.
 func Write(path string, v any) error {
 	text, err := jsonfile.Encode(v)
-	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
 	return localfs.WriteFile(path, text)
