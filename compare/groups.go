@@ -137,8 +137,9 @@ func (r *round) judgeGroups(ctx context.Context) (groups []Group, _ error) {
 		return nil, err
 	}
 	names = slices.DeleteFunc(names, func(name string) bool {
-		err := cmp.Or(whyUnread("source", onSource[name]), whyUnread("target", onTarget[name]))
-		if err != nil && (r.hasOffsets(onSource[name]) || whyUnread("source", onSource[name]) != nil) {
+		sourceErr, targetErr := whyUnread("source", onSource[name]), whyUnread("target", onTarget[name])
+		err := cmp.Or(sourceErr, targetErr)
+		if sourceErr != nil || targetErr != nil && r.hasOffsets(onSource[name]) {
 			unchecked = append(unchecked, Group{Name: name, Outcome: NotProven, Reason: "not checked, because " + err.Error()})
 		}
 		return err != nil

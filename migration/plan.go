@@ -363,11 +363,12 @@ func earlierFindings(past *history.View, waves []offsetmap.EarlierPlan, plans []
 
 // shortLifetimeFindings returns a finding if the plan expires before its configured lifetime.
 func (m *Migration) shortLifetimeFindings(now time.Time, report preflight.Report) []offsetmap.Finding {
-	end := report.PlanExpiry(m.lifetime)
-	if !end.Before(now.Add(m.lifetime)) {
+	d, ends := report.LatestStart.Get()
+	left := max(d.At.Sub(now), preflight.StartMargin)
+	if !ends || left >= m.lifetime {
 		return nil
 	}
-	d := valueOf(report.LatestStart)
+	end := now.Add(left)
 	return []offsetmap.Finding{{
 		Check: offsetmap.CheckPlanLifetime, Severity: offsetmap.Info, Scope: d.Scope, Acceptable: offsetmap.Never,
 		Detail: fmt.Sprintf("the plan expires at %s, before its usual lifetime of %s, because at that time %s", offsetmap.At(end), m.lifetime, d.Why),

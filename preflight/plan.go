@@ -79,7 +79,8 @@ func savepointOf(s *flinkstate.Snapshot, sources flinkstate.Selection) *offsetma
 type PlanOptions struct {
 	// Tool names your program. It is required.
 	Tool offsetmap.Tool
-	// Lifetime is for how long the plan may be applied and started. By default, it is [offsetmap.DefaultLifetime].
+	// Lifetime is how long the plan may be applied and started. By default, it is [offsetmap.DefaultLifetime].
+	// The plan expires sooner if retention may delete records that the connector must copy.
 	Lifetime time.Duration
 }
 
@@ -109,16 +110,16 @@ func (r Report) PlanBody(o PlanOptions) (offsetmap.Body, error) {
 	}
 	body := r.basis.body
 	body.Tool = o.Tool
-	body.ExpiresAt = offsetmap.At(r.PlanExpiry(o.Lifetime))
+	body.ExpiresAt = offsetmap.At(r.planExpiry(o.Lifetime))
 	body.Group = r.Group
 	body.Findings = r.Findings
 	body.Rows = r.Rows
 	return body, nil
 }
 
-// PlanExpiry returns when a plan with a lifetime expires. That is sooner if retention may delete records that it must
-// copy. If less than an hour is left, source/retention blocks, and a plan that waives that finding gets one hour.
-func (r Report) PlanExpiry(lifetime time.Duration) time.Time {
+// planExpiry returns when a plan with a lifetime expires. If less than [StartMargin] is left, source/retention
+// blocks, and a plan that waives that finding gets that much time.
+func (r Report) planExpiry(lifetime time.Duration) time.Time {
 	lifetime = cmp.Or(lifetime, offsetmap.DefaultLifetime)
 	if deadline, ends := r.LatestStart.Get(); ends {
 		lifetime = min(lifetime, max(deadline.At.Sub(r.basis.at), StartMargin))
