@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
@@ -33,10 +32,11 @@ func adviseFor(goal engine.Goal, err error) error {
 func aboutFailback(findings []offsetmap.Finding) bool {
 	return slices.ContainsFunc(findings, func(f offsetmap.Finding) bool {
 		switch f.Check {
-		case checkid.RollbackSavepointChanged, checkid.RollbackSavepointExpired, checkid.RollbackPartitionKept:
+		case checkid.RollbackSavepointChanged, checkid.RollbackSavepointExpired, checkid.RollbackPartitionKept, checkid.RollbackAnotherForm,
+			checkid.RollbackGroupActive, checkid.RollbackGroupAhead, checkid.RollbackGroupExpiring, checkid.RollbackGroupMoved, checkid.RollbackGroupUnknown:
 			return true
 		}
-		return strings.HasPrefix(f.Check, "rollback/group-") || strings.HasPrefix(f.Check, "rollback/another-")
+		return false
 	})
 }
 

@@ -115,9 +115,6 @@ func (a *app) perform(ctx context.Context, root *cobra.Command) error {
 	}
 	if ctx.Err() != nil && hint.Of(err).Next.IsZero() {
 		err = fmt.Errorf("%w: %w", errInterrupted, err)
-		if a.read != nil {
-			err = hint.Next(err, "{run:status}, which shows the current stage and the next step")
-		}
 	}
 	a.report(name, err)
 	if unauthorized(err) && ctx.Err() == nil {

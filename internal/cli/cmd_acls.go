@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/kube/kubeclient"
 	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -165,12 +166,19 @@ func aclScript(w io.Writer, rows []aclRow) {
 	aclCommands(w, rows)
 }
 
-var aclCommands = page[[]aclRow](`{{range . -}}
-# {{line .Cluster}}: {{line .Right}}: {{line .For}}{{with .Only}} (only for {{line .}}){{end}}
-{{.Command}}
-{{else -}}
-# the brokers report no missing ACLs
-{{end}}`)
+func aclCommands(w io.Writer, rows []aclRow) {
+	if len(rows) == 0 {
+		fmt.Fprintln(w, "# the brokers report no missing ACLs")
+	}
+	for _, r := range rows {
+		comment := fmt.Sprintf("# %s: %s: %s", r.Cluster, r.Right, r.For)
+		if r.Only != "" {
+			comment += " (only for " + r.Only + ")"
+		}
+		tables.Line(w, comment)
+		fmt.Fprintln(w, r.Command)
+	}
+}
 
 // unauthorized reports whether err is an authorization failure from a broker. It looks for the name
 // of Kafka's error code, because findings hold the broker's answer only as text.

@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -210,13 +211,16 @@ and continue resumes it.`,
 	return withApproval(cmd, &approval, "digest of the backup to restore", "backup", "the backup file shows it")
 }
 
-var restoredPage = page[*migration.Restored](`{{with .Changed}}PARTITION	BEFORE	STORED
-{{- range .}}
-{{row .TopicPartition (dash .Before) (dash .Stored)}}
-{{- end}}
-
-{{end}}the offsets in Connect match the backup: {{count .Partitions "partition"}}, {{len .Changed}} of them written
-`)
+func restoredPage(w io.Writer, r *migration.Restored) {
+	if len(r.Changed) > 0 {
+		tables.Line(w, "PARTITION", "BEFORE", "STORED")
+		for _, c := range r.Changed {
+			tables.Line(w, c.TopicPartition, tables.Dash(c.Before), tables.Dash(c.Stored))
+		}
+		fmt.Fprintln(w)
+	}
+	fmt.Fprintf(w, "the offsets in Connect match the backup: %s, %d of them written\n", english.Count(r.Partitions, "partition"), len(r.Changed))
+}
 
 func (a *app) unlockCommand() *cobra.Command {
 	return a.step("unlock", "Release the Kafka lock left by a killed process",

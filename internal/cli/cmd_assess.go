@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -323,15 +324,17 @@ func (a *app) assessAll(ctx context.Context, rows []*assessedJob, req assess.Req
 	return errors.Join(failed...)
 }
 
-var jobsTable = page[[]*assessedJob](`FLINK	JOB	TOPICS	THE JOB	VERDICT{{if wide}}	ID	FIRST REASON{{end}}
-{{- range .}}
-{{- if .Result}}
-{{row .Flink (named .JobName) (dash .Copies) (dash (join .Effects ", ")) .Verdict}}{{if wide}}	{{row .JobID .FirstReason}}{{end}}
-{{- else}}
-{{row .Flink (named .Listed.Name) "-" "-" "not assessed"}}{{if wide}}	{{row (dash .Listed.ID) .Error}}{{end}}
-{{- end}}
-{{- end}}
-`)
+func jobsTable(w io.Writer, jobs []*assessedJob) {
+	tables.Line(w, "FLINK", "JOB", "TOPICS", "THE JOB", "VERDICT", tables.IfWide("ID", "FIRST REASON"))
+	for _, j := range jobs {
+		if j.Result == nil {
+			tables.Line(w, j.Flink, named(j.Listed.Name), "-", "-", "not assessed", tables.IfWide(tables.Dash(j.Listed.ID), j.Error))
+			continue
+		}
+		effects := strings.Join(j.Effects(), ", ")
+		tables.Line(w, j.Flink, named(j.JobName), tables.Dash(j.Copies()), tables.Dash(effects), j.Verdict, tables.IfWide(j.JobID, j.FirstReason()))
+	}
+}
 
 // Copies names the first source topics, with their targets if those have other names.
 func (j *assessedJob) Copies() string {
@@ -429,47 +432,47 @@ func changesOf(topics []assess.Topic) (changes []string) {
 	return changes
 }
 
-var assessmentFacts = page[assessment](`job	{{name .JobName}} ({{line .JobID}})
-Flink	{{line .FlinkVersion}}, parallelism {{.Parallelism}}, {{if gt .CheckpointInterval 0}}checkpoints every {{.CheckpointInterval}}{{else}}no checkpoints seen{{end}}
-{{- with .Resource}}
-owner	the Flink Kubernetes Operator ({{line .}})
-{{- end}}
-savepoints	{{line (or .SavepointDirectory "no default directory: the cutover needs flink.savepointDir")}}
-{{- if .ExactlyOnce}}
-sink	exactly-once
-{{- else if .ExactlyOnceUnknown}}
-sink	not observed; the job's metrics do not show whether it is exactly-once
-{{- else}}
-sink	not exactly-once
-{{- end}}
-isolation	{{line (or .Isolation "not observed; Flink's default is read_uncommitted")}}
-{{- with .Behind}}
-backlog	{{line .}}
-{{- end}}
-{{- with .Topics}}
-
-SOURCE TOPIC	PARTITIONS	TARGET TOPIC	PARTITIONS	COMPARED	THE JOB
-{{- range .}}
-{{row .Source (dash .SourcePartitions) (dash .Target) (dash .TargetPartitions) .Compared (dash (join .Effects ", "))}}
-{{- end}}
-{{- end}}
-{{- if .ShowsChanges}}
-
-Changes that consumers will see under MirrorMaker 2:
-{{- range .Changes}}
-  - {{line .}}
-{{- else}}
-  Nothing, for the records that were compared.
-{{- end}}
-{{- end}}
-{{- with .Notes}}
-
-Notes:
-{{- range .}}
-  - {{line .}}
-{{- end}}
-{{- end}}
-`)
+func assessmentFacts(w io.Writer, a assessment) {
+	tables.Fieldf(w, "job", "%s (%s)", escape.Name(a.JobName), a.JobID)
+	checkpoints := "no checkpoints seen"
+	if a.CheckpointInterval > 0 {
+		checkpoints = "checkpoints every " + a.CheckpointInterval.String()
+	}
+	tables.Fieldf(w, "Flink", "%s, parallelism %d, %s", a.FlinkVersion, a.Parallelism, checkpoints)
+	if a.Resource != "" {
+		tables.Fieldf(w, "owner", "the Flink Kubernetes Operator (%s)", a.Resource)
+	}
+	tables.Line(w, "savepoints", cmp.Or(a.SavepointDirectory, "no default directory: the cutover needs flink.savepointDir"))
+	switch {
+	case a.ExactlyOnce:
+		tables.Line(w, "sink", "exactly-once")
+	case a.ExactlyOnceUnknown:
+		tables.Line(w, "sink", "not observed; the job's metrics do not show whether it is exactly-once")
+	default:
+		tables.Line(w, "sink", "not exactly-once")
+	}
+	tables.Line(w, "isolation", cmp.Or(a.Isolation, "not observed; Flink's default is read_uncommitted"))
+	tables.Field(w, "backlog", a.Behind)
+	if len(a.Topics) > 0 {
+		fmt.Fprintln(w)
+		tables.Line(w, "SOURCE TOPIC", "PARTITIONS", "TARGET TOPIC", "PARTITIONS", "COMPARED", "THE JOB")
+	}
+	for _, t := range a.Topics {
+		effects := strings.Join(t.Effects(), ", ")
+		tables.Line(w, t.Source, tables.Dash(t.SourcePartitions), tables.Dash(t.Target), tables.Dash(t.TargetPartitions), t.Compared, tables.Dash(effects))
+	}
+	if a.ShowsChanges {
+		fmt.Fprintln(w, "\nChanges that consumers will see under MirrorMaker 2:")
+		if len(a.Changes) == 0 {
+			fmt.Fprintln(w, "  Nothing, for the records that were compared.")
+		}
+		tables.Lines(w, "  - ", a.Changes)
+	}
+	if len(a.Notes) > 0 {
+		fmt.Fprintln(w, "\nNotes:")
+		tables.Lines(w, "  - ", a.Notes)
+	}
+}
 
 // verdictText prints the verdict, with its reasons and their fixes.
 func verdictText(w io.Writer, r *assess.Result) {
@@ -486,8 +489,11 @@ func reasonsOf(r *assess.Result) []assess.Reason {
 	return collect.Without(r.Reasons, func(reason assess.Reason) bool { return reason.Verdict != r.Verdict })
 }
 
-var reasonLines = page[[]assess.Reason](`{{range .}}  - {{line .Text}}
-{{- with .Fix}}
-    -> {{line .}}
-{{- end}}
-{{end}}`)
+func reasonLines(w io.Writer, reasons []assess.Reason) {
+	for _, r := range reasons {
+		tables.Line(w, "  - "+r.Text)
+		if r.Fix != "" {
+			tables.Line(w, "    -> "+r.Fix)
+		}
+	}
+}

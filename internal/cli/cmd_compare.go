@@ -285,7 +285,7 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 
 // comparisonTable lists what needs attention, and ends with the verdict. -o wide lists every partition.
 func comparisonTable(w io.Writer, r *compare.Report) {
-	_, wide := w.(tables.Wide)
+	wide := tables.IsWide(w)
 	isStalled := slices.ContainsFunc(r.Findings, isStall)
 	printFindings(w, collect.Without(r.Findings, func(f compare.Finding) bool { return !isStall(f) }))
 	if wide {

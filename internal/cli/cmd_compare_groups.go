@@ -40,7 +40,7 @@ func printGroups(w io.Writer, groups []compare.Group) {
 		}
 		skipped += g.Skipped
 		repeated += g.Repeated
-		if _, wide := w.(tables.Wide); wide || g.Reason != "" {
+		if tables.IsWide(w) || g.Reason != "" {
 			rows = append(rows, []any{g.Name, g.Skipped, g.Repeated, g.Reason})
 		}
 	}

@@ -116,19 +116,20 @@ func (d demo) cutover(ctx context.Context, w *workspace.Workspace, approval migr
 	return err
 }
 
-var demoResult = page[*workspace.CutoverResult](`   Flink stores C, the next offset to read. Connect stores M, the last offset handled, so M = C - 1.
-{{- range .Plan.Body.Rows}}
-   {{.TopicPartition}}: C = {{.Next}}, Connect offset: {{.Write}}
-{{- end}}
-{{- with .Pause}}
-   Copying paused for {{printf "%.1f" (.To.Sub .From).Seconds}} s.
-{{- end}}
-
-5. proof: the cutover compares both clusters record by record, from C on
-{{- with .Proof}}
-   {{count .Records "record"}}: missing {{.Missing}}, altered {{.Altered}}, out of order {{.OutOfOrder}}, duplicates {{.Repeated}}
-{{- end}}
-`)
+func demoResult(w io.Writer, done *workspace.CutoverResult) {
+	fmt.Fprintln(w, "   Flink stores C, the next offset to read. Connect stores M, the last offset handled, so M = C - 1.")
+	for _, row := range done.Plan.Body.Rows {
+		fmt.Fprintf(w, "   %s: C = %v, Connect offset: %v\n", row.TopicPartition, row.Next, row.Write)
+	}
+	if pause := done.Pause; pause != nil {
+		fmt.Fprintf(w, "   Copying paused for %.1f s.\n", pause.To.Sub(pause.From).Seconds())
+	}
+	fmt.Fprintln(w, "\n5. proof: the cutover compares both clusters record by record, from C on")
+	if p := done.Proof; p != nil {
+		fmt.Fprintf(w, "   %s: missing %d, altered %d, out of order %d, duplicates %d\n",
+			english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, p.Repeated)
+	}
+}
 
 func (d demo) step(title string) { fmt.Fprintf(d.out, "\n%s\n", title) }
 

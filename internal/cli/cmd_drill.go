@@ -227,11 +227,14 @@ func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) err
 	return nil
 }
 
-var drillTable = page[*drill.Report](`WAY	GATE	PASSED	SEEN
-{{- range $leg := .Legs}}{{range .Passed}}
-{{row $leg.Way .Gate .At .Seen}}
-{{- range .Accepted}}
-{{row "" "" "" .}}
-{{- end}}
-{{- end}}{{end}}
-`)
+func drillTable(w io.Writer, r *drill.Report) {
+	tables.Line(w, "WAY", "GATE", "PASSED", "SEEN")
+	for _, leg := range r.Legs {
+		for _, p := range leg.Passed {
+			tables.Line(w, leg.Way, p.Gate, p.At, p.Seen)
+			for _, finding := range p.Accepted {
+				tables.Line(w, "", "", "", finding)
+			}
+		}
+	}
+}

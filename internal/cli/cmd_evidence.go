@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
 )
@@ -154,23 +155,20 @@ func acceptanceTable(w io.Writer, list *migration.AcceptanceList) {
 	fmt.Fprintf(w, "\n%d of %d criteria are shown or attested\nplan %s\n", len(list.Points)-len(notProven(list)), len(list.Points), list.Plan)
 }
 
-var criteriaTable = page[[]migration.Criterion](`STATE	CRITERION	WHAT
-{{- range .}}
-{{row .State .ID .Title}}
-{{- range .Evidence}}
-		seen: {{line .}}
-{{- end}}
-{{- range .Open}}
-		open: {{line .}}
-{{- end}}
-{{- with .Attested}}
-		attested by {{line .By}}: {{line .Value}} ({{line .Reason}})
-{{- end}}
-{{- with .Next}}
-		next: {{line .}}
-{{- end}}
-{{- end}}
-`)
+func criteriaTable(w io.Writer, criteria []migration.Criterion) {
+	tables.Line(w, "STATE", "CRITERION", "WHAT")
+	for _, c := range criteria {
+		tables.Line(w, c.State, c.ID, c.Title)
+		tables.Lines(w, "\t\tseen: ", c.Evidence)
+		tables.Lines(w, "\t\topen: ", c.Open)
+		if a := c.Attested; a != nil {
+			tables.Line(w, "", "", fmt.Sprintf("attested by %s: %s (%s)", a.By, a.Value, a.Reason))
+		}
+		if c.Next != "" {
+			tables.Line(w, "", "", "next: "+c.Next)
+		}
+	}
+}
 
 func (a *app) reportCommand() *cobra.Command {
 	out := ""
@@ -258,14 +256,13 @@ func (a *app) packEvidence(out string) error {
 	return nil
 }
 
-var evidenceTable = page[*evidence.Bundle](`FILE	ROLE	BYTES	SHA-256
-{{- range .Body.Files}}
-{{row .Name .Role .Size .SHA256}}
-{{- end}}
-
-plan     {{.Body.Plan}}
-evidence {{.Digest}}
-`)
+func evidenceTable(w io.Writer, b *evidence.Bundle) {
+	tables.Line(w, "FILE", "ROLE", "BYTES", "SHA-256")
+	for _, f := range b.Body.Files {
+		tables.Line(w, f.Name, f.Role, f.Size, f.SHA256)
+	}
+	fmt.Fprintf(w, "\nplan     %s\nevidence %s\n", b.Body.Plan, b.Digest)
+}
 
 func (a *app) auditCommand() *cobra.Command {
 	digest := ""
@@ -321,17 +318,12 @@ func (a *app) audit(path, digest string) error {
 	return verdict
 }
 
-var auditTable = page[*evidence.AuditReport](`evidence {{.Evidence}}
-plan     {{.Plan}} of connector {{.Connector}}
-{{range .Points}}
-{{.ID}}: {{.State}}: {{.Title}}
-{{- range .Evidence}}
-  {{line .}}
-{{- end}}
-{{- range .Open}}
-  not shown: {{line .}}
-{{- end}}
-{{- range .Against}}
-  contradicted: {{line .}}
-{{- end}}
-{{end}}`)
+func auditTable(w io.Writer, r *evidence.AuditReport) {
+	fmt.Fprintf(w, "evidence %s\nplan     %s of connector %s\n", r.Evidence, r.Plan, r.Connector)
+	for _, p := range r.Points {
+		fmt.Fprintf(w, "\n%s: %s: %s\n", p.ID, p.State, p.Title)
+		tables.Lines(w, "  ", p.Evidence)
+		tables.Lines(w, "  not shown: ", p.Open)
+		tables.Lines(w, "  contradicted: ", p.Against)
+	}
+}

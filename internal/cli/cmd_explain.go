@@ -62,23 +62,14 @@ func (a *app) explain(context.Context) error {
 	})
 }
 
-var checkPage = page[preflight.Check](`check	{{line .ID}}
-{{- with .Title}}
-requires	{{line .}}
-{{- end}}
-{{- with .Looks}}
-examines	{{line .}}
-{{- end}}
-{{- with .Why}}
-why	{{line .}}
-{{- end}}
-{{- with .Remedy}}
-fix	{{line .}}
-{{- end}}
-{{- with .Severity}}
-severity	{{line .}}
-{{- end}}
-`)
+func checkPage(w io.Writer, c preflight.Check) {
+	tables.Line(w, "check", c.ID)
+	tables.Field(w, "requires", c.Title)
+	tables.Field(w, "examines", c.Looks)
+	tables.Field(w, "why", c.Why)
+	tables.Field(w, "fix", c.Remedy)
+	tables.Field(w, "severity", string(c.Severity))
+}
 
 // checkNamed finds a check by its id. It also accepts the part after the slash, which is a
 // warning's code, if only one check matches.
@@ -105,11 +96,12 @@ func (a *app) listChecks() error {
 	return printAs(a, all, checksTable)
 }
 
-var checksTable = page[[]checkText](`CHECK	SEVERITY	REQUIRES{{if wide}}	EXAMINES{{end}}
-{{- range .}}
-{{row .ID .Severity .Title}}{{if wide}}	{{line (dash .Looks)}}{{end}}
-{{- end}}
-`)
+func checksTable(w io.Writer, checks []checkText) {
+	tables.Line(w, "CHECK", "SEVERITY", "REQUIRES", tables.IfWide("EXAMINES"))
+	for _, c := range checks {
+		tables.Line(w, c.ID, c.Severity, c.Title, tables.IfWide(tables.Dash(c.Looks)))
+	}
+}
 
 func textOf(c preflight.Check) checkText {
 	return checkText{c.ID, c.Title, string(c.Severity), string(c.Acceptable), c.Looks, c.Why, c.Remedy}

@@ -10,10 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -125,24 +127,28 @@ func (f *rollbackFlags) with(method, value string) []string {
 	return args
 }
 
-var committedPage = page[*migration.CommittedBoundary](`group {{.Group}} holds the rollback offsets (C') for {{count (len .Partitions) "partition"}},
-{{- if .Written}} committed and read back{{else}} already committed by an earlier run{{end}}
-
-PARTITION	C'	BEFORE
-{{- range .Partitions}}
-{{row .TopicPartition .Next (dash .Before)}}
-{{- end}}
-{{range .Findings}}
-{{.}}
-{{- end}}
-{{stopped .FlinkStopped}}
-{{- with .Expiry}}{{if .Earliest}}
-these offsets may expire at {{.Earliest}} (offsets.retention.minutes = {{.RetentionMinutes}}): start Flink before then
-{{- else}}
-the expiry time of these offsets is not known: {{.Unknown}}
-{{- end}}{{end}}
-
-in Flink, start the job without a savepoint, with group.id {{.Group}}, and
+func committedPage(w io.Writer, c *migration.CommittedBoundary) {
+	how := "committed and read back"
+	if !c.Written {
+		how = "already committed by an earlier run"
+	}
+	fmt.Fprintf(w, "group %s holds the rollback offsets (C') for %s, %s\n\n", c.Group, english.Count(len(c.Partitions), "partition"), how)
+	tables.Line(w, "PARTITION", "C'", "BEFORE")
+	for _, p := range c.Partitions {
+		tables.Line(w, p.TopicPartition, p.Next, tables.Dash(p.Before))
+	}
+	fmt.Fprintln(w)
+	for _, finding := range c.Findings {
+		fmt.Fprintln(w, finding)
+	}
+	fmt.Fprintln(w, stoppedText(c.FlinkStopped))
+	if e := c.Expiry; e.Earliest != nil && e.RetentionMinutes != nil {
+		fmt.Fprintf(w, "these offsets may expire at %s (offsets.retention.minutes = %d): start Flink before then\n", e.Earliest, *e.RetentionMinutes)
+	} else {
+		fmt.Fprintf(w, "the expiry time of these offsets is not known: %s\n", e.Unknown)
+	}
+	fmt.Fprintf(w, `
+in Flink, start the job without a savepoint, with group.id %s, and
   - DataStream: OffsetsInitializer.committedOffsets(), without a reset strategy,
     so that a partition without an offset fails the job and none is skipped
   - SQL: 'scan.startup.mode' = 'group-offsets'
@@ -150,7 +156,8 @@ in Flink, start the job without a savepoint, with group.id {{.Group}}, and
     auto.offset.reset=none; the default would skip to the latest record
 restored state overrides a group's offsets: a job that restores a savepoint resumes
 at the cutover offsets, and duplicates everything copied since
-`)
+`, c.Group)
+}
 
 func stoppedText(a offsetmap.Attestation[offsetmap.FlinkEnd]) string {
 	return escape.Line(fmt.Sprintf("Flink %s, attested by %s: %s", a.Value, a.By, a.Reason))
@@ -211,11 +218,12 @@ func formTable(w io.Writer, h formDocument) {
 	cutoverOffsetsTable(w, h.FailbackResult)
 }
 
-var cutoverOffsetsTable = page[*migration.FailbackResult](`PARTITION	C
-{{- range .Partitions}}
-{{row .TopicPartition .Next}}
-{{- end}}
-`)
+func cutoverOffsetsTable(w io.Writer, r *migration.FailbackResult) {
+	tables.Line(w, "PARTITION", "C")
+	for _, p := range r.Partitions {
+		tables.Line(w, p.TopicPartition, p.Next)
+	}
+}
 
 // formInstructions says how to use the printed offsets in Flink.
 func formInstructions(h formDocument, plan *offsetmap.Plan, b *migration.FailbackOffsets, last string) string {

@@ -101,36 +101,25 @@ func reference(root *cobra.Command) string {
 	return b.String()
 }
 
-var referencePage = page[[]*cobra.Command]("# CLI reference\n\nGenerated from the commands by `make cli-docs`; do not edit. " +
-	"`--help` lists the main commands, and `help all` lists all of them. " +
-	`[Configuration](configuration.md#output-and-environment-variables) explains the output formats and environment variables.
-
-| command | purpose |
-|---|---|
-{{- range .}}
-| [{{.CommandPath}}](#{{replace .CommandPath " " "-"}}) | {{literally .Short}} |
-{{- end}}
-{{range .}}
-## {{.CommandPath}}
-
-{{fenced (print "Usage: " .UseLine)}}
-
-{{description .}}
-{{- with .Example}}
-
-{{fenced .}}
-{{- end}}
-{{- if .HasAvailableLocalFlags}}
-
-| flag | variable | default | meaning |
-|---|---|---|---|
-{{- range localFlags .}}
-{{flagRow .}}
-{{- end}}
-{{- end}}
-{{end}}`)
-
-func localFlags(c *cobra.Command) []*pflag.Flag { return visited(c.LocalFlags().VisitAll) }
+func referencePage(w io.Writer, commands []*cobra.Command) {
+	fmt.Fprint(w, "# CLI reference\n\nGenerated from the commands by `make cli-docs`; do not edit. ",
+		"`--help` lists the main commands, and `help all` lists all of them. ",
+		"[Configuration](configuration.md#output-and-environment-variables) explains the output formats and environment variables.\n\n",
+		"| command | purpose |\n|---|---|\n")
+	for _, c := range commands {
+		fmt.Fprintf(w, "| [%s](#%s) | %s |\n", c.CommandPath(), strings.ReplaceAll(c.CommandPath(), " ", "-"), literally.Replace(c.Short))
+	}
+	for _, c := range commands {
+		fmt.Fprintf(w, "\n## %s\n\n%s\n\n%s\n", c.CommandPath(), fenced("Usage: "+c.UseLine()), description(c))
+		if c.Example != "" {
+			fmt.Fprintf(w, "\n%s\n", fenced(c.Example))
+		}
+		if c.HasAvailableLocalFlags() {
+			fmt.Fprint(w, "\n| flag | variable | default | meaning |\n|---|---|---|---|\n")
+			c.LocalFlags().VisitAll(func(f *pflag.Flag) { fmt.Fprintln(w, flagRow(f)) })
+		}
+	}
+}
 
 func flagRow(f *pflag.Flag) string {
 	kind, usage := pflag.UnquoteUsage(f)

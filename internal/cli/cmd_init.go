@@ -16,6 +16,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -256,20 +257,46 @@ func (a *app) initializeAll(ctx context.Context, setup workspace.Setup, flinks [
 
 // foundJobsPage has a row for each migration, and then a line for each other job. The job's name is
 // the last column, because a name in Chinese is wider than its number of characters.
-var foundJobsPage = page[[]workspace.Result[workspace.FoundJob]](`MIGRATION	RESULT	TOPICS	JOB ID	JOB
-{{range .}}{{if and .Path (not .Err)}}{{.Name}}
-{{- with .Value.Discovery}}{{with .Assessment}}{{"\t"}}written: {{.Verdict}}{{"\t"}}
-{{- range $i, $t := .Topics}}{{if lt $i 2}}{{if $i}}, {{end}}{{.Source}}{{if ne .Source .Target}} -> {{or .Target "?"}}{{end}}{{end}}{{end}}
-{{- if gt (len .Topics) 2}}, ... ({{len .Topics}} in all){{end}}{{end}}
-{{- else}}{{"\t"}}exists	-{{end}}	{{.Value.ID}}	{{printf "%q" .Value.Name}}
-{{end}}{{end}}
-{{- range .}}{{if and .Value.Reason (not .Path)}}
-job {{printf "%q" .Value.Name}} ({{.Value.ID}}): {{.Value.Reason}}
-{{end}}{{end}}
-{{- range $r := .}}{{with .Value.Discovery}}{{with .StrimziResource}}
-{{$r.Name}}: Strimzi runs the workers, and --all writes no resources. If Strimzi is to own the connector,
-  remove this migration, and run init --job {{$r.Value.ID}} --connector-resource {{.}}
-{{end}}{{end}}{{end}}`)
+func foundJobsPage(w io.Writer, results []workspace.Result[workspace.FoundJob]) {
+	tables.Line(w, "MIGRATION", "RESULT", "TOPICS", "JOB ID", "JOB")
+	for _, r := range results {
+		if r.Path == "" || r.Err != nil {
+			continue
+		}
+		result, topics := "exists", "-"
+		if d := r.Value.Discovery; d != nil && d.Assessment != nil {
+			result, topics = "written: "+string(d.Assessment.Verdict), firstTopics(d.Assessment.Topics)
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%q\n", r.Name, result, topics, r.Value.ID, r.Value.Name)
+	}
+	for _, r := range results {
+		if r.Path == "" && r.Value.Reason != "" {
+			fmt.Fprintf(w, "\njob %q (%s): %s\n", r.Value.Name, r.Value.ID, r.Value.Reason)
+		}
+	}
+	for _, r := range results {
+		if d := r.Value.Discovery; d != nil && d.StrimziResource != "" {
+			fmt.Fprintf(w, "\n%s: Strimzi runs the workers, and --all writes no resources. If Strimzi is to own the connector,\n", r.Name)
+			fmt.Fprintf(w, "  remove this migration, and run init --job %s --connector-resource %s\n", r.Value.ID, d.StrimziResource)
+		}
+	}
+}
+
+// firstTopics names the first two topics of a job, with their new names.
+func firstTopics(topics []assess.Topic) string {
+	var names []string
+	for _, t := range topics[:min(len(topics), 2)] {
+		name := t.Source
+		if t.Target != t.Source {
+			name += " -> " + cmp.Or(t.Target, "?")
+		}
+		names = append(names, name)
+	}
+	if len(topics) > 2 {
+		names = append(names, fmt.Sprintf("... (%d in all)", len(topics)))
+	}
+	return strings.Join(names, ", ")
+}
 
 // foundJobsText prints a line for each job, and then what a person must decide or fix.
 func (a *app) foundJobsText(w io.Writer, results []workspace.Result[workspace.FoundJob]) {
@@ -376,23 +403,22 @@ func discoveryTable(w io.Writer, d *workspace.Discovery) {
 	tables.Findings(w, d.Findings)
 }
 
-var clustersPage = page[*workspace.Discovery](`source	cluster {{line .SourceID}}
-target	cluster {{line .TargetID}}
-workers	MirrorMaker 2 of Kafka {{line .Kafka}}
-
-TOPIC	PARTITIONS	ON THE TARGET	PARTITIONS
-{{- range .Topics}}
-{{row .Name .Partitions .Target (dash .TargetPartitions)}}
-{{- end}}
-
-The connector config has {{count (len .Connector.Config) "key"}}. The workers and the lint command have checked it:
-`)
+func clustersPage(w io.Writer, d *workspace.Discovery) {
+	tables.Line(w, "source", "cluster "+d.SourceID)
+	tables.Line(w, "target", "cluster "+d.TargetID)
+	tables.Line(w, "workers", "MirrorMaker 2 of Kafka "+d.Kafka)
+	fmt.Fprintln(w)
+	tables.Line(w, "TOPIC", "PARTITIONS", "ON THE TARGET", "PARTITIONS")
+	for _, t := range d.Topics {
+		tables.Line(w, t.Name, t.Partitions, t.Target, tables.Dash(t.TargetPartitions))
+	}
+	fmt.Fprintf(w, "\nThe connector config has %s. The workers and the lint command have checked it:\n", english.Count(len(d.Connector.Config), "key"))
+}
 
 // manifestText prints the command that creates a new KafkaConnector, if there is one. It names no
 // file, because the reader of a Job's log has none.
-var manifestText = page[*workspace.Discovery](`{{with .Manifest}}
-Create the connector's resource before the dry run. It starts nothing:
-
-kubectl create -f - <<'EOF'
-{{.}}EOF
-{{end}}`)
+func manifestText(w io.Writer, d *workspace.Discovery) {
+	if d.Manifest != "" {
+		fmt.Fprintf(w, "\nCreate the connector's resource before the dry run. It starts nothing:\n\nkubectl create -f - <<'EOF'\n%sEOF\n", d.Manifest)
+	}
+}

@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -151,46 +153,72 @@ func inventoryTable(w io.Writer, i inventory) {
 	warningLines(w, i.Warnings)
 }
 
-// inventoryPage has one row for each state of an operator. A negative producer id means that the state does not
-// record the producer.
-var inventoryPage = page[inventory](`{{name .Location}}, metadata version {{.MetadataVersion}}, checkpoint {{.CheckpointID}}, written for: {{.WrittenFor}}
-{{- with .KindReason}} ({{line .}}){{end}}
+func inventoryPage(w io.Writer, i inventory) {
+	writtenFor := string(i.WrittenFor)
+	if i.KindReason != "" {
+		writtenFor += " (" + escape.Line(i.KindReason) + ")"
+	}
+	fmt.Fprintf(w, "%s, metadata version %d, checkpoint %d, written for: %s\n\n", escape.Name(i.Location), i.MetadataVersion, i.CheckpointID, writtenFor)
+	tables.Line(w, "OPERATOR", "UID", "NAME", "PARALLELISM", "BYTES", "STATE", "ELEMENTS", "HOLDS")
+	for _, o := range i.Operators {
+		operatorRows(w, o)
+	}
+	for _, s := range i.Sources {
+		fmt.Fprintf(w, "\nsource %s %s: %s of %s, %d without a next offset, discovery %s\n",
+			s.Kind, called(s.OperatorID, s.UID), english.Count(s.Partitions, "partition"), listed(w, s.Topics), s.Unread, s.Discovery)
+		for _, c := range s.Clusters {
+			fmt.Fprintf(w, "  cluster %s at %s: %s\n", escape.Name(c.ID), strings.Join(escape.Names(c.BootstrapServers), " or "), listed(w, c.Topics))
+		}
+	}
+	for _, s := range i.Sinks {
+		sinkLines(w, s)
+	}
+	for _, o := range i.Operators {
+		for _, what := range o.BeyondCopying {
+			fmt.Fprintf(w, "\nthe job may do more than copy: operator %s has %s\n", called(o.ID, cmp.Or(o.UID, o.Name)), escape.Line(what))
+		}
+	}
+}
 
-OPERATOR	UID	NAME	PARALLELISM	BYTES	STATE	ELEMENTS	HOLDS
-{{- range .Operators}}
-{{row .ID (named .UID) (named .Name) .Parallelism (stateSize .)}}
-{{- range $i, $_ := .States}}{{if $i}}
-{{row "" "" "" "" ""}}{{end}}	{{name .Name}} ({{line .Kind}})	{{.Elements}}
-{{- if .NotRead}}	could not be read: {{line .NotRead}}
-{{- else if .Holds}}	{{line .Holds}}
-{{- else if gt .Elements 0}}	not Kafka connector state
-{{- else}}	-{{end}}
-{{- else}}	-	-	{{if .FullyFinished}}finished, nothing is stored{{else if .Keyed}}keyed state{{else}}-{{end}}
-{{- end}}
-{{- end}}
-{{range .Sources}}
-source {{.Kind}} {{called .OperatorID .UID}}: {{count .Partitions "partition"}} of {{listed .Topics}}, {{.Unread}} without a next offset, discovery {{.Discovery}}
-{{- range .Clusters}}
-  cluster {{name .ID}} at {{join (names .BootstrapServers) " or "}}: {{listed .Topics}}
-{{- end}}
-{{end}}
+// operatorRows prints one row for each state of an operator.
+func operatorRows(w io.Writer, o flinkstate.Operator) {
+	operator := tables.Row(o.ID, named(o.UID), named(o.Name), o.Parallelism, stateSize(o))
+	if len(o.States) == 0 {
+		holds := "-"
+		if o.FullyFinished {
+			holds = "finished, nothing is stored"
+		} else if o.Keyed {
+			holds = "keyed state"
+		}
+		fmt.Fprintf(w, "%s\t-\t-\t%s\n", operator, holds)
+	}
+	for _, s := range o.States {
+		holds := "-"
+		switch {
+		case s.NotRead != "":
+			holds = "could not be read: " + s.NotRead
+		case s.Holds != "":
+			holds = s.Holds
+		case s.Elements > 0:
+			holds = "not Kafka connector state"
+		}
+		fmt.Fprintf(w, "%s\t%s\n", operator, tables.Row(escape.Name(s.Name)+" ("+string(s.Kind)+")", s.Elements, holds))
+		operator = "\t\t\t\t" // only the first row names the operator
+	}
+}
 
-{{- range .Sinks}}
-sink {{.Kind}} {{called .OperatorID .UID}}
-{{- range .TransactionalIDPrefixes}}
-  transactional ids start with {{name .}}
-{{- end}}
-{{- range .TransactionalIDs}}
-  uses transactional id {{name .}}
-{{- end}}
-{{- range .Transactions}}
-  may be open: {{name .TransactionalID}}{{if ge .ProducerID 0}}, producer id {{.ProducerID}}, epoch {{.Epoch}}{{end}}
-{{- end}}
-{{end}}
-
-{{- range $o := .Operators}}{{range .BeyondCopying}}
-the job may do more than copy: operator {{called $o.ID (or $o.UID $o.Name)}} has {{line .}}
-{{end}}{{end}}`)
+func sinkLines(w io.Writer, s flinkstate.Sink) {
+	fmt.Fprintf(w, "\nsink %s %s\n", s.Kind, called(s.OperatorID, s.UID))
+	tables.Lines(w, "  transactional ids start with ", escape.Names(s.TransactionalIDPrefixes))
+	tables.Lines(w, "  uses transactional id ", escape.Names(s.TransactionalIDs))
+	for _, t := range s.Transactions {
+		fmt.Fprintf(w, "  may be open: %s", escape.Name(t.TransactionalID))
+		if t.ProducerID >= 0 { // otherwise the state does not record the producer
+			fmt.Fprintf(w, ", producer id %d, epoch %d", t.ProducerID, t.Epoch)
+		}
+		fmt.Fprintln(w)
+	}
+}
 
 // stateSize returns the bytes of all states of an operator.
 func stateSize(o flinkstate.Operator) int64 {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -254,15 +256,28 @@ func positionsHead(w io.Writer, p *migration.Positions, snapshot *flinkstate.Sna
 	fmt.Fprintf(w, "%s %s, metadata version %d, checkpoint %d, %s\n", p.From, escape.Name(p.Location), p.MetadataVersion, p.CheckpointID, kind)
 }
 
-var sourceHead = page[flinkstate.Source](`
-{{.Kind}} {{.OperatorID}}{{with .UID}}, uid {{name .}}{{end}}{{with .Name}}, name {{name .}}{{end}}, {{count (len .Partitions) "partition"}}
-`)
+func sourceHead(w io.Writer, s flinkstate.Source) {
+	fmt.Fprintf(w, "\n%s %s", s.Kind, s.OperatorID)
+	if s.UID != "" {
+		fmt.Fprintf(w, ", uid %s", escape.Name(s.UID))
+	}
+	if s.Name != "" {
+		fmt.Fprintf(w, ", name %s", escape.Name(s.Name))
+	}
+	fmt.Fprintf(w, ", %s\n", english.Count(len(s.Partitions), "partition"))
+}
 
 // warningLines writes warnings, each with its operator where it is about one: a
 // job may have several sources.
-var warningLines = page[[]flinkstate.Warning](`{{range .}}
-warning {{.Code}}{{if .OperatorID}}, operator {{called .OperatorID (or .UID .Name)}}{{end}}: {{line .Text}}
-{{end}}`)
+func warningLines(w io.Writer, warnings []flinkstate.Warning) {
+	for _, warning := range warnings {
+		fmt.Fprintf(w, "\nwarning %s", warning.Code)
+		if warning.OperatorID != "" {
+			fmt.Fprintf(w, ", operator %s", called(warning.OperatorID, cmp.Or(warning.UID, warning.Name)))
+		}
+		fmt.Fprintf(w, ": %s\n", escape.Line(warning.Text))
+	}
+}
 
 // explainWarnings prints, for each kind of warning, the explain command that describes its
 // consequences and its fix.

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -147,13 +148,18 @@ type comparedRows struct {
 	Compared flinkstate.Comparison // nil if no group was read
 }
 
-var partitionsTable = page[comparedRows](`PARTITION	C	RULE	WRITE	LOG	LOST	GROUP
-{{- if wide}}	LAST STABLE	BACKUP	TARGET TOPIC	TARGET END	TOPIC ID{{end}}
-{{- range $i, $_ := .Rows}}
-{{row .TopicPartition .Next .Rule .Write}}	{{.LogStart}}..{{.LogEnd}}	{{.Lost}}	{{with $.Compared}}{{line (index . $i)}}{{else}}-{{end}}
-{{- if wide}}	{{row (dash .LastStable) (dash .Backup) (dash .TargetTopic) (dash .TargetEnd) (dash .TopicID)}}{{end}}
-{{- end}}
-`)
+func partitionsTable(w io.Writer, shown comparedRows) {
+	tables.Line(w, "PARTITION", "C", "RULE", "WRITE", "LOG", "LOST", "GROUP",
+		tables.IfWide("LAST STABLE", "BACKUP", "TARGET TOPIC", "TARGET END", "TOPIC ID"))
+	for i, r := range shown.Rows {
+		group := "-"
+		if len(shown.Compared) > 0 {
+			group = fmt.Sprint(shown.Compared[i])
+		}
+		tables.Line(w, r.TopicPartition, r.Next, r.Rule, r.Write, fmt.Sprintf("%v..%v", r.LogStart, r.LogEnd), r.Lost, group,
+			tables.IfWide(tables.Dash(r.LastStable), tables.Dash(r.Backup), tables.Dash(r.TargetTopic), tables.Dash(r.TargetEnd), tables.Dash(r.TopicID)))
+	}
+}
 
 // againstGroup compares the group's offset with the old job's offset in each row, or with C
 // if the job had none. The result has the order of the rows.
@@ -180,25 +186,25 @@ func (a *app) showTable(w io.Writer, plan *offsetmap.Plan) {
 	planTable(w, plan)
 }
 
-var planHead = page[offsetmap.Plan](`plan	{{line .Digest}}
-{{- with .Body}}
-made	{{.CreatedAt}} by {{line (tool .Tool.Name)}} {{line .Tool.Version}}
-expires	{{.ExpiresAt}}
-source	cluster {{line .Source.ID}}
-target	cluster {{line .Target.ID}}
-connector	{{line .Connector.Name}}, source alias {{line .Connector.SourceAlias}}, config {{line .Connector.Config}}
-worker	Kafka {{line .Worker.Version}}, MirrorSourceConnector {{line .Worker.PluginVersion}}
-{{- with .Savepoint}}
-savepoint	{{line .Location}}, checkpoint {{.CheckpointID}}, operator {{line .OperatorID}}
-{{- end}}
-{{- with .Predecessor}}
-predecessor	{{line .}}
-{{- end}}
-{{- with .Group}}
-group	{{line .ID}}
-{{- end}}
-{{- end}}
-`)
+func planHead(w io.Writer, plan offsetmap.Plan) {
+	b := plan.Body
+	tables.Line(w, "plan", plan.Digest)
+	tables.Fieldf(w, "made", "%s by %s %s", b.CreatedAt, program.Shown(b.Tool.Name), b.Tool.Version)
+	tables.Line(w, "expires", b.ExpiresAt)
+	tables.Line(w, "source", "cluster "+b.Source.ID)
+	tables.Line(w, "target", "cluster "+b.Target.ID)
+	tables.Fieldf(w, "connector", "%s, source alias %s, config %s", b.Connector.Name, b.Connector.SourceAlias, b.Connector.Config)
+	tables.Fieldf(w, "worker", "Kafka %s, MirrorSourceConnector %s", b.Worker.Version, b.Worker.PluginVersion)
+	if s := b.Savepoint; s != nil {
+		tables.Fieldf(w, "savepoint", "%s, checkpoint %d, operator %s", s.Location, s.CheckpointID, s.OperatorID)
+	}
+	if b.Predecessor != nil {
+		tables.Line(w, "predecessor", b.Predecessor)
+	}
+	if b.Group != nil {
+		tables.Line(w, "group", b.Group.ID)
+	}
+}
 
 // configDigest shortens the digest of a config in the log of a Job, where it must not look like one to approve.
 func (a *app) configDigest(digest string) string {

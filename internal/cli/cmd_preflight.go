@@ -140,10 +140,11 @@ func areasTable(w io.Writer, results []preflight.Result, findings []offsetmap.Fi
 }
 
 // deadlinesTable prints the deadlines for the start and for a rollback, with their causes.
-var deadlinesTable = page[*preflight.Document](`ACTION	POSSIBLE AT LEAST UNTIL
-start	{{line .LatestStart}}
-rollback	{{line .LatestRollback}}
-`)
+func deadlinesTable(w io.Writer, d *preflight.Document) {
+	tables.Line(w, "ACTION", "POSSIBLE AT LEAST UNTIL")
+	tables.Line(w, "start", d.LatestStart)
+	tables.Line(w, "rollback", d.LatestRollback)
+}
 
 // mostSamplesShown limits the number of records that are printed.
 const mostSamplesShown = 200
@@ -169,15 +170,21 @@ func (s *samples) table(w io.Writer) {
 	}
 }
 
-var samplesTable = page[[]preflight.DeliverySample](`{{if .}}
-RECORD	OFFSET	SIDE OF C	ON THE TARGET	KEY	VALUE
-{{- range .}}
-{{row .TopicPartition .Offset}}	{{if .Before}}before C{{else}}from C on{{end}}	{{row .Target (content .Key .KeySize) (content .Value .ValueSize)}}
-{{- end}}
-{{- else}}
-no records were sampled
-{{- end}}
-`)
+func samplesTable(w io.Writer, samples []preflight.DeliverySample) {
+	fmt.Fprintln(w)
+	if len(samples) == 0 {
+		fmt.Fprintln(w, "no records were sampled")
+		return
+	}
+	tables.Line(w, "RECORD", "OFFSET", "SIDE OF C", "ON THE TARGET", "KEY", "VALUE")
+	for _, s := range samples {
+		side := "from C on"
+		if s.Before {
+			side = "before C"
+		}
+		tables.Line(w, s.TopicPartition, s.Offset, side, s.Target, content(s.Key, s.KeySize), content(s.Value, s.ValueSize))
+	}
+}
 
 // content formats a key or value. It always quotes, so that text cannot be mistaken for null,
 // and adds the full size if it truncates.
@@ -206,11 +213,12 @@ func forecastText(w io.Writer, f *preflight.Forecast) {
 	}
 }
 
-var forecastRows = page[[]preflight.PartitionForecast](`DUPLICATES IN	RECORDS	BYTES	AT MOST	WHY
-{{- range .}}
-{{row .TopicPartition (atLeast .Records .AtLeast) .Bytes .AtMost .Why}}
-{{- end}}
-`)
+func forecastRows(w io.Writer, partitions []preflight.PartitionForecast) {
+	tables.Line(w, "DUPLICATES IN", "RECORDS", "BYTES", "AT MOST", "WHY")
+	for _, p := range partitions {
+		tables.Line(w, p.TopicPartition, atLeast(p.Records, p.AtLeast), p.Bytes, p.AtMost, p.Why)
+	}
+}
 
 // plannedOutlook prints the deadlines and expected duplicates that were saved with a plan.
 func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {

@@ -130,12 +130,18 @@ func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {
 	}
 }
 
-var rehearsalTimes = page[*workspace.Rehearsal](`
-STEP	TOOK
-{{- range .Steps}}
-{{line .Name}}{{if eq .Name "create"}} (before the pause){{end}}	{{seconds .Millis}}
-{{- end}}
-
-pause: {{seconds .PauseMillis}} from the request to stop the job until the first copy of the slowest busy partition; all records were proven {{seconds .CaughtUpMillis}} later
-not included: the last commit of an exactly-once sink, and a stop or an approval by hand
-`)
+func rehearsalTimes(w io.Writer, r *workspace.Rehearsal) {
+	seconds := func(millis int64) string { return fmt.Sprintf("%.1fs", float64(millis)/1000) }
+	fmt.Fprintln(w)
+	tables.Line(w, "STEP", "TOOK")
+	for _, step := range r.Steps {
+		name := step.Name
+		if name == "create" {
+			name += " (before the pause)"
+		}
+		tables.Line(w, name, seconds(step.Millis))
+	}
+	fmt.Fprintf(w, "\npause: %s from the request to stop the job until the first copy of the slowest busy partition; all records were proven %s later\n",
+		seconds(r.PauseMillis), seconds(r.CaughtUpMillis))
+	fmt.Fprintln(w, "not included: the last commit of an exactly-once sink, and a stop or an approval by hand")
+}

@@ -329,17 +329,25 @@ SINCE M + 1: records that were copied but not committed by Connect, which C' ski
 `)
 }
 
-var choicesCounts = page[*migration.RollbackChoices](`{{with .Partitions}}PARTITION	C	M + 1	C'	SINCE C	SINCE M + 1	BEYOND C'	EXPIRED
-{{- range .}}
-{{row .TopicPartition (dash .C) .Committed .Next (atLeast .SinceC (gt .Uncounted 0)) .SinceCommit (atLeast .Beyond (ne .Doubt "")) .Expired}}
-{{- end}}
-
-{{end}}FORM	POSSIBLE	DUPLICATES	LOST	WHY
-{{- range .Forms}}
-{{line .Form}}	{{if .Possible}}yes{{else}}no{{end}}	{{row (atLeast .Repeated (not .Certain)) .Lost (dash .Why)}}
-{{- end}}
-
-`)
+func choicesCounts(w io.Writer, c *migration.RollbackChoices) {
+	if len(c.Partitions) > 0 {
+		tables.Line(w, "PARTITION", "C", "M + 1", "C'", "SINCE C", "SINCE M + 1", "BEYOND C'", "EXPIRED")
+		for _, p := range c.Partitions {
+			sinceC, beyond := atLeast(p.SinceC, p.Uncounted > 0), atLeast(p.Beyond, p.Doubt != "")
+			tables.Line(w, p.TopicPartition, tables.Dash(p.C), p.Committed, p.Next, sinceC, p.SinceCommit, beyond, p.Expired)
+		}
+		fmt.Fprintln(w)
+	}
+	tables.Line(w, "FORM", "POSSIBLE", "DUPLICATES", "LOST", "WHY")
+	for _, f := range c.Forms {
+		possible := "no"
+		if f.Possible {
+			possible = "yes"
+		}
+		tables.Line(w, f.Form, possible, atLeast(f.Repeated, !f.Certain), f.Lost, tables.Dash(f.Why))
+	}
+	fmt.Fprintln(w)
+}
 
 // atLeast is a count that may be too low.
 func atLeast(n int64, more bool) string {
@@ -410,28 +418,44 @@ func resumeCommands(s *session.Session, old offsetmap.Predecessor, file string) 
 }
 
 // rewrittenPage offers flink run only if there is no command that resumes the job through its operator.
-var rewrittenPage = page[*workspace.RollbackResult](`{{with .Savepoint -}}
-savepoint {{.Location}} holds the rollback offsets (C') for {{count (len .Splits) "partition"}},
-{{- if .Written}} written and read back{{else}} already written by an earlier run{{end}}
-
-PARTITION	C'	BEFORE	SPLIT
-{{- range .Splits}}
-{{row .TopicPartition .To}}	{{if .Marker.IsNone}}{{dash .From}}{{else}}{{.Marker}}{{end}}	{{line .How}}
-{{- end}}
-{{range .Findings}}
-{{.}}
-{{- end}}
-{{stopped .FlinkStopped}}
-
-in Flink, restore the job from this savepoint{{if not $.Resume}}: flink run -s {{argument .Location}} ...{{end}}
+func rewrittenPage(w io.Writer, done *workspace.RollbackResult) {
+	s := done.Savepoint
+	if s == nil {
+		return
+	}
+	how := "written and read back"
+	if !s.Written {
+		how = "already written by an earlier run"
+	}
+	fmt.Fprintf(w, "savepoint %s holds the rollback offsets (C') for %s, %s\n\n", s.Location, english.Count(len(s.Splits), "partition"), how)
+	tables.Line(w, "PARTITION", "C'", "BEFORE", "SPLIT")
+	for _, split := range s.Splits {
+		before := tables.Dash(split.From)
+		if !split.Marker.IsNone() {
+			before = split.Marker
+		}
+		tables.Line(w, split.TopicPartition, split.To, before, split.How)
+	}
+	fmt.Fprintln(w)
+	for _, finding := range s.Findings {
+		fmt.Fprintln(w, finding)
+	}
+	fmt.Fprintln(w, stoppedText(s.FlinkStopped))
+	fmt.Fprint(w, "\nin Flink, restore the job from this savepoint")
+	if done.Resume == "" {
+		fmt.Fprintf(w, ": flink run -s %s ...", escape.Argument(s.Location))
+	}
+	fmt.Fprintf(w, `
 the directory is self-contained, so you can copy it to where Flink can read it
 the job must keep its source's uid and its topics, and must read from source
-cluster {{name .SourceID}}: the offsets are only valid there, and a savepoint does not record the cluster
-{{- with .Committables}}
-the savepoint leaves out {{count (len .) "transaction"}} that the sink had prepared
-{{- else}}
-an exactly-once sink commits its prepared transactions again; if the job then fails with
+cluster %s: the offsets are only valid there, and a savepoint does not record the cluster
+`, escape.Name(s.SourceID))
+	if len(s.Committables) > 0 {
+		fmt.Fprintf(w, "the savepoint leaves out %s that the sink had prepared\n", english.Count(len(s.Committables), "transaction"))
+		return
+	}
+	fmt.Fprint(w, `an exactly-once sink commits its prepared transactions again; if the job then fails with
 InvalidPidMappingException, the transactional ids have expired (after 7 days by default):
 rewrite the savepoint into another directory with --without-committables
-{{- end}}
-{{end}}`)
+`)
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -119,30 +120,31 @@ var rollbackLabels = map[string]string{
 	"rollbackWindow":    "rollback window",
 }
 
-var statusHead = page[*migration.Status](`connector	{{line .Connector}}
-plan	{{line (dash .Plan)}}
-stage	{{line .Stage}}
-{{- if and .InService .Savepoint}}
-savepoint	{{line .Savepoint}}
-{{- end}}
-{{- with .NotCopyingSince}}
-copying	nothing since {{.}}
-{{- end}}
-{{- range .Why}}
-seen	{{line .}}
-{{- end}}
-advice	{{with .Next.Command}}{{line (join . " ")}}: {{end}}{{line .Next.Why}}
-{{- range .Earlier}}
-earlier wave	{{line .}}
-{{- end}}
-{{- if or .LatestStart .LatestRollback}}
-
-ACTION	POSSIBLE AT LEAST UNTIL
-{{- end}}
-{{- with .LatestStart}}
-start	{{line .}}
-{{- end}}
-`)
+func statusHead(w io.Writer, s *migration.Status) {
+	tables.Line(w, "connector", s.Connector)
+	tables.Line(w, "plan", tables.Dash(s.Plan))
+	tables.Line(w, "stage", s.Stage)
+	if s.InService {
+		tables.Field(w, "savepoint", s.Savepoint)
+	}
+	if s.NotCopyingSince != nil {
+		tables.Fieldf(w, "copying", "nothing since %s", s.NotCopyingSince)
+	}
+	tables.Lines(w, "seen\t", s.Why)
+	advice := s.Next.Why
+	if len(s.Next.Command) > 0 {
+		advice = strings.Join(s.Next.Command, " ") + ": " + advice
+	}
+	tables.Line(w, "advice", advice)
+	tables.Lines(w, "earlier wave\t", s.Earlier)
+	if s.LatestStart != nil || len(s.LatestRollback) > 0 {
+		fmt.Fprintln(w)
+		tables.Line(w, "ACTION", "POSSIBLE AT LEAST UNTIL")
+	}
+	if s.LatestStart != nil {
+		tables.Line(w, "start", s.LatestStart)
+	}
+}
 
 func (a *app) statusTable(w io.Writer, s *migration.Status) {
 	statusHead(w, s)

@@ -95,12 +95,13 @@ func (a *app) connectTopics(ctx context.Context, create bool, sizes migration.Co
 	return a.printTopics(state, created)
 }
 
-var workerTopicsTable = page[[]topicText](`TOPIC	STATE	PARTITIONS	NAMED BY
-{{- range .}}
-{{row .Name .State .Partitions .Setting}}
-{{- end}}
-
-`)
+func workerTopicsTable(w io.Writer, topics []topicText) {
+	tables.Line(w, "TOPIC", "STATE", "PARTITIONS", "NAMED BY")
+	for _, t := range topics {
+		tables.Line(w, t.Name, t.State, t.Partitions, t.Setting)
+	}
+	fmt.Fprintln(w)
+}
 
 // printTopics prints the state of the topics, and fails if one is missing or wrong.
 func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) error {

@@ -3,12 +3,14 @@ package cli
 import (
 	"cmp"
 	"context"
+	"io"
 	"runtime"
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 )
 
 // Release is what the linker sets in a released binary. Empty fields are taken from the
@@ -55,15 +57,17 @@ func (a *app) versionCommand() *cobra.Command {
 		func(context.Context) error { return printAs(a, thisBuild(), versionTable) })
 }
 
-var versionTable = page[buildInfo](`{{row .Name .Version}}
-{{- if .Revision}}
-revision	{{line .Revision}}{{if .Modified}}, with uncommitted changes{{end}}
-{{- else}}
-revision	unknown (go run and -buildvcs=false do not record it)
-{{- end}}
-{{- with .Committed}}
-committed	{{line .}}
-{{- end}}
-go	{{line .Go}}
-platform	{{line .Platform}}
-`)
+func versionTable(w io.Writer, b buildInfo) {
+	tables.Line(w, b.Name, b.Version)
+	switch {
+	case b.Revision == "":
+		tables.Line(w, "revision", "unknown (go run and -buildvcs=false do not record it)")
+	case b.Modified:
+		tables.Line(w, "revision", b.Revision+", with uncommitted changes")
+	default:
+		tables.Line(w, "revision", b.Revision)
+	}
+	tables.Field(w, "committed", b.Committed)
+	tables.Line(w, "go", b.Go)
+	tables.Line(w, "platform", b.Platform)
+}

@@ -335,14 +335,18 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	proofEnd(w, proofVerdict{p, outcomeLabel(p), otherRecords(p), limitClauses(p.Limits())})
 }
 
-var proofRows = page[[]migration.PartitionProof](`PARTITION	C	FIRST	END	RECORDS	COPIED	MISSING	ALTERED	REORDERED	DUPLICATES	OUTCOME
-{{- if wide}}	TARGET TOPIC	LAG	PENDING	EARLY	FOREIGN	UNPROVABLE	LOST{{end}}
-{{- range .}}
-{{row .TopicPartition .Next (dash .First) .End .Records .Copied .Missing .Altered .OutOfOrder .Repeated .Outcome}}
-{{- with .Reason}}: {{line .}}{{end}}
-{{- if wide}}	{{row .TargetTopic .Lag .Pending .Early .Foreign .Unprovable .Lost}}{{end}}
-{{- end}}
-`)
+func proofRows(w io.Writer, partitions []migration.PartitionProof) {
+	tables.Line(w, "PARTITION", "C", "FIRST", "END", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "OUTCOME",
+		tables.IfWide("TARGET TOPIC", "LAG", "PENDING", "EARLY", "FOREIGN", "UNPROVABLE", "LOST"))
+	for _, p := range partitions {
+		outcome := p.Outcome
+		if p.Reason != "" {
+			outcome += ": " + p.Reason
+		}
+		tables.Line(w, p.TopicPartition, p.Next, tables.Dash(p.First), p.End, p.Records, p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, outcome,
+			tables.IfWide(p.TargetTopic, p.Lag, p.Pending, p.Early, p.Foreign, p.Unprovable, p.Lost))
+	}
+}
 
 // A proofVerdict is a proof with the parts of its last line.
 type proofVerdict struct {
@@ -350,20 +354,35 @@ type proofVerdict struct {
 	Label, OtherCounts, Clauses string
 }
 
-var proofEnd = page[proofVerdict](`{{range .Causes}}
-cause: {{line .}}
-{{- end}}
-{{- with .Restart}}
-since the last check before the restart, at {{.MarkedAt}}: {{count .Copied "record"}} copied, {{count .Repeated "duplicate"}} (up to {{.Allowed}} expected from the restart)
-{{- range .Tasks}}
-task {{.ID}}: {{or .Before "none"}} -> {{.After}}, {{if .Restarted}}restarted{{else}}no restart was detected{{end}}
-{{- end}}
-{{end}}
-{{with .Plan}}plan {{.}}
-{{end}}{{.Label}}: {{with .Shard}}shard {{.}}, {{end}}{{if not .ReachesEnd}}limited by --until {{.Until}}, {{end}}
-{{- count (len .Partitions) "partition"}}, {{count .Records "record"}}, {{.Copied}} copied, missing {{.Missing}}, altered {{.Altered}}, out of order {{.OutOfOrder -}}
-, duplicates {{.Repeated}}{{.OtherCounts}}, accepted as lost {{.Lost}}{{.Clauses}}
-`)
+func proofEnd(w io.Writer, p proofVerdict) {
+	fmt.Fprintln(w)
+	tables.Lines(w, "cause: ", p.Causes)
+	if r := p.Restart; r != nil {
+		fmt.Fprintf(w, "since the last check before the restart, at %s: %s copied, %s (up to %d expected from the restart)\n",
+			r.MarkedAt, english.Count(r.Copied, "record"), english.Count(r.Repeated, "duplicate"), r.Allowed)
+		for _, task := range r.Tasks {
+			seen := "restarted"
+			if !task.Restarted {
+				seen = "no restart was detected"
+			}
+			fmt.Fprintf(w, "task %d: %s -> %s, %s\n", task.ID, cmp.Or(task.Before, "none"), task.After, seen)
+		}
+		fmt.Fprintln(w)
+	}
+	if p.Plan != "" {
+		fmt.Fprintf(w, "plan %s\n", p.Plan)
+	}
+	fmt.Fprintf(w, "%s: ", p.Label)
+	if p.Shard != nil {
+		fmt.Fprintf(w, "shard %s, ", p.Shard)
+	}
+	if !p.ReachesEnd() {
+		fmt.Fprintf(w, "limited by --until %s, ", p.Until)
+	}
+	fmt.Fprintf(w, "%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
+		english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"),
+		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, p.OtherCounts, p.Lost, p.Clauses)
+}
 
 // watchFlags are the flags of watch.
 type watchFlags struct {

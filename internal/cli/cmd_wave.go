@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -71,9 +72,14 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 	return nil
 }
 
-var waveTopics = page[*migration.ReconfigureResult](`{{with .Added}}it will also copy these topics when their plan is started: {{join . ", "}}
-{{end}}{{with .Halted}}it is STOPPED, so these topics are not being copied: {{join . ", "}}
-{{end}}`)
+func waveTopics(w io.Writer, r *migration.ReconfigureResult) {
+	if len(r.Added) > 0 {
+		fmt.Fprintf(w, "it will also copy these topics when their plan is started: %s\n", strings.Join(r.Added, ", "))
+	}
+	if len(r.Halted) > 0 {
+		fmt.Fprintf(w, "it is STOPPED, so these topics are not being copied: %s\n", strings.Join(r.Halted, ", "))
+	}
+}
 
 func (a *app) continueCommand() *cobra.Command {
 	var approval migration.Approval

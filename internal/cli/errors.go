@@ -65,8 +65,8 @@ func (a *app) report(command string, err error) {
 	}
 }
 
-// nextAfter returns the next step after a command has failed. That is the library's advice, unless
-// the step concerns the command line itself.
+// nextAfter chooses the next step after a command has failed. The first case that applies counts. The
+// default is the step that the error carries from where its cause was known.
 func (a *app) nextAfter(command string, err error) string {
 	h, r := hint.Of(err), a.failureReader(command)
 	misuse := h.Kind == hint.Misuse
@@ -79,7 +79,11 @@ func (a *app) nextAfter(command string, err error) string {
 	switch {
 	case command == "status" && isStage: // status has said what to do
 		return ""
+	case command == "run" && slices.Contains(h.Next.Step(), "cutover"): // the library does not know the guide
+		return r.Expand("{run:run}, after you fix the cause")
 	case !h.Next.IsZero():
+	case errors.Is(err, errInterrupted) && a.read != nil:
+		return r.Expand("{run:status}, which shows the current stage and the next step")
 	case misuse && a.pod != nil:
 		return r.Again + ", after you fix the values or the command; the chart's values.yaml explains each value"
 	case misuse && h.Usual.IsZero():

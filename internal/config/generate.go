@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"text/template"
 	"time"
 
@@ -80,22 +81,29 @@ type ShortAttest struct {
 	MaxDuplicates  int64
 }
 
+// fileTemplates has the templates of all generated files. render replaces the function "path".
+var fileTemplates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("migration").Funcs(template.FuncMap{
+		"json": quoted, "path": filepath.Clean, "rest": restOfSample, "line": escape.Line, "fix": preflight.RemedyFor,
+	}).Parse(fileTemplate))
+})
+
+// quoted writes a value as JSON, which is valid YAML, and whose strings cannot be misread as another type.
+func quoted(v any) (string, error) {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false) // Strimzi's connectors have "->" in their names
+	err := encoder.Encode(v)
+	return string(escape.JSON(bytes.TrimSpace(text.Bytes()))), err
+}
+
 // render executes one of the templates for a file in dir, and creates that directory.
 func render(name, dir string, data any) ([]byte, error) {
-	form := template.Must(template.New("migration").Funcs(template.FuncMap{
-		// JSON is valid YAML, and its quoted strings cannot be misread as another type.
-		"json": func(v any) (string, error) {
-			var text bytes.Buffer
-			encoder := json.NewEncoder(&text)
-			encoder.SetEscapeHTML(false) // Strimzi's connectors have "->" in their names
-			err := encoder.Encode(v)
-			return string(escape.JSON(bytes.TrimSpace(text.Bytes()))), err
-		},
-		"path": func(typed string) (string, error) { return seenFrom(dir, typed) },
-		"rest": restOfSample,
-		"line": escape.Line,
-		"fix":  preflight.RemedyFor,
-	}).Parse(fileTemplate))
+	form, err := fileTemplates().Clone()
+	if err != nil {
+		return nil, err
+	}
+	form.Funcs(template.FuncMap{"path": func(typed string) (string, error) { return seenFrom(dir, typed) }})
 	var text bytes.Buffer
 	if err := form.ExecuteTemplate(&text, name, data); err != nil {
 		return nil, err

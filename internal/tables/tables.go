@@ -11,8 +11,39 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
-// Line writes one table row.
-func Line(w io.Writer, cells ...any) { fmt.Fprintln(w, Row(cells...)) }
+// Line writes one table row. Its last argument may be the result of [IfWide].
+func Line(w io.Writer, cells ...any) {
+	var shown []any
+	for _, cell := range cells {
+		more, optional := cell.(WideCells)
+		if !optional {
+			shown = append(shown, cell)
+		} else if IsWide(w) {
+			shown = append(shown, more...)
+		}
+	}
+	fmt.Fprintln(w, Row(shown...))
+}
+
+// WideCells are cells that [Line] writes only under -o wide.
+type WideCells []any
+
+// IfWide marks cells that [Line] writes only under -o wide.
+func IfWide(cells ...any) WideCells { return cells }
+
+// Lines writes one line for each text. The prefix may have tabs, and is not escaped.
+func Lines(w io.Writer, prefix string, texts []string) {
+	for _, text := range texts {
+		fmt.Fprintln(w, prefix+escape.Line(text))
+	}
+}
+
+// Field writes a row of two cells: a label and a text. It writes nothing if the text is empty.
+func Field(w io.Writer, label, text string) {
+	if text != "" {
+		Line(w, label, text)
+	}
+}
 
 // Row returns one table row, without the end of the line. A cell's content cannot end the row or split the cell.
 func Row(cells ...any) string {
@@ -39,9 +70,15 @@ func Dash(v any) any {
 // Wide is the writer of a table under -o wide.
 type Wide struct{ io.Writer }
 
+// IsWide reports whether w is the writer of a table under -o wide.
+func IsWide(w io.Writer) bool {
+	_, wide := w.(Wide)
+	return wide
+}
+
 // Limit is how many items of a kind a table lists: most, or all under -o wide.
 func Limit(w io.Writer, most int) int {
-	if _, wide := w.(Wide); wide {
+	if IsWide(w) {
 		return math.MaxInt
 	}
 	return most
