@@ -32,6 +32,9 @@ slow: ## the default and the slow tests
 e2e: ## all tests of the product (Java 17, Maven, Chromium, promtool, Python, .ci/kubernetes-tools.sh)
 	go test -tags slow,e2e -timeout 60m -p 1 $(TESTFLAGS) ./...
 
+nightly: ## what CI runs, and every other test of make e2e and make containers; it installs what they need (Debian, root)
+	bash .ci/run all
+
 matrix: ## the tests of make e2e and make containers, also on Kafka 3.9 and on each line of Flink
 	FLINKMM2_MATRIX=1 $(MAKE) e2e containers
 

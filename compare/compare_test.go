@@ -23,9 +23,13 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	testmain.Parallel(6)
+	goleak.VerifyTestMain(m)
+}
 
 // cluster is a broker in memory with a topic named orders.
 type cluster struct {

@@ -747,6 +747,7 @@ func TestUpdate_AnAdoptionElsewhereDoesNotHideAFailedProof(t *testing.T) {
 
 func TestUpdate_KeepsTheBacklogOfAnAdoptedConnector(t *testing.T) {
 	s := newCopy(t, "earliest")
+	s.Set.Options = impatient()
 	fail := s.Worker.Inject(connecttest.FailTask{Record: connecttest.Record{Topic: s.name}})
 	if s.keepUp() == nil {
 		t.Fatal("the task has not failed")

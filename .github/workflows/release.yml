@@ -9,6 +9,7 @@ permissions:
 jobs:
   test:
     uses: ./.github/workflows/test.yml
+    with: {scope: all}
 
   govulncheck:
     uses: ./.github/workflows/govulncheck.yml

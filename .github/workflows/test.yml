@@ -4,6 +4,8 @@ on:
   push: {branches: [main]}
   pull_request:
   workflow_call:
+    inputs:
+      scope: {type: string, default: "", description: "all, to add the nightly tests"}
 
 permissions:
   contents: read
@@ -22,5 +24,6 @@ jobs:
       - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with: {init-shell: none}
       # As root: it installs packages, and the container tests give directories to the images' user.
-      - name: The whole check
-        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" bash .ci/run
+      - name: The check
+        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" bash .ci/run "$SCOPE"
+        env: {SCOPE: "${{ inputs.scope }}"}

@@ -1,7 +1,6 @@
 package connecttest_test
 
 import (
-	"flag"
 	"fmt"
 	"net/http"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
 )
 
 // The conformance suite is one table of cases that knows only base URLs and two
@@ -24,11 +24,7 @@ import (
 var realWorkers = lab.Shared{Options: lab.Options{OffsetFlushInterval: time.Second}}
 
 func TestMain(m *testing.M) {
-	// These tests mostly wait, so more of them than there are CPUs can run at once.
-	// The command line is parsed later and overrides this default.
-	if err := flag.Set("test.parallel", "6"); err != nil {
-		panic(err)
-	}
+	testmain.Parallel(6)
 	goleak.VerifyTestMain(realWorkers.Main(m))
 }
 

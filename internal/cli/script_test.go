@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +27,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
+	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -39,11 +39,7 @@ var update = flag.Bool("update", false, "write the outputs that the scripts comp
 const theProgram = "runbook-itself"
 
 func TestMain(m *testing.M) {
-	// Scripts mostly wait, so run many at once on any machine. Command-line flags are parsed later,
-	// and override this.
-	if err := flag.Set("test.parallel", strconv.Itoa(max(8, runtime.GOMAXPROCS(0)))); err != nil {
-		panic(err)
-	}
+	testmain.Parallel(8)
 	if strings.HasSuffix(os.Args[0], ".test") { // not when a script runs this binary as a program
 		fakeaws.Isolate()
 	}
@@ -58,12 +54,12 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// sampleScripts are the scripts of the default tier, chosen to cover the commands.
+// sampleScripts are the scripts of the default tier: the main commands, and the scripts that are quick.
 // The tag slow adds the other scripts.
 var sampleScripts = []string{
-	"accepted", "assess", "rollback-to-group-before-start", "backup-restored", "c-below-the-log-start", "chart-approval", "compare", "config-generate", "cutover", "cutover-halts", "demo", "drill",
-	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "lint-mirror", "locks", "mirror-files", "plan-edited", "program-name", "record-dropped", "rehearse",
-	"rollback-in-s3", "rollback-marker-latest", "run", "typing-errors", "state-converted", "topics", "translate", "update", "usage", "watch-metrics", "waves",
+	"assess", "c-below-the-log-start", "compare", "config-generate", "cutover", "demo", "field-unknown", "from-the-driver", "init", "inspect",
+	"lint", "lint-mirror", "locks", "mirror-files", "plan-edited", "program-name", "record-dropped", "rollback-to-group-before-start",
+	"topics", "translate", "typing-errors", "update", "usage",
 }
 
 // TestScripts runs a sample of the scripts in testdata/script. Each has its own clusters.
@@ -144,6 +140,7 @@ func runScripts(t *testing.T, names []string) {
 		RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {
 			e.Vars = append(e.Vars, fakeaws.Env()...)
+			e.Setenv("GOGC", "400") // the program mostly ends before it needs a collection
 			e.Setenv("FIXTURES", fixtures)
 			e.Setenv("TESTDATA", own)
 			e.Values[key] = &story{t: e.T().(testing.TB)}

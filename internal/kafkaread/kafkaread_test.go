@@ -17,12 +17,16 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 var _ kafkaread.Admin = (*kadm.Client)(nil)
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	testmain.Parallel(6)
+	goleak.VerifyTestMain(m)
+}
 
 // cluster starts brokers and a client that caches metadata for a minute. A result that is
 // fresh with this client is fresh with any client.

@@ -1,10 +1,12 @@
-package memory
+package memory_test
 
 import (
 	"errors"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 )
 
 func TestCheckRefusesOnlyByAHardLimit(t *testing.T) {
@@ -43,14 +45,14 @@ func TestCheckRefusesOnlyByAHardLimit(t *testing.T) {
 			for path, text := range c.files {
 				system[path] = &fstest.MapFile{Data: []byte(text)}
 			}
-			Inject(t, system)
-			if err := Check(c.room - gib/2); err != nil {
+			inject(t, system)
+			if err := memory.Check(c.room - gib/2); err != nil {
 				t.Errorf("what fits is refused: %v", err)
 			}
-			if err := Check(c.room + 1); !errors.Is(err, ErrNotEnough) || !strings.Contains(err.Error(), c.want) {
+			if err := memory.Check(c.room + 1); !errors.Is(err, memory.ErrNotEnough) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want a refusal with %q", err, c.want)
 			}
-			if soft, known := SoftLimit(); !known || soft >= c.room || soft < c.room/2 {
+			if soft, known := memory.SoftLimit(); !known || soft >= c.room || soft < c.room/2 {
 				t.Errorf("the soft limit is %d, want a little less than %d", soft, c.room)
 			}
 		})
@@ -58,16 +60,16 @@ func TestCheckRefusesOnlyByAHardLimit(t *testing.T) {
 }
 
 func TestCheckRefusesNothingIfNoLimitIsKnown(t *testing.T) {
-	Inject(t, fstest.MapFS{})
-	if _, known := SoftLimit(); known || Check(1<<50) != nil {
-		t.Errorf("a limit is known: %v", limits())
+	inject(t, fstest.MapFS{})
+	if soft, known := memory.SoftLimit(); known || memory.Check(1<<50) != nil {
+		t.Errorf("a limit is known: the soft limit is %d", soft)
 	}
 }
 
-// Inject replaces the system's files until the test ends.
-func Inject(t *testing.T, system fstest.MapFS) {
+// inject replaces the system's files until the test ends.
+func inject(t *testing.T, system fstest.MapFS) {
 	t.Helper()
-	before := System
-	System = system
-	t.Cleanup(func() { System = before })
+	before := memory.System
+	memory.System = system
+	t.Cleanup(func() { memory.System = before })
 }

@@ -80,11 +80,11 @@ func TestAStoredFileOpensOrIsRefusedForMemory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			info, err := os.Stat(c.path)
 			must(t, err)
-			memory.Inject(t, container(info.Size()/2))
+			inject(t, container(info.Size()/2))
 			if err := c.read(c.path); !errors.Is(err, migration.ErrMemory) || migration.ExitStatus(err) != migration.ExitFailed {
 				t.Errorf("got %v, want a refusal that does not blame the file", err)
 			}
-			memory.Inject(t, container(2*info.Size()))
+			inject(t, container(2*info.Size()))
 			debug.SetMemoryLimit(1)
 			defer debug.SetMemoryLimit(before)
 			if err := c.read(c.path); err != nil {
@@ -119,11 +119,11 @@ func TestAnInputWithVeryManyPartitionsIsRefusedForMemory(t *testing.T) {
 		"200001 operators": {append(binary.BigEndian.AppendUint32([]byte(head), many), make([]byte, 28*many)...), savepoint},
 		"read _metadata":   {append([]byte(head), make([]byte, 17<<20)...), savepoint},
 	} {
-		memory.Inject(t, container(16<<20))
+		inject(t, container(16<<20))
 		if err := c.read(c.input); !errors.Is(err, migration.ErrMemory) || !strings.Contains(err.Error(), name) {
 			t.Errorf("got %v, want a refusal with %q", err, name)
 		}
-		memory.Inject(t, container(256<<20))
+		inject(t, container(256<<20))
 		if err := c.read(c.input); errors.Is(err, migration.ErrMemory) {
 			t.Errorf("%s: got %v, want no refusal of what fits", name, err)
 		}
@@ -166,7 +166,7 @@ func TestAPlanIsRefusedOnceAnotherProcessHasReplacedIt(t *testing.T) {
 	must(t, err)
 	path := filepath.Join(t.TempDir(), "plan.json")
 	must(t, migration.WritePlan(path, plan))
-	memory.Inject(t, container(1))
+	inject(t, container(1))
 	_, err = migration.ReadPlan(path)
 	must(t, err)
 	must(t, os.WriteFile(path, []byte("not read"), 0o600))
@@ -182,7 +182,7 @@ func TestReplaceProofKeepsAProofThatDoesNotFit(t *testing.T) {
 	must(t, err)
 	path := filepath.Join(t.TempDir(), "proof.json")
 	must(t, os.WriteFile(path, text, 0o600))
-	memory.Inject(t, container(1))
+	inject(t, container(1))
 	proof.Outcome = "incomplete"
 	kept, err := migration.ReplaceProof(path, proof)
 	must(t, err)
@@ -213,7 +213,7 @@ func TestACutoverIsNotRefusedAfterTheStop(t *testing.T) {
 	w, err := workspace.Open(path, workspace.Options{})
 	must(t, err)
 	defer w.Close()
-	memory.Inject(t, container(1))
+	inject(t, container(1))
 	done, err := w.Cutover(t.Context(), workspace.CutoverOptions{
 		ConfirmDraft: func(context.Context, *migration.Draft) (migration.Approval, error) { return migration.Approval{}, nil },
 		ConfirmPlan: func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {

@@ -14,10 +14,14 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	testmain.Parallel(6)
+	goleak.VerifyTestMain(m)
+}
 
 // clusters are a source and a target, with a client of each.
 type clusters struct {

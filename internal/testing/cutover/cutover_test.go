@@ -3,8 +3,6 @@ package cutover
 import (
 	"flag"
 	"os"
-	"runtime"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/testmain"
 )
 
 var (
@@ -41,17 +40,12 @@ func labOptions(version string) lab.Options {
 var jvm = lab.Shared{Options: labOptions(lab.DefaultVersion)}
 
 func TestMain(m *testing.M) {
-	flag.Parse()
-	// The embedded tests mostly wait, so run many at once on any machine.
-	if n := flag.Lookup("test.parallel").Value; n.String() == strconv.Itoa(runtime.GOMAXPROCS(0)) {
-		parallel := "8"
-		if exhaustive {
-			parallel = "4" // a whole sweep keeps the processors busy
-		}
-		if err := n.Set(parallel); err != nil {
-			panic(err)
-		}
+	if exhaustive {
+		testmain.Parallel(4) // a whole sweep keeps the processors busy
+	} else {
+		testmain.Parallel(8)
 	}
+	flag.Parse()
 	os.Exit(jvm.Main(m).Run())
 }
 

@@ -1,6 +1,6 @@
-name: race
+name: nightly
 
-# .ci/run has the race detector only on the slow and e2e tests of the libraries, and runs most tests on one version.
+# A push runs few tests on real servers, and has the race detector only on the concurrent code.
 on:
   schedule: [{cron: "41 2 * * *"}]
   workflow_dispatch:
@@ -9,6 +9,10 @@ permissions:
   contents: read
 
 jobs:
+  all:
+    uses: ./.github/workflows/test.yml
+    with: {scope: all}
+
   race:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

@@ -1,0 +1,23 @@
+// Package testmain sets up a test binary whose tests run in-memory servers.
+package testmain
+
+import (
+	"flag"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"strconv"
+)
+
+// Parallel lets at least n tests run at once, because they mostly wait. Call it in TestMain. The flag -parallel overrides it.
+//
+// It also makes the garbage collector run less often, unless GOGC is set. The servers allocate much and keep
+// little, so the collector would take a fifth of the time.
+func Parallel(n int) {
+	if err := flag.Set("test.parallel", strconv.Itoa(max(n, runtime.GOMAXPROCS(0)))); err != nil {
+		panic(err)
+	}
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400)
+	}
+}
