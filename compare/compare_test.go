@@ -27,7 +27,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testmain.Parallel(6)
+	testmain.Setup(6)
 	goleak.VerifyTestMain(m)
 }
 

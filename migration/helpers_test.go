@@ -28,7 +28,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testmain.Parallel(24)
+	testmain.Setup(24)
 	m.Run()
 }
 

@@ -116,7 +116,7 @@ func TestAHundredThousandPartitionsFitInBoundedMemory(t *testing.T) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, norace.Binary(t), "-test.run=^TestAHundredThousandPartitionsFitInBoundedMemory$", "-test.v", "-test.count=1")
 	// Give the garbage collector the memory limit, as the container does.
-	cmd.Env = append(os.Environ(), manyEnv+"="+string(told), fmt.Sprintf("GOMEMLIMIT=%d", memoryLimit*3/4))
+	cmd.Env = append(os.Environ(), manyEnv+"="+string(told), "GOGC=100", fmt.Sprintf("GOMEMLIMIT=%d", memoryLimit*3/4))
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
 	if err != nil || refused.Hits() != 1 {

@@ -35,7 +35,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	testmain.Parallel(16)
+	testmain.Setup(16)
 	goleak.VerifyTestMain(m)
 }
 

@@ -9,6 +9,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testmain.Parallel(12)
+	testmain.Setup(12)
 	m.Run()
 }

@@ -24,7 +24,7 @@ import (
 var realWorkers = lab.Shared{Options: lab.Options{OffsetFlushInterval: time.Second}}
 
 func TestMain(m *testing.M) {
-	testmain.Parallel(6)
+	testmain.Setup(6)
 	goleak.VerifyTestMain(realWorkers.Main(m))
 }
 

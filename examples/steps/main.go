@@ -7,7 +7,8 @@
 //	  -source kafka-a:9092 -target kafka-b:9092 -connect http://connect:8083 -by li
 //
 // The example is meant to be read. It keeps no journal, so it cannot continue after a crash, and it has no rollback,
-// TLS or remote savepoints. Package workspace has all of that.
+// waivers, TLS or remote savepoints. The topics must have the same names on both clusters. Package workspace has
+// none of these limits.
 package main
 
 import (
@@ -17,6 +18,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,7 +40,16 @@ func main() {
 	flag.Int64Var(&s.maxDuplicates, "max-duplicates", 10_000, "how many duplicates the consumers tolerate")
 	flag.TextVar(&s.ignore, "ignore", compare.Ignore(0), "what the job's copies do not keep: key, headers, timestamp, partition")
 	flag.StringVar(&s.dir, "dir", ".", "the directory for the offsets, the plan and the proof")
+	flag.Usage = func() {
+		fmt.Fprintln(os.Stderr, "Without flags, steps runs on servers in memory. With flags, it stops a real job and replaces it.")
+		fmt.Fprintln(os.Stderr, "It then needs -flink, -job, -source, -target, -connect and -by.")
+		flag.PrintDefaults()
+	}
 	flag.Parse()
+	if flag.NFlag() > 0 && slices.Contains([]string{s.flink, s.job, s.source, s.target, s.connect, s.by}, "") {
+		flag.Usage()
+		os.Exit(2)
+	}
 
 	var err error
 	if flag.NFlag() == 0 {
@@ -54,13 +65,17 @@ func main() {
 
 var terminal = bufio.NewScanner(os.Stdin)
 
-// askTerminal returns an error unless the person types the answer.
+// askTerminal asks until the person types the answer. It fails at the end of the input.
 func askTerminal(question, answer string) error {
-	fmt.Printf("    %s Type %s to continue: ", question, answer)
-	if !terminal.Scan() || strings.TrimSpace(terminal.Text()) != answer {
-		return errors.New("the step was not confirmed")
+	for {
+		fmt.Printf("    %s Type %s to continue, or Ctrl-D to give up: ", question, answer)
+		if !terminal.Scan() {
+			return errors.New("the step was not confirmed")
+		}
+		if strings.TrimSpace(terminal.Text()) == answer {
+			return nil
+		}
 	}
-	return nil
 }
 
 // runInMemory plays the operator, who agrees to everything.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,6 +46,7 @@ type runbook struct {
 	workers     *connectrest.Client
 	probe       preflight.Probe
 
+	state     string // what a person must know if a step fails now
 	config    connectrest.Config
 	savepoint *flinkstate.Snapshot
 	plan      *offsetmap.Plan
@@ -52,7 +54,10 @@ type runbook struct {
 }
 
 func run(ctx context.Context, s settings, out io.Writer, ask func(question, answer string) error) (err error) {
-	r := &runbook{settings: s, out: out, ask: ask}
+	r := &runbook{settings: s, out: out, ask: ask, state: "This program has not stopped the job."}
+	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+		return fmt.Errorf("-dir: %w", err)
+	}
 	if r.flinkClient, err = flinkrest.New(s.flink); err != nil {
 		return fmt.Errorf("-flink: %w", err)
 	}
@@ -95,7 +100,7 @@ func run(ctx context.Context, s settings, out io.Writer, ask func(question, answ
 	} {
 		fmt.Fprintf(out, "%2d. %s\n", i+1, step.title)
 		if err := step.do(ctx); err != nil {
-			return fmt.Errorf("step %d: %w", i+1, err)
+			return fmt.Errorf("step %d: %w\n%s", i+1, err, r.state)
 		}
 	}
 	return nil
@@ -105,7 +110,7 @@ func run(ctx context.Context, s settings, out io.Writer, ask func(question, answ
 func (r *runbook) check(ctx context.Context) error {
 	location, err := r.flinkClient.Savepoint(ctx, flinkrest.SavepointRequest{Job: r.probe.FlinkJob.ID, Directory: r.savepoints})
 	if err != nil {
-		return err
+		return fmt.Errorf("no trial savepoint; check -job and -savepoints: %w", err)
 	}
 	if err := r.readSavepoint(location); err != nil {
 		return err
@@ -127,8 +132,15 @@ func (r *runbook) check(ctx context.Context) error {
 	}
 	r.config = generated.Config
 	r.config["name"] = r.connector
-	_, err = r.judge(ctx, true)
-	return err
+	report, err := r.judge(ctx, true)
+	if err != nil {
+		return err
+	}
+	changesRecords := slices.ContainsFunc(report.Findings, func(f offsetmap.Finding) bool { return f.Check == "boundary/not-carried" })
+	if changesRecords && r.ignore == 0 {
+		return errors.New("the job's own copies would fail the comparison: name what they lack with -ignore")
+	}
+	return nil
 }
 
 func (r *runbook) readSavepoint(location string) (err error) {
@@ -183,13 +195,16 @@ func (r *runbook) stopJob(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.state = "The job may have stopped. Look at Flink, and restore the job from its last savepoint if it has."
 	location, err := r.flinkClient.Stop(ctx, flinkrest.SavepointRequest{
 		Job: r.probe.FlinkJob.ID, Directory: r.savepoints, TriggerID: flinkrest.NewTriggerID(), FlinkVersion: server.FlinkVersion,
 	})
 	if err != nil {
 		return err
 	}
-	r.say("Nothing is copied until step 10. To give up before that, run: flink run --fromSavepoint %s JOB.jar", location)
+	r.state = fmt.Sprintf("The job has stopped, and nothing is copied. To go back, run: flink run --fromSavepoint %s JOB.jar\n"+
+		"To try again after that, give the new -job, and another -connector.", location)
+	r.say("Nothing is copied until step 10. The savepoint is %s.", location)
 	return r.readSavepoint(location)
 }
 
@@ -227,7 +242,7 @@ func (r *runbook) writeOffsets(ctx context.Context) error {
 	writes := map[offsetmap.TopicPartition]offsetmap.Write{}
 	for _, row := range r.plan.Body.Rows {
 		writes[row.TopicPartition] = row.Write
-		r.say("%s: C = %s, %s", row.TopicPartition, row.Next, row.Write)
+		r.say("%s: the job's next offset is %s; Connect's offset: %s", row.TopicPartition, row.Next, row.Write)
 	}
 	if r.offsets, err = connectrest.MirrorSourceWrites(alias, writes); err != nil {
 		return err
@@ -253,7 +268,7 @@ func (r *runbook) matchPlan(offsets []connectrest.Offset) error {
 
 // start checks again after the approval, because that may have taken long.
 func (r *runbook) start(ctx context.Context) error {
-	if err := r.ask("Do you approve the plan?", r.plan.Digest); err != nil {
+	if err := r.ask("Do you approve the plan in plan.json?", r.plan.Digest); err != nil {
 		return err
 	}
 	facts := r.probe.Observe(ctx)
@@ -272,7 +287,7 @@ func (r *runbook) start(ctx context.Context) error {
 	if err := errors.Join(offsetmap.Blocked(findings), r.plan.CheckExpiry(time.Now()), r.readBack(ctx)); err != nil {
 		return err
 	}
-	r.say("From now on, stop the connector before you restore the job. Otherwise both write to the target.")
+	r.state = "The connector may be copying. Stop it before you restore the job, or both write to the target."
 	if err := r.workers.Resume(ctx, r.connector); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
@@ -80,6 +81,24 @@ func TestASinkThatHasLostItsLastRecordsIsRefused(t *testing.T) {
 				t.Errorf("the job runs: %t, want %t", !keepsRunning, keepsRunning)
 			}
 		})
+	}
+}
+
+func TestAJobThatDropsKeysIsRefusedWhileItRuns(t *testing.T) {
+	t.Parallel()
+	env, s := startInMemory(t, workspacetest.WithFlink(func(c *flinktest.Config) {
+		c.Change = func(r *kgo.Record) bool {
+			r.Key = nil
+			return true
+		}
+	}))
+	var out bytes.Buffer
+	if err := run(t.Context(), s, &out, agree); err == nil || !strings.Contains(err.Error(), "-ignore") || !env.JobManager.Running() {
+		t.Fatalf("the error is %v, want one that names -ignore while the job runs:\n%s", err, &out)
+	}
+	s.ignore = compare.IgnoreKey
+	if err := run(t.Context(), s, &out, agree); err != nil {
+		t.Errorf("with -ignore key: %v\n%s", err, &out)
 	}
 }
 

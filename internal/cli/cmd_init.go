@@ -264,7 +264,7 @@ func foundJobsPage(w io.Writer, results []workspace.Result[workspace.FoundJob]) 
 			continue
 		}
 		result, topics := "exists", "-"
-		if d := r.Value.Discovery; d != nil && d.Assessment != nil {
+		if d := r.Value.Discovery; d != nil {
 			result, topics = "written: "+string(d.Assessment.Verdict), firstTopics(d.Assessment.Topics)
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%q\n", r.Name, result, topics, r.Value.ID, r.Value.Name)

@@ -160,9 +160,6 @@ func (g *guide) freeze(ctx context.Context) error {
 	return g.confirm(ctx, "Is this change freeze in place?")
 }
 
-var errOperatorOwnsJob = hint.Sentinel(hint.Waiting,
-	"run: the job belongs to the Flink Kubernetes Operator, and only the cutover command suspends it", "{run:cutover --dry-run}")
-
 func (g *guide) stopJob(ctx context.Context) error {
 	question := "Is the job stopped, and the file saved? Type yes"
 	stop := "Copying pauses from here. Disable anything that restarts the job, stop the job, and wait until its sink has committed:\n  " +
@@ -172,7 +169,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 		g.say("Copying pauses from here. Stop the previous replicator, and disable anything that restarts it. If its offsets come from a file, export them again.")
 		g.say("Then attest predecessorStopped and autoRestartOff in %s.", g.file)
 	case m.Flink.Resource != "":
-		return errOperatorOwnsJob
+		return hint.Next(hint.Blockedf("run: the job belongs to the Flink Kubernetes Operator, and only the cutover command suspends it"), "{run:cutover --dry-run}")
 	case stopObserved(m):
 		g.say("%s", stop)
 		g.say("Flink's REST API must still answer after the stop. If the cluster exits with the job, as in application mode, do not stop the job: run {run:cutover} instead.")
@@ -254,9 +251,12 @@ func (g *guide) advance(ctx context.Context, digest string) (*workspace.CutoverR
 	}
 	done, err := workspaceOf(s).Cutover(ctx, o)
 	if errors.Is(err, workspace.ErrUnapproved) {
-		err = hint.Next(fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), "{run:run}, which prints the new plan")
+		return done, hint.Next(fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), "{run:run}, which prints the new plan")
 	}
-	return done, err
+	if err != nil {
+		return done, guidedError{err}
+	}
+	return done, nil
 }
 
 // stillRunning reports whether Flink says that the job runs. It asks for a few seconds, because

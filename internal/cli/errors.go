@@ -42,6 +42,11 @@ type shownError struct{ error }
 
 func (e shownError) Unwrap() error { return e.error }
 
+// A guidedError is the error of a cutover that the run command has started.
+type guidedError struct{ error }
+
+func (e guidedError) Unwrap() error { return e.error }
+
 // blocking returns the findings for which a step was refused.
 func blocking(err error) []offsetmap.Finding {
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
@@ -65,13 +70,14 @@ func (a *app) report(command string, err error) {
 	}
 }
 
-// nextAfter chooses the next step after a command has failed. The first case that applies counts. The
-// default is the step that the error carries from where its cause was known.
+// nextAfter chooses the next step after a command has failed. The first matching case wins. By default,
+// it returns the error's own next step.
 func (a *app) nextAfter(command string, err error) string {
 	h, r := hint.Of(err), a.failureReader(command)
 	misuse := h.Kind == hint.Misuse
 	missing, _ := errors.AsType[*flinkstate.MissingFilesError](err)
 	_, unreached := errors.AsType[*net.OpError](err)
+	_, guided := errors.AsType[guidedError](err)
 	ofPredecessor := a.read != nil && a.read.Positions.OfPredecessor()
 	readsSavepoint := command == "offsets" || command == "inspect"
 	isStage := h.Kind == hint.ProofFailed || h.Kind == hint.NoProgress || errors.Is(err, migration.ErrDisrupted)
@@ -79,7 +85,7 @@ func (a *app) nextAfter(command string, err error) string {
 	switch {
 	case command == "status" && isStage: // status has said what to do
 		return ""
-	case command == "run" && slices.Contains(h.Next.Step(), "cutover"): // the library does not know the guide
+	case guided && slices.Contains(h.Next.Step(), "cutover"): // a user of the run command must repeat that command
 		return r.Expand("{run:run}, after you fix the cause")
 	case !h.Next.IsZero():
 	case errors.Is(err, errInterrupted) && a.read != nil:

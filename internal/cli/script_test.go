@@ -39,7 +39,7 @@ var update = flag.Bool("update", false, "write the outputs that the scripts comp
 const theProgram = "runbook-itself"
 
 func TestMain(m *testing.M) {
-	testmain.Parallel(8)
+	testmain.Setup(8)
 	if strings.HasSuffix(os.Args[0], ".test") { // not when a script runs this binary as a program
 		fakeaws.Isolate()
 	}
@@ -140,7 +140,7 @@ func runScripts(t *testing.T, names []string) {
 		RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {
 			e.Vars = append(e.Vars, fakeaws.Env()...)
-			e.Setenv("GOGC", "400") // the program mostly ends before it needs a collection
+			e.Setenv("GOGC", "400") // most runs then end before the first garbage collection
 			e.Setenv("FIXTURES", fixtures)
 			e.Setenv("TESTDATA", own)
 			e.Values[key] = &story{t: e.T().(testing.TB)}

@@ -88,7 +88,7 @@ var fileTemplates = sync.OnceValue(func() *template.Template {
 	}).Parse(fileTemplate))
 })
 
-// quoted writes a value as JSON, which is valid YAML, and whose strings cannot be misread as another type.
+// quoted encodes v as JSON. JSON is valid YAML, and YAML cannot misread a quoted string as another type.
 func quoted(v any) (string, error) {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)

@@ -24,7 +24,7 @@ import (
 var _ kafkaread.Admin = (*kadm.Client)(nil)
 
 func TestMain(m *testing.M) {
-	testmain.Parallel(6)
+	testmain.Setup(6)
 	goleak.VerifyTestMain(m)
 }
 

@@ -41,9 +41,9 @@ var jvm = lab.Shared{Options: labOptions(lab.DefaultVersion)}
 
 func TestMain(m *testing.M) {
 	if exhaustive {
-		testmain.Parallel(4) // a whole sweep keeps the processors busy
+		testmain.Setup(4) // a whole sweep keeps the processors busy
 	} else {
-		testmain.Parallel(8)
+		testmain.Setup(8)
 	}
 	flag.Parse()
 	os.Exit(jvm.Main(m).Run())

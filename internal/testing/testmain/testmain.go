@@ -4,17 +4,16 @@ package testmain
 import (
 	"flag"
 	"os"
-	"runtime"
 	"runtime/debug"
 	"strconv"
 )
 
-// Parallel lets at least n tests run at once, because they mostly wait. Call it in TestMain. The flag -parallel overrides it.
+// Setup lets n tests run at once on any machine, because they mostly wait. Call it in TestMain. The flag -parallel overrides it.
 //
 // It also makes the garbage collector run less often, unless GOGC is set. The servers allocate much and keep
 // little, so the collector would take a fifth of the time.
-func Parallel(n int) {
-	if err := flag.Set("test.parallel", strconv.Itoa(max(n, runtime.GOMAXPROCS(0)))); err != nil {
+func Setup(n int) {
+	if err := flag.Set("test.parallel", strconv.Itoa(n)); err != nil {
 		panic(err)
 	}
 	if os.Getenv("GOGC") == "" {
