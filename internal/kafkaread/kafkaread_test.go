@@ -24,7 +24,7 @@ import (
 var _ kafkaread.Admin = (*kadm.Client)(nil)
 
 func TestMain(m *testing.M) {
-	testmain.Setup(6)
+	testmain.Setup(4)
 	goleak.VerifyTestMain(m)
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testmain.Setup(6)
+	testmain.Setup(4)
 	goleak.VerifyTestMain(m)
 }
 

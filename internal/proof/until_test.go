@@ -161,16 +161,15 @@ func TestUntilCaughtUpEndsAtTheBoundWhenTheTargetFallsBehind(t *testing.T) {
 	c.source.write(t, rs...)
 	o := c.proof(c.from(topic, 0, 0, 10, 0), c.from(topic, 1, 0, 10, 0))
 	o.Until, o.Bound = Until{Kind: CaughtUp}, 2*time.Second
-	copied := 0
-	o.Progress = func(Progress) { // one record copied for two that are written
-		// The second end offset, at least 30, is never reached. If Bound expired just after a
-		// move to a later end offset, the idle partition would be undecided too.
-		if copied < 20 {
-			more := records(topic, 0, len(rs), 2)
-			rs = append(rs, more...)
-			c.source.write(t, more...)
-			c.target.write(t, copyOf(rs[copied])...)
-			copied++
+	behind := false
+	o.Progress = func(Progress) {
+		// The target reaches the first end offset, and never the second. That happens early, because the idle
+		// partition would be undecided too if Bound expired just after the move to the second end offset.
+		if !behind {
+			behind = true
+			c.source.write(t, records(topic, 0, len(rs), 20)...)
+			time.Sleep((caughtUpIntervals + 1) * o.Interval) // otherwise the first end offset would end the run
+			c.target.write(t, copyOf(rs...)...)
 		}
 	}
 	r := mustRun(t, o)
