@@ -84,6 +84,8 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	if f.offsets == nil {
 		unusable = expiredSince(f.plan, valueOf(f.seen.Measured))
 	} else {
+		record, hasFault := f.m.readRecord(ctx, f.plan)
+		f.seen.History = f.m.withFaultsInService(ctx, f.plan, f.seen.History, record.RepairedAt, hasFault)
 		var rows []offsetmap.Reverse
 		if rows, unusable = reverseOffsets(f.plan, f.seen, f.waivers); rows != nil {
 			moved = f.checkOffsetsCurrent(ctx, rows)

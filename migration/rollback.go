@@ -347,6 +347,8 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 		return nil, fmt.Errorf("the connector's progress %w: connector %s does not exist", ErrNotKnown, m.connector)
 	}
 	out := &RollbackChoices{Digest: plan.Digest, At: offsetmap.At(m.now()), State: c.State, Partitions: []PartitionChoice{}}
+	record, hasFault := m.readRecord(ctx, plan)
+	seen.History = m.withFaultsInService(ctx, plan, seen.History, record.RepairedAt, hasFault)
 	rows, findings := reverseOffsets(plan, seen, nil)
 	out.Findings = collect.NonNil(findings)
 	if rows == nil { // the counts help to decide whether to waive the findings

@@ -297,9 +297,9 @@ func (m *Migration) checkNotInService(ctx context.Context) error {
 	return nil
 }
 
-// catchUp adds to the journal what updates from elsewhere have done to the plan's connector, so that a rollback, a later
-// wave and the sign-off take it into account. It returns the connector's record, and whether the target is known to lack records.
-func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) (r statetopic.Record, hasFault bool) {
+// readRecord returns the record of the plan's connector in the state topic, and whether a comparison in service has
+// found a fault. The record is empty if there is none for this plan, or if it cannot be read.
+func (m *Migration) readRecord(ctx context.Context, plan *offsetmap.Plan) (r statetopic.Record, hasFault bool) {
 	if m.service == nil || m.checkPlan(plan) != nil {
 		return r, false
 	}
@@ -315,7 +315,19 @@ func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) (r statet
 	if err != nil || past.Err != nil || r.Origin != plan.Digest { // the step reports a journal that cannot be read
 		return statetopic.Record{}, false
 	}
-	h := past.Plan(plan.Digest)
+	return r, hasFault
+}
+
+// catchUp adds to the journal what updates from elsewhere have done to the plan's connector, so that a rollback, a later
+// wave and the sign-off take it into account. It returns the connector's record, and whether the target is known to lack records.
+func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) (statetopic.Record, bool) {
+	r, hasFault := m.readRecord(ctx, plan)
+	if r.Origin == "" {
+		return r, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
+	defer cancel()
+	h := m.readJournal(ctx).Plan(plan.Digest)
 	var entries []journal.Entry
 	if r.Phase.InService() && h.RolledBack && !h.ReturnedToFlink {
 		entries = append(entries, journal.Entry{Act: journal.OpResume, CancelsRollback: true, Detail: "the rollback was canceled", Request: m.changeRequest("/resume")})

@@ -26,6 +26,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -370,7 +371,15 @@ func TestRepair_CopiesALostRecordAgain(t *testing.T) {
 			}
 			s.expect(migration.StageProven, 0, "")
 			if keepsState {
-				_, err := s.open().Rollback(t.Context(), workspace.RollbackOptions{}) // it needs no waiver of the failed proof
+				w := s.open()
+				plan, err := session.ReadPlan(w.Dir())
+				s.must(err)
+				steps, err := w.Steps(t.Context())
+				s.must(err)
+				if choices, err := steps.RollbackChoices(t.Context(), plan, migration.ChoicesOptions{}); err != nil || len(choices.Findings) > 0 {
+					t.Errorf("the choices are %+v, with the error %v; want no finding after the repair", choices, err)
+				}
+				_, err = w.Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new"))) // it needs no waiver of the failed proof
 				s.must(err)
 			}
 		})

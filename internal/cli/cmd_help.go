@@ -34,6 +34,7 @@ Commands, in the order of a migration:
   watch     Prove the copy again, record by record
   update    Make the running connector match its files
   rollback  Undo the cutover, and show where Flink resumes
+  compare   Verify any copy of a topic, also without a migration
 
 More help:
   {program} help COMMAND   the description and the flags of a command

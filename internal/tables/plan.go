@@ -229,7 +229,11 @@ func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
 		}
 		changes(page, drafts[name])
 		for _, f := range waivers(page, b.Acceptances, warningsOf(b)) {
-			Fieldf(page, "warning", "%s for %s: %s", f.Check, Dash(f.Scope), f.Detail)
+			if f.Scope == "" {
+				Fieldf(page, "warning", "%s: %s", f.Check, f.Detail)
+			} else {
+				Fieldf(page, "warning", "%s for %s: %s", f.Check, f.Scope, f.Detail)
+			}
 		}
 		for line := range strings.Lines(page.String()) {
 			if names[line] == nil {
