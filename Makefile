@@ -44,7 +44,7 @@ race: ## the tests of make e2e, with the race detector
 containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, .ci/kubernetes-tools.sh, promtool, kubernetes-validate)
 	go test -C internal/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
-kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real cluster (root, containerd; see docs/testing.md)
+kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real cluster (root, containerd; see internal/testing/helmchart/doc.go)
 	@.ci/kubernetes-tools.sh >/dev/null
 	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 -parallel 4 $(TESTFLAGS)
 

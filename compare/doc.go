@@ -39,6 +39,35 @@
 // Records that are equal in every compared part cannot be told apart. Where they leave the answer
 // open, the result is not proven, or has [LimitEqualRecords].
 //
+// # Excused first records
+//
+// The source's first records need no copy only if the target has deleted at least as many offsets, and
+// if one of these explains the deletion:
+//
+//   - The records are older than the target's retention.ms. If the copies have timestamps of their
+//     own, their age is estimated from the target's first record.
+//   - The target has a retention.bytes. Whether it has reached that size is not checked.
+//   - Neither side has a retention and the source was purged, so the target may have been purged too.
+//
+// Only the first reason applies to an empty target, and only if the copies keep their timestamps.
+// Records that are not excused are missing or unprovable. If they were deleted on purpose,
+// [Options.Since] selects the rest.
+//
+// # Evidence for a loss
+//
+// On a compacted topic, one later record on the target may not show a loss, because it can be the copy
+// of an equal record that compaction has removed. Three later records suffice if the timestamps rule
+// that out. Without timestamps, the target needs more later records than compaction has removed, which
+// works only if it has removed fewer than 64.
+//
+// A stored offset needs workers of Kafka 3.5 or later. A worker stores its offsets only every
+// offset.flush.interval.ms, and until then the loss of the last records looks like lag.
+//
+// # Open transactions
+//
+// The comparison waits only for the offsets that existed when it began. A producer that always has some
+// transaction open therefore does not prevent a proof.
+//
 // # Why a copy differs
 //
 // If the result is not proven, [Report.Causes] says what a sample of the records has in common,
@@ -56,4 +85,9 @@
 // For an offset that is more than 250,000 behind, package translate finds the copy of the group's next record
 // instead. If the group lags that much on the source, that needs the offset syncs of [Selection.Connector].
 // The check is not limited by [Options.BytesPerSecond].
+//
+// A group fails if it would skip a record. Records that it would read again are counted, but are not faults.
+// A group is not proven if its target offset is missing or outside the log, if its unread records are not on
+// the target yet, or if its offsets cannot be read. Unread records that the source has deleted are not
+// counted. A group that the brokers hide from the login, for lack of the Describe ACL, is not checked.
 package compare

@@ -17,6 +17,37 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/simcopy"
 )
 
+// This file runs compare on histories that are drawn from a seed, on a virtual clock. The oracle of
+// internal/testing/simcopy, which shares no code with the comparison, judges each result.
+//
+//	go test ./compare -count=1 -v -run TestRunAgreesWithTheOracle -oracle.seed 2 -oracle.histories 20000
+//
+// The histories vary in these ways:
+//
+//   - Records have few or many values, and equal or unordered timestamps. There are tombstones, and
+//     aborted or open transactions.
+//   - The copier starts late, lags or is rewound. It loses, swaps or alters records, sets new timestamps,
+//     or has another partitioner. Its stored offsets are known or not.
+//   - Either side is trimmed or compacted. The target has LogAppendTime, older records or a second writer.
+//   - The brokers answer late, without records, or with a passing error. Their search by time misses
+//     records after an emptied or purged segment, as Kafka's does.
+//
+// The oracle requires "failed" for a loss that the logs show beyond doubt, and "proven" for an exact copy.
+// Where the logs leave a doubt, it allows "not-proven" or a lower count. These are examples of a doubt:
+//
+//   - Another writer can have overwritten the copy of a key.
+//   - An open transaction on the target can hide the copy of any record, if order is not compared.
+//   - A rewound copier can still copy the records that it has not reached again.
+//   - Without timestamps, scattered matches can be copies of equal records from before the comparison.
+//   - Only offsets tell equal records apart, and the offsets of a log with transactions do not count its records.
+//
+// A coincidence can still make a result inexact: see [simcopy.IsInexact]. The test tolerates two such results,
+// and one more for every 2,000 histories. It never tolerates "proven" for an incomplete copy, or "failed" for
+// a complete one.
+//
+// lives_test.go compares mirrors three times each, also in resumed and sharded runs. Between the runs, both
+// sides delete records by time, by size or by a purge.
+
 var (
 	oracleSeed      = flag.Uint64("oracle.seed", 1, "the seed of the generated histories")
 	oracleHistories = flag.Int("oracle.histories", 640, "how many histories to generate")

@@ -11,9 +11,32 @@
 // holds back do count.
 //
 // A delay of zero means that the flow has reached the end offset. It does not prove that
-// every earlier record was copied. Two kinds of loss are reported: records that the source
-// deleted before the flow read them ([Partition.Expired]), and the first records of a
-// recreated source topic ([Partition.Skipped]).
+// every earlier record was copied.
+//
+// # States
+//
+// A topic has the worst [State] of its partitions. These are the states, with the worst last:
+//
+//   - idle: there is no backlog, and nothing was written between the samples.
+//   - caught-up: a single sample has found no backlog.
+//   - keeping-up: the backlog of the first sample has been copied.
+//   - held: an open transaction on the source blocks a flow that reads only committed records.
+//   - behind: there is a backlog, but only one sample has seen it.
+//   - slow: the flow advances, but a part of the first sample's backlog remains.
+//   - unknown: a note gives the reason.
+//   - stalled: the same record was the next to be copied in both samples.
+//
+// # Signs of loss
+//
+// Three findings suggest a loss. Each can be harmless, and [Options.Acceptances] can then waive it.
+//
+//   - delay/expired: the source has deleted offsets after the stored one ([Partition.Expired]). This
+//     cannot be detected once the flow has resumed. It is harmless if they were transaction markers.
+//   - delay/target-empty: the stored offset is at the end, but the target partition has never had a
+//     record. It is harmless if the flow was set to start there.
+//   - delay/skipped: the source topic was recreated, and the flow has kept the old offset
+//     ([Partition.Skipped]). It is harmless if the records were copied again later, or if an earlier
+//     copier gave its records older timestamps.
 //
 // # Recreated source topics
 //

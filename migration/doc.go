@@ -17,6 +17,9 @@
 // [New] returns a [Migration]. [Migration.Cutover] checks everything while the job runs, stops
 // the job, and runs the steps below.
 //
+// Unlike the Cutover of a workspace, it stops the job even without an approval, and nothing is then
+// copied until it is called with one. It writes no report and no evidence archive.
+//
 // # Steps
 //
 // A Migration also has one method for each step of the cutover.
@@ -36,6 +39,12 @@
 // The steps record what they do in a [journal.Journal]. [Migration.Status] reports the
 // current stage and the next step. Topics can be moved to one connector in several
 // waves, each with its own plan; see [Migration.Reconfigure].
+//
+// Any process that has the plan and the journal can run or repeat a step. To keep the journal in your
+// database, implement [journal.Journal]. The journal of a workspace is always a file.
+//
+// A built-in check that could not run can often be waived, so the approver should review the waivers
+// in the plan's Body.Acceptances.
 //
 // # Attestations
 //
@@ -126,7 +135,7 @@
 //
 // An [*offsetmap.BlockedError] lists every finding that blocks a step, with its fix.
 // An error wraps [ErrDrift] if the clusters or a file no longer match the plan.
-// [ExitStatus] maps an error to an exit status.
+// [ExitStatus] maps an error to an exit status. Package advice says how to continue after an error.
 //
 // # Examples
 //

@@ -138,6 +138,12 @@ const (
 
 // ExitStatus returns the status with which the program exits after err, or 0 if err is nil. It knows
 // the errors of every package of this module. A wrong setting has status 2.
+//
+// If err wraps several errors, their statuses take precedence in the order 7, 6, 8, 5, 4, 3 and 1.
+// Status 2 precedes all of them, and so does status 3 for a step that needs an earlier step or a decision.
+//
+// compare.ErrFailed has status 7, compare.ErrNotProven has 8, and translate.ErrIncomplete has 5.
+// translate.ErrMoved and report.ErrSources have status 4. An error of another module has status 1.
 func ExitStatus(err error) int {
 	if err == nil {
 		return 0

@@ -80,6 +80,9 @@ const (
 //
 // With [WithService], a connector that has outlived its plan is compared as by [Migration.Watch], and without an end unless For is set.
 //
+// A round does not wait for an open transaction on the source. A partition is no longer proven once the same
+// offsets have stayed hidden for five minutes.
+//
 // Too many duplicates and a [Disruption] do not end Follow early. Each round reports them again.
 // Nor does a rollback, after which the rounds judge the plan only as far as [Migration.Watch] does.
 func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (last *Proof, err error) {

@@ -22,11 +22,11 @@ type Verdict string
 const (
 	Empty      Verdict = "empty"      // no record to sample
 	NotFramed  Verdict = "not-framed" // no sampled record has an id
-	Equal      Verdict = "equal"
+	Equal      Verdict = "equal"      // the type, the text and the references are the same
 	Unresolved Verdict = "unresolved" // the source's registry does not know it
 	Unknown    Verdict = "unknown"    // records or a registry could not be read
 	Missing    Verdict = "missing"    // the target's registry does not know it
-	Different  Verdict = "different"
+	Different  Verdict = "different"  // the id is another schema on the target, so consumers fail or misread
 )
 
 func (v Verdict) rank() int {

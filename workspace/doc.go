@@ -39,6 +39,24 @@
 // must remember is in a compacted topic on the target. [Set.Watch] with [WatchOptions.Apply] keeps all
 // connectors of a directory as their files describe them.
 //
+// # Without a person at the terminal
+//
+// If a deployment tool owns the settings, call [ReadDeclaration] and [Declaration.Complete] instead of
+// Init. A [Release] then runs the connectors from those declarations and Kafka.
+//
+// If a scheduler may run your program again, call [Request.Claim] before a cutover, an update or a
+// rollback. If separate processes work on one directory, give each a Set with its migrations in
+// [Set.Only], and call [Set.Await] first.
+//
+// # Monitoring
+//
+// To alert on a long pause, read [migration.Status.NotCopyingSince]. To export the metrics of
+// [Set.Watch], set [WatchOptions.Rounds] to the method Rounds of a prommetrics.Set.
+//
+// If your program has wrapped http.DefaultTransport, the requests to Connect and Flink bypass the
+// wrapper, because it could retry a write whose outcome is unknown. To trace those requests, use
+// package [migration] with your own clients.
+//
 // # After a crash
 //
 // The state directory holds everything that is needed to continue. Call Open, and call Cutover
@@ -48,7 +66,7 @@
 //
 // The errors are those of package [migration], and [migration.ExitStatus] gives the program's exit
 // status for each. Findings that block are in an [*offsetmap.BlockedError]. Fix their cause, or
-// pass them to [Workspace.Waive].
+// pass them to [Workspace.Waive], and then make a new draft.
 //
 // Package workspacetest runs all the servers of a migration in memory, so that you can test your tool.
 package workspace

@@ -47,6 +47,12 @@
 // and its rules are the same with and without it. Nothing is remembered of a topic that may be
 // compacted, and a partition is read again if its topic id or leader epoch has changed.
 //
+// Reading ahead delays the stop by at most 20 seconds. The search still fetches from a partition that
+// has grown since, from brokers without topic ids (before Kafka 2.8), and for a job with a backlog,
+// which does not stop near the end of the source.
+//
+// "go test -run xxx -bench Search ./internal/delivery" measures the search.
+//
 // # Limits
 //
 // The package reads a sample, so it does not detect a gap before the last few records. The

@@ -14,6 +14,27 @@
 // A request for log offsets waits up to 30 seconds for an unreachable leader to be replaced. A
 // partition without a leader, or a cluster without a reachable broker, is reported without that
 // wait.
+//
+// # Fetches
+//
+// A [Stream] treats a cluster as distant if its fastest fetch takes at least 10 ms. These limits apply
+// to each cluster:
+//
+//	                                         near     distant
+//	responses in flight or not yet decoded   20 MiB   24 MiB
+//	requests in flight to one broker         3        16
+//	connections for fetches to one broker    1        up to 8
+//	ranges of one partition in flight        1        several
+//
+// A partition gets several ranges only if its share of the memory has room for two, which means that
+// at most four partitions are being read. A range begins at an estimated offset, and overlaps the
+// previous range by about one batch. A wrong estimate wastes the fetch, so a partition gets only as
+// many ranges as its earlier answers have justified. A log whose record sizes vary widely is read with
+// one fetch of up to 12 MiB at a time instead.
+//
+// A response that takes two seconds halves the sizes, so that a slow link does not time out. With
+// [Streaming.Wait], which limits the read rate, only one fetch is in flight. The constants are in
+// schedule.go and connections.go.
 package kafkaread
 
 import (

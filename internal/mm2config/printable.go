@@ -40,6 +40,14 @@ func Withheld(text string) string { return lineMark.FindString(text) }
 // text as properties, so one typing error turns a secret into a key, or into a part of another
 // value. A key is therefore kept only if it reads as the name of a setting, and a value only as
 // far as it has the form that its key allows.
+//
+//   - A known or misspelled key is kept, and so is a custom key such as com.acme.mode. Any other key,
+//     such as a line of a pasted PEM key, becomes the mark.
+//   - The value of a known key is kept as far as it is valid, and the mark follows.
+//   - The value of an unknown key is kept if it is a boolean, a config provider reference or a number of
+//     up to three digits. Any number is kept if the key ends in a unit such as ".ms".
+//
+// A secret that looks like a valid value, such as a password in place of a topic name, is therefore printed.
 func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 	aliases := declaredAliases(f.Values)
 	out := make(map[string]PrintableSetting, len(f.Values))

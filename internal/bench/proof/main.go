@@ -1,19 +1,5 @@
 //go:build linux
 
-// Proof holds the child processes of BenchmarkCompare (make bench-proof), which measures
-// flinkmm2 compare on two real brokers.
-//
-//	proof floor|consumer TOPIC ADDRESS=RECORDS...
-//
-// reads RECORDS records from each cluster, all clusters at once, and prints how many it read.
-//
-//	proof floor-all PATTERN ADDRESS...
-//
-// does the same for all topics that match, up to their current end offsets, and prints how many offsets it read.
-//
-//	proof measure FILE PROGRAM ARGUMENT...
-//
-// runs a program and writes its times and its peak memory to FILE.
 package main
 
 import (

@@ -32,6 +32,13 @@ var (
 )
 
 // BenchmarkAllJobs compares the commands on a directory with those on one migration.
+//
+// The real jobs run on one Flink cluster, and each copies 10 records a second in two partitions. While status
+// and watch run, each topic gets 2 records a second. All servers share this machine, so the figures include
+// neither network latency nor a heavy load.
+//
+// The single jobs run first, on servers that are less warm. A shorter pause in the directory therefore does
+// not mean that a directory shortens the pause.
 func BenchmarkAllJobs(b *testing.B) {
 	m := &measurement{stage: newStage(b, lab.Options{}), stops: map[string]time.Time{}}
 	defer m.holdServers()

@@ -4,4 +4,39 @@
 //
 // The package has only tests, and they have the build tag e2e. The test of make service also needs the tag service.
 // Those of make yarn need the tag yarn: jobs on YARN and in their own process, a chain of jobs, and a compacted topic.
+//
+// # All jobs
+//
+// "make all-jobs" runs TestAllJobsAndLifeAfterTheCutover with 20 jobs on Flink 1.15, 1.20 and 2.2. The
+// check of each push runs it with five jobs on Flink 1.20, and with shorter waits. It needs Java 17,
+// Maven, Prometheus, and micromamba to install MinIO. The test requires this:
+//
+//   - After init --all, the user edits only three lines. A job that filters records keeps running.
+//   - At each stop, the connectors of all earlier jobs run.
+//   - After SIGKILL in a pause and the same command again, each replaced job has had exactly one stop request.
+//   - After an update, the worker has the new configs.
+//   - Flink restores a job from the savepoint that a rollback has written to MinIO.
+//   - A plain consumer finds every record exactly once, after the cutover and after the rollback.
+//   - Prometheus fires no alert on the metrics of watch --follow. A connector that is then stopped makes
+//     its alert pending. The workers' own metrics are not scraped.
+//
+// # YARN, and jobs that are hard to replace
+//
+// "make yarn" needs Linux, Java 17, Maven and pip. It has four cases:
+//
+//   - Three applications have their savepoints on HDFS, and init gets only the ResourceManager's address.
+//     One JobManager restarts after init, and the program is killed in a stop. The cutover must lose no
+//     record, and add no duplicate.
+//   - A job runs in its own process. Its pause may be at most two seconds longer than on a session cluster.
+//   - One job copies A to B, and another copies B to C.
+//   - Compaction has emptied a segment, so the broker's search by time misses records.
+//
+// # Connectors in service
+//
+// "make service" needs Java 17, Maven and Prometheus. It runs two workers, and deletes all state
+// directories but one after the cutover. The faults include lost records, deleted and recreated topics,
+// a second writer, failed tasks, dead workers, a deleted connector, and missing or copied files.
+// The durations of the alert rules are divided by 30, so that each fault fires its alerts within the test.
+//
+// Neither the check of each push nor the nightly check runs "make yarn" or "make service".
 package alljobs

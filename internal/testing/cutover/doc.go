@@ -16,7 +16,7 @@
 //	make versions VERSIONS=3.7.2,3.8.1 TESTFLAGS="-cutover.seed 7 -cutover.kills 5"
 //
 // These commands print the oracle's counts for each partition: C, the offset of the first record
-// copied, the missing records, and the duplicates. See docs/testing.md.
+// copied, the missing records, and the duplicates.
 //
 // # What an embedded stage cannot do
 //
@@ -24,4 +24,20 @@
 // not, so only real brokers test a compacted partition whose first record is gone.
 //
 // TestFlink needs both lab.JVM and lab.Flink: it runs real Flink jobs on real brokers.
+//
+// # Comparisons on real servers
+//
+// TestVerdictsOnARealWorker gives compare and watch the copies that are easy to misjudge. They
+// include a cleaned target, an open transaction, equal records, a rewound copier, a late start,
+// MirrorMaker 1, and headers in base64.
+//
+// TestHardCopies (make hard-copies) needs servers of its own. On Kafka 2.4.1, compare must notice a
+// recreated topic without topic ids. It must also read the remote storage of Kafka 3.7.2, and
+// continue after a leader is killed.
+//
+// # Where the tests run
+//
+// The check of each push runs only TestVerdictsOnARealWorker/copies on real servers. "make nightly"
+// runs the other tests with the build tag e2e, except TestHardCopies. "make matrix" adds Kafka 3.9
+// and a second version of Flink.
 package cutover

@@ -28,7 +28,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// TestHardCopies has the comparisons that need servers of their own, and so are too slow for CI.
+// TestHardCopies has the comparisons that need servers of their own, and so are too slow even for the
+// nightly check. "make hard-copies" runs it.
 func TestHardCopies(t *testing.T) {
 	program := buildProgram(t)
 	t.Run("no topic ids", func(t *testing.T) {

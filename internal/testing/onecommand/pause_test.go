@@ -37,6 +37,14 @@ var (
 )
 
 // BenchmarkPause compares the pause of cutover with that of a script without any check.
+//
+// The pause lasts from Flink's last record on the target to MirrorMaker 2's first, as a separate consumer
+// sees them. The cutover is approved in advance, and runs as a whole process. It alternates with the script,
+// so that a change of the machine's load affects both.
+//
+// The job copies 1,000 records a second, at least once. The records arrive in bursts, and the time between
+// two bursts can add to both pauses. The brokers, the worker and Flink share this machine, so the pause
+// includes no network latency and no remote savepoint store.
 func BenchmarkPause(b *testing.B) {
 	// Each burst causes a fetch of all partitions, so a wide topic gets fewer bursts.
 	busy := func(partitions int) load {
