@@ -15,7 +15,7 @@ import (
 
 // The default limits for one part of a large offset write. A worker does not limit the
 // size of a request body, but it times a request out after 90 s. It writes each entry
-// as a separate record (KafkaOffsetBackingStore). See docs/performance.md for timings.
+// as a separate record (KafkaOffsetBackingStore). See "make bench-connect" for timings.
 const (
 	DefaultPartEntries = 1000
 	DefaultPartBytes   = 1 << 20

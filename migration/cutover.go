@@ -123,7 +123,7 @@ func (r *CutoverResult) NewFindings() []offsetmap.Finding {
 // The approval of a draft does not stop the job if there is a new warning, or if the migration lacks one
 // of [Draft.Checks]; the error then wraps [ErrApproval]. After the stop, that cutover halts only if a start
 // could lose records, write the wrong data, exceed the approved duplicates or make two writers, or for a
-// check of [WithChecks]. docs/cutover.md lists the conditions. Any other new finding, even one that
+// check of [WithChecks]. docs/troubleshooting.md lists the conditions. Any other new finding, even one that
 // would block [Migration.MakePlan], is recorded as a warning: see [CutoverResult.NewFindings].
 //
 // A job with a FlinkKafkaConsumer, and any job before Flink 1.15, copies some records after its last
@@ -210,7 +210,7 @@ func (req CutoverRequest) validate() error {
 	case req.Dir == "":
 		return errors.New("the cutover needs a directory for its files")
 	case len(req.Earlier) > 0:
-		return errors.New("a later wave cannot be migrated in one step: follow docs/steps.md#waves")
+		return errors.New("a later wave cannot be migrated in one step: follow docs/special-jobs.md#migrate-in-waves")
 	case req.Until != "" && req.Until != StageDrafted && req.Until != StageStarted:
 		return fmt.Errorf("a cutover cannot end at the stage %q", req.Until)
 	case req.Approval != Approval{} && strings.TrimSpace(req.Approval.By) == "":

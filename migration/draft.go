@@ -72,7 +72,7 @@ func DecodeDraft(text []byte) (*Draft, error) {
 // Difference says why the approval of the draft does not cover a later plan, or returns "" if it does.
 // The plan must have the draft's clusters, connector, job, partitions and attestations, no lower
 // offset, and no wider waiver. It may have a finding that the draft lacks, unless that finding shows a
-// danger to records (docs/cutover.md lists them) or comes from a check of [WithChecks].
+// danger to records (docs/troubleshooting.md lists them) or comes from a check of [WithChecks].
 func (d *Draft) Difference(plan offsetmap.Body) string {
 	was := d.Body
 	before, after := partitionCounts(was), partitionCounts(plan)

@@ -63,7 +63,7 @@ func TestTheLibraryPageListsEveryErrorWithItsExitStatus(t *testing.T) {
 		return regexp.MustCompile(pattern).FindAllStringSubmatch(string(text), -1)
 	}
 	listed := map[string]bool{}
-	for _, row := range find(`(?m)^\| (\d) \| ([^|]+) \|`, "../docs/library.md") {
+	for _, row := range find(`(?m)^\| (\d) \| ([^|]+) \|$`, "../docs/library.md") {
 		for name := range strings.SplitSeq(strings.ReplaceAll(row[2], "`", ""), ", ") {
 			listed[name] = true
 			if got := strconv.Itoa(migration.ExitStatus(errs[name])); got != row[1] {

@@ -32,7 +32,7 @@ type haltCondition struct {
 	warnings []string
 }
 
-// haltConditions is the closed list. docs/cutover.md repeats it. [Draft.Difference] finds the first
+// haltConditions is the closed list. docs/troubleshooting.md repeats it. [Draft.Difference] finds the first
 // four conditions also where no check reports them.
 var haltConditions = []haltCondition{
 	{

@@ -93,18 +93,13 @@ func TestHalts_ACheckThatCouldNotRunHaltsOnlyIfItGuardsRecords(t *testing.T) {
 
 func TestTheManualListsTheHaltConditions(t *testing.T) {
 	t.Parallel()
-	quoted := func(ids []string) string { return "`" + strings.Join(ids, "`, `") + "`" }
 	var want strings.Builder
-	want.WriteString("| Condition | Danger | [Checks](checks.md) |\n|---|---|---|\n")
+	want.WriteString("| Condition | Danger |\n|---|---|\n")
 	for _, c := range haltConditions {
-		checks := quoted(c.checks)
-		if len(c.warnings) > 0 {
-			checks += ". Also a new warning of " + quoted(c.warnings)
-		}
-		fmt.Fprintf(&want, "| %s | %s | %s |\n", c.name, c.danger, checks)
+		fmt.Fprintf(&want, "| %s | %s |\n", c.name, c.danger)
 	}
-	page, err := os.ReadFile("../docs/cutover.md")
+	page, err := os.ReadFile("../docs/troubleshooting.md")
 	if err != nil || !strings.Contains(string(page), "\n"+want.String()+"\n") {
-		t.Errorf("want this table in docs/cutover.md (error: %v):\n%s", err, &want)
+		t.Errorf("want this table in docs/troubleshooting.md (error: %v):\n%s", err, &want)
 	}
 }

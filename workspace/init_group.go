@@ -89,7 +89,7 @@ func (n *initializer) offerGroups(ctx context.Context, why hint.Text) error {
 	slices.SortStableFunc(offers, func(a, b Setup) int { return unrelated(a) - unrelated(b) })
 	n.found.FromGroup = offers
 	refused := hint.Blockedf("%s.\nNo file was written. The job can be migrated from its consumer group instead", why)
-	const section = "docs/getting-started.md#migrate-from-the-consumer-group"
+	const section = "docs/special-jobs.md#migrate-from-the-consumer-group"
 	switch {
 	case err != nil:
 		return hint.Fix(refused, "the groups could not be listed (%v): see %s", err, section)

@@ -76,8 +76,9 @@ Exit statuses:
   0  success
   1  failure
   2  usage error
-  3  blocked by a finding
-  4  the clusters or the plan file changed since planning
+  3  blocked by a finding, or waiting for an approval
+  4  something has changed since planning, the digest is wrong, a lock is held,
+     or the old job or another producer disrupts the copy
   5  the outcome of a write is unknown
   6  the connector makes no progress
   7  the proof failed

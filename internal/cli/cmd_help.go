@@ -25,7 +25,6 @@ Usage:
 
 Commands, in the order of a migration:
   demo      Run a complete cutover on embedded clusters
-  assess    Show what a job does, and whether MirrorMaker 2 can replace it
   init      Write migration.yaml and the connector config for a running job
   rehearse  Try the cutover with scratch topics, and measure the pause
   cutover   Stop the job, start MirrorMaker 2, and prove that nothing was lost

@@ -234,7 +234,8 @@ func (a *app) rewriteCommand(s *session.Session, plan *offsetmap.Plan) string {
 	if plan.Body.Savepoint != nil {
 		to = cmp.Or(s.ReportedSavepoint(plan), session.PlannedSavepoint(plan)) + "-rollback"
 	}
-	return a.command(new(rollbackFlags).with("--rewrite-savepoint", to)...)
+	flags := rollbackFlags{flinkStopped: string(plan.Body.Attestations.FlinkStopped.Value)}
+	return a.command(flags.with("--rewrite-savepoint", to)...)
 }
 
 // untouchedText says that nothing was written to the target, and what shows it.

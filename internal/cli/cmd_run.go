@@ -458,7 +458,7 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 	}
 	defer s.Close()
 	if len(s.Earlier) > 0 {
-		return 0, hint.Next(hint.Blockedf("run: only the first wave of topics is guided; docs/steps.md#waves describes the steps of a later wave"), "{run:status}")
+		return 0, hint.Next(hint.Blockedf("run: only the first wave of topics is guided; docs/special-jobs.md#migrate-in-waves describes the steps of a later wave"), "{run:status}")
 	}
 	if session.RehearsalLeft(s.Migration) {
 		g.announce("rehearse", "--cleanup")

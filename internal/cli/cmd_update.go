@@ -163,7 +163,7 @@ func summaryOfUpdate(r workspace.Result[*migration.Update]) string {
 	case u.State == migration.UpdatePending:
 		return "to be updated"
 	case u.Copied && r.Err == nil:
-		return "updated, and the tasks copy with the new config"
+		return "updated, and the tasks are copying"
 	case u.Idle && r.Err == nil:
 		return "updated, and the tasks run; the source is idle, so no copy was seen"
 	default:

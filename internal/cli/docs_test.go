@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/url"
 	"os"
 	"path"
@@ -155,12 +157,11 @@ func TestDocsCommandsExist(t *testing.T) {
 func TestDocsNameChecksThatExist(t *testing.T) {
 	t.Parallel()
 	pages, id := docPages(t, docsRoot), regexp.MustCompile(`^[a-z]+/[a-z-]+$`)
-	for _, span := range slices.Concat(pages["docs/troubleshooting.md"].spans, pages["docs/getting-started.md"].spans, pages["docs/rollback.md"].spans, pages["docs/steps.md"].spans) {
-		if !id.MatchString(span) {
-			continue
-		}
-		if _, known := preflight.Explain(span); !known {
-			t.Errorf("there is no check %s", span)
+	for _, name := range []string{"docs/troubleshooting.md", "docs/limits.md", "docs/operators.md"} {
+		for _, span := range pages[name].spans {
+			if _, known := preflight.Explain(span); id.MatchString(span) && !known {
+				t.Errorf("%s: there is no check %s", name, span)
+			}
 		}
 	}
 }
@@ -169,20 +170,34 @@ func TestDocsNameChecksThatExist(t *testing.T) {
 func TestDocsInChineseHaveTheSameCommands(t *testing.T) {
 	t.Parallel()
 	pages := docPages(t, docsRoot)
-	outline := func(name string) string {
-		lines := []string{fmt.Sprint(len(pages[name].anchors), " headings")}
-		for _, c := range pages[name].commands() {
-			if c.whole {
-				lines = append(lines, fmt.Sprint(c.words, c.output))
-			}
-		}
-		return strings.Join(lines, "\n")
-	}
-	for _, name := range []string{"README", "docs/getting-started", "docs/cutover", "docs/running", "docs/steps"} {
-		if got, want := outline(name+".zh-CN.md"), outline(name+".md"); got != want {
+	for _, name := range []string{
+		"README", "chart/README", "docs/how-it-works", "docs/getting-started", "docs/running", "docs/rollback", "docs/troubleshooting", "docs/steps",
+	} {
+		if got, want := pages[name+".zh-CN.md"].outline(), pages[name+".md"].outline(); got != want {
 			t.Errorf("%s.zh-CN.md has\n%s\n\nand the English page\n%s", name, got, want)
 		}
 	}
+	english := parseDocPage([]byte("Run `update --repair`.\n```sh\nflinkmm2 status # a comment\n```"))
+	for translation, same := range map[string]bool{
+		"执行 `update --repair`。\n```sh\nflinkmm2 status # 注释\n```": true,
+		"执行 `update`。\n```sh\nflinkmm2 status\n```":               false,
+		"执行 `update --repair`。\n```sh\nflinkmm2 watch\n```":       false,
+	} {
+		if got := parseDocPage([]byte(translation)).outline() == english.outline(); got != same {
+			t.Errorf("%q counts as the same: %t, want %t", translation, got, same)
+		}
+	}
+}
+
+// outline returns what a translation must keep: the number of headings, the commands in their order, and the code spans.
+func (p docPage) outline() string {
+	lines := []string{fmt.Sprint(len(p.anchors), " headings")}
+	for _, c := range p.commands() {
+		if c.whole {
+			lines = append(lines, fmt.Sprint(c.words, c.output))
+		}
+	}
+	return strings.Join(slices.Concat(lines, slices.Compact(slices.Sorted(slices.Values(p.spans)))), "\n")
 }
 
 var docsRoot = os.DirFS("../..")
@@ -322,9 +337,9 @@ func TestDocsVersionsAreThoseOfTheConformanceTable(t *testing.T) {
 		}
 		return regexp.MustCompile(`\d[\d.]+`).FindAllString(strings.Join(regexp.MustCompile(cells).FindAllString(string(source), -1), " "), -1)
 	}
-	got, want := versions("docs/getting-started.md", `(?m)^\| \d[^|]*\| (yes|no)\b`), versions("connectrest/connecttest/conformance.md", `(?m)^\| case .*`)
+	got, want := versions("docs/limits.md", `(?m)^\| \d[^|]*\| (yes|no)\b`), versions("connectrest/connecttest/conformance.md", `(?m)^\| case .*`)
 	if len(want) == 0 || !slices.Equal(got, want) {
-		t.Errorf("docs/getting-started.md lists the workers %v, want %v", got, want)
+		t.Errorf("docs/limits.md lists the workers %v, want %v", got, want)
 	}
 }
 
@@ -336,6 +351,9 @@ func TestDocsVersionsAreThoseOfTheConformanceTable(t *testing.T) {
 //	[!] next WORD [FLAG...]   runs the next one, which must have WORD in it; FLAGs adapt it to the test clusters
 //	omit WORD                 skips the next one, which must have WORD in it; another test must cover it
 //	shown                     its stdout has the lines that the page shows below it
+//	json PAGE FILE            the file has the same settings as the JSON block of a page
+//
+// The addresses of the pages' examples are replaced with those of the test's servers.
 func TestDocsCommandsRun(t *testing.T) {
 	t.Parallel()
 	pages := docPages(t, docsRoot)
@@ -351,7 +369,7 @@ func TestDocsCommandsRun(t *testing.T) {
 			e.Setenv("TESTDATA", filepath.Join(fixtures, "../../../internal/cli/testdata"))
 			e.Setenv("SAVEPOINT", filepath.Join(fixtures, "flink-1.20-stop-p2/savepoint"))
 			r := &docReader{pages: pages}
-			e.Values[key], e.Values[docReaderKey{}] = &story{}, r
+			e.Values[key], e.Values[docReaderKey{}] = &story{t: e.T().(testing.TB)}, r
 			e.Defer(func() {
 				if len(r.left)+len(r.output) > 0 {
 					t.Errorf("commands that were not run: %v; output that was not compared: %q", r.left, r.output)
@@ -360,13 +378,16 @@ func TestDocsCommandsRun(t *testing.T) {
 			return usualMigration(e, "testdata")
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"page": openDocPage, "next": nextDocCommand, "omit": omitDocCommand, "shown": shownInDocs,
+			"page": openDocPage, "next": nextDocCommand, "omit": omitDocCommand, "shown": shownInDocs, "json": jsonInDocs, "job": jobCommand,
 			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "produce": produceCommand, "committed": committedCommand, "stored": storedCommand,
 			"fill": fillCommand, "edit": editCommand, "runbook": runbookCommand, "status": statusCommand, "writes": writesCommand,
 			"commit": commitCommand, "fault": faultCommand, "connector": connectorCommand, "record": recordCommand, "clusterstate": clusterStateCommand,
 		},
 	})
 }
+
+var docAddresses = strings.NewReplacer(
+	"kafka-a:9092", "$SOURCE", "kafka-b:9092", "$TARGET", "http://connect:8083", "$CONNECT", "http://jobmanager:8081", "$FLINK")
 
 type docReaderKey struct{}
 
@@ -399,7 +420,7 @@ func nextDocCommand(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	var typed []string
 	for _, word := range r.left[0].words[1:] {
-		typed = append(typed, os.Expand(word, ts.Getenv))
+		typed = append(typed, os.Expand(docAddresses.Replace(word), ts.Getenv))
 	}
 	if r.left[0].words[0] == program.Default {
 		storyOf(ts).program = program.Default
@@ -430,4 +451,18 @@ func shownInDocs(ts *testscript.TestScript, neg bool, args []string) {
 		printed = printed[at+1:]
 	}
 	r.output = nil
+}
+
+func jsonInDocs(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 2, "json PAGE FILE")
+	var shown, written map[string]string
+	for _, b := range ts.Value(docReaderKey{}).(*docReader).pages[args[0]].blocks {
+		if b.language == "json" {
+			ts.Check(json.Unmarshal([]byte(os.Expand(docAddresses.Replace(b.text), ts.Getenv)), &shown))
+		}
+	}
+	ts.Check(json.Unmarshal([]byte(ts.ReadFile(args[1])), &written))
+	if !maps.Equal(shown, written) {
+		ts.Fatalf("the page shows %v, and the file has %v", shown, written)
+	}
 }

@@ -78,6 +78,7 @@ var sampleScripts = []string{
 //	recreate TOPIC PARTITIONS    the source's topic is recreated
 //	connector NAME ACTION STATE  PUT /connectors/NAME/ACTION, outside the program
 //	fault drop|repeat|silence|fail TOPIC-N OFFSET  what the worker does when it reaches that record
+//	fault none                   removes the last such fault
 //	config NAME KEY VALUE        sets a key of the connector's config, outside the program
 //	commit GROUP TOPIC-N OFFSET  a consumer group's offset, on the source
 //	moves GROUP TOPIC-N OFFSET   the same, once the program has read the group
@@ -340,6 +341,10 @@ func setOffsetCommand(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func faultCommand(ts *testscript.TestScript, neg bool, args []string) {
+	if slices.Equal(args, []string{"none"}) {
+		stageOf(ts).lastFault.Remove()
+		return
+	}
 	usage(ts, neg, len(args) == 3, "fault drop|fail TOPIC-PARTITION OFFSET")
 	topic, p := partition(ts, args[1])
 	ts.Check(stageOf(ts).inject(args[0], connecttest.Record{Topic: topic, Partition: p, Offset: int64(number(ts, args[2]))}))

@@ -35,6 +35,7 @@ import (
 // stage is what a script runs against: two in-memory clusters, a Connect worker, and a proxy in
 // front of the worker that records the program's requests.
 type stage struct {
+	lastFault      *connecttest.Injected
 	source, target *side
 	worker         *connecttest.Worker
 	workerURL      string // bypasses the proxy; a real worker has only this
@@ -125,19 +126,17 @@ func (s *stage) close() {
 }
 
 // inject lets one record go wrong on its way.
-func (s *stage) inject(fault string, r connecttest.Record) error {
-	switch fault {
-	case "drop":
-		s.worker.Inject(connecttest.DropRecord{Record: r})
-	case "repeat":
-		s.worker.Inject(connecttest.RepeatRecord{Record: r})
-	case "silence": // the whole partition, from now on
-		s.worker.Inject(connecttest.SilencePartition{Topic: r.Topic, Partition: r.Partition})
-	case "fail":
-		s.worker.Inject(connecttest.FailTask{Record: r})
-	default:
-		return fmt.Errorf("no fault %q", fault)
+func (s *stage) inject(name string, r connecttest.Record) error {
+	fault, known := map[string]connecttest.Fault{
+		"drop":    connecttest.DropRecord{Record: r},
+		"repeat":  connecttest.RepeatRecord{Record: r},
+		"silence": connecttest.SilencePartition{Topic: r.Topic, Partition: r.Partition}, // the whole partition, from now on
+		"fail":    connecttest.FailTask{Record: r},
+	}[name]
+	if !known {
+		return fmt.Errorf("no fault %q", name)
 	}
+	s.lastFault = s.worker.Inject(fault)
 	return nil
 }
 

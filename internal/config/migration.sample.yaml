@@ -130,10 +130,10 @@ positions: # where to read the job's next offsets, C
 
 topics: [orders, payments.eu] # by default, the topics in the savepoint
 
-# Topics that have another name on the target: see docs/configuration.md#renamed-topics.
+# Topics that have another name on the target: see docs/special-jobs.md#migrate-a-job-that-renames-topics.
 # rename: {orders: orders_dr}
 
-# The plans of earlier waves of the same connector, in order: see docs/steps.md#waves.
+# The plans of earlier waves of the same connector, in order: see docs/special-jobs.md#migrate-in-waves.
 earlier: []
 #  - state/plan-0123456789ab.json
 

@@ -402,10 +402,10 @@ func (j *judge) next(s Status) Step {
 	case Halted:
 		if config, known := j.Live.Config.Get(); known && len(j.Live.AbortedTopics) > 0 && config != j.h.ConfigOf(j.Plan) {
 			return step("widen", "a later wave of topics was aborted: use this wave's config, then the continue command; "+
-				"or plan the later wave again (docs/steps.md#waves)")
+				"or plan the later wave again (docs/special-jobs.md#migrate-in-waves)")
 		}
 		return s.unlessBlocked("continue --digest "+j.Plan.Digest, replan,
-			"only if you abort the next wave of topics; otherwise plan that wave (docs/steps.md#waves)")
+			"only if you abort the next wave of topics; otherwise plan that wave (docs/special-jobs.md#migrate-in-waves)")
 	case RollingBack:
 		return s.unlessBlocked("rollback", "rollback", "to finish the interrupted rollback")
 	case RolledBack:
@@ -415,7 +415,7 @@ func (j *judge) next(s Status) Step {
 			return step("widen", "this wave of topics was returned to Flink, and the earlier waves are stopped: "+
 				"use the previous wave's config, then the continue command")
 		}
-		return step("", "the offsets were returned to Flink; to migrate again, stop the job with a savepoint and make a new plan")
+		return step("", "the offsets were returned to Flink, so start the job if it is not running; another cutover needs a new draft or plan")
 	case Superseded:
 		return step(replan, "the plan can no longer be applied or started")
 	case Drifted:

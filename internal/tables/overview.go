@@ -30,5 +30,6 @@ func Overview(name string, s *migration.Status) []any {
 	if s.LastProof != "" {
 		proof = fmt.Sprint(s.LastProof, " ", offsetmap.At(s.LastProofAt))
 	}
-	return []any{name, fmt.Sprintf("%.40s", s.Selects), PlainStage(s.Stage), s.Copying, lag, proof, Dash(strings.Join(s.Next.Command, " "))}
+	topics := strings.ReplaceAll(s.Selects, `\.`, ".") // a connector's topics are patterns, but most are plain names
+	return []any{name, fmt.Sprintf("%.40s", topics), PlainStage(s.Stage), s.Copying, lag, proof, Dash(strings.Join(s.Next.Command, " "))}
 }

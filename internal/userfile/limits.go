@@ -1,6 +1,6 @@
 package userfile
 
-// The size limits of all inputs. Each is well above real use. docs/configuration.md lists them.
+// The size limits of all inputs. Each is well above real use. docs/limits.md lists them.
 var (
 	// ConfigFile fits a connector that names 50,000 topics several times over.
 	ConfigFile = Limit{"a configuration file", 8 << 20}

@@ -14,7 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
-// The oldest broker version in docs/getting-started.md rests on this test.
+// The oldest broker version in docs/limits.md rests on this test.
 func TestMigrationWithTheRequestVersionsOfOldBrokers(t *testing.T) {
 	t.Parallel()
 	for name, versions := range map[string]*kversion.Versions{"2.4": kversion.V2_4_0(), "2.7": kversion.V2_7_0()} {
