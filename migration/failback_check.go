@@ -85,7 +85,7 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 		unusable = expiredSince(f.plan, valueOf(f.seen.Measured))
 	} else {
 		record, hasFault := f.m.readRecord(ctx, f.plan)
-		f.seen.History = f.m.withFaultsInService(ctx, f.plan, f.seen.History, record.RepairedAt, hasFault)
+		f.seen.History = f.m.withFaultsInService(ctx, f.plan, f.seen.History, record, hasFault)
 		var rows []offsetmap.Reverse
 		if rows, unusable = reverseOffsets(f.plan, f.seen, f.waivers); rows != nil {
 			moved = f.checkOffsetsCurrent(ctx, rows)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -97,14 +96,14 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 			return nil, fmt.Errorf("rollback: %w", err)
 		}
 		record, hasFault := m.catchUp(ctx, plan)
-		if err := m.checkBeforeRollback(ctx, plan, o.Acceptances, record.RepairedAt, hasFault); err != nil {
+		if err := m.checkBeforeRollback(ctx, plan, o.Acceptances, record, hasFault); err != nil {
 			return nil, err
 		}
 		r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
 		var out *RolledBack
 		if err == nil {
-			r.seen.History = m.withFaultsInService(ctx, plan, r.seen.History, record.RepairedAt, hasFault)
-			out, err = m.rolledBack(ctx, plan, r, o)
+			r.seen.History = m.withFaultsInService(ctx, plan, r.seen.History, record, hasFault)
+			out, err = m.rolledBack(ctx, plan, r, record, o)
 		}
 		if !r.rollbackBegun {
 			return nil, err
@@ -141,11 +140,11 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 }
 
 // checkBeforeRollback refuses a rollback whose offsets a failed proof would block, while the connector still copies.
-func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Plan, waivers []offsetmap.Acceptance, repairedAt time.Time, hasFault bool) error {
+func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Plan, waivers []offsetmap.Acceptance, record statetopic.Record, hasFault bool) error {
 	if isOwnPlan := m.checkPlan(plan) == nil; !isOwnPlan { // the rollback reports it
 		return nil
 	}
-	h := valueOf(m.withFaultsInService(ctx, plan, m.readJournal(ctx).History(plan.Digest), repairedAt, hasFault))
+	h := valueOf(m.withFaultsInService(ctx, plan, m.readJournal(ctx).History(plan.Digest), record, hasFault))
 	// Only a savepoint can be restored without the rollback offsets. Any other job needs the stopped connector.
 	if !h.ProofFailed || h.RolledBack || h.StartConflict || plan.Body.Savepoint == nil {
 		return nil
@@ -161,17 +160,33 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 // withFaultsInService corrects the history by what the state topic says: a comparison in service
 // is not journaled, and a repair has removed the faults of the proofs before it.
 func (m *Migration) withFaultsInService(
-	ctx context.Context, plan *offsetmap.Plan, fact offsetmap.Fact[engine.History], repairedAt time.Time, hasFault bool,
+	ctx context.Context, plan *offsetmap.Plan, fact offsetmap.Fact[engine.History], record statetopic.Record, hasFault bool,
 ) offsetmap.Fact[engine.History] {
 	h, known := fact.Get()
 	if !known {
 		return fact
 	}
-	if failed := m.readJournal(ctx).Plan(plan.Digest).Proofs.Failed; len(failed) > 0 && failed[len(failed)-1].At.Before(repairedAt) {
+	if failed := m.readJournal(ctx).Plan(plan.Digest).Proofs.Failed; areRepaired(failed, record) {
 		h.ProofFailed = false
 	}
 	h.ProofFailed = h.ProofFailed || hasFault
 	return offsetmap.Known(h)
+}
+
+// areRepaired reports whether there are failed proofs, and a repair has removed the faults of all of them.
+// A repair leaves out the topics that were removed from the connector.
+func areRepaired(failed []journal.Entry, record statetopic.Record) bool {
+	for _, proof := range failed {
+		if !proof.At.Before(record.RepairedAt) {
+			return false
+		}
+		for _, fault := range proof.Faults {
+			if record.Topics[fault.Topic].Removed {
+				return false
+			}
+		}
+	}
+	return len(failed) > 0
 }
 
 // RollbackOptions configures [Migration.Rollback].
@@ -182,7 +197,7 @@ type RollbackOptions struct {
 	Tail TailBounds
 }
 
-func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, o RollbackOptions) (*RolledBack, error) {
+func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, record statetopic.Record, o RollbackOptions) (*RolledBack, error) {
 	past := valueOf(r.seen.History)
 	out := &RolledBack{Digest: plan.Digest, Restored: []offsetmap.TopicPartition{}, Halted: []string{}}
 	out.Deleted = past.Deleted && r.lastAction != engine.Reverse
@@ -211,6 +226,9 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w: the journal: %w", ErrNotKnown, recorded.Err)
 	}
 	proofs := recorded.Plan(plan.Digest).Proofs
+	if areRepaired(proofs.Failed, record) && record.Lost == 0 && !past.ProofFailed {
+		proofs.Failed = nil
+	}
 	out.Unproven = history.Unproven(slices.Concat(proofs.Failed, proofs.Unprovable))
 	out.ProofFailure = proofs.Failure()
 	for _, row := range rows {
@@ -348,7 +366,7 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	}
 	out := &RollbackChoices{Digest: plan.Digest, At: offsetmap.At(m.now()), State: c.State, Partitions: []PartitionChoice{}}
 	record, hasFault := m.readRecord(ctx, plan)
-	seen.History = m.withFaultsInService(ctx, plan, seen.History, record.RepairedAt, hasFault)
+	seen.History = m.withFaultsInService(ctx, plan, seen.History, record, hasFault)
 	rows, findings := reverseOffsets(plan, seen, nil)
 	out.Findings = collect.NonNil(findings)
 	if rows == nil { // the counts help to decide whether to waive the findings

@@ -379,10 +379,32 @@ func TestRepair_CopiesALostRecordAgain(t *testing.T) {
 				if choices, err := steps.RollbackChoices(t.Context(), plan, migration.ChoicesOptions{}); err != nil || len(choices.Findings) > 0 {
 					t.Errorf("the choices are %+v, with the error %v; want no finding after the repair", choices, err)
 				}
-				_, err = w.Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new"))) // it needs no waiver of the failed proof
+				back, err := w.Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new"))) // it needs no waiver of the failed proof
 				s.must(err)
+				if failure := back.RolledBack.ProofFailure; failure != "" {
+					t.Errorf("the rollback reports %q, want no loss after the repair", failure)
+				}
 			}
 		})
+	}
+}
+
+func TestRollback_IsRefusedForAGapInARemovedTopicAfterAnotherRepair(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.AddTopic("payments")
+	s.edit("topics", "orders,payments")
+	s.apply()
+	s.lose("orders")
+	s.edit("topics", "payments")
+	s.waiveBlocking(migration.UpdateOptions{}, "connector/topic-removed")
+	s.apply()
+	s.lose("payments")
+	s.approve(repair)
+
+	_, err := s.open().Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new")))
+	if text := fmt.Sprint(err); !strings.Contains(text, "rollback/proof-failed") || !strings.Contains(text, "was not stopped") {
+		t.Errorf("got %v, want a refusal before the stop, because Flink would resume orders after its gap", err)
 	}
 }
 

@@ -107,14 +107,15 @@ func (r *rollback) passesProofCheck(ctx context.Context, m member) bool {
 	sibling := rollback{RollbackOptions: r.RollbackOptions, s: m.Value.session()}
 	waived := slices.ContainsFunc(sibling.waiversOfStop(), func(a offsetmap.Acceptance) bool { return a.Check == checkid.RollbackProofFailed })
 	past := m.Value.history()
-	switch {
-	case past.LastOfPlan == nil, waived:
+	if past.LastOfPlan == nil || waived {
 		return true
-	case past.Plan(past.LastOfPlan.Plan).ProofFailed:
+	}
+	status, _ := m.Value.Status(ctx) // comparisons and repairs in service are not journaled
+	if status != nil && errors.Is(status.Err(), migration.ErrProofFailed) {
 		return false
 	}
-	status, _ := m.Value.Status(ctx) // a comparison in service is not journaled
-	return status == nil || !errors.Is(status.Err(), migration.ErrProofFailed)
+	isInService := status != nil && status.InService
+	return isInService || !past.Plan(past.LastOfPlan.Plan).ProofFailed
 }
 
 // shareFailback copies the journal's record that the job was returned to Flink to the journals of the

@@ -190,13 +190,20 @@ func (c *Connector) Enter(ctx context.Context) error {
 	return s.saveKnown(ctx)
 }
 
-// Record returns what is known about the connector, and whether a comparison has found a fault. The record has no phase if nothing is known.
+// Record returns what is known about the connector, and whether a topic has a fault or was recreated. The record has no phase if nothing is known.
 func (c *Connector) Record(ctx context.Context) (r statetopic.Record, hasFault bool, _ error) {
 	s, err := c.read(ctx)
 	if err != nil {
 		return r, false, err
 	}
-	return s.record, slices.ContainsFunc(s.topics(s.effective()), (*topic).hasFault), nil
+	config := s.effective()
+	for _, t := range s.topics(config) {
+		hasFault = hasFault || t.hasFault() || t.replacement() != ""
+	}
+	for name, t := range s.record.Topics { // a rollback returns a removed topic to Flink too
+		hasFault = hasFault || t.Removed && s.topic(name, config).hasFault()
+	}
+	return s.record, hasFault, nil
 }
 
 // StoredPhase returns the phase of the connector's record in the store. It is empty if there is none, or if a server cannot be read.

@@ -48,7 +48,7 @@ func (r *release) returnToFlink(entry, log string, flink *flinktest.Cluster) str
 	r.t.Helper()
 	line := find(r.t, `(?m)^(.*set \{.*--rewrite-savepoint .*)$`, log)[0]
 	savepoint := filepath.Join(r.t.TempDir(), "back")
-	r.follow(line, find(r.t, `--rewrite-savepoint (\S+)`, line)[0], savepoint, "|canceled|failed", "", "TEXT", "checked")
+	r.follow(line, find(r.t, `--rewrite-savepoint (\S+)`, line)[0], savepoint, "TEXT", "checked")
 	log = r.run(entry+" rollback", 0)
 	must(r.t, flink.Restore(r.t.Context(), savepoint))
 	must(r.t, flink.CatchUp(r.t.Context()))

@@ -100,7 +100,7 @@ func upgradeAfterMigration(t *testing.T, n *tenant) {
 		if got := r.requireConnector("copy-clicks", "RUNNING").Info.Config["tasks.max"]; got != "1" {
 			t.Errorf("before the approval, tasks.max is %s, want 1", got)
 		}
-		r.says(r.follow(r.status(topLevel+".draft"), "approve").want("approve"), "updated, and the tasks copy")
+		r.says(r.follow(r.status(topLevel+".draft"), "approve").want("approve"), "updated, and the tasks are copying")
 		requireKept()
 	})
 	stage(t, "apply", func() {
