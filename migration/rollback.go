@@ -80,9 +80,10 @@ type RolledBack struct {
 //     sets the resource's state to stopped, and never deletes the connector.
 //   - rollback/start-unrecorded: the offsets have advanced, but the journal has no start
 //     record, so it is unknown whether the connector started at the cutover offsets.
-//   - rollback/proof-failed: a proof has failed. Records before M are not compared again,
-//     so a skipped record would stay lost. A later proof that finds every record of the
-//     same range clears this finding. With a plan from a savepoint, it blocks before the connector is stopped.
+//   - rollback/proof-failed: a proof has failed or, with [WithService], a topic was recreated. Records
+//     before M are not compared again, so a skipped record would stay lost. A repair clears this finding,
+//     and so does a later proof that finds every record of the same range. With a plan from a savepoint,
+//     it blocks before the connector is stopped.
 //     Waive it for [journal.FormOldSavepoint], which copies those records again.
 //
 // If an earlier wave was resumed before the offsets were returned to Flink, call Rollback

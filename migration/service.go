@@ -297,8 +297,8 @@ func (m *Migration) checkNotInService(ctx context.Context) error {
 	return nil
 }
 
-// readRecord returns the record of the plan's connector in the state topic, and whether a comparison in service has
-// found a fault. The record is empty if there is none for this plan, or if it cannot be read.
+// readRecord returns the record of the plan's connector in the state topic, and whether a topic has a
+// fault or was recreated. The record is empty if there is none for this plan, or if it cannot be read.
 func (m *Migration) readRecord(ctx context.Context, plan *offsetmap.Plan) (r statetopic.Record, hasFault bool) {
 	if m.service == nil || m.checkPlan(plan) != nil {
 		return r, false

@@ -408,6 +408,23 @@ func TestRollback_IsRefusedForAGapInARemovedTopicAfterAnotherRepair(t *testing.T
 	}
 }
 
+func TestRollback_IsRefusedForARecreatedTargetTopic(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t), "orders")
+	s.Idle("orders")
+	s.prove()
+	s.stopByHand()
+	s.DeleteTopic(s.Target, "orders")
+	s.CreateTopic(s.Target, "orders")
+	s.write("orders", 500) // the new log outgrows the old one, so its end offsets show nothing
+	s.resumeByHand()
+
+	_, err := s.open().Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new")))
+	if text := fmt.Sprint(err); !strings.Contains(text, "rollback/proof-failed") || !strings.Contains(text, "was not stopped") {
+		t.Errorf("got %v, want a refusal before the stop, because the target lacks the earlier records", err)
+	}
+}
+
 func TestRepair_NeedsAWaiverForRecordsThatHaveExpired(t *testing.T) {
 	s := newClone(t)
 	s.expire("orders", s.lose("orders")+1)

@@ -394,22 +394,8 @@ func backlogOf(r *assess.Result) string {
 	return "about " + english.Count(r.Backlog, "record") + ": " + english.List(behind, 3)
 }
 
-// An assessment is the page of one job.
-type assessment struct {
-	*assess.Result
-	Behind string // empty if the backlog is not known
-	// ShowsChanges is set if records were compared, and MirrorMaker 2 can replace the job.
-	ShowsChanges bool
-	Changes      []string
-}
-
 func assessmentPage(w io.Writer, r *assess.Result) {
-	compared := slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Compared > 0 })
-	shown := assessment{Result: r, ShowsChanges: compared && r.Verdict != assess.CannotBeReplaced, Changes: changesOf(r.Topics)}
-	if compared || slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Backlog > 0 }) {
-		shown.Behind = backlogOf(r)
-	}
-	assessmentFacts(w, shown)
+	assessmentFacts(w, r)
 	verdictText(w, r)
 }
 
@@ -432,7 +418,7 @@ func changesOf(topics []assess.Topic) (changes []string) {
 	return changes
 }
 
-func assessmentFacts(w io.Writer, a assessment) {
+func assessmentFacts(w io.Writer, a *assess.Result) {
 	tables.Fieldf(w, "job", "%s (%s)", escape.Name(a.JobName), a.JobID)
 	checkpoints := "no checkpoints seen"
 	if a.CheckpointInterval > 0 {
@@ -452,7 +438,10 @@ func assessmentFacts(w io.Writer, a assessment) {
 		tables.Line(w, "sink", "not exactly-once")
 	}
 	tables.Line(w, "isolation", cmp.Or(a.Isolation, "not observed; Flink's default is read_uncommitted"))
-	tables.Field(w, "backlog", a.Behind)
+	compared := slices.ContainsFunc(a.Topics, func(t assess.Topic) bool { return t.Compared > 0 })
+	if compared || slices.ContainsFunc(a.Topics, func(t assess.Topic) bool { return t.Backlog > 0 }) { // otherwise the backlog is not known
+		tables.Field(w, "backlog", backlogOf(a))
+	}
 	if len(a.Topics) > 0 {
 		fmt.Fprintln(w)
 		tables.Line(w, "SOURCE TOPIC", "PARTITIONS", "TARGET TOPIC", "PARTITIONS", "COMPARED", "THE JOB")
@@ -461,12 +450,13 @@ func assessmentFacts(w io.Writer, a assessment) {
 		effects := strings.Join(t.Effects(), ", ")
 		tables.Line(w, t.Source, tables.Dash(t.SourcePartitions), tables.Dash(t.Target), tables.Dash(t.TargetPartitions), t.Compared, tables.Dash(effects))
 	}
-	if a.ShowsChanges {
+	if compared && a.Verdict != assess.CannotBeReplaced {
+		changes := changesOf(a.Topics)
 		fmt.Fprintln(w, "\nChanges that consumers will see under MirrorMaker 2:")
-		if len(a.Changes) == 0 {
+		if len(changes) == 0 {
 			fmt.Fprintln(w, "  Nothing, for the records that were compared.")
 		}
-		tables.Lines(w, "  - ", a.Changes)
+		tables.Lines(w, "  - ", changes)
 	}
 	if len(a.Notes) > 0 {
 		fmt.Fprintln(w, "\nNotes:")

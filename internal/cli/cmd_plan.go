@@ -136,27 +136,18 @@ func rowsTable(w io.Writer, rows []offsetmap.Row, group bool) {
 		topicsTable(w, rows)
 		return
 	}
-	shown := comparedRows{Rows: rows}
+	var compared flinkstate.Comparison
 	if group {
-		shown.Compared = againstGroup(rows)
+		compared = againstGroup(rows)
 	}
-	partitionsTable(w, shown)
-}
-
-type comparedRows struct {
-	Rows     []offsetmap.Row
-	Compared flinkstate.Comparison // nil if no group was read
-}
-
-func partitionsTable(w io.Writer, shown comparedRows) {
 	tables.Line(w, "PARTITION", "C", "RULE", "WRITE", "LOG", "LOST", "GROUP",
 		tables.IfWide("LAST STABLE", "BACKUP", "TARGET TOPIC", "TARGET END", "TOPIC ID"))
-	for i, r := range shown.Rows {
-		group := "-"
-		if len(shown.Compared) > 0 {
-			group = fmt.Sprint(shown.Compared[i])
+	for i, r := range rows {
+		ofGroup := "-"
+		if len(compared) > 0 {
+			ofGroup = fmt.Sprint(compared[i])
 		}
-		tables.Line(w, r.TopicPartition, r.Next, r.Rule, r.Write, fmt.Sprintf("%v..%v", r.LogStart, r.LogEnd), r.Lost, group,
+		tables.Line(w, r.TopicPartition, r.Next, r.Rule, r.Write, fmt.Sprintf("%v..%v", r.LogStart, r.LogEnd), r.Lost, ofGroup,
 			tables.IfWide(tables.Dash(r.LastStable), tables.Dash(r.Backup), tables.Dash(r.TargetTopic), tables.Dash(r.TargetEnd), tables.Dash(r.TopicID)))
 	}
 }

@@ -332,7 +332,7 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	if more := len(p.Partitions) - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %s (unproven ones are listed first): -o wide lists all\n", english.Count(more, "more partition"))
 	}
-	proofEnd(w, proofVerdict{p, outcomeLabel(p), otherRecords(p), limitClauses(p.Limits())})
+	proofEnd(w, p)
 }
 
 func proofRows(w io.Writer, partitions []migration.PartitionProof) {
@@ -348,13 +348,8 @@ func proofRows(w io.Writer, partitions []migration.PartitionProof) {
 	}
 }
 
-// A proofVerdict is a proof with the parts of its last line.
-type proofVerdict struct {
-	*migration.Proof
-	Label, OtherCounts, Clauses string
-}
-
-func proofEnd(w io.Writer, p proofVerdict) {
+// proofEnd prints the causes of a failure, what a restart has shown, and the verdict.
+func proofEnd(w io.Writer, p *migration.Proof) {
 	fmt.Fprintln(w)
 	tables.Lines(w, "cause: ", p.Causes)
 	if r := p.Restart; r != nil {
@@ -372,7 +367,7 @@ func proofEnd(w io.Writer, p proofVerdict) {
 	if p.Plan != "" {
 		fmt.Fprintf(w, "plan %s\n", p.Plan)
 	}
-	fmt.Fprintf(w, "%s: ", p.Label)
+	fmt.Fprintf(w, "%s: ", outcomeLabel(p))
 	if p.Shard != nil {
 		fmt.Fprintf(w, "shard %s, ", p.Shard)
 	}
@@ -381,7 +376,7 @@ func proofEnd(w io.Writer, p proofVerdict) {
 	}
 	fmt.Fprintf(w, "%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
 		english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"),
-		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, p.OtherCounts, p.Lost, p.Clauses)
+		p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, limitClauses(p.Limits()))
 }
 
 // watchFlags are the flags of watch.
