@@ -96,6 +96,16 @@ bench-connect: ## time offset writes: compared with curl, and in batches of seve
 bench-inputs: ## time and peak memory of the program for each kind of input: usual, ten times that, and oversized (Linux)
 	@go test -tags slow ./internal/bench/inputs -run '^$$' -bench . -benchtime 3x $(BENCHFLAGS)
 
+# The first run downloads and compiles, because the network namespace of the second reaches no registry.
+VOLUME = go test -C internal/testing/volume -tags volume -count=1 -run '^TestDownload$$' && \
+	go test -C internal/testing/volume -tags volume -count=1 -v -timeout 60m -exec 'unshare --net'
+
+bench-copy: ## compare the connector that init writes with the Flink job, over links with a TCP delay (Linux, root, iproute2, JDK 17, Maven)
+	@$(VOLUME) -run '^$$' -bench '^BenchmarkCopy$$' -benchtime 1x $(BENCHFLAGS)
+
+volume: ## cut over at 50,000 records a second over a distant link, tune a slow copy, and stall the target of 20 connectors (as bench-copy)
+	@$(VOLUME) $(TESTFLAGS)
+
 bench-pause: ## compare the pause of flinkmm2 cutover with that of a bare script, on real brokers, a real worker and Flink
 	@go test -C internal/testing/onecommand -tags slow,e2e -run '^$$' -bench '^BenchmarkPause$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 

@@ -144,6 +144,9 @@ func (c *Cluster) Restarting(t testing.TB, jobID string) bool {
 // Running reports whether the cluster's JVM is alive.
 func (c *Cluster) Running() bool { return c.lineProtocol.process.Running() }
 
+// PID returns the process id of the cluster's JVM.
+func (c *Cluster) PID() int { return c.lineProtocol.process.PID() }
+
 // FetchCluster puts the jars for a [Cluster] of a release into the cache, and returns their directory.
 func FetchCluster(t testing.TB, version string) string {
 	t.Helper()

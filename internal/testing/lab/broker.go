@@ -1,7 +1,6 @@
 package lab
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -29,13 +28,14 @@ type Broker struct {
 	// Nodes are the brokers of [Options.ExtraNodes].
 	Nodes []*Node
 
+	listeners      []Listener
 	controllerPort int
 	numNodes       int // that were added
 }
 
 // startBroker formats and starts a node.
 func (l *Lab) startBroker(ctx context.Context, name, clusterID string, o Options, extra Properties) (*Broker, error) {
-	b := &Broker{ClusterID: clusterID, Process: l.newProcess(name)}
+	b := &Broker{ClusterID: clusterID, Process: l.newProcess(name), listeners: o.Listeners}
 	config := filepath.Join(l.dir, name+".properties")
 	b.configure = func() error {
 		p, err := b.ports.take(4 + len(o.Listeners))
@@ -52,8 +52,7 @@ func (l *Lab) startBroker(ctx context.Context, name, clusterID string, o Options
 		}
 		b.Listeners = map[string]string{}
 		for i, listener := range o.Listeners {
-			b.Listeners[listener.Name] = net.JoinHostPort(cmp.Or(listener.Host, "127.0.0.1"), strconv.Itoa(p[4+i]))
-			properties.listen(listener, b.Listeners[listener.Name])
+			b.Listeners[listener.Name] = properties.listen(listener, p[4+i])
 		}
 		if o.Front != nil {
 			address := net.JoinHostPort("127.0.0.1", strconv.Itoa(p[3]))

@@ -2,8 +2,10 @@ package lab
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
+	"net"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -60,15 +62,17 @@ func (p Properties) authorize(port int, users map[string]string) {
 	p["super.users"] = "User:ANONYMOUS"
 }
 
-// listen adds a listener at address.
-func (p Properties) listen(l Listener, address string) {
-	at := "," + l.Name + "://" + address
-	p["listeners"] += at
-	p["advertised.listeners"] += at
+// listen adds a listener on a port, and returns the address that it advertises.
+func (p Properties) listen(l Listener, port int) string {
+	host := cmp.Or(l.Host, "127.0.0.1")
+	advertised := net.JoinHostPort(cmp.Or(l.Advertised, host), strconv.Itoa(port))
+	p["listeners"] += "," + l.Name + "://" + net.JoinHostPort(host, strconv.Itoa(port))
+	p["advertised.listeners"] += "," + l.Name + "://" + advertised
 	p["listener.security.protocol.map"] += "," + l.Name + ":" + l.Protocol
 	for key, value := range l.Properties {
 		p["listener.name."+strings.ToLower(l.Name)+"."+key] = value
 	}
+	return advertised
 }
 
 // front adds a listener at address that advertises another address.

@@ -142,7 +142,7 @@ func TestAFrontIsAListenerThatSendsItsClientsToTheProxy(t *testing.T) {
 
 func TestAListenerIsAddedWithItsProperties(t *testing.T) {
 	p := brokerProperties(9, 10, "/data", nil)
-	p.listen(Listener{Name: "MUTUAL", Protocol: "SSL", Properties: Properties{"ssl.client.auth": "required"}}, "127.0.0.1:11")
+	p.listen(Listener{Name: "MUTUAL", Protocol: "SSL", Properties: Properties{"ssl.client.auth": "required"}}, 11)
 	want := brokerProperties(9, 10, "/data", Properties{
 		"listeners":                            "PLAINTEXT://127.0.0.1:9,CONTROLLER://127.0.0.1:10,MUTUAL://127.0.0.1:11",
 		"advertised.listeners":                 "PLAINTEXT://127.0.0.1:9,MUTUAL://127.0.0.1:11",

@@ -63,13 +63,17 @@ func (l *Lab) startNode(ctx context.Context, cluster *Broker, extra Properties) 
 	config := filepath.Join(l.dir, name+".properties")
 	var address string
 	n.configure = func() error {
-		p, err := n.ports.take(1)
+		p, err := n.ports.take(1 + len(cluster.listeners))
 		if err != nil {
 			return err
 		}
 		address = net.JoinHostPort("127.0.0.1", strconv.Itoa(p[0]))
 		data := filepath.Join(l.dir, name+"-data")
-		return os.WriteFile(config, nodeProperties(id, p[0], cluster.controllerPort, data, extra).render(), 0o600)
+		properties := nodeProperties(id, p[0], cluster.controllerPort, data, extra)
+		for i, listener := range cluster.listeners {
+			properties.listen(listener, p[1+i])
+		}
+		return os.WriteFile(config, properties.render(), 0o600)
 	}
 	n.probe = func(ctx context.Context) bool { return n.serves(ctx, address) }
 	if err := n.configure(); err != nil {

@@ -42,7 +42,7 @@ type Options struct {
 	Worker Properties
 	// OffsetFlushInterval is how often the worker commits source offsets. By default, 10 s (Kafka's own default is 60 s).
 	OffsetFlushInterval time.Duration
-	// Listeners are further listeners of both brokers, by name ([Broker.Listeners]).
+	// Listeners are further listeners of all brokers, by name ([Broker.Listeners]).
 	Listeners []Listener
 	// Front puts a proxy in front of each broker. It receives the broker's name (source or target) and
 	// the address of an extra listener that the workers do not use. It returns the proxy's address,
@@ -59,6 +59,8 @@ type Listener struct {
 	Protocol string
 	// Host is the IP address of the listener. By default, 127.0.0.1.
 	Host string
+	// Advertised is the IP address that clients connect to. By default, Host.
+	Advertised string
 	// Properties are those of the listener, without their prefix: ssl.client.auth.
 	Properties Properties
 }

@@ -58,6 +58,13 @@ type Process struct {
 // Name is source, target, worker-1, worker-2, …
 func (p *Process) Name() string { return p.name }
 
+// PID returns the process id of the latest run.
+func (p *Process) PID() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.cmd.Process.Pid
+}
+
 // Log returns what the process has logged so far, over all its runs.
 func (p *Process) Log() string { return p.log.from(0) }
 

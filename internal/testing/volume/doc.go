@@ -1,0 +1,22 @@
+// Package volume tests and measures the generated connector at production volume, and over distant links.
+// It needs Linux, root, iproute2, a JDK, Maven, 10 GB of memory and 10 GB in TMPDIR.
+//
+// Everything runs in a network namespace of its own. Flink, the workers and the program reach each cluster
+// through a tun device that delays IP packets. TCP therefore runs from end to end, and socket buffers limit
+// a connection as they do on a real link. The links lose no packet, and have no limit on bandwidth.
+// The brokers have Kafka's default socket buffers, and the JVMs have G1 and the optimizing compiler.
+//
+// # make bench-copy
+//
+// A job with a parallelism of 4 copies a backlog, and init writes its connector. The job and the connector
+// then copy that backlog to an empty topic in turns. A turn's rate counts from one second after the first copy,
+// or from a tenth of the backlog if that is earlier. It ends five seconds later, or at four fifths of the
+// backlog. The processor time is that of the copier's JVM in the same period. The heap is what that JVM
+// holds after a full collection, with the target suspended at the end of the last turn.
+//
+// Select rows with, for example, BENCHFLAGS='-bench Copy/hot/tuned'.
+//
+// # make volume
+//
+// The tests act as a user does, and count the records with a plain consumer.
+package volume

@@ -1,0 +1,201 @@
+//go:build volume && linux
+
+package volume
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+)
+
+const (
+	// patience limits every wait for a server or the program.
+	patience = 5 * time.Minute
+	far      = 40 * time.Millisecond
+)
+
+// TestDownload fills the caches from which the other tests start, because they have no network.
+func TestDownload(t *testing.T) {
+	lab.Jars(t, lab.DefaultVersion)
+	flinklab.FetchCluster(t, flinklab.Flink1Tables)
+	build(t)
+}
+
+func build(t testing.TB) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "flinkmm2")
+	if out, err := exec.Command("go", "build", "-o", program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	return program
+}
+
+// A stage holds the servers and the program.
+type stage struct {
+	lab            *lab.Lab
+	source, target *cluster
+	flink          *flinklab.Session
+	worker         *lab.Worker
+	connect        *connectrest.Client
+	program        string
+}
+
+func newStage(t testing.TB) *stage {
+	t.Helper()
+	runtime.GOMAXPROCS(runtime.NumCPU() + 4) // the links never wait for another goroutine
+	s := &stage{program: build(t)}
+	toSource, toTarget := newLink(t, "TOSOURCE", 1), newLink(t, "TOTARGET", 2)
+	setHeap(t, 768)
+	s.lab = lab.Start(t, lab.Options{
+		BrokersOnly: true, Listeners: []lab.Listener{toSource.Listener, toTarget.Listener}, Source: deleteAtOnce, Target: deleteAtOnce,
+	})
+	s.source = newCluster(t, s.lab.Source, toSource)
+	s.target = newCluster(t, s.lab.Target, toTarget)
+	setHeap(t, 2048)
+	s.flink = flinklab.StartSession(t, flinklab.Flink1Tables)
+	// The timeouts are those of docker/mm2.
+	s.worker = s.lab.StartWorker(t, lab.WorkerOptions{Bootstrap: s.target.address, Properties: lab.Properties{
+		"offset.flush.timeout.ms": "30000", "task.shutdown.graceful.timeout.ms": "45000", "scheduled.rebalance.max.delay.ms": "0",
+	}})
+	var err error
+	s.connect, err = connectrest.New(s.worker.RESTURL)
+	must(t, err)
+	return s
+}
+
+var deleteAtOnce = lab.Properties{"log.segment.delete.delay.ms": "200", "log.initial.task.delay.ms": "1000"}
+
+// setHeap gives the JVMs that start from now on a heap, and undoes the lab's flags for a quick start.
+func setHeap(t testing.TB, mebibytes int) {
+	t.Setenv("_JAVA_OPTIONS", fmt.Sprintf("-Xms%dm -Xmx%[1]dm -XX:-UseSerialGC -XX:+UseG1GC -XX:TieredStopAtLevel=4 -XX:+ExitOnOutOfMemoryError", mebibytes))
+}
+
+func (s *stage) setRoundTrips(source, target time.Duration) {
+	s.source.link.roundTrip.Store(int64(source))
+	s.target.link.roundTrip.Store(int64(target))
+}
+
+// defaultJob has the default settings of Kafka's clients.
+func (s *stage) defaultJob(topic string) flinklab.Copy {
+	return flinklab.Copy{From: topic, Source: s.source.address, Target: s.target.address, Parallelism: 4, CheckpointInterval: 10 * time.Second}
+}
+
+// tunedJob has lz4, large batches, and socket buffers that the kernel sizes.
+func (s *stage) tunedJob(topic string) flinklab.Copy {
+	job := s.defaultJob(topic)
+	job.Producer = map[string]string{"compression.type": "lz4", "batch.size": "262144", "linger.ms": "20", "send.buffer.bytes": "-1"}
+	job.Consumer = map[string]string{"receive.buffer.bytes": "-1"}
+	return job
+}
+
+// run runs the program on a directory, and fails the test unless it exits with the status.
+func (s *stage) run(t testing.TB, status int, dir string, args ...string) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, s.program, append([]string{"-f", dir}, args...)...)
+	began := time.Now()
+	out, err := cmd.CombinedOutput()
+	transcript := fmt.Sprintf("$ flinkmm2 %s (%.0f s)\n%s", strings.Join(args, " "), time.Since(began).Seconds(), out)
+	if cmd.ProcessState.ExitCode() != status {
+		t.Fatalf("got %v, want exit status %d\n%s", err, status, transcript)
+	}
+	if _, isTest := t.(*testing.T); isTest {
+		t.Log(transcript)
+	}
+	return string(out)
+}
+
+// initialize runs init for a job, and fills in the attestations.
+func (s *stage) initialize(t testing.TB, dir, job string) string {
+	t.Helper()
+	path := filepath.Join(dir, "migration.yaml")
+	out := s.run(t, 0, path, "init", "--flink", s.flink.URL, "--job", job,
+		"--source-bootstrap", s.source.address, "--target-bootstrap", s.target.address, "--connect", s.worker.RESTURL)
+	text, err := os.ReadFile(path)
+	must(t, err)
+	attest := strings.NewReplacer(`by: ""`, "by: li", "{value: false}", "{value: true}", "# maxDuplicates:", "maxDuplicates:")
+	must(t, os.WriteFile(path, []byte(attest.Replace(string(text))), 0o600))
+	return out
+}
+
+func (s *stage) create(t testing.TB, name string, config map[string]string) {
+	t.Helper()
+	config["name"] = name
+	_, err := s.connect.Create(t.Context(), connectrest.CreateRequest{Name: name, Config: config})
+	must(t, err)
+}
+
+func readConfig(t testing.TB, dir string) (config map[string]string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(dir, "connector.json"))
+	must(t, err)
+	must(t, json.Unmarshal(text, &config))
+	return config
+}
+
+// processorTime returns the time that a process has used so far.
+func processorTime(t testing.TB, pid int) time.Duration {
+	t.Helper()
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	must(t, err)
+	fields := strings.Fields(string(stat))
+	const tick = 10 * time.Millisecond
+	return time.Duration(number(t, fields[13])+number(t, fields[14])) * tick
+}
+
+// liveHeap returns the MiB that a JVM holds after a full collection.
+func liveHeap(t testing.TB, pid int) int {
+	t.Helper()
+	cmd := exec.Command("jcmd", strconv.Itoa(pid), "GC.class_histogram")
+	cmd.Env = append(os.Environ(), "_JAVA_OPTIONS=")
+	out, err := cmd.Output()
+	must(t, err)
+	return number(t, find(t, `Total +\d+ +(\d+)`, string(out))) >> 20
+}
+
+// find returns the last group of a pattern's first match.
+func find(t testing.TB, pattern, text string) string {
+	t.Helper()
+	found := regexp.MustCompile(pattern).FindStringSubmatch(text)
+	if found == nil {
+		t.Fatalf("want %s in:\n%s", pattern, text)
+	}
+	return found[len(found)-1]
+}
+
+func number(t testing.TB, text string) int {
+	t.Helper()
+	n, err := strconv.Atoi(text)
+	must(t, err)
+	return n
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func await(t testing.TB, what string, done func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); !done(); time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("waited %s for %s", patience, what)
+		}
+	}
+}
