@@ -31,12 +31,8 @@ type topicCheck struct {
 func (p *pass) startCheck(ctx context.Context, name string, asJSON bool) *topicCheck {
 	positions := p.positions[name]
 	c := &topicCheck{pass: p, asJSON: asJSON, targetName: p.TargetTopic(name), parts: make([]*partition, len(positions))}
-	width := int64(max(len(positions), p.target.Partitions(c.targetName)))
-	c.budget = &budget{
-		records: orDefault(p.bounds.Records, max(minRecords, recordsPerPartition*width)),
-		bytes:   orDefault(p.bounds.Bytes, max(minBytes, bytesPerPartition*width)),
-		until:   p.until,
-	}
+	c.budget = &budget{until: p.until}
+	c.setLimits(0)
 	var err error
 	c.sourceTopic, err = c.open(p.source, name, p.SourceMayBeCompacted(name))
 	parallel.Each(len(positions), maxConcurrentReads, func(i int) {
@@ -55,6 +51,20 @@ func (p *pass) startCheck(ctx context.Context, name string, asJSON bool) *topicC
 		c.search, c.failure = c.startSearch(ctx)
 	}
 	return c
+}
+
+func (c *topicCheck) width() int64 {
+	return int64(max(len(c.parts), c.target.Partitions(c.targetName)))
+}
+
+func (c *topicCheck) usualRecords() int64 { return max(minRecords, recordsPerPartition*c.width()) }
+
+// setLimits sets the budget. The default leaves room to read some more offsets twice.
+func (c *topicCheck) setLimits(offsets int64) {
+	const mostOffsets, usualBytes = 5_000_000, 1 << 10
+	more := 2 * min(offsets, mostOffsets)
+	c.budget.records = orDefault(c.bounds.Records, c.usualRecords()+more)
+	c.budget.bytes = orDefault(c.bounds.Bytes, max(minBytes, bytesPerPartition*c.width())+more*usualBytes)
 }
 
 // finish completes the search, if there is one. It reads until all records before C are found and

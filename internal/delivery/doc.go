@@ -8,7 +8,7 @@
 // every partition of the target topic, because the old job's sink may have partitioned
 // records differently from MirrorMaker 2. The search starts at the target offset for the
 // record's timestamp. A copy is at or after that offset, whether the sink kept the
-// timestamp or the copy got a later one.
+// timestamp or the copy got a later one. If that leaves much to read, the search first tries each record's own partition.
 //
 // # Equal records
 //

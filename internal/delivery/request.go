@@ -79,7 +79,8 @@ type Bounds struct {
 	// Records and Bytes (wire size) limit how much is read for each topic, from both
 	// clusters together. The fetches in progress may exceed the limit. Records from C onward that are
 	// already on the target are counted only within these limits. The defaults are 2,000
-	// records and 4 MiB for each partition, but at least 100,000 records and 256 MiB.
+	// records and 4 MiB for each partition, but at least 100,000 records and 256 MiB. They grow if the target has
+	// many records since the oldest one that is searched for.
 	Records, Bytes int64
 	// Within limits the duration of the whole search. The default is 200 ms for each
 	// partition, but at least five minutes.

@@ -9,8 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // A search reads the target for the samples of one topic.
@@ -58,10 +60,30 @@ type partitionKey struct {
 	key       uint64
 }
 
-// startSearch begins the search for the samples in all of the target topic. It reads where copies are
-// most likely: the beginning of each range that is home to a record before C, and then the newest range
-// if it is still needed.
+// startSearch begins the search for the samples in the target topic.
+//
+// The samples can be far apart in time, if the job lags or a partition is quiet. A busy topic then has many
+// records between them. Unless each copy is in its own partition, they must all be read, so they raise the default limits.
 func (c *topicCheck) startSearch(ctx context.Context) (*search, error) {
+	s, err := c.newSearch(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if between := s.unreadOffsets(); between > c.usualRecords()/4 {
+		c.setLimits(between)
+		if readsAhead := c.target.learned != nil; s.readOwnPartitions(ctx) || readsAhead {
+			return s, nil
+		}
+		if s, err = c.newSearch(ctx); err != nil {
+			return nil, err
+		}
+	}
+	s.readLikeliest(ctx)
+	return s, nil
+}
+
+// newSearch returns a search that has located its ranges, and has read nothing.
+func (c *topicCheck) newSearch(ctx context.Context) (*search, error) {
 	t, err := c.open(c.target, c.targetName, c.MayBeCompacted(c.targetName))
 	if err != nil {
 		return nil, err
@@ -85,6 +107,57 @@ func (c *topicCheck) startSearch(ctx context.Context) (*search, error) {
 	if err := s.locate(ctx, s.ranges[s.homeOf(slices.Min(times)):]); err != nil {
 		return nil, err
 	}
+	return s, nil
+}
+
+func (s *search) unreadOffsets() (offsets int64) {
+	for _, r := range s.ranges {
+		for _, one := range r.spans {
+			offsets += one.Len()
+		}
+	}
+	return offsets
+}
+
+// readOwnPartitions skips, in each partition of the target, the records that are older than the samples of the source
+// partition with its number. It reports whether every record before C has its copy there. If not, the search must be discarded.
+func (s *search) readOwnPartitions(ctx context.Context) bool {
+	s.match()
+	moments := map[offsetmap.TopicPartition]int64{}
+	for _, p := range s.sought {
+		if int(p.Partition) >= len(s.targetTopic.Logs) {
+			return false
+		}
+		oldest := slices.MinFunc(slices.Concat(p.before, p.after), sample.ByTime)
+		moments[s.targetTopic.Log(p.Partition).TopicPartition] = max(oldest.Time, 0)
+	}
+	firsts, err := kafkaread.SinceEach(ctx, s.targetTopic.Client, moments)
+	if err != nil {
+		return false
+	}
+	var spans []*span
+	for _, r := range s.ranges {
+		for _, one := range r.spans {
+			if first, listed := firsts[s.targetTopic.Log(one.Partition).TopicPartition]; listed {
+				one.From = max(one.From, first.OrEnd(one.To))
+			}
+			spans = append(spans, one)
+		}
+	}
+	for _, most := range []int32{firstReadBytes, maxFetchBytes} {
+		spans = slices.DeleteFunc(spans, func(one *span) bool { return one.Len() <= 0 })
+		if s.read(ctx, spans, most); len(s.missing) == 0 {
+			break
+		}
+	}
+	hasNoCopyAtHome := func(r *sample.Record) bool { return len(s.copiesAtHome(r)) == 0 }
+	isElsewhere := func(p *partition) bool { return slices.ContainsFunc(p.before, hasNoCopyAtHome) }
+	return s.err == nil && len(s.missing) == 0 && !slices.ContainsFunc(s.sought, isElsewhere)
+}
+
+// readLikeliest reads the beginning of each range that is home to a record before C, and then the newest range
+// if it is still needed.
+func (s *search) readLikeliest(ctx context.Context) {
 	var spans []*span
 	home := map[int]bool{}
 	for _, p := range s.sought {
@@ -99,7 +172,6 @@ func (c *topicCheck) startSearch(ctx context.Context) (*search, error) {
 	if last := len(s.ranges) - 1; s.err == nil && s.nextRange() == last {
 		s.readRange(ctx, last)
 	}
-	return s, nil
 }
 
 // indexSamples notes what is searched for, and returns the timestamps of the samples.
