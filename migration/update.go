@@ -101,7 +101,7 @@ func (m *Migration) Update(ctx context.Context, plan *offsetmap.Plan, approval *
 //
 // A change of the config does not stop the connector. Its tasks restart, and a task that cannot commit its offsets first
 // duplicates records. UpdateWith returns when the tasks run with the new config, and every partition with waiting
-// records has received copies. An added topic is copied from its first record, and [Migration.Rollback] does not return it to Flink.
+// records has received copies, or waits for a task that is catching up. An added topic is copied from its first record, and [Migration.Rollback] does not return it to Flink.
 // A topic that still exists is removed only with a waiver. The checks of [WithChecks] also judge the new config.
 //
 // UpdateWith adopts a running connector that is not in service, creates one that was deleted, and restarts failed tasks. It never

@@ -97,6 +97,7 @@ type updater struct {
 	wasInterrupted bool   // an earlier update has begun, and has no outcome
 	needsPerson    string // why the files alone are no approval
 	losses         []loss
+	taskOf         map[string]int // the task of each source partition, by its name
 }
 
 // Update makes the servers match the files. The result is never nil. The error:

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -203,6 +204,12 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	if slices.ContainsFunc(tasks, isOld) {
 		return false, errors.New("the tasks have not received the new config: check that the connector can list the source's topics, and that its operator is running")
 	}
+	u.taskOf = map[string]int{}
+	for _, t := range tasks {
+		for _, partition := range mm2config.SplitList(t.Config["task.assigned.partitions"]) {
+			u.taskOf[partition] = t.ID.Task
+		}
+	}
 	return false, nil
 }
 
@@ -211,9 +218,11 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 	u.logWait(ctx, "the tasks to copy", u.StartWait)
 	wasCopying := u.isActive() && u.tasks > 0
-	g := &growth{topics: u.topics(u.live), times: map[offsetmap.TopicPartition]int{}}
+	g := &growth{topics: u.topics(u.live), partitions: map[offsetmap.TopicPartition]*partitionGrowth{}}
 	var runningSince, emptySince time.Time
-	return u.poll(ctx, u.StartWait, func() (bool, error) {
+	// Old tasks with full buffers can take most of the wait to stop, so the new ones get a wait of their own.
+	began := u.Now()
+	return u.poll(ctx, 2*u.StartWait, func() (bool, error) {
 		failed, err := u.checkTasks(ctx)
 		if !errors.Is(err, errNoTasks) || !wasCopying {
 			emptySince = time.Time{}
@@ -223,7 +232,9 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 		if err != nil {
 			// A running connector gives up its tasks only when it has tried to list the topics, and has found none.
 			hasGivenUp := !emptySince.IsZero() && u.Now().Sub(emptySince) >= patience
-			return failed && failFast || hasGivenUp, err
+			isFinal := failed && failFast
+			isLate := u.Now().Sub(cmp.Or(runningSince, began)) >= u.StartWait
+			return isFinal || hasGivenUp || isLate, err
 		}
 		if runningSince.IsZero() {
 			runningSince = u.Now()
@@ -238,18 +249,25 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 		}
 		err = u.checkCopied(ctx, request)
 		u.Idle = err == nil && !u.Copied
-		return err == nil, err
+		return err == nil || u.Now().Sub(runningSince) >= u.StartWait, err
 	})
 }
 
-// growth counts how often the target of each source partition has grown.
+// growth says how the target of each source partition has grown.
 type growth struct {
-	topics []*topic
-	last   ranges
-	times  map[offsetmap.TopicPartition]int
+	topics     []*topic
+	last       ranges
+	partitions map[offsetmap.TopicPartition]*partitionGrowth
+}
+
+type partitionGrowth struct {
+	times int
+	// backlog is what is left of the records that were waiting at the first measurement. They end at backlogEnd.
+	backlog, backlogEnd int64
 }
 
 // measureGrowth measures both clusters, and returns the request for the partitions that have waiting records and have not grown twice.
+// A task drains one partition at a time, so the request leaves out the partitions of a task that is copying a backlog.
 func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflight.DeliveryRequest, _ error) {
 	stored, err := u.readOffsets(ctx)
 	if err != nil {
@@ -270,15 +288,22 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 		SourceMayBeCompacted: compacted(ctx, u.Source.Admin, sourceNames(g.topics)), MayBeCompacted: compacted(ctx, u.Target.Admin, targetTopics),
 		From: map[offsetmap.TopicPartition]offsetmap.NextOffset{}, Ranges: ranges{},
 	}
+	catchingUp := map[int]bool{} // by task
 	for _, t := range g.topics {
 		for _, partition := range t.source.Partitions {
 			tp := t.sourceOf(partition)
+			from, end := max(valueOf(stored[tp].Next()), valueOf(source[tp].Start)), u.readableEnd(source[tp])
+			p := cmp.Or(g.partitions[tp], &partitionGrowth{backlog: end - from, backlogEnd: end})
+			g.partitions[tp] = p
 			if grown, _ := target[t.targetOf(partition)].End.Sub(g.last[t.targetOf(partition)].End); grown > 0 && !t.Shared {
-				g.times[tp]++
+				p.times++
+				p.backlog -= grown
 				u.Copied = true
 			}
-			from, end := max(valueOf(stored[tp].Next()), valueOf(source[tp].Start)), u.readableEnd(source[tp])
-			if g.times[tp] < 2 && from < end && t.replacement() == "" {
+			if task, assigned := u.taskOf[tp.String()]; assigned && p.times >= 2 && p.backlog > 0 && from < p.backlogEnd {
+				catchingUp[task] = true
+			}
+			if p.times < 2 && from < end && t.replacement() == "" {
 				request.From[tp] = next(from)
 				request.Ranges[tp] = source[tp]
 				request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: next(end)})
@@ -286,6 +311,10 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 		}
 	}
 	g.last = target
+	request.Positions = slices.DeleteFunc(request.Positions, func(p offsetmap.Position) bool {
+		task, assigned := u.taskOf[p.TopicPartition.String()]
+		return assigned && catchingUp[task]
+	})
 	return request, nil
 }
 
@@ -297,9 +326,9 @@ func (u *updater) checkCopied(ctx context.Context, request preflight.DeliveryReq
 		found, _ = u.Delivery.Deliveries(ctx, request) // after a failure, the partitions keep waiting
 	}
 	var waiting english.ListBuilder
-	for _, tp := range collect.KeysInOrder(request.From) {
-		if result := found[tp].Outcome; result != preflight.Delivered && result != preflight.NothingBefore {
-			waiting.Add("%s", tp)
+	for _, p := range request.Positions {
+		if result := found[p.TopicPartition].Outcome; result != preflight.Delivered && result != preflight.NothingBefore {
+			waiting.Add("%s", p.TopicPartition)
 		}
 	}
 	if waiting.N == 0 {
