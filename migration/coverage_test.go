@@ -275,6 +275,13 @@ func TestATopicThatMatchesAndIsNeverCopiedIsNamed(t *testing.T) {
 	if _, err := w.connect.ReplaceConfig(t.Context(), "mm2", config); err != nil {
 		t.Fatal(err)
 	}
+	for hasNewTasks := false; !hasNewTasks; time.Sleep(10 * time.Millisecond) { // the old ones are RUNNING too
+		tasks, err := w.connect.Tasks(t.Context(), "mm2")
+		if err != nil {
+			t.Fatal(err)
+		}
+		hasNewTasks = len(tasks) > 0 && tasks[0].Config["topics.exclude"] == skipped.Topic
+	}
 	w.proves(aMinute)
 	w.await(connectrest.StateRunning)
 	w.wantStatus(w.plan, migration.StageProven, "update --dry-run")
