@@ -3,6 +3,7 @@
 package assess_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -25,4 +26,23 @@ func TestAFilterIsFoundAmong5000Partitions(t *testing.T) {
 	t.Logf("compared %d records in %s", r.Topics[0].Compared, time.Since(began))
 	s.run(s.records("orders", partitions, 5*partitions), func(i int, _ *kgo.Record) bool { return i%97 != 0 })
 	s.expect(assess.CannotBeReplaced, "filters records")
+}
+
+// Flink's metrics are seconds old, so a busy job has copied far more than a sample holds.
+func TestABusyTopicIsSuspectedOnlyOfARealOtherProducer(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.topic("orders", 3)
+	s.run(s.records("orders", 3, 150_000), exact)
+	s.source.write(s.records("orders", 3, 30_000)...)
+	for partition := range int32(3) {
+		s.flink.hasRead("orders", partition, 2000)
+	}
+	if notes := s.expect(assess.Ready).Notes; len(notes) > 0 {
+		t.Errorf("got %q, want no note", notes)
+	}
+	s.target.write(s.records("orders", 3, 4)...)
+	if notes := s.expect(assess.Ready).Notes; len(notes) != 1 || !strings.HasPrefix(notes[0], "4 recent records") {
+		t.Errorf("got %q, want a note about the other producer's 4 records", notes)
+	}
 }

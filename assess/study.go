@@ -5,9 +5,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/capacity"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
 )
@@ -15,6 +19,10 @@ import (
 const (
 	// sampleSize is the number of source records to compare for each topic.
 	sampleSize = 1000
+	// longestBacklog is the most records after the job's positions that are sampled whole.
+	longestBacklog = 40_000
+	// scanTime limits the search for originals that the sample lacks.
+	scanTime = 15 * time.Second
 	// depth is the least number of records that are probed in a partition.
 	depth = 8
 	// rereads is how often the target is read again, after rereadPause, for copies that the
@@ -89,11 +97,18 @@ func (s *topicStudy) readOriginals(ctx context.Context) error {
 			continue
 		}
 		backlog := s.window.Spans(func(log peek.Log) (from, to int64) { return s.next[log.Partition], log.High })
-		var sizes sizes
-		s.window.Inspect = sizes.add
+		isBusy := sample.Total(backlog) > longestBacklog
+		if isBusy { // the samples of both clusters would lack their middles, and their ends would not overlap
+			for i, span := range backlog {
+				backlog[i].To = min(span.To, span.From+int64(max(sampleSize/len(backlog), depth)))
+			}
+		}
+		var sizes capacity.Sizes
+		s.window.Inspect = sizes.Add
 		s.window.MarkAborted = true
 		s.originals, err = s.window.Read(ctx, append(sampled, backlog...)...)
-		s.LargestRecord = sizes.byCodec()
+		s.originals.Partial = s.originals.Partial || isBusy
+		s.LargestRecord = sizes.Largest()
 		s.Transactional = s.Transactional || slices.ContainsFunc(s.originals.Records, sample.IsTransactional)
 		return err
 	}
@@ -109,10 +124,10 @@ func (s *topicStudy) readCopies(ctx context.Context, pause time.Duration, moment
 	if err != nil {
 		return copies, err
 	}
-	var sizes sizes
-	w.Inspect = sizes.add
+	var sizes capacity.Sizes
+	w.Inspect = sizes.Add
 	copies, err = w.Read(ctx, w.Spans(func(log peek.Log) (from, to int64) { return w.begin(log) - pad/int64(len(w.Logs)), log.High })...)
-	s.Compression = cmp.Or(s.Compression, sizes.codec)
+	s.Compression = cmp.Or(s.Compression, sizes.Codec)
 	expired := func(log peek.Log) bool { return log.Start > 0 && log.Start < log.High && w.begin(log) <= log.Start }
 	copies.Partial = copies.Partial || slices.ContainsFunc(w.Logs, expired)
 	return copies, err
@@ -126,7 +141,7 @@ func (s *topicStudy) compareCopies(ctx context.Context) error {
 	}
 	s.compare(first)
 	for range rereads {
-		mayHaveChanged := s.pending > 0 && len(s.suspects(first)) > 0
+		mayHaveChanged := s.pending > 0 && !s.originals.Partial && len(s.suspects(first)) > 0
 		secondIsBehind := s.alternating && s.newestTwice == nil
 		if inFlight := s.missing > 0 || s.lagging() || mayHaveChanged || secondIsBehind; s.partial || !inFlight {
 			break
@@ -171,6 +186,9 @@ func (s *topicStudy) findForeign(ctx context.Context, copies sample.Sample) erro
 	if suspects = earlier.Lacks(suspects); err != nil || len(suspects) == 0 {
 		return err
 	}
+	if s.originals.Partial || arrived.Partial {
+		suspects, s.tooBusy = s.scanFor(ctx, now, suspects)
+	}
 	partial := expired || s.originals.Partial || copies.Partial || arrived.Partial || earlier.Partial || len(now.Logs) != len(s.logs)
 	// Each original without a copy, including one that has just arrived, may explain one suspect as its changed copy.
 	excess := len(suspects) - s.early - s.pending - s.missingTombstones
@@ -189,4 +207,36 @@ func (s *topicStudy) findForeign(ctx context.Context, copies sample.Sample) erro
 		s.unexplained = len(suspects)
 	}
 	return nil
+}
+
+// scanFor searches the source for the originals of suspects, and keeps none of its records. It returns the suspects
+// without an original. It returns none if the topic is too busy to be read in time.
+func (s *topicStudy) scanFor(ctx context.Context, source *sample.Topic, suspects []*sample.Record) (_ []*sample.Record, tooBusy bool) {
+	ctx, cancel := context.WithTimeout(ctx, scanTime)
+	defer cancel()
+	var firsts map[int32]sample.First
+	if keepsTimestamps := s.differences.Timestamps.Count == 0; keepsTimestamps {
+		firsts, _ = source.Since(ctx, slices.MinFunc(suspects, sample.ByTime).Time, source.Logs) // it only shortens the search
+	}
+	spans := source.Spans(func(log peek.Log) (from, to int64) {
+		return max(s.next[log.Partition], firsts[log.Partition].Offset), log.High
+	})
+	var mu sync.Mutex
+	sought := map[uint64]bool{}
+	for _, r := range suspects {
+		sought[r.Value] = true
+	}
+	err := parallel.Try(ctx, len(spans), 16, func(ctx context.Context, i int) error {
+		_, err := source.Scan(ctx, spans[i], kafkaread.Reading{Bytes: 1 << 20}, func(r *sample.Record) bool {
+			mu.Lock()
+			defer mu.Unlock()
+			delete(sought, r.Value)
+			return len(sought) > 0
+		})
+		return err
+	})
+	if err != nil {
+		return nil, len(sought) > 0
+	}
+	return slices.DeleteFunc(suspects, func(r *sample.Record) bool { return !sought[r.Value] }), false
 }

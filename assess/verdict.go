@@ -310,6 +310,8 @@ func (r *Result) judgeCutover(s *topicStudy, job *flinkJob) {
 	} else if s.unexplained > 0 {
 		r.note("%s of topic %s on the target %s not found in the sample of the source. Check that no other producer writes to that topic.",
 			english.Count(s.unexplained, "recent record"), s.Target, english.Agree(s.unexplained, "was", "were"))
+	} else if s.tooBusy {
+		r.note("Topic %s is too busy to check in time whether the job is the only producer of its target.", topic)
 	}
 	if s.Target != "" && s.TargetPartitions < s.SourcePartitions {
 		fix := fmt.Sprintf("Add partitions: kafka-topics.sh --bootstrap-server <TARGET> --alter --topic %s --partitions %d", s.Target, s.SourcePartitions)
@@ -390,5 +392,15 @@ func (r *Result) judgeSources(job *flinkJob) {
 			r.decide(t.Source, "First move one of the two sources to another job, or remove it.",
 				"Two sources of the job read a topic named %s, each with its own offsets. A connector copies a topic once, from one cluster.", t.Source)
 		}
+	}
+}
+
+// noteSize names a record that a producer with Kafka's defaults would reject.
+func (r *Result) noteSize(t Topic) {
+	const usualRequest = 1 << 20 // the default of max.request.size
+	if size := t.LargestRecord["none"]; size > usualRequest {
+		r.note("The largest record in the sample of topic %s has %d bytes, and %d with gzip. "+
+			"The connector needs a max.request.size above that, and may need compression. The config from init has what it needs.",
+			t.Source, size, t.LargestRecord["gzip"])
 	}
 }

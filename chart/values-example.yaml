@@ -9,6 +9,9 @@ target:
   bootstrap: kafka-target.example.com:9092
 networkPolicy: {enabled: true, egress: false} # only this release's pods reach the workers' REST API
 workers:
+  resources: # enough for about twenty connectors, of which five are busy; a draft warns if they need more
+    requests: {cpu: "1", memory: 2Gi}
+    limits: {memory: 2Gi}
   # How long the tasks of a replaced worker wait. With the default of five minutes, an install would outlast Flux's timeout.
   properties: {scheduled.rebalance.max.delay.ms: 30000}
 

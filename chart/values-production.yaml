@@ -26,8 +26,8 @@ connect:
 workers:
   antiAffinity: required
   resources:
-    requests: {cpu: "1", memory: 2Gi}
-    limits: {memory: 2Gi}
+    requests: {cpu: "2", memory: 4Gi}
+    limits: {memory: 4Gi}
   tls: {secret: mm2-connect-tls, passwordSecret: mm2-connect-tls-password}
 jobs:
   envFrom:

@@ -160,7 +160,7 @@ workers:
   antiAffinity: preferred # required puts each worker on its own node
   resources:
     requests: {cpu: 250m, memory: 1Gi}
-    limits: {memory: 1Gi} # the heap is 60 % of this limit
+    limits: {memory: 1Gi} # the heap is 60 % of this limit; a draft warns if the connectors need more
   # HTTPS for the REST API. The workers then run as a StatefulSet. The Secret has keystore.p12 and truststore.p12, as
   # cert-manager writes them, for the names NAME-connect.NAMESPACE.svc and *.NAME-connect-workers.NAMESPACE.svc. passwordSecret
   # has their password. Restart the workers after the certificate is renewed.

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,6 +95,8 @@ type CutoverResult struct {
 	// the first copy of the slowest partition that had records waiting.
 	Pause *journal.Pause
 	Proof *Proof
+	// Pace says whether the connector had caught up after the proof. It is nil if that was not measured.
+	Pace *Pace
 }
 
 // NotReplaced returns a sentence for each part of the job that nothing copies, because a waiver
@@ -139,7 +142,7 @@ func (r *CutoverResult) NewFindings() []offsetmap.Finding {
 // The error is a [*StoppedError] if the job has stopped and nothing has copied records since. It
 // wraps [ErrJobFailed] if the job failed during its stop, [ErrNotStopped] if only the stop failed,
 // and [ErrOutcomeUnknown] if the job may have stopped. It wraps [ErrNoProgress] if a task does not
-// run, or if a partition with waiting records gets no copy. Other errors are those of the single steps.
+// run, if a partition with waiting records gets no copy, or if the lag grows. Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
 	p := m.PhasedCutover(req)
 	defer p.c.release(ctx) // also after a panic of the caller's code
@@ -416,7 +419,7 @@ func (c *cutover) start(ctx context.Context) error {
 	return errors.Join(stall, m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: planDigest, Pause: c.Pause}, nil))
 }
 
-// prove compares both clusters, and then confirms that the connector is still copying.
+// prove compares both clusters, and then confirms that the connector is still copying, and keeps up.
 func (c *cutover) prove(ctx context.Context) (err error) {
 	if c.req.Prove != nil {
 		c.Proof, err = c.req.Prove(ctx, &c.CutoverResult)
@@ -426,12 +429,30 @@ func (c *cutover) prove(ctx context.Context) (err error) {
 	}
 	incomplete := ExitStatus(err) == ExitNotProven && !errors.Is(err, ErrDisrupted)
 	if err == nil || incomplete {
-		err = errors.Join(c.m.ConfirmCopying(ctx, c.Plan), err)
+		err = errors.Join(c.confirmKeepsUp(ctx), err)
 	}
 	if err == nil && c.Proof.provesWhole(c.Plan) {
 		c.Stage = StageProven
 	}
 	return err
+}
+
+// confirmKeepsUp fails if the connector does not copy, or falls behind.
+func (c *cutover) confirmKeepsUp(ctx context.Context) (err error) {
+	if err := c.m.ConfirmCopying(ctx, c.Plan); err != nil {
+		return err
+	}
+	if c.Proof == nil || c.Proof.Plan != c.Plan.Digest {
+		return nil
+	}
+	c.Pace, err = c.m.MeasurePace(ctx, c.Plan, c.Proof)
+	switch {
+	case c.Pace == nil && err != nil:
+		return fmt.Errorf("%w: %w", ErrNotProven, err)
+	case c.Pace == nil || c.Pace.CaughtUp:
+		return nil
+	}
+	return cmp.Or(c.m.ConfirmCopying(ctx, c.Plan), err) // a task may have failed meanwhile
 }
 
 // provesWhole reports whether a proof, which may be nil, has found every record of every partition of the plan.

@@ -324,6 +324,7 @@ func (c *cutover) trialInput() planInput {
 	in := c.planInput()
 	in.Running = true
 	in.Snapshot = c.trial.snapshot
+	in.skipsLoad = c.approved != nil || c.req.Dir == "" // only a new draft shows them
 	in.findsGroup = c.prior.beforeStop == nil
 	if stopsUnapproved := c.Draft != nil && c.req.Approval.Digest == ""; !stopsUnapproved { // its plan would tolerate nothing
 		in.tolerates = c.approved.isBadTiming

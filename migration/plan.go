@@ -82,6 +82,8 @@ type planInput struct {
 	wholeJob bool
 	// findsGroup looks for the job's consumer group while the job runs, unless the request names one.
 	findsGroup bool
+	// skipsLoad leaves out the findings about the load, which never block.
+	skipsLoad bool
 	// stoppedByOthers says that a [Stopper] stops the job.
 	stoppedByOthers bool
 	// approved is the draft whose approval is to start the plan, or nil.
@@ -226,6 +228,10 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 			groups = m.rereadGroups(ctx, assessed.sample.Groups, question.Positions)
 		}
 	})
+	var load []offsetmap.Finding
+	if req.Running && req.prior.beforeStop == nil && !req.skipsLoad {
+		searching.Go(func() { load = m.reviewLoad(ctx, probe, req.Attestations) })
+	}
 	facts := m.withResource(ctx, probe.Resurvey(ctx, *before)) // without earlier facts, this is a full survey
 	searching.Wait()
 	assessed.sample.Groups = idsOf(groups)
@@ -262,7 +268,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	}
 	report := preflight.Judge(facts, *question, m.checks...)
 	report.Findings = slices.Concat(report.Findings, checkNoLaterFailback(later, question.Savepoint), m.shortLifetimeFindings(facts.At, report))
-	report.Findings = append(report.Findings, assessed.startFindings()...)
+	report.Findings = slices.Concat(report.Findings, assessed.startFindings(), load)
 	foundGroup := addFoundGroup(&report, groups, question.Positions, !req.Running && !hasLegacySource(req.Snapshot))
 	slices.SortStableFunc(report.Findings, offsetmap.Finding.Compare)
 	if report.Err() != nil {

@@ -127,7 +127,8 @@ func later(t *testing.T) map[string]bool {
 	}
 	out := map[string]bool{}
 	for _, c := range preflight.Checks() {
-		if c.Judge == nil && (!rules[c.ID] || strings.HasPrefix(c.ID, "rollback/")) && c.ID != "plan/check-invalid" && c.ID != preflight.CheckNotACopy {
+		isOfPlanning := slices.Contains([]string{"plan/check-invalid", "connector/capacity", preflight.CheckNotACopy}, c.ID)
+		if c.Judge == nil && (!rules[c.ID] || strings.HasPrefix(c.ID, "rollback/")) && !isOfPlanning {
 			out[c.ID] = true
 		}
 	}
@@ -335,6 +336,7 @@ var reportedElsewhere = map[string]testedBy{
 	"target/ends-moved":        {beforeStart, beforeStart},
 
 	"continue/predecessor-moved": {predecessorMovedTest, predecessorMovedTest},
+	"connector/capacity":         {"workspace.TestDryRunsGiveTheRateTheHeapAndTheTuning", "workspace.TestRehearseRunsTheStepsOfTheCutoverThatFollows"},
 	"flink/not-a-copy":           {"migration.TestCutoverRefusesAJobThatFilters", "migration.TestCutoverHaltsUntilThePlanIsApproved"},
 
 	"rollback/another-form":           {"migration.TestRollbackOffsetsAreCommittedToOnlyOneGroup", "migration.TestRollbackOffsetsAreCommittedToOnlyOneGroup"},

@@ -77,7 +77,7 @@ func (p pair) cleanups() (from, to cleanup, err error) {
 
 const (
 	keyMaxMessage      = "max.message.bytes"
-	keyMaxRequest      = mm2config.ProducerPrefix + "max.request.size"
+	keyMaxRequest      = mm2config.KeyRequestSize
 	keyCompression     = "compression.type"
 	compressionAsGiven = "producer"
 
@@ -111,6 +111,9 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 			r.Block(p.name, "%s", text)
 		} else if to < from {
 			r.Block(p.name, "max.message.bytes is %d, but %s on the source accepts batches of up to %d bytes", to, p.source.Name, from)
+		} else if batch := c.producerSize(mm2config.KeyBatchSize); batch > to {
+			r.Block(p.name, "max.message.bytes is %d, but %s is %d, and the producer can retry a refused batch for ever: set that key to %d",
+				to, mm2config.KeyBatchSize, batch, to/2)
 		}
 		return nil
 	})(c, r)
@@ -129,6 +132,10 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 			return
 		}
 	}
+	if buffer := c.producerSize(mm2config.KeyBufferMemory); buffer > 0 && largest > buffer+logOverhead {
+		r.Warn(mm2config.KeyBufferMemory, "%s is %d, but %s on the source accepts batches of up to %d bytes; a record that exceeds the buffer fails its task",
+			mm2config.KeyBufferMemory, buffer, largestOf, largest)
+	}
 	switch small := largest > most+logOverhead; {
 	case small && set:
 		r.Block(keyMaxRequest, "producer.override.max.request.size is %d, but %s on the source accepts batches of up to %d bytes",
@@ -141,6 +148,13 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 	default:
 		r.Saw(keyMaxRequest, "not set, by default %d", most)
 	}
+}
+
+// producerSize returns a size in the connector's config, or 0 if the config does not show it.
+func (c *Case) producerSize(key string) int64 {
+	text, _, _ := c.Facts.settings().Get(key)
+	size, _ := strconv.ParseInt(text, 10, 64)
+	return size
 }
 
 // oversized says what keeps the largest sampled record of a topic from reaching the target, whose

@@ -34,6 +34,7 @@ func breakages() map[string]breakage {
 // What only later steps report has no test here either.
 var notReportedByJudge = map[string]string{
 	"flink/not-a-copy":              "package migration reports it, from an assessment of the running job",
+	"connector/capacity":            "package migration reports it, from a sample of the source",
 	"driver/clusters":               "Lint alone reports it, of a file of the driver: see TestLintDriver",
 	"driver/flow":                   "Lint alone reports it, of a file of the driver: see TestLintDriver",
 	"driver/loop":                   "Lint alone reports it, of a file of the driver: see TestLintDriver",

@@ -1,10 +1,12 @@
 package preflight
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/capacity"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/lint"
 )
@@ -80,6 +82,8 @@ type GeneratedConfig struct {
 // GenerateConfig generates the config of a MirrorSourceConnector that only copies
 // records. Any finding that [Lint] reports for the result cannot be fixed by changing the
 // config. Every error wraps [ErrTemplate].
+//
+// The result has Kafka's default batches and buffers, which suit only a light load. Pass it to [Probe.Tune].
 func GenerateConfig(t Template) (GeneratedConfig, error) {
 	template := lint.Template[Naming](t)
 	if err := template.Check(); err != nil {
@@ -98,3 +102,19 @@ func PlaintextSecrets(config connectrest.Config) (keys []string) {
 // translated. The connectors of a flow often share their settings, so the config may be that
 // of a MirrorSourceConnector.
 func MentionsGroups(config connectrest.Config) bool { return lint.MentionsGroups(config) }
+
+// Tune returns a copy of a config with the tasks, batches and buffers that fit the load of [Probe.Topics], as
+// init chooses them. It takes the config's tasks.max as the job's parallelism. A config without compression gets the source's.
+//
+// Tune needs [Probe.SourceOptions] and [Probe.TargetOptions], and fails if the source cannot be read.
+// The workers must allow producer overrides, which is the default.
+func (p Probe) Tune(ctx context.Context, config connectrest.Config) (connectrest.Config, error) {
+	if len(p.SourceOptions) == 0 || len(p.TargetOptions) == 0 || len(p.Topics) == 0 {
+		return nil, errors.New("tuning a config needs Probe.SourceOptions, Probe.TargetOptions and Probe.Topics")
+	}
+	load, err := capacity.Observe(ctx, p.SourceOptions, p.TargetOptions, config, p.Topics)
+	if err != nil {
+		return nil, fmt.Errorf("observe the load: %w", err)
+	}
+	return load.Retune(config), nil
+}

@@ -33,6 +33,8 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 		return hint.Next(err, "{run:cutover --dry-run}, after you have restarted the job, and set flink.job and flink.rest if they have changed")
 	case errors.Is(err, migration.ErrDisrupted):
 		return hint.Next(err, "{run:cutover}, after you fix what disrupts the cutover")
+	case done.Pace != nil && slices.Contains(own.Next.Step(), "update"): // it needs tuning
+		return err
 	case done.Stage == migration.StageStarted && kind == hint.NotProven:
 		return hint.Next(err, "{run:cutover}, which repeats the proof and updates the report")
 	case copying && kind == hint.NoProgress: // the connector keeps running
@@ -57,6 +59,7 @@ func adviseRehearsal(ctx context.Context, r *Rehearsal, savepoint string, err er
 	}
 	own := hint.Of(err).Next.Step()
 	switch {
+	case slices.Contains(own, "update"): // the real connector does not run yet
 	case slices.Contains(own, "rehearse"), slices.Contains(own, "--dry-run"):
 		return err
 	case ctx.Err() != nil:

@@ -66,7 +66,18 @@ var ErrUnapproved = errors.New("the plan needs a person's approval")
 // DryRun takes a trial savepoint, runs every check, and returns the draft of the plan. The job keeps
 // running, and nothing is written to Kafka or Connect. A person can approve the draft's digest for
 // 14 days. DryRun fails if a finding would block the cutover, or if the job has stopped.
-func (w *Workspace) DryRun(ctx context.Context) (_ *migration.Draft, err error) {
+//
+// The draft has the job's rate, and warns if the connector cannot be expected to carry twice that.
+// [Options.Logger] receives the heap that the workers need.
+func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
+	draft, err := w.draft(ctx)
+	if err == nil {
+		w.session().AdviseHeap(ctx, w.session())
+	}
+	return draft, err
+}
+
+func (w *Workspace) draft(ctx context.Context) (_ *migration.Draft, err error) {
 	defer func() {
 		if hint.Of(err).Next.IsZero() {
 			err = adviseCutover(ctx, hint.Step{"cutover", "--dry-run"}, &migration.CutoverResult{}, err)
@@ -105,7 +116,7 @@ func (w *Workspace) DryRun(ctx context.Context) (_ *migration.Draft, err error) 
 // Nothing is being copied if the error wraps [ErrUnapproved] or is a [*migration.StoppedError]. If it
 // wraps [migration.ErrOutcomeUnknown], call Cutover again. If it wraps [migration.ErrNotProven], the
 // connector is copying, but the proof is incomplete, for example because the source is idle. If it wraps
-// [migration.ErrNoProgress], a task does not run or a partition is stalled: fix the cause, and call Cutover again.
+// [migration.ErrNoProgress], a task does not run, a partition is stalled or the lag grows: fix the cause, and call Cutover again.
 // If it wraps [migration.ErrDrift] after the start, the old job may be running again: the error names it.
 //
 // A waiver can leave a part of the job out. Check [migration.CutoverResult.NotReplaced] even if the error is nil.

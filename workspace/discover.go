@@ -15,7 +15,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -328,14 +327,7 @@ func (n *initializer) survey(ctx context.Context) error {
 	}
 
 	var source, target kafkaread.Cluster
-	var limits map[string]int
-	var assessed []string // the target topics that the job's records show
 	if d.Assessment != nil {
-		for _, topic := range d.Assessment.Topics {
-			if topic.TargetPartitions > 0 {
-				assessed = append(assessed, topic.Target)
-			}
-		}
 		positions = append(positions, d.Assessment.Positions...)
 	}
 	if err := m.SourceCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
@@ -345,9 +337,7 @@ func (n *initializer) survey(ctx context.Context) error {
 		return err
 	}
 	if err := m.TargetCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
-		if target, err = surveyTarget(ctx, admin, t); err == nil && len(assessed) > 0 {
-			limits, _ = batchLimits(ctx, admin, assessed) // the cutover reports limits that cannot be read
-		}
+		target, err = surveyTarget(ctx, admin, t)
 		return err
 	}); err != nil {
 		return err
@@ -360,7 +350,7 @@ func (n *initializer) survey(ctx context.Context) error {
 	}
 	d.SourceID = source.ClusterID
 	d.TargetID = target.ClusterID
-	if err := n.generateConfig(ctx, limits); err != nil {
+	if err := n.generateConfig(ctx); err != nil {
 		return err
 	}
 	for _, topic := range m.Topics {
@@ -382,7 +372,7 @@ func (n *initializer) survey(ctx context.Context) error {
 	return nil
 }
 
-// surveySource finds the topics, and how large their records may be.
+// surveySource finds the topics.
 func (n *initializer) surveySource(ctx context.Context, admin *kadm.Client) (kafkaread.Cluster, error) {
 	t := &n.template
 	reader := "the job reads"
@@ -393,15 +383,6 @@ func (n *initializer) surveySource(ctx context.Context, admin *kadm.Client) (kaf
 	for _, topic := range t.Topics {
 		if why := c.Topics[topic].Err; why != nil {
 			err = errors.Join(err, fmt.Errorf("topic %s, which %s: %w", topic, reader, why))
-		}
-	}
-	if err != nil {
-		return c, err
-	}
-	limits, err := batchLimits(ctx, admin, t.Topics)
-	for _, size := range limits {
-		if size > usualBatch {
-			t.MaxRequestSize = max(t.MaxRequestSize, size)
 		}
 	}
 	return c, err
@@ -437,8 +418,7 @@ func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template
 }
 
 // generateConfig generates the config for the workers, and validates it with the workers and lint.
-// The limits are max.message.bytes of the target topics.
-func (n *initializer) generateConfig(ctx context.Context, limits map[string]int) error {
+func (n *initializer) generateConfig(ctx context.Context) error {
 	m, t, d := n.m, &n.template, n.found
 	workers, err := n.ImpatientWorkers(m.Connect)
 	if err != nil {
@@ -478,44 +458,10 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 	if t.Version, err = (preflight.Facts{Plugins: offsetmap.Known(plugins)}).MirrorVersion(); err != nil {
 		return err
 	}
-	if err := n.fitConfig(ctx, limits); err != nil {
+	if err := n.fitConfig(ctx); err != nil {
 		return err
 	}
 	return n.fitStrimzi(ctx, info.KafkaClusterID)
-}
-
-// fitConfig generates the config, with the producer settings that the sampled records need if the workers allow them.
-func (n *initializer) fitConfig(ctx context.Context, limits map[string]int) error {
-	t, d := &n.template, n.found
-	if d.Assessment == nil {
-		return n.validateConfig(ctx, *t)
-	}
-	fitted := fitProducer(*t, d.Assessment.Topics, limits)
-	err := n.validateConfig(ctx, fitted)
-	refusesOverride := func(f offsetmap.Finding) bool {
-		return f.Check == checkid.ConfigRefused && strings.HasPrefix(f.Scope, mm2config.ProducerPrefix)
-	}
-	if slices.ContainsFunc(d.Findings, refusesOverride) && n.validateConfig(ctx, *t) == nil {
-		n.Warnf("the workers do not allow producer overrides, so the config sets no compression and no request size; " +
-			"if the records need them, set them in the workers' config file")
-		return nil
-	}
-	return err
-}
-
-// validateConfig generates the config of a template, and stores it with its findings.
-func (n *initializer) validateConfig(ctx context.Context, t preflight.Template) error {
-	m, d := n.m, n.found
-	generated, err := preflight.GenerateConfig(t)
-	if err != nil {
-		return hint.Usage(err)
-	}
-	d.Connector = generatedConfig{generated.Config, generated.Reasons, generated.Left}
-	renamed, err := preflight.Renamed(d.Connector.Config, m.Rename)
-	if err != nil {
-		return err
-	}
-	return n.lint(ctx, session.WithName(renamed, m.Connector.Name))
 }
 
 // lint validates a config with the workers and the linter, and stores the findings.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/capacity"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -77,7 +78,7 @@ type Setup struct {
 	ConnectorResource string
 	// SourceAlias is part of the key of every stored offset. By default, it is "source".
 	SourceAlias string
-	// Tasks is the number of the connector's tasks. By default, it is the parallelism of the job's source.
+	// Tasks is the number of the connector's tasks. By default, it is the parallelism of the job's source, or more for a busy job.
 	Tasks int
 	// Group is the job's consumer group, which is compared with the savepoint.
 	Group string
@@ -100,7 +101,7 @@ type Setup struct {
 
 	// Start describes a new copy that replaces no job, and says where it begins: "earliest", "latest" or a time in
 	// RFC 3339. It needs Connector, and Topics or TopicPattern. The fields about a job, including Attest, must be
-	// empty. By default, such a copy keeps the topics' names, has one task, and reads only committed records.
+	// empty. By default, such a copy keeps the topics' names and compression, and reads only committed records.
 	Start string
 }
 
@@ -195,6 +196,8 @@ type generatedConfig = struct {
 // With [Setup.ConnectorResource], the resource holds the config instead. The workers validate that config.
 // Init changes nothing in Kafka or Connect, and the job keeps running.
 //
+// The config's tasks, batches and buffers fit the source's rate, partitions and records.
+//
 // With [Setup.Flink], Init runs the checks of [Workspace.DryRun], without those of [Options.Steps]. For that it
 // takes a trial savepoint, which nothing deletes. What would make the dry run fail is not an error: see
 // [Discovery.Assessment] and [Discovery.Blocking].
@@ -284,6 +287,8 @@ type initializer struct {
 	m        *config.Migration
 	template preflight.Template
 	found    *Discovery
+	load     capacity.Load
+	tuned    map[string]capacity.Setting // the settings for the load
 	// declared means that the setup comes from a [Declaration], so no person edits the result.
 	declared bool
 	// copies names the job's migrations in a set, by source topic: see [migration.PlanRequest].
@@ -487,7 +492,7 @@ func (n *initializer) write() error {
 		File: file, Found: d, Template: n.template, FlushTimeout: flushTimeout,
 		Assessment: d.Assessment, ObservesRestart: d.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest), Manifest: d.Manifest,
 		HasOwnAttest: n.hasOwnAttest, UnknownTargets: n.unknownTargets, OtherWriters: n.otherWriters,
-		AsksIsolation: n.asksIsolation, Blocking: d.Blocking, Names: n.m.Names(targets),
+		Duplicates: n.load.Duplicates(), AsksIsolation: n.asksIsolation, Blocking: d.Blocking, Names: n.m.Names(targets),
 	}
 	if err := g.Write(n.m.Path, d.Connector.Config); err != nil {
 		return err

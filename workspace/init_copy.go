@@ -36,9 +36,6 @@ func (n *initializer) checkNewCopy(p *config.Problems) {
 	if t.Isolation == "" {
 		t.Isolation = offsetmap.ReadCommitted
 	}
-	if t.Tasks == 0 {
-		t.Tasks = 1
-	}
 }
 
 // refuseJob reports each field of the setup that describes a job.

@@ -123,7 +123,8 @@ func (n *initializer) adoptResource(ctx context.Context, generated connectrest.C
 		// The workers may reach the brokers at other addresses, and with other credentials.
 		connection := strings.HasPrefix(key, "source.cluster.") || strings.HasPrefix(key, "target.cluster.")
 		ofWorkers := connection && r.Ref.Kind == kube.KafkaMirrorMaker2
-		mayDiffer := connection || key == "tasks.max" || key == "connector.class"
+		_, isTuning := n.tuned[key]
+		mayDiffer := connection || isTuning || key == "connector.class"
 		kept := set && mayDiffer
 		return has == value || ofWorkers || kept
 	})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -54,6 +55,8 @@ type Rehearsal struct {
 	PauseMillis    int64            `json:"pauseMillis,omitempty"`
 	CaughtUpMillis int64            `json:"caughtUpMillis,omitempty"`
 	Proof          *migration.Proof `json:"proof"`
+	// Pace has the connector's rate and the source's. A small backlog is copied before the connector reaches its full rate.
+	Pace *migration.Pace `json:"pace,omitempty"`
 	// Findings are the warnings and blocking findings about the real migration.
 	Findings []offsetmap.Finding `json:"findings,omitempty"`
 }
@@ -72,7 +75,7 @@ type timedStep = struct {
 // what a killed rehearsal left.
 //
 // It refuses a migration with connector.resource, because Strimzi would delete the temporary connector.
-// It fails if the proof fails, or if a finding would block the real cutover. The result then holds
+// It fails if the proof fails, if the connector falls behind, or if a finding would block the real cutover. The result then holds
 // what was found. It is nil if the rehearsal did not begin.
 func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (r *Rehearsal, err error) {
 	if o.Within < 0 {
@@ -188,13 +191,31 @@ func rehearse(ctx context.Context, s *session.Session, o RehearseOptions) (*Rehe
 	if err != nil {
 		return r, err
 	}
-	if err := r.prove(ctx, t, done, o); err != nil {
+	if err := r.measureAndProve(ctx, t, done, o); err != nil {
 		return r, err
 	}
 	if err := preflight.Blocked(r.Findings); err != nil {
 		return r, fmt.Errorf("the scratch topics were copied, but the real cutover would be %w", err)
 	}
 	return r, nil
+}
+
+// measureAndProve measures the connector's rate during the proof, because only a backlog shows it.
+func (r *Rehearsal) measureAndProve(ctx context.Context, t *twin, done *migration.CutoverResult, o RehearseOptions) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var measuring sync.WaitGroup
+	measuring.Go(func() {
+		var err error
+		if r.Pace, err = t.Steps.MeasurePace(ctx, done.Plan, nil); err != nil {
+			cancel(err)
+		}
+	})
+	if err := r.prove(ctx, t, done, o); err != nil {
+		cancel(err)
+	}
+	measuring.Wait()
+	return context.Cause(ctx)
 }
 
 // prove waits for the first records and then for all, and sets the proof and the times.

@@ -47,7 +47,7 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 		if errors.Is(err, connectrest.ErrUnreachable) || errors.Is(err, connectrest.ErrNoAnswer) {
 			return nil, err
 		}
-		draft, err := w.DryRun(ctx)
+		draft, err := w.draft(ctx)
 		if migration.ExitStatus(err) == migration.ExitBlocked && w.isInService(ctx, &round) {
 			return nil, nil //nolint:nilnil // it was cut over from another state directory
 		}
@@ -55,6 +55,7 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 	})
 	checkTargets(members, results)
 	drafts := map[string]string{}
+	var ready []*session.Session
 	var paused error
 	for i, m := range members {
 		r := &results[i]
@@ -70,6 +71,7 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 		}
 		if r.Err == nil {
 			drafts[r.Name] = r.Value.Digest
+			ready = append(ready, m.Value.session())
 		} else {
 			r.Value = nil
 		}
@@ -80,6 +82,7 @@ func (s Set) DryRun(ctx context.Context) (results []Result[*migration.Draft], di
 	if len(drafts) == 0 || ctx.Err() != nil {
 		return results, "", hint.Next(failure(results), "{again}, after you fix the cause")
 	}
+	s.Options.internal().AdviseHeap(ctx, ready...)
 	text, _ := jsonfile.Encode(drafts) // it has only strings
 	digest = jsonfile.Sum(text)
 	return results, digest, statedir.Write(s.draftPath(digest), drafts)

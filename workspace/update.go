@@ -25,6 +25,8 @@ func (w *Workspace) SetConnector(config connectrest.Config, state string) error 
 // DryRunUpdate compares the connector with the migration's files, checks the difference, and returns it with a digest
 // for [Workspace.Update]. It changes nothing, and needs no state directory. The errors are those of
 // [migration.Migration.UpdateWith]. A migration that is not cut over, or is rolled back, is no error.
+//
+// [Options.Logger] receives the heap that the workers need, and any tuning that the config lacks for its load.
 func (w *Workspace) DryRunUpdate(ctx context.Context) (*migration.Update, error) {
 	return w.UpdateWith(ctx, migration.UpdateOptions{})
 }
@@ -41,6 +43,22 @@ const noDigest = "none"
 
 // UpdateWith is [Workspace.Update] with options, such as a repair. Without an approval, it is a dry run.
 func (w *Workspace) UpdateWith(ctx context.Context, o migration.UpdateOptions) (*migration.Update, error) {
+	u, err := w.update(ctx, o)
+	if err == nil && needsAdvice(u, o) {
+		w.session().AdviseHeapAndTuning(ctx, w.session())
+	}
+	return u, err
+}
+
+// needsAdvice reports whether an update ends with the advice on heap and tuning. An unattended one has had no dry run to give it.
+func needsAdvice(u *migration.Update, o migration.UpdateOptions) bool {
+	if o.Unattended {
+		return len(u.Changes)+len(u.Added) > 0
+	}
+	return o.Approval.Digest == "" && u.State != migration.UpdateNotCopying
+}
+
+func (w *Workspace) update(ctx context.Context, o migration.UpdateOptions) (*migration.Update, error) {
 	s, plan, err := w.running(ctx)
 	if err != nil {
 		return nil, err
@@ -85,14 +103,19 @@ func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Res
 	defer round.Close()
 	dryRun := migration.UpdateOptions{Repair: o.Repair, CancelRollback: o.CancelRollback, OnlyRestart: o.OnlyRestart}
 	results := each(members, 8, func(w *Workspace) (*migration.Update, error) {
-		return w.UpdateWith(round.Share(ctx, w.session()), dryRun)
+		return w.update(round.Share(ctx, w.session()), dryRun)
 	})
 	digests := map[string]string{}
-	for _, r := range results {
+	var advised []*session.Session
+	for i, r := range results {
+		if r.Err == nil && needsAdvice(r.Value, o) {
+			advised = append(advised, members[i].Value.session())
+		}
 		if r.Err == nil && r.Value.Digest != noDigest {
 			digests[r.Name] = r.Value.Digest
 		}
 	}
+	s.Options.internal().AdviseHeapAndTuning(ctx, advised...)
 	if digest, err = history.DigestOf(digests); err != nil {
 		return results, "", err
 	}
@@ -115,7 +138,7 @@ func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Res
 			}
 			one.Approval.Digest = r.Value.Digest
 		}
-		r.Value, r.Err = m.Value.UpdateWith(round.Share(ctx, m.Value.session()), one)
+		r.Value, r.Err = m.Value.update(round.Share(ctx, m.Value.session()), one)
 		m.Value.Close()
 		if needsPerson := o.Unattended && errors.Is(r.Err, migration.ErrApproval); r.Err != nil && !needsPerson {
 			break

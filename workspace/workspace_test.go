@@ -143,6 +143,9 @@ func TestRehearseRunsTheStepsOfTheCutoverThatFollows(t *testing.T) {
 	f, w := initialized(t)
 	r, err := w.Rehearse(t.Context(), workspace.RehearseOptions{})
 	f.must(err)
+	if !r.Pace.CaughtUp || r.Pace.CopyRate <= 0 {
+		t.Errorf("got %q, want the rate of a connector that has caught up", r.Pace)
+	}
 	var sum int64
 	for _, step := range r.Steps[1 : len(r.Steps)-1] {
 		sum += step.Millis

@@ -6,6 +6,11 @@
 {{- range $migration, $m := $all }}
   {{- $_ := set $jobs.migrations $migration (dict "attempt" ($m.attempt | default 1) "rollback" (not (empty $m.rollback)) "within" $m.within) }}
 {{- end }}
+{{- $workers := .Values.workers }}
+{{- $limits := ($workers.resources | default dict).limits | default dict }}
+{{- if and $workers.enabled $limits.memory (not (contains "KAFKA_HEAP_OPTS" (toJson $workers.env))) }}
+  {{- $_ := set $jobs "workers" (dict "replicas" (int $workers.replicas) "memory" (toString $limits.memory)) }}
+{{- end }}
 # The files of all migrations, and the values that must not be part of a Job's spec.
 apiVersion: v1
 kind: ConfigMap

@@ -130,7 +130,9 @@ func (r *runbook) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.config = generated.Config
+	if r.config, err = r.probe.Tune(ctx, generated.Config); err != nil {
+		return err
+	}
 	r.config["name"] = r.connector
 	report, err := r.judge(ctx, true)
 	if err != nil {

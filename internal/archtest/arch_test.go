@@ -35,7 +35,7 @@ var layers = []string{
 	"assess migration/journal preflight",
 	"preflight/internal/acl preflight/internal/lint preflight/internal/probe",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
-	"internal/cause internal/delivery",
+	"internal/capacity internal/cause internal/delivery",
 	"internal/sample",
 	"internal/remedy internal/krb5 internal/peek",
 	"internal/jobgraph",

@@ -68,6 +68,7 @@ const withdrawnEvery = 2 * time.Second
 type values struct {
 	Wanted     []string         `json:"wanted"` // the names of the Jobs
 	Migrations map[string]entry `json:"migrations"`
+	Workers    workers          `json:"workers"`
 }
 
 // An entry has the values of a migration that are neither in its declaration nor in a Job's spec.

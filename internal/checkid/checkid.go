@@ -96,6 +96,7 @@ const (
 
 	ConnectorAbsent          = "connector/absent"
 	ConnectorActiveTopics    = "connector/active-topics"
+	ConnectorCapacity        = "connector/capacity"
 	ConnectorCheckpoint      = "connector/checkpoint"
 	ConnectorClass           = "connector/class"
 	ConnectorConfig          = "connector/config"

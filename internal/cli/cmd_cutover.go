@@ -65,7 +65,8 @@ Operator owns it, unless the migration file sets flink.stopCommand, or flink.sto
 
 It ends with what is being copied, the verdict and the next command. -o wide adds the
 table of the proof, the digests and the files that were written. If no source topic receives
-a record, the exit status is 8.
+a record, the exit status is 8. If the connector falls behind the source, it is 6, and the
+error names the settings to change.
 
 You can interrupt cutover at any point and run it again. It continues from the journal,
 and never sends a second, different stop. If it cannot continue after the stop, it prints
@@ -106,6 +107,7 @@ type cutoverDocument struct {
 	Plan        string           `json:"plan,omitempty"`
 	Unapproved  string           `json:"unapproved,omitempty"`
 	PauseMillis int64            `json:"pauseMillis,omitempty"`
+	Pace        *migration.Pace  `json:"pace,omitempty"`
 	NotReplaced []string         `json:"notReplaced,omitempty"`
 	// NewFindings are the warnings that the approved draft lacks.
 	NewFindings []offsetmap.Finding `json:"newFindings,omitempty"`
@@ -117,7 +119,7 @@ func documentOfCutover(done *workspace.CutoverResult) (d cutoverDocument) {
 		return d
 	}
 	d = cutoverDocument{
-		Stage: done.Stage, Savepoint: done.Savepoint, Unapproved: done.Unapproved,
+		Stage: done.Stage, Savepoint: done.Savepoint, Unapproved: done.Unapproved, Pace: done.Pace,
 		NotReplaced: done.NotReplaced(), NewFindings: done.NewFindings(),
 	}
 	if done.Plan != nil {
@@ -334,8 +336,13 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 	fmt.Fprintln(w, verdictOf(done))
 	if p := done.Proof; p != nil && !isIdle(p) {
 		copiedTwice, upTo, _ := tables.CopiedTwice(forecastOf(done))
-		fmt.Fprintf(w, "The target has %d of %s since the stop: missing %d, altered %d, out of order %d, duplicates %s%d.\n",
-			p.Copied, english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, upTo, p.Repeated+copiedTwice)
+		period := "since the stop"
+		if done.Pace == nil || !done.Pace.CaughtUp {
+			period = "from the stop to the beginning of the proof"
+		}
+		fmt.Fprintf(w, "The target has %d of %s %s: missing %d, altered %d, out of order %d, duplicates %s%d.\n",
+			p.Copied, english.Count(p.Records, "record"), period, p.Missing, p.Altered, p.OutOfOrder, upTo, p.Repeated+copiedTwice)
+		fmt.Fprintln(w, done.Pace)
 	}
 	printEach(w, proofRemarks(done))
 	printEach(w, tables.SinkLines(b, jobgraph.Together))
@@ -408,6 +415,8 @@ func verdictOf(done *workspace.CutoverResult) string {
 	switch {
 	case done.Proof != nil && len(done.Proof.Disruptions) > 0:
 		verdict = "The cutover is disrupted."
+	case done.Pace != nil && done.Pace.FallsBehind:
+		verdict = "The cutover is not done, because the lag grows."
 	case isIdle(done.Proof):
 		verdict = "The source has had no new records since the stop, so the cutover is not proven yet."
 	case done.Stage == migration.StageProven && len(done.NotReplaced()) > 0:

@@ -79,6 +79,8 @@ func (a *app) cutoverSet(ctx context.Context, o workspace.CutoverOptions) error 
 		fmt.Fprintln(w)
 		for _, r := range results {
 			switch name := escape.Name(r.Name); {
+			case r.Value != nil && r.Value.Pace != nil && r.Value.Pace.FallsBehind:
+				tables.Line(w, name, verdictOf(r.Value)+" "+r.Value.Pace.String())
 			case r.Err != nil:
 				tables.Line(w, name, "FAILED. See the error above, and check that its job or its connector is copying.")
 			case r.Value == nil:
@@ -112,6 +114,9 @@ func printRemarks(w io.Writer, results []workspace.Result[*workspace.CutoverResu
 		own := slices.Concat(notCovered(done), proofRemarks(done), trialSavepoints(done))
 		if p := done.Proof; p != nil && p.Repeated > 0 {
 			own = append(own, fmt.Sprintf("The proof has counted %s.", english.Count(p.Repeated, "duplicate")))
+		}
+		if done.Proof != nil && !isIdle(done.Proof) {
+			own = append(own, done.Pace.String())
 		}
 		for _, sentence := range own {
 			if names[sentence] == nil {

@@ -131,7 +131,7 @@ init changes nothing in Kafka or Connect, and overwrites no file.`,
 	flags.StringVar((*string)(&setup.Isolation), "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink or --group; with --start, default read_committed)")
 	flags.StringVar((*string)(&setup.Naming), "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics; with --start, keep)")
 	flags.StringVar(&setup.SourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
-	flags.IntVar(&setup.Tasks, "tasks", 0, "how many tasks share the partitions (default the parallelism of the job's source; with --start, 1)")
+	flags.IntVar(&setup.Tasks, "tasks", 0, "how many tasks share the partitions (by default, it follows from the load and the job's parallelism)")
 	return cmd
 }
 

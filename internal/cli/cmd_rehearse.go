@@ -24,11 +24,12 @@ import (
 
 func (a *app) rehearseCommand() *cobra.Command {
 	var o workspace.RehearseOptions
-	cmd := a.step("rehearse", "Try the cutover with scratch topics, and measure the pause",
+	cmd := a.step("rehearse", "Try the cutover with scratch topics, and measure the pause and the rate",
 		`rehearse runs the steps of cutover on the real clusters and workers. It uses a temporary
 connector and source alias, flinkmm2-rehearsal-ID, and copies into scratch topics on the
 target whose names begin the same way. It prints the proof, and the pause that a cutover
-would have had if it was approved in advance.
+would have had if it was approved in advance. It also prints the connector's rate and the
+source's, and exits with status 6 if the connector falls behind.
 
 rehearse also runs the checks of preflight for the real topics. It does not pass while a
 finding would block the real plan after the stop.
@@ -89,7 +90,7 @@ func (a *app) rehearse(ctx context.Context, o workspace.RehearseOptions) error {
 			Removed string `json:"removed"`
 		}{r.Connector}, textf("nothing is left of any rehearsal\n"))
 	case r == nil:
-	case r.Proof != nil, a.output == "table":
+	case r.Proof != nil, r.Pace != nil, a.output == "table":
 		err = errors.Join(err, printAs(a, r, rehearsalTable))
 	}
 	next := hint.Of(err).Next
@@ -127,6 +128,9 @@ func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {
 	}
 	if r.PauseMillis != 0 {
 		rehearsalTimes(w, r)
+	}
+	if r.Pace != nil {
+		fmt.Fprintln(w, r.Pace)
 	}
 }
 

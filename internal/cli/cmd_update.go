@@ -20,7 +20,8 @@ func (a *app) updateCommand() *cobra.Command {
 	cmd := a.step("update", "Make the connector match its files: change, stop, end or repair it",
 		`update compares the connector with the migration's files. --dry-run shows the difference
 and a digest, and --approve applies it. update needs no state directory. With Strimzi, it
-patches the resource.
+patches the resource. The dry run also says how much heap the workers need, and suggests the
+settings that a connector lacks for its load.
 
 A change of the config does not stop the connector; its tasks restart. Tasks, tuning,
 credentials, offset syncs and the addresses of the same clusters can change. A new topic is

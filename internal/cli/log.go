@@ -37,6 +37,9 @@ func (router) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.L
 func (r router) WithGroup(string) slog.Handler              { return r }
 
 func (r router) Handle(_ context.Context, record slog.Record) error {
+	if need := attrOf[session.HeapNeed](record); r.pod != nil && need.Connectors > 0 {
+		defer r.warnOfHeap(need)
+	}
 	if r.name != "" {
 		r.printNamed(record)
 		return nil
@@ -53,6 +56,18 @@ func (r router) Handle(_ context.Context, record slog.Record) error {
 	return nil
 }
 
+// warnOfHeap warns if the workers of the Helm chart have too little heap.
+func (r router) warnOfHeap(need session.HeapNeed) {
+	warning := r.pod.HeapWarning(need.Need)
+	if warning == "" {
+		return
+	}
+	r.note("warning: %s", warning)
+	if r.name != "" {
+		r.pod.Updating(r.name, "warning: "+warning)
+	}
+}
+
 // printNamed prints only warnings, requests to the operator, and the beginning and the end of a pause.
 // Routine lines of many migrations would hide those.
 func (r router) printNamed(record slog.Record) {
@@ -63,8 +78,8 @@ func (r router) printNamed(record slog.Record) {
 		r.pod.Updating(r.name, sentence(record))
 	}
 	switch change := fmt.Sprint(attrsOf(record)["name"]); {
-	case r.pod != nil && problemOf(record).Err != nil: // the status has the next step
-		problem := problemOf(record)
+	case r.pod != nil && attrOf[session.Problem](record).Err != nil: // the status has the next step
+		problem := attrOf[session.Problem](record)
 		r.note("warning: %s: %s", r.name, r.about(problem.Path).describe(problem.Err))
 	case record.Level >= slog.LevelWarn:
 		r.note("warning: %s: %s", r.name, sentence(record))
@@ -75,14 +90,14 @@ func (r router) printNamed(record slog.Record) {
 	}
 }
 
-// problemOf returns the error that a warning is about, if it has one.
-func problemOf(record slog.Record) (problem session.Problem) {
+// attrOf returns a record's attribute of a type, or the zero value.
+func attrOf[T slog.LogValuer](record slog.Record) (value T) {
 	for a := range record.Attrs {
-		if found, ok := a.Value.Any().(session.Problem); ok {
-			problem = found
+		if found, ok := a.Value.Any().(T); ok {
+			value = found
 		}
 	}
-	return problem
+	return value
 }
 
 func (r router) WithAttrs(attrs []slog.Attr) slog.Handler {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/internal/capacity"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -59,6 +60,8 @@ type Generated[F any] struct {
 	ObservesRestart bool
 	// Attest is nil if the attestations are left for a person to fill in.
 	Attest *ShortAttest
+	// Duplicates is the maxDuplicates to suggest.
+	Duplicates int64
 	// Manifest is the connector's resource, if that does not exist yet.
 	Manifest string
 	// HasOwnAttest writes the attestations, although there is a shared file.
@@ -115,7 +118,7 @@ func render(name, dir string, data any) ([]byte, error) {
 // It reports whether the file exists, and is not the one that it would write for these attestations.
 func WriteShared(dir string, attest *ShortAttest) (differs bool, _ error) {
 	path := filepath.Join(dir, SharedFileName)
-	text, err := render("shared", dir, Generated[any]{Attest: attest})
+	text, err := render("shared", dir, Generated[any]{Attest: attest, Duplicates: capacity.UsualDuplicates})
 	if err != nil {
 		return false, err
 	}
@@ -243,3 +246,6 @@ func restOfSample(t preflight.Template) string {
 func (g Generated[F]) Waivers() []offsetmap.Finding {
 	return remedy.ToWaive(g.Blocking, g.Names.Topics)
 }
+
+// NeedsOwnDuplicates reports whether the maxDuplicates that a shared file suggests is too low for this job.
+func (g Generated[F]) NeedsOwnDuplicates() bool { return g.Duplicates > capacity.UsualDuplicates }

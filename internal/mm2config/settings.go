@@ -25,6 +25,9 @@ const (
 	KeyGroup             = "group.id"
 	KeyExactlyOnce       = "exactly.once.support"
 	KeyIdempotence       = ProducerPrefix + "enable.idempotence"
+	KeyTasks             = "tasks.max"
+	KeyBatchSize         = ProducerPrefix + "batch.size"
+	KeyRequestSize       = ProducerPrefix + "max.request.size"
 	KeyBufferMemory      = ProducerPrefix + "buffer.memory"
 	KeyProducerCodec     = ProducerPrefix + "compression.type"
 )

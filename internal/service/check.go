@@ -70,9 +70,10 @@ func (u *updater) check(ctx context.Context) error {
 func (u *updater) judge(ctx context.Context, found []offsetmap.Finding) error {
 	found = offsetmap.Accept(found, u.Waivers)
 	for _, f := range found {
+		isAboutChange := slices.Contains(u.Keys, f.Scope) || f.Check == checkid.TargetMaxMessageBytes
 		if f.Accepted != nil {
 			u.Waived = append(u.Waived, f)
-		} else if f.Severity == offsetmap.Warn && slices.Contains(u.Keys, f.Scope) { // such as an unknown key
+		} else if f.Severity == offsetmap.Warn && isAboutChange {
 			u.warn(ctx, f.Detail)
 		}
 	}
@@ -195,7 +196,7 @@ var (
 	}
 	startChecks = []string{
 		checkid.ConnectorDoubleWriter, checkid.ConnectorReverseFlow, checkid.TargetTopicMissing, checkid.TargetSameCluster,
-		checkid.TargetPartitionCount, checkid.TargetCleanupPolicy, checkid.TargetMaxMessageBytes, checkid.TargetTimestampLimits,
+		checkid.TargetPartitionCount, checkid.TargetCleanupPolicy, checkid.TargetTimestampLimits,
 	}
 )
 
@@ -253,6 +254,9 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 // which must not keep an unrelated change from being made.
 func (u *updater) concerns(f offsetmap.Finding, earlier []offsetmap.Finding) bool {
 	begins := len(u.Added)+len(u.Resumed) > 0
+	isNew := !slices.ContainsFunc(earlier, func(e offsetmap.Finding) bool {
+		return e.Check == f.Check && e.Scope == f.Scope && e.Detail == f.Detail
+	})
 	switch f.Check {
 	case checkid.ConfigOffsetSyncs: // they may be turned on
 		return f.Scope == "offset-syncs.topic.replication.factor"
@@ -266,13 +270,13 @@ func (u *updater) concerns(f offsetmap.Finding, earlier []offsetmap.Finding) boo
 		return f.Scope != preflight.ResourceState && u.record.Pending == nil
 	case checkid.TargetTopicMissing: // MirrorMaker 2 creates it, unless it is renamed
 		return begins && f.Acceptable == offsetmap.Never
+	case checkid.TargetMaxMessageBytes:
+		return begins || isNew
 	case checkid.ConnectorDoubleWriter, checkid.ConnectorReverseFlow:
 		return begins || u.does(Start)
 	}
 	if strings.HasPrefix(f.Check, "config/") {
-		return !slices.ContainsFunc(earlier, func(e offsetmap.Finding) bool {
-			return e.Check == f.Check && e.Scope == f.Scope && e.Detail == f.Detail
-		})
+		return isNew
 	}
 	isOwn := slices.ContainsFunc(u.Checks, func(c preflight.Check) bool { return c.ID == f.Check })
 	return isOwn || slices.Contains(updateChecks, f.Check) || begins && slices.Contains(startChecks, f.Check)

@@ -451,7 +451,19 @@ func FailureOf(status connectrest.Status, config connectrest.Config) string {
 		cause, _, _ := strings.Cut(rest[i+len(causedBy):], "\n")
 		line += ": " + cause
 	}
-	return what + " FAILED: " + config.Scrub(line)
+	return what + " FAILED: " + config.Scrub(line) + producerFix(line, config)
+}
+
+// producerFix names the settings behind a failure of the producer, or returns "".
+func producerFix(failure string, config connectrest.Config) string {
+	switch {
+	case strings.Contains(failure, "RecordTooLargeException"):
+		return fmt.Sprintf(" (%s and %s in the connector's config must both exceed the record's size before compression, "+
+			"and the target topic's max.message.bytes its size after compression)", mm2config.KeyRequestSize, mm2config.KeyBufferMemory)
+	case strings.Contains(failure, "ClusterAuthorizationException") && config[mm2config.KeyIdempotence] == "true":
+		return fmt.Sprintf(" (give the workers' login the Write ACL on the target topics; if it has that, set %s to false)", mm2config.KeyIdempotence)
+	}
+	return ""
 }
 
 // missingTasks says which of the configured tasks are not RUNNING, or returns "". A task that has never started has no status.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/capacity"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -61,7 +62,11 @@ func (o Options) Lint(ctx context.Context, req LintRequest) (LintResult, error) 
 		if lint.Mirror {
 			lint.Checkpoints = checkpointsOf(c, f.Configs)
 		}
-		for _, finding := range preflight.Lint(WithName(c, "lint"), lint) {
+		findings := preflight.Lint(WithName(c, "lint"), lint)
+		if !lint.Mirror {
+			findings = append(findings, capacity.Lint(c)...)
+		}
+		for _, finding := range findings {
 			if len(f.Configs) > 1 {
 				finding.Scope = strings.TrimSuffix(c["name"]+"."+finding.Scope, ".")
 			}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	core "k8s.io/api/core/v1"
+
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
@@ -352,4 +354,18 @@ func TestApply_AdoptsAConnectorWhoseVolumeAndStateAreLost(t *testing.T) {
 	r.awaitSetting("orders", "tasks.max", "2")
 	r.awaitStatus("orders", settled...)
 	r.CheckCopy("orders", r.Target, "orders")
+}
+
+func TestApply_WarnsIfTheWorkersLackHeap(t *testing.T) {
+	const warning = `^warning: a worker has 120 MiB of heap, .* raise workers\.resources\.limits\.memory`
+	r := newRelease(t)
+	// The tests' worker is not the chart's, so only the pods are told about a small one.
+	small := named[*core.ConfigMap](t, render(t, entries("workers.resources.limits.memory=200Mi")...), "release-migrations")
+	r.workersValue = find(t, `("workers":\{.*?\})`, small.Data["jobs"])[0] + ","
+	r.add("orders")
+	r.run("orders draft", 0, warning)
+	r.follow(r.awaitStatus("orders.draft", warning))
+	r.run("orders approve", 0)
+	r.commit("orders", "connector: {config: {tasks.max: 2}}")
+	r.awaitStatus("orders.update", warning)
 }

@@ -79,6 +79,8 @@ type release struct {
 	volume    string
 	objects   []object
 	jobs      map[string]*pod // by the name of the Job
+	// workersValue is added to the values that the pods read.
+	workersValue string
 	// watcher is the watching process, which only a release with apply starts by itself.
 	watcher *pod
 	watched core.PodTemplateSpec
@@ -150,7 +152,7 @@ func (r *release) sync() map[string]*pod {
 	r.objects = render(r.t, append([]string{"-n", r.namespace, "-f", write(r.t, string(text))}, r.flags...)...)
 	for _, o := range r.objects {
 		if o.kind == "ConfigMap" {
-			must(r.t, r.api.Apply(r.t.Context(), o.text))
+			must(r.t, r.api.Apply(r.t.Context(), strings.Replace(o.text, `"wanted":`, r.workersValue+`"wanted":`, 1)))
 		}
 	}
 	started, kept := map[string]*pod{}, map[string]*pod{}

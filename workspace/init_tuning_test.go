@@ -66,14 +66,7 @@ func TestDryRunBlocksASampledRecordThatCannotFit(t *testing.T) {
 		t.Run(key, func(t *testing.T) {
 			f := startJob(t, withGzipSink())
 			f.initializeLarge()
-			path, config := filepath.Join(filepath.Dir(f.path), "connector.json"), map[string]string{}
-			text, err := os.ReadFile(path)
-			f.must(err)
-			f.must(json.Unmarshal(text, &config))
-			delete(config, key)
-			text, err = json.Marshal(config)
-			f.must(err)
-			f.must(os.WriteFile(path, text, 0o600))
+			f.editConfig(func(config map[string]string) { delete(config, key) })
 			if _, err := f.open().DryRun(t.Context()); migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want a block that says %q", err, want)
 			}
@@ -107,5 +100,42 @@ func TestInitNamesARecordAboveTheDefaultRequestSize(t *testing.T) {
 	f.must(err)
 	if notes := strings.Join(found.Assessment.Notes, "\n"); !strings.Contains(notes, "The largest record in the sample of topic orders has 3000000 bytes") {
 		t.Errorf("the notes are %q, want one that names the record's size", notes)
+	}
+}
+
+func (f *fixture) editConfig(change func(map[string]string)) {
+	f.t.Helper()
+	path, config := filepath.Join(filepath.Dir(f.path), "connector.json"), map[string]string{}
+	text, err := os.ReadFile(path)
+	f.must(err)
+	f.must(json.Unmarshal(text, &config))
+	change(config)
+	text, err = json.Marshal(config)
+	f.must(err)
+	f.must(os.WriteFile(path, text, 0o600))
+}
+
+func TestInitGivesANewCopyTheSourcesCompressionAndRoomForItsRecords(t *testing.T) {
+	f := startJob(t, withGzipSink())
+	f.StopLoad()
+	f.produceLarge(3_000_000)
+	found, err := workspace.Init(t.Context(), f.path, workspace.Setup{
+		Start: "earliest", Connector: "audit", Topics: []string{workspacetest.Topic},
+		Connect: []string{f.Connect}, Source: workspace.Cluster{Bootstrap: f.Source}, Target: workspace.Cluster{Bootstrap: f.Target},
+	}, workspace.Options{})
+	f.must(err)
+	for name, want := range map[string]string{"compression.type": "gzip", "max.request.size": "12000000", "buffer.memory": "12000000"} {
+		if got := found.Connector.Config["producer.override."+name]; got != want {
+			t.Errorf("%s is %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestDryRunBlocksABatchThatTheTargetRefuses(t *testing.T) {
+	f := startJob(t)
+	f.initialize(f.setup())
+	f.editConfig(func(config map[string]string) { config["producer.override.batch.size"] = "2000000" })
+	if _, err := f.open().DryRun(t.Context()); migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), "batch.size is 2000000") {
+		t.Errorf("got %v, want a block that names the batch size", err)
 	}
 }

@@ -1,0 +1,170 @@
+package capacity
+
+import (
+	"fmt"
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+func finding(severity offsetmap.Severity, scope, format string, args ...any) offsetmap.Finding {
+	return offsetmap.Finding{
+		Check: checkid.ConnectorCapacity, Severity: severity, Scope: scope, Acceptable: offsetmap.Never, Detail: fmt.Sprintf(format, args...),
+	}
+}
+
+const untuned = "with Kafka's default batch.size or buffer.memory, the connector is slow over a distant link, or needs a large heap for a backlog"
+
+func isTuned(config map[string]string) bool {
+	return config[mm2config.KeyBatchSize] != "" && config[mm2config.KeyBufferMemory] != ""
+}
+
+// Lint suggests the tuning for a config whose load is not known.
+func Lint(config map[string]string) []offsetmap.Finding {
+	if isTuned(config) {
+		return nil
+	}
+	return []offsetmap.Finding{finding(offsetmap.Info, "", untuned+"; set %s, %s and %s, as the dry run of a cutover or an update suggests for the load",
+		mm2config.KeyBatchSize, mm2config.KeyBufferMemory, keyReceiveBuffer)}
+}
+
+// Describe returns the findings that tell an approver the load. maxDuplicates may be nil.
+func (l Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap.Finding {
+	rate := "less than one record a second"
+	if l.Rate >= 1 {
+		rate = fmt.Sprintf("about %s a second", english.Count(About(l.Rate), "record"))
+	}
+	if l.RecordBytes != nil {
+		rate += fmt.Sprintf(", and a record has about %d bytes", About(l.bytes(noCodec)))
+	}
+	found := []offsetmap.Finding{finding(offsetmap.Info, "rate", "the job's topics receive %s", rate)}
+	if maxDuplicates != nil && l.Duplicates() > 2*max(maxDuplicates.Value, UsualDuplicates) {
+		found = append(found, finding(offsetmap.Info, "rate:duplicates",
+			"a worker's crash can duplicate up to %d records, but maxDuplicates allows %d", l.Duplicates(), maxDuplicates.Value))
+	}
+	return found
+}
+
+// Review warns if a config cannot be expected to carry twice the rate, and otherwise suggests any tuning that it lacks.
+//
+// The workers' distance from the clusters is not known. A config that tuning would make much faster is judged for a distant
+// link. Any other is judged for the distance of this process, so that a sound copy between nearby clusters gets no warning.
+func (l Load) Review(config map[string]string) []offsetmap.Finding {
+	const slow = "the source receives about %d records a second, and the connector should carry twice that to catch up after a pause, " +
+		"but this config can be expected to carry about %d at a round trip of %d ms; %s"
+	c, tuned := l.connector(config), l.Retune(config)
+	distance, fix := l.Distance, l.SpeedUp(config)
+	if l.carries(l.connector(tuned), distant) > 1.25*l.carries(c, distant) {
+		distance, fix = distant, changes(config, tuned)
+	}
+	lacksBatches := c.buffer/c.batch < min(c.partitionsPerTask, usualBuffer/fullBatch) // after topics were added
+	switch rate := l.carries(c, distance); {
+	case rate < 2*l.Rate:
+		trip := max(distance.Source, distance.Target, shortestTrip)
+		return []offsetmap.Finding{finding(offsetmap.Warn, "", slow, About(l.Rate), About(rate), trip.Milliseconds(), fix)}
+	case !isTuned(config):
+		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", untuned+"; %s", changes(config, tuned))}
+	case lacksBatches:
+		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", "records can wait, because a task has more partitions than its buffer has batches; %s", changes(config, tuned))}
+	}
+	return nil
+}
+
+// SpeedUp says how to make a connector faster that is known to be too slow.
+func (l Load) SpeedUp(config map[string]string) string {
+	c, tuned := l.connector(config), l.retune(config, 2)
+	if l.connector(tuned).codec == noCodec && l.bytes("lz4") < l.bytes(noCodec)/2 {
+		tuned[mm2config.KeyProducerCodec] = "lz4"
+		tuned = l.Retune(tuned)
+	}
+	if l.carries(l.connector(tuned), distant) > l.carries(c, distant) {
+		return changes(config, tuned)
+	}
+	return "no setting of the connector makes it faster, so check the workers' processors, the link's bandwidth and the brokers' quotas; " +
+		"over a distant link, set socket.receive.buffer.bytes and socket.send.buffer.bytes of the brokers to -1"
+}
+
+// releasedRequest is the max.request.size that earlier releases wrote for any compressed copy, whatever its records were.
+const releasedRequest = 16 << 20
+
+// Retune returns a config with the settings of [Load.Tune]. It keeps the config's codec, request size and idempotence.
+func (l Load) Retune(config map[string]string) map[string]string { return l.retune(config, 1) }
+
+// retune gives a config that is tuned already at least factor times its tasks.
+func (l Load) retune(config map[string]string, factor int) map[string]string {
+	c := l.connector(config)
+	choices := Choices{Parallelism: c.tasks, Codec: config[mm2config.KeyProducerCodec]}
+	if isTuned(config) {
+		choices.Codec = c.codec
+		choices.Tasks = l.tasksForRate(factor*c.tasks, c.codec)
+	}
+	if isOurs := c.request == releasedRequest && c.codec != noCodec && !isTuned(config); !isOurs {
+		choices.Request = c.request
+	}
+	settings := l.Tune(choices)
+	if settings[mm2config.KeyTasks].Value == strconv.Itoa(c.tasks) { // tasks.max may leave room for later partitions
+		delete(settings, mm2config.KeyTasks)
+	}
+	if config[mm2config.KeyIdempotence] != "" {
+		delete(settings, mm2config.KeyIdempotence)
+	}
+	tuned := map[string]string{}
+	maps.Copy(tuned, config)
+	for key, setting := range settings {
+		tuned[key] = setting.Value
+	}
+	return tuned
+}
+
+// changes lists the settings to change as members of a JSON object.
+func changes(config, tuned map[string]string) string {
+	var members []string
+	for key, value := range collect.InOrder(tuned) {
+		if value != config[key] {
+			members = append(members, fmt.Sprintf("%q: %q", key, value))
+		}
+	}
+	return "set these keys in the connector's config: " + strings.Join(members, ", ")
+}
+
+// A Need is the heap that the connectors of one Connect cluster need when they all catch up at once.
+type Need struct {
+	Connectors int
+	// Tasks is the sum of [Load.Heap].
+	Tasks int64
+	// Unsampled counts the connectors for which usual records were assumed.
+	Unsampled int
+}
+
+// Add adds a connector.
+func (n *Need) Add(l Load, config map[string]string) {
+	n.Connectors++
+	n.Tasks += l.Heap(config)
+	if l.RecordBytes == nil {
+		n.Unsampled++
+	}
+}
+
+// workerMiB is what a worker needs without any task.
+const workerMiB = 128
+
+// PerWorker returns the heap in MiB of each of the workers that share the tasks.
+func (n Need) PerWorker(workers int) int {
+	const step = 32
+	return workerMiB + step*divideUp(int(n.Tasks>>20)+1, step*workers)
+}
+
+func (n Need) String() string {
+	text := fmt.Sprintf("the workers need %d MiB of heap in all, plus %d MiB each, when their %s",
+		n.PerWorker(1)-workerMiB, workerMiB, english.Agree(n.Connectors, "connector catches up", fmt.Sprint(n.Connectors, " connectors catch up at once")))
+	if n.Unsampled > 0 {
+		text += fmt.Sprintf("; this assumes records of 500 bytes for %s without a sample", english.Count(n.Unsampled, "connector"))
+	}
+	return text
+}

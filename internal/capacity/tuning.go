@@ -1,0 +1,169 @@
+package capacity
+
+import (
+	"cmp"
+	"math"
+	"strconv"
+
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+)
+
+// The producer keeps Connect's single request in flight. With more, a broker that does not know the producer
+// yet can accept a later batch first, even with idempotence. Speed therefore comes from large batches, and
+// from more tasks, each of which has connections of its own.
+
+// Kafka's defaults.
+const (
+	defaultBatch   = 16 << 10
+	defaultRequest = 1 << 20
+	defaultLimit   = 1048588 // max.message.bytes
+)
+
+const (
+	// busyBytes is the number of uncompressed bytes a second from which a load is busy.
+	busyBytes = 500_000
+	// tasksPerSubtask is for a busy load. A subtask of the job has a buffer that keeps several brokers busy, and a task does not.
+	tasksPerSubtask = 3
+	// mostTasks limits the tasks that a rate alone asks for.
+	mostTasks = 64
+
+	// usualBuffer is what a task's batches share, unless it has many partitions. busyBuffer is the most for a busy load.
+	usualBuffer, busyBuffer = 2 << 20, 4 << 20
+	// fullBatch is the least that fills a distant connection. largestBatch and fetchBytes fit one region of G1.
+	fullBatch, largestBatch = 128 << 10, 1_000_000
+	fetchBytes              = 1_000_000
+	// recordHeadroom is how many times larger than the largest sampled record a later one may be.
+	recordHeadroom = 4
+)
+
+// A Setting is the value of a key, and the reason for it.
+type Setting struct{ Value, Reason string }
+
+// Choices are what the caller has decided about a connector. The zero value leaves everything to [Load.Tune].
+type Choices struct {
+	// Tasks fixes their number. Otherwise it follows from Parallelism, which is the job's, and from the load.
+	Tasks, Parallelism int
+	// Codec is the job's compression, which may be "none". By default, it is the source's.
+	Codec string
+	// Request is the least max.request.size.
+	Request int
+}
+
+// ChoicesOf returns the choices that some keys of a config make.
+func ChoicesOf(config map[string]string) Choices {
+	tasks, _ := strconv.Atoi(config[mm2config.KeyTasks]) // the workers refuse a value that is no number
+	request, _ := strconv.Atoi(config[mm2config.KeyRequestSize])
+	return Choices{Tasks: max(tasks, 0), Codec: config[mm2config.KeyProducerCodec], Request: request}
+}
+
+// Tune returns the settings that fit a connector to the load, by key.
+func (l Load) Tune(c Choices) map[string]Setting {
+	codec := l.codecForLargest(cmp.Or(c.Codec, l.Codec, noCodec))
+	tasks := cmp.Or(c.Tasks, l.tasks(c.Parallelism, codec))
+	batch, buffer := l.batches(tasks, codec)
+	request := max(c.Request, l.requestSize())
+	buffer = max(buffer, request)
+
+	const byKernel = "the kernel sizes the socket's buffer for the distance"
+	settings := map[string]Setting{
+		mm2config.KeyTasks:        {strconv.Itoa(tasks), "how many tasks share the partitions; each has connections of its own"},
+		mm2config.KeyBatchSize:    {strconv.Itoa(batch), "a partition gets one batch for each round trip; no record waits for a full batch"},
+		mm2config.KeyBufferMemory: {strconv.Itoa(buffer), "limits the heap of a task that has a backlog; it must also fit the largest record"},
+		keySendBuffer:             {"-1", byKernel},
+		keyReceiveBuffer:          {"-1", byKernel},
+		keyFetch:                  {strconv.Itoa(fetchBytes), "limits what a task reads ahead from each broker; a larger record is still read"},
+	}
+	if codec != noCodec {
+		settings[mm2config.KeyProducerCodec] = Setting{codec, "MirrorMaker 2 does not keep the source's compression by itself"}
+		request = buffer // the producer checks a record's size before compression, so no topic's limit bounds it
+	}
+	if request > defaultRequest || codec != noCodec {
+		settings[mm2config.KeyRequestSize] = Setting{strconv.Itoa(request), "must fit the largest record before compression; a larger record fails the task"}
+	}
+	if l.AllowsIdempotence {
+		settings[mm2config.KeyIdempotence] = Setting{"true", "a retry after a broker's failure writes no duplicates"}
+	}
+	return settings
+}
+
+// highRate returns the rate to size for, so that a connector that is generated at night is not too small.
+func (l Load) highRate() float64 { return max(l.Rate, l.DailyRate) }
+
+func (l Load) isBusy() bool { return l.highRate()*l.bytes(noCodec) >= busyBytes }
+
+// tasks chooses the number of tasks. Without a job, it counts one subtask for eight partitions.
+func (l Load) tasks(parallelism int, codec string) int {
+	parallelism = cmp.Or(parallelism, min(divideUp(l.Partitions, 8), 8), 1)
+	if !l.isBusy() {
+		return parallelism
+	}
+	return l.tasksForRate(tasksPerSubtask*parallelism, codec)
+}
+
+// tasksForRate returns at least the given number of tasks, if there are that many partitions, and enough to
+// carry twice the rate over a distant link.
+func (l Load) tasksForRate(least int, codec string) int {
+	written := l.bytes(codec) / brokerSocket
+	read := l.bytes(l.Codec) / fetchWindow
+	needed := int(math.Ceil(2 * l.highRate() * distant.Target.Seconds() * max(written, read)))
+	partitions := max(l.Partitions, 1)
+	needed = min(needed, mostTasks, partitions)
+	if needed <= least {
+		return min(least, partitions)
+	}
+	return divideUp(partitions, partitions/needed) // the task with the most partitions sets the pace
+}
+
+// batches returns batch.size and buffer.memory. Even a batch with one record takes a whole batch.size of the
+// buffer. A record waits for none if each partition can have two: one in flight, and one that is being filled.
+func (l Load) batches(tasks int, codec string) (batch, buffer int) {
+	open := 2 * divideUp(max(l.Partitions, 1), tasks)
+	largest := largestBatch
+	for _, limit := range l.TargetBatch {
+		largest = min(largest, cmp.Or(limit, defaultLimit))
+	}
+	if codec != noCodec {
+		largest /= 2 // the producer only estimates the compressed size
+	}
+	share := usualBuffer / open / defaultBatch * defaultBatch
+	if l.isBusy() {
+		batch = min(max(share, fullBatch), largest)
+		return batch, min(open*batch, busyBuffer)
+	}
+	batch = min(max(share, defaultBatch), fullBatch, largest)
+	return batch, min(max(open*batch, usualBuffer), mm2config.DefaultBufferMemory)
+}
+
+// requestSize returns the size of the largest record that the sample or a topic's limit shows.
+func (l Load) requestSize() int {
+	size := 0
+	for _, sizes := range l.Largest {
+		size = max(size, min(recordHeadroom*sizes[noCodec], 1<<30))
+	}
+	for topic, limit := range l.SourceBatch {
+		size = max(size, limit, l.TargetBatch[topic])
+	}
+	if size <= defaultLimit {
+		return defaultRequest
+	}
+	return size
+}
+
+// codecForLargest returns a stronger codec than the given one if the largest records need it to fit their topics.
+func (l Load) codecForLargest(codec string) string {
+	// fill returns the share of its topic's limit that the worst sampled record takes.
+	fill := func(codec string) (most float64) {
+		for topic, sizes := range l.Largest {
+			most = max(most, float64(sizes[codec])/float64(cmp.Or(l.TargetBatch[topic], defaultLimit)))
+		}
+		return most
+	}
+	for _, other := range []string{"lz4", "gzip", "zstd"} {
+		if now := fill(codec); now*recordHeadroom > 1 && fill(other) < 0.9*now {
+			codec = other
+		}
+	}
+	return codec
+}
+
+func divideUp(a, b int) int { return (a + b - 1) / b }

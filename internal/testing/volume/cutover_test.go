@@ -1,0 +1,120 @@
+//go:build volume && linux
+
+package volume
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+)
+
+const (
+	busyTopic = "shipments"
+	busyRate  = 50_000
+	digest    = `--approve (sha256:\w+)`
+)
+
+// A busyJob carries 50,000 records a second to a target that is 40 ms away.
+type busyJob struct {
+	*stage
+	job      flinklab.Copy
+	dir      string
+	writer   *writer
+	stopLoad func()
+}
+
+// startBusyJob also runs init, which must find nothing wrong.
+func startBusyJob(t *testing.T) *busyJob {
+	s := newStage(t)
+	j := &busyJob{stage: s, job: s.tunedJob(busyTopic), dir: t.TempDir(), writer: s.source.writer(t, busyTopic, 12)}
+	s.target.recreate(t, busyTopic, 12, 1)
+	s.setRoundTrips(0, far)
+	id := s.flink.Submit(t, j.job)
+	j.stopLoad = j.writer.start(t, busyRate)
+	time.Sleep(10 * time.Second) // Flink's metrics are this old
+	j.awaitCaughtUp(t)
+	wantNoWarning(t, s.initialize(t, j.dir, id))
+	return j
+}
+
+func wantNoWarning(t *testing.T, output string) {
+	t.Helper()
+	if warning := regexp.MustCompile(`(?im)^.*(^warn|other producer|too busy|needs a decision|new since the draft).*$`).FindString(output); warning != "" {
+		t.Errorf("want no warning, got: %s", warning)
+	}
+}
+
+func (j *busyJob) awaitCaughtUp(t *testing.T) {
+	t.Helper()
+	await(t, "a lag under five seconds", func() bool { return j.target.lag(t, busyTopic) < 5*time.Second })
+}
+
+func (j *busyJob) verify(t *testing.T) {
+	t.Helper()
+	j.stopLoad()
+	duplicates := j.target.verify(t, busyTopic, j.writer)
+	t.Logf("the target has all %d records in order, and %d duplicates", j.source.count(t, busyTopic), duplicates)
+}
+
+func (j *busyJob) writeConfig(t *testing.T, config map[string]string) {
+	t.Helper()
+	text, err := json.Marshal(config)
+	must(t, err)
+	must(t, os.WriteFile(filepath.Join(j.dir, "connector.json"), text, 0o600))
+}
+
+func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
+	j := startBusyJob(t)
+	draft := j.run(t, 0, j.dir, "cutover", "--dry-run")
+	find(t, `receive about [45]\d000 records a second`, draft)
+	began := time.Now()
+	done := j.run(t, 0, j.dir, "cutover", "--approve", find(t, digest, draft), "--by", "li")
+	wantNoWarning(t, draft+done)
+	find(t, `has caught up|will catch up`, done)
+	j.awaitCaughtUp(t)
+	t.Logf("the lag is %s, %s after the approval", j.target.lag(t, busyTopic), time.Since(began))
+
+	j.worker.Kill(t)
+	j.worker.Start(t)
+	time.Sleep(5 * time.Second) // so that the lag shows the crash
+	j.awaitCaughtUp(t)
+	j.run(t, 0, j.dir, "watch") // it fails if the crash exceeds the suggested maxDuplicates
+
+	j.job.Restore = j.flink.SavepointDir + "/rollback"
+	j.run(t, 0, j.dir, "rollback", "--rewrite-savepoint", j.job.Restore, "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted")
+	j.flink.Submit(t, j.job)
+	j.verify(t)
+}
+
+func TestHintsLeadFromAnUntunedConfigToACopyThatKeepsUp(t *testing.T) {
+	j := startBusyJob(t)
+	config := readConfig(t, j.dir) // it becomes what commit 58bca5b2 writes
+	maps.DeleteFunc(config, func(key, _ string) bool {
+		return strings.HasPrefix(key, "producer.override.") || strings.HasSuffix(key, ".bytes")
+	})
+	maps.Copy(config, map[string]string{"tasks.max": "4", "producer.override.compression.type": "lz4", "producer.override.max.request.size": "16777216"})
+	j.writeConfig(t, config)
+
+	const settings = `set these keys in the connector's config: (.*")`
+	find(t, `(?s)falls behind.*`+settings, j.run(t, 6, j.dir, "rehearse"))
+	draft := j.run(t, 0, j.dir, "cutover", "--dry-run")
+	find(t, `connector/capacity.*`+settings, draft)
+	behind := j.run(t, 6, j.dir, "cutover", "--approve", find(t, digest, draft), "--by", "li")
+	find(t, `(?s)not done.*falls behind.*update --dry-run`, behind)
+
+	must(t, json.Unmarshal([]byte("{"+find(t, settings, behind)+"}"), &config))
+	j.writeConfig(t, config)
+	update := j.run(t, 0, j.dir, "update", "--dry-run")
+	wantNoWarning(t, update)
+	j.run(t, 0, j.dir, "update", "--approve", find(t, digest, update))
+	j.awaitCaughtUp(t)
+	find(t, `(?s)done and proven.*(has caught up|will catch up)`, j.run(t, 0, j.dir, "cutover"))
+	j.verify(t)
+}

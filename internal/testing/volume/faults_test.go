@@ -1,0 +1,96 @@
+//go:build volume && linux
+
+package volume
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestTwentyConnectorsSurviveAStalledTargetWithTheAdvisedHeap(t *testing.T) {
+	s := newStage(t)
+	dir := t.TempDir()
+	writers := map[string]*writer{}
+	var loads []func()
+	for i := range 20 {
+		topic := fmt.Sprintf("topic-%02d", i)
+		job, rate := s.defaultJob(topic), 200 // two minutes of it fill the buffers too
+		if i >= 15 {
+			job, rate = s.tunedJob(topic), 5000
+		}
+		writers[topic] = s.source.writer(t, topic, 12)
+		s.target.recreate(t, topic, 12, 1)
+		loads = append(loads, writers[topic].start(t, rate))
+		id := s.flink.Submit(t, job)
+		s.initialize(t, filepath.Join(dir, topic), id)
+		s.flink.Cancel(t, id) // Flink lacks the slots for all jobs at once
+		s.target.recreate(t, topic, 12, 1)
+		s.create(t, "copy-"+topic, readConfig(t, filepath.Join(dir, topic)))
+	}
+	haveCaughtUp := func() bool {
+		if !s.worker.Running() {
+			t.Fatal("the worker has died")
+		}
+		for topic := range writers {
+			if s.target.lag(t, topic) > 5*time.Second {
+				return false
+			}
+		}
+		return true
+	}
+	await(t, "the connectors to copy", haveCaughtUp)
+	advice := s.run(t, 0, dir, "update", "--dry-run")
+	heap := number(t, find(t, `need (\d+) MiB of heap in all.* 20 connectors`, advice)) + number(t, find(t, `plus (\d+) MiB each`, advice))
+	if heap > 2048 {
+		t.Errorf("the advised heap is %d MiB, want at most 2048", heap)
+	}
+	s.worker.Stop(t)
+	setHeap(t, heap)
+	s.worker.Start(t)
+	s.setRoundTrips(0, far)
+	await(t, "the connectors to copy again", haveCaughtUp)
+
+	s.target.Suspend(t)
+	time.Sleep(2 * time.Minute)
+	t.Logf("the worker holds %d MiB of the advised %d MiB", liveHeap(t, s.worker.PID()), heap)
+	s.target.Continue(t)
+	began := time.Now()
+	await(t, "the connectors to catch up", haveCaughtUp)
+	t.Logf("all have caught up after %s", time.Since(began))
+	for _, stop := range loads {
+		stop()
+	}
+	for topic, w := range writers {
+		s.target.verify(t, topic, w)
+	}
+}
+
+func TestABrokerThatFailsDuringAWriteCausesNoDuplicates(t *testing.T) {
+	s := newStage(t)
+	w := s.source.writer(t, busyTopic, 12)
+	s.target.recreate(t, busyTopic, 12, 1)
+	w.write(t, 10_000)
+	dir := t.TempDir()
+	s.run(t, 0, filepath.Join(dir, "migration.yaml"), strings.Fields("init --start earliest --name copy --topics "+busyTopic+
+		" --source-bootstrap "+s.source.address+" --target-bootstrap "+s.target.address+" --connect "+s.worker.RESTURL)...)
+	config := readConfig(t, dir)
+	config["producer.override.request.timeout.ms"] = "1000"
+	s.create(t, "copy", config)
+	await(t, "copies", func() bool { return s.target.count(t, busyTopic) > 0 })
+	// The producer gives up its requests, and repeats them. The broker still finds them in its sockets.
+	stopLoad := w.start(t, 1000)
+	for range 5 {
+		s.target.Suspend(t)
+		time.Sleep(2 * time.Second)
+		s.target.Continue(t)
+		time.Sleep(3 * time.Second)
+	}
+	stopLoad()
+	find(t, `Got error produce response.*retrying`, s.worker.Log())
+	if duplicates := s.target.verify(t, busyTopic, w); duplicates > 0 {
+		t.Errorf("the target has %d duplicates, want none", duplicates)
+	}
+}

@@ -1,0 +1,40 @@
+package migration
+
+import (
+	"context"
+
+	"github.com/flinkmm2/flinkmm2/internal/capacity"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// reviewLoad returns the job's rate, and what the connector lacks to carry it. None of these findings blocks.
+func (m *Migration) reviewLoad(ctx context.Context, probe preflight.Probe, attested offsetmap.Attestations) []offsetmap.Finding {
+	config := probe.Config
+	if config == nil {
+		info, _ := m.connectorInfo(ctx) // another check reports a connector that cannot be read
+		config = info.Config
+	}
+	load, err := capacity.Observe(ctx, m.source.Options, m.target.Options, config, probe.Topics)
+	if err != nil {
+		unknown := blocking(checkid.ConnectorCapacity, "rate", "the job's rate is not known: %v", err)
+		unknown.Severity = offsetmap.Info
+		return []offsetmap.Finding{unknown}
+	}
+	return append(load.Describe(attested.MaxDuplicates), load.Review(config)...)
+}
+
+// speedUp says how to make the connector of a plan faster.
+func (m *Migration) speedUp(ctx context.Context, plan *offsetmap.Plan) string {
+	const unknown = "give the connector more tasks and larger batches, as docs/running.md describes"
+	info, err := m.connectorInfo(ctx)
+	if err != nil {
+		return unknown
+	}
+	load, err := capacity.Observe(ctx, m.source.Options, m.target.Options, info.Config, topicsOf(plan))
+	if err != nil {
+		return unknown
+	}
+	return load.SpeedUp(info.Config)
+}

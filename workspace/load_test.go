@@ -1,0 +1,63 @@
+package workspace_test
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+func TestDryRunsGiveTheRateTheHeapAndTheTuning(t *testing.T) {
+	f := startJob(t)
+	f.initialize(f.setup())
+	f.editConfig(func(config map[string]string) { delete(config, "producer.override.buffer.memory") })
+	var log bytes.Buffer
+	w, err := workspace.Open(f.path, workspace.Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	f.must(err)
+	defer w.Close()
+	want := func(text string, parts ...string) {
+		t.Helper()
+		for _, part := range parts {
+			if !strings.Contains(text, part) {
+				t.Errorf("want %q in %s", part, text)
+			}
+		}
+	}
+	draft, err := w.DryRun(t.Context())
+	f.must(err)
+	want(fmt.Sprint(draft.Body.Findings, &log), "connector/capacity", "the job's topics receive about", "producer.override.buffer.memory", "MiB of heap")
+	f.cutover(w, workspace.CutoverOptions{Approval: migration.Approval{Digest: draft.Digest, By: "ana"}})
+	log.Reset()
+	u, err := w.DryRunUpdate(t.Context())
+	f.must(err)
+	want(fmt.Sprint(u.State, &log), "unchanged", "producer.override.buffer.memory", "MiB of heap")
+}
+
+func TestMeasurePace_CountsNeitherMarkersNorAbortedRecords(t *testing.T) {
+	f := startJob(t)
+	setup := f.setup()
+	setup.Isolation = offsetmap.ReadCommitted
+	f.initialize(setup)
+	w := f.open()
+	done := f.cutover(w, workspace.CutoverOptions{})
+	f.StopLoad()
+	producer := f.client(f.Source, kgo.TransactionalID("producer"))
+	for _, end := range slices.Repeat([]kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort}, 3) {
+		f.must(producer.BeginTransaction())
+		f.must(producer.ProduceSync(t.Context(), kgo.StringRecord("a")).FirstErr())
+		f.must(producer.EndTransaction(t.Context(), end))
+	}
+	steps, err := w.Steps(t.Context())
+	f.must(err)
+	if pace, err := steps.MeasurePace(t.Context(), done.Plan, done.Proof); err != nil || !pace.CaughtUp || pace.Lag != 0 {
+		t.Errorf("got %v and %q, want no lag", err, pace)
+	}
+}
