@@ -3,7 +3,6 @@
 package assess_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -42,7 +41,5 @@ func TestABusyTopicIsSuspectedOnlyOfARealOtherProducer(t *testing.T) {
 		t.Errorf("got %q, want no note", notes)
 	}
 	s.target.write(s.records("orders", 3, 4)...)
-	if notes := s.expect(assess.Ready).Notes; len(notes) != 1 || !strings.HasPrefix(notes[0], "4 recent records") {
-		t.Errorf("got %q, want a note about the other producer's 4 records", notes)
-	}
+	s.expect(assess.NeedsDecision, "4 recent records are not on the source")
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/capacity"
@@ -97,8 +98,8 @@ func (s *topicStudy) readOriginals(ctx context.Context) error {
 			continue
 		}
 		backlog := s.window.Spans(func(log peek.Log) (from, to int64) { return s.next[log.Partition], log.High })
-		isBusy := sample.Total(backlog) > longestBacklog
-		if isBusy { // the samples of both clusters would lack their middles, and their ends would not overlap
+		s.isBusy = sample.Total(backlog) > longestBacklog
+		if s.isBusy { // the samples of both clusters would lack their middles, and their ends would not overlap
 			for i, span := range backlog {
 				backlog[i].To = min(span.To, span.From+int64(max(sampleSize/len(backlog), depth)))
 			}
@@ -107,7 +108,6 @@ func (s *topicStudy) readOriginals(ctx context.Context) error {
 		s.window.Inspect = sizes.Add
 		s.window.MarkAborted = true
 		s.originals, err = s.window.Read(ctx, append(sampled, backlog...)...)
-		s.originals.Partial = s.originals.Partial || isBusy
 		s.LargestRecord = sizes.Largest()
 		s.Transactional = s.Transactional || slices.ContainsFunc(s.originals.Records, sample.IsTransactional)
 		return err
@@ -141,7 +141,7 @@ func (s *topicStudy) compareCopies(ctx context.Context) error {
 	}
 	s.compare(first)
 	for range rereads {
-		mayHaveChanged := s.pending > 0 && !s.originals.Partial && len(s.suspects(first)) > 0
+		mayHaveChanged := s.pending > 0 && !s.isBusy && len(s.suspects(first)) > 0
 		secondIsBehind := s.alternating && s.newestTwice == nil
 		if inFlight := s.missing > 0 || s.lagging() || mayHaveChanged || secondIsBehind; s.partial || !inFlight {
 			break
@@ -186,10 +186,10 @@ func (s *topicStudy) findForeign(ctx context.Context, copies sample.Sample) erro
 	if suspects = earlier.Lacks(suspects); err != nil || len(suspects) == 0 {
 		return err
 	}
-	if s.originals.Partial || arrived.Partial {
-		suspects, s.tooBusy = s.scanFor(ctx, now, suspects)
+	if s.isBusy || arrived.Partial {
+		return s.scanForOriginals(ctx, now, suspects, int64(len(copies.Records)+sampleSize))
 	}
-	partial := expired || s.originals.Partial || copies.Partial || arrived.Partial || earlier.Partial || len(now.Logs) != len(s.logs)
+	partial := expired || s.originals.Partial || copies.Partial || earlier.Partial || len(now.Logs) != len(s.logs)
 	// Each original without a copy, including one that has just arrived, may explain one suspect as its changed copy.
 	excess := len(suspects) - s.early - s.pending - s.missingTombstones
 	certain := !partial && excess > 0
@@ -209,25 +209,35 @@ func (s *topicStudy) findForeign(ctx context.Context, copies sample.Sample) erro
 	return nil
 }
 
-// scanFor searches the source for the originals of suspects, and keeps none of its records. It returns the suspects
-// without an original. It returns none if the topic is too busy to be read in time.
-func (s *topicStudy) scanFor(ctx context.Context, source *sample.Topic, suspects []*sample.Record) (_ []*sample.Record, tooBusy bool) {
+// scanForOriginals ends [topicStudy.findForeign] for a busy topic. It reads every source record that a suspect could be
+// a copy of, and keeps none. No original precedes the job's position by more than reach.
+func (s *topicStudy) scanForOriginals(ctx context.Context, source *sample.Topic, suspects []*sample.Record, reach int64) error {
 	ctx, cancel := context.WithTimeout(ctx, scanTime)
 	defer cancel()
 	var firsts map[int32]sample.First
 	if keepsTimestamps := s.differences.Timestamps.Count == 0; keepsTimestamps {
 		firsts, _ = source.Since(ctx, slices.MinFunc(suspects, sample.ByTime).Time, source.Logs) // it only shortens the search
 	}
-	spans := source.Spans(func(log peek.Log) (from, to int64) {
+	expired := false
+	likely := source.Spans(func(log peek.Log) (from, to int64) {
 		return max(s.next[log.Partition], firsts[log.Partition].Offset), log.High
 	})
+	earlier := source.Spans(func(log peek.Log) (from, to int64) {
+		from = max(s.next[log.Partition]-reach, firsts[log.Partition].Offset)
+		expired = expired || log.Start > 0 && log.Start >= from
+		return from, s.next[log.Partition]
+	})
+	spans := slices.Concat(likely, earlier)
 	var mu sync.Mutex
 	sought := map[uint64]bool{}
 	for _, r := range suspects {
 		sought[r.Value] = true
 	}
-	err := parallel.Try(ctx, len(spans), 16, func(ctx context.Context, i int) error {
-		_, err := source.Scan(ctx, spans[i], kafkaread.Reading{Bytes: 1 << 20}, func(r *sample.Record) bool {
+	var passed atomic.Int64
+	reading := kafkaread.Reading{Bytes: 1 << 20, Skipped: func(int64) { passed.Add(1) }}
+	err := parallel.Try(ctx, len(spans), min(len(source.Logs), 16), func(ctx context.Context, i int) error {
+		_, err := source.Scan(ctx, spans[i], reading, func(r *sample.Record) bool {
+			passed.Add(1)
 			mu.Lock()
 			defer mu.Unlock()
 			delete(sought, r.Value)
@@ -235,8 +245,16 @@ func (s *topicStudy) scanFor(ctx context.Context, source *sample.Topic, suspects
 		})
 		return err
 	})
-	if err != nil {
-		return nil, len(sought) > 0
+	switch compacted := passed.Load() < sample.Total(spans); {
+	case len(sought) == 0:
+	case ctx.Err() != nil:
+		s.tooBusy = true
+	case err != nil:
+		return err
+	case expired || compacted:
+		s.unexplained = len(sought)
+	default:
+		s.Foreign = int64(len(sought))
 	}
-	return slices.DeleteFunc(suspects, func(r *sample.Record) bool { return !sought[r.Value] }), false
+	return nil
 }

@@ -45,6 +45,8 @@ type topicStudy struct {
 	// unexplained counts the recent target records that were not found on the source, if the
 	// job cannot be ruled out as their producer.
 	unexplained int
+	// isBusy means that the sample has only the first of the records after the job's positions.
+	isBusy bool
 	// tooBusy means that the source could not be searched for all recent target records.
 	tooBusy bool
 	// sinceStart holds each partition's first record that is not older than the job. It is nil unless

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -421,6 +422,7 @@ func (c *cutover) start(ctx context.Context) error {
 
 // prove compares both clusters, and then confirms that the connector is still copying, and keeps up.
 func (c *cutover) prove(ctx context.Context) (err error) {
+	began := c.m.now().Truncate(time.Second)
 	if c.req.Prove != nil {
 		c.Proof, err = c.req.Prove(ctx, &c.CutoverResult)
 	} else if c.Proof, err = c.m.Watch(ctx, c.Plan, c.req.Watch); c.Proof != nil {
@@ -429,7 +431,7 @@ func (c *cutover) prove(ctx context.Context) (err error) {
 	}
 	incomplete := ExitStatus(err) == ExitNotProven && !errors.Is(err, ErrDisrupted)
 	if err == nil || incomplete {
-		err = errors.Join(c.confirmKeepsUp(ctx), err)
+		err = errors.Join(c.confirmKeepsUp(ctx, began), err)
 	}
 	if err == nil && c.Proof.provesWhole(c.Plan) {
 		c.Stage = StageProven
@@ -437,19 +439,20 @@ func (c *cutover) prove(ctx context.Context) (err error) {
 	return err
 }
 
-// confirmKeepsUp fails if the connector does not copy, or falls behind.
-func (c *cutover) confirmKeepsUp(ctx context.Context) (err error) {
+// confirmKeepsUp fails if the connector does not copy, or falls behind. The lag can be counted only from a
+// proof that was made since began, because later duplicates would hide it.
+func (c *cutover) confirmKeepsUp(ctx context.Context, began time.Time) (err error) {
 	if err := c.m.ConfirmCopying(ctx, c.Plan); err != nil {
 		return err
 	}
-	if c.Proof == nil || c.Proof.Plan != c.Plan.Digest {
+	if c.Proof == nil || c.Proof.Plan != c.Plan.Digest || c.Proof.CreatedAt.Before(began) {
 		return nil
 	}
 	c.Pace, err = c.m.MeasurePace(ctx, c.Plan, c.Proof)
 	switch {
-	case c.Pace == nil && err != nil:
+	case c.Pace == nil:
 		return fmt.Errorf("%w: %w", ErrNotProven, err)
-	case c.Pace == nil || c.Pace.CaughtUp:
+	case c.Pace.CaughtUp:
 		return nil
 	}
 	return cmp.Or(c.m.ConfirmCopying(ctx, c.Plan), err) // a task may have failed meanwhile

@@ -426,7 +426,7 @@ func TestEveryIDOfTheStepsHasATestThatFiresAndOneThatPasses(t *testing.T) {
 }
 
 // sources are the test's sources of facts: in-memory or real brokers and workers.
-var sources = []string{"settest", "kfake", "connecttest", "lab", "flinklab"}
+var sources = []string{"settest", "workspacetest", "kfake", "connecttest", "lab", "flinklab"}
 
 // hasSource reports whether a test starts one of sources, either directly or through other
 // functions of the neighboring tests.

@@ -92,8 +92,8 @@ const (
 )
 
 func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
-	var largest int64
-	var largestOf string
+	var largest, smallest int64
+	var largestOf, smallestOf string
 	eachPair(func(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
 		from, err := p.from.Int(keyMaxMessage)
 		if err != nil {
@@ -111,14 +111,18 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 			r.Block(p.name, "%s", text)
 		} else if to < from {
 			r.Block(p.name, "max.message.bytes is %d, but %s on the source accepts batches of up to %d bytes", to, p.source.Name, from)
-		} else if batch := c.producerSize(mm2config.KeyBatchSize); batch > to {
-			r.Block(p.name, "max.message.bytes is %d, but %s is %d, and the producer can retry a refused batch for ever: set that key to %d",
-				to, mm2config.KeyBatchSize, batch, to/2)
+		}
+		if smallestOf == "" || to < smallest {
+			smallest, smallestOf = to, p.name
 		}
 		return nil
 	})(c, r)
 	if !isKnown(c.Facts.Connector) || largestOf == "" {
 		return
+	}
+	if batch := c.producerSize(mm2config.KeyBatchSize); batch > smallest {
+		r.Block(mm2config.KeyBatchSize, "%s is %d, but %s on the target accepts batches of up to %d bytes, and the producer can retry a refused batch for ever: set it to %d",
+			mm2config.KeyBatchSize, batch, smallestOf, smallest, smallest/2)
 	}
 	text, set, err := c.Facts.settings().Get(keyMaxRequest)
 	if !r.ran(keyMaxRequest, err) {

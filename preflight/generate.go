@@ -116,5 +116,5 @@ func (p Probe) Tune(ctx context.Context, config connectrest.Config) (connectrest
 	if err != nil {
 		return nil, fmt.Errorf("observe the load: %w", err)
 	}
-	return load.Retune(config), nil
+	return load.Fit(config), nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/capacity"
@@ -46,7 +47,8 @@ func (n *initializer) fitConfig(ctx context.Context) error {
 	if len(refused) == 0 {
 		return err
 	}
-	n.Warnf("the workers do not allow producer overrides, so set these in the workers' config file: %s", english.Join(refused))
+	d.Connector.Config[mm2config.KeyTasks] = strconv.Itoa(template.Tasks) // each may have Kafka's large default buffer
+	n.Warnf("the workers do not allow producer overrides, so the connector may be slower than the job; set these in the workers' config file: %s", english.Join(refused))
 	return n.validateConfig(ctx)
 }
 
@@ -66,6 +68,7 @@ func (n *initializer) tuning(ctx context.Context) (map[string]capacity.Setting, 
 	}
 	choices := capacity.ChoicesOf(n.overrides)
 	choices.Tasks = cmp.Or(choices.Tasks, n.Tasks)
+	choices.HasPattern = n.TopicPattern != ""
 	choices.Parallelism = n.template.Tasks
 	if d.Assessment != nil {
 		codec := "none"

@@ -39,7 +39,7 @@ const jobsAtOnce = 24
 // without a value and an error means that the job was not stopped. If none has failed, Cutover ends with [Set.Report].
 //
 // After a failure or a kill, call Cutover again with the same approval. It first continues the job that is in
-// its pause, and does not repeat a proof that has passed. The digest that the status of a paused migration gives continues only its job.
+// its pause, and does not repeat the proof of a finished cutover. The digest that the status of a paused migration gives continues only its job.
 //
 // While Cutover runs, [Set.Await] waits, and Init, DryRun, Update and another Cutover of the directory fail with [lock.ErrLocked].
 func (s Set) Cutover(ctx context.Context, o CutoverOptions) ([]Result[*CutoverResult], error) {
@@ -292,6 +292,9 @@ func finishJob(ctx context.Context, job []*memberCutover) {
 			return
 		}
 		m.result.Value, m.result.Err = m.cutover.finish(ctx, done, err)
+		if done.Stage == migration.StageProven {
+			_ = statedir.Write(m.Value.session().PathOf(statedir.Done), done.Plan.Digest) // without it, the proof is repeated
+		}
 		// The step of one migration would continue only that one.
 		if slices.Equal(hint.Of(m.result.Err).Next.Step(), m.cutover.options.step()) {
 			m.result.Err = hint.Next(m.result.Err, "[[Set.Cutover with the same approval, after you fix the cause||]]")
@@ -299,11 +302,13 @@ func finishJob(ctx context.Context, job []*memberCutover) {
 	})
 }
 
-// proveInSet is the proof of a cutover in a set. A proof that has passed is kept, because a repeated cutover would
+// proveInSet is the proof of a cutover in a set. The proof of a finished cutover is kept, because a repeated cutover would
 // otherwise read all that the earlier jobs' connectors have copied since. An idle source is no error.
 func (w *Workspace) proveInSet(ctx context.Context, plan *offsetmap.Plan, o WatchOptions) (*migration.Proof, error) {
+	var finished string
+	_, _ = readRecord(w.session().PathOf(statedir.Done), &finished)
 	proof, err := migration.ReadProof(w.session().PathOf(statedir.Proof))
-	if err == nil && proof.Plan == plan.Digest && proof.ReachesEnd() && proof.Err() == nil {
+	if err == nil && finished == plan.Digest && proof.Plan == plan.Digest && proof.ReachesEnd() && proof.Err() == nil {
 		return proof, nil
 	}
 	proof, err = w.Watch(ctx, o)

@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"strconv"
@@ -22,7 +23,14 @@ func finding(severity offsetmap.Severity, scope, format string, args ...any) off
 const untuned = "with Kafka's default batch.size or buffer.memory, the connector is slow over a distant link, or needs a large heap for a backlog"
 
 func isTuned(config map[string]string) bool {
-	return config[mm2config.KeyBatchSize] != "" && config[mm2config.KeyBufferMemory] != ""
+	hasSizes := config[mm2config.KeyBatchSize] != "" && config[mm2config.KeyBufferMemory] != ""
+	return hasSizes || leavesProducerToWorkers(config)
+}
+
+// leavesProducerToWorkers reports whether only the consumer is tuned, as for workers that refuse producer overrides.
+func leavesProducerToWorkers(config map[string]string) bool {
+	hasProducer := cmp.Or(config[mm2config.KeyBatchSize], config[mm2config.KeyBufferMemory], config[keySendBuffer]) != ""
+	return config[keyFetch] == strconv.Itoa(fetchBytes) && !hasProducer
 }
 
 // Lint suggests the tuning for a config whose load is not known.
@@ -40,8 +48,11 @@ func (l Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap.
 	if l.Rate >= 1 {
 		rate = fmt.Sprintf("about %s a second", english.Count(About(l.Rate), "record"))
 	}
+	if l.DailyRate > 2*max(l.Rate, 1) {
+		rate += fmt.Sprintf(" now, and about %d on average", About(l.DailyRate))
+	}
 	if l.RecordBytes != nil {
-		rate += fmt.Sprintf(", and a record has about %d bytes", About(l.bytes(noCodec)))
+		rate += fmt.Sprintf("; a record has about %d bytes", About(l.bytes(noCodec)))
 	}
 	found := []offsetmap.Finding{finding(offsetmap.Info, "rate", "the job's topics receive %s", rate)}
 	if maxDuplicates != nil && l.Duplicates() > 2*max(maxDuplicates.Value, UsualDuplicates) {
@@ -58,33 +69,37 @@ func (l Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap.
 func (l Load) Review(config map[string]string) []offsetmap.Finding {
 	const slow = "the source receives about %d records a second, and the connector should carry twice that to catch up after a pause, " +
 		"but this config can be expected to carry about %d at a round trip of %d ms; %s"
-	c, tuned := l.connector(config), l.Retune(config)
+	c, tuned := l.connector(config), l.suggestion(config)
 	distance, fix := l.Distance, l.SpeedUp(config)
 	if l.carries(l.connector(tuned), distant) > 1.25*l.carries(c, distant) {
-		distance, fix = distant, changes(config, tuned)
+		distance, fix = distant, l.changes(config, tuned)
 	}
 	lacksBatches := c.buffer/c.batch < min(c.partitionsPerTask, usualBuffer/fullBatch) // after topics were added
 	switch rate := l.carries(c, distance); {
-	case rate < 2*l.Rate:
+	case rate < 2*l.highRate():
 		trip := max(distance.Source, distance.Target, shortestTrip)
-		return []offsetmap.Finding{finding(offsetmap.Warn, "", slow, About(l.Rate), About(rate), trip.Milliseconds(), fix)}
+		return []offsetmap.Finding{finding(offsetmap.Warn, "", slow, About(l.highRate()), About(rate), trip.Milliseconds(), fix)}
 	case !isTuned(config):
-		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", untuned+"; %s", changes(config, tuned))}
+		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", untuned+"; %s", l.changes(config, tuned))}
 	case lacksBatches:
-		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", "records can wait, because a task has more partitions than its buffer has batches; %s", changes(config, tuned))}
+		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", "records can wait, because a task has more partitions than its buffer has batches; %s", l.changes(config, tuned))}
 	}
 	return nil
 }
 
 // SpeedUp says how to make a connector faster that is known to be too slow.
 func (l Load) SpeedUp(config map[string]string) string {
-	c, tuned := l.connector(config), l.retune(config, 2)
-	if l.connector(tuned).codec == noCodec && l.bytes("lz4") < l.bytes(noCodec)/2 {
-		tuned[mm2config.KeyProducerCodec] = "lz4"
-		tuned = l.Retune(tuned)
+	c, tuned := l.connector(config), l.suggestion(config)
+	if isTuned(config) && l.connector(tuned).tasks < min(2*c.tasks, l.Partitions) {
+		tuned[mm2config.KeyTasks] = strconv.Itoa(min(2*c.tasks, l.Partitions))
 	}
+	compresses := l.bytes("lz4") < l.bytes(noCodec)/2
+	if compresses && l.connector(tuned).codec == noCodec && !leavesProducerToWorkers(config) {
+		tuned[mm2config.KeyProducerCodec] = "lz4"
+	}
+	tuned = l.Fit(tuned)
 	if l.carries(l.connector(tuned), distant) > l.carries(c, distant) {
-		return changes(config, tuned)
+		return l.changes(config, tuned)
 	}
 	return "no setting of the connector makes it faster, so check the workers' processors, the link's bandwidth and the brokers' quotas; " +
 		"over a distant link, set socket.receive.buffer.bytes and socket.send.buffer.bytes of the brokers to -1"
@@ -93,44 +108,52 @@ func (l Load) SpeedUp(config map[string]string) string {
 // releasedRequest is the max.request.size that earlier releases wrote for any compressed copy, whatever its records were.
 const releasedRequest = 16 << 20
 
-// Retune returns a config with the settings of [Load.Tune]. It keeps the config's codec, request size and idempotence.
-func (l Load) Retune(config map[string]string) map[string]string { return l.retune(config, 1) }
-
-// retune gives a config that is tuned already at least factor times its tasks.
-func (l Load) retune(config map[string]string, factor int) map[string]string {
-	c := l.connector(config)
-	choices := Choices{Parallelism: c.tasks, Codec: config[mm2config.KeyProducerCodec]}
+// Fit returns a config with the settings of [Load.Tune]. It takes tasks.max of a config without tuning as the job's
+// parallelism, and keeps the config's other choices.
+func (l Load) Fit(config map[string]string) map[string]string {
+	c, choices := l.connector(config), ChoicesOf(config)
+	choices.Parallelism = c.tasks
+	choices.Tasks = 0
 	if isTuned(config) {
 		choices.Codec = c.codec
-		choices.Tasks = l.tasksForRate(factor*c.tasks, c.codec)
-	}
-	if isOurs := c.request == releasedRequest && c.codec != noCodec && !isTuned(config); !isOurs {
-		choices.Request = c.request
+		choices.Tasks = l.tasksForRate(c.tasks, c.codec)
 	}
 	settings := l.Tune(choices)
 	if settings[mm2config.KeyTasks].Value == strconv.Itoa(c.tasks) { // tasks.max may leave room for later partitions
 		delete(settings, mm2config.KeyTasks)
 	}
-	if config[mm2config.KeyIdempotence] != "" {
-		delete(settings, mm2config.KeyIdempotence)
-	}
 	tuned := map[string]string{}
 	maps.Copy(tuned, config)
 	for key, setting := range settings {
-		tuned[key] = setting.Value
+		if !strings.HasPrefix(key, mm2config.ProducerPrefix) || !leavesProducerToWorkers(config) {
+			tuned[key] = setting.Value
+		}
 	}
 	return tuned
 }
 
+// suggestion is [Load.Fit], but does not keep a request size that no person has chosen.
+func (l Load) suggestion(config map[string]string) map[string]string {
+	if c := l.connector(config); c.request == releasedRequest && c.codec != noCodec && !isTuned(config) {
+		config = maps.Clone(config)
+		delete(config, mm2config.KeyRequestSize)
+	}
+	return l.Fit(config)
+}
+
 // changes lists the settings to change as members of a JSON object.
-func changes(config, tuned map[string]string) string {
+func (l Load) changes(config, tuned map[string]string) string {
 	var members []string
 	for key, value := range collect.InOrder(tuned) {
 		if value != config[key] {
 			members = append(members, fmt.Sprintf("%q: %q", key, value))
 		}
 	}
-	return "set these keys in the connector's config: " + strings.Join(members, ", ")
+	text := "set these keys in the connector's config: " + strings.Join(members, ", ")
+	if request := l.connector(tuned).request; request < l.connector(config).request {
+		text += fmt.Sprintf("; if a record can exceed %d bytes before compression, choose a larger buffer.memory and max.request.size", request)
+	}
+	return text
 }
 
 // A Need is the heap that the connectors of one Connect cluster need when they all catch up at once.

@@ -70,7 +70,7 @@ func TestTune_FitsEveryLimitAndNeedsNoMoreTuning(t *testing.T) {
 		if batches := c.buffer / c.batch; !l.isBusy() && batches < min(2*c.partitionsPerTask, mm2config.DefaultBufferMemory/defaultBatch) {
 			t.Fatalf("got %+v, want no quiet partition to wait longer for a batch than with Kafka's defaults", c)
 		}
-		if again := l.Retune(config); !maps.Equal(again, config) {
+		if again := l.Fit(config); !maps.Equal(again, config) {
 			t.Fatalf("tuning %v again gives %v", config, again)
 		}
 	})
@@ -88,8 +88,8 @@ func TestReview_NamesTheSettingsThatEndItsFinding(t *testing.T) {
 		"a released config":               {jsonLoad(12, 50_000), released, offsetmap.Warn},
 		"the same for a quiet job":        {jsonLoad(12, 100), released, offsetmap.Info},
 		"Kafka's defaults":                {jsonLoad(12, 12_000), map[string]string{mm2config.KeyTasks: "4"}, offsetmap.Warn},
-		"a load that has grown":           {jsonLoad(12, 50_000), jsonLoad(12, 10).Retune(nil), offsetmap.Warn},
-		"added topics":                    {jsonLoad(60, 2000), jsonLoad(1, 2000).Retune(nil), offsetmap.Info},
+		"a load that has grown":           {jsonLoad(12, 50_000), jsonLoad(12, 10).Fit(nil), offsetmap.Warn},
+		"added topics":                    {jsonLoad(60, 2000), jsonLoad(1, 2000).Fit(nil), offsetmap.Info},
 		"no compression, over a far link": {far, configOf(far.Tune(Choices{Codec: noCodec})), offsetmap.Warn},
 	} {
 		found := c.load.Review(c.config)
@@ -99,6 +99,7 @@ func TestReview_NamesTheSettingsThatEndItsFinding(t *testing.T) {
 		}
 		fixed := maps.Clone(c.config)
 		_, members, _ := strings.Cut(found[0].Detail, "config: ")
+		members, _, _ = strings.Cut(members, ";")
 		if err := json.Unmarshal([]byte("{"+members+"}"), &fixed); err != nil || c.load.Review(fixed) != nil {
 			t.Errorf("%s: after %s, got %v and %v, want no finding", name, members, c.load.Review(fixed), err)
 		}
@@ -109,6 +110,26 @@ func TestReview_AcceptsAGeneratedConfigBetweenNearbyClusters(t *testing.T) {
 	l := jsonLoad(3, 50_000)
 	if found := l.Review(configOf(l.Tune(Choices{Codec: noCodec}))); found != nil {
 		t.Errorf("got %v, want no finding", found)
+	}
+}
+
+func TestFit_KeepsWhatAConfigHasChosen(t *testing.T) {
+	l := jsonLoad(12, 50_000)
+	l.AllowsIdempotence = true
+	for name, c := range map[string]struct {
+		config    map[string]string
+		key, want string
+	}{
+		"nothing":               {nil, keyAcks, "all"},
+		"its own acks":          {map[string]string{keyAcks: "1"}, mm2config.KeyIdempotence, ""},
+		"a request size":        {map[string]string{mm2config.KeyRequestSize: "16777216"}, mm2config.KeyBufferMemory, "16777216"},
+		"a list of topics":      {map[string]string{"topics": `a\.b,c`, mm2config.KeyTasks: "4"}, mm2config.KeyBatchSize, "500000"},
+		"a pattern":             {map[string]string{"topics": "a.*", mm2config.KeyTasks: "4"}, mm2config.KeyBatchSize, "131072"},
+		"no producer overrides": {map[string]string{keyFetch: "1000000"}, mm2config.KeyBatchSize, ""},
+	} {
+		if got := l.Fit(c.config)[c.key]; got != c.want {
+			t.Errorf("%s: %s is %q, want %q", name, c.key, got, c.want)
+		}
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 
 const (
 	consumerPrefix   = "source.consumer."
+	keyAcks          = mm2config.ProducerPrefix + "acks"
+	keyInFlight      = mm2config.ProducerPrefix + "max.in.flight.requests.per.connection"
 	keySendBuffer    = mm2config.ProducerPrefix + "send.buffer.bytes"
 	keyReceiveBuffer = consumerPrefix + "receive.buffer.bytes"
 	keyFetch         = consumerPrefix + "fetch.max.bytes"
@@ -47,7 +49,7 @@ func (l Load) connector(config map[string]string) connector {
 		batch:             number(mm2config.KeyBatchSize, defaultBatch),
 		buffer:            number(mm2config.KeyBufferMemory, mm2config.DefaultBufferMemory),
 		request:           number(mm2config.KeyRequestSize, defaultRequest),
-		inFlight:          number(mm2config.ProducerPrefix+"max.in.flight.requests.per.connection", 1),
+		inFlight:          number(keyInFlight, 1),
 		sendBuffer:        number(keySendBuffer, 128<<10),
 		receiveBuffer:     number(keyReceiveBuffer, 64<<10),
 		fetch:             number(keyFetch, 50<<20),

@@ -24,6 +24,8 @@ const (
 	busyBytes = 500_000
 	// tasksPerSubtask is for a busy load. A subtask of the job has a buffer that keeps several brokers busy, and a task does not.
 	tasksPerSubtask = 3
+	// A copy without a job counts one subtask for usualPartitions, up to mostParallelism.
+	usualPartitions, mostParallelism = 8, 8
 	// mostTasks limits the tasks that a rate alone asks for.
 	mostTasks = 64
 
@@ -47,21 +49,33 @@ type Choices struct {
 	Codec string
 	// Request is the least max.request.size.
 	Request int
+	// HasOwnDelivery means that acks, idempotence or the requests in flight are set, so the tuning leaves all three alone.
+	HasOwnDelivery bool
+	// HasPattern means that later topics are copied without an update.
+	HasPattern bool
 }
 
 // ChoicesOf returns the choices that some keys of a config make.
 func ChoicesOf(config map[string]string) Choices {
 	tasks, _ := strconv.Atoi(config[mm2config.KeyTasks]) // the workers refuse a value that is no number
 	request, _ := strconv.Atoi(config[mm2config.KeyRequestSize])
-	return Choices{Tasks: max(tasks, 0), Codec: config[mm2config.KeyProducerCodec], Request: request}
+	_, prefixes := mm2config.NamesAndPrefixes(config["topics"])
+	return Choices{
+		Tasks: max(tasks, 0), Codec: config[mm2config.KeyProducerCodec], Request: request, HasPattern: len(prefixes) > 0,
+		HasOwnDelivery: cmp.Or(config[keyAcks], config[mm2config.KeyIdempotence], config[keyInFlight]) != "",
+	}
 }
 
 // Tune returns the settings that fit a connector to the load, by key.
 func (l Load) Tune(c Choices) map[string]Setting {
 	codec := l.codecForLargest(cmp.Or(c.Codec, l.Codec, noCodec))
-	tasks := cmp.Or(c.Tasks, l.tasks(c.Parallelism, codec))
-	batch, buffer := l.batches(tasks, codec)
 	request := max(c.Request, l.requestSize())
+	tasks := cmp.Or(c.Tasks, l.tasks(c.Parallelism, codec, request))
+	partitions := divideUp(max(l.Partitions, 1), tasks)
+	if c.HasPattern {
+		partitions = max(partitions, usualPartitions)
+	}
+	batch, buffer := l.batches(partitions, codec)
 	buffer = max(buffer, request)
 
 	const byKernel = "the kernel sizes the socket's buffer for the distance"
@@ -80,7 +94,8 @@ func (l Load) Tune(c Choices) map[string]Setting {
 	if request > defaultRequest || codec != noCodec {
 		settings[mm2config.KeyRequestSize] = Setting{strconv.Itoa(request), "must fit the largest record before compression; a larger record fails the task"}
 	}
-	if l.AllowsIdempotence {
+	if l.AllowsIdempotence && !c.HasOwnDelivery {
+		settings[keyAcks] = Setting{"all", "idempotence needs it, whatever the workers' own config says"}
 		settings[mm2config.KeyIdempotence] = Setting{"true", "a retry after a broker's failure writes no duplicates"}
 	}
 	return settings
@@ -91,13 +106,15 @@ func (l Load) highRate() float64 { return max(l.Rate, l.DailyRate) }
 
 func (l Load) isBusy() bool { return l.highRate()*l.bytes(noCodec) >= busyBytes }
 
-// tasks chooses the number of tasks. Without a job, it counts one subtask for eight partitions.
-func (l Load) tasks(parallelism int, codec string) int {
-	parallelism = cmp.Or(parallelism, min(divideUp(l.Partitions, 8), 8), 1)
+// tasks chooses the number of tasks.
+func (l Load) tasks(parallelism int, codec string, request int) int {
+	parallelism = cmp.Or(parallelism, min(divideUp(l.Partitions, usualPartitions), mostParallelism), 1)
 	if !l.isBusy() {
 		return parallelism
 	}
-	return l.tasksForRate(tasksPerSubtask*parallelism, codec)
+	// Large records need large buffers. Together, those should not exceed the buffers of the job.
+	factor := min(max(mm2config.DefaultBufferMemory/request, 1), tasksPerSubtask)
+	return l.tasksForRate(factor*parallelism, codec)
 }
 
 // tasksForRate returns at least the given number of tasks, if there are that many partitions, and enough to
@@ -114,10 +131,10 @@ func (l Load) tasksForRate(least int, codec string) int {
 	return divideUp(partitions, partitions/needed) // the task with the most partitions sets the pace
 }
 
-// batches returns batch.size and buffer.memory. Even a batch with one record takes a whole batch.size of the
-// buffer. A record waits for none if each partition can have two: one in flight, and one that is being filled.
-func (l Load) batches(tasks int, codec string) (batch, buffer int) {
-	open := 2 * divideUp(max(l.Partitions, 1), tasks)
+// batches returns batch.size and buffer.memory for the partitions of a task. Even a batch with one record takes a whole batch.size
+// of the buffer. A record waits for none if each partition can have two: one in flight, and one that is being filled.
+func (l Load) batches(partitions int, codec string) (batch, buffer int) {
+	open := 2 * partitions
 	largest := largestBatch
 	for _, limit := range l.TargetBatch {
 		largest = min(largest, cmp.Or(limit, defaultLimit))

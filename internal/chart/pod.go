@@ -76,6 +76,7 @@ type Pod struct {
 	target    string            // the -f of the command
 	completed map[string]string // the files that this pod has written, by name
 
+	drafting bool   // see [Pod.IsDrafting]
 	claimed  bool   // this pod carries out a request
 	declined bool   // its Job has been run before, or has nothing left to do
 	proving  func() // if not nil, is called repeatedly during the proof of a cutover
@@ -184,7 +185,7 @@ func (p *Pod) perform(ctx context.Context) error {
 func (p *Pod) performNow(ctx context.Context) error {
 	err := p.prepare(ctx, workspace.CompleteOptions{Refresh: p.asked.isDryRun()})
 	if err == nil {
-		err = p.runCommand(ctx)
+		err = p.runAndAdviseHeap(ctx)
 	}
 	return markEnded(ctx, err)
 }

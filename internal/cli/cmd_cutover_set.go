@@ -115,7 +115,7 @@ func printRemarks(w io.Writer, results []workspace.Result[*workspace.CutoverResu
 		if p := done.Proof; p != nil && p.Repeated > 0 {
 			own = append(own, fmt.Sprintf("The proof has counted %s.", english.Count(p.Repeated, "duplicate")))
 		}
-		if done.Proof != nil && !isIdle(done.Proof) {
+		if done.Pace != nil && !isIdle(done.Proof) {
 			own = append(own, done.Pace.String())
 		}
 		for _, sentence := range own {

@@ -38,6 +38,9 @@ func (r router) WithGroup(string) slog.Handler              { return r }
 
 func (r router) Handle(_ context.Context, record slog.Record) error {
 	if need := attrOf[session.HeapNeed](record); r.pod != nil && need.Connectors > 0 {
+		if r.pod.IsDrafting() {
+			return nil
+		}
 		defer r.warnOfHeap(need)
 	}
 	if r.name != "" {

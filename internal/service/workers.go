@@ -204,13 +204,19 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	if slices.ContainsFunc(tasks, isOld) {
 		return false, errors.New("the tasks have not received the new config: check that the connector can list the source's topics, and that its operator is running")
 	}
-	u.taskOf = map[string]int{}
+	u.taskOf = TaskOfPartitions(tasks)
+	return false, nil
+}
+
+// TaskOfPartitions returns the task of each source partition, by the partition's name.
+func TaskOfPartitions(tasks []connectrest.TaskInfo) map[string]int {
+	taskOf := map[string]int{}
 	for _, t := range tasks {
 		for _, partition := range mm2config.SplitList(t.Config["task.assigned.partitions"]) {
-			u.taskOf[partition] = t.ID.Task
+			taskOf[partition] = t.ID.Task
 		}
 	}
-	return false, nil
+	return taskOf
 }
 
 // awaitCopying waits until the tasks run with the config that was set, and no partition has stalled. The target must
@@ -262,6 +268,7 @@ type growth struct {
 
 type partitionGrowth struct {
 	times int
+	from  int64 // the next offset by Connect's last commit
 	// backlog is what is left of the records that were waiting at the first measurement. They end at backlogEnd.
 	backlog, backlogEnd int64
 }
@@ -293,9 +300,14 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 		for _, partition := range t.source.Partitions {
 			tp := t.sourceOf(partition)
 			from, end := max(valueOf(stored[tp].Next()), valueOf(source[tp].Start)), u.readableEnd(source[tp])
-			p := cmp.Or(g.partitions[tp], &partitionGrowth{backlog: end - from, backlogEnd: end})
+			p := cmp.Or(g.partitions[tp], &partitionGrowth{from: from, backlog: end - from, backlogEnd: end})
 			g.partitions[tp] = p
-			if grown, _ := target[t.targetOf(partition)].End.Sub(g.last[t.targetOf(partition)].End); grown > 0 && !t.Shared {
+			grown, _ := target[t.targetOf(partition)].End.Sub(g.last[t.targetOf(partition)].End)
+			if t.Shared { // only Connect's offsets show which records are the connector's
+				grown = valueOf(stored[tp].Next()) - p.from
+			}
+			p.from = from
+			if grown > 0 {
 				p.times++
 				p.backlog -= grown
 				u.Copied = true

@@ -45,6 +45,7 @@ const (
 	Requests   = Jobs + "/requests.json"   // which run has used each request
 	Discovered = Jobs + "/discovered.json" // what was last found out about the job
 	Pinned     = Jobs + "/pinned.json"     // the connector that the plan was made for
+	Done       = Jobs + "/done.json"       // the plan whose cutover a directory has finished
 	// Rehearsal is the directory of the rehearsals' files.
 	Rehearsal       = "rehearsal"
 	RehearsalLedger = Rehearsal + "/ledger.json" // what is still to be removed

@@ -364,6 +364,8 @@ func TestApply_WarnsIfTheWorkersLackHeap(t *testing.T) {
 	r.workersValue = find(t, `("workers":\{.*?\})`, small.Data["jobs"])[0] + ","
 	r.add("orders")
 	r.run("orders draft", 0, warning)
+	r.add("refunds")
+	r.run("refunds draft", 0, "when their 2 connectors catch up", "!when their connector catches up")
 	r.follow(r.awaitStatus("orders.draft", warning))
 	r.run("orders approve", 0)
 	r.commit("orders", "connector: {config: {tasks.max: 2}}")

@@ -13,6 +13,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/flinkmm2/flinkmm2/internal/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 )
@@ -52,6 +54,7 @@ func BenchmarkCopy(b *testing.B) {
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	defer table.Flush()
 	fmt.Fprintln(table, "JOB / CONNECTOR\tTASKS\tRECORDS A SECOND\tRATIO\tPROCESSOR SECONDS A MILLION\tBYTES A RECORD\tHEAP IN MiB")
+	b.Run("quiet", s.compareLatency)
 	for _, load := range backlogs {
 		b.Run(load.topic, func(b *testing.B) {
 			setHeap(b, 768)
@@ -158,4 +161,49 @@ func (s *stage) startConnector(t testing.TB, config map[string]string) (stop fun
 			})
 		})
 	}
+}
+
+// compareLatency measures how long a record of 1,000 quiet partitions takes to a distant target.
+func (s *stage) compareLatency(b *testing.B) {
+	const topic, partitions = "quiet", 1000
+	w := s.source.writer(b, topic, partitions)
+	s.target.recreate(b, topic, partitions, 1)
+	w.write(b, 10*partitions)
+	stopLoad := w.start(b, 200)
+	s.setRoundTrips(0, far)
+	id := s.flink.Submit(b, s.tunedJob(topic))
+	dir := b.TempDir()
+	s.initialize(b, dir, id)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(s.latency(b, topic), "job-ms")
+	s.flink.Cancel(b, id)
+	generated := readConfig(b, dir)
+	for range 2 { // the first round warms the worker
+		for unit, config := range map[string]map[string]string{"connector-ms": generated, "untuned-ms": released(generated)} {
+			config["source.consumer.auto.offset.reset"] = "latest"
+			stop := s.startConnector(b, config)
+			b.ReportMetric(s.latency(b, topic), unit)
+			stop()
+		}
+	}
+	stopLoad()
+	s.setRoundTrips(0, 0)
+	s.source.admin.DeleteTopic(b.Context(), topic)
+	s.target.admin.DeleteTopic(b.Context(), topic)
+}
+
+// latency returns the median age in milliseconds at which a consumer of the target receives the next records.
+func (s *stage) latency(t testing.TB, topic string) float64 {
+	const ignored, counted = 1000, 1000
+	client := s.target.client(t, kgo.ConsumeTopics(topic), kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd()))
+	defer client.Close()
+	var ages []float64
+	for len(ages) < ignored+counted {
+		fetches := client.PollFetches(t.Context())
+		must(t, fetches.Err())
+		for r := range fetches.RecordsAll() {
+			ages = append(ages, float64(time.Since(r.Timestamp).Milliseconds()))
+		}
+	}
+	return stats.Median(ages[ignored:])
 }

@@ -70,6 +70,16 @@ func (j *busyJob) writeConfig(t *testing.T, config map[string]string) {
 	must(t, os.WriteFile(filepath.Join(j.dir, "connector.json"), text, 0o600))
 }
 
+// released returns the config that commit 58bca5b2 writes for the tuned job.
+func released(config map[string]string) map[string]string {
+	config = maps.Clone(config)
+	maps.DeleteFunc(config, func(key, _ string) bool {
+		return strings.HasPrefix(key, "producer.override.") || strings.HasSuffix(key, ".bytes")
+	})
+	maps.Copy(config, map[string]string{"tasks.max": "4", "producer.override.compression.type": "lz4", "producer.override.max.request.size": "16777216"})
+	return config
+}
+
 func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 	j := startBusyJob(t)
 	draft := j.run(t, 0, j.dir, "cutover", "--dry-run")
@@ -95,11 +105,7 @@ func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 
 func TestHintsLeadFromAnUntunedConfigToACopyThatKeepsUp(t *testing.T) {
 	j := startBusyJob(t)
-	config := readConfig(t, j.dir) // it becomes what commit 58bca5b2 writes
-	maps.DeleteFunc(config, func(key, _ string) bool {
-		return strings.HasPrefix(key, "producer.override.") || strings.HasSuffix(key, ".bytes")
-	})
-	maps.Copy(config, map[string]string{"tasks.max": "4", "producer.override.compression.type": "lz4", "producer.override.max.request.size": "16777216"})
+	config := released(readConfig(t, j.dir))
 	j.writeConfig(t, config)
 
 	const settings = `set these keys in the connector's config: (.*")`

@@ -1,0 +1,170 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A paceMeter counts the records of both clusters since the start.
+type paceMeter struct {
+	m          *Migration
+	plan       *offsetmap.Plan
+	fetcher    *kafkaread.Fetcher
+	partitions []*pacedPartition
+	shared     []string  // the target topics that are left out
+	resumed    time.Time // zero if the counts continue those of a proof
+}
+
+type pacedPartition struct {
+	source, target offsetmap.TopicPartition
+	task           int
+	// written is the number of source records from C up to the offset counted.
+	written, counted int64
+	// end is the source's latest readable end offset.
+	end int64
+	// copied is the number of target offsets after base, which leaves out what a proof has found to be no first copy.
+	copied, base int64
+}
+
+// lag takes every offset that is not counted yet as a record.
+func (p *pacedPartition) lag() int64 { return max(p.written+p.end-p.counted-p.copied, 0) }
+
+func (m *Migration) newPaceMeter(ctx context.Context, plan *offsetmap.Plan, proof *Proof) (*paceMeter, error) {
+	past := m.readJournal(ctx)
+	recorded := past.Plan(plan.Digest)
+	if recorded.FirstResume == nil {
+		return nil, errors.Join(fmt.Errorf("%w: the journal has no start of plan %s", ErrNotProven, plan.Digest), past.Err)
+	}
+	meter := &paceMeter{m: m, plan: plan}
+	proven := map[offsetmap.TopicPartition]PartitionProof{}
+	if proof == nil {
+		meter.resumed = recorded.FirstResume.At
+	} else {
+		for _, p := range proof.Partitions {
+			proven[p.TopicPartition] = p
+		}
+	}
+	shared, taskOf := sharedTargets(plan), m.taskOfPartitions(ctx)
+	for _, row := range plan.Body.Rows {
+		part, isCompared := proven[row.TopicPartition]
+		if proof != nil && !isCompared {
+			continue
+		}
+		if shared[row.TargetTopic] || engine.MayMove(plan, row.TopicPartition.String()) {
+			meter.shared = append(meter.shared, row.TargetTopic)
+			continue
+		}
+		p := &pacedPartition{source: row.TopicPartition, target: partitionOf(row.TargetTopic, row.Partition), task: taskOf[row.TopicPartition.String()]}
+		p.counted, _ = row.Next.Value()
+		p.base, _ = recorded.StartEnds[row.TopicPartition].Value()
+		if isCompared && !part.byLatestValues() {
+			p.written = part.Records + part.Unread
+			p.counted, _ = part.End.Value()
+			p.base += part.Repeated + part.Foreign + part.Early + part.Older
+		}
+		meter.partitions = append(meter.partitions, p)
+	}
+	return meter, nil
+}
+
+// taskOfPartitions returns nil if the tasks cannot be read. All partitions then count as those of one task.
+func (m *Migration) taskOfPartitions(ctx context.Context) map[string]int {
+	lister, can := m.connect.(interface {
+		Tasks(ctx context.Context, name string) ([]connectrest.TaskInfo, error)
+	})
+	if !can {
+		return nil
+	}
+	tasks, _ := lister.Tasks(ctx, m.connector)
+	return service.TaskOfPartitions(tasks)
+}
+
+// sample reads the source's end offsets, and gives the target a moment to reach them.
+func (meter *paceMeter) sample(ctx context.Context) (s paceSample, _ error) {
+	if err := meter.readSource(ctx); err != nil {
+		return s, err
+	}
+	s.sourceAt = time.Now()
+	var behind []*pacedPartition
+	for isLast := false; !isLast; {
+		isLast = time.Since(s.sourceAt) >= inFlight
+		var err error
+		if behind, err = meter.readTarget(ctx); err != nil {
+			return s, err
+		}
+		s.targetAt = time.Now()
+		if len(behind) == 0 {
+			break
+		}
+		if err := ctxtime.Sleep(ctx, inFlight/5); err != nil {
+			return s, err
+		}
+	}
+	err := parallel.Try(ctx, len(behind), 64, func(ctx context.Context, i int) error { return meter.count(ctx, behind[i]) })
+	s.tasks = map[int]paceCounts{}
+	for _, p := range meter.partitions {
+		counts := paceCounts{written: p.written + p.end - p.counted, copied: p.copied, lag: p.lag()}
+		s.tasks[p.task] = s.tasks[p.task].plus(counts)
+		s.paceCounts = s.plus(counts)
+	}
+	return s, err
+}
+
+func (meter *paceMeter) readSource(ctx context.Context) error {
+	admin := meter.m.source.Admin
+	list := admin.ListEndOffsets
+	if meter.plan.Body.Isolation == offsetmap.ReadCommitted {
+		list = admin.ListCommittedOffsets
+	}
+	ends, err := kafkaread.List(ctx, admin, "end offset", list, distinct(meter.partitions, func(p *pacedPartition) string { return p.source.Topic })...)
+	for _, p := range meter.partitions {
+		p.end, _ = ends[p.source].Offset.Value()
+	}
+	return err
+}
+
+// readTarget returns the partitions that seem to lack records.
+func (meter *paceMeter) readTarget(ctx context.Context) (behind []*pacedPartition, _ error) {
+	admin := meter.m.target.Admin
+	ends, err := kafkaread.List(ctx, admin, "end offset", admin.ListEndOffsets, distinct(meter.partitions, func(p *pacedPartition) string { return p.target.Topic })...)
+	for _, p := range meter.partitions {
+		end, _ := ends[p.target].Offset.Value()
+		p.copied = max(end-p.base, 0)
+		if p.lag() > 0 {
+			behind = append(behind, p)
+		}
+	}
+	return behind, err
+}
+
+// count counts a partition's new records, because transaction markers and aborted records have offsets too.
+// If the first records have no gaps and no transaction, it takes the remaining offsets as records.
+func (meter *paceMeter) count(ctx context.Context, p *pacedPartition) error {
+	const enough = 100
+	var records int64
+	isPlain := true
+	reading := kafkaread.Reading{Isolation: kafkaread.Level(meter.plan.Body.Isolation), Compacted: true, Bytes: 256 << 10}
+	_, err := meter.fetcher.Read(ctx, p.source, p.counted, p.end, reading, func(r *kgo.Record) bool {
+		isPlain = isPlain && r.Offset == p.counted+records && !r.Attrs.IsTransactional()
+		records++
+		return !isPlain || records < enough
+	})
+	if isPlain && records == enough {
+		records = p.end - p.counted
+	}
+	p.written += records
+	p.counted = p.end
+	return err
+}
