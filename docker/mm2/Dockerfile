@@ -39,12 +39,13 @@ COPY connect-mm2.properties connect-log4j.properties connect-log4j2.properties j
 COPY docker-entrypoint.sh healthcheck.sh /opt/mm2/bin/
 
 # Nothing is written to the image: the heap follows the container's memory, logs go to stdout, and Kafka's scripts find a
-# folder that they may create. A worker that ran out of memory ends, so that another takes its tasks.
+# folder that they may create. A worker that ran out of memory ends, so that another takes its tasks. Native compression
+# holds up the collector, and by default the JVM reports that it is out of memory after only two retries.
 ENV KAFKA_HOME=/opt/kafka \
     LOG_DIR=/tmp/logs \
     CONNECT_REST_PORT=8088 \
     CONNECT_PROPERTIES=/opt/mm2/connect-mm2.properties \
-    KAFKA_HEAP_OPTS="-XX:InitialRAMPercentage=30 -XX:MaxRAMPercentage=60 -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData"
+    KAFKA_HEAP_OPTS="-XX:InitialRAMPercentage=30 -XX:MaxRAMPercentage=60 -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData -XX:+UnlockDiagnosticVMOptions -XX:GCLockerRetryAllocationCount=100"
 ARG VERSION=
 ARG REVISION=
 ARG CREATED=

@@ -53,7 +53,7 @@ func wantNoWarning(t *testing.T, output string) {
 
 func (j *busyJob) awaitCaughtUp(t *testing.T) {
 	t.Helper()
-	await(t, "a lag under five seconds", func() bool { return j.target.lag(t, busyTopic) < 5*time.Second })
+	await(t, "a lag under five seconds", func() bool { return j.target.lag(t, busyTopic) < smallLag })
 }
 
 func (j *busyJob) verify(t *testing.T) {
@@ -92,8 +92,7 @@ func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 	t.Logf("the lag is %s, %s after the approval", j.target.lag(t, busyTopic), time.Since(began))
 
 	j.worker.Kill(t)
-	j.worker.Start(t)
-	time.Sleep(5 * time.Second) // so that the lag shows the crash
+	j.restartWorker(t)
 	j.awaitCaughtUp(t)
 	j.run(t, 0, j.dir, "watch") // it fails if the crash exceeds the suggested maxDuplicates
 

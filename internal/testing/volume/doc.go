@@ -14,6 +14,9 @@
 // backlog. The processor time is that of the copier's JVM in the same period. The heap is what that JVM
 // holds after a full collection, with the target suspended at the end of the last turn.
 //
+// The row "quiet" measures latency instead. It sends 200 records a second to 1,000 partitions, and reports the
+// median age of a copy for the tuned job, for its connector, and for that connector without the tuning.
+//
 // Select rows with, for example, BENCHFLAGS='-bench Copy/hot/tuned'.
 //
 // # make volume

@@ -14,28 +14,41 @@ func TestTwentyConnectorsSurviveAStalledTargetWithTheAdvisedHeap(t *testing.T) {
 	s := newStage(t)
 	dir := t.TempDir()
 	writers := map[string]*writer{}
-	var loads []func()
-	for i := range 20 {
-		topic := fmt.Sprintf("topic-%02d", i)
-		job, rate := s.defaultJob(topic), 200 // two minutes of it fill the buffers too
-		if i >= 15 {
-			job, rate = s.tunedJob(topic), 5000
+	rates := map[string]int{}
+	for first := 0; first < 20; first += 5 { // Flink lacks the slots for all jobs at once
+		var jobs []string
+		for i := first; i < first+5; i++ {
+			topic := fmt.Sprintf("topic-%02d", i)
+			job := s.defaultJob(topic)
+			rates[topic] = 200 // two minutes of it fill the buffers too
+			if i >= 15 {
+				job = s.tunedJob(topic)
+				rates[topic] = 5000
+			}
+			writers[topic] = s.source.writer(t, topic, 12)
+			writers[topic].write(t, 30*rates[topic])
+			s.target.recreate(t, topic, 12, 1)
+			jobs = append(jobs, s.flink.Submit(t, job))
+			await(t, "the job to catch up", func() bool { return s.target.count(t, topic) == 30*rates[topic] })
 		}
-		writers[topic] = s.source.writer(t, topic, 12)
+		s.run(t, 0, dir, "init", "--all", "--flink", s.flink.URL,
+			"--source-bootstrap", s.source.address, "--target-bootstrap", s.target.address, "--connect", s.worker.RESTURL)
+		for _, id := range jobs {
+			s.flink.Cancel(t, id)
+		}
+	}
+	var loads []func()
+	for topic, w := range writers {
 		s.target.recreate(t, topic, 12, 1)
-		loads = append(loads, writers[topic].start(t, rate))
-		id := s.flink.Submit(t, job)
-		s.initialize(t, filepath.Join(dir, topic), id)
-		s.flink.Cancel(t, id) // Flink lacks the slots for all jobs at once
-		s.target.recreate(t, topic, 12, 1)
-		s.create(t, "copy-"+topic, readConfig(t, filepath.Join(dir, topic)))
+		s.create(t, "copy-"+topic, readConfig(t, filepath.Join(dir, "copy-"+topic)))
+		loads = append(loads, w.start(t, rates[topic]))
 	}
 	haveCaughtUp := func() bool {
 		if !s.worker.Running() {
 			t.Fatal("the worker has died")
 		}
 		for topic := range writers {
-			if s.target.lag(t, topic) > 5*time.Second {
+			if s.target.lag(t, topic) > smallLag {
 				return false
 			}
 		}
@@ -43,13 +56,13 @@ func TestTwentyConnectorsSurviveAStalledTargetWithTheAdvisedHeap(t *testing.T) {
 	}
 	await(t, "the connectors to copy", haveCaughtUp)
 	advice := s.run(t, 0, dir, "update", "--dry-run")
-	heap := number(t, find(t, `need (\d+) MiB of heap in all.* 20 connectors`, advice)) + number(t, find(t, `plus (\d+) MiB each`, advice))
+	heap := number(t, find(t, `20 connectors.* share (\d+) MiB`, advice)) + number(t, find(t, `each worker needs (\d+) MiB`, advice))
 	if heap > 2048 {
 		t.Errorf("the advised heap is %d MiB, want at most 2048", heap)
 	}
 	s.worker.Stop(t)
 	setHeap(t, heap)
-	s.worker.Start(t)
+	s.restartWorker(t)
 	s.setRoundTrips(0, far)
 	await(t, "the connectors to copy again", haveCaughtUp)
 

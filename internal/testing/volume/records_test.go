@@ -177,8 +177,12 @@ func (c *cluster) verify(t testing.TB, topic string, w *writer) (duplicates int)
 // lag returns the age of the oldest among the last records of a topic's partitions.
 func (c *cluster) lag(t testing.TB, topic string) (most time.Duration) {
 	t.Helper()
-	newest, err := c.admin.ListMaxTimestampOffsets(t.Context(), topic)
-	must(t, err)
+	var newest kadm.ListedOffsets
+	await(t, "the newest timestamps", func() bool {
+		var err error
+		newest, err = c.admin.ListMaxTimestampOffsets(t.Context(), topic)
+		return err == nil && newest.Error() == nil
+	})
 	newest.Each(func(last kadm.ListedOffset) { most = max(most, time.Since(time.UnixMilli(last.Timestamp))) })
 	return most
 }

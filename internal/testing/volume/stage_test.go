@@ -24,6 +24,7 @@ import (
 const (
 	// patience limits every wait for a server or the program.
 	patience = 5 * time.Minute
+	smallLag = 5 * time.Second
 	far      = 40 * time.Millisecond
 )
 
@@ -80,7 +81,14 @@ var deleteAtOnce = lab.Properties{"log.segment.delete.delay.ms": "200", "log.ini
 
 // setHeap gives the JVMs that start from now on a heap, and undoes the lab's flags for a quick start.
 func setHeap(t testing.TB, mebibytes int) {
-	t.Setenv("_JAVA_OPTIONS", fmt.Sprintf("-Xms%dm -Xmx%[1]dm -XX:-UseSerialGC -XX:+UseG1GC -XX:TieredStopAtLevel=4 -XX:+ExitOnOutOfMemoryError", mebibytes))
+	const ofImage = "-XX:+ExitOnOutOfMemoryError -XX:+UnlockDiagnosticVMOptions -XX:GCLockerRetryAllocationCount=100" // see docker/mm2
+	t.Setenv("_JAVA_OPTIONS", fmt.Sprintf("-Xms%dm -Xmx%[1]dm -XX:-UseSerialGC -XX:+UseG1GC -XX:TieredStopAtLevel=4 ", mebibytes)+ofImage)
+}
+
+// restartWorker starts the worker again. It returns when the records of its earlier run no longer look recent.
+func (s *stage) restartWorker(t testing.TB) {
+	s.worker.Start(t)
+	time.Sleep(smallLag)
 }
 
 func (s *stage) setRoundTrips(source, target time.Duration) {
