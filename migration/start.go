@@ -376,6 +376,7 @@ func (m *Migration) copiedRequest(ctx context.Context, r resumeCheck, config con
 	}
 	request := m.deliveryRequest(ctx, targets, r.plan.Body.Isolation)
 	request.From = r.startOffsets()
+	request.Running = true // the connector has copied the later records too, and they may be millions
 	request.Ranges = map[offsetmap.TopicPartition]offsetmap.Range{}
 	for tp, p := range measured {
 		request.Ranges[tp] = p.Range
