@@ -1,10 +1,13 @@
 package migration
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/capacity"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -31,6 +34,10 @@ func (m *Migration) speedUp(ctx context.Context, plan *offsetmap.Plan) string {
 	info, err := m.connectorInfo(ctx)
 	if err != nil {
 		return unknown
+	}
+	isUnapplied := func(key string) bool { return cmp.Or(m.connectorConfig[key], info.Config[key]) != info.Config[key] }
+	if slices.ContainsFunc([]string{mm2config.KeyTasks, mm2config.KeyBatchSize, mm2config.KeyProducerCodec}, isUnapplied) {
+		return "the connector does not have its new settings yet, so apply them with an update"
 	}
 	load, err := capacity.Observe(ctx, m.source.Options, m.target.Options, info.Config, topicsOf(plan))
 	if err != nil {

@@ -111,7 +111,7 @@ func (m *Migration) MeasurePace(ctx context.Context, plan *offsetmap.Plan, proof
 	if pace.CopyRate == 0 {
 		return pace, fmt.Errorf("%w: %s", ErrNoProgress, m.explainStall(ctx, plan, false))
 	}
-	err = restapi.WithText(ErrNoProgress, "the connector is slower than the source, so retention will delete records before they are copied")
+	err = restapi.WithText(ErrNoProgress, "the connector is slower than the source; records are lost once the lag reaches the source's retention")
 	return pace, hint.Fix(hint.Next(err, "{run:update --dry-run}, after you change the config; the connector keeps copying"), "%s", m.speedUp(ctx, plan))
 }
 

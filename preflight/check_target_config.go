@@ -121,7 +121,8 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 		return
 	}
 	if batch := c.producerSize(mm2config.KeyBatchSize); batch > smallest {
-		r.Block(mm2config.KeyBatchSize, "%s is %d, but %s on the target accepts batches of up to %d bytes, and the producer can retry a refused batch for ever: set it to %d",
+		r.Block(mm2config.KeyBatchSize, "%s is %d, but %s on the target accepts batches of up to %d bytes, and the producer can retry a refused batch for ever: "+
+			"set it to %d, which slows all topics of the connector, or raise the topic's limit",
 			mm2config.KeyBatchSize, batch, smallestOf, smallest, smallest/2)
 	}
 	text, set, err := c.Facts.settings().Get(keyMaxRequest)

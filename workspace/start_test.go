@@ -145,7 +145,7 @@ func TestCutoverIsNotDoneIfATaskFailsDuringTheProof(t *testing.T) {
 		})
 	}
 	done, err := w.Cutover(t.Context(), o)
-	f.wantError(err, migration.ErrNoProgress, "task 0 FAILED: RecordTooLargeException (producer.override.max.request.size and producer.override.buffer.memory")
+	f.wantError(err, migration.ErrNoProgress, "task 0 FAILED: RecordTooLargeException Set producer.override.max.request.size and producer.override.buffer.memory")
 	if done.Stage != migration.StageStarted || done.Proof.Err() != nil {
 		t.Errorf("stage %q and proof %v, want a complete proof of a cutover that is not done", done.Stage, done.Proof.Err())
 	}

@@ -55,9 +55,10 @@ func (l Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap.
 		rate += fmt.Sprintf("; a record has about %d bytes", About(l.bytes(noCodec)))
 	}
 	found := []offsetmap.Finding{finding(offsetmap.Info, "rate", "the job's topics receive %s", rate)}
-	if maxDuplicates != nil && l.Duplicates() > 2*max(maxDuplicates.Value, UsualDuplicates) {
-		found = append(found, finding(offsetmap.Info, "rate:duplicates",
-			"a worker's crash can duplicate up to %d records, but maxDuplicates allows %d", l.Duplicates(), maxDuplicates.Value))
+	const shortestCommit = 10 // seconds, as in docker/mm2
+	if maxDuplicates != nil && int64(shortestCommit*l.highRate()) > max(maxDuplicates.Value, UsualDuplicates) {
+		found = append(found, finding(offsetmap.Warn, "maxDuplicates",
+			"at this rate, a restart of the tasks can duplicate up to %d records, but attest.maxDuplicates allows %d; raise it if the consumers tolerate that", l.Duplicates(), maxDuplicates.Value))
 	}
 	return found
 }
@@ -67,24 +68,35 @@ func (l Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap.
 // The workers' distance from the clusters is not known. A config that tuning would make much faster is judged for a distant
 // link. Any other is judged for the distance of this process, so that a sound copy between nearby clusters gets no warning.
 func (l Load) Review(config map[string]string) []offsetmap.Finding {
-	const slow = "the source receives about %d records a second, and the connector should carry twice that to catch up after a pause, " +
-		"but this config can be expected to carry about %d at a round trip of %d ms; %s"
+	const slow = "the connector may be too slow: expect about %d records a second at a round trip of %d ms. " +
+		"The source receives about %d, and catching up needs twice that; %s"
 	c, tuned := l.connector(config), l.suggestion(config)
 	distance, fix := l.Distance, l.SpeedUp(config)
 	if l.carries(l.connector(tuned), distant) > 1.25*l.carries(c, distant) {
-		distance, fix = distant, l.changes(config, tuned)
+		distance = Distance{max(distance.Source, distant.Source), max(distance.Target, distant.Target)}
+		fix = l.changes(config, tuned)
 	}
 	lacksBatches := c.buffer/c.batch < min(c.partitionsPerTask, usualBuffer/fullBatch) // after topics were added
 	switch rate := l.carries(c, distance); {
 	case rate < 2*l.highRate():
 		trip := max(distance.Source, distance.Target, shortestTrip)
-		return []offsetmap.Finding{finding(offsetmap.Warn, "", slow, About(l.highRate()), About(rate), trip.Milliseconds(), fix)}
+		return []offsetmap.Finding{finding(offsetmap.Warn, "", slow, About(rate), trip.Milliseconds(), About(l.highRate()), fix)}
 	case !isTuned(config):
 		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", untuned+"; %s", l.changes(config, tuned))}
 	case lacksBatches:
 		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", "records can wait, because a task has more partitions than its buffer has batches; %s", l.changes(config, tuned))}
 	}
 	return nil
+}
+
+// ReviewRestart says if the running config is so slow that its tasks may not empty their buffers when an update stops them.
+func (l Load) ReviewRestart(running map[string]string) []offsetmap.Finding {
+	c := l.connector(running)
+	if isTuned(running) || l.carries(c, l.Distance) >= 2*l.Rate {
+		return nil
+	}
+	return []offsetmap.Finding{finding(offsetmap.Info, "restart", "if the old tasks have a backlog, this update can duplicate up to about %d records of their buffers",
+		About(l.held(c)*float64(c.tasks)))}
 }
 
 // SpeedUp says how to make a connector faster that is known to be too slow.
@@ -101,7 +113,12 @@ func (l Load) SpeedUp(config map[string]string) string {
 	if l.carries(l.connector(tuned), distant) > l.carries(c, distant) {
 		return l.changes(config, tuned)
 	}
-	return "no setting of the connector makes it faster, so check the workers' processors, the link's bandwidth and the brokers' quotas; " +
+	for topic, limit := range collect.InOrder(l.TargetBatch) {
+		if limit > 0 && limit < fullBatch {
+			return "max.message.bytes of " + topic + " on the target limits the batches of all topics, so raise it, or give that topic a connector of its own"
+		}
+	}
+	return "more tasks or larger batches would not speed up its busiest partition, so check the workers' processors, the link's bandwidth and the brokers' quotas; " +
 		"over a distant link, set socket.receive.buffer.bytes and socket.send.buffer.bytes of the brokers to -1"
 }
 
@@ -184,8 +201,8 @@ func (n Need) PerWorker(workers int) int {
 }
 
 func (n Need) String() string {
-	text := fmt.Sprintf("the workers need %d MiB of heap in all, plus %d MiB each, when their %s",
-		n.PerWorker(1)-workerMiB, workerMiB, english.Agree(n.Connectors, "connector catches up", fmt.Sprint(n.Connectors, " connectors catch up at once")))
+	when := english.Agree(n.Connectors, "the connector catches up", fmt.Sprintf("all %d connectors catch up at once", n.Connectors))
+	text := fmt.Sprintf("when %s, the workers share %d MiB of heap for the tasks, and each worker needs %d MiB more", when, n.PerWorker(1)-workerMiB, workerMiB)
 	if n.Unsampled > 0 {
 		text += fmt.Sprintf("; this assumes records of 500 bytes for %s without a sample", english.Count(n.Unsampled, "connector"))
 	}

@@ -63,8 +63,8 @@ Run it again after an interruption, or for other clusters: it adds only what is 
 Flags that describe one job, such as --name and --rename, are refused.
 
 With --start, init writes a new copy, which replaces no job and needs no attestation. Give
---name, and --topics or --topic-pattern. By default, the topics keep their names, one task
-copies them, and only committed records are copied. MirrorMaker 2 creates the missing target
+--name, and --topics or --topic-pattern. By default, the topics keep their names, the tasks
+fit the load, and only committed records are copied. MirrorMaker 2 creates the missing target
 topics, unless you use --rename. If -f is DIR/NAME/migration.yaml and DIR has a shared.yaml,
 the new file names it, and you can leave out the clusters and workers that it lists.
 update --dry-run is then the next step, and update creates and starts the connector.

@@ -118,7 +118,7 @@ func (a *app) adviseApproval(results []workspace.Result[*migration.Update], o mi
 		}
 	}
 	if restartsTasks {
-		a.note("note: the tasks will restart. A task that cannot commit its offsets first duplicates records")
+		a.note("note: the tasks will restart. If a task cannot commit its offsets in time, its last records are duplicated")
 	}
 	if !pending {
 		return

@@ -458,10 +458,10 @@ func FailureOf(status connectrest.Status, config connectrest.Config) string {
 func producerFix(failure string, config connectrest.Config) string {
 	switch {
 	case strings.Contains(failure, "RecordTooLargeException"):
-		return fmt.Sprintf(" (%s and %s in the connector's config must both exceed the record's size before compression, "+
-			"and the target topic's max.message.bytes its size after compression)", mm2config.KeyRequestSize, mm2config.KeyBufferMemory)
+		return fmt.Sprintf(" Set %s and %s in the connector's config to twice the record's size. "+
+			"If the broker has refused the record, raise the target topic's max.message.bytes", mm2config.KeyRequestSize, mm2config.KeyBufferMemory)
 	case strings.Contains(failure, "ClusterAuthorizationException") && config[mm2config.KeyIdempotence] == "true":
-		return fmt.Sprintf(" (give the workers' login the Write ACL on the target topics; if it has that, set %s to false)", mm2config.KeyIdempotence)
+		return fmt.Sprintf(" Give the workers' login the Write ACL on the target topics. If it has that, set %s to false", mm2config.KeyIdempotence)
 	}
 	return ""
 }

@@ -39,7 +39,8 @@ func (HeapNeed) LogValue() slog.Value { return slog.GroupValue() }
 type sizedConnector struct {
 	name    string
 	config  connectrest.Config
-	session *Session // whose clusters are sampled
+	running connectrest.Config // nil unless the connector has tasks
+	session *Session           // whose clusters are sampled
 	reviews bool
 
 	load     capacity.Load
@@ -116,9 +117,13 @@ func (o Options) connectorsOf(ctx context.Context, sessions []*Session, reviews 
 			maps.Copy(config, listed[name].Info.Config)
 			maps.Copy(config, s.Settings)
 		}
+		var running connectrest.Config
+		if len(listed[name].Info.Tasks) > 0 {
+			running = listed[name].Info.Config
+		}
 		delete(listed, name)
 		if state := statetopic.Phase(s.Connector.State); state != statetopic.Stopped && state != statetopic.Absent {
-			all = append(all, &sizedConnector{name: name, config: config, session: s, reviews: reviews})
+			all = append(all, &sizedConnector{name: name, config: config, running: running, session: s, reviews: reviews})
 		}
 	}
 	for name, other := range listed.Sorted() {
@@ -163,5 +168,8 @@ func (c *sizedConnector) observe(ctx context.Context, round *Round) {
 	if load, err := clusters.Observe(ctx, c.config, topics); err == nil {
 		c.load = load
 		c.findings = load.Review(c.config)
+		if c.running != nil && c.running[mm2config.KeyBatchSize] != c.config[mm2config.KeyBatchSize] {
+			c.findings = append(c.findings, load.ReviewRestart(c.running)...)
+		}
 	}
 }

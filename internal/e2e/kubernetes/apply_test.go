@@ -365,7 +365,7 @@ func TestApply_WarnsIfTheWorkersLackHeap(t *testing.T) {
 	r.add("orders")
 	r.run("orders draft", 0, warning)
 	r.add("refunds")
-	r.run("refunds draft", 0, "when their 2 connectors catch up", "!when their connector catches up")
+	r.run("refunds draft", 0, "when all 2 connectors catch up", "!when the connector catches up")
 	r.follow(r.awaitStatus("orders.draft", warning))
 	r.run("orders approve", 0)
 	r.commit("orders", "connector: {config: {tasks.max: 2}}")
