@@ -89,7 +89,7 @@ func (l Load) Review(config map[string]string) []offsetmap.Finding {
 	return nil
 }
 
-// ReviewRestart says if the running config is so slow that its tasks may not empty their buffers when an update stops them.
+// ReviewRestart returns a finding if the running config is so slow that its tasks may not empty their buffers when an update stops them.
 func (l Load) ReviewRestart(running map[string]string) []offsetmap.Finding {
 	c := l.connector(running)
 	if isTuned(running) || l.carries(c, l.Distance) >= 2*l.Rate {

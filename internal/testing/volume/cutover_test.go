@@ -90,6 +90,7 @@ func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 	find(t, `has caught up|will catch up`, done)
 	j.awaitCaughtUp(t)
 	t.Logf("the lag is %s, %s after the approval", j.target.lag(t, busyTopic), time.Since(began))
+	wantNoWarning(t, j.run(t, 0, j.dir, "cutover", "--approve", find(t, digest, draft), "--by", "li"))
 
 	j.worker.Kill(t)
 	j.restartWorker(t)
