@@ -295,6 +295,7 @@ func TestASoundMigrationHasAResultForEachCheck(t *testing.T) {
 			t.Errorf("%s has a result, which only a later step can have", check.ID)
 		case steps[check.ID], strings.HasPrefix(notReportedByJudge[check.ID], "Lint alone"):
 		case check.ID == preflight.CheckNotACopy: // only a running job is assessed
+		case check.ID == "connector/capacity": // package migration samples the load
 		case !made:
 			t.Errorf("%s has no result", check.ID)
 		case got.State == preflight.NotMade:
