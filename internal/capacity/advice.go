@@ -43,7 +43,7 @@ func Lint(config map[string]string) []offsetmap.Finding {
 }
 
 // Describe returns the findings that tell an approver the load. maxDuplicates may be nil.
-func (l Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap.Finding {
+func (l *Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap.Finding {
 	rate := "less than one record a second"
 	if l.Rate >= 1 {
 		rate = fmt.Sprintf("about %s a second", english.Count(About(l.Rate), "record"))
@@ -67,7 +67,7 @@ func (l Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap.
 //
 // The workers' distance from the clusters is not known. A config that tuning would make much faster is judged for a distant
 // link. Any other is judged for the distance of this process, so that a sound copy between nearby clusters gets no warning.
-func (l Load) Review(config map[string]string) []offsetmap.Finding {
+func (l *Load) Review(config map[string]string) []offsetmap.Finding {
 	const slow = "the connector may be too slow: expect about %d records a second at a round trip of %d ms. " +
 		"The source receives about %d, and catching up needs twice that; %s"
 	c, tuned := l.connector(config), l.suggestion(config)
@@ -90,7 +90,7 @@ func (l Load) Review(config map[string]string) []offsetmap.Finding {
 }
 
 // ReviewRestart returns a finding if the running config is so slow that its tasks may not empty their buffers when an update stops them.
-func (l Load) ReviewRestart(running map[string]string) []offsetmap.Finding {
+func (l *Load) ReviewRestart(running map[string]string) []offsetmap.Finding {
 	c := l.connector(running)
 	if isTuned(running) || l.carries(c, l.Distance) >= 2*l.Rate {
 		return nil
@@ -100,7 +100,7 @@ func (l Load) ReviewRestart(running map[string]string) []offsetmap.Finding {
 }
 
 // SpeedUp says how to make a connector faster that is known to be too slow.
-func (l Load) SpeedUp(config map[string]string) string {
+func (l *Load) SpeedUp(config map[string]string) string {
 	c, tuned := l.connector(config), l.suggestion(config)
 	if isTuned(config) && l.connector(tuned).tasks < min(2*c.tasks, l.Partitions) {
 		tuned[mm2config.KeyTasks] = strconv.Itoa(min(2*c.tasks, l.Partitions))
@@ -127,7 +127,7 @@ const releasedRequest = 16 << 20
 
 // Fit returns a config with the settings of [Load.Tune]. It takes tasks.max of a config without tuning as the job's
 // parallelism, and keeps the config's other choices.
-func (l Load) Fit(config map[string]string) map[string]string {
+func (l *Load) Fit(config map[string]string) map[string]string {
 	c, choices := l.connector(config), ChoicesOf(config)
 	choices.Parallelism = c.tasks
 	choices.Tasks = 0
@@ -150,7 +150,7 @@ func (l Load) Fit(config map[string]string) map[string]string {
 }
 
 // suggestion is [Load.Fit], but does not keep a request size that no person has chosen.
-func (l Load) suggestion(config map[string]string) map[string]string {
+func (l *Load) suggestion(config map[string]string) map[string]string {
 	if c := l.connector(config); c.request == releasedRequest && c.codec != noCodec && !isTuned(config) {
 		config = maps.Clone(config)
 		delete(config, mm2config.KeyRequestSize)
@@ -159,7 +159,7 @@ func (l Load) suggestion(config map[string]string) map[string]string {
 }
 
 // changes lists the settings to change as members of a JSON object.
-func (l Load) changes(config, tuned map[string]string) string {
+func (l *Load) changes(config, tuned map[string]string) string {
 	var members []string
 	for key, value := range collect.InOrder(tuned) {
 		if value != config[key] {
@@ -195,12 +195,12 @@ func (n *Need) Add(l Load, config map[string]string) {
 const workerMiB = 128
 
 // PerWorker returns the heap in MiB of each of the workers that share the tasks.
-func (n Need) PerWorker(workers int) int {
+func (n *Need) PerWorker(workers int) int {
 	const step = 32
 	return workerMiB + step*divideUp(int(n.Tasks>>20)+1, step*workers)
 }
 
-func (n Need) String() string {
+func (n *Need) String() string {
 	when := english.Agree(n.Connectors, "the connector catches up", fmt.Sprintf("all %d connectors catch up at once", n.Connectors))
 	text := fmt.Sprintf("when %s, the workers share %d MiB of heap for the tasks, and each worker needs %d MiB more", when, n.PerWorker(1)-workerMiB, workerMiB)
 	if n.Unsampled > 0 {

@@ -18,8 +18,8 @@ import (
 )
 
 // jsonLoad has the records of make bench-copy.
-func jsonLoad(partitions int, rate float64) Load {
-	return Load{Partitions: partitions, Rate: rate, Codec: "lz4", RecordBytes: map[string]float64{noCodec: 485, "lz4": 117}}
+func jsonLoad(partitions int, rate float64) *Load {
+	return &Load{Partitions: partitions, Rate: rate, Codec: "lz4", RecordBytes: map[string]float64{noCodec: 485, "lz4": 117}}
 }
 
 func configOf(settings map[string]Setting) map[string]string {
@@ -34,7 +34,7 @@ func TestTune_ChoosesTheTasksByTheLoad(t *testing.T) {
 	atNight := jsonLoad(12, 0)
 	atNight.DailyRate = 20_000
 	for name, c := range map[string]struct {
-		load    Load
+		load    *Load
 		choices Choices
 		want    string
 	}{
@@ -81,7 +81,7 @@ func TestReview_NamesTheSettingsThatEndItsFinding(t *testing.T) {
 	far := jsonLoad(12, 50_000)
 	far.Distance = distant
 	for name, c := range map[string]struct {
-		load   Load
+		load   *Load
 		config map[string]string
 		want   offsetmap.Severity
 	}{

@@ -29,7 +29,7 @@ type connector struct {
 	fetch, partitionFetch            int
 }
 
-func (l Load) connector(config map[string]string) connector {
+func (l *Load) connector(config map[string]string) connector {
 	s := mm2config.Settings{Config: config}
 	number := func(key string, usual int) int {
 		text, _, _ := s.Get(key)
@@ -77,7 +77,7 @@ func socketSize(setting int) int {
 }
 
 // carries estimates the records a second that the links allow. It knows neither their bandwidth nor the workers' processors.
-func (l Load) carries(c connector, d Distance) float64 {
+func (l *Load) carries(c connector, d Distance) float64 {
 	sendWindow := min(socketSize(c.sendBuffer), socketSize(cmp.Or(l.TargetSocket, brokerSocket)))
 	receiveWindow := min(socketSize(c.receiveBuffer), fetchWindow)
 	// ofTask returns the rate of a task with some busy partitions.
@@ -100,20 +100,20 @@ func (l Load) carries(c connector, d Distance) float64 {
 }
 
 // held returns the number of records that a task holds while the target takes none: a full buffer, and one poll.
-func (l Load) held(c connector) float64 {
+func (l *Load) held(c connector) float64 {
 	const pollRecords = 500
 	polled := min(pollRecords, float64(l.fetched(c))/l.bytes(l.Codec))
 	return float64(c.buffer)/l.bytes(c.codec) + max(polled, 1)
 }
 
 // fetched returns the bytes of one fetch from every broker.
-func (l Load) fetched(c connector) int {
+func (l *Load) fetched(c connector) int {
 	return min(c.partitionsPerTask*c.partitionFetch, max(l.SourceBrokers, 1)*c.fetch)
 }
 
 // Heap estimates the bytes of heap that a connector's tasks need when they all have a backlog.
 // Connect keeps each record uncompressed until the target has acknowledged it.
-func (l Load) Heap(config map[string]string) int64 {
+func (l *Load) Heap(config map[string]string) int64 {
 	const (
 		perRecord, perHeader = 750, 250 // the objects around the bytes
 		perPartition         = 30 << 10 // its metrics
@@ -131,7 +131,7 @@ const UsualDuplicates = 10_000
 
 // Duplicates returns a round number that the duplicates of one crash do not exceed. A task copies again what it has
 // written since its last commit. By default, Connect commits once a minute, and may take some seconds for that.
-func (l Load) Duplicates() int64 {
+func (l *Load) Duplicates() int64 {
 	const uncommitted = 70 * time.Second
 	records := l.highRate() * uncommitted.Seconds()
 	if records <= UsualDuplicates {

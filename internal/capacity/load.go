@@ -46,7 +46,7 @@ type Load struct {
 }
 
 // bytes returns the average size of a record with a codec. Without a sample, it assumes JSON of 500 bytes.
-func (l Load) bytes(codec string) float64 {
+func (l *Load) bytes(codec string) float64 {
 	if codec == "" || codec == noCodec {
 		return cmp.Or(l.RecordBytes[noCodec], 500)
 	}

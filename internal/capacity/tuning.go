@@ -67,7 +67,7 @@ func ChoicesOf(config map[string]string) Choices {
 }
 
 // Tune returns the settings that fit a connector to the load, by key.
-func (l Load) Tune(c Choices) map[string]Setting {
+func (l *Load) Tune(c Choices) map[string]Setting {
 	codec := l.codecForLargest(cmp.Or(c.Codec, l.Codec, noCodec))
 	request := max(c.Request, l.requestSize())
 	tasks := cmp.Or(c.Tasks, l.tasks(c.Parallelism, codec, request))
@@ -102,12 +102,12 @@ func (l Load) Tune(c Choices) map[string]Setting {
 }
 
 // highRate returns the rate to size for, so that a connector that is generated at night is not too small.
-func (l Load) highRate() float64 { return max(l.Rate, l.DailyRate) }
+func (l *Load) highRate() float64 { return max(l.Rate, l.DailyRate) }
 
-func (l Load) isBusy() bool { return l.highRate()*l.bytes(noCodec) >= busyBytes }
+func (l *Load) isBusy() bool { return l.highRate()*l.bytes(noCodec) >= busyBytes }
 
 // tasks chooses the number of tasks.
-func (l Load) tasks(parallelism int, codec string, request int) int {
+func (l *Load) tasks(parallelism int, codec string, request int) int {
 	parallelism = cmp.Or(parallelism, min(divideUp(l.Partitions, usualPartitions), mostParallelism), 1)
 	if !l.isBusy() {
 		return parallelism
@@ -119,7 +119,7 @@ func (l Load) tasks(parallelism int, codec string, request int) int {
 
 // tasksForRate returns at least the given number of tasks, if there are that many partitions, and enough to
 // carry twice the rate over a distant link.
-func (l Load) tasksForRate(least int, codec string) int {
+func (l *Load) tasksForRate(least int, codec string) int {
 	written := l.bytes(codec) / brokerSocket
 	read := l.bytes(l.Codec) / fetchWindow
 	needed := int(math.Ceil(2 * l.highRate() * distant.Target.Seconds() * max(written, read)))
@@ -133,7 +133,7 @@ func (l Load) tasksForRate(least int, codec string) int {
 
 // batches returns batch.size and buffer.memory for the partitions of a task. Even a batch with one record takes a whole batch.size
 // of the buffer. A record waits for none if each partition can have two: one in flight, and one that is being filled.
-func (l Load) batches(partitions int, codec string) (batch, buffer int) {
+func (l *Load) batches(partitions int, codec string) (batch, buffer int) {
 	open := 2 * partitions
 	largest := largestBatch
 	for _, limit := range l.TargetBatch {
@@ -152,7 +152,7 @@ func (l Load) batches(partitions int, codec string) (batch, buffer int) {
 }
 
 // requestSize returns the size of the largest record that the sample or a topic's limit shows.
-func (l Load) requestSize() int {
+func (l *Load) requestSize() int {
 	size := 0
 	for _, sizes := range l.Largest {
 		size = max(size, min(recordHeadroom*sizes[noCodec], 1<<30))
@@ -167,7 +167,7 @@ func (l Load) requestSize() int {
 }
 
 // codecForLargest returns a stronger codec than the given one if the largest records need it to fit their topics.
-func (l Load) codecForLargest(codec string) string {
+func (l *Load) codecForLargest(codec string) string {
 	// fill returns the share of its topic's limit that the worst sampled record takes.
 	fill := func(codec string) (most float64) {
 		for topic, sizes := range l.Largest {
