@@ -153,21 +153,26 @@ func keyOf(name string) string {
 	}, name[:min(len(name), 200)])
 }
 
-// describe returns the state of a migration, with its problems and any change that is not applied.
-func (w *watcher) describe(ctx context.Context, r migration.Round) state {
+// StateOf returns the lines of the status about a migration's state and its problems. word describes an error.
+func StateOf(r migration.Round, word func(error) string) []string {
 	s := stateOf(r.Status)
 	switch {
-	case r.Status == nil:
-		s.add("problem", w.Program.Describe(r.Name, r.Unreadable))
-		return s
-	case r.Status.Failure == migration.FailureNoFiles:
+	case r.Status != nil && r.Status.Failure == migration.FailureNoFiles:
 		s.add("problem", fmt.Sprintf("connector %s is in service, but has no entry, so nothing verifies or updates it", r.Status.Connector))
 		s.add("next", "restore its entry under migrations; to end the copy, set {connector: {state: absent}} there")
-		return s
-	case r.Status.Err() != nil:
-		s.add("problem", w.Program.Describe(r.Name, r.Status.Err()))
+	case r.Status != nil && r.Status.Err() != nil:
+		s.add("problem", word(r.Status.Err()))
 	case r.Unreadable != nil:
-		s.add("problem", w.Program.Describe(r.Name, r.Unreadable))
+		s.add("problem", word(r.Unreadable))
+	}
+	return s
+}
+
+// describe returns the state of a migration, with its problems and any change that is not applied.
+func (w *watcher) describe(ctx context.Context, r migration.Round) state {
+	s := state(StateOf(r, func(err error) string { return w.Program.Describe(r.Name, err) }))
+	if r.Status == nil || r.Status.Failure == migration.FailureNoFiles {
+		return s
 	}
 	proposed := w.propose(ctx, r)
 	switch {

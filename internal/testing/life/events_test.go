@@ -45,6 +45,14 @@ var events = []event{
 	{4, (*life).updateUnattended},
 	{2, (*life).compareRecords},
 	{1, (*life).wait},
+	{7, (*life).electUncleanly},
+	{3, (*life).hangTransaction},
+	{3, (*life).duplicateRecords},
+	{1, (*life).stallPartition},
+	{1, (*life).slowDown},
+	{2, (*life).denyStateTopic},
+	{2, (*life).loseWatchedState},
+	{2, (*life).loseState},
 }
 
 // drawEvent makes one event happen.
@@ -57,6 +65,7 @@ func (l *life) drawEvent() {
 		happened = pick(l, lots...).happen(l)
 	}
 	l.pass()
+	l.ask()
 }
 
 func (l *life) commitSetting() bool {
@@ -73,6 +82,9 @@ func toggled(topics []string, topic string) []string {
 }
 
 func (l *life) commitTopic() bool {
+	if l.isOpaque {
+		return false
+	}
 	c := l.files()
 	c.topics = toggled(c.topics, pick(l, allTopics[1:]...))
 	l.commit(c)
@@ -268,7 +280,7 @@ func (l *life) changeConfigByHand() bool {
 		return false
 	}
 	key, value := "tasks.max", "4"
-	if l.oneIn(2) {
+	if l.oneIn(2) && !l.isOpaque {
 		key = "topics"
 		value = strings.Join(toggled(live.topics, pick(l, allTopics[1:]...)), ",")
 	}
@@ -346,9 +358,10 @@ func (l *life) finishRollback() bool {
 	if err := l.rollBack(o, &process{}); err != nil {
 		return true
 	}
-	l.note("the old job is restored")
 	l.rollingBack = false
 	l.returned = true
+	l.wantProblem("the old job has not been started")
+	l.note("the old job is restored")
 	l.must(l.flink.Restore(l.ctx, savepoint))
 	if l.live().isRunning {
 		l.t.Fatal("the rollback has made two writers")

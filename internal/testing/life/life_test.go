@@ -34,12 +34,13 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// The test holds four properties, which properties_test.go and [life.visit] check:
+// The test holds five properties, which properties_test.go, questions_test.go and [life.visit] check:
 //
 //  1. Nothing is called proven that is missing, unless a waiver has accepted its loss.
 //  2. Each loss is reported while records are compared, and a recreated topic always.
 //  3. No hint stops a healthy copy, makes two writers, contains curl, or advises a rollback after the window.
 //  4. The hints reach status 0 within three steps. A dry run with its waivers and its approval is one step.
+//  5. All commands, the metrics and the chart agree, in the original directory and in a clone, or say what they cannot know.
 func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 	var lives sync.WaitGroup
 	defer lives.Wait()
@@ -73,6 +74,7 @@ func live(t *testing.T, seed uint64, happen func(*life)) {
 	}()
 	l.startServers()
 	l.begin()
+	l.noteEndsAtStart()
 	l.pass()
 	happen(l)
 }

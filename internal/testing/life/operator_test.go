@@ -57,6 +57,9 @@ func (l *life) visit() {
 				next = l.adviceOf(l.watch(migration.Until{}), []string{"watch"})
 			}
 			continue
+		case !l.isInService() && migration.ExitStatus(status.Err()) == migration.ExitNoProgress: // a later event finishes the rollback
+			l.checkSettled()
+			return
 		case steps == mostSteps:
 			l.t.Fatalf("the status is not 0 after %d steps", steps)
 		}
@@ -211,7 +214,7 @@ func (l *life) acknowledge(count string) error {
 	l.must(err)
 	err = l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
 		plan, err := w.Plan()
-		if err != nil {
+		if err != nil && !errors.Is(err, workspace.ErrNoPlan) {
 			return err
 		}
 		steps, err := w.Steps(ctx)
@@ -220,6 +223,7 @@ func (l *life) acknowledge(count string) error {
 		}
 		return steps.AcknowledgeDuplicates(ctx, plan, *offsetmap.Attest(n, "li", "the consumers tolerate them"))
 	})
+	l.maxDuplicates = n
 	l.noteError("acknowledge "+count+" duplicates", err)
 	if err != nil {
 		return err
@@ -228,12 +232,25 @@ func (l *life) acknowledge(count string) error {
 }
 
 func (l *life) rollBack(o workspace.RollbackOptions, p *process) error {
+	var offsets *migration.FailbackOffsets
 	err := l.run(p, func(ctx context.Context, w *workspace.Workspace) error {
-		_, err := w.Rollback(ctx, o)
+		done, err := w.Rollback(ctx, o)
+		offsets = done.Offsets
 		return err
 	})
-	l.rollingBack = !l.returned
+	if wasRefused := err != nil && strings.Contains(err.Error(), "nothing was changed"); !wasRefused {
+		l.rollingBack = !l.returned
+	}
 	l.noteError("rollback", err)
+	if err != nil || offsets == nil || l.returned {
+		return err
+	}
+	for _, at := range offsets.Positions() {
+		next, _ := at.Next.Value()
+		if skipped := l.skipped(partition{at.Topic, at.Partition}, next); len(skipped) > 0 {
+			l.t.Fatalf("the rollback has succeeded, but Flink would never copy %v", skipped)
+		}
+	}
 	return err
 }
 

@@ -3,6 +3,7 @@ package life
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -40,9 +41,9 @@ func (r *record) String() string {
 
 // A log is the content of a partition. Its id is zero if the topic does not exist.
 type log struct {
-	id      [16]byte
-	start   int64
-	records []*kgo.Record
+	id         [16]byte
+	start, end int64
+	records    []*kgo.Record
 }
 
 // A history is every record that a source partition has had since its topic was created.
@@ -91,6 +92,7 @@ func readLog(ctx context.Context, client *kgo.Client, p partition) (log, error) 
 	options := kgo.ProcessFetchPartitionOpts{Topic: p.topic, Partition: p.index, Offset: l.start}
 	read, _ := kgo.ProcessFetchPartition(options, &fetched.Topics[0].Partitions[0], decompressor, nil)
 	l.records = read.Records
+	l.end = read.HighWatermark
 	return l, read.Err
 }
 
@@ -107,8 +109,9 @@ func (o *oracle) observe(ctx context.Context, p partition) error {
 		h = &history{id: l.id}
 		o.histories[p] = h
 	}
+	h.records = slices.DeleteFunc(h.records, func(r *record) bool { return r.offset >= l.end }) // the log was truncated
 	for _, r := range l.records {
-		if r.Offset == int64(len(h.records)) {
+		if n := len(h.records); n == 0 || r.Offset > h.records[n-1].offset {
 			h.records = append(h.records, &record{partition: p, offset: r.Offset, value: string(r.Value), seenAt: time.Now()})
 		}
 	}

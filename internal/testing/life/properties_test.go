@@ -21,7 +21,26 @@ func (l *life) missing(topics []string, before time.Time) (all []*record) {
 		l.must(err)
 		all = append(all, c.missing...)
 	}
-	return all
+	return slices.DeleteFunc(all, func(r *record) bool { return r.seenAt.Before(l.verifiedSince[r.topic]) })
+}
+
+var sinceNote = regexp.MustCompile(`only the records of (.*) since (\S+) are verified`)
+
+// noteVerifiedSince notes which records a status leaves out, and holds that it does so only without the copy's state.
+func (l *life) noteVerifiedSince(s *migration.Status) {
+	l.verifiedSince = map[string]time.Time{}
+	for _, match := range sinceNote.FindAllStringSubmatch(strings.Join(s.Why, "\n"), -1) {
+		if !l.mayLackState && !l.isOpaque {
+			l.t.Fatalf("the copy's start is known, but %s", match[0])
+		}
+		since, err := time.Parse(time.RFC3339, match[2])
+		l.must(err)
+		for _, topic := range allTopics {
+			if strings.Contains(match[1], topic) {
+				l.verifiedSince[topic] = since.Add(time.Second) // the note has whole seconds
+			}
+		}
+	}
 }
 
 var uncomparedNote = regexp.MustCompile(`retention removed (\d+) offset`)
@@ -29,6 +48,7 @@ var uncomparedNote = regexp.MustCompile(`retention removed (\d+) offset`)
 // checkVerdict holds that a status calls nothing proven that is missing. Records that retention removed
 // before any comparison could see them are beyond a verdict, but then the status must count them.
 func (l *life) checkVerdict(s *migration.Status) {
+	l.noteVerifiedSince(s)
 	if s.Stage != migration.StageProven && s.LastProof != "proven" || !l.isInService() {
 		return
 	}
@@ -48,11 +68,13 @@ func (l *life) checkVerdict(s *migration.Status) {
 
 // checkProof holds that a comparison reports each loss of a record that the source still has. checkVerdict judges the others.
 func (l *life) checkProof(p *migration.Proof, began time.Time) {
-	if p.Outcome != "proven" || !l.isInService() {
+	if p.Outcome != "proven" && p.Outcome != "nothing-to-copy" || !l.isInService() {
 		return
 	}
-	missing := slices.DeleteFunc(l.missing(l.live().topics, began), func(r *record) bool { return r.expired })
-	if len(missing) > 0 {
+	if l.mayLackState {
+		l.status() // it says since when
+	}
+	if missing := l.lacking(began); len(missing) > 0 {
 		l.t.Fatalf("the comparison says proven, but the target lacks %v", missing)
 	}
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
@@ -73,6 +74,18 @@ type life struct {
 	workerIsDown bool
 	poison       []*connecttest.Injected // records on which a task fails
 	waivedLosses []waivedLoss
+	brake        brake
+
+	start          string // of a new copy
+	readsCommitted bool
+	isOpaque       bool // only Java can evaluate which topics the connector selects
+	maxDuplicates  int64
+	endsAtStart    map[string]int64 // by side and partition
+	// mayLackState says that the state topic is denied, or was lost. Only then, and after an adoption, may a status leave out
+	// the earlier records of a topic. verifiedSince has the times that the last status has given for that.
+	mayLackState  bool
+	verifiedSince map[string]time.Time
+
 	// everCopied has the topics that the connector has ever selected.
 	everCopied map[string]bool
 	// approved has the topics whose present logs were copied when a cutover or an update ended. The program
@@ -109,7 +122,7 @@ func (l *life) startServers() {
 
 	var err error
 	l.worker, err = connecttest.NewWorker(l.ctx, l.target.ListenAddrs(),
-		connecttest.WithListen(l.network.listenAs("connect")), connecttest.WithKafkaOptions(kgo.Dialer(dialAsCopier)),
+		connecttest.WithListen(l.network.listenAs("connect")), connecttest.WithKafkaOptions(kgo.Dialer(dialAsCopier), kgo.WithHooks(&l.brake)),
 		connecttest.WithOffsetFlushInterval(pick(l, time.Second, 10*time.Second, time.Minute)), connecttest.WithTopicRefreshInterval(5*time.Second))
 	l.must(err)
 	l.t.Cleanup(l.worker.Close)
@@ -252,6 +265,10 @@ func (l *life) commit(c commit) {
 	var config map[string]string
 	l.must(json.Unmarshal(text, &config))
 	config["topics"] = strings.Join(c.topics, ",")
+	if l.isOpaque {
+		config["topics"] = "(" + strings.Join(c.topics, "|") + ").*"
+		config["replication.policy.separator"] = "${env:SEPARATOR}"
+	}
 	config["tasks.max"] = c.tasks
 	config[codecKey] = c.codec
 	text, err = json.Marshal(config)
@@ -292,11 +309,17 @@ func (l *life) begin() {
 	if l.oneIn(3) {
 		setup.Start = pick(l, "earliest", "latest")
 		setup.Topics = first.topics
+		l.readsCommitted = true
+		l.isOpaque = l.oneIn(4)
 	} else {
 		l.startJob(first.topics)
 		setup.Flink = l.flink.URL
+		if l.readsCommitted = l.oneIn(2); l.readsCommitted {
+			setup.Isolation = offsetmap.ReadCommitted
+		}
 		setup.Job = l.flink.JobID()
-		setup.Attest = &workspace.Attestation{By: "li", AutoRestartOff: true, MaxDuplicates: pick[int64](l, 5, 10000)}
+		l.maxDuplicates = pick[int64](l, 5, 10000)
+		setup.Attest = &workspace.Attestation{By: "li", AutoRestartOff: true, MaxDuplicates: l.maxDuplicates}
 	}
 	p := &process{}
 	l.network.program.Store(p)
@@ -308,11 +331,42 @@ func (l *life) begin() {
 		l.cutOver()
 		return
 	}
+	if l.isOpaque {
+		l.adopt()
+		return
+	}
+	l.start = setup.Start
 	l.note("a new copy from %s", setup.Start)
 	for _, p := range partitionsOf(first.topics...) {
 		l.oracle.giveUp(p, func(*record) bool { return setup.Start == "latest" })
 	}
 	l.must(l.update(migration.UpdateOptions{}, &process{}))
+}
+
+// adopt starts the connector by hand, and lets an update adopt it.
+func (l *life) adopt() {
+	l.note("a connector whose policy depends on a config provider is adopted")
+	l.edit(`\n  start: .*`, "")
+	text, err := os.ReadFile(filepath.Join(l.dir, "connector.json"))
+	l.must(err)
+	request := connectrest.CreateRequest{Name: connector}
+	l.must(json.Unmarshal(text, &request.Config))
+	_, err = l.connect.Create(l.ctx, request)
+	l.must(err)
+	time.Sleep(3 * time.Second)
+	l.must(l.update(migration.UpdateOptions{}, &process{}))
+}
+
+// noteEndsAtStart notes the end offsets of both clusters just after the copy has started.
+func (l *life) noteEndsAtStart() {
+	l.endsAtStart = map[string]int64{}
+	for side, cluster := range map[string]*kfake.Cluster{"source": l.source, "target": l.target} {
+		for _, p := range partitionsOf(allTopics...) {
+			if info := cluster.PartitionInfo(p.topic, p.index); info != nil {
+				l.endsAtStart[side+p.String()] = info.HighWatermark
+			}
+		}
+	}
 }
 
 func (l *life) startJob(topics []string) {
@@ -335,8 +389,26 @@ func (l *life) cutOver() {
 	l.note("a cutover with a rollback window of %s", window)
 	l.edit(`\nattest:.*\n`, fmt.Sprintf("\nwindow: 1s\nattest:\n  rollbackWindow: {value: %s}\n", window))
 
-	done := make(chan struct{})
+	approve := func(_ context.Context, d *migration.Draft) (migration.Approval, error) {
+		return migration.Approval{Digest: d.Digest, By: "li"}, nil
+	}
+	l.underLoad(l.files().topics, func() {
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			_, err := w.Cutover(ctx, workspace.CutoverOptions{ConfirmDraft: approve})
+			return err
+		}))
+	})
+	l.noteApproved()
+	l.windowEnd = time.Now().Add(window)
+}
+
+// underLoad calls do while each partition of the topics receives two records a second.
+func (l *life) underLoad(topics []string, do func()) {
+	defer l.observe(topics...)
 	var load sync.WaitGroup
+	defer load.Wait()
+	done := make(chan struct{})
+	defer close(done)
 	load.Go(func() {
 		for {
 			select {
@@ -344,24 +416,12 @@ func (l *life) cutOver() {
 				return
 			case <-time.After(500 * time.Millisecond):
 			}
-			for _, topic := range l.files().topics {
+			for _, topic := range topics {
 				if err := l.produce(topic, 1); err != nil {
 					l.t.Error(err)
 				}
 			}
 		}
 	})
-	approve := func(_ context.Context, d *migration.Draft) (migration.Approval, error) {
-		return migration.Approval{Digest: d.Digest, By: "li"}, nil
-	}
-	err := l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
-		_, err := w.Cutover(ctx, workspace.CutoverOptions{ConfirmDraft: approve})
-		return err
-	})
-	close(done)
-	load.Wait()
-	l.must(err)
-	l.observe(l.files().topics...)
-	l.noteApproved()
-	l.windowEnd = time.Now().Add(window)
+	do()
 }
