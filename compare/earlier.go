@@ -104,6 +104,9 @@ func (p *Partition) forgetMark() {
 	if at.Lacking.Records == 0 {
 		at.Lacking = lacking{First: at.Mark.Source - 1, Records: 1}
 	}
+	if first := p.found.Divergence.First; first >= 0 {
+		at.Lacking.First = min(at.Lacking.First, max(first, at.Start.Source))
+	}
 	at.Anchor = cmp.Or(at.Anchor, &offsetPair{at.Start.Source, at.Start.Target})
 	at.Mark = nil
 	at.Complete = offsetmap.NextOffset{}

@@ -14,6 +14,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -109,7 +111,8 @@ const (
 	flushWithin = 70 * time.Second
 )
 
-// AcceptanceList evaluates the sign-off criteria of a started migration. It changes nothing.
+// AcceptanceList evaluates the sign-off criteria of a started migration. It first compares the records that are
+// not verified yet, and saves only that progress. Any problem of [Migration.Status] keeps a criterion open.
 // It compares topic configs, ACLs and group offsets with the values that
 // [Migration.Start] recorded, and names any changes.
 //
@@ -152,7 +155,7 @@ func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 			}
 		}
 		if !list.Complete {
-			return list, errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions.Err())
+			return list, errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions().Err())
 		}
 		return list, nil
 	})
@@ -198,13 +201,10 @@ type acceptanceFacts struct {
 	restart *Proof // after a restart
 	past    *history.Plan
 
-	covered    []coveredPartition
-	skipped    skippedTopics
-	incomplete error // why covered may lack partitions
-
-	disruptions Disruptions
-	// sourceEnds were read after targetEnds, so they include every record that had been copied.
-	targetEnds, sourceEnds offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.Range]
+	// verified is the comparison of what was unverified, and verdict is the status afterwards, with its next step.
+	verified offsetmap.Fact[*service.Verification]
+	verdict  *service.Status // nil if it is not known
+	next     NextStep
 
 	// first and later are the two samples of the connector, and between is the time between them.
 	first, later   connectorSample
@@ -236,7 +236,6 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	f.first = m.sampleConnector(ctx, plan)
 	sampledAt := m.now()
 	f.connector = factOf(m.connectorInfo(ctx))
-	f.drift = m.drift(ctx, plan)
 	f.others = factOf(m.connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
 	f.current = m.readBaselineValues(ctx, plan)
 	f.source = partitionsOf(ctx, m.source.Admin, plan.Body.Source.ID, topicsOf(plan))
@@ -249,13 +248,41 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 		}
 	}
 	m.awaitFlush(ctx, f)
-	f.covered, f.skipped, f.incomplete = m.coveredPartitions(ctx, plan, f.past)
 	f.later = m.sampleConnector(ctx, plan)
-	f.disruptions, _ = (&disruptionFinder{m: m, plan: plan}).find(ctx)
-	f.targetEnds = factOf(kafkaread.Ranges(ctx, m.target.Admin, targetTopics(plan)...))
-	f.sourceEnds = factOf(kafkaread.Ranges(ctx, m.source.Admin, topicsOf(plan)...))
+	f.verified = factOf(m.verifyForAcceptance(ctx, past, &f))
+	if f.verdict != nil {
+		f.drift, f.next = f.verdict.Drift, m.statusOf(f.verdict, plan).Next
+	}
 	return f
 }
+
+// verifyForAcceptance compares what is unverified, and sets the verdict. It does not wait for a copy that has a problem.
+func (m *Migration) verifyForAcceptance(ctx context.Context, past *history.View, f *acceptanceFacts) (_ *service.Verification, err error) {
+	c, done := m.inService(f.plan, past)
+	defer done()
+	if f.verdict, err = m.ask(ctx, past, c.Status); err != nil {
+		return nil, err
+	}
+	var o service.VerifyOptions
+	if f.verdict.Stage != stage.Failed || f.verdict.Problems[0].Kind == service.Unexplained {
+		o.Patient, o.Within = true, 2*f.sampleInterval
+	}
+	v, err := c.Verify(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	f.verdict, err = c.Status(ctx)
+	return v, err
+}
+
+func (f acceptanceFacts) problems() service.Problems {
+	if f.verdict == nil {
+		return nil
+	}
+	return f.verdict.Problems
+}
+
+func (f acceptanceFacts) disruptions() Disruptions { return disruptionsOf(f.problems()) }
 
 // awaitFlush waits until a running connector has stored an offset for each partition in which a recent
 // proof found a copy.

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -11,8 +12,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -28,7 +31,7 @@ type criterion struct {
 type evaluation struct {
 	evidence, unverified []string
 	violated             bool // an observation contradicts the criterion, so it cannot be attested
-	disrupted            bool // the criterion is open because of a disruption
+	hasProblem           bool // the criterion is open because of a current problem
 	attested             *offsetmap.Attestation[string]
 	next                 string              // replaces the criterion's usual advice
 	idle                 english.ListBuilder // idle partitions that an attestation covers
@@ -96,7 +99,7 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 		return out
 	}
 	out.Next = cmp.Or(j.next, p.next)
-	if next, final := f.proof.Next(); final && !j.disrupted && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
+	if next, final := f.proof.Next(); final && !j.hasProblem && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
 		out.Next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(next.Command, " "), next.Why)
 	}
 	return out
@@ -187,22 +190,22 @@ func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
 	if !f.coversPlan(f.proof, j) {
 		return nil
 	}
+	v, known := f.verified.Get()
+	if !known {
+		j.addViolation("the records since the proof could not be compared: %v", f.verified.Err())
+		return nil
+	}
 	var added english.ListBuilder
-	for _, p := range f.covered {
-		if _, compared := f.proof.Partition(p.TopicPartition); p.Added && !compared {
-			added.Add("%s", p.TopicPartition)
+	own, accounted := engine.TargetsOf(f.plan.Body.Rows), accountedTopics(f.plan)
+	for _, p := range v.Partitions {
+		isOfPlan := own[p.Source.Topic] != "" || !accounted[p.Source.Topic] && !f.past.LaterWave
+		if _, compared := f.proof.Partition(p.Source); isOfPlan && !compared {
+			added.Add("%s", p.Source)
 		}
 	}
-	switch {
-	case added.N > 0:
+	if added.N > 0 {
 		j.addViolation("the proof of %s has not compared %s after the start: %s", f.proof.CreatedAt,
 			english.Phrase(added.N, "partition that was added", "partitions that were added"), &added)
-		return nil
-	case f.skipped.haveRecords:
-		j.addViolation("%s", strings.Join(f.skipped.details, "; "))
-		return nil
-	case f.incomplete != nil:
-		j.addViolation("it is not known whether partitions were added after the start: %v", f.incomplete)
 		return nil
 	}
 	return f.proof
@@ -266,6 +269,7 @@ func checkFirstRecord(f acceptanceFacts, j *evaluation) {
 }
 
 func checkNothingMissing(f acceptanceFacts, j *evaluation) {
+	hasProblem := j.addProblems(f, AcceptNothingMissing)
 	p := f.proofOf(j)
 	if p == nil {
 		return
@@ -280,11 +284,17 @@ func checkNothingMissing(f acceptanceFacts, j *evaluation) {
 			p.CreatedAt, p.Outcome, p.Missing, p.Altered, p.OutOfOrder, english.Count(p.Repeated, "duplicate"), p.Pending, p.Unprovable)
 		return
 	}
-	if !reachesSourceEnd(p, j) {
+	if !reachesSourceEnd(p, j) || hasProblem {
+		return
+	}
+	v := valueOf(f.verified)
+	if err := v.Err(); err != nil || v.Idle {
+		j.addUnknown("the records since the proof are not all verified: %s", strings.Join(strings.Fields(cmp.Or(err, errors.New("the connector is stopped")).Error()), " "))
 		return
 	}
 	j.addEvidence("the proof of %s compared %s from the cutover offsets to the source's end offsets and found %d on the target: "+
 		"none missing, altered or out of order; %s", p.CreatedAt, english.Count(p.Records, "record"), p.Copied, english.Count(p.Repeated, "duplicate"))
+	j.addEvidence("the later records were compared too: %s", strings.Join(f.verdict.Why, "; "))
 	if limits := p.Limits(); len(limits) > 0 {
 		j.addEvidence("that proof has limits: %s", strings.Join(limits, "; "))
 	}
@@ -304,20 +314,32 @@ func AcceptanceIDs() (ids []AcceptanceID) {
 	return ids
 }
 
-// addDisruptions notes the disruptions with the given causes, and reports whether there is one.
-func (j *evaluation) addDisruptions(all Disruptions, causes ...DisruptionCause) bool {
-	for _, d := range all {
-		if slices.Contains(causes, d.Cause) {
-			j.addViolation("%s", d.Detail)
-			j.disrupted = true
-			j.next = "Fix that, and compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`; or roll back: `flinkmm2 -f <MIGRATION> rollback`"
+// criterionOf returns the criterion that a kind of problem contradicts.
+func criterionOf(kind service.Kind) AcceptanceID {
+	switch kind {
+	case service.Damaged, service.Duplicates, service.OpenTransaction, service.NeverCopied, service.Unverifiable, service.Unreadable:
+		return AcceptNothingMissing
+	case service.JobRunning, service.OtherWriter, service.Unexplained:
+		return AcceptOneWriter
+	default:
+		return AcceptRunning
+	}
+}
+
+// addProblems notes the current problems that contradict a criterion, and reports whether there is one.
+func (j *evaluation) addProblems(f acceptanceFacts, id AcceptanceID) bool {
+	for _, p := range f.problems() {
+		if criterionOf(p.Kind) == id {
+			j.addViolation("%s", p.Detail)
+			j.hasProblem = true
+			j.next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(f.next.Command, " "), f.next.Why)
 		}
 	}
-	return j.disrupted
+	return j.hasProblem
 }
 
 func checkOneWriter(f acceptanceFacts, j *evaluation) {
-	disrupted := j.addDisruptions(f.disruptions, CauseJobRunning)
+	disrupted := j.addProblems(f, AcceptOneWriter)
 	records, found := f.otherWriters()
 	if records > 0 {
 		j.addUnknown("%s", found)
@@ -341,19 +363,24 @@ func checkOneWriter(f acceptanceFacts, j *evaluation) {
 	default:
 		j.addEvidence("the proof of %s found no record of another producer", p.CreatedAt)
 	}
-	checkGrowthSince(f, p, j)
 }
 
 // otherWriters counts and describes the records that an unknown producer wrote. The last proof may
 // not show them all, because it may be incomplete or limited.
 func (f acceptanceFacts) otherWriters() (records int64, found string) {
 	journaled, _ := f.past.Proofs.OtherWriters()
+	if f.verdict != nil {
+		for _, c := range f.verdict.Copies {
+			records += c.Verified.Foreign
+		}
+		journaled = max(journaled, records)
+	}
 	if p := f.proof; p != nil {
 		if records, where := withWaivers(p, f.plan).otherWriters(); records > 0 && records >= journaled {
 			return records, fmt.Sprintf("the proof of %s found %s that another producer wrote, in %s", p.CreatedAt, english.Count(records, "record"), where)
 		}
 	}
-	return journaled, fmt.Sprintf("the journal has proofs that found %s that another producer wrote", english.Count(journaled, "record"))
+	return journaled, fmt.Sprintf("the comparisons have found %s that another producer wrote", english.Count(journaled, "record"))
 }
 
 // withWaivers marks the foreign records that the plan explains, because a proof of an earlier version does not.
@@ -364,44 +391,6 @@ func withWaivers(p *Proof, plan *offsetmap.Plan) *Proof {
 		out.Partitions[i].ForeignExpected = one.ForeignExpected || one.Added || waivesWriters(plan, shared, one)
 	}
 	return &out
-}
-
-// checkGrowthSince looks for records that a second writer has added since the proof. The connector writes
-// one record for each source record, so the target cannot have grown by more offsets than the source.
-func checkGrowthSince(f acceptanceFacts, p *Proof, j *evaluation) {
-	target, ok := f.targetEnds.Get()
-	source, ok2 := f.sourceEnds.Get()
-	switch {
-	case f.past.Start == nil:
-		j.addUnknown("the journal has no start record of the plan")
-		return
-	case !ok || !ok2:
-		j.addUnknown("the current end offsets are not known: %v", cmp.Or(f.targetEnds.Err(), f.sourceEnds.Err()))
-		return
-	}
-	atStart, shared := history.EndsOf(f.past.Start.Ends), sharedTargets(f.plan)
-	var grown english.ListBuilder
-	checked := 0
-	for _, one := range p.Partitions {
-		if one.Added || one.TargetGaps || one.byLatestValues() || waivesWriters(f.plan, shared, one) {
-			continue
-		}
-		checked++
-		written, _ := target[partitionOf(one.TargetTopic, one.Partition)].End.Sub(atStart[one.TopicPartition])
-		later, _ := source[one.TopicPartition].End.Sub(one.End)
-		if extra := written - later - (one.Records + one.Repeated + one.Early + one.Foreign + one.Older); extra > 0 {
-			grown.Add("%s-%d (%d more)", one.TargetTopic, one.Partition, extra)
-		}
-	}
-	if grown.N > 0 {
-		j.addUnknown("since that proof, the target has grown by more offsets than the source, which only a new proof can explain as duplicates, "+
-			"transaction markers or another producer's records: %s", &grown)
-		return
-	}
-	if checked > 0 {
-		j.addEvidence("since that proof, the target has not grown by more offsets than the source, in the %d of %s whose offsets can be compared",
-			checked, english.Count(len(p.Partitions), "partition"))
-	}
 }
 
 // notFlushed lists the partitions that have a copy in the proof, and still the planned offset in Connect.
@@ -418,7 +407,7 @@ func notFlushed(plan *offsetmap.Plan, p *Proof, stored history.Offsets) *english
 }
 
 func checkRunning(f acceptanceFacts, j *evaluation) {
-	if j.addDisruptions(f.disruptions, CauseConnectorDeleted, CauseConnectorStopped) {
+	if j.addProblems(f, AcceptRunning) {
 		return
 	}
 	for _, sample := range []connectorSample{f.first, f.later} {
@@ -465,7 +454,13 @@ func checkRunning(f acceptanceFacts, j *evaluation) {
 	} else {
 		j.addUnknown("no offset has advanced beyond the plan")
 	}
-	checkCaughtUp(p, j)
+	if lag := f.verdict.Lag; lag != nil && *lag > caughtUpWithin {
+		j.addUnknown("the lag is now %s: watch until the connector has caught up", lag.Round(time.Second))
+	} else if continues := len(p.Lag) == 0 && p.ShowsEveryRecord() && p.ReachesEnd(); continues && lag != nil { // such a proof has not measured the lag
+		j.addEvidence("the lag is now %.1f s", lag.Seconds())
+	} else {
+		checkCaughtUp(p, j)
+	}
 }
 
 // caughtUpWithin is the limit of [UntilCaughtUp].

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -74,6 +75,7 @@ type progressMarks struct {
 	plan  *offsetmap.Plan
 	store CheckpointStore // may be nil
 
+	savedAt          time.Time // of the loaded marks
 	at               map[offsetmap.TopicPartition]proof.Mark
 	sources, targets map[string]offsetmap.TopicID // the topics that the marks refer to
 }
@@ -106,6 +108,7 @@ func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store C
 	if err := checkMadeFor(plan, "the file", old.Plan, old.Connector); err != nil {
 		return nil, err
 	}
+	k.savedAt = old.CreatedAt.Time
 	var names english.ListBuilder
 	for _, t := range old.TargetTopics {
 		k.targets[t.Topic] = t.ID
@@ -150,7 +153,6 @@ func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []
 		k.sources[p.Topic] = p.TopicID
 	}
 	for i, p := range o.Partitions {
-		o.Partitions[i].ChecksMark = true
 		o.Partitions[i].NoTopicID = noID[p.Source.Topic]
 		if mark, some := k.at[p.Source]; some {
 			o.Partitions[i].From = &mark

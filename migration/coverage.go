@@ -1,21 +1,19 @@
 package migration
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -53,26 +51,31 @@ type skippedTopics struct {
 // has begun to select. An error means that the list may be incomplete. The list always
 // has the plan's partitions.
 func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan, past *history.Plan) (_ []coveredPartition, skipped skippedTopics, _ error) {
-	out := make([]coveredPartition, 0, len(plan.Body.Rows))
+	out := plannedPartitions(plan)
 	planned, targets := cutoverOffsets(plan), engine.TargetsOf(plan.Body.Rows)
-	for _, r := range plan.Body.Rows {
-		out = append(out, coveredPartition{TopicPartition: r.TopicPartition, TopicID: r.TopicID, TargetTopic: r.TargetTopic, Next: r.Next})
+	c, done := m.inService(plan, m.readJournal(ctx))
+	defer done()
+	c.Store, c.Files = nil, new(statetopic.Files) // a proof and a rollback must work without the state
+	found, err := c.Coverage(ctx)
+	source, old := found.Source, past.OtherTopics
+	if source.Topics == nil {
+		return out, skipped, fmt.Errorf("find the added partitions: %w", err)
 	}
-	source, err := allTopics(ctx, m.source, m.servers.Source)
-	if err != nil {
-		return out, skipped, fmt.Errorf("list the source's topics to find added partitions: %w", err)
+	if past.LaterWave {
+		found, err = service.Coverage{}, nil
 	}
-	old := past.OtherTopics
-	if !past.LaterWave {
-		var selected, reasons map[string]string
-		selected, reasons, err = m.newlySelected(ctx, plan, source)
-		err = prefixed("find the topics that connector "+m.connector+" selects", err)
-		maps.Copy(targets, selected)
-		if preflight.LaterTopics(plan.Body.Findings) == "" { // the pattern need not be the job's, and the job did not read the old topics
-			maps.DeleteFunc(reasons, func(name, _ string) bool { return old[source.Topics[name].ID.String()] > 0 })
+	accounted := accountedTopics(plan)
+	for name, target := range found.Targets {
+		switch {
+		case accounted[name]:
+		case target == "":
+			err = errors.Join(err, fmt.Errorf("the target of topic %s is not known", name))
+		default:
+			targets[name] = target
 		}
-		skipped = m.describeSkipped(ctx, reasons)
 	}
+	err = prefixed("find the topics that connector "+m.connector+" selects", err)
+	skipped = skippedTopics{slices.Concat(found.Skipped, found.SkippedEmpty), len(found.Skipped) > 0}
 	for name, target := range targets {
 		topic := source.Topics[name]
 		if topic.Err != nil && !topic.Missing() {
@@ -92,22 +95,12 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 	return out, skipped, err
 }
 
-// describeSkipped describes the skipped topics, given the reason for each.
-func (m *Migration) describeSkipped(ctx context.Context, reasons map[string]string) (skipped skippedTopics) {
-	if len(reasons) == 0 {
-		return skipped
+func plannedPartitions(plan *offsetmap.Plan) []coveredPartition {
+	out := make([]coveredPartition, 0, len(plan.Body.Rows))
+	for _, r := range plan.Body.Rows {
+		out = append(out, coveredPartition{TopicPartition: r.TopicPartition, TopicID: r.TopicID, TargetTopic: r.TargetTopic, Next: r.Next})
 	}
-	topics := collect.SortedKeys(reasons)
-	for _, topic := range topics {
-		skipped.details = append(skipped.details, fmt.Sprintf("topic %s matches the connector's topics, but is not copied: %s; "+
-			"move its producers to a topic with another name, or copy it with another tool, and then add it to the connector's topics.exclude", topic, reasons[topic]))
-	}
-	ranges, err := kafkaread.Ranges(ctx, m.source.Admin, topics...)
-	skipped.haveRecords = err != nil
-	for _, r := range ranges {
-		skipped.haveRecords = skipped.haveRecords || r.End != firstOffset
-	}
-	return skipped
+	return out
 }
 
 // otherTopics returns the number of partitions of each source topic that the plan does not
@@ -136,86 +129,6 @@ func accountedTopics(plan *offsetmap.Plan) map[string]bool {
 		topics[f.Scope] = true
 	}
 	return topics
-}
-
-// newlySelected returns the target name of each source topic that the connector selects
-// and that the plan does not account for, and the reason for each such topic that it skips.
-// A selected topic that has a stored offset and that the source does not list is an error.
-func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, source kafkaread.Cluster) (targets, skipped map[string]string, _ error) {
-	known := accountedTopics(plan)
-	ctx, cancel := context.WithTimeout(ctx, storedOffsetsTimeout)
-	defer cancel()
-	var stored history.Offsets
-	var err error
-	// An overview saves a request for each connector whose config says what it selects.
-	if listed := m.servers.Connector; listed == nil || selectorOf(plan, listed.Info.Config) == nil {
-		if stored, err = m.storedOffsets(ctx, plan); err != nil {
-			return nil, nil, ignoreDeleted(err)
-		}
-	}
-	copied := map[string]bool{}
-	for tp := range stored {
-		copied[tp.Topic] = true
-	}
-	others := maps.Clone(copied)
-	for name := range source.Topics {
-		others[name] = true
-	}
-	maps.DeleteFunc(others, func(name string, _ bool) bool { return known[name] || source.Topics[name].Internal })
-	if len(others) == 0 {
-		return nil, nil, nil
-	}
-	info, err := m.connectorInfo(ctx)
-	if err != nil {
-		return nil, nil, ignoreDeleted(err)
-	}
-	selector := selectorOf(plan, info.Config)
-	targets, skipped = map[string]string{}, map[string]string{}
-	var unlisted []string
-	for _, name := range collect.SortedKeys(others) {
-		selected := copied[name] // also if the workers have been upgraded, and no longer skip it
-		if selector != nil {
-			if reason := selector.Skips(name); reason == "" {
-				selected = selector.Copies(name)
-			} else if !selected {
-				skipped[name] = reason
-			}
-		}
-		if !selected || onlyHeartbeats(info.Config, name) {
-			continue
-		}
-		if _, listed := source.Topics[name]; !listed {
-			unlisted = append(unlisted, name)
-			continue
-		}
-		targets[name], err = preflight.TargetTopic(info.Config, name)
-		if err != nil {
-			return nil, nil, err
-		}
-	}
-	if len(unlisted) > 0 {
-		return targets, skipped, fmt.Errorf("the connector has stored offsets of %s, which the source does not list: "+
-			"grant this login Describe and Read there, or, if a topic was deleted, add it to the connector's topics.exclude", strings.Join(unlisted, ", "))
-	}
-	return targets, skipped, nil
-}
-
-// ignoreDeleted drops the error of a deleted connector, which selects no topic.
-func ignoreDeleted(err error) error {
-	if errors.Is(err, connectrest.ErrNotFound) {
-		return nil
-	}
-	return err
-}
-
-// onlyHeartbeats reports whether a topic has the name of a heartbeats topic, which
-// MirrorMaker 2 copies whatever it selects, and the connector's topics do not match it.
-func onlyHeartbeats(config connectrest.Config, topic string) bool {
-	if topic != "heartbeats" && !strings.HasSuffix(topic, ".heartbeats") {
-		return false
-	}
-	topics, err := mm2config.CompileJavaList(cmp.Or(config["topics"], ".*"))
-	return err == nil && !topics.Matches(topic)
 }
 
 // selectorOf tells which topics the connector copies. It returns nil if only Java can evaluate

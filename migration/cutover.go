@@ -429,6 +429,9 @@ func (c *cutover) prove(ctx context.Context) (err error) {
 		_, unsaved := ReplaceProof(c.path(statedir.Proof), c.Proof)
 		err = errors.Join(err, unsaved)
 	}
+	if proofs := c.m.readJournal(ctx).Plan(c.Plan.Digest).Proofs; err == nil && proofs.ProvenAt.IsZero() && len(proofs.Unprovable) > 0 && !c.Proof.provesWhole(c.Plan) {
+		err = hint.Next(fmt.Errorf("%w: records were gone before the cutover's proof could compare them", ErrNotProven), "{run:status}")
+	}
 	incomplete := ExitStatus(err) == ExitNotProven && !errors.Is(err, ErrDisrupted)
 	if err == nil || incomplete {
 		err = errors.Join(c.confirmKeepsUp(ctx, began), err)

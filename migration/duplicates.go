@@ -5,13 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -49,6 +52,7 @@ func (e *DuplicatesError) Command() []string { return stage.Acknowledge(e.Counte
 // as a [DuplicatesError] gives it; for shards it is their sum. It then replaces the plan's
 // maxDuplicates for Watch, Follow, AcceptanceList, Status and audits, so any further
 // duplicate needs another acknowledgement. Repeating an acknowledgement changes nothing.
+// With [WithService], the state topic records it too, and the plan may be nil.
 //
 // Only duplicates can be acknowledged. While a proof has found missing, altered or
 // reordered records, the error is an [ErrProofFailed]. If the value is not the counted
@@ -56,30 +60,98 @@ func (e *DuplicatesError) Command() []string { return stage.Acknowledge(e.Counte
 // more duplicates than the limit.
 func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.Plan, counted offsetmap.Attestation[int64]) (err error) {
 	defer addPrefix(&err, "acknowledge duplicates")
-	if err := errors.Join(m.checkPlan(plan), counted.Check()); err != nil {
+	if plan != nil || m.service == nil {
+		err = m.checkPlan(plan)
+	}
+	if err := errors.Join(err, counted.Check()); err != nil {
 		return err
 	}
 	past := m.readJournal(ctx)
 	if past.Err != nil {
 		return fmt.Errorf("%w: the journal: %w", ErrNotKnown, past.Err)
 	}
-	h := past.Plan(plan.Digest).Proofs
-	limit := duplicateLimit(h, plan)
-	allowed := limit == nil || h.Counted() <= limit.MaxDuplicates
-	switch {
-	case len(h.Failed) > 0:
-		return fmt.Errorf("%w: only duplicates can be acknowledged, and %s", ErrProofFailed, h.Failure())
-	case allowed && h.Acknowledged != nil && h.Acknowledged.Duplicates == counted.Value:
-		return nil
-	case allowed:
-		return fmt.Errorf("%w: the journal has no proof that found every record and more duplicates than the limit; watch the plan to count them", ErrNotProven)
-	case h.Counted() != counted.Value:
-		return fmt.Errorf("%d is not the number that was counted: %w", counted.Value, &DuplicatesError{Counted: h.Counted(), Limit: *limit})
+	c, done := m.inService(plan, past)
+	defer done()
+	var now duplicateCount
+	if plan != nil {
+		h := past.Plan(plan.Digest).Proofs
+		now = duplicateCount{counted: h.Counted(), limit: duplicateLimit(h, plan), failure: h.Failure()}
 	}
-	return m.record(ctx, journal.Entry{
-		Act: journal.OpAcknowledge, Plan: plan.Digest, Approved: counted.By, Duplicates: counted.Value,
-		Detail: fmt.Sprintf("%s: %s", english.Count(counted.Value, "duplicate"), counted.Reason),
-	}, nil)
+	if m.service != nil {
+		status, err := c.Health(ctx)
+		if err != nil {
+			return err
+		}
+		// A proof from the cutover offsets also counts the duplicates of the repairs that earlier releases have made.
+		if isOfProof := now.exceedsLimit() && now.counted == counted.Value && now.counted > status.Duplicates; status.Managed && !isOfProof {
+			now = duplicatesIn(status)
+		}
+	}
+	switch {
+	case now.failure != "":
+		return fmt.Errorf("%w: only duplicates can be acknowledged, and %s", ErrProofFailed, now.failure)
+	case !now.exceedsLimit() && now.limit != nil && now.limit.MaxDuplicates == counted.Value && counted.Value > 0:
+		return nil
+	case !now.exceedsLimit():
+		return fmt.Errorf("%w: there is no proof that found every record and more duplicates than the limit; watch the copy to count them", ErrNotProven)
+	case now.counted != counted.Value:
+		return fmt.Errorf("%d is not the number that was counted: %w", counted.Value, &DuplicatesError{Counted: now.counted, Limit: *now.limit})
+	}
+	limit := statetopic.Limit{Count: counted.Value, By: counted.By, Reason: counted.Reason}
+	if m.service != nil {
+		if err := c.Acknowledge(ctx, limit); plan == nil || err != nil && !errors.Is(err, statetopic.ErrDenied) {
+			return err
+		}
+	}
+	return m.record(ctx, m.acknowledgement(plan, limit), nil)
+}
+
+// A duplicateCount is what an acknowledgement is checked against. limit may be nil.
+type duplicateCount struct {
+	counted int64
+	limit   *DuplicateLimit
+	failure string
+}
+
+func (c duplicateCount) exceedsLimit() bool {
+	return c.limit != nil && c.counted > c.limit.MaxDuplicates
+}
+
+func duplicatesIn(status *service.Status) duplicateCount {
+	c := duplicateCount{counted: status.Duplicates}
+	if limit := status.Record.MaxDuplicates; limit != nil {
+		c.limit = &DuplicateLimit{MaxDuplicates: limit.Count, By: limit.By}
+	}
+	if i := slices.IndexFunc(status.Problems, func(p service.Problem) bool { return p.Kind == service.Damaged }); i >= 0 {
+		c.failure = status.Problems[i].Detail
+	}
+	return c
+}
+
+func (m *Migration) acknowledgement(plan *offsetmap.Plan, limit statetopic.Limit) journal.Entry {
+	e := journal.Entry{
+		Act: journal.OpAcknowledge, Plan: plan.Digest, Approved: limit.By, Duplicates: limit.Count,
+		Detail: fmt.Sprintf("%s: %s", english.Count(limit.Count, "duplicate"), limit.Reason),
+	}
+	if m.service != nil {
+		e.Topics = []string{m.service.Topic}
+	}
+	return e
+}
+
+// journalLimit raises the journal's limit on duplicates by what was acknowledged elsewhere, and by what approved
+// repairs have copied again, because a proof from the cutover offsets counts both. It reports whether it did.
+func (m *Migration) journalLimit(ctx context.Context, plan *offsetmap.Plan, r statetopic.Record) bool {
+	if r.Origin != plan.Digest || r.MaxDuplicates == nil || r.MaxDuplicates.Reason == "" && r.Rewound == 0 {
+		return false
+	}
+	limit := *r.MaxDuplicates
+	if r.Rewound > 0 {
+		limit.Reason = fmt.Sprintf("%d are allowed, and approved repairs have copied up to %d again", limit.Count, r.Rewound)
+		limit.Count += r.Rewound
+	}
+	recorded := duplicateLimit(m.readJournal(ctx).Plan(plan.Digest).Proofs, plan)
+	return recorded != nil && recorded.MaxDuplicates < limit.Count && m.record(ctx, m.acknowledgement(plan, limit), nil) == nil
 }
 
 // HeldTo returns a copy of the proof with its outcome recomputed for the plan's limit on

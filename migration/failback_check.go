@@ -84,8 +84,10 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	if f.offsets == nil {
 		unusable = expiredSince(f.plan, valueOf(f.seen.Measured))
 	} else {
-		record, hasFault := f.m.readRecord(ctx, f.plan)
-		f.seen.History = f.m.withFaultsInService(ctx, f.plan, f.seen.History, record, hasFault)
+		account, done := f.m.newAccountant(ctx, f.plan, f.waivers)
+		defer done()
+		account.ask(ctx)
+		found = append(found, account.findings(ctx)...)
 		var rows []offsetmap.Reverse
 		if rows, unusable = reverseOffsets(f.plan, f.seen, f.waivers); rows != nil {
 			moved = f.checkOffsetsCurrent(ctx, rows)

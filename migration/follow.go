@@ -5,13 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -55,8 +58,9 @@ type Round struct {
 }
 
 const (
-	defaultEvery     = time.Minute
-	minPollsPerRound = 10 // the minimum number of polls in a round
+	defaultEvery = time.Minute
+	// shortestRound is the least time that a round has to connect and to compare.
+	shortestRound = 2 * time.Second
 )
 
 // Follow proves repeatedly that the target has every source record from the cutover
@@ -65,8 +69,7 @@ const (
 // a partition that is compared by its latest values is read again in each round, with a temporary
 // file if necessary. Otherwise memory use depends only on [FollowOptions.Window]. A round
 // that has not finished when the next one is due reports the pending records. A new
-// partition or topic is pending in the round that notices it, and is compared from the
-// next round on.
+// partition or topic is pending until the target has it.
 //
 // The journal records the first round, the last round, each round whose outcome or disruptions
 // differ from the previous one, and the last of each series of proven rounds.
@@ -78,7 +81,8 @@ const (
 //     [ErrProgressWithoutRecords], because no later round can fix the fault;
 //   - when ctx is done.
 //
-// With [WithService], a connector that has outlived its plan is compared as by [Migration.Watch], and without an end unless For is set.
+// With [WithService], each round is a comparison as by [Migration.Watch], and the plan may be nil. After the
+// rollback window, Follow then has no end unless For is set. It writes back what the state topic loses meanwhile.
 //
 // A round does not wait for an open transaction on the source. A partition is no longer proven once the same
 // offsets have stayed hidden for five minutes.
@@ -88,38 +92,35 @@ const (
 func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (last *Proof, err error) {
 	ctx, end := m.beginStep(ctx, "follow", plan)
 	defer func() { end(err) }()
-	if o.Shard.Of == 0 {
-		if now, err := m.governedByService(ctx, plan); err != nil {
-			return nil, prefixed("follow", err)
-		} else if now != nil {
-			return m.followInService(ctx, plan, now, o)
-		}
-	}
-	w := &watcher{m: m, plan: plan, o: WatchOptions{Shard: o.Shard, Window: o.Window, Checkpoint: o.Checkpoint}, bytesPerSecond: o.BytesPerSecond}
-	if err := w.begin(ctx); err != nil {
-		return nil, fmt.Errorf("follow: %w", err)
-	}
-	if w.marks == nil {
-		w.marks = m.newMarks(plan, nil)
-	}
-	length, err := w.followDuration(o.For)
+	w, done := m.newRounds(ctx, plan, o)
+	defer done()
+	length, err := w.followDuration(o)
 	if err != nil {
 		return nil, fmt.Errorf("follow: %w", err)
 	}
-	deadline := time.Now().Add(length)
+	stores := func() []*statetopic.Store {
+		return collect.Without([]*statetopic.Store{w.judge.Store}, func(s *statetopic.Store) bool { return s == nil })
+	}
 	var verdict error
 	var journaled *Proof // the last proof in the journal
-	round := func(r proof.Report) error {
-		w.refresh(ctx)
-		ready, waiting, err := w.remaining(ctx, r.Partitions)
-		if ctx.Err() != nil {
+	every, ends := cmp.Or(o.Every, defaultEvery), time.Now().Add(cmp.Or(length, math.MaxInt64))
+	err = service.Follow(ctx, every, length, m.log, stores, func() error {
+		w.o.Within = max(min(every, time.Until(ends)), shortestRound)
+		p, err := w.compare(ctx)
+		switch isFinal := last == nil || errors.Is(err, outcome.ErrNotInService) || errors.As(err, new(*RefusedError)); {
+		case ctx.Err() != nil:
 			return ctx.Err()
+		case p == nil && (err == nil || isFinal):
+			return err
+		case p == nil:
+			verdict = prefixed("follow", err)
+			m.log.WarnContext(ctx, "this round has compared nothing", "connector", m.connector, "error", err)
+			return nil
 		}
-		w.incomplete = errors.Join(w.incomplete, err)
 		before := last
-		last, verdict = w.conclude(ctx, "follow", joinReports(r.Partitions, waiting, notCompared(ready)))
+		last, verdict = p, prefixed("follow", err)
 		m.notifyProof(ctx, last)
-		if before != journaled && before.Outcome == history.OutcomeProven && last.Outcome != history.OutcomeProven {
+		if before != journaled && before.Outcome == history.OutcomeProven && (last.Outcome != history.OutcomeProven || last.Plan == "") {
 			// This proof may be the one that is kept, for example after a rollback. An audit
 			// accepts only proofs that the journal records.
 			verdict = errors.Join(verdict, w.record(ctx, before, nil))
@@ -135,17 +136,10 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 		if isFault(verdict) {
 			return errFault
 		}
-		if len(ready) > 0 || w.abandoned {
-			return errAdded
-		}
 		return nil
-	}
-	err = w.rounds(ctx, o, length, round)
-	for errors.Is(err, errAdded) && time.Until(deadline) >= refreshInterval {
-		err = w.rounds(ctx, o, time.Until(deadline), round)
-	}
+	})
 	switch {
-	case err == nil || errors.Is(err, errFault) || errors.Is(err, errAdded):
+	case err == nil || errors.Is(err, errFault):
 		err = verdict
 	case ctx.Err() != nil && errors.Is(err, context.Canceled):
 		err = restapi.WithText(err, "the comparison was stopped") // the usual way to end early
@@ -158,6 +152,13 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	return last, err
 }
 
+// newRounds returns the watcher for rounds. Call done afterwards.
+func (m *Migration) newRounds(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (_ *watcher, done func()) {
+	w, done := m.newWatcher(ctx, plan, WatchOptions{Within: cmp.Or(o.Every, defaultEvery), VisibleOnly: true, Shard: o.Shard, Window: o.Window, Checkpoint: o.Checkpoint})
+	w.isRound, w.bytesPerSecond = true, o.BytesPerSecond
+	return w, done
+}
+
 // FollowOnce makes one round like those of [Migration.Follow], for a caller that follows many migrations
 // in turn. It continues from o.Checkpoint, compares for at most o.Every, and ends before an open
 // transaction, as [WatchOptions.VisibleOnly] does. It ignores o.Shard and o.Round.
@@ -167,35 +168,38 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 //
 // FollowOnce reads no records in these cases:
 //
-//   - The journal has a failed proof, which no round can disprove. The proof is that of the file.
+//   - A fault is known, which no round can disprove. With [WithService], the other partitions are still compared.
 //   - The connector is not meant to copy for the plan now, for example after a rollback. The proof is nil.
-//   - The rollback window has passed, and o.For is zero. The proof is nil.
+//   - The rollback window has passed, o.For is zero, and no problem needs a comparison. The proof is nil.
 //
 // The error is not the verdict, which [Proof.Err] gives. It says why nothing was compared or saved.
 //
 // Deprecated: It only joins the packages of this module. Use Set.Watch of package workspace.
 func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o FollowOptions, path string) (*Proof, error) {
-	if now, err := m.governedByService(ctx, plan); err != nil {
-		return nil, err
-	} else if now != nil {
-		return m.roundInService(ctx, plan, now, o)
-	}
-	w := &watcher{
-		m: m, plan: plan, past: m.readJournal(ctx), bytesPerSecond: o.BytesPerSecond,
-		o: WatchOptions{Within: o.Every, VisibleOnly: true, Window: o.Window, Checkpoint: o.Checkpoint},
-	}
-	if w.past.Plan(plan.Digest).ProofFailed {
+	o.Shard = Shard{}
+	w, done := m.newRounds(ctx, plan, o)
+	defer done()
+	w.omitsLag = true
+	if m.service == nil && w.past.Plan(plan.Digest).ProofFailed {
 		return ReadProof(path)
 	}
-	if !w.isDue(o.For) {
-		return nil, w.past.Err
+	if due, err := w.isDue(ctx, o.For); !due {
+		return nil, err
 	}
-	p, verdict := w.watch(ctx)
+	compare := w.verify
+	if m.service == nil {
+		compare = w.prove
+	}
+	p, verdict := compare(ctx)
 	switch {
+	case ctx.Err() != nil, plan != nil && errors.Is(verdict, outcome.ErrNotInService):
+		return nil, ctx.Err()
 	case p == nil:
 		return nil, verdict
-	case ctx.Err() != nil, !w.isDue(o.For): // the disruptions are unchecked, or another process has taken over meanwhile
-		return nil, ctx.Err()
+	case p.Plan == "":
+		return p, nil
+	case !isCopying(m.readJournal(ctx), plan): // another process has taken over meanwhile
+		return nil, nil //nolint:nilnil // see above
 	case !isFault(verdict) && !history.FoundEveryRecord(p.Outcome), isSaved(p, path):
 		return p, nil
 	}
@@ -206,90 +210,66 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 	return p, err
 }
 
-// isDue reports whether the connector should be copying for this plan, and not for a later wave, and
-// whether there is time left to follow.
-func (w *watcher) isDue(length time.Duration) bool {
-	_, copying := w.past.CurrentRun(w.plan.Digest)
-	_, over := w.followDuration(length)
-	return copying && over == nil && !w.past.Plan(w.plan.Digest).LaterWave
+// isDue reports whether a round should read records.
+func (w *watcher) isDue(ctx context.Context, length time.Duration) (bool, error) {
+	if w.m.service == nil && !isCopying(w.past, w.plan) {
+		return false, w.past.Err
+	}
+	if length > 0 {
+		return true, nil
+	}
+	r, _, err := w.judge.Record(ctx)
+	if err != nil || r.RollbackUntil.IsZero() || w.m.now().Before(r.RollbackUntil) {
+		return err == nil, err
+	}
+	now, err := w.judge.Health(ctx)
+	return err == nil && now.Problems.Has(service.Unexplained, service.OtherWriter), err
 }
 
-// isSaved reports whether the proof in a file says all that matters of a later round. The records of
-// another producer are a disruption until the journal counts them, which it does at most once an hour.
+// isSaved reports whether the proof in a file says all that matters of a later round.
 func isSaved(p *Proof, path string) bool {
 	saved, err := ReadProof(path)
-	if err != nil {
-		return false
-	}
-	recount := p.Disruptions.Has(CauseOtherWriter) && p.CreatedAt.Sub(saved.CreatedAt.Time) > time.Hour
-	return saved.Plan == p.Plan && saved.ReachesEnd() && !differsForJournal(saved, p) && !recount
+	return err == nil && saved.ReachesEnd() && !differsForJournal(saved, p)
 }
 
 func isFault(verdict error) bool {
 	return errors.Is(verdict, ErrProofFailed) || errors.Is(verdict, ErrProgressWithoutRecords)
 }
 
-// rounds compares the partitions that can be compared now, from their marks on, and
-// calls round after each round until it returns an error or the time is up.
-func (w *watcher) rounds(ctx context.Context, o FollowOptions, length time.Duration, round func(proof.Report) error) error {
-	every := cmp.Or(o.Every, defaultEvery)
-	if w.abandoned { // the rounds continue without reading, so that the caller can notice the next plan
-		_ = ctxtime.Sleep(ctx, min(every, length)) // round checks ctx
-		return round(proof.Report{})
-	}
-	ready, _, err := w.remaining(ctx, nil)
-	if err != nil {
-		return err
-	}
-	options, err := w.options(ctx, ready, length, 0)
-	if err != nil {
-		return err
-	}
-	options.Every = every
-	options.Interval = min(time.Second, min(max(every, 0), length)/minPollsPerRound)
-	reported := false
-	options.Round = func(r proof.Report) error {
-		reported = true
-		return round(r)
-	}
-	report, err := proof.Run(ctx, options)
-	decided := report.Outcome == proof.Failed || report.Outcome == proof.Proven || report.Count(proof.PartitionUnread) > 0
-	if needsRound := decided || !reported; needsRound && err == nil {
-		err = round(report) // else the last round was cut off by the end, which is not lag
-	}
-	return err
-}
-
 // differsForJournal reports whether a later round changes what the journal must know.
 func differsForJournal(journaled, later *Proof) bool {
 	moreDuplicates := later.Outcome == history.OutcomeTooManyRepeated && journaled.Repeated != later.Repeated
-	return moreDuplicates || journaled.Outcome != later.Outcome || len(journaled.Partitions) != len(later.Partitions) ||
+	return moreDuplicates || journaled.Plan != later.Plan || journaled.Outcome != later.Outcome || len(journaled.Partitions) != len(later.Partitions) ||
 		!slices.Equal(journaled.Disruptions.causes(), later.Disruptions.causes())
 }
-
-// errAdded ends the rounds so that they can start again with other partitions.
-var errAdded = errors.New("the partitions to compare have changed")
 
 // errFault ends the rounds; the verdict says why.
 var errFault = errors.New("a round found a fault")
 
-// followDuration is how long to follow from now on.
-func (w *watcher) followDuration(given time.Duration) (time.Duration, error) {
+// followDuration is how long to follow from now on. It is zero if there is no end.
+func (w *watcher) followDuration(o FollowOptions) (time.Duration, error) {
 	switch {
-	case given < 0:
-		return 0, fmt.Errorf("for %s: want a duration above 0", given)
-	case given > 0:
-		return given, nil
+	case o.Every < 0:
+		return 0, fmt.Errorf("rounds every %s: want a positive interval", o.Every)
+	case o.For < 0:
+		return 0, fmt.Errorf("for %s: want a duration above 0", o.For)
+	case o.For > 0 || w.plan == nil:
+		return o.For, nil
 	}
 	window, err := rollbackWindow(w.plan.Body.Attestations)
-	if err != nil {
+	if err != nil && w.m.service != nil {
+		window = defaultRollbackWindow
+	} else if err != nil {
 		return 0, fmt.Errorf("%w: specify how long to keep comparing", err)
 	}
 	start := w.past.Plan(w.plan.Digest).Start
-	if start == nil { // begin reports this
-		return 0, ErrNotProven
+	if start == nil { // the first round reports this
+		return 0, nil
 	}
 	left := start.At.Add(window).Sub(w.m.now())
+	if left <= 0 && w.m.service != nil && o.Shard == (Shard{}) && isCopying(w.past, w.plan) {
+		return 0, nil
+	}
 	if left <= 0 {
 		return 0, fmt.Errorf("the rollback window of %s has passed since the start at %s: specify how long to keep comparing", window, start.At)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -22,6 +23,9 @@ type hiddenOffsets struct {
 // awaitTransactions moves the ends of the partitions up to their high watermarks, as far as the open
 // transactions end in time. It returns how long it has waited, which is at most wait.
 func (w *watcher) awaitTransactions(ctx context.Context, partitions []proof.Partition, wait time.Duration) time.Duration {
+	if w.isRound {
+		return 0
+	}
 	everywhere := !w.o.VisibleOnly && w.o.Until.reachesEnd()
 	awaited := map[offsetmap.TopicPartition]proof.OffsetRun{}
 	var names english.ListBuilder
@@ -53,6 +57,7 @@ func (w *watcher) awaitTransactions(ctx context.Context, partitions []proof.Part
 // does not pause for a transaction, so it gives one as much time, over its rounds, as Watch does by default.
 func (w *watcher) judgeHidden(r *proof.Report) {
 	found := false
+	w.stillHidden = map[offsetmap.TopicPartition]statetopic.Hidden{}
 	for i, p := range r.Partitions {
 		at := slices.IndexFunc(p.Limits, func(l Limit) bool { return l.Kind == LimitHidden })
 		if at < 0 {
@@ -64,7 +69,11 @@ func (w *watcher) judgeHidden(r *proof.Report) {
 			h = hiddenOffsets{end: hidden.To, since: w.m.now(), wait: defaultWatchTimeout / 2}
 			w.hidden[p.Source] = h
 		}
-		if p.Outcome == proof.PartitionProven && (h.over || w.m.now().Sub(h.since) >= h.wait) {
+		isOverdue := h.over || w.m.now().Sub(h.since) >= h.wait
+		if isOverdue || w.o.VisibleOnly { // otherwise the transaction has begun after the proof
+			w.stillHidden[p.Source] = statetopic.Hidden{End: h.end, Since: w.began, Overdue: isOverdue}
+		}
+		if p.Outcome == proof.PartitionProven && isOverdue {
 			found = true
 			r.Partitions[i].Outcome, r.Partitions[i].Reason = proof.PartitionWaiting, proof.HiddenReason(hidden, h.wait)
 		}

@@ -16,13 +16,13 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/answers"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/sharedlock"
-	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -145,8 +145,16 @@ type Migration struct {
 
 	partOfJob bool
 
-	// servers is what the caller of Status has already read. It is set only in the copy that Status makes.
-	servers stage.Servers
+	shared answers.Shared
+}
+
+// Sharing returns a copy of the migration that uses what its caller has already read.
+//
+// Deprecated: It only joins the packages of this module. Use a Set of package workspace.
+func (m *Migration) Sharing(shared answers.Shared) *Migration {
+	informed := *m
+	informed.shared = shared
+	return &informed
 }
 
 const defaultStartWait = time.Minute

@@ -1,7 +1,9 @@
 package migration
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -9,11 +11,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// This file tells a restart of the job from another job that has the same name.
+// This file finds a restart of the job, and tells it from another job that has the same name.
 
 // dropOtherJobs removes the jobs with the same name that are known not to be runs of the migration's job.
 // done is the journal's last completed stop, or nil.
@@ -66,4 +71,75 @@ func (m *Migration) isOtherJob(ctx context.Context, other flinkrest.JobSummary) 
 	return hasOffsets && !slices.ContainsFunc(m.topics, func(topic string) bool {
 		return strings.Contains(metrics.String(), ".topic."+strings.ReplaceAll(topic, ".", "_")+".partition.")
 	})
+}
+
+// jobName returns the name of the old job, or else its id.
+func (m *Migration) jobName(past *history.View) string {
+	if m.partOfJob {
+		return ""
+	}
+	if past.Stop != nil && past.Stop.Stop.Name != "" {
+		return past.Stop.Stop.Name
+	}
+	return cmp.Or(m.flinkJob.Name, string(m.flinkJob.ID), m.operatorName())
+}
+
+// operatorName stands for a job that only its resource names.
+func (m *Migration) operatorName() string {
+	if m.operator == nil {
+		return ""
+	}
+	return m.operator.Ref.String()
+}
+
+// silentFlink limits the wait for a Flink cluster that may be gone.
+const silentFlink = 3 * time.Second
+
+// impatientFlink does not wait long for a cluster that may be gone.
+type impatientFlink struct{ preflight.Flink }
+
+func (f impatientFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkrest.Evidence, error) {
+	ctx, cancel := context.WithTimeout(restapi.WithoutRetries(ctx), silentFlink)
+	defer cancel()
+	return f.Flink.Evidence(ctx, job)
+}
+
+// jobsNamed returns the ids of the running jobs that may be the old one, given its name or its id.
+// Its cluster may be gone for good, so silence counts as no job.
+func (m *Migration) jobsNamed(ctx context.Context, name string) (ids []string) {
+	jobs := m.shared.Jobs
+	server, canList := m.flink.(jobManager)
+	switch {
+	case m.operator != nil, m.flink != nil && !canList: // a resource can show a restart too
+		evidence, _ := impatientFlink{m.flinkServer()}.Evidence(ctx, m.flinkJob)
+		for _, job := range valueOf(evidence.Running()) {
+			ids = append(ids, string(job.ID))
+		}
+		return ids
+	case canList && m.shared.Listing == nil: // the evidence about a job that has just ended would wait for Flink's cache
+		listing, cancel := context.WithTimeout(restapi.WithoutRetries(ctx), silentFlink)
+		defer cancel()
+		jobs, _ = server.Jobs(listing)
+	}
+	if i := slices.IndexFunc(jobs, func(job flinkrest.JobSummary) bool { return string(job.ID) == name }); i >= 0 {
+		name = jobs[i].Name
+	}
+	for _, job := range jobs {
+		if job.Name == name && job.State.Alive() && !m.isOtherJob(ctx, job) {
+			ids = append(ids, string(job.ID))
+		}
+	}
+	return ids
+}
+
+// howToStop says how a person stops a restarted job for good.
+func (m *Migration) howToStop(ctx context.Context, id string) string {
+	if m.operator == nil {
+		return "cancel job " + id
+	}
+	stop := fmt.Sprintf("suspend %s and remove its JobManager", m.operator.Ref) // that would run a canceled job again
+	if state, err := m.operator.State(ctx); err == nil {
+		stop += " with `" + state.SuspendCommand + "`"
+	}
+	return stop
 }

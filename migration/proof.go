@@ -27,7 +27,7 @@ type Proof struct {
 	APIVersion string         `json:"apiVersion"`
 	Kind       string         `json:"kind"`
 	CreatedAt  offsetmap.Time `json:"createdAt"`
-	Plan       string         `json:"plan"` // digest; empty for a connector in service, whose comparison continues the earlier ones
+	Plan       string         `json:"plan"` // digest; empty if the comparison is not the proof of a plan: see [Migration.Watch]
 	Connector  string         `json:"connector"`
 	// Outcome is "proven", "failed", "not-proven", "no-progress",
 	// "progress-without-records", "nothing-to-copy", "too-many-repeated" (too many
@@ -244,8 +244,8 @@ func (p *Proof) Next() (NextStep, bool) {
 	switch {
 	case p == nil:
 	case p.Plan == "" && isFault(p.outcomeErr()):
-		return reactions[service.Damaged].step(), true
-	case p.Plan == "":
+		return NextStep(service.RepairStep()), true
+	case p.Plan == "" && p.Outcome != history.OutcomeTooManyRepeated:
 	case p.Outcome == string(proof.Failed), p.Outcome == string(proof.ProgressWithoutRecords):
 		return NextStep{[]string{"rollback"}, "the target is not a correct copy"}, true
 	case p.Outcome == history.OutcomeTooManyRepeated:

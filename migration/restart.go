@@ -127,7 +127,8 @@ func (m *Migration) MarkRestart(ctx context.Context, plan *offsetmap.Plan, o Wat
 func (m *Migration) AfterRestart(ctx context.Context, plan *offsetmap.Plan, mark *RestartMark, o WatchOptions) (*Proof, error) {
 	return observedStep(ctx, m, "after-restart", plan, func(ctx context.Context) (*Proof, error) {
 		o.Until = UntilCaughtUp()
-		w := &watcher{m: m, plan: plan, o: o}
+		w, done := m.newWatcher(ctx, plan, o)
+		defer done()
 		p, err := w.afterRestart(ctx, mark)
 		m.notifyProof(ctx, p)
 		return p, w.record(ctx, p, err)
@@ -151,7 +152,7 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (p *Proof
 	tasks, _ := m.runningTasks(ctx, plan) // whether the tasks are running is checked after the comparison
 	for attempt := 1; ; attempt++ {
 		before := tasks
-		if p, err = w.watch(ctx); p == nil {
+		if p, err = w.prove(ctx); p == nil {
 			return nil, err
 		}
 		if tasks, running = m.runningTasks(ctx, plan); running != nil || p.Outcome != history.OutcomeProven || slices.Equal(before, tasks) {

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -45,7 +45,9 @@ type RolledBack struct {
 	// the previous wave's config, and then [Migration.ResumeWave]. Halted is empty if the
 	// connector was deleted.
 	Halted []string `json:"halted"`
-	// Uncompared are the partitions that were added after the start and that no complete
+	// Unverified says why it is unknown whether records are lost. It is empty unless rollback/unverified was waived.
+	Unverified string `json:"unverified,omitempty"`
+	// Uncompared are then the partitions that were added after the start and that no complete
 	// proof has compared up to M, sorted. Watch shows whether the target has their records.
 	Uncompared []offsetmap.TopicPartition `json:"uncompared,omitempty"`
 	// Unproven are the partitions in which a proof has found a fault or unprovable records,
@@ -74,17 +76,21 @@ type RolledBack struct {
 // duplicates. Resuming at the rollback offsets loses no record, even if this comparison
 // is inconclusive.
 //
-// Three cases block until they are waived in [RollbackOptions.Acceptances]:
+// Flink copies no record before those offsets, so Rollback first compares all that is unverified, while the connector
+// still runs, and the rest after the stop. Without [WithService], that comparison begins at the cutover offsets.
+//
+// Four cases block until they are waived in [RollbackOptions.Acceptances]:
 //
 //   - rollback/operator: Strimzi might resume the connector. With [WithConnectorResource], Rollback
 //     sets the resource's state to stopped, and never deletes the connector.
 //   - rollback/start-unrecorded: the offsets have advanced, but the journal has no start
 //     record, so it is unknown whether the connector started at the cutover offsets.
-//   - rollback/proof-failed: a proof has failed or, with [WithService], a topic was recreated. Records
-//     before M are not compared again, so a skipped record would stay lost. A repair clears this finding,
+//   - rollback/proof-failed: the target lacks records, or a topic was recreated.
+//     A skipped record would stay lost. A repair clears this finding,
 //     and so does a later proof that finds every record of the same range. With a plan from a savepoint,
 //     it blocks before the connector is stopped.
 //     Waive it for [journal.FormOldSavepoint], which copies those records again.
+//   - rollback/unverified: the comparison could not be finished. Its waiver skips the comparison, for an emergency.
 //
 // If an earlier wave was resumed before the offsets were returned to Flink, call Rollback
 // again to stop that wave. Offsets cannot be returned while the connector is running.
@@ -96,15 +102,16 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 		if err := o.Tail.check(); err != nil {
 			return nil, fmt.Errorf("rollback: %w", err)
 		}
-		record, hasFault := m.catchUp(ctx, plan)
-		if err := m.checkBeforeRollback(ctx, plan, o.Acceptances, record, hasFault); err != nil {
+		m.catchUp(ctx, plan)
+		account, done := m.newAccountant(ctx, plan, o.Acceptances)
+		defer done()
+		if err := m.checkBeforeRollback(ctx, plan, account); err != nil {
 			return nil, err
 		}
 		r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
 		var out *RolledBack
 		if err == nil {
-			r.seen.History = m.withFaultsInService(ctx, plan, r.seen.History, record, hasFault)
-			out, err = m.rolledBack(ctx, plan, r, record, o)
+			out, err = m.rolledBack(ctx, plan, r, account, o)
 		}
 		if !r.rollbackBegun {
 			return nil, err
@@ -140,54 +147,20 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 	})
 }
 
-// checkBeforeRollback refuses a rollback whose offsets a failed proof would block, while the connector still copies.
-func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Plan, waivers []offsetmap.Acceptance, record statetopic.Record, hasFault bool) error {
+// checkBeforeRollback makes the long comparison, and refuses a rollback whose offsets would be blocked, while the connector still copies.
+func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Plan, account *accountant) error {
 	if isOwnPlan := m.checkPlan(plan) == nil; !isOwnPlan { // the rollback reports it
 		return nil
 	}
-	h := valueOf(m.withFaultsInService(ctx, plan, m.readJournal(ctx).History(plan.Digest), record, hasFault))
-	// Only a savepoint can be restored without the rollback offsets. Any other job needs the stopped connector.
-	if !h.ProofFailed || h.RolledBack || h.StartConflict || plan.Body.Savepoint == nil {
+	if h := m.readJournal(ctx).Plan(plan.Digest); h.RolledBack || h.StartConflict {
 		return nil
 	}
-	failed := waivable(checkid.RollbackProofFailed, m.connector,
-		"a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
-	if err := preflight.Blocked(offsetmap.Accept([]offsetmap.Finding{failed}, waivers)); err != nil {
+	account.ask(ctx)
+	// Only a savepoint can be restored without the rollback offsets. Any other job needs the stopped connector.
+	if err := preflight.Blocked(account.findings(ctx)); err != nil && plan.Body.Savepoint != nil && ctx.Err() == nil {
 		return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
 	}
 	return nil
-}
-
-// withFaultsInService corrects the history by what the state topic says: a comparison in service
-// is not journaled, and a repair has removed the faults of the proofs before it.
-func (m *Migration) withFaultsInService(
-	ctx context.Context, plan *offsetmap.Plan, fact offsetmap.Fact[engine.History], record statetopic.Record, hasFault bool,
-) offsetmap.Fact[engine.History] {
-	h, known := fact.Get()
-	if !known {
-		return fact
-	}
-	if failed := m.readJournal(ctx).Plan(plan.Digest).Proofs.Failed; areRepaired(failed, record) {
-		h.ProofFailed = false
-	}
-	h.ProofFailed = h.ProofFailed || hasFault
-	return offsetmap.Known(h)
-}
-
-// areRepaired reports whether there are failed proofs, and a repair has removed the faults of all of them.
-// A repair leaves out the topics that were removed from the connector.
-func areRepaired(failed []journal.Entry, record statetopic.Record) bool {
-	for _, proof := range failed {
-		if !proof.At.Before(record.RepairedAt) {
-			return false
-		}
-		for _, fault := range proof.Faults {
-			if record.Topics[fault.Topic].Removed {
-				return false
-			}
-		}
-	}
-	return len(failed) > 0
 }
 
 // RollbackOptions configures [Migration.Rollback].
@@ -198,7 +171,7 @@ type RollbackOptions struct {
 	Tail TailBounds
 }
 
-func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, record statetopic.Record, o RollbackOptions) (*RolledBack, error) {
+func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, account *accountant, o RollbackOptions) (*RolledBack, error) {
 	past := valueOf(r.seen.History)
 	out := &RolledBack{Digest: plan.Digest, Restored: []offsetmap.TopicPartition{}, Halted: []string{}}
 	out.Deleted = past.Deleted && r.lastAction != engine.Reverse
@@ -213,7 +186,8 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 		return out, nil
 	}
 	rows, findings := reverseOffsets(plan, r.seen, o.Acceptances)
-	if err := preflight.Blocked(findings); err != nil {
+	account.ask(ctx)
+	if err := preflight.Blocked(append(findings, account.findings(ctx)...)); err != nil {
 		return nil, inOperation(engine.Rollback, fmt.Errorf("the connector is STOPPED: %w", err))
 	}
 	out.Started, out.ResumePending = true, past.ResumePending || r.seen.Earlier[past.OtherStarted].ResumePending
@@ -227,13 +201,9 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w: the journal: %w", ErrNotKnown, recorded.Err)
 	}
 	proofs := recorded.Plan(plan.Digest).Proofs
-	if areRepaired(proofs.Failed, record) && record.Lost == 0 && !past.ProofFailed {
-		proofs.Failed = nil
-	}
-	out.Unproven = history.Unproven(slices.Concat(proofs.Failed, proofs.Unprovable))
-	out.ProofFailure = proofs.Failure()
+	out.Unproven, out.ProofFailure, out.Unverified = account.unproven(proofs), account.failure(ctx), account.doubt()
 	for _, row := range rows {
-		if end, _ := proofs.ProvenEnd(row.TopicPartition, row.TopicID); row.Added && row.Copied > end {
+		if end, _ := proofs.ProvenEnd(row.TopicPartition, row.TopicID); out.Unverified != "" && row.Added && row.Copied > end {
 			out.Uncompared = append(out.Uncompared, row.TopicPartition)
 		}
 	}
@@ -263,7 +233,7 @@ func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, waivers []offset
 	}
 	return plan.Reverse(offsetmap.Return{
 		Stored: stored.Offsets, Measured: measured, Selected: selected, Ends: startEnds(plan, seen), CameTo: past.Progress,
-		Overtaken: past.StartConflict, ProofFailed: past.ProofFailed, Unrecorded: past.StartEnds == nil, Acceptances: waivers,
+		Overtaken: past.StartConflict, Unrecorded: past.StartEnds == nil, Acceptances: waivers,
 	})
 }
 
@@ -290,6 +260,8 @@ type RollbackChoices struct {
 	State      string            `json:"state"`
 	Partitions []PartitionChoice `json:"partitions"` // sorted
 	Forms      []FormChoice      `json:"forms"`
+	// Unverified says why more records may be lost at the rollback offsets than are counted. It is empty if the count is complete.
+	Unverified string `json:"unverified,omitempty"`
 	// Findings are those that would block a rollback or need a waiver.
 	Findings []offsetmap.Finding `json:"findings"` // sorted
 }
@@ -314,6 +286,8 @@ type PartitionChoice struct {
 	// those of them that Connect has not recorded as copied.
 	Expired int64 `json:"expired"`
 	Lost    int64 `json:"lost"`
+	// Missing counts the records that the connector has passed, and that the target lacks.
+	Missing int64 `json:"missing,omitempty"`
 	// Doubt says why there may be more duplicates than counted. It is empty if the count is exact.
 	Doubt string `json:"doubt"`
 }
@@ -328,7 +302,7 @@ type FormChoice struct {
 	// Certain is true if there would be no other duplicates.
 	Certain bool `json:"certain"`
 	// Lost counts the offsets that the job would not read, because they have expired or the
-	// log was truncated below C. The target has those before M + 1.
+	// log was truncated below C. The target has those before M + 1. At the rollback offsets, it also counts the missing records.
 	Lost int64 `json:"lost"`
 }
 
@@ -339,8 +313,8 @@ type ChoicesOptions struct {
 	Tail TailBounds
 }
 
-// RollbackChoices counts the records that each failback mode would duplicate or lose. It
-// does not stop the connector or write anything, even to the journal, so it can be called
+// RollbackChoices counts the records that each failback mode would duplicate or lose. It compares what is
+// unverified, and saves only that progress. It does not stop the connector or write to the journal, so it can be called
 // at any time after the start. The error wraps [ErrNotKnown] if the connector, the offsets
 // or the journal cannot be read.
 func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o ChoicesOptions) (_ *RollbackChoices, err error) {
@@ -366,10 +340,13 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 		return nil, fmt.Errorf("the connector's progress %w: connector %s does not exist", ErrNotKnown, m.connector)
 	}
 	out := &RollbackChoices{Digest: plan.Digest, At: offsetmap.At(m.now()), State: c.State, Partitions: []PartitionChoice{}}
-	record, hasFault := m.readRecord(ctx, plan)
-	seen.History = m.withFaultsInService(ctx, plan, seen.History, record, hasFault)
+	account, done := m.newAccountant(ctx, plan, nil)
+	defer done()
+	account.ask(ctx)
+	out.Unverified = account.doubt()
 	rows, findings := reverseOffsets(plan, seen, nil)
-	out.Findings = collect.NonNil(findings)
+	out.Findings = collect.NonNil(slices.Concat(findings, account.findings(ctx)))
+	slices.SortStableFunc(out.Findings, offsetmap.Finding.Compare)
 	if rows == nil { // the counts help to decide whether to waive the findings
 		rows, _ = reverseOffsets(plan, seen, waiversOf(findings))
 	}
@@ -381,6 +358,14 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 		out.Partitions, err = m.countChoices(ctx, plan, rows, tail, measured, o)
 		if err != nil {
 			return nil, err
+		}
+	}
+	for i, p := range out.Partitions {
+		if f, failed := account.Faults[p.TopicPartition]; failed {
+			out.Partitions[i].Missing = f.Missing + f.Altered
+			if f.Missing+f.Altered+f.OutOfOrder == 0 {
+				out.Unverified = cmp.Or(out.Unverified, service.DescribeFault(p.TopicPartition, f))
+			}
 		}
 	}
 	out.Forms = formChoices(plan, out.Partitions, measured, past.Failbacks(plan.Digest, history.Destination{}))
@@ -444,7 +429,7 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 	atRollbackOffsets, old := FormChoice{Certain: true}, FormChoice{Certain: true}
 	for _, p := range partitions {
 		atRollbackOffsets.Repeated += p.Beyond
-		atRollbackOffsets.Lost += p.Lost
+		atRollbackOffsets.Lost += p.Lost + p.Missing
 		atRollbackOffsets.Certain = atRollbackOffsets.Certain && p.Doubt == ""
 		old.Repeated += p.Beyond + p.SinceC
 		old.Certain = old.Certain && p.Doubt == "" && p.Uncounted == 0

@@ -9,13 +9,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -36,13 +38,15 @@ type Service struct {
 	Start string
 	// Waivers apply to updates.
 	Waivers []offsetmap.Acceptance
+	// Dir is a directory for the state, in case the brokers deny the topic. Without one, each comparison then starts from the beginning.
+	Dir string
 }
 
 // WithService keeps the state of the running connector in Kafka. [Migration.Status], [Migration.Watch], [Migration.Follow],
-// [Migration.FollowOnce] and the updates then accept a nil plan, and need no entry of the journal. A plan that is given
-// governs them only during its rollback window, and only until the copy is repaired, stopped or loses a topic.
+// [Migration.FollowOnce] and the updates then accept a nil plan, and need no entry of the journal. They give the same
+// verdict with and without the plan, which only adds the deadlines of a rollback and the files for an audit.
 //
-// If the brokers deny the topic, the steps continue without it, and say so. Package workspace always uses this option.
+// If the brokers deny the topic, the steps use [Service.Dir] instead, and say so. Package workspace always uses this option.
 // By default, the plan and the journal are all that is remembered.
 func WithService(s Service) Option {
 	return func(m *Migration) {
@@ -66,12 +70,21 @@ func (s *Service) check() error {
 }
 
 // inService returns the connector for package service, with what the journal knows. The plan may be nil. Call done afterwards.
-func (m *Migration) inService(ctx context.Context, plan *offsetmap.Plan, past *history.View) (_ *service.Connector, done func()) {
-	shared := service.SharedOf(ctx)
+func (m *Migration) inService(plan *offsetmap.Plan, past *history.View) (_ *service.Connector, done func()) {
+	var closers []func()
+	cluster := func(of Cluster, client *kgo.Client) service.Cluster {
+		if client == nil {
+			var err error
+			if client, err = kafkaread.NewClient(of.Options...); err == nil { // otherwise the connector reports that it has none
+				closers = append(closers, client.Close)
+			}
+		}
+		return service.Cluster{Admin: of.Admin, Options: of.Options, Client: client}
+	}
 	c := &service.Connector{
-		Name: m.connector, Config: m.connectorConfig, State: statetopic.Running,
-		Source: service.Cluster{Admin: m.source.Admin, Options: m.source.Options}, Target: service.Cluster{Admin: m.target.Admin, Options: m.target.Options},
-		Connect: m.connect, Known: m.knownRecord(plan, past), Listing: shared.Listing, Jobs: m.jobsNamed, Job: m.jobName(past),
+		Name: m.connector, Config: m.connectorConfig, State: statetopic.Running, MaxDuplicates: m.shared.MaxDuplicates, MustExist: m.shared.MustExist,
+		Source: cluster(m.source, m.shared.SourceClient), Target: cluster(m.target, m.shared.TargetClient), Files: new(statetopic.Files),
+		Connect: m.connect, Cutover: m.cutoverOf(plan, past), Jobs: m.jobsNamed, HowToStop: m.howToStop, Job: m.jobName(past),
 		Probe: m.probe(nil), Checks: m.checks, Delivery: m.delivery,
 		Actor: m.actor + " on " + m.host, Log: m.log, Now: m.now, Sleep: m.sleep,
 		StartWait: m.startWait, StopWait: m.stopWait, FlushTimeout: m.flushTimeout, Observation: cmp.Or(m.windows.observation, time.Second),
@@ -82,57 +95,24 @@ func (m *Migration) inService(ctx context.Context, plan *offsetmap.Plan, past *h
 	if plan != nil {
 		c.Waivers = slices.Clone(plan.Body.Acceptances)
 	}
+	done = func() {
+		for _, closeClient := range closers {
+			closeClient()
+		}
+	}
 	if m.service == nil {
-		return c, func() {}
+		return c, done
 	}
 	c.State = statetopic.Phase(cmp.Or(m.service.State, string(statetopic.Running)))
-	c.Start = m.service.Start
+	c.Start, c.Files.Dir = m.service.Start, m.service.Dir
 	c.Waivers = append(c.Waivers, m.service.Waivers...)
-	if shared.Store != nil && shared.Store.Topic() == m.service.Topic {
-		c.Store = shared.Store
-		return c, func() {}
+	if store := m.shared.Store; store != nil && store.Topic() == m.service.Topic {
+		c.Store, c.Listing = store, m.shared.Listing
+	} else if store, err := statetopic.Open(m.service.Topic, m.target.Options...); err == nil { // as above
+		c.Store = store
+		closers = append(closers, store.Close)
 	}
-	c.Listing = nil
-	store, err := statetopic.Open(m.service.Topic, m.target.Options...)
-	if err != nil { // every step reports options that are invalid
-		return c, func() {}
-	}
-	c.Store = store
-	return c, store.Close
-}
-
-// jobName returns the name of the old job, or else its id.
-func (m *Migration) jobName(past *history.View) string {
-	if m.partOfJob {
-		return ""
-	}
-	if past.Stop != nil && past.Stop.Stop.Name != "" {
-		return past.Stop.Stop.Name
-	}
-	return cmp.Or(m.flinkJob.Name, string(m.flinkJob.ID))
-}
-
-// jobsNamed lists the jobs that may be the old one. Its cluster may be gone for good, so silence counts as no job.
-func (m *Migration) jobsNamed(ctx context.Context, name string) []flinkrest.JobSummary {
-	isOther := func(job flinkrest.JobSummary) bool {
-		hasName := job.Name == name || string(job.ID) == name
-		return !hasName || m.isOtherJob(ctx, job)
-	}
-	if m.servers.Files != nil || m.flink == nil { // the caller has asked Flink
-		return collect.Without(m.servers.Jobs, isOther)
-	}
-	if server, ok := m.flink.(jobManager); ok { // the evidence about a job that has just ended would wait for Flink's cache
-		listing, cancel := context.WithTimeout(restapi.WithoutRetries(ctx), silentFlink)
-		defer cancel()
-		jobs, _ := server.Jobs(listing)
-		return collect.Without(jobs, isOther)
-	}
-	job := flinkrest.Job{Name: name}
-	if id, err := flinkrest.ParseJobID(name); err == nil {
-		job = flinkrest.Job{ID: id}
-	}
-	evidence, _ := impatientFlink{m.flink}.Evidence(ctx, job)
-	return collect.Without(valueOf(evidence.Running()), isOther)
+	return c, done
 }
 
 // isCopying reports whether the journal says that the connector is copying, and that this plan has resumed it.
@@ -141,48 +121,83 @@ func isCopying(past *history.View, plan *offsetmap.Plan) bool {
 	return copying && run.Resume.Plan == plan.Digest
 }
 
-// knownRecord returns what the journal says about the connector, or nil if it says nothing. The plan may be nil.
-func (m *Migration) knownRecord(plan *offsetmap.Plan, past *history.View) *statetopic.Record {
-	inCutover := &statetopic.Record{Phase: statetopic.Cutover}
-	if past.Stop != nil && past.Progress.Stop > 0 && !past.Progress.Started && !past.ReturnedSinceStop() {
-		inCutover.ChangedAt = past.Stop.At
-		return inCutover
-	}
-	if plan == nil && (past.Progress.Started || !past.HasWrites()) {
+// cutoverOf returns what the journal says about the connector, or nil if it says nothing. The plan may be nil.
+func (m *Migration) cutoverOf(plan *offsetmap.Plan, past *history.View) *service.Cutover {
+	c := &service.Cutover{Record: statetopic.Record{Phase: statetopic.Cutover}}
+	switch isPaused := past.Stop != nil && past.Progress.Stop > 0 && !past.Progress.Started && !past.ReturnedSinceStop(); {
+	case plan == nil && !isPaused && (past.Progress.Started || !past.HasWrites()):
 		return nil
-	} else if plan == nil {
-		return inCutover
+	case plan == nil || isPaused:
+		return c
 	}
 	h := past.Plan(plan.Digest)
-	r := inCutover
+	run, copying := past.CurrentRun(plan.Digest)
+	// The connector may run for a later wave. Only a store has that wave's record.
+	copying = copying && !h.StartConflict && (run.Resume.Plan == plan.Digest || m.service == nil)
+	if h.OtherStarted != "" && !copying {
+		return c
+	}
 	if h.Resumed && h.Start != nil {
-		r = m.recordOf(plan, past, h)
+		c.Record, c.Proofs = *m.recordOf(plan, past, h), proofsOf(plan, h)
 	}
-	run, _ := past.CurrentRun(plan.Digest)
+	for _, e := range past.Entries {
+		if e.Act == journal.OpResume && e.Plan != plan.Digest {
+			c.Earlier = append(c.Earlier, e.Plan)
+		}
+	}
+	if preflight.LaterTopics(plan.Body.Findings) == "" { // the pattern need not be the job's, and the job did not read the old topics
+		c.OtherTopics = collect.SortedKeys(h.OtherTopics)
+	}
 	switch {
-	case isCopying(past, plan) && run.Confirmed && !h.StartConflict:
-		r.Phase, r.ChangedAt = statetopic.Running, run.Resume.At
-	case h.OtherStarted != "": // the connector runs for another plan
-		return inCutover
+	case copying && run.Confirmed:
+		c.Phase, c.ChangedAt = statetopic.Running, run.Resume.At
+	case copying:
+		c.Unconfirmed, c.ChangedAt = true, run.Resume.At
 	case h.ReturnedToFlink && h.Undone != nil:
-		r.Phase, r.ChangedAt = statetopic.Returned, h.Undone.At
+		c.Phase, c.ChangedAt = statetopic.Returned, h.Undone.At
 	case h.RolledBack && h.Undone != nil:
-		r.Phase, r.ChangedAt = statetopic.Rollback, h.Undone.At
+		c.Phase, c.ChangedAt = statetopic.Rollback, h.Undone.At
 	}
-	return r
+	return c
 }
 
-// defaultRollbackWindow is how long a plan governs its connector if no window is attested.
+// proofsOf returns what the journal's proofs of a plan have found.
+func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
+	p := service.Proofs{Partitions: map[string]int{}, Faults: map[offsetmap.TopicPartition]statetopic.Fault{}}
+	for _, e := range h.Proofs.Failed {
+		partitions := history.Unproven([]journal.Entry{{Faults: e.Faults}})
+		if len(partitions) == 0 { // older journals do not name them
+			partitions = collect.KeysInOrder(cutoverOffsets(plan))
+		}
+		for _, tp := range partitions {
+			p.Faults[tp] = statetopic.Fault{At: e.At, Detail: strings.TrimPrefix(e.Detail, "failed: ")}
+		}
+	}
+	// If a store had the later results and has lost them, only the faults are sure to hold.
+	if last := h.Proofs.Last; last == nil || history.IsInStore(last) {
+		return p
+	}
+	p.Duplicates, p.Foreign = h.Proofs.Counted(), h.Proofs.Foreign
+	_, p.OtherWriter = h.Proofs.OtherWriters()
+	if len(h.Proofs.Unprovable) > 0 {
+		p.Doubt = "unprovable records in " + english.List(history.Unproven(h.Proofs.Unprovable), 10)
+	}
+	if p.ProvenAt = h.Proofs.ProvenAt; !h.Proven {
+		p.ProvenAt = time.Time{}
+	}
+	for _, row := range plan.Body.Rows {
+		p.Partitions[row.Topic]++
+	}
+	p.TopicIDs = map[string]offsetmap.TopicID{}
+	for tp, added := range h.Proofs.Added {
+		p.Partitions[tp.Topic]++
+		p.TopicIDs[tp.Topic] = added.TopicID
+	}
+	return p
+}
+
+// defaultRollbackWindow is how long a rollback is advised if no window is attested.
 const defaultRollbackWindow = 72 * time.Hour
-
-// hasOutlivedWindow reports whether the plan's connector is in service, and its rollback window has ended.
-func (m *Migration) hasOutlivedWindow(plan *offsetmap.Plan, past *history.View) bool {
-	if m.service == nil {
-		return false
-	}
-	r := m.knownRecord(plan, past)
-	return r != nil && r.Phase.InService() && m.now().After(r.RollbackUntil)
-}
 
 // recordOf returns the record of a plan that was started, with the updates in the journal.
 func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *history.Plan) *statetopic.Record {
@@ -205,6 +220,9 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 		if f.Check == checkid.FlinkNamesakeRunning {
 			r.OtherJobs = append(r.OtherJobs, f.Scope)
 		}
+	}
+	if limit := h.Proofs.DuplicateLimit(plan); limit != nil {
+		r.MaxDuplicates = &statetopic.Limit{Count: limit.Value, By: limit.By}
 	}
 	if h.Update != nil {
 		r.Revision = h.Update.Draft
@@ -238,6 +256,14 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 		source, _ := row.Next.Value()
 		target, _ := h.StartEnds[row.TopicPartition].Value()
 		t.Start[row.Partition] = statetopic.Position{Source: source, Target: target}
+		if stopped, found := h.Progress[row.TopicPartition]; found && h.RolledBack {
+			source, _ = stopped.Offset.Next().Value()
+			target, _ = stopped.TargetEnd.Value()
+			if t.Ends == nil {
+				t.Ends = map[int32]statetopic.Position{}
+			}
+			t.Ends[row.Partition] = statetopic.Position{Source: max(0, source), Target: target}
+		}
 		add(row.Topic, t)
 	}
 	return r
@@ -260,7 +286,7 @@ func (m *Migration) enterService(ctx context.Context, plan *offsetmap.Plan) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
-	c, done := m.inService(ctx, plan, m.readJournal(ctx))
+	c, done := m.inService(plan, m.readJournal(ctx))
 	defer done()
 	if err := c.Enter(ctx); err != nil {
 		m.log.WarnContext(ctx, "the connector is not in service, so keep the state directory until the update command has recorded it", "connector", m.connector, "error", err)
@@ -273,7 +299,7 @@ func (m *Migration) hold(ctx context.Context, plan *offsetmap.Plan, phase statet
 	if m.service == nil {
 		return
 	}
-	c, done := m.inService(ctx, plan, m.readJournal(ctx))
+	c, done := m.inService(plan, m.readJournal(ctx))
 	defer done()
 	if err := c.Hold(ctx, phase, pauses); err != nil && !errors.Is(err, statetopic.ErrDenied) && ctx.Err() == nil {
 		m.log.WarnContext(ctx, "the state topic was not updated", "connector", m.connector, "error", err)
@@ -288,7 +314,7 @@ func (m *Migration) checkNotInService(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
-	c, done := m.inService(ctx, nil, past)
+	c, done := m.inService(nil, past)
 	defer done()
 	if phase := c.StoredPhase(ctx); phase == statetopic.Running || phase == statetopic.Stopped {
 		return hint.Next(hint.Blockedf("connector %s is already in service, so there is nothing to cut over. "+
@@ -297,34 +323,35 @@ func (m *Migration) checkNotInService(ctx context.Context) error {
 	return nil
 }
 
-// readRecord returns the record of the plan's connector in the state topic, and whether a topic has a
-// fault or was recreated. The record is empty if there is none for this plan, or if it cannot be read.
-func (m *Migration) readRecord(ctx context.Context, plan *offsetmap.Plan) (r statetopic.Record, hasFault bool) {
+// readRecord returns the record of the plan's connector in the state topic.
+// The record is empty if there is none for this plan, or if it cannot be read.
+func (m *Migration) readRecord(ctx context.Context, plan *offsetmap.Plan) (r statetopic.Record) {
 	if m.service == nil || m.checkPlan(plan) != nil {
-		return r, false
+		return r
 	}
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
 	past := m.readJournal(ctx)
-	c, done := m.inService(ctx, plan, past)
+	c, done := m.inService(plan, past)
 	defer done()
-	r, hasFault, err := c.Record(ctx)
+	r, _, err := c.Record(ctx)
 	if err != nil && !errors.Is(err, context.Canceled) {
-		m.log.WarnContext(ctx, "faults and updates that only the state topic has are not taken into account", "connector", m.connector, "error", err)
+		m.log.WarnContext(ctx, "updates that only the state topic has are not taken into account", "connector", m.connector, "error", err)
 	}
 	if err != nil || past.Err != nil || r.Origin != plan.Digest { // the step reports a journal that cannot be read
-		return statetopic.Record{}, false
+		return statetopic.Record{}
 	}
-	return r, hasFault
+	return r
 }
 
 // catchUp adds to the journal what updates from elsewhere have done to the plan's connector, so that a rollback, a later
-// wave and the sign-off take it into account. It returns the connector's record, and whether the target is known to lack records.
-func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) (statetopic.Record, bool) {
-	r, hasFault := m.readRecord(ctx, plan)
+// wave and the sign-off take it into account.
+func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) {
+	r := m.readRecord(ctx, plan)
 	if r.Origin == "" {
-		return r, false
+		return
 	}
+	m.journalLimit(ctx, plan, r)
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
 	h := m.readJournal(ctx).Plan(plan.Digest)
@@ -351,7 +378,6 @@ func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) (statetop
 			m.log.WarnContext(ctx, "the journal lacks an update of the connector", "connector", m.connector, "error", err)
 		}
 	}
-	return r, hasFault
 }
 
 // leaveOutAddedTopics removes from an observation the topics that only an update has selected. The old job must

@@ -3,12 +3,13 @@ package migration
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"math"
-	"time"
+	"maps"
+	"slices"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -17,156 +18,184 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// This file gives the comparisons of a connector in service the form of a migration's proofs.
+// This file gives the comparisons of package service the form of a migration's proofs.
 
-// governedByService returns the connector's present state if it has outlived the plan, which may be nil. Otherwise it returns nil.
-func (m *Migration) governedByService(ctx context.Context, plan *offsetmap.Plan) (*service.Status, error) {
-	if m.service == nil {
-		return nil, nil //nolint:nilnil // see above
+// verify compares the records that are new since the last comparison. It returns no proof for a connector that is stopped or deleted
+// on purpose, unless that has a fault. The error is [outcome.ErrNotInService] if the connector is in a cutover or rolled back.
+func (w *watcher) verify(ctx context.Context) (*Proof, error) {
+	m := w.m
+	if err := w.consult(ctx); err != nil {
+		return nil, err
 	}
-	past := m.readJournal(ctx)
-	now, err := m.readService(ctx, plan, past)
-	switch {
-	case m.serviceGoverns(plan, past, now):
-		return now, err
-	case plan != nil: // its own comparison reports a server that cannot be read
-		return nil, nil //nolint:nilnil // see above
-	default:
-		return nil, cmp.Or(err, outcome.ErrNotInService)
+	o := service.VerifyOptions{
+		Within: cmp.Or(max(w.o.Within, 0), defaultWatchTimeout), Round: w.isRound, VisibleOnly: w.o.VisibleOnly, FromStart: w.o.FromStart, BytesPerSecond: w.bytesPerSecond,
+		Quiet: w.o.Quiet, Progress: func(p proof.Progress) { w.showProgress(ctx, p) },
 	}
-}
-
-// isIdleOnPurpose reports whether the connector is stopped or deleted, as its files say.
-func isIdleOnPurpose(now *service.Status) bool {
-	wasResumed := now.Connector.Connector.State == connectrest.StateRunning
-	return !wasResumed && (now.Record.Phase == statetopic.Stopped || now.Record.Phase == statetopic.Absent)
-}
-
-// verifyInService compares the records that are new since the last comparison. It returns no proof
-// for a connector that is stopped or deleted on purpose. before is the state from just before.
-func (m *Migration) verifyInService(ctx context.Context, plan *offsetmap.Plan, before *service.Status, o service.VerifyOptions) (*Proof, error) {
-	if isIdleOnPurpose(before) {
-		return nil, nil //nolint:nilnil // see above
+	v, err := w.judge.Verify(ctx, o)
+	if err != nil || v.Idle && !errors.Is(v.Err(), ErrProofFailed) {
+		return nil, err
 	}
-	c, done := m.inService(ctx, plan, m.readJournal(ctx))
-	defer done()
-	v, err := c.Verify(ctx, o)
+	judge := w.judge.Status
+	if w.omitsLag {
+		judge = w.judge.Health
+	}
+	now, err := m.ask(ctx, w.past, judge)
 	if err != nil {
 		return nil, err
 	}
+	if !now.Managed { // a rollback has begun meanwhile
+		return nil, outcome.ErrNotInService
+	}
 	p := m.proofInService(v)
-	s := &Status{}
-	for _, problem := range before.Problems {
-		if problem.Kind != service.OtherWriter {
-			s.addProblems([]service.Problem{problem})
+	p.Disruptions = disruptionsOf(now.Problems)
+	w.warnOfDrift(ctx, now)
+	verdict := m.verdictOn(p, now, w.plan)
+	if w.plan != nil && p.extendTo(w.plan, v) {
+		recorded := w.past.Plan(w.plan.Digest).Proofs
+		w.failed, w.topicIDs, w.isNoted = slices.Concat(recorded.Failed, recorded.Unprovable), v.TopicIDs, true
+		m.journalLimit(ctx, w.plan, now.Record)
+	}
+	return p, verdict
+}
+
+// consult gives the watcher's judge what the journal says now, and the saved progress of an earlier release.
+func (w *watcher) consult(ctx context.Context) error {
+	if w.plan != nil {
+		if err := w.plan.Check(); err != nil {
+			return err
 		}
 	}
-	p.Disruptions = s.Disruptions
-	if len(v.OtherWriters) > 0 {
-		p.Disruptions = append(p.Disruptions, Disruption{CauseOtherWriter, v.OtherWriters[0] + ": stop that producer, which may be the old job at another address"})
+	if w.past = w.m.readJournal(ctx); w.past.Err != nil {
+		return fmt.Errorf("%w: the journal could not be read: %w", ErrNotProven, w.past.Err)
 	}
-	m.notifyProof(ctx, p)
-	return p, p.Err()
+	known := w.m.cutoverOf(w.plan, w.past)
+	w.judge.Cutover = known
+	if known == nil || known.Origin == "" || w.o.Checkpoint == nil {
+		return nil
+	}
+	marks, err := w.m.loadMarks(ctx, w.plan, w.o.Checkpoint, plannedPartitions(w.plan))
+	if err != nil {
+		return prefixed("checkpoint", err)
+	}
+	known.Proofs.Marks = marks.at
+	for tp, mark := range marks.at {
+		if _, failed := known.Proofs.Faults[tp]; mark.HasFaults() && !failed {
+			known.Proofs.Faults[tp] = statetopic.Fault{At: marks.savedAt, Detail: "the saved progress of a proof has a fault", Missing: mark.Missing, Altered: mark.Altered}
+		}
+	}
+	return nil
+}
+
+// verdictOn returns the error of a comparison. If that has found every record, it returns the error of the status afterwards.
+func (m *Migration) verdictOn(p *Proof, now *service.Status, plan *offsetmap.Plan) error {
+	s := m.statusOf(now, plan)
+	err := errors.Join(p.Disruptions.err(s.InService), p.outcomeErr())
+	// Records that have arrived since the comparison are for the next one.
+	addsProblem := !slices.Contains([]Failure{"", FailureUnexplained, FailureDuplicates, FailureUncovered}, s.Failure)
+	if addsProblem && !isFault(err) {
+		err = errors.Join(s.stageErr(), err)
+	}
+	if len(now.Problems) == 0 {
+		return hint.Next(err, "{run:status}")
+	}
+	return hint.Next(err, "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
+}
+
+func (w *watcher) warnOfDrift(ctx context.Context, now *service.Status) {
+	if len(now.Drift) > 0 && !w.isRound {
+		w.m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", w.m.connector, "detail", service.DescribeDrift(now.Drift))
+	}
 }
 
 // proofInService converts a comparison of package service. The proof has no plan.
 func (m *Migration) proofInService(v *service.Verification) *Proof {
 	p := &Proof{
 		APIVersion: offsetmap.APIVersion, Kind: ProofKind, CreatedAt: offsetmap.At(m.now()), Connector: m.connector,
-		Outcome: string(v.Outcome), ProofCounts: countsOf(v.Total), Lost: v.Lost, Partitions: []PartitionProof{}, Lag: []LagPoint{},
+		Outcome: string(v.Outcome), ProofCounts: countsOf(v.Total), Lost: v.Record.Lost, Partitions: []PartitionProof{}, Lag: []LagPoint{}, Causes: v.Uncovered,
 	}
 	for _, one := range v.Partitions {
-		part := partitionProofOf(one, v.Shared[one.Source])
-		part.ForeignExpected = part.Foreign > 0 && v.Shared[one.Source]
+		part := partitionProofOf(one, v.Expected[one.Source])
+		part.ForeignExpected = part.Foreign > 0 && v.Expected[one.Source]
 		p.Partitions = append(p.Partitions, part)
+	}
+	if limit := v.Record.MaxDuplicates; limit != nil {
+		p.Bearable = &DuplicateLimit{MaxDuplicates: limit.Count, By: limit.By}
 	}
 	return p
 }
 
-// watchInService is [Migration.Watch] for a connector in service.
-func (m *Migration) watchInService(ctx context.Context, plan *offsetmap.Plan, before *service.Status, o WatchOptions) (*Proof, error) {
-	options := service.VerifyOptions{Within: cmp.Or(max(o.Within, 0), defaultWatchTimeout)}
-	if o.Progress != nil {
-		options.Progress = func(p proof.Progress) {
-			o.Progress(WatchProgress{Partitions: p.Partitions, Decided: p.Decided, Unread: p.Unread, WaitsFor: p.WaitsFor, ProofCounts: countsOf(p.Counts)})
+// extendTo makes a comparison the proof of a plan, and reports whether it could. It can if, together with the earlier
+// comparisons, it covers each partition of the plan from its cutover offset on, and excuses no record.
+func (p *Proof) extendTo(plan *offsetmap.Plan, v *service.Verification) bool {
+	if v.Record.Origin != plan.Digest || v.Record.Lost > 0 || v.Uncompared > 0 || v.Outcome == proof.NothingToCopy {
+		return false
+	}
+	rows := map[offsetmap.TopicPartition]offsetmap.Row{}
+	for _, row := range plan.Body.Rows {
+		rows[row.TopicPartition] = row
+	}
+	parts := slices.Clone(p.Partitions)
+	for _, removed := range v.Removed {
+		if _, isPlanned := rows[removed.Source]; isPlanned && removed.Outcome != proof.PartitionFailed {
+			parts = append(parts, partitionProofOf(removed, false))
 		}
 	}
-	p, err := m.verifyInService(ctx, plan, before, options)
-	return p, prefixed("watch", err)
+	whole := Proof{}
+	own, accounted := engine.TargetsOf(plan.Body.Rows), accountedTopics(plan)
+	for _, part := range parts {
+		row, isPlanned := rows[part.TopicPartition]
+		isComplete := part.Outcome == history.OutcomeProven || part.Outcome == history.OutcomeNothingToCopy
+		switch isOfOtherWave := accounted[part.Topic] && own[part.Topic] == ""; {
+		case isOfOtherWave && isComplete && part.Repeated == 0:
+			continue
+		case isOfOtherWave, isPlanned && v.Record.Topics[part.Topic].Epoch != plan.Digest:
+			return false
+		case isPlanned:
+			part.Next, part.Lost = row.Next, row.Lost
+		default:
+			part.Next, part.Added = firstOffset, true
+		}
+		whole.Partitions = append(whole.Partitions, part)
+		whole.ProofCounts = whole.plus(part.ProofCounts)
+		whole.Lost += part.Lost
+	}
+	slices.SortFunc(whole.Partitions, func(a, b PartitionProof) int { return a.Compare(b.TopicPartition) })
+	extended := *p
+	extended.Plan, extended.Partitions, extended.ProofCounts, extended.Lost = plan.Digest, whole.Partitions, whole.ProofCounts, whole.Lost
+	if !extended.HasPlanned(plan.Body.Rows) || extended.Validate() != nil {
+		return false
+	}
+	*p = extended
+	return true
 }
 
-// roundInService is [Migration.FollowOnce] for a connector in service. After the rollback window,
-// it reads records only if it is asked to, or if only a comparison can clear a problem.
-func (m *Migration) roundInService(ctx context.Context, plan *offsetmap.Plan, before *service.Status, o FollowOptions) (*Proof, error) {
-	until := before.Record.RollbackUntil
-	isDue := o.For > 0 || until.IsZero() || m.now().Before(until) || before.Has(service.Unexplained) || before.Has(service.OtherWriter)
-	if !isDue {
-		return nil, nil //nolint:nilnil // see [Migration.FollowOnce]
-	}
-	p, err := m.verifyInService(ctx, plan, before, service.VerifyOptions{Within: cmp.Or(o.Every, defaultEvery), Round: true, BytesPerSecond: o.BytesPerSecond})
-	if p != nil {
-		return p, nil
-	}
-	return nil, err
-}
-
-// followInService is [Migration.Follow] for a connector in service. Without o.For, it has no end.
-func (m *Migration) followInService(ctx context.Context, plan *offsetmap.Plan, now *service.Status, o FollowOptions) (last *Proof, verdict error) {
-	every, began := cmp.Or(o.Every, defaultEvery), time.Now()
-	o.For = cmp.Or(o.For, math.MaxInt64)
-	for {
-		due := time.Now().Add(every)
-		p, err := m.roundInService(ctx, plan, now, o)
-		if err != nil {
-			return last, fmt.Errorf("follow: %w", err)
-		}
-		if p != nil {
-			last, verdict = p, p.Err()
-		}
-		if p != nil && o.Round != nil {
-			if err := o.Round(last, verdict); err != nil {
-				return last, err
-			}
-		}
-		if isFault(verdict) || due.Sub(began) >= o.For {
-			return last, prefixed("follow", verdict)
-		}
-		if err := ctxtime.Sleep(ctx, time.Until(due)); err != nil {
-			return last, err
-		}
-		if now, err = m.governedByService(ctx, plan); now == nil || err != nil {
-			return last, prefixed("follow", cmp.Or(err, outcome.ErrNotInService))
-		}
-	}
-}
-
-// noteInService saves what a proof of the plan has found in the state topic, where every directory sees it.
-func (w *watcher) noteInService(ctx context.Context, p *Proof, r proof.Report) {
+// note gives the judge what a proof from the cutover offsets has found, and returns the verdict on the connector afterwards.
+// It returns nil if the connector should not be copying for the plan, or if a server cannot be read.
+func (w *watcher) note(ctx context.Context, r proof.Report) *service.Status {
 	m := w.m
-	if m.service == nil || w.abandoned || !isCopying(w.past, w.plan) {
-		return
+	run, copying := w.past.CurrentRun(w.plan.Digest)
+	if w.abandoned || !copying && m.service == nil {
+		return nil
 	}
-	done := service.Comparison{Origin: w.plan.Digest, Report: r, Marks: w.lastMarks(), Whole: p.ReachesEnd()}
-	if p.Disruptions.Has(CauseOtherWriter) {
-		_, where := p.otherWriters()
-		done.OtherWriter = "another producer has written to " + cmp.Or(where, "the target, where new records keep arriving twice")
+	done := service.Comparison{
+		Report: r, Marks: slices.Collect(maps.Values(w.reached)), At: w.began, Whole: w.o.Until.reachesEnd() && copying, Hidden: w.stillHidden, IsRound: w.isRound,
 	}
-	if p.Outcome == history.OutcomeTooManyRepeated || r.Count(proof.PartitionUnprovable) > 0 || w.skipped.haveRecords {
-		done.Doubt = p.Outcome
+	w.judge.Cutover = m.cutoverOf(w.plan, w.past)
+	err := w.judge.Note(ctx, done)
+	var now *service.Status
+	if w.isNoted = err == nil && m.service != nil; err == nil {
+		now, err = m.ask(ctx, w.past, w.judge.Health)
 	}
-	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
-	defer cancel()
-	c, closeStore := m.inService(ctx, w.plan, w.past)
-	defer closeStore()
-	if err := c.Note(ctx, done); err != nil {
-		m.log.DebugContext(ctx, "the proof is not noted in the state topic", "connector", m.connector, "error", err)
+	if err != nil {
+		m.log.WarnContext(ctx, "the connector's state could not be checked after the proof", "connector", m.connector, "error", err)
+		return nil
 	}
-}
-
-// lastMarks returns how far the watch has compared each partition.
-func (w *watcher) lastMarks() (marks []proof.PartitionMark) {
-	for _, mark := range w.reached {
-		marks = append(marks, mark)
+	if later, still := m.readJournal(ctx).CurrentRun(w.plan.Digest); !now.Managed || !still || later.Index != run.Index { // a rollback or a wave has begun meanwhile
+		return nil
 	}
-	return marks
+	w.warnOfDrift(ctx, now)
+	if m.journalLimit(ctx, w.plan, now.Record) {
+		w.refreshJournal(ctx)
+	}
+	return now
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -258,4 +259,10 @@ func mergedOutcome(partitions []PartitionProof, parts []*Proof) string {
 		}
 	}
 	return string(outcome)
+}
+
+// otherWriter describes the records of another producer in some partitions.
+func otherWriter(records int64, where string) Disruption {
+	return Disruption{CauseOtherWriter, fmt.Sprintf(
+		"another producer has written %s to the target in %s: stop that producer, which may be the old job at another address", english.Count(records, "record"), where)}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +47,7 @@ const (
 	StageStarted     = Stage(stage.Started)     // a start began, but there is no sign that the connector ran
 	StageRunning     = Stage(stage.Running)     // started, and neither stopped nor rolled back
 	StageProven      = Stage(stage.Proven)      // running, and a proof since the resume found every record
-	StageFailed      = Stage(stage.Failed)      // started, and a proof, the connector or a task has failed, or a topic stalls: see Status.Failure
+	StageFailed      = Stage(stage.Failed)      // started, and the copy has a problem: see Status.Failure
 	StageConflict    = Stage(stage.Conflict)    // started, but another process wrote offsets just before the resume
 	StageStopped     = Stage(stage.Stopped)     // started, and now STOPPED
 	StageAdopted     = Stage(stage.Adopted)     // started, and a later wave now includes the plan's topics
@@ -58,24 +57,28 @@ const (
 	StageHandedBack  = Stage(stage.HandedBack)  // offsets were returned to Flink, or may have been
 	StageSuperseded  = Stage(stage.Superseded)  // later operations have made the plan unusable
 	StageDrifted     = Stage(stage.Drifted)     // the live state has changes that the plan did not make
-	StageSuspended   = Stage("suspended")       // in service, and stopped because its state is "stopped"
-	StageEnded       = Stage("ended")           // in service, and deleted because its state is "absent"
+	StageSuspended   = Stage(stage.Suspended)   // in service, and stopped because its state is "stopped"
+	StageEnded       = Stage(stage.Ended)       // in service, and deleted because its state is "absent"
 	StageUnknown     = Stage(stage.Unknown)     // the facts that determine the stage could not be read
 )
 
 // Failure is the reason for StageFailed.
 type Failure string
 
-// The failures. If several apply, the first of this list is given, and Status.Why has all.
+// The failures. If several apply, the most urgent is given, and Status.Why has all.
 const (
-	FailureProof       Failure = stage.FailureProof      // records are missing, altered or out of order
-	FailureConnector   Failure = stage.FailureConnector  // the connector or one of its tasks is FAILED
-	FailureStalled     Failure = stage.FailureStalled    // the target lacks a partition that the connector does not create, or a task does not run
-	FailureDuplicates  Failure = stage.FailureDuplicates // more duplicates were counted than are allowed
-	FailureRetention   Failure = "retention"             // the connector is stopped, and retention will soon delete records that it has not read
-	FailureTopic       Failure = "topic-deleted"         // the config names a topic that the source no longer has
-	FailureUnexplained Failure = "unexplained-records"   // the target has grown by more than the source since the last comparison
-	FailureNoFiles     Failure = "no-files"              // the connector is in service, but no migration of the directory names it
+	FailureProof           Failure = "proof"               // records are missing, altered or out of order
+	FailureConnector       Failure = "connector"           // the connector or one of its tasks is FAILED
+	FailureStalled         Failure = "stalled"             // the target lacks a partition that the connector does not create, or a task does not run
+	FailureNoProgress      Failure = "no-progress"         // records wait and are not copied, although the tasks run
+	FailureFallsBehind     Failure = "falls-behind"        // the lag keeps growing
+	FailureOpenTransaction Failure = "open-transaction"    // a transaction on the source has held records back for too long
+	FailureUncovered       Failure = "uncovered-topic"     // a selected topic is never copied, or cannot be verified
+	FailureDuplicates      Failure = "duplicates"          // more duplicates were counted than are allowed
+	FailureRetention       Failure = "retention"           // retention will soon delete records that the connector has not read
+	FailureTopic           Failure = "topic-deleted"       // the config names a topic that the source does not have
+	FailureUnexplained     Failure = "unexplained-records" // the target has grown by more than the source since the last comparison
+	FailureNoFiles         Failure = "no-files"            // the connector is in service, but no migration of the directory names it
 )
 
 // Status describes the current state of a migration.
@@ -117,15 +120,17 @@ type Status struct {
 	// Selects is the setting topics of the migration's connector config. Only package workspace sets it.
 	Selects string `json:"selects,omitempty"`
 	// Topics maps the source topics of the plan, and those that the connector has selected since, to their
-	// target topics. It is nil unless the journal says that the connector should be copying.
+	// target topics. It is nil before the start, after a rollback, and once the copy has ended.
 	Topics map[string]string `json:"topics,omitempty"`
 	// LagSeconds is the age of the oldest record of Topics that is not copied yet, by its timestamp. It is
-	// 0 if there is no such record, and nil if it is unknown. Only the status of a directory measures it.
+	// 0 if there is no such record, and nil if it is unknown.
 	LagSeconds *float64 `json:"lagSeconds,omitempty"`
 	// LastProof is the outcome of the last proof, and LastProofAt is its time. Both are zero without one.
 	// The outcome is "outdated" if a current fact contradicts a proof that found every record.
 	LastProof   string    `json:"lastProof,omitempty"`
 	LastProofAt time.Time `json:"lastProofAt,omitzero"`
+	// ProvenSince is set if the comparisons began later than the copy did, so that earlier records are not verified.
+	ProvenSince time.Time `json:"provenSince,omitzero"`
 	// Down describes each server that the migration needs, and that has not answered within seconds.
 	// Only package workspace sets it.
 	Down []string `json:"down,omitempty"`
@@ -182,44 +187,24 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	}
 	readCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	informed := *m
-	informed.servers = stage.ServersOf(ctx)
-	var now *service.Status
-	var unread error
-	if len(informed.servers.Down) == 0 {
-		past := m.readJournal(readCtx)
-		now, unread = informed.readService(readCtx, plan, past)
-		if m.serviceGoverns(plan, past, now) {
-			return m.statusWithJournal(now, plan, past), ctx.Err()
+	r := m.readConsistently(readCtx, plan)
+	facts := stage.Facts{Connector: m.connector, Plan: plan, Journal: r.past, Live: &r.Live}
+	if read := m.shared.Files; read != nil {
+		facts.Files = read(r.past)
+	}
+	var s *Status
+	if r.isJudged() {
+		if s = m.statusOf(r.verdict, plan); s.InService || plan == nil {
+			return s, ctx.Err()
 		}
-		if now != nil && plan == nil && !past.HasWrites() && past.Draft == nil {
-			if s := m.statusOnHold(now); s != nil {
-				return s, ctx.Err()
-			}
-		}
+		r.addSignOff(s, facts)
+	} else {
+		s = r.statusOfPlan(facts)
 	}
-	r := informed.readConsistently(readCtx, plan)
-	if r.replaced && now != nil && now.Managed {
-		r.drift, r.ToUpdate = now.Drift, now.ToUpdate
-	}
-	var files *stage.Files
-	if read := informed.servers.Files; read != nil {
-		files = read(r.past)
-	}
-	verdict := stage.Of(stage.Facts{Connector: m.connector, Plan: plan, Journal: r.past, Live: &r.Live, Files: files})
-	s := &Status{
-		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.connector,
-		Stage: Stage(verdict.Stage), Why: verdict.Why, Failure: Failure(verdict.Failure), Disruptions: r.disruptions, Next: NextStep(verdict.Next),
-		Against: collect.NonNil(verdict.Blockers), Unknown: r.unknownFindings(), LatestRollback: []RollbackPath{}, Earlier: []string{},
-	}
-	s.DriftedKeys = r.drift
-	if r.past.StopState == history.StopDone {
+	s.Unknown = r.unknownFindings()
+	if s.Savepoint = ""; r.past.StopState == history.StopDone {
 		s.Savepoint = r.past.Stop.Stop.Savepoint
 	}
-	if !verdict.IdleSince.IsZero() {
-		s.NotCopyingSince = new(offsetmap.At(verdict.IdleSince))
-	}
-	r.fillOverview(s, files)
 	if plan != nil {
 		s.Plan = plan.Digest
 		s.Earlier = append(s.Earlier, earlierDigests(plan.Body.Earlier)...)
@@ -227,49 +212,69 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	if r.complete {
 		r.fillDeadlines(readCtx, s)
 	}
-	if m.service != nil {
-		r.fillService(s, now, unread)
-	}
 	return s, ctx.Err()
 }
 
-// fillService adds what the state topic shows to the status of a migration. now is nil if that could not be read.
-func (r *statusReading) fillService(s *Status, now *service.Status, unread error) {
-	if unread != nil && len(s.Down) == 0 {
-		s.Down = []string{unread.Error()}
-	}
-	if now == nil && s.LastProof == history.OutcomeProven { // the state topic may have a later comparison, or a fact against this one
-		s.LastProof, s.LastProofAt = "", time.Time{}
-	}
-	if len(r.Unproven) > 0 && s.LastProof == history.OutcomeProven { // it does not cover the partitions that were added since
-		s.LastProof = "outdated"
-	}
-	runs := s.Copying == "mirrormaker2"
-	switch {
-	case now == nil && r.plan == nil && runs:
-		s.Next = NextStep{[]string{"status"}, "after you fix the cause of the read errors"}
+// isJudged reports whether the stage is that of package service. The journal gives those of a cutover, a wave and a rollback.
+func (r *statusReading) isJudged() bool {
+	switch now := r.verdict; {
 	case now == nil:
-	case now.Record.Phase == "" && !now.Exists && r.m.service.Start != "":
-		s.UpdatePending = r.m.service.State != string(statetopic.Absent)
-	case now.Managed && r.replaced:
-		s.addService(now)
-	case now.Record.Phase == statetopic.Rollback && now.Record.Origin != "" && s.Stage == StageDrifted && runs:
-		s.Next = cancelRollback
-	case now.Record.Phase == statetopic.Rollback && now.Record.Origin == s.Plan && s.Plan != "" && !now.Exists:
-		s.Next = recreateInRollback
+		return false
+	case r.plan == nil:
+		return now.Managed || now.Stage != "" && !r.past.HasWrites() && r.past.Draft == nil
 	}
+	h := r.past.Plan(r.plan.Digest)
+	awaitsFlink := h.OtherStarted != "" && h.RolledBack && !h.ReturnedToFlink
+	isEarlierWave := h.OtherStarted != "" && r.m.service == nil && len(disruptionsOf(r.verdict.Problems)) == 0
+	return r.verdict.Managed && !awaitsFlink && !isEarlierWave
+}
+
+// addSignOff gives a healthy copy the next step of its migration.
+func (r *statusReading) addSignOff(s *Status, facts stage.Facts) {
+	switch proofs := r.past.Plan(r.plan.Digest).Proofs; {
+	case s.UpdatePending:
+	case s.Stage == StageProven:
+		s.Next = NextStep(stage.AfterProof(facts))
+	case s.Stage == StageRunning && len(proofs.Unprovable) > 0 && r.m.service == nil:
+		s.Next = NextStep(stage.Unprovable())
+	}
+}
+
+// statusOfPlan returns the status before the start, in a wave's stop, and after a rollback.
+func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
+	m, now, verdict := r.m, r.verdict, stage.Of(facts)
+	s := &Status{
+		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.connector,
+		Stage: Stage(verdict.Stage), Why: verdict.Why, Next: NextStep(verdict.Next),
+		Against: collect.NonNil(verdict.Blockers), LatestRollback: []RollbackPath{}, Earlier: []string{},
+	}
+	if !verdict.IdleSince.IsZero() {
+		s.NotCopyingSince = new(offsetmap.At(verdict.IdleSince))
+	}
+	r.fillOverview(s, facts.Files)
+	switch {
+	case now == nil:
+	case now.Record.Phase == "" && !now.Exists && m.service != nil && m.service.Start != "":
+		s.UpdatePending = m.service.State != string(statetopic.Absent)
+	case now.Record.Origin != "" && (now.Record.Phase == statetopic.Rollback || now.Record.Phase == statetopic.Returned) && !r.past.StopIsNew:
+		s.setCopying(now)
+		s.Why = append(s.Why, now.Why[1:]...)
+		if now.CancelsRollback() && m.service != nil {
+			s.Next = NextStep(now.Next)
+		}
+	}
+	return s
 }
 
 // A statusReading is one view of the journal, with the live state that was read after it.
 type statusReading struct {
 	stage.Live
-	observer    // its plan may be nil
-	past        *history.View
-	disruptions Disruptions
-	topics      map[string]string // see Status.Topics
-	complete    bool              // every fact about the plan was asked for
-	addedErr    error             // why partitions may have been added that are not known
-	drift       []string
+	observer // its plan may be nil
+	past     *history.View
+	// verdict is nil if it could not be read, which unread then explains, or if no store and no start call for one.
+	verdict  *service.Status
+	unread   error
+	complete bool // every fact about the plan was asked for
 }
 
 // readConsistently returns a reading during which no operation has changed the job or the connector. An operation
@@ -288,7 +293,7 @@ func (m *Migration) readConsistently(ctx context.Context, plan *offsetmap.Plan) 
 		if attempt == statusAttempts {
 			r.past = &history.View{Err: errors.New("another process kept adding to it while the clusters were read")}
 			r.Live = stage.Live{Observed: r.Observed}
-			r.History, r.disruptions = r.past.History(""), nil
+			r.History, r.verdict = r.past.History(""), nil
 			return r
 		}
 	}
@@ -296,63 +301,36 @@ func (m *Migration) readConsistently(ctx context.Context, plan *offsetmap.Plan) 
 
 // read reads the live state.
 func (r *statusReading) read(ctx context.Context) {
-	if r.plan == nil {
-		r.readUnplanned(ctx)
+	m, plan := r.m, r.plan
+	down := len(m.shared.Down) > 0
+	wasResumed := plan != nil && r.past.Plan(plan.Digest).Resumed
+	if !down && r.past.Err == nil && (m.service != nil || wasResumed) {
+		c, done := m.inService(plan, r.past)
+		defer done()
+		r.verdict, r.unread = m.ask(ctx, r.past, c.Status)
+	}
+	if r.replaced = r.isJudged(); r.replaced && (m.shared.Connector() != nil || !m.offersRollback(r.verdict.Record, plan)) {
+		r.Connector, r.History = offsetmap.Known(engine.Connector{}), r.past.History("")
 		return
 	}
-	m, plan := r.m, r.plan
-	past := r.past.Plan(plan.Digest)
-	if run, copying := r.past.CurrentRun(plan.Digest); copying {
-		finder := disruptionFinder{m: m, plan: plan}
-		if r.jobIsGone(ctx) {
-			finder.skip = 1
-		}
-		r.disruptions, r.replaced = finder.during(ctx, run)
+	if plan == nil {
+		r.readUnplanned(ctx)
+		r.Unread = (down || r.unread != nil) && !r.past.HasWrites() && r.past.Draft == nil
+		return
 	}
-	if records, writing := past.Proofs.OtherWriters(); r.replaced && writing {
-		r.disruptions = append(r.disruptions, otherWriter(records, ""))
-	}
+	_, copying := r.past.CurrentRun(plan.Digest)
+	r.replaced = r.replaced || copying && r.verdict != nil && r.verdict.Managed
+	r.Unread = down || r.unread != nil && copying
 	r.wave.aborted = r.past.AbortedAfter(plan.Digest, collect.SortedKeys(engine.WaveTopics(plan)))
-	down := len(m.servers.Down) > 0
-	listedAsCopying := r.replaced && m.servers.Connector != nil
-	if r.complete = !down && !listedAsCopying; r.complete {
+	if r.complete = !down; r.complete {
 		r.Observed = r.observeAfter(ctx, r.past)
 	} else {
 		r.readConnector(ctx)
 		r.History = r.past.WithoutFailbacks(plan.Digest, r.wave.aborted.Has).History(plan.Digest)
-		r.Unread = !r.replaced
 	}
-	r.FlinkForWave, r.Disruptions = r.waveFindings, r.disruptions.details()
-	r.JobRuns = r.disruptions.Has(CauseJobRunning) || slices.ContainsFunc(r.Flink, preflight.JobRuns)
+	r.FlinkForWave = r.waveFindings
+	r.JobRuns = slices.ContainsFunc(r.Flink, preflight.JobRuns)
 	r.JustResumed = r.past.LastResume != nil && m.now().Sub(r.past.LastResume.At) < m.startWait
-	r.TaskFailure = m.failure(ctx, valueOf(r.facts.Status))
-	if r.replaced {
-		r.topics = engine.TargetsOf(plan.Body.Rows)
-	}
-	copies := listedAsCopying || r.replaced && r.Stored.Err() == nil // a silent worker is not asked again
-	started := past.Proven || copies
-	if !started || past.RolledBack || down {
-		return
-	}
-	covered, skipped, err := m.coveredPartitions(ctx, plan, past)
-	r.Skipped, r.SkippedRecords = skipped.details, skipped.haveRecords
-	if copies {
-		for _, p := range covered {
-			r.topics[p.Topic] = p.TargetTopic
-		}
-		if target, err := allTopics(ctx, m.target, m.servers.Target); err == nil {
-			r.Stalls = slices.Sorted(maps.Values(m.findStalls(ctx, covered, target)))
-		}
-	}
-	if !past.Proven {
-		return
-	}
-	r.addedErr = err
-	for _, p := range covered {
-		if _, proven := past.Proofs.ProvenEnd(p.TopicPartition, p.TopicID); p.Added && !proven {
-			r.Unproven = append(r.Unproven, p.TopicPartition)
-		}
-	}
 }
 
 // readUnplanned reads the connector's state. After a stop of the job, it also asks Flink.
@@ -362,7 +340,7 @@ func (r *statusReading) readUnplanned(ctx context.Context) {
 	r.History = r.past.History("")
 	if r.past.IdleSince.IsZero() {
 		r.JobRuns = r.jobIsListed(ctx)
-	} else if m.flink != nil && m.servers.FlinkErr == nil {
+	} else if m.flink != nil && m.shared.FlinkErr == nil {
 		evidence, _ := impatientFlink{m.flinkServer()}.Evidence(ctx, m.flinkJob) // the cluster may be gone
 		r.JobRuns = len(valueOf(evidence.Running())) > 0
 	}
@@ -388,7 +366,8 @@ func (r *statusReading) readConnector(ctx context.Context) {
 //   - [ErrNotKnown] if state that the next step needs could not be read, or if [Status.Down] is not empty;
 //   - [ErrDrift] if the plan cannot continue as it is, or if [Status.DriftedKeys] is not empty;
 //   - [ErrDisrupted] if [Status.Disruptions] is not empty;
-//   - [ErrProofFailed], [ErrNoProgress], [ErrTooManyDuplicates], [ErrNotProven] or [ErrDrift] in [StageFailed].
+//   - [ErrProofFailed], [ErrNoProgress], [ErrTooManyDuplicates], [ErrNotProven] or [ErrDrift] in [StageFailed];
+//   - [ErrNoProgress] after a rollback, until the old job runs.
 //
 // It is also an error, with [ExitBlocked], if nothing is being copied and the next step is to continue a cutover.
 func (s *Status) Err() error {
@@ -406,10 +385,16 @@ func (s *Status) Err() error {
 		}
 		return hint.Next(err, "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
 	}
-	if ownStep := s.InService || slices.Contains(s.Next.Command, "update"); ownStep && len(s.Next.Command) > 0 && down == nil {
+	if ownStep := s.Topics != nil || s.InService || slices.Contains(s.Next.Command, "update"); ownStep && len(s.Next.Command) > 0 && down == nil {
 		return hint.Next(err, "%s, %s", hint.Step(s.Next.Command), s.Next.Why) // the usual steps include a rollback
 	}
 	return err
+}
+
+// awaitsFlink reports whether a rollback has stopped the connector, and nothing copies in its place.
+func (s *Status) awaitsFlink() bool {
+	isRolledBack := s.Stage == StageRollingBack || s.Stage == StageRolledBack || s.Stage == StageHandedBack || s.Stage == StageNoConnector && s.Plan != ""
+	return isRolledBack && s.Copying == string(service.Nothing) && s.NotCopyingSince != nil
 }
 
 func (s *Status) stageErr() error {
@@ -418,13 +403,13 @@ func (s *Status) stageErr() error {
 	switch {
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
-	case s.Failure == FailureUnexplained:
+	case s.Failure == FailureUnexplained, s.Failure == FailureOpenTransaction, s.Failure == FailureUncovered:
 		return fmt.Errorf("%w: %s", ErrNotProven, why)
 	case s.Failure == FailureTopic, s.Failure == FailureNoFiles:
 		return restapi.WithText(ErrDrift, why)
-	case s.Failure == FailureRetention:
+	case s.Failure == FailureRetention, s.Failure == FailureFallsBehind:
 		return restapi.WithText(ErrNoProgress, why)
-	case s.Failure == FailureConnector, s.Failure == FailureStalled:
+	case s.Failure == FailureConnector, s.Failure == FailureStalled, s.Failure == FailureNoProgress:
 		return fmt.Errorf("%w: %s", ErrNoProgress, why)
 	case s.Failure == FailureDuplicates:
 		return fmt.Errorf("%w: %s", ErrTooManyDuplicates, why)
@@ -434,6 +419,12 @@ func (s *Status) stageErr() error {
 		return fmt.Errorf("the live state %w: %s", ErrDrift, why)
 	case len(s.DriftedKeys) > 0:
 		return hint.Next(restapi.WithText(ErrDrift, service.DescribeDrift(s.DriftedKeys)), hint.ReviewUpdate)
+	case len(s.Against) == 0 && s.awaitsFlink():
+		idle := restapi.WithText(ErrNoProgress, fmt.Sprintf("nothing has been copied since %s, because the connector is rolled back, and the old job is not running", s.NotCopyingSince))
+		if len(s.Next.Command) == 0 {
+			return hint.Next(idle, "%s", s.Next.Why)
+		}
+		return hint.Next(idle, "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
 	case len(s.Against) == 0:
 		return nil
 	case onlyUnchecked:
@@ -465,7 +456,6 @@ func (r *statusReading) unknownFindings() []offsetmap.Finding {
 		add(checkid.ConnectorActiveTopics, "the topics that the connector has written", r.Active.Err())
 		add(checkid.OffsetsUnknown, "the connector's offsets", r.Stored.Err())
 		add(checkid.SourceRangeUnknown, "the source's log ranges and the target's end offsets", r.Measured.Err())
-		add(checkid.SourceRangeUnknown, "whether partitions were added", r.addedErr)
 		if group := r.plan.Body.Group; group != nil {
 			add(checkid.SourceGroupUnknown, "the offsets of group "+group.ID, r.Group.Err())
 		}

@@ -3,6 +3,7 @@ package migration
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -25,33 +27,27 @@ const warnAfter = 5 * time.Second
 // calls it itself.
 //
 // The error wraps [ErrDisrupted] if the job runs again, or if the connector was deleted, stopped or paused.
+// It wraps [ErrProofFailed] if the target is known to lack records.
 // It wraps [ErrNoProgress] if a task has failed, or is not running within [WithStartTimeout].
 func (m *Migration) ConfirmCopying(ctx context.Context, plan *offsetmap.Plan) error {
 	if plan == nil {
 		return plan.Check()
 	}
-	if found, _ := (&disruptionFinder{m: m, plan: plan}).find(ctx); len(found) > 0 {
-		return found.Err()
+	past := m.readJournal(ctx)
+	c, done := m.inService(plan, past)
+	defer done()
+	if now, err := m.ask(ctx, past, c.Health); err == nil { // otherwise the tasks decide
+		// A proof reports another producer itself.
+		found := slices.DeleteFunc(disruptionsOf(now.Problems), func(d Disruption) bool { return d.Cause == CauseOtherWriter })
+		if now.Problems.Has(service.Damaged) {
+			return m.statusOf(now, plan).Err()
+		}
+		if len(found) > 0 {
+			return found.Err()
+		}
 	}
 	_, err := m.awaitRunning(ctx)
 	return err
-}
-
-// restartedJob returns the id of a running job that is the plan's job or has its name, or "". The Flink
-// cluster may be gone for good, so silence counts as no job. A job that was only partly replaced is allowed to run.
-func (m *Migration) restartedJob(ctx context.Context, plan *offsetmap.Plan) string {
-	if m.flink == nil || m.partOfJob || len(preflight.NotReplaced(plan.Body.Findings)) > 0 {
-		return ""
-	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	facts := preflight.Facts{FlinkJob: m.flinkJob, Flink: factOf(m.flinkServer().Evidence(ctx, m.flinkJob))}
-	for _, f := range offsetmap.Accept(facts.AgainstPlan(plan), plan.Body.Acceptances) {
-		if preflight.JobRuns(f) && f.Accepted == nil {
-			return f.Scope
-		}
-	}
-	return ""
 }
 
 // awaitRunning waits until the connector and all its tasks are RUNNING.
@@ -100,24 +96,7 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 	if err != nil {
 		return h, err
 	}
-	states := map[int]string{}
-	for _, t := range info.Tasks {
-		states[t.Task] = "has not started"
-	}
-	for _, t := range status.Tasks {
-		states[t.ID] = "is " + string(t.State)
-	}
-	var late []string
-	for id, state := range collect.InOrder(states) {
-		if state != "is "+string(connectrest.StateRunning) {
-			late = append(late, fmt.Sprintf("task %d %s", id, state))
-		}
-	}
-	if running := len(states) - len(late); len(late) > 0 {
-		h.problem = fmt.Sprintf("only %d of %s of connector %s %s: %s. "+
-			"Search the workers' logs for rebalances, which a lost worker or another cluster's worker with the same group.id can cause",
-			running, english.Count(len(states), "task"), m.connector, english.Agree(running, "runs", "run"), english.List(late, 5))
-	}
+	h.problem = service.TaskProblem(m.connector, status, len(info.Tasks))
 	return h, nil
 }
 

@@ -150,7 +150,7 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req servic
 		if plan != nil && isCopying(past, plan) {
 			req.Around = m.journalUpdate(plan, len(past.Entries), req.By)
 		}
-		c, done := m.inService(ctx, plan, past)
+		c, done := m.inService(plan, past)
 		defer done()
 		c.Waivers = append(c.Waivers, waivers...)
 		u, err := c.Update(ctx, req)

@@ -18,8 +18,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -51,6 +53,9 @@ type WatchOptions struct {
 	// Checkpoint saves the progress of the proof. The next watch of the same plan resumes
 	// from there, up to the new end offsets. By default, each watch begins at C.
 	Checkpoint CheckpointStore
+	// FromStart compares again all records that the source still has, with [WithService]. It finds a gap that
+	// an earlier comparison has passed over, or that is older than the state. Until and Shard always begin at C.
+	FromStart bool
 	// Progress, if not nil, is called about once a second, from one goroutine.
 	Progress func(WatchProgress)
 }
@@ -106,35 +111,49 @@ const defaultWatchTimeout = 10 * time.Minute
 //   - [ErrNotProven] if the proof is incomplete, the journal has no start record, or there
 //     is nothing to copy.
 //
-// With [WithService], a connector that has outlived its plan is compared from where the last comparison ended, and the plan may be nil.
-// That proof has no plan, and is not journaled. There is none if the connector is stopped or deleted on purpose. Until and
-// Shard always select the plan's own proof.
+// With [WithService], only the cutover's proof, Until and Shard begin at C. Any other call continues where the last comparison ended,
+// and the plan may be nil. Its error also has the problems of [Migration.Status]. Its proof is the plan's, and is journaled, if
+// the comparisons together cover every record from C on. There is none if the connector is stopped or deleted on purpose.
 //
 // If records were compared, Watch returns the [Proof] even with an error. The journal
 // records the outcome and the SHA-256 of the proof file.
 func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOptions) (*Proof, error) {
 	return observedStep(ctx, m, "watch", plan, func(ctx context.Context) (*Proof, error) {
-		if ofPlan := o.Until != (Until{}) || o.Shard.Of > 0; !ofPlan {
-			if now, err := m.governedByService(ctx, plan); err != nil {
-				return nil, prefixed("watch", err)
-			} else if now != nil {
-				return m.watchInService(ctx, plan, now, o)
-			}
-		}
-		w := &watcher{m: m, plan: plan, o: o, endsAtRollback: true}
-		p, err := w.watchUntilSure(ctx)
+		w, done := m.newWatcher(ctx, plan, o)
+		defer done()
+		p, err := w.compare(ctx)
 		m.notifyProof(ctx, p)
-		if p != nil {
-			if keys := m.drift(ctx, plan); len(keys) > 0 {
-				m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", m.connector, "detail", service.DescribeDrift(keys))
-			}
-		}
-		err = w.record(ctx, p, err)
-		if err != nil && p != nil && m.hasOutlivedWindow(plan, w.past) { // the usual steps include a rollback
-			err = hint.Next(err, "{run:status}")
-		}
-		return p, err
+		return p, w.record(ctx, p, prefixed("watch", err))
 	})
+}
+
+// newWatcher returns a watcher. The plan may be nil. Call done afterwards.
+func (m *Migration) newWatcher(ctx context.Context, plan *offsetmap.Plan, o WatchOptions) (_ *watcher, done func()) {
+	w := &watcher{m: m, plan: plan, o: o, past: m.readJournal(ctx), hidden: map[offsetmap.TopicPartition]hiddenOffsets{}}
+	w.judge, done = m.inService(plan, w.past)
+	return w, done
+}
+
+// compare makes one comparison. Either kind gives the judge what it finds.
+func (w *watcher) compare(ctx context.Context) (*Proof, error) {
+	if fromCutover := w.m.service == nil || w.o.Until != (Until{}) || w.o.Shard != (Shard{}) || w.owesProof(ctx); !fromCutover {
+		if p, err := w.verify(ctx); w.plan == nil || !errors.Is(err, outcome.ErrNotInService) {
+			return p, err
+		}
+	}
+	return w.prove(ctx)
+}
+
+// owesProof reports whether the cutover still lacks its proof, which also looks for records from before the cutover offsets.
+func (w *watcher) owesProof(ctx context.Context) bool {
+	if w.plan == nil || w.isRound {
+		return false
+	}
+	if proofs := w.past.Plan(w.plan.Digest).Proofs; !proofs.ProvenAt.IsZero() || len(proofs.Unprovable) > 0 {
+		return false
+	}
+	r, isOverruled, err := w.judge.Record(ctx)
+	return err != nil || w.m.offersRollback(r, w.plan) && r.Revision == "" && !isOverruled
 }
 
 // watcher is one Watch or Follow.
@@ -144,8 +163,11 @@ type watcher struct {
 	o    WatchOptions
 	// bytesPerSecond is the read limit of Follow.
 	bytesPerSecond int64
-	// endsAtRollback is not set for Follow, whose rounds must not replace the proof from before the rollback.
-	endsAtRollback bool
+	// isRound is set for Follow. omitsLag is set if the caller measures the lag itself.
+	isRound, omitsLag bool
+	judge             *service.Connector
+	// isNoted says that the judge's store has the last comparison.
+	isNoted bool
 
 	startEnds     history.Ends                 // the target's end offsets before the start
 	failed        []journal.Entry              // the failed and unprovable proofs that this one may supersede
@@ -157,10 +179,9 @@ type watcher struct {
 	tasksDue      time.Time // when checkTasks asks the worker next
 	taskProblem   string    // what it has found last
 	warnedProblem string    // the last one that was logged
-	finder        disruptionFinder
-	foreign       map[string]int64 // as in [history.Proofs]
+	began         time.Time
 	hidden        map[offsetmap.TopicPartition]hiddenOffsets
-	doubling      doubling
+	stillHidden   map[offsetmap.TopicPartition]statetopic.Hidden
 
 	// The fields below are set by refresh.
 	past       *history.View
@@ -170,12 +191,13 @@ type watcher struct {
 	abandoned  bool // the plan was rolled back, and the target has changed since
 }
 
-func (w *watcher) watch(ctx context.Context) (*Proof, error) {
+// prove compares the plan's partitions from the cutover offsets, or from the watcher's marks.
+func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 	report, err := w.compareAll(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("watch: %w", err)
+		return nil, err
 	}
-	return w.conclude(ctx, "watch", report)
+	return w.conclude(ctx, report)
 }
 
 // compareAll compares the covered partitions, and then those that have appeared
@@ -200,7 +222,7 @@ func (w *watcher) compareAll(ctx context.Context) (none proof.Report, _ error) {
 		}
 		quiet := w.o.Quiet > 0 && len(ready) == 0 && time.Since(lastRun) >= w.o.Quiet
 		done := len(ready) == 0 && !slices.ContainsFunc(waiting, isPending)
-		over := done || quiet || report.Outcome == proof.Failed || left < refreshInterval
+		over := done || quiet || w.isRound && len(ready) == 0 || report.Outcome == proof.Failed || left < refreshInterval
 		if over && len(compared) > 0 {
 			if lagging && report.Outcome == proof.Proven {
 				report.Outcome = proof.NotProven
@@ -265,24 +287,32 @@ func (w *watcher) begin(ctx context.Context) error {
 		return fmt.Errorf("shard %s has no partition: the plan has %d", w.o.Shard, len(plan.Body.Rows))
 	}
 	earlier := recorded.Proofs
-	w.finder, w.foreign = disruptionFinder{m: m, plan: plan}, earlier.Foreign
+	w.began = m.now()
 	w.reached = map[offsetmap.TopicPartition]proof.PartitionMark{}
-	w.hidden = map[offsetmap.TopicPartition]hiddenOffsets{}
 	w.failed, w.topicIDs = earlier.Unprovable, map[string]offsetmap.TopicID{}
 	if w.o.Checkpoint == nil { // a checkpoint skips records, so it cannot disprove a fault
 		w.failed = append(w.failed, earlier.Failed...)
 	}
 	w.refresh(ctx)
 	var err error
-	w.marks, err = m.loadMarks(ctx, plan, w.o.Checkpoint, w.partitions)
+	if w.marks == nil {
+		w.marks, err = m.loadMarks(ctx, plan, w.o.Checkpoint, w.partitions)
+	}
+	if w.marks == nil && w.isRound {
+		w.marks = m.newMarks(plan, nil)
+	}
 	return prefixed("checkpoint", err)
+}
+
+func (w *watcher) refreshJournal(ctx context.Context) {
+	if past := w.m.readJournal(ctx); past.Err == nil { // else recording the proof reports the error
+		w.past = past
+	}
 }
 
 // refresh reads the journal and the covered partitions again.
 func (w *watcher) refresh(ctx context.Context) {
-	if past := w.m.readJournal(ctx); past.Err == nil { // else recording the proof reports the error
-		w.past = past
-	}
+	w.refreshJournal(ctx)
 	recorded := w.past.Plan(w.plan.Digest)
 	all, skipped, err := w.m.coveredPartitions(ctx, w.plan, recorded)
 	for _, detail := range skipped.details {
@@ -427,12 +457,7 @@ func (w *watcher) options(ctx context.Context, partitions []proof.Partition, wit
 				now := m.now().UTC().Truncate(time.Millisecond)
 				w.lag.add(LagPoint{At: offsetmap.At(now), MeasuredAt: now, Lag: p.ReplicationLag, Copied: copied + p.Counts.Copied})
 			}
-			if p.Decided < p.Partitions {
-				w.checkTasks(ctx)
-			}
-			if w.o.Progress != nil {
-				w.o.Progress(WatchProgress{Partitions: p.Partitions, Decided: p.Decided, Unread: p.Unread, WaitsFor: p.WaitsFor, ProofCounts: countsOf(p.Counts)})
-			}
+			w.showProgress(ctx, p)
 		},
 	}
 	if w.marks != nil {
@@ -440,17 +465,25 @@ func (w *watcher) options(ctx context.Context, partitions []proof.Partition, wit
 			return options, prefixed("checkpoint", err)
 		}
 	}
-	if save := options.Marks; m.service != nil {
-		options.Marks = func(marks []proof.PartitionMark) {
-			for _, mark := range marks {
-				w.reached[mark.Source] = mark
-			}
-			if save != nil {
-				save(marks)
-			}
+	save := options.Marks
+	options.Marks = func(marks []proof.PartitionMark) {
+		for _, mark := range marks {
+			w.reached[mark.Source] = mark
+		}
+		if save != nil {
+			save(marks)
 		}
 	}
 	return options, nil
+}
+
+func (w *watcher) showProgress(ctx context.Context, p proof.Progress) {
+	if p.Decided < p.Partitions {
+		w.checkTasks(ctx)
+	}
+	if w.o.Progress != nil {
+		w.o.Progress(WatchProgress{Partitions: p.Partitions, Decided: p.Decided, Unread: p.Unread, WaitsFor: p.WaitsFor, ProofCounts: countsOf(p.Counts)})
+	}
 }
 
 // checkTasks warns of a task that does not run, because the watch may wait long for its records.
@@ -472,7 +505,7 @@ func (w *watcher) checkTasks(ctx context.Context) {
 		w.taskProblem = tasks.problem
 		if persists && tasks.problem != w.warnedProblem {
 			w.warnedProblem = tasks.problem
-			if _, copying := w.finder.currentRun(ctx); copying && tasks.problem != "" {
+			if copying := w.plan == nil || isCopying(w.m.readJournal(ctx), w.plan); copying && tasks.problem != "" {
 				w.m.log.WarnContext(ctx, "not every task is running", "connector", w.m.connector, "detail", tasks.problem)
 			}
 		}
@@ -481,7 +514,7 @@ func (w *watcher) checkTasks(ctx context.Context) {
 }
 
 // conclude returns the proof of a report that was made just now, and its verdict.
-func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report) (*Proof, error) {
+func (w *watcher) conclude(ctx context.Context, r proof.Report) (*Proof, error) {
 	if w.abandoned {
 		r = w.unjudged()
 	}
@@ -493,6 +526,7 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	if unsure || lacksTopics {
 		r.Outcome = proof.NotProven
 	}
+	now := w.note(ctx, r)
 	out := proofOf(w.plan, r).WithJournal(w.plan, w.past.Entries)
 	out.CreatedAt, out.Until = offsetmap.At(w.m.now()), w.o.Until
 	out.RolledBack = w.past.Plan(w.plan.Digest).Aborted
@@ -507,43 +541,40 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	if w.skipped.haveRecords {
 		out.Causes = append(out.Causes, w.skipped.details...)
 	}
-	out.Disruptions = w.disruptions(ctx, out)
-	w.noteInService(ctx, out, r)
+	if now != nil {
+		out.Disruptions = disruptionsOf(now.Problems)
+	}
 	var err error
 	if unsure {
 		err = fmt.Errorf("%w: the compared partitions are complete, but there may be others: %w", ErrNotProven, w.incomplete)
 	} else {
 		err = w.verdict(ctx, out)
 	}
-	return out, prefixed(operation, errors.Join(out.Disruptions.Err(), err))
-}
-
-// disruptions returns what Flink, the workers and a new proof show. Another producer's records stay on
-// the target, so only new ones are a disruption.
-func (w *watcher) disruptions(ctx context.Context, p *Proof) Disruptions {
-	found, copying := w.finder.find(ctx)
-	grown := false
-	for partition, records := range p.unexpectedForeign() {
-		if records > w.foreign[partition] {
-			grown, w.foreign[partition] = true, records
-		}
+	err = errors.Join(out.Disruptions.Err(), err)
+	if now == nil || w.m.service == nil {
+		return out, err
 	}
-	if copying && grown {
-		found = append(found, otherWriter(p.otherWriters()))
-	} else if doubled := w.doubling.add(p); copying && len(doubled) > 0 {
-		found = append(found, secondCopier(doubled))
+	s := w.m.statusOf(now, w.plan)
+	switch coversAll := out.Shard == nil && out.ReachesEnd(); {
+	case s.Failure == FailureProof && coversAll && !isFault(err): // a truncated log, for example
+		return out, errors.Join(s.Err(), err)
+	case s.InService: // the usual steps include a rollback
+		return out, hint.Next(err, "{run:status}")
 	}
-	return found
+	return out, err
 }
 
 // record writes a proof's outcome and digest to the journal, and returns the verdict.
 func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
-	if p == nil {
-		return verdict // nothing was compared
+	if p == nil || p.Plan == "" {
+		return verdict
 	}
 	e, err := proofEntry(p, w.failed, w.topicIDs)
 	if err != nil {
 		return errors.Join(verdict, err)
+	}
+	if w.isNoted {
+		e.Topics = []string{w.m.service.Topic}
 	}
 	return w.m.record(ctx, e, verdict)
 }
@@ -588,7 +619,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 		}
 		out = append(out, proof.Partition{
 			Source: p.TopicPartition, Next: p.Next, End: end, Target: p.target(), TargetEnd: targetEnd, OtherWriters: shared[p.TargetTopic],
-			LatestValues: compacted[p.TargetTopic], Age: w.m.now().Sub(w.plan.Body.CreatedAt.Time),
+			LatestValues: compacted[p.TargetTopic], ChecksMark: true, Age: w.m.now().Sub(w.plan.Body.CreatedAt.Time),
 			FromLogStart: p.Old && rg.Start.Compare(firstOffset) > 0, Hidden: proof.HiddenIn(rg, w.plan.Body.Isolation),
 		})
 	}
@@ -602,7 +633,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 // whose stored offset has moved beyond that, because the records in between may be lost.
 func (w *watcher) rollbackOffsets(ctx context.Context) history.Ends {
 	recorded := w.past.Plan(w.plan.Digest)
-	if !recorded.Aborted || !w.endsAtRollback {
+	if !recorded.Aborted || w.isRound { // a round must not replace the proof from before the rollback
 		return nil
 	}
 	offsets := history.Ends{}

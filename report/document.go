@@ -39,7 +39,7 @@ type Document struct {
 	// Job is nil if no Flink server was configured.
 	Job    *FlinkJob `json:"job,omitempty"`
 	Topics []Topic   `json:"topics,omitempty"` // sorted by source name
-	// Verdict is the proof's outcome if Stage is [Started], or "not-proven" without a proof.
+	// Verdict is the proof's outcome if Stage is [Started], or "not-proven" without a proof. [Sources.Status] overrides both.
 	// In any other stage, it is the stage.
 	Verdict string `json:"verdict,omitempty"`
 	// Pause is nil if it was not measured. Only [migration.Migration.Cutover] measures it.

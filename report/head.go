@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -73,6 +76,32 @@ func (d *Document) verdict() string {
 		return "not-proven"
 	}
 	return d.Proof.Outcome
+}
+
+// addStatus corrects the verdict and the summary by the connector's present state, which may be nil.
+func (d *Document) addStatus(s *migration.Status) {
+	if s == nil || d.Stage != Started && s.Topics == nil {
+		return
+	}
+	verdict := "not-proven"
+	switch {
+	case s.Stage == migration.StageUnknown:
+		d.Summary += " The present state of the copy is unknown, because a server could not be read."
+		return
+	case s.Stage == migration.StageProven, s.Stage == migration.StageSuspended, s.Stage == migration.StageEnded:
+		verdict = string(s.Stage)
+	case s.Failure == migration.FailureProof:
+		verdict = "failed"
+	case s.Failure == migration.FailureDuplicates:
+		verdict = history.OutcomeTooManyRepeated
+	case s.Err() == nil && toneOf(d.Verdict) != good && toneOf(d.Verdict) != bad:
+		return
+	}
+	if verdict != d.Verdict || s.Err() != nil && verdict == "not-proven" {
+		d.Verdict = verdict
+		d.Summary = fmt.Sprintf("The stage at %s is %s: %s. That replaces the result of any earlier proof in this report.",
+			s.At, tables.PlainStage(s.Stage), clean(strings.Join(s.Why, "; ")))
+	}
 }
 
 // headline is one of the facts with which a report begins.

@@ -32,6 +32,8 @@ type Sources struct {
 	Journal []journal.Entry
 	// Proof is the plan's latest proof.
 	Proof *migration.Proof
+	// Status is the connector's present state. It decides the verdict of a started plan, because Proof may be outdated.
+	Status *migration.Status
 	// Acceptance is the plan's latest acceptance list.
 	Acceptance *migration.AcceptanceList
 	// Boundary holds the rollback offsets, at which Flink resumes.
@@ -98,6 +100,7 @@ func New(s Sources) (*Document, error) {
 	d.Totals = totalsOf(d)
 	d.Proof, d.Acceptance = proofOf(s.Proof, planned), acceptanceOf(s.Acceptance)
 	d.Verdict, d.Summary = d.verdict(), d.summary()
+	d.addStatus(s.Status)
 	if _, _, why := tables.CopiedTwice(d.Forecast); why != "" && d.Stage == Started {
 		d.Summary += " " + why
 	}

@@ -41,6 +41,8 @@ func toneOf(outcome string) tone {
 // tone returns the tone of the whole document.
 func (d *Document) tone() tone {
 	switch started := d.Stage == Started; {
+	case d.Verdict != "" && d.Verdict != d.verdict():
+		return toneOf(d.Verdict)
 	case d.Stage == GoingBack, started && d.Proof == nil:
 		return open
 	case d.Stage == Unknown, started && len(d.Proof.Disruptions) > 0:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -20,7 +21,7 @@ import (
 )
 
 // Accept checks a started migration against the acceptance criteria, and saves the list in the state
-// directory. It changes nothing on the clusters. The proofs and attestations that req leaves out are
+// directory. It first compares what is unverified, and changes no connector. The proofs and attestations that req leaves out are
 // taken from the workspace.
 //
 // If a criterion is not proven, Accept returns the list with an error that wraps [migration.ErrNotProven].
@@ -32,6 +33,12 @@ func (w *Workspace) Accept(ctx context.Context, req migration.AcceptanceRequest)
 	if req.Proof != nil && req.Proof.Plan != plan.Digest {
 		err := fmt.Errorf("accept: the proof belongs to plan %s, not to %s", req.Proof.Plan, plan.Digest)
 		return nil, hint.Next(err, "{run:watch --until caught-up}, then accept without [[AcceptanceRequest.Proof||--proof]]")
+	}
+	// A repair from another directory, or a later comparison, has not replaced the failed proof here.
+	if stored, err := migration.ReadProof(s.PathOf(statedir.Proof)); req.Proof == nil && err == nil && stored.Missing+stored.Altered+stored.OutOfOrder > 0 {
+		if status, err := w.Status(ctx); err == nil && status.Stage == migration.StageProven {
+			_, _ = w.Watch(ctx, WatchOptions{Within: time.Minute}) // the list says what it has found
+		}
 	}
 	if req.Proof, err = orStored(s, plan, req.Proof, statedir.Proof); err != nil {
 		return nil, err

@@ -324,8 +324,9 @@ func (w *Workspace) writeResults(ctx context.Context, result *CutoverResult, ver
 		return cmp.Or(verdict, ctx.Err())
 	}
 	var reportErr, evidenceErr error
-	result.Report, reportErr = w.Report("")
-	result.Evidence, evidenceErr = w.Evidence("")
+	status := w.presentStatus(ctx)
+	result.Report, reportErr = w.report("", status)
+	result.Evidence, evidenceErr = w.evidence("", status)
 	if migration.ExitStatus(verdict) == migration.ExitNotProven {
 		verdict = fmt.Errorf("MirrorMaker 2 has been started, but the cutover is not proven yet: %w", verdict)
 	}

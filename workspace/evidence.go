@@ -27,10 +27,52 @@ import (
 )
 
 // Report writes report.html, report.md and report.json into dir, or into the state directory if dir
-// is empty. It needs a plan, and contacts no server.
+// is empty. It needs a plan. Once the connector has started, its present status decides the verdict.
+// If a server does not answer within seconds, the report says that the present state is unknown.
 func (w *Workspace) Report(dir string) (*report.Document, error) {
+	return w.report(dir, w.presentStatus(context.Background()))
+}
+
+// presentStatus returns the status of a connector that should be copying, or nil.
+func (w *Workspace) presentStatus(ctx context.Context) *migration.Status {
 	s := w.session()
-	d, err := documentOf(s)
+	plan, err := w.Plan()
+	if err != nil {
+		return nil
+	}
+	if _, copying := w.history().CurrentRun(plan.Digest); !copying {
+		return nil
+	}
+	status, err := w.Status(ctx)
+	if err == nil && status.Stage == migration.StageUnknown {
+		err = status.Err()
+	}
+	if err == nil {
+		return status
+	}
+	s.Warnf("the present state of the copy is unknown: %v", err)
+	if last, _ := statedir.Read[migration.Status](s.PathOf(statedir.Status), migration.StatusKind); last != nil && last.Plan == plan.Digest {
+		return last
+	}
+	return &migration.Status{Stage: migration.StageUnknown}
+}
+
+// keepStatus saves a status with a problem for the evidence, and removes an earlier one otherwise. The status may be nil.
+func keepStatus(s *session.Session, status *migration.Status) error {
+	switch {
+	case status == nil: // the proofs and the journal say why a plan was rolled back
+	case status.Stage == migration.StageUnknown:
+		return nil
+	case status.Err() != nil:
+		s.Warnf("the copy has a problem, so an audit of this evidence will not pass: %s", strings.Join(status.Why, "; "))
+		return statedir.Write(s.PathOf(statedir.Status), status)
+	}
+	return os.RemoveAll(s.PathOf(statedir.Status))
+}
+
+func (w *Workspace) report(dir string, status *migration.Status) (*report.Document, error) {
+	s := w.session()
+	d, err := documentOf(s, status)
 	if err != nil {
 		return nil, err
 	}
@@ -49,13 +91,20 @@ func (w *Workspace) Report(dir string) (*report.Document, error) {
 
 // Evidence packs the files of the migration into an archive at path, or into evidence.tar in the
 // state directory if path is empty. A different archive at that path is kept under another name.
-// It needs a plan, and contacts no server.
+// It needs a plan. If the started connector has a problem now, the archive includes its status, and does not pass an audit.
 //
 // Record the bundle's digest elsewhere, such as in a ticket. [evidence.Bundle.Audit] checks the archive.
 func (w *Workspace) Evidence(path string) (*evidence.Bundle, error) {
+	return w.evidence(path, w.presentStatus(context.Background()))
+}
+
+func (w *Workspace) evidence(path string, status *migration.Status) (*evidence.Bundle, error) {
 	s := w.session()
 	path = cmp.Or(path, s.PathOf(statedir.Evidence))
 	if _, err := w.Plan(); err != nil {
+		return nil, err
+	}
+	if err := keepStatus(s, status); err != nil {
 		return nil, err
 	}
 	files, skipped, err := evidence.Collect(s.Dir)
@@ -94,12 +143,12 @@ func (w *Workspace) Evidence(path string) (*evidence.Bundle, error) {
 
 // documentOf reads the files in a migration's state directory. Only the plan is required: the
 // other files are missing until their steps have run.
-func documentOf(s *session.Session) (*report.Document, error) {
+func documentOf(s *session.Session, status *migration.Status) (*report.Document, error) {
 	plan, err := session.ReadPlan(s.Dir)
 	if err != nil {
 		return nil, err
 	}
-	from := report.Sources{Plan: plan, Names: s.Names(nil), At: time.Now(), Tool: s.Program()}
+	from := report.Sources{Plan: plan, Status: status, Names: s.Names(nil), At: time.Now(), Tool: s.Program()}
 	if from.Journal, err = s.Journal().Read(context.Background()); err != nil {
 		return nil, err
 	}

@@ -5,14 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"math"
-	"os"
 	"strconv"
 	"sync"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/service"
@@ -32,8 +31,6 @@ const (
 	shortestTurn = 5 * time.Second
 	// turnOverhead is the time that a turn may need before and after it compares.
 	turnOverhead = 30 * time.Second
-	// turnWindow is small, because each round reads the records of the window again.
-	turnWindow = 1 << 12
 )
 
 // A follower watches migrations without an end. Its rounds only read the status. The proofs and the updates
@@ -93,12 +90,9 @@ func (f *follower) run(ctx context.Context) error {
 	defer f.background.Wait()
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.options.Follow.For, math.MaxInt64))
 	defer cancel()
-	for ctx.Err() == nil {
-		due := time.Now().Add(f.every)
-		if err := f.round(ctx); err != nil {
-			return err
-		}
-		_ = ctxtime.Sleep(ctx, time.Until(due)) // the loop checks ctx
+	log := cmp.Or(f.set.Options.Logger, slog.New(slog.DiscardHandler))
+	if err := service.Follow(ctx, f.every, 0, log, f.stores.All, func() error { return f.round(ctx) }); ctx.Err() == nil {
+		return err
 	}
 	return nil
 }
@@ -170,14 +164,14 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 	return done
 }
 
-// openRow opens the migration of a row again, and returns a context in which its steps use the follower's state topic.
-func (f *follower) openRow(ctx context.Context, row Result[*migration.Status], o Options) (context.Context, *Workspace, error) {
+// openRow opens the migration of a row again. Its steps use the follower's state topic.
+func (f *follower) openRow(row Result[*migration.Status], o Options) (*Workspace, error) {
 	w, err := Open(row.Path, o)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	store, err := f.stores.Of(w.session())
-	return service.WithShared(ctx, service.Shared{Store: store}), w, err
+	w.session().Store, err = f.stores.Of(w.session())
+	return w, err
 }
 
 // takeTurn reads the stored offsets, and continues the proof.
@@ -186,7 +180,7 @@ func (f *follower) takeTurn(ctx context.Context, row Result[*migration.Status]) 
 	if ctx.Err() != nil {
 		return t
 	}
-	ctx, w, err := f.openRow(ctx, row, f.set.quiet().Options)
+	w, err := f.openRow(row, f.set.quiet().Options)
 	if err != nil {
 		t.err = err
 		return t
@@ -208,13 +202,12 @@ func (f *follower) takeTurn(ctx context.Context, row Result[*migration.Status]) 
 	defer func() { <-f.proofSlots }()
 	o := *f.options.Follow
 	o.Every = max(shortestTurn, f.every/4)
-	o.Window = turnWindow
 	if f.options.Apply { // it compares after the rollback window too
 		o.For = math.MaxInt64
 	}
 	ctx, cancel = context.WithTimeout(ctx, o.Every+turnOverhead)
 	defer cancel()
-	if plan != nil {
+	if plan != nil { // an earlier release may have left its progress there
 		if o.Checkpoint, t.err = checkpointOf(s, plan, statedir.Checkpoint); t.err != nil {
 			return t
 		}
@@ -222,9 +215,6 @@ func (f *follower) takeTurn(ctx context.Context, row Result[*migration.Status]) 
 	t.proof, t.err = s.Steps.FollowOnce(ctx, plan, o, s.PathOf(statedir.Proof))
 	if errors.Is(t.err, outcome.ErrNotInService) { // a rollback has begun since the round
 		t.err = nil
-	}
-	if t.proof != nil && t.proof.Plan != "" && t.proof.Outcome == "failed" {
-		_ = os.Remove(s.PathOf(statedir.Checkpoint)) // it would repeat the fault after a repair; it may be gone already
 	}
 	return t
 }

@@ -44,8 +44,13 @@ func (s Set) Report(ctx context.Context) ([]Result[*report.Document], error) {
 	if err != nil {
 		return nil, err
 	}
+	rows, problem := s.Status(ctx)
+	statuses := map[string]*migration.Status{}
+	for _, row := range rows {
+		statuses[row.Path] = row.Value
+	}
 	results := each(members, runtime.GOMAXPROCS(0), func(w *Workspace) (*report.Document, error) {
-		d, err := w.Report("")
+		d, err := w.report("", statuses[w.session().Path])
 		if errors.Is(err, ErrNoPlan) {
 			return nil, nil //nolint:nilnil // see above
 		}
@@ -57,7 +62,7 @@ func (s Set) Report(ctx context.Context) ([]Result[*report.Document], error) {
 			page.Reports[r.Name] = linkTo(members[i].Value.session().PathOf("report.html"), s.stateDir())
 		}
 	}
-	page.Rows, page.Problem = s.Status(ctx)
+	page.Rows, page.Problem = rows, problem
 	path := filepath.Join(s.stateDir(), "index.html")
 	write := func(w io.Writer) error {
 		if err := ctx.Err(); err != nil {

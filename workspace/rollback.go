@@ -174,9 +174,11 @@ func (r *rollback) waiversOfStop() []offsetmap.Acceptance {
 	if r.Form != journal.FormOldSavepoint {
 		return r.waivers()
 	}
-	return append(r.waivers(), offsetmap.Acceptance{
-		Check: checkid.RollbackProofFailed, Scope: r.s.Connector.Name, By: r.FlinkStopped.By, Reason: "the job is restored from its old savepoint",
-	})
+	waivers := r.waivers()
+	for _, check := range []string{checkid.RollbackProofFailed, checkid.RollbackUnverified} {
+		waivers = append(waivers, offsetmap.Acceptance{Check: check, Scope: r.s.Connector.Name, By: r.FlinkStopped.By, Reason: "the job is restored from its old savepoint"})
+	}
+	return waivers
 }
 
 // undo rolls the plan back, and saves the rollback offsets if there are any.
@@ -192,6 +194,9 @@ func (r *rollback) undo(ctx context.Context) error {
 	}
 	if warning := history.RestoreWarning(r.plan.Body.Rows); warning != "" {
 		s.Warnf("%s", warning)
+	}
+	if back.Unverified != "" && r.Form != journal.FormOldSavepoint {
+		s.Warnf("it is unknown whether records are lost, because %s", back.Unverified)
 	}
 	// A later call would use saved offsets without a waiver, and skip the records that the proof has missed.
 	if unwaived := r.Form == journal.FormOldSavepoint && back.ProofFailure != ""; back.Boundary != nil && !unwaived {

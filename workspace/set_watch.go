@@ -29,10 +29,16 @@ func (s Set) Watch(ctx context.Context, o WatchOptions) ([]Result[*migration.Pro
 	var round session.Round
 	defer round.Close()
 	results := each(members, proofsAtOnce, func(w *Workspace) (*migration.Proof, error) {
-		ctx := round.Share(ctx, w.session())
+		round.Share(ctx, w.session())
 		if past := session.History(w.Dir()); !past.Progress.Started {
-			if status, err := round.Status(ctx, w.session()); err != nil || !status.InService {
+			switch status, err := round.Status(ctx, w.session()); {
+			case err != nil || past.Err != nil:
 				return nil, cmp.Or(past.Err, err)
+			case status.InService:
+			case status.Stage == migration.StageUnknown || len(status.Disruptions) > 0: // it may have to be compared
+				return nil, status.Err()
+			default:
+				return nil, nil //nolint:nilnil // see above
 			}
 		}
 		proof, err := w.Watch(ctx, o)

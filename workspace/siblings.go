@@ -3,7 +3,6 @@ package workspace
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -102,20 +101,27 @@ func (r *rollback) undoSiblings(ctx context.Context) error {
 	return nil
 }
 
-// passesProofCheck reports whether a sibling has no failed proof, or its rollback waives one.
+// passesProofCheck compares the unverified records of a sibling, and reports whether nothing is missing, or its rollback waives that.
 func (r *rollback) passesProofCheck(ctx context.Context, m member) bool {
 	sibling := rollback{RollbackOptions: r.RollbackOptions, s: m.Value.session()}
-	waived := slices.ContainsFunc(sibling.waiversOfStop(), func(a offsetmap.Acceptance) bool { return a.Check == checkid.RollbackProofFailed })
-	past := m.Value.history()
-	if past.LastOfPlan == nil || waived {
+	waives := func(check string) bool {
+		return slices.ContainsFunc(sibling.waiversOfStop(), func(a offsetmap.Acceptance) bool { return a.Check == check })
+	}
+	if !m.Value.history().Progress.Started {
 		return true
 	}
-	status, _ := m.Value.Status(ctx) // comparisons and repairs in service are not journaled
-	if status != nil && errors.Is(status.Err(), migration.ErrProofFailed) {
+	if waives(checkid.RollbackUnverified) {
+		status, _ := m.Value.Status(ctx)
+		return waives(checkid.RollbackProofFailed) || status == nil || status.Failure != migration.FailureProof
+	}
+	s, plan, err := m.Value.planned(ctx)
+	if err != nil {
 		return false
 	}
-	isInService := status != nil && status.InService
-	return isInService || !past.Plan(past.LastOfPlan.Plan).ProofFailed
+	choices, err := s.Steps.RollbackChoices(ctx, plan, migration.ChoicesOptions{Tail: migration.TailBounds{Records: 1}}) // only its findings matter
+	return err == nil && !slices.ContainsFunc(choices.Findings, func(f offsetmap.Finding) bool {
+		return f.Check == checkid.RollbackUnverified || f.Check == checkid.RollbackProofFailed && !waives(f.Check)
+	})
 }
 
 // shareFailback copies the journal's record that the job was returned to Flink to the journals of the

@@ -19,7 +19,7 @@ func (w *Workspace) Status(ctx context.Context) (*migration.Status, error) {
 	return round.Status(ctx, w.session())
 }
 
-// Status returns the status of each migration, and measures [migration.Status.LagSeconds]. Migrations
+// Status returns the status of each migration. Migrations
 // with the same settings share their requests. It changes nothing, and logs nothing.
 //
 // A result has no Value if its migration cannot be read. Otherwise its Err is that of [migration.Status.Err].
@@ -51,7 +51,6 @@ func (s Set) statusOf(ctx context.Context, members, earlier []member, stores *se
 		}
 		return status, status.Err()
 	})
-	round.MeasureLag(ctx)
 	for _, name := range s.withoutFiles(ctx, &round, members, earlier) {
 		results = append(results, rowWithoutFiles(name))
 	}

@@ -103,7 +103,8 @@ func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Res
 	defer round.Close()
 	dryRun := migration.UpdateOptions{Repair: o.Repair, CancelRollback: o.CancelRollback, OnlyRestart: o.OnlyRestart}
 	results := each(members, 8, func(w *Workspace) (*migration.Update, error) {
-		return w.update(round.Share(ctx, w.session()), dryRun)
+		round.Share(ctx, w.session())
+		return w.update(ctx, dryRun)
 	})
 	digests := map[string]string{}
 	var advised []*session.Session
@@ -138,7 +139,7 @@ func (s Set) UpdateWith(ctx context.Context, o migration.UpdateOptions) (_ []Res
 			}
 			one.Approval.Digest = r.Value.Digest
 		}
-		r.Value, r.Err = m.Value.update(round.Share(ctx, m.Value.session()), one)
+		r.Value, r.Err = m.Value.update(ctx, one)
 		m.Value.Close()
 		if needsPerson := o.Unattended && errors.Is(r.Err, migration.ErrApproval); r.Err != nil && !needsPerson {
 			break

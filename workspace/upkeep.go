@@ -175,7 +175,7 @@ func (f *follower) update(ctx context.Context, row Result[*migration.Status], o 
 		_ = ctxtime.Sleep(work, updateGrace) // the update may end first
 		cancel()
 	})()
-	work, w, err := f.openRow(work, row, f.set.optionsOf(row.Name))
+	w, err := f.openRow(row, f.set.optionsOf(row.Name))
 	if err != nil {
 		return nil, err
 	}

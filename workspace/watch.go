@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,14 +22,15 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// WatchOptions configure [Workspace.Watch]. The zero value compares all partitions from the cutover
-// offsets to the source's current end offsets.
+// WatchOptions configure [Workspace.Watch]. The zero value compares all partitions
+// up to the source's current end offsets.
 type WatchOptions struct {
-	// Until, Shard, Within, VisibleOnly and Progress are those of [migration.WatchOptions].
+	// Until, Shard, Within, VisibleOnly, FromStart and Progress are those of [migration.WatchOptions].
 	Until       migration.Until
 	Shard       migration.Shard
 	Within      time.Duration
 	VisibleOnly bool
+	FromStart   bool
 	Progress    func(migration.WatchProgress)
 	// Resume saves the progress, and continues where the last such watch of the plan ended. The
 	// progress of another plan is moved to another file.
@@ -53,8 +55,8 @@ type WatchOptions struct {
 }
 
 // Watch compares both clusters record by record, and saves the proof in the state directory,
-// whatever its outcome. It changes no connector. A connector that has outlived its plan, or that has none,
-// is compared from where the last comparison ended, and the result is saved only in the state topic.
+// whatever its outcome. It changes no connector. After the cutover's proof, it continues where the
+// last comparison ended. Without a plan, the result is saved only in the state topic.
 //
 // The error is nil only if all records that Until and Shard select are proven, and there is no
 // [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
@@ -93,7 +95,7 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 		// The usual advice to wait longer is wrong, because no more records will arrive.
 		verdict = hint.Next(verdict, "{run:status}, which shows whether the connector is still stopped: the plan was rolled back")
 	}
-	if lacks := errors.Is(verdict, migration.ErrProofFailed) || errors.Is(verdict, migration.ErrProgressWithoutRecords); lacks && !proof.RolledBack {
+	if lacks := errors.Is(verdict, migration.ErrProofFailed) || errors.Is(verdict, migration.ErrProgressWithoutRecords); lacks && !proof.RolledBack && !slices.Contains(hint.Of(verdict).Next.Step(), "--repair") {
 		verdict = hint.Next(verdict, "{run:update --dry-run --repair}, to copy again what the target lacks")
 	}
 	return proof, verdict
@@ -123,7 +125,7 @@ func (w *Workspace) follower(o WatchOptions) *follower {
 }
 
 func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (_ *migration.Proof, err error) {
-	once := migration.WatchOptions{Until: o.Until, Shard: o.Shard, Within: o.Within, VisibleOnly: o.VisibleOnly, Progress: o.Progress}
+	once := migration.WatchOptions{Until: o.Until, Shard: o.Shard, Within: o.Within, VisibleOnly: o.VisibleOnly, FromStart: o.FromStart, Progress: o.Progress}
 	if o.Resume && plan != nil {
 		if once.Checkpoint, err = checkpointOf(s, plan, shardFile(statedir.Checkpoint, o.Shard)); err != nil {
 			return nil, err

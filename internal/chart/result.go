@@ -12,7 +12,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file decides whether a Job fails, and writes its result to the status, where it outlives the pod.
@@ -84,7 +83,7 @@ func (p *Pod) isBroken(name string, s *migration.Status) bool {
 		return p.hasStarted(name)
 	}
 	switch s.Failure {
-	case migration.FailureProof, migration.FailureConnector, migration.FailureStalled:
+	case migration.FailureProof, migration.FailureConnector, migration.FailureStalled, migration.FailureNoProgress:
 		return true
 	default:
 		return s.Copying == "nothing" && s.Stage != migration.StageSuspended && s.Stage != migration.StageEnded
@@ -178,9 +177,10 @@ func stateOf(status *migration.Status) (s state) {
 	}
 	s.add("stage", string(tables.PlainStage(status.Stage)))
 	s.add("copying", status.Copying)
-	if status.LastProof != "" {
-		s.add("last proof", fmt.Sprint(status.LastProof, " ", offsetmap.At(status.LastProofAt)))
+	if status.Topics != nil {
+		s.add("lag", tables.Lag(status))
 	}
+	s.add("last proof", tables.LastProof(status))
 	// After a rollback, Flink must start from the savepoint that its Job names.
 	if status.Stage != migration.StageRolledBack && status.Stage != migration.StageHandedBack {
 		s.add("final savepoint", status.Savepoint)

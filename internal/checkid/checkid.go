@@ -237,6 +237,7 @@ const (
 	RollbackOperator             = "rollback/operator"
 	RollbackOvertaken            = "rollback/overtaken"
 	RollbackPartitionKept        = "rollback/partition-kept"
+	RollbackUnverified           = "rollback/unverified"
 	RollbackProofFailed          = "rollback/proof-failed"
 	RollbackSavepointChanged     = "rollback/savepoint-changed"
 	RollbackSavepointExpired     = "rollback/savepoint-expired"

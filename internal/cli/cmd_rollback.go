@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -345,7 +346,11 @@ func choicesCounts(w io.Writer, c *migration.RollbackChoices) {
 		if f.Possible {
 			possible = "yes"
 		}
-		tables.Line(w, f.Form, possible, atLeast(f.Repeated, !f.Certain), f.Lost, tables.Dash(f.Why))
+		lost := strconv.FormatInt(f.Lost, 10)
+		if isUncounted := c.Unverified != "" || len(c.Partitions) == 0; isUncounted && f.Form != journal.FormOldSavepoint {
+			lost = "unknown"
+		}
+		tables.Line(w, f.Form, possible, atLeast(f.Repeated, !f.Certain), lost, tables.Dash(f.Why))
 	}
 	fmt.Fprintln(w)
 }

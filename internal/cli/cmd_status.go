@@ -130,6 +130,9 @@ func statusHead(w io.Writer, s *migration.Status) {
 	if s.NotCopyingSince != nil {
 		tables.Fieldf(w, "copying", "nothing since %s", s.NotCopyingSince)
 	}
+	if s.Topics != nil {
+		tables.Line(w, "lag", tables.Lag(s))
+	}
 	tables.Lines(w, "seen\t", s.Why)
 	advice := s.Next.Why
 	if len(s.Next.Command) > 0 {

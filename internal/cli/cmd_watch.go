@@ -140,13 +140,13 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 	return a.inService(func(ctx context.Context, s *session.Session) error {
 		if f.duplicates.Value > 0 {
 			plan, err := session.ReadPlan(s.Dir)
-			if err != nil {
+			if err != nil && !errors.Is(err, session.ErrNoPlan) {
 				return err
 			}
 			if err := s.Steps.AcknowledgeDuplicates(ctx, plan, f.duplicates); err != nil {
 				return err
 			}
-			a.note("recorded in the journal: %s acknowledges %s", escape.Line(f.duplicates.By), english.Count(f.duplicates.Value, "duplicate"))
+			a.note("recorded: %s acknowledges %s", escape.Line(f.duplicates.By), english.Count(f.duplicates.Value, "duplicate"))
 		}
 		p := a.progress()
 		o.Progress = p.Show
@@ -236,13 +236,17 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 }
 
 // printRound prints one line for a round of watch --follow.
-func (a *app) printRound(p *migration.Proof, _ error) error {
+func (a *app) printRound(p *migration.Proof, verdict error) error {
 	if a.metrics != nil {
 		a.metrics.Proof(p)
 	}
 	a.note("%s %s", p.CreatedAt, summaryOf(p))
 	for _, d := range p.Disruptions {
 		a.note("warning: %s", escape.Line(d.Detail))
+	}
+	if errors.Is(verdict, migration.ErrNoProgress) {
+		problem, _, _ := strings.Cut(verdict.Error(), "\n")
+		a.note("warning: %s", escape.Line(problem))
 	}
 	return nil
 }
@@ -436,8 +440,9 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.how.BeforeRestart, "mark-restart", false,
 		"before a planned restart of the workers: watch until the lag is zero, then save the task assignments and Connect's offsets in restart.json")
 	flags.BoolVar(&f.how.AfterRestart, "after-restart", false, "after the restart: prove that all tasks are running again and resumed from the saved offsets")
-	flags.BoolVar(&f.how.Resume, "resume", false, "continue where the last watch --resume of this plan stopped, instead of at the cutover offsets")
-	flags.Int64Var(&f.duplicates.Value, "acknowledge-duplicates", 0, "first record in the journal that consumers tolerate this many duplicates, the number that the watch command has counted")
+	flags.BoolVar(&f.how.FromStart, "from-start", false, "compare again all records that the source still has, instead of only the new ones")
+	flags.BoolVar(&f.how.Resume, "resume", false, "in a proof from the cutover offsets, continue where the last watch --resume of this plan stopped")
+	flags.Int64Var(&f.duplicates.Value, "acknowledge-duplicates", 0, "first record that consumers tolerate this many duplicates, the number that the watch command has counted")
 	flags.StringVar(&f.duplicates.Reason, "reason", "", "with --acknowledge-duplicates, why consumers tolerate them")
 	flags.StringVar(&f.duplicates.By, "by", osuser.Name(), "with --acknowledge-duplicates, who acknowledges them")
 }
@@ -459,7 +464,7 @@ func (f *watchFlags) check() error {
 	case f.duplicates.Check() != nil:
 		return hint.Usagef("--acknowledge-duplicates: %v", f.duplicates.Check())
 	}
-	with, without := []string{"every", "for", "bytes-per-second"}, []string{"within", "until"}
+	with, without := []string{"every", "for", "bytes-per-second"}, []string{"within", "until", "from-start"}
 	if f.how.Apply && (!f.follow.on || f.shard != "") {
 		return hint.Usagef("--apply requires --follow, and cannot be combined with --shard")
 	}

@@ -1,13 +1,12 @@
 package history
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -23,9 +22,8 @@ type Proofs struct {
 	Unprovable []journal.Entry
 	// Added has the last complete proof of each added partition.
 	Added map[offsetmap.TopicPartition]journal.AddedPartition
-	// Open holds, by shard, the outcome of each watch that did not find every record, unless a later
-	// watch found every record up to the end of the source.
-	Open map[string]string
+	// ProvenAt is when a proof last found every record of every partition. It is zero if none has.
+	ProvenAt time.Time
 	// topicIDs has the first known id of each topic with added partitions. Only a complete
 	// proof of a recreated topic's records replaces it.
 	topicIDs map[string]offsetmap.TopicID
@@ -43,7 +41,7 @@ type Proofs struct {
 
 func newProofs() Proofs {
 	return Proofs{
-		Added: map[offsetmap.TopicPartition]journal.AddedPartition{}, Open: map[string]string{},
+		Added:      map[offsetmap.TopicPartition]journal.AddedPartition{},
 		duplicates: map[string]int64{}, Foreign: map[string]int64{}, writing: map[string]string{},
 	}
 }
@@ -55,14 +53,15 @@ func (h *Proofs) add(e *journal.Entry) {
 	}
 	switch e.Act {
 	case journal.OpAcknowledge:
-		maps.DeleteFunc(h.Open, func(_, outcome string) bool { return outcome == OutcomeTooManyRepeated })
-		if e.Phase == journal.PhaseDone && e.Duplicates <= h.Counted() {
+		if e.Phase == journal.PhaseDone && (e.Duplicates <= h.Counted() || IsInStore(e)) {
 			h.Acknowledged = e
 		}
 	case journal.OpWatch:
 		h.Last = e
 		h.addForeign(e)
-		h.addOpen(e)
+		if FoundEveryRecord(e.ProofOutcome()) && e.Shard == "" && !e.Limited {
+			h.ProvenAt = e.At
+		}
 		h.addVerdict(e)
 	}
 }
@@ -81,17 +80,8 @@ func (h *Proofs) addVerdict(e *journal.Entry) {
 	}
 }
 
-func (h *Proofs) addOpen(e *journal.Entry) {
-	switch outcome := e.ProofOutcome(); {
-	case e.Phase != journal.PhaseDone && outcome != OutcomeProven && outcome != OutcomeRestartNotProven:
-		h.Open[e.Shard] = cmp.Or(outcome, "an error")
-	case e.Limited:
-	case e.Shard == "":
-		clear(h.Open)
-	default:
-		delete(h.Open, e.Shard)
-	}
-}
+// IsInStore reports whether a proof or an acknowledgement is also in a state topic, which its entry then names.
+func IsInStore(e *journal.Entry) bool { return len(e.Topics) > 0 }
 
 func (h *Proofs) addPartition(p journal.AddedPartition) {
 	end, proven := p.Proven.Value()

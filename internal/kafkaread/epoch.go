@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -63,6 +64,36 @@ func (f *Fetcher) confirm(ctx context.Context, broker int32, calls []call, moved
 		}
 	}
 	return failed
+}
+
+// LeaderEpoch returns the leader epoch in which a partition is read. It returns nil if the leader
+// was not looked up, or if the brokers report no epoch.
+func (f *Fetcher) LeaderEpoch(tp offsetmap.TopicPartition) *int32 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if r, known := f.routes[tp]; known && r.epoch >= 0 {
+		return &r.epoch
+	}
+	return nil
+}
+
+// EpochEnd returns the offset at which an earlier leader epoch ends in the present leader's log. What was read in that
+// epoch from this offset on has been truncated. It returns -1 if the brokers cannot tell. The leader must have been looked up.
+func (f *Fetcher) EpochEnd(ctx context.Context, tp offsetmap.TopicPartition, epoch int32) (int64, error) {
+	f.mu.Lock()
+	broker := f.routes[tp].broker
+	f.mu.Unlock()
+	if offered, err := f.offersEpochs(ctx, broker); err != nil || !offered {
+		return -1, err
+	}
+	var req kadm.OffsetForLeaderEpochRequest
+	req.Add(tp.Topic, tp.Partition, epoch)
+	ends, err := kadm.NewClient(f.Client).OffsetForLeaderEpoch(ctx, req)
+	end, answered := ends[tp.Topic][tp.Partition]
+	if err != nil || !answered || errors.Is(end.Err, kerr.UnsupportedVersion) {
+		return -1, err
+	}
+	return end.EndOffset, end.Err
 }
 
 // offersEpochs reports whether a broker answers a consumer's OffsetForLeaderEpoch request. Versions

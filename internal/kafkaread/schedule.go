@@ -122,7 +122,7 @@ func (s *Stream) sizes() sizes {
 func (s *Stream) schedule(ctx context.Context) (pollAt time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.paused || len(s.lanes) == 0 {
+	if len(s.lanes) == 0 {
 		return time.Time{}
 	}
 	z, now := s.sizes(), time.Now()

@@ -62,7 +62,6 @@ type Stream struct {
 	running             sync.WaitGroup
 
 	mu       sync.Mutex
-	paused   bool
 	topics   map[string]bool // to look up next
 	unrouted []*Cursor       // those without a route
 	lanes    []*lane
@@ -184,11 +183,10 @@ func (c *Cursor) change(f func()) {
 	Signal(c.stream.wake)
 }
 
-// Pause suspends or resumes the reading of all partitions.
-func (s *Stream) Pause(paused bool) {
+// wakeAll wakes the workers, so that they see that the stream has ended.
+func (s *Stream) wakeAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.paused = paused
 	s.working.Broadcast()
 	Signal(s.wake)
 }
@@ -205,7 +203,7 @@ func Signal(c chan<- struct{}) {
 func (s *Stream) Run(ctx context.Context) {
 	defer s.disconnect()
 	defer s.running.Wait()
-	defer s.Pause(false) // wakes the workers
+	defer s.wakeAll()
 	s.running.Go(func() { repeat(ctx, s.lost, s.findRoutes) })
 	for i := 0; s.Taker != nil && i < min(runtime.GOMAXPROCS(0), maxWorkers); i++ {
 		s.running.Go(func() { s.work(ctx) })
@@ -262,7 +260,7 @@ func (s *Stream) nextReady(ctx context.Context) (*Cursor, *span) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for ctx.Err() == nil {
-		if s.paused || len(s.ready) == 0 {
+		if len(s.ready) == 0 {
 			s.working.Wait()
 			continue
 		}

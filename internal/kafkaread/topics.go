@@ -26,6 +26,8 @@ type Cluster struct {
 	// Topics holds every topic that was asked for, also those that do not exist
 	// or could not be read: see Topic.Err.
 	Topics map[string]Topic
+	// LeaderEpochs has the epoch of each partition, by topic. It is -1 if the brokers report none.
+	LeaderEpochs map[string][]int32
 }
 
 // AllPartitions returns the partitions of all topics, in no order.
@@ -104,12 +106,14 @@ func metadata(ctx context.Context, admin Admin, topics ...string) (meta kadm.Met
 
 func clusterOf(meta kadm.Metadata) (Cluster, error) {
 	c := Cluster{ClusterID: meta.Cluster, Brokers: slices.Sorted(slices.Values(meta.Brokers.NodeIDs())), Topics: make(map[string]Topic, len(meta.Topics))}
+	c.LeaderEpochs = make(map[string][]int32, len(meta.Topics))
 	leaders := map[int32]bool{}
 	for name, d := range meta.Topics {
 		t := Topic{Name: name, ID: offsetmap.TopicID(d.ID), Internal: d.IsInternal, Err: d.Err}
 		for _, p := range d.Partitions.Sorted() {
 			t.Partitions = append(t.Partitions, p.Partition)
 			t.Replicas = append(t.Replicas, p.Replicas)
+			c.LeaderEpochs[name] = append(c.LeaderEpochs[name], p.LeaderEpoch)
 			t.InSync = append(t.InSync, p.ISR)
 			// Other errors of a partition, such as REPLICA_NOT_AVAILABLE, leave it
 			// with a leader.

@@ -1,10 +1,8 @@
 package proof
 
 import (
-	"errors"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -30,20 +28,6 @@ func TestACopierThatWasRewoundOverAGapIsProven(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			check(t, mustRun(t, o))
-		})
-		t.Run(name+", in rounds", func(t *testing.T) {
-			t.Parallel()
-			inRounds, decided := o, errors.New("decided")
-			inRounds.Every, inRounds.Round = 20*time.Millisecond, func(r Report) error {
-				if r.Outcome != Proven && r.Outcome != Failed {
-					return nil
-				}
-				check(t, r)
-				return decided
-			}
-			if _, err := Run(t.Context(), inRounds); !errors.Is(err, decided) {
-				t.Errorf("no round was decided: %v", err)
-			}
 		})
 	}
 }

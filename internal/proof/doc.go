@@ -107,7 +107,7 @@
 //
 // A compacted partition is compared in order for as long as the two logs have a common order. Once
 // the target was cleaned, or has copies of what the source has lost, the latest value of each key
-// decides, and the report has [LimitLatestValues]. Both logs are then read again in each round. A
+// decides, and the report has [LimitLatestValues]. Both logs are then read again in each run. A
 // compacted target of a source that is not compacted needs [Partition.LatestValues] for that;
 // otherwise every record that it lacks is unprovable. If a partition is proven in order and has
 // additional records, its latest values must agree too.
@@ -138,6 +138,8 @@
 // result as an uninterrupted run, even if earlier records have expired, except that a
 // record may be counted as foreign in one run and as older in the other.
 //
+// A log can change behind a Mark, so divergence.go checks each one before it is used.
+//
 // A Mark can be taken only directly after a record that arrived in order, with nothing
 // unresolved: no foreign record or lost offset since then, no unmatched target record, and
 // no replay followed by fewer than 64 records in order. Otherwise the previous Mark stays
@@ -148,9 +150,8 @@
 // By default each partition has a fixed end offset. It is decided by the fetch that completes
 // it, if nothing is left to explain, and otherwise after the next measurement. With [FirstRecords]
 // and [TotalRecords], a partition is decided at the last required record. The rest of the target
-// is not read, so a later duplicate or record from before C is not detected. With [CaughtUp]
-// and with rounds, [Comparer.Extend] moves the end offset and the comparison continues;
-// [Comparer.Snapshot] reports the current state without changing it. Every fault found by
+// is not read, so a later duplicate or record from before C is not detected. With [CaughtUp],
+// [Comparer.Extend] moves the end offset and the comparison continues. Every fault found by
 // the time an end offset is reached counts, even a fault beyond that offset.
 //
 // # Limits

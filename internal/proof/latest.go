@@ -109,7 +109,7 @@ func (p *partition) needsLatest(r *PartitionReport) bool {
 // concludeByKey completes the final reports of a run.
 func (r *runner) concludeByKey(ctx context.Context, reports []PartitionReport) {
 	for {
-		late := r.compareByKey(ctx, reports, 0) > caughtUpIntervals*r.Interval
+		late := r.compareByKey(ctx, reports) > caughtUpIntervals*r.Interval
 		if !late || !r.caughtUp || Conclude(reports).Outcome != Proven {
 			return
 		}
@@ -117,9 +117,8 @@ func (r *runner) concludeByKey(ctx context.Context, reports []PartitionReport) {
 }
 
 // compareByKey compares the latest values of the partitions that need it, and changes their reports,
-// which are in the order of r.parts. It waits for the copier no longer than patience, unless that is
-// zero, and returns how long it has waited.
-func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport, patience time.Duration) (waited time.Duration) {
+// which are in the order of r.parts. It returns how long it has waited for the copier.
+func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport) (waited time.Duration) {
 	var due []int
 	for i, p := range r.parts {
 		if p.needsLatest(&reports[i]) {
@@ -132,7 +131,6 @@ func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport, pa
 	for len(due) > 0 {
 		u := newUnordered(r.optionsByKey())
 		u.pace = r.source.pace
-		u.patience = patience
 		for _, i := range due {
 			r.parts[i].addTo(u, reports[i].End, r.source.bounds(reports[i].Source))
 		}

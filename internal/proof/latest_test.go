@@ -1,7 +1,6 @@
 package proof
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -63,27 +62,6 @@ func TestHotKeysAreProvenInEveryRoundWhileBothCleanersRun(t *testing.T) {
 				t.Fatalf("run %d from %+v: %s, want 54 keys proven by their latest values: %+v", i, from, outcome, p)
 			}
 		}
-	}
-
-	o, rounds, enough := c.proof(c.from(topic, 0, 0, int64(end), 0)), 0, errors.New("enough")
-	o.Every = 100 * time.Millisecond
-	o.Round = func(r Report) error {
-		p := r.Partitions[0]
-		if p.Outcome == PartitionPending && rounds == 0 && len(p.Limits) == 0 {
-			return nil // a slow machine has not read the first gap yet
-		}
-		if !provenByLatestValues(p) || p.End != nextOffset(int64(end)) || p.Counts.Repeated > 0 {
-			t.Errorf("round %d: want the latest values proven up to offset %d: %+v", rounds, end, p)
-		}
-		if rounds == len(cleaners) {
-			return enough
-		}
-		produce(cleaners[rounds]...)
-		rounds++
-		return nil
-	}
-	if _, err := Run(t.Context(), o); !errors.Is(err, enough) {
-		t.Errorf("after %d rounds: %v", rounds, err)
 	}
 }
 

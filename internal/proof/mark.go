@@ -34,6 +34,8 @@ type Mark struct {
 	Timestamp int64 `json:"timestamp,omitempty"`
 	// Untimed says that timestamps were not compared, because a source record has none.
 	Untimed bool `json:"untimed,omitempty"`
+	// Epochs are set only if the Mark is to be checked.
+	Epochs Epochs `json:"epochs,omitzero"`
 	// Trusted counts the source records that another process has compared; see [Mark.Trust].
 	Trusted int64 `json:"-"`
 

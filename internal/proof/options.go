@@ -118,8 +118,7 @@ type Partition struct {
 	// ChecksMark makes a resumed run confirm that the last records before From are still in both logs. A log
 	// that was truncated and has grown again would otherwise be compared from a wrong offset.
 	ChecksMark bool
-	// NoTopicID says that a recreated topic on either side has to be noticed by its records. It implies
-	// ChecksMark, and repeats that check after each round.
+	// NoTopicID says that a recreated topic on either side has to be noticed by its records. It implies ChecksMark.
 	NoTopicID bool
 
 	// Hidden is the source offsets that an open transaction hid when End was measured.
@@ -169,13 +168,6 @@ type Options struct {
 
 	// Bound is the longest time that Run may take. Required.
 	Bound time.Duration
-
-	// Round, if set, makes the run continue until Bound. The source's end offsets are read
-	// again at intervals of about Every. Round is called with the current report when the
-	// target has caught up, or when the next round is due. Nothing is read between rounds.
-	// An error from Round ends the run and is returned. Until must be zero.
-	Round func(Report) error
-	Every time.Duration
 
 	// BytesPerSecond limits the network bytes read from both clusters together, averaged
 	// over a few seconds. Zero means no limit.
@@ -265,12 +257,6 @@ func (o *Options) validate() error {
 	}
 	if countsRecords := o.Until.Kind == FirstRecords || o.Until.Kind == TotalRecords; countsRecords && o.Until.Records <= 0 {
 		bad("until %d records: want at least one", o.Until.Records)
-	}
-	switch {
-	case o.Round != nil && o.Every <= 0, o.Round != nil && o.Until.Kind != "":
-		bad("rounds every %s: want a positive interval and no other stop condition", o.Every)
-	case o.Round == nil && o.Every != 0:
-		bad("every %s without rounds", o.Every)
 	}
 	if o.BytesPerSecond < 0 {
 		bad("%d bytes per second is negative", o.BytesPerSecond)

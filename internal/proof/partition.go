@@ -52,9 +52,9 @@ type partition struct {
 	lookback    int64
 	mark        *Mark
 	markedStart Alignment // belongs to mark
-	// markToCheck is the mark that checkMarks checks next, and unchecked says that its last check was inconclusive.
-	markToCheck *Mark
-	unchecked   bool
+	// divergence is set if the mark is stale, and unchecked says that its check was inconclusive.
+	divergence Divergence
+	unchecked  bool
 	// The most recently measured log bounds.
 	sourceRange, targetRange bounds
 
@@ -96,7 +96,6 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 		from:                offsetOf(spec.Next),
 		end:                 offsetOf(spec.End),
 		targetEnd:           offsetOf(spec.TargetEnd),
-		markToCheck:         spec.From,
 		timestamps:          target.Timestamps,
 		limit:               maxWaiting,
 		cmp:                 c,

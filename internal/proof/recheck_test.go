@@ -1,11 +1,9 @@
 package proof
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -46,28 +44,6 @@ func TestDuplicatesBeyondTheWindowAreCounted(t *testing.T) {
 			}
 		})
 	}
-	t.Run("rounds", func(t *testing.T) {
-		t.Parallel()
-		o, duplicates, _ := longReplay(t, c)
-		enough, proven := errors.New("enough"), 0
-		o.Every = 200 * time.Millisecond
-		o.Round = func(r Report) error {
-			if r.Outcome != Proven {
-				return nil
-			}
-			if want := duplicates + int64(proven); r.Total.Repeated != want {
-				t.Errorf("a round is proven with %d duplicates, want %d", r.Total.Repeated, want)
-			}
-			if proven++; proven == 3 {
-				return enough
-			}
-			c.target.write(t, records(o.Partitions[0].Target.Topic, 0, 0, 1)...)
-			return nil
-		}
-		if _, err := Run(t.Context(), o); !errors.Is(err, enough) {
-			t.Errorf("%d rounds were proven: %v", proven, err)
-		}
-	})
 }
 
 func TestDuplicatesOfExpiredRecordsAreNotProven(t *testing.T) {

@@ -1,7 +1,6 @@
 package proof
 
 import (
-	"errors"
 	"testing"
 	"time"
 
@@ -10,7 +9,7 @@ import (
 )
 
 // The new source is longer than the old one, and the copier continues at its old offset.
-func TestARoundNoticesASourceThatWasRecreatedWithoutTopicIDs(t *testing.T) {
+func TestAResumedRunNoticesASourceThatWasRecreatedWithoutTopicIDs(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic = "orders"
@@ -20,34 +19,16 @@ func TestARoundNoticesASourceThatWasRecreatedWithoutTopicIDs(t *testing.T) {
 	c.target.write(t, copyOf(old...)...)
 	o := c.proof(c.from(topic, 0, 0, 50, 0))
 	o.Source.Options = append(o.Source.Options, kgo.MaxVersions(kversion.V2_4_0()))
-	o.Every, o.Partitions[0].NoTopicID = 200*time.Millisecond, true
-	var saved Mark
-	o.Marks = func(marks []PartitionMark) {
-		for _, p := range marks {
-			saved = p.Mark
-		}
+	o.Partitions[0].NoTopicID = true
+	o.Partitions[0].From = marked(t, o, 50)
+	if _, err := c.source.admin.DeleteTopic(t.Context(), topic); err != nil {
+		t.Fatal(err)
 	}
-	enough, recreated := errors.New("enough"), false
-	o.Round = func(r Report) error {
-		switch p := r.Partitions[0]; {
-		case p.Outcome == PartitionProven && recreated:
-			return errors.New("the new topic is proven")
-		case p.Outcome == PartitionProven:
-			recreated = true
-			if _, err := c.source.admin.DeleteTopic(t.Context(), topic); err != nil {
-				return err
-			}
-			c.source.create(t, topic, 1, nil)
-			connect(t, c.source.seed).write(t, later...)
-			c.target.write(t, copyOf(later[50:]...)...)
-		case p.Outcome == PartitionUnread:
-			return enough
-		}
-		return nil
-	}
-	r, err := Run(t.Context(), o)
-	if err != nil && !errors.Is(err, enough) || r.Partitions[0].Outcome != PartitionUnread || saved.Source != 50 {
-		t.Errorf("got %+v, the mark %+v and %v; want an unread partition whose mark stays at offset 50", r.Partitions, saved, err)
+	c.source.create(t, topic, 1, nil)
+	connect(t, c.source.seed).write(t, later...)
+	c.target.write(t, copyOf(later[50:]...)...)
+	if _, p := onlyPartition(t, o); p.Outcome != PartitionUnread || !p.Recreated {
+		t.Errorf("got %+v, want an unread partition that was recreated", p)
 	}
 }
 

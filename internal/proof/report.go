@@ -100,6 +100,10 @@ type PartitionReport struct {
 	Untimed bool `json:"untimed,omitempty"`
 	// Recreated says that the last records that were compared earlier have changed.
 	Recreated bool `json:"recreated,omitempty"`
+	// Divergence is set with Recreated.
+	Divergence Divergence `json:"-"`
+	// Epochs are those in which the logs were read. They are set only if marks are checked.
+	Epochs Epochs `json:"-"`
 	// Moved says whether any record of the source was seen on the target.
 	Moved bool `json:"moved"`
 	// Lag is how many readable source records, those read beyond the end

@@ -2,7 +2,6 @@ package proof
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -247,50 +246,4 @@ func (x examples) sorted() (all []Example) {
 		all = append(all, slices.SortedStableFunc(slices.Values(x[f]), Example.compare)...)
 	}
 	return all
-}
-
-// Snapshot returns what Result would return now, and leaves the comparison as it
-// is. It holds a second copy of the index while it runs.
-func (c *Comparer) Snapshot() Result {
-	s := *c
-	s.src = c.src.clone()
-	s.gaps = c.gaps.clone()
-	s.missing = nil
-	s.examples = examples{}
-	for f, named := range c.examples {
-		s.examples[f] = slices.Clone(named)
-	}
-	return s.Result()
-}
-
-// clone returns a copy that can be classified to the end without changing the original.
-// Nothing may be pushed to the copy, because the record data is shared.
-func (s *source) clone() source {
-	o := *s
-	o.sums.chunks = slices.Clone(s.sums.chunks)
-	o.parts.chunks = slices.Clone(s.parts.chunks)
-	o.sums.spares = nil
-	o.parts.spares = nil
-	o.offsets.runs = slices.Clone(s.offsets.runs)
-	o.index.slots = slices.Clone(s.index.slots)
-	o.index.links = s.index.links.clone()
-	return o
-}
-
-func (l *list[T]) clone() list[T] {
-	o := *l
-	o.spare = nil
-	o.chunks = make([][]T, len(l.chunks))
-	for i, c := range l.chunks {
-		o.chunks[i] = append(make([]T, 0, cap(c)), c...)
-	}
-	return o
-}
-
-func (g *gaps) clone() gaps {
-	o := *g
-	o.all = slices.Clone(g.all)
-	o.unused = slices.Clone(g.unused)
-	o.bySum = maps.Clone(g.bySum)
-	return o
 }

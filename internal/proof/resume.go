@@ -1,11 +1,9 @@
 package proof
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -26,11 +24,11 @@ func (p *partition) noteMark() {
 	if p.From != nil {
 		m.Trusted = p.From.Trusted
 		if m.Source == p.From.Source {
+			m.Epochs = p.From.Epochs
 			m.Timestamp = p.From.Timestamp // only the run that compared the record can vouch for it
 		}
 	}
 	p.mark = &m
-	p.markToCheck = cmp.Or(p.markToCheck, &m)
 	p.markedStart = p.startOfCopy()
 }
 
@@ -53,6 +51,9 @@ func (r *runner) noteMarks() (marks []PartitionMark) {
 			p.noteMark()
 		}
 		if p.mark != nil {
+			if !p.isUnreadable() {
+				p.mark.Epochs = r.epochsOf(p)
+			}
 			marks = append(marks, PartitionMark{p.Source, *p.mark, p.markedStart})
 		}
 		p.mu.Unlock()
@@ -69,9 +70,7 @@ const (
 
 // reread reads the records that the resumed partitions need.
 func (r *runner) reread(ctx context.Context) error {
-	if err := r.checkMarks(ctx); err != nil {
-		return err
-	}
+	r.checkMarks(ctx)
 	return r.eachPartition(func(p *partition) error {
 		if p.isUnreadable() {
 			return nil
@@ -114,133 +113,6 @@ func (r *runner) readKnown(ctx context.Context, p *partition) error {
 		read(g.From, min(g.To+1, p.From.Window), p.cmp.Known)
 	}
 	return l.err
-}
-
-// The offsets of a Mark look valid in a log that was truncated and has grown again. Before Kafka 2.8, which has
-// added topic ids, they also do in a recreated topic. The records tell the difference: the source record before the Mark
-// must have the timestamp that the Mark holds, and its copy must be where the Mark's counts put it.
-
-var errRecreated = errors.New("the records that were compared earlier have changed, so the topic or its copy was recreated or truncated: compare again without the saved progress")
-
-// markCheck is what the logs say about a Mark.
-type markCheck uint8
-
-const (
-	markValid   markCheck = iota // on each side, the record is the same or has expired
-	markUnknown                  // the records that could tell are gone
-	markStale
-)
-
-// checkMarks checks the marks from which the partitions continued, and keeps the
-// current ones for the next call. A partition with a stale mark is read no further.
-func (r *runner) checkMarks(ctx context.Context) error {
-	return r.eachPartition(func(p *partition) error {
-		p.mu.Lock()
-		skip := !p.checksMarks() || p.decided || p.isUnreadable()
-		earlier := p.markToCheck
-		current := cmp.Or(p.mark, earlier) // a resumed run has no mark of its own yet
-		p.mu.Unlock()
-		if skip {
-			return nil
-		}
-		found, l := markValid, r.logsOf(p)
-		if earlier != nil {
-			found = l.checkMark(ctx, earlier)
-		}
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.unchecked = p.NoTopicID && (found == markUnknown || l.err != nil)
-		switch {
-		case errors.Is(l.err, kerr.OffsetOutOfRange): // retention has removed the records during the check
-		case l.err != nil && !p.NoTopicID && r.Round == nil: // the other partitions can still be compared
-			p.source.fatal = fmt.Errorf("check the records that were compared earlier: %w", l.err)
-		case l.err != nil:
-			p.markToCheck = earlier
-			return fmt.Errorf("%s: check the records that were compared earlier: %w", p.Source, l.err)
-		case found == markStale:
-			p.mark = earlier
-			p.source.fatal = errRecreated
-		}
-		p.markToCheck = current
-		return nil
-	})
-}
-
-// checkMarksOfRound is checkMarks at the end of a round. After an error, the next round checks the same marks.
-func (r *runner) checkMarksOfRound(ctx context.Context) {
-	if !slices.ContainsFunc(r.parts, func(p *partition) bool { return p.NoTopicID }) {
-		return
-	}
-	r.noteMarks()
-	r.measureAll(ctx)
-	_ = r.checkMarks(ctx) // the partition's limits say that it is unchecked
-}
-
-// checkMark compares a Mark with the logs. The result is valid only if l has no error.
-func (l *brokerLogs) checkMark(ctx context.Context, m *Mark) markCheck {
-	p := l.p
-	sourceStart := l.source.bounds(p.Source).start
-	targetStart := l.target.bounds(p.Target).start
-	if min(sourceStart, targetStart) < 0 {
-		l.err = errors.New("the log start offsets could not be read")
-	}
-	expired := sourceStart >= m.Source
-	timed := m.Timestamp != 0 && p.timestamps == Kept
-	var original *Print
-	if !expired {
-		l.scan(ctx, sourceSide, m.Source-1, m.Source, rereadBytes, func(record Print) bool {
-			original = &record
-			return true
-		})
-	}
-	vanished := original == nil && !expired
-	isCopy := func(t Print) bool { return t.parts.time == m.Timestamp }
-	switch {
-	case vanished && p.source.compacted:
-		return markUnknown
-	case vanished, original != nil && timed && !isCopy(*original):
-		return markStale
-	case original != nil:
-		isCopy = func(t Print) bool {
-			if l.StampsUntimed && original.parts.time < 0 {
-				t.parts.time = original.parts.time
-			}
-			return t.parts == original.parts
-		}
-	case !timed && targetStart < m.Target:
-		return markUnknown
-	}
-	found, gone := l.findCopy(ctx, m, targetStart, isCopy)
-	switch {
-	case found, gone && expired, gone && timed:
-		return markValid
-	case gone, p.source.compacted, p.target.compacted:
-		return markUnknown
-	}
-	return markStale
-}
-
-// findCopy reads the target backwards from a Mark, as far as the copy of the Mark's last source record
-// can be: only records that are not copies in order can follow it. Gone says that it may have expired.
-func (l *brokerLogs) findCopy(ctx context.Context, m *Mark, logStart int64, isCopy func(Print) bool) (found, gone bool) {
-	first := offsetOf(m.First.Target)
-	low := max(first, logStart)
-	mayFollow := m.Read - m.Copied + m.OutOfOrder
-	for to, step := m.Target, int64(16); to > low && mayFollow >= 0 && !found; to, step = to-step, 2*step {
-		var follow int64
-		l.scan(ctx, targetSide, max(low, to-step), to, rereadBytes, func(t Print) bool {
-			if follow++; isCopy(t) {
-				found = true
-				follow = 0
-			}
-			return false
-		})
-		mayFollow -= follow
-	}
-	if mayFollow < 0 {
-		return false, false
-	}
-	return found, !found && logStart > first
 }
 
 // resume continues the comparison of an earlier run.

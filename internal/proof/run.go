@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Run reads the source from the cutover offset to its fixed end, and the target from its
@@ -39,7 +40,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	if err := r.reread(bounded); err != nil {
 		return Report{}, err
 	}
-	stopped := r.watch(bounded)
+	r.watch(bounded)
 	var parts []PartitionReport
 	for _, p := range r.parts {
 		p.mu.Lock()
@@ -51,16 +52,13 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		p.mu.Unlock()
 	}
 	r.reportMarks()
-	if o.Round != nil {
-		cancel() // only rounds wait for latest values
-	}
 	r.concludeByKey(bounded, parts)
+	for i, p := range r.parts {
+		parts[i].Epochs = r.epochsOf(p)
+	}
 	report := Conclude(parts)
 	if o.Until.Kind == CaughtUp && !r.caughtUp && report.Outcome == Proven {
 		report.Outcome = NotProven
-	}
-	if stopped != nil {
-		return report, stopped
 	}
 	if err := ctx.Err(); err != nil {
 		return report, fmt.Errorf("the comparison was stopped: %w", err)
@@ -72,11 +70,12 @@ func Run(ctx context.Context, o Options) (Report, error) {
 type runner struct {
 	*Options
 	clusterPair
-	parts     []*partition
-	attempts  attempts
-	memory    memory
-	admission admission
-	digester  *Digester
+	parts       []*partition
+	attempts    attempts
+	memory      memory
+	admission   admission
+	digester    *Digester
+	firstEpochs map[offsetmap.TopicPartition]Epochs // by source partition, from before the marks were checked
 
 	running   sync.WaitGroup // every goroutine of watch
 	restarts  chan struct{}  // signals that a partition needs an aligner or a restart
@@ -88,7 +87,7 @@ type runner struct {
 	progressed     int64
 	lastProgressed time.Time
 	lastProgress   Progress
-	rounds
+	movingEnds
 }
 
 // prepare describes the topics, creates the clients and reads the log offsets. The caller closes the runner.
@@ -126,9 +125,8 @@ func prepare(ctx context.Context, o *Options) (_ *runner, err error) {
 	return r, nil
 }
 
-// watch reads until nothing more needs to be read or the context ends. An error
-// comes from a round.
-func (r *runner) watch(ctx context.Context) error {
+// watch reads until nothing more needs to be read or the context ends.
+func (r *runner) watch(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer r.running.Wait()
 	defer stop()
@@ -148,11 +146,11 @@ func (r *runner) watch(ctx context.Context) error {
 			r.evaluateAll()
 		}
 		if waitedInVain := r.endsWait(time.Since(r.lastProgressed)) && !r.skipHandled(); done || waitedInVain {
-			return nil
+			return
 		}
 		r.admission.admit(room)
-		if done, err := r.advanceRun(ctx); done || err != nil {
-			return err
+		if r.advanceRun() {
+			return
 		}
 		r.resolve()
 		r.search(ctx, searches)
@@ -161,7 +159,7 @@ func (r *runner) watch(ctx context.Context) error {
 			r.restart(ctx, aligners)
 			select {
 			case <-ctx.Done():
-				return nil
+				return
 			case <-r.restarts:
 			case <-r.finished:
 				woken = false
@@ -240,7 +238,7 @@ func (r *runner) update(p *partition) {
 	if p.skipsHandled {
 		p.skipHandled()
 	}
-	// With a moving end, a partition that has left the order still needs its latest values in each round.
+	// With a moving end, a partition that has left the order still needs its latest values at the last end offset.
 	decided := p.leaveOrder() && !p.moving
 	if !p.decided && p.isFinished() {
 		decided = p.finish()

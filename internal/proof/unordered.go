@@ -83,9 +83,6 @@ type unordered struct {
 	logs     logStates
 	digester *Digester
 	pace     *pace
-	// patience, if it is not zero, limits the wait after the first round. Unlike Quiet, it leaves
-	// the remaining groups undecided.
-	patience time.Duration
 	idle     chan struct{} // signals that no log is being read
 
 	// mu guards the fields below, and the groups and logs, while the streams run.
@@ -276,7 +273,7 @@ func (u *unordered) run(ctx context.Context) error {
 		}
 		u.progress()
 		switch open := u.undecided(sourceSide); {
-		case len(open) == 0, u.patience > 0 && began.Sub(u.firstAt) >= u.patience:
+		case len(open) == 0:
 			return nil
 		case round == 0 && open.any(func(l *logState) bool { return l.group.keepsOrder() }):
 			continue // the second round can confirm a fault

@@ -2,11 +2,7 @@ package proof
 
 import (
 	"cmp"
-	"context"
-	"slices"
 	"time"
-
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 )
 
 // Until says how far a run goes. The zero value is each partition's End.
@@ -39,7 +35,7 @@ const (
 const caughtUpIntervals = 10
 
 // moving reports whether the end offsets are measured again during the run.
-func (o *Options) moving() bool { return o.Until.Kind == CaughtUp || o.Round != nil }
+func (o *Options) moving() bool { return o.Until.Kind == CaughtUp }
 
 // endAt sets the end offset of the required records.
 func (p *partition) endAt(offset int64) { p.end, p.End = offset, nextOffset(offset) }
@@ -145,8 +141,8 @@ func (p *partition) extend(source bounds) {
 	}
 }
 
-// rounds is a runner's state for end offsets that advance during the run.
-type rounds struct {
+// movingEnds is a runner's state for end offsets that advance during the run.
+type movingEnds struct {
 	measuredAt time.Time // when the latest end offsets were measured
 	began      time.Time // when the required end offsets were measured
 	reachedAt  time.Time // when the target reached them; time spent on rechecks is not lag
@@ -156,17 +152,15 @@ type rounds struct {
 
 // advanceRun acts on the combined progress of all partitions, and reports whether the run is
 // over.
-func (r *runner) advanceRun(ctx context.Context) (done bool, err error) {
+func (r *runner) advanceRun() (done bool) {
 	r.began = cmp.Or(r.began, r.measuredAt)
 	switch {
-	case r.Round != nil:
-		return r.round(ctx)
 	case r.Until.Kind == CaughtUp:
-		return r.catchUp(), nil
+		return r.catchUp()
 	case r.Until.Kind == TotalRecords && r.judged >= r.Until.Records:
 		r.haltAll()
 	}
-	return false, nil
+	return false
 }
 
 // haltAll ends the partitions at their current positions, once all of them can end.
@@ -210,31 +204,6 @@ func (r *runner) catchUp() (done bool) {
 	return r.caughtUp
 }
 
-// round calls Round when a round is over, and then begins the next.
-func (r *runner) round(ctx context.Context) (done bool, err error) {
-	if time.Since(r.began) < r.Every && slices.ContainsFunc(r.parts, (*partition).lags) {
-		return false, nil
-	}
-	r.checkMarksOfRound(ctx)
-	var parts []PartitionReport
-	for _, p := range r.parts {
-		parts = append(parts, p.currentReport())
-	}
-	r.reportMarks()
-	if r.compareByKey(ctx, parts, max(r.Every-time.Since(r.began), r.Every/2)); ctx.Err() != nil {
-		return true, nil //nolint:nilerr // Run reports an interruption, and the bound is no error
-	}
-	if err := r.Round(Conclude(parts)); err != nil {
-		return true, err
-	}
-	if r.pauseReading(ctx, time.Until(r.began.Add(r.Every))) != nil {
-		return true, nil //nolint:nilerr // as above
-	}
-	r.measureAll(ctx)
-	r.extend()
-	return false, nil
-}
-
 // extend advances the end offsets to the latest measurement. An unmeasured one stays unchanged.
 func (r *runner) extend() {
 	for _, p := range r.parts {
@@ -244,26 +213,10 @@ func (r *runner) extend() {
 	r.reachedAt = time.Time{}
 }
 
-// pauseReading pauses all reading. It fails if ctx ends.
-func (r *runner) pauseReading(ctx context.Context, pause time.Duration) error {
-	for _, c := range r.sides() {
-		c.stream.Pause(true)
-		defer c.stream.Pause(false)
-	}
-	return ctxtime.Sleep(ctx, pause)
-}
-
 // isAtEnd reports whether the target had every record up to the end offset.
 func (p *partition) isAtEnd() bool { return p.reached && !p.cmp.needsRecheck() }
 
 // inFinalRecheck reports whether the target has every required record and is being rechecked.
 func (p *partition) inFinalRecheck() bool {
 	return p.rechecks.running != nil && p.rechecks.running.final
-}
-
-// lags reports whether the partition can still get closer to its end offset.
-func (p *partition) lags() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return !p.decided && !p.isAtEnd()
 }

@@ -1,7 +1,6 @@
 package proof
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -208,89 +207,6 @@ func TestWhatExpiresBeyondAnEndThatMovesOnIsNotProven(t *testing.T) {
 	}
 }
 
-func TestRoundsContinueUntilTheBound(t *testing.T) {
-	t.Parallel()
-	c := startClusters(t)
-	const topic, step = "orders", 50
-	c.topic(topic, 1, nil)
-	rs := records(topic, 0, 0, 10*step)
-	c.source.write(t, rs[:step]...)
-	c.target.write(t, copyOf(rs[:step]...)...)
-	o := c.proof(c.from(topic, 0, 0, step, 0))
-	o.Every = 200 * time.Millisecond
-	stop := errors.New("enough")
-	var seen []Report
-	o.Round = func(r Report) error {
-		decided := r.Total.Copied + r.Total.Missing
-		if r.Outcome != Proven && (r.Outcome != Failed || decided < int64((len(seen)+1)*step)) {
-			return nil // on a slow machine, the next round is due before the records are read
-		}
-		seen = append(seen, r)
-		n := len(seen)
-		switch n {
-		case 5:
-			return stop
-		case 3: // one is lost
-			c.target.write(t, copyOf(rs[n*step+1:(n+1)*step]...)...)
-		default:
-			c.target.write(t, copyOf(rs[n*step:(n+1)*step]...)...)
-		}
-		c.source.write(t, rs[n*step:(n+1)*step]...)
-		return nil
-	}
-	last, err := Run(t.Context(), o)
-	if !errors.Is(err, stop) || len(seen) != 5 {
-		t.Fatalf("%d rounds, %v", len(seen), err)
-	}
-	for i, r := range seen {
-		want, outcome, lost := int64((i+1)*step), Proven, int64(0)
-		if i >= 3 {
-			outcome, lost = Failed, 1
-		}
-		if r.Outcome != outcome || r.Total.Source != want || r.Total.Copied != want-lost || r.Total.Missing != lost || r.Total.Repeated != 0 {
-			t.Errorf("round %d: %s, %+v, want %d records", i+1, r.Outcome, r.Total, want)
-		}
-	}
-	if d := cmp.Diff(seen[4].Total, last.Total); d != "" {
-		t.Errorf("the run's own report (-last round +run):\n%s", d)
-	}
-}
-
-// If the target has not caught up when the next round is due, the report shows what is pending.
-func TestARoundThatIsNotReachedIsReported(t *testing.T) {
-	t.Parallel()
-	c := startClusters(t)
-	const topic = "orders"
-	c.topic(topic, 1, nil)
-	rs := records(topic, 0, 0, 20)
-	c.source.write(t, rs...)
-	o := c.proof(c.from(topic, 0, 0, 20, 0))
-	o.Every, o.Bound = 200*time.Millisecond, 20*time.Second
-	var outcomes []Outcome
-	enough := errors.New("enough")
-	o.Round = func(r Report) error {
-		if r.Total.Source == 0 {
-			return nil // a slow machine has not read the source yet
-		}
-		outcomes = append(outcomes, r.Outcome)
-		switch r.Outcome {
-		case NoProgress:
-			if len(outcomes) == 2 {
-				c.target.write(t, copyOf(rs...)...)
-			}
-		case Proven:
-			return enough
-		}
-		return nil
-	}
-	if _, err := Run(t.Context(), o); !errors.Is(err, enough) {
-		t.Fatalf("%v: %v", outcomes, err)
-	}
-	if outcomes[0] != NoProgress || outcomes[1] != NoProgress {
-		t.Errorf("%v", outcomes)
-	}
-}
-
 func TestWhatCannotBeRunUntil(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
@@ -300,11 +216,6 @@ func TestWhatCannotBeRunUntil(t *testing.T) {
 	}{
 		{"until 0 records", func(o *Options) { o.Until = Until{FirstRecords, 0} }},
 		{"until -1 records", func(o *Options) { o.Until = Until{TotalRecords, -1} }},
-		{"rounds every 0s", func(o *Options) { o.Round = func(Report) error { return nil } }},
-		{"no other stop condition", func(o *Options) {
-			o.Round, o.Every, o.Until = func(Report) error { return nil }, time.Second, Until{Kind: CaughtUp}
-		}},
-		{"without rounds", func(o *Options) { o.Every = time.Second }},
 		{"-5 bytes per second", func(o *Options) { o.BytesPerSecond = -5 }},
 	} {
 		o := c.proof(c.from("orders", 0, 0, 1, 0))

@@ -278,17 +278,6 @@ func (p *partition) decide() {
 	}
 }
 
-// currentReport returns the current report without ending the comparison.
-func (p *partition) currentReport() PartitionReport {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.leaveOrder(); p.decided {
-		return p.report
-	}
-	p.endAtTargetPosition()
-	return p.reportOf(p.cmp.Snapshot(), p.cmp.Moved())
-}
-
 func (p *partition) reportOf(r Result, moved bool) PartitionReport {
 	if p.cmp.allFaultsAreAmbiguous() {
 		r.withdrawFaults()
@@ -298,7 +287,7 @@ func (p *partition) reportOf(r Result, moved bool) PartitionReport {
 		SourceRead: nextOffset(p.source.position), TargetRead: nextOffset(p.target.position), SourceExpired: p.expired,
 		Unread: p.unreadOffsets(), Compacted: p.source.compacted && p.cmp.removed > 0,
 		Moved: moved, Lag: r.Lag, Waits: r.Waits, First: r.First, Counts: r.Counts, Examples: r.Examples,
-		Limits: p.limits(), Untimed: p.timestamps == Stamped, Recreated: p.isRecreated(),
+		Limits: p.limits(), Untimed: p.timestamps == Stamped, Recreated: p.isRecreated(), Divergence: p.divergence,
 	}
 	report.Outcome, report.Reason = p.verdict(r.Counts, moved)
 	report.BlamesRemoval = report.Outcome == PartitionUnprovable && p.expired == 0 && report.Reason == p.describeUnprovable(r.Counts)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -81,7 +82,7 @@ func (u *updater) countDuplicates(ctx context.Context) {
 	if len(topics) == 0 {
 		return
 	}
-	if _, err := u.compare(ctx, topics, map[offsetmap.TopicPartition]int64{}, VerifyOptions{Round: true}, quietPass); err == nil { // otherwise the next watch counts them
+	if _, err := u.compare(ctx, topics, newGoal(u.Now()), VerifyOptions{Round: true}, quietPass); err == nil { // otherwise the next watch counts them
 		u.saveProgress(ctx, topics)
 	}
 }
@@ -103,7 +104,7 @@ func (u *updater) begin(ctx context.Context) error {
 		u.Log.WarnContext(ctx, "without the state topic, a change by hand or a recreated topic is noticed only where the state directory is", "error", u.Store.Denied())
 	}
 	if u.does(Adopt) {
-		*r = statetopic.Record{Key: r.Key, Connector: u.Name, Config: u.live.Redacted(), Job: u.Job, Topics: map[string]statetopic.Topic{}}
+		*r = statetopic.Record{Key: r.Key, Connector: u.Name, Config: u.live.Redacted(), Job: u.Job, MaxDuplicates: r.MaxDuplicates, Topics: map[string]statetopic.Topic{}}
 		for _, t := range u.topics(u.live) {
 			r.Topics[t.name] = t.withIDs()
 		}
@@ -127,9 +128,10 @@ func (u *updater) begin(ctx context.Context) error {
 	r.PausedAt = time.Time{}
 	r.SourceCluster = u.source.ClusterID
 	r.TargetCluster = u.target.ClusterID
+	hasOffsets := r.Pending != nil && r.Pending.HasOffsets
 	r.Pending = &statetopic.Pending{
 		Digest: u.Digest, At: u.Now(), Phase: u.State, Config: u.After, Before: u.Before,
-		Stops: stops, Repairs: u.req.Repair, Creates: u.isNew,
+		Stops: stops, Repairs: u.req.Repair, Creates: u.isNew, HasOffsets: hasOffsets,
 	}
 	return u.remember(ctx)
 }
@@ -372,7 +374,9 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		return err
 	}
 	if u.isNew {
-		u.continueEarlierCopy(ctx, stored)
+		if err := u.continueEarlierCopy(ctx, stored); err != nil {
+			return err
+		}
 	}
 	topics := u.topics(u.wanted)
 	first := map[offsetmap.TopicPartition]int64{}
@@ -403,10 +407,10 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := u.recordRewinds(ctx, topics); err != nil {
+	if err := u.recordRewinds(ctx, topics, stored); err != nil {
 		return err
 	}
-	u.record.Pending.Creates = false
+	u.record.Pending.Creates, u.record.Pending.HasOffsets = false, false
 	if !u.does(Create) || u.State != statetopic.Running {
 		return nil
 	}
@@ -422,19 +426,33 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 	return u.needsRepair(reasons)
 }
 
-// continueEarlierCopy moves the start of a new copy back to the offsets that Connect has kept under its name.
-// The copy may only seem new, because its record was lost.
-func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) {
-	for tp, offset := range stored {
+const earlierOffsets = "Connect has the offsets of an earlier connector of this name, whose record in the state topic may be lost"
+
+// continueEarlierCopy moves the start of a new copy to the offsets that Connect has kept under its name, so that it neither skips nor
+// duplicates records. The copy may only seem new, because its record was lost, so only a person may start it then.
+func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) error {
+	for _, tp := range collect.KeysInOrder(stored) {
 		t := u.record.Topics[tp.Topic]
 		start, planned := t.Start[tp.Partition]
-		if kept := valueOf(offset.Next()); planned && u.Start != earliest && kept >= 0 && kept < start.Source {
+		kept := valueOf(stored[tp].Next())
+		if isOwn := kept == start.Source && !u.does(Create) && !u.record.Pending.HasOffsets; !planned || kept < 0 || isOwn {
+			continue
+		}
+		if u.req.Unattended {
+			u.record.Pending.HasOffsets = true
+			u.needsPerson = earlierOffsets
+			return errors.Join(u.approve(), u.remember(ctx))
+		}
+		hasCopies := start.Target > 0
+		if continues := kept < start.Source || hasCopies && u.Start != latest; continues && u.Start != earliest {
 			u.warn(ctx, fmt.Sprintf("%s continues at offset %d, where an earlier connector of this name has ended", tp, kept))
 			t.Start = maps.Clone(t.Start)
 			t.Start[tp.Partition] = statetopic.Position{Source: kept, Target: start.Target}
-			u.record.Topics[tp.Topic] = t
 		}
+		t.Adopted = t.Adopted || hasCopies
+		u.record.Topics[tp.Topic] = t
 	}
+	return nil
 }
 
 // awaitLateCommits waits until no task that was stopped can commit an offset any more.
@@ -448,7 +466,7 @@ func (u *updater) awaitLateCommits(ctx context.Context) error {
 }
 
 // recordRewinds makes the rewinds the new starts of their partitions. That also voids their faults.
-func (u *updater) recordRewinds(ctx context.Context, topics []*topic) error {
+func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored offsets) error {
 	if len(u.Rewinds) == 0 {
 		return nil
 	}
@@ -465,6 +483,8 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic) error {
 			recorded.Start = nil
 		}
 		recorded.Start = maps.Clone(recorded.Start)
+		recorded.Repaired = map[int32]statetopic.Repaired{}
+		maps.Copy(recorded.Repaired, t.Repaired)
 		for _, r := range u.Rewinds {
 			if r.Topic != t.name {
 				continue
@@ -472,15 +492,32 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic) error {
 			if recorded.Start == nil {
 				recorded.Start = map[int32]statetopic.Position{}
 			}
-			recorded.Start[r.Partition] = statetopic.Position{Source: r.To, Target: ends[t.targetOf(r.Partition)]}
+			start := statetopic.Position{Source: r.To, Target: ends[t.targetOf(r.Partition)]}
+			recorded.Repaired[r.Partition] = t.repaired(r.Partition, start)
+			recorded.Start[r.Partition] = start
 		}
 		u.record.Topics[t.name] = recorded
 	}
 	u.record.RepairedAt = u.Now()
 	for _, r := range u.Rewinds {
 		u.record.Lost += r.Lost
+		u.record.Rewound += max(r.Duplicates, valueOf(stored[r.TopicPartition].Next())-r.To)
 	}
 	return nil
+}
+
+// repaired returns what is kept of a partition that is copied again from a start.
+func (t *topic) repaired(partition int32, start statetopic.Position) statetopic.Repaired {
+	kept := statetopic.Repaired{Count: t.Repaired[partition].Count + 1, Duplicates: t.duplicates(partition)}
+	if t.replacement() != "" {
+		kept.Began = &start
+		return kept
+	}
+	kept.FirstCopy = cmp.Or(t.Repaired[partition].FirstCopy, t.progress.Partitions[partition].FirstCopy)
+	if began, known := t.began(partition); known {
+		kept.Began = &statetopic.Position{Source: min(began.Source, start.Source), Target: min(began.Target, start.Target)}
+	}
+	return kept
 }
 
 // proofWait limits the wait for the records of a repair, or of a copy that ends.
@@ -497,40 +534,55 @@ func (u *updater) proveRepair(ctx context.Context) (err error) {
 
 // verifyLast refuses to end a copy that should be running before the target has the records that the source has now.
 func (u *updater) verifyLast(ctx context.Context) (err error) {
-	within := time.Duration(0)
-	if !u.isIdle() {
-		within = u.StartWait
-		u.logWait(ctx, "the last records to be copied", within)
-	}
-	if u.Verification, err = u.verify(ctx, VerifyOptions{Within: within}); err != nil {
-		return err
-	}
-	if err := u.judge(ctx, faultsOf(u.topics(u.live))); err != nil {
-		return err
-	}
 	wasStoppedOnPurpose := u.isStopped() && (u.record.Phase == statetopic.Stopped || u.wasInterrupted || u.stored == nil)
-	if u.Verification.Count(proof.PartitionPending)+u.Verification.Count(proof.PartitionUnread) == 0 || wasStoppedOnPurpose {
+	if wasStoppedOnPurpose {
+		return u.verifyStopped(ctx)
+	}
+	o := VerifyOptions{Patient: true}
+	if !u.isIdle() {
+		o.Within = u.StartWait
+		u.logWait(ctx, "the last records to be copied", o.Within)
+	}
+	if u.Verification, err = u.verify(ctx, o); err != nil {
+		return err
+	}
+	if err := u.judge(ctx, u.faults()); err != nil {
+		return err
+	}
+	i := slices.IndexFunc(u.Verification.Partitions, func(r proof.PartitionReport) bool {
+		return !isComplete(r) && !isFault(r) && r.Outcome != proof.PartitionUnprovable
+	})
+	if i < 0 {
 		return nil
 	}
-	err = fmt.Errorf("%w: the connector is not deleted, because the target does not have the last records yet", outcome.ErrNotProven)
+	open := u.Verification.Partitions[i]
+	err = fmt.Errorf("%w: the connector is not deleted, because the target does not have the last records yet: %s: %s", outcome.ErrNotProven, open.Source, open.Reason)
 	if u.isIdle() {
 		return hint.Next(err, "{run:update --dry-run}, after you have set {set:connector.state} to running; or to stopped, to end the copy without those records")
 	}
 	return hint.Next(err, "{again}; or first set {set:connector.state} to stopped, to end the copy without those records")
 }
 
+// verifyStopped refuses to end a stopped copy unless the target has the records that Connect's offsets have passed, or a waiver accepts their loss.
+func (u *updater) verifyStopped(ctx context.Context) error {
+	v, unverified := u.verifyCommitted(ctx, u.topics(u.live))
+	u.Verification = v
+	found := u.faults()
+	if unverified != nil {
+		found = append(found, waivable(checkid.ConnectorRecordsLost, u.Name, "it is unknown whether the target has all that the connector has read: %v", unverified))
+	}
+	return u.judge(ctx, found)
+}
+
 // end stops the connector, verifies what it has copied meanwhile, and deletes it. Connect keeps its offsets.
-func (u *updater) end(ctx context.Context) (err error) {
+func (u *updater) end(ctx context.Context) error {
 	if !u.exists {
 		return nil
 	}
 	if err := u.stop(ctx); err != nil {
 		return err
 	}
-	if u.Verification, err = u.verify(ctx, VerifyOptions{Round: true}); err != nil {
-		return err
-	}
-	if err := u.judge(ctx, faultsOf(u.topics(u.live))); err != nil {
+	if err := u.verifyStopped(ctx); err != nil {
 		return err
 	}
 	if err := u.recordEnds(ctx, u.topics(u.live)); err != nil {

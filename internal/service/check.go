@@ -61,7 +61,7 @@ func (u *updater) check(ctx context.Context) error {
 		found = append(found, l.finding())
 	}
 	if u.does(Delete) {
-		found = append(found, faultsOf(u.topics(u.live))...)
+		found = append(found, u.faults()...)
 	}
 	return u.judge(ctx, found)
 }
@@ -115,7 +115,7 @@ func (u *updater) checkPossible() error {
 		return nil
 	case u.isNew:
 		return needsStore("a new copy", denied)
-	case len(u.Rewinds) > 0:
+	case len(u.Rewinds) > 0 && u.Files.Dir == "":
 		return needsStore("a repair", denied)
 	case u.does(CancelRollback):
 		return needsStore("canceling a rollback", denied)
@@ -143,6 +143,9 @@ func (u *updater) checkNeedsNoRepair(ctx context.Context) error {
 		return nil
 	}
 	topics := u.starting()
+	if err := u.checkPositions(ctx, topics, u.readLogs(ctx, topics).ends); err != nil {
+		return err
+	}
 	var reasons []string
 	for _, t := range topics {
 		if detail := t.replacement(); detail != "" {
@@ -158,6 +161,13 @@ func (u *updater) checkNeedsNoRepair(ctx context.Context) error {
 	}
 	for _, l := range losses {
 		reasons = append(reasons, l.String())
+	}
+	for _, t := range topics {
+		for partition, at := range collect.InOrder(t.progress.Partitions) {
+			if at.Fault != nil && at.Fault.Truncated && !u.does(Restart) && !t.isDeleted() {
+				reasons = append(reasons, DescribeFault(t.sourceOf(partition), *at.Fault))
+			}
+		}
 	}
 	if len(reasons) == 0 {
 		return nil
@@ -355,7 +365,11 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 			switch {
 			case alreadyCopied, u.isNew && u.Start != earliest:
 			case valueOf(targets[t.targetOf(partition)].End) > 0:
-				found = append(found, unsafe(tp.String(), "the target topic %s already has records, and a copy from the start would duplicate them", t.Target))
+				f := unsafe(tp.String(), "the target topic %s already has records, and a copy from the start would duplicate them", t.Target)
+				if u.isNew {
+					f.Detail += "; if a deleted connector of this name has copied them, set connector.start to latest, and it continues from Connect's offsets"
+				}
+				found = append(found, f)
 			case !stored[tp].IsNone() && !u.req.Repair:
 				stale = append(stale, fmt.Sprintf("the connector has stale offsets of %s, and would skip the records before them", tp))
 			}
@@ -481,7 +495,7 @@ func (u *updater) uncommittedCopies(ctx context.Context, topics []*topic, stored
 	if len(topics) == 0 || !u.exists || u.record.Pending != nil {
 		return nil, nil
 	}
-	if _, err := u.compare(ctx, topics, map[offsetmap.TopicPartition]int64{}, VerifyOptions{Round: true}, repairWait); err != nil {
+	if _, err := u.compare(ctx, topics, newGoal(u.Now()), VerifyOptions{Round: true}, repairWait); err != nil {
 		return nil, err
 	}
 	counts := map[string]int64{}
@@ -496,19 +510,12 @@ func (u *updater) uncommittedCopies(ctx context.Context, topics []*topic, stored
 	return counts, nil
 }
 
-// faultsOf returns a finding for each fault that will stay if the copy ends.
-func faultsOf(topics []*topic) (found []offsetmap.Finding) {
-	const way = "; to repair it first, set connector.state back to running"
-	for _, t := range topics {
-		if detail := t.replacement(); detail != "" {
-			found = append(found, waivable(checkid.ConnectorRecordsLost, t.sourceOf(0).String()+"@0", "%s"+way, detail))
-			continue
-		}
-		for partition, p := range collect.InOrder(t.progress.Partitions) {
-			if f := p.Fault; f != nil && !t.isDeleted() {
-				found = append(found, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s@%d", t.sourceOf(partition), f.First), "%s"+way, f.Detail))
-			}
-		}
+// faults returns a finding for each fault that will stay if the copy ends.
+func (u *updater) faults() (found []offsetmap.Finding) {
+	all := u.accountOf(u.topics(u.live)).Faults
+	for _, tp := range collect.KeysInOrder(all) {
+		found = append(found, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s@%d", tp, all[tp].First),
+			"%s; to repair it first, set connector.state back to running", all[tp].Detail))
 	}
 	return found
 }

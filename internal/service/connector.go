@@ -1,9 +1,9 @@
-// Package service runs a connector after its start. It knows neither a plan nor a journal.
+// Package service runs a connector after its start, and is the only judge of its copy. It knows neither a plan nor a journal.
 //
 // What the connector should be is in a [Connector], which the caller reads from its files. What it is, is in
 // Connect and Kafka. What must be remembered is in package statetopic. There are three operations:
 //
-//   - [Connector.Status] says what is wrong now, and compares no records;
+//   - [Connector.Status] reads the [Facts], and [Judge] turns them into the stage, the problems and the next step;
 //   - [Connector.Verify] compares the records that are new since the last comparison;
 //   - [Connector.Update] makes the servers match the files.
 //
@@ -22,7 +22,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -41,17 +40,24 @@ type Connector struct {
 	// Start is set for a new copy: earliest, latest or a time in RFC 3339.
 	Start   string
 	Waivers []offsetmap.Acceptance
+	// MaxDuplicates counts if the record has no limit. It may be nil.
+	MaxDuplicates *statetopic.Limit
+	// MustExist says that the files describe neither a cutover nor a new copy.
+	MustExist bool
 
 	Source, Target Cluster
 	Connect        Connect
 	Resource       *Resource         // nil unless Strimzi owns the connector
-	Store          *statetopic.Store // nil if nothing can be remembered
-	// Known is what the caller knows from elsewhere, or nil. It counts if the store has nothing newer.
-	Known *statetopic.Record
+	Store          *statetopic.Store // nil if there is no state topic
+	Files          *statetopic.Files // for what the store cannot take
+	// Cutover is nil if the caller has no journal that says anything about the connector.
+	Cutover *Cutover
 	// Listing saves [Connector.Status] its requests when many connectors are read together. It may be nil.
 	Listing *Listing
-	// Jobs lists at least the jobs with a name or an id on the old job's Flink cluster. It returns none if that cluster does not answer.
-	Jobs func(ctx context.Context, name string) []flinkrest.JobSummary
+	// Jobs returns the ids of the running jobs with a name or an id on the old job's Flink cluster. It returns none if that cluster does not answer.
+	Jobs func(ctx context.Context, name string) []string
+	// HowToStop says how a person stops a job for good.
+	HowToStop func(ctx context.Context, id string) string
 	// Job is the old job's name in the files. It counts if there is no record.
 	Job string
 
@@ -67,12 +73,15 @@ type Connector struct {
 	// StartWait and StopWait limit the wait for the tasks. FlushTimeout is how long a stopped task may still
 	// commit. Observation is how long a target must not grow before the connector may start.
 	StartWait, StopWait, FlushTimeout, Observation time.Duration
+
+	entering bool // the caller has just started the cutover
 }
 
 // A Cluster gives access to one Kafka cluster.
 type Cluster struct {
 	Admin   preflight.Admin
 	Options []kgo.Opt
+	Client  *kgo.Client
 }
 
 // Connect is the part of [connectrest.Client] that this package uses.
@@ -100,33 +109,11 @@ type Listing struct {
 	Version        connectrest.Version
 	// Connector is nil if the workers' list must not be trusted.
 	Connector *connectrest.ListedConnector
-	// Ends returns the end offsets of at least the topics that the store knows. It may be nil.
-	Ends func() Ends
+	// Logs returns the result of [ReadLogs]. It may be nil.
+	Logs func() *Logs
 	// LostWorkers returns the ids of the workers that have died with their tasks. It may be nil.
 	LostWorkers func() []string
 }
-
-// Shared is what the connectors of one round share. Both fields may be nil.
-type Shared struct {
-	Store   *statetopic.Store
-	Listing *Listing
-}
-
-type sharedKey struct{}
-
-// WithShared returns a context that carries what is shared through the public API of package migration.
-func WithShared(ctx context.Context, s Shared) context.Context {
-	return context.WithValue(ctx, sharedKey{}, s)
-}
-
-// SharedOf returns the value of [WithShared], or the zero value.
-func SharedOf(ctx context.Context) Shared {
-	s, _ := ctx.Value(sharedKey{}).(Shared)
-	return s
-}
-
-// Ends holds end offsets of both clusters. The target's were read first.
-type Ends struct{ Source, Target kafkaread.Offsets }
 
 // A state is one reading of the connector, the clusters and the store.
 type state struct {
@@ -140,9 +127,13 @@ type state struct {
 	tasks  int // how many the connector has configured
 
 	// record has no Phase if nothing is known about the connector. stored is its version in the store, or nil.
-	record   statetopic.Record
-	stored   *statetopic.Record
-	progress statetopic.Progress
+	record statetopic.Record
+	stored *statetopic.Record
+	local  *statetopic.Record // its version in the files, if the store has none
+	// loaded is the progress as it was last read or saved.
+	progress, loaded statetopic.Progress
+	// observed has the topics of a connector whose config only Java can evaluate.
+	observed observed
 
 	selections map[string]*selection
 }
@@ -157,6 +148,9 @@ func (c *Connector) read(ctx context.Context) (*state, error) {
 // readListed reads the store first, because what it says must be older than the offsets that it is compared with.
 func (c *Connector) readListed(ctx context.Context) (*state, error) {
 	s := &state{Connector: c, selections: map[string]*selection{}}
+	if c.Source.Client == nil || c.Target.Client == nil {
+		return nil, errors.New("the options of a Kafka client are not valid")
+	}
 	if c.Store != nil && c.Listing == nil {
 		if err := c.Store.Refresh(ctx); err != nil {
 			return nil, err
@@ -168,10 +162,13 @@ func (c *Connector) readListed(ctx context.Context) (*state, error) {
 	if err := s.readConnector(ctx); err != nil {
 		return nil, err
 	}
+	s.observe(ctx)
 	if err := s.findRecord(); err != nil {
 		return nil, err
 	}
 	s.live = s.unmasked(s.live)
+	s.completeRecord()
+	s.importProofs()
 	return s, nil
 }
 

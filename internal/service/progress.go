@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,32 +19,65 @@ import (
 const (
 	// baseAge is how far back a comparison can recognize a duplicate, at least.
 	baseAge = time.Hour
-	// DoubledPasses is how many consecutive comparisons must find new copies and new duplicates to show a second
+	// doubledPasses is how many consecutive comparisons must find new copies and new duplicates to show a second
 	// writer. A task that replays records after a crash copies nothing new meanwhile, so it affects at most two.
-	DoubledPasses = 3
+	doubledPasses = 3
 )
 
 func startAt(p statetopic.Position) statetopic.PartitionProgress {
-	return statetopic.PartitionProgress{Position: p, Window: p.Source, Verified: p.Source, Base: p, NextBase: p}
+	return statetopic.PartitionProgress{Position: p, Window: p.Source, Verified: p.Source, From: p, Base: p, NextBase: p}
 }
 
 func (t *topic) setProgress(partition int32, p statetopic.PartitionProgress) {
 	if t.progress.Partitions == nil {
 		t.progress.Partitions = map[int32]statetopic.PartitionProgress{}
 	}
-	p.From = t.Start[partition]
+	p.From, p.Repairs = t.Start[partition], t.Repaired[partition].Count
 	t.progress.Partitions[partition] = p
 }
 
-// markOf returns the mark from which a comparison continues. It is nil at the start of a copy.
-func markOf(at statetopic.PartitionProgress) *proof.Mark {
-	if at.Position == at.Base && at.Window >= at.Source && at.Copied+at.Repeated+at.Foreign == 0 {
-		return nil
+// position returns where the comparison of a partition continues, if that is known before its first one.
+func (t *topic) position(partition int32) (_ statetopic.PartitionProgress, known bool) {
+	if at, found := t.progress.Partitions[partition]; found {
+		return at, true
 	}
+	start, found := t.Start[partition]
+	return startAt(start), found
+}
+
+// began returns where the copy of a partition began, before any repair. It is zero if that is not known.
+func (t *topic) began(partition int32) (_ statetopic.Position, known bool) {
+	if repaired, found := t.Repaired[partition]; found {
+		return *cmp.Or(repaired.Began, new(statetopic.Position)), repaired.Began != nil
+	}
+	if t.Adopted {
+		return statetopic.Position{}, false
+	}
+	return t.Start[partition], true
+}
+
+// duplicates counts those of a partition, without those that a repair has made.
+func (t *topic) duplicates(partition int32) int64 {
+	at := t.progress.Partitions[partition]
+	return t.Repaired[partition].Duplicates + max(0, at.Repeated+at.LaterRepeated-at.Excused-at.LaterExcused)
+}
+
+// foreignIn counts the records that another producer has written to a partition's target.
+func (s *state) foreignIn(t *topic, partition int32) int64 {
+	at := t.progress.Partitions[partition]
+	if _, hasStart := t.Start[partition]; !hasStart || s.waivesWriters(t) || at.Uncompared > 0 {
+		return 0
+	}
+	return max(0, at.Foreign+at.LaterForeign-at.Explained)
+}
+
+// markOf returns the mark from which a comparison continues.
+func markOf(at statetopic.PartitionProgress) *proof.Mark {
 	m := &proof.Mark{
 		Source: at.Source, Window: min(at.Source, max(at.Window, at.Base.Source)), Target: at.Target,
 		Read: at.Copied + at.Repeated + at.Foreign, Copied: at.Copied, Repeated: at.Repeated, Foreign: at.Foreign,
-		Timestamp: at.Timestamp, Untimed: at.Untimed, First: proof.First{Source: next(at.Base.Source), Target: next(at.Base.Target)},
+		Timestamp: at.Timestamp, Untimed: at.Untimed, Epochs: proof.Epochs{Source: at.SourceEpoch, Target: at.TargetEpoch},
+		First: proof.First{Source: next(*cmp.Or(at.FirstCopy, &at.From.Source)), Target: next(at.From.Target)},
 	}
 	m.Trust()
 	return m
@@ -83,69 +117,90 @@ func hasLatestValues(r proof.PartitionReport) bool {
 }
 
 func isFault(r proof.PartitionReport) bool {
-	return r.Outcome == proof.PartitionFailed || r.Outcome == proof.PartitionWithoutRecords || r.Recreated
+	return r.Outcome == proof.PartitionFailed || r.Outcome == proof.PartitionWithoutRecords
+}
+
+// lacksRecords reports whether a report has a fault other than copies of records before its start.
+func lacksRecords(r proof.PartitionReport) bool {
+	onlyEarly := r.Counts.Early > 0 && r.Counts.Early == r.Counts.Faults()
+	return isFault(r) && !onlyEarly
 }
 
 // isComplete reports whether the target has every record up to the report's end.
 func isComplete(r proof.PartitionReport) bool {
-	return r.Outcome == proof.PartitionProven || r.Outcome == proof.PartitionNothingToCopy || r.Outcome == proof.PartitionWaiting
+	return r.Outcome == proof.PartitionProven || r.Outcome == proof.PartitionNothingToCopy
 }
 
-// note updates the progress of the compared partitions, and adds the signs of other writers to v.
-func (s *state) note(v *Verification, topics []*topic, reports []proof.PartitionReport, marks []proof.PartitionMark) {
-	byName := topicsByName(topics)
+// isSettled reports whether another comparison up to the report's end would find no more.
+func isSettled(r proof.PartitionReport) bool {
+	return isComplete(r) || r.Outcome == proof.PartitionWaiting || r.Outcome == proof.PartitionUnprovable
+}
+
+// note updates the progress of the compared partitions, with the signs of other writers.
+func (p *pass) note(reports []proof.PartitionReport, marks []proof.PartitionMark) {
+	byName := topicsByName(p.topics)
 	markOf := map[offsetmap.TopicPartition]*proof.Mark{}
 	for _, m := range marks {
 		markOf[m.Source] = &m.Mark
 	}
 	for _, r := range reports {
-		byName[r.Source.Topic].progress.OtherWriter = ""
-	}
-	for _, r := range reports {
 		t, partition := byName[r.Source.Topic], r.Source.Partition
+		if r.Outcome == proof.PartitionUnread {
+			continue
+		}
 		before := t.progress.Partitions[partition]
-		after := s.advance(before, r, markOf[r.Source])
-
-		_, hasStart := t.Start[partition]
-		followsEarlierCopies := !hasStart && before.Copied == 0
-		v.Shared[r.Source] = t.Shared || r.Compacted || r.SourceExpired > 0 || followsEarlierCopies || before.Fault != nil || after.Fault != nil
-		foreign := after.Foreign + after.LaterForeign - before.Foreign - before.LaterForeign
-		repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
-		after.Doubled = 0
-		hasNewCopies := after.Copied > before.Copied || after.Verified > before.Verified // the position does not move while duplicates keep arriving
-		if repeated > 0 && hasNewCopies && before.Fault == nil {
-			after.Doubled = before.Doubled + 1
+		after := p.advance(before, r, markOf[r.Source])
+		if sign := p.judgeWriters(t, r, before, &after); sign != "" {
+			p.goal.writers[t.name] = sign
 		}
-		sign := ""
-		switch {
-		case v.Shared[r.Source]:
-		case foreign > 0:
-			sign = fmt.Sprintf("another producer has written %s to %s", english.Count(foreign, "record"), r.Target)
-		case after.Doubled >= DoubledPasses:
-			sign = fmt.Sprintf("new records keep arriving twice in %s", r.Target)
-		case after.Doubled > 0:
-			v.doubled = true
-		}
-		if sign != "" {
-			t.progress.OtherWriter = sign
-			v.OtherWriters = append(v.OtherWriters, sign)
-		}
+		t.progress.OtherWriter = p.goal.writers[t.name]
 		t.setProgress(partition, after)
 	}
 }
 
-// isDoubled reports whether new records keep arriving twice in any of the topic's partitions.
-func (t *topic) isDoubled() bool {
-	for _, at := range t.progress.Partitions {
-		if at.Doubled >= DoubledPasses {
-			return true
-		}
+// judgeWriters classifies the new records of a partition that are no first copies. It describes the sign of another writer, or returns "".
+func (p *pass) judgeWriters(t *topic, r proof.PartitionReport, before statetopic.PartitionProgress, after *statetopic.PartitionProgress) string {
+	foreign := after.Foreign + after.LaterForeign - before.Foreign - before.LaterForeign
+	repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
+	copied := max(after.Copied-before.Copied, after.Verified-before.Verified) // the position does not move while duplicates keep arriving
+	_, hasStart := t.Start[r.Source.Partition]
+	followsEarlierCopies := !hasStart && before.Copied == 0
+	if followsEarlierCopies && t.Adopted {
+		after.Excused, after.LaterExcused = after.Repeated, after.LaterRepeated
 	}
-	return false
+	// A new leader of the source may lack records that were copied, and never compared.
+	lacksOriginals := r.Compacted || r.SourceExpired > 0 || hasNewLeader(t.sourceEpochs, r.Source.Partition, before.SourceEpoch)
+	if t.Shared || lacksOriginals || followsEarlierCopies || before.Fault != nil || after.Fault != nil {
+		after.Explained += max(0, foreign)
+		after.Doubled = 0
+		return ""
+	}
+	switch {
+	case foreign > 0:
+		return describeWriter(foreign, r.Target)
+	case copied <= 0: // a quiet partition shows nothing
+	case repeated <= 0:
+		after.Doubled = 0
+	default:
+		if after.Doubled++; after.Doubled >= doubledPasses {
+			return fmt.Sprintf("new records keep arriving twice in %s", r.Target)
+		}
+		p.isDoubled = true
+		p.mayBeDoubled = p.mayBeDoubled || 4*repeated >= copied
+	}
+	return ""
+}
+
+func describeWriter(records int64, target offsetmap.TopicPartition) string {
+	return fmt.Sprintf("another producer has written %s to %s", english.Count(records, "record"), target)
 }
 
 // advance returns the progress of a partition after a comparison. The mark may be nil.
 func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport, mark *proof.Mark) statetopic.PartitionProgress {
+	at.SourceEpoch, at.TargetEpoch = r.Epochs.Source, r.Epochs.Target
+	if at.FirstCopy == nil && at.Copied == 0 && r.Counts.Copied > 0 && !isFault(r) {
+		at.FirstCopy = new(max(at.Source, valueOf(r.First.Source)))
+	}
 	if isFault(r) {
 		at.Fault = s.faultOf(r, at)
 		return at
@@ -159,12 +214,13 @@ func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport
 	}
 
 	before := at
-	isSettled := isComplete(r) || r.Outcome == proof.PartitionUnprovable
+	isSettled, older := isSettled(r), int64(0)
 	endsTogether := counts.Later+counts.Undecided == 0 && !hasLatestValues(r)
 	switch {
 	case isSettled && endsTogether && end >= at.Source && valueOf(r.TargetRead) >= at.Target:
 		at.Position = statetopic.Position{Source: end, Target: valueOf(r.TargetRead)}
 		at.Copied, at.Repeated, at.Foreign = counts.Copied, counts.Repeated+counts.Older, counts.Foreign
+		older = counts.Older
 		at.Timestamp = 0
 		if mark != nil && mark.Source == end {
 			at.Timestamp = mark.Timestamp
@@ -172,6 +228,7 @@ func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport
 	case mark != nil && !mark.HasFaults() && mark.Source > at.Source && (isSettled || mark.Expired == 0):
 		at.Position = statetopic.Position{Source: mark.Source, Target: mark.Target}
 		at.Copied, at.Repeated, at.Foreign = mark.Copied, mark.Repeated+mark.Older, mark.Foreign
+		older = mark.Older
 		at.Timestamp = mark.Timestamp
 	}
 	if mark != nil {
@@ -184,6 +241,8 @@ func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport
 	}
 	at.Verified = max(at.Verified, at.Source)
 	at.LaterRepeated = max(0, counts.Repeated+counts.Older-at.Repeated)
+	at.Excused += older
+	at.LaterExcused = max(0, counts.Older-older)
 	at.LaterForeign = max(0, counts.Foreign-at.Foreign)
 
 	read := at.Copied + at.Repeated + at.Foreign - before.Copied - before.Repeated - before.Foreign
@@ -198,7 +257,7 @@ func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport
 // faultOf describes the fault in a report. It keeps the offset of an earlier fault, whose record may have expired since.
 func (s *state) faultOf(r proof.PartitionReport, at statetopic.PartitionProgress) *statetopic.Fault {
 	f := &statetopic.Fault{
-		At: s.Now(), Detail: r.Reason, First: firstLacking(r), Truncated: r.Recreated,
+		At: s.Now(), Detail: r.Reason, First: firstLacking(r),
 		Missing: r.Counts.Missing, Altered: r.Counts.Altered, OutOfOrder: r.Counts.OutOfOrder,
 	}
 	if r.Outcome == proof.PartitionWithoutRecords {
@@ -238,29 +297,101 @@ func firstLacking(r proof.PartitionReport) int64 {
 }
 
 // noteProven records the time for each topic whose partitions are all complete in the reports.
-func (s *state) noteProven(topics []*topic, reports []proof.PartitionReport) {
+func (p *pass) noteProven(reports []proof.PartitionReport) {
 	complete := map[string]int{}
 	for _, r := range reports {
 		if isComplete(r) {
 			complete[r.Source.Topic]++
 		}
 	}
-	for _, t := range topics {
-		if !t.isDeleted() && complete[t.name] == len(t.source.Partitions) {
-			t.progress.ProvenAt = s.Now()
+	allAreComplete := len(p.topics) >= len(p.selected(p.effective()))
+	for _, t := range p.topics {
+		if complete[t.name] < len(t.source.Partitions) || t.hasFault() {
+			allAreComplete = false
+			continue
 		}
+		t.progress.ProvenAt, t.progress.Covered = p.goal.at, len(t.source.Partitions)
+		for _, at := range t.progress.Partitions {
+			if at.Hidden.End > 0 && at.Hidden.VisibleAt.Before(t.progress.ProvenAt) {
+				t.progress.ProvenAt = at.Hidden.VisibleAt
+			}
+		}
+	}
+	if allAreComplete {
+		p.progress.Restarts = statetopic.Restarts{}
 	}
 }
 
-// saveProgress keeps the progress of the topics, and writes it to the store.
+// loadProgress returns the saved progress.
+func (s *state) loadProgress() (statetopic.Progress, error) {
+	local, err := s.Files.Progress(s.record.Key, s.progressTime())
+	switch {
+	case local != nil:
+		return *local, nil
+	case err != nil || s.Store == nil:
+		return statetopic.Progress{}.Clone(), err
+	}
+	return s.Store.Progress(s.record.Key)
+}
+
+func (s *state) progressTime() time.Time {
+	if s.Store == nil {
+		return time.Time{}
+	}
+	return s.Store.ProgressTime(s.record.Key)
+}
+
+// saveProgress keeps the progress of the topics, and writes it to the store, or to the files if that is denied.
 func (s *state) saveProgress(ctx context.Context, topics []*topic) {
 	for _, t := range topics {
 		ids := t.withIDs()
 		t.progress.ID, t.progress.TargetID = ids.ID, ids.TargetID
 		s.progress.Topics[t.name] = t.progress
 	}
+	s.keepOthersWork(ctx)
+	s.loaded = s.progress.Clone()
+	err := errNoStore
 	if s.Store != nil {
-		s.saveQuietly(ctx, s.Store.SaveProgress(ctx, s.record.Key, s.progress))
+		err = s.Store.SaveProgress(ctx, s.record.Key, s.progress)
+	}
+	if errors.Is(err, statetopic.ErrDenied) {
+		err = s.Files.SaveProgress(s.record.Key, s.progressTime(), s.progress)
+	} else if err == nil && s.stored != nil {
+		s.Files.Remove()
+	}
+	s.saveQuietly(ctx, err)
+}
+
+// keepOthersWork takes over what other processes have saved since the progress was loaded: their
+// faults, their repairs, and the partitions that this one has not compared.
+func (s *state) keepOthersWork(ctx context.Context) {
+	if s.Store == nil || s.Store.Refresh(ctx) != nil {
+		return
+	}
+	saved, err := s.loadProgress()
+	if err != nil {
+		return
+	}
+	if !saved.Restarts.At.Equal(s.loaded.Restarts.At) {
+		s.progress.Restarts = saved.Restarts
+	}
+	for name, theirs := range saved.Topics {
+		ours, loaded := s.progress.Topics[name], s.loaded.Topics[name]
+		if theirs.Epoch != ours.Epoch || ours.Partitions == nil {
+			if theirs.Epoch != loaded.Epoch {
+				s.progress.Topics[name] = theirs
+			}
+			continue
+		}
+		for partition, at := range theirs.Partitions {
+			was, wasKnown := loaded.Partitions[partition]
+			_, isOurs := ours.Partitions[partition]
+			hasNewFault := at.Fault != nil && (was.Fault == nil || at.Fault.First < was.Fault.First)
+			isRepaired := wasKnown && (at.From != was.From || at.Repairs != was.Repairs)
+			if hasNewFault || isRepaired || !isOurs && !wasKnown {
+				ours.Partitions[partition] = at
+			}
+		}
 	}
 }
 
@@ -269,72 +400,4 @@ func (s *state) saveQuietly(ctx context.Context, err error) {
 	if err != nil && !errors.Is(err, statetopic.ErrDenied) && ctx.Err() == nil {
 		s.Log.WarnContext(ctx, "the progress of the comparison could not be saved", "connector", s.Name, "error", err)
 	}
-}
-
-// A Comparison is one that the caller has made from the start of a cutover's topics.
-type Comparison struct {
-	Origin string // see [statetopic.Record]
-	proof.Report
-	Marks []proof.PartitionMark
-	// Whole is false if the comparison has ended before the source's end offsets.
-	Whole bool
-	// OtherWriter and Doubt are those of [statetopic.TopicProgress] and [statetopic.Progress].
-	OtherWriter, Doubt string
-}
-
-// Note saves what a cutover's proof has found, as if [Connector.Verify] had found it. It saves nothing
-// after a repair, because the copy has had another start then.
-func (c *Connector) Note(ctx context.Context, done Comparison) error {
-	s, err := c.read(ctx)
-	if err != nil {
-		return err
-	}
-	if s.record.Origin != done.Origin || !s.record.Phase.InService() || !s.record.RepairedAt.IsZero() {
-		return nil
-	}
-	if err := s.saveKnown(ctx); err != nil {
-		return err
-	}
-	topics := slices.DeleteFunc(s.topics(s.effective()), func(t *topic) bool { return t.Epoch != done.Origin || t.Adopted || t.replacement() != "" })
-	byName := topicsByName(topics)
-	var reports []proof.PartitionReport
-	unnoted := map[string]bool{}
-	for _, r := range done.Partitions {
-		t := byName[r.Source.Topic]
-		if t == nil || r.TargetEnd.IsNone() || r.Outcome == proof.PartitionUnprovable {
-			unnoted[r.Source.Topic] = true
-			continue
-		}
-		if !done.Whole && isComplete(r) {
-			r.Outcome = proof.PartitionPending
-		}
-		at, found := t.progress.Partitions[r.Source.Partition]
-		if !found || isFault(r) && firstLacking(r) < at.Source {
-			t.setProgress(r.Source.Partition, startAt(statetopic.Position{Source: valueOf(r.Next), Target: valueOf(r.TargetEnd)}))
-		}
-		reports = append(reports, r)
-	}
-	s.note(&Verification{Shared: map[offsetmap.TopicPartition]bool{}}, topics, reports, done.Marks)
-	if done.Whole {
-		s.noteProven(topics, slices.DeleteFunc(slices.Clone(done.Partitions), isFault))
-	}
-	for _, t := range topics {
-		// Each round of a follower is a new proof, so only the progress shows duplicates that keep arriving.
-		if done.OtherWriter != "" || !t.isDoubled() {
-			t.progress.OtherWriter = done.OtherWriter
-		}
-	}
-	s.progress.Doubt = done.Doubt
-	s.saveProgress(ctx, topics)
-
-	// The status compares the end offsets with the progress, so progress that the proof cannot continue must not stay behind.
-	behind := slices.DeleteFunc(s.topics(s.effective()), func(t *topic) bool { return !unnoted[t.name] || len(t.progress.Partitions) == 0 })
-	if len(behind) == 0 {
-		return nil
-	}
-	if _, err := s.compare(ctx, behind, map[offsetmap.TopicPartition]int64{}, VerifyOptions{Round: true}, quietPass); err != nil {
-		return err
-	}
-	s.saveProgress(ctx, behind)
-	return nil
 }

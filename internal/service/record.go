@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,13 +26,15 @@ func (s *state) findRecord() (err error) {
 	if s.stored, err = s.findStored(); err != nil {
 		return err
 	}
-	switch {
-	case s.Known != nil && s.stored == nil:
-		s.record = *s.Known
-	case s.Known != nil:
-		s.record = newer(withOrigin(*s.stored, *s.Known), *s.Known)
-	case s.stored != nil:
-		s.record = *s.stored
+	if s.stored == nil {
+		if s.local, err = s.Files.Record(s.Name); err != nil {
+			return err
+		}
+	}
+	if saved := cmp.Or(s.stored, s.local); s.Cutover != nil {
+		s.record = s.withCutover(saved)
+	} else if saved != nil {
+		s.record = *saved
 	}
 	s.record.Connector = s.Name
 	for _, config := range []connectrest.Config{s.live, s.wanted()} {
@@ -49,10 +52,8 @@ func (s *state) findRecord() (err error) {
 			s.record.Key += topics[0]
 		}
 	}
-	s.progress.Topics = map[string]statetopic.TopicProgress{}
-	if s.Store != nil {
-		s.progress, err = s.Store.Progress(s.record.Key)
-	}
+	s.progress, err = s.loadProgress()
+	s.loaded = s.progress.Clone()
 	return err
 }
 
@@ -80,59 +81,24 @@ func (s *state) findStored() (*statetopic.Record, error) {
 	return withoutTopics, nil
 }
 
-// withOrigin adds what a migration knows of its cutover to the record of a connector that was adopted without that knowledge.
-func withOrigin(stored, known statetopic.Record) statetopic.Record {
-	isCurrent := known.Phase.InService() || known.ChangedAt.After(stored.ChangedAt)
-	if stored.Origin != "" || !stored.Phase.InService() || known.Origin == "" || !isCurrent {
-		return stored
-	}
-	stored.Origin = known.Origin
-	stored.Job, stored.OtherJobs = known.Job, known.OtherJobs
-	stored.Savepoint = known.Savepoint
-	stored.RollbackUntil = known.RollbackUntil
-	stored.Topics = maps.Clone(stored.Topics)
-	for name, topic := range known.Topics {
-		if adopted := stored.Topics[name]; adopted.Adopted && adopted.Start == nil && !topic.Adopted {
-			topic.Removed, topic.Ends, topic.TargetID = adopted.Removed, adopted.Ends, adopted.TargetID
-			stored.Topics[name] = topic
-		}
-	}
-	return stored
-}
-
-// newer returns the stored record, with what a migration has done since.
-func newer(stored, known statetopic.Record) statetopic.Record {
-	if !known.ChangedAt.After(stored.ChangedAt) {
-		return stored
-	}
-	if known.Origin != stored.Origin && known.Phase.InService() { // another cutover, or another wave of topics
-		known.Key = stored.Key
-		known.Topics = maps.Clone(known.Topics)
-		for name, topic := range known.Topics {
-			if earlier, found := stored.Topics[name]; found && topic.Adopted {
-				earlier.Ends = nil
-				known.Topics[name] = earlier
-			}
-		}
-		return known
-	}
-	bothInService := known.Phase.InService() && stored.Phase.InService()
-	staysReturned := stored.Phase == statetopic.Returned && known.Phase == statetopic.Rollback
-	if !bothInService && !staysReturned {
-		stored.Phase = known.Phase
-		stored.ChangedAt = known.ChangedAt
-	}
-	if stored.Phase.InService() || stored.Phase == statetopic.Returned {
-		stored.PausedAt = time.Time{}
-	}
-	return stored
-}
-
 // errNoStore is the error of a write without a store.
 var errNoStore = fmt.Errorf("the connector has no state topic: %w", statetopic.ErrDenied)
 
-// save writes the record, unless another process has changed it since it was read.
+// save writes the record to the store. If that is denied and has never had the record, it writes it to the files.
 func (s *state) save(ctx context.Context) error {
+	err := s.saveInStore(ctx)
+	if !errors.Is(err, statetopic.ErrDenied) || s.stored != nil || s.Files.Dir == "" {
+		return err
+	}
+	if failed := s.Files.SaveRecord(s.record); failed != nil {
+		return errors.Join(err, failed)
+	}
+	s.local = new(s.record)
+	return nil
+}
+
+// saveInStore writes the record, unless another process has changed it since it was read.
+func (s *state) saveInStore(ctx context.Context) error {
 	if s.Store == nil {
 		return errNoStore
 	}
@@ -163,15 +129,21 @@ func (s *state) loadRecord() (*statetopic.Record, error) {
 	return &all[i], nil
 }
 
-// isSaved reports whether the store has all that the caller knows.
-func (s *state) isSaved() bool {
-	return s.stored != nil && s.stored.Phase == s.record.Phase && s.stored.Origin == s.record.Origin
+// isIn reports whether a saved record, which may be nil, has all that the caller knows.
+func (s *state) isIn(saved *statetopic.Record) bool {
+	if saved == nil || saved.Phase != s.record.Phase || saved.Origin != s.record.Origin {
+		return false
+	}
+	return (saved.MaxDuplicates == nil) == (s.record.MaxDuplicates == nil) && len(saved.Unwanted) == len(s.record.Unwanted)
 }
 
 // saveKnown writes what the caller knows, unless the store has it.
 func (s *state) saveKnown(ctx context.Context) error {
-	if s.isSaved() || s.Known == nil || s.record.Config == nil {
+	if knows := s.Cutover != nil || s.local != nil; !knows || s.isIn(s.stored) || s.record.Config == nil {
 		return nil
+	}
+	if s.isIn(s.local) { // the brokers may allow it now
+		return s.saveInStore(ctx)
 	}
 	for _, t := range s.topics(s.effective()) {
 		if _, recorded := s.record.Topics[t.name]; recorded {
@@ -181,29 +153,28 @@ func (s *state) saveKnown(ctx context.Context) error {
 	return s.save(ctx)
 }
 
-// Enter puts the connector in service, with the record in [Connector.Known].
+// Enter puts the connector in service, with the record in [Connector.Cutover]. It also fails if only the files have the record then.
 func (c *Connector) Enter(ctx context.Context) error {
-	s, err := c.read(ctx)
+	entering := *c
+	entering.entering = true
+	s, err := entering.read(ctx)
 	if err != nil || !s.record.Phase.InService() {
 		return err
 	}
-	return s.saveKnown(ctx)
+	if err := s.saveKnown(ctx); err != nil || s.stored != nil {
+		return err
+	}
+	return s.Store.Denied()
 }
 
-// Record returns what is known about the connector, and whether a topic has a fault or was recreated. The record has no phase if nothing is known.
-func (c *Connector) Record(ctx context.Context) (r statetopic.Record, hasFault bool, _ error) {
+// Record returns what is known about the connector. The record has no phase if nothing is known.
+// isOverruled says that a repair has found every record that the cutover's proof has missed.
+func (c *Connector) Record(ctx context.Context) (_ statetopic.Record, isOverruled bool, _ error) {
 	s, err := c.read(ctx)
 	if err != nil {
-		return r, false, err
+		return statetopic.Record{}, false, err
 	}
-	config := s.effective()
-	for _, t := range s.topics(config) {
-		hasFault = hasFault || t.hasFault() || t.replacement() != ""
-	}
-	for name, t := range s.record.Topics { // a rollback returns a removed topic to Flink too
-		hasFault = hasFault || t.Removed && s.topic(name, config).hasFault()
-	}
-	return s.record, hasFault, nil
+	return s.record, s.progress.Overruled == s.record.Origin, nil
 }
 
 // StoredPhase returns the phase of the connector's record in the store. It is empty if there is none, or if a server cannot be read.
@@ -263,6 +234,12 @@ func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses boo
 		r.Origin = ""
 		r.Savepoint = ""
 	}
+	if phase == statetopic.Returned { // whatever the target receives from now on shows that the old job runs
+		for name, t := range r.Topics {
+			t.Ends = nil
+			r.Topics[name] = t
+		}
+	}
 	r.Phase = phase
 	r.ChangedAt = c.Now()
 	r.By = c.Actor
@@ -271,7 +248,7 @@ func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses boo
 	if pauses {
 		r.PausedAt = c.Now()
 	}
-	if phase == statetopic.Rollback && s.isStopped() && len(s.status.Tasks) == 0 {
+	if phase != statetopic.Cutover && s.isStopped() && len(s.status.Tasks) == 0 {
 		if err := s.recordEnds(ctx, s.topics(s.live)); err != nil {
 			return err
 		}
@@ -360,19 +337,4 @@ func isRedacted(value string) bool { return strings.Contains(value, offsetmap.Se
 // logWait logs a wait as the steps of a migration do.
 func (c *Connector) logWait(ctx context.Context, what string, limit time.Duration) {
 	c.Log.InfoContext(ctx, "wait", "for", what, "duration", limit, "limit", true)
-}
-
-// VerifiedTopics returns the source topics that have progress in the store, and their targets, as far as the clusters list them.
-func VerifiedTopics(store *statetopic.Store, source, target kafkaread.Cluster) (sources, targets []string) {
-	for _, r := range store.AllRecords() {
-		s := &state{Connector: &Connector{}, source: source, target: target, record: r, selections: map[string]*selection{}}
-		s.progress, _ = store.Progress(r.Key)
-		var topics []*topic
-		for name := range s.progress.Topics {
-			topics = append(topics, s.topic(name, r.Config))
-		}
-		sources = append(sources, sourceNames(topics)...)
-		targets = append(targets, targetNames(topics)...)
-	}
-	return collect.SortedUnique(sources), collect.SortedUnique(targets)
 }

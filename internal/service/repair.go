@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -109,14 +110,19 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*topic, source ra
 		}
 		trials = append(trials, trial)
 	}
-	v, err := u.compare(ctx, trials, map[offsetmap.TopicPartition]int64{}, VerifyOptions{}, repairWait)
+	v, err := u.compare(ctx, trials, newGoal(u.Now()), VerifyOptions{}, repairWait)
 	if err != nil {
 		return err
 	}
 	byName := topicsByName(topics)
 	for _, r := range v.Partitions {
 		t := byName[r.Source.Topic]
-		u.rewind(t, Rewind{TopicPartition: r.Source, Duplicates: r.Counts.Copied, Reason: t.replacement()}, 0, source[r.Source])
+		rewind := Rewind{TopicPartition: r.Source, Duplicates: r.Counts.Copied, Reason: t.replacement()}
+		if u.Start != "" && !t.sourceWasRecreated() { // after a cutover, the old job's copies are gone too
+			began, _ := t.began(r.Source.Partition)
+			rewind.To = began.Source
+		}
+		u.rewind(t, rewind, rewind.To, source[r.Source])
 	}
 	return nil
 }
@@ -124,7 +130,7 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*topic, source ra
 // rewindFaults rewinds each partition with a fault to its first missing record.
 func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source ranges) error {
 	hadFault := slices.ContainsFunc(topics, (*topic).hasFault)
-	v, err := u.compare(ctx, topics, map[offsetmap.TopicPartition]int64{}, VerifyOptions{}, repairWait)
+	v, err := u.compare(ctx, topics, newGoal(u.Now()), VerifyOptions{}, repairWait)
 	if err != nil {
 		return err
 	}
@@ -137,6 +143,10 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source rang
 	if err != nil {
 		return err
 	}
+	var stored offsets
+	if u.isStopped() {
+		stored, _ = u.readOffsets(ctx) // they only make the count of the duplicates exact
+	}
 	byName := topicsByName(topics)
 	for _, r := range v.Partitions {
 		t, log := byName[r.Source.Topic], source[r.Source]
@@ -146,9 +156,17 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source rang
 		case f == nil && i < 0:
 		case f == nil:
 			u.rewind(t, Rewind{TopicPartition: r.Source, Reason: "records expired while the connector was not copying"}, unread[i].from, log)
-		case f.Truncated:
-			rewind := Rewind{TopicPartition: r.Source, Reason: f.Detail, Duplicates: u.count(ctx, r.Source, valueOf(log.Start), valueOf(log.End))}
-			u.rewind(t, rewind, valueOf(log.Start), log)
+		case isSticky(f):
+			rewind := Rewind{TopicPartition: r.Source, Reason: f.Detail, To: min(f.First, valueOf(log.End))}
+			if began, _ := t.began(r.Source.Partition); !f.Located { // all that the source has of the copy
+				rewind.To = min(max(rewind.To, began.Source), valueOf(log.End))
+			}
+			first := rewind.To
+			if !f.Located && f.Truncated {
+				first = max(first, valueOf(log.Start))
+			}
+			rewind.Duplicates = max(0, u.count(ctx, r.Source, max(first, valueOf(log.Start)), min(u.readableEnd(log), u.copiedUpTo(r.Source, stored)))-f.Missing)
+			u.rewind(t, rewind, first, log)
 		default:
 			rewind := Rewind{TopicPartition: r.Source, Reason: f.Detail, To: f.First}
 			if f.First < valueOf(log.Start) { // only the gaps that the source can still fill are worth duplicates
@@ -160,6 +178,14 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source rang
 		}
 	}
 	return nil
+}
+
+// copiedUpTo returns the source offset that a stopped connector has reached. A running one will reach any.
+func (u *updater) copiedUpTo(tp offsetmap.TopicPartition, stored offsets) int64 {
+	if stored == nil {
+		return math.MaxInt64
+	}
+	return valueOf(stored[tp].Next())
 }
 
 // firstNotCopied returns the offset of the first source record that a report does not show on the target.

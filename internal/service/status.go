@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -14,132 +13,155 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// A Kind classifies a [Problem].
-type Kind int
-
-// These are the kinds of problem, the most urgent first.
-const (
-	JobRunning    Kind = iota // the old job runs again
-	OtherWriter               // the last comparison found signs of another producer
-	Damaged                   // the target lacks records, or may lack them
-	Deleted                   // a person or an operator has deleted the connector
-	Halted                    // a person has stopped or paused it, or an update was interrupted
-	TaskFailed                // the connector or a task is FAILED
-	Expiring                  // retention will soon delete records that the stopped connector has not read
-	Stalled                   // the target lacks a partition that the connector does not create
-	WorkerLost                // Connect reports tasks as RUNNING on a worker that has died
-	TasksMissing              // not every task is running
-	TopicDeleted              // the config names a topic that the source no longer has
-	Unexplained               // the target has grown by more than the source since the last comparison
-	FailedEarlier             // the caller knows of a failed comparison that the store lacks
-)
-
-// A Problem is a current fact against a healthy copy.
-type Problem struct {
-	Kind   Kind
-	Detail string
-}
+// This file reads the facts about a connector. It compares no records, and changes nothing.
 
 // Status is the present state of a connector.
 type Status struct {
-	// Record has no phase if nothing is known about the connector.
-	Record statetopic.Record
-	// Managed is true if the files govern the connector. That includes a running one that [Connector.Update] can adopt.
-	Managed bool
-	// Remembered is true if the store has the record.
-	Remembered bool
-	// Denied is true if the brokers do not allow the use of the store.
-	Denied bool
-	// Compared is true if the store has the result of a comparison.
-	Compared bool
-	// Ending is true if the files say that the connector should be absent.
-	Ending bool
-	// Unaccounted is not empty if the connector has offsets and should run, but nothing says why it is stopped.
-	Unaccounted string
-	// Diverged is true if the copy is no longer just what its cutover began: it was repaired, stopped or
-	// ended, or a topic was removed, deleted or recreated.
-	Diverged bool
-
-	// JobRuns is true if the old job is running. For a connector in service, it is checked only if that should be copying.
-	JobRuns bool
-
-	Exists    bool
-	Connector connectrest.Status
-	// Config is the connector's config, or the approved one if there is no connector.
-	Config connectrest.Config
-	// Topics maps the source topics that exist to their targets.
-	Topics map[string]string
-
-	Problems []Problem // the most urgent first
-	// Drift has the sorted keys that were changed on the connector without an approval.
-	Drift []string
-	// ToUpdate says how the servers differ from the files.
-	ToUpdate []string
-	// ProvenAt is when a comparison last found every record. It is zero if Unproven names a topic that none has covered.
-	ProvenAt time.Time
-	Unproven []string
-	// FailedAt is when a comparison last found a fault that is not repaired.
-	FailedAt time.Time
-	// Doubt is that of [statetopic.Progress].
-	Doubt string
-	Notes []string
+	Facts
+	Verdict
 }
 
-// Has reports whether a problem has the kind.
-func (s *Status) Has(kind Kind) bool {
-	return slices.ContainsFunc(s.Problems, func(p Problem) bool { return p.Kind == kind })
-}
+// Status returns the present state. If records wait for longer than usual, it may take five seconds to see whether they move.
+func (c *Connector) Status(ctx context.Context) (*Status, error) { return c.judged(ctx, true) }
 
-func (s *Status) add(kind Kind, format string, args ...any) {
-	s.Problems = append(s.Problems, Problem{kind, fmt.Sprintf(format, args...)})
-}
+// Health is [Connector.Status] without the lag.
+func (c *Connector) Health(ctx context.Context) (*Status, error) { return c.judged(ctx, false) }
 
-// Status returns the present state. It compares no records, and changes nothing.
-func (c *Connector) Status(ctx context.Context) (*Status, error) {
+func (c *Connector) judged(ctx context.Context, withLag bool) (*Status, error) {
 	s, err := c.readListed(ctx)
 	if err != nil {
 		return nil, err
 	}
 	lost := s.unassignLostTasks()
-	out := &Status{Record: s.record, Managed: s.isManaged(), Remembered: s.isSaved(), Exists: s.exists, Connector: s.status, Config: s.effective(), Doubt: s.progress.Doubt}
-	out.Ending = s.State == statetopic.Absent
-	out.Denied = s.Store != nil && s.Store.Denied() != nil
-	if !out.Managed {
-		out.JobRuns = s.record.Phase != "" && len(s.runningJobs(ctx)) > 0
-		out.Unaccounted, err = s.unaccounted(ctx)
-		return out, err
-	}
-	topics := s.topics(s.effective())
-	out.Compared = slices.ContainsFunc(topics, func(t *topic) bool { return len(t.progress.Partitions) > 0 })
-	s.judgeConfig(out)
+	f := Facts{Record: s.record, Managed: s.isManaged(), Wanted: s.State, Exists: s.exists, Connector: s.status}
 	if len(lost) > 0 {
-		out.add(WorkerLost, "Connect reports tasks of connector %s as RUNNING on %s, but the workers' group has lost that worker: "+
+		f.Found.add(WorkerLost, "Connect reports tasks of connector %s as RUNNING on %s, but the workers' group has lost that worker: "+
 			"Connect moves its tasks after scheduled.rebalance.max.delay.ms", s.Name, english.Join(escape.Names(lost)))
 	}
-	s.judgeConnector(out, topics)
-	if s.record.Phase != statetopic.Absent || s.exists {
-		s.judgeTopics(out, topics)
-		s.judgeEnds(ctx, out, topics)
+	s.readCopier(ctx, &f)
+	if f.Managed {
+		s.readInService(ctx, &f, withLag)
+	} else if err := s.readOutOfService(ctx, &f); err != nil {
+		return nil, err
 	}
-	if s.isActive() {
-		for _, job := range s.runningJobs(ctx) {
-			out.JobRuns = true
-			out.add(JobRunning, "the old job runs again, and duplicates what connector %s copies: cancel job %s, and turn off whatever has restarted it", s.Name, job)
+	return &Status{f, Judge(f)}, ctx.Err()
+}
+
+// readCopier finds out what copies the records.
+func (s *state) readCopier(ctx context.Context, f *Facts) {
+	var jobs []string
+	if f.Managed || s.record.Phase != "" {
+		jobs = s.runningJobs(ctx)
+	}
+	mirrors := slices.ContainsFunc(s.status.Tasks, func(t connectrest.TaskStatus) bool { return t.State == connectrest.StateRunning })
+	switch {
+	case mirrors && len(jobs) > 0:
+		f.Copier = Both
+	case mirrors:
+		f.Copier = MirrorMaker
+	case len(jobs) > 0:
+		f.Copier = Flink
+	case !f.Managed && s.record.Phase == "":
+		f.Copier = UnknownCopier
+	default:
+		f.Copier = Nothing
+	}
+	for _, id := range jobs {
+		if f.Managed && s.isActive() {
+			f.Found.add(JobRunning, "the old job runs again, and duplicates what connector %s copies: %s, and turn off whatever has restarted it", s.Name, s.HowToStop(ctx, id))
 		}
 	}
-	if s.exists && s.isIdle() && !s.isUpdating() {
-		s.judgeRetention(ctx, out, topics)
+}
+
+func (s *state) readInService(ctx context.Context, f *Facts, withLag bool) {
+	topics := s.topics(s.effective())
+	s.judgeConfig(f)
+	s.judgeConnector(f, topics)
+	s.noteStore(f)
+	if s.phase() == statetopic.Absent {
+		return
 	}
-	out.Diverged = out.Diverged || s.hasDiverged()
-	slices.SortStableFunc(out.Problems, func(a, b Problem) int { return cmp.Compare(a.Kind, b.Kind) })
-	return out, ctx.Err()
+	for _, name := range s.missing() {
+		f.Found.add(TopicMissing, "the source does not list topic %s, which the connector's topics name: remove it there, or create it, or let this login describe it", name)
+	}
+	found, notes := s.uncovered(ctx)
+	f.Found, f.Notes = append(f.Found, found...), append(f.Notes, notes...)
+	topics = slices.DeleteFunc(topics, (*topic).isDeleted)
+	intact := collect.Without(topics, func(t *topic) bool { return t.replacement() != "" })
+	logs := s.logsOf(ctx, intact, withLag)
+	s.judgeLogs(ctx, f, intact, logs)
+	var lags map[string]Lag
+	if f.HasLag = withLag && len(intact) == len(topics) && !f.Found.Has(Unreadable, Unverifiable); withLag {
+		tasksRun := TaskProblem(s.Name, s.status, s.tasks) == "" && !f.Found.Has(NoPartition)
+		lags = s.measureLag(ctx, intact, logs, tasksRun)
+	}
+	for _, t := range topics {
+		f.Copies = append(f.Copies, Copy{t.name, t.Target, lags[t.name], s.verified(t)})
+	}
+}
+
+// logsOf returns the round's logs, unless they lack a partition or show one as behind. They may be seconds old.
+func (s *state) logsOf(ctx context.Context, topics []*topic, withLag bool) *Logs {
+	if s.Listing != nil && s.Listing.Logs != nil && withLag {
+		logs := s.Listing.Logs()
+		if len(logs.unread(topics)) == 0 && !slices.ContainsFunc(s.estimate(topics, logs), func(q *queue) bool { return !q.isFresh }) {
+			return logs
+		}
+	}
+	return s.readLogs(ctx, topics)
+}
+
+// noteStore says what cannot be known without the state topic.
+func (s *state) noteStore(f *Facts) {
+	switch {
+	case s.Store == nil || s.stored != nil:
+	case s.Store.Denied() != nil:
+		f.Notes = append(f.Notes, "the brokers deny the state topic, so what comparisons in other directories have found is unknown")
+	default:
+		f.Notes = append(f.Notes, "the state topic does not have the connector yet, or has lost it, so what comparisons in other directories have found is unknown")
+	}
+}
+
+// readOutOfService is for a connector that has no record, or that a cutover or a rollback has taken out of service.
+func (s *state) readOutOfService(ctx context.Context, f *Facts) (err error) {
+	if f.Found, err = s.unaccounted(ctx); err != nil || s.record.Phase != statetopic.Rollback && s.record.Phase != statetopic.Returned {
+		return err
+	}
+	topics := slices.DeleteFunc(s.allTopics(), (*topic).isDeleted)
+	for _, t := range topics {
+		if s.record.Origin != "" && !t.Removed {
+			f.Copies = append(f.Copies, Copy{Topic: t.name, Target: t.Target, Verified: s.verified(t)})
+		}
+	}
+	if f.Copier != Nothing {
+		return nil
+	}
+	// The old job may run on another cluster, or under another name. Only its records show it then.
+	logs := s.readLogs(ctx, topics)
+	isMeasured, hasGrown, waits := false, false, false
+	for _, t := range topics {
+		for partition, stopped := range t.Ends {
+			source, target := logs.ends(t, partition)
+			isMeasured = true
+			hasGrown = hasGrown || target > stopped.Target
+			waits = waits || source > stopped.Source
+		}
+	}
+	switch isUnfinished := s.record.Phase == statetopic.Rollback && s.record.Origin != ""; {
+	case hasGrown:
+		f.Copier = UnknownCopier
+		f.Notes = append(f.Notes, "Flink does not list the old job as running, but the target has received records since the rollback, so the job may run elsewhere")
+	case !isUnfinished && (!isMeasured || !waits && s.jobName() == ""):
+		f.Copier = UnknownCopier
+		f.Notes = append(f.Notes, "neither Flink nor the target's records show whether the old job is running")
+	}
+	return nil
 }
 
 // unassignLostTasks corrects the status of the tasks whose worker has died, and returns those workers. A worker
@@ -165,40 +187,31 @@ func (s *state) isManaged() bool {
 	case "":
 		return s.hasStarted()
 	case statetopic.Cutover:
-		return s.hasStarted() && s.Known == nil
+		return s.hasStarted() && s.Cutover == nil
 	default:
 		return s.record.Phase.InService()
 	}
 }
 
-// unaccounted describes a stopped connector that has offsets, no record, and no running job in its place. Otherwise it returns "".
-func (s *state) unaccounted(ctx context.Context) (string, error) {
+// unaccounted returns the problem of a connector without a record that cannot be adopted, and that no running job replaces.
+func (s *state) unaccounted(ctx context.Context) (found Problems, _ error) {
+	if s.record.Phase == "" && !s.exists && s.MustExist && s.State != statetopic.Absent {
+		found.add(Misnamed, "the workers have no connector %s, and the files name neither a job to replace nor the start of a new copy", s.Name)
+	}
 	if s.record.Phase != "" || !s.isStopped() || s.State != statetopic.Running || len(s.runningJobs(ctx)) > 0 {
-		return "", nil
+		return found, nil
 	}
 	stored, err := s.readOffsets(ctx)
-	if err != nil || len(stored) == 0 {
-		return "", err
+	if len(stored) > 0 {
+		found.add(Halted, "connector %s is %s and has offsets, but neither the state topic nor a state directory says why. "+
+			"If it is in a cutover or was rolled back, continue where that state directory is. "+
+			"If nothing else copies its topics, resume it through Connect's REST API or its operator, and the next update adopts it", s.Name, s.status.Connector.State)
 	}
-	return fmt.Sprintf("connector %s is %s and has offsets, but neither the state topic nor a state directory says why. "+
-		"If it is in a cutover or was rolled back, continue where that state directory is. "+
-		"If nothing else copies its topics, resume it through Connect's REST API or its operator, and the next update adopts it", s.Name, s.status.Connector.State), nil
+	return found, err
 }
 
 // isIdle reports whether some partitions are not being copied, because the connector is stopped or a task has failed.
 func (s *state) isIdle() bool { return !s.isActive() || FailureOf(s.status, s.live) != "" }
-
-func (s *state) hasDiverged() bool {
-	for _, t := range s.record.Topics {
-		ofCutover := t.Epoch == s.record.Origin && t.Start != nil
-		if wasCopied := ofCutover || t.Ends != nil; t.Removed && wasCopied {
-			return true
-		}
-	}
-	isRunning := s.record.Phase == statetopic.Running && s.State == statetopic.Running
-	isOverruled := s.progress.Overruled != "" && s.progress.Overruled == s.record.Origin
-	return !isRunning || isOverruled || !s.record.RepairedAt.IsZero()
-}
 
 // longestUpdate is the time after which an update without a lease counts as interrupted.
 const longestUpdate = 10 * time.Minute
@@ -231,18 +244,18 @@ func (s *state) drift() []string {
 }
 
 // judgeConfig compares the connector and its record with the files.
-func (s *state) judgeConfig(out *Status) {
-	toUpdate := func(format string, args ...any) { out.ToUpdate = append(out.ToUpdate, fmt.Sprintf(format, args...)) }
+func (s *state) judgeConfig(f *Facts) {
+	toUpdate := func(format string, args ...any) { f.ToUpdate = append(f.ToUpdate, fmt.Sprintf(format, args...)) }
 	if s.record.Pending != nil {
 		toUpdate("an update is in progress, or was interrupted")
 	}
 	if s.isUpdating() {
 		return
 	}
-	out.Drift = s.drift()
+	f.Drift = s.drift()
 	switch {
-	case len(out.Drift) > 0:
-		toUpdate("%s", DescribeDrift(out.Drift))
+	case len(f.Drift) > 0:
+		toUpdate("%s", DescribeDrift(f.Drift))
 	case s.exists && s.State != statetopic.Absent && !maps.Equal(s.wanted(), s.live):
 		toUpdate("the migration's config has changes that are not applied yet")
 	}
@@ -269,91 +282,86 @@ func (s *state) phase() statetopic.Phase {
 	return s.record.Phase
 }
 
-// DescribeDrift describes the keys of [Status.Drift].
+// DescribeDrift describes the keys of [Facts.Drift].
 func DescribeDrift(keys []string) string {
 	return "the connector's config differs from the approved one in " + english.Join(escape.Names(keys))
 }
 
+// longestRecovery is how long restarted tasks count as failing, unless a comparison finds that they have caught up.
+const longestRecovery = 10 * time.Minute
+
 // judgeConnector judges the state of the connector and its tasks.
-func (s *state) judgeConnector(out *Status, topics []*topic) {
+func (s *state) judgeConnector(f *Facts, topics []*topic) {
+	if s.progress.Doubt != "" {
+		f.Doubt = "the last comparison ended with " + s.progress.Doubt
+	}
+	problem, restarts := TaskProblem(s.Name, s.status, s.tasks), s.progress.Restarts
+	isRecent := s.Now().Sub(restarts.At) < longestRecovery
+	isStarting := s.Cutover != nil && !s.isIn(cmp.Or(s.stored, s.local)) && s.Now().Sub(s.record.ChangedAt) < s.StartWait
 	switch phase := s.phase(); {
 	case s.isUpdating():
 	case !s.exists && phase != statetopic.Absent:
-		out.add(Deleted, "connector %s has been deleted, so nothing is copied. Connect keeps its offsets", s.Name)
+		f.Found.add(Deleted, "connector %s has been deleted, so nothing is copied. Connect keeps its offsets. An operator such as Strimzi deletes a connector that has no resource", s.Name)
+	case s.isStopped() && s.record.Pending != nil && s.record.Pending.HasOffsets:
+		f.Found.add(Halted, "connector %s was not started, because %s", s.Name, earlierOffsets)
 	case s.isStopped() && s.record.Pending != nil && s.record.Pending.Stops:
-		out.add(Halted, "connector %s is %s, because an update was interrupted", s.Name, s.status.Connector.State)
+		f.Found.add(Halted, "connector %s is %s, because an update was interrupted", s.Name, s.status.Connector.State)
 	case s.isStopped() && phase == statetopic.Running:
-		out.add(Halted, "connector %s is %s, so nothing is copied: find out who changed its state", s.Name, s.status.Connector.State)
+		f.Found.add(Halted, "connector %s is %s, so nothing is copied: find out who changed its state", s.Name, s.status.Connector.State)
 	case !s.isActive():
 	case FailureOf(s.status, s.live) != "":
-		out.add(TaskFailed, "%s", FailureOf(s.status, s.live))
-	case out.Has(WorkerLost):
-	case len(sourceNames(topics)) > 0:
-		if problem := missingTasks(s.Name, s.status, s.tasks); problem != "" {
-			out.add(TasksMissing, "%s", problem)
-		}
+		f.Found.add(TaskFailed, "%s", FailureOf(s.status, s.live))
+	case f.Found.Has(WorkerLost):
+	case problem != "" && len(sourceNames(topics)) > 0 && isStarting:
+		f.Doubt = "not every task has started yet"
+	case problem != "" && len(sourceNames(topics)) > 0:
+		f.Found.add(TasksMissing, "%s", problem)
+	case isRecent && restarts.Count > 1:
+		f.Found.add(KeepsFailing, "the tasks of connector %s have failed %d times, and have not caught up since: search the worker's log for the cause", s.Name, restarts.Count)
+	case isRecent:
+		f.Doubt = "a task has failed and was restarted since the last complete comparison"
 	}
 }
 
-// judgeTopics judges each topic by its ids and by the last comparison.
-func (s *state) judgeTopics(out *Status, topics []*topic) {
-	out.Topics = map[string]string{}
-	named := s.selectionOf(s.effective()).names
-	var copied, uncompared, foreign int64
-	for _, t := range topics {
-		if t.isDeleted() || t.replacement() != "" {
-			out.Diverged = true
-		}
-		if t.isDeleted() {
-			if slices.Contains(named, t.name) {
-				out.add(TopicDeleted, "the source no longer lists topic %s: remove it from the connector's topics, or create it again", t.name)
-			}
-			continue
-		}
-		out.Topics[t.name] = t.Target
-		if detail := t.replacement(); detail != "" {
-			out.add(Damaged, "%s", detail)
-			continue
-		}
-		if stall := preflight.MissingPartitions(s.effective(), t.name, len(t.source.Partitions), len(t.target.Partitions)); stall != "" {
-			out.add(Stalled, "%s", stall)
-		}
-		if sign := t.progress.OtherWriter; sign != "" && s.isActive() && !s.waivesWriters(t) {
-			out.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
-		}
-		for partition, p := range collect.InOrder(t.progress.Partitions) {
-			copied += p.Copied + p.Verified - p.Source // the position may not have moved yet
-			uncompared += p.Uncompared
-			if _, hasStart := t.Start[partition]; hasStart && !s.waivesWriters(t) && !p.TargetGaps && p.Uncompared == 0 {
-				foreign += p.Foreign + p.LaterForeign
-			}
-			if f := p.Fault; f != nil {
-				out.add(Damaged, "the comparison at %s failed in %s, from source offset %d: %s", offsetmap.At(f.At), t.sourceOf(partition), f.First, f.Detail)
-				out.FailedAt = f.At
+// verified returns what the comparisons of a topic have found.
+func (s *state) verified(t *topic) Verified {
+	v := Verified{Partial: t.Adopted, Since: t.progress.Since, Until: t.progress.ProvenAt, HasRecords: t.progress.Journaled}
+	if covered := cmp.Or(t.progress.Covered, len(t.progress.Partitions)); covered < len(t.source.Partitions) {
+		v.Until = time.Time{}
+	}
+	if t.Target == "" {
+		v.Unknown = unknownTarget
+	}
+	if detail := t.replacement(); detail != "" {
+		v.Faults = []string{detail}
+		return v
+	}
+	for _, partition := range t.source.Partitions {
+		p := t.progress.Partitions[partition]
+		v.HasRecords = v.HasRecords || p.Copied > 0 || p.Verified > p.Source // the position may not have moved yet
+		v.Duplicates += t.duplicates(partition)
+		v.Foreign += s.foreignIn(t, partition)
+		v.Uncompared += p.Uncompared
+		if f := p.Fault; f != nil {
+			v.Faults = append(v.Faults, DescribeFault(t.sourceOf(partition), *f))
+			if isSaved := s.progress.Topics[t.name].Partitions[partition].Fault != nil; isSaved {
+				v.FailedAt = f.At
 			}
 		}
-		switch at := t.progress.ProvenAt; {
-		case at.IsZero() || len(t.progress.Partitions) < len(t.source.Partitions) && t.target.Name != "":
-			out.Unproven = append(out.Unproven, t.name)
-		case out.ProvenAt.IsZero() || at.Before(out.ProvenAt):
-			out.ProvenAt = at
-		}
-		if t.Adopted {
-			out.Notes = append(out.Notes, "topic "+t.name+" was adopted, so only the records since then are verified")
-		}
 	}
-	if copied == 0 || len(out.Unproven) > 0 {
-		out.ProvenAt = time.Time{}
+	return v
+}
+
+// DescribeFault says where a fault is, and what it is.
+func DescribeFault(tp offsetmap.TopicPartition, f statetopic.Fault) string {
+	where := tp.String()
+	if !isUnlocated(&f) {
+		where += fmt.Sprintf(", from source offset %d", f.First)
 	}
-	if foreign > 0 {
-		out.Notes = append(out.Notes, "the target has "+english.Phrase(foreign, "record that is no copy", "records that are no copies")+" of a source record")
+	if f.Truncated || f.At.IsZero() {
+		return fmt.Sprintf("the copy is damaged in %s: %s", where, f.Detail)
 	}
-	if lost := s.record.Lost; lost > 0 {
-		out.Notes = append(out.Notes, "repairs have accepted the loss of "+english.Count(lost, "offset")+", which no comparison covers")
-	}
-	if uncompared > 0 {
-		out.Notes = append(out.Notes, "retention removed "+english.Phrase(uncompared, "offset before it was", "offsets before they were")+" compared")
-	}
+	return fmt.Sprintf("the comparison at %s failed in %s: %s", offsetmap.At(f.At), where, f.Detail)
 }
 
 // waivesWriters reports whether other producers may write to a topic's target.
@@ -365,123 +373,76 @@ func (s *state) isWaived(check, scope string) bool {
 	return slices.ContainsFunc(s.Waivers, func(a offsetmap.Acceptance) bool { return a.Check == check && a.Scope == scope })
 }
 
-// ReadEnds reads the end offsets of the target topics, and then those of the source topics. It leaves out what it cannot read.
-func ReadEnds(ctx context.Context, source, target preflight.Admin, sourceTopics, targetTopics []string) (ends Ends) {
-	ends.Target, _ = kafkaread.List(ctx, target, "end offset", target.ListEndOffsets, targetTopics...)
-	ends.Source, _ = kafkaread.List(ctx, source, "end offset", source.ListEndOffsets, sourceTopics...)
-	return ends
-}
-
-// judgeEnds compares the end offsets with the last comparison. Each new source offset explains at most one new
-// target record, so a target that has grown by more has duplicates, or another producer's records.
-func (s *state) judgeEnds(ctx context.Context, out *Status, topics []*topic) {
-	topics = collect.Without(topics, func(t *topic) bool { return t.isDeleted() || t.replacement() != "" || len(t.progress.Partitions) == 0 })
-	if len(topics) == 0 || s.isUpdating() {
+// judgeLogs checks the logs of the topics against the last comparison.
+func (s *state) judgeLogs(ctx context.Context, f *Facts, topics []*topic, logs *Logs) {
+	for _, t := range topics {
+		if stall := preflight.MissingPartitions(s.effective(), t.name, len(t.source.Partitions), len(t.target.Partitions)); stall != "" {
+			f.Found.add(NoPartition, "%s", stall)
+		}
+		if sign := t.progress.OtherWriter; sign != "" && s.isActive() && !s.waivesWriters(t) {
+			f.Found.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
+		}
+	}
+	if unread := logs.unread(topics); len(unread) > 0 {
+		f.Found.add(Unreadable, "the end offsets of %s or of the copy could not be read: a partition may have no leader", english.List(unread, 5))
+	}
+	if err := s.checkPositions(ctx, topics, logs.ends); err != nil {
+		f.Found.add(Unreadable, "a partition has a new leader, and it is unknown whether that has all verified records: %v", err)
+	}
+	if s.isUpdating() {
 		return
 	}
-	var ends Ends
-	if s.Listing != nil && s.Listing.Ends != nil {
-		ends = s.Listing.Ends()
-	} else {
-		ends = ReadEnds(ctx, s.Source.Admin, s.Target.Admin, sourceNames(topics), targetNames(topics))
+	if s.exists && s.isIdle() {
+		ctx, cancel := context.WithTimeout(ctx, lagTimeout)
+		defer cancel()
+		backlogs, err := s.backlogs(ctx, topics)
+		if err != nil {
+			f.Found.add(Unreadable, "it is unknown whether the source still has the records that are not copied yet: %v", err)
+		}
+		for _, l := range expired(backlogs) {
+			f.Found.add(Damaged, "%s", l)
+		}
 	}
+	if !f.Found.Has(OtherWriter) && s.phase() == statetopic.Running { // the start of a stopped copy checks for another writer
+		s.judgeGrowth(f, topics, logs)
+	}
+}
+
+// judgeGrowth compares the end offsets with the last comparison. Each new source offset explains at most one new
+// target record, so a target that has grown by more has duplicates, or another producer's records.
+func (s *state) judgeGrowth(f *Facts, topics []*topic, logs *Logs) {
 	var extra int64
 	var where english.ListBuilder
 	for _, t := range topics {
 		for partition, p := range collect.InOrder(t.progress.Partitions) {
-			sourceEnd := valueOf(ends.Source[t.sourceOf(partition)].Offset)
-			targetEnd := valueOf(ends.Target[t.targetOf(partition)].Offset)
-			if p.Fault != nil || sourceEnd < 0 || targetEnd < 0 {
-				continue
-			}
-			if detail := truncation(p, sourceEnd, targetEnd); detail != "" {
-				out.add(Damaged, "%s: %s", t.sourceOf(partition), detail)
-				continue
-			}
-			offsetsAreCopies := p.Copied > 0 && !p.TargetGaps && !s.waivesWriters(t)
-			if n := targetEnd - p.Target - p.LaterRepeated - p.LaterForeign - (sourceEnd - p.Source); n > 0 && offsetsAreCopies {
+			sourceEnd, targetEnd := logs.ends(t, partition)
+			offsetsAreCopies := p.Copied > 0 && p.Fault == nil && !p.TargetGaps && !s.waivesWriters(t)
+			if n := targetEnd - p.Target - p.LaterRepeated - p.LaterForeign - (sourceEnd - p.Source); n > 0 && offsetsAreCopies && sourceEnd >= 0 {
 				extra += n
 				where.Add("%s", t.targetOf(partition))
 			}
 		}
 	}
-	if extra > 0 && !out.Has(OtherWriter) && s.phase() == statetopic.Running { // nothing compares a stopped copy, and its start checks for another writer
-		out.add(Unexplained, "since the last comparison, the target has received %s more than the source, in %s: "+
+	if extra > 0 {
+		f.Found.add(Unexplained, "since the last comparison, the target has received %s more than the source, in %s: "+
 			"they are duplicates after a crash, or another producer writes there", english.Count(extra, "record"), &where)
 	}
 }
 
-// runningJobs returns the ids of the running jobs that have the old job's name or id.
-func (s *state) runningJobs(ctx context.Context) (ids []string) {
-	name := s.record.Job
+func (s *state) jobName() string {
 	if s.record.Origin == "" {
-		name = cmp.Or(name, s.Job)
+		return cmp.Or(s.record.Job, s.Job)
 	}
+	return s.record.Job
+}
+
+// runningJobs returns the ids of the running jobs that have the old job's name or id.
+func (s *state) runningJobs(ctx context.Context) []string {
+	name := s.jobName()
 	if name == "" || s.Jobs == nil {
 		return nil
 	}
-	for _, job := range s.Jobs(ctx, name) {
-		id := string(job.ID)
-		isOther := slices.Contains(s.record.OtherJobs, id) || s.isWaived(checkid.FlinkNamesakeRunning, id)
-		if isOld := job.Name == name || id == name; isOld && job.State.Alive() && !isOther {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
-// FailureOf describes what has FAILED, or returns "". It gives the first line of the stack
-// trace and the root cause, without the values of the config's secrets.
-func FailureOf(status connectrest.Status, config connectrest.Config) string {
-	var what, trace string
-	if status.Connector.State == connectrest.StateFailed {
-		what, trace = "the connector", status.Connector.Trace
-	}
-	for _, t := range status.Tasks {
-		if what == "" && t.State == connectrest.StateFailed {
-			what, trace = fmt.Sprintf("task %d", t.ID), t.Trace
-		}
-	}
-	if what == "" {
-		return ""
-	}
-	line, rest, _ := strings.Cut(trace, "\n")
-	const causedBy = "Caused by: "
-	if i := strings.LastIndex(rest, causedBy); i >= 0 {
-		cause, _, _ := strings.Cut(rest[i+len(causedBy):], "\n")
-		line += ": " + cause
-	}
-	return what + " FAILED: " + config.Scrub(line) + producerFix(line, config)
-}
-
-// producerFix names the settings behind a failure of the producer, or returns "".
-func producerFix(failure string, config connectrest.Config) string {
-	switch {
-	case strings.Contains(failure, "RecordTooLargeException"):
-		return fmt.Sprintf(" Set %s and %s in the connector's config to twice the record's size. "+
-			"If the broker has refused the record, raise the target topic's max.message.bytes", mm2config.KeyRequestSize, mm2config.KeyBufferMemory)
-	case strings.Contains(failure, "ClusterAuthorizationException") && config[mm2config.KeyIdempotence] == "true":
-		return fmt.Sprintf(" Give the workers' login the Write ACL on the target topics. If it has that, set %s to false", mm2config.KeyIdempotence)
-	}
-	return ""
-}
-
-// missingTasks says which of the configured tasks are not RUNNING, or returns "". A task that has never started has no status.
-func missingTasks(name string, status connectrest.Status, configured int) string {
-	running := 0
-	for _, t := range status.Tasks {
-		if t.State == connectrest.StateRunning {
-			running++
-		}
-	}
-	switch all := max(configured, len(status.Tasks)); {
-	case all == 0:
-		return fmt.Sprintf("connector %s is %s, but it has no tasks: check its login to the source and its ACLs there, because it cannot list the topics without them",
-			name, status.Connector.State)
-	case running < all:
-		return fmt.Sprintf("only %d of %s of connector %s %s: a worker may have been lost, and Connect moves its tasks after scheduled.rebalance.max.delay.ms",
-			running, english.Count(all, "task"), name, english.Agree(running, "runs", "run"))
-	default:
-		return ""
-	}
+	return slices.DeleteFunc(s.Jobs(ctx, name), func(id string) bool {
+		return slices.Contains(s.record.OtherJobs, id) || s.isWaived(checkid.FlinkNamesakeRunning, id)
+	})
 }

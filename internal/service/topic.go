@@ -4,107 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-// A selection says which topics a config copies, and where to.
-type selection struct {
-	policy    mm2config.Policy
-	hasPolicy bool
-	// selector is nil if only Java can evaluate the config, as with a custom filter class.
-	selector *mm2config.Selector
-	// names are the topics that the config spells out. Every other topic that it selects has one of the prefixes.
-	names, prefixes []string
-}
-
-func (s *state) selectionOf(config connectrest.Config) *selection {
-	key := fmt.Sprint(map[string]string(config))
-	if known := s.selections[key]; known != nil {
-		return known
-	}
-	sel := &selection{}
-	sel.names, sel.prefixes = mm2config.NamesAndPrefixes(cmp.Or(config["topics"], ".*"))
-	if policy, err := mm2config.PolicyOfConfig(config); err == nil {
-		sel.policy = policy
-		sel.hasPolicy = true
-		sel.selector, _ = mm2config.NewSelector(mm2config.Settings{Config: config}, policy, s.version)
-	}
-	s.selections[key] = sel
-	return sel
-}
-
-// copies reports whether the config selects a topic. MirrorMaker 2 also copies heartbeats that it does not select.
-func (sel *selection) copies(topic string) bool {
-	if sel.selector == nil {
-		return slices.Contains(sel.names, topic)
-	}
-	return sel.mayMatch(topic) && sel.selector.Copies(topic) && !sel.isUnaskedHeartbeats(topic)
-}
-
-func (sel *selection) mayMatch(topic string) bool {
-	return slices.Contains(sel.names, topic) || slices.ContainsFunc(sel.prefixes, func(prefix string) bool { return strings.HasPrefix(topic, prefix) })
-}
-
-func (sel *selection) isUnaskedHeartbeats(topic string) bool {
-	isHeartbeats := topic == "heartbeats" || strings.HasSuffix(topic, ".heartbeats")
-	return isHeartbeats && !slices.Contains(sel.names, topic)
-}
-
-// target returns the name of a topic's copy, or "" if the config has a replication policy of its own.
-func (sel *selection) target(topic string) string {
-	if !sel.hasPolicy {
-		return ""
-	}
-	return sel.policy.Target(topic)
-}
-
-// writes reports whether a config copies a source topic to a target topic.
-func (s *state) writes(config connectrest.Config, source, target string) bool {
-	if config == nil {
-		return false
-	}
-	sel := s.selectionOf(config)
-	return sel.selector == nil || sel.copies(source) && sel.target(source) == target
-}
-
-// selected returns the sorted source topics that a config selects. A topic that was copied stays among them after its deletion.
-func (s *state) selected(config connectrest.Config) []string {
-	sel := s.selectionOf(config)
-	var names []string
-	add := func(name string) {
-		if listed, exists := s.source.Topics[name]; exists && !listed.Internal && sel.copies(name) {
-			names = append(names, name)
-		}
-	}
-	for _, name := range sel.names {
-		add(name)
-	}
-	if len(sel.prefixes) > 0 {
-		for name := range s.source.Topics {
-			add(name)
-		}
-	}
-	for name, recorded := range s.record.Topics {
-		if sel.copies(name) || sel.selector == nil && !recorded.Removed {
-			names = append(names, name)
-		}
-	}
-	for name, progress := range s.progress.Topics {
-		if progress.Epoch == s.record.Origin && sel.copies(name) {
-			names = append(names, name)
-		}
-	}
-	return collect.SortedUnique(names)
-}
 
 // A topic is one source topic with its target, as it was recorded and as it is now.
 type topic struct {
@@ -112,7 +19,8 @@ type topic struct {
 	name     string
 	progress statetopic.TopicProgress
 	// source and target have no partitions if the cluster does not list them.
-	source, target kafkaread.Topic
+	source, target             kafkaread.Topic
+	sourceEpochs, targetEpochs []int32 // of their leaders
 }
 
 // topics returns the topics that a config selects.
@@ -127,13 +35,22 @@ func (s *state) topics(config connectrest.Config) []*topic {
 func (s *state) topic(name string, config connectrest.Config) *topic {
 	recorded, found := s.record.Topics[name]
 	if !found {
-		recorded = statetopic.Topic{Target: s.selectionOf(config).target(name), Epoch: s.record.Origin, Adopted: !s.record.Phase.InService()}
+		// Earlier releases have adopted a connector without any topic if they could not evaluate its selection.
+		hadNoTopics := len(s.record.Topics) == 0 && s.selectionOf(config).selector == nil
+		isAdopted := s.record.Origin == "" && (!s.record.Phase.InService() || hadNoTopics)
+		recorded = statetopic.Topic{Epoch: s.record.Origin, Adopted: isAdopted}
+	}
+	if recorded.Target == "" {
+		recorded.Target = cmp.Or(s.selectionOf(config).target(name), s.observed.target(name))
 	}
 	t := &topic{Topic: recorded, name: name, source: s.source.Topics[name], target: s.target.Topics[recorded.Target]}
+	t.sourceEpochs, t.targetEpochs = s.source.LeaderEpochs[name], s.target.LeaderEpochs[recorded.Target]
 	if progress, found := s.progress.Topics[name]; found && progress.Epoch == t.Epoch {
 		t.progress = progress
 		t.progress.Partitions = maps.Clone(progress.Partitions)
-		maps.DeleteFunc(t.progress.Partitions, func(partition int32, p statetopic.PartitionProgress) bool { return p.From != t.Start[partition] })
+		maps.DeleteFunc(t.progress.Partitions, func(partition int32, p statetopic.PartitionProgress) bool {
+			return p.From != t.Start[partition] || p.Repairs != t.Repaired[partition].Count
+		})
 		if wasRewound := len(t.progress.Partitions) < len(progress.Partitions); wasRewound {
 			t.progress.ProvenAt = time.Time{}
 		}

@@ -216,10 +216,13 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	if u.state, err = c.read(ctx); err != nil {
 		return u, err
 	}
-	if why, err := u.unaccounted(ctx); err != nil {
+	switch found, err := u.unaccounted(ctx); {
+	case err != nil:
 		return u, err
-	} else if why != "" {
-		return u, hint.Blockedf("%s", why)
+	case found.Has(Misnamed):
+		return u, hint.Next(hint.Blockedf("%s", found[0].Detail), "{run:update --dry-run}, after you correct {set:connector.name}, or set {set:connector.start} for a new copy")
+	case len(found) > 0:
+		return u, hint.Blockedf("%s", found[0].Detail)
 	}
 	if err := u.findOwner(); err != nil || !u.Managed {
 		return u, err
@@ -240,6 +243,9 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 		u.req.Repair = true
 		u.needsPerson = "a repair was interrupted"
 	}
+	if pending != nil && pending.HasOffsets {
+		u.needsPerson = earlierOffsets
+	}
 	u.findConfig()
 	u.findActions()
 	if u.req.Repair && u.State != statetopic.Absent && !u.isNew {
@@ -256,7 +262,7 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 
 // changesPhase reports whether the record must change, even if the connector is already as the files say.
 func (u *updater) changesPhase() bool {
-	return u.stored != nil && u.record.Phase.InService() && u.record.Phase != u.State
+	return cmp.Or(u.stored, u.local) != nil && u.record.Phase.InService() && u.record.Phase != u.State
 }
 
 // findOwner finds out whether the files govern the connector. If it cannot tell, they do not.

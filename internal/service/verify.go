@@ -3,28 +3,39 @@ package service
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // VerifyOptions configure [Connector.Verify].
 type VerifyOptions struct {
-	// Within limits the wait for records that are not on the target yet.
+	// Within limits the comparison, including the wait for records that are not on the target yet.
 	Within time.Duration
-	// Round makes a single pass, and does not compare a partition with a known fault again.
-	Round          bool
+	// Quiet, if not zero, ends that wait once no record has arrived for so long.
+	Quiet time.Duration
+	// Patient makes Within limit only that wait.
+	Patient bool
+	// Round makes a single pass, and does not compare a partition with a known fault again. It implies VisibleOnly.
+	Round bool
+	// VisibleOnly does not wait for an open transaction on the source.
+	VisibleOnly bool
+	// Committed ends at Connect's offsets, so that there is nothing to wait for.
+	Committed bool
+	// FromStart also compares again all earlier records that the source still has.
+	FromStart      bool
 	BytesPerSecond int64
 	Progress       func(proof.Progress)
 }
@@ -32,14 +43,21 @@ type VerifyOptions struct {
 // A Verification is the result of [Connector.Verify]. Its counts include those of earlier comparisons.
 type Verification struct {
 	proof.Report
-	// OtherWriters describes the signs of another producer that are new.
-	OtherWriters []string
-	// Shared has the source partitions in which records that are no copies are expected.
-	Shared map[offsetmap.TopicPartition]bool
-	// Lost is that of [statetopic.Record].
-	Lost int64
+	Record statetopic.Record
+	// Idle says that the connector is stopped or deleted on purpose.
+	Idle bool
+	// Expected has the source partitions whose foreign records do not show another producer.
+	Expected map[offsetmap.TopicPartition]bool
+	// Removed has the last reports of the topics that the connector no longer selects.
+	Removed []proof.PartitionReport
+	// TopicIDs has the ids of the source topics.
+	TopicIDs map[string]offsetmap.TopicID
+	// Uncompared counts the offsets that retention removed before they were compared.
+	Uncompared int64
+	// Uncovered describes the topics that should be copied, and that the report lacks.
+	Uncovered []string
 
-	doubled bool // a partition may be written twice
+	isDoubled, mayBeDoubled bool // see pass
 }
 
 // Err returns nil unless the target lacks records, or some are not compared yet.
@@ -67,49 +85,105 @@ const (
 	quietPass = 2 * time.Second
 	// passInterval is the time between two passes.
 	passInterval = time.Second
+	// longestPass limits a pass that should last for as long as it makes progress.
+	longestPass = 24 * time.Hour
+	// Only new records can show whether duplicates keep arriving. A comparison waits doubledPatience passes for each, and doubledWait in all.
+	doubledPatience, doubledWait = 5, 20 * time.Second
 )
 
 // Verify compares the records that are new since the last comparison, each topic by itself, and saves how far it has come.
-// A source topic that was deleted is left out. The error says why nothing could be compared.
+// A source topic that was deleted is left out. The error says why nothing could be compared. It is
+// [outcome.ErrNotInService] if the files do not govern the connector.
 func (c *Connector) Verify(ctx context.Context, o VerifyOptions) (*Verification, error) {
 	s, err := c.read(ctx)
 	if err != nil {
 		return nil, err
 	}
+	if !s.isManaged() {
+		return nil, outcome.ErrNotInService
+	}
 	s.saveQuietly(ctx, s.saveKnown(ctx))
-	return s.verify(ctx, o)
+	isIdle := !s.isActive() && s.phase() != statetopic.Running
+	if isIdle && !s.exists {
+		return &Verification{Idle: true}, nil
+	}
+	o.Committed = o.Committed || isIdle
+	v, err := s.verify(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	v.Idle = isIdle
+	return v, nil
 }
 
 func (s *state) verify(ctx context.Context, o VerifyOptions) (*Verification, error) {
+	v, err := s.verifyWhile(ctx, o, 0)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range s.allTopics() {
+		for partition := range collect.InOrder(t.progress.Partitions) {
+			if t.Removed && t.replacement() == "" {
+				v.Removed = append(v.Removed, t.verifiedReport(partition))
+			}
+		}
+	}
+	found, _ := s.uncovered(ctx)
+	for _, p := range found {
+		v.Uncovered = append(v.Uncovered, p.Detail)
+	}
+	if isWhole := v.Outcome == proof.Proven || v.Outcome == proof.NothingToCopy; isWhole && len(v.Uncovered) > 0 {
+		v.Outcome = proof.NotProven
+	}
+	if limit := s.record.MaxDuplicates; limit != nil && v.Total.Repeated > limit.Count && v.Count(proof.PartitionProven)+v.Count(proof.PartitionNothingToCopy) == len(v.Partitions) {
+		v.Outcome = TooManyRepeated
+	}
+	return v, nil
+}
+
+// verifyWhile makes passes until every record has arrived, and it is known whether duplicates keep arriving.
+// patience is how many passes may still show that.
+func (s *state) verifyWhile(ctx context.Context, o VerifyOptions, patience int) (*Verification, error) {
 	deadline := time.Now().Add(o.Within)
-	ends := map[offsetmap.TopicPartition]int64{}
-	var otherWriters []string
-	for {
+	g := s.awaitTransactions(ctx, o)
+	for copied, arrived := int64(-1), time.Now(); ; {
 		topics := s.topics(s.effective())
-		v, err := s.compare(ctx, topics, ends, o, max(time.Until(deadline), quietPass))
+		within := max(time.Until(deadline), quietPass)
+		if o.Patient {
+			within = longestPass
+		}
+		v, err := s.compare(ctx, topics, g, o, within)
 		if err != nil {
 			return nil, err
 		}
-		waits := v.Count(proof.PartitionPending)+v.Count(proof.PartitionHidden) > 0 && v.Outcome != proof.Failed && v.Outcome != proof.ProgressWithoutRecords
-		isOverdue := time.Until(deadline) < passInterval
-		s.progress.Doubt = ""
-		if waits && isOverdue && !o.Round {
-			s.progress.Doubt = string(v.Outcome)
+		o.FromStart = false
+		waits := v.Count(proof.PartitionPending)+v.Count(proof.PartitionHidden) > 0
+		if patience--; v.mayBeDoubled {
+			patience = doubledPatience
+		}
+		hasFault := slices.ContainsFunc(v.Partitions, isFault)
+		isUnsure := len(g.writers) == 0 && (v.isDoubled || patience > 0)
+		if v.Total.Copied > copied {
+			copied, arrived = v.Total.Copied, time.Now()
+		}
+		isQuiet := o.Quiet > 0 && time.Since(arrived) >= o.Quiet
+		isOver := o.Round || isQuiet || time.Until(deadline) < passInterval || s.isIdle() || g.rereading || hasFault
+		isLast := isOver || !waits && !isUnsure
+		if !waits && !o.Committed || isLast && !o.Round && !o.Committed {
+			s.progress.Doubt = doubtOf(v.Report)
+		}
+		if isLast {
+			s.noteBacklogs(ctx, pendingTopics(topics, v.Report))
 		}
 		s.saveProgress(ctx, topics)
-		if len(v.OtherWriters) > 0 {
-			otherWriters = v.OtherWriters
-		}
-		v.OtherWriters = otherWriters
-		unsure := v.doubled && len(otherWriters) == 0
-		if o.Round || !waits && !unsure || isOverdue {
+		if isLast {
 			return v, nil
-		}
-		if !waits {
-			clear(ends)
 		}
 		if err := s.Sleep(ctx, passInterval); err != nil {
 			return nil, err
+		}
+		if !waits {
+			g = newGoal(s.Now())
 		}
 		// The connector may have been stopped, or may have created a target partition.
 		again, err := s.read(ctx)
@@ -117,201 +191,89 @@ func (s *state) verify(ctx context.Context, o VerifyOptions) (*Verification, err
 			return nil, err
 		}
 		s.target, s.exists, s.status = again.target, again.exists, again.status
-		if !s.isActive() || FailureOf(s.status, s.live) != "" {
-			return v, nil
+	}
+}
+
+// doubtOf returns the outcome of a comparison that has neither found every record nor a fault. Otherwise it returns "".
+func doubtOf(r proof.Report) string {
+	if r.Outcome == proof.NotProven || r.Outcome == proof.NoProgress {
+		return string(r.Outcome)
+	}
+	return ""
+}
+
+func pendingTopics(topics []*topic, r proof.Report) []*topic {
+	pending := map[string]bool{}
+	for _, p := range r.Partitions {
+		pending[p.Source.Topic] = pending[p.Source.Topic] || p.Outcome == proof.PartitionPending
+	}
+	return collect.Without(topics, func(t *topic) bool { return !pending[t.name] })
+}
+
+// A goal is what the passes of one comparison share.
+type goal struct {
+	// at is a time before the source's end offsets were read.
+	at time.Time
+	// ends has the source offset up to which each partition is compared. A pass adds those that it lacks.
+	ends map[offsetmap.TopicPartition]int64
+	// hidden is nil unless the comparison has waited for open transactions. It has the offsets that stayed hidden.
+	hidden map[offsetmap.TopicPartition]proof.OffsetRun
+	// writers has the signs of another producer, by topic.
+	writers map[string]string
+	// rereading says that the earlier records were to be compared again, and that this has not finished.
+	rereading bool
+}
+
+func newGoal(now time.Time) *goal {
+	return &goal{at: now, ends: map[offsetmap.TopicPartition]int64{}, writers: map[string]string{}}
+}
+
+// awaitTransactions returns the goal of a comparison, after it has given the open transactions half of its time to end.
+func (s *state) awaitTransactions(ctx context.Context, o VerifyOptions) *goal {
+	g := newGoal(s.Now())
+	if o.Round || o.VisibleOnly || o.Committed || isolationOf(s.effective()) != offsetmap.ReadCommitted {
+		return g
+	}
+	logs, err := kafkaread.Ranges(ctx, s.Source.Admin, sourceNames(s.topics(s.effective()))...)
+	if err != nil { // the pass reports it
+		return g
+	}
+	g.hidden = map[offsetmap.TopicPartition]proof.OffsetRun{}
+	for tp, log := range logs {
+		if run := proof.HiddenIn(log, offsetmap.ReadCommitted); run.From < run.To {
+			g.hidden[tp] = run
 		}
 	}
-}
-
-// A pass is one comparison of some topics.
-type pass struct {
-	*state
-	source, target map[offsetmap.TopicPartition]offsetmap.Range
-	stored         offsets // nil if they could not be read
-	mayBeCompacted func(topic string) bool
-	run            []proof.Partition
-	reports        []proof.PartitionReport // of the partitions that are not compared
-}
-
-// compare makes one pass, and updates the progress of the topics. ends has the source offset up to which each
-// partition is compared. It gets the current end offset of a partition that it lacks.
-func (s *state) compare(ctx context.Context, topics []*topic, ends map[offsetmap.TopicPartition]int64, o VerifyOptions, within time.Duration) (*Verification, error) {
-	p := &pass{state: s}
-	if err := p.measure(ctx, topics); err != nil {
-		return nil, err
+	if len(g.hidden) > 0 {
+		wait := min(o.Within/2, cmp.Or(max(o.Quiet, 0), o.Within))
+		s.logWait(ctx, "the end of an open transaction in "+english.List(collect.KeysInOrder(g.hidden), 5), wait)
+		proof.AwaitStable(ctx, s.Source.Admin, g.hidden, wait)
 	}
-	for _, t := range topics {
-		for _, partition := range t.source.Partitions {
-			p.add(t, partition, ends, o.Round)
+	return g
+}
+
+// Follow calls round at intervals, until it returns an error, or until the next round would begin after length has passed.
+// A length of zero has no end. After each round, it writes back what the stores' topics have lost.
+func Follow(ctx context.Context, every, length time.Duration, log *slog.Logger, stores func() []*statetopic.Store, round func() error) error {
+	for began := time.Now(); ; {
+		due := time.Now().Add(every)
+		if err := round(); err != nil {
+			return err
 		}
-	}
-	var marks []proof.PartitionMark
-	var compared []proof.PartitionReport
-	if len(p.run) > 0 {
-		report, err := proof.Run(ctx, proof.Options{
-			Source:     proof.Cluster{Options: s.Source.Options, Admin: s.Source.Admin, Isolation: isolationOf(s.effective())},
-			Target:     proof.Cluster{Options: s.Target.Options, Admin: s.Target.Admin, Isolation: offsetmap.ReadCommitted},
-			Partitions: p.run, Bound: within, Quiet: quietPass, Interval: 250 * time.Millisecond,
-			Window: window, Lookback: -1, StampsUntimed: true, OmitsLag: true, BytesPerSecond: o.BytesPerSecond,
-			Progress: o.Progress, Marks: func(last []proof.PartitionMark) { marks = last },
-		})
-		if err != nil {
-			return nil, err
+		for _, store := range stores() {
+			switch restored, err := store.Restore(ctx); {
+			case err != nil && ctx.Err() == nil:
+				log.WarnContext(ctx, "the state topic has lost its records, and they could not be written back", "error", err)
+			case restored > 0:
+				log.WarnContext(ctx, "the state topic had lost records, so they were written back", "detail",
+					fmt.Sprintf("find out who has deleted topic %s, or check that it has cleanup.policy=compact", store.Topic()))
+			}
 		}
-		compared = report.Partitions
-		if slices.ContainsFunc(compared, proof.WaitsForRecords) && p.stored != nil {
-			targets, _ := kafkaread.Ranges(ctx, s.Target.Admin, targetNames(topics)...) // a partition that is not measured keeps waiting
-			proof.FindWithoutRecords(compared, p.stored, targets)
+		if length > 0 && due.Sub(began) >= length {
+			return nil
 		}
-	}
-	return p.conclude(topics, compared, marks), nil
-}
-
-// measure reads Connect's offsets, then the target's, and then the source's. So every record below
-// a stored offset is on the target as measured, and every copy there is of a record in the source as measured.
-func (p *pass) measure(ctx context.Context, topics []*topic) (err error) {
-	if p.exists {
-		p.stored, _ = p.readOffsets(ctx) // without them, only the loss of a partition's last records is noticed later
-	}
-	p.mayBeCompacted = compacted(ctx, p.Source.Admin, sourceNames(topics))
-	var unmeasured *kafkaread.UnmeasuredError
-	p.target, err = kafkaread.Ranges(ctx, p.Target.Admin, targetNames(topics)...)
-	if err != nil && !errors.As(err, &unmeasured) {
-		return fmt.Errorf("read the target's offsets: %w", err)
-	}
-	p.source, err = kafkaread.Ranges(ctx, p.Source.Admin, sourceNames(topics)...)
-	if err != nil && !errors.As(err, &unmeasured) {
-		return fmt.Errorf("read the source's offsets: %w", err)
-	}
-	return nil
-}
-
-// readableEnd returns the source offset up to which the connector can read.
-func (s *state) readableEnd(r offsetmap.Range) int64 {
-	if isolationOf(s.effective()) == offsetmap.ReadCommitted {
-		return valueOf(r.Stable)
-	}
-	return valueOf(r.End)
-}
-
-// add adds a partition to the run, or reports why it is not compared.
-func (p *pass) add(t *topic, partition int32, ends map[offsetmap.TopicPartition]int64, skipsFaults bool) {
-	tp := t.sourceOf(partition)
-	source, target := p.source[tp], p.target[t.targetOf(partition)]
-	if _, fixed := ends[tp]; !fixed && p.readableEnd(source) >= 0 {
-		ends[tp] = p.readableEnd(source)
-	}
-	skip := func(result proof.PartitionOutcome, reason string) {
-		p.reports = append(p.reports, proof.PartitionReport{Source: tp, Target: t.targetOf(partition), End: source.End, Outcome: result, Reason: reason})
-	}
-	switch {
-	case t.replacement() != "":
-		skip(proof.PartitionFailed, t.replacement())
-		return
-	case t.Target == "":
-		skip(proof.PartitionUnread, "the connector has a replication policy of its own, so the target topic is not known")
-		return
-	case source.Start.IsNone() || p.readableEnd(source) < 0:
-		skip(proof.PartitionUnread, "the source's offsets could not be read")
-		return
-	case !t.target.Has(partition) && source.Empty():
-		skip(proof.PartitionNothingToCopy, "")
-		return
-	case !t.target.Has(partition):
-		stall := preflight.MissingPartitions(p.effective(), t.name, len(t.source.Partitions), len(t.target.Partitions))
-		skip(proof.PartitionPending, cmp.Or(stall, "the target does not have this partition yet; MirrorMaker 2 creates it within refresh.topics.interval.seconds"))
-		return
-	case target.Start.IsNone() || target.End.IsNone():
-		skip(proof.PartitionUnread, "the target's offsets could not be read")
-		return
-	}
-
-	at := p.positionOf(t, partition, source, target)
-	if detail := truncation(at, valueOf(source.End), valueOf(target.End)); detail != "" && at.Fault == nil {
-		at.Fault = &statetopic.Fault{At: p.Now(), Detail: detail, Truncated: true}
-	}
-	t.setProgress(partition, at)
-	if f := at.Fault; f != nil && (skipsFaults || f.Truncated) {
-		skip(proof.PartitionFailed, f.Detail)
-		p.reports[len(p.reports)-1].Counts = proof.Counts{
-			Source: at.Copied + f.Missing + f.Altered, Copied: at.Copied, Missing: f.Missing, Altered: f.Altered, OutOfOrder: f.OutOfOrder,
+		if err := ctxtime.Sleep(ctx, time.Until(due)); err != nil {
+			return err
 		}
-		return
-	}
-	p.run = append(p.run, proof.Partition{
-		Source: tp, Next: next(at.Base.Source), End: next(max(ends[tp], at.Source)), Target: t.targetOf(partition), TargetEnd: next(at.Base.Target),
-		From: markOf(at), OtherWriters: t.Shared, LatestValues: t.LatestValues, NoTopicID: t.source.ID == noID || t.target.ID == noID,
-		Age: p.Now().Sub(p.record.ChangedAt),
-	})
-}
-
-// positionOf returns where the comparison of a partition continues.
-func (p *pass) positionOf(t *topic, partition int32, source, target offsetmap.Range) statetopic.PartitionProgress {
-	logStart := valueOf(source.Start)
-	if at, found := t.progress.Partitions[partition]; found {
-		return at
-	}
-	if start, found := t.Start[partition]; found {
-		return startAt(start)
-	}
-	if !t.Adopted {
-		return startAt(statetopic.Position{Source: logStart, Target: valueOf(target.Start)})
-	}
-	// The copies of the records from Connect's offset on may still arrive. They count as duplicates. A compacted topic may be
-	// compared by its latest values from the base on, so its base must not precede the copies that are searched.
-	at := startAt(statetopic.Position{Source: p.readableEnd(source), Target: valueOf(target.End)})
-	if !p.mayBeCompacted(t.name) {
-		at.Base.Source = min(at.Source, max(logStart, valueOf(p.stored[t.sourceOf(partition)].Next())))
-		at.NextBase = at.Base
-		at.Window = max(at.Base.Source, at.Source-window)
-	}
-	return at
-}
-
-// truncation says which log now ends before a position, or returns "". An end offset of -1 is not known.
-func truncation(at statetopic.PartitionProgress, sourceEnd, targetEnd int64) string {
-	switch {
-	case sourceEnd >= 0 && sourceEnd < at.Source:
-		return fmt.Sprintf("the source ends at offset %d, but it was copied up to %d, so it was truncated", sourceEnd, at.Source)
-	case targetEnd >= 0 && targetEnd < at.Target:
-		return fmt.Sprintf("the target ends at offset %d, but it had copies up to %d, so it was truncated", targetEnd, at.Target)
-	default:
-		return ""
-	}
-}
-
-// conclude notes the reports in the progress of the topics.
-func (p *pass) conclude(topics []*topic, compared []proof.PartitionReport, marks []proof.PartitionMark) *Verification {
-	v := &Verification{Shared: map[offsetmap.TopicPartition]bool{}, Lost: p.record.Lost}
-	byName := topicsByName(topics)
-	for i := range compared {
-		r := &compared[i]
-		judgeUnprovable(r, byName[r.Source.Topic].progress.Partitions[r.Source.Partition], p.target[r.Target])
-	}
-	p.note(v, topics, compared, marks)
-	all := slices.Concat(compared, p.reports)
-	slices.SortFunc(all, func(a, b proof.PartitionReport) int { return a.Source.Compare(b.Source) })
-	p.noteProven(topics, all)
-	v.Report = proof.Conclude(all)
-	return v
-}
-
-func topicsByName(topics []*topic) map[string]*topic {
-	byName := map[string]*topic{}
-	for _, t := range topics {
-		byName[t.name] = t
-	}
-	return byName
-}
-
-// compacted returns a function that reports whether one of the topics may be compacted. It asks at its first call.
-func compacted(ctx context.Context, admin preflight.Admin, topics []string) func(topic string) bool {
-	settings := sync.OnceValue(func() map[string]proof.Topic {
-		described, _ := proof.Describe(ctx, "", admin, topics...) // a topic that is not described may be compacted
-		return described
-	})
-	return func(topic string) bool {
-		described, known := settings()[topic]
-		return !known || described.Compacted
 	}
 }

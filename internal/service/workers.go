@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -129,6 +130,8 @@ func (u *updater) requestRestart(ctx context.Context) error {
 	if !can {
 		return errors.New("the Connect client has no method Restart")
 	}
+	u.progress.Restarts = statetopic.Restarts{Count: u.progress.Restarts.Count + 1, At: u.Now()}
+	u.saveProgress(ctx, nil)
 	_, err := restarter.Restart(ctx, u.Name, connectrest.RestartRequest{IncludeTasks: true, OnlyFailed: true})
 	return err
 }
@@ -168,9 +171,7 @@ var errNoTasks = errors.New("the connector has no tasks, so it could not list th
 // checkTasks returns an error unless all tasks have the config that was set, and are RUNNING. The old tasks keep
 // copying until the connector has listed the source's topics, so the status alone shows nothing.
 func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
-	lister, can := u.Connect.(interface {
-		Tasks(ctx context.Context, name string) ([]connectrest.TaskInfo, error)
-	})
+	lister, can := u.Connect.(taskLister)
 	if !can {
 		return true, errors.New("the Connect client has no method Tasks")
 	}
@@ -193,7 +194,7 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	if len(tasks) == 0 {
 		return false, errNoTasks
 	}
-	if problem := missingTasks(u.Name, u.status, len(tasks)); problem != "" {
+	if problem := TaskProblem(u.Name, u.status, len(tasks)); problem != "" {
 		return false, errors.New(problem)
 	}
 	isOld := func(t connectrest.TaskInfo) bool {
@@ -346,6 +347,5 @@ func (u *updater) checkCopied(ctx context.Context, request preflight.DeliveryReq
 	if waiting.N == 0 {
 		return nil
 	}
-	return fmt.Errorf("records are waiting in %s, and are not copied: Connect reports RUNNING even if the worker cannot read the source or write to the target, "+
-		"so search the worker's log for authentication, authorization or TLS warnings", &waiting)
+	return fmt.Errorf("records are waiting in %s, and are not copied: %s", &waiting, searchTheLog)
 }

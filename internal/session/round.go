@@ -17,6 +17,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/answers"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -39,11 +40,10 @@ type Round struct {
 	// Stores, if not nil, holds the state topics from one round to the next.
 	Stores *Stores
 
-	answers sync.Map // of once
+	asked   sync.Map // of once
 	own     Stores
 	mu      sync.Mutex
 	closers []func()
-	copies  []runningCopy
 }
 
 const (
@@ -55,7 +55,7 @@ const (
 
 // once calls ask for the first caller with this key, and gives its results to all. Each question has a key of its own type.
 func once[K comparable, T any](r *Round, key K, ask func() (T, error)) (T, error) {
-	stored, _ := r.answers.LoadOrStore(key, sync.OnceValues(ask))
+	stored, _ := r.asked.LoadOrStore(key, sync.OnceValues(ask))
 	answer, _ := stored.(func() (T, error))
 	return answer()
 }
@@ -76,14 +76,13 @@ func (r *Round) Close() {
 
 // A site is the first answers of the two Kafka clusters and the Connect cluster that a migration names.
 type site struct {
-	clusters
-	workers    *workersAnswer
-	store      *statetopic.Store
-	down       []string
-	kafkaErr   error
-	connectErr error
-	ends       func() service.Ends
-	lost       func() []string
+	source, target *kafkaAnswer
+	workers        *workersAnswer
+	store          *statetopic.Store
+	down           []string
+	connectErr     error
+	logs           func() *service.Logs
+	lost           func() []string
 }
 
 type siteKey struct {
@@ -112,22 +111,19 @@ func (r *Round) askSite(ctx context.Context, s *Session) (*site, error) {
 			func() { at.target, targetErr = r.askKafka(ctx, s.TargetCluster) },
 			func() { at.workers, at.connectErr = r.askWorkers(ctx, s.Connect) },
 		)
-		at.kafkaErr = errors.Join(sourceErr, targetErr)
 		for _, err := range restapi.NonNil(sourceErr, cmp.Or(targetErr, storeErr), at.connectErr) {
 			at.down = append(at.down, err.Error())
 		}
-		at.ends = sync.OnceValue(func() service.Ends { return at.readEnds(ctx) })
+		at.logs = sync.OnceValue(func() *service.Logs {
+			return service.ReadLogs(ctx, at.store, service.Cluster{Admin: at.source.admin, Client: at.source.client}, service.Cluster{Admin: at.target.admin, Client: at.target.client}, at.listing())
+		})
 		at.lost = sync.OnceValue(func() []string { return at.readLostWorkers(ctx, s.Connect.URLs) })
 		return at, errors.Join(at.source.refusal, at.target.refusal)
 	})
 }
 
-// readEnds reads the end offsets of all topics that the state topic knows.
-func (at *site) readEnds(ctx context.Context) service.Ends {
-	ctx, cancel := context.WithTimeout(ctx, FirstAnswer)
-	defer cancel()
-	sources, targets := service.VerifiedTopics(at.store, at.source.Cluster, at.target.Cluster)
-	return service.ReadEnds(ctx, at.source.admin, at.target.admin, sources, targets)
+func (at *site) listing() *service.Listing {
+	return &service.Listing{Source: at.source.Cluster, Target: at.target.Cluster, Version: at.workers.version, LostWorkers: at.lost}
 }
 
 // readLostWorkers returns the workers that Connect names for a task, but that their group on the target lacks.
@@ -168,7 +164,7 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 			return nil, err
 		}
 	}
-	var servers stage.Servers
+	servers := s.shared()
 	var at *site
 	var err error
 	parallel.Do(
@@ -178,24 +174,23 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 	if err != nil {
 		return nil, err
 	}
-	servers.Source, servers.Target, servers.Down = at.source.Cluster, at.target.Cluster, at.down
-	listed := at.workers.list[s.Connector.Name]
-	listing := &service.Listing{Source: servers.Source, Target: servers.Target, Version: at.workers.version, LostWorkers: at.lost}
+	listed, listing := at.workers.list[s.Connector.Name], at.listing()
+	servers.Store, servers.Listing, servers.Down = at.store, listing, at.down
+	servers.SourceClient, servers.TargetClient = at.source.client, at.target.client
 	if r.OfSet {
-		listing.Ends = at.ends
+		listing.Logs = at.logs
 	}
 	trusted := r.OfSet && listed.Status.Connector.State == connectrest.StateRunning
 	if at.connectErr != nil {
 		servers.ConnectErr = errors.New("the workers do not answer") // Down has the details
 	}
 	if trusted || at.connectErr != nil {
-		servers.Connector, listing.Connector = &listed, &listed
+		listing.Connector = &listed
 	}
-	ctx = service.WithShared(ctx, service.Shared{Store: at.store, Listing: listing})
 	status, err := r.read(ctx, s, at, servers)
-	if err == nil && len(at.down) == 0 && status.Err() != nil && (trusted || status.InService || len(status.DriftedKeys) > 0) {
+	if err == nil && len(at.down) == 0 && status.Err() != nil && (trusted || status.Topics != nil) && !isAboutLag(status) {
 		// Another process may have changed the connector since the first answers.
-		servers.Connector, listing.Connector, listing.Ends = nil, nil, nil
+		listing.Connector, listing.Logs = nil, nil
 		if at.store.Refresh(ctx) == nil {
 			status, err = r.read(ctx, s, at, servers)
 		}
@@ -204,20 +199,20 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 		return nil, err
 	}
 	status.Selects = s.Config["topics"]
-	if status.Topics != nil && at.kafkaErr == nil {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.copies = append(r.copies, runningCopy{at.clusters, at.workers.client, s.Connector.Name, settingsOf(s, listed), status})
-	}
 	return status, nil
 }
 
+// isAboutLag reports whether a status has failed by two samples of the lag, which are not worth repeating.
+func isAboutLag(s *migration.Status) bool {
+	return s.Failure == migration.FailureNoProgress || s.Failure == migration.FailureFallsBehind || s.Failure == migration.FailureRetention
+}
+
 // read returns a status. For a connector in service, it needs neither clients of its own nor the state directory.
-func (r *Round) read(ctx context.Context, s *Session, at *site, servers stage.Servers) (*migration.Status, error) {
+func (r *Round) read(ctx context.Context, s *Session, at *site, servers answers.Shared) (*migration.Status, error) {
 	_, err := os.Stat(s.PathOf(statedir.Journal))
 	hasJournal := err == nil
 	records, _ := at.store.Records(s.Connector.Name) // the status reports a record that cannot be read
-	if len(records) > 0 && len(at.down) == 0 && (r.OfSet || !hasJournal) {
+	if len(records) > 0 && len(at.down) == 0 && s.Operator == nil && (r.OfSet || !hasJournal) {
 		options := s.serviceOptions()
 		isNamesake := func(job flinkrest.JobSummary) bool {
 			return job.State.Alive() && (job.ID == s.Job.ID || job.Name == s.Job.Name)
@@ -230,12 +225,12 @@ func (r *Round) read(ctx context.Context, s *Session, at *site, servers stage.Se
 			return nil, err
 		}
 		servers.Files = func(*history.View) *stage.Files { return &stage.Files{} }
-		status, err := steps.Status(stage.WithServers(ctx, servers), nil)
+		status, err := steps.Sharing(servers).Status(ctx, nil)
 		if err != nil {
 			return nil, err
 		}
-		// Only the journal can explain a cutover that is not proven, or that has a problem.
-		if isSettled := status.Err() == nil && status.Stage != migration.StageRunning; status.InService && (isSettled || !hasJournal) {
+		// The journal may have a step or a proof that the state topic lacks.
+		if isSettled := status.Err() == nil && status.Stage != migration.StageRunning || isAboutLag(status); status.InService && (isSettled || !hasJournal) {
 			return status, nil
 		}
 	}
@@ -245,13 +240,11 @@ func (r *Round) read(ctx context.Context, s *Session, at *site, servers stage.Se
 	return s.status(ctx, servers, r.OfSet)
 }
 
-// Share returns a context in which the steps of a session use the round's state topic and its answers.
-func (r *Round) Share(ctx context.Context, s *Session) context.Context {
-	at, err := r.askSite(ctx, s)
-	if err != nil || len(at.down) > 0 {
-		return ctx
+// Share lets the steps of a session use the round's state topic. Call it before the session connects.
+func (r *Round) Share(ctx context.Context, s *Session) {
+	if at, err := r.askSite(ctx, s); err == nil && len(at.down) == 0 {
+		s.Store = at.store
 	}
-	return service.WithShared(ctx, service.Shared{Store: at.store})
 }
 
 // A kafkaAnswer is a cluster's metadata, with the client that has read it.

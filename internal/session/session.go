@@ -14,10 +14,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/answers"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -34,6 +36,9 @@ type Session struct {
 	Dir string // state.dir
 	// Copies is nil unless the migration is cut over with others of its job: see [migration.PlanRequest].
 	Copies map[string][]string
+
+	// Store, if not nil, is the state topic for the steps, which otherwise each read it from its start.
+	Store *statetopic.Store
 
 	// Dial sets these.
 	Steps        *migration.Migration
@@ -164,7 +169,19 @@ func (s *Session) connect(ctx context.Context, log journal.Journal) (err error) 
 		return err
 	}
 	s.Steps, err = s.newSteps(kadm.NewClient(s.SourceClient), kadm.NewClient(s.TargetClient), s.Workers, log, s.StepOptions)
+	if err == nil {
+		s.Steps = s.Steps.Sharing(s.shared())
+	}
 	return err
+}
+
+// shared returns what the steps cannot learn from their options.
+func (s *Session) shared() answers.Shared {
+	shared := answers.Shared{Store: s.Store, MustExist: !s.ReplacesJob() && s.Connector.Start == ""}
+	if limit := s.Attest.MaxDuplicates; limit != nil {
+		shared.MaxDuplicates = &statetopic.Limit{Count: limit.Value, By: limit.By}
+	}
+	return shared
 }
 
 func (s *Session) newSteps(source, target *kadm.Client, workers *connectrest.Client, log journal.Journal, options []migration.Option) (*migration.Migration, error) {
@@ -192,7 +209,7 @@ func (s *Session) serviceOptions() []migration.Option {
 	}
 	if !s.Scratch {
 		options = append(options, migration.WithService(migration.Service{
-			Topic: s.State.Topic, State: s.Connector.State, Start: s.Connector.Start, Waivers: s.Waivers(config.OfCutover),
+			Topic: s.State.Topic, State: s.Connector.State, Start: s.Connector.Start, Waivers: s.Waivers(config.OfCutover), Dir: s.Dir,
 		}))
 	}
 	return append(options, s.StepsWith...)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/answers"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
@@ -15,7 +16,7 @@ import (
 
 // status returns the stage of the migration, with what package migration does not know: the migration
 // file, the files in the state directory, and the servers' first answers.
-func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool) (*migration.Status, error) {
+func (s *Session) status(ctx context.Context, servers answers.Shared, inSet bool) (*migration.Status, error) {
 	var status *migration.Status
 	for { // a cutover may save a plan while the clusters are read
 		plan, err := ReadPlan(s.Dir)
@@ -29,14 +30,14 @@ func (s *Session) status(ctx context.Context, servers stage.Servers, inSet bool)
 			return status, nil
 		}
 		servers.Files = func(past *history.View) *stage.Files { return s.filesFor(plan, past, inSet) }
-		status, err = s.Steps.Status(stage.WithServers(ctx, servers), plan)
+		status, err = s.Steps.Sharing(servers).Status(ctx, plan)
 		if err != nil {
 			return nil, err
 		}
 		if status.InService || plan == nil && status.Plan != "" { // the plan is that of another state directory, or no longer matters
 			return status, nil
 		}
-		if servers.Connector != nil && status.Topics != nil && status.Failure == "" { // the plan is the one that is copying
+		if servers.Connector() != nil && status.Topics != nil && status.Failure == "" { // the plan is the one that is copying
 			return status, nil
 		}
 	}

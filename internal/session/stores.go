@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
@@ -45,6 +46,13 @@ func (all *Stores) On(target config.Cluster, topic string) (*statetopic.Store, e
 	}
 	all.open[key] = store
 	return store, nil
+}
+
+// All returns the open stores.
+func (all *Stores) All() []*statetopic.Store {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return slices.Collect(maps.Values(all.open))
 }
 
 // Close closes all stores.

@@ -1,4 +1,5 @@
-// Package stage decides how far a migration has come, and what to do next.
+// Package stage decides how far a cutover, a wave or a rollback has come, and what to do next. Package service
+// judges a connector from its start on.
 //
 // [Of] is the only place that does so. It is a pure function of [Facts]: the journal, the live state, and
 // what the state directory adds. To change what the status command advises, edit stage.go. To add a fact,
@@ -32,20 +33,8 @@ type Live struct {
 	JobRuns      bool // Flink reports the old job, or a job with its name, as running
 	// JustResumed is true if the last resume is so recent that a worker may not report it yet.
 	JustResumed bool
-	Disruptions []string // what has undone the cutover since the start
-	TaskFailure string   // describes a FAILED connector or task; empty if there is none
-	// Stalls describes each topic whose target lacks a partition that the connector does not create.
-	Stalls []string
 	// Unread is true if a server is down that the stage depends on. Observed then has only the journal and the connector.
 	Unread bool
-	// ToUpdate says why the running connector needs an update. It is empty if it needs none.
-	ToUpdate []string
-	// Unproven lists the partitions that were added after the start, and that no proof has compared.
-	Unproven []offsetmap.TopicPartition
-	// Skipped describes each topic that matches the connector's pattern and is never copied. SkippedRecords
-	// is true if any of them has a record.
-	Skipped        []string
-	SkippedRecords bool
 }
 
 // Files is what the migration file and the state directory add. A file that cannot be read counts as
@@ -94,23 +83,16 @@ const (
 	HandedBack  Stage = "handed-back"
 	Superseded  Stage = "spent"
 	Drifted     Stage = "astray"
+	Suspended   Stage = "suspended"
+	Ended       Stage = "ended"
 	Unknown     Stage = "unknown"
-)
-
-// The reasons for the stage [Failed].
-const (
-	FailureProof      = "proof"
-	FailureConnector  = "connector"
-	FailureStalled    = "stalled"
-	FailureDuplicates = "duplicates"
 )
 
 // Status is the result of [Of].
 type Status struct {
-	Stage   Stage
-	Failure string   // empty unless the stage is Failed
-	Why     []string // the observations that show the stage; the disruptions come first
-	Next    Step
+	Stage Stage
+	Why   []string // the observations that show the stage
+	Next  Step
 	// Goal is what the engine would have to reach next. It is empty if the next step is not the engine's.
 	Goal engine.Goal
 	// Blockers lists the findings that would refuse Goal now, sorted.

@@ -3,14 +3,11 @@ package stage
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
-	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -31,7 +28,7 @@ func Of(f Facts) Status {
 
 	s := j.stage()
 	s.Blockers = j.blockers(s.Goal)
-	s.Why = slices.Concat(f.Live.Disruptions, s.Why, f.Live.Skipped, f.Live.ToUpdate, j.notes(s))
+	s.Why = append(s.Why, j.notes(s)...)
 	s.Next = j.next(s)
 	s.IdleSince = j.idleSince(s)
 	return s
@@ -45,8 +42,7 @@ type judge struct {
 	connector engine.Connector // zero if it does not exist, or could not be read
 }
 
-func (j *judge) stopped() bool   { return j.connector.State == "STOPPED" }
-func (j *judge) disrupted() bool { return len(j.Live.Disruptions) > 0 }
+func (j *judge) stopped() bool { return j.connector.State == "STOPPED" }
 
 // cutoverPending reports whether a cutover has begun that has not made the plan, if there is one.
 func (j *judge) cutoverPending() bool {
@@ -81,15 +77,13 @@ func (j *judge) stage() Status {
 	case j.Live.Connector.Err() != nil:
 		return status(Unknown, "", "could not read the connector's state: %v", j.Live.Connector.Err())
 	case j.Live.Unread:
-		return status(Unknown, "", "a Kafka cluster could not be read")
+		return status(Unknown, "", "a server could not be read")
 	case h.OtherStarted != "":
 		return j.stageAfterOtherPlan()
 	case absent && h.Deleted && h.RolledBack && h.ReturnedToFlink:
 		return status(HandedBack, "", returnedToFlink)
 	case absent && h.Deleted && h.RolledBack:
 		return status(RolledBack, "", "the rollback deleted the connector that was created for the plan")
-	case absent && j.disrupted():
-		return Status{Stage: NoConnector}
 	case absent:
 		return status(NoConnector, "", "the worker has no connector %s", j.Connector)
 	case j.Plan == nil:
@@ -105,7 +99,7 @@ func (j *judge) stage() Status {
 	case h.Resumed && j.stopped():
 		return j.stageWhenStopped()
 	case h.Resumed:
-		return j.stageWhenCopying()
+		return status(Running, "", "the connector is %s, tasks: %d, but it is not in service", c.State, c.Tasks)
 	case !j.stopped():
 		return status(Drifted, engine.Rollback, "the connector is %s, but the journal has no resume of the plan", c.State)
 	default:
@@ -136,8 +130,6 @@ func (j *judge) stageAfterOtherPlan() Status {
 			"stop that wave, return this plan to Flink, then resume that wave", h.OtherStarted)
 	case h.RolledBack:
 		return status(RolledBack, "", "the plan was rolled back, and the connector was later resumed for plan %s", h.OtherStarted)
-	case adopted && j.disrupted():
-		return Status{Stage: Drifted}
 	case adopted:
 		return status(Adopted, "", "plan %s, which lists this plan as an earlier wave of topics, was started later; the connector is %s",
 			h.OtherStarted, j.connector.State)
@@ -163,65 +155,10 @@ func (j *judge) stageAfterRollback() Status {
 	}
 }
 
-// stageWhenCopying is for a resumed connector that is not STOPPED.
-func (j *judge) stageWhenCopying() Status {
-	c, unprovable := j.connector, j.past.Proofs.Unprovable
-	switch failure, why := j.failures(); {
-	case failure != "": // saying that the connector is RUNNING would mislead
-		return Status{Stage: Failed, Failure: failure, Why: why}
-	case j.disrupted():
-		return Status{Stage: Drifted}
-	case len(unprovable) > 0:
-		return status(Running, "", "the connector is RUNNING, and these partitions are unprovable: %s", english.List(history.Unproven(unprovable), 10))
-	case c.State != "RUNNING" || c.Tasks == 0:
-		return status(Running, "", "the connector is %s, tasks: %d: it may not be copying", c.State, c.Tasks)
-	case j.Live.SkippedRecords:
-		return status(Running, "", "the connector is RUNNING, but it does not copy every topic that it matches")
-	case !j.h.Proven:
-		return status(Running, "", "the connector is RUNNING, tasks: %d", c.Tasks)
-	case len(j.Live.Unproven) > 0:
-		return status(Running, "", "the connector is RUNNING, and these partitions were added after the start and are not proven: %s",
-			english.List(j.Live.Unproven, 10))
-	case j.openProof() != "":
-		return status(Running, "", "the connector is RUNNING; an earlier proof found every record, but a later proof did not")
-	default:
-		return status(Proven, "", "the connector is RUNNING, tasks: %d, and a proof since its start found every record on the target", c.Tasks)
-	}
-}
-
-// failures describes everything that has failed since the start, and returns the kind of the first.
-func (j *judge) failures() (first string, why []string) {
-	add := func(kind, text string) {
-		if text != "" {
-			first, why = cmp.Or(first, kind), append(why, text)
-		}
-	}
-	proofs := &j.past.Proofs
-	add(FailureProof, proofs.Failure())
-	add(FailureConnector, j.Live.TaskFailure)
-	add(FailureStalled, strings.Join(j.Live.Stalls, "; "))
-	if limit := proofs.DuplicateLimit(j.Plan); limit != nil && proofs.Counted() > limit.Value {
-		counted := english.Phrase(proofs.Counted(), "duplicate was", "duplicates were")
-		add(FailureDuplicates, fmt.Sprintf("%s counted, and %s allowed %d", counted, escape.Line(limit.By), limit.Value))
-	}
-	return first, why
-}
-
-// openProof returns the outcome of an incomplete proof that came after a complete one, or "". It matters
-// only with a state directory, where the later proof has replaced the earlier one.
-func (j *judge) openProof() string {
-	if open := j.past.Proofs.Open; j.Files != nil && len(open) > 0 {
-		return slices.Min(slices.Collect(maps.Values(open)))
-	}
-	return ""
-}
-
 // stageWhenStopped is for a STOPPED connector whose resume was, or was about to be, sent.
 func (j *judge) stageWhenStopped() Status {
 	h := j.h
 	switch ran, err := j.signOfRun(); {
-	case j.disrupted():
-		return Status{Stage: Stopped}
 	case h.Stopped:
 		return status(Stopped, engine.Rollback, "a stop was sent, and the connector is STOPPED")
 	case h.StoppedForWave:
@@ -328,15 +265,6 @@ func (j *judge) notes(s Status) (notes []string) {
 		why, _ := j.pendingCutover()
 		notes = append(notes, why)
 	}
-	if j.Plan == nil {
-		return notes
-	}
-	if _, why := j.failures(); s.Stage != Failed {
-		notes = append(notes, why...)
-	}
-	if records, writing := j.past.Proofs.OtherWriters(); records > 0 && !writing {
-		notes = append(notes, "another producer wrote "+english.Count(records, "record")+" to the target, but the last proof found no new ones")
-	}
 	return notes
 }
 
@@ -351,7 +279,7 @@ func (j *judge) idleSince(s Status) time.Time {
 	case !idle, j.Live.JobRuns,
 		mayHaveRun && j.h.ResumePending && !j.h.Stopped: // the journal does not show whether the pause has ended
 		return time.Time{}
-	case j.disrupted() || s.Stage == Stopped: // another client may have stopped the connector, at an unknown time
+	case s.Stage == Stopped: // another client may have stopped the connector, at an unknown time
 		return cmp.Or(j.Journal.IdleSince, j.Live.Now)
 	default:
 		return j.Journal.IdleSince
@@ -367,21 +295,8 @@ const replan = "plan --replace"
 
 func (j *judge) next(s Status) Step {
 	switch {
-	case s.Failure == FailureProof:
-		return step("rollback", "the target is not a correct copy, and the proof has example offsets; "+
-			"if you have fixed the cause, a complete run of the watch command that finds every record clears the failure")
 	case s.Stage == Conflict:
 		return step("rollback", "roll back now: records before the connector's offset may never be copied")
-	case j.disrupted():
-		return step("watch", "after you fix what disrupts the cutover; or roll back")
-	case len(j.Live.ToUpdate) > 0:
-		return step("update --dry-run", "to review the difference in the connector's config; the connector keeps copying")
-	case s.Failure == FailureConnector:
-		return step("update --dry-run", "to restart what has failed, after you fix the cause; or roll back")
-	case s.Failure == FailureStalled:
-		return step("watch", "after you have added the missing partitions to the target")
-	case s.Failure == FailureDuplicates:
-		return Acknowledge(j.past.Proofs.Counted())
 	case j.awaitsCutover(s):
 		_, next := j.pendingCutover()
 		return next
@@ -393,8 +308,8 @@ func (j *judge) next(s Status) Step {
 		return step("plan", "there is no plan yet")
 	case Planned, Applying, Applied, Started:
 		return j.nextInPause(s)
-	case Running, Proven:
-		return j.nextWhenCopying()
+	case Running:
+		return step("watch", "the connector is running, but the copy is not proven yet")
 	case Stopped:
 		return step("rollback", "the plan was already started and cannot be started again")
 	case Adopted:
@@ -554,29 +469,14 @@ func (j *judge) nextAfterReview() Step {
 	}
 }
 
-// nextWhenCopying is for the stages Running and Proven.
-func (j *judge) nextWhenCopying() Step {
-	switch c := j.connector; {
-	case len(j.past.Proofs.Unprovable) > 0:
-		return Unprovable()
-	case j.Live.SkippedRecords:
-		return step("watch", "after you have added the topics that are not copied to the connector's topics.exclude")
-	case !j.h.Proven || c.State != "RUNNING" || c.Tasks == 0:
-		return step("watch", "the connector is running, but the copy is not proven yet")
-	case len(j.Live.Unproven) > 0:
-		return step("watch", "to compare the added partitions too")
-	default:
-		return j.nextAfterProof()
-	}
-}
-
-func (j *judge) nextAfterProof() Step {
+// AfterProof returns the next step of a migration whose copy is proven. It needs only the plan and the files.
+func AfterProof(f Facts) Step {
 	optional, done := "the migration is done, and this sign-off is optional", "the migration is done,"
-	if len(preflight.NotReplaced(j.Plan.Body.Findings)) > 0 {
+	if len(preflight.NotReplaced(f.Plan.Body.Findings)) > 0 {
 		optional = "the copy is proven, but only part of the job is replaced; this sign-off is optional"
 		done = "only part of the job is replaced, and that part was"
 	}
-	files := j.Files
+	files := f.Files
 	if files == nil {
 		return step("accept", optional)
 	}
@@ -588,8 +488,6 @@ func (j *judge) nextAfterProof() Step {
 		return step(afterRestart, "the proof of the restart ended with "+restart+"; if the restart cannot be proven, attest it under acceptance.restart")
 	case !slices.Contains([]string{"", history.OutcomeProven, history.OutcomeRestartNotProven}, restart):
 		return step(afterRestart, "the proof of the restart ended with "+restart)
-	case j.openProof() != "":
-		return step("watch --until caught-up", "the last proof ended with "+j.openProof())
 	case untested && files.RestartMarked:
 		return step(afterRestart, "a restart was marked; restart the workers one by one first")
 	case !files.SignedOff.IsZero():

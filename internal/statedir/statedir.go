@@ -34,6 +34,7 @@ const (
 	RestartProof = "restart-proof.json"    // the proof after that restart, which a later watch does not replace
 	Boundary     = "boundary.json"         // the rollback offsets
 	Acceptance   = "acceptance.json"
+	Status       = "status.json" // the problems that the last evidence has found, if there were any
 	Evidence     = "evidence.tar"
 	Lock         = "lock" // held while a step changes something
 
@@ -46,6 +47,11 @@ const (
 	Discovered = Jobs + "/discovered.json" // what was last found out about the job
 	Pinned     = Jobs + "/pinned.json"     // the connector that the plan was made for
 	Done       = Jobs + "/done.json"       // the plan whose cutover a directory has finished
+	// Service is the directory of the files that take the place of a state topic that is denied.
+	Service         = "service"
+	ServiceRecord   = Service + "/record.json"
+	ServiceProgress = Service + "/progress.json"
+
 	// Rehearsal is the directory of the rehearsals' files.
 	Rehearsal       = "rehearsal"
 	RehearsalLedger = Rehearsal + "/ledger.json" // what is still to be removed

@@ -7,7 +7,7 @@
 //	lease/ID        a claim of [Store.Lease], which keeps two updates apart
 //	discovered/KEY  a [Discovered], for a connector whose config is not in Git
 //
-// The values are JSON. They hold no secret and no content of a record.
+// The values are JSON. They hold no secret and no content of a record. Where the brokers deny the topic, [Files] take its place.
 package statetopic
 
 // Default is the name of the topic. Every version of MirrorMaker 2 leaves it out by default.

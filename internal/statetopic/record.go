@@ -1,6 +1,7 @@
 package statetopic
 
 import (
+	"maps"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -56,8 +57,22 @@ type Record struct {
 	RepairedAt time.Time `json:"repairedAt,omitzero"`
 	Lost       int64     `json:"lost,omitempty"`
 
+	// Rewound counts the source offsets that repairs have copied again. The limit does not apply to their duplicates.
+	Rewound int64 `json:"rewound,omitempty"`
+	// MaxDuplicates is nil if there is no limit.
+	MaxDuplicates *Limit `json:"maxDuplicates,omitempty"`
+	// Unwanted lists the topics that MirrorMaker 2 skips although they match, and that the old job did not copy either.
+	Unwanted []string `json:"unwanted,omitempty"`
 	// Pending is set from the start of an update until its outcome is known.
 	Pending *Pending `json:"pending,omitempty"`
+}
+
+// A Limit is the number of duplicates that a person has allowed.
+type Limit struct {
+	Count int64  `json:"count"`
+	By    string `json:"by"`
+	// Reason is set if the person has acknowledged duplicates that were counted.
+	Reason string `json:"reason,omitempty"`
 }
 
 // Pending is an approved update that has not finished.
@@ -72,6 +87,8 @@ type Pending struct {
 	Repairs bool `json:"repairs,omitempty"`
 	// Creates is true for a new copy, whose first offsets may not be written yet.
 	Creates bool `json:"creates,omitempty"`
+	// HasOffsets is true if that copy has turned out to have the offsets of an earlier connector.
+	HasOffsets bool `json:"hasOffsets,omitempty"`
 }
 
 // A Topic says where the copy of a source topic begins.
@@ -83,6 +100,8 @@ type Topic struct {
 	Epoch string `json:"epoch"`
 	// Start has the first offsets of the copy. A partition that it lacks is copied from its first record.
 	Start map[int32]Position `json:"start,omitempty"`
+	// Repaired has the partitions whose Start a repair has replaced.
+	Repaired map[int32]Repaired `json:"repaired,omitempty"`
 	// Adopted says that the start is not known, so that only records after the first comparison can be verified.
 	Adopted bool `json:"adopted,omitempty"`
 	// Removed says that the connector no longer selects the topic. Connect still has its offsets.
@@ -92,6 +111,15 @@ type Topic struct {
 	LatestValues bool `json:"latestValues,omitempty"`
 	// Ends has Connect's next offsets and the target's end offsets from when the copying stopped. It is nil while the topic is copied.
 	Ends map[int32]Position `json:"ends,omitempty"`
+}
+
+// Repaired is what is kept of a partition's copy from before its repairs.
+type Repaired struct {
+	Count int `json:"count,omitempty"`
+	// Began is the first Start. It is nil if that is not known.
+	Began      *Position `json:"began,omitempty"`
+	FirstCopy  *int64    `json:"firstCopy,omitempty"`
+	Duplicates int64     `json:"duplicates,omitempty"`
 }
 
 // A Position is a source offset, and a target offset before which no later source record has its copy.
@@ -107,6 +135,42 @@ type Progress struct {
 	Doubt string `json:"doubt,omitempty"`
 	// Overruled is the origin of a cutover whose proof has failed, although the comparison of a repair has found every record.
 	Overruled string `json:"overruled,omitempty"`
+	// Imported is the origin of the cutover whose journal has been taken into account.
+	Imported string `json:"imported,omitempty"`
+	// Restarts counts the restarts of failed tasks since a comparison last found every record.
+	Restarts Restarts `json:"restarts,omitzero"`
+	// Backlogs has the last two samples of the partitions that are behind, the older one first.
+	Backlogs []Sample `json:"backlogs,omitempty"`
+}
+
+// Clone returns a copy whose topics and partitions can be replaced. Its Topics is not nil.
+func (p Progress) Clone() Progress {
+	topics := make(map[string]TopicProgress, len(p.Topics))
+	for name, t := range p.Topics {
+		t.Partitions = maps.Clone(t.Partitions)
+		topics[name] = t
+	}
+	p.Topics = topics
+	return p
+}
+
+// Restarts describes the last of some restarts.
+type Restarts struct {
+	Count int       `json:"count"`
+	At    time.Time `json:"at"`
+}
+
+// A Sample has the backlogs of some source partitions at one time, by the partition's name.
+type Sample struct {
+	At         time.Time          `json:"at"`
+	Partitions map[string]Backlog `json:"partitions"`
+}
+
+// A Backlog is the source offsets from Next to End that are not copied yet, with the target's end offset.
+type Backlog struct {
+	Next   int64 `json:"next"`
+	End    int64 `json:"end"`
+	Target int64 `json:"target"`
 }
 
 // TopicProgress is how far one topic is verified.
@@ -114,8 +178,13 @@ type TopicProgress struct {
 	Epoch    string            `json:"epoch"`
 	ID       offsetmap.TopicID `json:"id,omitzero"`
 	TargetID offsetmap.TopicID `json:"targetId,omitzero"`
-	// ProvenAt is when a comparison last found every record of every partition.
+	// The records that were written from Since to ProvenAt are verified. Since is zero for the copy's start.
+	Since    time.Time `json:"since,omitzero"`
 	ProvenAt time.Time `json:"provenAt,omitzero"`
+	// Covered is the number of partitions at ProvenAt. Earlier releases have not recorded it.
+	Covered int `json:"covered,omitempty"`
+	// Journaled says that ProvenAt is that of a journal's proof, whose records are not counted here.
+	Journaled bool `json:"journaled,omitempty"`
 	// OtherWriter describes the signs of another producer that the last comparison found.
 	OtherWriter string                      `json:"otherWriter,omitempty"`
 	Partitions  map[int32]PartitionProgress `json:"partitions,omitempty"`
@@ -127,6 +196,8 @@ type PartitionProgress struct {
 	Position
 	// From is the partition's entry in [Topic.Start]. A repair changes that entry, which makes the progress void.
 	From Position `json:"from"`
+	// Repairs is [Repaired.Count], which does the same if a repair leaves that entry as it was.
+	Repairs int `json:"repairs,omitempty"`
 	// Window is the source offset from which records are read again, to recognize their duplicates.
 	Window int64 `json:"window"`
 	// Verified is the source offset below which the target had every record.
@@ -143,6 +214,13 @@ type PartitionProgress struct {
 	// These count the records that the last comparison found after Position.
 	LaterRepeated int64 `json:"laterRepeated,omitempty"`
 	LaterForeign  int64 `json:"laterForeign,omitempty"`
+	// Excused and LaterExcused count those of the repeated records that may be first copies, such as of expired records.
+	Excused      int64 `json:"excused,omitempty"`
+	LaterExcused int64 `json:"laterExcused,omitempty"`
+	// Explained counts those of the foreign records that do not show another producer.
+	Explained int64 `json:"explained,omitempty"`
+	// FirstCopy is the source offset of the first record that was found on the target.
+	FirstCopy *int64 `json:"firstCopy,omitempty"`
 	// Uncompared counts the offsets that retention removed before they were compared.
 	Uncompared int64 `json:"uncompared,omitempty"`
 	// Doubled counts the consecutive comparisons that found both new copies and new duplicates.
@@ -155,7 +233,22 @@ type PartitionProgress struct {
 	Timestamp int64 `json:"timestamp,omitempty"`
 	Untimed   bool  `json:"untimed,omitempty"`
 
-	Fault *Fault `json:"fault,omitempty"`
+	// SourceEpoch and TargetEpoch are the leader epochs in which Position was valid.
+	SourceEpoch *int32 `json:"sourceEpoch,omitempty"`
+	TargetEpoch *int32 `json:"targetEpoch,omitempty"`
+
+	Hidden Hidden `json:"hidden,omitzero"`
+	Fault  *Fault `json:"fault,omitempty"`
+}
+
+// Hidden says that an open transaction has kept the source offsets below End from being read since a time.
+type Hidden struct {
+	End   int64     `json:"end"`
+	Since time.Time `json:"since"`
+	// VisibleAt is a time before which no hidden record was written.
+	VisibleAt time.Time `json:"visibleAt,omitzero"`
+	// Overdue says that a comparison has waited for the transaction in vain.
+	Overdue bool `json:"overdue,omitempty"`
 }
 
 // A Fault is what a comparison found wrong in a partition.
@@ -169,6 +262,10 @@ type Fault struct {
 	OutOfOrder int64 `json:"outOfOrder,omitempty"`
 	// Truncated says that a log has lost records that were compared, so that Position is void.
 	Truncated bool `json:"truncated,omitempty"`
+	// Passed says that the fault is before Position, so that a comparison from there would not find it again.
+	Passed bool `json:"passed,omitempty"`
+	// Located says that First is known, although the fault is Truncated or Passed.
+	Located bool `json:"located,omitempty"`
 }
 
 // Discovered is what was found out about a copy whose config is generated. Its declaration changes this config.

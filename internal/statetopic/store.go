@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -33,13 +34,14 @@ const (
 	requestTimeout = 20 * time.Second
 )
 
-// A Store is a copy of the topic in memory. It is safe for concurrent use.
+// A Store is a copy of the topic in memory. It keeps what the topic loses: see [Store.Restore]. It is safe for concurrent use.
 type Store struct {
 	topic  string
 	client *kgo.Client
 
-	reading sync.Mutex // held during Refresh, and guards the next two fields
+	reading chan struct{} // has an element during a reading, and guards the next three fields
 	id      offsetmap.TopicID
+	epochs  []int32 // of its leader
 	next    int64
 
 	mu      sync.Mutex
@@ -54,6 +56,9 @@ type entry struct {
 	value  []byte
 	offset int64
 	at     time.Time
+	topic  offsetmap.TopicID
+	// lost says that the topic no longer has the entry.
+	lost bool
 }
 
 // Open returns an empty store for a topic of the cluster that the options connect to. It contacts no server.
@@ -70,7 +75,7 @@ func Open(topic string, options ...kgo.Opt) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("state topic %s: %w", topic, err)
 	}
-	return &Store{topic: topic, client: client, entries: map[string]entry{}, keys: map[string][]string{}}, nil
+	return &Store{topic: topic, client: client, reading: make(chan struct{}, 1), entries: map[string]entry{}, keys: map[string][]string{}}, nil
 }
 
 // Topic returns the name of the topic.
@@ -96,8 +101,8 @@ func (s *Store) Refresh(ctx context.Context) error {
 
 // Read reads the topic to its end. A topic that does not exist counts as empty.
 func (s *Store) Read(ctx context.Context) error {
-	s.reading.Lock()
-	defer s.reading.Unlock()
+	s.reading <- struct{}{}
+	defer func() { <-s.reading }()
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return s.explain("read", s.readToEnd(ctx))
@@ -114,14 +119,16 @@ func (s *Store) readToEnd(ctx context.Context) error {
 	}
 	s.mu.Lock()
 	s.exists = !topic.Missing()
-	if topic.ID != s.id { // it was created, deleted or recreated
-		s.id = topic.ID
-		s.next = 0
-		clear(s.entries)
-		clear(s.keys)
+	s.mu.Unlock()
+	if topic.ID != s.id {
 		s.client.PurgeTopicsFromProducing(s.topic)
 	}
-	s.mu.Unlock()
+	if topic.ID != s.id || !slices.Equal(cluster.LeaderEpochs[s.topic], s.epochs) { // reading it again shows what it still has
+		s.id = topic.ID
+		s.epochs = cluster.LeaderEpochs[s.topic]
+		s.next = 0
+		s.markLost(math.MaxInt64)
+	}
 	if topic.Missing() {
 		return nil
 	}
@@ -132,12 +139,17 @@ func (s *Store) readToEnd(ctx context.Context) error {
 	}
 	start, _ := bounds[tp].Start.Value()
 	end, _ := bounds[tp].End.Value()
+	if s.next > end { // brokers before 2.8 show no other sign of a recreated topic
+		s.next = 0
+		s.markLost(math.MaxInt64)
+	}
+	s.markLost(start)
 	if s.next >= end {
 		return nil
 	}
 	reading := kafkaread.Reading{Compacted: true, Bytes: 1 << 20}
 	s.next, err = kafkaread.NewFetcher(s.client).Read(ctx, tp, max(start, s.next), end, reading, func(r *kgo.Record) bool {
-		s.keep(string(r.Key), entry{value: slices.Clone(r.Value), offset: r.Offset, at: r.Timestamp})
+		s.keep(string(r.Key), entry{value: slices.Clone(r.Value), offset: r.Offset, at: r.Timestamp, topic: s.id})
 		return true
 	})
 	return err
@@ -147,6 +159,9 @@ func (s *Store) readToEnd(ctx context.Context) error {
 func (s *Store) keep(key string, e entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if old := s.entries[key]; old.lost && old.outranks(key, e) {
+		return
+	}
 	if e.value == nil {
 		delete(s.entries, key)
 		return
@@ -233,6 +248,13 @@ func (s *Store) Progress(key string) (Progress, error) {
 	return p, err
 }
 
+// ProgressTime returns when the progress of the record with a key was last written to the topic, or the zero time.
+func (s *Store) ProgressTime(key string) time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.entries[progressPrefix+key].at
+}
+
 // Discovered returns what was saved under a key, and reports whether there is anything.
 func (s *Store) Discovered(key string) (Discovered, bool, error) {
 	return load[Discovered](s, discoveredPrefix+key)
@@ -271,7 +293,11 @@ func (s *Store) SaveProgress(ctx context.Context, key string, p Progress) error 
 	}
 	err = s.write(ctx, progressPrefix+key, value)
 	if err != nil {
-		s.keep(progressPrefix+key, entry{value: value})
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		e := s.entries[progressPrefix+key]
+		e.value = value
+		s.entries[progressPrefix+key] = e
 	}
 	return err
 }
@@ -294,13 +320,16 @@ func (s *Store) write(ctx context.Context, key string, value []byte) error {
 	case <-ctx.Done(): // a request that was sent cannot be canceled
 		return s.explain("write to", ctx.Err())
 	}
-	s.reading.Lock()
-	defer s.reading.Unlock()
+	s.reading <- struct{}{}
+	defer func() { <-s.reading }()
 	if err := s.readToEnd(ctx); err != nil {
 		return s.explain("read", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.entries[key].lost { // it outranks the values of other processes, but not this one
+		s.entries[key] = entry{value: value, offset: record.Offset, at: record.Timestamp, topic: s.id}
+	}
 	s.denied = nil
 	return nil
 }

@@ -21,15 +21,30 @@ func Overview(name string, s *migration.Status) []any {
 	if s == nil {
 		return []any{name, "-", "unreadable", "unknown", "-", "-", "-"}
 	}
-	lag, proof := "-", "-"
-	if s.LagSeconds != nil {
-		lag = fmt.Sprintf("%.1f s", *s.LagSeconds)
-	} else if s.Topics != nil {
-		lag = "unknown"
-	}
-	if s.LastProof != "" {
-		proof = fmt.Sprint(s.LastProof, " ", offsetmap.At(s.LastProofAt))
-	}
 	topics := strings.ReplaceAll(s.Selects, `\.`, ".") // a connector's topics are patterns, but most are plain names
-	return []any{name, fmt.Sprintf("%.40s", topics), PlainStage(s.Stage), s.Copying, lag, proof, Dash(strings.Join(s.Next.Command, " "))}
+	return []any{name, fmt.Sprintf("%.40s", topics), PlainStage(s.Stage), s.Copying, Lag(s), Dash(LastProof(s)), Dash(strings.Join(s.Next.Command, " "))}
+}
+
+// Lag returns the lag of a status. It is a dash if the connector should not be copying.
+func Lag(s *migration.Status) string {
+	switch {
+	case s.LagSeconds != nil:
+		return fmt.Sprintf("%.1f s", *s.LagSeconds)
+	case s.Topics != nil || s.Stage == migration.StageUnknown:
+		return "unknown"
+	default:
+		return "-"
+	}
+}
+
+// LastProof returns the outcome and the time of the last comparison, or "". It says since when, if that is not the copy's start.
+func LastProof(s *migration.Status) string {
+	switch {
+	case s.LastProof == "":
+		return ""
+	case s.ProvenSince.IsZero():
+		return fmt.Sprint(s.LastProof, " ", offsetmap.At(s.LastProofAt))
+	default:
+		return fmt.Sprintf("%s %s (since %s)", s.LastProof, offsetmap.At(s.LastProofAt), offsetmap.At(s.ProvenSince))
+	}
 }

@@ -55,6 +55,15 @@ func (a *audit) proofPoint() {
 		a.notReached("the connector was not resumed")
 		return
 	}
+	for _, file := range a.files(RoleStatus) {
+		switch s := decode[migration.Status](a, "the status", migration.StatusKind, file.Content); {
+		case s == nil || s.Err() == nil:
+		case s.Failure == migration.FailureProof:
+			a.addViolation("at %s, %s", s.At, strings.Join(s.Why, "; "))
+		default:
+			a.addUnknown("at %s, %s", s.At, strings.Join(s.Why, "; "))
+		}
+	}
 	p := decode[migration.Proof](a, "the proof", migration.ProofKind, a.require(RoleProof, "proof"))
 	if p == nil || a.failed("the proof", p.Validate()) || !a.checkBelongsToPlan(RoleProof, p.Plan, p.Connector) {
 		return

@@ -69,6 +69,7 @@ const (
 	RoleReport       Role = "report"
 	RoleShardProof   Role = "shard-proof"
 	RoleOtherPlan    Role = "other-plan" // an earlier wave, or a plan that was replaced
+	RoleStatus       Role = "status"     // present only if the copy had a problem when the bundle was made
 	RoleDraft        Role = "draft"      // made by a cutover while the job was running
 )
 
@@ -157,7 +158,7 @@ func evidenceRole(f File) (Role, error) {
 		offsetmap.PlanKind: RoleOtherPlan, migration.PositionsKind: RolePositions, migration.OffsetsBackupKind: RoleBackup,
 		migration.BoundaryKind: RoleBoundary, migration.ProofKind: RoleProof,
 		migration.RestartMarkKind: RoleRestartMark, migration.AcceptanceListKind: RoleAcceptance, preflightKind: RolePreflight, reportKind: RoleReport,
-		migration.DraftKind: RoleDraft,
+		migration.DraftKind: RoleDraft, migration.StatusKind: RoleStatus,
 	}[is.Kind]
 	switch {
 	case !ok:

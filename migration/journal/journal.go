@@ -98,7 +98,7 @@ type Entry struct {
 	// CameTo is each partition's progress. It is set by a widen and by the end of a rollback.
 	CameTo  []offsetmap.CameTo `json:"cameTo,omitempty"`
 	Earlier []string           `json:"earlier,omitempty"` // plan: the digests of its earlier waves
-	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted; update: those that it adds
+	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted; update: those that it adds; watch, acknowledge: the state topic that has it too
 	// Accepted lists the findings that were waived outside the plan. It is set
 	// by a widen, by an update and by the resume of a stopped wave.
 	Accepted []offsetmap.Finding `json:"accepted,omitempty"`

@@ -176,7 +176,7 @@ func (l *life) askChoices() {
 	l.note("rollback --choices: %+v, %v", form, choices.Findings)
 	for _, p := range choices.Partitions {
 		next, _ := p.Next.Value()
-		if skipped := l.skipped(partition{p.Topic, p.Partition}, next); len(skipped) > 0 && (len(choices.Findings) == 0 || form.Lost == 0) {
+		if skipped := l.skipped(partition{p.Topic, p.Partition}, next); len(skipped) > 0 && (len(choices.Findings) == 0 || form.Lost == 0 && choices.Unverified == "") {
 			l.t.Fatalf("the choices show no loss, but Flink would never copy %v", skipped)
 		}
 	}

@@ -1,0 +1,261 @@
+package proof
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// The offsets of a Mark look valid in a log that was truncated and has grown again. Before Kafka 2.8, which has added
+// topic ids, they also do in a recreated topic. This file checks a Mark before it is used. The leader epochs say where
+// a log has diverged, and the records confirm it: the last source record before a valid position has its copy just before it.
+
+var errRecreated = errors.New("the records that were compared earlier have changed, so the topic or its copy was recreated or truncated: compare again without the saved progress")
+
+// Epochs are the leader epochs in which two logs were compared. An epoch is nil if the brokers
+// report none, or if the leader has changed during the comparison.
+type Epochs struct {
+	Source *int32 `json:"source,omitempty"`
+	Target *int32 `json:"target,omitempty"`
+}
+
+// A Divergence says where the logs no longer have what was compared. Each offset is -1 if it is not known.
+type Divergence struct {
+	// Source and Target are the offsets at which each log was truncated.
+	Source, Target int64
+	// First is a source offset before which every compared record still has its copy.
+	First int64
+}
+
+// CheckMarks checks the marks of the partitions as [Run] does, and compares nothing else. It returns the
+// divergence of each mark that is no longer valid. The error names the marks that could not be checked.
+func CheckMarks(ctx context.Context, o Options) (map[offsetmap.TopicPartition]Divergence, error) {
+	if err := o.validate(); err != nil {
+		return nil, fmt.Errorf("proof options: %w", err)
+	}
+	o.setDefaults()
+	ctx, cancel := context.WithTimeout(ctx, o.Bound)
+	defer cancel()
+	r, err := prepare(ctx, &o)
+	if err != nil {
+		return nil, err
+	}
+	defer r.close()
+	r.checkMarks(ctx)
+	found := map[offsetmap.TopicPartition]Divergence{}
+	for _, p := range r.parts {
+		if p.isRecreated() {
+			found[p.Source] = p.divergence
+		} else if p.isUnreadable() {
+			err = errors.Join(err, fmt.Errorf("%s: %w", p.Source, errors.Join(p.source.fatal, p.target.fatal)))
+		}
+	}
+	return found, err
+}
+
+func (r *runner) leaderEpochs(p *partition) Epochs {
+	return Epochs{r.source.fetcher.LeaderEpoch(p.Source), r.target.fetcher.LeaderEpoch(p.Target)}
+}
+
+// epochsOf returns the epochs that have not changed since the marks were checked.
+func (r *runner) epochsOf(p *partition) Epochs {
+	unchanged := func(first, now *int32) *int32 {
+		if first == nil || now == nil || *first != *now {
+			return nil
+		}
+		return now
+	}
+	first, now := r.firstEpochs[p.Source], r.leaderEpochs(p)
+	return Epochs{unchanged(first.Source, now.Source), unchanged(first.Target, now.Target)}
+}
+
+// markCheck is what the logs say about a Mark.
+type markCheck uint8
+
+const (
+	markValid   markCheck = iota // on each side, the record is the same or has expired
+	markUnknown                  // the records that could tell are gone
+	markStale
+)
+
+// checkMarks checks the marks from which the partitions continue. A partition whose mark is stale, or cannot be checked, is read no further.
+func (r *runner) checkMarks(ctx context.Context) {
+	checked := slices.DeleteFunc(slices.Clone(r.parts), func(p *partition) bool { return !p.checksMarks() || p.isUnreadable() })
+	for _, c := range r.sides() {
+		if slices.ContainsFunc(checked, func(p *partition) bool { return p.From != nil || c.fetcher.LeaderEpoch(p.name(c.side)) == nil }) {
+			c.fetcher.Prepare(ctx, c.names...)
+		}
+	}
+	r.firstEpochs = map[offsetmap.TopicPartition]Epochs{}
+	for _, p := range checked {
+		r.firstEpochs[p.Source] = r.leaderEpochs(p)
+	}
+	parallel.Each(len(checked), rereadConcurrency, func(i int) {
+		p := checked[i]
+		if p.From == nil {
+			return
+		}
+		l := r.logsOf(p)
+		found, divergence := l.checkMark(ctx, p.From)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.unchecked = p.NoTopicID && (found == markUnknown || l.err != nil)
+		switch {
+		case l.err != nil:
+			p.source.fatal = fmt.Errorf("check the records that were compared earlier: %w", l.err)
+		case found == markStale:
+			p.mark = p.From
+			p.source.fatal = errRecreated
+			p.divergence = divergence
+		}
+	})
+}
+
+// checkMark compares a Mark with the logs. The results are valid only if l has no error.
+func (l *brokerLogs) checkMark(ctx context.Context, m *Mark) (markCheck, Divergence) {
+	source, target := l.source.bounds(l.p.Source), l.target.bounds(l.p.Target)
+	d := Divergence{First: -1}
+	if min(source.start, source.end, target.start, target.end) < 0 {
+		l.err = errors.New("the offsets of the logs could not be read")
+		return markUnknown, d
+	}
+	d.Source = l.truncatedAt(ctx, sourceSide, m.Epochs.Source, m.Source)
+	d.Target = l.truncatedAt(ctx, targetSide, m.Epochs.Target, m.Target)
+	at := position{source: m.Source, target: m.Target, timestamp: m.Timestamp, mayFollow: m.Read - m.Copied + m.OutOfOrder}
+	if d.Source < 0 && d.Target < 0 {
+		return l.confirm(ctx, m, at), d
+	}
+	// Each lost target offset held at most one copy, and the copies of lost source records remain.
+	at.timestamp = 0
+	if d.Source >= 0 {
+		at.source = d.Source
+	}
+	if d.Target >= 0 {
+		at.source = min(at.source, l.recordsBack(ctx, min(m.Source, source.readable), m.Target-d.Target))
+		at.target = d.Target
+	}
+	at.mayFollow += m.Source - at.source
+	if l.confirm(ctx, m, at) != markStale { // a replica may have diverged at an earlier election already
+		d.First = at.source
+	}
+	return markStale, d
+}
+
+// truncatedAt returns where a log was truncated below an offset that it had in an epoch, or -1. The epoch may be nil.
+func (l *brokerLogs) truncatedAt(ctx context.Context, w sideID, epoch *int32, offset int64) int64 {
+	c, tp := l.sides()[w], l.p.name(w)
+	end := c.bounds(tp).end
+	if now := c.fetcher.LeaderEpoch(tp); epoch != nil && (now == nil || *now != *epoch) && l.err == nil {
+		var epochEnd int64
+		if epochEnd, l.err = c.fetcher.EpochEnd(ctx, tp, *epoch); epochEnd >= c.bounds(tp).start {
+			end = min(end, epochEnd)
+		}
+	}
+	if end >= offset {
+		return -1
+	}
+	return end
+}
+
+// recordsBack returns a source offset from which there are at least n records before an end offset. An expired offset counts as a record.
+func (l *brokerLogs) recordsBack(ctx context.Context, end, n int64) int64 {
+	start := l.source.bounds(l.p.Source).start
+	for least := int64(1); n > 0 && end > start && l.err == nil; least *= 2 {
+		from := max(start, end-max(n, least))
+		l.scan(ctx, sourceSide, from, end, 1<<20, func(Print) bool {
+			n--
+			return false
+		})
+		end = from
+	}
+	return max(0, end-max(0, n))
+}
+
+// A position is a pair of offsets to confirm.
+type position struct {
+	source, target int64
+	timestamp      int64 // of the source record before it; 0 if it is not known
+	mayFollow      int64 // how many target records may follow the copy of that record
+}
+
+// confirm checks a position of the comparison that has made a Mark, by its last source record.
+func (l *brokerLogs) confirm(ctx context.Context, m *Mark, at position) (found markCheck) {
+	defer func() {
+		if errors.Is(l.err, kerr.OffsetOutOfRange) { // retention has removed the records during the check
+			found, l.err = markUnknown, nil
+		}
+	}()
+	p := l.p
+	if m.Copied == 0 || at.source <= offsetOf(m.First.Source) {
+		return markValid
+	}
+	sourceStart := l.source.bounds(p.Source).start
+	targetStart := l.target.bounds(p.Target).start
+	expired := sourceStart >= at.source
+	timed := at.timestamp != 0 && p.timestamps == Kept
+	original := l.lastRecord(ctx, max(sourceStart, offsetOf(m.First.Source)), at.source)
+	isLast := original != nil && original.offset == at.source-1
+	isCopy := func(t Print) bool { return t.parts.time == at.timestamp }
+	switch {
+	case !expired && !isLast && p.source.compacted:
+		return markUnknown
+	case timed && !expired && (!isLast || !isCopy(*original)):
+		return markStale
+	case original != nil:
+		isCopy = func(t Print) bool {
+			if l.StampsUntimed && original.parts.time < 0 {
+				t.parts.time = original.parts.time
+			}
+			return t.parts == original.parts
+		}
+	case !timed && targetStart < at.target:
+		return markUnknown
+	}
+	hasCopy, gone := l.findCopy(ctx, at, offsetOf(m.First.Target), targetStart, isCopy)
+	switch {
+	case hasCopy, gone && expired, gone && timed:
+		return markValid
+	case gone, p.source.compacted, p.target.compacted:
+		return markUnknown
+	}
+	return markStale
+}
+
+// lastRecord returns the last readable source record from an offset up to another. It returns nil if there is none near the end.
+func (l *brokerLogs) lastRecord(ctx context.Context, from, to int64) (last *Print) {
+	const longestStep = 1 << 16
+	for step := int64(1); to > from && last == nil && step <= longestStep; to, step = to-step, 16*step {
+		l.scan(ctx, sourceSide, max(from, to-step), to, rereadBytes, func(record Print) bool {
+			last = &record
+			return false
+		})
+	}
+	return last
+}
+
+// findCopy reads the target backwards from a position, as far as the copy of its last source record can
+// be. The copy of the partition begins at the offset first. Gone says that the record may have expired.
+func (l *brokerLogs) findCopy(ctx context.Context, at position, first, logStart int64, isCopy func(Print) bool) (found, gone bool) {
+	low, mayFollow := max(first, logStart), at.mayFollow
+	for to, step := at.target, int64(16); to > low && mayFollow >= 0 && !found; to, step = to-step, 2*step {
+		var follow int64
+		l.scan(ctx, targetSide, max(low, to-step), to, rereadBytes, func(t Print) bool {
+			if follow++; isCopy(t) {
+				found = true
+				follow = 0
+			}
+			return false
+		})
+		mayFollow -= follow
+	}
+	if mayFollow < 0 {
+		return false, false
+	}
+	return found, !found && logStart > first
+}

@@ -1,0 +1,97 @@
+package service
+
+import (
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Facts are what [Judge] needs to know about a connector.
+type Facts struct {
+	// Record has no phase if nothing is known about the connector.
+	Record statetopic.Record
+	// Managed is true if the files govern the connector. That includes a running one that [Connector.Update] can adopt.
+	Managed bool
+	// Wanted is the state that the files give.
+	Wanted statetopic.Phase
+
+	Exists    bool
+	Connector connectrest.Status
+
+	// Copier says who copies the topics of Copies. Found has the topics that nothing copies.
+	Copier Copier
+	Copies []Copy
+	// HasLag is false if the lag was not measured.
+	HasLag bool
+
+	// Found has the problems that concern the connector, its config or other writers.
+	Found Problems
+	// Drift has the sorted keys that were changed on the connector without an approval.
+	Drift []string
+	// ToUpdate says how the servers differ from the files.
+	ToUpdate []string
+	// Doubt says what has happened since the last complete comparison that needs another one.
+	Doubt string
+	Notes []string
+}
+
+// A Copier is what copies the records now.
+type Copier string
+
+// These are the copiers. MirrorMaker 2 counts if any of the connector's tasks is RUNNING.
+const (
+	MirrorMaker   Copier = "mirrormaker2"
+	Flink         Copier = "flink"
+	Both          Copier = "both"
+	Nothing       Copier = "nothing"
+	UnknownCopier Copier = "unknown" // [Facts.Notes] has the reason
+)
+
+// A Copy says how far behind one source topic is, and what is verified.
+type Copy struct {
+	Topic, Target string
+	Lag           Lag
+	Verified      Verified
+}
+
+// Lag says how far behind a topic is.
+type Lag struct {
+	// Age is that of the oldest record that is not copied yet, by its timestamp.
+	Age time.Duration
+	// Unknown says why Age may be too low.
+	Unknown string
+	// Waiting lists the partitions whose records wait for longer than usual.
+	Waiting map[Wait][]offsetmap.TopicPartition
+}
+
+// A Wait is a way in which records wait.
+type Wait int
+
+// These are the waits. The first three say how a backlog changes.
+const (
+	Shrinking Wait = iota + 1
+	Growing
+	Stuck
+	InTransaction
+	InHangingTransaction
+	NearRetention
+	PastRetention
+)
+
+// Verified says which records of a topic the comparisons have found on the target.
+type Verified struct {
+	// Partial says that the comparisons began at Since, and not at the copy's start. Since is zero if it was not recorded.
+	Partial bool
+	// Until is zero unless every partition has been compared.
+	Since, Until time.Time
+	HasRecords   bool
+	// Unknown says why the topic cannot be compared.
+	Unknown string
+	// Faults describes what the target lacks. FailedAt is when a comparison last found that.
+	Faults   []string
+	FailedAt time.Time
+	// Foreign counts the records of another producer, and Uncompared the offsets that expired before they were compared.
+	Duplicates, Foreign, Uncompared int64
+}

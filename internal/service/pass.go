@@ -1,0 +1,368 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A pass is one comparison of some topics.
+type pass struct {
+	*state
+	topics []*topic
+	goal   *goal
+	o      VerifyOptions
+
+	source, target map[offsetmap.TopicPartition]offsetmap.Range
+	stored         offsets // nil if they could not be read
+	mayBeCompacted func(topic string) bool
+	skipped        []proof.PartitionReport // of the partitions that are not compared
+
+	// isDoubled says that a partition has new copies and new duplicates, and mayBeDoubled that those are as many as a second copier makes.
+	isDoubled, mayBeDoubled bool
+}
+
+func (s *state) newPass(topics []*topic, g *goal, o VerifyOptions) *pass {
+	return &pass{state: s, topics: topics, goal: g, o: o}
+}
+
+// compare makes one pass, and updates the progress of the topics.
+func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyOptions, within time.Duration) (*Verification, error) {
+	p := s.newPass(topics, g, o)
+	if err := p.measure(ctx); err != nil {
+		return nil, err
+	}
+	// The run checks the positions that this leaves out or fails to check, except those that have a fault already.
+	_ = s.checkPositions(ctx, topics, func(t *topic, partition int32) (source, target int64) {
+		return valueOf(p.source[t.sourceOf(partition)].End), valueOf(p.target[t.targetOf(partition)].End)
+	})
+	var due []proof.Partition
+	for _, t := range topics {
+		for _, partition := range t.source.Partitions {
+			due = append(due, p.prepare(t, partition)...)
+		}
+	}
+	reports, marks, err := p.run(ctx, due, within)
+	if err != nil {
+		return nil, err
+	}
+	byName := topicsByName(topics)
+	for i, r := range reports {
+		t := byName[r.Source.Topic]
+		if r.Recreated {
+			s.diverge(t, r.Source.Partition, r.Divergence)
+		}
+		judgeUnprovable(&reports[i], t.progress.Partitions[r.Source.Partition], p.target[r.Target])
+	}
+	p.note(reports, marks)
+	reports = append(reports, p.skipped...)
+	for _, r := range reports {
+		s.checkStored(byName[r.Source.Topic], r.Source.Partition, p.stored[r.Source], p.source[r.Source])
+	}
+	var again []proof.PartitionReport
+	if o.FromStart {
+		again, err = s.compareAgain(ctx, topics, func(*topic, int32) bool { return true }, o)
+	} else if !o.Round {
+		err = s.locate(ctx, topics, within)
+	}
+	return p.conclude(reports, again), err
+}
+
+// measure reads Connect's offsets, then the target's, and then the source's. So every record below
+// a stored offset is on the target as measured, and every copy there is of a record in the source as measured.
+func (p *pass) measure(ctx context.Context) (err error) {
+	if p.exists {
+		// Otherwise, only the loss of a partition's last records is noticed later without them.
+		if p.stored, err = p.readOffsets(ctx); err != nil && p.o.Committed {
+			return fmt.Errorf("read the connector's offsets: %w", err)
+		}
+	}
+	p.mayBeCompacted = compacted(ctx, p.Source.Admin, sourceNames(p.topics))
+	var unmeasured *kafkaread.UnmeasuredError
+	p.target, err = kafkaread.Ranges(ctx, p.Target.Admin, targetNames(p.topics)...)
+	if err != nil && !errors.As(err, &unmeasured) {
+		return fmt.Errorf("read the target's offsets: %w", err)
+	}
+	p.source, err = kafkaread.Ranges(ctx, p.Source.Admin, sourceNames(p.topics)...)
+	if err != nil && !errors.As(err, &unmeasured) {
+		return fmt.Errorf("read the source's offsets: %w", err)
+	}
+	return nil
+}
+
+// readableEnd returns the source offset up to which the connector can read.
+func (s *state) readableEnd(r offsetmap.Range) int64 {
+	if isolationOf(s.effective()) == offsetmap.ReadCommitted {
+		return valueOf(r.Stable)
+	}
+	return valueOf(r.End)
+}
+
+// canCompare reports whether both logs of a partition can be compared, and sets the end of its comparison. Otherwise it notes why not.
+func (p *pass) canCompare(t *topic, partition int32) bool {
+	tp := t.sourceOf(partition)
+	source, target := p.source[tp], p.target[t.targetOf(partition)]
+	if _, fixed := p.goal.ends[tp]; !fixed && p.readableEnd(source) >= 0 {
+		p.goal.ends[tp] = p.readableEnd(source)
+		if p.o.Committed {
+			p.goal.ends[tp] = min(p.readableEnd(source), max(0, valueOf(p.stored[tp].Next())))
+		}
+	}
+	skip := func(result proof.PartitionOutcome, reason string) bool {
+		p.skipped = append(p.skipped, proof.PartitionReport{Source: tp, Target: t.targetOf(partition), End: source.End, Outcome: result, Reason: reason})
+		return false
+	}
+	switch {
+	case t.replacement() != "":
+		return skip(proof.PartitionFailed, t.replacement())
+	case source.Start.IsNone() || p.readableEnd(source) < 0:
+		return skip(proof.PartitionUnread, "the source's offsets could not be read")
+	case t.Target == "":
+		return skip(proof.PartitionUnread, unknownTarget)
+	case !t.target.Has(partition) && (source.Empty() || p.o.Committed && p.goal.ends[tp] == 0):
+		return skip(proof.PartitionNothingToCopy, "")
+	case !t.target.Has(partition):
+		stall := preflight.MissingPartitions(p.effective(), t.name, len(t.source.Partitions), len(t.target.Partitions))
+		return skip(proof.PartitionPending, cmp.Or(stall, "the target does not have this partition yet; MirrorMaker 2 creates it within refresh.topics.interval.seconds"))
+	case target.Start.IsNone() || target.End.IsNone():
+		return skip(proof.PartitionUnread, "the target's offsets could not be read")
+	}
+	return true
+}
+
+// prepare returns what to compare of a partition, which may be nothing.
+func (p *pass) prepare(t *topic, partition int32) []proof.Partition {
+	tp := t.sourceOf(partition)
+	_, wasFixed := p.goal.ends[tp]
+	if !p.canCompare(t, partition) {
+		return nil
+	}
+	at := p.positionOf(t, partition, p.source[tp], p.target[t.targetOf(partition)])
+	hidden := proof.HiddenIn(p.source[tp], isolationOf(p.effective()))
+	if !wasFixed && !p.o.Committed {
+		at.Hidden = p.hiddenSince(t, tp, at.Hidden, hidden)
+	}
+	t.setProgress(partition, at)
+	if isSticky(at.Fault) || at.Fault != nil && p.o.Round {
+		p.skipped = append(p.skipped, t.lastReport(partition))
+		return nil
+	}
+	hasSameLeaders := at.SourceEpoch != nil && at.TargetEpoch != nil && !hasNewLeader(t.sourceEpochs, partition, at.SourceEpoch) && !hasNewLeader(t.targetEpochs, partition, at.TargetEpoch)
+	if p.o.Committed && hasSameLeaders && at.Fault == nil && at.Source >= p.goal.ends[tp] {
+		p.skipped = append(p.skipped, t.verifiedReport(partition))
+		return nil
+	}
+	one := p.partitionAt(t, partition, at, p.goal.ends[tp])
+	if at.Hidden.End > 0 && at.Hidden.VisibleAt.Before(p.goal.at) {
+		one.Hidden = hidden
+	}
+	return []proof.Partition{one}
+}
+
+// hiddenSince returns what is known of the offsets that an open transaction hides now.
+func (p *pass) hiddenSince(t *topic, tp offsetmap.TopicPartition, seen statetopic.Hidden, now proof.OffsetRun) statetopic.Hidden {
+	if now.From >= now.To {
+		return statetopic.Hidden{}
+	}
+	if hasEnded := now.From >= seen.End; hasEnded {
+		seen = statetopic.Hidden{End: now.To, Since: p.goal.at, VisibleAt: cmp.Or(seen.Since, t.progress.ProvenAt)}
+	}
+	switch awaited := p.goal.hidden[tp]; {
+	case now.From < awaited.To, p.Now().Sub(seen.Since) >= longestTransaction:
+		seen.Overdue = true
+	case p.goal.hidden != nil: // it began during the wait for the others
+		seen.VisibleAt = p.goal.at
+	}
+	return seen
+}
+
+// partitionAt describes the comparison of a partition from a position up to a source offset.
+func (s *state) partitionAt(t *topic, partition int32, at statetopic.PartitionProgress, end int64) proof.Partition {
+	p := proof.Partition{
+		Source: t.sourceOf(partition), Next: next(at.Base.Source), End: next(max(end, at.Source)), Target: t.targetOf(partition), TargetEnd: next(at.Base.Target),
+		OtherWriters: t.Shared, LatestValues: t.LatestValues, ChecksMark: true, NoTopicID: t.source.ID == noID || t.target.ID == noID,
+		Age: s.Now().Sub(s.record.ChangedAt),
+	}
+	if isAtStart := at.Position == at.Base && at.Window >= at.Source && at.Copied+at.Repeated+at.Foreign == 0; !isAtStart {
+		p.From = markOf(at)
+	}
+	return p
+}
+
+func (s *state) proofOptions(within time.Duration) proof.Options {
+	return proof.Options{
+		Source: proof.Cluster{Options: s.Source.Options, Admin: s.Source.Admin, Isolation: isolationOf(s.effective())},
+		Target: proof.Cluster{Options: s.Target.Options, Admin: s.Target.Admin, Isolation: offsetmap.ReadCommitted},
+		Bound:  within, Quiet: quietPass, Interval: 250 * time.Millisecond, Window: window, Lookback: -1, StampsUntimed: true, OmitsLag: true,
+	}
+}
+
+// run compares partitions.
+func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Duration) (_ []proof.PartitionReport, marks []proof.PartitionMark, _ error) {
+	if len(due) == 0 {
+		return nil, nil, nil
+	}
+	o := p.proofOptions(within)
+	o.Partitions, o.BytesPerSecond, o.Progress = due, p.o.BytesPerSecond, p.o.Progress
+	o.Marks = func(last []proof.PartitionMark) { marks = last }
+	report, err := proof.Run(ctx, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	if slices.ContainsFunc(report.Partitions, proof.WaitsForRecords) && p.stored != nil {
+		targets, _ := kafkaread.Ranges(ctx, p.Target.Admin, targetNames(p.topics)...) // a partition that is not measured keeps waiting
+		proof.FindWithoutRecords(report.Partitions, p.stored, targets)
+	}
+	return report.Partitions, marks, nil
+}
+
+// positionOf returns where the comparison of a partition continues.
+func (p *pass) positionOf(t *topic, partition int32, source, target offsetmap.Range) statetopic.PartitionProgress {
+	logStart := valueOf(source.Start)
+	_, found := t.progress.Partitions[partition]
+	if _, isRepaired := t.Repaired[partition]; t.Adopted && !found && !isRepaired {
+		t.progress.Since = p.Now()
+	}
+	if at, known := t.position(partition); known {
+		return at
+	}
+	if !t.Adopted {
+		return startAt(statetopic.Position{Source: logStart, Target: valueOf(target.Start)})
+	}
+	// The copies of the records from Connect's offset on may still arrive. They are recognized as repeated. A compacted topic may be
+	// compared by its latest values from the base on, so its base must not precede the copies that are searched.
+	at := startAt(statetopic.Position{Source: p.readableEnd(source), Target: valueOf(target.End)})
+	if !p.mayBeCompacted(t.name) {
+		at.Base.Source = min(at.Source, max(logStart, valueOf(p.stored[t.sourceOf(partition)].Next())))
+		at.NextBase = at.Base
+		at.Window = max(at.Base.Source, at.Source-window)
+	}
+	return at
+}
+
+// conclude returns the result of the pass. again has the reports of the earlier records, if those were compared again.
+func (p *pass) conclude(reports, again []proof.PartitionReport) *Verification {
+	v := &Verification{
+		Record: p.record, Expected: map[offsetmap.TopicPartition]bool{}, TopicIDs: map[string]offsetmap.TopicID{}, isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled,
+	}
+	whole := map[offsetmap.TopicPartition]proof.PartitionReport{}
+	for _, r := range again {
+		whole[r.Source] = r
+	}
+	byName := topicsByName(p.topics)
+	for i, r := range reports {
+		t := byName[r.Source.Topic]
+		v.TopicIDs[t.name] = t.source.ID
+		at, found := t.progress.Partitions[r.Source.Partition]
+		if !found || t.replacement() != "" {
+			continue
+		}
+		if reread, found := whole[r.Source]; found {
+			if r = reread; r.Outcome == proof.PartitionUnprovable && r.Counts.Unprovable == 0 { // the target also has the copies of expired records
+				r.Outcome, r.Reason = proof.PartitionProven, ""
+			}
+			p.goal.rereading = p.goal.rereading || !isComplete(r)
+		}
+		v.Uncompared += at.Uncompared
+		reports[i] = p.withProgress(t, at, r)
+		v.Expected[r.Source] = r.Compacted || p.foreignIn(t, r.Source.Partition) == 0
+	}
+	slices.SortFunc(reports, func(a, b proof.PartitionReport) int { return a.Source.Compare(b.Source) })
+	if !p.o.Committed {
+		p.noteProven(reports)
+	}
+	v.Report = proof.Conclude(reports)
+	return v
+}
+
+// withProgress corrects a report by what is known from before its comparison.
+func (p *pass) withProgress(t *topic, at statetopic.PartitionProgress, r proof.PartitionReport) proof.PartitionReport {
+	partition := r.Source.Partition
+	switch isVisible := isComplete(r) || r.Outcome == proof.PartitionWaiting; {
+	case isSticky(at.Fault), isFault(r) != (at.Fault != nil):
+		r = t.lastReport(partition)
+	case isVisible && at.Hidden.Overdue && !p.o.Committed:
+		r.Outcome = proof.PartitionWaiting
+		r.Reason = proof.HiddenReason(proof.OffsetRun{From: valueOf(r.End), To: at.Hidden.End}, p.Now().Sub(at.Hidden.Since).Round(time.Second))
+	case r.Outcome == proof.PartitionWaiting:
+		r.Outcome = proof.PartitionNothingToCopy
+	}
+	r.Counts.Repeated, r.Counts.Older = t.duplicates(partition), 0
+	repaired, isRepaired := t.Repaired[partition]
+	if first := cmp.Or(repaired.FirstCopy, at.FirstCopy); first != nil {
+		r.First.Source = next(*first)
+	}
+	if at.Uncompared > 0 && r.Outcome == proof.PartitionProven {
+		r.Reason = describeUncompared(at.Uncompared)
+	}
+	if isRepaired && r.Outcome == proof.PartitionProven && r.Reason == "" && !p.o.FromStart {
+		r.Reason = fmt.Sprintf("since a repair, the records are counted from offset %d", at.From.Source)
+	}
+	return r
+}
+
+// lastReport describes a partition by its progress alone.
+func (t *topic) lastReport(partition int32) proof.PartitionReport {
+	at := t.progress.Partitions[partition]
+	r := proof.PartitionReport{
+		Source: t.sourceOf(partition), Target: t.targetOf(partition), Next: next(at.Base.Source), End: next(at.Verified),
+		Outcome: proof.PartitionPending, Reason: "the new records have not been compared yet", Counts: proof.Counts{Source: at.Copied, Copied: at.Copied},
+	}
+	if at.FirstCopy != nil {
+		r.First.Source = next(*at.FirstCopy)
+	}
+	if f := at.Fault; f != nil {
+		r.Outcome, r.Reason = proof.PartitionFailed, f.Detail
+		if isSticky(f) {
+			r.Counts.Copied = max(0, at.Copied-f.Missing-f.Altered)
+		}
+		r.Counts.Missing, r.Counts.Altered, r.Counts.OutOfOrder = f.Missing, f.Altered, f.OutOfOrder
+		r.Counts.Source = r.Counts.Copied + f.Missing + f.Altered
+	}
+	return r
+}
+
+// verifiedReport is lastReport for a partition whose later records need no comparison.
+func (t *topic) verifiedReport(partition int32) proof.PartitionReport {
+	r := t.lastReport(partition)
+	switch {
+	case isFault(r):
+	case r.Counts.Copied == 0:
+		r.Outcome, r.Reason = proof.PartitionNothingToCopy, ""
+	case t.Removed:
+		r.Outcome, r.Reason = proof.PartitionProven, "the topic was removed from the connector, so its later records are not compared"
+	default:
+		r.Outcome, r.Reason = proof.PartitionProven, ""
+	}
+	return r
+}
+
+func topicsByName(topics []*topic) map[string]*topic {
+	byName := map[string]*topic{}
+	for _, t := range topics {
+		byName[t.name] = t
+	}
+	return byName
+}
+
+// compacted returns a function that reports whether one of the topics may be compacted. It asks at its first call.
+func compacted(ctx context.Context, admin preflight.Admin, topics []string) func(topic string) bool {
+	settings := sync.OnceValue(func() map[string]proof.Topic {
+		described, _ := proof.Describe(ctx, "", admin, topics...) // a topic that is not described may be compacted
+		return described
+	})
+	return func(topic string) bool {
+		described, known := settings()[topic]
+		return !known || described.Compacted
+	}
+}

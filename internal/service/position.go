@@ -1,0 +1,220 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file handles what is wrong before a saved position: a log that was truncated there, and a gap that an earlier
+// comparison has passed over. A comparison from the position would not find either, so such a fault stays until it is repaired.
+
+// checkTimeout limits the check of the positions.
+const checkTimeout = 30 * time.Second
+
+// isSticky reports whether a fault, which may be nil, is before its partition's position.
+func isSticky(f *statetopic.Fault) bool { return f != nil && (f.Truncated || f.Passed) }
+
+// isUnlocated reports whether a fault, which may be nil, has no known first offset.
+func isUnlocated(f *statetopic.Fault) bool { return isSticky(f) && !f.Located }
+
+// hasNewLeader reports whether a partition has left an epoch, which may be nil.
+func hasNewLeader(epochs []int32, partition int32, epoch *int32) bool {
+	return epoch != nil && int(partition) < len(epochs) && epochs[partition] != *epoch
+}
+
+// checkPositions checks the positions whose logs have a new leader or have become shorter, and gives
+// a fault to those that are no longer valid. A comparison also checks all others.
+func (s *state) checkPositions(ctx context.Context, topics []*topic, ends func(*topic, int32) (source, target int64)) error {
+	o := s.proofOptions(checkTimeout)
+	for _, t := range topics {
+		for _, partition := range t.source.Partitions {
+			at, known := t.position(partition)
+			source, target := ends(t, partition)
+			if !known || min(source, target) < 0 || !t.target.Has(partition) || t.replacement() != "" {
+				continue
+			}
+			if source < at.Source || target < at.Target || hasNewLeader(t.sourceEpochs, partition, at.SourceEpoch) || hasNewLeader(t.targetEpochs, partition, at.TargetEpoch) {
+				p := s.partitionAt(t, partition, at, at.Source)
+				p.From = markOf(at)
+				o.Partitions = append(o.Partitions, p)
+			}
+		}
+	}
+	if len(o.Partitions) == 0 {
+		return nil
+	}
+	found, err := proof.CheckMarks(ctx, o)
+	byName := topicsByName(topics)
+	for tp, d := range found {
+		s.diverge(byName[tp.Topic], tp.Partition, d)
+	}
+	return err
+}
+
+// diverge gives a partition the fault of a truncated log. The fault never begins before the copy does.
+func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
+	at, _ := t.position(partition)
+	f := &statetopic.Fault{At: s.Now(), Truncated: true, Located: d.First >= 0, First: d.First}
+	began, _ := t.began(partition)
+	switch {
+	case d.Source >= 0:
+		f.Detail = fmt.Sprintf("the source was truncated at offset %d, after it was copied up to %d, so the connector may skip the records that now have those offsets", d.Source, at.Source)
+		began.Source = min(began.Source, d.Source)
+	case d.Target >= 0:
+		f.Detail = fmt.Sprintf("the target was truncated at offset %d, and has lost its copies up to offset %d", d.Target, at.Target)
+		if f.Located {
+			f.Missing = max(0, min(at.Target-d.Target, at.Source-max(f.First, began.Source)))
+		}
+	default:
+		f.Detail = "the records that were compared have changed, so the source or the target was truncated"
+	}
+	if d.Target >= 0 && d.Target < began.Target {
+		f.Detail += fmt.Sprintf("; the target has also lost %s from before the connector's start, which no repair copies", english.Count(began.Target-d.Target, "offset"))
+	}
+	f.First = max(f.First, began.Source)
+	if !f.Located {
+		f.First = min(at.Source, began.Source)
+	}
+	t.addFault(partition, f)
+}
+
+// addFault gives a partition a sticky fault, which also covers the one that it has.
+func (t *topic) addFault(partition int32, f *statetopic.Fault) {
+	at, _ := t.position(partition)
+	if earlier := at.Fault; earlier != nil {
+		if isSticky(earlier) {
+			f.At = earlier.At
+		}
+		f.Truncated = f.Truncated || earlier.Truncated
+		f.First = min(f.First, earlier.First)
+		f.Located = f.Located && !isUnlocated(earlier)
+		f.Missing = max(f.Missing, earlier.Missing)
+	}
+	at.Fault = f
+	t.setProgress(partition, at)
+}
+
+// checkStored gives a fault to a partition that ends before Connect's offset. The source was truncated after the last comparison then.
+func (s *state) checkStored(t *topic, partition int32, stored offsetmap.SourceOffset, log offsetmap.Range) {
+	at, known := t.position(partition)
+	if end, resumes := valueOf(log.End), valueOf(stored.Next()); known && t.replacement() == "" && !isSticky(at.Fault) && end >= 0 && resumes > end {
+		t.addFault(partition, &statetopic.Fault{
+			At: s.Now(), Truncated: true, Located: true, First: min(at.Verified, end),
+			Detail: fmt.Sprintf("the source was truncated: it ends at offset %d, but the connector resumes at %d, and may skip the records in between", end, resumes),
+		})
+	}
+}
+
+// compareAgain compares all that the source still has of the chosen partitions. It keeps their positions and counts, and
+// changes only their sticky faults: it adds those that it finds, locates those that are known, and removes those that it disproves.
+func (s *state) compareAgain(ctx context.Context, topics []*topic, chosen func(*topic, int32) bool, o VerifyOptions) ([]proof.PartitionReport, error) {
+	p := s.newPass(topics, newGoal(s.Now()), o)
+	if err := p.measure(ctx); err != nil {
+		return nil, err
+	}
+	var due []proof.Partition
+	for _, t := range topics {
+		for _, partition := range t.source.Partitions {
+			if _, known := t.position(partition); !known || !chosen(t, partition) || !p.canCompare(t, partition) {
+				continue
+			}
+			tp := t.sourceOf(partition)
+			start, _ := t.began(partition)
+			start.Source = min(max(start.Source, valueOf(p.source[tp].Start)), p.goal.ends[tp])
+			start.Target = min(start.Target, valueOf(p.target[t.targetOf(partition)].End))
+			due = append(due, s.partitionAt(t, partition, startAt(start), p.goal.ends[tp]))
+		}
+	}
+	byName := topicsByName(topics)
+	var done []proof.PartitionReport
+	for deadline := time.Now().Add(o.Within); len(due) > 0; {
+		reports, _, err := p.run(ctx, due, max(time.Until(deadline), quietPass))
+		if err != nil {
+			return nil, err
+		}
+		due = nil
+		for _, r := range reports {
+			t := byName[r.Source.Topic]
+			if later, found := t.laterStart(r); found {
+				due = append(due, s.partitionAt(t, r.Source.Partition, startAt(later), valueOf(r.End)))
+				continue
+			}
+			s.noteWhole(t, r)
+			done = append(done, r)
+		}
+	}
+	return done, nil
+}
+
+// laterStart finds the start of a copy that has no recorded one, by its first copy. The source's earlier records need none,
+// unless a comparison has covered them. The source offset of that copy shows only once the target is read from the copy on.
+func (t *topic) laterStart(r proof.PartitionReport) (later statetopic.Position, found bool) {
+	at, _ := t.position(r.Source.Partition)
+	covered := at.Base.Source
+	if at.FirstCopy != nil {
+		covered = min(covered, *at.FirstCopy)
+	}
+	start := statetopic.Position{Source: valueOf(r.Next), Target: valueOf(r.TargetEnd)}
+	if _, known := t.began(r.Source.Partition); known || isComplete(r) || start.Source >= covered {
+		return start, false
+	}
+	later = statetopic.Position{Source: min(valueOf(r.First.Source), covered), Target: valueOf(r.First.Target)}
+	if r.First.Target.IsNone() {
+		return statetopic.Position{Source: covered, Target: start.Target}, isFault(r)
+	}
+	return later, later != start
+}
+
+// noteWhole notes the faults of a comparison that began before a partition's position.
+func (s *state) noteWhole(t *topic, r proof.PartitionReport) {
+	partition := r.Source.Partition
+	at, _ := t.position(partition)
+	earlier, first := at.Fault, firstLacking(r)
+	hasExpired := earlier != nil && earlier.First < valueOf(r.Next)+r.SourceExpired
+	isRead := isSettled(r) || isFault(r) || first >= 0 && r.Counts.Undecided == 0
+	switch {
+	case isUnlocated(earlier) && earlier.Truncated && isRead:
+		located := *earlier
+		located.Located = true
+		located.Missing = r.Counts.Missing
+		if found := min(firstNotCopied(r), at.Source); found > valueOf(r.Next) {
+			located.First = found
+		} else if _, known := t.began(partition); !known {
+			located.First = valueOf(r.Next)
+		}
+		at.Fault = &located
+	case lacksRecords(r) && first < at.Source:
+		f := s.faultOf(r, startAt(statetopic.Position{Source: valueOf(r.Next) + r.SourceExpired}))
+		f.Passed, f.Located, f.First = true, true, max(first, valueOf(r.Next))
+		if isUnlocated(earlier) && !hasExpired {
+			at.Fault = nil
+			t.setProgress(partition, at)
+		}
+		t.addFault(partition, f)
+		return
+	case earlier != nil && earlier.Passed && !earlier.Truncated && !hasExpired && isComplete(r) && valueOf(r.End) >= at.Source:
+		at.Fault = nil // the connector was rewound over it
+	}
+	t.setProgress(partition, at)
+}
+
+// locate finds the first offset of the faults for which the leader epochs have not given it.
+func (s *state) locate(ctx context.Context, topics []*topic, within time.Duration) error {
+	chosen := func(t *topic, partition int32) bool { return isUnlocated(t.progress.Partitions[partition].Fault) }
+	topics = collect.Without(topics, func(t *topic) bool {
+		return !slices.ContainsFunc(t.source.Partitions, func(partition int32) bool { return chosen(t, partition) })
+	})
+	if len(topics) == 0 {
+		return nil
+	}
+	_, err := s.compareAgain(ctx, topics, chosen, VerifyOptions{Within: within})
+	return err
+}

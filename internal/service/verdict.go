@@ -1,0 +1,430 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/stage"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file turns the facts about a connector into its stage, its problems and its next step. It does no I/O.
+
+// A Kind classifies a [Problem].
+type Kind int
+
+// These are the kinds of problem, the most urgent first.
+const (
+	JobRunning      Kind = iota // the old job runs again
+	OtherWriter                 // the last comparison found signs of another producer
+	Damaged                     // the target lacks records, or may lack them
+	Deleted                     // a person or an operator has deleted the connector
+	Misnamed                    // the files describe a running connector that does not exist
+	Halted                      // a person has stopped or paused it, or an update was interrupted
+	TaskFailed                  // the connector or a task is FAILED
+	KeepsFailing                // tasks were restarted repeatedly, and have not caught up since
+	ExpiringStopped             // retention will soon delete records that the stopped connector has not read
+	Expiring                    // it will soon delete, or has deleted, records that the running connector has not read
+	NoPartition                 // the target lacks a partition that the connector does not create
+	WorkerLost                  // Connect reports tasks as RUNNING on a worker that has died
+	TasksMissing                // not every task is running
+	NoProgress                  // records wait, although the tasks run
+	FallsBehind                 // the lag keeps growing
+	OpenTransaction             // a transaction on the source has held records back for too long
+	Duplicates                  // there are more duplicates than the limit
+	TopicMissing                // the config names a topic that the source does not have
+	NeverCopied                 // MirrorMaker 2 skips a topic that matches the config
+	Unverifiable                // it is not known which topics are copied, or where to
+	Unexplained                 // the target has grown by more than the source since the last comparison
+	Unreadable                  // a log could not be read
+)
+
+// A Problem is a current fact against a healthy copy.
+type Problem struct {
+	Kind   Kind
+	Detail string
+}
+
+// Problems is a list of problems.
+type Problems []Problem
+
+// Has reports whether a problem has one of the kinds.
+func (all Problems) Has(kinds ...Kind) bool {
+	return slices.ContainsFunc(all, func(p Problem) bool { return slices.Contains(kinds, p.Kind) })
+}
+
+func (all *Problems) add(kind Kind, format string, args ...any) {
+	*all = append(*all, Problem{kind, fmt.Sprintf(format, args...)})
+}
+
+// An action is the kind of a next step. Where there are several problems, the lowest action comes first: an update
+// fixes all that is wrong with the connector at once, and duplicates are acknowledged once a comparison has counted all.
+type action int
+
+const (
+	repair action = iota
+	update
+	compare
+	acknowledge
+	look
+)
+
+var commands = map[action]string{repair: "update --dry-run --repair", update: "update --dry-run", compare: "watch", look: "status"}
+
+// A remedy is the stage and the next step for a kind of problem. first is what a person must do before that step.
+type remedy struct {
+	stage          stage.Stage
+	action         action
+	first, purpose string
+}
+
+var remedies = map[Kind]remedy{
+	JobRunning:      {stage.Drifted, compare, "after you have canceled the old job", ""},
+	OtherWriter:     {stage.Drifted, compare, "after you have stopped the other producer", ""},
+	Damaged:         {stage.Failed, repair, "", "to copy again what the target lacks"},
+	Deleted:         {stage.NoConnector, update, "", "to create the connector again; if the copy should end, first set connector.state to absent"},
+	Misnamed:        {stage.NoConnector, update, "after you have corrected connector.name, or have set connector.start for a new copy", ""},
+	Halted:          {stage.Stopped, update, "", "to start the connector; if it should stay stopped, first set connector.state to stopped"},
+	TaskFailed:      {stage.Failed, update, "after you fix the cause", "to restart what has failed"},
+	KeepsFailing:    {stage.Failed, compare, "after you fix the cause", ""},
+	ExpiringStopped: {stage.Failed, update, "after you have set connector.state to running", ""},
+	Expiring:        {stage.Failed, compare, "after you have raised the source's retention", "to find out whether records are lost"},
+	NoPartition:     {stage.Failed, compare, "after you have added the missing partitions to the target", ""},
+	WorkerLost:      {stage.Failed, look, "after you have started the worker, or Connect has moved its tasks", ""},
+	TasksMissing:    {stage.Failed, look, "", "in a moment, and check the workers if it does not change"},
+	NoProgress:      {stage.Failed, compare, "after you fix the cause", ""},
+	FallsBehind:     {stage.Failed, update, "", "to see the settings that make the connector faster; if there are none, check the workers' logs and processors, and the brokers' quotas"},
+	OpenTransaction: {stage.Failed, compare, "after the transaction has ended", ""},
+	Duplicates:      {stage.Failed, acknowledge, "", "if the consumers tolerate the duplicates"},
+	TopicMissing:    {stage.Failed, update, "after you have removed the topic from the connector's topics, or corrected its name", ""},
+	NeverCopied:     {stage.Failed, update, "after you have added the topics that are not copied to the connector's topics.exclude", ""},
+	Unverifiable:    {stage.Failed, compare, "after the connector has copied a record of each topic", ""},
+	Unexplained:     {stage.Failed, compare, "", "to compare the new records"},
+	Unreadable:      {stage.Unknown, look, "", "in a moment, and check the brokers if it does not change"},
+}
+
+// RepairStep is the next step after a comparison has found a fault.
+func RepairStep() stage.Step { return step(commands[repair], remedies[Damaged].purpose) }
+
+func step(command, why string) stage.Step {
+	return stage.Step{Command: strings.Fields(command), Why: why}
+}
+
+// A Verdict is what every command, metric and machine says about a connector.
+type Verdict struct {
+	// Stage is empty if neither the files nor the record say anything about the connector, as before a cutover.
+	Stage    stage.Stage
+	Problems Problems // the most urgent first
+	// Why has the observations other than the problems.
+	Why     []string
+	Next    stage.Step
+	Copying Copier
+	// Lag is the highest lag of the topics. It is nil if that of any is unknown.
+	Lag *time.Duration
+	// LastProof is the outcome of the last comparison, or "outdated" if a current fact contradicts it.
+	LastProof   string
+	LastProofAt time.Time
+	// Duplicates counts those to which the limit applies.
+	Duplicates int64
+}
+
+// Judge returns the verdict on a connector.
+func Judge(f Facts) Verdict {
+	j := &judge{Facts: f}
+	j.Problems = slices.Clone(f.Found)
+	j.Copying = f.Copier
+	for _, c := range f.Copies {
+		j.Duplicates += c.Verified.Duplicates
+	}
+	if f.Managed {
+		j.addVerified()
+		j.addLag()
+	}
+	slices.SortStableFunc(j.Problems, func(a, b Problem) int { return cmp.Compare(a.Kind, b.Kind) })
+	j.setLastProof()
+	if f.Managed {
+		j.judgeInService()
+	} else {
+		j.judgeOutOfService()
+	}
+	return j.Verdict
+}
+
+type judge struct {
+	Facts
+	Verdict
+}
+
+func (j *judge) say(format string, args ...any) { j.Why = append(j.Why, fmt.Sprintf(format, args...)) }
+
+func (j *judge) set(s stage.Stage, format string, args ...any) {
+	j.Stage = s
+	j.Why = slices.Insert(j.Why, 0, fmt.Sprintf(format, args...))
+}
+
+func (j *judge) exceedsLimit() bool {
+	limit := j.Record.MaxDuplicates
+	return limit != nil && j.Duplicates > limit.Count
+}
+
+// addVerified adds what the comparisons have found, and what they do not cover.
+func (j *judge) addVerified() {
+	var foreign, uncompared int64
+	since := map[string][]string{}
+	for _, c := range j.Copies {
+		v := c.Verified
+		for _, detail := range v.Faults {
+			j.Problems.add(Damaged, "%s", detail)
+		}
+		if v.Unknown != "" {
+			j.Problems.add(Unverifiable, "topic %s cannot be verified, because %s", c.Topic, v.Unknown)
+		}
+		if v.Partial {
+			when := "the adoption"
+			if !v.Since.IsZero() {
+				when = offsetmap.At(v.Since).String()
+			}
+			since[when] = append(since[when], c.Topic)
+		}
+		foreign += v.Foreign
+		uncompared += v.Uncompared
+	}
+	if limit := j.Record.MaxDuplicates; j.exceedsLimit() {
+		j.Problems.add(Duplicates, "%s counted, and %s allowed %d", english.Phrase(j.Duplicates, "duplicate was", "duplicates were"), escape.Line(limit.By), limit.Count)
+	}
+	for when, topics := range collect.InOrder(since) {
+		j.say("only the records of %s since %s are verified, because the state topic does not have the start of that copy: "+
+			"the watch command compares the earlier ones with --from-start", english.Few(topics), when)
+	}
+	if foreign > 0 && !j.Problems.Has(OtherWriter) {
+		j.say("another producer wrote %s to the target, but the last comparison found no new ones", english.Count(foreign, "record"))
+	}
+	if lost := j.Record.Lost; lost > 0 {
+		j.say("repairs have accepted the loss of %s, which no comparison covers", english.Count(lost, "offset"))
+	}
+	if uncompared > 0 {
+		j.say("%s", describeUncompared(uncompared))
+	}
+}
+
+func describeUncompared(offsets int64) string {
+	return "retention removed " + english.Phrase(offsets, "offset before it was", "offsets before they were") + " compared"
+}
+
+// addLag adds the highest lag, and a problem for each way in which records wait for too long.
+func (j *judge) addLag() {
+	var highest time.Duration
+	var unknown string
+	waiting := map[Wait][]offsetmap.TopicPartition{}
+	for _, c := range j.Copies {
+		highest = max(highest, c.Lag.Age)
+		if c.Lag.Unknown != "" && unknown == "" {
+			unknown = fmt.Sprintf("the lag of topic %s is unknown, because %s", c.Topic, c.Lag.Unknown)
+		}
+		for wait, partitions := range c.Lag.Waiting {
+			waiting[wait] = append(waiting[wait], partitions...)
+		}
+	}
+	if unknown != "" {
+		j.say("%s", unknown)
+	} else if j.HasLag {
+		j.Lag = &highest
+	}
+	for wait, partitions := range collect.InOrder(waiting) {
+		switch where := english.List(partitions, 5); wait {
+		case Shrinking:
+			j.say("the connector is catching up in %s", where)
+		case Growing:
+			j.Problems.add(FallsBehind, "the connector falls behind in %s: records are lost once the lag reaches the source's retention", where)
+		case Stuck:
+			j.Problems.add(NoProgress, "records are waiting in %s, and are not copied: %s", where, searchTheLog)
+		case InTransaction:
+			j.say("the records in %s wait for an open transaction on the source", where)
+		case InHangingTransaction:
+			j.Problems.add(OpenTransaction, "an open transaction on the source keeps the later records of %s from being copied: "+
+				"if its producer does not end it, find it with kafka-transactions.sh find-hanging", where)
+		case NearRetention:
+			kind := Expiring
+			if j.isStopped() {
+				kind = ExpiringStopped
+			}
+			j.Problems.add(kind, "the records that wait in %s have used up half of the source's retention", where)
+		case PastRetention:
+			j.Problems.add(Expiring, "the source has deleted records of %s that do not seem to be copied", where)
+		}
+	}
+}
+
+const searchTheLog = "Connect reports RUNNING even if the worker cannot read the source or write to the target, " +
+	"so search the worker's log for authentication, authorization or TLS warnings"
+
+// unproven returns the topics that no comparison has covered.
+func (j *judge) unproven() (topics []string) {
+	for _, c := range j.Copies {
+		if c.Verified.Until.IsZero() {
+			topics = append(topics, c.Topic)
+		}
+	}
+	return topics
+}
+
+// The values of [Verdict.LastProof].
+const (
+	proven   = string(proof.Proven)
+	outdated = "outdated"
+	// TooManyRepeated is the outcome of a comparison that has found every record, and more duplicates than the limit.
+	TooManyRepeated = "too-many-repeated"
+)
+
+func (j *judge) setLastProof() {
+	hasRecords, hasFaults := false, false
+	for _, c := range j.Copies {
+		v := c.Verified
+		if !v.FailedAt.IsZero() {
+			j.LastProof, j.LastProofAt = string(proof.Failed), v.FailedAt
+			return
+		}
+		if isEarliest := j.LastProofAt.IsZero() || v.Until.Before(j.LastProofAt); isEarliest && !v.Until.IsZero() {
+			j.LastProofAt = v.Until
+		}
+		hasRecords = hasRecords || v.HasRecords
+		hasFaults = hasFaults || len(v.Faults) > 0
+	}
+	switch {
+	case j.LastProofAt.IsZero():
+	case hasFaults, len(j.unproven()) > 0, j.Doubt != "", j.Problems.Has(Damaged, Unexplained, OtherWriter, JobRunning, NeverCopied, Unverifiable, Unreadable):
+		j.LastProof = outdated
+	case !hasRecords:
+		j.LastProof = string(proof.NothingToCopy)
+	case j.exceedsLimit():
+		j.LastProof = TooManyRepeated
+	default:
+		j.LastProof = proven
+	}
+}
+
+func (j *judge) isStopped() bool {
+	return j.Connector.Connector.State == connectrest.StateStopped || j.Connector.Connector.State == connectrest.StatePaused
+}
+
+// judgeInService sets the stage and the next step of a connector that its files govern.
+func (j *judge) judgeInService() {
+	state := j.Connector.Connector.State
+	is := fmt.Sprintf("the connector is %s, tasks: %d", state, len(j.Connector.Tasks))
+	watch := step("watch", "the connector is running, but the copy is not proven yet")
+	j.Next = step("", "there is nothing to do")
+	switch {
+	case len(j.Problems) > 0:
+		j.Stage = j.stageOfProblems()
+	case !j.Exists:
+		j.set(stage.Ended, "the copy has ended: the connector is deleted, and Connect keeps its offsets")
+		j.Next.Why = "you can remove the migration's files"
+	case j.isStopped():
+		j.set(stage.Suspended, "the connector is %s on purpose", state)
+	case j.Doubt != "":
+		j.set(stage.Running, "%s, and %s", is, j.Doubt)
+		j.Next = watch
+	case len(j.unproven()) > 0:
+		j.set(stage.Running, "%s, and not every partition of %s has been compared yet", is, english.Few(j.unproven()))
+		j.Next = watch
+	case j.LastProof != proven:
+		j.set(stage.Running, "%s, and the last comparison found nothing to copy", is)
+	default:
+		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target", is, offsetmap.At(j.LastProofAt))
+	}
+	j.Why = slices.Concat(j.Why, j.ToUpdate, j.Notes)
+	if len(j.Problems)+len(j.ToUpdate) > 0 {
+		j.Next = j.stepForProblems()
+	}
+}
+
+func (j *judge) stageOfProblems() stage.Stage {
+	for _, s := range []stage.Stage{stage.Failed, stage.NoConnector, stage.Stopped, stage.Drifted} {
+		if slices.ContainsFunc(j.Problems, func(p Problem) bool { return remedies[p.Kind].stage == s }) {
+			return s
+		}
+	}
+	return stage.Unknown
+}
+
+// stepForProblems returns one step for all problems, with what must be done first for each.
+func (j *judge) stepForProblems() stage.Step {
+	var all []remedy
+	for _, p := range j.Problems {
+		all = append(all, remedies[p.Kind])
+	}
+	if len(j.ToUpdate) > 0 {
+		all = append(all, remedy{action: update, purpose: "to review the difference"})
+	}
+	if j.Wanted == statetopic.Absent && j.Problems.Has(Damaged) {
+		all = append(all, remedies[ExpiringStopped])
+	}
+	chosen := slices.MinFunc(all, func(a, b remedy) int { return cmp.Compare(a.action, b.action) })
+	var why []string
+	for _, r := range all {
+		if r.first != "" && !slices.Contains(why, r.first) {
+			why = append(why, r.first)
+		}
+	}
+	if chosen.purpose != "" {
+		why = append(why, chosen.purpose)
+	}
+	next := step(commands[chosen.action], strings.Join(why, ", "))
+	if chosen.action == acknowledge {
+		next.Command = stage.Acknowledge(j.Duplicates).Command
+	}
+	return next
+}
+
+// CancelsRollback reports whether the next step takes the connector back into service.
+func (v *Verdict) CancelsRollback() bool { return slices.Contains(v.Next.Command, "--cancel-rollback") }
+
+// judgeOutOfService is for a connector that has no record, or that a cutover or a rollback has taken out of service.
+func (j *judge) judgeOutOfService() {
+	const cancel = "update --dry-run --cancel-rollback"
+	since, state := offsetmap.At(j.Record.ChangedAt), j.Connector.Connector.State
+	runs := j.Exists && !j.isStopped() && len(j.Connector.Tasks) > 0
+	for _, c := range j.Copies {
+		j.Why = append(j.Why, c.Verified.Faults...)
+	}
+	j.Why = append(j.Why, j.Notes...)
+	switch phase := j.Record.Phase; {
+	case j.Problems.Has(Misnamed):
+		j.Stage, j.Next = j.stageOfProblems(), j.stepForProblems()
+	case j.Problems.Has(Halted):
+		j.Stage, j.Next = stage.Stopped, step("", "find out why the connector is stopped")
+	case phase == statetopic.Rollback && runs:
+		j.set(stage.Drifted, "a rollback began at %s, but the connector is %s", since, state)
+		j.Next = step(cancel, "to keep the connector, if the old job has not been restarted; otherwise finish the rollback")
+	case phase == statetopic.Rollback && !j.Exists && j.Record.Origin != "":
+		j.set(stage.NoConnector, "a rollback began at %s, and the connector has been deleted since", since)
+		j.Next = step(cancel, "to create the connector again, unless the old job has been restarted: neither the copy nor its rollback can continue without it")
+	case phase == statetopic.Rollback && j.Record.Origin != "":
+		j.set(stage.RolledBack, "the connector was stopped for a rollback at %s, and the old job has not been given its offsets", since)
+		j.Next = step("", "finish the rollback where the state directory is; or cancel it with the update command")
+	case phase == statetopic.Rollback && j.Copying == Nothing:
+		j.set(stage.RolledBack, "the cutover was rolled back at %s, before the connector had started", since)
+		j.Next = step("", "start the old job from its final savepoint")
+	case phase == statetopic.Returned && runs:
+		j.set(stage.Drifted, "the topics were returned to Flink at %s, but the connector is %s: the target may have two writers", since, state)
+		j.Next = step("update --dry-run", "after you have set connector.state to stopped, unless the old job is not running")
+	case phase == statetopic.Returned:
+		j.set(stage.HandedBack, "the topics were returned to Flink at %s", since)
+		j.Next = step("", "to migrate again, make a new cutover once the job runs")
+		if j.Copying == Nothing {
+			j.Next.Why = "start the old job as the rollback has said"
+		}
+	case phase == statetopic.Cutover && !j.Record.PausedAt.IsZero():
+		j.set(stage.Created, "a cutover began at %s, and has not started the connector", since)
+		j.Next = step("", "the status in the cutover's state directory gives the next step")
+	}
+}

@@ -1,0 +1,113 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file asks package service whether the target has the records that a job would skip at the rollback offsets.
+
+// An accountant asks that question for one step. Its later answers continue the comparison of the earlier ones.
+type accountant struct {
+	m       *Migration
+	plan    *offsetmap.Plan
+	waivers []offsetmap.Acceptance
+	judge   *service.Connector
+
+	service.Account // the last answer
+}
+
+// newAccountant returns an accountant that has not asked yet. Call done afterwards.
+func (m *Migration) newAccountant(ctx context.Context, plan *offsetmap.Plan, waivers []offsetmap.Acceptance) (_ *accountant, done func()) {
+	judge, done := m.inService(plan, m.readJournal(ctx))
+	return &accountant{m: m, plan: plan, waivers: waivers, judge: judge}, done
+}
+
+var errComparisonWaived = errors.New("a waiver has skipped the comparison of the unverified records")
+
+// ask compares what is unverified, unless a waiver skips that. It does nothing for a connector that never ran for the plan.
+func (a *accountant) ask(ctx context.Context) {
+	m := a.m
+	past := m.readJournal(ctx)
+	h := past.Plan(a.plan.Digest)
+	// Without a store, the rollback's comparison would begin at the cutover offsets again.
+	isSettled := h.ReturnedToFlink || h.RollbackDone && m.service == nil
+	if hasRun := h.Resumed && h.Start != nil; !hasRun || h.StartConflict || h.OtherStarted != "" || isSettled && m.service == nil {
+		return
+	}
+	a.judge.Cutover = m.cutoverOf(a.plan, past)
+	var err error
+	isWaived := offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers)[0].Accepted != nil
+	if isWaived || isSettled {
+		brief, cancel := context.WithTimeout(ctx, stateTimeout)
+		defer cancel()
+		a.Account, err = a.judge.KnownAccount(brief)
+	} else {
+		a.Account, err = a.judge.Account(ctx)
+	}
+	a.Unverified = cmp.Or(err, a.Unverified)
+	if isWaived {
+		a.Unverified = errComparisonWaived
+	}
+}
+
+func (a *accountant) unverified() offsetmap.Finding {
+	f := waivable(checkid.RollbackUnverified, a.m.connector, "it is unknown whether the target has every record before the rollback offsets: %v", a.Unverified)
+	f.Unmade = true
+	return f
+}
+
+// isOfPlan reports whether the last answer is about the plan's copy, and replaces what the journal says.
+func (a *accountant) isOfPlan() bool { return a.m.service != nil && a.Record.Origin == a.plan.Digest }
+
+// failure describes what the target lacks, or returns "".
+func (a *accountant) failure(ctx context.Context) string {
+	var faults []string
+	for _, tp := range collect.KeysInOrder(a.Faults) {
+		faults = append(faults, service.DescribeFault(tp, a.Faults[tp]))
+	}
+	if a.isOfPlan() {
+		return english.Few(faults)
+	}
+	return cmp.Or(a.m.readJournal(ctx).Plan(a.plan.Digest).Proofs.Failure(), english.Few(faults))
+}
+
+// findings returns what speaks against resuming at the rollback offsets, with the waivers applied.
+func (a *accountant) findings(ctx context.Context) (found []offsetmap.Finding) {
+	if failure := a.failure(ctx); failure != "" {
+		found = append(found, waivable(checkid.RollbackProofFailed, a.m.connector,
+			"a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target; %s", failure))
+	}
+	if a.Unverified != nil {
+		found = append(found, a.unverified())
+	}
+	return offsetmap.Accept(found, a.waivers)
+}
+
+// unproven returns the sorted partitions in which the target may lack records.
+func (a *accountant) unproven(recorded history.Proofs) []offsetmap.TopicPartition {
+	all := slices.AppendSeq(slices.Clone(a.Uncompared), maps.Keys(a.Faults))
+	if !a.isOfPlan() || a.Record.Lost > 0 {
+		all = append(all, history.Unproven(slices.Concat(recorded.Failed, recorded.Unprovable))...)
+	}
+	slices.SortFunc(all, offsetmap.TopicPartition.Compare)
+	return slices.Compact(all)
+}
+
+// doubt returns why the loss is unknown, or "".
+func (a *accountant) doubt() string {
+	if a.Unverified == nil {
+		return ""
+	}
+	return a.Unverified.Error()
+}
