@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -63,9 +64,8 @@ func TestCheckOneWriter_ReadsAProofOfAnEarlierVersion(t *testing.T) {
 			proof: &Proof{Outcome: "proven", Partitions: []PartitionProof{
 				{TopicPartition: orders, TargetTopic: "orders", End: at(5), ProofCounts: ProofCounts{Records: 5, Foreign: foreign}},
 			}},
-			past:       &history.Plan{Start: &journal.Entry{Ends: []journal.PartitionEnd{{TopicPartition: orders, End: at(0)}}}},
-			sourceEnds: offsetmap.Known(map[offsetmap.TopicPartition]offsetmap.Range{orders: {End: at(5)}}),
-			targetEnds: offsetmap.Known(map[offsetmap.TopicPartition]offsetmap.Range{orders: {End: at(8)}}),
+			past:     &history.Plan{Start: &journal.Entry{Ends: []journal.PartitionEnd{{TopicPartition: orders, End: at(0)}}}},
+			verified: offsetmap.Known(new(service.Verification)),
 		}
 		all := criteria()
 		return all[slices.IndexFunc(all, func(c criterion) bool { return c.id == AcceptOneWriter })].evaluate(f, AcceptanceRequest{})
@@ -73,10 +73,8 @@ func TestCheckOneWriter_ReadsAProofOfAnEarlierVersion(t *testing.T) {
 	if got := evaluate(3, offsetmap.Acceptance{Check: "target/other-writers", Scope: "orders"}); got.State != Verified {
 		t.Errorf("with a waived writer: %+v, want it verified", got)
 	}
-	for foreign, reason := range map[int64]string{0: "transaction markers", 3: "another producer wrote"} {
-		if got := evaluate(foreign); got.State != NotProven || !strings.Contains(got.Open[0], reason) || !strings.Contains(got.Next, " watch ") {
-			t.Errorf("with %d foreign records: %+v, want %q and the advice to watch again", foreign, got, reason)
-		}
+	if got := evaluate(3); got.State != NotProven || !strings.Contains(got.Open[0], "another producer wrote") || !strings.Contains(got.Next, " watch ") {
+		t.Errorf("without a waiver: %+v, want the other producer and the advice to watch again", got)
 	}
 }
 

@@ -59,7 +59,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 	found, err := c.Coverage(ctx)
 	source, old := found.Source, past.OtherTopics
 	if source.Topics == nil {
-		return out, skipped, fmt.Errorf("find the added partitions: %w", err)
+		return out, skipped, fmt.Errorf("find the topics that connector %s selects: %w", m.connector, err)
 	}
 	if past.LaterWave {
 		found, err = service.Coverage{}, nil

@@ -140,7 +140,7 @@ func TestAProofFromBeforeAPartitionWasAddedIsNotAccepted(t *testing.T) {
 		if got := state(old); got.State != migration.NotProven || !strings.Contains(got.Open[0], tp.String()) {
 			t.Errorf("with the old proof: %+v", got)
 		}
-		if s := w.wantStatus(w.plan, migration.StageRunning, "watch"); !strings.Contains(s.Why[0], tp.String()) {
+		if s := w.wantStatus(w.plan, migration.StageRunning, "watch"); !strings.Contains(s.Why[0], "partition of "+tp.Topic+" has") {
 			t.Errorf("status: %v", s.Why)
 		}
 		now := w.proves(aMinute)
@@ -260,7 +260,7 @@ func TestATopicThatMatchesAndIsNeverCopiedIsNamed(t *testing.T) {
 	wantNamed(migration.StageProven, "accept")
 
 	w.source.writeRange(t, skipped, 0, 1)
-	wantNamed(migration.StageRunning, "watch")
+	wantNamed(migration.StageFailed, "update --dry-run")
 	list, _ := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: old, Between: time.Second})
 	if got := point(t, list, migration.AcceptNothingMissing); got.State != migration.NotProven || !strings.Contains(got.Open[0], named) {
 		t.Errorf("the sign-off with the old proof: %+v", got)
@@ -319,7 +319,7 @@ func TestRollbackIncludesAddedPartitions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, doubts := back.Boundary.Repeated(); back.Boundary.Next(tp).String() != "25" || len(doubts) > 0 || !slices.Equal(back.Uncompared, []offsetmap.TopicPartition{tp}) {
+		if _, doubts := back.Boundary.Repeated(); back.Boundary.Next(tp).String() != "25" || len(doubts) > 0 || len(back.Uncompared) > 0 {
 			t.Errorf("%+v, boundary %+v", back, back.Boundary)
 		}
 		w.proves(aMinute)
@@ -456,8 +456,11 @@ func TestARollbackNamesAnAddedPartitionThatWasCopiedBeyondItsProof(t *testing.T)
 			w.proves(migration.WatchOptions{Within: time.Minute, Until: until})
 			w.source.writeRange(t, addedPartition, records, 25)
 			w.awaitTarget(addedPartition, 24)
-			back, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{})
-			if err != nil || !slices.Contains(back.Uncompared, addedPartition) {
+			if _, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{}); err == nil || !strings.Contains(err.Error(), "from source offset 10: 1 missing") {
+				t.Fatalf("got %v, want a refusal that names the lost record", err)
+			}
+			back, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{Acceptances: []offsetmap.Acceptance{accept("rollback/unverified", "mm2")}})
+			if err != nil || !slices.Contains(back.Uncompared, addedPartition) || back.Unverified == "" {
 				t.Errorf("%+v, %v", back, err)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // formatOffsets formats the rollback offsets: where Connect stopped, and where Flink resumes.
@@ -89,7 +90,7 @@ func (adminWithoutConfigs) DescribeTopicConfigs(context.Context, ...string) (kad
 	return nil, context.DeadlineExceeded
 }
 
-// A failed comparison does not block a rollback, and is reported as a doubt.
+// A failed comparison of the end of the target does not block a rollback, and is reported as a doubt.
 func TestWhatCannotBeComparedIsReportedAsUncertain(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
@@ -101,7 +102,11 @@ func TestWhatCannotBeComparedIsReportedAsUncertain(t *testing.T) {
 	if got := formatOffsets(back.Boundary); !strings.HasPrefix(got, "40>40 32>32 0>0 0 come again orders-0: ") || !strings.Contains(got, "the read limit for the partition was reached: ") {
 		t.Error(got)
 	}
-	back, err = w.migration(adminWithoutConfigs{w.source.admin}).Rollback(t.Context(), w.plan, migration.RollbackOptions{})
+	unable := w.migration(adminWithoutConfigs{w.source.admin})
+	if _, err := unable.Rollback(t.Context(), w.plan, migration.RollbackOptions{}); err == nil || !strings.Contains(err.Error(), "rollback/unverified") {
+		t.Errorf("got %v, want a refusal, because a loss would go unnoticed", err)
+	}
+	back, err = unable.Rollback(t.Context(), w.plan, migration.RollbackOptions{Acceptances: []offsetmap.Acceptance{accept("rollback/unverified", "mm2")}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,6 +61,8 @@ const (
 	defaultEvery = time.Minute
 	// shortestRound is the least time that a round has to connect and to compare.
 	shortestRound = 2 * time.Second
+	// longestRound limits a round that follows rounds without progress.
+	longestRound = 20 * time.Minute
 )
 
 // Follow proves repeatedly that the target has every source record from the cutover
@@ -104,8 +106,10 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	var verdict error
 	var journaled *Proof // the last proof in the journal
 	every, ends := cmp.Or(o.Every, defaultEvery), time.Now().Add(cmp.Or(length, math.MaxInt64))
+	w.o.Quiet = max(every, shortestRound)
+	patience := w.o.Quiet
 	err = service.Follow(ctx, every, length, m.log, stores, func() error {
-		w.o.Within = max(min(every, time.Until(ends)), shortestRound)
+		w.o.Within = max(min(patience, time.Until(ends)), shortestRound)
 		p, err := w.compare(ctx)
 		switch isFinal := last == nil || errors.Is(err, outcome.ErrNotInService) || errors.As(err, new(*RefusedError)); {
 		case ctx.Err() != nil:
@@ -116,6 +120,10 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 			verdict = prefixed("follow", err)
 			m.log.WarnContext(ctx, "this round has compared nothing", "connector", m.connector, "error", err)
 			return nil
+		}
+		// Many duplicates or foreign records in a row must be classified within one round.
+		if patience = min(2*patience, max(longestRound, every)); last == nil || p.Copied > last.Copied || history.FoundEveryRecord(p.Outcome) {
+			patience = w.o.Quiet
 		}
 		before := last
 		last, verdict = p, prefixed("follow", err)

@@ -53,7 +53,7 @@ func (a *accountant) ask(ctx context.Context) {
 		defer cancel()
 		a.Account, err = a.judge.KnownAccount(brief)
 	} else {
-		a.Account, err = a.judge.Account(ctx)
+		a.Account, err = m.readAccount(a.judge, ctx)
 	}
 	a.Unverified = cmp.Or(err, a.Unverified)
 	if isWaived {

@@ -24,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -346,6 +347,7 @@ func (s *story) migration() *Migration {
 		}
 		return digest, nil
 	}
+	m.readAccount = func(*service.Connector, context.Context) (service.Account, error) { return service.Account{}, nil } // a story has no records
 	m.readState = func(_ context.Context, o *observer) engine.Observed {
 		seen := s.visibleTo(o)
 		o.waveFindings = seen.Flink // a story's Flink job is or may be running, which also blocks a wave
@@ -461,7 +463,7 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 				goals++
 				find("goal", name, `(?m)^`+name+` \w+`)
 			case "Stage":
-				if name == "created" || name == "failed" { // a story has a plan, and no failed task or proof
+				if slices.Contains([]string{"created", "failed", "proven", "suspended", "ended"}, name) { // a story has a plan, and package service gives the others
 					return true
 				}
 				stages++

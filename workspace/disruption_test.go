@@ -145,7 +145,7 @@ func TestAJobThatRunsAgainIsReportedWhileTheSourceIsIdle(t *testing.T) {
 	f.must(f.JobManager.Submit(t.Context(), ends))
 	f.followUntil(w, migration.CauseJobRunning)
 	f.wantDisrupted(w, migration.StageDrifted, migration.AcceptOneWriter, "cancel job "+f.JobManager.JobID())
-	if report, err := w.Report(""); err != nil || !strings.HasPrefix(report.Summary, "The cutover is disrupted: the old job runs again") {
+	if report, err := w.Report(""); err != nil || report.Verdict != "not-proven" || !strings.Contains(report.Summary, "is drifted: the old job runs again") {
 		t.Errorf("got the report %+v and %v, want the disruption first", report, err)
 	}
 
@@ -162,7 +162,7 @@ func TestAConnectorThatIsPausedStoppedOrDeletedIsReportedWhileTheSourceIsIdle(t 
 
 	f.must(workers.Pause(ctx, name))
 	f.followUntil(w, migration.CauseConnectorStopped)
-	f.wantDisrupted(w, migration.StageDrifted, migration.AcceptRunning, "is PAUSED, so nothing is copied")
+	f.wantDisrupted(w, migration.StageStopped, migration.AcceptRunning, "is PAUSED, so nothing is copied")
 
 	f.must(workers.Resume(ctx, name))
 	f.followUntil(w)
@@ -204,11 +204,12 @@ func TestASecondWriterIsReportedWhileFlinkIsUnreachable(t *testing.T) {
 		f.must(job.ProduceSync(t.Context(), &kgo.Record{Topic: workspacetest.Topic, Value: []byte("order 0-1")}).FirstErr())
 	}
 	write()
-	if open, _ := f.accept(w); !strings.Contains(open[migration.AcceptOneWriter], "orders-0 (1 more)") {
+	if open, _ := f.accept(w); !strings.Contains(open[migration.AcceptOneWriter], "1 record to orders-0") {
 		t.Errorf("with a proof from before the record, the open criteria are %v, want one-writer", open)
 	}
 
-	var counted int64
+	write()
+	counted := int64(1)
 	f.follow(w, func(p *migration.Proof, _ error) bool {
 		if p.Foreign == counted {
 			return false

@@ -500,7 +500,7 @@ func TestUpdate_CancelsARollbackUntilFlinkHasItsOffsets(t *testing.T) {
 		t.Error(err)
 	}
 	s.loseState()
-	s.expect(migration.StageHandedBack, 0, "")
+	s.expect(migration.StageHandedBack, migration.ExitNoProgress, "") // the job has not been started
 	s.dryRun(migration.UpdateNotCopying)
 	if _, err := s.open().UpdateWith(t.Context(), cancel); migration.ExitStatus(err) != migration.ExitBlocked {
 		t.Errorf("after the return to Flink: got %v, want a refusal", err)
@@ -617,7 +617,7 @@ func TestUpdate_WorksAsBeforeIfTheStateTopicIsDenied(t *testing.T) {
 		return response, nil, true
 	})
 	s := newService(t, env, "orders")
-	if status := s.expect(migration.StageProven, 0, "accept"); !strings.Contains(strings.Join(status.Why, ""), "only this state directory") {
+	if status := s.expect(migration.StageProven, 0, "accept"); !strings.Contains(strings.Join(status.Why, ""), "other directories") {
 		t.Errorf("got %q, want what cannot be noticed", status.Why)
 	}
 	s.edit("tasks.max", "3")
@@ -696,7 +696,7 @@ func TestWatch_ReportsTheOldJobAtAnotherAddress(t *testing.T) {
 	for range 3 { // it stays reported
 		until("the other writer", func(r migration.Round) bool { return r.Status.Disruptions.Has(migration.CauseOtherWriter) })
 	}
-	s.expect(migration.StageDrifted, migration.ExitDrift, "watch")
+	s.expect(migration.StageFailed, migration.ExitProof, "watch") // its duplicates also exceed the limit
 }
 
 func TestUpdate_IsNotUnattendedDuringAnotherPause(t *testing.T) {
@@ -823,7 +823,13 @@ func TestUpdate_ContinuesACopyThatOnlySeemsNew(t *testing.T) {
 	s.write(s.name, 100)
 	s.loseStateTopic()
 	s.setState("running")
-	s.must(s.keepUp())
+	for range 2 {
+		if err := s.keepUp(); !errors.Is(err, migration.ErrApproval) {
+			t.Fatalf("an unattended update gives %v, want it to need an approval", err)
+		}
+	}
+	s.expect(migration.StageStopped, migration.ExitDrift, "update --dry-run")
+	s.apply()
 	s.prove()
 	s.wantTargetEnd(s.sourceEnd(s.name) - before)
 }

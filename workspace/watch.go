@@ -82,11 +82,11 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 		_, verdict = w.Plan()
 		return nil, hint.Next(verdict, "{run:status}")
 	}
+	if proof != nil && successor(s, plan) != "" { // the exit status 1 makes a Job watch the new plan
+		return nil, fmt.Errorf("plan %s has been replaced, so its proof was not saved: watch again to prove the new plan", plan.Digest)
+	}
 	if proof == nil || proof.Plan == "" {
 		return proof, verdict
-	}
-	if successor(s, plan) != "" { // the exit status 1 makes a Job watch the new plan
-		return nil, fmt.Errorf("plan %s has been replaced, so its proof was not saved: watch again to prove the new plan", plan.Digest)
 	}
 	verdict = s.KeepVerdict(shardFile(statedir.Proof, o.Shard), proof, verdict)
 	status := migration.ExitStatus(verdict)
@@ -147,7 +147,7 @@ func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetm
 
 // successor returns the digest of the plan that has replaced a plan in the state directory, or "".
 func successor(s *session.Session, plan *offsetmap.Plan) string {
-	if now, err := session.ReadPlan(s.Dir); err == nil && now.Digest != plan.Digest {
+	if now, err := session.ReadPlan(s.Dir); err == nil && plan != nil && now.Digest != plan.Digest {
 		return now.Digest
 	}
 	return ""
@@ -203,11 +203,12 @@ func follow(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o mig
 	name, round := shardFile(statedir.Proof, o.Shard), o.Round
 	last := s.PathOf(name)
 	o.Round = func(p *migration.Proof, verdict error) (err error) {
-		if p.Plan == "" { // the state topic has the result
+		switch next := successor(s, plan); {
+		case next == "" && p.Plan == "":
 			last = "the state topic"
-		} else if next := successor(s, plan); next == "" {
+		case next == "":
 			last, err = s.KeepProof(name, p)
-		} else if session.History(s.Dir).Plan(next).Start != nil { // before that, a new watch would fail
+		case session.History(s.Dir).Plan(next).Start != nil: // before that, a new watch would fail
 			err = errors.New("another plan has been started")
 		}
 		if err != nil || round == nil {

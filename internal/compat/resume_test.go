@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,8 +53,8 @@ func TestCompareResumesFromAStoredCheckpoint(t *testing.T) {
 		Topics: map[string]string{"orders": "orders"}, Checkpoint: scratchCopy(t, stored),
 	}
 	must(compare.Run(t.Context(), o))
-	// A complete round notes its end and its time, and that the source has shown records.
-	added := regexp.MustCompile(` *"complete(At)?": \d+,\n|,\n *"hasRecords": true`)
+	// A complete round notes its end and its time, the leader epochs, and that the source has shown records.
+	added := regexp.MustCompile(` *"complete(At)?": \d+,\n|,\n *"hasRecords": true| *"epochs": \{[^}]*\},\n`)
 	wantUnchanged(t, read(t, stored), added.ReplaceAll(read(t, o.Checkpoint), nil))
 
 	// Only the checkpoint knows the records that retention removes.
@@ -94,7 +95,8 @@ func TestStatusReplaysAStoredJournalWithStopEntries(t *testing.T) {
 		time.Sleep(50 * time.Millisecond) // a new connector has no status yet
 		s = must(m.Status(t.Context(), plan))
 	}
-	if s.Stage != migration.StageProven {
-		t.Errorf("the stage is %s (%q), want %s", s.Stage, s.Why, migration.StageProven)
+	// These topics are not those of the release, which outdates its proof.
+	if s.Savepoint == "" || s.LastProofAt.IsZero() || s.LastProof != "outdated" || !strings.Contains(s.Why[0], "orders was recreated") {
+		t.Errorf("got %+v, want the journal's savepoint and the time of its proof", s)
 	}
 }

@@ -38,7 +38,7 @@ func (s *Stream) AddConnections(clients []*kgo.Client) {
 // search for routes, so that a test decides whether they or the worker come first.
 func (s *Stream) RunDelayed(ctx context.Context, wait func(step int64)) {
 	defer s.running.Wait()
-	defer s.Pause(false)
+	defer s.wakeAll()
 	s.running.Go(func() { s.work(ctx) })
 	s.running.Go(func() {
 		repeat(ctx, s.lost, func(ctx context.Context) time.Time { wait(0); return s.findRoutes(ctx) })

@@ -47,13 +47,16 @@ func CheckMarks(ctx context.Context, o Options) (map[offsetmap.TopicPartition]Di
 		return nil, err
 	}
 	defer r.close()
+	for _, p := range r.parts { // a log that ends before its mark cannot be compared, but it can be checked
+		p.source.fatal, p.target.fatal = nil, nil
+	}
 	r.checkMarks(ctx)
 	found := map[offsetmap.TopicPartition]Divergence{}
 	for _, p := range r.parts {
 		if p.isRecreated() {
 			found[p.Source] = p.divergence
 		} else if p.isUnreadable() {
-			err = errors.Join(err, fmt.Errorf("%s: %w", p.Source, errors.Join(p.source.fatal, p.target.fatal)))
+			err = errors.Join(err, fmt.Errorf("%s: %w", p.Source, p.source.fatal))
 		}
 	}
 	return found, err

@@ -183,9 +183,9 @@ func (s *state) readClusters(ctx context.Context) (err error) {
 	if s.target, err = kafkaread.Topics(ctx, s.Target.Admin); err != nil {
 		return fmt.Errorf("list the target's topics: %w", err)
 	}
-	plugins, err := s.Connect.Plugins(ctx)
+	plugins, _ := s.Connect.Plugins(ctx) // the next request reports workers that do not answer
 	s.version = VersionOf(plugins)
-	return err
+	return nil
 }
 
 // VersionOf returns the version of the workers' MirrorMaker 2. An unknown one counts as the newest.

@@ -177,7 +177,7 @@ func (p *pass) judgeWriters(t *topic, r proof.PartitionReport, before statetopic
 	}
 	switch {
 	case foreign > 0:
-		return describeWriter(foreign, r.Target)
+		return describeWriter(max(foreign, after.Foreign+after.LaterForeign-after.Explained), r.Target)
 	case copied <= 0: // a quiet partition shows nothing
 	case repeated <= 0:
 		after.Doubled = 0

@@ -56,8 +56,14 @@ func (sel *selection) mayMatch(topic string) bool {
 }
 
 func (sel *selection) isUnaskedHeartbeats(topic string) bool {
-	isHeartbeats := topic == "heartbeats" || strings.HasSuffix(topic, ".heartbeats")
-	return isHeartbeats && !slices.Contains(sel.names, topic)
+	if !isHeartbeats(topic) || slices.Contains(sel.names, topic) {
+		return false
+	}
+	return sel.selector == nil || !sel.selector.Include.Matches(topic)
+}
+
+func isHeartbeats(topic string) bool {
+	return topic == "heartbeats" || strings.HasSuffix(topic, ".heartbeats")
 }
 
 // target returns the name of a topic's copy, or "" if the config has a replication policy of its own.

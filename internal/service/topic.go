@@ -35,9 +35,9 @@ func (s *state) topics(config connectrest.Config) []*topic {
 func (s *state) topic(name string, config connectrest.Config) *topic {
 	recorded, found := s.record.Topics[name]
 	if !found {
-		// Earlier releases have adopted a connector without any topic if they could not evaluate its selection.
-		hadNoTopics := len(s.record.Topics) == 0 && s.selectionOf(config).selector == nil
-		isAdopted := s.record.Origin == "" && (!s.record.Phase.InService() || hadNoTopics)
+		// Earlier releases have adopted a connector without its heartbeats, and without any topic if they could not evaluate its selection.
+		wasLeftOut := isHeartbeats(name) || len(s.record.Topics) == 0 && s.selectionOf(config).selector == nil
+		isAdopted := s.record.Origin == "" && (!s.record.Phase.InService() || wasLeftOut)
 		recorded = statetopic.Topic{Epoch: s.record.Origin, Adopted: isAdopted}
 	}
 	if recorded.Target == "" {

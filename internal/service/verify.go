@@ -270,7 +270,7 @@ func Follow(ctx context.Context, every, length time.Duration, log *slog.Logger, 
 			}
 		}
 		if length > 0 && due.Sub(began) >= length {
-			return nil
+			return ctx.Err()
 		}
 		if err := ctxtime.Sleep(ctx, time.Until(due)); err != nil {
 			return err

@@ -21,16 +21,16 @@ func TestAnUnfinishedRollbackDoesNotCount(t *testing.T) {
 	}
 }
 
-func TestAnOlderJournalTellsOpenWatchesByTheirDetail(t *testing.T) {
+func TestAnOlderJournalTellsFailedProofsByTheirDetail(t *testing.T) {
 	t.Parallel()
-	for outcome, want := range map[string]string{"restart-not-proven": "", "failed": "failed"} {
+	for outcome, want := range map[string]bool{"restart-not-proven": false, "failed": true} {
 		dir := t.TempDir()
 		e := journal.Entry{Act: "watch", Phase: journal.PhaseFailed, Plan: "a", Detail: outcome + ": 3 of 3 records copied"}
 		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), e); err != nil {
 			t.Fatal(err)
 		}
-		if got := History(dir).Plan("a").Proofs.Open[""]; got != want {
-			t.Errorf("after a watch that was %s, open is %q, want %q", outcome, got, want)
+		if got := History(dir).Plan("a").ProofFailed; got != want {
+			t.Errorf("after a watch that was %s, ProofFailed is %t, want %t", outcome, got, want)
 		}
 	}
 }

@@ -99,7 +99,7 @@ func (j *judge) stage() Status {
 	case h.Resumed && j.stopped():
 		return j.stageWhenStopped()
 	case h.Resumed:
-		return status(Running, "", "the connector is %s, tasks: %d, but it is not in service", c.State, c.Tasks)
+		return status(Running, "", "the connector is %s, tasks: %d", c.State, c.Tasks)
 	case !j.stopped():
 		return status(Drifted, engine.Rollback, "the connector is %s, but the journal has no resume of the plan", c.State)
 	default:

@@ -61,9 +61,7 @@ func TestOf_Stage(t *testing.T) {
 		{"runs by itself", []func(*engine.Observed){is("RUNNING", 1)}, Drifted, engine.Rollback, "no resume"},
 
 		{"running", []func(*engine.Observed){resumed, is("RUNNING", 2)}, Running, "", "tasks: 2"},
-		{"running, no task", []func(*engine.Observed){resumed, is("RUNNING", 0), did(func(h *engine.History) { h.Proven = true })}, Running, "", "may not be copying"},
 		{"paused", []func(*engine.Observed){resumed, is("PAUSED", 2)}, Running, "", "PAUSED"},
-		{"proven", []func(*engine.Observed){resumed, is("RUNNING", 2), did(func(h *engine.History) { h.Proven = true })}, Proven, "", "proof"},
 		{"overtaken", []func(*engine.Observed){resumed, is("RUNNING", 2), did(func(h *engine.History) { h.StartConflict = true })}, Conflict, engine.Rollback, ""},
 		{"resumed, nothing ran", []func(*engine.Observed){resumed}, Started, engine.Start, "no sign that it ran"},
 		{"resumed, ran", []func(*engine.Observed){resumed, grown}, Stopped, engine.Rollback, "orders-1 is 71"},

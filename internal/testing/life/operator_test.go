@@ -238,9 +238,11 @@ func (l *life) rollBack(o workspace.RollbackOptions, p *process) error {
 		offsets = done.Offsets
 		return err
 	})
-	if wasRefused := err != nil && strings.Contains(err.Error(), "nothing was changed"); !wasRefused {
-		l.rollingBack = !l.returned
+	if wasRefused := err != nil && strings.Contains(err.Error(), "nothing was changed"); wasRefused {
+		l.note("rollback: %s", program.Message(err))
+		return err
 	}
+	l.rollingBack = !l.returned
 	l.noteError("rollback", err)
 	if err != nil || offsets == nil || l.returned {
 		return err
