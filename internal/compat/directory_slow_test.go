@@ -51,11 +51,7 @@ func TestAStoredDirectoryWithUpdatesKeepsWorking(t *testing.T) {
 		})
 	}
 	t.Run("watch exports the metrics of a directory", func(t *testing.T) {
-		want := storedSeries(t, "directory.txt")
-		maps.DeleteFunc(want, func(name string, _ bool) bool {
-			return strings.HasPrefix(name, `flinkmm2_max_duplicates{migration="clicks"`)
-		}) // the limit ends with the rollback window
-		restoreSite(t, program, true).wantSeries("migrations", want)
+		restoreSite(t, program, true).wantSeries("migrations", storedSeries(t, "directory.txt"))
 	})
 	t.Run("watch exports the metrics of one migration", func(t *testing.T) {
 		restoreSite(t, program, true).wantSeries("migrations/orders", storedSeries(t, "migration.txt"))

@@ -1,5 +1,5 @@
 // Package compat tests the promises of docs/library.md against the released commits 544b173,
-// 55ed8d94, 9153ab63 and 6364410e: their Go API, their commands, flags and fields, and the files that they stored.
+// 55ed8d94, 9153ab63, 6364410e and 58bca5b2: their Go API, their commands, flags and fields, and the files that they stored.
 //
 // The tests do the following, all of them with "go test -tags slow,e2e ./internal/compat":
 //
@@ -12,6 +12,7 @@
 //     from the files on the chart's volume.
 //   - They run status, update, rollback and watch on a stored directory of migrations, which has a shared
 //     file, finished updates and an interrupted one. Its brokers need the local ports 17361 and 17362.
+//   - They restore a state topic with its journals and checkpoints, and require that its gaps stay known.
 //   - They build 544b173 and start a migration with it. The current program then watches, rolls
 //     back and audits that migration.
 //

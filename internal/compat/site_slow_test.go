@@ -58,23 +58,32 @@ type site struct {
 	t              *testing.T
 	program, dir   string
 	source, target *kfake.Cluster
+	worker         *connecttest.Worker
 	connect        *connectrest.Client
 }
 
-// restoreSite starts the servers. updateArrived says whether the worker got the request of the interrupted update.
-func restoreSite(t *testing.T, program string, updateArrived bool) *site {
+// startSite copies a stored directory, and starts its servers, which have no records and no connectors.
+func startSite(t *testing.T, program, stored string) *site {
 	t.Helper()
 	s := &site{t: t, program: program, dir: t.TempDir()}
-	s.check(os.CopyFS(s.dir, os.DirFS(storedSite)))
+	s.check(os.CopyFS(s.dir, os.DirFS(stored)))
 	s.source = s.startKafka("source", sourcePort)
 	s.target = s.startKafka("target", targetPort)
-	worker := must(connecttest.NewWorker(t.Context(), s.target.ListenAddrs(), connecttest.WithOffsetFlushInterval(100*time.Millisecond)))
-	t.Cleanup(worker.Close)
-	s.connect = must(connectrest.New(worker.URL))
+	s.worker = must(connecttest.NewWorker(t.Context(), s.target.ListenAddrs(), connecttest.WithOffsetFlushInterval(100*time.Millisecond)))
+	t.Cleanup(s.worker.Close)
+	s.connect = must(connectrest.New(s.worker.URL))
 	flink := flinkWithAnotherJob(t)
+	for _, path := range must(filepath.Glob(filepath.Join(s.dir, "migrations", "*", "migration.yaml"))) {
+		s.relocate(path, s.worker.URL, flink)
+	}
+	return s
+}
 
+// restoreSite restores storedSite. updateArrived says whether the worker got the request of the interrupted update.
+func restoreSite(t *testing.T, program string, updateArrived bool) *site {
+	t.Helper()
+	s := startSite(t, program, storedSite)
 	for name, added := range addedTopics {
-		s.relocate(name, worker.URL, flink)
 		s.produce(s.source, name, 0, storedRecords)
 		s.produce(s.source, added, 0, storedRecords)
 		if update := s.lastUpdate(name); name == "payments" && !updateArrived {
@@ -130,8 +139,7 @@ func flinkWithAnotherJob(t *testing.T) string {
 }
 
 // relocate gives a migration file the URLs of the test's servers, which no digest covers.
-func (s *site) relocate(name, connect, flink string) {
-	path := filepath.Join(s.dir, "migrations", name, "migration.yaml")
+func (s *site) relocate(path, connect, flink string) {
 	text := regexp.MustCompile(`urls: .*`).ReplaceAll(read(s.t, path), fmt.Appendf(nil, "urls: [%q]", connect))
 	text = regexp.MustCompile(`rest: .*`).ReplaceAll(text, fmt.Appendf(nil, "rest: %q", flink))
 	s.check(os.WriteFile(path, text, 0o600))
@@ -196,14 +204,19 @@ func (s *site) command(ctx context.Context, args ...string) *exec.Cmd {
 // run returns the standard output of the program, and requires the exit status 0.
 func (s *site) run(args ...string) []byte {
 	s.t.Helper()
+	return s.exits(0, args...)
+}
+
+func (s *site) exits(status int, args ...string) []byte {
+	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
 	defer cancel()
 	var stderr bytes.Buffer
 	cmd := s.command(ctx, args...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
-	if err != nil {
-		s.t.Fatalf("flinkmm2 %s: %v, want status 0\n%s%s", strings.Join(args, " "), err, out, &stderr)
+	if cmd.ProcessState.ExitCode() != status {
+		s.t.Fatalf("flinkmm2 %s: %v, want status %d\n%s%s", strings.Join(args, " "), err, status, out, &stderr)
 	}
 	s.t.Logf("flinkmm2 %s\n%s%s", strings.Join(args, " "), out, &stderr)
 	return out

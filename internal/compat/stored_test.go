@@ -21,7 +21,7 @@ import (
 )
 
 // releases are the released commits. Each has a directory in testdata.
-var releases = []string{"544b173", "55ed8d94", "9153ab63", "6364410e"}
+var releases = []string{"544b173", "55ed8d94", "9153ab63", "6364410e", "58bca5b2"}
 
 func read(t *testing.T, path string) []byte {
 	t.Helper()
