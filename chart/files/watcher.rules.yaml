@@ -22,7 +22,7 @@
   - alert: MirrorTooManyRepeated
     annotations:
       description: The target has {{ $value }} duplicates, which is more than maxDuplicates
-        in the plan.
+        allows.
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrortoomanyrepeated
       summary: The target has more duplicates than allowed
     expr: sum by (namespace, job, migration) (max_over_time(flinkmm2_proof_records{namespace="__NAMESPACE__",job="__NAME__-migration",state="repeated"}[30m]))
@@ -208,10 +208,32 @@
     for: 10m
     labels:
       severity: critical
+  - alert: MirrorRecordsWaiting
+    annotations:
+      description: The tasks are RUNNING and copy nothing, or a transaction on the
+        source holds the records back.
+      runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordswaiting
+      summary: Records of {{ $labels.migration }} wait, although its tasks run
+    expr: max by (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason=~"no-progress|open-transaction"})
+      > 0
+    for: 90s
+    labels:
+      severity: critical
+  - alert: MirrorFallsBehind
+    annotations:
+      description: The source receives records faster than they are copied. Records
+        are lost once the lag reaches the retention.
+      runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorfallsbehind
+      summary: The connector of {{ $labels.migration }} falls behind
+    expr: max by (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="falls-behind"})
+      > 0
+    for: 10m
+    labels:
+      severity: warning
   - alert: MirrorRecordsExpiring
     annotations:
-      description: The connector is stopped, and the records that wait have used up
-        half of the retention on the source.
+      description: The records that wait to be copied have used up half of the retention
+        on the source.
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordsexpiring
       summary: Retention threatens the unread records of {{ $labels.migration }}
     expr: max by (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="retention"})
@@ -239,7 +261,7 @@
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationfailed
       summary: Migration {{ $labels.migration }} needs attention
     expr: max by (namespace, job, migration) (flinkmm2_stage{namespace="__NAMESPACE__",job="__NAME__-migration",stage=~"failed|overtaken|astray"})
-      > 0 unless on (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason=~"proof|connector|stalled|retention|no-files"}
+      > 0 unless on (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|retention|no-files"}
       or flinkmm2_disrupted{namespace="__NAMESPACE__",job="__NAME__-migration"} >
       0)
     for: 10m

@@ -202,7 +202,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The target has more duplicates than allowed'
-          description: 'The target has {{ $value }} duplicates, which is more than maxDuplicates in the plan.'
+          description: 'The target has {{ $value }} duplicates, which is more than maxDuplicates allows.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrortoomanyrepeated
       - alert: MirrorOldJobRunning
         expr: 'max by (namespace, job, migration) (max_over_time(flinkmm2_disrupted{cause="job-running"}[30m])) > 0'
@@ -335,13 +335,29 @@ groups:
           summary: 'Partitions of {{ $labels.migration }} are not copied'
           description: 'Some tasks do not run, as after the loss of a worker, or the target lacks a partition.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorcopystalled
+      - alert: MirrorRecordsWaiting
+        expr: 'max by (namespace, job, migration) (flinkmm2_failure{reason=~"no-progress|open-transaction"}) > 0'
+        for: 90s
+        labels: {severity: critical}
+        annotations:
+          summary: 'Records of {{ $labels.migration }} wait, although its tasks run'
+          description: 'The tasks are RUNNING and copy nothing, or a transaction on the source holds the records back.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordswaiting
+      - alert: MirrorFallsBehind
+        expr: 'max by (namespace, job, migration) (flinkmm2_failure{reason="falls-behind"}) > 0'
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The connector of {{ $labels.migration }} falls behind'
+          description: 'The source receives records faster than they are copied. Records are lost once the lag reaches the retention.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorfallsbehind
       - alert: MirrorRecordsExpiring
         expr: 'max by (namespace, job, migration) (flinkmm2_failure{reason="retention"}) > 0'
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'Retention threatens the unread records of {{ $labels.migration }}'
-          description: 'The connector is stopped, and the records that wait have used up half of the retention on the source.'
+          description: 'The records that wait to be copied have used up half of the retention on the source.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordsexpiring
       - alert: MirrorUpdatePending
         expr: 'max by (namespace, job, migration) (flinkmm2_update_pending > 0 and (flinkmm2_update_failed > 0 or (min_over_time(flinkmm2_update_pending[1h]) > 0 and flinkmm2_update_pending offset 1h)) unless flinkmm2_drifted_keys > 0)'
@@ -352,7 +368,7 @@ groups:
           description: 'The change was refused or has failed, or it has waited for an hour.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorupdatepending
       - alert: MirrorMigrationFailed
-        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"}) > 0 unless on (namespace, job, migration) (flinkmm2_failure{reason=~"proof|connector|stalled|retention|no-files"} or flinkmm2_disrupted > 0)'
+        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"}) > 0 unless on (namespace, job, migration) (flinkmm2_failure{reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|retention|no-files"} or flinkmm2_disrupted > 0)'
         for: 10m
         labels: {severity: warning}
         annotations:

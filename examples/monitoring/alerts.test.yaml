@@ -641,7 +641,7 @@ tests:
           - exp_labels: {job: 'mm2', namespace: 'mm2', severity: 'critical'}
             exp_annotations:
               summary: 'The target has more duplicates than allowed'
-              description: 'The target has 8 duplicates, which is more than maxDuplicates in the plan.'
+              description: 'The target has 8 duplicates, which is more than maxDuplicates allows.'
               runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrortoomanyrepeated'
   - name: 'MirrorTooManyRepeated: as many as are bearable, and a program that does not tell how many are'
     interval: 1m
@@ -1102,7 +1102,7 @@ tests:
           - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
             exp_annotations:
               summary: 'The target has more duplicates than allowed'
-              description: 'The target has 5 duplicates, which is more than maxDuplicates in the plan.'
+              description: 'The target has 5 duplicates, which is more than maxDuplicates allows.'
               runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrortoomanyrepeated'
   - name: 'MirrorProofStands: a failed proof is not continued'
     interval: 1m
@@ -1217,7 +1217,7 @@ tests:
           - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
             exp_annotations:
               summary: 'Retention threatens the unread records of orders'
-              description: 'The connector is stopped, and the records that wait have used up half of the retention on the source.'
+              description: 'The records that wait to be copied have used up half of the retention on the source.'
               runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordsexpiring'
       - eval_time: 20m
         alertname: MirrorMigrationFailed
@@ -1323,6 +1323,56 @@ tests:
     alert_rule_test:
       - eval_time: 20m
         alertname: MirrorCopyStalled
+        exp_alerts: []
+  - name: 'MirrorRecordsWaiting: the problem lasts'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="no-progress"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorRecordsWaiting
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'Records of orders wait, although its tasks run'
+              description: 'The tasks are RUNNING and copy nothing, or a transaction on the source holds the records back.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorrecordswaiting'
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+  - name: 'MirrorRecordsWaiting: the problem has just begun'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="no-progress"}', values: '_x19 1 1'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorRecordsWaiting
+        exp_alerts: []
+  - name: 'MirrorFallsBehind: the problem lasts'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="falls-behind"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorFallsBehind
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'The connector of orders falls behind'
+              description: 'The source receives records faster than they are copied. Records are lost once the lag reaches the retention.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorfallsbehind'
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+  - name: 'MirrorFallsBehind: the problem has just begun'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="falls-behind"}', values: '_x14 1x6'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorFallsBehind
         exp_alerts: []
   - name: 'MirrorMigrationTasksFailed: a task runs for a moment after each restart'
     interval: 1m
