@@ -38,5 +38,9 @@
 // a second writer, failed tasks, dead workers, a deleted connector, and missing or copied files.
 // The durations of the alert rules are divided by 30, so that each fault fires its alerts within the test.
 //
+// Its second test has three brokers in each cluster, and asks both the directory of the cutover and a clone. It has
+// unclean leader elections, a lost state topic, a hanging transaction, duplicates, a slow copy and a rollback without
+// a job. For a revoked login and for rolling restarts, the alert rules keep their durations.
+//
 // Neither the check of each push nor the nightly check runs "make yarn" or "make service".
 package alljobs

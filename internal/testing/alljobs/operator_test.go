@@ -61,7 +61,7 @@ type operator struct {
 }
 
 // lagAlerts follow from any fault that stops the copy for long enough.
-var lagAlerts = []string{"MirrorLagsInSeconds", "MirrorNothingCommitted", "MirrorStoredOffsetStands"}
+var lagAlerts = []string{"MirrorLagsInSeconds", "MirrorNothingCommitted", "MirrorStoredOffsetStands", "MirrorFallsBehind", "MirrorRecordsWaiting"}
 
 // tolerate lets alerts of a migration fire.
 func (o *operator) tolerate(name string, alerts ...string) {
@@ -109,9 +109,8 @@ func (o *operator) checkAlerts() {
 	o.t.Helper()
 	o.awaitRounds(1)
 	o.awaitSeries("absent(" + alerts + ")")
-	fired := fmt.Sprintf(`max_over_time(ALERTS{alertname!="MirrorNoWorkers", alertstate="firing"}[%dms])`, time.Since(o.began).Milliseconds())
 	var all []string
-	for _, labels := range o.prometheus.labels(fired) {
+	for _, labels := range o.prometheus.labels(firedSince(o.began)) {
 		alert := labels["alertname"] + " " + labels["migration"]
 		all = append(all, alert)
 		if !slices.Contains(o.expected, alert) {
@@ -119,6 +118,11 @@ func (o *operator) checkAlerts() {
 		}
 	}
 	o.t.Logf("alerts that have fired and ended: %q", all)
+}
+
+// firedSince returns the query for the alerts that have fired since a time.
+func firedSince(began time.Time) string {
+	return fmt.Sprintf(`max_over_time(ALERTS{alertname!="MirrorNoWorkers", alertstate="firing"}[%dms])`, time.Since(began).Milliseconds())
 }
 
 // A status is the part of the program's status that a user acts on.
@@ -165,6 +169,9 @@ func (o *operator) followHints(name string) {
 			o.t.Fatalf("after %d steps, %s has status %d and the hint %q", step, name, s.exit, s.Next.Command)
 		}
 		args := append([]string{"-f", fileOf(name)}, s.Next.Command...)
+		if i := slices.Index(args, "WHY"); i >= 0 {
+			args[i] = "the consumers ignore duplicates"
+		}
 		out := o.run(anyStatus, args...)
 		if approvalHint.MatchString(out.stderr) {
 			args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--dry-run" })

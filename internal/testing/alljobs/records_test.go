@@ -40,7 +40,7 @@ func createTopics(t testing.TB, broker *lab.Broker, topics ...string) {
 	c := client(t, broker)
 	defer c.Close()
 	admin := kadm.NewClient(c)
-	created, err := admin.CreateTopics(t.Context(), partitions, 1, nil, topics...)
+	created, err := admin.CreateTopics(t.Context(), partitions, -1, nil, topics...)
 	must(t, err)
 	must(t, created.Error())
 	await(t, "the new topics", func() bool {

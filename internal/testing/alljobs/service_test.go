@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,7 @@ type site struct {
 	connect        *connectrest.Client // for changes by hand
 	source, target *kadm.Client
 	routes         []route
+	flink          map[string]*flinktest.Cluster // by migration
 
 	metrics string
 	watcher *daemon
@@ -39,24 +41,18 @@ const password = "correct-horse"
 // TestConnectorsInService takes one directory through the events of a first year. After each, all alerts must end, no
 // other alert may have fired, and a plain consumer must find every record. Each event also runs alone.
 func TestConnectorsInService(t *testing.T) {
-	lab.Require(t, lab.Promtool)
-	s := startSite(t)
+	s := startSite(t, 1)
 	defer s.holdServers()
 	s.cutOver()
-	s.restartWatcher("--apply")
-	p := startPrometheus(t, s.metrics, s.scaledRules())
-	p.await("the proven migrations", `count(flinkmm2_stage{stage="proven"}) == 4`)
-
-	began := time.Now()
-	for _, event := range []struct {
-		name   string
-		handle func(*operator)
-	}{
+	for _, name := range []string{"orders", "payments", "clicks"} {
+		s.deleteState(name)
+	}
+	s.goThrough(t, []event{
 		{"fresh clone", (*operator).useFreshClone},
 		{"renamed migration", (*operator).renameMigration},
 		{"copied migration", (*operator).copyMigration},
 		{"missing files", (*operator).loseFiles},
-		{"refused rollback", (*operator).cancelRollback},
+		{"canceled rollback", (*operator).cancelRollback},
 		{"recreated topic", (*operator).recreateTopic},
 		{"deleted topic and lost records", (*operator).deleteTopic},
 		{"failed task", (*operator).failTaskOnce},
@@ -68,7 +64,21 @@ func TestConnectorsInService(t *testing.T) {
 		{"old job at another address", (*operator).restartOldJob},
 		{"dead worker", (*operator).killWorker},
 		{"dead workers", (*operator).killAllWorkers},
-	} {
+	})
+}
+
+type event struct {
+	name   string
+	handle func(*operator)
+}
+
+// goThrough starts the watching process, and lets an operator handle each event.
+func (s *site) goThrough(t *testing.T, events []event) {
+	s.restartWatcher("--apply")
+	p := startPrometheus(t, s.metrics, s.scaledRules())
+	p.await("the proven migrations", `count(flinkmm2_stage{stage="proven"}) == 4`)
+	began := time.Now()
+	for _, event := range events {
 		isRepaired := true
 		t.Run(event.name, func(t *testing.T) {
 			isRepaired = false
@@ -88,15 +98,23 @@ func TestConnectorsInService(t *testing.T) {
 	t.Logf("$ flinkmm2 -f %s watch --follow --apply\n%s", directory, s.watcher.output())
 }
 
-func startSite(t *testing.T) *site {
+// startSite starts two workers, and two clusters in which each broker has a replica of every partition.
+func startSite(t *testing.T, brokers int) *site {
+	lab.Require(t, lab.Promtool)
+	replicas := strconv.Itoa(brokers)
 	// The rebalance delay is longer than the wait of the alert about a lost worker, so that this alert can be seen.
 	worker := lab.Properties{
 		"session.timeout.ms": "6000", "heartbeat.interval.ms": "1000", "scheduled.rebalance.max.delay.ms": "35000", "offset.flush.timeout.ms": "2000",
+		"config.storage.replication.factor": replicas, "offset.storage.replication.factor": replicas, "status.storage.replication.factor": replicas,
 	}
-	s := &site{metrics: freeAddress(t)}
+	broker := lab.Properties{
+		"default.replication.factor": replicas, "offsets.topic.replication.factor": replicas,
+		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
+	}
+	s := &site{metrics: freeAddress(t), flink: map[string]*flinktest.Cluster{}}
 	s.stage = newStage(t, lab.Options{
 		Worker: worker, OffsetFlushInterval: round,
-		Users: map[string]string{"mm2": password}, Source: lab.Properties{"super.users": "User:ANONYMOUS;User:mm2"},
+		Users: map[string]string{"mm2": password}, Source: broker, Target: broker, ExtraNodes: brokers - 1,
 	})
 	s.second = s.StartWorker(t, lab.WorkerOptions{Properties: worker, OffsetFlushInterval: round})
 	var err error
@@ -106,7 +124,15 @@ func startSite(t *testing.T) *site {
 	s.target = kadm.NewClient(client(t, s.Target))
 	t.Cleanup(s.source.Close)
 	t.Cleanup(s.target.Close)
+	s.permit(t, kadm.NewACLs().Topics("*").Allow("User:mm2", "User:ANONYMOUS").Operations(kadm.OpAll))
 	return s
+}
+
+// permit creates ACLs on the source.
+func (s *site) permit(t testing.TB, acls *kadm.ACLBuilder) {
+	created, err := s.source.CreateACLs(t.Context(), acls.ResourcePatternType(kadm.ACLPatternLiteral))
+	must(t, err)
+	must(t, created[0].Err)
 }
 
 // flags returns the flags of init that name the clusters and both workers.
@@ -130,7 +156,7 @@ func (s *stage) startJob(j *job, atLatest bool) *flinktest.Cluster {
 	return cluster
 }
 
-// cutOver replaces four jobs. Only the ledger keeps its state directory, and the rollback window of the clicks has passed.
+// cutOver replaces four jobs. The rollback window of the clicks has passed, and only the ledger has a low limit on duplicates.
 func (s *site) cutOver() {
 	jobs := []*job{
 		{Copy: flinklab.Copy{From: "orders", To: "orders_dr"}},
@@ -142,21 +168,23 @@ func (s *site) cutOver() {
 	s.routes = routesOf(jobs...)
 	args := []string{"-f", directory, "init", "--all"}
 	for _, j := range jobs {
-		args = append(args, "--flink", s.startJob(j, false).URL)
+		cluster := s.startJob(j, false)
+		s.flink[j.sources()[0]] = cluster
+		args = append(args, "--flink", cluster.URL)
 	}
 	s.run(0, append(args, s.flags()...)...)
 	shared := filepath.Join(directory, "shared.yaml")
 	s.attest(shared)
+	s.edit(shared, "maxDuplicates: {value: ", "maxDuplicates: {value: 100000} # instead of ")
 	s.write(shared, s.read(shared)+"window: 1s\n")
 	for _, file := range s.migrations(directory) {
 		s.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
 	}
 	s.edit(fileOf("clicks"), "  isolation: {", "  rollbackWindow: {value: 1s}\n  isolation: {")
-	s.configure("payments", map[string]string{"tasks.max": "4"}) // so that both workers have some
+	s.edit(fileOf("ledger"), "  isolation: {", "  maxDuplicates: {value: 5}\n  isolation: {")
+	s.configure("ledger", map[string]string{"producer.override.enable.idempotence": "true"}) // so that a new leader causes no duplicates
+	s.configure("payments", map[string]string{"tasks.max": "4"})                             // so that both workers have some
 	s.run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.digest(s.run(0, "-f", directory, "cutover", "--dry-run")))
-	for _, name := range []string{"orders", "payments", "clicks"} {
-		s.deleteState(name)
-	}
 }
 
 func (s *stage) deleteState(name string) {
@@ -211,9 +239,16 @@ func (o *operator) awaitTask(name string, state connectrest.State) {
 func (o *operator) loseRecords(name string) {
 	o.stopByHand(name)
 	o.awaitAlert(name, "MirrorConnectorStopped")
+	o.resumeBehindEnd(name, 0)
+	o.awaitAlert(name, "MirrorProofFailed")
+	o.tolerate(name, lagAlerts...)
+}
+
+// resumeBehindEnd resumes the stopped connector of a topic's name so many offsets before the end of partition 0.
+func (o *operator) resumeBehindEnd(name string, behind int64) {
 	ends, err := o.site.source.ListEndOffsets(o.t.Context(), name)
 	must(o.t, err)
-	next, err := offsetmap.Next(ends[name][0].Offset)
+	next, err := offsetmap.Next(ends[name][0].Offset - behind)
 	must(o.t, err)
 	write, err := next.Write()
 	must(o.t, err)
@@ -221,8 +256,6 @@ func (o *operator) loseRecords(name string) {
 	must(o.t, err)
 	must(o.t, o.site.connect.AlterOffsetsInParts(o.t.Context(), name, offsets))
 	o.resumeByHand(name)
-	o.awaitAlert(name, "MirrorProofFailed")
-	o.tolerate(name, lagAlerts...)
 }
 
 func (o *operator) setTopicConfig(cluster *kadm.Client, topic, key, value string) {
@@ -279,8 +312,7 @@ func (o *operator) loseFiles() {
 }
 
 func (o *operator) cancelRollback() {
-	o.loseRecords("ledger")
-	o.run(3, "-f", fileOf("ledger"), "rollback")
+	o.run(0, "-f", fileOf("ledger"), "rollback")
 	o.resumeByHand("ledger")
 	o.wantHint("ledger", 4, "update --dry-run --cancel-rollback")
 	o.awaitAlert("ledger", "MirrorMigrationFailed")
@@ -372,8 +404,8 @@ func (o *operator) deleteConnector() {
 }
 
 // initCopy writes a new copy outside the directory, as a branch that is not merged yet.
-func (o *operator) initCopy(name string, topics ...string) {
-	args := []string{"-f", filepath.Join(name, "migration.yaml"), "init", "--start", "earliest", "--name", name, "--topics", strings.Join(topics, ",")}
+func (o *operator) initCopy(name, start string, topics ...string) {
+	args := []string{"-f", filepath.Join(name, "migration.yaml"), "init", "--start", start, "--name", name, "--topics", strings.Join(topics, ",")}
 	o.run(0, append(args, o.site.flags()...)...)
 	o.edit(filepath.Join(name, "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 2s")
 }
@@ -383,7 +415,7 @@ func (o *operator) startAndEndCopy() {
 	j := &job{Copy: flinklab.Copy{Topics: []string{"audit", "grants"}}}
 	o.prepare(tick, j)
 	o.site.routes = append(o.site.routes, routesOf(j)...)
-	o.initCopy("audit", j.Topics...)
+	o.initCopy("audit", "earliest", j.Topics...)
 	o.move("audit", pathOf("audit"))
 	o.awaitStage("audit", "proven")
 
@@ -417,7 +449,7 @@ func (o *operator) addTrimmedTopic() {
 	const reset = "source.consumer.auto.offset.reset"
 	createTopics(o.t, o.Source, "mails", "bounces")
 	createTopics(o.t, o.Target, "mails", "bounces")
-	o.initCopy("mails", "mails")
+	o.initCopy("mails", "earliest", "mails")
 	file := filepath.Join("..", "mails")
 	o.configure(file, map[string]string{reset: "latest"})
 	config := decode[connectrest.Config](o.t, []byte(o.read(filepath.Join("mails", "connector.json"))))
@@ -452,21 +484,26 @@ func (l *load) forget(topic string) {
 	delete(l.written, topic)
 }
 
-func (o *operator) changePassword() {
-	login := func(password string) {
-		o.configure("clicks", map[string]string{
-			"source.cluster.bootstrap.servers": o.Source.Login,
-			"source.cluster.security.protocol": "SASL_PLAINTEXT",
-			"source.cluster.sasl.mechanism":    "PLAIN",
-			"source.cluster.sasl.jaas.config":  fmt.Sprintf(`org.apache.kafka.common.security.plain.PlainLoginModule required username="mm2" password=%q;`, password),
-		})
-	}
-	login(password)
+// setLogin writes a login for the source into the files of the clicks.
+func (o *operator) setLogin(password string) {
+	o.configure("clicks", map[string]string{
+		"source.cluster.bootstrap.servers": o.Source.Login,
+		"source.cluster.security.protocol": "SASL_PLAINTEXT",
+		"source.cluster.sasl.mechanism":    "PLAIN",
+		"source.cluster.sasl.jaas.config":  fmt.Sprintf(`org.apache.kafka.common.security.plain.PlainLoginModule required username="mm2" password=%q;`, password),
+	})
+}
+
+func (o *operator) useLogin() {
+	o.setLogin(password)
 	o.addWaivers("clicks", o.run(3, "-f", fileOf("clicks"), "update", "--dry-run")) // the program itself has no login for that address
 	o.awaitConfig("clicks", "source.cluster.sasl.mechanism", "PLAIN")
+}
 
+func (o *operator) changePassword() {
+	o.useLogin()
 	o.site.restartWatcher()
-	login("wrong-horse")
+	o.setLogin("wrong-horse")
 	digest := o.digest(o.run(0, "-f", fileOf("clicks"), "update", "--dry-run"))
 	failure := o.run(6, "-f", fileOf("clicks"), "update", "--by", "li", "--approve", digest)
 	o.wantText(failure, "login")
@@ -478,7 +515,7 @@ func (o *operator) changePassword() {
 	}
 	o.site.restartWatcher("--apply")
 	o.awaitAlert("clicks", "MirrorUpdatePending")
-	login(password)
+	o.setLogin(password)
 	o.awaitStage("clicks", "proven")
 }
 

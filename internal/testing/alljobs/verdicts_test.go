@@ -1,0 +1,397 @@
+//go:build e2e && service
+
+package alljobs
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+)
+
+// TestVerdictsWithReplicas is like TestConnectorsInService, for the faults that Connect does not report. The watching
+// process has a clone without state directories, which must get the same verdicts as the directory of the cutover.
+func TestVerdictsWithReplicas(t *testing.T) {
+	s := startSite(t, 3)
+	defer s.holdServers()
+	s.cutOver()
+	must(t, os.CopyFS(filepath.Join(s.dir, "original"), os.DirFS(filepath.Join(s.dir, directory))))
+	for name := range s.flink {
+		s.deleteState(name)
+	}
+	s.goThrough(t, []event{
+		{"truncated target", (*operator).truncateTarget},
+		{"truncated target without a watcher", (*operator).truncateUnwatchedTarget},
+		{"truncated source of a stopped connector", (*operator).truncateIdleSource},
+		{"truncated source of a running connector", (*operator).truncateBusySource},
+		{"sign-off with a gap", (*operator).signOffGap},
+		{"deleted state topic", (*operator).deleteStateTopic},
+		{"hanging transaction", (*operator).hangTransaction},
+		{"rollback over an unknown gap", (*operator).rollBackOverGap},
+		{"duplicates", (*operator).exceedDuplicates},
+		{"growing lag", (*operator).slowDown},
+		{"rolling restarts", (*operator).restartServers},
+		{"revoked login", (*operator).revokeLogin},
+		{"rollback without a job", (*operator).forgetToStartJob},
+		{"expired state", (*operator).expireState},
+	})
+}
+
+const repair = "update --dry-run --repair"
+
+// original returns the name by which a migration is found in the directory of the cutover.
+func original(name string) string { return filepath.Join("..", "original", name) }
+
+// wantHintInBoth is wantHint for the clone and the directory of the cutover.
+func (o *operator) wantHintInBoth(name string, exit int, command string) {
+	o.t.Helper()
+	o.wantHint(name, exit, command)
+	o.wantHint(original(name), exit, command)
+}
+
+// tolerateOutage is for a broker that is down. Its seconds count as minutes for the scaled rules.
+func (o *operator) tolerateOutage() {
+	for _, file := range o.migrations(directory) {
+		name := filepath.Base(filepath.Dir(file))
+		o.tolerate(name, lagAlerts...)
+		o.tolerate(name, "MirrorMigrationUnreadable", "ConnectRequestsFail", "MirrorWatcherStopped")
+	}
+	o.tolerate("", "MirrorWatcherStopped")
+}
+
+// awaitPartitions waits until a condition holds for each partition of the topics, or of all topics.
+func (o *operator) awaitPartitions(cluster *kadm.Client, holds func(kadm.PartitionDetail) bool, topics ...string) {
+	o.t.Helper()
+	await(o.t, fmt.Sprint("the partitions of ", topics), func() bool {
+		details, err := cluster.ListTopicsWithInternal(o.t.Context(), topics...)
+		all := err == nil
+		details.EachPartition(func(p kadm.PartitionDetail) { all = all && holds(p) })
+		return all
+	})
+}
+
+func isInSync(p kadm.PartitionDetail) bool { return p.Leader >= 0 && len(p.ISR) == len(p.Replicas) }
+
+func (o *operator) reassign(cluster *kadm.Client, topic string, brokers ...int32) {
+	var request kadm.AlterPartitionAssignmentsReq
+	for partition := range int32(partitions) {
+		request.Assign(topic, partition, brokers)
+	}
+	altered, err := cluster.AlterPartitionAssignments(o.t.Context(), request)
+	must(o.t, err)
+	must(o.t, altered.Error())
+	o.awaitPartitions(cluster, func(p kadm.PartitionDetail) bool { return slices.Equal(p.Replicas, brokers) && isInSync(p) }, topic)
+}
+
+// electUncleanly stops a follower of a topic, calls meanwhile, kills the leader, and elects the follower. The topic then lacks
+// what it has received in between. The first broker has no replica of it, because it is the only controller.
+func (o *operator) electUncleanly(broker *lab.Broker, cluster *kadm.Client, topic string, meanwhile func()) {
+	o.tolerateOutage()
+	leader, follower := broker.Nodes[0], broker.Nodes[1]
+	o.reassign(cluster, topic, leader.ID, follower.ID)
+	o.setTopicConfig(cluster, topic, "unclean.leader.election.enable", "true")
+	follower.Stop(o.t)
+	meanwhile()
+	leader.Kill(o.t)
+	follower.Start(o.t)
+	o.awaitPartitions(cluster, func(p kadm.PartitionDetail) bool { return p.Leader == follower.ID }, topic)
+	leader.Start(o.t)
+	o.awaitPartitions(cluster, isInSync)
+	o.setTopicConfig(cluster, topic, "unclean.leader.election.enable", "false")
+}
+
+// truncated is how many records an unclean election removes at least.
+const truncated = 100
+
+func (o *operator) truncateTarget() {
+	o.electUncleanly(o.Target, o.site.target, "orders_dr", func() {
+		o.load.write(truncated, "orders")
+		o.awaitStage("orders", "proven")
+	})
+	o.awaitAlert("orders", "MirrorProofFailed")
+	o.wantHintInBoth("orders", 7, repair)
+	o.followHints("orders")
+}
+
+// truncateUnwatchedTarget lets the target grow beyond the saved position before anything looks at it.
+func (o *operator) truncateUnwatchedTarget() {
+	o.electUncleanly(o.Target, o.site.target, "refunds", func() {
+		o.load.write(truncated, "refunds")
+		o.awaitStage("payments", "proven")
+		o.site.watcher.stop()
+	})
+	o.load.write(5*truncated, "refunds")
+	o.run(7, "-f", fileOf(original("payments")), "watch", "--until", "caught-up", "--within", "1m")
+	o.wantHintInBoth("payments", 7, repair)
+	o.followHints("payments")
+	o.site.restartWatcher("--apply")
+}
+
+func (o *operator) truncateIdleSource() {
+	o.electUncleanly(o.Source, o.site.source, "orders", func() {
+		o.load.write(truncated, "orders")
+		o.drain("orders")
+		o.setState("orders", "stopped")
+		o.awaitStage("orders", "suspended")
+	})
+	o.awaitAlert("orders", "MirrorProofFailed")
+	o.load.write(5*truncated, "orders")
+	o.load.keepWriting(tick, "orders")
+	o.awaitRounds(3)
+	o.wantHint("orders", 7, repair)
+	o.setState("orders", "running")
+	o.tolerate("orders", "MirrorUpdatePending")
+	o.followHints("orders")
+	o.awaitStage("orders", "proven")
+}
+
+// startCopy starts a new copy of a topic that has earlier records, which it must not copy.
+func (o *operator) startCopy(topic string, config map[string]string) {
+	createTopics(o.t, o.Source, topic)
+	createTopics(o.t, o.Target, topic)
+	for partition := range int32(partitions) { // the count reports these as foreign
+		must(o.t, o.load.producer.ProduceSync(o.t.Context(), &kgo.Record{Topic: topic, Partition: partition, Value: []byte("{}")}).FirstErr())
+	}
+	o.initCopy(topic, "latest", topic)
+	o.configure(filepath.Join("..", topic), config)
+	o.move(topic, pathOf(topic))
+	o.awaitStage(topic, "running")
+	o.load.keepWriting(tick, topic)
+	o.awaitStage(topic, "proven")
+	o.site.routes = append(o.site.routes, route{from: topic, to: topic})
+}
+
+func (o *operator) truncateBusySource() {
+	o.startCopy("sensors", nil)
+	o.load.write(10*truncated, "sensors")
+	o.electUncleanly(o.Source, o.site.source, "sensors", func() {
+		o.load.write(truncated, "sensors")
+		o.drain("sensors")
+	})
+	o.load.write(3*truncated, "sensors")
+	o.load.keepWriting(tick, "sensors")
+	o.awaitAlert("sensors", "MirrorProofFailed")
+	o.wantText(o.run(7, "-f", fileOf("sensors"), "status"), "the source was truncated")
+	o.followHints("sensors")
+	if got := o.count([]route{{from: "sensors", to: "sensors"}}); got.duplicated >= 10*truncated {
+		o.t.Errorf("got %d duplicates, want a repair that begins at the truncation", got.duplicated)
+	}
+}
+
+func (o *operator) signOffGap() {
+	o.loseRecords("ledger")
+	o.wantHintInBoth("ledger", 7, repair)
+	file, state := fileOf(original("ledger")), filepath.Join(pathOf(original("ledger")), "state")
+	o.run(0, "-f", file, "report")
+	if !strings.Contains(o.read(filepath.Join(state, "report.md")), "failed in ledger-0") {
+		o.t.Error("the report does not name the gap")
+	}
+	o.run(0, "-f", file, "evidence")
+	if audit := o.run(anyStatus, "audit", filepath.Join(state, "evidence.tar")); audit.status == 0 {
+		o.t.Error("the evidence passes the audit")
+	} else {
+		o.wantText(audit, "failed in ledger-0")
+	}
+	o.wantText(o.run(8, "-f", file, "accept", "--between", "1s"), "not-proven nothing-missing")
+	o.followHints(original("ledger"))
+}
+
+func (o *operator) stateTopic() string {
+	topics, err := o.site.target.ListTopics(o.t.Context())
+	must(o.t, err)
+	names := topics.Names()
+	return names[slices.IndexFunc(names, func(name string) bool { return strings.Contains(name, "flinkmm2") })]
+}
+
+// awaitRestore calls lose, and waits until the watching process has written its state back.
+func (o *operator) awaitRestore(lose func()) {
+	before := len(o.site.watcher.output())
+	lose()
+	await(o.t, "the restored state", func() bool { return strings.Contains(o.site.watcher.output()[before:], "so they were written back") })
+	o.awaitRounds(3)
+}
+
+func (o *operator) deleteStateTopic() {
+	o.loseRecords("payments")
+	o.awaitRestore(func() {
+		_, err := o.site.target.DeleteTopic(o.t.Context(), o.stateTopic())
+		must(o.t, err)
+	})
+	o.awaitAlert("payments", "MirrorProofFailed")
+	o.wantHintInBoth("payments", 7, repair)
+	o.followHints("payments")
+}
+
+func (o *operator) connectorExists(name string) bool {
+	return slices.Contains(get[[]string](o.t, o.Worker.RESTURL+"/connectors"), name)
+}
+
+func (o *operator) hangTransaction() {
+	o.startCopy("bookings", map[string]string{"source.consumer.isolation.level": "read_committed"})
+	producer := client(o.t, o.Source, kgo.TransactionalID("hangs"), kgo.TransactionTimeout(10*time.Minute))
+	defer producer.Close()
+	must(o.t, producer.BeginTransaction())
+	must(o.t, producer.ProduceSync(o.t.Context(), &kgo.Record{Topic: "bookings", Value: []byte("{}")}).FirstErr())
+	o.load.end("bookings")
+	o.load.write(backlog, "bookings")
+	o.tolerate("bookings", lagAlerts...)
+	o.wantText(o.run(8, "-f", fileOf("bookings"), "watch", "--within", "10s"), "open transaction")
+	o.awaitAlert("bookings", "MirrorRecordsWaiting")
+	o.wantHint("bookings", 8, "watch")
+	o.setState("bookings", "absent")
+	o.awaitAlert("bookings", "MirrorUpdatePending")
+	if !o.connectorExists("bookings") {
+		o.t.Fatal("the connector was deleted before it had copied the committed records")
+	}
+	must(o.t, producer.EndTransaction(o.t.Context(), kgo.TryAbort))
+	o.awaitStage("bookings", "ended")
+}
+
+func (o *operator) rollBackOverGap() {
+	o.site.watcher.stop()
+	o.tolerate("", "MirrorWatcherStopped")
+	o.stopByHand("payments")
+	o.load.write(20*partitions, "payments")
+	o.resumeBehindEnd("payments", 0)
+	file := fileOf(original("payments"))
+	choices := decode[struct{ Forms []struct{ Lost int } }](o.t, []byte(o.run(0, "-f", file, "rollback", "--choices", "-o", "json").stdout))
+	if lost := choices.Forms[0].Lost; lost < 20 {
+		o.t.Errorf("the rewritten savepoint is said to lose %d records, want at least 20", lost)
+	}
+	o.wantText(o.run(3, "-f", file, "rollback"), "rollback/proof-failed")
+	o.awaitTask("payments", connectrest.StateRunning)
+	o.wantHintInBoth("payments", 7, repair)
+	o.followHints("payments")
+	o.site.restartWatcher("--apply")
+}
+
+// exceedDuplicates first stops and starts the connector, which must not end the limit.
+func (o *operator) exceedDuplicates() {
+	o.load.write(2*backlog, "ledger")
+	o.setState("ledger", "stopped")
+	o.awaitStage("ledger", "suspended")
+	o.setState("ledger", "running")
+	o.awaitStage("ledger", "proven")
+	o.drain("ledger")
+	o.stopByHand("ledger")
+	o.tolerate("ledger", "MirrorConnectorStopped", "MirrorMigrationFailed")
+	o.resumeBehindEnd("ledger", 100)
+	o.awaitAlert("ledger", "MirrorTooManyRepeated")
+	o.load.keepWriting(tick, "ledger")
+	o.awaitRounds(2)
+	o.wantHintInBoth("ledger", 7, "watch --acknowledge-duplicates 100 --reason WHY")
+	o.followHints("ledger")
+	o.run(0, "-f", fileOf(original("ledger")), "watch")
+}
+
+// slowDown lets the connector fetch one batch a second from each partition, which receives five.
+func (o *operator) slowDown() {
+	file := filepath.Join(pathOf("orders"), "connector.json")
+	fast := o.read(file)
+	o.configure("orders", map[string]string{
+		"source.consumer.fetch.min.bytes": "1000000", "source.consumer.fetch.max.wait.ms": "1000", "source.consumer.max.partition.fetch.bytes": "200",
+	})
+	o.tolerate("orders", lagAlerts...)
+	o.awaitAlert("orders", "MirrorFallsBehind")
+	o.wantHintInBoth("orders", 6, "update --dry-run")
+	o.wantText(o.run(8, "-f", fileOf(original("orders")), "accept", "--between", "1s"), "falls behind")
+	o.write(file, fast)
+	o.awaitStage("orders", "proven")
+}
+
+func (o *operator) restartServers() {
+	released := startPrometheus(o.t, o.site.metrics, monitoring)
+	began := time.Now()
+	for _, broker := range []*lab.Process{o.Target.Nodes[0].Process, o.Target.Nodes[1].Process, o.Target.Process} {
+		broker.Stop(o.t)
+		broker.Start(o.t)
+		o.awaitPartitions(o.site.target, isInSync)
+	}
+	for _, worker := range []*lab.Worker{o.Worker, o.site.second} {
+		worker.Stop(o.t)
+		worker.Start(o.t)
+		o.checkCount()
+	}
+	o.awaitSeries(`absent(flinkmm2_stage{stage!~"proven|ended"})`)
+	if fired := released.query(firedSince(began)); fired != nil {
+		o.t.Errorf("got the alerts %q, want none", fired)
+	}
+	o.awaitSeries("absent(" + alerts + ")")
+	o.began = time.Now() // for the scaled rules, each restart has taken minutes
+}
+
+// revokeLogin measures the time to the alert with the released rules and the default interval.
+func (o *operator) revokeLogin() {
+	o.reassign(o.site.source, "clicks", 1) // only that broker accepts logins
+	o.useLogin()
+	o.site.watcher.stop()
+	o.site.watcher = o.site.watchAt(o.site.metrics, directory, time.Minute, "--apply")
+	released := startPrometheus(o.t, o.site.metrics, monitoring)
+	denial := kadm.NewACLs().Topics("clicks").Deny("User:mm2").DenyHosts("*").Operations(kadm.OpRead)
+	o.site.permit(o.t, denial)
+	began := time.Now()
+	released.await("the alert", `ALERTS{alertstate="firing", alertname="MirrorRecordsWaiting", migration="clicks"}`) // for at most five minutes
+	o.t.Logf("MirrorRecordsWaiting fires after %.0f s", time.Since(began).Seconds())
+	o.awaitTask("clicks", connectrest.StateRunning)
+	o.wantHint("clicks", 6, "watch")
+	o.wantText(o.run(6, "-f", fileOf(original("clicks")), "status"), "records are waiting")
+	_, err := o.site.source.DeleteACLs(o.t.Context(), denial)
+	must(o.t, err)
+	o.followHints("clicks")
+	o.site.restartWatcher("--apply")
+	o.awaitRounds(2)
+	o.awaitSeries("absent(" + alerts + ")")
+	o.began = time.Now() // for the scaled rules, the rounds were too rare
+}
+
+func (o *operator) forgetToStartJob() {
+	savepoint := filepath.Join(o.t.TempDir(), "rollback")
+	o.run(0, "-f", fileOf(original("ledger")), "rollback", "--rewrite-savepoint", savepoint, "--flink-stopped", "stopped-with-savepoint", "--reason", "Flink lists no job")
+	o.awaitAlert("ledger", "MirrorNothingCopies")
+	o.wantHintInBoth("ledger", 6, "")
+	must(o.t, o.site.flink["ledger"].Restore(o.site.t.Context(), savepoint))
+	o.run(0, "-f", fileOf("ledger"), "status")
+	o.run(0, "-f", fileOf(original("ledger")), "status")
+}
+
+// expireState deletes the records of the state topic after a new copy's connector was deleted: first under a
+// watching process, and then without one.
+func (o *operator) expireState() {
+	o.startCopy("visits", nil)
+	_, err := call(o.t.Context(), http.MethodDelete, o.Worker.RESTURL+"/connectors/visits")
+	must(o.t, err)
+	o.awaitAlert("visits", "MirrorConnectorDeleted")
+	o.tolerate("visits", lagAlerts...)
+	o.setTopicConfig(o.site.target, o.stateTopic(), "cleanup.policy", "delete")
+	expire := func() {
+		await(o.t, "the deletion", func() bool { // the new policy takes a moment
+			ends, err := o.site.target.ListEndOffsets(o.t.Context(), o.stateTopic())
+			must(o.t, err)
+			deleted, err := o.site.target.DeleteRecords(o.t.Context(), ends.Offsets())
+			return err == nil && deleted.Error() == nil
+		})
+	}
+	o.awaitRestore(expire)
+	o.wantHint("visits", 4, "update --dry-run")
+
+	o.site.watcher.stop()
+	expire()
+	o.site.restartWatcher("--apply")
+	o.awaitAlert("visits", "MirrorUpdatePending")
+	if status, err := o.site.connect.Status(o.t.Context(), "visits"); err == nil && len(status.Tasks) > 0 {
+		o.t.Fatal("the connector was started without an approval")
+	}
+	o.tolerate("visits", "MirrorConnectorStopped")
+	o.followHints("visits")
+	o.awaitStage("visits", "proven")
+}
