@@ -45,7 +45,7 @@ type RolledBack struct {
 	// the previous wave's config, and then [Migration.ResumeWave]. Halted is empty if the
 	// connector was deleted.
 	Halted []string `json:"halted"`
-	// Unverified says why it is unknown whether records are lost. It is empty unless rollback/unverified was waived.
+	// Unverified says why it is unknown whether records are lost. For example, rollback/unverified was waived.
 	Unverified string `json:"unverified,omitempty"`
 	// Uncompared are then the partitions that were added after the start and that no complete
 	// proof has compared up to M, sorted. Watch shows whether the target has their records.
@@ -202,6 +202,9 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	}
 	proofs := recorded.Plan(plan.Digest).Proofs
 	out.Unproven, out.ProofFailure, out.Unverified = account.unproven(proofs), account.failure(ctx), account.doubt()
+	if account.hasNoStart {
+		out.Unverified = "the connector was not started for this plan alone, so its records were not compared"
+	}
 	for _, row := range rows {
 		if end, _ := proofs.ProvenEnd(row.TopicPartition, row.TopicID); out.Unverified != "" && row.Added && row.Copied > end {
 			out.Uncompared = append(out.Uncompared, row.TopicPartition)

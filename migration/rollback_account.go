@@ -25,6 +25,8 @@ type accountant struct {
 	judge   *service.Connector
 
 	service.Account // the last answer
+	// hasNoStart says that the journal does not show where a comparison would begin.
+	hasNoStart bool
 }
 
 // newAccountant returns an accountant that has not asked yet. Call done afterwards.
@@ -42,7 +44,8 @@ func (a *accountant) ask(ctx context.Context) {
 	h := past.Plan(a.plan.Digest)
 	// Without a store, the rollback's comparison would begin at the cutover offsets again.
 	isSettled := h.ReturnedToFlink || h.RollbackDone && m.service == nil
-	if hasRun := h.Resumed && h.Start != nil; !hasRun || h.StartConflict || h.OtherStarted != "" || isSettled && m.service == nil {
+	a.hasNoStart = !h.Resumed || h.Start == nil || h.StartConflict || h.OtherStarted != ""
+	if a.hasNoStart || isSettled && m.service == nil {
 		return
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
@@ -97,7 +100,7 @@ func (a *accountant) findings(ctx context.Context) (found []offsetmap.Finding) {
 // unproven returns the sorted partitions in which the target may lack records.
 func (a *accountant) unproven(recorded history.Proofs) []offsetmap.TopicPartition {
 	all := slices.AppendSeq(slices.Clone(a.Uncompared), maps.Keys(a.Faults))
-	if !a.isOfPlan() || a.Record.Lost > 0 {
+	if !a.isOfPlan() {
 		all = append(all, history.Unproven(slices.Concat(recorded.Failed, recorded.Unprovable))...)
 	}
 	slices.SortFunc(all, offsetmap.TopicPartition.Compare)

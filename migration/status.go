@@ -420,7 +420,7 @@ func (s *Status) stageErr() error {
 	case len(s.DriftedKeys) > 0:
 		return hint.Next(restapi.WithText(ErrDrift, service.DescribeDrift(s.DriftedKeys)), hint.ReviewUpdate)
 	case len(s.Against) == 0 && s.awaitsFlink():
-		idle := restapi.WithText(ErrNoProgress, fmt.Sprintf("nothing has been copied since %s, because the connector is rolled back, and the old job is not running", s.NotCopyingSince))
+		idle := restapi.WithText(ErrNoProgress, fmt.Sprintf("nothing has been copied since %s, because the connector is rolled back, and nothing has taken its place", s.NotCopyingSince))
 		if len(s.Next.Command) == 0 {
 			return hint.Next(idle, "%s", s.Next.Why)
 		}

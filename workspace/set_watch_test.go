@@ -159,7 +159,7 @@ func TestSetWatch_FollowsAMigrationThroughARollbackAndASecondCutover(t *testing.
 		return status != nil && status.Failure == migration.FailureNoFiles
 	})
 	w.stop()
-	if !strings.Contains(w.log.String(), "the connector is rolled back, and the old job is not running") {
+	if !strings.Contains(w.log.String(), "the connector is rolled back, and nothing has taken its place") {
 		t.Errorf("the log does not mention the rollback:\n%s", &w.log)
 	}
 }

@@ -39,12 +39,13 @@ Each criterion is shown (by an observation), attested (by you, under acceptance 
 migration file), or not proven. This command does not waive findings: the accept section
 of the migration file does that.
 
-accept samples the connector twice, --between apart, and reads the proofs from watch and
-watch --after-restart (proof.json, restart-proof.json). It compares topic configs, ACLs,
+accept first compares the records that are not verified yet, and signs off no problem that
+status shows. It samples the connector twice, --between apart, and reads the proofs from watch
+and watch --after-restart (proof.json, restart-proof.json). It compares topic configs, ACLs,
 groups and MirrorMaker's own topics with the state that the start command recorded in the
 journal.
 
-It writes state.dir/acceptance.json and changes nothing on the clusters. It exits with
+It writes state.dir/acceptance.json, and its progress to the state topic. It exits with
 status 8 if any criterion is not proven, and its last lines say what to do.`,
 		"{program} -f migration.yaml report",
 		func(ctx context.Context) error { return a.accept(ctx, between, proofPath) })
@@ -180,8 +181,9 @@ with their authors, the plan, the check results and the journal.
 
 It writes report.html, report.md and report.json into state.dir, or into the directory
 given by --out. The HTML page is a single printable file that needs no network and can
-hold 100,000 partitions. report contacts no cluster and changes nothing else. It skips,
-with a note, any proof, acceptance list or rollback offsets of an earlier plan.
+hold 100,000 partitions. After the start, report also reads the status, and says so if
+that has a problem or cannot be read. It changes nothing else. It skips, with a note,
+any proof, acceptance list or rollback offsets of an earlier plan.
 
 If -f is a directory of migrations, report writes the report of each one that has a plan.
 It also writes state/index.html in that directory, with the overview that status prints
@@ -226,7 +228,8 @@ func (a *app) evidenceCommand() *cobra.Command {
 		`evidence packs the plan's files in state.dir into one archive: the plan, drafts,
 positions, journal, offset backup, proof, acceptance list, rollback offsets, report and
 earlier plans. It skips other files, and lists them. The savepoint is not packed; the plan
-holds the SHA-256 of its files.
+holds the SHA-256 of its files. If the status shows a problem of the copy, the archive
+has that status too, and does not pass the audit.
 
 It writes state.dir/evidence.tar, or the file given by --out, and changes nothing else.
 The same files always give the same archive. If a different archive exists at that path,

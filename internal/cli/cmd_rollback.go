@@ -34,8 +34,12 @@ Before the start, it restores the offsets that Connect had at planning and reads
 back. It deletes the connector if create made it, unless Strimzi owns it. Flink then
 resumes from its savepoint.
 
-After the start, it stops the connector, waits until the offsets no longer change, and
-compares the end of the target with the source. It then prints each partition's rollback
+After the start, it first compares the records that are not verified yet, while the
+connector still runs, and refuses if the target lacks any. In an emergency, the waiver
+rollback/unverified skips that comparison, and the loss is then unknown.
+
+It stops the connector, waits until the offsets no longer change, and
+compares the last records. It then prints each partition's rollback
 offset C', at which Flink resumes. C' is M + 1, or higher if the target already has the
 records after M. The wait takes at least connect.flushTimeout plus one second (31 seconds
 by default), and starts again after each change.
@@ -64,8 +68,8 @@ status 3, so that a script does not start Flink from the group.
 C' and duplicates everything copied since C. The journal records the form, and no plan can
 be made from that savepoint afterwards.
 
---choices changes and stops nothing. It counts the records that each method would
-duplicate, and those that have expired. While the connector runs, the counts are a
+--choices stops nothing. It makes the same comparison, and counts the records that each
+method would duplicate or lose. While the connector runs, the counts are a
 snapshot, and records copied since its last commit are not known. It also prints the
 command that writes a savepoint next to the original.
 
@@ -209,10 +213,10 @@ func (a *app) notStartedText(w io.Writer, plan *offsetmap.Plan, back *migration.
 func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) {
 	b := back.Boundary
 	unknown := map[offsetmap.TopicPartition]bool{}
-	for _, tp := range slices.Concat(back.Unproven, back.Uncompared) {
+	for _, tp := range back.Unproven {
 		unknown[tp] = true
 	}
-	allUnknown := back.ProofFailure != "" && len(back.Unproven) == 0 // older journals name no partitions
+	allUnknown := back.Unverified != "" || back.ProofFailure != "" && len(back.Unproven) == 0 // older journals name no partitions
 	tables.Line(w, "PARTITION", "C'", "COPIED SINCE C", "LOST", "DUPLICATES")
 	for i, r := range b.Partitions {
 		next := b.Next(r.TopicPartition)
@@ -252,21 +256,19 @@ func untouchedText(untouched, partitions int) string {
 	}
 }
 
-// lossText describes the losses and duplicates if copying resumes at C'. A rollback compares only
-// the end of the target, so the text never claims that all records before C' were copied.
+// lossText describes the losses and duplicates if copying resumes at C'.
 func (a *app) lossText(back *migration.RolledBack, lost int64) string {
 	var losses []string
 	switch {
 	case back.ProofFailure != "":
 		losses = append(losses, "records before the rollback offsets stay missing or wrong on the target, because "+escape.Line(back.ProofFailure))
 	case len(back.Unproven) > 0:
-		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: the proof found unprovable records in %s, first %s",
+		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: records expired before they were compared or repaired in %s, first %s",
 			english.Count(len(back.Unproven), "partition"), back.Unproven[0]))
 	}
-	if len(back.Uncompared) > 0 {
-		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: "+
-			"no proof reaches the rollback offsets of %s added after the start, first %s;\ncompare them first: %s",
-			english.Count(len(back.Uncompared), "partition"), back.Uncompared[0], a.command("watch", "--within", "1m")))
+	if back.Unverified != "" {
+		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost, because %s;\nto compare them: %s",
+			escape.Line(back.Unverified), a.command("watch", "--within", "1m")))
 	}
 	out := "no record from the rollback offsets on is lost"
 	switch {
@@ -277,7 +279,7 @@ func (a *app) lossText(back *migration.RolledBack, lost int64) string {
 	}
 	out = withDuplicates(out, back.Boundary)
 	if len(losses) == 0 {
-		out += "\nrecords between the cutover offsets and the rollback offsets are not proven to be on the target,\nunless a proof covered them; to compare them: " + a.command("watch", "--within", "1m")
+		out += "\nthe comparison up to the rollback offsets has found no gap on the target"
 	}
 	return strings.Join(append(losses, out), "\n")
 }

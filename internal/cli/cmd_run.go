@@ -487,7 +487,7 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 		return 0, hint.Next(fmt.Errorf("run: %w", status.Err()), "{run:status}, which says what to do")
 	}
 	err = fmt.Errorf("run: cannot continue from the stage %s", status.Stage)
-	if why := status.Err(); why != nil {
+	if why := status.Err(); why != nil && !errors.Is(why, migration.ErrNoProgress) { // after a rollback, that is about the old job
 		return 0, hint.Next(fmt.Errorf("%w: %w", err, why), "{run:status}")
 	}
 	return 0, hint.Next(hint.Blocked(err), "{run:status}")

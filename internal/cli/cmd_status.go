@@ -25,33 +25,33 @@ After a successful proof, it uses the proofs and the acceptance list to say what
 If neither the old job nor the connector is copying, it says since when. After a cutover
 was killed in its pause, the next command continues it, and the exit status is 3.
 
-After the start, it reports an old job that runs again, a connector that was deleted,
-stopped or paused, and another producer that the last proof found. It then exits with
-status 4.
-
-status needs no state directory for a connector in service. It judges each topic by itself,
-and reports a recreated or deleted topic, a gap that a comparison has found, and a target that
-has grown by more than the source since. "Proven" has the time of the last comparison.
+After the start, status needs no state directory. For each topic, it finds out what copies
+it, how far behind it is, and what the comparisons have verified. "Proven" has the time of the
+last comparison. The lag is the age of the oldest record that is not copied yet, by its
+timestamp. If records wait, status takes up to five seconds to see whether they move.
 
 During the rollback window, it also shows two kinds of deadline, each with its cause: until when the plan can be
 started without losing records, and until when each rollback method works. A deadline
 that cannot be determined is marked as such.
 
 status writes nothing and starts nothing. It exits with status 0 if the next command can
-proceed, 4 if the live state no longer matches the plan, and 1 if the stage cannot be
-determined. In the stage failed, it says what failed and what to do. It then exits with
-status 7 after a failed proof or too many duplicates, or with status 6 if the connector
-or a task is FAILED, or if a topic stalls because its target lacks a partition.
+proceed, and 1 if the stage cannot be determined. Otherwise it says what to do, and exits with:
+
+  4  if the live state differs from the plan, the old job runs again, another producer writes
+     to the target, or a person has deleted, stopped or paused the connector;
+  6  if a task is FAILED, records wait without progress, the lag keeps growing or has used
+     half of the retention, or no job runs after a rollback;
+  7  if the target lacks records, a log was truncated, or there are too many duplicates;
+  8  if a topic is not copied or cannot be verified, or a transaction on the source hangs.
 
 A Kafka cluster or Connect cluster that does not answer is named within seconds. So is
 Flink, until its job has been stopped.
 
 If -f is a directory of migrations, status prints a line for each: the topics, the stage,
 what is copying, the lag, the last proof and the next command. Details follow only for those
-that need attention. The lag is the age of the oldest record that is not copied yet, by its
-timestamp; status reads records only of a partition that seems to be behind. The exit status
+that need attention. The exit status
 is 0 if every migration is healthy and no server is down. Otherwise it is that of the most
-serious problem, such as a connector in service that has no files. A high lag alone does not change it.`,
+serious problem, such as a connector in service that has no files.`,
 		"the command that it prints",
 		func(ctx context.Context) error {
 			if a.isSet {

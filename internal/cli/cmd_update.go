@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -121,6 +122,9 @@ func (a *app) adviseApproval(results []workspace.Result[*migration.Update], o mi
 		a.note("note: the tasks will restart. If a task cannot commit its offsets in time, its last records are duplicated")
 	}
 	if !pending {
+		if o.Repair && !slices.ContainsFunc(results, func(r workspace.Result[*migration.Update]) bool { return r.Err != nil }) {
+			a.note("note: the records that were verified earlier were not compared again. If you know of a gap in those, first run %s", a.command("watch", "--from-start"))
+		}
 		return
 	}
 	command := []string{"update", "--approve", digest}

@@ -30,10 +30,13 @@ import (
 func (a *app) watchCommand() *cobra.Command {
 	var f watchFlags
 	cmd := a.step("watch", "Compare source and target record by record, to prove that nothing is lost",
-		`watch compares the source with the target, from the cutover offset to the source's current
-end offset. For each partition it reports the first copied record, and any records that
+		`watch compares the source with the target, up to the source's current end offset. After the
+cutover's proof, it continues where the last comparison ended. For each partition it reports the first copied record, and any records that
 are missing, duplicated, altered or out of order. It waits until all records have arrived,
 or until --within has passed. You can run it as often as you like.
+
+A saved position is checked before it is used, so a log that an unclean leader election has
+truncated is a fault. --from-start compares again all that the source still has.
 
 The last line names what limits the verdict, such as another producer's records. Under
 read_committed, watch waits up to half of --within for open source transactions to end.
@@ -43,8 +46,8 @@ later, are compared from their first record.
 
 MirrorMaker 2 delivers at least once, so a worker crash causes duplicates. If there are
 more than attest.maxDuplicates, watch exits with status 7 and prints the command that
-acknowledges them: --acknowledge-duplicates N --reason WHY. That records your name in
-the journal, raises the limit to exactly N, and watches again. Missing, altered or
+acknowledges them: --acknowledge-duplicates N --reason WHY. That records your name,
+raises the limit to exactly N, and watches again. Missing, altered or
 reordered records cannot be acknowledged.
 
 watch also reports what disrupts the cutover: an old job that runs again, new records of
@@ -68,9 +71,8 @@ rollback, watch still checks for loss, and a failed proof replaces proof.json. A
 incomplete proof then goes to state.dir/proofs, and the earlier result stays. Once Flink
 writes to the target again, the plan is no longer judged: every partition is pending.
 
---resume saves progress in state.dir/proof.checkpoint.json, and continues from there on
-the next run, for example after a kill. Records that were already compared are not read
-again, so they may have expired.
+--until and --shard begin at the cutover offsets. With --resume, they save their progress in
+state.dir/proof.checkpoint.json, and continue from there on the next run.
 
 --shard splits the work. With --shard 0/4 to 3/4, four runs (such as the pods of an
 Indexed Job) each compare a quarter of the partitions. They write
@@ -80,7 +82,7 @@ state.dir/proof-0-of-4.json and so on, which proof merge combines.
 to the source's end offset and replaces proof.json. --bytes-per-second limits the load
 on the clusters. It exits with status 7 at the first round that fails. A disruption is
 reported in each round, and does not end it. It ends after --for, or when the rollback
-window has passed since the start. Add --resume to continue after a kill.
+window has passed since the start.
 
 --metrics-addr :9464 serves Prometheus metrics on /metrics while watch runs: offsets, lag,
 outcomes, disruptions, Connect's stored offsets and their age, and failed requests. Offsets
@@ -94,9 +96,8 @@ It writes state.dir/restart.json. When all tasks are running again, run watch
 that no stored offset was rewound, and that there are no more duplicates than one restart
 can cause.
 
-After the rollback window, after a repair, or without a state directory, the connector is
-in service. watch then compares each topic by itself, from where the last comparison ended,
-and saves the result only in the state topic. --until and --shard need the plan.
+Without a state directory, watch gives the same verdict, and saves it only in the state
+topic. --until and --shard need the plan.
 
 --follow --apply keeps the connectors as their files say. It applies each change without a
 digest, because the reviewed commit is the approval, and it restarts failed tasks. An attempt

@@ -504,6 +504,7 @@ var (
 		{regexp.MustCompile(`(?m)^([a-z]+ +\d+ +\d+ +\d+ +)\d+ +(\d+) +(\d+)$`), "${1}n $2 $3"},
 		{regexp.MustCompile(`20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z`), "<time>"},
 		{regexp.MustCompile(`waiting [0-9.]+m?s for a second sample of both`), "waiting <rest> for a second sample of both"},
+		{regexp.MustCompile(`(?m)^(lag +)\d.*$`), "${1}<lag>"},
 		{regexp.MustCompile(`127\.0\.0\.1:\d+`), "<address>"},
 		{regexp.MustCompile(`runbook [0-9a-f]{40}|runbook devel|runbook v[^ \n]+`), "runbook <version>"},
 	}

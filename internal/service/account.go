@@ -19,7 +19,7 @@ type Account struct {
 	Record statetopic.Record
 	// Faults has what the target lacks, by source partition. A recreated topic is a fault of its first partition.
 	Faults map[offsetmap.TopicPartition]statetopic.Fault
-	// Uncompared lists the partitions in which retention has removed records before they were compared.
+	// Uncompared lists the partitions in which retention has removed records before they were compared or repaired.
 	Uncompared []offsetmap.TopicPartition
 	// Unverified says why there may be other faults.
 	Unverified error
@@ -89,7 +89,7 @@ func (s *state) accountOf(topics []*topic) Account {
 			if at.Fault != nil && !t.isDeleted() {
 				a.Faults[t.sourceOf(partition)] = *at.Fault
 			}
-			if at.Uncompared > 0 {
+			if _, isRepaired := t.Repaired[partition]; at.Uncompared > 0 || isRepaired && s.record.Lost > 0 {
 				a.Uncompared = append(a.Uncompared, t.sourceOf(partition))
 			}
 		}

@@ -79,6 +79,9 @@ func markOf(at statetopic.PartitionProgress) *proof.Mark {
 		Timestamp: at.Timestamp, Untimed: at.Untimed, Epochs: proof.Epochs{Source: at.SourceEpoch, Target: at.TargetEpoch},
 		First: proof.First{Source: next(*cmp.Or(at.FirstCopy, &at.From.Source)), Target: next(at.From.Target)},
 	}
+	if at.FirstCopy == nil && at.Copied == 0 {
+		m.First = proof.First{Source: next(at.Source), Target: next(at.Target)}
+	}
 	m.Trust()
 	return m
 }

@@ -58,8 +58,8 @@ type Problem struct {
 type Problems []Problem
 
 // Has reports whether a problem has one of the kinds.
-func (all Problems) Has(kinds ...Kind) bool {
-	return slices.ContainsFunc(all, func(p Problem) bool { return slices.Contains(kinds, p.Kind) })
+func (all *Problems) Has(kinds ...Kind) bool {
+	return slices.ContainsFunc(*all, func(p Problem) bool { return slices.Contains(kinds, p.Kind) })
 }
 
 func (all *Problems) add(kind Kind, format string, args ...any) {

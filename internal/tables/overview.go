@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -28,6 +29,8 @@ func Overview(name string, s *migration.Status) []any {
 // Lag returns the lag of a status. It is a dash if the connector should not be copying.
 func Lag(s *migration.Status) string {
 	switch {
+	case s.LagSeconds != nil && *s.LagSeconds >= time.Hour.Seconds():
+		return fmt.Sprintf("%.1f h", *s.LagSeconds/time.Hour.Seconds())
 	case s.LagSeconds != nil:
 		return fmt.Sprintf("%.1f s", *s.LagSeconds)
 	case s.Topics != nil || s.Stage == migration.StageUnknown:
