@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -154,10 +155,14 @@ func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 				open = append(open, fmt.Sprintf("\n  %s: %s", point.ID, strings.Join(point.Open, "; ")))
 			}
 		}
-		if !list.Complete {
-			return list, errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions().Err())
+		if list.Complete {
+			return list, nil
 		}
-		return list, nil
+		err = errors.Join(fmt.Errorf("%w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions().Err())
+		if len(seen.problems()) > 0 {
+			err = hint.Next(err, "%s, %s", hint.Step(seen.next.Command), seen.next.Why)
+		}
+		return list, err
 	})
 }
 

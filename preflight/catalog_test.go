@@ -231,7 +231,7 @@ func TestTheRemedyOfALaterStepSaysHowToWaive(t *testing.T) {
 		switch c.ID {
 		case "rollback/another-form":
 			scope = "for <SCOPE>, the form that the finding names"
-		case "rollback/overtaken", "rollback/proof-failed", "rollback/start-unrecorded":
+		case "rollback/overtaken", "rollback/proof-failed", "rollback/start-unrecorded", "rollback/unverified":
 			scope = "for <CONNECTOR>"
 		case "earlier/offsets-changed":
 			scope = "for <TOPIC>"
@@ -360,6 +360,7 @@ var reportedElsewhere = map[string]testedBy{
 	"rollback/offset-expired":         {rollbackTest, rollbackTest},
 	"rollback/offset-without-records": {rollbackTest, rollbackTest},
 	"rollback/overtaken":              {rollbackTest, rollbackTest},
+	"rollback/unverified":             {"workspace.TestRollback_NeedsAWaiverIfItCannotCompare", rollbackTest},
 	"rollback/proof-failed":           {rollbackTest, rollbackTest},
 	"rollback/start-unrecorded":       {rollbackTest, rollbackTest},
 	"rollback/target-unknown":         {rollbackTest, rollbackTest},

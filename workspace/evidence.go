@@ -65,7 +65,9 @@ func keepStatus(s *session.Session, status *migration.Status) error {
 		return nil
 	case status.Err() != nil:
 		s.Warnf("the copy has a problem, so an audit of this evidence will not pass: %s", strings.Join(status.Why, "; "))
-		return statedir.Write(s.PathOf(statedir.Status), status)
+		kept := *status
+		kept.LagSeconds = nil // a stored file has only integers
+		return statedir.Write(s.PathOf(statedir.Status), &kept)
 	}
 	return os.RemoveAll(s.PathOf(statedir.Status))
 }

@@ -2,6 +2,7 @@ package workspace_test
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -59,9 +60,18 @@ func TestWatch_FindsAPassedGapFromTheStart(t *testing.T) {
 	s.expect(migration.StageProven, 0, "")
 }
 
-func TestRollback_SaysThatTheLossIsUnknownIfTheComparisonIsWaived(t *testing.T) {
+func TestRollback_NeedsAWaiverIfItCannotCompare(t *testing.T) {
 	t.Parallel()
 	s := newService(t, settest.Start(t), "orders")
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.Target.ListenAddrs()...))
+	s.must(err)
+	defer client.Close()
+	unreadable := &kgo.Record{Topic: statetopic.Default, Key: []byte("progress/orders/orders"), Value: []byte("{")}
+	s.must(client.ProduceSync(t.Context(), unreadable).FirstErr())
+	_, err = s.open().Rollback(t.Context(), workspace.RollbackOptions{})
+	if text := fmt.Sprint(err); !strings.Contains(text, "rollback/unverified") || !strings.Contains(text, "was not stopped") {
+		t.Fatalf("got %v, want a refusal before the stop", err)
+	}
 	s.must(s.open().Waive(offsetmap.Acceptance{Check: "rollback/unverified", Scope: "orders", By: "li", Reason: "it is urgent"}))
 	done, err := s.open().Rollback(t.Context(), workspace.RollbackOptions{})
 	s.must(err)

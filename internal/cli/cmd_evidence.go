@@ -133,8 +133,6 @@ func notSignedOff(list *migration.AcceptanceList, verdict error) error {
 		err = fmt.Errorf("%w%s", err, remainingSteps(list, verdict))
 	}
 	switch next := hint.Of(verdict).Next; {
-	case disrupted:
-		return hint.Next(err, "{run:watch --until caught-up}, after you fix what disrupts the cutover")
 	case !next.IsZero():
 		return hint.Next(err, "%s", next)
 	case open[0].ID == migration.AcceptImported && len(open[0].Evidence) == 0:
