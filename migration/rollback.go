@@ -156,8 +156,7 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 		return nil
 	}
 	account.ask(ctx)
-	// Only a savepoint can be restored without the rollback offsets. Any other job needs the stopped connector.
-	if err := preflight.Blocked(account.findings(ctx)); err != nil && plan.Body.Savepoint != nil && ctx.Err() == nil {
+	if err := preflight.Blocked(account.findings(ctx)); err != nil && ctx.Err() == nil {
 		return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
 	}
 	return nil
@@ -201,10 +200,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w: the journal: %w", ErrNotKnown, recorded.Err)
 	}
 	proofs := recorded.Plan(plan.Digest).Proofs
-	out.Unproven, out.ProofFailure, out.Unverified = account.unproven(proofs), account.failure(ctx), account.doubt()
-	if account.hasNoStart {
-		out.Unverified = "the connector was not started for this plan alone, so its records were not compared"
-	}
+	out.Unproven, out.ProofFailure, out.Unverified = account.unproven(proofs), account.failure(ctx), account.doubt(rows)
 	for _, row := range rows {
 		if end, _ := proofs.ProvenEnd(row.TopicPartition, row.TopicID); out.Unverified != "" && row.Added && row.Copied > end {
 			out.Uncompared = append(out.Uncompared, row.TopicPartition)
@@ -346,13 +342,13 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	account, done := m.newAccountant(ctx, plan, nil)
 	defer done()
 	account.ask(ctx)
-	out.Unverified = account.doubt()
 	rows, findings := reverseOffsets(plan, seen, nil)
 	out.Findings = collect.NonNil(slices.Concat(findings, account.findings(ctx)))
 	slices.SortStableFunc(out.Findings, offsetmap.Finding.Compare)
 	if rows == nil { // the counts help to decide whether to waive the findings
 		rows, _ = reverseOffsets(plan, seen, waiversOf(findings))
 	}
+	out.Unverified = account.doubt(rows)
 	if rows != nil {
 		var tail []DeliveredPartition
 		if c.IsIdle() {

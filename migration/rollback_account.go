@@ -43,15 +43,15 @@ func (a *accountant) ask(ctx context.Context) {
 	past := m.readJournal(ctx)
 	h := past.Plan(a.plan.Digest)
 	// Without a store, the rollback's comparison would begin at the cutover offsets again.
-	isSettled := h.ReturnedToFlink || h.RollbackDone && m.service == nil
+	isSettled := (h.ReturnedToFlink || h.RollbackDone) && m.service == nil
 	a.hasNoStart = !h.Resumed || h.Start == nil || h.StartConflict || h.OtherStarted != ""
-	if a.hasNoStart || isSettled && m.service == nil {
+	if a.hasNoStart || isSettled {
 		return
 	}
 	a.judge.Cutover = m.cutoverOf(a.plan, past)
 	var err error
-	isWaived := offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers)[0].Accepted != nil
-	if isWaived || isSettled {
+	isWaived := slices.ContainsFunc(offsetmap.Accept([]offsetmap.Finding{a.unverified()}, a.waivers), func(f offsetmap.Finding) bool { return f.Accepted != nil })
+	if isWaived {
 		brief, cancel := context.WithTimeout(ctx, stateTimeout)
 		defer cancel()
 		a.Account, err = a.judge.KnownAccount(brief)
@@ -107,10 +107,14 @@ func (a *accountant) unproven(recorded history.Proofs) []offsetmap.TopicPartitio
 	return slices.Compact(all)
 }
 
-// doubt returns why the loss is unknown, or "".
-func (a *accountant) doubt() string {
-	if a.Unverified == nil {
+// doubt returns why the loss at the rollback offsets is unknown, or "".
+func (a *accountant) doubt(rows []offsetmap.Reverse) string {
+	switch {
+	case a.Unverified != nil:
+		return a.Unverified.Error()
+	case a.hasNoStart && slices.ContainsFunc(rows, func(r offsetmap.Reverse) bool { return r.Copied > 0 }):
+		return "the connector was not started for this plan alone, so its records were not compared"
+	default:
 		return ""
 	}
-	return a.Unverified.Error()
 }

@@ -32,8 +32,11 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 		Quiet: w.o.Quiet, Progress: func(p proof.Progress) { w.showProgress(ctx, p) },
 	}
 	v, err := w.judge.Verify(ctx, o)
-	if err != nil || v.Idle && !errors.Is(v.Err(), ErrProofFailed) {
+	if err != nil {
 		return nil, err
+	}
+	if wasReread := o.FromStart && len(v.Partitions) > 0; v.Idle && !wasReread && !errors.Is(v.Err(), ErrProofFailed) {
+		return nil, nil //nolint:nilnil // see above
 	}
 	judge := w.judge.Status
 	if w.omitsLag {

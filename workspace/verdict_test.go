@@ -1,6 +1,7 @@
 package workspace_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -8,25 +9,27 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
-// This file tests what the generated lives do not: the ways around a saved verdict.
+// This file tests the verdicts in situations that the generated lives do not have.
 
 // passOver moves the saved position of partition 0 beyond its fault, as the repair of an earlier release could.
 func (s *service) passOver(topic string) {
 	ctx := s.t.Context()
 	s.write(topic, 1500) // more than the check of a position reads
 	source := s.sourceEnd(topic)
-	for s.Target.PartitionInfo(topic, 0).HighWatermark < source-1 {
-		time.Sleep(10 * time.Millisecond)
-	}
+	s.awaitTargetEnd(source - 1)
 	store, err := statetopic.Open(statetopic.Default, kgo.SeedBrokers(s.Target.ListenAddrs()...))
 	s.must(err)
 	defer store.Close()
@@ -52,30 +55,155 @@ func TestWatch_FindsAPassedGapFromTheStart(t *testing.T) {
 			t.Fatalf("a watch with FromStart=%t gives %v, want the gap", o.FromStart, err)
 		}
 	}
-	if draft, _ := s.approve(repair); len(draft.Rewinds) != 1 || draft.Rewinds[0].Next.String() != strconv.FormatInt(lost, 10) {
-		t.Errorf("got the rewinds %+v, want one to offset %d", draft.Rewinds, lost)
-	}
-	_, err := s.open().Watch(t.Context(), again)
-	s.must(err)
-	s.expect(migration.StageProven, 0, "")
+	s.wantRepairFrom(lost)
 }
 
 func TestRollback_NeedsAWaiverIfItCannotCompare(t *testing.T) {
 	t.Parallel()
 	s := newService(t, settest.Start(t), "orders")
-	client, err := kgo.NewClient(kgo.SeedBrokers(s.Target.ListenAddrs()...))
-	s.must(err)
-	defer client.Close()
 	unreadable := &kgo.Record{Topic: statetopic.Default, Key: []byte("progress/orders/orders"), Value: []byte("{")}
-	s.must(client.ProduceSync(t.Context(), unreadable).FirstErr())
-	_, err = s.open().Rollback(t.Context(), workspace.RollbackOptions{})
+	s.must(s.client(s.Target).ProduceSync(t.Context(), unreadable).FirstErr())
+	_, err := s.open().Rollback(t.Context(), workspace.RollbackOptions{})
 	if text := fmt.Sprint(err); !strings.Contains(text, "rollback/unverified") || !strings.Contains(text, "was not stopped") {
 		t.Fatalf("got %v, want a refusal before the stop", err)
 	}
-	s.must(s.open().Waive(offsetmap.Acceptance{Check: "rollback/unverified", Scope: "orders", By: "li", Reason: "it is urgent"}))
+	for _, check := range []string{"rollback/proof-failed", "rollback/unverified"} { // the first is not needed
+		s.must(s.open().Waive(offsetmap.Acceptance{Check: check, Scope: "orders", By: "li", Reason: "it is urgent"}))
+	}
 	done, err := s.open().Rollback(t.Context(), workspace.RollbackOptions{})
 	s.must(err)
 	if !strings.Contains(done.RolledBack.Unverified, "waiver") {
 		t.Errorf("got %+v, want the reason for an unknown loss", done.RolledBack)
 	}
+}
+
+// newIdleClone returns a clone whose records are all verified.
+func newIdleClone(t *testing.T) *service {
+	t.Helper()
+	s := newClone(t)
+	s.Idle("orders")
+	s.write("orders", 1)
+	s.prove()
+	return s
+}
+
+func (s *service) client(c *kfake.Cluster) *kgo.Client {
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	s.must(err)
+	s.t.Cleanup(client.Close)
+	return client
+}
+
+// truncate removes the records of partition 0 of the orders from an offset on, by an unclean leader election.
+func (s *service) truncate(c *kfake.Cluster, offset int64) {
+	_, err := unclean.Elect(s.t.Context(), c, s.client(c), "orders", 0, offset)
+	s.must(err)
+}
+
+func (s *service) awaitTargetEnd(end int64) {
+	for s.Target.PartitionInfo("orders", 0).HighWatermark < end {
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+// wantRepairFrom approves a repair, and requires that it begins at an offset and leaves no gap.
+func (s *service) wantRepairFrom(offset int64) {
+	s.t.Helper()
+	if draft, _ := s.approve(repair); len(draft.Rewinds) != 1 || draft.Rewinds[0].Next.String() != strconv.FormatInt(offset, 10) {
+		s.t.Errorf("got the rewinds %+v, want one to offset %d", draft.Rewinds, offset)
+	}
+	_, err := s.open().Watch(s.t.Context(), workspace.WatchOptions{FromStart: true})
+	s.must(err)
+	if why := s.expect(migration.StageProven, 0, "").Why; strings.Contains(fmt.Sprint(why), "--from-start") {
+		s.t.Errorf("got %q, want no advice to compare again", why)
+	}
+}
+
+func TestRepair_CoversTheTruncationOfACompactedCopy(t *testing.T) {
+	s := newIdleClone(t)
+	for _, c := range []*kfake.Cluster{s.Source, s.Target} {
+		_, err := s.admin(c).AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}, "orders")
+		s.must(err)
+	}
+	producer := s.client(s.Source)
+	write := func(keys string) {
+		for i, key := range strings.Fields(keys) {
+			s.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Key: []byte(key), Value: fmt.Append(nil, i)}).FirstErr())
+		}
+	}
+	write("first")
+	s.prove()
+	position := s.sourceEnd("orders") // a comparison of the latest values does not move it
+	write("a a b a b c")
+	end := s.sourceEnd("orders")
+	s.awaitTargetEnd(end)
+	s.Source.Compact()
+	write("x y z")
+	s.prove()
+	s.truncate(s.Target, end)
+	s.expect(migration.StageRunning, 0, "watch")
+	s.wantRepairFrom(position)
+}
+
+// adoptWithBacklog adopts the connector again while partition 0 is stuck. It returns the function that ends the stall.
+func (s *service) adoptWithBacklog() (release func()) {
+	stall := s.Worker.Inject(connecttest.SilencePartition{Topic: "orders"})
+	s.write("orders", 50)
+	s.loseStateTopic()
+	s.approve(migration.UpdateOptions{})
+	return stall.Remove
+}
+
+func TestUpdate_DoesNotEndACopyWithABacklogFromBeforeItsAdoption(t *testing.T) {
+	s := newIdleClone(t)
+	s.adoptWithBacklog()
+	s.setState("absent")
+	if _, err := s.open().UpdateWith(t.Context(), migration.UpdateOptions{Unattended: true}); !errors.Is(err, migration.ErrNotProven) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestRepair_FindsATruncationFromBeforeTheAdoption(t *testing.T) {
+	s := newIdleClone(t)
+	end := s.sourceEnd("orders")
+	s.write("orders", 5)
+	s.awaitTargetEnd(end + 5)
+	release := s.adoptWithBacklog()
+	s.truncate(s.Target, end)
+	release()
+	s.wantRepairFrom(end)
+}
+
+func TestRepair_NeedsAWaiverForLostCopiesOfTheOldJob(t *testing.T) {
+	s := newIdleClone(t)
+	s.truncate(s.Target, 1)
+	s.waiveBlocking(repair, "connector/records-lost")
+	s.approve(repair)
+	if why := s.expect(migration.StageProven, 0, "").Why; !strings.Contains(fmt.Sprint(why), "accepted the loss") {
+		t.Errorf("got %q, want the accepted loss", why)
+	}
+}
+
+func TestStatus_NoticesATruncationOfWhatWasCopiedJustBeforeAStop(t *testing.T) {
+	s := newIdleClone(t)
+	end := s.sourceEnd("orders")
+	s.write("orders", 20)
+	s.awaitTargetEnd(end + 20)
+	s.setState("stopped")
+	s.apply()
+	s.truncate(s.Source, end)
+	s.write("orders", 30)
+	s.expect(migration.StageFailed, migration.ExitProof, "update --dry-run --repair")
+}
+
+func TestStatus_NoticesAStuckBackfillAfterATransaction(t *testing.T) {
+	s := newIdleClone(t)
+	s.WriteCommitted(&kgo.Record{Topic: "orders", Value: []byte("committed")})
+	s.write("orders", 2)
+	s.prove()
+	s.Worker.Inject(connecttest.SilencePartition{Topic: "orders"})
+	s.must(s.client(s.Source).ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Timestamp: time.Now().Add(-time.Hour)}).FirstErr())
+	later := func() time.Time { return time.Now().Add(time.Hour) }
+	s.Set.Options.Steps = []migration.Option{migration.WithClock(later, func(context.Context, time.Duration) error { return nil })}
+	s.expect(migration.StageFailed, migration.ExitNoProgress, "watch")
 }

@@ -36,7 +36,8 @@ are missing, duplicated, altered or out of order. It waits until all records hav
 or until --within has passed. You can run it as often as you like.
 
 A saved position is checked before it is used, so a log that an unclean leader election has
-truncated is a fault. --from-start compares again all that the source still has.
+truncated is a fault. --from-start compares again all that the source still has, for as
+long as that takes.
 
 The last line names what limits the verdict, such as another producer's records. Under
 read_committed, watch waits up to half of --within for open source transactions to end.
@@ -57,7 +58,7 @@ the stop for a later wave, none of these is reported.
 
 --until sets where the comparison ends: boundary after the first record of each
 partition, records=N after N records, and caught-up when the lag is zero. --within
-always limits the time. The status command reports the stage "proven" only after a
+still limits the time. The status command reports the stage "proven" only after a
 watch that has compared all partitions to their end, so not after boundary, records=N
 or --shard.
 

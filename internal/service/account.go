@@ -44,29 +44,37 @@ func (c *Connector) Account(ctx context.Context) (Account, error) {
 		s.saveQuietly(ctx, s.saveKnown(ctx))
 	}
 	topics := s.allTopics()
-	_, unverified := s.verifyCommitted(ctx, topics)
+	_, unverified := s.verifyCommitted(ctx, topics, VerifyOptions{})
 	a := s.accountOf(topics)
 	a.Unverified = unverified
 	return a, nil
 }
 
+// committedPasses is enough for a partition to get a new leader.
+const committedPasses = 8
+
 // verifyCommitted compares the topics up to Connect's offsets. The error names what could not be compared, and no fault.
-func (s *state) verifyCommitted(ctx context.Context, topics []*topic) (*Verification, error) {
-	v, err := s.compare(ctx, topics, newGoal(s.Now()), VerifyOptions{Committed: true}, longestPass)
-	if err != nil {
-		return nil, err
-	}
-	s.saveProgress(ctx, topics)
-	var open english.ListBuilder
-	for _, r := range v.Partitions {
-		if !isSettled(r) && !isFault(r) {
-			open.Add("%s (%s)", r.Source, r.Reason)
+func (s *state) verifyCommitted(ctx context.Context, topics []*topic, o VerifyOptions) (*Verification, error) {
+	o.Committed = true
+	for g, passes := newGoal(s.Now()), 1; ; passes++ {
+		v, err := s.compare(ctx, topics, g, o, longestPass)
+		if err != nil {
+			return nil, err
+		}
+		s.saveProgress(ctx, topics)
+		var open english.ListBuilder
+		for _, r := range v.Partitions {
+			if !isSettled(r) && !isFault(r) {
+				open.Add("%s (%s)", r.Source, r.Reason)
+			}
+		}
+		if open.N == 0 {
+			return v, nil
+		}
+		if passes == committedPasses || s.Sleep(ctx, passInterval) != nil {
+			return v, fmt.Errorf("the comparison has not finished in %s", &open)
 		}
 	}
-	if open.N > 0 {
-		return v, fmt.Errorf("the comparison has not finished in %s", &open)
-	}
-	return v, nil
 }
 
 // allTopics returns the topics that the connector selects, and those that it has selected.

@@ -71,6 +71,8 @@ func (u *updater) apply(ctx context.Context) error {
 	}
 	if u.does(Start, Restart) {
 		u.countDuplicates(ctx)
+	} else if u.does(Stop) && u.State == statetopic.Stopped { // a later truncation shows only below a saved position
+		u.compareBriefly(ctx, VerifyOptions{Round: true, Committed: true}, repairWait)
 	}
 	return nil
 }
@@ -78,11 +80,16 @@ func (u *updater) apply(ctx context.Context) error {
 // countDuplicates compares the topics for a moment after tasks have started. They copy their uncommitted
 // records again, which a status could not tell from another producer's.
 func (u *updater) countDuplicates(ctx context.Context) {
+	u.compareBriefly(ctx, VerifyOptions{Round: true}, quietPass)
+}
+
+// compareBriefly continues the comparisons that have begun.
+func (u *updater) compareBriefly(ctx context.Context, o VerifyOptions, within time.Duration) {
 	topics := slices.DeleteFunc(u.topics(u.live), func(t *topic) bool { return len(t.progress.Partitions) == 0 })
 	if len(topics) == 0 {
 		return
 	}
-	if _, err := u.compare(ctx, topics, newGoal(u.Now()), VerifyOptions{Round: true}, quietPass); err == nil { // otherwise the next watch counts them
+	if _, err := u.compare(ctx, topics, newGoal(u.Now()), o, within); err == nil { // otherwise the next watch does it
 		u.saveProgress(ctx, topics)
 	}
 }
@@ -534,11 +541,17 @@ func (u *updater) proveRepair(ctx context.Context) (err error) {
 
 // verifyLast refuses to end a copy that should be running before the target has the records that the source has now.
 func (u *updater) verifyLast(ctx context.Context) (err error) {
-	wasStoppedOnPurpose := u.isStopped() && (u.record.Phase == statetopic.Stopped || u.wasInterrupted || u.stored == nil)
+	if uncovered, _ := u.uncovered(ctx); uncovered.Has(Unverifiable) {
+		unknown := waivable(checkid.ConnectorRecordsLost, u.Name, "it is unknown which topics the connector copies, so their last records cannot be verified")
+		if err := u.judge(ctx, []offsetmap.Finding{unknown}); err != nil {
+			return err
+		}
+	}
+	wasStoppedOnPurpose := u.isStopped() && (u.record.Phase == statetopic.Stopped || u.wasInterrupted || cmp.Or(u.stored, u.local) == nil)
 	if wasStoppedOnPurpose {
 		return u.verifyStopped(ctx)
 	}
-	o := VerifyOptions{Patient: true}
+	o := VerifyOptions{Patient: true, BeforeAdoption: true}
 	if !u.isIdle() {
 		o.Within = u.StartWait
 		u.logWait(ctx, "the last records to be copied", o.Within)
@@ -565,7 +578,7 @@ func (u *updater) verifyLast(ctx context.Context) (err error) {
 
 // verifyStopped refuses to end a stopped copy unless the target has the records that Connect's offsets have passed, or a waiver accepts their loss.
 func (u *updater) verifyStopped(ctx context.Context) error {
-	v, unverified := u.verifyCommitted(ctx, u.topics(u.live))
+	v, unverified := u.verifyCommitted(ctx, u.topics(u.live), VerifyOptions{BeforeAdoption: true})
 	u.Verification = v
 	found := u.faults()
 	if unverified != nil {

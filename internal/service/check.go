@@ -57,9 +57,7 @@ func (u *updater) check(ctx context.Context) error {
 		}
 		found = append(found, some...)
 	}
-	for _, l := range u.losses {
-		found = append(found, l.finding())
-	}
+	found = append(found, u.losses...)
 	if u.does(Delete) {
 		found = append(found, u.faults()...)
 	}

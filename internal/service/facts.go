@@ -75,6 +75,7 @@ const (
 	Growing
 	Stuck
 	InTransaction
+	InOldTransaction // by its timestamp, which may be an event time
 	InHangingTransaction
 	NearRetention
 	PastRetention
@@ -84,6 +85,8 @@ const (
 type Verified struct {
 	// Partial says that the comparisons began at Since, and not at the copy's start. Since is zero if it was not recorded.
 	Partial bool
+	// Reread says that the earlier records were compared later, as far as the source still had them.
+	Reread bool
 	// Until is zero unless every partition has been compared.
 	Since, Until time.Time
 	HasRecords   bool

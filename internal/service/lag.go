@@ -163,6 +163,8 @@ func (s *state) refine(q *queue, logs *Logs) {
 			q.Next = q.End
 			return
 		}
+	} else if from, _ := q.topic.position(q.Partition); q.topic.needed(q.Partition) >= 0 && q.Target <= from.Target+at.LaterRepeated+at.LaterForeign {
+		q.coarse, estimate = false, q.Next // nothing was copied since the last comparison
 	}
 	largest, keepsTimes := logs.times().largest[q.topic.targetOf(q.Partition)]
 	if newer, listed := logs.times().newer[q.TopicPartition]; listed && keepsTimes && !at.Untimed {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -42,7 +43,7 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 	if err := p.measure(ctx); err != nil {
 		return nil, err
 	}
-	// The run checks the positions that this leaves out or fails to check, except those that have a fault already.
+	// The run checks its own positions. This call is for the partitions that it skips, because they have a fault.
 	_ = s.checkPositions(ctx, topics, func(t *topic, partition int32) (source, target int64) {
 		return valueOf(p.source[t.sourceOf(partition)].End), valueOf(p.target[t.targetOf(partition)].End)
 	})
@@ -70,8 +71,8 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 		s.checkStored(byName[r.Source.Topic], r.Source.Partition, p.stored[r.Source], p.source[r.Source])
 	}
 	var again []proof.PartitionReport
-	if o.FromStart {
-		again, err = s.compareAgain(ctx, topics, func(*topic, int32) bool { return true }, o)
+	if whole := collect.Without(topics, func(t *topic) bool { return !o.rereads(t) }); len(whole) > 0 {
+		again, err = s.reread(ctx, whole, o)
 	} else if !o.Round {
 		err = s.locate(ctx, topics, within)
 	}
@@ -82,7 +83,7 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 // a stored offset is on the target as measured, and every copy there is of a record in the source as measured.
 func (p *pass) measure(ctx context.Context) (err error) {
 	if p.exists {
-		// Otherwise, only the loss of a partition's last records is noticed later without them.
+		// Without them, the loss of a partition's last records shows only when a later record arrives.
 		if p.stored, err = p.readOffsets(ctx); err != nil && p.o.Committed {
 			return fmt.Errorf("read the connector's offsets: %w", err)
 		}
@@ -157,7 +158,7 @@ func (p *pass) prepare(t *topic, partition int32) []proof.Partition {
 		p.skipped = append(p.skipped, t.lastReport(partition))
 		return nil
 	}
-	hasSameLeaders := at.SourceEpoch != nil && at.TargetEpoch != nil && !hasNewLeader(t.sourceEpochs, partition, at.SourceEpoch) && !hasNewLeader(t.targetEpochs, partition, at.TargetEpoch)
+	hasSameLeaders := at.SourceEpoch != nil && at.TargetEpoch != nil && !t.hasNewLeader(partition, at)
 	if p.o.Committed && hasSameLeaders && at.Fault == nil && at.Source >= p.goal.ends[tp] {
 		p.skipped = append(p.skipped, t.verifiedReport(partition))
 		return nil

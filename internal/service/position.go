@@ -30,6 +30,10 @@ func hasNewLeader(epochs []int32, partition int32, epoch *int32) bool {
 	return epoch != nil && int(partition) < len(epochs) && epochs[partition] != *epoch
 }
 
+func (t *topic) hasNewLeader(partition int32, at statetopic.PartitionProgress) bool {
+	return hasNewLeader(t.sourceEpochs, partition, at.SourceEpoch) || hasNewLeader(t.targetEpochs, partition, at.TargetEpoch)
+}
+
 // checkPositions checks the positions whose logs have a new leader or have become shorter, and gives
 // a fault to those that are no longer valid. A comparison also checks all others.
 func (s *state) checkPositions(ctx context.Context, topics []*topic, ends func(*topic, int32) (source, target int64)) error {
@@ -41,7 +45,7 @@ func (s *state) checkPositions(ctx context.Context, topics []*topic, ends func(*
 			if !known || min(source, target) < 0 || !t.target.Has(partition) || t.replacement() != "" {
 				continue
 			}
-			if source < at.Source || target < at.Target || hasNewLeader(t.sourceEpochs, partition, at.SourceEpoch) || hasNewLeader(t.targetEpochs, partition, at.TargetEpoch) {
+			if source < at.Source || target < at.Target || t.hasNewLeader(partition, at) {
 				p := s.partitionAt(t, partition, at, at.Source)
 				p.From = markOf(at)
 				o.Partitions = append(o.Partitions, p)
@@ -63,7 +67,10 @@ func (s *state) checkPositions(ctx context.Context, topics []*topic, ends func(*
 func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 	at, _ := t.position(partition)
 	f := &statetopic.Fault{At: s.Now(), Truncated: true, Located: d.First >= 0, First: d.First}
-	began, _ := t.began(partition)
+	began, hasStart := t.began(partition)
+	if !hasStart && (at.FirstCopy == nil || d.First <= *at.FirstCopy) { // the connector may have had a backlog at its adoption
+		f.Located = false
+	}
 	switch {
 	case d.Source >= 0:
 		f.Detail = fmt.Sprintf("the source was truncated at offset %d, after it was copied up to %d, so the connector may skip the records that now have those offsets", d.Source, at.Source)
@@ -77,7 +84,8 @@ func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 		f.Detail = "the records that were compared have changed, so the source or the target was truncated"
 	}
 	if d.Target >= 0 && d.Target < began.Target {
-		f.Detail += fmt.Sprintf("; the target has also lost %s from before the connector's start, which no repair copies", english.Count(began.Target-d.Target, "offset"))
+		f.BeforeStart = began.Target - d.Target
+		f.Detail += fmt.Sprintf("; the target has also lost %s from before the connector's start, which no repair copies", english.Count(f.BeforeStart, "offset"))
 	}
 	f.First = max(f.First, began.Source)
 	if !f.Located {
@@ -89,17 +97,24 @@ func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 // addFault gives a partition a sticky fault, which also covers the one that it has.
 func (t *topic) addFault(partition int32, f *statetopic.Fault) {
 	at, _ := t.position(partition)
-	if earlier := at.Fault; earlier != nil {
-		if isSticky(earlier) {
-			f.At = earlier.At
-		}
-		f.Truncated = f.Truncated || earlier.Truncated
-		f.First = min(f.First, earlier.First)
-		f.Located = f.Located && !isUnlocated(earlier)
-		f.Missing = max(f.Missing, earlier.Missing)
-	}
-	at.Fault = f
+	at.Fault = covering(*f, at.Fault)
 	t.setProgress(partition, at)
+}
+
+// covering extends a sticky fault over another one, which may be nil.
+func covering(f statetopic.Fault, other *statetopic.Fault) *statetopic.Fault {
+	if other == nil {
+		return &f
+	}
+	if isSticky(other) {
+		f.At = other.At
+	}
+	f.Truncated = f.Truncated || other.Truncated
+	f.First = min(f.First, other.First)
+	f.Located = f.Located && !isUnlocated(other)
+	f.Missing = max(f.Missing, other.Missing)
+	f.BeforeStart = max(f.BeforeStart, other.BeforeStart)
+	return &f
 }
 
 // checkStored gives a fault to a partition that ends before Connect's offset. The source was truncated after the last comparison then.
@@ -152,6 +167,25 @@ func (s *state) compareAgain(ctx context.Context, topics []*topic, chosen func(*
 		}
 	}
 	return done, nil
+}
+
+// isPartial reports whether the topic has copies from before its adoption that were never compared.
+func (t *topic) isPartial() bool { return t.Adopted && !t.progress.Reread }
+
+// reread compares the topics again, for as long as that makes progress.
+func (s *state) reread(ctx context.Context, topics []*topic, o VerifyOptions) ([]proof.PartitionReport, error) {
+	o.Within = longestPass
+	reports, err := s.compareAgain(ctx, topics, func(*topic, int32) bool { return true }, o)
+	settled := map[string]int{}
+	for _, r := range reports {
+		if isSettled(r) {
+			settled[r.Source.Topic]++
+		}
+	}
+	for _, t := range topics {
+		t.progress.Reread = t.progress.Reread || t.Adopted && !o.Committed && settled[t.name] == len(t.source.Partitions)
+	}
+	return reports, err
 }
 
 // laterStart finds the start of a copy that has no recorded one, by its first copy. The source's earlier records need none,

@@ -267,7 +267,7 @@ func (s *state) faultOf(r proof.PartitionReport, at statetopic.PartitionProgress
 		f.Missing = max(1, r.Counts.Missing)
 	}
 	if f.First < 0 || r.SourceExpired > at.Verified-at.Source && at.Fault == nil {
-		f.First = at.Verified
+		f.First = min(at.Verified, at.Source+r.SourceExpired) // only the position was checked for a truncation
 	}
 	if earlier := at.Fault; earlier != nil && earlier.First < at.Source+r.SourceExpired {
 		f.First = earlier.First
@@ -277,18 +277,18 @@ func (s *state) faultOf(r proof.PartitionReport, at statetopic.PartitionProgress
 
 // firstLacking returns the source offset of the first record that the report shows as not copied, or -1.
 func firstLacking(r proof.PartitionReport) int64 {
-	if hasLatestValues(r) { // its examples are in no order
-		return -1
-	}
 	var candidates []int64
-	if len(r.Missing) > 0 {
-		candidates = append(candidates, r.Missing[0].From)
-	}
 	for _, e := range r.Examples {
 		lacks := e.Fault == proof.Missing || e.Fault == proof.Altered || e.Fault == proof.OutOfOrder
 		if lacks && !e.Source.IsNone() {
 			candidates = append(candidates, valueOf(e.Source))
 		}
+	}
+	if hasAll := int64(len(candidates)) >= max(1, r.Counts.Faults()+r.Counts.Undecided); hasLatestValues(r) && !hasAll { // its examples are in no order
+		return -1
+	}
+	if len(r.Missing) > 0 {
+		candidates = append(candidates, r.Missing[0].From)
 	}
 	if !r.Waits.IsNone() {
 		candidates = append(candidates, valueOf(r.Waits))
@@ -325,16 +325,28 @@ func (p *pass) noteProven(reports []proof.PartitionReport) {
 	}
 }
 
-// loadProgress returns the saved progress.
+// loadProgress returns the saved progress. A later one in the store replaces that of the
+// files, except for the faults that no comparison from its positions would find again.
 func (s *state) loadProgress() (statetopic.Progress, error) {
-	local, err := s.Files.Progress(s.record.Key, s.progressTime())
-	switch {
-	case local != nil:
-		return *local, nil
-	case err != nil || s.Store == nil:
-		return statetopic.Progress{}.Clone(), err
+	local, isCurrent, err := s.Files.Progress(s.record.Key, s.progressTime())
+	if isCurrent || err != nil || s.Store == nil {
+		return local, err
 	}
-	return s.Store.Progress(s.record.Key)
+	stored, err := s.Store.Progress(s.record.Key)
+	for name, t := range local.Topics {
+		for partition, own := range t.Partitions {
+			at, found := stored.Topics[name].Partitions[partition]
+			if isSameCopy := found && stored.Topics[name].Epoch == t.Epoch && !isRepairedSince(own, at); isSameCopy && isSticky(own.Fault) {
+				at.Fault = covering(*own.Fault, at.Fault)
+				stored.Topics[name].Partitions[partition] = at
+			}
+		}
+	}
+	return stored, err
+}
+
+func isRepairedSince(before, now statetopic.PartitionProgress) bool {
+	return now.From != before.From || now.Repairs != before.Repairs
 }
 
 func (s *state) progressTime() time.Time {
@@ -386,11 +398,16 @@ func (s *state) keepOthersWork(ctx context.Context) {
 			}
 			continue
 		}
+		ours.Reread = ours.Reread || theirs.Reread
+		s.progress.Topics[name] = ours
 		for partition, at := range theirs.Partitions {
 			was, wasKnown := loaded.Partitions[partition]
 			_, isOurs := ours.Partitions[partition]
 			hasNewFault := at.Fault != nil && (was.Fault == nil || at.Fault.First < was.Fault.First)
-			isRepaired := wasKnown && (at.From != was.From || at.Repairs != was.Repairs)
+			isRepaired := wasKnown && isRepairedSince(was, at)
+			if own := ours.Partitions[partition].Fault; hasNewFault && !isRepaired && isSticky(own) {
+				at.Fault = covering(*own, at.Fault)
+			}
 			if hasNewFault || isRepaired || !isOurs && !wasKnown {
 				ours.Partitions[partition] = at
 			}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -20,7 +22,7 @@ type Rewind struct {
 	To int64
 	// Duplicates counts the records from there on that the target has. It grows while the connector runs.
 	Duplicates int64
-	// Lost counts the offsets before To that the target may lack, and that the source no longer has.
+	// Lost counts the offsets before To that the target may lack, and that the source no longer has or that precede the copy.
 	Lost   int64
 	Reason string
 
@@ -70,8 +72,8 @@ func (u *updater) rewind(t *topic, r Rewind, first int64, log offsetmap.Range) {
 	r.To = max(r.To, start)
 	r.identity = fmt.Sprint(r.TopicPartition, first, t.source.ID, t.targetWasReplaced())
 	if first < start {
-		r.Lost = start - first
-		u.losses = append(u.losses, loss{r.TopicPartition, first, start})
+		r.Lost += start - first
+		u.losses = append(u.losses, loss{r.TopicPartition, first, start}.finding())
 	}
 	u.Rewinds = append(u.Rewinds, r)
 }
@@ -157,7 +159,11 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source rang
 		case f == nil:
 			u.rewind(t, Rewind{TopicPartition: r.Source, Reason: "records expired while the connector was not copying"}, unread[i].from, log)
 		case isSticky(f):
-			rewind := Rewind{TopicPartition: r.Source, Reason: f.Detail, To: min(f.First, valueOf(log.End))}
+			rewind := Rewind{TopicPartition: r.Source, Reason: f.Detail, To: min(f.First, valueOf(log.End)), Lost: f.BeforeStart}
+			if f.BeforeStart > 0 {
+				u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:%d", r.Source, f.BeforeStart),
+					"%s has lost %s from before the connector's start, which the repair does not copy", r.Target, english.Count(f.BeforeStart, "offset")))
+			}
 			if began, _ := t.began(r.Source.Partition); !f.Located { // all that the source has of the copy
 				rewind.To = min(max(rewind.To, began.Source), valueOf(log.End))
 			}

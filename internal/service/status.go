@@ -325,7 +325,7 @@ func (s *state) judgeConnector(f *Facts, topics []*topic) {
 
 // verified returns what the comparisons of a topic have found.
 func (s *state) verified(t *topic) Verified {
-	v := Verified{Partial: t.Adopted, Since: t.progress.Since, Until: t.progress.ProvenAt, HasRecords: t.progress.Journaled}
+	v := Verified{Partial: t.Adopted, Reread: t.progress.Reread, Since: t.progress.Since, Until: t.progress.ProvenAt, HasRecords: t.progress.Journaled}
 	if covered := cmp.Or(t.progress.Covered, len(t.progress.Partitions)); covered < len(t.source.Partitions) {
 		v.Until = time.Time{}
 	}
@@ -379,6 +379,11 @@ func (s *state) judgeLogs(ctx context.Context, f *Facts, topics []*topic, logs *
 		if stall := preflight.MissingPartitions(s.effective(), t.name, len(t.source.Partitions), len(t.target.Partitions)); stall != "" {
 			f.Found.add(NoPartition, "%s", stall)
 		}
+		for partition, at := range collect.InOrder(t.progress.Partitions) {
+			if at.Verified > at.Source && t.hasNewLeader(partition, at) { // only a position can be checked without a comparison
+				f.Doubt = cmp.Or(f.Doubt, fmt.Sprintf("%s or its copy has had a new leader since the last comparison", t.sourceOf(partition)))
+			}
+		}
 		if sign := t.progress.OtherWriter; sign != "" && s.isActive() && !s.waivesWriters(t) {
 			f.Found.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
 		}
@@ -387,7 +392,7 @@ func (s *state) judgeLogs(ctx context.Context, f *Facts, topics []*topic, logs *
 		f.Found.add(Unreadable, "the end offsets of %s or of the copy could not be read: a partition may have no leader", english.List(unread, 5))
 	}
 	if err := s.checkPositions(ctx, topics, logs.ends); err != nil {
-		f.Found.add(Unreadable, "a partition has a new leader, and it is unknown whether that has all verified records: %v", err)
+		f.Found.add(Unreadable, "a partition has a new leader, and it is unknown whether the new leader has all verified records: %v", err)
 	}
 	if s.isUpdating() {
 		return

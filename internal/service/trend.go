@@ -19,8 +19,9 @@ const (
 	lateAfter = 10 * time.Second
 	// longestHiccup is how long a rebalance or a new leader may keep a task from copying.
 	longestHiccup = 30 * time.Second
-	// stuckAfter is longer than the default of offset.flush.interval.ms, which is commitInterval with time for the commit.
-	stuckAfter     = 90 * time.Second
+	// stuckAfter is how long records may wait while none is copied.
+	stuckAfter = 90 * time.Second
+	// commitInterval is the default of offset.flush.interval.ms, plus the time for a commit.
 	commitInterval = 70 * time.Second
 	// longestTransaction is how long an open transaction on the source may hold records back.
 	longestTransaction = 5 * time.Minute
@@ -64,6 +65,8 @@ func (s *state) judgeQueues(ctx context.Context, all []*queue, tasksRun bool) ma
 		case !tasksRun:
 		case s.hangs(q):
 			waits[q] = []Wait{InHangingTransaction}
+		case q.hidden && s.waited(q) >= longestTransaction:
+			waits[q] = []Wait{InOldTransaction}
 		case q.hidden:
 			waits[q] = []Wait{InTransaction}
 		case s.waited(q) >= lateAfter, s.waited(q) >= 0 && (isThreatened || q.hasExpired()):
@@ -93,15 +96,10 @@ func (s *state) nearsRetention(q *queue, topic proof.Topic) bool {
 	return byTime || bySize
 }
 
-// hangs reports whether an open transaction has held a queue back for too long. Its first timestamp
-// counts only if it is after the last proof, because it is an event time otherwise.
+// hangs reports whether the comparisons have seen an open transaction hold a queue back for too long.
 func (s *state) hangs(q *queue) bool {
-	if seen := q.topic.progress.Partitions[q.Partition].Hidden; q.log.End < min(seen.End, q.log.High) {
-		if seen.Overdue || s.Now().Sub(seen.Since) >= longestTransaction {
-			return true
-		}
-	}
-	return q.hidden && q.oldest.After(q.topic.progress.ProvenAt) && s.waited(q) >= longestTransaction
+	seen := q.topic.progress.Partitions[q.Partition].Hidden
+	return q.log.End < min(seen.End, q.log.High) && (seen.Overdue || s.Now().Sub(seen.Since) >= longestTransaction)
 }
 
 // A change is two samples of a queue.
@@ -152,7 +150,9 @@ func (s *state) sampleTwice(ctx context.Context, late []*queue) (changes []chang
 func sampleOf(queues []*queue) map[string]statetopic.Backlog {
 	sample := map[string]statetopic.Backlog{}
 	for _, q := range queues {
-		sample[q.String()] = q.Backlog
+		if !q.hidden { // the connector has copied all that it can read
+			sample[q.String()] = q.Backlog
+		}
 	}
 	return sample
 }

@@ -96,7 +96,7 @@ type updater struct {
 	isNew          bool   // the connector has never copied
 	wasInterrupted bool   // an earlier update has begun, and has no outcome
 	needsPerson    string // why the files alone are no approval
-	losses         []loss
+	losses         []offsetmap.Finding
 	taskOf         map[string]int // the task of each source partition, by its name
 }
 

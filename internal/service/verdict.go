@@ -179,6 +179,7 @@ func (j *judge) exceedsLimit() bool {
 // addVerified adds what the comparisons have found, and what they do not cover.
 func (j *judge) addVerified() {
 	var foreign, uncompared int64
+	var reread []string
 	since := map[string][]string{}
 	for _, c := range j.Copies {
 		v := c.Verified
@@ -188,7 +189,9 @@ func (j *judge) addVerified() {
 		if v.Unknown != "" {
 			j.Problems.add(Unverifiable, "topic %s cannot be verified, because %s", c.Topic, v.Unknown)
 		}
-		if v.Partial {
+		if v.Partial && v.Reread {
+			reread = append(reread, c.Topic)
+		} else if v.Partial {
 			when := "the adoption"
 			if !v.Since.IsZero() {
 				when = offsetmap.At(v.Since).String()
@@ -205,8 +208,11 @@ func (j *judge) addVerified() {
 		j.say("only the records of %s since %s are verified, because the state topic does not have the start of that copy: "+
 			"the watch command compares the earlier ones with --from-start", english.Few(topics), when)
 	}
+	if len(reread) > 0 {
+		j.say("the copies of %s from before the adoption are verified as far as the source still had their records", english.Few(reread))
+	}
 	if foreign > 0 && !j.Problems.Has(OtherWriter) {
-		j.say("another producer wrote %s to the target, but the last comparison found no new ones", english.Count(foreign, "record"))
+		j.say("the target has %s of another producer", english.Count(foreign, "record"))
 	}
 	if lost := j.Record.Lost; lost > 0 {
 		j.say("repairs have accepted the loss of %s, which no comparison covers", english.Count(lost, "offset"))
@@ -249,6 +255,8 @@ func (j *judge) addLag() {
 			j.Problems.add(NoProgress, "records are waiting in %s, and are not copied: %s", where, searchTheLog)
 		case InTransaction:
 			j.say("the records in %s wait for an open transaction on the source", where)
+		case InOldTransaction:
+			j.Doubt = fmt.Sprintf("the records in %s wait for a transaction on the source that may hang", where)
 		case InHangingTransaction:
 			j.Problems.add(OpenTransaction, "an open transaction on the source keeps the later records of %s from being copied: "+
 				"if its producer does not end it, find it with kafka-transactions.sh find-hanging", where)
@@ -421,7 +429,7 @@ func (j *judge) judgeOutOfService() {
 		j.set(stage.HandedBack, "the topics were returned to Flink at %s", since)
 		j.Next = step("", "to migrate again, make a new cutover once the job runs")
 		if j.Copying == Nothing {
-			j.Next.Why = "start the old job as the rollback has said"
+			j.Next.Why = "start the old job; the status in the directory of the rollback says from which savepoint or offsets"
 		}
 	case phase == statetopic.Cutover && !j.Record.PausedAt.IsZero():
 		j.set(stage.Created, "a cutover began at %s, and has not started the connector", since)

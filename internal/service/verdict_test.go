@@ -33,6 +33,7 @@ func TestJudge(t *testing.T) {
 		{"old event times", func(c *Copy) { c.Lag.Age = 24 * time.Hour }, stage.Proven, "", "found every record"},
 		{"a shrinking backlog", waiting(Shrinking), stage.Proven, "", "catching up in orders-0"},
 		{"a short transaction", waiting(InTransaction), stage.Proven, "", "wait for an open transaction"},
+		{"a transaction with an old timestamp", waiting(InOldTransaction), stage.Running, "watch", "may hang"},
 		{"a growing backlog", waiting(Growing), stage.Failed, "update --dry-run", "falls behind in orders-0"},
 		{"no progress", waiting(Stuck), stage.Failed, "watch", "are not copied"},
 		{"a hanging transaction", waiting(InHangingTransaction), stage.Failed, "watch", "find-hanging"},

@@ -34,10 +34,16 @@ type VerifyOptions struct {
 	VisibleOnly bool
 	// Committed ends at Connect's offsets, so that there is nothing to wait for.
 	Committed bool
-	// FromStart also compares again all earlier records that the source still has.
-	FromStart      bool
+	// FromStart also compares again all earlier records that the source still has. Within does not limit that.
+	FromStart bool
+	// BeforeAdoption does the same for the topics whose earlier records were never compared.
+	BeforeAdoption bool
 	BytesPerSecond int64
 	Progress       func(proof.Progress)
+}
+
+func (o VerifyOptions) rereads(t *topic) bool {
+	return o.FromStart || o.BeforeAdoption && t.isPartial()
 }
 
 // A Verification is the result of [Connector.Verify]. Its counts include those of earlier comparisons.
@@ -156,7 +162,7 @@ func (s *state) verifyWhile(ctx context.Context, o VerifyOptions, patience int) 
 		if err != nil {
 			return nil, err
 		}
-		o.FromStart = false
+		o.FromStart, o.BeforeAdoption = false, false
 		waits := v.Count(proof.PartitionPending)+v.Count(proof.PartitionHidden) > 0
 		if patience--; v.mayBeDoubled {
 			patience = doubledPatience

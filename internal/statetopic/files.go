@@ -26,7 +26,7 @@ type recordFile struct {
 
 type progressFile struct {
 	Key string `json:"key"`
-	// Replaces is the [Store.ProgressTime] when the file was written. Any later progress in the topic makes the file void.
+	// Replaces is the [Store.ProgressTime] when the file was written.
 	Replaces time.Time `json:"replaces,omitzero"`
 	Progress Progress  `json:"progress"`
 }
@@ -71,16 +71,16 @@ func (f *Files) SaveRecord(r Record) error {
 	return writeFile(f.Dir, statedir.ServiceRecord, recordFile{r.Key, r})
 }
 
-// Progress returns the progress that replaces the topic's progress of a time, or nil.
-func (f *Files) Progress(key string, replaces time.Time) (_ *Progress, err error) {
+// Progress returns the progress, which may be empty, and whether it replaces the topic's progress of a time.
+func (f *Files) Progress(key string, replaces time.Time) (_ Progress, isCurrent bool, err error) {
 	file := f.unsaved
 	if file == nil {
 		file, err = readFile[progressFile](f.Dir, statedir.ServiceProgress)
 	}
-	if err != nil || file == nil || file.Key != key || !file.Replaces.Equal(replaces) {
-		return nil, err
+	if err != nil || file == nil || file.Key != key {
+		return Progress{}.Clone(), false, err
 	}
-	return new(file.Progress.Clone()), nil
+	return file.Progress.Clone(), file.Replaces.Equal(replaces), nil
 }
 
 // SaveProgress replaces the progress. It is kept in memory if it cannot be written. Without a directory, the error is [ErrDenied].

@@ -181,6 +181,8 @@ type TopicProgress struct {
 	// The records that were written from Since to ProvenAt are verified. Since is zero for the copy's start.
 	Since    time.Time `json:"since,omitzero"`
 	ProvenAt time.Time `json:"provenAt,omitzero"`
+	// Reread says that the records before Since were compared too, as far as the source still had them.
+	Reread bool `json:"reread,omitempty"`
 	// Covered is the number of partitions at ProvenAt. Earlier releases have not recorded it.
 	Covered int `json:"covered,omitempty"`
 	// Journaled says that ProvenAt is that of a journal's proof, whose records are not counted here.
@@ -260,6 +262,8 @@ type Fault struct {
 	Missing    int64 `json:"missing,omitempty"`
 	Altered    int64 `json:"altered,omitempty"`
 	OutOfOrder int64 `json:"outOfOrder,omitempty"`
+	// BeforeStart counts the offsets that the target has lost from before the connector's start.
+	BeforeStart int64 `json:"beforeStart,omitempty"`
 	// Truncated says that a log has lost records that were compared, so that Position is void.
 	Truncated bool `json:"truncated,omitempty"`
 	// Passed says that the fault is before Position, so that a comparison from there would not find it again.
