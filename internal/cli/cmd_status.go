@@ -129,6 +129,8 @@ func statusHead(w io.Writer, s *migration.Status) {
 	}
 	if s.NotCopyingSince != nil {
 		tables.Fieldf(w, "copying", "nothing since %s", s.NotCopyingSince)
+	} else if s.Stage == migration.StageHandedBack {
+		tables.Field(w, "copying", s.Copying)
 	}
 	if s.Topics != nil {
 		tables.Line(w, "lag", tables.Lag(s))

@@ -53,6 +53,7 @@ func (s *state) topic(name string, config connectrest.Config) *topic {
 		})
 		if wasRewound := len(t.progress.Partitions) < len(progress.Partitions); wasRewound {
 			t.progress.ProvenAt = time.Time{}
+			t.progress.OtherWriter = "" // a comparison from the earlier start takes the rewound records for foreign ones
 		}
 	}
 	t.progress.Epoch = t.Epoch

@@ -427,7 +427,7 @@ func (j *judge) judgeOutOfService() {
 		j.Next = step("update --dry-run", "after you have set connector.state to stopped, unless the old job is not running")
 	case phase == statetopic.Returned:
 		j.set(stage.HandedBack, "the topics were returned to Flink at %s", since)
-		j.Next = step("", "to migrate again, make a new cutover once the job runs")
+		j.Next = step("", "to migrate again, make a new cutover")
 		if j.Copying == Nothing {
 			j.Next.Why = "start the old job; the status in the directory of the rollback says from which savepoint or offsets"
 		}
