@@ -156,7 +156,9 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 		return nil
 	}
 	account.ask(ctx)
-	if err := preflight.Blocked(account.findings(ctx)); err != nil && ctx.Err() == nil {
+	// After a failed proof, a job without a savepoint continues from its own offsets, for which the connector must stop.
+	mustStop := plan.Body.Savepoint == nil && account.failure(ctx) != ""
+	if err := preflight.Blocked(account.findings(ctx)); err != nil && !mustStop && ctx.Err() == nil {
 		return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
 	}
 	return nil

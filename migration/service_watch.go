@@ -35,7 +35,9 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	if err != nil {
 		return nil, err
 	}
-	if wasReread := o.FromStart && len(v.Partitions) > 0; v.Idle && !wasReread && !errors.Is(v.Err(), ErrProofFailed) {
+	wasReread := o.FromStart && len(v.Partitions) > 0
+	hasNoProof := v.Idle && !wasReread && !errors.Is(v.Err(), ErrProofFailed)
+	if hasNoProof && w.isRound {
 		return nil, nil //nolint:nilnil // see above
 	}
 	judge := w.judge.Status
@@ -48,6 +50,10 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	}
 	if !now.Managed { // a rollback has begun meanwhile
 		return nil, outcome.ErrNotInService
+	}
+	if hasNoProof {
+		s := m.statusOf(now, w.plan)
+		return nil, hint.Next(s.stageErr(), "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
 	}
 	p := m.proofInService(v)
 	p.Disruptions = disruptionsOf(now.Problems)

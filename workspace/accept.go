@@ -28,7 +28,7 @@ import (
 func (w *Workspace) Accept(ctx context.Context, req migration.AcceptanceRequest) (*migration.AcceptanceList, error) {
 	s, plan, err := w.planned(ctx)
 	if err != nil {
-		return nil, err
+		return nil, needsCutover(err)
 	}
 	if req.Proof != nil && req.Proof.Plan != plan.Digest {
 		err := fmt.Errorf("accept: the proof belongs to plan %s, not to %s", req.Proof.Plan, plan.Digest)
@@ -61,6 +61,9 @@ func (w *Workspace) Accept(ctx context.Context, req migration.AcceptanceRequest)
 		return nil, err
 	}
 	s.Notef("written: %s", s.PathOf(statedir.Acceptance))
+	if hasProblem := !hint.Of(verdict).Next.IsZero(); hasProblem { // the step of the status comes first
+		return list, verdict
+	}
 	firstRecordOpen := slices.ContainsFunc(list.Points, func(p migration.Criterion) bool {
 		return p.ID == migration.AcceptFirstRecord && p.State == migration.NotProven
 	})

@@ -33,17 +33,25 @@ func (w *Workspace) Report(dir string) (*report.Document, error) {
 	return w.report(dir, w.presentStatus(context.Background()))
 }
 
-// presentStatus returns the status of a connector that should be copying, or nil.
+// presentStatus returns the status of a connector that should be copying, or nil. After a rollback, it only warns of a problem.
 func (w *Workspace) presentStatus(ctx context.Context) *migration.Status {
 	s := w.session()
 	plan, err := w.Plan()
 	if err != nil {
 		return nil
 	}
-	if _, copying := w.history().CurrentRun(plan.Digest); !copying {
+	past := w.history()
+	_, copying := past.CurrentRun(plan.Digest)
+	if !copying && !past.Plan(plan.Digest).ReturnedToFlink {
 		return nil
 	}
 	status, err := w.Status(ctx)
+	if !copying {
+		if err == nil && status.Err() != nil {
+			s.Warnf("%v", status.Err())
+		}
+		return nil
+	}
 	if err == nil && status.Stage == migration.StageUnknown {
 		err = status.Err()
 	}
@@ -55,6 +63,14 @@ func (w *Workspace) presentStatus(ctx context.Context) *migration.Status {
 		return last
 	}
 	return &migration.Status{Stage: migration.StageUnknown}
+}
+
+// needsCutover replaces the advice to make a plan, which is wrong for a connector in service.
+func needsCutover(err error) error {
+	if !errors.Is(err, ErrNoPlan) {
+		return err
+	}
+	return hint.Next(err, "{run:status}; a report, the evidence and the sign-off need the state directory of a cutover")
 }
 
 // keepStatus saves a status with a problem for the evidence, and removes an earlier one otherwise. The status may be nil.
@@ -76,7 +92,7 @@ func (w *Workspace) report(dir string, status *migration.Status) (*report.Docume
 	s := w.session()
 	d, err := documentOf(s, status)
 	if err != nil {
-		return nil, err
+		return nil, needsCutover(err)
 	}
 	for _, file := range []struct {
 		name  string
@@ -104,7 +120,7 @@ func (w *Workspace) evidence(path string, status *migration.Status) (*evidence.B
 	s := w.session()
 	path = cmp.Or(path, s.PathOf(statedir.Evidence))
 	if _, err := w.Plan(); err != nil {
-		return nil, err
+		return nil, needsCutover(err)
 	}
 	if err := keepStatus(s, status); err != nil {
 		return nil, err

@@ -71,11 +71,17 @@ type turnResult struct {
 }
 
 // runOf identifies the time in which a connector copies for one cutover. It is empty if the connector should not be copying.
-func runOf(s *migration.Status) string {
-	if s == nil || s.Topics == nil {
+func (m *followed) runOf(s *migration.Status) string {
+	switch {
+	case s == nil:
+		return ""
+	case s.Topics != nil:
+		return "plan " + s.Plan
+	case len(s.Down) > 0: // the failed requests are still counted
+		return m.last.run
+	default:
 		return ""
 	}
-	return "plan " + s.Plan
 }
 
 func newFollower(s Set, open func() ([]member, error), o WatchOptions) *follower {
@@ -141,14 +147,15 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 			m = &followed{}
 			f.followed[row.Name] = m
 		}
-		if runOf(row.Value) == "" || m.inTurn {
+		run := m.runOf(row.Value)
+		if run == "" || m.inTurn {
 			continue
 		}
 		m.inTurn = true
 		turns.Go(func() {
 			f.turnSlots <- struct{}{}
 			defer func() { <-f.turnSlots }()
-			result := f.takeTurn(ctx, row)
+			result := f.takeTurn(ctx, row, run)
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			m.inTurn = false
@@ -175,8 +182,8 @@ func (f *follower) openRow(row Result[*migration.Status], o Options) (*Workspace
 }
 
 // takeTurn reads the stored offsets, and continues the proof.
-func (f *follower) takeTurn(ctx context.Context, row Result[*migration.Status]) turnResult {
-	t := turnResult{run: runOf(row.Value)}
+func (f *follower) takeTurn(ctx context.Context, row Result[*migration.Status], run string) turnResult {
+	t := turnResult{run: run}
 	if ctx.Err() != nil {
 		return t
 	}
@@ -227,7 +234,7 @@ func (f *follower) report(rows []Result[*migration.Status]) []migration.Round {
 	for i, row := range rows {
 		m := f.followed[row.Name]
 		r := migration.Round{Name: row.Name, Status: row.Value, UpdateErr: m.upkeep.err, Restarts: m.upkeep.restarts.attempts}
-		if run := runOf(row.Value); run != "" && run == m.last.run {
+		if run := m.runOf(row.Value); run != "" && run == m.last.run {
 			r.Proof, r.Offsets, r.OffsetsErr, r.Unreadable = m.last.proof, m.last.offsets, m.last.offsetsErr, m.last.err
 			m.last.offsetsErr = nil // it is counted once
 		}

@@ -35,7 +35,8 @@ func (s Set) Watch(ctx context.Context, o WatchOptions) ([]Result[*migration.Pro
 			case err != nil || past.Err != nil:
 				return nil, cmp.Or(past.Err, err)
 			case status.InService:
-			case status.Stage == migration.StageUnknown || len(status.Disruptions) > 0: // it may have to be compared
+			case status.Stage == migration.StageUnknown || len(status.Disruptions) > 0, // it may have to be compared
+				errors.Is(status.Err(), migration.ErrNoProgress): // no job runs after a rollback
 				return nil, status.Err()
 			default:
 				return nil, nil //nolint:nilnil // see above

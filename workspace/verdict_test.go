@@ -203,7 +203,40 @@ func TestStatus_NoticesAStuckBackfillAfterATransaction(t *testing.T) {
 	s.prove()
 	s.Worker.Inject(connecttest.SilencePartition{Topic: "orders"})
 	s.must(s.client(s.Source).ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Timestamp: time.Now().Add(-time.Hour)}).FirstErr())
+	s.letAnHourPass()
+	s.expect(migration.StageFailed, migration.ExitNoProgress, "watch")
+}
+
+func (s *service) letAnHourPass() {
 	later := func() time.Time { return time.Now().Add(time.Hour) }
 	s.Set.Options.Steps = []migration.Option{migration.WithClock(later, func(context.Context, time.Duration) error { return nil })}
-	s.expect(migration.StageFailed, migration.ExitNoProgress, "watch")
+}
+
+func TestStatus_SeesThatTransactionsWithOldEventTimesAreCopiedBeforeConnectCommits(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t, connecttest.WithOffsetFlushInterval(time.Hour)), "orders")
+	s.loseState()
+	s.Idle("orders")
+	end := s.sourceEnd("orders")
+	for i := range int64(3) {
+		s.WriteCommitted(&kgo.Record{Topic: "orders", Value: fmt.Append(nil, i), Timestamp: time.Now().Add(-120 * time.Hour)})
+		if s.awaitTargetEnd(end + i + 1); i == 0 {
+			s.prove()
+		}
+	}
+	s.letAnHourPass()
+	if lag := s.expect(migration.StageProven, 0, "").LagSeconds; lag == nil || *lag != 0 {
+		t.Errorf("got the lag %v, want 0", lag)
+	}
+}
+
+func TestWatch_ReportsWhatExpiresWhileTheConnectorIsStopped(t *testing.T) {
+	s := newIdleClone(t)
+	s.setState("stopped")
+	s.apply()
+	s.write("orders", 5)
+	s.expire("orders", s.sourceEnd("orders"))
+	if _, err := s.open().Watch(t.Context(), workspace.WatchOptions{}); !errors.Is(err, migration.ErrProofFailed) {
+		t.Errorf("got %v, want the loss", err)
+	}
 }

@@ -61,7 +61,7 @@ type WatchOptions struct {
 // The error is nil only if all records that Until and Shard select are proven, and there is no
 // [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
 // the proof says what was found. The proof is nil if nothing was compared, or if the plan was replaced meanwhile.
-// Both results are nil for a connector that is stopped or deleted on purpose.
+// Both results are nil for a connector that is stopped or deleted on purpose, unless its status has a problem.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
 	if err := o.check(); err != nil {
 		return nil, err
@@ -79,6 +79,9 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	}
 	proof, verdict := o.run(ctx, s, plan)
 	if plan == nil && errors.Is(verdict, outcome.ErrNotInService) {
+		if status, err := w.Status(ctx); err == nil && errors.Is(status.Err(), migration.ErrNoProgress) { // no job runs after a rollback
+			return nil, hint.Next(status.Err(), "{run:status}")
+		}
 		_, verdict = w.Plan()
 		return nil, hint.Next(verdict, "{run:status}")
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -310,7 +311,9 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 	}
 	return a.printValue(found, func(w io.Writer) {
 		choicesTable(w, plan, found)
-		if found.Forms[0].Possible { // the rewritten savepoint
+		if slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.RollbackProofFailed }) {
+			fmt.Fprintf(w, "\nthe rollback offsets would skip a gap, so use the old savepoint, or first repair the gap:\n    %s\n", a.command("update", "--dry-run", "--repair"))
+		} else if found.Forms[0].Possible { // the rewritten savepoint
 			fmt.Fprintf(w, "\nto stop the connector and write a savepoint with the rollback offsets:\n    %s\n", a.rewriteCommand(s, plan))
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -122,6 +123,8 @@ type queue struct {
 	statetopic.Backlog
 	// counted says that Next comes from counting, and coarse that it is only Connect's last commit.
 	counted, coarse bool
+	// copiedUntil is the target's largest timestamp, if Next comes from that.
+	copiedUntil time.Time
 	// isFresh says that the timestamps show only records in flight. The log is then not read.
 	isFresh bool
 	log     peek.Log
@@ -169,7 +172,9 @@ func (s *state) refine(q *queue, logs *Logs) {
 	largest, keepsTimes := logs.times().largest[q.topic.targetOf(q.Partition)]
 	if newer, listed := logs.times().newer[q.TopicPartition]; listed && keepsTimes && !at.Untimed {
 		q.coarse = false
-		estimate = min(estimate, newer.OrEnd(q.End))
+		if newer.OrEnd(q.End) < estimate {
+			estimate, q.copiedUntil = newer.OrEnd(q.End), time.UnixMilli(largest.Timestamp)
+		}
 		if q.oldest = time.UnixMilli(newer.Timestamp); newer.Offset.IsNone() {
 			q.oldest = time.UnixMilli(largest.Timestamp)
 		}
@@ -196,13 +201,36 @@ func (s *state) queues(ctx context.Context, topics []*topic, logs *Logs) []*queu
 		stored, err = s.readOffsets(ctx) // first, so that no stored offset is beyond the end
 	}
 	source := peek.Open(ctx, s.Source.Client, kafkaread.Level(isolationOf(s.effective())), sourceNames(topicsOf(behind))...)
+	target := sync.OnceValue(func() map[string]peek.Topic {
+		return peek.Open(ctx, s.Target.Client, kgo.ReadCommitted(), targetNames(topicsOf(behind))...)
+	})
 	parallel.Each(len(behind), 64, func(i int) {
 		q := behind[i]
 		q.log = source[q.Topic].Log(q.Partition)
 		q.Next = max(q.Next, valueOf(stored[q.TopicPartition].Next()))
 		q.err = cmp.Or(err, s.readOldest(ctx, q))
+		// A transaction marker has the broker's time, so it is newer than the copied records if those have old event times.
+		q.coarse = q.coarse || !q.oldest.IsZero() && !q.oldest.After(q.copiedUntil)
+		if isUnsure := q.coarse && q.err == nil && !q.hidden && q.Next < q.End; isUnsure && endsAlike(ctx, q.log, target()[q.topic.Target].Log(q.Partition)) {
+			q.Next = q.log.End
+			q.err = s.readOldest(ctx, q)
+		}
 	})
 	return slices.DeleteFunc(all, func(q *queue) bool { return q.Next >= q.End && q.err == nil })
+}
+
+// endsAlike reports whether the last record of the target is a copy of the last readable one of the source.
+func endsAlike(ctx context.Context, source, target peek.Log) bool {
+	originals, _ := source.Newest(ctx, 1) // the estimate stays as it is if a log cannot be read
+	copies, _ := target.Newest(ctx, 1)
+	if len(originals) == 0 || len(copies) == 0 {
+		return false
+	}
+	content := peek.Content(proof.Kept)
+	if peek.Stamped(copies[0]) {
+		content = peek.Content(proof.Stamped)
+	}
+	return content(originals[0]) == content(copies[0])
 }
 
 func topicsOf(queues []*queue) (topics []*topic) {

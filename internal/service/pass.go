@@ -306,6 +306,9 @@ func (p *pass) withProgress(t *topic, at statetopic.PartitionProgress, r proof.P
 	if at.Uncompared > 0 && r.Outcome == proof.PartitionProven {
 		r.Reason = describeUncompared(at.Uncompared)
 	}
+	if t.isPartial() && isComplete(r) && r.Reason == "" && !p.o.rereads(t) {
+		r.Reason = "the state topic does not have the start of this copy, so its earlier records are not compared"
+	}
 	if isRepaired && r.Outcome == proof.PartitionProven && r.Reason == "" && !p.o.FromStart {
 		r.Reason = fmt.Sprintf("since a repair, the records are counted from offset %d", at.From.Source)
 	}

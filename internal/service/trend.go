@@ -112,7 +112,7 @@ type change struct {
 // sampleTwice compares the queues with a sample that a comparison has saved, or else with one that it takes within seconds.
 // It empties the queues whose records are copied meanwhile, and leaves them out.
 func (s *state) sampleTwice(ctx context.Context, late []*queue) (changes []change) {
-	for _, saved := range slices.Backward(s.progress.Backlogs) {
+	for _, saved := range s.progress.Backlogs { // the older one first, because a throttled task copies in bursts
 		if age := s.Now().Sub(saved.At); age < youngestSample || age > oldestSample || saved.At.Before(s.record.ChangedAt) {
 			continue
 		}

@@ -215,7 +215,7 @@ func (j *judge) addVerified() {
 		j.say("the target has %s of another producer", english.Count(foreign, "record"))
 	}
 	if lost := j.Record.Lost; lost > 0 {
-		j.say("repairs have accepted the loss of %s, which no comparison covers", english.Count(lost, "offset"))
+		j.say("repairs have accepted the loss of up to %s, which no comparison covers", english.Count(lost, "offset"))
 	}
 	if uncompared > 0 {
 		j.say("%s", describeUncompared(uncompared))
@@ -368,7 +368,9 @@ func (j *judge) stageOfProblems() stage.Stage {
 func (j *judge) stepForProblems() stage.Step {
 	var all []remedy
 	for _, p := range j.Problems {
-		all = append(all, remedies[p.Kind])
+		if isCommitted := p.Kind == ExpiringStopped && j.Wanted == statetopic.Running && len(j.ToUpdate) > 0; !isCommitted {
+			all = append(all, remedies[p.Kind])
+		}
 	}
 	if len(j.ToUpdate) > 0 {
 		all = append(all, remedy{action: update, purpose: "to review the difference"})
@@ -429,7 +431,7 @@ func (j *judge) judgeOutOfService() {
 		j.set(stage.HandedBack, "the topics were returned to Flink at %s", since)
 		j.Next = step("", "to migrate again, make a new cutover")
 		if j.Copying == Nothing {
-			j.Next.Why = "start the old job; the status in the directory of the rollback says from which savepoint or offsets"
+			j.Next.Why = "start the old job; the report in the directory of the rollback names its savepoint or its offsets"
 		}
 	case phase == statetopic.Cutover && !j.Record.PausedAt.IsZero():
 		j.set(stage.Created, "a cutover began at %s, and has not started the connector", since)

@@ -271,8 +271,8 @@ func Follow(ctx context.Context, every, length time.Duration, log *slog.Logger, 
 			case err != nil && ctx.Err() == nil:
 				log.WarnContext(ctx, "the state topic has lost its records, and they could not be written back", "error", err)
 			case restored > 0:
-				log.WarnContext(ctx, "the state topic had lost records, so they were written back", "detail",
-					fmt.Sprintf("find out who has deleted topic %s, or check that it has cleanup.policy=compact", store.Topic()))
+				log.WarnContext(ctx, "the state topic had lost records, so they were written back: find out who has deleted it, or check that it has cleanup.policy=compact",
+					"topic", store.Topic())
 			}
 		}
 		if length > 0 && due.Sub(began) >= length {
