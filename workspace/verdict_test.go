@@ -134,7 +134,7 @@ func TestRepair_CoversTheTruncationOfACompactedCopy(t *testing.T) {
 	write("first")
 	s.prove()
 	position := s.sourceEnd("orders") // a comparison of the latest values does not move it
-	write("a a b a b c")
+	write("a b a b a c")
 	end := s.sourceEnd("orders")
 	s.awaitTargetEnd(end)
 	s.Source.Compact()

@@ -262,7 +262,7 @@ func (s *state) noteProof(ctx context.Context, done Comparison) error {
 			taken = append(taken, r)
 		default:
 			isResumed := slices.ContainsFunc(r.Limits, func(l proof.Limit) bool { return l.Kind == proof.LimitResumed })
-			if _, isRepaired := t.Repaired[r.Source.Partition]; found && !(isResumed && isRepaired) { // a checkpoint keeps the faults from before a repair
+			if _, isRepaired := t.Repaired[r.Source.Partition]; found && (!isResumed || !isRepaired) { // a checkpoint keeps the faults from before a repair
 				s.noteWhole(t, r)
 			}
 			if done.Whole && s.Store != nil {

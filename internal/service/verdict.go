@@ -431,7 +431,7 @@ func (j *judge) judgeOutOfService() {
 		j.set(stage.HandedBack, "the topics were returned to Flink at %s", since)
 		j.Next = step("", "to migrate again, make a new cutover")
 		if j.Copying == Nothing {
-			j.Next.Why = "start the old job; the report in the directory of the rollback names its savepoint or its offsets"
+			j.Next.Why = "start the old job from the savepoint or the offsets that the rollback has printed"
 		}
 	case phase == statetopic.Cutover && !j.Record.PausedAt.IsZero():
 		j.set(stage.Created, "a cutover began at %s, and has not started the connector", since)
