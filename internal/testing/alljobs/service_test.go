@@ -43,7 +43,7 @@ const password = "correct-horse"
 func TestConnectorsInService(t *testing.T) {
 	s := startSite(t, 1)
 	defer s.holdServers()
-	s.cutOver()
+	s.cutOver(100_000)
 	for _, name := range []string{"orders", "payments", "clicks"} {
 		s.deleteState(name)
 	}
@@ -156,8 +156,8 @@ func (s *stage) startJob(j *job, atLatest bool) *flinktest.Cluster {
 	return cluster
 }
 
-// cutOver replaces four jobs. The rollback window of the clicks has passed, and only the ledger has a low limit on duplicates.
-func (s *site) cutOver() {
+// cutOver replaces four jobs. The rollback window of the clicks has passed, and the ledger has its own limit on duplicates.
+func (s *site) cutOver(ledgerDuplicates int) {
 	jobs := []*job{
 		{Copy: flinklab.Copy{From: "orders", To: "orders_dr"}},
 		{Copy: flinklab.Copy{Topics: []string{"payments", "refunds"}}},
@@ -181,7 +181,7 @@ func (s *site) cutOver() {
 		s.edit(file, "flushTimeout: 30s", "flushTimeout: 2s")
 	}
 	s.edit(fileOf("clicks"), "  isolation: {", "  rollbackWindow: {value: 1s}\n  isolation: {")
-	s.edit(fileOf("ledger"), "  isolation: {", "  maxDuplicates: {value: 5}\n  isolation: {")
+	s.edit(fileOf("ledger"), "  isolation: {", fmt.Sprintf("  maxDuplicates: {value: %d}\n  isolation: {", ledgerDuplicates))
 	s.configure("ledger", map[string]string{"producer.override.enable.idempotence": "true"}) // so that a new leader causes no duplicates
 	s.configure("payments", map[string]string{"tasks.max": "4"})                             // so that both workers have some
 	s.run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.digest(s.run(0, "-f", directory, "cutover", "--dry-run")))

@@ -24,7 +24,7 @@ import (
 func TestVerdictsWithReplicas(t *testing.T) {
 	s := startSite(t, 3)
 	defer s.holdServers()
-	s.cutOver()
+	s.cutOver(5)
 	must(t, os.CopyFS(filepath.Join(s.dir, "original"), os.DirFS(filepath.Join(s.dir, directory))))
 	for name := range s.flink {
 		s.deleteState(name)
