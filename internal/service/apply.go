@@ -69,7 +69,7 @@ func (u *updater) apply(ctx context.Context) error {
 	if len(u.Rewinds) > 0 && u.State == statetopic.Running {
 		return u.proveRepair(ctx)
 	}
-	if u.does(Start, Restart) {
+	if u.does(Start, Restart) || len(u.Keys) > 0 && u.State == statetopic.Running {
 		u.countDuplicates(ctx)
 	} else if u.does(Stop) && u.State == statetopic.Stopped { // a later truncation shows only below a saved position
 		u.compareBriefly(ctx, VerifyOptions{Round: true, Committed: true}, repairWait)
@@ -438,6 +438,7 @@ const earlierOffsets = "Connect has the offsets of an earlier connector of this 
 // continueEarlierCopy moves the start of a new copy to the offsets that Connect has kept under its name, so that it neither skips nor
 // duplicates records. The copy may only seem new, because its record was lost, so only a person may start it then.
 func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) error {
+	needsPerson := false
 	for _, tp := range collect.KeysInOrder(stored) {
 		t := u.record.Topics[tp.Topic]
 		start, planned := t.Start[tp.Partition]
@@ -445,13 +446,9 @@ func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) error
 		if isOwn := kept == start.Source && !u.does(Create) && !u.record.Pending.HasOffsets; !planned || kept < 0 || isOwn {
 			continue
 		}
-		if u.req.Unattended {
-			u.record.Pending.HasOffsets = true
-			u.needsPerson = earlierOffsets
-			return errors.Join(u.approve(), u.remember(ctx))
-		}
+		needsPerson = u.req.Unattended
 		hasCopies := start.Target > 0
-		if continues := kept < start.Source || hasCopies && u.Start != latest; continues && u.Start != earliest {
+		if continues := kept < start.Source || hasCopies && u.Start != latest; continues && u.Start != earliest && !needsPerson {
 			u.warn(ctx, fmt.Sprintf("%s continues at offset %d, where an earlier connector of this name has ended", tp, kept))
 			t.Start = maps.Clone(t.Start)
 			t.Start[tp.Partition] = statetopic.Position{Source: kept, Target: start.Target}
@@ -459,7 +456,12 @@ func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) error
 		t.Adopted = t.Adopted || hasCopies
 		u.record.Topics[tp.Topic] = t
 	}
-	return nil
+	if !needsPerson {
+		return nil
+	}
+	u.record.Pending.HasOffsets = true
+	u.needsPerson = earlierOffsets
+	return errors.Join(u.approve(), u.remember(ctx))
 }
 
 // awaitLateCommits waits until no task that was stopped can commit an offset any more.

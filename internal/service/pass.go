@@ -150,6 +150,7 @@ func (p *pass) prepare(t *topic, partition int32) []proof.Partition {
 	}
 	at := p.positionOf(t, partition, p.source[tp], p.target[t.targetOf(partition)])
 	hidden := proof.HiddenIn(p.source[tp], isolationOf(p.effective()))
+	at.SourceGaps = at.SourceGaps || hidden.From < hidden.To // the transaction will end with a marker
 	if !wasFixed && !p.o.Committed {
 		at.Hidden = p.hiddenSince(t, tp, at.Hidden, hidden)
 	}
@@ -231,7 +232,7 @@ func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Durat
 func (p *pass) positionOf(t *topic, partition int32, source, target offsetmap.Range) statetopic.PartitionProgress {
 	logStart := valueOf(source.Start)
 	_, found := t.progress.Partitions[partition]
-	if _, isRepaired := t.Repaired[partition]; t.Adopted && !found && !isRepaired {
+	if _, isRepaired := t.Repaired[partition]; t.Adopted && (!found && !isRepaired || t.progress.Since.IsZero()) {
 		t.progress.Since = p.Now()
 	}
 	if at, known := t.position(partition); known {
