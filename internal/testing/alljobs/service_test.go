@@ -182,8 +182,7 @@ func (s *site) cutOver(ledgerDuplicates int) {
 	}
 	s.edit(fileOf("clicks"), "  isolation: {", "  rollbackWindow: {value: 1s}\n  isolation: {")
 	s.edit(fileOf("ledger"), "  isolation: {", fmt.Sprintf("  maxDuplicates: {value: %d}\n  isolation: {", ledgerDuplicates))
-	s.configure("ledger", map[string]string{"producer.override.enable.idempotence": "true"}) // so that a new leader causes no duplicates
-	s.configure("payments", map[string]string{"tasks.max": "4"})                             // so that both workers have some
+	s.configure("payments", map[string]string{"tasks.max": "4"}) // so that both workers have some
 	s.run(0, "-f", directory, "cutover", "--by", "li", "--approve", s.digest(s.run(0, "-f", directory, "cutover", "--dry-run")))
 }
 

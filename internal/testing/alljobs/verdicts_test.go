@@ -24,7 +24,7 @@ import (
 func TestVerdictsWithReplicas(t *testing.T) {
 	s := startSite(t, 3)
 	defer s.holdServers()
-	s.cutOver(5)
+	s.cutOver(50)
 	must(t, os.CopyFS(filepath.Join(s.dir, "original"), os.DirFS(filepath.Join(s.dir, directory))))
 	for name := range s.flink {
 		s.deleteState(name)
@@ -38,10 +38,10 @@ func TestVerdictsWithReplicas(t *testing.T) {
 		{"deleted state topic", (*operator).deleteStateTopic},
 		{"hanging transaction", (*operator).hangTransaction},
 		{"rollback over an unknown gap", (*operator).rollBackOverGap},
-		{"duplicates", (*operator).exceedDuplicates},
 		{"growing lag", (*operator).slowDown},
 		{"rolling restarts", (*operator).restartServers},
 		{"revoked login", (*operator).revokeLogin},
+		{"duplicates", (*operator).exceedDuplicates},
 		{"rollback without a job", (*operator).forgetToStartJob},
 		{"expired state", (*operator).expireState},
 	})
@@ -283,13 +283,14 @@ func (o *operator) exceedDuplicates() {
 	o.setState("ledger", "running")
 	o.awaitStage("ledger", "proven")
 	o.drain("ledger")
+	earlier := decode[struct{ Repeated int }](o.t, []byte(o.run(0, "-f", fileOf("ledger"), "watch", "-o", "json").stdout)).Repeated // a killed broker causes a few
 	o.stopByHand("ledger")
 	o.tolerate("ledger", "MirrorConnectorStopped", "MirrorMigrationFailed")
 	o.resumeBehindEnd("ledger", 100)
 	o.awaitAlert("ledger", "MirrorTooManyRepeated")
 	o.load.keepWriting(tick, "ledger")
 	o.awaitRounds(2)
-	o.wantHintInBoth("ledger", 7, "watch --acknowledge-duplicates 100 --reason WHY")
+	o.wantHintInBoth("ledger", 7, fmt.Sprintf("watch --acknowledge-duplicates %d --reason WHY", earlier+100))
 	o.followHints("ledger")
 	o.run(0, "-f", fileOf(original("ledger")), "watch")
 }
