@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -222,7 +223,7 @@ func (s *state) noteWhole(t *topic, r proof.PartitionReport) {
 		if found := min(firstNotCopied(r), at.Source); found > valueOf(r.Next) {
 			located.First = found
 		} else if _, known := t.began(partition); !known {
-			located.First = valueOf(r.Next)
+			located.First = min(valueOf(r.Next), *cmp.Or(at.FirstCopy, &at.Source)) // verified records may have expired since
 		}
 		at.Fault = &located
 	case lacksRecords(r) && first < at.Source:
