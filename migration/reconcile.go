@@ -135,7 +135,7 @@ func (r *reconciler) observe(ctx context.Context) {
 	_ = r.m.poll(ctx, 200*time.Millisecond, r.m.readBack, func() (bool, error) { // the caller checks the context
 		r.freeObservation()
 		r.seen = r.observer.observe(ctx)
-		return !r.appliesNewConfig(), nil
+		return !r.awaitsWorker(), nil
 	})
 	r.entries = r.observer.entries
 	if r.goal != engine.Rollback {
@@ -146,11 +146,11 @@ func (r *reconciler) observe(ctx context.Context) {
 	}
 }
 
-// appliesNewConfig reports whether a worker may be restarting the stopped connector with the config that
-// was just set. The status can still be STOPPED after the change, and become UNASSIGNED only later.
-func (r *reconciler) appliesNewConfig() bool {
+// awaitsWorker reports whether a worker may be about to report the connector as STOPPED again. It is UNASSIGNED
+// while a worker applies a new config, and while the workers rejoin their group. A rollback stops it instead of waiting.
+func (r *reconciler) awaitsWorker() bool {
 	c := valueOf(r.seen.Connector)
-	return r.did(engine.PutConfig) && c.State == string(connectrest.StateUnassigned) && c.Tasks == 0
+	return r.goal != engine.Rollback && c.State == string(connectrest.StateUnassigned) && c.Tasks == 0
 }
 
 // freeObservation drops the last observation, which is large with 100,000 partitions.

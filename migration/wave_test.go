@@ -362,6 +362,18 @@ func TestReconfigureWaitsWhileTheWorkerAppliesTheConfig(t *testing.T) {
 	}
 }
 
+func TestStartWaitsWhileTheWorkersRejoinTheirGroup(t *testing.T) {
+	t.Parallel()
+	w := newWaves(t, nil)
+	second := w.secondApplied()
+	reads := new(atomic.Int32)
+	reads.Store(1)
+	w.otherConnect = reloading{fastConnect{w.connect}, reads, slices.Repeat([]connectrest.State{connectrest.StateUnassigned}, 3)}
+	if _, err := w.migration(w.source.admin).Start(t.Context(), second, migration.Approval{Digest: second.Digest, By: "li"}); err != nil {
+		t.Error(err)
+	}
+}
+
 // secondApplied widens the connector, and plans and applies the second wave.
 func (w *waves) secondApplied() *offsetmap.Plan {
 	w.Helper()
