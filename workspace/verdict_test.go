@@ -240,3 +240,25 @@ func TestWatch_ReportsWhatExpiresWhileTheConnectorIsStopped(t *testing.T) {
 		t.Errorf("got %v, want the loss", err)
 	}
 }
+
+func TestUpdate_StartsAStoppedConnectorWhoseStateIsLost(t *testing.T) {
+	s := newIdleClone(t)
+	s.stopByHand()
+	s.write("orders", 5)
+	s.must(s.Target.DeleteTopic(statetopic.Default))
+	s.expect(migration.StageStopped, migration.ExitDrift, "update --dry-run")
+	_, err := s.open().UpdateWith(t.Context(), migration.UpdateOptions{})
+	blocked, ok := errors.AsType[*offsetmap.BlockedError](err)
+	if !ok {
+		t.Fatalf("got %v, want a finding to waive", err)
+	}
+	f := blocked.Findings[0]
+	s.must(s.open().Waive(offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "li", Reason: "the old job is gone"}))
+	if _, err := s.open().UpdateWith(t.Context(), migration.UpdateOptions{Unattended: true}); !errors.Is(err, migration.ErrApproval) {
+		t.Fatalf("an unattended update gives %v, want it to need a person", err)
+	}
+	s.approve(migration.UpdateOptions{})
+	s.awaitTargetEnd(s.sourceEnd("orders"))
+	_, err = s.open().Watch(t.Context(), workspace.WatchOptions{FromStart: true})
+	s.must(err)
+}

@@ -58,6 +58,9 @@ func (u *updater) check(ctx context.Context) error {
 		found = append(found, some...)
 	}
 	found = append(found, u.losses...)
+	if u.unexplainedStop != "" {
+		found = append(found, waivable(checkid.TargetOtherWriters, u.Name+":stopped", "%s. Otherwise make sure that nothing else copies its topics", u.unexplainedStop))
+	}
 	if u.does(Delete) {
 		found = append(found, u.faults()...)
 	}
@@ -113,6 +116,8 @@ func (u *updater) checkPossible() error {
 		return nil
 	case u.isNew:
 		return needsStore("a new copy", denied)
+	case u.unexplainedStop != "":
+		return needsStore("the start of a stopped connector without its state directory", denied)
 	case len(u.Rewinds) > 0 && u.Files.Dir == "":
 		return needsStore("a repair", denied)
 	case u.does(CancelRollback):

@@ -272,8 +272,10 @@ func (s *state) isActive() bool { return s.exists && !s.isStopped() }
 // hasStarted reports whether the connector is a MirrorSourceConnector that has been started. A cutover's
 // connector can be UNASSIGNED or RUNNING for a moment, but it has no tasks before its start.
 func (s *state) hasStarted() bool {
-	return s.isActive() && s.tasks > 0 && connectrest.IsMirrorSource(s.live["connector.class"])
+	return s.isActive() && s.tasks > 0 && s.isMirror()
 }
+
+func (s *state) isMirror() bool { return connectrest.IsMirrorSource(s.live["connector.class"]) }
 
 func isolationOf(config connectrest.Config) offsetmap.Isolation {
 	level, _ := preflight.ConsumerValue(config, mm2config.KeyIsolation) // the checks of an update report a value that is not known

@@ -193,19 +193,18 @@ func (s *state) isManaged() bool {
 	}
 }
 
-// unaccounted returns the problem of a connector without a record that cannot be adopted, and that no running job replaces.
+// unaccounted returns the problem of a connector without a record that is not running, and that no running job replaces.
 func (s *state) unaccounted(ctx context.Context) (found Problems, _ error) {
 	if s.record.Phase == "" && !s.exists && s.MustExist && s.State != statetopic.Absent {
 		found.add(Misnamed, "the workers have no connector %s, and the files name neither a job to replace nor the start of a new copy", s.Name)
 	}
-	if s.record.Phase != "" || !s.isStopped() || s.State != statetopic.Running || len(s.runningJobs(ctx)) > 0 {
+	if s.record.Phase != "" || !s.isStopped() || !s.isMirror() || s.State != statetopic.Running || len(s.runningJobs(ctx)) > 0 {
 		return found, nil
 	}
 	stored, err := s.readOffsets(ctx)
 	if len(stored) > 0 {
 		found.add(Halted, "connector %s is %s and has offsets, but neither the state topic nor a state directory says why. "+
-			"If it is in a cutover or was rolled back, continue where that state directory is. "+
-			"If nothing else copies its topics, resume it through Connect's REST API or its operator, and the next update adopts it", s.Name, s.status.Connector.State)
+			"If it is in a cutover or was rolled back, continue where that state directory is", s.Name, s.status.Connector.State)
 	}
 	return found, err
 }

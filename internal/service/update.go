@@ -92,12 +92,13 @@ type updater struct {
 	req Request
 
 	// old is the config to restore. It differs from the connector's only after an interrupted update.
-	old, wanted    connectrest.Config
-	isNew          bool   // the connector has never copied
-	wasInterrupted bool   // an earlier update has begun, and has no outcome
-	needsPerson    string // why the files alone are no approval
-	losses         []offsetmap.Finding
-	taskOf         map[string]int // the task of each source partition, by its name
+	old, wanted     connectrest.Config
+	isNew           bool   // the connector has never copied
+	wasInterrupted  bool   // an earlier update has begun, and has no outcome
+	needsPerson     string // why the files alone are no approval
+	unexplainedStop string // describes a stopped connector that has offsets, and no record
+	losses          []offsetmap.Finding
+	taskOf          map[string]int // the task of each source partition, by its name
 }
 
 // Update makes the servers match the files. The result is never nil. The error:
@@ -222,7 +223,7 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	case found.Has(Misnamed):
 		return u, hint.Next(hint.Blockedf("%s", found[0].Detail), "{run:update --dry-run}, after you correct {set:connector.name}, or set {set:connector.start} for a new copy")
 	case len(found) > 0:
-		return u, hint.Blockedf("%s", found[0].Detail)
+		u.unexplainedStop = found[0].Detail
 	}
 	if err := u.findOwner(); err != nil || !u.Managed {
 		return u, err
@@ -279,9 +280,9 @@ func (u *updater) findOwner() error {
 	case phase == statetopic.Rollback && u.hasStarted():
 		return hint.Next(hint.Blockedf("connector %s is running, but its rollback was begun and not finished", u.Name),
 			"{run:update --dry-run --cancel-rollback}, to keep the connector")
-	case phase == statetopic.Returned && u.isActive() && u.State != statetopic.Running:
+	case phase == statetopic.Returned && u.exists && u.status.Connector.State != connectrest.StateStopped && u.State != statetopic.Running:
 		u.State = statetopic.Stopped // the old job may be running too
-	case u.isManaged() && !phase.InService():
+	case u.isManaged() && !phase.InService(), u.unexplainedStop != "":
 		u.Actions = append(u.Actions, Adopt)
 	case u.isManaged():
 		u.isNew = u.record.Pending != nil && u.record.Pending.Creates

@@ -402,7 +402,7 @@ func (v *Verdict) CancelsRollback() bool { return slices.Contains(v.Next.Command
 func (j *judge) judgeOutOfService() {
 	const cancel = "update --dry-run --cancel-rollback"
 	since, state := offsetmap.At(j.Record.ChangedAt), j.Connector.Connector.State
-	runs := j.Exists && !j.isStopped() && len(j.Connector.Tasks) > 0
+	runs := state == connectrest.StatePaused || state != connectrest.StateStopped && len(j.Connector.Tasks) > 0
 	for _, c := range j.Copies {
 		j.Why = append(j.Why, c.Verified.Faults...)
 	}
@@ -411,7 +411,7 @@ func (j *judge) judgeOutOfService() {
 	case j.Problems.Has(Misnamed):
 		j.Stage, j.Next = j.stageOfProblems(), j.stepForProblems()
 	case j.Problems.Has(Halted):
-		j.Stage, j.Next = stage.Stopped, step("", "find out why the connector is stopped")
+		j.Stage, j.Next = stage.Stopped, step(commands[update], "to adopt and start the connector, if nothing else copies its topics")
 	case phase == statetopic.Rollback && runs:
 		j.set(stage.Drifted, "a rollback began at %s, but the connector is %s", since, state)
 		j.Next = step(cancel, "to keep the connector, if the old job has not been restarted; otherwise finish the rollback")
