@@ -288,7 +288,8 @@ func (l *life) update(o migration.UpdateOptions, p *process) error {
 	l.note("  %q, changes %v, added %q, resumed %q, removed %q, rewinds %+v", u.Actions, u.Changes, u.Added, u.Resumed, u.Removed, u.Rewinds)
 	for _, r := range u.Rewinds {
 		delete(l.unreported, r.Topic)
-		l.acceptLosses(partition{r.Topic, r.Partition})
+		next, _ := r.Next.Value()
+		l.acceptLosses(partition{r.Topic, r.Partition}, next)
 	}
 	began := time.Now().Add(time.Nanosecond)
 	o.Approval = migration.Approval{Digest: u.Digest, By: "li"}
@@ -309,17 +310,23 @@ func (l *life) update(o migration.UpdateOptions, p *process) error {
 	return err
 }
 
-// A waivedLoss is the scope of a waiver of lost records: those from an offset on that the source no longer has.
+// A waivedLoss is the scope of a waiver of lost records: those from an offset on that the
+// source no longer has, or a number of the old job's last copies.
 type waivedLoss struct {
-	partition string
-	from      int64
+	partition       string
+	from, oldCopies int64
 }
 
-// acceptLosses tells the oracle which records the waivers give up, when a repair of the partition is approved.
-func (l *life) acceptLosses(p partition) {
+// acceptLosses tells the oracle which records the waivers give up, when a repair of the partition from the offset next is approved.
+func (l *life) acceptLosses(p partition, next int64) {
 	for _, waived := range l.waivedLosses {
 		if waived.partition == p.String() {
-			l.oracle.giveUp(p, func(r *record) bool { return r.expired && r.offset >= waived.from })
+			l.oracle.giveUp(p, func(r *record) bool {
+				if waived.oldCopies > 0 {
+					return r.offset < min(next, l.endsAtStart["source"+p.String()]) && r.offset >= next-waived.oldCopies
+				}
+				return r.expired && r.offset >= waived.from
+			})
 		}
 	}
 }
@@ -355,6 +362,11 @@ func (l *life) waive(f offsetmap.Finding) {
 	if name, offset, found := strings.Cut(f.Scope, "@"); found {
 		from, err := strconv.ParseInt(offset, 10, 64)
 		l.must(err)
-		l.waivedLosses = append(l.waivedLosses, waivedLoss{name, from})
+		l.waivedLosses = append(l.waivedLosses, waivedLoss{partition: name, from: from})
+	}
+	if name, count, found := strings.Cut(f.Scope, ":"); found && f.Check == "connector/records-lost" {
+		n, err := strconv.ParseInt(count, 10, 64)
+		l.must(err)
+		l.waivedLosses = append(l.waivedLosses, waivedLoss{partition: name, oldCopies: n})
 	}
 }
