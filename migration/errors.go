@@ -161,3 +161,13 @@ var ErrEvidence = hint.Sentinel(hint.Drift, "the evidence is inconsistent", "")
 // GOMEMLIMIT causes no refusal. A program that runs under a hard limit should set it below that
 // limit, so that garbage is collected in time.
 var ErrMemory = memory.ErrNotEnough
+
+// addPrefix puts the name of an operation before an error, unless that is nil. It is meant to be deferred.
+func addPrefix(err *error, operation string) { *err = prefixed(operation, *err) }
+
+func prefixed(operation string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", operation, err)
+}

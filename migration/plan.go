@@ -418,3 +418,29 @@ func checkNoLaterFailback(past *history.View, s *offsetmap.Savepoint) []offsetma
 func unreadableJournalFinding(err error) offsetmap.Finding {
 	return unchecked(checkid.JournalUnreadable, "", "the journal could not be read: %v", err)
 }
+
+// checkSameClusters checks that Cluster.Options and Cluster.Admin connect to the same cluster.
+// If the target's options led to the source, the proof would compare the source with itself.
+// It does not repeat the check for a cluster id that the facts from before have too.
+func (m *Migration) checkSameClusters(ctx context.Context, now, before preflight.Facts) error {
+	check := func(side string, cluster Cluster, now, before offsetmap.Fact[preflight.Cluster]) error {
+		admin, known := now.Get() // otherwise a finding reports it
+		if !known || valueOf(before).ClusterID == admin.ClusterID {
+			return nil
+		}
+		return m.checkClusterID(ctx, side, cluster, admin.ClusterID)
+	}
+	return cmp.Or(check("source", m.source, now.Source, before.Source), check("target", m.target, now.Target, before.Target))
+}
+
+// checkClusterID checks that a cluster's client options connect to the cluster ID want.
+func (m *Migration) checkClusterID(ctx context.Context, side string, c Cluster, want string) error {
+	id, err := preflight.ClusterID(ctx, c.Options...)
+	switch {
+	case err != nil:
+		return fmt.Errorf("the %s client options: %w", side, err)
+	case id != want:
+		return fmt.Errorf("%w: the %s client options connect to cluster %s instead of %s", ErrDrift, side, id, want)
+	}
+	return nil
+}
