@@ -31,15 +31,15 @@ func (m *Migration) probe(topics []string) preflight.Probe {
 }
 
 func (m *Migration) connectorInfo(ctx context.Context) (connectrest.ConnectorInfo, error) {
-	if listed := m.shared.Connector(); listed != nil {
-		return listed.Info, m.shared.ConnectErr
+	if listed := m.shared().Connector(); listed != nil {
+		return listed.Info, m.shared().ConnectErr
 	}
 	return m.connect.Connector(ctx, m.connector)
 }
 
 func (m *Migration) connectorStatus(ctx context.Context) (connectrest.Status, error) {
-	if listed := m.shared.Connector(); listed != nil {
-		return listed.Status, m.shared.ConnectErr
+	if listed := m.shared().Connector(); listed != nil {
+		return listed.Status, m.shared().ConnectErr
 	}
 	return m.connect.Status(ctx, m.connector)
 }
@@ -122,7 +122,7 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 	if g := o.plan.Body.Group; g != nil && starts {
 		probe.Group, probe.GroupLook.Sleep = g.ID, o.m.sleep
 	}
-	if mayBeGone := o.replaced || o.m.shared.FlinkErr != nil; mayBeGone && probe.Flink != nil {
+	if mayBeGone := o.replaced || o.m.shared().FlinkErr != nil; mayBeGone && probe.Flink != nil {
 		probe.Flink = impatientFlink{probe.Flink}
 	}
 	facts := o.m.gatherFacts(ctx, probe, o.prior.recent)

@@ -147,17 +147,13 @@ type Migration struct {
 
 	partOfJob bool
 
-	shared answers.Shared
+	sharedAnswers
 }
 
-// Sharing returns a copy of the migration that uses what its caller has already read.
-//
-// Deprecated: It only joins the packages of this module. Use a Set of package workspace.
-func (m *Migration) Sharing(shared answers.Shared) *Migration {
-	informed := *m
-	informed.shared = shared
-	return &informed
-}
+type sharedAnswers = answers.Holder
+
+// shared returns what the caller has already read.
+func (m *Migration) shared() *answers.Shared { return answers.In(&m.sharedAnswers) }
 
 const defaultStartWait = time.Minute
 

@@ -107,7 +107,7 @@ func (f impatientFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 // jobsNamed returns the ids of the running jobs that may be the old one, given its name or its id.
 // Its cluster may be gone for good, so silence counts as no job.
 func (m *Migration) jobsNamed(ctx context.Context, name string) (ids []string) {
-	jobs := m.shared.Jobs
+	jobs := m.shared().Jobs
 	server, canList := m.flink.(jobManager)
 	switch {
 	case m.operator != nil, m.flink != nil && !canList: // a resource can show a restart too
@@ -116,7 +116,7 @@ func (m *Migration) jobsNamed(ctx context.Context, name string) (ids []string) {
 			ids = append(ids, string(job.ID))
 		}
 		return ids
-	case canList && m.shared.Listing == nil: // the evidence about a job that has just ended would wait for Flink's cache
+	case canList && m.shared().Listing == nil: // the evidence about a job that has just ended would wait for Flink's cache
 		listing, cancel := context.WithTimeout(restapi.WithoutRetries(ctx), silentFlink)
 		defer cancel()
 		jobs, _ = server.Jobs(listing)

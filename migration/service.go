@@ -82,8 +82,8 @@ func (m *Migration) inService(plan *offsetmap.Plan, past *history.View) (_ *serv
 		return service.Cluster{Admin: of.Admin, Options: of.Options, Client: client}
 	}
 	c := &service.Connector{
-		Name: m.connector, Config: m.connectorConfig, State: statetopic.Running, MaxDuplicates: m.shared.MaxDuplicates, MustExist: m.shared.MustExist,
-		Source: cluster(m.source, m.shared.SourceClient), Target: cluster(m.target, m.shared.TargetClient), Files: new(statetopic.Files),
+		Name: m.connector, Config: m.connectorConfig, State: statetopic.Running, MaxDuplicates: m.shared().MaxDuplicates, MustExist: m.shared().MustExist,
+		Source: cluster(m.source, m.shared().SourceClient), Target: cluster(m.target, m.shared().TargetClient), Files: new(statetopic.Files),
 		Connect: m.connect, Cutover: m.cutoverOf(plan, past), Jobs: m.jobsNamed, HowToStop: m.howToStop, Job: m.jobName(past),
 		Probe: m.probe(nil), Checks: m.checks, Delivery: m.delivery,
 		Actor: m.actor + " on " + m.host, Log: m.log, Now: m.now, Sleep: m.sleep,
@@ -106,8 +106,8 @@ func (m *Migration) inService(plan *offsetmap.Plan, past *history.View) (_ *serv
 	c.State = statetopic.Phase(cmp.Or(m.service.State, string(statetopic.Running)))
 	c.Start, c.Files.Dir = m.service.Start, m.service.Dir
 	c.Waivers = append(c.Waivers, m.service.Waivers...)
-	if store := m.shared.Store; store != nil && store.Topic() == m.service.Topic {
-		c.Store, c.Listing = store, m.shared.Listing
+	if store := m.shared().Store; store != nil && store.Topic() == m.service.Topic {
+		c.Store, c.Listing = store, m.shared().Listing
 	} else if store, err := statetopic.Open(m.service.Topic, m.target.Options...); err == nil { // as above
 		c.Store = store
 		closers = append(closers, store.Close)

@@ -189,7 +189,7 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	defer cancel()
 	r := m.readConsistently(readCtx, plan)
 	facts := stage.Facts{Connector: m.connector, Plan: plan, Journal: r.past, Live: &r.Live}
-	if read := m.shared.Files; read != nil {
+	if read := m.shared().Files; read != nil {
 		facts.Files = read(r.past)
 	}
 	var s *Status
@@ -302,14 +302,14 @@ func (m *Migration) readConsistently(ctx context.Context, plan *offsetmap.Plan) 
 // read reads the live state.
 func (r *statusReading) read(ctx context.Context) {
 	m, plan := r.m, r.plan
-	down := len(m.shared.Down) > 0
+	down := len(m.shared().Down) > 0
 	wasResumed := plan != nil && r.past.Plan(plan.Digest).Resumed
 	if !down && r.past.Err == nil && (m.service != nil || wasResumed) {
 		c, done := m.inService(plan, r.past)
 		defer done()
 		r.verdict, r.unread = m.ask(ctx, r.past, c.Status)
 	}
-	if r.replaced = r.isJudged(); r.replaced && (m.shared.Connector() != nil || !m.offersRollback(r.verdict.Record, plan)) {
+	if r.replaced = r.isJudged(); r.replaced && (m.shared().Connector() != nil || !m.offersRollback(r.verdict.Record, plan)) {
 		r.Connector, r.History = offsetmap.Known(engine.Connector{}), r.past.History("")
 		return
 	}
@@ -340,7 +340,7 @@ func (r *statusReading) readUnplanned(ctx context.Context) {
 	r.History = r.past.History("")
 	if r.past.IdleSince.IsZero() {
 		r.JobRuns = r.jobIsListed(ctx)
-	} else if m.flink != nil && m.shared.FlinkErr == nil {
+	} else if m.flink != nil && m.shared().FlinkErr == nil {
 		evidence, _ := impatientFlink{m.flinkServer()}.Evidence(ctx, m.flinkJob) // the cluster may be gone
 		r.JobRuns = len(valueOf(evidence.Running())) > 0
 	}

@@ -14,13 +14,13 @@ import (
 // fillOverview fills in the fields that a line about the migration needs. Only a caller with files has asked Flink first.
 func (r *statusReading) fillOverview(s *Status, files *stage.Files) {
 	s.setTasks(valueOf(r.facts.Status))
-	s.Down = r.m.shared.Down
+	s.Down = r.m.shared().Down
 	if r.unread != nil && r.m.service != nil {
 		s.Down = []string{r.unread.Error()}
 	} else if r.unread != nil {
 		s.Why = append(s.Why, r.unread.Error())
 	}
-	if err := r.m.shared.FlinkErr; r.plan == nil && err != nil && r.past.IdleSince.IsZero() && !files.StopAttested { // after the stop, the cluster may be removed
+	if err := r.m.shared().FlinkErr; r.plan == nil && err != nil && r.past.IdleSince.IsZero() && !files.StopAttested { // after the stop, the cluster may be removed
 		s.Down = append(slices.Clip(s.Down), err.Error())
 	}
 	switch mirrors := s.Tasks[string(connectrest.StateRunning)] > 0; {
@@ -43,7 +43,7 @@ func (r *statusReading) jobIsListed(ctx context.Context) bool {
 	if stop := r.past.Stop; stop != nil {
 		job.Name = stop.Stop.Name
 	}
-	return slices.ContainsFunc(r.m.shared.Jobs, func(j flinkrest.JobSummary) bool {
+	return slices.ContainsFunc(r.m.shared().Jobs, func(j flinkrest.JobSummary) bool {
 		same := j.ID == job.ID || j.Name == job.Name
 		return same && j.State.Alive()
 	})

@@ -41,3 +41,23 @@ func (s Shared) Connector() *connectrest.ListedConnector {
 	}
 	return s.Listing.Connector
 }
+
+// A Holder lets an exported type that embeds it receive answers without an exported method.
+type Holder struct{ answers Shared }
+
+func (h *Holder) holder() *Holder { return h }
+
+// In returns the answers that a holder was given.
+func In(h *Holder) *Shared { return &h.answers }
+
+type embedsHolder[T any] interface {
+	*T
+	holder() *Holder
+}
+
+// Give returns a copy of a migration that uses the answers.
+func Give[T any, P embedsHolder[T]](m P, s Shared) P {
+	informed := P(new(*m))
+	informed.holder().answers = s
+	return informed
+}

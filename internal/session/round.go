@@ -225,7 +225,7 @@ func (r *Round) read(ctx context.Context, s *Session, at *site, servers answers.
 			return nil, err
 		}
 		servers.Files = func(*history.View) *stage.Files { return &stage.Files{} }
-		status, err := steps.Sharing(servers).Status(ctx, nil)
+		status, err := answers.Give(steps, servers).Status(ctx, nil)
 		if err != nil {
 			return nil, err
 		}

@@ -170,7 +170,7 @@ func (s *Session) connect(ctx context.Context, log journal.Journal) (err error) 
 	}
 	s.Steps, err = s.newSteps(kadm.NewClient(s.SourceClient), kadm.NewClient(s.TargetClient), s.Workers, log, s.StepOptions)
 	if err == nil {
-		s.Steps = s.Steps.Sharing(s.shared())
+		s.Steps = answers.Give(s.Steps, s.shared())
 	}
 	return err
 }

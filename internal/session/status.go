@@ -30,7 +30,7 @@ func (s *Session) status(ctx context.Context, servers answers.Shared, inSet bool
 			return status, nil
 		}
 		servers.Files = func(past *history.View) *stage.Files { return s.filesFor(plan, past, inSet) }
-		status, err = s.Steps.Sharing(servers).Status(ctx, plan)
+		status, err = answers.Give(s.Steps, servers).Status(ctx, plan)
 		if err != nil {
 			return nil, err
 		}
