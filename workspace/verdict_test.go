@@ -174,6 +174,20 @@ func TestRepair_FindsATruncationFromBeforeTheAdoption(t *testing.T) {
 	s.wantRepairFrom(end)
 }
 
+func TestRepair_FindsATruncationFromBeforeAnEarlierRepairOfAnAdoptedCopy(t *testing.T) {
+	s := newIdleClone(t)
+	s.must(s.Target.DeleteTopic(statetopic.Default))
+	s.approve(migration.UpdateOptions{})
+	adopted := s.sourceEnd("orders")
+	s.must(s.Source.DeleteRecords("orders", 0, adopted))
+	s.write("orders", 5)
+	s.prove()
+	s.lose("orders")
+	s.approve(repair)
+	s.truncate(s.Target, adopted)
+	s.wantRepairFrom(adopted)
+}
+
 func TestRepair_NeedsAWaiverForLostCopiesOfTheOldJob(t *testing.T) {
 	s := newIdleClone(t)
 	s.truncate(s.Target, 1)

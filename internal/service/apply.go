@@ -525,6 +525,8 @@ func (t *topic) repaired(partition int32, start statetopic.Position) statetopic.
 	kept.FirstCopy = cmp.Or(t.Repaired[partition].FirstCopy, t.progress.Partitions[partition].FirstCopy)
 	if began, known := t.began(partition); known {
 		kept.Began = &statetopic.Position{Source: min(began.Source, start.Source), Target: min(began.Target, start.Target)}
+	} else if _, wasCompared := t.position(partition); wasCompared {
+		kept.FirstCopy = new(t.firstCompared(partition))
 	}
 	return kept
 }

@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -193,10 +192,7 @@ func (s *state) reread(ctx context.Context, topics []*topic, o VerifyOptions) ([
 // unless a comparison has covered them. The source offset of that copy shows only once the target is read from the copy on.
 func (t *topic) laterStart(r proof.PartitionReport) (later statetopic.Position, found bool) {
 	at, _ := t.position(r.Source.Partition)
-	covered := at.Base.Source
-	if at.FirstCopy != nil {
-		covered = min(covered, *at.FirstCopy)
-	}
+	covered := min(at.Base.Source, t.firstCompared(r.Source.Partition))
 	start := statetopic.Position{Source: valueOf(r.Next), Target: valueOf(r.TargetEnd)}
 	if _, known := t.began(r.Source.Partition); known || isComplete(r) || start.Source >= covered {
 		return start, false
@@ -223,7 +219,7 @@ func (s *state) noteWhole(t *topic, r proof.PartitionReport) {
 		if found := min(firstNotCopied(r), at.Source); found > valueOf(r.Next) {
 			located.First = found
 		} else if _, known := t.began(partition); !known {
-			located.First = min(valueOf(r.Next), *cmp.Or(at.FirstCopy, &at.Source)) // verified records may have expired since
+			located.First = min(valueOf(r.Next), t.firstCompared(partition)) // verified records may have expired since
 		}
 		at.Fault = &located
 	case lacksRecords(r) && first < at.Source:

@@ -56,6 +56,12 @@ func (t *topic) began(partition int32) (_ statetopic.Position, known bool) {
 	return t.Start[partition], true
 }
 
+// firstCompared returns the first source offset of a partition that any comparison has covered, also before a repair.
+func (t *topic) firstCompared(partition int32) int64 {
+	at, _ := t.position(partition)
+	return min(*cmp.Or(at.FirstCopy, &at.Source), *cmp.Or(t.Repaired[partition].FirstCopy, &at.Source))
+}
+
 // duplicates counts those of a partition, without those that a repair has made.
 func (t *topic) duplicates(partition int32) int64 {
 	at := t.progress.Partitions[partition]
