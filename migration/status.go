@@ -78,6 +78,7 @@ const (
 	FailureRetention       Failure = "retention"           // retention will soon delete records that the connector has not read
 	FailureTopic           Failure = "topic-deleted"       // the config names a topic that the source does not have
 	FailureUnexplained     Failure = "unexplained-records" // the target has grown by more than the source since the last comparison
+	FailureStateTopic      Failure = "state-topic"         // the state topic is not compacted, or does not take the progress of the comparison
 	FailureNoFiles         Failure = "no-files"            // the connector is in service, but no migration of the directory names it
 )
 
@@ -405,7 +406,7 @@ func (s *Status) stageErr() error {
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
 	case s.Failure == FailureUnexplained, s.Failure == FailureOpenTransaction, s.Failure == FailureUncovered:
 		return fmt.Errorf("%w: %s", ErrNotProven, why)
-	case s.Failure == FailureTopic, s.Failure == FailureNoFiles:
+	case s.Failure == FailureTopic, s.Failure == FailureNoFiles, s.Failure == FailureStateTopic:
 		return restapi.WithText(ErrDrift, why)
 	case s.Failure == FailureRetention, s.Failure == FailureFallsBehind:
 		return restapi.WithText(ErrNoProgress, why)

@@ -43,7 +43,7 @@ func unsafe(scope, format string, args ...any) offsetmap.Finding {
 
 // check blocks an update that could lose or misplace records, or make two writers.
 func (u *updater) check(ctx context.Context) error {
-	if err := u.checkPossible(); err != nil {
+	if err := u.checkPossible(ctx); err != nil {
 		return err
 	}
 	if err := u.checkNeedsNoRepair(ctx); err != nil {
@@ -92,7 +92,7 @@ func (u *updater) warn(ctx context.Context, reason string) {
 }
 
 // checkPossible refuses an update that this process cannot carry out, or cannot judge.
-func (u *updater) checkPossible() error {
+func (u *updater) checkPossible(ctx context.Context) error {
 	for _, c := range []struct{ side, is, was string }{
 		{"source", u.source.ClusterID, u.record.SourceCluster}, {"target", u.target.ClusterID, u.record.TargetCluster},
 	} {
@@ -102,6 +102,7 @@ func (u *updater) checkPossible() error {
 	}
 	denied := errNoStore
 	if u.Store != nil {
+		u.Store.CheckCreation(ctx)
 		denied = u.Store.Denied()
 	}
 	switch {

@@ -2,8 +2,6 @@ package service
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -328,102 +326,5 @@ func (p *pass) noteProven(reports []proof.PartitionReport) {
 	}
 	if allAreComplete {
 		p.progress.Restarts = statetopic.Restarts{}
-	}
-}
-
-// loadProgress returns the saved progress. A later one in the store replaces that of the
-// files, except for the faults that no comparison from its positions would find again.
-func (s *state) loadProgress() (statetopic.Progress, error) {
-	local, isCurrent, err := s.Files.Progress(s.record.Key, s.progressTime())
-	if isCurrent || err != nil || s.Store == nil {
-		return local, err
-	}
-	stored, err := s.Store.Progress(s.record.Key)
-	for name, t := range local.Topics {
-		for partition, own := range t.Partitions {
-			at, found := stored.Topics[name].Partitions[partition]
-			if isSameCopy := found && stored.Topics[name].Epoch == t.Epoch && !isRepairedSince(own, at); isSameCopy && isSticky(own.Fault) {
-				at.Fault = covering(*own.Fault, at.Fault)
-				stored.Topics[name].Partitions[partition] = at
-			}
-		}
-	}
-	return stored, err
-}
-
-func isRepairedSince(before, now statetopic.PartitionProgress) bool {
-	return now.From != before.From || now.Repairs != before.Repairs
-}
-
-func (s *state) progressTime() time.Time {
-	if s.Store == nil {
-		return time.Time{}
-	}
-	return s.Store.ProgressTime(s.record.Key)
-}
-
-// saveProgress keeps the progress of the topics, and writes it to the store, or to the files if that is denied.
-func (s *state) saveProgress(ctx context.Context, topics []*topic) {
-	for _, t := range topics {
-		ids := t.withIDs()
-		t.progress.ID, t.progress.TargetID = ids.ID, ids.TargetID
-		s.progress.Topics[t.name] = t.progress
-	}
-	s.keepOthersWork(ctx)
-	s.loaded = s.progress.Clone()
-	err := errNoStore
-	if s.Store != nil {
-		err = s.Store.SaveProgress(ctx, s.record.Key, s.progress)
-	}
-	if errors.Is(err, statetopic.ErrDenied) {
-		err = s.Files.SaveProgress(s.record.Key, s.progressTime(), s.progress)
-	} else if err == nil && s.stored != nil {
-		s.Files.Remove()
-	}
-	s.saveQuietly(ctx, err)
-}
-
-// keepOthersWork takes over what other processes have saved since the progress was loaded: their
-// faults, their repairs, and the partitions that this one has not compared.
-func (s *state) keepOthersWork(ctx context.Context) {
-	if s.Store == nil || s.Store.Refresh(ctx) != nil {
-		return
-	}
-	saved, err := s.loadProgress()
-	if err != nil {
-		return
-	}
-	if !saved.Restarts.At.Equal(s.loaded.Restarts.At) {
-		s.progress.Restarts = saved.Restarts
-	}
-	for name, theirs := range saved.Topics {
-		ours, loaded := s.progress.Topics[name], s.loaded.Topics[name]
-		if theirs.Epoch != ours.Epoch || ours.Partitions == nil {
-			if theirs.Epoch != loaded.Epoch {
-				s.progress.Topics[name] = theirs
-			}
-			continue
-		}
-		ours.Reread = ours.Reread || theirs.Reread
-		s.progress.Topics[name] = ours
-		for partition, at := range theirs.Partitions {
-			was, wasKnown := loaded.Partitions[partition]
-			_, isOurs := ours.Partitions[partition]
-			hasNewFault := at.Fault != nil && (was.Fault == nil || at.Fault.First < was.Fault.First)
-			isRepaired := wasKnown && isRepairedSince(was, at)
-			if own := ours.Partitions[partition].Fault; hasNewFault && !isRepaired && isSticky(own) {
-				at.Fault = covering(*own, at.Fault)
-			}
-			if hasNewFault || isRepaired || !isOurs && !wasKnown {
-				ours.Partitions[partition] = at
-			}
-		}
-	}
-}
-
-// saveQuietly logs the error of a write that only saves work later. The status names a store that is denied.
-func (s *state) saveQuietly(ctx context.Context, err error) {
-	if err != nil && !errors.Is(err, statetopic.ErrDenied) && ctx.Err() == nil {
-		s.Log.WarnContext(ctx, "the progress of the comparison could not be saved", "connector", s.Name, "error", err)
 	}
 }

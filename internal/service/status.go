@@ -83,7 +83,7 @@ func (s *state) readInService(ctx context.Context, f *Facts, withLag bool) {
 	topics := s.topics(s.effective())
 	s.judgeConfig(f)
 	s.judgeConnector(f, topics)
-	s.noteStore(f)
+	s.judgeStore(ctx, f)
 	if s.phase() == statetopic.Absent {
 		return
 	}
@@ -115,17 +115,6 @@ func (s *state) logsOf(ctx context.Context, topics []*topic, withLag bool) *Logs
 		}
 	}
 	return s.readLogs(ctx, topics)
-}
-
-// noteStore says what cannot be known without the state topic.
-func (s *state) noteStore(f *Facts) {
-	switch {
-	case s.Store == nil || s.stored != nil:
-	case s.Store.Denied() != nil:
-		f.Notes = append(f.Notes, "the brokers deny the state topic, so what comparisons in other directories have found is unknown")
-	default:
-		f.Notes = append(f.Notes, "the state topic does not have the connector yet, or has lost it, so what comparisons in other directories have found is unknown")
-	}
 }
 
 // readOutOfService is for a connector that has no record, or that a cutover or a rollback has taken out of service.

@@ -27,6 +27,8 @@ const (
 	longestTransaction = 5 * time.Minute
 	// A saved sample is used at an age between these two. Otherwise the status takes a second sample itself.
 	youngestSample, oldestSample = 20 * time.Second, 5 * time.Minute
+	// largestSample limits the partitions of a saved sample, and so the size of its record.
+	largestSample = 1000
 	// rateNoise is the share by which equal rates can seem to differ.
 	rateNoise = 0.02
 )
@@ -198,7 +200,7 @@ func (s *state) noteBacklogs(ctx context.Context, topics []*topic) {
 	late := slices.DeleteFunc(s.queues(ctx, topics, s.readLogs(ctx, topics)), func(q *queue) bool {
 		return q.isFresh || q.hidden || q.err != nil || s.waited(q) < lateAfter
 	})
-	if len(late) > 0 {
+	if late = late[:min(len(late), largestSample)]; len(late) > 0 {
 		s.progress.Backlogs = append(slices.Clone(earlier[max(0, len(earlier)-1):]), statetopic.Sample{At: s.Now(), Partitions: sampleOf(late)})
 	}
 }

@@ -179,7 +179,11 @@ func (c *Connector) lease(ctx context.Context, unattended bool) (context.Context
 
 // needsStore refuses something that cannot be done safely without the store.
 func needsStore(what string, cause error) error {
-	return hint.Next(hint.Blockedf("nothing was changed, because %s needs the state topic: %w", what, cause), "{run:acls}, which lists the ACLs to add")
+	err := hint.Blockedf("nothing was changed, because %s needs the state topic: %w", what, cause)
+	if errors.As(cause, new(*statetopic.RefusedError)) {
+		return hint.Next(err, "{again}, after you have created that topic with your provider's tools, with one partition and cleanup.policy=compact")
+	}
+	return hint.Next(err, "{run:acls}, which lists the ACLs to add")
 }
 
 // approve returns nil if the request approves the update.

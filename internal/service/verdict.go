@@ -46,6 +46,8 @@ const (
 	Unverifiable                // it is not known which topics are copied, or where to
 	Unexplained                 // the target has grown by more than the source since the last comparison
 	Unreadable                  // a log could not be read
+	Unsaved                     // this process cannot save the progress of its comparison
+	Uncompacted                 // the state topic has a retention
 )
 
 // A Problem is a current fact against a healthy copy.
@@ -110,6 +112,8 @@ var remedies = map[Kind]remedy{
 	Unverifiable:    {stage.Failed, compare, "after the connector has copied a record of each topic", ""},
 	Unexplained:     {stage.Failed, compare, "", "to compare the new records"},
 	Unreadable:      {stage.Unknown, look, "", "in a moment, and check the brokers if it does not change"},
+	Unsaved:         {stage.Failed, compare, "after you fix the cause", ""},
+	Uncompacted:     {stage.Failed, look, "after you have made the state topic compacted", ""},
 }
 
 // RepairStep is the next step after a comparison has found a fault.

@@ -89,7 +89,7 @@ func stateRight(m *config.Migration) preflight.ToolRight {
 	return preflight.ToolRight{
 		Resource:   kmsg.ACLResourceTypeTopic,
 		Name:       cmp.Or(m.State.Topic, statetopic.Default), // it is empty before the migration has a file
-		Operations: []kmsg.ACLOperation{kmsg.ACLOperationCreate, kmsg.ACLOperationRead, kmsg.ACLOperationWrite},
+		Operations: []kmsg.ACLOperation{kmsg.ACLOperationCreate, kmsg.ACLOperationRead, kmsg.ACLOperationWrite, kmsg.ACLOperationDescribeConfigs},
 		For:        "the state topic, which is optional",
 		Only:       ForState,
 	}

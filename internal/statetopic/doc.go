@@ -1,11 +1,14 @@
 // Package statetopic stores what must be remembered about running connectors, in a compacted topic on the target.
 //
-// The topic has one partition, and four kinds of key:
+// The topic has one partition, and these kinds of key:
 //
-//	connector/KEY   a [Record], which only a cutover, an update or a rollback writes
-//	progress/KEY    a [Progress], which any comparison writes
-//	lease/ID        a claim of [Store.Lease], which keeps two updates apart
-//	discovered/KEY  a [Discovered], for a connector whose config is not in Git
+//	connector/KEY          a [Record], which only a cutover, an update or a rollback writes
+//	progress/KEY           a [Progress] without its topics; if it has them, as in earlier releases, the next three do not count
+//	topic/KEY/TOPIC        a [TopicProgress] without its partitions
+//	partition/KEY/TOPIC/N  a [PartitionProgress]
+//	proven/KEY             the time up to which most topics are verified
+//	lease/ID               a claim of [Store.Lease], which keeps two updates apart
+//	discovered/KEY         a [Discovered], for a connector whose config is not in Git
 //
 // The values are JSON. They hold no secret and no content of a record. Where the brokers deny the topic, [Files] take its place.
 package statetopic

@@ -3,10 +3,35 @@ package statetopic
 import (
 	"context"
 	"encoding/json"
+	"math"
+	"slices"
 	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file handles a topic that was deleted or truncated, or whose records have expired.
+
+// isAnother reports whether the topic that was read has been deleted since. Brokers before 2.8
+// have no topic ids. A new topic then shows by a first record that is newer than all that were read.
+func (s *Store) isAnother(ctx context.Context, now kafkaread.Topic) (bool, error) {
+	if now.ID != s.id || now.ID != (offsetmap.TopicID{}) || s.newest.IsZero() {
+		return now.ID != s.id, nil
+	}
+	if now.Missing() {
+		return true, nil
+	}
+	first, err := kafkaread.FirstSince(ctx, s.client, offsetmap.TopicPartition{Topic: s.topic}, s.newest.UnixMilli()+1, -1)
+	return first == 0, err
+}
+
+// rewind lets the topic be read from its start, which shows what it still has.
+func (s *Store) rewind() {
+	s.next, s.newest = 0, time.Time{}
+	s.markLost(math.MaxInt64)
+}
 
 // markLost marks the entries below an offset as lost. Claims are dropped, because their holders renew them.
 func (s *Store) markLost(below int64) {
@@ -14,7 +39,7 @@ func (s *Store) markLost(below int64) {
 	defer s.mu.Unlock()
 	for key, e := range s.entries {
 		switch {
-		case e.offset >= below, e.at.IsZero(): // the latter was never in the topic
+		case e.offset >= below:
 		case strings.HasPrefix(key, leasePrefix):
 			delete(s.entries, key)
 		default:
@@ -28,7 +53,7 @@ func (s *Store) markLost(below int64) {
 // was recreated knows no earlier fault, and no start of a copy. So its progress and its adoption count for less.
 func (e entry) outranks(key string, read entry) bool {
 	switch {
-	case read.topic == e.topic:
+	case read.generation == e.generation:
 		return read.at.Before(e.at)
 	case !strings.HasPrefix(key, recordPrefix):
 		return true
@@ -47,31 +72,30 @@ func (e entry) outranks(key string, read entry) bool {
 
 // Restore writes back the values that the store has read, and that the topic has lost since. It returns their number.
 func (s *Store) Restore(ctx context.Context) (restored int, _ error) {
-	if key, _ := s.nextLost(); key == "" {
+	if len(s.lostValues()) == 0 {
 		return 0, nil
 	}
 	if err := s.Read(ctx); err != nil { // the last reading may have ended before it found them again
 		return 0, err
 	}
-	for key, value := s.nextLost(); key != ""; key, value = s.nextLost() {
-		if err := s.write(ctx, key, value); err != nil {
-			return restored, err
-		}
-		restored++
+	lost := s.lostValues()
+	if err := s.writeAll(ctx, lost); err != nil {
+		return 0, err
 	}
-	return restored, nil
+	return len(lost), nil
 }
 
-// nextLost returns the first key of a lost entry, or "". Records come before their progress.
-func (s *Store) nextLost() (first string, value []byte) {
+// lostValues returns the lost entries by their keys. So records come before their progress.
+func (s *Store) lostValues() (lost []keyValue) {
 	s.reading <- struct{}{}
 	defer func() { <-s.reading }()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, e := range s.entries {
-		if isFirst := first == "" || key < first; e.lost && isFirst {
-			first, value = key, e.value
+		if e.lost {
+			lost = append(lost, keyValue{key, e.value})
 		}
 	}
-	return first, value
+	slices.SortFunc(lost, func(a, b keyValue) int { return strings.Compare(a.key, b.key) })
+	return lost
 }

@@ -2,11 +2,11 @@ package statetopic
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -26,11 +26,10 @@ var ErrDenied = errors.New("this login may not use it")
 
 const (
 	recordPrefix     = "connector/"
-	progressPrefix   = "progress/"
 	leasePrefix      = "lease/"
 	discoveredPrefix = "discovered/"
 
-	// requestTimeout limits one reading or one write.
+	// requestTimeout limits one write, and the time for which a reading may make no progress.
 	requestTimeout = 20 * time.Second
 )
 
@@ -39,24 +38,30 @@ type Store struct {
 	topic  string
 	client *kgo.Client
 
-	reading chan struct{} // has an element during a reading, and guards the next three fields
-	id      offsetmap.TopicID
-	epochs  []int32 // of its leader
-	next    int64
+	reading     chan struct{} // has an element during a reading, and guards the fields up to mu
+	id          offsetmap.TopicID
+	epochs      []int32 // of its leader
+	next        int64
+	newest      time.Time // the largest timestamp that was read
+	generation  int       // counts how often the topic was found to be another one
+	describedAt time.Time
+	deletes     bool
 
 	mu      sync.Mutex
 	exists  bool
 	denied  error
 	entries map[string]entry
-	keys    map[string][]string // of the records, by connector
+	keys    map[string][]string        // of the records, by connector
+	parts   map[string]map[string]bool // the keys of the progress, by the key of its record
+	unsaved map[string]*Unsaved
 }
 
 // An entry is the last value of a key.
 type entry struct {
-	value  []byte
-	offset int64
-	at     time.Time
-	topic  offsetmap.TopicID
+	value      []byte
+	offset     int64
+	at         time.Time
+	generation int
 	// lost says that the topic no longer has the entry.
 	lost bool
 }
@@ -67,7 +72,8 @@ func Open(topic string, options ...kgo.Opt) (*Store, error) {
 		kgo.DisableIdempotentWrite(), // older brokers need another ACL for it
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerLinger(0),
+		kgo.ProducerLinger(10 * time.Millisecond), // so that the values of one write share a batch
+		kgo.ProducerBatchCompression(kgo.GzipCompression()),
 		kgo.ProducerBatchMaxBytes(maxMessageBytes),
 		kgo.MetadataMinAge(100 * time.Millisecond), // the first write follows the creation of the topic
 		kgo.UnknownTopicRetries(-1),
@@ -75,7 +81,10 @@ func Open(topic string, options ...kgo.Opt) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("state topic %s: %w", topic, err)
 	}
-	return &Store{topic: topic, client: client, reading: make(chan struct{}, 1), entries: map[string]entry{}, keys: map[string][]string{}}, nil
+	return &Store{
+		topic: topic, client: client, reading: make(chan struct{}, 1), entries: map[string]entry{},
+		keys: map[string][]string{}, parts: map[string]map[string]bool{}, unsaved: map[string]*Unsaved{},
+	}, nil
 }
 
 // Topic returns the name of the topic.
@@ -103,12 +112,18 @@ func (s *Store) Refresh(ctx context.Context) error {
 func (s *Store) Read(ctx context.Context) error {
 	s.reading <- struct{}{}
 	defer func() { <-s.reading }()
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	return s.explain("read", s.readToEnd(ctx))
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(requestTimeout, func() { cancel(context.DeadlineExceeded) })
+	defer silence.Stop()
+	err := s.readToEnd(ctx, func(int) { silence.Reset(requestTimeout) })
+	if errors.Is(err, context.Canceled) {
+		err = cmp.Or(context.Cause(ctx), err)
+	}
+	return s.explain("read", err)
 }
 
-func (s *Store) readToEnd(ctx context.Context) error {
+func (s *Store) readToEnd(ctx context.Context, fetched func(bytes int)) error {
 	cluster, err := kafkaread.Topics(ctx, kadm.NewClient(s.client), s.topic)
 	if err != nil {
 		return err
@@ -120,58 +135,78 @@ func (s *Store) readToEnd(ctx context.Context) error {
 	s.mu.Lock()
 	s.exists = !topic.Missing()
 	s.mu.Unlock()
-	if topic.ID != s.id {
-		s.client.PurgeTopicsFromProducing(s.topic)
+	tp := offsetmap.TopicPartition{Topic: s.topic}
+	isAnother, err := s.isAnother(ctx, topic)
+	if err != nil {
+		return err
 	}
-	if topic.ID != s.id || !slices.Equal(cluster.LeaderEpochs[s.topic], s.epochs) { // reading it again shows what it still has
-		s.id = topic.ID
-		s.epochs = cluster.LeaderEpochs[s.topic]
-		s.next = 0
-		s.markLost(math.MaxInt64)
+	if isAnother {
+		s.client.PurgeTopicsFromProducing(s.topic)
+		s.generation++
+	}
+	if isAnother || !slices.Equal(cluster.LeaderEpochs[s.topic], s.epochs) {
+		s.id, s.epochs = topic.ID, cluster.LeaderEpochs[s.topic]
+		s.rewind()
 	}
 	if topic.Missing() {
 		return nil
 	}
-	tp := offsetmap.TopicPartition{Topic: s.topic}
 	bounds, err := kafkaread.Bounds(ctx, s.client, tp)
 	if err != nil {
 		return err
 	}
 	start, _ := bounds[tp].Start.Value()
 	end, _ := bounds[tp].End.Value()
-	if s.next > end { // brokers before 2.8 show no other sign of a recreated topic
-		s.next = 0
-		s.markLost(math.MaxInt64)
+	if s.next > end {
+		s.rewind()
 	}
-	s.markLost(start)
+	if start > 0 {
+		s.markLost(start)
+	}
 	if s.next >= end {
 		return nil
 	}
-	reading := kafkaread.Reading{Compacted: true, Bytes: 1 << 20}
+	read := map[string]entry{}
+	reading := kafkaread.Reading{Compacted: true, Bytes: 1 << 20, Fetched: fetched}
 	s.next, err = kafkaread.NewFetcher(s.client).Read(ctx, tp, max(start, s.next), end, reading, func(r *kgo.Record) bool {
-		s.keep(string(r.Key), entry{value: slices.Clone(r.Value), offset: r.Offset, at: r.Timestamp, topic: s.id})
+		read[string(r.Key)] = s.entryOf(r)
+		if r.Timestamp.After(s.newest) {
+			s.newest = r.Timestamp
+		}
 		return true
 	})
+	s.mu.Lock() // once, so that nobody sees half of a write
+	defer s.mu.Unlock()
+	for key, e := range collect.InOrder(read) {
+		if old := s.entries[key]; !old.lost || !old.outranks(key, e) {
+			s.keep(key, e)
+		}
+	}
 	return err
 }
 
-// keep makes an entry the last one of its key. An entry without a value deletes the key.
+func (s *Store) entryOf(r *kgo.Record) entry {
+	return entry{value: r.Value, offset: r.Offset, at: r.Timestamp, generation: s.generation}
+}
+
+// keep makes an entry the last one of its key. An entry without a value deletes the key. The caller holds the mutex.
 func (s *Store) keep(key string, e entry) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if old := s.entries[key]; old.lost && old.outranks(key, e) {
-		return
-	}
+	part, isPart := parsePart(key)
 	if e.value == nil {
 		delete(s.entries, key)
+		delete(s.parts[part.owner], key)
 		return
 	}
 	s.entries[key] = e
-	rest, isRecord := strings.CutPrefix(key, recordPrefix)
-	if cut := strings.LastIndex(rest, "/"); isRecord && cut > 0 {
-		if name := rest[:cut]; !slices.Contains(s.keys[name], rest) {
-			s.keys[name] = append(s.keys[name], rest)
+	if isPart {
+		if s.parts[part.owner] == nil {
+			s.parts[part.owner] = map[string]bool{}
 		}
+		s.parts[part.owner][key] = true
+	}
+	rest, isRecord := strings.CutPrefix(key, recordPrefix)
+	if name, _ := cutLast(rest); isRecord && name != "" && !slices.Contains(s.keys[name], rest) {
+		s.keys[name] = append(s.keys[name], rest)
 	}
 }
 
@@ -180,28 +215,37 @@ func (s *Store) explain(action string, err error) error {
 	if err == nil {
 		return nil
 	}
-	refusals := []error{kerr.TopicAuthorizationFailed, kerr.ClusterAuthorizationFailed, kerr.PolicyViolation}
-	if !slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }) {
-		return fmt.Errorf("%s the state topic %s on the target: %w", action, s.topic, err)
+	if isOneOf(err, kerr.TopicAuthorizationFailed, kerr.ClusterAuthorizationFailed) {
+		err = fmt.Errorf("%w: %w", ErrDenied, err)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.denied = fmt.Errorf("%s the state topic %s on the target: %w: %w", action, s.topic, ErrDenied, err)
-	return s.denied
+	err = fmt.Errorf("%s the state topic %s on the target: %w", action, s.topic, err)
+	if errors.Is(err, ErrDenied) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.denied = err
+	}
+	return err
+}
+
+func isOneOf(err error, codes ...error) bool {
+	return slices.ContainsFunc(codes, func(code error) bool { return errors.Is(err, code) })
 }
 
 // load decodes the value of a key, and reports whether there is one.
-func load[T Record | Progress | Discovered](s *Store, key string) (value T, found bool, _ error) {
+func load[T Record | Discovered](s *Store, key string) (value T, found bool, err error) {
 	s.mu.Lock()
 	e, found := s.entries[key]
 	s.mu.Unlock()
-	if !found {
-		return value, false, nil
+	value, err = decode[T](s, e)
+	return value, found && err == nil, err
+}
+
+// decode returns the zero value for the zero entry.
+func decode[T Record | Discovered | Progress | provenPart | topicPart | PartitionProgress](s *Store, e entry) (value T, _ error) {
+	if err := json.Unmarshal(e.value, &value); err != nil && e.value != nil {
+		return value, fmt.Errorf("the state topic %s on the target has an invalid value at offset %d: %w", s.topic, e.offset, err)
 	}
-	if err := json.Unmarshal(e.value, &value); err != nil {
-		return value, false, fmt.Errorf("the state topic %s on the target has an invalid value at offset %d: %w", s.topic, e.offset, err)
-	}
-	return value, true, nil
+	return value, nil
 }
 
 // Connectors returns the sorted names of the connectors that have a record.
@@ -239,22 +283,6 @@ func (s *Store) AllRecords() (all []Record) {
 	return all
 }
 
-// Progress returns the progress of the record with a key. It is empty if nothing was verified yet.
-func (s *Store) Progress(key string) (Progress, error) {
-	p, _, err := load[Progress](s, progressPrefix+key)
-	if p.Topics == nil {
-		p.Topics = map[string]TopicProgress{}
-	}
-	return p, err
-}
-
-// ProgressTime returns when the progress of the record with a key was last written to the topic, or the zero time.
-func (s *Store) ProgressTime(key string) time.Time {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.entries[progressPrefix+key].at
-}
-
 // Discovered returns what was saved under a key, and reports whether there is anything.
 func (s *Store) Discovered(key string) (Discovered, bool, error) {
 	return load[Discovered](s, discoveredPrefix+key)
@@ -284,34 +312,46 @@ func (s *Store) SaveRecord(ctx context.Context, r Record) error {
 	return s.write(ctx, recordPrefix+r.Key, value)
 }
 
-// SaveProgress writes the progress of the record with a key. The store keeps it even if the write
-// fails, so that a process without the ACLs does not compare the same records again.
-func (s *Store) SaveProgress(ctx context.Context, key string, p Progress) error {
-	value, err := json.Marshal(p)
-	if err != nil {
-		return err
-	}
-	err = s.write(ctx, progressPrefix+key, value)
-	if err != nil {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		e := s.entries[progressPrefix+key]
-		e.value = value
-		s.entries[progressPrefix+key] = e
-	}
-	return err
+// A keyValue is a record to write. One without a value deletes its key.
+type keyValue struct {
+	key   string
+	value []byte
 }
 
-// write appends a value, and reads the topic up to it.
+const (
+	// maxMessageBytes limits a value before its compression. The brokers' own limit applies after it.
+	maxMessageBytes = 32 << 20
+	// batchBytes is the size before compression from which a batch takes no more values.
+	batchBytes = 512 << 10
+)
+
 func (s *Store) write(ctx context.Context, key string, value []byte) error {
+	return s.writeAll(ctx, []keyValue{{key, value}})
+}
+
+// writeAll appends values in their order, and reads the topic up to them.
+func (s *Store) writeAll(ctx context.Context, values []keyValue) error {
+	for len(values) > 0 {
+		var batch []*kgo.Record
+		for size := 0; size < batchBytes && len(values) > 0; values = values[1:] {
+			batch = append(batch, &kgo.Record{Topic: s.topic, Key: []byte(values[0].key), Value: values[0].value})
+			size += len(values[0].key) + len(values[0].value)
+		}
+		if err := s.writeBatch(ctx, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Store) writeBatch(ctx context.Context, batch []*kgo.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := s.create(ctx); err != nil {
 		return s.explain("create", err)
 	}
-	record := &kgo.Record{Topic: s.topic, Key: []byte(key), Value: value}
 	written := make(chan error, 1)
-	s.client.Produce(ctx, record, func(_ *kgo.Record, err error) { written <- err })
+	go func() { written <- s.client.ProduceSync(ctx, batch...).FirstErr() }()
 	select {
 	case err := <-written:
 		if err != nil {
@@ -322,45 +362,16 @@ func (s *Store) write(ctx context.Context, key string, value []byte) error {
 	}
 	s.reading <- struct{}{}
 	defer func() { <-s.reading }()
-	if err := s.readToEnd(ctx); err != nil {
+	if err := s.readToEnd(ctx, nil); err != nil {
 		return s.explain("read", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.entries[key].lost { // it outranks the values of other processes, but not this one
-		s.entries[key] = entry{value: value, offset: record.Offset, at: record.Timestamp, topic: s.id}
+	for _, r := range batch {
+		if s.entries[string(r.Key)].lost { // it outranks the values of other processes, but not this one
+			s.keep(string(r.Key), s.entryOf(r))
+		}
 	}
 	s.denied = nil
 	return nil
-}
-
-// maxMessageBytes limits a value before its compression. The brokers' own limit applies after it.
-const maxMessageBytes = 32 << 20
-
-// create creates the topic, unless the last reading has found it.
-func (s *Store) create(ctx context.Context) error {
-	s.mu.Lock()
-	exists := s.exists
-	s.mu.Unlock()
-	if exists {
-		return nil
-	}
-	admin := kadm.NewClient(s.client)
-	brokers, err := admin.ListBrokers(ctx)
-	if err != nil {
-		return err
-	}
-	configs := map[string]*string{
-		"cleanup.policy":         new("compact"),
-		"message.timestamp.type": new("LogAppendTime"), // the lease then needs only the brokers' clock
-		// Every command reads the whole topic, and the cleaner never compacts the newest segment.
-		"segment.ms":                new("600000"),
-		"min.cleanable.dirty.ratio": new("0.1"),
-		"delete.retention.ms":       new("3600000"),
-	}
-	_, err = admin.CreateTopic(ctx, 1, int16(min(3, len(brokers))), configs, s.topic)
-	if errors.Is(err, kerr.TopicAlreadyExists) {
-		return nil
-	}
-	return err
 }

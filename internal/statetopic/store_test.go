@@ -3,25 +3,34 @@ package statetopic
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 )
 
 // withCluster runs a test on a virtual clock. Each call of open returns the store of another process.
-func withCluster(t *testing.T, test func(t *testing.T, cluster *kfake.Cluster, open func() *Store)) {
+func withCluster(t *testing.T, test func(t *testing.T, cluster *kfake.Cluster, open func() *Store), options ...kgo.Opt) {
 	synctest.Test(t, func(t *testing.T) {
 		var network kfake.VirtualNetwork
 		cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(network.Listen))
 		check(t, err)
 		defer cluster.Close()
 		test(t, cluster, func() *Store {
-			s, err := Open(Default, kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.Dialer(network.DialContext))
+			s, err := Open(Default, append(options, kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.Dialer(network.DialContext))...)
 			check(t, err)
 			t.Cleanup(s.Close)
 			return s
@@ -104,6 +113,112 @@ func TestAHolderGivesUpBeforeItsClaimExpires(t *testing.T) {
 		<-held.Done()
 		if cause, took := context.Cause(held), time.Since(began); !errors.Is(cause, ErrLeaseLost) || took >= claimLifetime {
 			t.Errorf("got %v after %s", cause, took)
+		}
+	})
+}
+
+// progressOf returns a progress in which each topic has so many partitions.
+func progressOf(topics, partitions int) Progress {
+	p := Progress{Imported: "a cutover"}.Clone()
+	for i := range topics {
+		t := TopicProgress{Epoch: "first", ProvenAt: time.Now().UTC(), Partitions: map[int32]PartitionProgress{}}
+		for n := range int32(partitions) {
+			t.Partitions[n] = PartitionProgress{Position: Position{Source: int64(n), Target: int64(i)}}
+		}
+		p.Topics[fmt.Sprint("topic-", i)] = t
+	}
+	return p
+}
+
+func readProgress(t *testing.T, s *Store) Progress {
+	t.Helper()
+	check(t, s.Read(t.Context()))
+	p, err := s.Progress("a/b/orders")
+	check(t, err)
+	return p
+}
+
+func TestOnlyTheChangedPartsOfAProgressAreWritten(t *testing.T) {
+	withCluster(t, func(t *testing.T, cluster *kfake.Cluster, open func() *Store) {
+		s, end := open(), int64(0)
+		save := func(p Progress, records int64) {
+			t.Helper()
+			check(t, s.SaveProgress(t.Context(), "a/b/orders", p))
+			before := end
+			if end = cluster.PartitionInfo(Default, 0).HighWatermark; end-before != records {
+				t.Errorf("wrote %d records, want %d", end-before, records)
+			}
+			if diff := cmp.Diff(p, readProgress(t, open())); diff != "" {
+				t.Errorf("(-saved +read):\n%s", diff)
+			}
+			time.Sleep(time.Minute)
+		}
+		save(progressOf(3, 4), 12+3+2)
+		p := progressOf(3, 4)
+		save(p, 1)
+		save(p, 0)
+		later := progressOf(3, 4)
+		later.Topics["topic-0"] = p.Topics["topic-0"]
+		later.Topics["topic-0"].Partitions[1] = PartitionProgress{Fault: &Fault{Missing: 1}}
+		delete(later.Topics["topic-2"].Partitions, 3)
+		save(later, 4)
+	})
+}
+
+func TestAProgressThatLacksAPartProvesNothing(t *testing.T) {
+	withCluster(t, func(t *testing.T, cluster *kfake.Cluster, open func() *Store) {
+		check(t, open().SaveProgress(t.Context(), "a/b/orders", progressOf(1, 2)))
+		check(t, cluster.DeleteRecords(Default, 0, 1))
+		if got := readProgress(t, open()).Topics["topic-0"]; !got.ProvenAt.IsZero() || len(got.Partitions) != 1 {
+			t.Errorf("got %+v, want one partition and no time", got)
+		}
+	})
+}
+
+func TestARecreatedTopicIsNoticedWithoutTopicIDs(t *testing.T) {
+	withCluster(t, func(t *testing.T, cluster *kfake.Cluster, open func() *Store) {
+		watcher := open()
+		check(t, watcher.SaveRecord(t.Context(), Record{Key: "a/orders", Connector: "a", Phase: Running}))
+		check(t, cluster.DeleteTopic(Default))
+		time.Sleep(time.Second)
+		check(t, open().SaveRecord(t.Context(), Record{Key: "a/orders", Connector: "a", Phase: Rollback}))
+		check(t, watcher.Read(t.Context()))
+		if all := watcher.AllRecords(); len(all) != 1 || all[0].Phase != Rollback {
+			t.Errorf("got %+v, want the rollback", all)
+		}
+	}, kgo.MaxVersions(kversion.V2_4_0()))
+}
+
+// refuse lets a cluster refuse each topic that has a setting.
+func refuse(cluster *kfake.Cluster, setting string) {
+	cluster.ControlKey(int16(kmsg.CreateTopics), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		answer := r.ResponseKind().(*kmsg.CreateTopicsResponse)
+		answer.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: Default, ErrorCode: kerr.PolicyViolation.Code, ErrorMessage: new("not in your plan")}}
+		configs := r.(*kmsg.CreateTopicsRequest).Topics[0].Configs
+		return answer, nil, slices.ContainsFunc(configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == setting })
+	})
+}
+
+func TestTheTopicGetsTheSettingsThatTheBrokersAllow(t *testing.T) {
+	withCluster(t, func(t *testing.T, cluster *kfake.Cluster, open func() *Store) {
+		refuse(cluster, "segment.ms")
+		s := open()
+		check(t, s.SaveRecord(t.Context(), Record{Key: "a/orders"}))
+		topics, _, err := proof.DescribeOrAssume(t.Context(), s.client, Default)
+		if got := topics[Default]; err != nil || !got.Compacted || got.KeepsTombstones != time.Hour {
+			t.Errorf("got %+v and %v, want the other settings", got, err)
+		}
+	})
+}
+
+func TestARefusalHasTheReasonOfTheBrokers(t *testing.T) {
+	withCluster(t, func(t *testing.T, cluster *kfake.Cluster, open func() *Store) {
+		refuse(cluster, "cleanup.policy")
+		s := open()
+		s.CheckCreation(t.Context())
+		if text := fmt.Sprint(s.Denied()); !strings.Contains(text, "not in your plan") || strings.Contains(text, "login") {
+			t.Errorf("got %s, want the reason, and no word of the ACLs", text)
 		}
 	})
 }

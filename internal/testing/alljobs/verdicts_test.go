@@ -373,8 +373,9 @@ func (o *operator) expireState() {
 	must(o.t, err)
 	o.awaitAlert("visits", "MirrorConnectorDeleted")
 	o.tolerate("visits", lagAlerts...)
-	o.setTopicConfig(o.site.target, o.stateTopic(), "cleanup.policy", "delete")
 	expire := func() {
+		o.setTopicConfig(o.site.target, o.stateTopic(), "cleanup.policy", "delete")
+		defer o.setTopicConfig(o.site.target, o.stateTopic(), "cleanup.policy", "compact")
 		await(o.t, "the deletion", func() bool { // the new policy takes a moment
 			ends, err := o.site.target.ListEndOffsets(o.t.Context(), o.stateTopic())
 			must(o.t, err)
