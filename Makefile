@@ -103,6 +103,9 @@ VOLUME = go test -C internal/testing/volume -tags volume -count=1 -run '^TestDow
 bench-copy: ## compare the connector that init writes with the Flink job, over links with a TCP delay (Linux, root, iproute2, JDK 17, Maven)
 	@$(VOLUME) -run '^$$' -bench '^BenchmarkCopy$$' -benchtime 1x $(BENCHFLAGS)
 
+bench-watch: ## count the bytes of watch --follow beside a release and a consumer, and watch 100,000 records a second (as bench-copy)
+	@$(VOLUME) -run '^$$' -bench '^BenchmarkWatch$$' -benchtime 1x $(BENCHFLAGS)
+
 volume: ## cut over at 50,000 records a second over a distant link, tune a slow copy, and stall the target of 20 connectors (as bench-copy)
 	@$(VOLUME) $(TESTFLAGS)
 

@@ -38,6 +38,7 @@ apply: false
 # The watching process, a Deployment with metrics on port 9464. "" runs it if migrations has an entry, or with apply.
 follow: ""
 followEvery: "" # by default, 1m
+followBytesPerSecond: 0 # its average read rate from both clusters together, which must exceed their write rates; 0 is no limit
 files: false # a pod for kubectl cp, which reads the volume and has no credentials
 
 # Give the source's security before you install the workers, because they need its login, and a change restarts them.
@@ -91,6 +92,7 @@ window: ""
 # The dry run generates the connector's config, and connector.config overrides single keys. To use your own config instead, put
 # its text into connector.file. The dry run then discovers nothing, so also set topics, and at the top level connector.name.
 # connector.state is running, stopped or absent. connector.start begins a new copy: earliest, latest or a time.
+# connector.verify: false turns the comparison of its records off.
 # With Strimzi, set a resource such as kafka/kafkaconnector/copy-orders.
 connector: {}
 # How the config is generated, as with the flags of init: topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity

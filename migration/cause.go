@@ -21,7 +21,7 @@ func (w *watcher) findCauses(ctx context.Context, r proof.Report) []string {
 	}
 	f := cause.Finder{
 		Source: w.m.source.Options, Target: w.m.target.Options,
-		Isolation: w.plan.Body.Isolation, Planned: true, BytesPerSecond: w.bytesPerSecond,
+		Isolation: w.plan.Body.Isolation, Planned: true, BytesPerSecond: w.pace.Limit(),
 	}
 	return cause.Describe(f.Find(ctx, r.Partitions))
 }

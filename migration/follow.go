@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -24,7 +25,7 @@ type FollowOptions struct {
 	Every time.Duration
 	// BytesPerSecond limits the network bytes read from both clusters together, averaged
 	// over a few seconds. Set it above the combined write rate of both clusters, or the
-	// rounds lag and report pending records. By default, there is no limit.
+	// rounds fall behind. The migrations of a directory share one limit. By default, there is no limit.
 	BytesPerSecond int64
 	// For is how long to follow. By default, Follow runs until the plan's rollback
 	// window ends, counted from the start.
@@ -121,8 +122,8 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 			m.log.WarnContext(ctx, "this round has compared nothing", "connector", m.connector, "error", err)
 			return nil
 		}
-		// Many duplicates or foreign records in a row must be classified within one round.
-		if patience = min(2*patience, max(longestRound, every)); last == nil || p.Copied > last.Copied || history.FoundEveryRecord(p.Outcome) {
+		// Many duplicates or foreign records in a row must be classified within one round. Package service extends its rounds itself.
+		if patience = min(2*patience, max(longestRound, every)); m.service != nil && o.Shard == (Shard{}) || last == nil || p.Copied > last.Copied || history.FoundEveryRecord(p.Outcome) {
 			patience = w.o.Quiet
 		}
 		before := last
@@ -163,7 +164,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 // newRounds returns the watcher for rounds. Call done afterwards.
 func (m *Migration) newRounds(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (_ *watcher, done func()) {
 	w, done := m.newWatcher(ctx, plan, WatchOptions{Within: cmp.Or(o.Every, defaultEvery), VisibleOnly: true, Shard: o.Shard, Window: o.Window, Checkpoint: o.Checkpoint})
-	w.isRound, w.bytesPerSecond = true, o.BytesPerSecond
+	w.isRound, w.pace = true, cmp.Or(m.shared().Pace, proof.NewPace(o.BytesPerSecond))
 	return w, done
 }
 
@@ -231,7 +232,7 @@ func (w *watcher) isDue(ctx context.Context, length time.Duration) (bool, error)
 		return err == nil, err
 	}
 	now, err := w.judge.Health(ctx)
-	return err == nil && now.Problems.Has(service.Unexplained, service.OtherWriter), err
+	return err == nil && (now.Behind.Offsets > 0 || now.Problems.Has(service.Unexplained, service.OtherWriter, service.Unsaved)), err
 }
 
 // isSaved reports whether the proof in a file says all that matters of a later round.

@@ -40,6 +40,9 @@ type Service struct {
 	Waivers []offsetmap.Acceptance
 	// Dir is a directory for the state, in case the brokers deny the topic. Without one, each comparison then starts from the beginning.
 	Dir string
+	// Unverified turns the comparison of new records off, so the copy is never proven after its cutover.
+	// A repair, a rollback, the end of the copy and [WatchOptions.FromStart] still compare.
+	Unverified bool
 }
 
 // WithService keeps the state of the running connector in Kafka. [Migration.Status], [Migration.Watch], [Migration.Follow],
@@ -104,7 +107,8 @@ func (m *Migration) inService(plan *offsetmap.Plan, past *history.View) (_ *serv
 		return c, done
 	}
 	c.State = statetopic.Phase(cmp.Or(m.service.State, string(statetopic.Running)))
-	c.Start, c.Files.Dir = m.service.Start, m.service.Dir
+	c.Start, c.Files.Dir, c.Unverified = m.service.Start, m.service.Dir, m.service.Unverified
+	c.Earlier, c.InForceSince = m.shared().Earlier, m.shared().InForceSince
 	c.Waivers = append(c.Waivers, m.service.Waivers...)
 	if store := m.shared().Store; store != nil && store.Topic() == m.service.Topic {
 		c.Store, c.Listing = store, m.shared().Listing

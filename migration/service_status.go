@@ -28,7 +28,7 @@ var (
 		service.NoProgress: FailureNoProgress, service.FallsBehind: FailureFallsBehind, service.OpenTransaction: FailureOpenTransaction,
 		service.Duplicates: FailureDuplicates, service.TopicMissing: FailureTopic,
 		service.NeverCopied: FailureUncovered, service.Unverifiable: FailureUncovered, service.Unexplained: FailureUnexplained,
-		service.Unsaved: FailureStateTopic, service.Uncompacted: FailureStateTopic,
+		service.ComparisonBehind: FailureComparisonBehind, service.Unsaved: FailureStateTopic, service.Uncompacted: FailureStateTopic,
 	}
 )
 

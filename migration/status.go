@@ -67,19 +67,20 @@ type Failure string
 
 // The failures. If several apply, the most urgent is given, and Status.Why has all.
 const (
-	FailureProof           Failure = "proof"               // records are missing, altered or out of order
-	FailureConnector       Failure = "connector"           // the connector or one of its tasks is FAILED
-	FailureStalled         Failure = "stalled"             // the target lacks a partition that the connector does not create, or a task does not run
-	FailureNoProgress      Failure = "no-progress"         // records wait and are not copied, although the tasks run
-	FailureFallsBehind     Failure = "falls-behind"        // the lag keeps growing
-	FailureOpenTransaction Failure = "open-transaction"    // a transaction on the source has held records back for too long
-	FailureUncovered       Failure = "uncovered-topic"     // a selected topic is never copied, or cannot be verified
-	FailureDuplicates      Failure = "duplicates"          // more duplicates were counted than are allowed
-	FailureRetention       Failure = "retention"           // retention will soon delete records that the connector has not read
-	FailureTopic           Failure = "topic-deleted"       // the config names a topic that the source does not have
-	FailureUnexplained     Failure = "unexplained-records" // the target has grown by more than the source since the last comparison
-	FailureStateTopic      Failure = "state-topic"         // the state topic is not compacted, or does not take the progress of the comparison
-	FailureNoFiles         Failure = "no-files"            // the connector is in service, but no migration of the directory names it
+	FailureProof            Failure = "proof"               // records are missing, altered or out of order
+	FailureConnector        Failure = "connector"           // the connector or one of its tasks is FAILED
+	FailureStalled          Failure = "stalled"             // the target lacks a partition that the connector does not create, or a task does not run
+	FailureNoProgress       Failure = "no-progress"         // records wait and are not copied, although the tasks run
+	FailureFallsBehind      Failure = "falls-behind"        // the lag keeps growing
+	FailureOpenTransaction  Failure = "open-transaction"    // a transaction on the source has held records back for too long
+	FailureUncovered        Failure = "uncovered-topic"     // a selected topic is never copied, or cannot be verified
+	FailureDuplicates       Failure = "duplicates"          // more duplicates were counted than are allowed
+	FailureRetention        Failure = "retention"           // retention will soon delete records that the connector has not read
+	FailureTopic            Failure = "topic-deleted"       // the config names a topic that the source does not have
+	FailureUnexplained      Failure = "unexplained-records" // the target has grown by more than the source since the last comparison
+	FailureComparisonBehind Failure = "comparison-behind"   // the watching process does not keep up with the copy
+	FailureStateTopic       Failure = "state-topic"         // the state topic is not compacted, or does not take the progress of the comparison
+	FailureNoFiles          Failure = "no-files"            // the connector is in service, but no migration of the directory names it
 )
 
 // Status describes the current state of a migration.
@@ -404,7 +405,7 @@ func (s *Status) stageErr() error {
 	switch {
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
-	case s.Failure == FailureUnexplained, s.Failure == FailureOpenTransaction, s.Failure == FailureUncovered:
+	case s.Failure == FailureUnexplained, s.Failure == FailureOpenTransaction, s.Failure == FailureUncovered, s.Failure == FailureComparisonBehind:
 		return fmt.Errorf("%w: %s", ErrNotProven, why)
 	case s.Failure == FailureTopic, s.Failure == FailureNoFiles, s.Failure == FailureStateTopic:
 		return restapi.WithText(ErrDrift, why)

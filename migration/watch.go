@@ -149,8 +149,8 @@ type watcher struct {
 	m    *Migration
 	plan *offsetmap.Plan
 	o    WatchOptions
-	// bytesPerSecond is the read limit of Follow.
-	bytesPerSecond int64
+	// pace is the read limit of Follow.
+	pace *proof.Pace
 	// isRound is set for Follow. omitsLag is set if the caller measures the lag itself.
 	isRound, omitsLag bool
 	judge             *service.Connector

@@ -277,15 +277,15 @@ func (c Cluster) readAt(isolation offsetmap.Isolation) proof.Cluster {
 func (w *watcher) options(ctx context.Context, partitions []proof.Partition, within time.Duration, copied int64) (proof.Options, error) {
 	m := w.m
 	options := proof.Options{
-		Source:         m.source.readAt(w.plan.Body.Isolation),
-		Target:         m.target.readAt(offsetmap.ReadCommitted),
-		Partitions:     partitions,
-		Until:          proof.Until{Kind: w.o.Until.name, Records: w.o.Until.records},
-		Bound:          within,
-		Quiet:          max(0, w.o.Quiet),
-		Window:         w.o.Window,
-		StampsUntimed:  true,
-		BytesPerSecond: w.bytesPerSecond,
+		Source:        m.source.readAt(w.plan.Body.Isolation),
+		Target:        m.target.readAt(offsetmap.ReadCommitted),
+		Partitions:    partitions,
+		Until:         proof.Until{Kind: w.o.Until.name, Records: w.o.Until.records},
+		Bound:         within,
+		Quiet:         max(0, w.o.Quiet),
+		Window:        w.o.Window,
+		StampsUntimed: true,
+		Pace:          w.pace,
 		Progress: func(p proof.Progress) {
 			if p.Measured && p.Partitions == len(w.partitions) { // a later run has only the added partitions
 				now := m.now().UTC().Truncate(time.Millisecond)

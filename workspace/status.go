@@ -33,17 +33,17 @@ func (s Set) Status(ctx context.Context) ([]Result[*migration.Status], error) {
 	if err != nil {
 		return nil, err
 	}
-	results := s.statusOf(ctx, members, nil, nil)
+	round := &session.Round{OfSet: true}
+	defer round.Close()
+	results := s.statusOf(ctx, round, members, nil)
 	if err := ctx.Err(); err != nil {
 		return results, err
 	}
 	return results, failure(results)
 }
 
-// statusOf returns a result for each member, and then one for each connector without files. earlier and stores may be nil.
-func (s Set) statusOf(ctx context.Context, members, earlier []member, stores *session.Stores) []Result[*migration.Status] {
-	round := session.Round{OfSet: true, Stores: stores}
-	defer round.Close()
+// statusOf returns a result for each member, and then one for each connector without files. earlier may be nil.
+func (s Set) statusOf(ctx context.Context, round *session.Round, members, earlier []member) []Result[*migration.Status] {
 	results := each(members, session.RoundWidth, func(w *Workspace) (*migration.Status, error) {
 		status, err := round.Status(ctx, w.session())
 		if err != nil {
@@ -51,7 +51,7 @@ func (s Set) statusOf(ctx context.Context, members, earlier []member, stores *se
 		}
 		return status, status.Err()
 	})
-	for _, name := range s.withoutFiles(ctx, &round, members, earlier) {
+	for _, name := range s.withoutFiles(ctx, round, members, earlier) {
 		results = append(results, rowWithoutFiles(name))
 	}
 	return results

@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -43,8 +44,9 @@ func (b *backOff) isDue() bool {
 // upkeep is what a follower remembers of its attempts on one connector.
 type upkeep struct {
 	updates, restarts backOff
-	files             string // the hash of what the files said at the last update
-	healthy           int    // rounds since a task was last FAILED
+	files             string    // the hash of what the files said at the last update
+	inForceSince      time.Time // when the connector was first seen to match those files, or last updated to them
+	healthy           int       // rounds since a task was last FAILED
 	err               error
 }
 
@@ -52,6 +54,7 @@ type upkeep struct {
 type chore struct {
 	row             Result[*migration.Status]
 	update, restart bool
+	inForceSince    time.Time
 }
 
 // beginUpkeep begins the attempts that are due, unless those of an earlier round are still running.
@@ -102,6 +105,12 @@ func (w *Workspace) hashOfFiles() string {
 // plan returns what is due for a connector in this round.
 func (u *upkeep) plan(row Result[*migration.Status], files string) chore {
 	s := row.Value
+	if u.files != files {
+		u.inForceSince = time.Time{}
+	}
+	if !s.UpdatePending && s.Topics != nil {
+		u.inForceSince = cmp.Or(u.inForceSince, time.Now())
+	}
 	if u.files != files || !s.UpdatePending {
 		u.updates = backOff{}
 		u.files = files
@@ -117,7 +126,7 @@ func (u *upkeep) plan(row Result[*migration.Status], files string) chore {
 		u.err = nil
 	}
 	updateIsDue, restartIsDue := u.updates.isDue(), u.restarts.isDue()
-	return chore{row: row, update: s.UpdatePending && updateIsDue, restart: hasFailed && restartIsDue}
+	return chore{row: row, update: s.UpdatePending && updateIsDue, restart: hasFailed && restartIsDue, inForceSince: u.inForceSince}
 }
 
 // do makes an attempt, and reports whether it has changed the connector without success.
@@ -127,7 +136,7 @@ func (f *follower) do(ctx context.Context, c chore) (failed bool) {
 	applied := false
 	if c.update {
 		var u *migration.Update
-		u, updateErr = f.update(ctx, c.row, migration.UpdateOptions{Unattended: true})
+		u, updateErr = f.update(ctx, c, migration.UpdateOptions{Unattended: true})
 		if applied = updateErr == nil && u.State == migration.UpdateApplied; applied {
 			log.Notef("updated: %s", describe(u))
 		}
@@ -135,7 +144,7 @@ func (f *follower) do(ctx context.Context, c chore) (failed bool) {
 	restarts := c.restart && !applied // an update restarts them too
 	if restarts {
 		log.Notef("restarting what has failed")
-		_, restartErr = f.update(ctx, c.row, migration.UpdateOptions{Unattended: true, OnlyRestart: true})
+		_, restartErr = f.update(ctx, c, migration.UpdateOptions{Unattended: true, OnlyRestart: true})
 	}
 	err := errors.Join(updateErr, restartErr)
 	if ctx.Err() != nil {
@@ -152,7 +161,9 @@ func (f *follower) do(ctx context.Context, c chore) (failed bool) {
 	if err != nil && (u.err == nil || u.err.Error() != err.Error()) {
 		log.WarnOf(err, c.row.Path)
 	}
-	u.err = err
+	if u.err = err; applied {
+		u.inForceSince = time.Now()
+	}
 	if mustWait := errors.Is(err, service.ErrPaused) || errors.Is(err, lock.ErrLocked); mustWait {
 		return false
 	}
@@ -168,18 +179,19 @@ func (f *follower) do(ctx context.Context, c chore) (failed bool) {
 // updateGrace is how long an update may continue after the watch was told to end, so that it can restore the old config.
 const updateGrace = 20 * time.Second
 
-func (f *follower) update(ctx context.Context, row Result[*migration.Status], o migration.UpdateOptions) (*migration.Update, error) {
+func (f *follower) update(ctx context.Context, c chore, o migration.UpdateOptions) (*migration.Update, error) {
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
 		_ = ctxtime.Sleep(work, updateGrace) // the update may end first
 		cancel()
 	})()
-	w, err := f.openRow(row, f.set.optionsOf(row.Name))
+	w, err := f.openRow(c.row, f.set.optionsOf(c.row.Name))
 	if err != nil {
 		return nil, err
 	}
 	defer w.Close()
+	w.session().Shared.InForceSince = c.inForceSince
 	return w.UpdateWith(work, o)
 }
 

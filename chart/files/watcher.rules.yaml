@@ -230,6 +230,17 @@
     for: 10m
     labels:
       severity: warning
+  - alert: MirrorComparisonBehind
+    annotations:
+      description: Records are copied faster than they are compared. A record that
+        expires first is never verified.
+      runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorcomparisonbehind
+      summary: The comparison of {{ $labels.migration }} falls behind
+    expr: max by (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="comparison-behind"})
+      > 0
+    for: 2m
+    labels:
+      severity: warning
   - alert: MirrorRecordsExpiring
     annotations:
       description: The records that wait to be copied have used up half of the retention
@@ -261,7 +272,7 @@
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationfailed
       summary: Migration {{ $labels.migration }} needs attention
     expr: max by (namespace, job, migration) (flinkmm2_stage{namespace="__NAMESPACE__",job="__NAME__-migration",stage=~"failed|overtaken|astray"})
-      > 0 unless on (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|retention|no-files"}
+      > 0 unless on (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|comparison-behind|retention|no-files"}
       or flinkmm2_disrupted{namespace="__NAMESPACE__",job="__NAME__-migration"} >
       0)
     for: 10m

@@ -38,7 +38,7 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
 {{- else }}
   {{- range $key, $value := dict "approve" $v.approve "accept" $v.accept "acceptance" $v.acceptance "topics" $v.topics "rename" $v.rename "positions" $v.positions
     "flink.name" ($v.flink).name "connector.name" $v.connector.name "connector.file" $v.connector.file "connector.resource" $v.connector.resource
-    "connector.state" $v.connector.state "connector.start" $v.connector.start "rollback" $v.rollback
+    "connector.state" $v.connector.state "connector.start" $v.connector.start "connector.verify" (hasKey $v.connector "verify") "rollback" $v.rollback
     "generate.topicPattern" $v.generate.topicPattern "generate.savepoint" $v.generate.savepoint "step" (and (not $v.migrations) $v.step) }}
     {{- if $value }}{{ fail (printf "%s concerns one migration: move it to migrations.NAME.%s" $key $key) }}{{ end }}
   {{- end }}

@@ -15,6 +15,7 @@ spec:
   template:
     {{- $command := printf "watch --follow --%s --metrics-addr :9464" (empty .Values.apply | ternary "resume" "apply") }}
     {{- with .Values.followEvery }}{{ $command = print $command " --every " . }}{{ end }}
+    {{- with .Values.followBytesPerSecond }}{{ $command = print $command " --bytes-per-second " (int64 .) }}{{ end }}
     {{- /* A change replaces the pod, because the kubelet would need a minute to show it in the files. */}}
     {{- $files := include "flinkmm2.files" (list . (include "flinkmm2.migrations" . | fromJson)) }}
     {{- include "flinkmm2.programPod" (list . (dict "step" "follow" "command" $command "attempt" 1 "trigger" $files)) | nindent 4 }}

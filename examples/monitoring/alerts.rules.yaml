@@ -351,6 +351,14 @@ groups:
           summary: 'The connector of {{ $labels.migration }} falls behind'
           description: 'The source receives records faster than they are copied. Records are lost once the lag reaches the retention.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorfallsbehind
+      - alert: MirrorComparisonBehind
+        expr: 'max by (namespace, job, migration) (flinkmm2_failure{reason="comparison-behind"}) > 0'
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The comparison of {{ $labels.migration }} falls behind'
+          description: 'Records are copied faster than they are compared. A record that expires first is never verified.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorcomparisonbehind
       - alert: MirrorRecordsExpiring
         expr: 'max by (namespace, job, migration) (flinkmm2_failure{reason="retention"}) > 0'
         for: 2m
@@ -368,7 +376,7 @@ groups:
           description: 'The change was refused or has failed, or it has waited for an hour.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorupdatepending
       - alert: MirrorMigrationFailed
-        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"}) > 0 unless on (namespace, job, migration) (flinkmm2_failure{reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|retention|no-files"} or flinkmm2_disrupted > 0)'
+        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"}) > 0 unless on (namespace, job, migration) (flinkmm2_failure{reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|comparison-behind|retention|no-files"} or flinkmm2_disrupted > 0)'
         for: 10m
         labels: {severity: warning}
         annotations:

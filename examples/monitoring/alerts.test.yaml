@@ -1374,6 +1374,31 @@ tests:
       - eval_time: 20m
         alertname: MirrorFallsBehind
         exp_alerts: []
+  - name: 'MirrorComparisonBehind: the problem lasts'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_stage{job="mm2",namespace="mm2",migration="orders",stage="failed"}', values: '1x30'}
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="comparison-behind"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorComparisonBehind
+        exp_alerts:
+          - exp_labels: {job: 'mm2', migration: 'orders', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'The comparison of orders falls behind'
+              description: 'Records are copied faster than they are compared. A record that expires first is never verified.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorcomparisonbehind'
+      - eval_time: 20m
+        alertname: MirrorMigrationFailed
+        exp_alerts: []
+  - name: 'MirrorComparisonBehind: the problem has just begun'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_failure{job="mm2",namespace="mm2",migration="orders",reason="comparison-behind"}', values: '_x19 1x1'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorComparisonBehind
+        exp_alerts: []
   - name: 'MirrorMigrationTasksFailed: a task runs for a moment after each restart'
     interval: 1m
     input_series:

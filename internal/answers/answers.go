@@ -2,11 +2,14 @@
 package answers
 
 import (
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -27,7 +30,12 @@ type Shared struct {
 	// Down describes the Kafka clusters and the Connect cluster that have not answered.
 	Down []string
 
-	// MaxDuplicates and MustExist are those of [service.Connector].
+	// Pace, if not nil, is the read limit of all migrations together.
+	Pace *proof.Pace
+
+	// The next four are those of [service.Connector].
+	Earlier       *service.Listing
+	InForceSince  time.Time
 	MaxDuplicates *statetopic.Limit
 	MustExist     bool
 	// Files, if not nil, reads the state directory, which package migration does not know. It is called after the journal was read.

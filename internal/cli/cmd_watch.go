@@ -110,7 +110,7 @@ compares records after the rollback window.
 If -f is a directory of migrations, watch proves each one that was started and not rolled
 back, and prints a line for each. With --follow, it has no end, and a signal ends it with
 status 0. Each round reads the directory again, checks what status checks, and continues
-each proof from its saved progress, three at a time. --bytes-per-second limits each proof.
+each proof from its saved progress. The proofs take turns, and share --bytes-per-second.
 A stage or a problem is printed when it changes. No problem ends the process. proof.json and
 the journal change only if a round finds something new. The metrics get the label migration,
 and add the stage, what is copying, the connector's and tasks' state, lag and config drift.
@@ -176,7 +176,7 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 			a.awaitScrape(ctx, a.metrics.Comparison)
 		}
 		if proof == nil && err == nil {
-			a.note("nothing was compared, because the connector is stopped or deleted on purpose")
+			a.note("nothing was compared, because the connector is stopped or deleted on purpose, or connector.verify is false")
 			return nil
 		}
 		verdict := a.printProof(proof, err)
@@ -230,7 +230,7 @@ func (a *app) watchSet(ctx context.Context, o workspace.WatchOptions, f watchFla
 			case r.Err != nil:
 				text = "not compared"
 			default:
-				text = "skipped: not started, rolled back, or stopped on purpose"
+				text = "skipped: not started, rolled back, stopped on purpose, or connector.verify is false"
 			}
 			fmt.Fprintf(w, "%s\t%s\n", escape.Name(r.Name), text)
 		}
@@ -438,7 +438,7 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.follow.on, "follow", false, "keep verifying, in rounds, until the rollback window has passed; on a directory, without an end")
 	flags.BoolVar(&f.how.Apply, "apply", false, "with --follow, also apply each change of the files without a digest, and restart failed tasks")
 	flags.DurationVar(&f.follow.For, "for", 0, "with --follow, how long (default until the rollback window has passed since the start; on a directory, without an end)")
-	flags.Int64Var(&f.follow.BytesPerSecond, "bytes-per-second", 0, "with --follow, the read limit for both clusters together (default no limit)")
+	flags.Int64Var(&f.follow.BytesPerSecond, "bytes-per-second", 0, "with --follow, the average read rate of all comparisons, from both clusters together (default no limit)")
 	flags.BoolVar(&f.how.BeforeRestart, "mark-restart", false,
 		"before a planned restart of the workers: watch until the lag is zero, then save the task assignments and Connect's offsets in restart.json")
 	flags.BoolVar(&f.how.AfterRestart, "after-restart", false, "after the restart: prove that all tasks are running again and resumed from the saved offsets")

@@ -101,6 +101,8 @@ type ConnectorSection struct {
 	State string `json:"state"`
 	// Start is set for a copy that replaces no job: earliest, latest or a time in RFC 3339.
 	Start string `json:"start"`
+	// Verify is false if the records are not compared after the cutover.
+	Verify *bool `json:"verify,omitempty"`
 }
 
 // PositionsSection says where the old job's next offsets are read from.

@@ -33,8 +33,8 @@
 // one fetch of up to 12 MiB at a time instead.
 //
 // A response that takes two seconds halves the sizes, so that a slow link does not time out. With
-// [Streaming.Wait], which limits the read rate, only one fetch is in flight. The constants are in
-// schedule.go and connections.go.
+// [Streaming.Wait], which limits the read rate, only one fetch from a near cluster is in flight. The
+// constants are in schedule.go and connections.go.
 package kafkaread
 
 import (

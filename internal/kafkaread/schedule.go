@@ -27,6 +27,8 @@ const (
 	// A response that takes slowResponse halves the room, long before a request times out.
 	slowResponse = 2 * time.Second
 
+	// pacedResponse is the smallest share of the room for each request in flight, if the read rate is limited.
+	pacedResponse = 512 << 10
 	// leastFetch is the smallest share of the room that is fetched for a partition.
 	leastFetch = 64 << 10
 	// rangeBatches is the fewest batches in a range whose first offset is estimated. About one of
@@ -91,6 +93,7 @@ type sizes struct {
 	distant  bool
 	room     int64
 	response int64
+	flying   int   // how many requests may be in flight
 	share    int64 // of the room, for each cursor that has something to read
 }
 
@@ -114,6 +117,15 @@ func (s *Stream) sizes() sizes {
 	}
 	z.response = min(z.room/int64(max(responses, lanes)), s.maxBytes)
 	z.room = min(z.room, s.maxBytes)
+	switch {
+	case s.Wait == nil:
+		z.flying = math.MaxInt
+	case s.fastest >= distantLatency: // one connection may be too slow for the rate
+		z.flying = int(min(max(z.room/pacedResponse, 1), distantResponses))
+		z.response = min(z.response, z.room/int64(z.flying))
+	default:
+		z.flying = 1
+	}
 	z.share = z.room / int64(max(active, 1))
 	return z
 }
@@ -128,7 +140,7 @@ func (s *Stream) schedule(ctx context.Context) (pollAt time.Time) {
 	z, now := s.sizes(), time.Now()
 	// The lanes take turns, because the room may not suffice for all of them.
 	for quiet := 0; quiet < len(s.lanes); quiet++ {
-		if s.Wait != nil && s.flying > 0 {
+		if s.flying >= z.flying {
 			break
 		}
 		s.turn = (s.turn + 1) % len(s.lanes)
@@ -251,7 +263,7 @@ func (c *Cursor) fetchSize(z sizes, share int64, exact bool) (size int64, ranged
 	}
 	s := c.stream
 	size = min(share, z.response)
-	if c.shape.batch == 0 || s.Wait != nil {
+	if c.shape.batch == 0 || z.flying == 1 {
 		return size, false
 	}
 	if wide := max(z.response, rangeBatches*c.shape.batch); 2*wide <= share {

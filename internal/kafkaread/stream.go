@@ -28,7 +28,7 @@ type Streaming struct {
 	Isolation kgo.IsolationLevel
 	// Poll is the time between two fetches of a partition that was read to its end.
 	Poll time.Duration
-	// Wait, if set, is called before each fetch, and only one fetch is in flight at a time.
+	// Wait, if set, is called before each fetch. The fetches in flight then share the client's [kgo.FetchMaxBytes].
 	Wait func(context.Context)
 	// Taker returns the function that receives the pieces that one goroutine reads.
 	Taker func() func(id int, p *Piece)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -81,6 +82,25 @@ func Topics(ctx context.Context, admin Admin, topics ...string) (Cluster, error)
 		return Cluster{}, err
 	}
 	return clusterOf(meta)
+}
+
+// Updated returns a copy of a list of all topics, in which the named ones are read again.
+func (c Cluster) Updated(ctx context.Context, admin Admin, names []string) (Cluster, error) {
+	if len(names) == 0 {
+		return c, nil
+	}
+	now, err := Topics(ctx, admin, collect.SortedUnique(names)...)
+	if err != nil { // a list of all topics leaves out one that is denied
+		return Topics(ctx, admin)
+	}
+	c.Topics, c.LeaderEpochs = maps.Clone(c.Topics), maps.Clone(c.LeaderEpochs)
+	for name, t := range now.Topics {
+		c.Topics[name], c.LeaderEpochs[name] = t, now.LeaderEpochs[name]
+		if t.Missing() || errors.Is(t.Err, kerr.TopicAuthorizationFailed) {
+			delete(c.Topics, name)
+		}
+	}
+	return c, nil
 }
 
 // metadata repeats a Metadata request after a transient error.

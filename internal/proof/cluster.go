@@ -58,7 +58,7 @@ type clusterReader struct {
 	side     sideID
 	names    []string // of the topics to measure
 	fetcher  *kafkaread.Fetcher
-	pace     *pace
+	pace     *Pace
 	stream   *kafkaread.Stream
 
 	// The latest measurement, and why it is incomplete.
@@ -85,7 +85,7 @@ func (c *Cluster) describe(ctx context.Context, w sideID, names []string) error 
 
 // open describes the topics. It creates a client if the cluster has no Fetcher, or if the client must
 // keep a pace. The caller closes the result.
-func (c *Cluster) open(ctx context.Context, w sideID, names []string, p *pace) (*clusterReader, error) {
+func (c *Cluster) open(ctx context.Context, w sideID, names []string, p *Pace) (*clusterReader, error) {
 	if err := c.describe(ctx, w, names); err != nil {
 		return nil, err
 	}
@@ -158,7 +158,7 @@ type topicNames [2][]string
 
 func (n *topicNames) add(w sideID, topic string) { n[w] = append(n[w], topic) }
 
-func openClusters(ctx context.Context, source, target *Cluster, names topicNames, p *pace) (c clusterPair, err error) {
+func openClusters(ctx context.Context, source, target *Cluster, names topicNames, p *Pace) (c clusterPair, err error) {
 	if c.target, err = target.open(ctx, targetSide, names[targetSide], p); err != nil {
 		return c, err
 	}
@@ -229,12 +229,12 @@ const (
 	slowestPoll      = 250 * time.Millisecond
 )
 
-var _ kgo.HookBrokerRead = (*pace)(nil)
+var _ kgo.HookBrokerRead = (*Pace)(nil)
 
-// pace limits the bytes per second that all clients fetch together. The clients report the
+// A Pace limits the bytes per second that all clients fetch together. The clients report the
 // bytes that their connections read. Before each fetch, a reader waits until those bytes fit
 // the rate.
-type pace struct {
+type Pace struct {
 	limit int64
 
 	mu        sync.Mutex
@@ -242,17 +242,25 @@ type pace struct {
 	next      time.Time // the time at which all earlier bytes fit the rate
 }
 
-// newPace returns nil if there is no limit. The methods of a nil pace do nothing.
-func newPace(bytesPerSecond int64) *pace {
+// NewPace returns nil if there is no limit. The methods of a nil Pace do nothing.
+func NewPace(bytesPerSecond int64) *Pace {
 	if bytesPerSecond == 0 {
 		return nil
 	}
-	return &pace{limit: bytesPerSecond}
+	return &Pace{limit: bytesPerSecond}
+}
+
+// Limit returns the bytes for each second, or 0.
+func (p *Pace) Limit() int64 {
+	if p == nil {
+		return 0
+	}
+	return p.limit
 }
 
 // Paced returns a Reading whose scans share a limit of bytes for each second. Zero is no limit.
 func Paced(ctx context.Context, bytesPerSecond int64) kafkaread.Reading {
-	p := newPace(bytesPerSecond)
+	p := NewPace(bytesPerSecond)
 	if p == nil {
 		return kafkaread.Reading{}
 	}
@@ -265,12 +273,12 @@ func Paced(ctx context.Context, bytesPerSecond int64) kafkaread.Reading {
 // Bounds on the fetch size of a rate-limited client.
 const (
 	minFetch = 16 << 10
-	maxFetch = 4 << 20
+	maxFetch = 24 << 20
 )
 
 // options limits each fetch to the client's share of one second. A broker still returns
 // at least one whole batch, however large.
-func (p *pace) options() []kgo.Opt {
+func (p *Pace) options() []kgo.Opt {
 	if p == nil {
 		return nil
 	}
@@ -279,26 +287,29 @@ func (p *pace) options() []kgo.Opt {
 }
 
 // OnBrokerRead counts the bytes of fetch responses.
-func (p *pace) OnBrokerRead(_ kgo.BrokerMetadata, key int16, bytesRead int, _, _ time.Duration, _ error) {
+func (p *Pace) OnBrokerRead(_ kgo.BrokerMetadata, key int16, bytesRead int, _, _ time.Duration, _ error) {
 	if key == int16(kmsg.Fetch) {
 		p.add(bytesRead)
 	}
 }
 
-func (p *pace) add(bytesRead int) {
+func (p *Pace) add(bytesRead int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.bytesRead += int64(bytesRead)
 }
 
+// longestCredit is the longest pause that later fetches may make up for. A round trip would otherwise lower the rate.
+const longestCredit = 2 * time.Second
+
 // wait blocks until the bytes read so far fit the rate.
-func (p *pace) wait(ctx context.Context) {
+func (p *Pace) wait(ctx context.Context) {
 	if p == nil {
 		return
 	}
 	p.mu.Lock()
 	now := time.Now()
-	if p.next.Before(now) {
+	if now.Sub(p.next) > longestCredit {
 		p.next = now
 	}
 	p.next = p.next.Add(time.Duration(float64(p.bytesRead) / float64(p.limit) * float64(time.Second)))

@@ -73,6 +73,9 @@ type Comparer struct {
 	// expected one then counts as altered only after a later record arrives.
 	otherWriters bool
 	window       extent
+	// lacksWindow says that Known was not called after Resume. If a target record then needs those records,
+	// needsWindow is set, and the Comparer classifies no more.
+	lacksWindow, needsWindow bool
 
 	src      source
 	before   map[sum]int64 // records before C, by their offset
@@ -310,6 +313,9 @@ func (c *Comparer) applyRules(t Print) bool {
 		}
 	} else if !settled {
 		return false // it may equal the next source record
+	}
+	if c.needsWindow = c.lacksWindow && c.head < c.window.before; c.needsWindow {
+		return false
 	}
 	c.restoreRepeats()
 	c.interruptRun(c.head)

@@ -68,14 +68,17 @@ func (r *runner) leaderEpochs(p *partition) Epochs {
 
 // epochsOf returns the epochs that have not changed since the marks were checked.
 func (r *runner) epochsOf(p *partition) Epochs {
+	return r.firstEpochs[p.Source].sharedWith(r.leaderEpochs(p))
+}
+
+func (e Epochs) sharedWith(now Epochs) Epochs {
 	unchanged := func(first, now *int32) *int32 {
 		if first == nil || now == nil || *first != *now {
 			return nil
 		}
 		return now
 	}
-	first, now := r.firstEpochs[p.Source], r.leaderEpochs(p)
-	return Epochs{unchanged(first.Source, now.Source), unchanged(first.Target, now.Target)}
+	return Epochs{unchanged(e.Source, now.Source), unchanged(e.Target, now.Target)}
 }
 
 // markCheck is what the logs say about a Mark.
@@ -132,6 +135,9 @@ func (l *brokerLogs) checkMark(ctx context.Context, m *Mark) (markCheck, Diverge
 	d.Target = l.truncatedAt(ctx, targetSide, m.Epochs.Target, m.Target)
 	at := position{source: m.Source, target: m.Target, timestamp: m.Timestamp, mayFollow: m.Read - m.Copied + m.OutOfOrder}
 	if d.Source < 0 && d.Target < 0 {
+		if same := m.Epochs.sharedWith(l.leaderEpochs(l.p)); l.Incremental && !l.p.NoTopicID && same.Source != nil && same.Target != nil {
+			return markValid, d
+		}
 		return l.confirm(ctx, m, at), d
 	}
 	// Each lost target offset held at most one copy, and the copies of lost source records remain.

@@ -138,6 +138,9 @@
 // result as an uninterrupted run, even if earlier records have expired, except that a
 // record may be counted as foreign in one run and as older in the other.
 //
+// With [Options.Incremental], the window is left out for as long as each target record equals the
+// head, which needs none. At the first other record, the partition begins again with its window.
+//
 // A log can change behind a Mark, so divergence.go checks each one before it is used.
 //
 // A Mark can be taken only directly after a record that arrived in order, with nothing

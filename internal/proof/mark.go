@@ -132,6 +132,9 @@ func (c *Comparer) capture() Mark {
 		m.Window = m.Source
 		m.Timestamp = c.marks.resumed.Timestamp
 	}
+	if c.lacksWindow {
+		m.Window = max(c.marks.resumed.Window, m.Window-int64(max(0, c.window.before-c.head)))
+	}
 	return m
 }
 

@@ -99,6 +99,8 @@ type Partition struct {
 	// LatestValues accepts a compacted target of a source that is not compacted, if every key
 	// has the same latest value.
 	LatestValues bool
+	// LatestAgreed says that the latest values were compared after the last duplicate or foreign record that From counts.
+	LatestAgreed bool
 	// Age is about how long ago the record at Next was written. It shows whether a compacted source
 	// can have purged a later tombstone.
 	Age time.Duration
@@ -163,6 +165,11 @@ type Options struct {
 	// If Expired is not nil and Since is zero, the target has no copies of the source records before the spans.
 	Expired map[offsetmap.TopicPartition]int64
 
+	// Incremental is for a run that is one of many in a row, each from the marks of the last. It reads the window
+	// before a mark only once a record does not match, and the mark's own records only if a leader has changed.
+	// It starts the partitions in a random order, so that Bound does not always leave out the same ones.
+	Incremental bool
+
 	// Until says how far the run goes. Zero is each partition's End.
 	Until Until
 
@@ -172,6 +179,8 @@ type Options struct {
 	// BytesPerSecond limits the network bytes read from both clusters together, averaged
 	// over a few seconds. Zero means no limit.
 	BytesPerSecond int64
+	// Pace, if not nil, replaces BytesPerSecond with a limit that several runs share.
+	Pace *Pace
 
 	// Quiet ends the run early if, for this long, no source record reached the target in any
 	// partition, and the records that existed before were all dealt with or cannot be read.
@@ -228,6 +237,8 @@ func (o *Options) setDefaults() {
 	o.Partitions = slices.SortedFunc(slices.Values(o.Partitions), func(a, b Partition) int { return a.Source.Compare(b.Source) })
 }
 
+func (o *Options) readLimit() *Pace { return cmp.Or(o.Pace, NewPace(o.BytesPerSecond)) }
+
 // share is the part of the window that each partition has.
 func (o *Options) share() (before, ahead int) {
 	before = min(max(minBefore, o.Window/max(1, len(o.Partitions))), maxBefore)
@@ -258,8 +269,8 @@ func (o *Options) validate() error {
 	if countsRecords := o.Until.Kind == FirstRecords || o.Until.Kind == TotalRecords; countsRecords && o.Until.Records <= 0 {
 		bad("until %d records: want at least one", o.Until.Records)
 	}
-	if o.BytesPerSecond < 0 {
-		bad("%d bytes per second is negative", o.BytesPerSecond)
+	if limit := o.readLimit().Limit(); limit < 0 {
+		bad("%d bytes per second is negative", limit)
 	}
 	if o.Window < 0 {
 		bad("window %d is negative", o.Window)

@@ -13,7 +13,7 @@ import (
 
 func TestAPaceIsKeptOverBothClustersTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPace(1000)
+		p := NewPace(1000)
 		fetched := func(n int) { p.OnBrokerRead(kgo.BrokerMetadata{}, int16(kmsg.Fetch), n, 0, 0, nil) }
 		began := time.Now()
 		fetched(1500)
@@ -40,7 +40,7 @@ func TestAPaceIsKeptOverBothClustersTogether(t *testing.T) {
 			t.Errorf("it waited %s after its end", took)
 		}
 	})
-	unbound := newPace(0)
+	unbound := NewPace(0)
 	unbound.wait(t.Context())
 	if unbound.options() != nil {
 		t.Error("nothing is bounded, and clients have limits")

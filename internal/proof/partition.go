@@ -164,7 +164,9 @@ func (p *partition) begin(source, target bounds, lookback int64) {
 	}
 	p.lookback = max(p.next-lookback, source.start, 0)
 	p.source.position = p.lookback
-	if m := p.From; m != nil && m.Window > p.next {
+	if m := p.From; p.cmp.lacksWindow {
+		p.source.position = max(m.Source, source.start)
+	} else if m != nil && m.Window > p.next {
 		p.source.position = max(m.Window, source.start)
 	}
 	p.noteRemoved(sourceSide, p.next, source.start)

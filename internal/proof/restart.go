@@ -41,6 +41,9 @@ func (r *runner) newAttempt(index int, spec Partition, known restartFacts, previ
 	p.learned = known
 	p.cmp.inOrderTo = known.inOrderTo
 	p.cmp.share(&r.memory)
+	if m := p.From; m != nil && r.Incremental && previous == nil {
+		p.cmp.lacksWindow = m.Window < m.Source && len(m.Gaps)+len(m.Repeats) == 0 && r.Lookback == 0
+	}
 	source, target := r.source.bounds(p.Source), r.target.bounds(p.Target)
 	p.targetEndAtStart = target.readable
 	if previous != nil {

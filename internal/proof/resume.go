@@ -124,6 +124,9 @@ func (p *partition) resume(m *Mark) {
 	p.from = m.Source
 	p.targetEnd = m.Target
 	p.expired = m.Expired
+	if p.LatestAgreed {
+		p.latest.agreedAdditional = m.Repeated + m.Foreign
+	}
 	// Compaction may also have removed records since the earlier run.
 	if expiredUntimed := m.Expired > 0 && p.timestamps == Stamped; p.source.compacted || expiredUntimed {
 		p.cmp.Removed(0)

@@ -3,6 +3,7 @@ package proof
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -189,6 +190,41 @@ func TestAMarkThatIsNoneOfThePartitionIsRefused(t *testing.T) {
 		change(m)
 		if err := m.validate(p); err == nil || !strings.Contains(err.Error(), say) {
 			t.Errorf("%v, want %q", err, say)
+		}
+	}
+}
+
+// Each partition has another damage after its mark. In half of them, many records are equal.
+func TestAnIncrementalRunGivesTheSameResult(t *testing.T) {
+	t.Parallel()
+	c := startClusters(t)
+	const topic, partitions, marked, end = "orders", 200, 20, 40
+	c.topic(topic, partitions, nil)
+	random := rand.New(rand.NewPCG(1, 2))
+	var parts []Partition
+	var source, target []*kgo.Record
+	for p := range int32(partitions) {
+		rs := records(topic, p, 0, end)
+		for i := 0; i < end && p%2 == 0; i++ {
+			rs[i] = rs[random.IntN(end)]
+		}
+		leaves, resumes := marked+random.IntN(end-marked+1), random.IntN(end+1)
+		foreign := records(topic, p, end, random.IntN(5)/4)
+		source = append(source, copyOf(rs...)...)
+		target = append(target, copyOf(slices.Concat(rs[:leaves], foreign, rs[resumes:])...)...)
+		part := c.from(topic, p, 0, end, 0)
+		part.From = &Mark{Source: marked, Target: marked, Read: marked, Copied: marked, First: First{Source: nextOffset(0), Target: nextOffset(0)}}
+		parts = append(parts, part)
+	}
+	c.source.write(t, source...)
+	c.target.write(t, target...)
+	o := c.proof(parts...)
+	o.Lookback, o.Quiet = -1, time.Second
+	want := mustRun(t, o)
+	o.Incremental = true
+	for i, got := range mustRun(t, o).Partitions {
+		if w := want.Partitions[i]; got.Outcome != w.Outcome || got.Counts != w.Counts {
+			t.Errorf("%s is %s with %+v, want %s with %+v", got.Source, got.Outcome, got.Counts, w.Outcome, w.Counts)
 		}
 	}
 }

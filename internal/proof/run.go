@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -102,7 +103,7 @@ func prepare(ctx context.Context, o *Options) (_ *runner, err error) {
 		names.add(sourceSide, p.Source.Topic)
 		names.add(targetSide, p.Target.Topic)
 	}
-	if r.clusterPair, err = openClusters(ctx, &o.Source, &o.Target, names, newPace(o.BytesPerSecond)); err != nil {
+	if r.clusterPair, err = openClusters(ctx, &o.Source, &o.Target, names, o.readLimit()); err != nil {
 		return nil, err
 	}
 	if err := r.measure(ctx); err != nil {
@@ -119,6 +120,9 @@ func prepare(ctx context.Context, o *Options) (_ *runner, err error) {
 	r.guessStarts(ctx)
 	for i, spec := range o.Partitions {
 		r.admission.enqueue(r.newAttempt(i, spec, restartFacts{hasUntimedRecords: spec.From != nil && spec.From.Untimed}, nil))
+	}
+	if w := r.admission.waiting; o.Incremental {
+		rand.Shuffle(len(w), func(i, j int) { w[i], w[j] = w[j], w[i] })
 	}
 	r.noteUnmeasured()
 	r.undecided.Store(int64(len(r.parts)))
@@ -237,6 +241,9 @@ func (r *runner) update(p *partition) {
 	p.mu.Lock()
 	if p.skipsHandled {
 		p.skipHandled()
+	}
+	if !p.decided && p.cmp.needsWindow && p.restartWith == nil {
+		p.restartWith = new(p.learned)
 	}
 	// With a moving end, a partition that has left the order still needs its latest values at the last end offset.
 	decided := p.leaveOrder() && !p.moving

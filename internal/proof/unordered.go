@@ -82,7 +82,7 @@ type unordered struct {
 	groups   []*groupState
 	logs     logStates
 	digester *Digester
-	pace     *pace
+	pace     *Pace
 	idle     chan struct{} // signals that no log is being read
 
 	// mu guards the fields below, and the groups and logs, while the streams run.
@@ -197,7 +197,7 @@ func (l *logState) unread() int64             { return max(0, l.end-max(l.from, 
 func newUnordered(o Options) *unordered {
 	o.setDefaults()
 	return &unordered{
-		Options: o, digester: NewDigester(o.Ignore), pace: newPace(o.BytesPerSecond),
+		Options: o, digester: NewDigester(o.Ignore), pace: o.readLimit(),
 		entries: &spill{limit: spillEntries}, idle: make(chan struct{}, 1),
 	}
 }

@@ -181,7 +181,7 @@ func (p *partition) evaluate(target, source bounds) bool {
 	case p.isUnreadable():
 		p.decide()
 		return true
-	case p.alignment != aligned, p.restartWith != nil, p.hasReadEnoughSource() && p.alignsAgain():
+	case p.alignment != aligned, p.restartWith != nil, p.cmp.needsWindow, p.hasReadEnoughSource() && p.alignsAgain():
 		return false
 	case p.rechecks.passed, p.limitReached() && p.rechecked(true):
 		return p.finish()
@@ -209,6 +209,9 @@ func (p *partition) classifyUpTo(b *barrier) bool {
 	if !sourceIsBehind {
 		c.Settle(nextOffset(b.target))
 		p.throttle()
+	}
+	if c.needsWindow {
+		return false
 	}
 	waitsForSource := sourceIsBehind && c.Waits()
 	mayNeedSearch := c.HasUnmatched() && !b.final

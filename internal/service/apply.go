@@ -86,7 +86,7 @@ func (u *updater) countDuplicates(ctx context.Context) {
 // compareBriefly continues the comparisons that have begun.
 func (u *updater) compareBriefly(ctx context.Context, o VerifyOptions, within time.Duration) {
 	topics := slices.DeleteFunc(u.topics(u.live), func(t *topic) bool { return len(t.progress.Partitions) == 0 })
-	if len(topics) == 0 {
+	if len(topics) == 0 || u.Unverified {
 		return
 	}
 	if _, err := u.compare(ctx, topics, newGoal(u.Now()), o, within); err == nil { // otherwise the next watch does it
@@ -232,13 +232,16 @@ func (u *updater) finish(ctx context.Context) error {
 	r.Config = u.After
 	r.ConfigDigest = u.ConfigDigest
 	r.Revision = u.Digest
+	if r.AppliedAt, r.AppliedBy = (time.Time{}), ""; u.req.Unattended {
+		r.AppliedAt, r.AppliedBy = u.Now(), u.Actor
+	}
 	r.Pending = nil
 	if err := u.remember(ctx); err != nil {
 		return hint.Next(fmt.Errorf("%w: the connector was updated, but that is not recorded: %w", outcome.ErrOutcomeUnknown, err), "{again}")
 	}
 	u.Applied = true
 	if u.does(Adopt) && u.State == statetopic.Running {
-		_, err := u.verify(ctx, VerifyOptions{Round: true}) // it fixes the offsets from which records are verified
+		_, err := u.verify(ctx, VerifyOptions{Round: true, offsetsOnly: u.Unverified}) // it fixes the offsets from which records are verified
 		u.saveQuietly(ctx, err)
 	}
 	return nil

@@ -24,6 +24,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -44,6 +45,10 @@ type Connector struct {
 	MaxDuplicates *statetopic.Limit
 	// MustExist says that the files describe neither a cutover nor a new copy.
 	MustExist bool
+	// Unverified says that the files turn the comparison off. A repair, a rollback and the end of the copy still compare.
+	Unverified bool
+	// InForceSince is when a watching process first saw the connector match these files. It may be zero.
+	InForceSince time.Time
 
 	Source, Target Cluster
 	Connect        Connect
@@ -54,6 +59,8 @@ type Connector struct {
 	Cutover *Cutover
 	// Listing saves [Connector.Status] its requests when many connectors are read together. It may be nil.
 	Listing *Listing
+	// Earlier, if not nil, lists all topics of a moment ago, so that only those of this connector are described again.
+	Earlier *Listing
 	// Jobs returns the ids of the running jobs with a name or an id on the old job's Flink cluster. It returns none if that cluster does not answer.
 	Jobs func(ctx context.Context, name string) []string
 	// HowToStop says how a person stops a job for good.
@@ -82,6 +89,13 @@ type Cluster struct {
 	Admin   preflight.Admin
 	Options []kgo.Opt
 	Client  *kgo.Client
+}
+
+// describe returns the settings of those of the topics that can be described. A comparison reports the others.
+func (c Cluster) describe(ctx context.Context, names []string) map[string]proof.Topic {
+	topics, unknown, _ := proof.DescribeOrAssume(ctx, c.Client, names...)
+	maps.DeleteFunc(topics, func(name string, _ proof.Topic) bool { return unknown[name] != nil })
+	return topics
 }
 
 // Connect is the part of [connectrest.Client] that this package uses.
@@ -166,6 +180,11 @@ func (c *Connector) readListed(ctx context.Context) (*state, error) {
 	if err := s.findRecord(); err != nil {
 		return nil, err
 	}
+	if c.Listing == nil && c.Earlier != nil {
+		if err := s.describeAgain(ctx); err != nil {
+			return nil, err
+		}
+	}
 	s.live = s.unmasked(s.live)
 	s.completeRecord()
 	s.importProofs()
@@ -173,7 +192,7 @@ func (c *Connector) readListed(ctx context.Context) (*state, error) {
 }
 
 func (s *state) readClusters(ctx context.Context) (err error) {
-	if l := s.Listing; l != nil {
+	if l := cmp.Or(s.Listing, s.Earlier); l != nil {
 		s.source, s.target, s.version = l.Source, l.Target, l.Version
 		return nil
 	}
@@ -185,6 +204,23 @@ func (s *state) readClusters(ctx context.Context) (err error) {
 	}
 	plugins, _ := s.Connect.Plugins(ctx) // the next request reports workers that do not answer
 	s.version = VersionOf(plugins)
+	return nil
+}
+
+// describeAgain replaces what an earlier listing says of the connector's topics.
+func (s *state) describeAgain(ctx context.Context) (err error) {
+	var sources, targets []string
+	for _, t := range s.allTopics() {
+		if sources = append(sources, t.name); t.Target != "" {
+			targets = append(targets, t.Target)
+		}
+	}
+	if s.source, err = s.source.Updated(ctx, s.Source.Admin, sources); err != nil {
+		return fmt.Errorf("describe the source's topics: %w", err)
+	}
+	if s.target, err = s.target.Updated(ctx, s.Target.Admin, targets); err != nil {
+		return fmt.Errorf("describe the target's topics: %w", err)
+	}
 	return nil
 }
 

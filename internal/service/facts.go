@@ -25,6 +25,9 @@ type Facts struct {
 	Copies []Copy
 	// HasLag is false if the lag was not measured.
 	HasLag bool
+	// Unverified says that the files turn the comparison off.
+	Unverified bool
+	Behind     statetopic.Behind
 
 	// Found has the problems that concern the connector, its config or other writers.
 	Found Problems

@@ -160,7 +160,7 @@ func (s *state) estimate(topics []*topic, logs *Logs) (all []*queue) {
 func (s *state) refine(q *queue, logs *Logs) {
 	at := q.topic.progress.Partitions[q.Partition]
 	estimate := q.End
-	if q.counted = at.Copied > 0 && !at.SourceGaps && !at.TargetGaps && at.Fault == nil; q.counted {
+	if q.counted = at.Copied > 0 && !at.SourceGaps && !at.TargetGaps && at.Fault == nil && !s.Unverified; q.counted {
 		q.coarse = false
 		if estimate = at.Source + q.Target - at.Target - at.LaterRepeated - at.LaterForeign; estimate == q.End {
 			q.Next = q.End

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -24,13 +23,15 @@ type pass struct {
 	goal   *goal
 	o      VerifyOptions
 
-	source, target map[offsetmap.TopicPartition]offsetmap.Range
-	stored         offsets // nil if they could not be read
-	mayBeCompacted func(topic string) bool
-	skipped        []proof.PartitionReport // of the partitions that are not compared
+	source, target                 map[offsetmap.TopicPartition]offsetmap.Range
+	stored                         offsets                 // nil if they could not be read
+	sourceSettings, targetSettings map[string]proof.Topic  // see settings
+	skipped                        []proof.PartitionReport // of the partitions that are not compared
 
 	// isDoubled says that a partition has new copies and new duplicates, and mayBeDoubled that those are as many as a second copier makes.
 	isDoubled, mayBeDoubled bool
+	// isCutShort says that the comparison has used all its time.
+	isCutShort bool
 }
 
 func (s *state) newPass(topics []*topic, g *goal, o VerifyOptions) *pass {
@@ -50,7 +51,7 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 	var due []proof.Partition
 	for _, t := range topics {
 		for _, partition := range t.source.Partitions {
-			due = append(due, p.prepare(t, partition)...)
+			due = append(due, p.prepare(ctx, t, partition)...)
 		}
 	}
 	reports, marks, err := p.run(ctx, due, within)
@@ -66,6 +67,7 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 		judgeUnprovable(&reports[i], t.progress.Partitions[r.Source.Partition], p.target[r.Target])
 	}
 	p.note(reports, marks)
+	p.noteBehind(ctx, due, reports)
 	reports = append(reports, p.skipped...)
 	for _, r := range reports {
 		s.checkStored(byName[r.Source.Topic], r.Source.Partition, p.stored[r.Source], p.source[r.Source])
@@ -88,7 +90,6 @@ func (p *pass) measure(ctx context.Context) (err error) {
 			return fmt.Errorf("read the connector's offsets: %w", err)
 		}
 	}
-	p.mayBeCompacted = compacted(ctx, p.Source.Admin, sourceNames(p.topics))
 	var unmeasured *kafkaread.UnmeasuredError
 	p.target, err = kafkaread.Ranges(ctx, p.Target.Admin, targetNames(p.topics)...)
 	if err != nil && !errors.As(err, &unmeasured) {
@@ -142,20 +143,20 @@ func (p *pass) canCompare(t *topic, partition int32) bool {
 }
 
 // prepare returns what to compare of a partition, which may be nothing.
-func (p *pass) prepare(t *topic, partition int32) []proof.Partition {
+func (p *pass) prepare(ctx context.Context, t *topic, partition int32) []proof.Partition {
 	tp := t.sourceOf(partition)
 	_, wasFixed := p.goal.ends[tp]
 	if !p.canCompare(t, partition) {
 		return nil
 	}
-	at := p.positionOf(t, partition, p.source[tp], p.target[t.targetOf(partition)])
+	at := p.positionOf(ctx, t, partition, p.source[tp], p.target[t.targetOf(partition)])
 	hidden := proof.HiddenIn(p.source[tp], isolationOf(p.effective()))
 	at.SourceGaps = at.SourceGaps || hidden.From < hidden.To // the transaction will end with a marker
 	if !wasFixed && !p.o.Committed {
 		at.Hidden = p.hiddenSince(t, tp, at.Hidden, hidden)
 	}
 	t.setProgress(partition, at)
-	if isSticky(at.Fault) || at.Fault != nil && p.o.Round {
+	if isSticky(at.Fault) || at.Fault != nil && p.o.Round || at.Fault == nil && p.o.offsetsOnly {
 		p.skipped = append(p.skipped, t.lastReport(partition))
 		return nil
 	}
@@ -164,11 +165,28 @@ func (p *pass) prepare(t *topic, partition int32) []proof.Partition {
 		p.skipped = append(p.skipped, t.verifiedReport(partition))
 		return nil
 	}
+	if p.o.Round && p.isUnchanged(t, partition, at) {
+		t.progress.OtherWriter = p.goal.writers[t.name]
+		p.skipped = append(p.skipped, t.settledReport(partition))
+		return nil
+	}
 	one := p.partitionAt(t, partition, at, p.goal.ends[tp])
+	if p.o.Round && at.Settled != nil && !t.progress.ProvenAt.IsZero() {
+		one.LatestAgreed, one.Age = true, min(one.Age, p.Now().Sub(t.progress.ProvenAt))
+	}
 	if at.Hidden.End > 0 && at.Hidden.VisibleAt.Before(p.goal.at) {
 		one.Hidden = hidden
 	}
 	return []proof.Partition{one}
+}
+
+// isUnchanged reports whether both logs of a partition are as its last comparison has found them.
+func (p *pass) isUnchanged(t *topic, partition int32, at statetopic.PartitionProgress) bool {
+	isInEpoch := func(epochs []int32, epoch *int32) bool {
+		return int(partition) < len(epochs) && epochs[partition] == *cmp.Or(epoch, new(int32(-1)))
+	}
+	return at.Settled != nil && isInEpoch(t.sourceEpochs, at.SourceEpoch) && isInEpoch(t.targetEpochs, at.TargetEpoch) &&
+		valueOf(p.source[t.sourceOf(partition)].End) == at.Verified && valueOf(p.target[t.targetOf(partition)].End) == at.Settled.Target
 }
 
 // hiddenSince returns what is known of the offsets that an open transaction hides now.
@@ -215,9 +233,15 @@ func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Durat
 		return nil, nil, nil
 	}
 	o := p.proofOptions(within)
-	o.Partitions, o.BytesPerSecond, o.Progress = due, p.o.BytesPerSecond, p.o.Progress
+	o.Partitions, o.Pace, o.Progress = due, p.o.Pace, p.o.Progress
 	o.Marks = func(last []proof.PartitionMark) { marks = last }
+	o.Source.Topics, o.Target.Topics = p.settings(ctx)
+	if o.Incremental = p.o.Round; o.Incremental {
+		o.Source.Ranges, o.Target.Ranges = p.source, p.target
+	}
+	began := time.Now()
 	report, err := proof.Run(ctx, o)
+	p.isCutShort = time.Since(began) >= within
 	if err != nil {
 		return nil, nil, err
 	}
@@ -229,7 +253,7 @@ func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Durat
 }
 
 // positionOf returns where the comparison of a partition continues.
-func (p *pass) positionOf(t *topic, partition int32, source, target offsetmap.Range) statetopic.PartitionProgress {
+func (p *pass) positionOf(ctx context.Context, t *topic, partition int32, source, target offsetmap.Range) statetopic.PartitionProgress {
 	logStart := valueOf(source.Start)
 	_, found := t.progress.Partitions[partition]
 	if _, isRepaired := t.Repaired[partition]; t.Adopted && (!found && !isRepaired || t.progress.Since.IsZero()) {
@@ -244,7 +268,8 @@ func (p *pass) positionOf(t *topic, partition int32, source, target offsetmap.Ra
 	// The copies of the records from Connect's offset on may still arrive. They are recognized as repeated. A compacted topic may be
 	// compared by its latest values from the base on, so its base must not precede the copies that are searched.
 	at := startAt(statetopic.Position{Source: p.readableEnd(source), Target: valueOf(target.End)})
-	if !p.mayBeCompacted(t.name) {
+	sources, _ := p.settings(ctx)
+	if settings, known := sources[t.name]; known && !settings.Compacted {
 		at.Base.Source = min(at.Source, max(logStart, valueOf(p.stored[t.sourceOf(partition)].Next())))
 		at.NextBase = at.Base
 		at.Window = max(at.Base.Source, at.Source-window)
@@ -352,6 +377,19 @@ func (t *topic) verifiedReport(partition int32) proof.PartitionReport {
 	return r
 }
 
+// settledReport is the report of a partition that has not changed since a comparison settled it.
+func (t *topic) settledReport(partition int32) proof.PartitionReport {
+	at, r := t.progress.Partitions[partition], t.verifiedReport(partition)
+	r.Counts.Foreign, r.Untimed, r.Moved = at.Foreign+at.LaterForeign, at.Settled.Untimed, at.Copied > 0
+	if at.Copied > 0 {
+		r.Limits = []proof.Limit{{Kind: proof.LimitResumed, Count: at.Copied}}
+	}
+	if r.Compacted = at.Settled.LatestValues; r.Compacted {
+		r.Outcome, r.Limits = proof.PartitionProven, append(r.Limits, proof.Limit{Kind: proof.LimitLatestValues})
+	}
+	return r
+}
+
 func topicsByName(topics []*topic) map[string]*topic {
 	byName := map[string]*topic{}
 	for _, t := range topics {
@@ -360,14 +398,10 @@ func topicsByName(topics []*topic) map[string]*topic {
 	return byName
 }
 
-// compacted returns a function that reports whether one of the topics may be compacted. It asks at its first call.
-func compacted(ctx context.Context, admin preflight.Admin, topics []string) func(topic string) bool {
-	settings := sync.OnceValue(func() map[string]proof.Topic {
-		described, _ := proof.Describe(ctx, "", admin, topics...) // a topic that is not described may be compacted
-		return described
-	})
-	return func(topic string) bool {
-		described, known := settings()[topic]
-		return !known || described.Compacted
+// settings returns the settings of the topics. It asks at its first call.
+func (p *pass) settings(ctx context.Context) (sources, targets map[string]proof.Topic) {
+	if p.sourceSettings == nil && p.targetSettings == nil {
+		p.sourceSettings, p.targetSettings = p.Source.describe(ctx, sourceNames(p.topics)), p.Target.describe(ctx, targetNames(p.topics))
 	}
+	return p.sourceSettings, p.targetSettings
 }

@@ -205,6 +205,7 @@ func describeWriter(records int64, target offsetmap.TopicPartition) string {
 // advance returns the progress of a partition after a comparison. The mark may be nil.
 func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport, mark *proof.Mark) statetopic.PartitionProgress {
 	at.SourceEpoch, at.TargetEpoch = r.Epochs.Source, r.Epochs.Target
+	at.Settled = nil
 	if at.FirstCopy == nil && at.Copied == 0 && r.Counts.Copied > 0 && !isFault(r) {
 		at.FirstCopy = new(max(at.Source, valueOf(r.First.Source)))
 	}
@@ -247,6 +248,9 @@ func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport
 		at.Verified = end
 	}
 	at.Verified = max(at.Verified, at.Source)
+	if isComplete(r) {
+		at.Settled = &statetopic.Settled{Target: valueOf(r.TargetRead), LatestValues: hasLatestValues(r), Untimed: r.Untimed}
+	}
 	at.LaterRepeated = max(0, counts.Repeated+counts.Older-at.Repeated)
 	at.Excused += older
 	at.LaterExcused = max(0, counts.Older-older)

@@ -39,7 +39,7 @@ func (c *Connector) judged(ctx context.Context, withLag bool) (*Status, error) {
 		return nil, err
 	}
 	lost := s.unassignLostTasks()
-	f := Facts{Record: s.record, Managed: s.isManaged(), Wanted: s.State, Exists: s.exists, Connector: s.status}
+	f := Facts{Record: s.record, Managed: s.isManaged(), Wanted: s.State, Exists: s.exists, Connector: s.status, Unverified: s.Unverified}
 	if len(lost) > 0 {
 		f.Found.add(WorkerLost, "Connect reports tasks of connector %s as RUNNING on %s, but the workers' group has lost that worker: "+
 			"Connect moves its tasks after scheduled.rebalance.max.delay.ms", s.Name, english.Join(escape.Names(lost)))
@@ -86,6 +86,9 @@ func (s *state) readInService(ctx context.Context, f *Facts, withLag bool) {
 	s.judgeStore(ctx, f)
 	if s.phase() == statetopic.Absent {
 		return
+	}
+	if s.phase() == statetopic.Running && !s.Unverified {
+		f.Behind = s.progress.Behind
 	}
 	for _, name := range s.missing() {
 		f.Found.add(TopicMissing, "the source does not list topic %s, which the connector's topics name: remove it there, or create it, or let this login describe it", name)
@@ -372,7 +375,7 @@ func (s *state) judgeLogs(ctx context.Context, f *Facts, topics []*topic, logs *
 				f.Doubt = cmp.Or(f.Doubt, fmt.Sprintf("%s or its copy has had a new leader since the last comparison", t.sourceOf(partition)))
 			}
 		}
-		if sign := t.progress.OtherWriter; sign != "" && s.isActive() && !s.waivesWriters(t) {
+		if sign := t.progress.OtherWriter; sign != "" && s.isActive() && !s.Unverified && !s.waivesWriters(t) {
 			f.Found.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
 		}
 	}
@@ -396,7 +399,7 @@ func (s *state) judgeLogs(ctx context.Context, f *Facts, topics []*topic, logs *
 			f.Found.add(Damaged, "%s", l)
 		}
 	}
-	if !f.Found.Has(OtherWriter) && s.phase() == statetopic.Running { // the start of a stopped copy checks for another writer
+	if !f.Found.Has(OtherWriter) && !s.Unverified && s.phase() == statetopic.Running { // the start of a stopped copy checks for another writer
 		s.judgeGrowth(f, topics, logs)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file judges whether records wait for too long. A timestamp may be an old event time, so it alone never
@@ -56,7 +57,7 @@ func (s *state) judgeQueues(ctx context.Context, all []*queue, tasksRun bool) ma
 	if len(all) == 0 || !s.exists || s.isUpdating() {
 		return nil
 	}
-	settings, _ := proof.Describe(ctx, "source", s.Source.Admin, sourceNames(topicsOf(all))...) // a comparison reports a topic that cannot be described
+	settings := s.Source.describe(ctx, sourceNames(topicsOf(all)))
 	waits := map[*queue][]Wait{}
 	var late []*queue
 	for _, q := range all {
@@ -93,9 +94,7 @@ func (s *state) judgeQueues(ctx context.Context, all []*queue, tasksRun bool) ma
 
 // nearsRetention reports whether the first record of a queue has used up half of its retention.
 func (s *state) nearsRetention(q *queue, topic proof.Topic) bool {
-	byTime := topic.Retention > 0 && !q.oldest.IsZero() && s.Now().Sub(q.oldest) > topic.Retention/2
-	bySize := topic.RetentionBytes > 0 && q.log.Start > 0 && q.Next-q.log.Start < q.End-q.Next
-	return byTime || bySize
+	return s.isHalfExpired(topic, offsetmap.Range{Start: next(q.log.Start), End: next(q.End)}, q.Next, q.oldest.UnixMilli())
 }
 
 // hangs reports whether the comparisons have seen an open transaction hold a queue back for too long.

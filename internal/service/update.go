@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
@@ -259,10 +260,20 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 		}
 	}
 	u.Pending = len(u.Actions)+len(u.Keys)+len(u.Drift)+len(u.Rewinds) > 0 || pending != nil || u.changesPhase()
+	if u.undoesOtherWatcher() {
+		u.needsPerson = fmt.Sprintf("another watching process (%s) has applied other files at %s, and the two would undo each other's changes: "+
+			"stop one, or give both the same commit. Until then, this one changes nothing", escape.Line(u.record.AppliedBy), offsetmap.At(u.record.AppliedAt))
+	}
 	if u.Pending {
 		u.Digest, err = u.digest()
 	}
 	return u, err
+}
+
+// undoesOtherWatcher reports whether the difference has arisen from an unattended update, while the caller's files stayed the same.
+func (u *updater) undoesOtherWatcher() bool {
+	differs := len(u.Keys) > len(u.Drift) || u.changesPhase()
+	return differs && !u.InForceSince.IsZero() && u.record.AppliedAt.After(u.InForceSince)
 }
 
 // changesPhase reports whether the record must change, even if the connector is already as the files say.

@@ -24,30 +24,31 @@ type Kind int
 
 // These are the kinds of problem, the most urgent first.
 const (
-	JobRunning      Kind = iota // the old job runs again
-	OtherWriter                 // the last comparison found signs of another producer
-	Damaged                     // the target lacks records, or may lack them
-	Deleted                     // a person or an operator has deleted the connector
-	Misnamed                    // the files describe a running connector that does not exist
-	Halted                      // a person has stopped or paused it, or an update was interrupted
-	TaskFailed                  // the connector or a task is FAILED
-	KeepsFailing                // tasks were restarted repeatedly, and have not caught up since
-	ExpiringStopped             // retention will soon delete records that the stopped connector has not read
-	Expiring                    // it will soon delete, or has deleted, records that the running connector has not read
-	NoPartition                 // the target lacks a partition that the connector does not create
-	WorkerLost                  // Connect reports tasks as RUNNING on a worker that has died
-	TasksMissing                // not every task is running
-	NoProgress                  // records wait, although the tasks run
-	FallsBehind                 // the lag keeps growing
-	OpenTransaction             // a transaction on the source has held records back for too long
-	Duplicates                  // there are more duplicates than the limit
-	TopicMissing                // the config names a topic that the source does not have
-	NeverCopied                 // MirrorMaker 2 skips a topic that matches the config
-	Unverifiable                // it is not known which topics are copied, or where to
-	Unexplained                 // the target has grown by more than the source since the last comparison
-	Unreadable                  // a log could not be read
-	Unsaved                     // this process cannot save the progress of its comparison
-	Uncompacted                 // the state topic has a retention
+	JobRunning       Kind = iota // the old job runs again
+	OtherWriter                  // the last comparison found signs of another producer
+	Damaged                      // the target lacks records, or may lack them
+	Deleted                      // a person or an operator has deleted the connector
+	Misnamed                     // the files describe a running connector that does not exist
+	Halted                       // a person has stopped or paused it, or an update was interrupted
+	TaskFailed                   // the connector or a task is FAILED
+	KeepsFailing                 // tasks were restarted repeatedly, and have not caught up since
+	ExpiringStopped              // retention will soon delete records that the stopped connector has not read
+	Expiring                     // it will soon delete, or has deleted, records that the running connector has not read
+	NoPartition                  // the target lacks a partition that the connector does not create
+	WorkerLost                   // Connect reports tasks as RUNNING on a worker that has died
+	TasksMissing                 // not every task is running
+	NoProgress                   // records wait, although the tasks run
+	FallsBehind                  // the lag keeps growing
+	OpenTransaction              // a transaction on the source has held records back for too long
+	Duplicates                   // there are more duplicates than the limit
+	TopicMissing                 // the config names a topic that the source does not have
+	NeverCopied                  // MirrorMaker 2 skips a topic that matches the config
+	Unverifiable                 // it is not known which topics are copied, or where to
+	ComparisonBehind             // the rounds of the comparison do not keep up with the copy
+	Unexplained                  // the target has grown by more than the source since the last comparison
+	Unreadable                   // a log could not be read
+	Unsaved                      // this process cannot save the progress of its comparison
+	Uncompacted                  // the state topic has a retention
 )
 
 // A Problem is a current fact against a healthy copy.
@@ -110,10 +111,12 @@ var remedies = map[Kind]remedy{
 	TopicMissing:    {stage.Failed, update, "after you have removed the topic from the connector's topics, or corrected its name", ""},
 	NeverCopied:     {stage.Failed, update, "after you have added the topics that are not copied to the connector's topics.exclude", ""},
 	Unverifiable:    {stage.Failed, compare, "after the connector has copied a record of each topic", ""},
-	Unexplained:     {stage.Failed, compare, "", "to compare the new records"},
-	Unreadable:      {stage.Unknown, look, "", "in a moment, and check the brokers if it does not change"},
-	Unsaved:         {stage.Failed, compare, "after you fix the cause", ""},
-	Uncompacted:     {stage.Failed, look, "after you have made the state topic compacted", ""},
+	ComparisonBehind: {stage.Failed, compare, "", "to catch up once; then raise the watching process's --bytes-per-second, give it more processor time, " +
+		"or give this copy a process of its own. If the copy needs no proof, set connector.verify to false"},
+	Unexplained: {stage.Failed, compare, "", "to compare the new records"},
+	Unreadable:  {stage.Unknown, look, "", "in a moment, and check the brokers if it does not change"},
+	Unsaved:     {stage.Failed, compare, "after you fix the cause", ""},
+	Uncompacted: {stage.Failed, look, "after you have made the state topic compacted", ""},
 }
 
 // RepairStep is the next step after a comparison has found a fault.
@@ -151,6 +154,7 @@ func Judge(f Facts) Verdict {
 	}
 	if f.Managed {
 		j.addVerified()
+		j.addBehind()
 		j.addLag()
 	}
 	slices.SortStableFunc(j.Problems, func(a, b Problem) int { return cmp.Compare(a.Kind, b.Kind) })
@@ -193,6 +197,9 @@ func (j *judge) addVerified() {
 		if v.Unknown != "" {
 			j.Problems.add(Unverifiable, "topic %s cannot be verified, because %s", c.Topic, v.Unknown)
 		}
+		if j.Unverified {
+			continue
+		}
 		if v.Partial && v.Reread {
 			reread = append(reread, c.Topic)
 		} else if v.Partial {
@@ -223,6 +230,18 @@ func (j *judge) addVerified() {
 	}
 	if uncompared > 0 {
 		j.say("%s", describeUncompared(uncompared))
+	}
+}
+
+// addBehind says how many copies the rounds have had no time to compare.
+func (j *judge) addBehind() {
+	switch behind := "the comparison is " + english.Count(j.Behind.Offsets, "offset") + " behind the copy"; {
+	case j.Behind.Expiring:
+		j.Problems.add(ComparisonBehind, "%s, and has used up more than half of the retention: a record that expires first is never verified", behind)
+	case j.Behind.Growing:
+		j.Problems.add(ComparisonBehind, "%s, and has not gained on it since %s", behind, offsetmap.At(j.Behind.FewestAt))
+	case j.Behind.Offsets > 0:
+		j.say("%s", behind)
 	}
 }
 
@@ -313,7 +332,8 @@ func (j *judge) setLastProof() {
 	}
 	switch {
 	case j.LastProofAt.IsZero():
-	case hasFaults, len(j.unproven()) > 0, j.Doubt != "", j.Problems.Has(Damaged, Unexplained, OtherWriter, JobRunning, NeverCopied, Unverifiable, Unreadable):
+	case hasFaults, j.Unverified, len(j.unproven()) > 0, j.Doubt != "",
+		j.Problems.Has(Damaged, ComparisonBehind, Unexplained, OtherWriter, JobRunning, NeverCopied, Unverifiable, Unreadable):
 		j.LastProof = outdated
 	case !hasRecords:
 		j.LastProof = string(proof.NothingToCopy)
@@ -342,6 +362,8 @@ func (j *judge) judgeInService() {
 		j.Next.Why = "you can remove the migration's files"
 	case j.isStopped():
 		j.set(stage.Suspended, "the connector is %s on purpose", state)
+	case j.Unverified:
+		j.set(stage.Running, "%s, and its records are not compared, because connector.verify is false", is)
 	case j.Doubt != "":
 		j.set(stage.Running, "%s, and %s", is, j.Doubt)
 		j.Next = watch

@@ -28,7 +28,7 @@ type VerifyOptions struct {
 	Quiet time.Duration
 	// Patient makes Within limit only that wait.
 	Patient bool
-	// Round makes a single pass, and does not compare a partition with a known fault again. It implies VisibleOnly.
+	// Round makes a single pass, which reads only the new records, and none of a partition with a known fault. It implies VisibleOnly.
 	Round bool
 	// VisibleOnly does not wait for an open transaction on the source.
 	VisibleOnly bool
@@ -38,8 +38,11 @@ type VerifyOptions struct {
 	FromStart bool
 	// BeforeAdoption does the same for the topics whose earlier records were never compared.
 	BeforeAdoption bool
-	BytesPerSecond int64
+	Pace           *proof.Pace // may be nil
 	Progress       func(proof.Progress)
+
+	// offsetsOnly reads no records of a partition without a known fault.
+	offsetsOnly bool
 }
 
 func (o VerifyOptions) rereads(t *topic) bool {
@@ -50,7 +53,7 @@ func (o VerifyOptions) rereads(t *topic) bool {
 type Verification struct {
 	proof.Report
 	Record statetopic.Record
-	// Idle says that the connector is stopped or deleted on purpose.
+	// Idle says that the connector is stopped or deleted on purpose, or that its files turn the comparison off.
 	Idle bool
 	// Expected has the source partitions whose foreign records do not show another producer.
 	Expected map[offsetmap.TopicPartition]bool
@@ -114,11 +117,15 @@ func (c *Connector) Verify(ctx context.Context, o VerifyOptions) (*Verification,
 		return &Verification{Idle: true}, nil
 	}
 	o.Committed = o.Committed || isIdle
+	o.offsetsOnly = c.Unverified && !o.FromStart
+	if o.Round {
+		o.Within <<= s.progress.Behind.Doublings
+	}
 	v, err := s.verify(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	v.Idle = isIdle
+	v.Idle = isIdle || c.Unverified
 	return v, nil
 }
 
@@ -173,9 +180,9 @@ func (s *state) verifyWhile(ctx context.Context, o VerifyOptions, patience int) 
 			copied, arrived = v.Total.Copied, time.Now()
 		}
 		isQuiet := o.Quiet > 0 && time.Since(arrived) >= o.Quiet
-		isOver := o.Round || isQuiet || time.Until(deadline) < passInterval || s.isIdle() || g.rereading || hasFault
+		isOver := o.Round || o.offsetsOnly || isQuiet || time.Until(deadline) < passInterval || s.isIdle() || g.rereading || hasFault
 		isLast := isOver || !waits && !isUnsure
-		if !waits && !o.Committed || isLast && !o.Round && !o.Committed {
+		if !waits && !o.Committed || isLast && !o.Round && !o.Committed && !o.offsetsOnly {
 			s.progress.Doubt = doubtOf(v.Report)
 		}
 		if isLast {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -16,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
@@ -293,7 +295,7 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 	target, _ := kafkaread.Ranges(ctx, u.Target.Admin, targetTopics...) // the connector may have yet to create a topic
 	request = preflight.DeliveryRequest{
 		Isolation: isolationOf(u.live), TargetTopic: func(topic string) string { return targets[topic] },
-		SourceMayBeCompacted: compacted(ctx, u.Source.Admin, sourceNames(g.topics)), MayBeCompacted: compacted(ctx, u.Target.Admin, targetTopics),
+		SourceMayBeCompacted: compacted(ctx, u.Source, sourceNames(g.topics)), MayBeCompacted: compacted(ctx, u.Target, targetTopics),
 		From: map[offsetmap.TopicPartition]offsetmap.NextOffset{}, Ranges: ranges{},
 	}
 	catchingUp := map[int]bool{} // by task
@@ -348,4 +350,13 @@ func (u *updater) checkCopied(ctx context.Context, request preflight.DeliveryReq
 		return nil
 	}
 	return fmt.Errorf("records are waiting in %s, and are not copied: %s", &waiting, searchTheLog)
+}
+
+// compacted returns a function that reports whether one of the topics may be compacted. It asks at its first call.
+func compacted(ctx context.Context, c Cluster, topics []string) func(topic string) bool {
+	settings := sync.OnceValue(func() map[string]proof.Topic { return c.describe(ctx, topics) })
+	return func(topic string) bool {
+		described, known := settings()[topic]
+		return !known || described.Compacted
+	}
 }

@@ -243,7 +243,15 @@ func (r *Round) read(ctx context.Context, s *Session, at *site, servers answers.
 // Share lets the steps of a session use the round's state topic. Call it before the session connects.
 func (r *Round) Share(ctx context.Context, s *Session) {
 	if at, err := r.askSite(ctx, s); err == nil && len(at.down) == 0 {
-		s.Store = at.store
+		s.Shared.Store = at.store
+	}
+}
+
+// Lend lets the steps of a session use the round's Kafka clients and its lists of topics. Close the session before the round.
+func (r *Round) Lend(ctx context.Context, s *Session) {
+	if at, err := r.askSite(ctx, s); err == nil && len(at.down) == 0 {
+		s.Shared.SourceClient, s.Shared.TargetClient, s.Shared.Earlier = at.source.client, at.target.client, at.listing()
+		s.reached = true
 	}
 }
 

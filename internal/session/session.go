@@ -37,8 +37,8 @@ type Session struct {
 	// Copies is nil unless the migration is cut over with others of its job: see [migration.PlanRequest].
 	Copies map[string][]string
 
-	// Store, if not nil, is the state topic for the steps, which otherwise each read it from its start.
-	Store *statetopic.Store
+	// Shared has what the steps share with those of other sessions. Without its Store, each reads the state topic from its start.
+	Shared answers.Shared
 
 	// Dial sets these.
 	Steps        *migration.Migration
@@ -129,6 +129,10 @@ func (s *Session) onClose(closeClient func()) { s.closers = append(s.closers, cl
 
 // OpenKafka creates the clients of both clusters, which connect only when they are used.
 func (s *Session) OpenKafka() (err error) {
+	if s.Shared.SourceClient != nil {
+		s.SourceClient, s.TargetClient = s.Shared.SourceClient, s.Shared.TargetClient
+		return nil
+	}
 	if s.SourceClient, err = s.SourceCluster.NewClient(); err != nil {
 		return err
 	}
@@ -177,7 +181,8 @@ func (s *Session) connect(ctx context.Context, log journal.Journal) (err error) 
 
 // shared returns what the steps cannot learn from their options.
 func (s *Session) shared() answers.Shared {
-	shared := answers.Shared{Store: s.Store, MustExist: !s.ReplacesJob() && s.Connector.Start == ""}
+	shared := s.Shared
+	shared.MustExist = !s.ReplacesJob() && s.Connector.Start == ""
 	if limit := s.Attest.MaxDuplicates; limit != nil {
 		shared.MaxDuplicates = &statetopic.Limit{Count: limit.Value, By: limit.By}
 	}
@@ -210,6 +215,7 @@ func (s *Session) serviceOptions() []migration.Option {
 	if !s.Scratch {
 		options = append(options, migration.WithService(migration.Service{
 			Topic: s.State.Topic, State: s.Connector.State, Start: s.Connector.Start, Waivers: s.Waivers(config.OfCutover), Dir: s.Dir,
+			Unverified: s.Connector.Verify != nil && !*s.Connector.Verify,
 		}))
 	}
 	return append(options, s.StepsWith...)

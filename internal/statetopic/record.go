@@ -31,6 +31,9 @@ type Record struct {
 	Phase     Phase     `json:"phase"`
 	ChangedAt time.Time `json:"changedAt"`
 	By        string    `json:"by,omitempty"`
+	// AppliedAt is the time of the last update, if that was unattended. AppliedBy is the process that has made it.
+	AppliedAt time.Time `json:"appliedAt,omitzero"`
+	AppliedBy string    `json:"appliedBy,omitempty"`
 	// PausedAt is when a cutover or a rollback began its pause.
 	PausedAt time.Time `json:"pausedAt,omitzero"`
 	// Origin identifies the cutover that put the connector in service, and Revision the last update since.
@@ -141,6 +144,20 @@ type Progress struct {
 	Restarts Restarts `json:"restarts,omitzero"`
 	// Backlogs has the last two samples of the partitions that are behind, the older one first.
 	Backlogs []Sample `json:"backlogs,omitempty"`
+	Behind   Behind   `json:"behind,omitzero"`
+}
+
+// Behind describes the copies that the last round had no time to compare.
+type Behind struct {
+	// Offsets counts them. Fewest is the lowest count since a round last compared all.
+	Offsets  int64     `json:"offsets"`
+	Fewest   int64     `json:"fewest"`
+	FewestAt time.Time `json:"fewestAt"`
+	// Growing says that FewestAt is long ago, and Expiring that retention threatens them.
+	Growing  bool `json:"growing,omitempty"`
+	Expiring bool `json:"expiring,omitempty"`
+	// Doublings says how often the time of the next round is doubled.
+	Doublings int `json:"doublings,omitempty"`
 }
 
 // Clone returns a copy whose topics and partitions can be replaced. Its Topics is not nil.
@@ -239,8 +256,19 @@ type PartitionProgress struct {
 	SourceEpoch *int32 `json:"sourceEpoch,omitempty"`
 	TargetEpoch *int32 `json:"targetEpoch,omitempty"`
 
-	Hidden Hidden `json:"hidden,omitzero"`
-	Fault  *Fault `json:"fault,omitempty"`
+	// Settled is set if the last comparison has left nothing open below Verified.
+	Settled *Settled `json:"settled,omitempty"`
+	Hidden  Hidden   `json:"hidden,omitzero"`
+	Fault   *Fault   `json:"fault,omitempty"`
+}
+
+// Settled has what is needed to repeat the result of a comparison, while neither log grows.
+type Settled struct {
+	// Target is the offset up to which the target was read.
+	Target int64 `json:"target"`
+	// LatestValues says that only the latest value of each key was compared, and Untimed that the timestamps were not.
+	LatestValues bool `json:"latestValues,omitempty"`
+	Untimed      bool `json:"untimed,omitempty"`
 }
 
 // Hidden says that an open transaction has kept the source offsets below End from being read since a time.

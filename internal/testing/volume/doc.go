@@ -19,6 +19,15 @@
 //
 // Select rows with, for example, BENCHFLAGS='-bench Copy/hot/tuned'.
 //
+// # make bench-watch
+//
+// The program watches a directory, with the source 40 ms away. Two cores cannot also run the copy, so the benchmark
+// writes both logs, and an in-memory worker only reports running connectors. The records are JSON of 500 bytes, with lz4.
+//
+// "bytes" has 30 connectors and 1,000 partitions. It prints the mean size of the IP packets from each cluster in a round,
+// and the growth of the state topic. A plain consumer then reads the same records at once. "scale" has twice as many
+// connectors and partitions, and 100,000 records a second. It needs 20 GB in TMPDIR. Under load, one connector has four fifths.
+//
 // # make volume
 //
 // The tests act as a user does, and count the records with a plain consumer.

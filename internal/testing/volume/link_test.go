@@ -3,6 +3,7 @@
 package volume
 
 import (
+	"encoding/binary"
 	"fmt"
 	"net"
 	"os/exec"
@@ -23,6 +24,8 @@ import (
 type link struct {
 	lab.Listener
 	roundTrip atomic.Int64
+	// received counts the bytes of the IP packets that come from serverPort.
+	received, serverPort atomic.Int64
 }
 
 // requireOwnNetwork refuses to change the machine's network, whose loopback is up before the first test.
@@ -71,6 +74,8 @@ func newLink(t testing.TB, name string, subnet int) *link {
 	return l
 }
 
+const virtioHeader, ipHeader = 10, 20
+
 type packet struct {
 	due  time.Time
 	size int
@@ -96,6 +101,9 @@ func (l *link) forward(device int, closed *atomic.Bool) {
 		}
 		p := unused.Get().(*packet)
 		if p.read(device) {
+			if port := binary.BigEndian.Uint16(p.data[virtioHeader+ipHeader:]); int64(port) == l.serverPort.Load() {
+				l.received.Add(int64(p.size - virtioHeader))
+			}
 			p.due = time.Now().Add(time.Duration(l.roundTrip.Load()) / 2)
 			queue = append(queue, p)
 			continue
@@ -107,7 +115,6 @@ func (l *link) forward(device int, closed *atomic.Bool) {
 
 // read reads an IPv4 packet, and exchanges its addresses. That does not change its checksums.
 func (p *packet) read(device int) bool {
-	const virtioHeader = 10
 	p.size, _ = unix.Read(device, p.data[:])
 	header := p.data[virtioHeader:]
 	if p.size <= 0 || header[0]>>4 != 4 {

@@ -28,6 +28,7 @@ type cluster struct {
 
 func newCluster(t testing.TB, broker *lab.Broker, l *link) *cluster {
 	c := &cluster{Broker: broker, link: l, address: broker.Listeners[l.Name]}
+	l.serverPort.Store(int64(number(t, find(t, `\d+$`, c.address))))
 	c.admin = kadm.NewClient(c.client(t, kgo.MetadataMinAge(time.Second)))
 	return c
 }

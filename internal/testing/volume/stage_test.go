@@ -32,16 +32,26 @@ const (
 func TestDownload(t *testing.T) {
 	lab.Jars(t, lab.DefaultVersion)
 	flinklab.FetchCluster(t, flinklab.Flink1Tables)
-	build(t)
+	build(t, checkout)
+	buildCommit(t, *peer)
 }
 
-func build(t testing.TB) string {
+const checkout = "../../.."
+
+func build(t testing.TB, source string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "flinkmm2")
-	if out, err := exec.Command("go", "build", "-o", program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-C", source, "-trimpath", "-o", program, "./cmd/flinkmm2").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	return program
+}
+
+func buildCommit(t testing.TB, commit string) string {
+	t.Helper()
+	source := t.TempDir()
+	must(t, exec.Command("sh", "-c", `git -C "$0" archive "$1" | tar -x -C "$2"`, checkout, commit, source).Run())
+	return build(t, source)
 }
 
 // A stage holds the servers and the program.
@@ -54,10 +64,11 @@ type stage struct {
 	program        string
 }
 
-func newStage(t testing.TB) *stage {
+// newBrokers returns a stage without Flink and without a worker.
+func newBrokers(t testing.TB) *stage {
 	t.Helper()
 	runtime.GOMAXPROCS(runtime.NumCPU() + 4) // the links never wait for another goroutine
-	s := &stage{program: build(t)}
+	s := &stage{program: build(t, checkout)}
 	toSource, toTarget := newLink(t, "TOSOURCE", 1), newLink(t, "TOTARGET", 2)
 	setHeap(t, 768)
 	s.lab = lab.Start(t, lab.Options{
@@ -65,6 +76,12 @@ func newStage(t testing.TB) *stage {
 	})
 	s.source = newCluster(t, s.lab.Source, toSource)
 	s.target = newCluster(t, s.lab.Target, toTarget)
+	return s
+}
+
+func newStage(t testing.TB) *stage {
+	t.Helper()
+	s := newBrokers(t)
 	setHeap(t, 2048)
 	s.flink = flinklab.StartSession(t, flinklab.Flink1Tables)
 	// The timeouts are those of docker/mm2.

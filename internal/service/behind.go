@@ -1,0 +1,80 @@
+package service
+
+import (
+	"context"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file finds out whether the rounds of the comparison keep up with the copy.
+
+const (
+	// longestSetback is how long the uncompared copies may be more than they have been.
+	longestSetback = 5 * time.Minute
+	// MostDoublings limits how often the time of a round is doubled.
+	MostDoublings = 6
+)
+
+// noteBehind records how many copies a pass has left uncompared for lack of time.
+func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []proof.PartitionReport) {
+	if p.o.Committed || len(p.topics) < len(p.selected(p.effective())) {
+		return
+	}
+	began := map[offsetmap.TopicPartition]int64{}
+	for _, one := range due {
+		if began[one.Source] = valueOf(one.TargetEnd); one.From != nil {
+			began[one.Source] = one.From.Target
+		}
+	}
+	var now statetopic.Behind
+	var largest int64
+	isStuck, isThreatened, isOvertaken := false, false, false
+	byName := topicsByName(p.topics)
+	for _, r := range reports {
+		at := byName[r.Source.Topic].progress.Partitions[r.Source.Partition]
+		source, target := p.source[r.Source], p.target[r.Target]
+		left := valueOf(target.Stable) - at.Target
+		if !p.isCutShort || r.Outcome != proof.PartitionPending || left <= 0 {
+			continue
+		}
+		now.Offsets += left
+		if wasRead := valueOf(r.TargetRead) > began[r.Source]; wasRead && left > largest {
+			largest, isStuck = left, at.Target == began[r.Source]
+		}
+		isOvertaken = isOvertaken || at.Verified < valueOf(source.Start)
+		sources, targets := p.settings(ctx)
+		isThreatened = isThreatened || p.isHalfExpired(sources[r.Source.Topic], source, at.Source, at.Timestamp) ||
+			p.isHalfExpired(targets[r.Target.Topic], target, at.Target, at.Timestamp)
+	}
+	before := p.progress.Behind
+	if now.Offsets == 0 {
+		p.progress.Behind = now
+		return
+	}
+	if !p.o.Round { // a person's comparison may have had little time
+		return
+	}
+	now.Fewest, now.FewestAt = before.Fewest, before.FewestAt
+	shrinks := before.Offsets == 0 || now.Offsets < before.Fewest
+	if shrinks {
+		now.Fewest, now.FewestAt = now.Offsets, p.Now()
+	}
+	now.Expiring = isOvertaken || isThreatened && !shrinks
+	now.Growing = p.Now().Sub(now.FewestAt) >= longestSetback
+	// The position cannot move inside a run of duplicates, so one round must get through all of it.
+	if now.Doublings = max(0, before.Doublings-1); isStuck {
+		now.Doublings = min(before.Doublings+1, MostDoublings)
+	}
+	p.progress.Behind = now
+}
+
+// isHalfExpired reports whether the record at an offset has used up half of its retention. Its timestamp may be 0.
+func (s *state) isHalfExpired(topic proof.Topic, log offsetmap.Range, offset, timestamp int64) bool {
+	start, end := valueOf(log.Start), valueOf(log.End)
+	byTime := topic.Retention > 0 && timestamp > 0 && s.Now().Sub(time.UnixMilli(timestamp)) > topic.Retention/2
+	bySize := topic.RetentionBytes > 0 && start > 0 && offset-start < end-offset
+	return byTime || bySize
+}
