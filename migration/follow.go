@@ -111,6 +111,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	patience := w.o.Quiet
 	err = service.Follow(ctx, every, length, m.log, stores, func() error {
 		w.o.Within = max(min(patience, time.Until(ends)), shortestRound)
+		w.longestRound = min(longestRound, time.Until(ends))
 		p, err := w.compare(ctx)
 		switch isFinal := last == nil || errors.Is(err, outcome.ErrNotInService) || errors.As(err, new(*RefusedError)); {
 		case ctx.Err() != nil:
@@ -169,8 +170,8 @@ func (m *Migration) newRounds(ctx context.Context, plan *offsetmap.Plan, o Follo
 }
 
 // FollowOnce makes one round like those of [Migration.Follow], for a caller that follows many migrations
-// in turn. It continues from o.Checkpoint, compares for at most o.Every, and ends before an open
-// transaction, as [WatchOptions.VisibleOnly] does. It ignores o.Shard and o.Round.
+// in turn. It continues from o.Checkpoint, compares for o.Every, or longer if that was too short for any progress, and ends
+// before an open transaction, as [WatchOptions.VisibleOnly] does. It ignores o.Shard and o.Round.
 //
 // The round replaces the proof in the file at path, and is recorded in the journal, only if it
 // has found a fault or every record, and says something new. So neither changes while all is well.
@@ -188,7 +189,7 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 	o.Shard = Shard{}
 	w, done := m.newRounds(ctx, plan, o)
 	defer done()
-	w.omitsLag = true
+	w.omitsLag, w.longestRound = true, longestRound
 	if m.service == nil && w.past.Plan(plan.Digest).ProofFailed {
 		return ReadProof(path)
 	}

@@ -29,7 +29,7 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	}
 	o := service.VerifyOptions{
 		Within: cmp.Or(max(w.o.Within, 0), defaultWatchTimeout), Round: w.isRound, VisibleOnly: w.o.VisibleOnly, FromStart: w.o.FromStart, Pace: w.pace,
-		Quiet: w.o.Quiet, Progress: func(p proof.Progress) { w.showProgress(ctx, p) },
+		Longest: w.longestRound, Quiet: w.o.Quiet, Progress: func(p proof.Progress) { w.showProgress(ctx, p) },
 	}
 	v, err := w.judge.Verify(ctx, o)
 	if err != nil {

@@ -150,7 +150,8 @@ type watcher struct {
 	plan *offsetmap.Plan
 	o    WatchOptions
 	// pace is the read limit of Follow.
-	pace *proof.Pace
+	pace         *proof.Pace
+	longestRound time.Duration
 	// isRound is set for Follow. omitsLag is set if the caller measures the lag itself.
 	isRound, omitsLag bool
 	judge             *service.Connector

@@ -66,7 +66,7 @@ func (m *followed) runOf(s *migration.Status) string {
 func newFollower(s Set, open func() ([]member, error), o WatchOptions) *follower {
 	return &follower{
 		set: s, open: open, options: o, every: cmp.Or(o.Follow.Every, time.Minute), followed: map[string]*followed{},
-		turnSlots: make(chan struct{}, turnsAtOnce), proofSlots: make(chan struct{}, proofsAtOnce), busySlots: make(chan struct{}, proofsAtOnce-1),
+		turnSlots: make(chan struct{}, turnsAtOnce), proofSlots: make(chan struct{}, proofsAtOnce), busySlots: make(chan struct{}, proofsAtOnce/2),
 		pace: proof.NewPace(o.Follow.BytesPerSecond), latest: new(sharedRound),
 	}
 }

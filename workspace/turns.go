@@ -19,12 +19,12 @@ import (
 )
 
 // This file shares a follower's time among its connectors. Each has one turn in each round. A turn that uses
-// all its time is followed by another at once, but those never take the last slot, so that the others need not wait for them.
+// all its time is followed by another at once, but those take only half of the slots, so that the others need not wait for them.
 
 const (
 	// proofsAtOnce bounds the memory of a watch, which then does not depend on the number of migrations.
-	// A proof with a backlog holds about 50 MiB of fetched records.
-	proofsAtOnce = 3
+	// A proof with a backlog holds about 15 MiB of fetched records.
+	proofsAtOnce = 6
 	// turnsAtOnce is higher, so that the migrations of a silent server wait for it together.
 	turnsAtOnce = 32
 	// shortestTurn is the least time that a turn allows for a proof.
@@ -78,10 +78,13 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 		m.inTurn = true
 		first.Add(1)
 		f.background.Go(func() {
-			continues := f.awaitTurn(ctx, m, f.turnSlots)
+			continues := f.awaitTurn(ctx, m, f.turnSlots, nil)
 			for first.Done(); continues; {
-				continues = f.awaitTurn(ctx, m, f.busySlots)
+				continues = f.awaitTurn(ctx, m, f.busySlots, time.After(f.every/2))
 			}
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			m.inTurn = false
 		})
 	}
 	done := make(chan struct{})
@@ -92,9 +95,13 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 	return done
 }
 
-// awaitTurn takes a turn once it has one of the slots, and reports whether another must follow.
-func (f *follower) awaitTurn(ctx context.Context, m *followed, slots chan struct{}) bool {
-	slots <- struct{}{}
+// awaitTurn takes a turn once it has one of the slots, and reports whether another must follow. After giveUp, it leaves the turn to the next round.
+func (f *follower) awaitTurn(ctx context.Context, m *followed, slots chan struct{}, giveUp <-chan time.Time) bool {
+	select {
+	case slots <- struct{}{}:
+	case <-giveUp:
+		return false
+	}
 	defer func() { <-slots }()
 	f.mu.Lock()
 	row, run, round := m.row, m.runOf(m.row.Value), f.latest
@@ -109,8 +116,8 @@ func (f *follower) awaitTurn(ctx context.Context, m *followed, slots chan struct
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	result.run = run
-	m.last, m.inTurn = result, result.isCutShort
-	return m.inTurn
+	m.last = result
+	return result.isCutShort
 }
 
 // takeTurn reads the stored offsets, and continues the proof.

@@ -82,7 +82,11 @@ func (s *Stream) connection(ctx context.Context, l *lane) *connection {
 			best = c
 		}
 	}
-	if best.flying > 0 && l.large && s.fastest >= distantLatency && len(l.conns) < min(laneConnections, l.flying+1) && s.extras < extraConnections {
+	most := laneConnections
+	if s.Lean {
+		most = extraConnections
+	}
+	if best.flying > 0 && l.large && s.fastest >= distantLatency && len(l.conns) < min(most, l.flying+1) && s.extras < extraConnections {
 		c := new(connection)
 		l.conns = append(l.conns, c)
 		s.extras++

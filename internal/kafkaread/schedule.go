@@ -16,6 +16,8 @@ const (
 	nearRoom, distantRoom = 20 << 20, 24 << 20
 	// sharedRoom is the room of all scans together. They often run while a Stream has filled its own.
 	sharedRoom = 16 << 20
+	// leanRoom is the room with [Streaming.Lean].
+	leanRoom = 6 << 20
 	// leastRoom is what a slow link can reduce the room to.
 	leastRoom = 256 << 10
 	// The room is divided among at least this many responses.
@@ -28,7 +30,7 @@ const (
 	slowResponse = 2 * time.Second
 
 	// pacedResponse is the smallest share of the room for each request in flight, if the read rate is limited.
-	pacedResponse = 512 << 10
+	pacedResponse = 384 << 10
 	// leastFetch is the smallest share of the room that is fetched for a partition.
 	leastFetch = 64 << 10
 	// rangeBatches is the fewest batches in a range whose first offset is estimated. About one of
@@ -100,6 +102,9 @@ type sizes struct {
 func (s *Stream) sizes() sizes {
 	z := sizes{distant: s.fastest == 0 || s.fastest >= distantLatency, room: s.room}
 	responses := distantResponses
+	if s.Lean {
+		z.room, responses = min(z.room, leanRoom), distantFlying
+	}
 	if !z.distant {
 		z.room = min(z.room, nearRoom)
 		responses = nearResponses
@@ -121,7 +126,7 @@ func (s *Stream) sizes() sizes {
 	case s.Wait == nil:
 		z.flying = math.MaxInt
 	case s.fastest >= distantLatency: // one connection may be too slow for the rate
-		z.flying = int(min(max(z.room/pacedResponse, 1), distantResponses))
+		z.flying = int(min(max(z.room/pacedResponse, 1), int64(responses)))
 		z.response = min(z.response, z.room/int64(z.flying))
 	default:
 		z.flying = 1

@@ -30,6 +30,8 @@ type Streaming struct {
 	Poll time.Duration
 	// Wait, if set, is called before each fetch. The fetches in flight then share the client's [kgo.FetchMaxBytes].
 	Wait func(context.Context)
+	// Lean is for one of many Streams that run at once. It fetches less far ahead, in smaller responses, over more connections.
+	Lean bool
 	// Taker returns the function that receives the pieces that one goroutine reads.
 	Taker func() func(id int, p *Piece)
 	// Failed is told why a partition could not be read. The Stream tries again, unless it has

@@ -141,9 +141,9 @@ func (c *clusterReader) whyUnmeasured(tp offsetmap.TopicPartition) error {
 }
 
 // newStream creates the stream that reads all partitions. The callbacks are those of [kafkaread.Streaming].
-func (c *clusterReader) newStream(interval time.Duration, taker func() func(int, *kafkaread.Piece), failed func(int, error, bool)) {
-	o := kafkaread.Streaming{Isolation: kafkaread.Level(c.Isolation), Poll: min(interval/pollsPerInterval, slowestPoll), Taker: taker, Failed: failed}
-	o.Aborted = c.Aborted
+func (c *clusterReader) newStream(of *Options, taker func() func(int, *kafkaread.Piece), failed func(int, error, bool)) {
+	o := kafkaread.Streaming{Isolation: kafkaread.Level(c.Isolation), Poll: min(of.Interval/pollsPerInterval, slowestPoll), Taker: taker, Failed: failed}
+	o.Aborted, o.Lean = c.Aborted, of.Incremental
 	if c.pace != nil {
 		o.Wait = c.pace.wait
 	}

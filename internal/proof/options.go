@@ -167,7 +167,7 @@ type Options struct {
 
 	// Incremental is for a run that is one of many in a row, each from the marks of the last. It reads the window
 	// before a mark only once a record does not match, and the mark's own records only if a leader has changed.
-	// It starts the partitions in a random order, so that Bound does not always leave out the same ones.
+	// It begins with the partitions that are furthest behind, so that Bound does not always leave out the same ones.
 	Incremental bool
 
 	// Until says how far the run goes. Zero is each partition's End.

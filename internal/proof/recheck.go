@@ -33,6 +33,7 @@ const (
 type suspect struct {
 	sum   sum
 	below int64
+	time  int64
 }
 
 // recheckInput is what a Comparer has left for a recheck.
@@ -47,7 +48,7 @@ func (c *Comparer) noteSuspect(t Print) {
 	case c.faultIsConfirmed, !c.hasForgottenRecords():
 		c.faultIsConfirmed = true
 	case len(c.toRecheck.suspects) < maxSuspects:
-		c.toRecheck.suspects = append(c.toRecheck.suspects, suspect{t.sum, c.headOffset()})
+		c.toRecheck.suspects = append(c.toRecheck.suspects, suspect{t.sum, c.headOffset(), t.parts.time})
 	}
 }
 
@@ -129,11 +130,16 @@ func (r *recheck) confirmSuspects(ctx context.Context) {
 	if len(r.suspects) == 0 {
 		return
 	}
-	below := map[sum]int64{}
+	below, oldest := map[sum]int64{}, int64(math.MaxInt64)
 	for _, s := range slices.Backward(r.suspects) { // of equal suspects, the first counts
 		below[s.sum] = s.below
+		oldest = min(oldest, s.time)
 	}
-	r.scan(ctx, sourceSide, max(r.next, r.sourceStart), r.head, searchBytes, func(p Print) bool {
+	from := max(r.next, r.sourceStart)
+	if oldest > 0 { // equal records have equal timestamps
+		from = max(from, r.since(ctx, sourceSide, oldest-1, from))
+	}
+	r.scan(ctx, sourceSide, from, r.head, searchBytes, func(p Print) bool {
 		if p.offset < below[p.sum] {
 			delete(below, p.sum)
 		}

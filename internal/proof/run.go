@@ -111,7 +111,7 @@ func prepare(ctx context.Context, o *Options) (_ *runner, err error) {
 		return nil, err
 	}
 	for _, c := range r.sides() {
-		c.newStream(o.Interval, func() func(int, *kafkaread.Piece) { return r.taker(c.side) }, func(id int, err error, stopped bool) {
+		c.newStream(o, func() func(int, *kafkaread.Piece) { return r.taker(c.side) }, func(id int, err error, stopped bool) {
 			p := r.attempts.of(id)
 			p.failedToRead(c.side, err, stopped)
 			r.update(p)
@@ -121,8 +121,8 @@ func prepare(ctx context.Context, o *Options) (_ *runner, err error) {
 	for i, spec := range o.Partitions {
 		r.admission.enqueue(r.newAttempt(i, spec, restartFacts{hasUntimedRecords: spec.From != nil && spec.From.Untimed}, nil))
 	}
-	if w := r.admission.waiting; o.Incremental {
-		rand.Shuffle(len(w), func(i, j int) { w[i], w[j] = w[j], w[i] })
+	if o.Incremental {
+		r.admission.putOldestFirst()
 	}
 	r.noteUnmeasured()
 	r.undecided.Store(int64(len(r.parts)))
@@ -355,6 +355,15 @@ func (a *admission) enqueue(p *partition) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.waiting = append(a.waiting, p)
+}
+
+// putOldestFirst sorts the partitions by the time of their last compared record, and else at random.
+func (a *admission) putOldestFirst() {
+	w, noMark := a.waiting, new(Mark)
+	rand.Shuffle(len(w), func(i, j int) { w[i], w[j] = w[j], w[i] })
+	slices.SortStableFunc(w, func(p, q *partition) int {
+		return cmp.Compare(cmp.Or(p.From, noMark).Timestamp, cmp.Or(q.From, noMark).Timestamp)
+	})
 }
 
 // admit adds room, and starts the partitions that fit.

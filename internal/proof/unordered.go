@@ -249,7 +249,7 @@ func (u *unordered) run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	for _, c := range u.sides() {
-		c.newStream(u.Interval, u.taker, u.failed)
+		c.newStream(&u.Options, u.taker, u.failed)
 		streams.Go(func() { c.stream.Run(ctx) })
 	}
 	for round := 0; ; round++ {

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -12,7 +13,7 @@ import (
 // This file finds out whether the rounds of the comparison keep up with the copy.
 
 const (
-	// longestSetback is how long the uncompared copies may be more than they have been.
+	// longestSetback is how long the uncompared copies may fail to become fewer.
 	longestSetback = 5 * time.Minute
 	// MostDoublings limits how often the time of a round is doubled.
 	MostDoublings = 6
@@ -20,7 +21,8 @@ const (
 
 // noteBehind records how many copies a pass has left uncompared for lack of time.
 func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []proof.PartitionReport) {
-	if p.o.Committed || len(p.topics) < len(p.selected(p.effective())) {
+	isUnread := func(r proof.PartitionReport) bool { return r.Outcome == proof.PartitionUnread }
+	if p.o.Committed || len(p.topics) < len(p.selected(p.effective())) || !p.isCutShort && slices.ContainsFunc(slices.Concat(reports, p.skipped), isUnread) {
 		return
 	}
 	began := map[offsetmap.TopicPartition]int64{}
@@ -34,7 +36,8 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 	isStuck, isThreatened, isOvertaken := false, false, false
 	byName := topicsByName(p.topics)
 	for _, r := range reports {
-		at := byName[r.Source.Topic].progress.Partitions[r.Source.Partition]
+		progress := byName[r.Source.Topic].progress
+		at := progress.Partitions[r.Source.Partition]
 		source, target := p.source[r.Source], p.target[r.Target]
 		left := valueOf(target.Stable) - at.Target
 		if !p.isCutShort || r.Outcome != proof.PartitionPending || left <= 0 {
@@ -45,9 +48,10 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 			largest, isStuck = left, at.Target == began[r.Source]
 		}
 		isOvertaken = isOvertaken || at.Verified < valueOf(source.Start)
+		since := max(at.Timestamp, progress.ProvenAt.UnixMilli())
 		sources, targets := p.settings(ctx)
-		isThreatened = isThreatened || p.isHalfExpired(sources[r.Source.Topic], source, at.Source, at.Timestamp) ||
-			p.isHalfExpired(targets[r.Target.Topic], target, at.Target, at.Timestamp)
+		isThreatened = isThreatened || p.isHalfExpired(sources[r.Source.Topic], source, at.Source, since) ||
+			p.isHalfExpired(targets[r.Target.Topic], target, at.Target, since)
 	}
 	before := p.progress.Behind
 	if now.Offsets == 0 {
@@ -57,13 +61,12 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 	if !p.o.Round { // a person's comparison may have had little time
 		return
 	}
-	now.Fewest, now.FewestAt = before.Fewest, before.FewestAt
-	shrinks := before.Offsets == 0 || now.Offsets < before.Fewest
-	if shrinks {
-		now.Fewest, now.FewestAt = now.Offsets, p.Now()
+	now.Sample, now.SampledAt, now.Growing = before.Sample, before.SampledAt, before.Growing
+	shrinks := before.Offsets == 0 || now.Offsets < before.Sample
+	if p.Now().Sub(before.SampledAt) >= longestSetback {
+		now.Sample, now.SampledAt, now.Growing = now.Offsets, p.Now(), !shrinks
 	}
-	now.Expiring = isOvertaken || isThreatened && !shrinks
-	now.Growing = p.Now().Sub(now.FewestAt) >= longestSetback
+	now.Expiring = isOvertaken || isThreatened && (!shrinks || before.Expiring)
 	// The position cannot move inside a run of duplicates, so one round must get through all of it.
 	if now.Doublings = max(0, before.Doublings-1); isStuck {
 		now.Doublings = min(before.Doublings+1, MostDoublings)

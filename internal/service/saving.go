@@ -85,7 +85,7 @@ func (s *state) saveProgress(ctx context.Context, topics []*topic) {
 }
 
 // keepOthersWork takes over what other processes have saved since the progress was loaded: their
-// faults, their repairs, and the partitions that this one has not compared.
+// faults, their repairs, and the partitions that this one has not compared as far.
 func (s *state) keepOthersWork(ctx context.Context) {
 	if s.Store == nil || s.Store.Refresh(ctx) != nil {
 		return
@@ -109,13 +109,14 @@ func (s *state) keepOthersWork(ctx context.Context) {
 		s.progress.Topics[name] = ours
 		for partition, at := range theirs.Partitions {
 			was, wasKnown := loaded.Partitions[partition]
-			_, isOurs := ours.Partitions[partition]
+			own, isOurs := ours.Partitions[partition]
 			hasNewFault := at.Fault != nil && (was.Fault == nil || at.Fault.First < was.Fault.First)
 			isRepaired := wasKnown && isRepairedSince(was, at)
-			if own := ours.Partitions[partition].Fault; hasNewFault && !isRepaired && isSticky(own) {
-				at.Fault = covering(*own, at.Fault)
+			if hasNewFault && !isRepaired && isSticky(own.Fault) {
+				at.Fault = covering(*own.Fault, at.Fault)
 			}
-			if hasNewFault || isRepaired || !isOurs && !wasKnown {
+			isFurther := isOurs && own.Fault == nil && !isRepairedSince(own, at) && at.Verified > max(was.Verified, own.Verified)
+			if hasNewFault || isFurther || isRepaired || !isOurs && !wasKnown {
 				ours.Partitions[partition] = at
 			}
 		}

@@ -261,8 +261,9 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	}
 	u.Pending = len(u.Actions)+len(u.Keys)+len(u.Drift)+len(u.Rewinds) > 0 || pending != nil || u.changesPhase()
 	if u.undoesOtherWatcher() {
-		u.needsPerson = fmt.Sprintf("another watching process (%s) has applied other files at %s, and the two would undo each other's changes: "+
-			"stop one, or give both the same commit. Until then, this one changes nothing", escape.Line(u.record.AppliedBy), offsetmap.At(u.record.AppliedAt))
+		conflict := hint.Blockedf("the files are not applied, because another watching process (%s) has applied other files at %s, and the two would undo each other's changes",
+			escape.Line(u.record.AppliedBy), offsetmap.At(u.record.AppliedAt))
+		return u, hint.Next(conflict, "give both processes the same commit; or stop the other one, and restart this one")
 	}
 	if u.Pending {
 		u.Digest, err = u.digest()

@@ -239,7 +239,7 @@ func (j *judge) addBehind() {
 	case j.Behind.Expiring:
 		j.Problems.add(ComparisonBehind, "%s, and has used up more than half of the retention: a record that expires first is never verified", behind)
 	case j.Behind.Growing:
-		j.Problems.add(ComparisonBehind, "%s, and has not gained on it since %s", behind, offsetmap.At(j.Behind.FewestAt))
+		j.Problems.add(ComparisonBehind, "%s, and has not been catching up for five minutes", behind)
 	case j.Behind.Offsets > 0:
 		j.say("%s", behind)
 	}

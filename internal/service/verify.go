@@ -24,6 +24,8 @@ import (
 type VerifyOptions struct {
 	// Within limits the comparison, including the wait for records that are not on the target yet.
 	Within time.Duration
+	// Longest limits how far a Round extends Within, after rounds that were too short to make progress.
+	Longest time.Duration
 	// Quiet, if not zero, ends that wait once no record has arrived for so long.
 	Quiet time.Duration
 	// Patient makes Within limit only that wait.
@@ -119,7 +121,7 @@ func (c *Connector) Verify(ctx context.Context, o VerifyOptions) (*Verification,
 	o.Committed = o.Committed || isIdle
 	o.offsetsOnly = c.Unverified && !o.FromStart
 	if o.Round {
-		o.Within <<= s.progress.Behind.Doublings
+		o.Within = min(o.Within<<s.progress.Behind.Doublings, max(o.Within, o.Longest))
 	}
 	v, err := s.verify(ctx, o)
 	if err != nil {

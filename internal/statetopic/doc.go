@@ -3,7 +3,7 @@
 // The topic has one partition, and these kinds of key:
 //
 //	connector/KEY          a [Record], which only a cutover, an update or a rollback writes
-//	progress/KEY           a [Progress] without its topics; if it has them, as in earlier releases, the next three do not count
+//	progress/KEY           a [Progress] without its topics; if it has them, as in earlier releases, only the faults in the next three count
 //	topic/KEY/TOPIC        a [TopicProgress] without its partitions
 //	partition/KEY/TOPIC/N  a [PartitionProgress]
 //	proven/KEY             the time up to which most topics are verified

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -78,6 +77,8 @@ func (s *Store) Restore(ctx context.Context) (restored int, _ error) {
 	if err := s.Read(ctx); err != nil { // the last reading may have ended before it found them again
 		return 0, err
 	}
+	s.saving <- struct{}{}
+	defer func() { <-s.saving }()
 	lost := s.lostValues()
 	if err := s.writeAll(ctx, lost); err != nil {
 		return 0, err
@@ -85,17 +86,19 @@ func (s *Store) Restore(ctx context.Context) (restored int, _ error) {
 	return len(lost), nil
 }
 
-// lostValues returns the lost entries by their keys. So records come before their progress.
+// lostValues returns the lost entries in the order in which to write them. A partition counts only with its topic and its record, so it comes last.
 func (s *Store) lostValues() (lost []keyValue) {
 	s.reading <- struct{}{}
 	defer func() { <-s.reading }()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	var partitions []keyValue
 	for key, e := range s.entries {
-		if e.lost {
+		if e.lost && strings.HasPrefix(key, partitionPrefix) {
+			partitions = append(partitions, keyValue{key, e.value})
+		} else if e.lost {
 			lost = append(lost, keyValue{key, e.value})
 		}
 	}
-	slices.SortFunc(lost, func(a, b keyValue) int { return strings.Compare(a.key, b.key) })
-	return lost
+	return append(lost, partitions...)
 }

@@ -5,7 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
+	"hash/crc32"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,13 +29,15 @@ type topicPart struct {
 	Current bool `json:"current,omitempty"`
 }
 
-// A provenPart is all that changes while a connector is idle. Its counts show
+// A provenPart is all that changes while a connector is idle. Its last two fields show
 // whether the other parts belong to it, because a write can fail halfway, or cross another one.
 type provenPart struct {
 	At         time.Time `json:"at,omitzero"`
-	Current    int       `json:"current"`
+	Current    uint32    `json:"current"` // a checksum of the names of the current topics
 	Partitions int       `json:"partitions"`
 }
+
+func (p *provenPart) addCurrent(topic string) { p.Current += crc32.ChecksumIEEE([]byte(topic)) }
 
 // A partKey is the parsed key of a part. Owner is the key of the connector's record.
 type partKey struct {
@@ -95,20 +97,47 @@ func (s *Store) ProgressTime(key string) (last time.Time) {
 func (s *Store) Progress(key string) (Progress, error) {
 	parts := s.partsOf(key)
 	p, err := decode[Progress](s, parts[progressPrefix+key])
-	if isWhole := p.Topics != nil; isWhole || err != nil {
+	if err != nil {
 		return p.Clone(), err
 	}
-	p.Topics = map[string]TopicProgress{}
+	joined, err := s.join(key, parts)
+	if p.Topics == nil {
+		p.Topics = joined
+		return p, err
+	}
+	keepFaults(p.Topics, joined)
+	return p, err
+}
+
+// keepFaults adds the faults of the parts to the topics that an earlier release has written since, without reading the parts.
+func keepFaults(whole, parts map[string]TopicProgress) {
+	for name, t := range parts {
+		later, found := whole[name]
+		if !found || later.Partitions == nil {
+			whole[name] = t
+			continue
+		}
+		for partition, at := range t.Partitions {
+			if now, found := later.Partitions[partition]; at.Fault != nil && later.Epoch == t.Epoch && (!found || now.From == at.From) {
+				later.Partitions[partition] = at
+			}
+		}
+	}
+}
+
+// join returns the topics that are stored in parts.
+func (s *Store) join(key string, parts map[string]entry) (map[string]TopicProgress, error) {
+	joined := map[string]TopicProgress{}
 	proven, err := decode[provenPart](s, parts[provenPrefix+key])
 	topics, partitions := map[string]topicPart{}, map[string]map[int32]PartitionProgress{}
 	var found provenPart
 	for name, e := range parts {
 		switch k, _ := parsePart(name); {
 		case err != nil:
-			return p, err
+			return joined, err
 		case k.prefix == topicPrefix:
 			if topics[k.topic], err = decode[topicPart](s, e); topics[k.topic].Current {
-				found.Current++
+				found.addCurrent(k.topic)
 			}
 		case k.prefix == partitionPrefix:
 			if partitions[k.topic] == nil {
@@ -125,9 +154,9 @@ func (s *Store) Progress(key string) (Progress, error) {
 			t.ProvenAt = proven.At
 		}
 		t.Partitions = partitions[name]
-		p.Topics[name] = t.TopicProgress
+		joined[name] = t.TopicProgress
 	}
-	return p, err
+	return joined, err
 }
 
 // SaveProgress writes the parts of a record's progress that differ from those in the topic.
@@ -136,6 +165,8 @@ func (s *Store) SaveProgress(ctx context.Context, key string, p Progress) error 
 	if err != nil {
 		return err
 	}
+	s.saving <- struct{}{}
+	defer func() { <-s.saving }()
 	obsolete := s.partsOf(key)
 	parts = slices.DeleteFunc(parts, func(part keyValue) bool {
 		saved := obsolete[part.key]
@@ -143,7 +174,7 @@ func (s *Store) SaveProgress(ctx context.Context, key string, p Progress) error 
 		return !saved.lost && bytes.Equal(saved.value, part.value)
 	})
 	var deletions []keyValue
-	for name := range maps.Keys(obsolete) {
+	for name := range obsolete {
 		deletions = append(deletions, keyValue{key: name})
 	}
 	return s.writeAll(ctx, append(deletions, parts...))
@@ -169,7 +200,7 @@ func split(key string, p Progress) (parts []keyValue, failed error) {
 		part := topicPart{TopicProgress: t, Current: !t.ProvenAt.IsZero() && t.ProvenAt.Equal(proven.At)}
 		if part.Partitions = nil; part.Current {
 			part.ProvenAt = time.Time{}
-			proven.Current++
+			proven.addCurrent(name)
 		}
 		parts = append(parts, keyValue{topicPrefix + key + "/" + name, encoded(json.Marshal(part))})
 	}

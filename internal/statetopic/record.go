@@ -149,11 +149,11 @@ type Progress struct {
 
 // Behind describes the copies that the last round had no time to compare.
 type Behind struct {
-	// Offsets counts them. Fewest is the lowest count since a round last compared all.
-	Offsets  int64     `json:"offsets"`
-	Fewest   int64     `json:"fewest"`
-	FewestAt time.Time `json:"fewestAt"`
-	// Growing says that FewestAt is long ago, and Expiring that retention threatens them.
+	// Offsets counts them. Sample is an earlier count, which is renewed every few minutes.
+	Offsets   int64     `json:"offsets"`
+	Sample    int64     `json:"sample"`
+	SampledAt time.Time `json:"sampledAt"`
+	// Growing says that Sample is no lower than the one before it, and Expiring that retention threatens them.
 	Growing  bool `json:"growing,omitempty"`
 	Expiring bool `json:"expiring,omitempty"`
 	// Doublings says how often the time of the next round is doubled.

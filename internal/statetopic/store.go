@@ -38,6 +38,7 @@ type Store struct {
 	topic  string
 	client *kgo.Client
 
+	saving      chan struct{} // has an element while progress is saved or restored
 	reading     chan struct{} // has an element during a reading, and guards the fields up to mu
 	id          offsetmap.TopicID
 	epochs      []int32 // of its leader
@@ -82,7 +83,7 @@ func Open(topic string, options ...kgo.Opt) (*Store, error) {
 		return nil, fmt.Errorf("state topic %s: %w", topic, err)
 	}
 	return &Store{
-		topic: topic, client: client, reading: make(chan struct{}, 1), entries: map[string]entry{},
+		topic: topic, client: client, saving: make(chan struct{}, 1), reading: make(chan struct{}, 1), entries: map[string]entry{},
 		keys: map[string][]string{}, parts: map[string]map[string]bool{}, unsaved: map[string]*Unsaved{},
 	}, nil
 }

@@ -2,6 +2,7 @@ package statetopic
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -171,6 +172,20 @@ func TestAProgressThatLacksAPartProvesNothing(t *testing.T) {
 		check(t, cluster.DeleteRecords(Default, 0, 1))
 		if got := readProgress(t, open()).Topics["topic-0"]; !got.ProvenAt.IsZero() || len(got.Partitions) != 1 {
 			t.Errorf("got %+v, want one partition and no time", got)
+		}
+	})
+}
+
+func TestAnEarlierReleaseErasesNoFault(t *testing.T) {
+	withCluster(t, func(t *testing.T, _ *kfake.Cluster, open func() *Store) {
+		s, p := open(), progressOf(1, 2)
+		whole, err := json.Marshal(p)
+		check(t, err)
+		p.Topics["topic-0"].Partitions[1] = PartitionProgress{Fault: &Fault{Missing: 1}}
+		check(t, s.SaveProgress(t.Context(), "a/b/orders", p))
+		check(t, s.write(t.Context(), "progress/a/b/orders", whole))
+		if diff := cmp.Diff(p, readProgress(t, open())); diff != "" {
+			t.Errorf("(-saved +read):\n%s", diff)
 		}
 	})
 }

@@ -311,8 +311,9 @@ func (f *fleet) measureScale(b *testing.B) {
 	w.skip(*rounds)
 	cores := float64(processorTime(b, w.pid)-used) / float64(time.Since(began))
 	var oldest float64
+	reported := w.values(b, "round_timestamp_seconds")[0]
 	for _, at := range w.values(b, "verified_timestamp_seconds") {
-		oldest = max(oldest, w.values(b, "round_timestamp_seconds")[0]-at)
+		oldest = max(oldest, reported-at)
 	}
 	fmt.Printf("\n%d of %d connectors are proven, up to at most %.0f s before the last round's report, with %.2f cores\n", w.proven(b), len(f.topics), oldest, cores)
 
