@@ -46,7 +46,7 @@ func TestACLsNeedNeitherAFileNorABroker(t *testing.T) {
 			"source User:li: Describe and Read and DescribeConfigs on topic:pay", "target User:li: Describe and Read and DescribeConfigs on topic:pay_dr",
 			"source User:reader: Describe and Read on topic:eu.orders", "target User:mm2: Describe and Write on topic:eu.orders", "target User:mm2: Describe and Write on topic:pay_dr",
 			"target User:mm2: Write and Create on topic:mm2-offset-syncs.source.internal", "target User:mm2: Write on topic:flinkmm2-rehearsal-*",
-			"target User:li: Create and Read and Write on topic:mm2-flinkmm2.internal",
+			"target User:li: Create and Read and Write and DescribeConfigs on topic:mm2-flinkmm2.internal",
 		}},
 		"a pattern with an alias": {func(s *workspace.ACLSetup) {
 			s.TopicPattern, s.Naming, s.SourceAlias = `x\..*`, preflight.AliasInFront, "old"

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -30,12 +31,14 @@ type follower struct {
 	turnSlots  chan struct{}
 	proofSlots chan struct{}
 	busySlots  chan struct{}
+	reporting  chan struct{} // has an element during a report
 	pace       *proof.Pace
 	earlier    []member // those of the last round that had any
 
 	mu       sync.Mutex
 	followed map[string]*followed // by name
 	updating bool
+	reported []Result[*migration.Status] // the rows of this round, once it has reported them
 	latest   *sharedRound
 }
 
@@ -66,8 +69,8 @@ func (m *followed) runOf(s *migration.Status) string {
 func newFollower(s Set, open func() ([]member, error), o WatchOptions) *follower {
 	return &follower{
 		set: s, open: open, options: o, every: cmp.Or(o.Follow.Every, time.Minute), followed: map[string]*followed{},
-		turnSlots: make(chan struct{}, turnsAtOnce), proofSlots: make(chan struct{}, proofsAtOnce), busySlots: make(chan struct{}, proofsAtOnce/2),
-		pace: proof.NewPace(o.Follow.BytesPerSecond), latest: new(sharedRound),
+		turnSlots: make(chan struct{}, turnsAtOnce), proofSlots: make(chan struct{}, proofsAtOnce), busySlots: make(chan struct{}, busyAtOnce),
+		pace: proof.NewPace(o.Follow.BytesPerSecond), latest: new(sharedRound), reporting: make(chan struct{}, 1),
 	}
 }
 
@@ -86,7 +89,6 @@ func (f *follower) run(ctx context.Context) error {
 
 // round reads the status, begins the work that it calls for, and reports.
 func (f *follower) round(ctx context.Context) error {
-	nextRound := time.Now().Add(f.every)
 	members, err := f.open()
 	if err != nil {
 		return err
@@ -104,34 +106,17 @@ func (f *follower) round(ctx context.Context) error {
 	if f.options.Apply {
 		f.beginUpkeep(ctx, members, rows)
 	}
-	awaitTurns := func(limit time.Duration) (continues bool) {
-		select {
-		case <-turnsDone:
-		case <-time.After(limit):
-		case <-ctx.Done():
-		}
-		return ctx.Err() == nil
-	}
-	if !awaitTurns(f.every / 4) { // a report is more useful with this round's proofs
+	select { // a report is more useful with this round's proofs
+	case <-turnsDone:
+	case <-time.After(f.every / 4):
+	case <-ctx.Done():
 		return nil
 	}
-	failed := f.failedProofs()
-	f.report(rows)
-	if awaitTurns(time.Until(nextRound)) && f.failedProofs() > failed { // a lost record does not wait for the next report
-		f.report(rows)
-	}
-	return nil
-}
-
-func (f *follower) failedProofs() (n int) {
 	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, m := range f.followed {
-		if p := m.last.proof; p != nil && p.Missing+p.Altered > 0 {
-			n++
-		}
-	}
-	return n
+	f.reported = collect.NonNil(rows)
+	f.mu.Unlock()
+	f.report()
+	return nil
 }
 
 // openRow opens the migration of a row again. Its steps use the follower's state topic.
@@ -144,18 +129,24 @@ func (f *follower) openRow(row Result[*migration.Status], o Options) (*Workspace
 	return w, err
 }
 
-func (f *follower) report(rows []Result[*migration.Status]) {
-	if rounds := f.roundsOf(rows); f.options.Rounds != nil {
+// report passes on the rows of this round, unless that still waits for its turns.
+func (f *follower) report() {
+	f.reporting <- struct{}{}
+	defer func() { <-f.reporting }()
+	if rounds := f.rounds(); rounds != nil && f.options.Rounds != nil {
 		f.options.Rounds(rounds)
 	}
 }
 
-// roundsOf adds the last turns and updates to the rows, and logs what has changed.
-func (f *follower) roundsOf(rows []Result[*migration.Status]) []migration.Round {
+// rounds adds the last turns and updates to the rows, and logs what has changed.
+func (f *follower) rounds() []migration.Round {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	rounds := make([]migration.Round, len(rows))
-	for i, row := range rows {
+	if f.reported == nil {
+		return nil
+	}
+	rounds := make([]migration.Round, len(f.reported))
+	for i, row := range f.reported {
 		m := f.followed[row.Name]
 		r := migration.Round{Name: row.Name, Status: row.Value, UpdateErr: m.upkeep.err, Restarts: m.upkeep.restarts.attempts}
 		if run := m.runOf(row.Value); run != "" && run == m.last.run {

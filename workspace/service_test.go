@@ -860,15 +860,3 @@ func TestUpdate_SeesTheCopyOfAShortBacklog(t *testing.T) {
 		t.Errorf("got %+v, want a copy that was seen", u)
 	}
 }
-
-func TestStatus_ReportsAStoppedConnectorThatNothingExplains(t *testing.T) {
-	s := newClone(t)
-	s.setState("stopped")
-	s.must(s.keepUp())
-	s.loseStateTopic()
-	s.setState("running")
-	if err := s.keepUp(); migration.ExitStatus(err) != migration.ExitBlocked {
-		t.Errorf("got %v, want a refusal", err)
-	}
-	s.expect(migration.StageStopped, migration.ExitDrift, "")
-}

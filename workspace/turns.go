@@ -19,12 +19,12 @@ import (
 )
 
 // This file shares a follower's time among its connectors. Each has one turn in each round. A turn that uses
-// all its time is followed by another at once, but those take only half of the slots, so that the others need not wait for them.
+// all its time is followed by another at once, and those have slots of their own, so that neither kind waits for the other.
 
 const (
-	// proofsAtOnce bounds the memory of a watch, which then does not depend on the number of migrations.
+	// proofsAtOnce and busyAtOnce bound the memory of a watch, which then does not depend on the number of migrations.
 	// A proof with a backlog holds about 15 MiB of fetched records.
-	proofsAtOnce = 6
+	proofsAtOnce, busyAtOnce = 6, 2
 	// turnsAtOnce is higher, so that the migrations of a silent server wait for it together.
 	turnsAtOnce = 32
 	// shortestTurn is the least time that a turn allows for a proof.
@@ -42,6 +42,8 @@ type turnResult struct {
 	err        error
 	isCutShort bool
 }
+
+func (t turnResult) hasLoss() bool { return t.proof != nil && t.proof.Missing+t.proof.Altered > 0 }
 
 // A sharedRound lends its connections to the turns. Each round opens new ones, so that it uses a rotated secret.
 type sharedRound struct {
@@ -67,7 +69,7 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	earlier := f.followed
-	f.followed = make(map[string]*followed, len(rows))
+	f.followed, f.reported = make(map[string]*followed, len(rows)), nil
 	var first sync.WaitGroup
 	for _, row := range rows {
 		m := cmp.Or(earlier[row.Name], new(followed))
@@ -78,9 +80,9 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 		m.inTurn = true
 		first.Add(1)
 		f.background.Go(func() {
-			continues := f.awaitTurn(ctx, m, f.turnSlots, nil)
+			continues := f.awaitTurn(ctx, m, false)
 			for first.Done(); continues; {
-				continues = f.awaitTurn(ctx, m, f.busySlots, time.After(f.every/2))
+				continues = f.awaitTurn(ctx, m, true)
 			}
 			f.mu.Lock()
 			defer f.mu.Unlock()
@@ -95,8 +97,14 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 	return done
 }
 
-// awaitTurn takes a turn once it has one of the slots, and reports whether another must follow. After giveUp, it leaves the turn to the next round.
-func (f *follower) awaitTurn(ctx context.Context, m *followed, slots chan struct{}, giveUp <-chan time.Time) bool {
+// awaitTurn takes a turn once it has a slot, and reports whether another must follow. A busy
+// connector that gets no slot gives up, so that it has its turn in the next round.
+func (f *follower) awaitTurn(ctx context.Context, m *followed, isBusy bool) bool {
+	slots := f.turnSlots
+	var giveUp <-chan time.Time
+	if isBusy {
+		slots, giveUp = f.busySlots, time.After(f.every/2)
+	}
 	select {
 	case slots <- struct{}{}:
 	case <-giveUp:
@@ -111,17 +119,21 @@ func (f *follower) awaitTurn(ctx context.Context, m *followed, slots chan struct
 	defer round.turns.Done()
 	var result turnResult
 	if isDue {
-		result = f.takeTurn(ctx, &round.Round, row)
+		result = f.takeTurn(ctx, &round.Round, row, isBusy)
 	}
 	f.mu.Lock()
-	defer f.mu.Unlock()
+	isNewLoss := result.hasLoss() && !m.last.hasLoss()
 	result.run = run
 	m.last = result
+	f.mu.Unlock()
+	if isNewLoss { // it does not wait for the next round
+		f.report()
+	}
 	return result.isCutShort
 }
 
 // takeTurn reads the stored offsets, and continues the proof.
-func (f *follower) takeTurn(ctx context.Context, round *session.Round, row Result[*migration.Status]) (t turnResult) {
+func (f *follower) takeTurn(ctx context.Context, round *session.Round, row Result[*migration.Status], isBusy bool) (t turnResult) {
 	w, err := f.openRow(row, f.set.quiet().Options)
 	if err != nil {
 		t.err = err
@@ -142,8 +154,10 @@ func (f *follower) takeTurn(ctx context.Context, round *session.Round, row Resul
 		return t
 	}
 
-	f.proofSlots <- struct{}{}
-	defer func() { <-f.proofSlots }()
+	if !isBusy {
+		f.proofSlots <- struct{}{}
+		defer func() { <-f.proofSlots }()
+	}
 	o := *f.options.Follow
 	o.Every = max(shortestTurn, f.every/4)
 	if f.options.Apply { // it compares after the rollback window too

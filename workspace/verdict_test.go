@@ -268,7 +268,7 @@ func TestUpdate_StartsAStoppedConnectorWhoseStateIsLost(t *testing.T) {
 	}
 	f := blocked.Findings[0]
 	s.must(s.open().Waive(offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "li", Reason: "the old job is gone"}))
-	if _, err := s.open().UpdateWith(t.Context(), migration.UpdateOptions{Unattended: true}); !errors.Is(err, migration.ErrApproval) {
+	if _, err := s.open().UpdateWith(t.Context(), migration.UpdateOptions{Unattended: true}); migration.ExitStatus(err) != migration.ExitBlocked {
 		t.Fatalf("an unattended update gives %v, want it to need a person", err)
 	}
 	s.approve(migration.UpdateOptions{})

@@ -36,7 +36,7 @@ type WatchOptions struct {
 	// progress of another plan is moved to another file.
 	Resume bool
 	// Rounds, if not nil, is called by [Set.Watch] after each round of Follow. It gets every
-	// migration, in the order of their names. It is called again if a slow comparison then finds a lost record.
+	// migration, in the order of their names. It is called again if a slow comparison then finds a lost record. Calls never overlap.
 	Rounds func([]migration.Round)
 	// Apply needs Follow. It applies each change of the files without a digest, as [migration.UpdateOptions.Unattended]
 	// does, and restarts failed tasks. An attempt that fails is repeated after 1, 2, 4 and at most 32 rounds. Records are

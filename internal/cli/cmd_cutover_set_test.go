@@ -51,7 +51,8 @@ func TestCutover_OfADirectory(t *testing.T) {
 		t.Errorf("status %d, %v; want 0, and one document in which payments is proven:\n%s%s", status, err, out, errs)
 	}
 
-	out, _, status = typeIn(t, cutover+"--dry-run")
+	out, errs, status = typeIn(t, cutover+"--dry-run")
+	t.Log(errs)
 	wantInOutput(t, out, `^orders +cut over`)
 	if status == 0 || strings.Contains(out, "sha256:") {
 		t.Errorf("status %d, want a failure without a digest, because only broken files are left:\n%s", status, out)

@@ -235,8 +235,8 @@ func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Durat
 	o := p.proofOptions(within)
 	o.Partitions, o.Pace, o.Progress = due, p.o.Pace, p.o.Progress
 	o.Marks = func(last []proof.PartitionMark) { marks = last }
-	o.Source.Topics, o.Target.Topics = p.settings(ctx)
 	if o.Incremental = p.o.Round; o.Incremental {
+		o.Source.Topics, o.Target.Topics = p.settings(ctx)
 		o.Source.Ranges, o.Target.Ranges = p.source, p.target
 	}
 	began := time.Now()

@@ -128,6 +128,8 @@ func (c *Connector) Update(ctx context.Context, req Request) (*Update, error) {
 			u.saveQuietly(ctx, u.saveKnown(ctx))
 		}
 		return &u.Update, nil
+	case req.Unattended && u.unexplainedStop != "":
+		return &u.Update, hint.Next(hint.Blockedf("%s", u.unexplainedStop), "%s, if nothing else copies its topics", u.dryRunStep())
 	case req.Unattended && u.needsPerson != "" && !u.isUpdating():
 		return &u.Update, u.approve()
 	}

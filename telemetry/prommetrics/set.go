@@ -66,7 +66,7 @@ func (m *Watch) setRound(r migration.Round) {
 		set(gauges(registry, "failure", "1 for the reason why the migration is in the stage failed.", "reason"), 1, string(s.Failure))
 	}
 	setAge(gauges(registry, "lag_seconds", "Age of the oldest source record that is next to be copied; 0 if there is none."), s.LagSeconds)
-	if !s.LastProofAt.IsZero() && s.Topics != nil {
+	if !s.LastProofAt.IsZero() && s.Topics != nil && s.Failure != migration.FailureProof {
 		set(gauges(registry, "verified_timestamp_seconds", "The time up to which all records of the copy have been compared."), s.LastProofAt.Unix())
 	}
 	tasks := gauges(registry, "tasks", "The connector's tasks, by state.", "state")

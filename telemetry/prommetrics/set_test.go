@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
@@ -18,8 +19,11 @@ import (
 func healthyRound(name string) migration.Round {
 	stored, _ := offsetmap.Source(19)
 	return migration.Round{
-		Name:    name,
-		Status:  &migration.Status{Stage: migration.StageProven, Copying: "mirrormaker2", ConnectorState: "RUNNING", Tasks: map[string]int{"RUNNING": 2}, LagSeconds: new(1.5)},
+		Name: name,
+		Status: &migration.Status{
+			Stage: migration.StageProven, Copying: "mirrormaker2", ConnectorState: "RUNNING", Tasks: map[string]int{"RUNNING": 2}, LagSeconds: new(1.5),
+			LastProofAt: time.Unix(100, 0), Topics: map[string]string{"orders": "orders"},
+		},
 		Proof:   proofOfMany(1),
 		Offsets: map[offsetmap.TopicPartition]offsetmap.SourceOffset{{Topic: "orders"}: stored},
 	}

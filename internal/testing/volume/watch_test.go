@@ -196,6 +196,7 @@ type watcher struct {
 func watch(b *testing.B, program, dir string, flags ...string) *watcher {
 	args := append([]string{"-f", dir, "watch", "--follow", "--apply", "--every", every.String(), "--metrics-addr", "127.0.0.1:0"}, flags...)
 	cmd := exec.CommandContext(b.Context(), program, args...)
+	cmd.Env = append(os.Environ(), "GOGC=", "GOMEMLIMIT=")
 	log, err := cmd.StderrPipe()
 	must(b, err)
 	must(b, cmd.Start())
