@@ -321,7 +321,7 @@ func (f *fleet) measureScale(b *testing.B) {
 	time.Sleep(*every / 4) // the worst moment is just after a turn
 	f.losesOne.Store(true)
 	began = time.Now()
-	for len(w.values(b, `(?:partitions\{\S*"failed"|failure\{\S*"proof")`)) == 0 {
+	for len(w.values(b, `(?:proof_partitions\{\S*"failed"|failure\{\S*"proof")`)) == 0 {
 		if time.Sleep(time.Second); time.Since(began) > 5**every {
 			b.Fatal("the lost record is not in the metrics after five rounds")
 		}
