@@ -182,9 +182,8 @@ func (s *Store) SaveProgress(ctx context.Context, key string, p Progress) error 
 
 // split returns the parts of a progress. Each follows those that it makes a statement about.
 func split(key string, p Progress) (parts []keyValue, failed error) {
-	encoded := func(value []byte, err error) []byte {
-		failed = errors.Join(failed, err)
-		return value
+	add := func(part keyValue, err error) {
+		parts, failed = append(parts, part), errors.Join(failed, err)
 	}
 	var proven provenPart
 	for _, t := range p.Topics {
@@ -194,7 +193,7 @@ func split(key string, p Progress) (parts []keyValue, failed error) {
 	}
 	for name, t := range collect.InOrder(p.Topics) {
 		for partition, at := range collect.InOrder(t.Partitions) {
-			parts = append(parts, keyValue{partitionPrefix + key + "/" + name + "/" + strconv.Itoa(int(partition)), encoded(json.Marshal(at))})
+			add(encode(partitionPrefix+key+"/"+name+"/"+strconv.Itoa(int(partition)), at))
 			proven.Partitions++
 		}
 		part := topicPart{TopicProgress: t, Current: !t.ProvenAt.IsZero() && t.ProvenAt.Equal(proven.At)}
@@ -202,11 +201,17 @@ func split(key string, p Progress) (parts []keyValue, failed error) {
 			part.ProvenAt = time.Time{}
 			proven.addCurrent(name)
 		}
-		parts = append(parts, keyValue{topicPrefix + key + "/" + name, encoded(json.Marshal(part))})
+		add(encode(topicPrefix+key+"/"+name, part))
 	}
 	p.Topics = nil
-	parts = append(parts, keyValue{provenPrefix + key, encoded(json.Marshal(proven))}, keyValue{progressPrefix + key, encoded(json.Marshal(p))})
+	add(encode(provenPrefix+key, proven))
+	add(encode(progressPrefix+key, p))
 	return parts, failed
+}
+
+func encode[T Progress | provenPart | topicPart | PartitionProgress](key string, part T) (keyValue, error) {
+	value, err := json.Marshal(part)
+	return keyValue{key, value}, err
 }
 
 // Unsaved is progress that neither the topic nor a file has taken. The process continues from it.
