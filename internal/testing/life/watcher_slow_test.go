@@ -29,6 +29,7 @@ func TestWatcher_DoesNotGrow(t *testing.T) {
 			}
 			// The brokers' logs are in the same heap.
 			for _, p := range partitionsOf("orders") {
+				l.oracle.giveUp(p, func(*record) bool { return true })
 				for _, c := range []*kfake.Cluster{l.source, l.target} {
 					l.must(c.DeleteRecords(p.topic, p.index, c.PartitionInfo(p.topic, p.index).HighWatermark))
 				}
