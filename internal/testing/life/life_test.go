@@ -31,6 +31,7 @@ const (
 func TestMain(m *testing.M) {
 	http.DefaultTransport = &http.Transport{DialContext: dialAsProgram} // the product's clients clone it
 	debug.SetGCPercent(800)                                             // a life has a small heap, and much garbage
+	debug.SetMemoryLimit(2 << 30)                                       // the pools of closed clients survive one collection, and would raise each next goal
 	os.Exit(m.Run())
 }
 
