@@ -124,7 +124,9 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 			return nil
 		}
 		// Many duplicates or foreign records in a row must be classified within one round. Package service extends its rounds itself.
-		if patience = min(2*patience, max(longestRound, every)); m.service != nil && o.Shard == (Shard{}) || last == nil || p.Copied > last.Copied || history.FoundEveryRecord(p.Outcome) {
+		patience = min(2*patience, max(longestRound, every))
+		isOfService := m.service != nil && o.Shard == (Shard{})
+		if isOfService || last == nil || p.Copied > last.Copied || history.FoundEveryRecord(p.Outcome) {
 			patience = w.o.Quiet
 		}
 		before := last

@@ -101,7 +101,8 @@ const defaultWatchTimeout = 10 * time.Minute
 //
 // With [WithService], only the cutover's proof, Until and Shard begin at C. Any other call continues where the last comparison ended,
 // and the plan may be nil. Its error also has the problems of [Migration.Status]. Its proof is the plan's, and is journaled, if
-// the comparisons together cover every record from C on. There is none if the connector is stopped or deleted on purpose.
+// the comparisons together cover every record from C on. There is none if the connector is stopped or deleted on purpose,
+// or with [Service.Unverified].
 //
 // If records were compared, Watch returns the [Proof] even with an error. The journal
 // records the outcome and the SHA-256 of the proof file.

@@ -81,7 +81,8 @@ func (f *follower) beginTurns(ctx context.Context, rows []Result[*migration.Stat
 		first.Add(1)
 		f.background.Go(func() {
 			continues := f.awaitTurn(ctx, m, false)
-			for first.Done(); continues; {
+			first.Done()
+			for continues {
 				continues = f.awaitTurn(ctx, m, true)
 			}
 			f.mu.Lock()

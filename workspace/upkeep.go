@@ -161,7 +161,8 @@ func (f *follower) do(ctx context.Context, c chore) (failed bool) {
 	if err != nil && (u.err == nil || u.err.Error() != err.Error()) {
 		log.WarnOf(err, c.row.Path)
 	}
-	if u.err = err; applied {
+	u.err = err
+	if applied {
 		u.inForceSince = time.Now()
 	}
 	if mustWait := errors.Is(err, service.ErrPaused) || errors.Is(err, lock.ErrLocked); mustWait {

@@ -61,7 +61,8 @@ type WatchOptions struct {
 // The error is nil only if all records that Until and Shard select are proven, and there is no
 // [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
 // the proof says what was found. The proof is nil if nothing was compared, or if the plan was replaced meanwhile.
-// Both results are nil for a connector that is stopped or deleted on purpose, unless its status has a problem.
+// Both results are nil for a connector that is stopped or deleted on purpose, or whose connector.verify is false,
+// unless its status has a problem.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
 	if err := o.check(); err != nil {
 		return nil, err

@@ -26,6 +26,8 @@
 //	connections for fetches to one broker    1        up to 8
 //	ranges of one partition in flight        1        several
 //
+// With [Streaming.Lean], it fetches 6 MiB ahead, over up to 16 connections.
+//
 // A partition gets several ranges only if its share of the memory has room for two, which means that
 // at most four partitions are being read. A range begins at an estimated offset, and overlaps the
 // previous range by about one batch. A wrong estimate wastes the fetch, so a partition gets only as

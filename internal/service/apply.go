@@ -232,7 +232,8 @@ func (u *updater) finish(ctx context.Context) error {
 	r.Config = u.After
 	r.ConfigDigest = u.ConfigDigest
 	r.Revision = u.Digest
-	if r.AppliedAt, r.AppliedBy = (time.Time{}), ""; u.req.Unattended {
+	r.AppliedAt, r.AppliedBy = time.Time{}, ""
+	if u.req.Unattended {
 		r.AppliedAt, r.AppliedBy = u.Now(), u.Actor
 	}
 	r.Pending = nil

@@ -13,7 +13,7 @@ import (
 // This file finds out whether the rounds of the comparison keep up with the copy.
 
 const (
-	// longestSetback is how long the uncompared copies may fail to become fewer.
+	// longestSetback is how long the comparison may be behind without catching up.
 	longestSetback = 5 * time.Minute
 	// MostDoublings limits how often the time of a round is doubled.
 	MostDoublings = 6
@@ -22,12 +22,15 @@ const (
 // noteBehind records how many copies a pass has left uncompared for lack of time.
 func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []proof.PartitionReport) {
 	isUnread := func(r proof.PartitionReport) bool { return r.Outcome == proof.PartitionUnread }
-	if p.o.Committed || len(p.topics) < len(p.selected(p.effective())) || !p.isCutShort && slices.ContainsFunc(slices.Concat(reports, p.skipped), isUnread) {
+	isPartial := p.o.Committed || len(p.topics) < len(p.selected(p.effective()))
+	isInconclusive := !p.isCutShort && slices.ContainsFunc(slices.Concat(reports, p.skipped), isUnread)
+	if isPartial || isInconclusive {
 		return
 	}
 	began := map[offsetmap.TopicPartition]int64{}
 	for _, one := range due {
-		if began[one.Source] = valueOf(one.TargetEnd); one.From != nil {
+		began[one.Source] = valueOf(one.TargetEnd)
+		if one.From != nil {
 			began[one.Source] = one.From.Target
 		}
 	}
@@ -68,7 +71,8 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 	}
 	now.Expiring = isOvertaken || isThreatened && (!shrinks || before.Expiring)
 	// The position cannot move inside a run of duplicates, so one round must get through all of it.
-	if now.Doublings = max(0, before.Doublings-1); isStuck {
+	now.Doublings = max(0, before.Doublings-1)
+	if isStuck {
 		now.Doublings = min(before.Doublings+1, MostDoublings)
 	}
 	p.progress.Behind = now

@@ -211,7 +211,8 @@ func (s *state) readClusters(ctx context.Context) (err error) {
 func (s *state) describeAgain(ctx context.Context) (err error) {
 	var sources, targets []string
 	for _, t := range s.allTopics() {
-		if sources = append(sources, t.name); t.Target != "" {
+		sources = append(sources, t.name)
+		if t.Target != "" {
 			targets = append(targets, t.Target)
 		}
 	}
