@@ -107,6 +107,7 @@ type Comparer struct {
 	unsureFrom int
 	// targetIsCleaned is set once the target has lost records whose places equal ones can take.
 	targetIsCleaned bool
+	rechecksEarly   bool // see recheckEarly
 
 	toRecheck          recheckInput
 	paused             bool // a recheck is under way

@@ -71,7 +71,7 @@ func (p *partition) hasNoCommonOrder() bool {
 		return false
 	}
 	c := p.cmp.Counts()
-	sequencesDiffer := p.latest.targetCleaned || c.Unprovable+c.additional() > 0 || p.cmp.HasUnmatched()
+	sequencesDiffer := p.latest.targetCleaned || c.Unprovable > 0 || c.additional() > p.latest.agreedAdditional || p.cmp.HasUnmatched()
 	return c.Faults() == 0 && sequencesDiffer
 }
 
@@ -146,6 +146,8 @@ func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport) (w
 			}
 			if !r.parts[i].takeLatest(&reports[i], g) {
 				again = append(again, i)
+			} else if r.Incremental {
+				r.parts[i].markAgreement(reports[i], g)
 			}
 		}
 		due = again
@@ -253,6 +255,24 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) (done bool) {
 	}
 	*r = found
 	return true
+}
+
+// markAgreement moves the mark past the last copy, if the latest values have proven the partition. The next run
+// then compares in order again, and reads only the new records. Without timestamps, that copy may be one of a removed record.
+func (p *partition) markAgreement(r PartitionReport, g *groupState) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	last := g.source[0].found.last
+	if !p.latest.decides || r.Outcome != PartitionProven || !last.exists || !g.timed {
+		return
+	}
+	earlier := cmp.Or(p.From, new(Mark))
+	m := Mark{
+		Source: last.source.offset + 1, Window: last.source.offset, Target: last.target.offset + 1, Timestamp: last.source.time, First: r.First,
+		Copied: max(earlier.Copied, r.Counts.Copied), Repeated: r.Counts.Repeated, Foreign: max(earlier.Foreign, r.Counts.Foreign),
+	}
+	m.Read = m.Copied + m.Repeated + m.Foreign
+	p.mark = &m
 }
 
 // nameCompaction adds the limits that compaction puts on a report.

@@ -82,7 +82,8 @@ func (c *Comparer) needsRecheck() bool {
 
 // mustRecheckNow reports whether a recheck cannot wait until the target has everything.
 func (c *Comparer) mustRecheckNow() bool {
-	return c.olderIsFull() || len(c.toRecheck.suspects) > 0 || c.pairsInDoubt()
+	holdsBackMark := c.rechecksEarly && c.toRecheck.older.n > 0
+	return holdsBackMark || c.olderIsFull() || len(c.toRecheck.suspects) > 0 || c.pairsInDoubt()
 }
 
 // olderIsFull reports whether the list of older records must be emptied before more of
@@ -290,6 +291,17 @@ func (c *Comparer) applyRecheck(r *recheck) {
 		delete(c.examples, Older)
 	}
 	c.markIfWanted()
+}
+
+// recheckEarly is for a run that may not reach the end of the logs. Its marks cannot pass a record that awaits a recheck.
+func (r *runner) recheckEarly() {
+	for _, p := range r.parts {
+		p.mu.Lock()
+		if !p.decided {
+			p.cmp.rechecksEarly = true
+		}
+		p.mu.Unlock()
+	}
 }
 
 // recheck starts the rechecks that are due.

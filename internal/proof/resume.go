@@ -118,7 +118,7 @@ func (r *runner) readKnown(ctx context.Context, p *partition) error {
 // resume continues the comparison of an earlier run.
 func (p *partition) resume(m *Mark) {
 	p.cmp.Resume(*m)
-	if targetHasGaps := m.Target-p.targetEnd > m.Read; p.target.compacted && targetHasGaps {
+	if targetHasGaps := m.Target-p.targetEnd > m.Read; p.target.compacted && targetHasGaps && !p.LatestAgreed {
 		p.noteTargetCleaned()
 	}
 	p.from = m.Source

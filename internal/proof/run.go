@@ -54,6 +54,9 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	}
 	r.reportMarks()
 	r.concludeByKey(bounded, parts)
+	if o.Incremental { // see markAgreement
+		r.reportMarks()
+	}
 	for i, p := range r.parts {
 		parts[i].Epochs = r.epochsOf(p)
 	}
@@ -142,8 +145,12 @@ func (r *runner) watch(ctx context.Context) {
 	aligners := make(slots, alignConcurrency)
 	marked := time.Now()
 	r.measuredAt = marked
+	halfTime := marked.Add(r.Bound / 2)
 	tick := time.Tick(r.Interval)
 	for room := int64(admittedRecords); ; room = 0 {
+		if r.Incremental && time.Now().After(halfTime) {
+			r.recheckEarly()
+		}
 		done := r.evaluateAll()
 		if done && r.lagged && !r.measuredAtEnd { // the target was completed after the last measurement
 			r.measureAll(ctx)

@@ -12,14 +12,15 @@ import (
 // findings is what one pass over the entries found for a partition.
 type findings struct {
 	Counts
-	arrived           int64                  // records below the end that have a copy; unlike keys, they show all progress
-	orphans           int64                  // keys with a value on the target and no record on the source
-	ambiguous         bool                   // a key, or a record that lacks a copy, is also in another partition
-	witnesses         []witness              // the highest source offsets, in descending order
-	waits             offsetmap.NextOffset   // the lowest pending offset, if any
-	awaited           offsetmap.NextOffset   // the same, but only of records whose copy would be sure to be seen
-	purged            offsetmap.NextOffset   // the same, of tombstones whose copy compaction may have removed
-	first             First                  // the lowest source record that has a copy, if any
+	arrived           int64                // records below the end that have a copy; unlike keys, they show all progress
+	orphans           int64                // keys with a value on the target and no record on the source
+	ambiguous         bool                 // a key, or a record that lacks a copy, is also in another partition
+	witnesses         []witness            // the highest source offsets, in descending order
+	waits             offsetmap.NextOffset // the lowest pending offset, if any
+	awaited           offsetmap.NextOffset // the same, but only of records whose copy would be sure to be seen
+	purged            offsetmap.NextOffset // the same, of tombstones whose copy compaction may have removed
+	first             First                // the lowest source record that has a copy, if any
+	last              lastCopy
 	unmatched         int64                  // target records that equal no source record
 	replayed          bool                   // two of those are equal
 	orphanIsRewritten bool                   // the source has a record after the end for an orphan's key
@@ -36,6 +37,12 @@ type findings struct {
 
 	trimmedBelow int64 // see [PartitionReport.TrimmedBelow]
 	orphansBelow int64 // follows the last target record of an orphan, even of one that [Options.Expired] excuses
+}
+
+// lastCopy is the highest required source record that has a copy and equals no other, with its last copy.
+type lastCopy struct {
+	source, target entry
+	exists         bool
 }
 
 // A witness is a source record that has a copy, and equals no record before it or in another
@@ -272,6 +279,9 @@ func (m matching) concludeDigest(x *match) {
 	f := &m.found[s.log]
 	if f.first.Source.IsNone() || x.first < offsetOf(f.first.Source) {
 		f.first = First{Source: nextOffset(x.first), Target: nextOffset(t.offset)}
+	}
+	if isHigher := !f.last.exists || s.offset > f.last.source.offset; isHigher && x.required == 1 && x.source.n == 1 {
+		f.last = lastCopy{source: s, target: t, exists: true}
 	}
 	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
 	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {

@@ -270,7 +270,8 @@ func (s *state) noteProof(ctx context.Context, done Comparison) error {
 			}
 		}
 	}
-	p.note(taken, done.Marks)
+	passesRemoved := func(m proof.PartitionMark) bool { return m.Mark.Expired+m.Mark.Unprovable > 0 } // a later comparison judges those records
+	p.note(taken, bySource(collect.Without(done.Marks, passesRemoved)))
 	p.noteProven(complete)
 	if len(behind) > 0 { // the status compares the end offsets with the progress
 		if _, err := s.compare(ctx, slices.Collect(maps.Values(behind)), newGoal(s.Now()), VerifyOptions{Round: true}, quietPass); err != nil {

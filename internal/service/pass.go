@@ -65,6 +65,9 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 			s.diverge(t, r.Source.Partition, r.Divergence)
 		}
 		judgeUnprovable(&reports[i], t.progress.Partitions[r.Source.Partition], p.target[r.Target])
+		if !p.mayContinueFrom(marks[r.Source], &reports[i], t.progress.Partitions[r.Source.Partition]) {
+			delete(marks, r.Source)
+		}
 	}
 	p.note(reports, marks)
 	p.noteBehind(ctx, due, reports)
@@ -228,12 +231,13 @@ func (s *state) proofOptions(within time.Duration) proof.Options {
 }
 
 // run compares partitions.
-func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Duration) (_ []proof.PartitionReport, marks []proof.PartitionMark, _ error) {
+func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Duration) ([]proof.PartitionReport, map[offsetmap.TopicPartition]*proof.Mark, error) {
 	if len(due) == 0 {
 		return nil, nil, nil
 	}
 	o := p.proofOptions(within)
 	o.Partitions, o.Pace, o.Progress = due, p.o.Pace, p.o.Progress
+	var marks []proof.PartitionMark
 	o.Marks = func(last []proof.PartitionMark) { marks = last }
 	if o.Incremental = p.o.Round; o.Incremental {
 		o.Source.Topics, o.Target.Topics = p.settings(ctx)
@@ -249,7 +253,15 @@ func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Durat
 		targets, _ := kafkaread.Ranges(ctx, p.Target.Admin, targetNames(p.topics)...) // a partition that is not measured keeps waiting
 		proof.FindWithoutRecords(report.Partitions, p.stored, targets)
 	}
-	return report.Partitions, marks, nil
+	return report.Partitions, bySource(marks), nil
+}
+
+func bySource(marks []proof.PartitionMark) map[offsetmap.TopicPartition]*proof.Mark {
+	all := map[offsetmap.TopicPartition]*proof.Mark{}
+	for _, m := range marks {
+		all[m.Source] = &m.Mark
+	}
+	return all
 }
 
 // positionOf returns where the comparison of a partition continues.

@@ -119,6 +119,27 @@ func judgeUnprovable(r *proof.PartitionReport, at statetopic.PartitionProgress, 
 	}
 }
 
+// mayContinueFrom reports whether the next comparison may begin at a mark, which may be nil. That comparison will not see the
+// removed records before the mark. So an unfinished report is judged by them now, and fails if the connector has skipped them.
+func (p *pass) mayContinueFrom(mark *proof.Mark, r *proof.PartitionReport, at statetopic.PartitionProgress) bool {
+	if mark == nil || mark.Expired+mark.Unprovable == 0 || isSettled(*r) || isFault(*r) {
+		return true
+	}
+	logStart := max(at.Source, valueOf(p.source[r.Source].Start))
+	followsExpired := mark.Source > logStart && r.SourceExpired == logStart-at.Source
+	if !followsExpired || mark.HasFaults() || hasLatestValues(*r) {
+		return false
+	}
+	upToMark := *r
+	upToMark.Outcome = proof.PartitionUnprovable
+	upToMark.Counts.Unprovable = mark.Unprovable
+	judgeUnprovable(&upToMark, at, p.target[r.Target])
+	if isFault(upToMark) && mark.Unprovable == 0 {
+		*r = upToMark
+	}
+	return !isFault(upToMark)
+}
+
 func hasLatestValues(r proof.PartitionReport) bool {
 	return slices.ContainsFunc(r.Limits, func(l proof.Limit) bool { return l.Kind == proof.LimitLatestValues })
 }
@@ -144,19 +165,15 @@ func isSettled(r proof.PartitionReport) bool {
 }
 
 // note updates the progress of the compared partitions, with the signs of other writers.
-func (p *pass) note(reports []proof.PartitionReport, marks []proof.PartitionMark) {
+func (p *pass) note(reports []proof.PartitionReport, marks map[offsetmap.TopicPartition]*proof.Mark) {
 	byName := topicsByName(p.topics)
-	markOf := map[offsetmap.TopicPartition]*proof.Mark{}
-	for _, m := range marks {
-		markOf[m.Source] = &m.Mark
-	}
 	for _, r := range reports {
 		t, partition := byName[r.Source.Topic], r.Source.Partition
 		if r.Outcome == proof.PartitionUnread {
 			continue
 		}
 		before := t.progress.Partitions[partition]
-		after := p.advance(before, r, markOf[r.Source])
+		after := p.advance(before, r, marks[r.Source])
 		if sign := p.judgeWriters(t, r, before, &after); sign != "" {
 			p.goal.writers[t.name] = sign
 		}
@@ -233,7 +250,7 @@ func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport
 		if mark != nil && mark.Source == end {
 			at.Timestamp = mark.Timestamp
 		}
-	case mark != nil && !mark.HasFaults() && mark.Source > at.Source && (isSettled || mark.Expired == 0):
+	case mark != nil && !mark.HasFaults() && mark.Source > at.Source:
 		at.Position = statetopic.Position{Source: mark.Source, Target: mark.Target}
 		at.Copied, at.Repeated, at.Foreign = mark.Copied, mark.Repeated+mark.Older, mark.Foreign
 		older = mark.Older
@@ -243,9 +260,12 @@ func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport
 		at.Untimed = mark.Untimed
 		at.Window = max(at.Window, mark.Window, at.Source-window)
 	}
+	expired := max(0, r.SourceExpired-(before.Verified-before.Source))
 	if isSettled && end > at.Verified {
-		at.Uncompared += max(0, r.SourceExpired-(before.Verified-before.Source)) + counts.Unprovable
+		at.Uncompared += expired + counts.Unprovable
 		at.Verified = end
+	} else if !isSettled && mark != nil && at.Source > at.Verified {
+		at.Uncompared += expired + mark.Unprovable
 	}
 	at.Verified = max(at.Verified, at.Source)
 	if isComplete(r) {

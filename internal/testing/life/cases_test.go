@@ -5,14 +5,16 @@ import (
 	"testing/synctest"
 )
 
+// cutoverSeed draws a cutover of two topics, with a window of an hour.
+const cutoverSeed = 20
+
 // This file holds lives that have shown a fault. Their events are written out, so that they stay when the drawn events change.
 
 // afterCutover lets events happen within the rollback window, and then lets the operator come.
 func afterCutover(t *testing.T, happen func(*life)) {
 	t.Helper()
-	const seed = 20 // it draws a cutover of two topics, with a window of an hour
 	synctest.Test(t, func(t *testing.T) {
-		live(t, seed, func(l *life) {
+		live(t, cutoverSeed, func(l *life) {
 			if l.flink == nil {
 				t.Fatal("the seed draws a new copy, want a cutover")
 			}

@@ -4,16 +4,20 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -30,15 +34,21 @@ type watcher struct {
 	stop func()
 }
 
-func (l *life) startWatcher(o migration.FollowOptions) *watcher {
+func (l *life) startWatcher(o migration.FollowOptions, otherDirs ...string) *watcher {
 	l.network.program.Store(&process{})
 	ctx, cancel := context.WithCancel(l.ctx)
 	var running sync.WaitGroup
 	w := &watcher{stop: func() { cancel(); running.Wait() }}
 	l.t.Cleanup(w.stop)
 	set := workspace.Set{Dir: filepath.Dir(l.dir), Only: []string{filepath.Base(l.dir)}, Options: programOptions()}
+	for _, dir := range otherDirs {
+		set.Only = append(set.Only, filepath.Base(dir))
+	}
+	keepOwn := func(all []migration.Round) {
+		w.last.Store(&all[slices.IndexFunc(all, func(r migration.Round) bool { return r.Name == set.Only[0] })])
+	}
 	running.Go(func() {
-		if _, err := set.Watch(ctx, workspace.WatchOptions{Follow: &o, Apply: true, Rounds: func(all []migration.Round) { w.last.Store(&all[0]) }}); err != nil {
+		if _, err := set.Watch(ctx, workspace.WatchOptions{Follow: &o, Apply: true, Rounds: keepOwn}); err != nil {
 			l.t.Error(err)
 		}
 	})
@@ -99,6 +109,7 @@ func TestWatcher_ReportsThatItFallsBehindAndCatchesUp(t *testing.T) {
 	afterCutover(t, func(l *life) {
 		w := l.startWatcher(migration.FollowOptions{Every: every, BytesPerSecond: 4000})
 		defer w.stop()
+		l.configure(l.source, "orders", "retention.ms", "-1")
 		for range 100 {
 			l.must(l.produce("orders", 400)) // about twice as much
 			time.Sleep(4 * time.Second)
@@ -106,8 +117,118 @@ func TestWatcher_ReportsThatItFallsBehindAndCatchesUp(t *testing.T) {
 		if s := w.after(0).Status; s.Failure != migration.FailureComparisonBehind || s.LastProof != "outdated" || !strings.Contains(s.Next.Why, "--bytes-per-second") {
 			t.Errorf("got %+v, want a comparison that is behind", s)
 		}
+		l.configure(l.source, "orders", "retention.ms", "400000")
+		if why := fmt.Sprint(w.after(2).Status.Why); !strings.Contains(why, "half of the retention") {
+			t.Errorf("got %s, want the threat of retention", why)
+		}
+		l.configure(l.source, "orders", "retention.ms", "-1")
 		if r := w.after(60); r.Status.Stage != migration.StageProven || r.Proof.Copied < 100*400*partitions {
 			t.Errorf("got %+v and %+v after the load, want every record proven", r.Status, r.Proof)
+		}
+	})
+}
+
+func (l *life) configure(c *kfake.Cluster, topic, key, value string) {
+	_, err := kadm.NewClient(l.client(c)).AlterTopicConfigs(l.ctx, []kadm.AlterConfig{{Name: key, Value: &value}}, topic)
+	l.must(err)
+}
+
+// withoutOracle is afterCutover without the operator's last visit, for logs that the oracle does not model.
+func withoutOracle(t *testing.T, happen func(*life)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) { live(t, cutoverSeed, happen) })
+}
+
+func TestWatcher_ReadsACompactedCopyOnce(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		write := func(keys string) {
+			for key := range strings.FieldsSeq(keys) {
+				l.written++
+				l.must(l.producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Key: []byte(key), Value: fmt.Append(nil, l.written)}).FirstErr())
+			}
+		}
+		write("first")
+		l.compareRecords()
+		l.worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark + 5}})
+		write("a b a b a c")
+		time.Sleep(time.Second)
+		for _, c := range []*kfake.Cluster{l.source, l.target} {
+			l.configure(c, "orders", "cleanup.policy", "compact")
+		}
+		l.source.Compact()
+		w := l.startWatcher(migration.FollowOptions{Every: every})
+		defer w.stop()
+		fetched := l.lowestFetch()
+		for range 3 {
+			end := l.source.PartitionInfo("orders", 0).HighWatermark
+			write("a d")
+			if r, from := w.after(1), fetched(); from != end || r.Proof.Outcome != "proven" {
+				t.Errorf("a round with new records from %d fetches from %d, and gives %+v", end, from, r.Proof)
+			}
+		}
+		l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark}})
+		write("e f g h i j k l m n o p")
+		if r := w.after(2); r.Proof.Missing != 1 {
+			t.Errorf("got %+v, want the lost key", r.Proof)
+		}
+	})
+}
+
+// writeBacklog writes more records than a watcher with slowRate compares in many turns.
+func (l *life) writeBacklog() {
+	for range 100 {
+		l.must(l.produce("orders", 400))
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+const slowRate = 20_000
+
+func TestWatcher_ContinuesAfterRetentionHasOvertakenIt(t *testing.T) {
+	for _, lost := range []int64{0, 1} {
+		withoutOracle(t, func(l *life) {
+			l.compareRecords()
+			verified := l.source.PartitionInfo("orders", 0).HighWatermark
+			if lost > 0 {
+				l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: verified + 5}})
+			}
+			l.writeBacklog()
+			l.must(l.source.DeleteRecords("orders", 0, verified+100))
+			w := l.startWatcher(migration.FollowOptions{Every: every, BytesPerSecond: slowRate})
+			defer w.stop()
+			want := []string{"retention removed 100 offsets", "the source deleted 1 offset before"}[lost]
+			if why := fmt.Sprint(w.after(6).Status.Why); !strings.Contains(why, want) || lost == 0 && !strings.Contains(why, "behind the copy") {
+				t.Errorf("got %s, want %q before the comparison has caught up", why, want)
+			}
+			if s := w.after(30).Status; !strings.Contains(fmt.Sprint(s.Why), want) || (s.Err() == nil) != (lost == 0) {
+				t.Errorf("got %q and %v at the end, want %q", s.Why, s.Err(), want)
+			}
+		})
+	}
+}
+
+func TestWatcher_GivesAQuietConnectorItsTurnBesideABusyOne(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		busy := l.dir
+		l.dir = filepath.Join(filepath.Dir(busy), "quiet")
+		l.network.program.Store(&process{})
+		_, err := workspace.Init(l.ctx, l.path(), workspace.Setup{
+			Source: workspace.Cluster{Bootstrap: l.source.ListenAddrs()}, Target: workspace.Cluster{Bootstrap: l.target.ListenAddrs()},
+			Connect: []string{l.worker.URL}, Connector: "quiet", Start: "earliest", Topics: []string{"refunds"},
+		}, programOptions())
+		l.must(err)
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			_, err := w.UpdateWith(ctx, migration.UpdateOptions{Unattended: true})
+			return err
+		}))
+		l.writeBacklog()
+		w := l.startWatcher(migration.FollowOptions{Every: every, BytesPerSecond: slowRate}, busy)
+		defer w.stop()
+		for range 5 {
+			l.must(l.produce("refunds", 3))
+			if p, end := w.after(2).Proof, l.source.PartitionInfo("refunds", 0).HighWatermark; p.Outcome != "proven" || p.Copied != end*partitions {
+				t.Errorf("got %+v, want %d proven records in each partition", p, end)
+			}
 		}
 	})
 }
@@ -168,13 +289,9 @@ func TestWatcher_ReportsWhatIsWrongWithTheStateTopic(t *testing.T) {
 				t.Errorf("got %q and %q, want %q and %q", s.Failure, s.Why, failure, text)
 			}
 		}
-		setPolicy := func(policy string) {
-			_, err := kadm.NewClient(l.oracle.target).AlterTopicConfigs(l.ctx, []kadm.AlterConfig{{Name: "cleanup.policy", Value: &policy}}, stateTopic)
-			l.must(err)
-		}
-		setPolicy("delete")
+		l.configure(l.target, stateTopic, "cleanup.policy", "delete")
 		want(migration.FailureStateTopic, "--add-config cleanup.policy=compact")
-		setPolicy("compact")
+		l.configure(l.target, stateTopic, "cleanup.policy", "compact")
 		refusal := l.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: stateTopic, Err: kerr.InvalidRecord, Count: -1})
 		want(migration.FailureStateTopic, "cannot be saved")
 		refusal.Remove()

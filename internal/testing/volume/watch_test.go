@@ -286,7 +286,7 @@ func (f *fleet) measureBytes(b *testing.B) {
 		for _, rate := range []int{0, 100, 25_000} {
 			consume, stop := f.consumer(b), f.load(b, rate, rate > 100)
 			w := watch(b, program, dir)
-			w.skip(1)
+			w.skip(2) // the first round has little to read, so its turns end earlier than those of the others
 			f.received()
 			size := f.target.size(b, "state-"+name)
 			w.skip(*rounds)
