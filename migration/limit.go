@@ -28,6 +28,8 @@ const (
 	LimitCompactedTarget = proof.LimitCompactedTarget
 	// LimitResumed means that Count records were not read, because an earlier watch has compared them.
 	LimitResumed = proof.LimitResumed
+	// LimitDeletedStart means that retention removed Count offsets before they were compared.
+	LimitDeletedStart = proof.LimitDeletedStart
 	// LimitUnchecked means that a topic that was recreated after an earlier watch or round would go
 	// unnoticed. The brokers have no topic ids, and the records that could tell are gone.
 	LimitUnchecked = proof.LimitUnchecked

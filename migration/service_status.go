@@ -78,9 +78,11 @@ func (m *Migration) statusOf(now *service.Status, plan *offsetmap.Plan) *Status 
 	if !now.Managed || s.Stage == StageEnded {
 		return s
 	}
+	s.Lost = now.Record.Lost
 	s.Topics = map[string]string{}
 	for _, c := range now.Copies {
 		s.Topics[c.Topic] = c.Target
+		s.Uncompared += c.Verified.Uncompared
 		if since := c.Verified.Since; c.Verified.Partial && since.After(s.ProvenSince) {
 			s.ProvenSince = since.UTC().Truncate(time.Microsecond)
 		}

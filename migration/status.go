@@ -133,6 +133,10 @@ type Status struct {
 	LastProofAt time.Time `json:"lastProofAt,omitzero"`
 	// ProvenSince is set if the comparisons began later than the copy did, so that earlier records are not verified.
 	ProvenSince time.Time `json:"provenSince,omitzero"`
+	// Lost counts the source offsets whose loss a waiver has accepted since the start. Uncompared counts those that
+	// retention removed before they were compared. The last proof covers neither.
+	Lost       int64 `json:"lost,omitempty"`
+	Uncompared int64 `json:"uncompared,omitempty"`
 	// Down describes each server that the migration needs, and that has not answered within seconds.
 	// Only package workspace sets it.
 	Down []string `json:"down,omitempty"`

@@ -44,9 +44,9 @@ func (b *backOff) isDue() bool {
 // upkeep is what a follower remembers of its attempts on one connector.
 type upkeep struct {
 	updates, restarts backOff
-	files             string    // the hash of what the files said at the last update
-	inForceSince      time.Time // when the connector was first seen to match those files, or last updated to them
-	healthy           int       // rounds since a task was last FAILED
+	files             fileHashes // what the files said at the last update
+	inForceSince      time.Time  // when the connector was first seen to match those files, or last updated to them
+	healthy           int        // rounds since a task was last FAILED
 	err               error
 }
 
@@ -96,16 +96,21 @@ func rank(first bool) int {
 	return 0
 }
 
-// hashOfFiles changes with anything in the files that an update depends on. It covers secrets, and never leaves the process.
-func (w *Workspace) hashOfFiles() string {
+// fileHashes change with anything in the files that an update depends on. They cover secrets, and never leave the process.
+type fileHashes struct{ connector, waivers string }
+
+func (w *Workspace) hashOfFiles() fileHashes {
 	s := w.session()
-	return statedir.Hash(slices.Concat(encoded(map[string]string(s.Config)), encoded(s.Accept), []byte(s.Connector.State)))
+	return fileHashes{
+		connector: statedir.Hash(slices.Concat(encoded(map[string]string(s.Config)), []byte(s.Connector.State))),
+		waivers:   statedir.Hash(encoded(s.Accept)),
+	}
 }
 
 // plan returns what is due for a connector in this round.
-func (u *upkeep) plan(row Result[*migration.Status], files string) chore {
+func (u *upkeep) plan(row Result[*migration.Status], files fileHashes) chore {
 	s := row.Value
-	if u.files != files {
+	if u.files.connector != files.connector {
 		u.inForceSince = time.Time{}
 	}
 	if !s.UpdatePending && s.Topics != nil {

@@ -263,13 +263,16 @@ func (p *partition) markAgreement(r PartitionReport, g *groupState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	last := g.source[0].found.last
-	if !p.latest.decides || r.Outcome != PartitionProven || !last.exists || !g.timed {
+	onlyExpired := r.Outcome == PartitionUnprovable && r.SourceExpired > 0 && r.Counts.Unprovable == 0
+	agrees := r.Outcome == PartitionProven || onlyExpired
+	followsAllCounted := last.exists && last.target.offset >= g.source[0].found.additionalBelow
+	if !p.latest.decides || !agrees || !followsAllCounted || !g.timed {
 		return
 	}
 	earlier := cmp.Or(p.From, new(Mark))
 	m := Mark{
 		Source: last.source.offset + 1, Window: last.source.offset, Target: last.target.offset + 1, Timestamp: last.source.time, First: r.First,
-		Copied: max(earlier.Copied, r.Counts.Copied), Repeated: r.Counts.Repeated, Foreign: max(earlier.Foreign, r.Counts.Foreign),
+		Copied: max(earlier.Copied, r.Counts.Copied), Repeated: r.Counts.Repeated, Foreign: max(earlier.Foreign, r.Counts.Foreign), Expired: r.SourceExpired,
 	}
 	m.Read = m.Copied + m.Repeated + m.Foreign
 	p.mark = &m

@@ -290,10 +290,12 @@ func (c *Comparer) applyRecheck(r *recheck) {
 	if t.older == 0 {
 		delete(c.examples, Older)
 	}
+	c.marks.wanted = c.marks.wanted || c.rechecksEarly
+	c.rechecksEarly = false
 	c.markIfWanted()
 }
 
-// recheckEarly is for a run that may not reach the end of the logs. Its marks cannot pass a record that awaits a recheck.
+// recheckEarly allows each partition one recheck before its end, which the run may not reach. A mark cannot pass a record that awaits a recheck.
 func (r *runner) recheckEarly() {
 	for _, p := range r.parts {
 		p.mu.Lock()

@@ -145,11 +145,11 @@ func (r *runner) watch(ctx context.Context) {
 	aligners := make(slots, alignConcurrency)
 	marked := time.Now()
 	r.measuredAt = marked
-	halfTime := marked.Add(r.Bound / 2)
+	halfTime, recheckEarly := marked.Add(r.Bound/2), sync.OnceFunc(r.recheckEarly)
 	tick := time.Tick(r.Interval)
 	for room := int64(admittedRecords); ; room = 0 {
 		if r.Incremental && time.Now().After(halfTime) {
-			r.recheckEarly()
+			recheckEarly()
 		}
 		done := r.evaluateAll()
 		if done && r.lagged && !r.measuredAtEnd { // the target was completed after the last measurement

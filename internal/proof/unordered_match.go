@@ -21,6 +21,7 @@ type findings struct {
 	purged            offsetmap.NextOffset // the same, of tombstones whose copy compaction may have removed
 	first             First                // the lowest source record that has a copy, if any
 	last              lastCopy
+	additionalBelow   int64                  // follows the last target record that is a duplicate, or has no original
 	unmatched         int64                  // target records that equal no source record
 	replayed          bool                   // two of those are equal
 	orphanIsRewritten bool                   // the source has a record after the end for an orphan's key
@@ -270,6 +271,7 @@ func (m matching) concludeDigest(x *match) {
 	if x.source.n == 0 {
 		f := m.findingsOfPeer(t)
 		f.unmatched += x.target.n
+		f.additionalBelow = max(f.additionalBelow, t.offset+1)
 		f.replayed = f.replayed || x.target.n > 1
 		if !t.superseded {
 			f.addForeign(t, x.target.n)
@@ -286,6 +288,7 @@ func (m matching) concludeDigest(x *match) {
 	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
 	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {
 		f.Repeated += surplus
+		f.additionalBelow = max(f.additionalBelow, t.offset+1)
 		f.addExample(example(Repeated, s.offset, t.offset))
 	}
 	mayEqualUnreadEarlier := m.isEarly(t) && m.logs[s.log].from != 0

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"time"
 
@@ -69,7 +70,8 @@ func (u *updater) apply(ctx context.Context) error {
 	if len(u.Rewinds) > 0 && u.State == statetopic.Running {
 		return u.proveRepair(ctx)
 	}
-	if u.does(Start, Restart) || len(u.Keys) > 0 && u.State == statetopic.Running {
+	keepsCopying := u.State == statetopic.Running && (len(u.Keys) > 0 || u.does(CancelRollback))
+	if u.does(Start, Restart) || keepsCopying {
 		u.countDuplicates(ctx)
 	} else if u.does(Stop) && u.State == statetopic.Stopped { // a later truncation shows only below a saved position
 		u.compareBriefly(ctx, VerifyOptions{Round: true, Committed: true}, repairWait)
@@ -234,7 +236,7 @@ func (u *updater) finish(ctx context.Context) error {
 	r.Revision = u.Digest
 	r.AppliedAt, r.AppliedBy = time.Time{}, ""
 	if u.req.Unattended {
-		r.AppliedAt, r.AppliedBy = u.Now(), u.Actor
+		r.AppliedAt, r.AppliedBy = u.Now(), fmt.Sprintf("%s, process %d", u.Actor, os.Getpid())
 	}
 	r.Pending = nil
 	if err := u.remember(ctx); err != nil {

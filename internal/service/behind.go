@@ -47,7 +47,7 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 			continue
 		}
 		now.Offsets += left
-		if wasRead := valueOf(r.TargetRead) > began[r.Source]; wasRead && left > largest {
+		if wasRead := valueOf(r.TargetRead) != began[r.Source]; wasRead && left > largest {
 			largest, isStuck = left, at.Target == began[r.Source]
 		}
 		isOvertaken = isOvertaken || at.Verified < valueOf(source.Start)

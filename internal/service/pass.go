@@ -58,6 +58,12 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 	if err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(reports, func(r proof.PartitionReport) bool { return r.SourceExpired > 0 }) {
+		// The target's retention may have deleted their copies during the run.
+		if target, err := kafkaread.Ranges(ctx, p.Target.Admin, targetNames(topics)...); err == nil {
+			p.target = target
+		}
+	}
 	byName := topicsByName(topics)
 	for i, r := range reports {
 		t := byName[r.Source.Topic]
@@ -343,6 +349,7 @@ func (p *pass) withProgress(t *topic, at statetopic.PartitionProgress, r proof.P
 	}
 	if at.Uncompared > 0 && r.Outcome == proof.PartitionProven {
 		r.Reason = describeUncompared(at.Uncompared)
+		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: at.Uncompared})
 	}
 	if t.isPartial() && isComplete(r) && r.Reason == "" && !p.o.rereads(t) {
 		r.Reason = "the state topic does not have the start of this copy, so its earlier records are not compared"

@@ -113,7 +113,7 @@ func judgeUnprovable(r *proof.PartitionReport, at statetopic.PartitionProgress, 
 	case unverified > 0 && tooFew && targetIsWhole:
 		r.Outcome = proof.PartitionFailed
 		r.Counts.Missing = unverified - inTheirPlace
-		r.Reason = fmt.Sprintf("the source deleted %s before the connector copied them", english.Count(r.Counts.Missing, "offset"))
+		r.Reason = fmt.Sprintf("the target has no copies of %s, which the source has deleted", english.Count(r.Counts.Missing, "offset"))
 	default:
 		r.Outcome = proof.PartitionProven
 	}
@@ -133,6 +133,8 @@ func (p *pass) mayContinueFrom(mark *proof.Mark, r *proof.PartitionReport, at st
 	upToMark := *r
 	upToMark.Outcome = proof.PartitionUnprovable
 	upToMark.Counts.Unprovable = mark.Unprovable
+	upToMark.Counts.Foreign = mark.Foreign
+	upToMark.Counts.Older = mark.Older
 	judgeUnprovable(&upToMark, at, p.target[r.Target])
 	if isFault(upToMark) && mark.Unprovable == 0 {
 		*r = upToMark

@@ -141,7 +141,7 @@ func (s *state) judgeStore(ctx context.Context, f *Facts) {
 	if s.Store.LosesRecords(ctx) {
 		seeds, _ := s.Target.Client.OptValue(kgo.SeedBrokers).([]string)
 		f.Found.add(Uncompacted, "retention will delete the records of the state topic, because it does not have cleanup.policy=compact: run "+
-			"kafka-configs.sh --bootstrap-server %s --alter --topic %s --add-config cleanup.policy=compact", strings.Join(seeds, ","), s.Store.Topic())
+			"'kafka-configs.sh --bootstrap-server %s --alter --topic %s --add-config cleanup.policy=compact'", strings.Join(seeds, ","), s.Store.Topic())
 	}
 	switch {
 	case s.stored != nil:

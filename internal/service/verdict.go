@@ -111,8 +111,8 @@ var remedies = map[Kind]remedy{
 	TopicMissing:    {stage.Failed, update, "after you have removed the topic from the connector's topics, or corrected its name", ""},
 	NeverCopied:     {stage.Failed, update, "after you have added the topics that are not copied to the connector's topics.exclude", ""},
 	Unverifiable:    {stage.Failed, compare, "after the connector has copied a record of each topic", ""},
-	ComparisonBehind: {stage.Failed, compare, "", "to catch up once; then raise the watching process's --bytes-per-second, give it more processor time, " +
-		"or give this copy a process of its own. If the copy needs no proof, set connector.verify to false"},
+	ComparisonBehind: {stage.Failed, compare, "", "to catch up once; then raise the watching process's --bytes-per-second, or give it more processor time. " +
+		"If the copy needs no proof, set connector.verify to false"},
 	Unexplained: {stage.Failed, compare, "", "to compare the new records"},
 	Unreadable:  {stage.Unknown, look, "", "in a moment, and check the brokers if it does not change"},
 	Unsaved:     {stage.Failed, compare, "after you fix the cause", ""},
@@ -237,7 +237,7 @@ func (j *judge) addVerified() {
 func (j *judge) addBehind() {
 	switch behind := "the comparison is " + english.Count(j.Behind.Offsets, "offset") + " behind the copy"; {
 	case j.Behind.Expiring:
-		j.Problems.add(ComparisonBehind, "%s, and has used up more than half of the retention: a record that expires first is never verified", behind)
+		j.Problems.add(ComparisonBehind, "%s, which is more than half of the retention: records may have expired already, and those are never verified", behind)
 	case j.Behind.Growing:
 		j.Problems.add(ComparisonBehind, "%s, and has not been catching up for five minutes", behind)
 	case j.Behind.Offsets > 0:
@@ -372,6 +372,8 @@ func (j *judge) judgeInService() {
 		j.Next = watch
 	case j.LastProof != proven:
 		j.set(stage.Running, "%s, and the last comparison found nothing to copy", is)
+	case j.Record.Lost > 0 || slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 }):
+		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target, except as noted", is, offsetmap.At(j.LastProofAt))
 	default:
 		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target", is, offsetmap.At(j.LastProofAt))
 	}

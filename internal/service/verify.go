@@ -184,7 +184,12 @@ func (s *state) verifyWhile(ctx context.Context, o VerifyOptions, patience int) 
 		isQuiet := o.Quiet > 0 && time.Since(arrived) >= o.Quiet
 		isOver := o.Round || o.offsetsOnly || isQuiet || time.Until(deadline) < passInterval || s.isIdle() || g.rereading || hasFault
 		isLast := isOver || !waits && !isUnsure
-		if !waits && !o.Committed || isLast && !o.Round && !o.Committed && !o.offsetsOnly {
+		hasGivenUp := isLast && !o.Round
+		switch {
+		case o.Committed:
+		case o.offsetsOnly: // the last proof must not count again when the comparison is turned on
+			s.progress.Doubt = string(proof.NotProven)
+		case !waits, hasGivenUp:
 			s.progress.Doubt = doubtOf(v.Report)
 		}
 		if isLast {
@@ -268,27 +273,37 @@ func (s *state) awaitTransactions(ctx context.Context, o VerifyOptions) *goal {
 }
 
 // Follow calls round at intervals, until it returns an error, or until the next round would begin after length has passed.
-// A length of zero has no end. After each round, it writes back what the stores' topics have lost.
+// A length of zero has no end. Before and after each round, it writes back what the stores' topics have lost.
 func Follow(ctx context.Context, every, length time.Duration, log *slog.Logger, stores func() []*statetopic.Store, round func() error) error {
 	for began := time.Now(); ; {
 		due := time.Now().Add(every)
+		for _, store := range stores() {
+			brief, cancel := context.WithTimeout(ctx, time.Second)
+			_ = store.Refresh(brief) // the round reports a target that does not answer
+			cancel()
+		}
+		writeBack(ctx, log, stores())
 		if err := round(); err != nil {
 			return err
 		}
-		for _, store := range stores() {
-			switch restored, err := store.Restore(ctx); {
-			case err != nil && ctx.Err() == nil:
-				log.WarnContext(ctx, "the state topic has lost its records, and they could not be written back", "error", err)
-			case restored > 0:
-				log.WarnContext(ctx, "the state topic had lost records, so they were written back: find out who has deleted it, or check that it has cleanup.policy=compact",
-					"topic", store.Topic())
-			}
-		}
+		writeBack(ctx, log, stores())
 		if length > 0 && due.Sub(began) >= length {
 			return ctx.Err()
 		}
 		if err := ctxtime.Sleep(ctx, time.Until(due)); err != nil {
 			return err
+		}
+	}
+}
+
+func writeBack(ctx context.Context, log *slog.Logger, stores []*statetopic.Store) {
+	for _, store := range stores {
+		switch restored, err := store.Restore(ctx); {
+		case err != nil && ctx.Err() == nil:
+			log.WarnContext(ctx, "the state topic has lost its records, and they could not be written back", "error", err)
+		case restored > 0:
+			log.WarnContext(ctx, "the state topic had lost records, so they were written back: find out who has deleted it, or check that it has cleanup.policy=compact",
+				"topic", store.Topic())
 		}
 	}
 }

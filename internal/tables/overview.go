@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -42,12 +43,18 @@ func Lag(s *migration.Status) string {
 
 // LastProof returns the outcome and the time of the last comparison, or "". It says since when, if that is not the copy's start.
 func LastProof(s *migration.Status) string {
-	switch {
-	case s.LastProof == "":
+	if s.LastProof == "" {
 		return ""
-	case s.ProvenSince.IsZero():
-		return fmt.Sprint(s.LastProof, " ", offsetmap.At(s.LastProofAt))
-	default:
-		return fmt.Sprintf("%s %s (since %s)", s.LastProof, offsetmap.At(s.LastProofAt), offsetmap.At(s.ProvenSince))
 	}
+	text := fmt.Sprint(s.LastProof, " ", offsetmap.At(s.LastProofAt))
+	if !s.ProvenSince.IsZero() {
+		text += fmt.Sprintf(" (since %s)", offsetmap.At(s.ProvenSince))
+	}
+	if s.Lost > 0 {
+		text += fmt.Sprintf(" (accepted loss: %s)", english.Count(s.Lost, "offset"))
+	}
+	if s.Uncompared > 0 {
+		text += fmt.Sprintf(" (never compared: %s)", english.Count(s.Uncompared, "offset"))
+	}
+	return text
 }

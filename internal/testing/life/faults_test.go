@@ -217,6 +217,9 @@ func (l *life) loseState() bool {
 	if l.start == "latest" && l.oneIn(2) {
 		l.note("by hand: delete")
 		l.must(l.connect.Delete(l.ctx, connector))
+		for _, p := range partitionsOf(l.files().topics...) { // nothing shows any more that a topic was added, so it begins as the files say
+			l.oracle.giveUp(p, func(*record) bool { return !l.everCopied[p.topic] })
+		}
 		l.updateUnattended()
 		if l.live().isRunning {
 			l.t.Fatal("lost state has started the connector without an approval")

@@ -150,7 +150,7 @@ func TestWatcher_ReadsACompactedCopyOnce(t *testing.T) {
 		write("first")
 		l.compareRecords()
 		l.worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark + 5}})
-		write("a b a b a c")
+		write("a b a b a c d")
 		time.Sleep(time.Second)
 		for _, c := range []*kfake.Cluster{l.source, l.target} {
 			l.configure(c, "orders", "cleanup.policy", "compact")
@@ -196,7 +196,7 @@ func TestWatcher_ContinuesAfterRetentionHasOvertakenIt(t *testing.T) {
 			l.must(l.source.DeleteRecords("orders", 0, verified+100))
 			w := l.startWatcher(migration.FollowOptions{Every: every, BytesPerSecond: slowRate})
 			defer w.stop()
-			want := []string{"retention removed 100 offsets", "the source deleted 1 offset before"}[lost]
+			want := []string{"retention removed 100 offsets", "no copies of 1 offset"}[lost]
 			if why := fmt.Sprint(w.after(6).Status.Why); !strings.Contains(why, want) || lost == 0 && !strings.Contains(why, "behind the copy") {
 				t.Errorf("got %s, want %q before the comparison has caught up", why, want)
 			}
@@ -249,6 +249,15 @@ func TestWatcher_KeepsTheOtherChecksWithoutAComparison(t *testing.T) {
 		if s := w.after(8).Status; s.Failure != migration.FailureNoProgress {
 			t.Errorf("got %+v, want the waiting records", s)
 		}
+		w.stop()
+		l.edit(`  verify: false\n`, "")
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			s, err := w.Status(ctx)
+			if err == nil && s.LastProof == "proven" {
+				t.Error("the proof from before the comparison was turned off counts again")
+			}
+			return err
+		}))
 	})
 }
 
