@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/usertime"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -32,16 +33,13 @@ const (
 const defaultStateDir = "state"
 
 // ParseStart validates a value of connector.start, and returns it as earliest, latest or a time in RFC 3339.
-// As in YAML, a space may separate the date from the time. The time zone is required, because a wrong guess would skip records.
 func ParseStart(text string) (string, error) {
-	if text == StartEarliest || text == StartLatest {
-		return text, nil
+	if word := strings.ToLower(text); word == StartEarliest || word == StartLatest {
+		return word, nil
 	}
-	stamp := strings.Replace(strings.ToUpper(text), " ", "T", 1)
-	stamp = strings.ReplaceAll(stamp, " ", "")
-	at, err := time.Parse(time.RFC3339, stamp)
+	at, err := usertime.Parse(text)
 	if err != nil {
-		return "", fmt.Errorf("%q is not earliest, latest or a time in RFC 3339 with its time zone, such as 2026-03-01T08:00:00Z or 2026-03-01T16:00:00+08:00", text)
+		return "", fmt.Errorf("%q is not earliest, latest or %s", text, usertime.Wanted)
 	}
 	if at.UnixMilli() < 0 { // Kafka gives negative timestamps other meanings
 		return "", fmt.Errorf("%s is before 1970: write earliest to copy every record", text)
@@ -84,6 +82,7 @@ func (m *Migration) setStateDefaults() {
 
 // checkLifecycle validates connector.state, connector.start and state.topic.
 func (m *Migration) checkLifecycle(p *Problems) {
+	m.Connector.State = strings.ToLower(m.Connector.State)
 	switch m.Connector.State {
 	case "", StateRunning, StateStopped, StateAbsent:
 	default:
