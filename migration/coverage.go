@@ -134,11 +134,15 @@ func accountedTopics(plan *offsetmap.Plan) map[string]bool {
 // selectorOf tells which topics the connector copies. It returns nil if only Java can evaluate
 // the config, as with a custom filter class.
 func selectorOf(plan *offsetmap.Plan, config connectrest.Config) *mm2config.Selector {
+	version, _ := connectrest.ParseVersion(plan.Body.Worker.PluginVersion) // NewSelector refuses an unknown one
+	return selectorFor(version, config)
+}
+
+func selectorFor(version connectrest.Version, config connectrest.Config) *mm2config.Selector {
 	policy, err := mm2config.PolicyOfConfig(config)
 	if err != nil {
 		return nil
 	}
-	version, _ := connectrest.ParseVersion(plan.Body.Worker.PluginVersion) // NewSelector refuses an unknown one
 	selector, _ := mm2config.NewSelector(mm2config.Settings{Config: config}, policy, version)
 	return selector
 }

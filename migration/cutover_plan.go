@@ -70,7 +70,7 @@ func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry, approved
 	}
 	c.Plan = nil
 	if c.prior.beforeStop == nil { // another process has stopped the job, or a rollback has deleted the connector
-		if err := c.createConnector(ctx); err != nil {
+		if err := c.renewConnector(ctx); err != nil {
 			return err
 		}
 	}

@@ -192,7 +192,7 @@ func (c *cutover) createBeforeStop(ctx context.Context) error {
 	}
 	c.m.hold(ctx, nil, statetopic.Cutover, true)
 	c.announcedPause = true
-	err = c.createConnector(ctx)
+	err = c.renewConnector(ctx)
 	if err == nil {
 		err = c.m.settleBeforeStop(ctx, c.Draft.Body, c.prior.connect)
 	}
@@ -325,6 +325,7 @@ func (c *cutover) trialInput() planInput {
 	in.Running = true
 	in.Snapshot = c.trial.snapshot
 	in.skipsLoad = c.approved != nil || c.req.Dir == "" // only a new draft shows them
+	in.clearsLeftovers = !c.announcedPause
 	in.findsGroup = c.prior.beforeStop == nil
 	if stopsUnapproved := c.Draft != nil && c.req.Approval.Digest == ""; !stopsUnapproved { // its plan would tolerate nothing
 		in.tolerates = c.approved.isBadTiming
@@ -442,6 +443,17 @@ func (c *cutover) createConnector(ctx context.Context) (err error) {
 		_, err = c.m.Create(ctx)
 	}
 	return err
+}
+
+// renewConnector is createConnector for a connector in which a rollback may have left added topics.
+func (c *cutover) renewConnector(ctx context.Context) error {
+	if err := c.m.clearLeftovers(ctx); err != nil {
+		return err
+	}
+	if err := c.createConnector(ctx); err != nil {
+		return err
+	}
+	return c.m.clearLeftovers(ctx) // only now does the worker show the offsets of a connector that was deleted
 }
 
 // checkMatchesDraft refuses before the stop if the approval would not cover the final plan, or there is a new warning.

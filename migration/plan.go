@@ -86,6 +86,8 @@ type planInput struct {
 	skipsLoad bool
 	// stoppedByOthers says that a [Stopper] stops the job.
 	stoppedByOthers bool
+	// clearsLeftovers says that the cutover has yet to remove what a rollback has left in the connector.
+	clearsLeftovers bool
 	// approved is the draft whose approval is to start the plan, or nil.
 	approved *Draft
 	// tolerates is [preflight.Question.Tolerates].
@@ -200,6 +202,10 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 		return none, err
 	}
 	probe := m.surveyProbe(req, from)
+	toClear, err := m.assumeCleared(ctx, req, &probe)
+	if err != nil {
+		return none, err
+	}
 	past := m.readJournal(ctx) // checkNoLaterFailback reports an error
 	before := cmp.Or(req.prior.beforeStop, &preflight.Facts{})
 	stop := past.StopOf(question.Location)
@@ -268,7 +274,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	}
 	report := preflight.Judge(facts, *question, m.checks...)
 	report.Findings = slices.Concat(report.Findings, checkNoLaterFailback(later, question.Savepoint), m.shortLifetimeFindings(facts.At, report))
-	report.Findings = slices.Concat(report.Findings, assessed.startFindings(), load)
+	report.Findings = slices.Concat(report.Findings, assessed.startFindings(), load, toClear)
 	foundGroup := addFoundGroup(&report, groups, question.Positions, !req.Running && !hasLegacySource(req.Snapshot))
 	slices.SortStableFunc(report.Findings, offsetmap.Finding.Compare)
 	if report.Err() != nil {

@@ -44,6 +44,8 @@ type goalResult struct {
 	untouched []journal.PartitionEnd
 	// operator has the waived findings about an operator that might resume the connector.
 	operator []offsetmap.Finding
+	// added has the digests of the offsets that a rollback leaves for the topics that updates have added.
+	added map[string]string
 }
 
 // did reports whether the operation a was performed.
@@ -141,6 +143,7 @@ func (r *reconciler) observe(ctx context.Context) {
 	if r.goal != engine.Rollback {
 		return
 	}
+	r.added = r.addedOffsets(ctx)
 	if ends := unchangedTargetEnds(r.plan, r.seen); len(ends) > 0 {
 		r.untouched = ends
 	}
@@ -210,9 +213,10 @@ func (r *reconciler) beginRollback(ctx context.Context) error {
 	if err := r.checkOperator(ctx, false); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	if h := valueOf(r.seen.History); len(h.AddedTopics) > 0 {
-		r.m.log.WarnContext(ctx, "topics that an update has added are not returned to the old job", "detail", english.Few(h.AddedTopics)+
-			": the rollback stops their copy too, and Connect keeps their offsets. A job that subscribes to them copies them again from the start")
+	if len(r.added) > 0 {
+		r.m.log.WarnContext(ctx, "topics that an update has added are not returned to the old job", "detail", english.Few(collect.SortedKeys(r.added))+
+			": the rollback stops their copy too. To continue where it stops, make a new copy of them, or add them again after the next cutover. "+
+			"The status reports them until then, unless you waive "+checkid.ConnectorTopicRemoved+" for them")
 	}
 	err := r.m.journal(ctx, journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseBegin, Plan: r.plan.Digest})
 	r.rollbackBegun = err == nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -124,6 +125,8 @@ func (m *Migration) Rollback(ctx context.Context, plan *offsetmap.Plan, o Rollba
 			stored := valueOf(r.seen.Stored)
 			end.Stood, end.Ends = topicOffsets(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)
 			end.CameTo, end.Settled = progressOf(end.Ends, stored.Offsets), settledAt(stored.Offsets, r.seen.Active)
+			end.Topics = collect.SortedKeys(r.added)
+			maps.Copy(end.Stood, r.added)
 		}
 		if err == nil && out.Started {
 			end.CameTo = append(end.CameTo, out.Boundary.progress(r.seen)...)

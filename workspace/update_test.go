@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/advice"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -35,6 +36,7 @@ type service struct {
 	*settest.Env
 	t          *testing.T
 	name, path string
+	flink      *flinktest.Cluster
 	workers    *connectrest.Client
 	cutover    migration.Approval
 }
@@ -49,7 +51,7 @@ func (s *service) must(err error) {
 func newService(t *testing.T, env *settest.Env, topic string) *service {
 	t.Helper()
 	s := &service{Env: env, t: t, name: topic}
-	_, s.path = env.AddMigration(topic)
+	s.flink, s.path = env.AddMigration(topic)
 	var err error
 	s.workers, err = connectrest.New(env.Worker.URL)
 	s.must(err)

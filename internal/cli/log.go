@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -125,11 +126,12 @@ func (a *app) withCutoverLog() migration.Option {
 }
 
 var cutoverChanges = map[string]string{
-	"savepoint":       "taking a trial savepoint; the job keeps running",
-	journal.OpCreate:  "creating the connector, STOPPED",
-	journal.OpStopJob: "stopping the Flink job; copying pauses",
-	journal.OpApply:   "writing the offsets to Connect",
-	journal.OpResume:  "starting MirrorMaker 2",
+	"savepoint":              "taking a trial savepoint; the job keeps running",
+	history.OpClearLeftovers: "clearing what the rollback has left in the connector",
+	journal.OpCreate:         "creating the connector, STOPPED",
+	journal.OpStopJob:        "stopping the Flink job; copying pauses",
+	journal.OpApply:          "writing the offsets to Connect",
+	journal.OpResume:         "starting MirrorMaker 2",
 }
 
 // printChange prints a record that reports a change of the cutover.

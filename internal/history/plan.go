@@ -195,6 +195,7 @@ func (r *replay) addOwnEntry(e *journal.Entry) {
 		r.Deleted = true
 	case journal.OpRollback:
 		r.RolledBack = true
+		r.AddedTopics = append(r.AddedTopics, e.Topics...)
 		r.RollbackDone, r.LastRollbackDone = done, done
 		r.Aborted = r.Aborted || done // a failed rerun does not undo a finished rollback
 	}

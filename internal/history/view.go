@@ -51,6 +51,9 @@ type View struct {
 	planAt    map[string]int   // the index of the entry that made each plan, by digest
 }
 
+// OpClearLeftovers is the operation in which a cutover removes what a rollback has left of the topics that updates had added.
+const OpClearLeftovers = "clear-leftovers"
+
 // StopState is the outcome of the last stop of the job.
 type StopState int
 

@@ -89,7 +89,7 @@ type Entry struct {
 	Limited bool `json:"limited,omitempty"`
 	// Stood maps each topic to a digest of its Connect offsets while the connector was stopped.
 	// A widen records the stopped wave and its earlier waves. The end of a rollback records the
-	// earlier waves. An overtaken entry records the earlier waves' topics that another client
+	// earlier waves and the added topics. An overtaken entry records the earlier waves' topics that another client
 	// changed. A restore-backup records the contents of the backup.
 	Stood map[string]string `json:"stood,omitempty"`
 	// Settled is set by a step that found the connector stopped, with no task left that could
@@ -98,7 +98,7 @@ type Entry struct {
 	// CameTo is each partition's progress. It is set by a widen and by the end of a rollback.
 	CameTo  []offsetmap.CameTo `json:"cameTo,omitempty"`
 	Earlier []string           `json:"earlier,omitempty"` // plan: the digests of its earlier waves
-	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted; update: those that it adds; watch, acknowledge: the state topic that has it too
+	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted; update, rollback: the added ones; watch, acknowledge: the state topic that has it too
 	// Accepted lists the findings that were waived outside the plan. It is set
 	// by a widen, by an update and by the resume of a stopped wave.
 	Accepted []offsetmap.Finding `json:"accepted,omitempty"`
@@ -127,7 +127,7 @@ type Entry struct {
 	Pause *Pause `json:"pause,omitempty"`
 	// CancelsRollback is set by the resume of a connector whose rollback was canceled before the job got its offsets.
 	CancelsRollback bool `json:"cancelsRollback,omitempty"`
-	// From holds Connect's offsets at the final check before a stopped wave was resumed.
+	// From holds Connect's offsets at the final check before a stopped wave was resumed, or those that a cutover has cleared.
 	From      []PartitionOffset `json:"from,omitempty"`
 	AfterTorn bool              `json:"afterTorn,omitempty"` // a crash truncated the previous line
 	// Prev is "sha256:" and the SHA-256 of all bytes before this entry's line. [File] sets and

@@ -1,0 +1,77 @@
+package workspace_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/advice"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+func (s *service) offsetsOf(topic string) []connectrest.Offset {
+	s.t.Helper()
+	all, err := s.workers.AwaitStableOffsets(s.t.Context(), s.name, 10*time.Millisecond, 10*time.Second)
+	s.must(err)
+	return collect.Without(all, func(o connectrest.Offset) bool { return !strings.Contains(string(o.Partition), topic) })
+}
+
+func TestCutover_ClearsOnlyWhatItsRollbackHasLeftOfAnAddedTopic(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t, fastFlush()), "orders")
+	s.AddTopic("payments")
+	removePayments := s.edit("topics", "orders,payments")
+	// As in the chart, only the state topic has the update.
+	state := filepath.Join(filepath.Dir(s.path), "state")
+	aside := filepath.Join(t.TempDir(), "state")
+	s.must(os.Rename(state, aside))
+	s.apply()
+	s.must(os.RemoveAll(state))
+	s.must(os.Rename(aside, state))
+
+	back, err := s.open().Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new")))
+	s.must(err)
+	s.must(s.flink.Restore(t.Context(), back.Savepoint.Location))
+	s.must(s.open().SetJob(s.flink.JobID(), ""))
+	if _, err := s.open().DryRun(t.Context()); !strings.Contains(advice.Of(err).Fix, "add payments again afterwards") {
+		t.Fatalf("got %v, want the advice to remove payments for the cutover", err)
+	}
+	removePayments()
+
+	left := s.offsetsOf("payments")
+	moved := connectrest.Offset{Partition: left[0].Partition, Offset: []byte(`{"offset":999999}`)}
+	s.must(s.workers.AlterOffsetsInParts(t.Context(), s.name, []connectrest.Offset{moved}))
+	if _, err := s.open().DryRun(t.Context()); !strings.Contains(fmt.Sprint(err), checkid.OffsetsUnplanned) {
+		t.Fatalf("got %v, want another client's offset to block", err)
+	}
+	s.must(s.workers.AlterOffsetsInParts(t.Context(), s.name, left))
+
+	drafts, digest, err := s.Set.DryRun(t.Context())
+	s.must(drafts[0].Err)
+	s.must(err)
+	announces := func(f offsetmap.Finding) bool { return f.Check == checkid.OffsetsUnplanned && f.Scope == "payments" }
+	if found := drafts[0].Value.Body.Findings; !slices.ContainsFunc(found, announces) || len(s.offsetsOf("payments")) != len(left) {
+		t.Fatalf("the draft has %v, want a warning about payments, and no write", found)
+	}
+	done, err := s.Set.Cutover(t.Context(), workspace.CutoverOptions{Approval: migration.Approval{Digest: digest, By: "li"}})
+	s.must(done[0].Err)
+	s.must(err)
+	if rest := s.offsetsOf("payments"); len(rest) > 0 || s.live()["topics"] != "orders" {
+		t.Errorf("the connector selects %s and has the offsets %s, want nothing of payments", s.live()["topics"], rest)
+	}
+	if _, err := done[0].Value.Evidence.Audit(); errors.Is(err, migration.ErrEvidence) {
+		t.Error(err)
+	}
+	s.CheckCopy("orders", s.Target, "orders")
+}
