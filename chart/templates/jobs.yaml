@@ -11,6 +11,10 @@ metadata:
     {{- with $job.migration }}
     flink-mm2/migration: {{ quote . }}
     {{- end }}
+  # Without pruning, an old Job would keep Argo CD's application OutOfSync, and a failed one would keep it Degraded.
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/ignore-healthcheck: "true"
 spec:
   {{- $job.spec | nindent 2 }}
 {{- end }}
