@@ -1,8 +1,9 @@
 # Copy this file, and fill it in. values.yaml explains every value.
 name: "" # the objects are named after the release
 apply: true # each commit reaches the running connectors
-images:
-  worker: registry.example.com/mm2:4.3.1 # docker/mm2
+images: # make images prints these
+  worker: registry.example.com/mm2:4.3.1
+  runbook: registry.example.com/runbook:dev
 source:
   bootstrap: kafka-source.example.com:9092
 target:

@@ -10,7 +10,7 @@ chart: ./chart
 valuesFiles: [values.yaml]
 
 images:
-  worker: "" # built from docker/mm2
+  worker: "" # make images builds both
   runbook: "" # by default, ghcr.io/flinkmm2/runbook in the chart's version; apply and rollback need that version
   pullSecrets: []
 

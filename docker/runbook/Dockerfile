@@ -1,6 +1,6 @@
 # hadolint global ignore=DL3008
 # The program of examples/runbook for Jobs: one static binary on nothing. The folder that it is built in holds the binary,
-# runbook, built outside for the architecture of the image (make runbook-image; see README.md).
+# runbook, built outside for the architecture of the image (make images).
 ARG BASE_IMAGE=debian:bookworm-slim
 # Only BuildKit sets BUILDPLATFORM, and buildah refuses a platform without an architecture.
 ARG BUILDER_PLATFORM=${BUILDPLATFORM:-linux/amd64}

@@ -118,7 +118,7 @@ func build(ctx context.Context, dir, version, jars, agent string) (Images, error
 	return images, dockerBuild(ctx, broker, images.Broker, map[string]string{"BASE_IMAGE": images.Bare})
 }
 
-// BuildRunbook builds docker/runbook around a binary of examples/runbook, as make runbook-image does, and returns its name.
+// BuildRunbook builds docker/runbook around a binary of examples/runbook, as make images does, and returns its name.
 func BuildRunbook(t testing.TB) string {
 	t.Helper()
 	Require(t)
