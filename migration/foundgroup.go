@@ -18,7 +18,8 @@ import (
 )
 
 // This file finds the job's consumer group by its offsets, if nobody has named it. Flink does not show the name, and
-// another reader can have the same offsets. So such a group is compared and recorded, but it never blocks.
+// a job's group lags by up to a checkpoint interval, so another job's group can be nearer. A group is therefore
+// recorded only if it is the only candidate, and it never blocks.
 
 // groupLister is the part of [*kadm.Client] that the search needs.
 type groupLister interface {
@@ -48,7 +49,10 @@ func (m *Migration) searchGroups(ctx context.Context, positions []offsetmap.Posi
 	}
 	ctx, cancel := context.WithTimeout(ctx, groupSearchTime)
 	defer cancel()
-	listed, _ := admin.ListGroups(ctx) // the groups of the brokers that have answered are enough
+	listed, err := admin.ListGroups(ctx)
+	if err != nil { // a broker that has not answered may have the job's group
+		return nil
+	}
 	var ids []string
 	for _, g := range listed.Sorted() {
 		if g.State == "Empty" || g.State == "" { // brokers before 2.6 report no state
@@ -67,7 +71,11 @@ func (m *Migration) rereadGroups(ctx context.Context, ids []string, positions []
 	}
 	ctx, cancel := context.WithTimeout(ctx, groupReadTime)
 	defer cancel()
-	return nearestGroups(ctx, admin, ids, positions)
+	near := nearestGroups(ctx, admin, ids, positions)
+	if len(near) < len(ids) { // the group that could not be read may be the job's
+		return nil
+	}
+	return near
 }
 
 // nearestGroups reads groups, and sorts them by their distance. It leaves out those that cannot be read.
@@ -101,8 +109,8 @@ func idsOf(groups []nearGroup) (ids []string) {
 	return ids
 }
 
-// addFoundGroup compares the nearest group with the savepoint, and adds its offsets to the report. It returns
-// that group, or nil if none is nearer than the others. If final is true, the job has committed nothing after the savepoint.
+// addFoundGroup compares the only candidate with the savepoint, and adds its offsets to the report. It returns
+// that group, or nil if it may be another job's. If final is true, the job has committed nothing after the savepoint.
 func addFoundGroup(report *preflight.Report, near []nearGroup, positions []offsetmap.Position, final bool) *offsetmap.Group {
 	if len(near) == 0 {
 		return nil
@@ -112,20 +120,21 @@ func addFoundGroup(report *preflight.Report, near []nearGroup, positions []offse
 			Check: check, Severity: severity, Scope: scope, Acceptable: offsetmap.Never, Detail: fmt.Sprintf(format, args...),
 		})
 	}
-	best := near[0]
-	compared := flinkstate.Compare(positions, best.committed)
-	if equal := slices.DeleteFunc(slices.Clone(near), func(g nearGroup) bool { return g.distance > best.distance }); len(equal) > 1 {
-		add(checkid.SourceGroupCompared, offsetmap.Info, "", "the offsets of the groups %s are equally near to the savepoint's, so the job's group is not known",
-			english.Join(escape.Names(idsOf(equal))))
+	if len(near) > 1 {
+		add(checkid.SourceGroupCompared, offsetmap.Info, "", "each of the groups %s may be the job's or another reader's, so none is recorded",
+			english.Join(escape.Names(slices.Sorted(slices.Values(idsOf(near))))))
 		return nil
 	}
-	add(checkid.SourceGroupCompared, offsetmap.Info, best.id, "group %s has the offsets that are nearest to the savepoint's, so it may be the job's: %s", escape.Name(best.id), compared)
+	best := near[0]
+	compared := flinkstate.Compare(positions, best.committed)
+	add(checkid.SourceGroupCompared, offsetmap.Info, best.id, "group %s is the only one without members that has offsets in these partitions, so it may be the job's: %s", escape.Name(best.id), compared)
 	isAhead := func(p flinkstate.Compared) bool { return p.Relation == flinkstate.Ahead && p.By > 1 } // one offset can be a transaction marker
 	if i := slices.IndexFunc(compared, isAhead); i >= 0 && final {
 		p := compared[i]
 		add(checkid.SourceGroupAhead, offsetmap.Warn, p.TopicPartition.String(),
 			"group %s has committed %s, %d ahead of the cutover offset %s; if that is the job's group, something has read on after the savepoint",
 			escape.Name(best.id), p.Committed, p.By, p.Next)
+		return nil
 	}
 	for i := range report.Rows {
 		report.Rows[i].Group = best.committed[report.Rows[i].TopicPartition]

@@ -66,14 +66,14 @@ func (m *Migration) listJobs(ctx context.Context) ([]flinkrest.JobSummary, error
 }
 
 // hasExited reports whether the cluster of a stop may end with its job, and no longer answers. A JobManager
-// that YARN starts again has not exited, because it may restore the job.
+// that YARN starts again has not exited, because it may restore the job. A job also outlives its ResourceManagers.
 func (m *Migration) hasExited(ctx context.Context, s *journal.JobStop) bool {
 	if !s.Application {
 		return false
 	}
 	_, err := m.listJobs(restapi.WithoutRetries(ctx))
 	switch {
-	case err == nil, errors.Is(err, yarn.ErrStarting), errors.Is(err, flinkrest.ErrUnauthorized):
+	case err == nil, errors.Is(err, yarn.ErrStarting), errors.Is(err, yarn.ErrUnavailable), errors.Is(err, flinkrest.ErrUnauthorized):
 		return false
 	case errors.Is(err, context.DeadlineExceeded): // a cluster that is not known to exit may only be slow
 		return s.ExitsWithJob

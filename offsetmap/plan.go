@@ -37,7 +37,7 @@ type Body struct {
 	Worker    Worker     `json:"worker"`
 	Savepoint *Savepoint `json:"savepoint"` // null when planned only from a group, or from a predecessor
 	Group     *Group     `json:"group"`     // null when no group was named
-	// FoundGroup is the group whose offsets are nearest to the savepoint's, if none was named. [Row.Group]
+	// FoundGroup is the only group that could be the job's, if none was named. [Row.Group]
 	// then has its offsets. It may be another reader's, so no check depends on it.
 	FoundGroup   *Group       `json:"foundGroup,omitempty"`
 	Isolation    Isolation    `json:"isolation"` // the old job's

@@ -94,7 +94,7 @@ type Plan struct {
 	Group         string              `json:"group"`     // empty when none was named
 	Isolation     offsetmap.Isolation `json:"isolation"`
 	Earlier       []string            `json:"earlier"` // digests of earlier plans of the connector
-	// FoundGroup is the group whose offsets were nearest to the savepoint's, if none was named. It may be another reader's.
+	// FoundGroup is the only group that could be the job's, if none was named. It may be another reader's.
 	FoundGroup string `json:"foundGroup,omitempty"`
 	// Predecessor is the replicator that the positions come from, if it is not Flink.
 	Predecessor string `json:"predecessor,omitempty"`

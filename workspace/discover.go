@@ -23,6 +23,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -30,22 +31,31 @@ import (
 // defaultConnector is the connector's name if neither the setup nor the job's name gives one.
 const defaultConnector = "flink-to-mm2"
 
+// defaultAlias is the alias of the source if the setup gives none.
+const defaultAlias = "source"
+
 // findApplication replaces the address of a YARN ResourceManager with the tracking URL of the job's application.
 func (n *initializer) findApplication(ctx context.Context) error {
 	if n.copies != nil || n.Flink == "" { // a set has found its applications already
 		return nil
 	}
-	n.flinks = session.JobManagers(ctx, n.m.Flink.Access, n.Flink)
+	if yarn.IsTrackingURL(n.Flink) {
+		n.flinks = []string{n.Flink}
+		return nil
+	}
+	n.flinks = n.JobManagers(ctx, n.m.Flink.Access, n.Flink)
 	if slices.Equal(n.flinks, []string{n.Flink}) {
 		return nil
 	}
 	hasJob := make([]bool, len(n.flinks))
+	failures := make([]error, len(n.flinks))
 	parallel.Each(len(n.flinks), initsAtOnce, func(i int) {
 		client, err := n.m.Flink.FlinkClient(n.flinks[i], flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: session.FirstAnswer}))
 		if err != nil {
 			return
 		}
-		jobs, _ := session.ListJobs(ctx, client) // another team's application may not answer
+		jobs, err := session.ListJobs(ctx, client)
+		failures[i] = err
 		hasJob[i] = slices.ContainsFunc(jobs, func(job flinkrest.JobSummary) bool { return job.ID == n.m.Job.ID || job.Name == n.Job })
 	})
 	var found []string
@@ -55,9 +65,12 @@ func (n *initializer) findApplication(ctx context.Context) error {
 		}
 	}
 	shown, _ := config.WithoutPasswords(config.FlinkPasswordVariable, found...)
-	switch {
+	switch failure := cmp.Or(failures...); {
+	case len(found) == 0 && failure != nil: // otherwise it does not matter that another team's application does not answer
+		return fmt.Errorf("job %q was not found, and may be on a cluster that cannot be read: %w", n.Job, failure)
 	case len(found) == 0:
-		return hint.Usagef("{set:Setup.Job}: none of YARN's %s runs job %q: {run:assess} lists the jobs", english.Count(len(n.flinks), "Flink application"), n.Job)
+		return hint.Usagef("{set:Setup.Job}: none of YARN's %s runs job %q: {run:assess} lists the jobs. "+
+			"YARN may hide an application from a user without the permission VIEW_APP", english.Count(len(n.flinks), "Flink application"), n.Job)
 	case len(found) > 1:
 		return hint.Usagef("{set:Setup.Flink}: several YARN applications run job %q, so give the tracking URL of one: %s", n.Job, english.List(shown, 5))
 	case n.declared:
@@ -447,7 +460,7 @@ func (n *initializer) generateConfig(ctx context.Context) error {
 	case err == nil && mayExist:
 	case err == nil:
 		return hint.Usagef("connector %s already exists on the workers: choose another {set:Setup.Connector}. "+
-			"If it already makes this copy, adopt it instead, as docs/running.md describes", m.Connector.Name)
+			"If it already makes this copy, adopt it instead: give only its name, the clusters and the workers", m.Connector.Name)
 	case !errors.Is(err, connectrest.ErrNotFound):
 		return err
 	}

@@ -120,6 +120,11 @@ func (n *initializer) concernsUnknownTarget(f offsetmap.Finding) bool {
 	if strings.HasPrefix(f.Check, "source/") || slices.ContainsFunc(n.found.Assessment.Reasons, seenInRecords) {
 		return false
 	}
+	if f.Check == checkid.FlinkNotReplaced && len(n.unknownTargets) > 0 { // the sink's records were looked for under that name
+		hasSurplusSinks := slices.ContainsFunc(n.found.Assessment.Reasons, func(r assess.Reason) bool { return r.Check == f.Check })
+		lacksRecords := f.Scope == "sinks" && !hasSurplusSinks
+		return lacksRecords || f.Scope == jobgraph.Unproven
+	}
 	topic, _, _ := strings.Cut(f.Scope, ":")
 	if tp, err := offsetmap.ParseTopicPartition(topic); err == nil && !slices.Contains(n.m.Topics, topic) {
 		topic = tp.Topic

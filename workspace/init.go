@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -29,10 +30,12 @@ import (
 
 // A Setup describes a job and its clusters for [Init]. For a running job, set Flink, Job, Source,
 // Target, Connect and Attest. Everything else is discovered, or has a default. For a new copy that replaces
-// no job, set Start, Connector, Topics, Source, Target and Connect.
+// no job, set Start, Connector, Topics, Source, Target and Connect. To adopt a running connector, set only Connector
+// or ConnectorResource, and Source, Target and Connect.
 type Setup struct {
 	// Flink is the URL of the JobManager's REST API, and Job is the name or id of the running job. On YARN, Flink
 	// is the URL of the ResourceManager, or the application's tracking URL. The file then gets the tracking URL.
+	// With high availability, list all ResourceManagers: http://rm1:8088,rm2:8088.
 	Flink, Job string
 	// FlinkResource is the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME. With
 	// it, Job is optional, and so is Flink inside the Kubernetes cluster. By default, it is detected. It
@@ -123,6 +126,7 @@ func (c Cluster) section() config.ClusterSection {
 
 // A Login holds the credentials and TLS settings of a REST API. Secrets are read from files, and
 // certificates are in PEM. The zero value has no credentials, and trusts the system's CAs.
+// For Flink, a User without a PasswordFile is sent to YARN as user.name.
 type Login struct {
 	User, PasswordFile string
 	TokenFile          string
@@ -151,6 +155,11 @@ type Discovery struct {
 	Topics []discoveredTopic `json:"topics"`
 	// Connector has the Config, with the Reasons for its keys and those for the keys that were Left out.
 	Connector generatedConfig `json:"connector"`
+	// Adopts means that the config is that of a running connector, which [Workspace.Update] checks and adopts.
+	Adopts bool `json:"adopts,omitempty"`
+	// MissingSecrets are the keys of that config whose secrets were left out. [Open] fails until connector.json has
+	// a config provider reference for each. [Cluster.ConnectorSecurity] can supply the references for the brokers.
+	MissingSecrets []string `json:"missingSecrets,omitempty"`
 	// Renames means that the migration file has rename, whose transforms the cutover adds to that config.
 	Renames bool `json:"renames,omitempty"`
 	// Findings are about the connector config.
@@ -202,8 +211,11 @@ type generatedConfig = struct {
 // takes a trial savepoint, which nothing deletes. What would make the dry run fail is not an error: see
 // [Discovery.Assessment] and [Discovery.Blocking].
 //
-// With [Setup.Start], Init writes the files of a new copy, which [Workspace.Update] creates and starts. If the parent of
-// the file's directory has a shared.yaml, the new file names it, and the setup may leave out its clusters and workers.
+// With [Setup.Start], Init writes the files of a new copy, which [Workspace.Update] creates and starts. With only a
+// connector's name, it writes the files of that running connector, without its secrets: see [Discovery.MissingSecrets].
+//
+// If the parent of the file's directory has a shared.yaml, the file of a running job, a new copy or an adoption
+// names it, and the setup may leave out its clusters and workers.
 //
 // Init never overwrites a file. If the migration file exists, it contacts no server, and its error
 // wraps [fs.ErrExist]: a tool that continues after a crash can ignore that error, and call [Open].
@@ -219,10 +231,9 @@ func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 	if err := checkUnused(n.m.Path); err != nil {
 		return nil, err
 	}
-	if n.Start != "" {
-		if err := n.m.InheritShared(); err != nil {
-			return nil, err
-		}
+	n.found.Adopts = n.namesOnlyConnector()
+	if err := n.inheritShared(); err != nil {
+		return nil, err
 	}
 	found, err := n.discover(ctx)
 	if err != nil {
@@ -238,6 +249,29 @@ func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 		err = fmt.Errorf("init: %w", err)
 	}
 	return found, err
+}
+
+// replacesJob reports whether the files are for a cutover.
+func (n *initializer) replacesJob() bool { return n.Start == "" && !n.found.Adopts }
+
+// inheritShared completes the setup from the directory's shared file, if there is one.
+func (n *initializer) inheritShared() error {
+	lacksFlink := n.replacesJob() && n.Job+n.FlinkResource == ""
+	if lacksFlink || n.m.Shared != "" { // a set has named the file already
+		return nil
+	}
+	shared, err := n.m.InheritShared()
+	if err != nil || n.m.Shared == "" {
+		return err
+	}
+	n.shared = &shared
+	n.hasOwnAttest = n.Attest != nil || shared.Attest.By == nil
+	if n.replacesJob() {
+		n.m.InheritFlink(shared.Flink)
+		n.Flink = n.m.Flink.REST
+		n.SavepointDir = n.m.Flink.SavepointDir
+	}
+	return nil
 }
 
 // discover completes the migration and the Discovery, and writes nothing.
@@ -256,7 +290,11 @@ func (n *initializer) discover(ctx context.Context) (*Discovery, error) {
 			return n.found, fmt.Errorf("init: %w", err)
 		}
 	}
-	if err := n.survey(ctx); err != nil {
+	survey := n.survey
+	if n.found.Adopts {
+		survey = n.fromConnector
+	}
+	if err := survey(ctx); err != nil {
 		return n.found, &session.FileError{Migration: n.m, Err: fmt.Errorf("init: %w", err)}
 	}
 	n.found.Renames = len(n.m.Rename) > 0 && n.ConnectorResource == "" // otherwise the resource's config has it
@@ -293,6 +331,8 @@ type initializer struct {
 	declared bool
 	// copies names the job's migrations in a set, by source topic: see [migration.PlanRequest].
 	copies map[string][]string
+	// shared is the file that has completed the setup, or nil.
+	shared *config.File
 	// hasOwnAttest means that the file needs the attestations, although it names a shared file.
 	hasOwnAttest bool
 	// flinks are the Flink clusters that the setup's address stands for, and relays are the jobs on them
@@ -333,7 +373,7 @@ func newInitializer(path string, s Setup, o session.Options) *initializer {
 	}
 	return &initializer{
 		Setup: s, Options: o, m: &config.Migration{File: file, Path: path}, found: &Discovery{},
-		template: preflight.Template{SourceAlias: cmp.Or(s.SourceAlias, "source"), Naming: s.Naming, Isolation: s.Isolation, Tasks: s.Tasks},
+		template: preflight.Template{SourceAlias: cmp.Or(s.SourceAlias, defaultAlias), Naming: s.Naming, Isolation: s.Isolation, Tasks: s.Tasks},
 	}
 }
 
@@ -348,6 +388,8 @@ func (n *initializer) check() error {
 	switch {
 	case n.Start != "":
 		n.checkNewCopy(&p)
+	case n.found.Adopts:
+		n.checkAdoption(&p)
 	case m.Flink.Configured():
 		n.checkRunningJob(&p)
 	default:
@@ -363,7 +405,7 @@ func (n *initializer) check() error {
 	if n.FlushTimeout < 0 {
 		p.Add("Setup.FlushTimeout", "%s is negative", n.FlushTimeout)
 	}
-	if a := n.Attest; a != nil && n.Start == "" {
+	if a := n.Attest; a != nil && n.replacesJob() {
 		p.Require("Setup.Attest.By", strings.TrimSpace(a.By), "the name of the person who attests")
 		if !a.AutoRestartOff && n.FlinkResource == "" {
 			p.Add("Setup.Attest.AutoRestartOff", "false: first turn off everything that restarts the job, and then attest that")
@@ -375,8 +417,10 @@ func (n *initializer) check() error {
 	if len(p) == 0 && !m.NoPositions {
 		m.CheckPositions(&p)
 	}
-	t.SourceSecurity = forConnector("Setup.Source", m.SourceCluster, n.Source.ConnectorSecurity, &p)
-	t.TargetSecurity = forConnector("Setup.Target", m.TargetCluster, n.Target.ConnectorSecurity, &p)
+	if !n.found.Adopts { // a running connector has its login
+		t.SourceSecurity = forConnector("Setup.Source", m.SourceCluster, n.Source.ConnectorSecurity, &p)
+		t.TargetSecurity = forConnector("Setup.Target", m.TargetCluster, n.Target.ConnectorSecurity, &p)
+	}
 	t.SourceBootstrap, t.TargetBootstrap = m.Source.Bootstrap, m.Target.Bootstrap
 	return p.Usage(map[string]string{
 		"connector.resource": "Setup.ConnectorResource", "connector.name": "Setup.Connector", "connect.urls": "Setup.Connect",
@@ -452,8 +496,11 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 		m.Flink.CheckResource(p)
 	}
 	if strings.Contains(n.Flink, "://") {
-		_, err := m.Flink.FlinkClient(n.Flink)
-		p.Check("Setup.Flink", err)
+		for _, url := range yarn.Each(n.Flink) {
+			if _, err := m.Flink.FlinkClient(url); !p.Check("Setup.Flink", err) {
+				break
+			}
+		}
 	} else if n.Flink != "" {
 		p.Add("Setup.Flink", "want a URL that begins with http:// or https://, such as http://jobmanager:8081")
 	}
@@ -467,10 +514,14 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 func (n *initializer) write() error {
 	file := n.m.File
 	flushTimeout := cmp.Or(n.FlushTimeout, 30*time.Second)
-	if n.Start != "" { // the file has only what the setup states, so that the shared file stays in effect
+	if !n.replacesJob() || n.shared != nil { // the file has only what the setup states, so that the shared file stays in effect
 		file.Source = n.Source.section()
 		file.Target = n.Target.section()
 		file.Connect = config.ConnectSection{Access: config.Access(n.ConnectLogin), Principal: n.ConnectPrincipal}
+		file.Flink.Access = config.Access(n.FlinkLogin)
+	}
+	sharesTimeout := n.shared != nil && n.shared.Connect.FlushTimeout != ""
+	if !n.replacesJob() || sharesTimeout {
 		flushTimeout = n.FlushTimeout
 	}
 	flink, ofFlink := config.WithoutPasswords(config.FlinkPasswordVariable, n.Flink)

@@ -4,12 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -22,7 +19,7 @@ func (n *initializer) checkNewCopy(p *config.Problems) {
 	m, t := n.m, &n.template
 	m.NoPositions = true
 	m.Positions = config.PositionsSection{}
-	n.refuseJob(p)
+	n.refuseJob(p, "a copy with {set:Setup.Start}")
 	start, err := config.ParseStart(n.Start)
 	p.Check("Setup.Start", err)
 	m.Connector.Start = start
@@ -39,7 +36,7 @@ func (n *initializer) checkNewCopy(p *config.Problems) {
 }
 
 // refuseJob reports each field of the setup that describes a job.
-func (n *initializer) refuseJob(p *config.Problems) {
+func (n *initializer) refuseJob(p *config.Problems, subject string) {
 	given := map[string]bool{
 		"Setup.Attest":        n.Attest != nil,
 		"Setup.Flink":         n.Flink != "",
@@ -55,7 +52,7 @@ func (n *initializer) refuseJob(p *config.Problems) {
 	}
 	for field, isGiven := range collect.InOrder(given) {
 		if isGiven {
-			p.Add(field, "a copy with {set:Setup.Start} replaces no job: leave this out")
+			p.Add(field, "%s replaces no job: leave this out", hint.Plain(subject))
 		}
 	}
 }
@@ -82,11 +79,7 @@ func (n *initializer) addPatternTopics(ctx context.Context) error {
 	if err != nil {
 		return hint.Usagef("{set:Setup.TopicPattern}: %v", err)
 	}
-	var source kafkaread.Cluster
-	err = m.SourceCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
-		source, err = kafkaread.Topics(ctx, admin)
-		return err
-	})
+	source, err := allTopics(ctx, m.SourceCluster)
 	if err != nil {
 		return err
 	}

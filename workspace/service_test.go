@@ -245,7 +245,7 @@ func TestStatus_NoticesTheTasksOfADeadWorker(t *testing.T) {
 func TestUpdate_AdoptsARunningConnector(t *testing.T) {
 	s := newClone(t)
 	s.loseStateTopic()
-	const file = "source: {bootstrap: [%q]}\ntarget: {bootstrap: [%q]}\nconnect: {urls: [%q]}\nconnector: {name: orders, file: connector.json}\n" // as in docs/running.md
+	const file = "source: {bootstrap: [%q]}\ntarget: {bootstrap: [%q]}\nconnect: {urls: [%q]}\nconnector: {name: orders, file: connector.json}\n"
 	config, err := json.Marshal(s.live())
 	s.must(err)
 	s.must(os.WriteFile(filepath.Join(filepath.Dir(s.path), "connector.json"), config, 0o600))

@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -35,7 +36,7 @@ type FoundJob struct {
 }
 
 // Init writes a migration, as [Init] does, for each job of the Flink clusters whose records are found on the target.
-// flinks are the URLs of JobManagers, of YARN ResourceManagers or of YARN applications.
+// flinks are the URLs of JobManagers, of YARN ResourceManagers or of YARN applications. The ResourceManagers of one cluster count as one.
 // The setup needs Source, Target and Connect, and usually has Attest. It must leave out Flink, Job, and the other
 // fields that describe one job or one connector.
 //
@@ -129,7 +130,7 @@ type jobCopy struct {
 }
 
 func (c *jobCopy) isOfSameJob(other *jobCopy) bool {
-	return c.Value.Flink == other.Value.Flink && c.Value.ID == other.Value.ID
+	return yarn.Identity(c.Value.Flink) == yarn.Identity(other.Value.Flink) && c.Value.ID == other.Value.ID
 }
 
 // checkServers fails once for what would fail for every job.
@@ -203,11 +204,7 @@ func (run *setInit) readMigrations(ctx context.Context) error {
 
 // assessJobs assesses the jobs of all Flink clusters at the addresses.
 func (run *setInit) assessJobs(ctx context.Context, addresses []string) []*jobCopy {
-	var flinks []string
-	for _, address := range addresses {
-		flinks = append(flinks, session.JobManagers(ctx, config.Access(run.setup.FlinkLogin), address)...)
-	}
-	flinks = collect.SortedUnique(flinks)
+	flinks := collect.SortedUnique(run.o.JobManagers(ctx, config.Access(run.setup.FlinkLogin), addresses...))
 	byCluster := make([][]*jobCopy, len(flinks))
 	parallel.Each(len(flinks), initsAtOnce, func(i int) { byCluster[i] = run.assessCluster(ctx, flinks[i]) })
 	return slices.Concat(byCluster...)

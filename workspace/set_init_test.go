@@ -329,3 +329,48 @@ func TestSetInit_RefusesASetupOfOneJob(t *testing.T) {
 	}
 	requireEntries(t, set.Dir)
 }
+
+func TestSetInit_OffersNoWaiverForATargetThatIsNotKnown(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	e.AddTopic("orders")
+	var flinks []string
+	for _, name := range []string{"east", "west"} {
+		e.CreateTopic(e.Target, name)
+		flinks = append(flinks, addReader(t, e, name, e.Sink("orders", name)).URL)
+	}
+	e.CreateTopic(e.Target, "orders")
+	for _, r := range initAll(t, e, e.Setup(), flinks, "east: needs a decision", "west: needs a decision") {
+		text, _ := os.ReadFile(r.Path)
+		if !strings.Contains(string(text), `"orders": "" # TODO`) || strings.Contains(string(text), "flink/not-replaced") {
+			t.Errorf("want a question about the target topic, and no waiver, in:\n%s", text)
+		}
+	}
+}
+
+func TestInit_TakesWhatAJobLacksFromTheSharedFile(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	const shared = `
+source: {bootstrap: %q}
+target: {bootstrap: %q}
+connect: {urls: [%q], flushTimeout: 7s}
+flink: {rest: %q}
+attest: {by: ana, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}
+`
+	text := fmt.Appendf(nil, shared, e.Source.ListenAddrs()[0], e.Target.ListenAddrs()[0], e.Worker.URL, e.AddJob("orders").URL)
+	if err := os.WriteFile(filepath.Join(e.Set.Dir, "shared.yaml"), text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(e.Set.Dir, "orders", "migration.yaml")
+	if _, err := workspace.Init(t.Context(), path, workspace.Setup{Job: "orders"}, workspace.Options{}); err != nil {
+		t.Fatal(err)
+	}
+	text, _ = os.ReadFile(path)
+	if strings.Contains(string(text), "TODO") || strings.Contains(string(text), "bootstrap") {
+		t.Errorf("want nothing to edit, and no brokers, in:\n%s", text)
+	}
+	if m := readMigration(t, e, "orders"); *m.Attest.By != "ana" || m.FlushTimeout.String() != "7s" {
+		t.Errorf("%s attests, and the timeout is %s; want those of the shared file", *m.Attest.By, m.FlushTimeout)
+	}
+}

@@ -181,6 +181,7 @@ func TestSet_Cutover_RecordsTheJobsGroupWithoutItsName(t *testing.T) {
 	e := settest.Start(t)
 	e.AddMigration("a")
 	e.AddMigration("b")
+	e.AddMigration("c")
 	client, err := kgo.NewClient(kgo.SeedBrokers(e.Source.ListenAddrs()...))
 	if err != nil {
 		t.Fatal(err)
@@ -195,7 +196,8 @@ func TestSet_Cutover_RecordsTheJobsGroupWithoutItsName(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	commit("abandoned", "a", 2)
+	commit("copy-c", "c", 2)
+	commit("another-job", "c", 20)
 	commit("copy-a", "a", 20)
 	commit("reads-on", "b", 20)
 	o := approveSet(t, e)
@@ -206,7 +208,12 @@ func TestSet_Cutover_RecordsTheJobsGroupWithoutItsName(t *testing.T) {
 		}
 	}
 	results, _ := e.Set.Cutover(t.Context(), o)
-	wantStages(t, results, "a:proven b:proven")
+	wantStages(t, results, "a:proven b:proven c:proven")
+	for _, r := range results[1:] {
+		if group := r.Value.Plan.Body.FoundGroup; group != nil {
+			t.Errorf("the plan of %s records group %s, which may be another job's", r.Name, group.ID)
+		}
+	}
 	a := results[0].Value.Plan.Body
 	if a.FoundGroup == nil || a.FoundGroup.ID != "copy-a" || a.Rows[0].Group.String() != "20" || len(results[0].Value.NewFindings()) > 0 {
 		t.Errorf("the plan has group %+v at %s, want copy-a at 20, and no warning", a.FoundGroup, a.Rows[0].Group)

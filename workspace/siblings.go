@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/sharedlock"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -29,7 +30,7 @@ func (w *Workspace) job() string {
 	if s.Flink.Resource != "" {
 		return s.Kube.Context + " " + s.Flink.Resource
 	}
-	return cmp.Or(s.Flink.REST+cmp.Or(string(s.Job.ID), s.Job.Name), s.Dir)
+	return cmp.Or(yarn.Identity(s.Flink.REST)+cmp.Or(string(s.Job.ID), s.Job.Name), s.Dir)
 }
 
 // join lets the checks of each migration of one job count the copies of the others. A migration's own

@@ -2,10 +2,12 @@ package flinkrest
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -29,6 +31,7 @@ type Client struct {
 // path is kept, as in the reverse proxy URL
 // "https://gateway.example/flink/copy-orders". User-info in the URL is used for basic
 // authentication. The URL can also be YARN's tracking URL of an application, "http://resourcemanager:8088/proxy/APPLICATION".
+// With high availability, list all ResourceManagers: "http://rm1:8088,rm2:8088/proxy/APPLICATION".
 // Savepoints and stops then go to the JobManager that the ResourceManager names at that moment, in plain HTTP
 // and without the Authorization header, unless [WithTransport] adds one. New sends no request. It fails if the URL or an option is invalid.
 func New(baseURL string, opts ...Option) (*Client, error) {
@@ -39,7 +42,7 @@ func New(baseURL string, opts ...Option) (*Client, error) {
 		jitter:         rand.Float64,
 		scrub:          restapi.NewScrubber(),
 	}
-	u, err := restapi.ParseBase(baseURL, " (if you copied the URL from Flink's web UI, use the part before /#/)")
+	u, hosts, err := parseBase(baseURL)
 	if err != nil {
 		return nil, fmt.Errorf("base URL of Flink: %w", err)
 	}
@@ -62,12 +65,32 @@ func New(baseURL string, opts ...Option) (*Client, error) {
 		s.log.Warn("TLS certificate verification is disabled for Flink", "url", u.String())
 	}
 	s.policy.Budget = cmp.Or(s.policy.Budget, 30*time.Second)
+	transport := &yarn.Transport{Next: s.transport, Hosts: hosts, User: s.yarnUser}
 	return &Client{
 		settings: s,
 		base:     strings.TrimRight(u.String(), "/"),
-		http:     &http.Client{Transport: yarn.Transport{Next: s.transport}, Timeout: s.attemptTimeout, CheckRedirect: restapi.CheckRedirect},
+		http:     &http.Client{Transport: transport, Timeout: s.attemptTimeout, CheckRedirect: restapi.CheckRedirect},
 		retry:    s.policy,
 	}, nil
+}
+
+// parseBase returns a base URL with its first host, and all its hosts.
+func parseBase(baseURL string) (first *url.URL, hosts []string, _ error) {
+	for _, one := range yarn.Each(baseURL) {
+		u, err := restapi.ParseBase(one, " (if you copied the URL from Flink's web UI, use the part before /#/)")
+		if err != nil {
+			return nil, nil, err
+		}
+		if strings.Contains(u.Host, ",") {
+			return nil, nil, errors.New("the ResourceManagers must have the same scheme and path, as in http://rm1:8088,rm2:8088")
+		}
+		first = cmp.Or(first, u)
+		hosts = append(hosts, u.Host)
+	}
+	if len(hosts) > 1 && !yarn.IsTrackingURL(first.Path) {
+		return nil, nil, errors.New("only the tracking URL of a YARN application can have several hosts, as in http://rm1:8088,rm2:8088/proxy/APPLICATION")
+	}
+	return first, hosts, nil
 }
 
 // CloseIdleConnections closes the connections that are not in use. A Client needs no

@@ -26,7 +26,7 @@ var (
 	ErrContradiction = errors.New("the server's responses contradict each other")
 	// ErrUnauthorized means that the credentials are missing, wrong or lack the
 	// permission.
-	ErrUnauthorized = hint.Sentinel(hint.Failure, "not authorized", "check the credentials [[of the client||next to flink.rest: user and passwordFile, or tokenFile]]")
+	ErrUnauthorized = hint.Sentinel(hint.Failure, "not authorized", "check the credentials [[of the client||next to flink.rest: user and passwordFile, or tokenFile; on YARN, only user]]")
 	// ErrNotReady means that the JobManager is electing a leader, or that a gateway in
 	// front of it is temporarily unavailable.
 	ErrNotReady = errors.New("server is not ready")
@@ -101,6 +101,8 @@ type answer struct {
 
 const hintBase = "check that the base URL points to Flink's REST API (rest.port of the JobManager, or historyserver.web.port), and that it includes the path of any reverse proxy, such as /proxy/APPLICATION on YARN"
 
+const hintViewApp = "give your own YARN user as flink.user or --flink-user, and ask YARN's administrator to add that user to the application's view ACL or its queue's administrators"
+
 // judgeAnswer classifies an error response. The texts come from
 // org.apache.flink.runtime.rest.handler and HistoryServerStaticFileServerHandler.
 func judgeAnswer(status int, isFlink, ofJob bool, text string) answer {
@@ -134,6 +136,9 @@ func judgeFailure(ctx context.Context, err error) answer {
 	}
 	if errors.Is(err, yarn.ErrEnded) {
 		return answer{meaning: ErrUnreachable, hint: "if the job was submitted again, use the tracking URL of its new application"}
+	}
+	if errors.Is(err, yarn.ErrWithheld) {
+		return answer{meaning: ErrUnauthorized, hint: hintViewApp}
 	}
 	if errors.Is(err, yarn.ErrStarting) {
 		return answer{meaning: ErrNotReady, retry: restapi.Patiently}

@@ -16,6 +16,7 @@ import (
 type Option func(*settings) error
 
 type settings struct {
+	yarnUser  string
 	transport http.RoundTripper
 	tls       *tls.Config
 	// The credentials are held only in closures.

@@ -76,7 +76,10 @@ func (c *Client) trigger(ctx context.Context, id JobID, below string, request an
 // attempt may still have arrived.
 func isRefusal(err error) bool {
 	e, ok := errors.AsType[*Error](err)
-	return ok && e.StatusCode/100 == 4 && e.Attempts == 1
+	if !ok || e.Attempts != 1 {
+		return false
+	}
+	return e.StatusCode/100 == 4 || errors.Is(err, yarn.ErrWithheld)
 }
 
 // awaitSavepoint polls a savepoint operation until it has completed.

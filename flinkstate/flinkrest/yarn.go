@@ -26,3 +26,12 @@ func (c *Client) YARNApplications(ctx context.Context) ([]string, error) {
 	slices.Sort(ids)
 	return ids, err
 }
+
+// WithYARNUser sends a name as user.name, for a ResourceManager with Hadoop's simple authentication.
+// By default, the client is YARN's anonymous user. Savepoints and stops need the permission to view the application.
+func WithYARNUser(name string) Option {
+	return func(s *settings) error {
+		s.yarnUser = name
+		return nil
+	}
+}

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 )
 
 const application = "application_1700000000000_0007"
@@ -117,5 +119,47 @@ func TestClient_Jobs_TakesAJobThatIsListedTwiceAsRunning(t *testing.T) {
 		if jobs, err := c.Jobs(t.Context()); err != nil || len(jobs) != 1 || jobs[0].State != Running {
 			t.Errorf("%v: got %+v (%v), want one running job", states, jobs, err)
 		}
+	}
+}
+
+func TestClient_OnYARN_FollowsAFailover(t *testing.T) {
+	rm := &resourceManager{}
+	rm.set("RUNNING", "UNDEFINED", "")
+	first := httptest.NewServer(rm)
+	defer first.Close()
+	elected := make(chan struct{})
+	second := serveUntilEnd(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case <-elected:
+			rm.ServeHTTP(w, r)
+		default:
+			w.WriteHeader(http.StatusTemporaryRedirect)
+		}
+	}))
+	c := clientOf(t, second+","+first.URL+"/proxy/"+application)
+	if _, err := c.Jobs(t.Context()); err != nil {
+		t.Errorf("before the failover: %v", err)
+	}
+	first.Close()
+	if _, err := c.Jobs(t.Context()); !errors.Is(err, yarn.ErrUnavailable) {
+		t.Errorf("during the election: got %v, want %v", err, yarn.ErrUnavailable)
+	}
+	close(elected)
+	if _, err := c.Jobs(t.Context()); err != nil {
+		t.Errorf("after the failover: %v", err)
+	}
+	hangs := serveUntilEnd(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	if _, err := clientOf(t, hangs+","+second+"/proxy/"+application, WithAttemptTimeout(4*time.Second)).Jobs(t.Context()); err != nil {
+		t.Errorf("with a host that hangs: %v", err)
+	}
+}
+
+func TestClient_OnYARN_NamesTheMissingPermission(t *testing.T) {
+	rm := &resourceManager{}
+	rm.set("RUNNING", "UNDEFINED", "")
+	c := clientOf(t, serveUntilEnd(t, rm)+"/proxy/"+application, WithYARNUser("li"))
+	_, err := c.Savepoint(t.Context(), SavepointRequest{Job: otherID})
+	if !errors.Is(err, ErrSavepointFailed) || !strings.Contains(err.Error(), "user li needs the permission VIEW_APP") {
+		t.Errorf("got %v, want a certain failure that names the user and the permission", err)
 	}
 }

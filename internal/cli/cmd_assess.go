@@ -81,6 +81,7 @@ func jobFlags(flags *pflag.FlagSet, job *string, login *config.Access, rename *[
 	flags.StringVar(job, "job", "", "the name or id of a running job")
 	flags.StringSliceVar(rename, "rename", nil, "SOURCE=TARGET: the topic that the job copies a topic to (default found by its records)")
 	accessFlags(flags, "flink", "Flink", login)
+	flags.Lookup("flink-user").Usage += "; without a password, your user.name on YARN"
 }
 
 func clusterFlags(flags *pflag.FlagSet, side string, bootstrap *[]string, properties *string) {
@@ -137,12 +138,9 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 			return err
 		}
 	}
-	var urls []string
-	for _, address := range f.urls {
-		urls = append(urls, session.JobManagers(ctx, flink.Access, address)...)
-	}
+	urls := a.options().JobManagers(ctx, flink.Access, f.urls...)
 	if len(urls) == 0 {
-		return hint.Blockedf("YARN runs no Flink application")
+		return hint.Blockedf("YARN lists no Flink application: if its ACLs hide them, give your YARN user with --flink-user, which needs the permission VIEW_APP")
 	}
 	var clusters []*flinkrest.Client
 	for _, url := range urls {

@@ -22,6 +22,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -65,9 +66,15 @@ Flags that describe one job, such as --name and --rename, are refused.
 With --start, init writes a new copy, which replaces no job and needs no attestation. Give
 --name, and --topics or --topic-pattern. By default, the topics keep their names, the tasks
 fit the load, and only committed records are copied. MirrorMaker 2 creates the missing target
-topics, unless you use --rename. If -f is DIR/NAME/migration.yaml and DIR has a shared.yaml,
-the new file names it, and you can leave out the clusters and workers that it lists.
+topics, unless you use --rename.
 update --dry-run is then the next step, and update creates and starts the connector.
+
+With only --name or --connector-resource, init writes the files of that running connector,
+which update then adopts. Each secret in connector.json becomes a TODO, unless
+--source-security or --target-security gives its config provider reference.
+
+If -f is DIR/NAME/migration.yaml and DIR has a shared.yaml, the file of a running job, a new
+copy or an adoption names it, and you can leave out the clusters and workers that it lists.
 
 A job in a restart loop cannot be stopped with a savepoint, and the savepoint of a Beam or
 SeaTunnel job cannot be read. For such a job, init prints the command that migrates it from
@@ -106,7 +113,7 @@ init changes nothing in Kafka or Connect, and overwrites no file.`,
 	f.all = flags
 	flags.BoolVar(&f.everyJob, "all", false, "write a migration for every job that copies between these clusters, into the directory -f (default migrations)")
 	flags.StringVar(&setup.Start, "start", "", "write a new copy that replaces no job, and begins at earliest, latest or a time such as 2026-03-01T08:00:00Z")
-	flags.StringArrayVar(&f.flinks, "flink", nil, "the URL of the JobManager's REST API, or of a YARN ResourceManager (repeatable with --all)")
+	flags.StringArrayVar(&f.flinks, "flink", nil, "the URL of the JobManager's REST API, or of YARN's ResourceManagers, as in http://rm1:8088,rm2:8088 (repeatable with --all)")
 	flags.StringVar(&setup.FlinkResource, "flink-resource", "", "the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME (default detected)")
 	jobFlags(flags, &setup.Job, (*config.Access)(&setup.FlinkLogin), &f.renames)
 	flags.StringVar(&setup.SavepointDir, "savepoint-dir", "", "where Flink writes the savepoint of the cutover (default the Flink cluster's savepoint directory)")
@@ -126,7 +133,7 @@ init changes nothing in Kafka or Connect, and overwrites no file.`,
 	flags.StringVar(&setup.SourceCluster, "cluster", "", "which cluster of a DynamicKafkaSource")
 	flags.StringArrayVar(&f.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
 	flags.StringVar(&setup.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
-	flags.StringVar(&setup.Connector, "name", "", "the connector's name (default derived from the name of --job, or flink-to-mm2; required with --start)")
+	flags.StringVar(&setup.Connector, "name", "", "the connector's name (default derived from the name of --job, or flink-to-mm2; required with --start, and to adopt a connector)")
 	flags.StringVar(&setup.ConnectorResource, "connector-resource", "", "if Strimzi runs the workers: NAMESPACE/kafkaconnector/NAME or NAMESPACE/kafkamirrormaker2/NAME")
 	flags.StringVar((*string)(&setup.Isolation), "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink or --group; with --start, default read_committed)")
 	flags.StringVar((*string)(&setup.Naming), "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics; with --start, keep)")
@@ -170,9 +177,7 @@ func (a *app) initialize(ctx context.Context, f *initFlags) error {
 	if f.everyJob {
 		return a.initializeAll(ctx, setup, f.flinks)
 	}
-	if n := len(f.flinks); n > 0 {
-		setup.Flink = f.flinks[n-1] // the last one counts, as for any flag with one value
-	}
+	setup.Flink = addressOfJob(ctx, config.Access(setup.FlinkLogin), f.flinks)
 	f.flinks = nil // the commands for a consumer group have no --flink
 	path := cmp.Or(a.file, "migration.yaml")
 	o := a.workspaceOptions()
@@ -205,8 +210,12 @@ func (a *app) initialize(ctx context.Context, f *initFlags) error {
 	case setup.ConnectorResource == "":
 		written += ", " + filepath.Join(filepath.Dir(path), config.ConnectorFileName)
 	}
-	if setup.Start != "" {
+	if setup.Start != "" || d.Adopts {
 		a.note("%s", written)
+		if len(d.MissingSecrets) > 0 {
+			a.note("note: no secret was written; in %s, replace the TODO of %s with a reference to a config provider of the workers",
+				config.ConnectorFileName, english.Join(escape.Names(d.MissingSecrets)))
+		}
 		a.next("update", "--dry-run")
 		return nil
 	}
@@ -237,12 +246,25 @@ func (a *app) initialize(ctx context.Context, f *initFlags) error {
 	return nil
 }
 
+// addressOfJob joins the values of --flink if they are YARN's. Otherwise the last one counts, as for any flag with one value.
+func addressOfJob(ctx context.Context, login config.Access, flinks []string) string {
+	if len(flinks) < 2 {
+		return cmp.Or(flinks...)
+	}
+	joined, ok := yarn.Join(flinks...)
+	quiet := session.Options{Logger: slog.New(slog.DiscardHandler)} // Init gives the warnings
+	if ok && slices.ContainsFunc(quiet.JobManagers(ctx, login, joined), yarn.IsTrackingURL) {
+		return joined
+	}
+	return flinks[len(flinks)-1]
+}
+
 func (a *app) initializeAll(ctx context.Context, setup workspace.Setup, flinks []string) error {
 	a.file = cmp.Or(a.file, "migrations")
 	results, err := a.set().Init(ctx, setup, flinks...)
 	if results == nil {
 		a.file = "" // no migration was written, so hints must refer to flags
-		return cmp.Or(err, hint.Blockedf("no job is running on these Flink clusters"))
+		return cmp.Or(err, hint.Blockedf("no job is running on these Flink clusters; on YARN, --flink-user may need the permission VIEW_APP to see one"))
 	}
 	if printErr := a.printValue(documentsOf(a, results), func(w io.Writer) { a.foundJobsText(w, results) }); printErr != nil {
 		err = printErr
@@ -400,6 +422,10 @@ func discoveryTable(w io.Writer, d *workspace.Discovery) {
 		fmt.Fprintln(w)
 	}
 	clustersPage(w, d)
+	if d.Adopts { // the update checks the config
+		return
+	}
+	fmt.Fprintf(w, "\nThe connector config has %s. The workers and the lint command have checked it:\n", english.Count(len(d.Connector.Config), "key"))
 	tables.Findings(w, d.Findings)
 }
 
@@ -412,7 +438,6 @@ func clustersPage(w io.Writer, d *workspace.Discovery) {
 	for _, t := range d.Topics {
 		tables.Line(w, t.Name, t.Partitions, t.Target, tables.Dash(t.TargetPartitions))
 	}
-	fmt.Fprintf(w, "\nThe connector config has %s. The workers and the lint command have checked it:\n", english.Count(len(d.Connector.Config), "key"))
 }
 
 // manifestText prints the command that creates a new KafkaConnector, if there is one. It names no

@@ -153,17 +153,27 @@ func (x Access) FlinkClient(url string, more ...flinkrest.Option) (*flinkrest.Cl
 	if err := fillPassword(&url); err != nil {
 		return nil, err
 	}
+	x, yarnUser := x.withoutYARNUser()
 	config, secret, err := x.load(url)
 	if err != nil {
 		return nil, err
 	}
-	opts := append([]flinkrest.Option{flinkrest.WithTLSConfig(config)}, more...)
+	opts := append([]flinkrest.Option{flinkrest.WithTLSConfig(config), flinkrest.WithYARNUser(yarnUser)}, more...)
 	if x.User != "" {
 		opts = append(opts, flinkrest.WithBasicAuth(x.User, secret))
 	} else if x.TokenFile != "" {
 		opts = append(opts, flinkrest.WithBearerToken(secret))
 	}
 	return flinkrest.New(url, opts...)
+}
+
+// withoutYARNUser takes a user without a secret out of Flink's settings. Such a name is for Hadoop's simple authentication.
+func (x Access) withoutYARNUser() (_ Access, user string) {
+	if x.PasswordFile == "" && x.TokenFile == "" {
+		user = x.User
+		x.User = ""
+	}
+	return x, user
 }
 
 // checkURLs validates a section that names a Connect cluster, without reading files or variables.

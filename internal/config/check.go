@@ -240,6 +240,12 @@ func (m *Migration) checkConnector(p *Problems) {
 			p.Add("connector.file", "%s: %w", m.Connector.File, err)
 		}
 	}
+	for key, value := range collect.InOrder(m.Config) {
+		if value == MissingSecret {
+			p.Add("connector", "%s is still a TODO in the connector's config, because init writes no secret: give a reference that the workers resolve, such as %s",
+				key, "${file:/etc/kafka/secrets:NAME}")
+		}
+	}
 	if name, ok := m.Config["name"]; ok && name != m.Connector.Name {
 		p.Add("connector.name", "is %q, but the connector's config has the name %q; make them equal", m.Connector.Name, name)
 	}

@@ -37,6 +37,9 @@ const ConnectorFileName = "connector.json"
 // ManifestFileName is the name of a new KafkaConnector that is generated next to the migration file.
 const ManifestFileName = "connector.yaml"
 
+// MissingSecret takes the place of a secret in a generated config. A migration with this value cannot be read.
+const MissingSecret = "TODO: a reference to a config provider" //nolint:gosec // it is no credential
+
 // NeverOverwritten follows the name of a file that is in the way.
 const NeverOverwritten = " exists, and init never overwrites a file: move it away, or put the migration file in another directory"
 
@@ -131,25 +134,26 @@ func WriteShared(dir string, attest *ShortAttest) (differs bool, _ error) {
 
 // InheritShared is for a migration whose file is not written yet. If the parent of its directory has a shared file,
 // the migration names that file, and takes from it the settings of the clusters and the workers that it lacks.
-func (m *Migration) InheritShared() error {
+// It returns the shared file.
+func (m *Migration) InheritShared() (shared File, _ error) {
 	const name = "../" + SharedFileName
 	dir := filepath.Dir(m.Path)
 	path := filepath.Join(dir, name)
 	if !exists(path) {
-		return nil
+		return shared, nil
 	}
-	var shared File
 	if err := Decode(path, &shared); err != nil {
-		return err
+		return shared, err
 	}
 	shared.Connect.Resolve(dir)
+	shared.Flink.Resolve(dir)
 	resolveIn(dir, &shared.Source.Properties, &shared.Target.Properties)
 	m.Shared = name
 	inheritCluster(&m.Source, shared.Source)
 	inheritCluster(&m.Target, shared.Target)
 	inheritConnect(&m.Connect, shared.Connect)
 	m.Kube.Context = cmp.Or(m.Kube.Context, shared.Kube.Context)
-	return nil
+	return shared, nil
 }
 
 func inheritCluster(c *ClusterSection, shared ClusterSection) {
@@ -163,13 +167,25 @@ func inheritConnect(c *ConnectSection, shared ConnectSection) {
 	if len(c.URLs) == 0 {
 		c.URLs = shared.URLs
 	}
+	c.Principal = cmp.Or(c.Principal, shared.Principal)
+	inheritAccess(&c.Access, shared.Access)
+}
+
+// InheritFlink takes the settings of the Flink cluster that the migration lacks from a shared file.
+func (m *Migration) InheritFlink(shared FlinkSection) {
+	f := &m.Flink
+	f.REST = cmp.Or(f.REST, shared.REST)
+	f.SavepointDir = cmp.Or(f.SavepointDir, shared.SavepointDir)
+	inheritAccess(&f.Access, shared.Access)
+}
+
+func inheritAccess(c *Access, shared Access) {
 	c.User = cmp.Or(c.User, shared.User)
 	c.PasswordFile = cmp.Or(c.PasswordFile, shared.PasswordFile)
 	c.TokenFile = cmp.Or(c.TokenFile, shared.TokenFile)
 	c.CAFile = cmp.Or(c.CAFile, shared.CAFile)
 	c.CertFile = cmp.Or(c.CertFile, shared.CertFile)
 	c.KeyFile = cmp.Or(c.KeyFile, shared.KeyFile)
-	c.Principal = cmp.Or(c.Principal, shared.Principal)
 }
 
 // Write writes the migration file and the connector's config or manifest, or neither.
@@ -182,7 +198,7 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 	if g.Assessment != nil || g.File.Positions.From == "group" {
 		name = "short"
 	}
-	if g.File.Connector.Start != "" {
+	if !g.File.ReplacesJob() {
 		name = "copy"
 	}
 	text, err := render(name, dir, g)

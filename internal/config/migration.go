@@ -224,7 +224,8 @@ func (m *Migration) Decode() (files string, err error) {
 		return m.Path, InFile(m.Path, err)
 	}
 	m.Accept = waivers
-	if m.Connector.Start != "" { // the shared sections are for the migrations that replace a job
+	namesJob := own.ReplacesJob() || m.Flink.Job+m.Flink.Name+m.Flink.Resource+m.Positions.From != ""
+	if m.Connector.Start != "" || !namesJob { // the shared sections are for the migrations that replace a job
 		m.Flink = own.Flink
 		m.Positions = own.Positions
 	}

@@ -169,7 +169,8 @@ func (p *Problems) SavepointDir(field, dir string) {
 // checkURL validates a URL for flink.rest, without reading files or variables.
 func (f FlinkSection) checkURL(rest string, p *Problems) {
 	if _, err := flinkrest.New(withAnyPassword(rest)); p.Check("flink.rest", err) {
-		p.Check("flink", f.check(rest))
+		login, _ := f.withoutYARNUser()
+		p.Check("flink", login.check(rest))
 	}
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/savepointdir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -79,32 +78,6 @@ const FirstAnswer = 10 * time.Second
 // FlinkClient returns a client of a JobManager or a history server.
 func (o Options) FlinkClient(access config.Access, url string) (*flinkrest.Client, error) {
 	return access.FlinkClient(url, flinkrest.WithLogger(o.loggerOf(FromFlink)))
-}
-
-// JobManagers returns the tracking URL of each Flink application if an address is that of a YARN ResourceManager.
-// Otherwise it returns the address itself, and the next request reports whatever is wrong with it.
-func JobManagers(ctx context.Context, access config.Access, address string) []string {
-	resourceManager, application := yarn.SplitAddress(address)
-	if application != "" {
-		return []string{yarn.TrackingURL(resourceManager, application)}
-	}
-	client, err := access.FlinkClient(resourceManager, flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: -1}), flinkrest.WithAttemptTimeout(FirstAnswer))
-	if err != nil {
-		return []string{address}
-	}
-	defer client.CloseIdleConnections()
-	if _, err := client.Jobs(ctx); !errors.Is(err, flinkrest.ErrUnexpected) {
-		return []string{address}
-	}
-	ids, err := client.YARNApplications(ctx)
-	if err != nil {
-		return []string{address}
-	}
-	var urls []string
-	for _, id := range ids {
-		urls = append(urls, yarn.TrackingURL(resourceManager, id))
-	}
-	return urls
 }
 
 // ListJobs returns the jobs of a Flink cluster that have not ended, sorted by name and id.

@@ -5,6 +5,7 @@ package alljobs
 import (
 	"context"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -39,7 +40,10 @@ func TestThreeApplicationsOnYARN(t *testing.T) {
 		return get[struct{ App application }](t, yarn.URL+"/ws/v1/cluster/apps/"+id).App
 	}
 
-	s.initAll(directory, yarn.URL)
+	// A second ResourceManager is down: it closes each connection.
+	down := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer down.Close()
+	s.initAll(directory, down.URL, yarn.URL, "--flink-user", "li")
 	s.attest(filepath.Join(directory, "shared.yaml"))
 	files := s.migrations(directory)
 	if len(files) != len(jobs) {
