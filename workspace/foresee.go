@@ -120,14 +120,25 @@ func (n *initializer) concernsUnknownTarget(f offsetmap.Finding) bool {
 	if strings.HasPrefix(f.Check, "source/") || slices.ContainsFunc(n.found.Assessment.Reasons, seenInRecords) {
 		return false
 	}
-	if f.Check == checkid.FlinkNotReplaced && len(n.unknownTargets) > 0 { // the sink's records were looked for under that name
-		hasSurplusSinks := slices.ContainsFunc(n.found.Assessment.Reasons, func(r assess.Reason) bool { return r.Check == f.Check })
-		lacksRecords := f.Scope == "sinks" && !hasSurplusSinks
-		return lacksRecords || f.Scope == jobgraph.Unproven
+	if f.Check == checkid.FlinkNotReplaced && len(n.unknownTargets) > 0 {
+		return n.targetMayExplain(f)
 	}
 	topic, _, _ := strings.Cut(f.Scope, ":")
 	if tp, err := offsetmap.ParseTopicPartition(topic); err == nil && !slices.Contains(n.m.Topics, topic) {
 		topic = tp.Topic
 	}
 	return slices.ContainsFunc(n.unknownTargets, func(unknown string) bool { return topic == unknown || topic == offsetmap.TopicScope(unknown) })
+}
+
+// targetMayExplain reports whether a finding of flink/not-replaced may disappear once the target topics are named.
+func (n *initializer) targetMayExplain(f offsetmap.Finding) bool {
+	r := n.found.Assessment
+	switch f.Scope {
+	case "sinks": // the assessment reports the sinks that are too many under any name
+		return !slices.ContainsFunc(r.Reasons, func(reason assess.Reason) bool { return reason.Check == f.Check })
+	case jobgraph.Unproven: // a sink without any copy on the target stays unproven
+		return slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Target == "" && len(t.Candidates)+t.Compared > 0 })
+	default:
+		return false
+	}
 }
