@@ -190,12 +190,21 @@ func stringMember(members []plainMember, key string) (string, error) {
 // The error lists every problem: an empty alias, an illegal topic name, a negative
 // partition, or a write with the zero value.
 func MirrorSourceWrites(alias string, writes map[offsetmap.TopicPartition]offsetmap.Write) ([]Offset, error) {
-	var errs []error
+	entries, err := mirrorSourceWrites(alias, writes)
 	if alias == "" {
-		errs = append(errs, errNoAlias)
+		return nil, errors.Join(errNoAlias, err)
 	}
+	return entries, err
+}
+
+// EmptyAliasWrites is [MirrorSourceWrites] for a connector whose source.cluster.alias is known to be set to "".
+func EmptyAliasWrites(writes map[offsetmap.TopicPartition]offsetmap.Write) ([]Offset, error) {
+	return mirrorSourceWrites("", writes)
+}
+
+func mirrorSourceWrites(alias string, writes map[offsetmap.TopicPartition]offsetmap.Write) ([]Offset, error) {
 	cluster, err := json.Marshal(alias)
-	errs = append(errs, err)
+	errs := []error{err}
 	entries := make([]Offset, 0, len(writes))
 	for _, tp := range collect.KeysInOrder(writes) {
 		if err := tp.Validate(); err != nil {

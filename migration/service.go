@@ -143,6 +143,7 @@ func (m *Migration) cutoverOf(plan *offsetmap.Plan, past *history.View) *service
 	}
 	if h.Resumed && h.Start != nil {
 		c.Record, c.Proofs = *m.recordOf(plan, past, h), proofsOf(plan, h)
+		c.Added = h.AddedTopics
 	}
 	for _, e := range past.Entries {
 		if e.Act == journal.OpResume && e.Plan != plan.Digest {

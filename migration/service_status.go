@@ -22,12 +22,12 @@ var (
 		service.Deleted: CauseConnectorDeleted, service.Misnamed: CauseConnectorDeleted, service.Halted: CauseConnectorStopped,
 	}
 	failures = map[service.Kind]Failure{
-		service.Damaged: FailureProof, service.TaskFailed: FailureConnector, service.KeepsFailing: FailureConnector,
+		service.Damaged: FailureProof, service.TaskFailed: FailureConnector, service.RecordRefused: FailureConnector, service.KeepsFailing: FailureConnector,
 		service.ExpiringStopped: FailureRetention, service.Expiring: FailureRetention,
 		service.NoPartition: FailureStalled, service.WorkerLost: FailureStalled, service.TasksMissing: FailureStalled,
 		service.NoProgress: FailureNoProgress, service.FallsBehind: FailureFallsBehind, service.OpenTransaction: FailureOpenTransaction,
 		service.Duplicates: FailureDuplicates, service.TopicMissing: FailureTopic,
-		service.NeverCopied: FailureUncovered, service.Unverifiable: FailureUncovered, service.Unexplained: FailureUnexplained,
+		service.NeverCopied: FailureUncovered, service.LeftBehind: FailureUncovered, service.Unverifiable: FailureUncovered, service.Unexplained: FailureUnexplained,
 		service.ComparisonBehind: FailureComparisonBehind, service.Unsaved: FailureStateTopic, service.Uncompacted: FailureStateTopic,
 	}
 )
@@ -94,7 +94,7 @@ func (m *Migration) statusOf(now *service.Status, plan *offsetmap.Plan) *Status 
 	case s.Failure == FailureProof && m.service == nil: // a repair needs a store
 		s.Next = NextStep{[]string{"rollback"}, "the target is not a correct copy, and the proof has example offsets; " +
 			"if you have fixed the cause, a complete run of the watch command that finds every record clears the failure"}
-	case !s.InService && now.Problems.Has(service.Damaged, service.TaskFailed, service.Duplicates, service.JobRunning, service.OtherWriter):
+	case !s.InService && now.Problems.Has(service.Damaged, service.TaskFailed, service.RecordRefused, service.Duplicates, service.JobRunning, service.OtherWriter):
 		s.Next.Why += "; or roll back"
 	}
 	return s

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,7 +74,7 @@ const (
 	FailureNoProgress       Failure = "no-progress"         // records wait and are not copied, although the tasks run
 	FailureFallsBehind      Failure = "falls-behind"        // the lag keeps growing
 	FailureOpenTransaction  Failure = "open-transaction"    // a transaction on the source has held records back for too long
-	FailureUncovered        Failure = "uncovered-topic"     // a selected topic is never copied, or cannot be verified
+	FailureUncovered        Failure = "uncovered-topic"     // a topic is not copied, or cannot be verified
 	FailureDuplicates       Failure = "duplicates"          // more duplicates were counted than are allowed
 	FailureRetention        Failure = "retention"           // retention will soon delete records that the connector has not read
 	FailureTopic            Failure = "topic-deleted"       // the config names a topic that the source does not have
@@ -98,7 +99,7 @@ type Status struct {
 	InService bool `json:"inService,omitempty"`
 	// UpdatePending is true if [Migration.UpdateWith] has a change of the config or the state to apply.
 	UpdatePending bool `json:"updatePending,omitempty"`
-	// Failure says what has failed. It is empty unless the stage is StageFailed.
+	// Failure says what has failed. It is empty unless the stage is StageFailed, or a rollback has left a topic without a copy.
 	Failure Failure `json:"failure,omitempty"`
 	// Disruptions lists what has undone the cutover since the start. Why has their details too. Only a
 	// proof finds another writer, so that disruption is as recent as the last one.
@@ -269,6 +270,12 @@ func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
 			s.Next = NextStep(now.Next)
 		}
 	}
+	for _, p := range cmp.Or(now, new(service.Status)).Problems {
+		if p.Kind == service.LeftBehind {
+			s.Failure = failures[p.Kind]
+			s.Why = slices.Insert(s.Why, 0, p.Detail)
+		}
+	}
 	return s
 }
 
@@ -407,6 +414,8 @@ func (s *Status) stageErr() error {
 	why := strings.Join(s.Why[min(len(s.Disruptions), len(s.Why)):], "; ")
 	onlyUnchecked := !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return !f.Unmade })
 	switch {
+	case s.Failure == FailureUncovered && s.Topics == nil: // a rollback has left the topic behind
+		return hint.Next(restapi.WithText(ErrNotProven, why), "{run:status}, after you have decided about that topic")
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
 	case s.Failure == FailureUnexplained, s.Failure == FailureOpenTransaction, s.Failure == FailureUncovered, s.Failure == FailureComparisonBehind:

@@ -27,11 +27,13 @@ type Update struct {
 	Added []string `json:"added,omitempty"`
 	// Start is [Service.Start] if the update begins a new copy.
 	Start string `json:"start,omitempty"`
-	// Removed lists the topics that are no longer copied. Resumed lists those that continue where an earlier update has removed them.
+	// Removed lists the topics that are no longer copied. Resumed lists those that continue where an update or a rollback has ended their copy.
 	Removed []string `json:"removed,omitempty"`
 	Resumed []string `json:"resumed,omitempty"`
 	// Rewinds lists the partitions that a repair copies again.
 	Rewinds []Rewind `json:"rewinds,omitempty"`
+	// Notes has the other consequences that the approver must know, such as records that stay uncopied.
+	Notes []string `json:"notes,omitempty"`
 	// Copied is true if records reached the target after the update. It is false if the source was idle.
 	Copied bool `json:"copied"`
 	// Idle is true if the tasks run, and no record was waiting to show that they copy.
@@ -69,6 +71,8 @@ type Rewind struct {
 	// Lost counts the offsets before Next that the target may lack, and that the source no longer has.
 	Lost   int64  `json:"lost"`
 	Reason string `json:"reason"`
+	// Skipped counts the records before Next that are not copied, because a waiver names each. [Update.Notes] lists them.
+	Skipped int64 `json:"skipped,omitempty"`
 }
 
 // UpdateOptions configure [Migration.UpdateWith]. The zero value is a dry run.
@@ -79,6 +83,7 @@ type UpdateOptions struct {
 	// start a connector that a person has stopped or deleted, and changes nothing during another connector's pause.
 	Unattended bool
 	// Repair also rewinds each partition to its first missing record, or to the start of a recreated topic.
+	// It skips the next record to copy if a waiver of connector/records-lost names it.
 	Repair bool
 	// CancelRollback starts a connector again whose rollback has not given the offsets to the old job.
 	CancelRollback bool
@@ -199,6 +204,7 @@ func (m *Migration) journalUpdate(plan *offsetmap.Plan, entries int, by string) 
 func (m *Migration) updateOf(u *service.Update) *Update {
 	out := &Update{State: UpdateNotCopying, Digest: u.Digest, Drift: u.Drift, Added: u.Added, Start: u.From, Removed: u.Removed, Resumed: u.Resumed, Copied: u.Copied}
 	out.Idle = u.Idle
+	out.Notes = u.Notes
 	switch {
 	case u.Applied:
 		out.State = UpdateApplied
@@ -215,7 +221,9 @@ func (m *Migration) updateOf(u *service.Update) *Update {
 	}
 	for _, r := range u.Rewinds {
 		next, _ := offsetmap.Next(r.To) // it is not negative
-		out.Rewinds = append(out.Rewinds, Rewind{Topic: r.Topic, Partition: r.Partition, Next: next, Duplicates: r.Duplicates, Lost: r.Lost, Reason: r.Reason})
+		out.Rewinds = append(out.Rewinds, Rewind{
+			Topic: r.Topic, Partition: r.Partition, Next: next, Duplicates: r.Duplicates, Lost: r.Lost, Reason: r.Reason, Skipped: int64(len(r.Skipped)),
+		})
 	}
 	if u.Verification != nil {
 		out.Proof = m.proofInService(u.Verification)

@@ -376,7 +376,7 @@ groups:
           description: 'The change was refused or has failed, or it has waited for an hour.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorupdatepending
       - alert: MirrorMigrationFailed
-        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"}) > 0 unless on (namespace, job, migration) (flinkmm2_failure{reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|comparison-behind|retention|no-files"} or flinkmm2_disrupted > 0)'
+        expr: 'max by (namespace, job, migration) (flinkmm2_stage{stage=~"failed|overtaken|astray"} or flinkmm2_failure{reason="uncovered-topic"}) > 0 unless on (namespace, job, migration) (flinkmm2_failure{reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|comparison-behind|retention|no-files"} or flinkmm2_disrupted > 0)'
         for: 10m
         labels: {severity: warning}
         annotations:

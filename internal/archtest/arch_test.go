@@ -45,7 +45,7 @@ var layers = []string{
 	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
 	"advice internal/outcome",
 	"internal/hint",
-	"internal/collect internal/english internal/escape internal/userfile",
+	"internal/collect internal/english internal/escape internal/userfile internal/usertime",
 	"internal/checkid internal/memory internal/style",
 }
 

@@ -41,7 +41,8 @@ or whose target has another writer.
 --repair compares both clusters, and rewinds each partition to its first missing record, or
 to the start of a recreated topic. The dry run counts the duplicates, and names what the
 source no longer has; a waiver accepts that loss. The approval stops the connector, writes
-the offsets, reads them back, resumes the connector and verifies the copy.
+the offsets, reads them back, resumes the connector and verifies the copy. If a task has
+failed on a record that the target will never take, the dry run prints a waiver that skips it.
 
 --cancel-rollback starts the connector again after a rollback, unless Flink has been given
 its offsets.
@@ -92,7 +93,10 @@ func (a *app) update(ctx context.Context, o migration.UpdateOptions) (err error)
 			digest = u.Digest
 		}
 	}
-	if a.isSet && !isDryRun {
+	isOffered := slices.ContainsFunc(results, func(r workspace.Result[*migration.Update]) bool {
+		return r.Err == nil && r.Value.State == migration.UpdatePending
+	})
+	if isRefused := err != nil && !isOffered; a.isSet && (!isDryRun || isRefused) {
 		digest = ""
 	}
 	printErr := a.printValue(updateDocument{digest, documentsOf(a, results)}, func(w io.Writer) {

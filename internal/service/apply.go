@@ -126,7 +126,7 @@ func (u *updater) begin(ctx context.Context) error {
 	if err := u.recordAdded(ctx); err != nil {
 		return err
 	}
-	stops := u.does(Create, Stop, Delete, Start) || len(u.Rewinds) > 0
+	stops := u.does(Create, Stop, Delete, Start) || len(u.Rewinds) > 0 || u.needsOffsets
 	if !r.Phase.InService() {
 		r.Phase = statetopic.Running
 	}
@@ -219,6 +219,7 @@ func (u *updater) finish(ctx context.Context) error {
 	var idle []*topic
 	for name, t := range r.Topics {
 		t.Removed = !slices.Contains(selected, name)
+		t.LeftBehind = t.LeftBehind && t.Removed
 		t.TargetID = u.topic(name, u.wanted).withIDs().TargetID
 		if !t.Removed && u.State == statetopic.Running {
 			t.Ends = nil
@@ -284,7 +285,7 @@ func (u *updater) run(ctx context.Context) error {
 	var cause error
 	idleSize := int64(-1) // of the target, if the connector was not copying
 	switch {
-	case !u.isActive() || len(u.Rewinds) > 0 || u.hasIdleConfig():
+	case !u.isActive() || len(u.Rewinds) > 0 || u.needsOffsets || u.hasIdleConfig():
 		if err := u.prepareStopped(ctx); err != nil {
 			return err
 		}
@@ -356,7 +357,9 @@ func (u *updater) restore(ctx context.Context, cause error, hadFailed bool) erro
 			return err == nil || hadFailed, nil
 		})
 		for name, t := range u.record.Topics {
-			t.Ends = nil // the new config may have copied some records
+			if !t.Removed || slices.Contains(u.Resumed, name) { // the new config may have copied some records
+				t.Ends = nil
+			}
 			u.record.Topics[name] = t
 		}
 		u.record.Phase = statetopic.Running
@@ -382,6 +385,9 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 			return err
 		}
 	}
+	if u.does(Create) && !u.isNew { // other workers continue after the last copy that is known
+		u.compareBriefly(ctx, VerifyOptions{Round: true}, repairWait)
+	}
 	stored, err := u.readOffsets(ctx)
 	if err != nil {
 		return err
@@ -397,7 +403,9 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		for _, partition := range t.source.Partitions {
 			tp := t.sourceOf(partition)
 			hasOwnStart := u.isNew || u.does(Create) && slices.Contains(u.Added, t.name)
-			if needed := t.needed(partition); hasOwnStart && needed >= 0 || stored[tp].IsNone() && needed > 0 {
+			isOutdated := u.does(Create) && valueOf(stored[tp].Next()) < t.Ends[partition].Source
+			isLost := stored[tp].IsNone() || isOutdated
+			if needed := t.resumesAt(partition); hasOwnStart && needed >= 0 || isLost && needed > 0 {
 				first[tp] = needed
 			}
 		}
@@ -412,7 +420,7 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		}
 	}
 	if len(writes) > 0 {
-		entries, err := connectrest.MirrorSourceWrites(u.alias(), writes)
+		entries, err := u.encodeOffsets(writes)
 		if err != nil {
 			return err
 		}
@@ -498,6 +506,7 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 			recorded.Start = nil
 		}
 		recorded.Start = maps.Clone(recorded.Start)
+		recorded.Ends = maps.Clone(recorded.Ends)
 		recorded.Repaired = map[int32]statetopic.Repaired{}
 		maps.Copy(recorded.Repaired, t.Repaired)
 		for _, r := range u.Rewinds {
@@ -508,8 +517,17 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 				recorded.Start = map[int32]statetopic.Position{}
 			}
 			start := statetopic.Position{Source: r.To, Target: ends[t.targetOf(r.Partition)]}
-			recorded.Repaired[r.Partition] = t.repaired(r.Partition, start)
+			repaired := t.repaired(r.Partition, start)
+			skipped := slices.Concat(repaired.Skipped, r.Skipped)
+			slices.Sort(skipped)
+			skipped = slices.Compact(skipped)
+			u.record.Lost += int64(len(skipped) - len(repaired.Skipped))
+			repaired.Skipped = skipped
+			recorded.Repaired[r.Partition] = repaired
 			recorded.Start[r.Partition] = start
+			if recorded.Ends != nil {
+				recorded.Ends[r.Partition] = start
+			}
 		}
 		u.record.Topics[t.name] = recorded
 	}
@@ -528,6 +546,7 @@ func (t *topic) repaired(partition int32, start statetopic.Position) statetopic.
 		kept.Began = &start
 		return kept
 	}
+	kept.Skipped = t.Repaired[partition].Skipped
 	kept.FirstCopy = cmp.Or(t.Repaired[partition].FirstCopy, t.progress.Partitions[partition].FirstCopy)
 	if began, known := t.began(partition); known {
 		kept.Began = &statetopic.Position{Source: min(began.Source, start.Source), Target: min(began.Target, start.Target)}

@@ -49,6 +49,9 @@ func (u *updater) check(ctx context.Context) error {
 	if err := u.checkNeedsNoRepair(ctx); err != nil {
 		return err
 	}
+	if err := u.noteConsequences(ctx); err != nil {
+		return err
+	}
 	var found []offsetmap.Finding
 	for _, check := range []func(context.Context) ([]offsetmap.Finding, error){u.checkConfig, u.checkAdded, u.checkRemoved, u.checkWriters} {
 		some, err := check(ctx)
@@ -99,6 +102,10 @@ func (u *updater) checkPossible(ctx context.Context) error {
 		if c.was != "" && c.is != c.was {
 			return hint.Blocked(restapi.WithText(outcome.ErrDrift, fmt.Sprintf("the %s client options connect to cluster %s instead of %s", c.side, c.is, c.was)))
 		}
+	}
+	if at, err := time.Parse(time.RFC3339, u.Start); err == nil && u.isNew && at.After(u.Now()) {
+		return hint.Next(hint.Blockedf("{set:connector.start} is %s in the future, and the connector cannot wait for that time", at.Sub(u.Now()).Round(time.Second)),
+			"{run:update --dry-run}, after you have corrected the time or its zone, or when that time has come")
 	}
 	denied := errNoStore
 	if u.Store != nil {
@@ -248,6 +255,9 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		facts.Resource = &fact
 	}
 
+	if u.isNew || u.does(Adopt) {
+		u.warnOfConfig(ctx)
+	}
 	approved := u.approved()
 	if u.isNew {
 		approved = u.After
@@ -262,6 +272,17 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 	}
 	found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !u.concerns(f, earlier) })
 	return append(found, u.checkKeys(ctx, approved)...), ctx.Err()
+}
+
+// warnOfConfig reports the faults of a config that no cutover has checked. Those that would block a change are only
+// warnings in an adoption, because the connector runs with them already.
+func (u *updater) warnOfConfig(ctx context.Context) {
+	for _, f := range preflight.Lint(u.wanted, preflight.LintOptions{Version: u.version, Mirror: true}) {
+		isFault := f.Severity == offsetmap.Warn || f.Severity == offsetmap.Block && !u.isNew
+		if isFault && !f.Unmade && !slices.Contains(u.Keys, f.Scope) && !u.isWaived(f.Check, f.Scope) {
+			u.warn(ctx, fmt.Sprintf("%s (%s)", f.Detail, f.Check))
+		}
+	}
 }
 
 // concerns reports whether a finding counts against the update. earlier has the findings of the approved config,
@@ -518,7 +539,7 @@ func (u *updater) uncommittedCopies(ctx context.Context, topics []*topic, stored
 func (u *updater) faults() (found []offsetmap.Finding) {
 	all := u.accountOf(u.topics(u.live)).Faults
 	for _, tp := range collect.KeysInOrder(all) {
-		found = append(found, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s@%d", tp, all[tp].First),
+		found = append(found, waivable(checkid.ConnectorRecordsLost, scopeOf(tp, all[tp].First),
 			"%s; to repair it first, set connector.state back to running", all[tp].Detail))
 	}
 	return found

@@ -187,6 +187,7 @@ func (c *Connector) readListed(ctx context.Context) (*state, error) {
 	}
 	s.live = s.unmasked(s.live)
 	s.completeRecord()
+	s.markLeftBehind()
 	s.importProofs()
 	return s, nil
 }
@@ -341,7 +342,23 @@ func (s *state) alias() string {
 	return cmp.Or(s.effective()[mm2config.KeySourceAlias], s.Config[mm2config.KeySourceAlias])
 }
 
+func (s *state) hasEmptyAlias() bool {
+	alias, isSet := s.effective()[mm2config.KeySourceAlias]
+	return isSet && alias == ""
+}
+
+func (s *state) encodeOffsets(writes map[offsetmap.TopicPartition]offsetmap.Write) ([]connectrest.Offset, error) {
+	if s.hasEmptyAlias() {
+		return connectrest.EmptyAliasWrites(writes)
+	}
+	return connectrest.MirrorSourceWrites(s.alias(), writes)
+}
+
 func (s *state) decodeOffsets(all []connectrest.Offset) (offsets, error) {
+	if s.hasEmptyAlias() {
+		view, err := connectrest.EmptyAliasOffsets(all)
+		return view.Stored, err
+	}
 	view, err := connectrest.MirrorSourceOffsets(s.alias(), all)
 	return view.Stored, err
 }

@@ -22,6 +22,8 @@ type Cutover struct {
 	Unconfirmed bool
 	// Earlier has the origins of the journal's other cutovers.
 	Earlier []string
+	// Added has the topics that updates have added since.
+	Added []string
 	// OtherTopics has the ids of the source topics that the old job did not read, although they existed.
 	OtherTopics []string
 	// Proofs are imported once.
@@ -107,6 +109,12 @@ func succeeding(stored, known statetopic.Record) statetopic.Record {
 			earlier.Ends = nil
 			known.Topics[name] = earlier
 			known.MaxDuplicates = higher(known.MaxDuplicates, stored.MaxDuplicates)
+		}
+	}
+	for name, topic := range stored.Topics {
+		if _, found := known.Topics[name]; !found && (topic.LeftBehind || topic.Removed) { // an update can continue its copy
+			topic.Removed = true
+			known.Topics[name] = topic
 		}
 	}
 	return known

@@ -98,6 +98,8 @@ type Verified struct {
 	// Faults describes what the target lacks. FailedAt is when a comparison last found that.
 	Faults   []string
 	FailedAt time.Time
+	// Skipped names the records that were skipped with a waiver.
+	Skipped []string
 	// Foreign counts the records of another producer, and Uncompared the offsets that expired before they were compared.
 	Duplicates, Foreign, Uncompared int64
 }

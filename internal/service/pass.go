@@ -140,7 +140,7 @@ func (p *pass) canCompare(t *topic, partition int32) bool {
 		return skip(proof.PartitionUnread, "the source's offsets could not be read")
 	case t.Target == "":
 		return skip(proof.PartitionUnread, unknownTarget)
-	case !t.target.Has(partition) && (source.Empty() || p.o.Committed && p.goal.ends[tp] == 0):
+	case !t.target.Has(partition) && (source.Empty() || p.o.Committed && p.goal.ends[tp] <= t.Start[partition].Source):
 		return skip(proof.PartitionNothingToCopy, "")
 	case !t.target.Has(partition):
 		stall := preflight.MissingPartitions(p.effective(), t.name, len(t.source.Partitions), len(t.target.Partitions))

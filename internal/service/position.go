@@ -158,7 +158,11 @@ func (s *state) compareAgain(ctx context.Context, topics []*topic, chosen func(*
 		due = nil
 		for _, r := range reports {
 			t := byName[r.Source.Topic]
-			if later, found := t.laterStart(r); found {
+			later, found := t.laterStart(r)
+			if first := firstLacking(r); slices.Contains(t.Repaired[r.Source.Partition].Skipped, first) {
+				later, found = statetopic.Position{Source: first + 1, Target: valueOf(r.TargetEnd)}, true
+			}
+			if found {
 				due = append(due, s.partitionAt(t, r.Source.Partition, startAt(later), valueOf(r.End)))
 				continue
 			}

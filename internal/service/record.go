@@ -236,11 +236,14 @@ func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses boo
 	}
 	if phase == statetopic.Returned { // whatever the target receives from now on shows that the old job runs
 		for name, t := range r.Topics {
-			t.Ends = nil
+			if !t.LeftBehind {
+				t.Ends = nil
+			}
 			r.Topics[name] = t
 		}
 	}
 	r.Phase = phase
+	s.markLeftBehind()
 	r.ChangedAt = c.Now()
 	r.By = c.Actor
 	r.Pending = nil

@@ -23,8 +23,10 @@ type Rewind struct {
 	// Duplicates counts the records from there on that the target has. It grows while the connector runs.
 	Duplicates int64
 	// Lost counts the offsets before To that the target may lack, and that the source no longer has or that precede the copy.
-	Lost   int64
-	Reason string
+	Lost int64
+	// Skipped has the offsets of the records before To that a waiver names. Lost does not count them.
+	Skipped []int64
+	Reason  string
 
 	// identity says what is repaired. Unlike To, it does not change as records are copied or expire.
 	identity string
@@ -146,8 +148,10 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source rang
 		return err
 	}
 	var stored offsets
-	if u.isStopped() {
-		stored, _ = u.readOffsets(ctx) // they only make the count of the duplicates exact
+	if u.exists && u.isIdle() {
+		if stored, err = u.readOffsets(ctx); err != nil {
+			return err
+		}
 	}
 	byName := topicsByName(topics)
 	for _, r := range v.Partitions {
@@ -183,12 +187,12 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source rang
 			u.rewind(t, rewind, f.First, log)
 		}
 	}
-	return nil
+	return u.skipRefused(ctx, topics, v.Partitions, stored)
 }
 
 // copiedUpTo returns the source offset that a stopped connector has reached. A running one will reach any.
 func (u *updater) copiedUpTo(tp offsetmap.TopicPartition, stored offsets) int64 {
-	if stored == nil {
+	if !u.isStopped() {
 		return math.MaxInt64
 	}
 	return valueOf(stored[tp].Next())

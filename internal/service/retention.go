@@ -19,7 +19,7 @@ type loss struct {
 
 // finding returns the finding that a waiver must accept. Its scope does not change as more records expire.
 func (l loss) finding() offsetmap.Finding {
-	return waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s@%d", l.TopicPartition, l.from), "%s", l)
+	return waivable(checkid.ConnectorRecordsLost, scopeOf(l.TopicPartition, l.from), "%s", l)
 }
 
 func (l loss) String() string {
@@ -48,7 +48,11 @@ func (s *state) backlogs(ctx context.Context, topics []*topic) ([]backlog, error
 		for _, partition := range t.source.Partitions {
 			tp := t.sourceOf(partition)
 			s.checkStored(t, partition, stored[tp], ranges[tp])
-			if at := max(valueOf(stored[tp].Next()), t.needed(partition)); at >= 0 && t.replacement() == "" {
+			at := max(valueOf(stored[tp].Next()), t.needed(partition))
+			if stored[tp].IsNone() {
+				at = t.resumesAt(partition)
+			}
+			if at >= 0 && t.replacement() == "" {
 				all = append(all, backlog{tp, at, ranges[tp]})
 			}
 		}

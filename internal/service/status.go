@@ -50,6 +50,7 @@ func (c *Connector) judged(ctx context.Context, withLag bool) (*Status, error) {
 	} else if err := s.readOutOfService(ctx, &f); err != nil {
 		return nil, err
 	}
+	s.judgeLeftBehind(&f)
 	return &Status{f, Judge(f)}, ctx.Err()
 }
 
@@ -135,6 +136,7 @@ func (s *state) readOutOfService(ctx context.Context, f *Facts) (err error) {
 		return nil
 	}
 	// The old job may run on another cluster, or under another name. Only its records show it then.
+	topics = slices.DeleteFunc(topics, func(t *topic) bool { return t.LeftBehind })
 	logs := s.readLogs(ctx, topics)
 	isMeasured, hasGrown, waits := false, false, false
 	for _, t := range topics {
@@ -291,6 +293,8 @@ func (s *state) judgeConnector(f *Facts, topics []*topic) {
 	isStarting := s.Cutover != nil && !s.isIn(cmp.Or(s.stored, s.local)) && s.Now().Sub(s.record.ChangedAt) < s.StartWait
 	switch phase := s.phase(); {
 	case s.isUpdating():
+	case !s.exists && phase == statetopic.Stopped:
+		f.Found.add(Deleted, "the workers do not have the stopped connector %s: it was deleted, or is on other workers", s.Name)
 	case !s.exists && phase != statetopic.Absent:
 		f.Found.add(Deleted, "connector %s has been deleted, so nothing is copied. Connect keeps its offsets. An operator such as Strimzi deletes a connector that has no resource", s.Name)
 	case s.isStopped() && s.record.Pending != nil && s.record.Pending.HasOffsets:
@@ -300,6 +304,8 @@ func (s *state) judgeConnector(f *Facts, topics []*topic) {
 	case s.isStopped() && phase == statetopic.Running:
 		f.Found.add(Halted, "connector %s is %s, so nothing is copied: find out who changed its state", s.Name, s.status.Connector.State)
 	case !s.isActive():
+	case FailureOf(s.status, s.live) != "" && s.failsOnRecord():
+		f.Found.add(RecordRefused, "%s", FailureOf(s.status, s.live))
 	case FailureOf(s.status, s.live) != "":
 		f.Found.add(TaskFailed, "%s", FailureOf(s.status, s.live))
 	case f.Found.Has(WorkerLost):
@@ -320,6 +326,7 @@ func (s *state) verified(t *topic) Verified {
 	if covered := cmp.Or(t.progress.Covered, len(t.progress.Partitions)); covered < len(t.source.Partitions) {
 		v.Until = time.Time{}
 	}
+	v.Skipped = t.skippedRecords()
 	if t.Target == "" {
 		v.Unknown = unknownTarget
 	}

@@ -135,6 +135,14 @@ func (t *topic) needed(partition int32) int64 {
 	}
 }
 
+// resumesAt is like needed, but also counts what was copied before a stop, and not compared.
+func (t *topic) resumesAt(partition int32) int64 {
+	if stopped := t.Ends[partition].Source; stopped > 0 {
+		return max(stopped, t.needed(partition))
+	}
+	return t.needed(partition)
+}
+
 // sourceNames returns the names of the topics that the source has.
 func sourceNames(topics []*topic) (names []string) {
 	for _, t := range topics {

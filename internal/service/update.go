@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -70,6 +71,8 @@ type Update struct {
 	// From is [Connector.Start] if the update begins a new copy.
 	From    string
 	Rewinds []Rewind
+	// Notes has the other consequences that the approver must know.
+	Notes []string
 	// Waived has the findings that a waiver has lifted.
 	Waived []offsetmap.Finding
 	// Copied is true if records reached the target afterwards.
@@ -96,6 +99,7 @@ type updater struct {
 	old, wanted     connectrest.Config
 	isNew           bool   // the connector has never copied
 	wasInterrupted  bool   // an earlier update has begun, and has no outcome
+	needsOffsets    bool   // the connector must stop, so that the offsets of a resumed topic can be written
 	needsPerson     string // why the files alone are no approval
 	unexplainedStop string // describes a stopped connector that has offsets, and no record
 	losses          []offsetmap.Finding
@@ -256,6 +260,9 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	}
 	u.findConfig()
 	u.findActions()
+	if u.needsOffsets, err = u.lacksOffsets(ctx); err != nil {
+		return u, err
+	}
 	if u.req.Repair && u.State != statetopic.Absent && !u.isNew {
 		if err := u.findRewinds(ctx); err != nil {
 			return u, err
@@ -345,10 +352,11 @@ func (u *updater) findConfig() {
 		before = u.selected(u.approved())
 	}
 	after := u.selected(u.wanted)
+	others := sync.OnceValue(u.otherRecords)
 	for _, name := range after {
 		switch {
 		case slices.Contains(before, name):
-		case u.record.Topics[name].Removed:
+		case u.record.Topics[name].Removed, u.takeOver(name, others()):
 			u.Resumed = append(u.Resumed, name)
 		default:
 			u.Added = append(u.Added, name)
@@ -402,7 +410,7 @@ func (u *updater) findActions() {
 	if !u.exists {
 		do(Create)
 		if u.record.Phase != statetopic.Absent && !u.isNew && !isOwnWork {
-			u.needsPerson = "the connector was deleted"
+			u.needsPerson = "the connector was deleted, or is on other workers"
 		}
 	}
 	switch {

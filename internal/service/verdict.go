@@ -30,6 +30,7 @@ const (
 	Deleted                      // a person or an operator has deleted the connector
 	Misnamed                     // the files describe a running connector that does not exist
 	Halted                       // a person has stopped or paused it, or an update was interrupted
+	RecordRefused                // a task is FAILED, because the target does not take a record
 	TaskFailed                   // the connector or a task is FAILED
 	KeepsFailing                 // tasks were restarted repeatedly, and have not caught up since
 	ExpiringStopped              // retention will soon delete records that the stopped connector has not read
@@ -43,6 +44,7 @@ const (
 	Duplicates                   // there are more duplicates than the limit
 	TopicMissing                 // the config names a topic that the source does not have
 	NeverCopied                  // MirrorMaker 2 skips a topic that matches the config
+	LeftBehind                   // a rollback has ended the copy of a topic, and no person has decided about it
 	Unverifiable                 // it is not known which topics are copied, or where to
 	ComparisonBehind             // the rounds of the comparison do not keep up with the copy
 	Unexplained                  // the target has grown by more than the source since the last comparison
@@ -98,6 +100,7 @@ var remedies = map[Kind]remedy{
 	Misnamed:        {stage.NoConnector, update, "after you have corrected connector.name, or have set connector.start for a new copy", ""},
 	Halted:          {stage.Stopped, update, "", "to start the connector; if it should stay stopped, first set connector.state to stopped"},
 	TaskFailed:      {stage.Failed, update, "after you fix the cause", "to restart what has failed"},
+	RecordRefused:   {stage.Failed, repair, "", "to find the record, and either to skip it or to restart the task once the target takes it"},
 	KeepsFailing:    {stage.Failed, compare, "after you fix the cause", ""},
 	ExpiringStopped: {stage.Failed, update, "after you have set connector.state to running", ""},
 	Expiring:        {stage.Failed, compare, "after you have raised the source's retention", "to find out whether records are lost"},
@@ -110,6 +113,7 @@ var remedies = map[Kind]remedy{
 	Duplicates:      {stage.Failed, acknowledge, "", "if the consumers tolerate the duplicates"},
 	TopicMissing:    {stage.Failed, update, "after you have removed the topic from the connector's topics, or corrected its name", ""},
 	NeverCopied:     {stage.Failed, update, "after you have added the topics that are not copied to the connector's topics.exclude", ""},
+	LeftBehind:      {stage.Failed, update, "after you have added the topic that nothing copies to a connector, or have added its waiver", ""},
 	Unverifiable:    {stage.Failed, compare, "after the connector has copied a record of each topic", ""},
 	ComparisonBehind: {stage.Failed, compare, "", "to catch up once; then raise the watching process's --bytes-per-second, or give it more processor time. " +
 		"If the copy needs no proof, set connector.verify to false"},
@@ -187,10 +191,11 @@ func (j *judge) exceedsLimit() bool {
 // addVerified adds what the comparisons have found, and what they do not cover.
 func (j *judge) addVerified() {
 	var foreign, uncompared int64
-	var reread []string
+	var reread, skipped []string
 	since := map[string][]string{}
 	for _, c := range j.Copies {
 		v := c.Verified
+		skipped = append(skipped, v.Skipped...)
 		for _, detail := range v.Faults {
 			j.Problems.add(Damaged, "%s", detail)
 		}
@@ -225,7 +230,10 @@ func (j *judge) addVerified() {
 	if foreign > 0 && !j.Problems.Has(OtherWriter) {
 		j.say("the target has %s of another producer", english.Count(foreign, "record"))
 	}
-	if lost := j.Record.Lost; lost > 0 {
+	if len(skipped) > 0 {
+		j.say("the target lacks %s skipped with a waiver: %s", english.Phrase(len(skipped), "record that was", "records that were"), english.List(skipped, 10))
+	}
+	if lost := j.Record.Lost - int64(len(skipped)); lost > 0 {
 		j.say("repairs have accepted the loss of up to %s, which no comparison covers", english.Count(lost, "offset"))
 	}
 	if uncompared > 0 {

@@ -201,7 +201,8 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	}
 	isOld := func(t connectrest.TaskInfo) bool {
 		return slices.ContainsFunc(knownDifferences(t.Config, u.live), func(key string) bool {
-			return slices.Contains(u.Keys, key) || offsetmap.IsSecretSetting(key) // an interrupted update may have replaced a secret
+			mayHaveChanged := slices.Contains(u.Keys, key) || offsetmap.IsSecretSetting(key) // an interrupted update may have replaced a secret
+			return mayHaveChanged && !u.resolvesAlike(t.Config[key], u.live[key])
 		})
 	}
 	if slices.ContainsFunc(tasks, isOld) {
@@ -209,6 +210,14 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	}
 	u.taskOf = TaskOfPartitions(tasks)
 	return false, nil
+}
+
+// resolvesAlike reports whether the tasks keep an old value because the new one is the same, once a config provider has resolved it.
+// Workers before 3.7.1 write no task configs then. Only the time that has passed shows that.
+func (u *updater) resolvesAlike(old, wanted string) bool {
+	fixedIn, _ := connectrest.ParseVersion("3.7.1")
+	hasWaited := u.record.Pending == nil || u.Now().Sub(u.record.Pending.At) >= u.StartWait/2
+	return u.version.Compare(fixedIn) < 0 && mm2config.Reference(old)+mm2config.Reference(wanted) != "" && hasWaited
 }
 
 // TaskOfPartitions returns the task of each source partition, by the partition's name.

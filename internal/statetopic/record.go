@@ -109,6 +109,8 @@ type Topic struct {
 	Adopted bool `json:"adopted,omitempty"`
 	// Removed says that the connector no longer selects the topic. Connect still has its offsets.
 	Removed bool `json:"removed,omitempty"`
+	// LeftBehind says that an update has added the topic, so that a rollback has not returned it to the old job.
+	LeftBehind bool `json:"leftBehind,omitempty"`
 	// Shared allows other producers on the target. LatestValues allows a compacted target.
 	Shared       bool `json:"shared,omitempty"`
 	LatestValues bool `json:"latestValues,omitempty"`
@@ -123,6 +125,8 @@ type Repaired struct {
 	Began      *Position `json:"began,omitempty"`
 	FirstCopy  *int64    `json:"firstCopy,omitempty"`
 	Duplicates int64     `json:"duplicates,omitempty"`
+	// Skipped has the source offsets of the records that were skipped with a waiver.
+	Skipped []int64 `json:"skipped,omitempty"`
 }
 
 // A Position is a source offset, and a target offset before which no later source record has its copy.

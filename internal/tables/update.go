@@ -33,9 +33,7 @@ func UpdateLines(u *migration.Update) (lines []string) {
 	}
 	for _, topic := range u.Added {
 		switch u.Start {
-		case "":
-			line("new topic %s: it is copied from its first record, and a rollback does not return it to Flink", topic)
-		case "earliest":
+		case "", "earliest":
 			line("new topic %s: it is copied from its first record", topic)
 		case "latest":
 			line("new topic %s: only the records after the start are copied", topic)
@@ -44,7 +42,7 @@ func UpdateLines(u *migration.Update) (lines []string) {
 		}
 	}
 	for _, topic := range u.Resumed {
-		line("topic %s is copied again, from where it was removed", topic)
+		line("topic %s is copied again, from where its copy has stopped", topic)
 	}
 	for _, topic := range u.Removed {
 		line("topic %s is removed", topic)
@@ -54,9 +52,13 @@ func UpdateLines(u *migration.Update) (lines []string) {
 		if r.Lost > 0 {
 			lost = ", and up to " + english.Phrase(r.Lost, "earlier offset is", "earlier offsets are") + " lost"
 		}
-		line("%s-%d is copied again from offset %s, with %s so far%s: %s", r.Topic, r.Partition, r.Next, english.Count(r.Duplicates, "duplicate"), lost, escape.Line(r.Reason))
+		if duplicates := english.Count(r.Duplicates, "duplicate"); r.Skipped > 0 {
+			line("%s-%d continues at offset %s, with %s so far%s", r.Topic, r.Partition, r.Next, duplicates, lost)
+		} else {
+			line("%s-%d is copied again from offset %s, with %s so far%s: %s", r.Topic, r.Partition, r.Next, duplicates, lost, escape.Line(r.Reason))
+		}
 	}
-	return lines
+	return append(lines, u.Notes...)
 }
 
 func quoteSetting(value string) string {

@@ -114,7 +114,7 @@ func startSite(t *testing.T, brokers int) *site {
 	s := &site{metrics: freeAddress(t), flink: map[string]*flinktest.Cluster{}}
 	s.stage = newStage(t, lab.Options{
 		Worker: worker, OffsetFlushInterval: round,
-		Users: map[string]string{"mm2": password}, Source: broker, Target: broker, ExtraNodes: brokers - 1,
+		Users: map[string]string{"mm2": password, "rotated": password}, Source: broker, Target: broker, ExtraNodes: brokers - 1,
 	})
 	s.second = s.StartWorker(t, lab.WorkerOptions{Properties: worker, OffsetFlushInterval: round})
 	var err error
@@ -124,7 +124,7 @@ func startSite(t *testing.T, brokers int) *site {
 	s.target = kadm.NewClient(client(t, s.Target))
 	t.Cleanup(s.source.Close)
 	t.Cleanup(s.target.Close)
-	s.permit(t, kadm.NewACLs().Topics("*").Allow("User:mm2", "User:ANONYMOUS").Operations(kadm.OpAll))
+	s.permit(t, kadm.NewACLs().Topics("*").Allow("User:mm2", "User:rotated", "User:ANONYMOUS").Operations(kadm.OpAll))
 	return s
 }
 

@@ -144,8 +144,11 @@ var adviceForNonexistentKey = map[string]string{
 // class that the config names.
 func isKnownOrCovered(d mm2config.DefinedKeys, key string) bool {
 	return d.Has(key) || d.EverHad(key) || mm2config.OwnKey(key) || whyIgnored(key) != "" || withoutEffect(d, key) != "" || isWorkerOnlyKey(d, key) ||
-		hasPrefix(key, "offset-syncs.topic.", "offset-syncs-") // config/offset-syncs-keys
+		key == restartKey || hasPrefix(key, "offset-syncs.topic.", "offset-syncs-") // config/offset-syncs-keys
 }
+
+// restartKey is a setting that MirrorMaker 2 ignores. A person changes it to restart the tasks.
+const restartKey = "flinkmm2.restart"
 
 // maxSuggested is the number of unknown keys that are compared with every known key, which is slow.
 const maxSuggested = 1000

@@ -1,0 +1,72 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
+)
+
+// This file tells the approver of an update which records it leaves uncopied, or copies twice.
+
+func (u *updater) note(format string, args ...any) {
+	u.Notes = append(u.Notes, fmt.Sprintf(format, args...))
+}
+
+// noteConsequences sets [Update.Notes].
+func (u *updater) noteConsequences(ctx context.Context) error {
+	topics := slices.DeleteFunc(u.topics(u.wanted), func(t *topic) bool { return t.isDeleted() || slices.Contains(u.Added, t.name) })
+	if len(u.Added) > 0 && u.record.Origin != "" {
+		u.note("a rollback does not return %s to Flink", english.Few(u.Added))
+	}
+	switch {
+	case u.isNew:
+	case u.does(Delete) && u.isStopped():
+		return u.noteWaiting(ctx, topics)
+	case u.does(Create) && slices.ContainsFunc(topics, func(t *topic) bool { return t.Ends == nil }):
+		u.note("if these workers have never had the connector, it continues after the last compared record, and duplicates any later copies. " +
+			"To move a connector exactly, first set connector.state to stopped on its old workers")
+	case u.does(Create):
+		u.note("the connector continues exactly where it was stopped")
+	case u.does(Start):
+		return u.noteEarlierOffsets(ctx, topics)
+	case u.needsOffsets && u.isActive():
+		u.note("the connector stops for a moment, so that the offsets of %s can be written", english.Few(u.Resumed))
+	}
+	return nil
+}
+
+// noteWaiting names the records that the end of a stopped copy leaves on the source.
+func (u *updater) noteWaiting(ctx context.Context, topics []*topic) error {
+	backlogs, err := u.backlogs(ctx, topics)
+	var total int64
+	var where english.ListBuilder
+	for _, b := range backlogs {
+		if waiting := valueOf(b.log.End) - b.next; waiting > 0 {
+			total += waiting
+			where.Add("%s from offset %d", b.TopicPartition, b.next)
+		}
+	}
+	if total > 0 {
+		u.note("up to %s never copied, because the connector is stopped: %s", english.Phrase(total, "waiting record is", "waiting records are"), &where)
+	}
+	return err
+}
+
+// noteEarlierOffsets counts the duplicates of a connector that was rewound by hand, or that returns to its earlier workers.
+func (u *updater) noteEarlierOffsets(ctx context.Context, topics []*topic) error {
+	stored, err := u.readOffsets(ctx)
+	var duplicates int64
+	for _, t := range topics {
+		for partition, stopped := range t.Ends {
+			if resumes := valueOf(stored[t.sourceOf(partition)].Next()); resumes >= 0 {
+				duplicates += max(0, stopped.Source-resumes)
+			}
+		}
+	}
+	if duplicates > 0 {
+		u.note("these workers have earlier offsets than the connector had at its stop, so it writes up to %s", english.Count(duplicates, "duplicate"))
+	}
+	return err
+}

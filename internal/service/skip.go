@@ -1,0 +1,183 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/peek"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file lets a repair skip a record that the target will never take. Only a waiver that names the record allows that.
+
+// The producer fails with these exceptions because of one record.
+const (
+	tooLarge         = "RecordTooLargeException"
+	invalidRecord    = "InvalidRecordException"
+	invalidTimestamp = "InvalidTimestampException"
+)
+
+// traces returns the stack traces of the failed tasks.
+func (s *state) traces() string {
+	var all strings.Builder
+	for _, t := range s.status.Tasks {
+		all.WriteString(t.Trace)
+	}
+	return all.String()
+}
+
+// failsOnRecord reports whether a task has failed because of one record.
+func (s *state) failsOnRecord() bool {
+	traces := s.traces()
+	return strings.Contains(traces, tooLarge) || strings.Contains(traces, invalidRecord) || strings.Contains(traces, invalidTimestamp)
+}
+
+func scopeOf(tp offsetmap.TopicPartition, offset int64) string {
+	return fmt.Sprintf("%s@%d", tp, offset)
+}
+
+// skipRefused examines the next record to copy in each partition that is rewound or stands still. It
+// skips a record that a waiver names, and asks for that waiver if the record would fail its task.
+func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []proof.PartitionReport, stored offsets) error {
+	logs := peek.Open(ctx, u.Source.Client, kafkaread.Level(isolationOf(u.effective())), sourceNames(topics)...)
+	targets := u.Target.describe(ctx, targetNames(topics))
+	byName := topicsByName(topics)
+	for _, r := range reports {
+		t, log := byName[r.Source.Topic], logs[r.Source.Topic].Log(r.Source.Partition)
+		rewind := &Rewind{TopicPartition: r.Source, To: firstLacking(r), identity: r.Source.String()}
+		i := slices.IndexFunc(u.Rewinds, func(other Rewind) bool { return other.TopicPartition == r.Source })
+		switch {
+		case i >= 0:
+			rewind = &u.Rewinds[i]
+		case stored == nil: // the connector is copying
+			continue
+		case t.Adopted && t.needed(r.Source.Partition) < 0: // the comparison may have begun after the record
+			rewind.To = max(log.Start, valueOf(stored[r.Source].Next()))
+		case rewind.To < 0:
+			continue
+		}
+		record, err := u.skipWaived(ctx, t, log, r, rewind)
+		if err != nil {
+			return fmt.Errorf("read the next record to copy of %s: %w", r.Source, err)
+		}
+		if i < 0 && len(rewind.Skipped) > 0 {
+			u.Rewinds = append(u.Rewinds, *rewind)
+		}
+		if reason := u.whyRefused(record, targets[t.Target]); reason != "" {
+			u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scopeOf(r.Source, record.Offset),
+				"the record at offset %d of %s cannot be copied, because %s. With a waiver, the repair skips this one record instead", record.Offset, r.Source, reason))
+		}
+	}
+	return nil
+}
+
+// skipWaived moves a rewind past the records that waivers name. It returns the next record to copy, or nil.
+func (u *updater) skipWaived(ctx context.Context, t *topic, log peek.Log, r proof.PartitionReport, rewind *Rewind) (*kgo.Record, error) {
+	for {
+		record, err := log.First(ctx, rewind.To)
+		if err != nil || record == nil {
+			return nil, err
+		}
+		scope := scopeOf(r.Source, record.Offset)
+		if !u.isWaived(checkid.ConnectorRecordsLost, scope) {
+			return record, nil
+		}
+		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scope, "the repair skips the record at offset %d of %s", record.Offset, r.Source))
+		u.note("the record at offset %d of %s is skipped, and the target will never have it", record.Offset, r.Source)
+		rewind.Skipped = append(rewind.Skipped, record.Offset)
+		rewind.identity += " " + scope
+		rewind.To = record.Offset + 1
+		if !isSticky(t.progress.Partitions[r.Source.Partition].Fault) {
+			rewind.To = nextLacking(r, rewind.To)
+		}
+		rewind.Duplicates = max(0, rewind.Duplicates-(rewind.To-record.Offset-1))
+	}
+}
+
+// nextLacking returns the first source offset from another one on whose record a report does not show on the target.
+func nextLacking(r proof.PartitionReport, from int64) int64 {
+	var listed int64
+	for _, run := range r.Missing {
+		listed += run.To - run.From
+	}
+	c := r.Counts
+	listsAllGaps := listed > 0 && listed == c.Missing && c.Faults() == c.Missing && c.Unprovable+c.Undecided == 0
+	if !listsAllGaps || hasLatestValues(r) {
+		return from
+	}
+	for _, run := range r.Missing {
+		if run.To > from {
+			return max(from, run.From)
+		}
+	}
+	if !r.Waits.IsNone() {
+		return max(from, valueOf(r.Waits))
+	}
+	return max(from, min(valueOf(r.End), valueOf(r.SourceRead)))
+}
+
+const (
+	defaultRequestSize  = 1 << 20
+	defaultBufferMemory = 32 << 20
+	// recordOverhead is about what the producer adds to the size of a record in a batch of its own.
+	recordOverhead = 88
+)
+
+// whyRefused says why the target does not take a record, and what would change that. It returns "" if it knows no reason, or if the record is nil.
+func (u *updater) whyRefused(r *kgo.Record, target proof.Topic) string {
+	if r == nil {
+		return ""
+	}
+	size := int64(recordOverhead + len(r.Key) + len(r.Value))
+	for _, h := range r.Headers {
+		size += int64(len(h.Key) + len(h.Value))
+	}
+	limit := func(key string, otherwise int64) int64 {
+		n, _ := strconv.ParseInt(u.wanted[key], 10, 64) // the checks of the config report a malformed value
+		return cmp.Or(n, otherwise)
+	}
+	traces := u.traces()
+	// The topic's limit applies after compression.
+	sizeMatters := strings.Contains(traces, tooLarge) || cmp.Or(u.wanted[mm2config.ProducerPrefix+"compression.type"], "none") == "none"
+	var toRaise []string
+	if size > limit(mm2config.KeyRequestSize, defaultRequestSize) {
+		toRaise = append(toRaise, "the connector's "+mm2config.KeyRequestSize)
+	}
+	if size > limit(mm2config.KeyBufferMemory, defaultBufferMemory) {
+		toRaise = append(toRaise, "the connector's "+mm2config.KeyBufferMemory)
+	}
+	if sizeMatters && target.MaxMessageBytes > 0 && size > target.MaxMessageBytes {
+		toRaise = append(toRaise, "the target topic's max.message.bytes")
+	}
+	switch {
+	case len(toRaise) > 0:
+		return fmt.Sprintf("it has %d bytes. To copy it, raise %s to %d", size, strings.Join(toRaise, " and "), 2*size)
+	case r.Key == nil && target.Compacted:
+		return "it has no key. To copy it, remove compact from the target topic's cleanup.policy"
+	case strings.Contains(traces, fmt.Sprintf("Timestamp %d of", r.Timestamp.UnixMilli())):
+		return fmt.Sprintf("its timestamp is %s. To copy it, raise the target topic's limits on timestamps, and run an update without a repair", offsetmap.At(r.Timestamp))
+	default:
+		return ""
+	}
+}
+
+// skippedRecords names the records of a topic that repairs have skipped.
+func (t *topic) skippedRecords() (names []string) {
+	for partition, repaired := range collect.InOrder(t.Repaired) {
+		for _, offset := range repaired.Skipped {
+			names = append(names, scopeOf(t.sourceOf(partition), offset))
+		}
+	}
+	return names
+}
