@@ -52,6 +52,8 @@ type CutoverRequest struct {
 	// Approval has the digest of a draft or of the final plan. Without it, the cutover halts once
 	// the offsets are written and read back.
 	Approval Approval
+	// SetDigest is the digest that the person has approved, if that covers the drafts of several migrations. It is only recorded.
+	SetDigest string
 	// Confirm, if not nil, receives the draft just before the stop, unless Approval is set. It may
 	// return an approval of the draft. If it returns an error, the job is not stopped.
 	Confirm func(context.Context, *Draft) (Approval, error)
@@ -378,6 +380,7 @@ func (c *cutover) start(ctx context.Context) error {
 				m.log.WarnContext(ctx, "custom checks of the draft are not available to this caller", "checks", lacking)
 			}
 			in.approvedDraft = approval.Digest
+			in.setDigest = c.req.SetDigest
 			approval.Digest = planDigest
 		}
 	}

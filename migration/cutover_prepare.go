@@ -73,8 +73,8 @@ func (c *cutover) prepare(ctx context.Context) error {
 			"resume the job as the rollback said, and make a new draft", m.operator.Ref)
 	case returned:
 		return hint.Fix(hint.Blockedf("a rollback has returned the topics to Flink, and job %s has not run since: "+
-			"restart the job, give the migration its new id and address, and make a new draft", m.flinkJob),
-			"after the restart, set {set:flink.job}, and {set:flink.rest} if it has changed")
+			"restart the job, and make a new draft", m.flinkJob),
+			"if the restarted job has another name or address, set {set:flink.job} and {set:flink.rest}")
 	case state.Savepoint != "":
 		c.Savepoint = state.Savepoint
 		return c.adoptSuspend(ctx, past)
@@ -248,6 +248,7 @@ func (c *cutover) recordIntent(ctx context.Context, stop *journal.JobStop) error
 		return err
 	}
 	c.intent = journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Sample: c.trial.sample, Approved: c.req.Approval.By}
+	c.intent.SetDigest = c.req.SetDigest
 	c.repeatsStop = c.trial.earlierID != "" && !stop.IsOwn()
 	c.trial = &trial{} // its facts are large with 100,000 partitions
 	return c.m.recordIntent(ctx, len(past.Entries), c.intent)
@@ -344,7 +345,7 @@ func (c *cutover) runTrial(ctx context.Context) (err error) {
 	t.snapshot = c.req.Snapshot
 	given := t.snapshot != nil && c.req.Stopper != nil
 	if !given {
-		location, err := c.m.takeTrialSavepoint(ctx, c.prior.job, c.req.SavepointDir)
+		location, err := c.m.TakeTrialSavepoint(ctx, c.prior.job, c.req.SavepointDir)
 		if err != nil {
 			return err
 		}

@@ -97,7 +97,7 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	if len(moved) > 0 { // these cannot be waived
 		return refused(f.goal, ErrDrift, slices.DeleteFunc(f.findings, func(one offsetmap.Finding) bool { return one.Severity != offsetmap.Block })...)
 	}
-	return preflight.Blocked(f.findings)
+	return f.m.blockedRollback(ctx, f.plan, f.findings)
 }
 
 // perform journals the failback around do, which sets f.reached. It does nothing if another process wrote

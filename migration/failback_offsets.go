@@ -152,7 +152,7 @@ func (b *FailbackOffsets) checkDelivered() error {
 
 // Next returns the rollback offset, at which Flink resumes a partition. It is above the
 // Connect offset + 1 if more records were found on the target. For an unknown partition,
-// Next returns the zero value.
+// Next returns the zero value. If the job has several connectors, use [FailbackOffsets.Positions] instead.
 func (b *FailbackOffsets) Next(tp offsetmap.TopicPartition) offsetmap.NextOffset {
 	i, found := slices.BinarySearchFunc(b.Partitions, tp, func(r offsetmap.Reverse, tp offsetmap.TopicPartition) int { return r.Compare(tp) })
 	switch {
@@ -178,6 +178,9 @@ func (b *FailbackOffsets) Repeated() (records int64, doubts []string) {
 			doubts = append(doubts, d.TopicPartition.String()+": "+d.Doubt)
 		}
 	}
+	if b.ResumeAt != nil {
+		doubts = append(doubts, "the job has several connectors, and repeats what one has copied beyond another")
+	}
 	return records, doubts
 }
 
@@ -189,6 +192,7 @@ func (b *FailbackOffsets) flinkOffsets() (out []StartingOffset) {
 	for _, p := range b.Partitions {
 		out = append(out, StartingOffset{p.TopicPartition, b.Next(p.TopicPartition)})
 	}
+	out = append(out, b.ResumeAt...)
 	for _, sibling := range b.Siblings {
 		out = append(out, sibling.flinkOffsets()...)
 	}
@@ -208,12 +212,15 @@ const BoundaryKind = "Boundary"
 // can be resumed without this package. Files, check IDs and some method names call it
 // the "boundary".
 type FailbackOffsets struct {
-	APIVersion string              `json:"apiVersion"`
-	Kind       string              `json:"kind"`
-	CreatedAt  offsetmap.Time      `json:"createdAt"`
-	Plan       string              `json:"plan"` // digest
-	SourceID   string              `json:"sourceClusterId"`
-	Connector  string              `json:"connector"`
+	APIVersion string         `json:"apiVersion"`
+	Kind       string         `json:"kind"`
+	CreatedAt  offsetmap.Time `json:"createdAt"`
+	Plan       string         `json:"plan"` // digest
+	SourceID   string         `json:"sourceClusterId"`
+	Connector  string         `json:"connector"`
+	// ResumeAt is set if the job has several connectors. It has the lowest offsets of all of them, sorted. Flink
+	// must then resume there, because Partitions and Delivered describe only this connector.
+	ResumeAt   []StartingOffset    `json:"resumeAt,omitempty"`
 	Partitions []offsetmap.Reverse `json:"partitions"` // sorted
 	// Delivered has the same partitions. It is nil if the target was not read.
 	Delivered []DeliveredPartition `json:"delivered,omitempty"`
@@ -251,6 +258,11 @@ func (b *FailbackOffsets) check() error {
 			return fmt.Errorf("partitions[%d]: %s has no next", i, p.TopicPartition)
 		case i > 0 && b.Partitions[i-1].Compare(p.TopicPartition) >= 0:
 			return fmt.Errorf("partitions[%d]: %s is listed after %s: partitions must be sorted and unique", i, p.TopicPartition, b.Partitions[i-1].TopicPartition)
+		}
+	}
+	for i, p := range b.ResumeAt {
+		if p.Next.IsNone() {
+			return fmt.Errorf("resumeAt[%d]: %s has no next", i, p.TopicPartition)
 		}
 	}
 	return b.checkDelivered()

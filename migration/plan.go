@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/usertime"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -333,7 +334,7 @@ func rollbackWindow(a offsetmap.Attestations) (time.Duration, error) {
 	if a.RollbackWindow == nil {
 		return 0, errors.New("the plan has no rollbackWindow attestation")
 	}
-	return time.ParseDuration(a.RollbackWindow.Value)
+	return usertime.ParseDuration(a.RollbackWindow.Value)
 }
 
 // planEntry returns the journal entry for a new plan.

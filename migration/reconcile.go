@@ -72,6 +72,7 @@ type goalInput struct {
 	approvedBy string
 	// approvedDraft is the digest of the draft whose approval covers the plan.
 	approvedDraft string
+	setDigest     string
 	wave          wave
 	prior         priorReads
 	// offsetsPerRequest limits one write of offsets. By default, it is [connectrest.DefaultPartEntries].
@@ -440,7 +441,7 @@ func (r *reconciler) recordStart(ctx context.Context) error {
 	}
 	connector := valueOf(r.observer.facts.Connector)
 	e := journal.Entry{
-		Act: journal.OpStart, Phase: journal.PhaseDone, Plan: r.plan.Digest, Approved: r.approvedBy, Draft: r.approvedDraft,
+		Act: journal.OpStart, Phase: journal.PhaseDone, Plan: r.plan.Digest, Approved: r.approvedBy, Draft: r.approvedDraft, SetDigest: r.setDigest,
 		Ends: targetEnds(r.plan, r.seen), Lag: lagBeforeStart(r.plan, measured),
 		Baseline: r.prior.baseline, OtherTopics: otherTopics(r.plan, r.observer.facts), Config: connector.Config.Redacted(),
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // RolledBack is the result of [Migration.Rollback].
@@ -161,7 +160,7 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 	account.ask(ctx)
 	// After a failed proof, a job without a savepoint continues from its own offsets, for which the connector must stop.
 	mustStop := plan.Body.Savepoint == nil && account.failure(ctx) != ""
-	if err := preflight.Blocked(account.findings(ctx)); err != nil && !mustStop && ctx.Err() == nil {
+	if err := m.blockedRollback(ctx, plan, account.findings(ctx)); err != nil && !mustStop && ctx.Err() == nil {
 		return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
 	}
 	return nil
@@ -191,7 +190,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	}
 	rows, findings := reverseOffsets(plan, r.seen, o.Acceptances)
 	account.ask(ctx)
-	if err := preflight.Blocked(append(findings, account.findings(ctx)...)); err != nil {
+	if err := m.blockedRollback(ctx, plan, append(findings, account.findings(ctx)...)); err != nil {
 		return nil, inOperation(engine.Rollback, fmt.Errorf("the connector is STOPPED: %w", err))
 	}
 	out.Started, out.ResumePending = true, past.ResumePending || r.seen.Earlier[past.OtherStarted].ResumePending
@@ -266,6 +265,8 @@ type RollbackChoices struct {
 	Forms      []FormChoice      `json:"forms"`
 	// Unverified says why more records may be lost at the rollback offsets than are counted. It is empty if the count is complete.
 	Unverified string `json:"unverified,omitempty"`
+	// Siblings names the other migrations of the job that the offsets and the counts include. Package workspace sets it.
+	Siblings []string `json:"siblings,omitempty"`
 	// Findings are those that would block a rollback or need a waiver.
 	Findings []offsetmap.Finding `json:"findings"` // sorted
 }

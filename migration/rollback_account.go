@@ -10,9 +10,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file asks package service whether the target has the records that a job would skip at the rollback offsets.
@@ -95,6 +97,22 @@ func (a *accountant) findings(ctx context.Context) (found []offsetmap.Finding) {
 		found = append(found, a.unverified())
 	}
 	return offsetmap.Accept(found, a.waivers)
+}
+
+// blockedRollback is [preflight.Blocked], with the repair as the next step after a failed proof.
+func (m *Migration) blockedRollback(ctx context.Context, plan *offsetmap.Plan, found []offsetmap.Finding) error {
+	err := preflight.Blocked(found)
+	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == checkid.RollbackProofFailed && isBlocking(f) }) {
+		return err
+	}
+	switch h := m.readJournal(ctx).Plan(plan.Digest); {
+	case h.ReturnedToFlink: // the connector must not run again
+		return err
+	case h.RolledBack:
+		return hint.Next(err, "{run:update --dry-run --repair --cancel-rollback}, to start the stopped connector and copy the missing records")
+	default:
+		return hint.Next(err, "{run:update --dry-run --repair}, to copy the missing records; then roll back again")
+	}
 }
 
 // unproven returns the sorted partitions in which the target may lack records.

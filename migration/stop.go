@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/savepointdir"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
@@ -203,7 +204,7 @@ func (m *Migration) JobState(ctx context.Context) (none JobState, _ error) {
 	case len(running) == 1 && m.flinkJob.ID == "":
 		return JobState{Running: true, Job: flinkrest.Job{ID: running[0].ID, Name: running[0].Name}}, nil
 	case len(running) == 1:
-		return none, hint.Fix(fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, the migration needs its id", m.flinkJob.ID, running[0].ID),
+		return none, hint.Fix(&outcome.RestartedError{OldID: string(m.flinkJob.ID), NewID: string(running[0].ID)},
 			"set {set:flink.job} to %s", running[0].ID)
 	case e.Job.IsAbsent():
 		return none, hint.Fix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.selectedJob(ctx)), "correct {set:flink.rest} or {set:flink.job}")
@@ -230,8 +231,9 @@ func pathOf(snapshot offsetmap.Fact[flinkrest.CompletedCheckpoint]) string {
 	return valueOf(valueOf(snapshot).Path)
 }
 
-// takeTrialSavepoint is [Migration.TakeSavepoint] in the subdirectory for trial savepoints.
-func (m *Migration) takeTrialSavepoint(ctx context.Context, job flinkrest.Job, dir string) (string, error) {
+// TakeTrialSavepoint is [Migration.TakeSavepoint] for a savepoint that only serves the checks. It uses the
+// subdirectory flinkmm2-trial, so that all of them can be deleted together.
+func (m *Migration) TakeTrialSavepoint(ctx context.Context, job flinkrest.Job, dir string) (string, error) {
 	server, dir, err := m.savepointsIn(ctx, dir)
 	if err != nil {
 		return "", err

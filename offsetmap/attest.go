@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/usertime"
 )
 
 // An Attestation is a fact that no API can verify, confirmed by a named person.
@@ -170,6 +170,6 @@ func oneOf[T ~string](values ...T) func(T) string {
 }
 
 func duration(v string) string {
-	d, err := time.ParseDuration(v)
+	d, err := usertime.ParseDuration(v)
 	return problem(err != nil || d <= 0, "want a duration such as 90s or 72h")
 }

@@ -3,9 +3,7 @@ package offsetmap
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -18,12 +16,12 @@ func (a Attestations) CheckValues() error {
 		checkValue("sinkGuarantee", a.SinkGuarantee, oneOfWithHint(sinkGuarantees...)),
 		checkValue("isolation", a.Isolation, oneOfWithHint(isolations...)),
 		checkValue("checkpointing", a.Checkpointing, func(v string) string {
-			if wrong := durationWithHint(v); wrong != "" && v != "off" {
+			if wrong := duration(v); wrong != "" && v != "off" {
 				return wrong + ", or off"
 			}
 			return ""
 		}),
-		checkValue("rollbackWindow", a.RollbackWindow, durationWithHint),
+		checkValue("rollbackWindow", a.RollbackWindow, duration),
 		checkValue("confirm.targetNames", a.Confirm.TargetNames, oneOfWithHint(SameNames, PrefixedNames, RenamedNames)),
 	)
 }
@@ -46,16 +44,4 @@ func oneOfWithHint[T ~string](words ...T) func(T) string {
 		}
 		return oneOf(words...)(v)
 	}
-}
-
-var inDays = regexp.MustCompile(`^([1-9]\d{0,3}) ?d(?:ays?)?$`)
-
-// durationWithHint is like duration, but suggests hours for a value in days, for which Go has no
-// unit.
-func durationWithHint(v string) string {
-	if m := inDays.FindStringSubmatch(v); m != nil {
-		days, _ := strconv.Atoi(m[1]) // four digits at most
-		return fmt.Sprintf("write %dh", 24*days)
-	}
-	return duration(v)
 }

@@ -24,7 +24,7 @@ func TestAnInvalidValueSuggestsItsSpelling(t *testing.T) {
 		{all{Checkpointing: text("1m")}, "<nil>"},
 		{sink("NONE"), `sinkGuarantee.value: "NONE" is not valid: write none`},
 		{sink("once"), `sinkGuarantee.value: "once" is not valid: want one of ["none" "at-least-once" "exactly-once"]`},
-		{all{RollbackWindow: text("3 days")}, `rollbackWindow.value: "3 days" is not valid: write 72h`},
+		{all{RollbackWindow: text("3 days")}, "<nil>"},
 		{all{Checkpointing: text("60")}, `checkpointing.value: "60" is not valid: want a duration such as 90s or 72h, or off`},
 	} {
 		if got := fmt.Sprint(c.given.CheckValues()); got != c.want {

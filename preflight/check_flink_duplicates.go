@@ -10,6 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/usertime"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -127,7 +128,7 @@ func (c *Case) copiesOnFor() time.Duration {
 	}
 	interval := valueOf(valueOf(e.CheckpointConfig).Interval)
 	if a := q.Attestations.Checkpointing; a != nil && interval == 0 {
-		interval, _ = time.ParseDuration(a.Value) // it may be "off"
+		interval, _ = usertime.ParseDuration(a.Value) // it may be "off"
 	}
 	return cmp.Or(interval, time.Minute) + atOnce
 }

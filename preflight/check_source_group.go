@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/usertime"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -207,7 +208,7 @@ func (c *Case) windowTooShort() string {
 	if a == nil {
 		return "" // attest/checkpointing
 	}
-	interval, err := time.ParseDuration(a.Value)
+	interval, err := usertime.ParseDuration(a.Value)
 	if window := c.Facts.GroupMovement.Window; err == nil && window <= interval {
 		return fmt.Sprintf("the group was observed for %s, but the job commits only every %s", window, interval)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/usertime"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
@@ -310,7 +311,7 @@ func rollbackUntil(c *Case, _ *Surroundings, r *Reporter) {
 	if w == nil {
 		return // confirm/limits asks for it
 	}
-	window, err := time.ParseDuration(w.Value)
+	window, err := usertime.ParseDuration(w.Value)
 	if err != nil {
 		return // attest/rollback-window
 	}

@@ -114,6 +114,8 @@ type Approval struct {
 	At offsetmap.Time `json:"at"` // when the start was recorded
 	// Draft is the digest that was approved, if that was a draft's and not the plan's.
 	Draft string `json:"draft,omitempty"`
+	// SetDigest is the digest that was approved for a directory of migrations, which covers Draft.
+	SetDigest string `json:"setDigest,omitempty"`
 }
 
 // Totals holds the plan's counts, summed over all partitions.

@@ -149,10 +149,14 @@ func rollbackOffsetsOf(b *migration.FailbackOffsets, planned partitionIndex) *Re
 		return nil
 	}
 	out := &Return{CreatedAt: b.CreatedAt, Added: []ReturnedPartition{}}
+	ofJob := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	for _, p := range b.ResumeAt {
+		ofJob[p.TopicPartition] = p.Next
+	}
 	for _, r := range b.Partitions {
 		out.Copied += r.Copied
 		out.Lost += r.Lost
-		next := b.Next(r.TopicPartition)
+		next := cmp.Or(ofJob[r.TopicPartition], b.Next(r.TopicPartition))
 		if p := planned[r.TopicPartition]; p != nil {
 			p.Returned = next
 		} else {

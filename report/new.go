@@ -84,7 +84,7 @@ func New(s Sources) (*Document, error) {
 		Lag: s.lag(c), Partitions: make([]Partition, len(b.Rows)),
 	}
 	if start := history.Of(s.Journal, b.Connector.Name).Plan(s.Plan.Digest).Start; start != nil {
-		d.Approval = &Approval{By: clean(start.Approved), At: offsetmap.At(start.At), Draft: clean(start.Draft)}
+		d.Approval = &Approval{By: clean(start.Approved), At: offsetmap.At(start.At), Draft: clean(start.Draft), SetDigest: c.setDigest(start.Draft)}
 	}
 	d.addPreflight(s.Preflight)
 	planned := make(partitionIndex, len(b.Rows))

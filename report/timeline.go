@@ -53,6 +53,16 @@ func cutoverOf(plan *offsetmap.Plan, all []journal.Entry) (c cutover) {
 	return c
 }
 
+// setDigest returns the last digest of a directory under which a draft was approved, or "".
+func (c cutover) setDigest(draft string) string {
+	for _, e := range slices.Backward(c.entries) {
+		if e.Draft == draft && e.SetDigest != "" {
+			return clean(e.SetDigest)
+		}
+	}
+	return ""
+}
+
 // belongsTo reports whether an entry is about a stop of the job, or about the draft that was approved for it.
 func belongsTo(stop *journal.Entry, e journal.Entry) bool {
 	sameStop := e.Stop != nil && e.Stop.ID == stop.Stop.ID

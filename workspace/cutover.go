@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
@@ -67,6 +68,8 @@ var ErrUnapproved = errors.New("the plan needs a person's approval")
 // running, and nothing is written to Kafka or Connect. A person can approve the draft's digest for
 // 14 days. DryRun fails if a finding would block the cutover, or if the job has stopped.
 //
+// If the job was restarted with a new id after a cutover had stopped it, DryRun calls [Workspace.SetJob].
+//
 // The draft has the job's rate, and warns if the connector cannot be expected to carry twice that.
 // [Options.Logger] receives the heap that the workers need.
 func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
@@ -89,6 +92,9 @@ func (w *Workspace) draft(ctx context.Context) (_ *migration.Draft, err error) {
 	}
 	req.Until = migration.StageDrafted
 	done, err := w.session().Steps.Cutover(ctx, req)
+	if w.followRestart(err) {
+		return w.draft(ctx)
+	}
 	switch {
 	case err != nil && done.Savepoint != "":
 		if step := continuation(w.history()); step != nil {
@@ -100,6 +106,24 @@ func (w *Workspace) draft(ctx context.Context) (_ *migration.Draft, err error) {
 	}
 	noteManualStop(ctx, w.session())
 	return done.Draft, nil
+}
+
+// followRestart writes the job's new id to the migration file, if a dry run has failed because the job that this
+// migration stopped has been restarted. It reports whether it did. The approver sees that job in the draft.
+func (w *Workspace) followRestart(failure error) bool {
+	restarted, ok := errors.AsType[*outcome.RestartedError](failure)
+	if !ok {
+		return false
+	}
+	if stop := w.history().Stop; stop == nil || stop.Stop.Job != restarted.OldID {
+		return false
+	}
+	s := w.session()
+	if restarted.NewID == string(s.Job.ID) || w.SetJob(restarted.NewID, "") != nil { // the failure says what to set
+		return false
+	}
+	s.Notef("note: the job was restarted, so flink.job in %s is now %s", s.Path, restarted.NewID)
+	return true
 }
 
 // Cutover replaces the job with MirrorMaker 2. It runs every check while the job runs, stops the job

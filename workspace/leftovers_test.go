@@ -43,9 +43,8 @@ func TestCutover_ClearsOnlyWhatItsRollbackHasLeftOfAnAddedTopic(t *testing.T) {
 	back, err := s.open().Rollback(t.Context(), rollbackTo(filepath.Join(t.TempDir(), "new")))
 	s.must(err)
 	s.must(s.flink.Restore(t.Context(), back.Savepoint.Location))
-	s.must(s.open().SetJob(s.flink.JobID(), ""))
-	if _, err := s.open().DryRun(t.Context()); !strings.Contains(advice.Of(err).Fix, "add payments again afterwards") {
-		t.Fatalf("got %v, want the advice to remove payments for the cutover", err)
+	if blocked, _, _ := s.Set.DryRun(t.Context()); !strings.Contains(advice.Of(blocked[0].Err).Fix, "add payments again afterwards") {
+		t.Fatalf("got %v, want the advice to remove payments for the cutover", blocked[0].Err)
 	}
 	removePayments()
 

@@ -27,11 +27,12 @@ var indexText string
 
 // indexPage is what index.html shows.
 type indexPage struct {
-	CSS     template.CSS
-	At      offsetmap.Time
-	Rows    []Result[*migration.Status]
-	Reports map[string]string // by name, relative to the page
-	Problem error
+	Approved map[string][]string // the names of the migrations, by the digest of the directory that has approved them
+	CSS      template.CSS
+	At       offsetmap.Time
+	Rows     []Result[*migration.Status]
+	Reports  map[string]string // by name, relative to the page
+	Problem  error
 }
 
 // Report writes the report of each migration into its state directory, as [Workspace.Report] does. A
@@ -57,7 +58,12 @@ func (s Set) Report(ctx context.Context) ([]Result[*report.Document], error) {
 		return d, err
 	})
 	page := indexPage{CSS: template.CSS(style.CSS), At: offsetmap.At(time.Now()), Reports: map[string]string{}} //nolint:gosec // the style sheet is embedded
+	page.Approved = map[string][]string{}
 	for i, r := range results {
+		if r.Value != nil && r.Value.Approval != nil && r.Value.Approval.SetDigest != "" {
+			digest := r.Value.Approval.SetDigest
+			page.Approved[digest] = append(page.Approved[digest], r.Name)
+		}
 		if r.Value != nil {
 			page.Reports[r.Name] = linkTo(members[i].Value.session().PathOf("report.html"), s.stateDir())
 		}

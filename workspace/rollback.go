@@ -115,12 +115,7 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 	case o.Form != "":
 		err = r.toForm(ctx)
 	default:
-		if err = r.undoSiblings(ctx); err == nil {
-			err = r.undo(ctx)
-		}
-		if r.group != nil {
-			s.Warnf("the job has several migrations, so do not start Flink at the rollback offsets of this one alone: a rollback method uses the lowest of all")
-		}
+		err = r.stopOnly(ctx)
 	}
 	if err == nil {
 		err = r.shareFailback(ctx)
@@ -130,6 +125,20 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 		r.result.Resume = r.resumeCommand(ctx)
 	}
 	return &r.result, err
+}
+
+// stopOnly rolls back without giving the offsets to Flink.
+func (r *rollback) stopOnly(ctx context.Context) error {
+	if err := r.undoSiblings(ctx); err != nil {
+		return err
+	}
+	if err := r.undo(ctx); err != nil {
+		return err
+	}
+	if slices.Contains(r.siblings, nil) {
+		r.s.Warnf("one of the job's connectors never ran, so restore the job from its final savepoint")
+	}
+	return r.saveJobOffsets(ctx, r.s, r.result.Offsets)
 }
 
 // neverRan reports whether this call has rolled back a connector that was never started.

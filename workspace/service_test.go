@@ -423,6 +423,9 @@ func TestRollback_IsRefusedForARecreatedTargetTopic(t *testing.T) {
 	if text := fmt.Sprint(err); !strings.Contains(text, "rollback/proof-failed") || !strings.Contains(text, "was not stopped") {
 		t.Errorf("got %v, want a refusal before the stop, because the target lacks the earlier records", err)
 	}
+	if next := strings.Join(advice.Of(err).Command, " "); next != "update --dry-run --repair" || strings.Contains(fmt.Sprint(err), "CancelRollback") {
+		t.Errorf("got the step %q after %v, want a repair that cancels no rollback", next, err)
+	}
 }
 
 func TestRepair_NeedsAWaiverForRecordsThatHaveExpired(t *testing.T) {

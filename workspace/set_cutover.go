@@ -252,6 +252,9 @@ func (c *setCutover) check(ctx context.Context, m *memberCutover) {
 	if m.cutover, m.result.Err = m.Value.newCutover(ctx, o, m.Value.proveInSet); m.result.Err != nil {
 		return
 	}
+	if approved := c.options.Approval.Digest; !slices.Contains(slices.Collect(maps.Values(c.drafts)), approved) {
+		m.cutover.req.SetDigest = approved
+	}
 	m.phases = m.Value.session().Steps.PhasedCutover(m.cutover.req)
 	m.jobRuns, m.result.Err = m.phases.Check(ctx)
 }

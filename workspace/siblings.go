@@ -11,9 +11,12 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/sharedlock"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/yarn"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -58,19 +61,27 @@ func join(ctx context.Context, group []member) {
 	}
 }
 
-// undoSiblings rolls back all migrations that were cut over together, if this is one of them. They are
-// stopped at the same time, because the job repeats what one has copied beyond another.
-func (r *rollback) undoSiblings(ctx context.Context) error {
-	const why = "the restarted job also writes to the target of migration %s, which must be rolled back too: %w"
-	ctx = sharedlock.WithSharing(ctx)
-	own := r.s
+const siblingFailed = "the restarted job also writes to the target of migration %s, which must be rolled back too: %w"
+
+// openSiblings returns the migrations that were cut over together, including this one. It returns none if this one was alone.
+func openSiblings(own *session.Session) (group []member, _ error) {
 	set := Set{Dir: filepath.Dir(own.FileDir()), Options: optionsOf(own)}
 	for _, name := range session.History(own.Dir).Sample.Copies[jobgraph.Siblings] {
 		m := set.locate(name)
 		if m.Value, m.Err = Open(m.Path, set.optionsOf(name)); m.Err != nil {
-			return refused(fmt.Errorf(why, name, m.Err))
+			return nil, fmt.Errorf(siblingFailed, name, m.Err)
 		}
-		r.group = append(r.group, m)
+		group = append(group, m)
+	}
+	return group, nil
+}
+
+// undoSiblings rolls back all migrations that were cut over together, if this is one of them. They are
+// stopped at the same time, because the job repeats what one has copied beyond another.
+func (r *rollback) undoSiblings(ctx context.Context) (err error) {
+	ctx = sharedlock.WithSharing(ctx)
+	if r.group, err = openSiblings(r.s); err != nil {
+		return refused(err)
 	}
 	undo := func(w *Workspace) (*migration.FailbackOffsets, error) {
 		// Only the journal shows that a connector never ran. A plan that is missing may be lost.
@@ -90,16 +101,78 @@ func (r *rollback) undoSiblings(ctx context.Context) error {
 	// A rollback that will be refused comes first, so that the other connectors keep copying.
 	for _, one := range each(collect.Without(r.group, func(m member) bool { return r.passesProofCheck(ctx, m) }), 1, undo) {
 		if one.Err != nil {
-			return fmt.Errorf(why, one.Name, one.Err)
+			return fmt.Errorf(siblingFailed, one.Name, one.Err)
 		}
 	}
 	for _, one := range each(r.group, len(r.group), undo) {
 		if one.Err != nil {
-			return fmt.Errorf("do not start Flink yet: "+why, one.Name, one.Err)
+			return fmt.Errorf("do not start Flink yet: "+siblingFailed, one.Name, one.Err)
 		}
 		r.siblings = append(r.siblings, one.Value)
 	}
+	if r.Form == journal.FormOldSavepoint { // it needs no offsets, and a failed proof may forbid saving them
+		return nil
+	}
+	for i, offsets := range r.siblings {
+		if err := r.saveJobOffsets(ctx, r.group[i].Value.session(), offsets); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// jobOffsets returns the offsets at which the job resumes so that no sibling's target misses a record.
+func (r *rollback) jobOffsets() (lowest []migration.StartingOffset) {
+	all := migration.FailbackOffsets{Siblings: r.siblings}
+	if slices.Contains(r.siblings, nil) { // that connector never ran, so its target lacks all records since the cutover
+		all.ResumeAt = r.cutoverOffsets()
+	}
+	for _, p := range all.Positions() {
+		lowest = append(lowest, migration.StartingOffset{TopicPartition: p.TopicPartition, Next: p.Next})
+	}
+	return lowest
+}
+
+// cutoverOffsets returns the offsets at which the siblings' copies began.
+func (r *rollback) cutoverOffsets() (out []migration.StartingOffset) {
+	first, _ := offsetmap.Next(0)
+	for i, m := range r.group {
+		plan, err := m.Value.Plan()
+		if err != nil { // its rollback has shown that it has none
+			continue
+		}
+		for _, row := range plan.Body.Rows {
+			out = append(out, migration.StartingOffset{TopicPartition: row.TopicPartition, Next: row.Next})
+		}
+		for _, p := range cmp.Or(r.siblings[i], new(migration.FailbackOffsets)).Partitions {
+			if p.Added {
+				out = append(out, migration.StartingOffset{TopicPartition: p.TopicPartition, Next: first})
+			}
+		}
+	}
+	return out
+}
+
+// saveJobOffsets adds the job's offsets to those of a sibling, which may be nil, and to their file.
+func (r *rollback) saveJobOffsets(ctx context.Context, s *session.Session, offsets *migration.FailbackOffsets) error {
+	if offsets == nil || r.group == nil {
+		return nil
+	}
+	offsets.ResumeAt = r.jobOffsets()
+	text, err := offsets.Encode()
+	if err != nil {
+		return err
+	}
+	last := session.History(s.Dir).LastOfPlan
+	if last == nil {
+		return fmt.Errorf("the journal in %s does not show the rollback", s.Dir)
+	}
+	// The audit looks for the file's hash.
+	e := journal.Entry{At: time.Now().UTC(), By: last.By, Connector: last.Connector, Act: history.OpJobOffsets, Phase: journal.PhaseDone, File: jsonfile.Sum(text)}
+	if err := s.Journal().Append(ctx, e); err != nil {
+		return err
+	}
+	return s.Save(statedir.Boundary, offsets)
 }
 
 // passesProofCheck compares the unverified records of a sibling, and reports whether nothing is missing, or its rollback waives that.

@@ -227,6 +227,15 @@ func TestRollback_ResumesAtTheLowestOffsetsOfTheSiblings(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	if _, err := w.Rollback(t.Context(), workspace.RollbackOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	choices, choicesErr := w.RollbackChoices(t.Context())
+	saved, err := migration.ReadFailbackOffsets(filepath.Join(w.Dir(), "boundary.json"))
+	if err := errors.Join(choicesErr, err); err != nil {
+		t.Fatal(err)
+	}
+
 	back, err := w.Rollback(t.Context(), options)
 	if err != nil {
 		t.Fatal(err)
@@ -234,7 +243,19 @@ func TestRollback_ResumesAtTheLowestOffsetsOfTheSiblings(t *testing.T) {
 	if want := "repeats the last 2 offsets"; !strings.Contains(log.String(), want) {
 		t.Errorf("the log lacks %q:\n%s", want, &log)
 	}
-	lowest := back.Offsets.Siblings[1].Positions()
+	ofB := *back.Offsets.Siblings[1]
+	ofB.ResumeAt = nil
+	lowest := ofB.Positions()
+	if saved.ResumeAt[1].Next != lowest[1].Next || choices.Partitions[1].Next != lowest[1].Next || choices.Forms[0].Repeated != 2 {
+		t.Errorf("boundary.json has %v and the choices are %+v, want %v with 2 duplicates", saved.ResumeAt, choices, lowest)
+	}
+	bundle, err := w.Evidence("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if audit, err := bundle.Audit(); errors.Is(err, migration.ErrEvidence) || strings.Contains(fmt.Sprint(audit), "SHA-256 of the boundary") {
+		t.Errorf("the audit gives %v and %v, want the journal to explain boundary.json", audit, err)
+	}
 	sql, _ := back.Offsets.SpecificOffsets("orders")
 	var java strings.Builder
 	_ = back.Offsets.OffsetsInitializer(&java)
@@ -267,9 +288,8 @@ func TestRollback_RecordsTheReturnToFlinkForEverySibling(t *testing.T) {
 	if err := errors.Join(os.RemoveAll(ofB.Dir()), os.Rename(ofB.Dir()+".away", ofB.Dir())); err != nil {
 		t.Fatal(err)
 	}
-	log.Reset()
-	if _, err := ofA.Rollback(t.Context(), workspace.RollbackOptions{}); err != nil || !strings.Contains(log.String(), "of this one alone") {
-		t.Errorf("error %v; want a warning against the offsets of one migration in:\n%s", err, &log)
+	if back, err := ofA.Rollback(t.Context(), workspace.RollbackOptions{}); err != nil || back.Offsets.ResumeAt == nil {
+		t.Errorf("error %v; want the offsets of the whole job:\n%s", err, &log)
 	}
 
 	options := rollbackTo(filepath.Join(t.TempDir(), "new"))
@@ -316,6 +336,9 @@ func TestRollback_UsesTheFinalSavepointIfASiblingNeverRan(t *testing.T) {
 	_, err = openAlone(t, b, workspace.Options{}).Rollback(t.Context(), workspace.RollbackOptions{})
 	if state := connectorState(t, second, "a"); !errors.Is(err, workspace.ErrNoPlan) || state != connectrest.StateStopped {
 		t.Errorf("the rollback of b: %v, and a is %s; want no plan, and STOPPED", err, state)
+	}
+	if choices, err := w.RollbackChoices(t.Context()); err != nil || choices.Forms[0].Possible || len(choices.Partitions) > 0 {
+		t.Errorf("the choices are %+v and %v, want no rollback offsets", choices, err)
 	}
 	options := rollbackTo(filepath.Join(t.TempDir(), "new"))
 	if _, err := w.Rollback(t.Context(), options); !strings.Contains(fmt.Sprint(err), "never ran") {

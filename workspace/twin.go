@@ -223,7 +223,7 @@ func (t *twin) Stop(ctx context.Context, _ migration.StopRequest) (string, error
 	t.stopped = time.Now()
 	if job.Running {
 		var err error
-		if latest, err = s.Steps.TakeSavepoint(ctx, job.Job, s.Flink.SavepointDir); err != nil {
+		if latest, err = s.Steps.TakeTrialSavepoint(ctx, job.Job, s.Flink.SavepointDir); err != nil {
 			return "", fmt.Errorf("%w: %w", migration.ErrNotStopped, err)
 		}
 	}

@@ -96,7 +96,7 @@ func (w *Workspace) Waive(waivers ...offsetmap.Acceptance) error {
 }
 
 // SetJob writes another job id to the migration file, and another URL of Flink's REST API unless url
-// is empty. Call it before a new cutover if the job was restarted, for example after a rollback.
+// is empty. Call it before a new cutover if the job was restarted, and [Workspace.DryRun] does not find it.
 func (w *Workspace) SetJob(id, url string) error {
 	w.Close() // the steps know the old id
 	return w.session().SetJob(id, url)

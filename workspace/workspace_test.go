@@ -146,6 +146,10 @@ func TestRehearseRunsTheStepsOfTheCutoverThatFollows(t *testing.T) {
 	if !r.Pace.CaughtUp || r.Pace.CopyRate <= 0 {
 		t.Errorf("got %q, want the rate of a connector that has caught up", r.Pace)
 	}
+	plan, err := migration.ReadPlan(filepath.Join(w.Dir(), "rehearsal", r.Connector, "plan.json"))
+	if f.must(err); !strings.Contains(plan.Body.Savepoint.Location, "/flinkmm2-trial/") {
+		t.Errorf("the rehearsal has written %s, want it in flinkmm2-trial", plan.Body.Savepoint.Location)
+	}
 	var sum int64
 	for _, step := range r.Steps[1 : len(r.Steps)-1] {
 		sum += step.Millis
@@ -163,15 +167,11 @@ func TestRehearseRunsTheStepsOfTheCutoverThatFollows(t *testing.T) {
 	f.rollBack(w)
 }
 
-func TestSetJobAllowsASecondCutoverAfterARollback(t *testing.T) {
+func TestDryRun_FindsTheRestartedJobAfterARollback(t *testing.T) {
 	f, w := initialized(t)
 	f.cutover(w, workspace.CutoverOptions{})
 	f.rollBack(w)
 	f.StartLoad()
-	if _, err := w.DryRun(t.Context()); err == nil || !strings.Contains(err.Error(), f.JobManager.JobID()) {
-		t.Fatalf("got %v, want an error that names the restarted job", err)
-	}
-	f.must(w.SetJob(f.JobManager.JobID(), f.Flink+"/"))
 	draft, err := w.DryRun(t.Context())
 	f.must(err)
 	f.cutover(f.open(), workspace.CutoverOptions{Approval: migration.Approval{Digest: draft.Digest, By: "ana"}})
@@ -183,7 +183,7 @@ func TestCutoverAfterARollbackAsksForTheRestartedJob(t *testing.T) {
 	f.cutover(w, workspace.CutoverOptions{})
 	_, err := w.Rollback(t.Context(), workspace.RollbackOptions{Group: "copy", FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "the cutover stopped it")})
 	f.must(err)
-	if _, err := w.DryRun(t.Context()); migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), "restart the job, give the migration its new id") {
+	if _, err := w.DryRun(t.Context()); migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), "restart the job, and make a new draft") {
 		t.Errorf("got %v, want the advice to restart the job", err)
 	}
 }

@@ -166,6 +166,7 @@ func (a *app) root() *cobra.Command {
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")
 	shortenHelp(root)
+	acceptDays(root)
 	return a.withManners(root)
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/internal/usertime"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
 )
@@ -73,7 +74,7 @@ The connector's Kafka credentials are never used.`, "",
 	flags := cmd.Flags()
 	f.flags = flags
 	f.define(flags)
-	flags.StringVar(&f.since, "since", "", "compare the records since a time, such as 2026-03-01T00:00:00Z, or of the last period, such as 24h (default all)")
+	flags.StringVar(&f.since, "since", "", "compare the records since a time, such as 2026-03-01T00:00:00Z, or of the last period, such as 4d (default all)")
 	flags.StringSliceVar(&f.ignore, "ignore", nil, "what the copy does not keep: key, headers, timestamp, partition, or header:NAME for one header (repeatable)")
 	flags.BoolVar(&f.how.EqualJSON, "equal-json", false, "compare JSON values regardless of white space, escapes, the order of members and the notation of numbers")
 	flags.StringVar(&f.isolation, "isolation", "", "the replicator's isolation.level: read_uncommitted also requires aborted records (default the connector's, or read_committed)")
@@ -131,14 +132,14 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	since, err := time.Parse(time.RFC3339, text)
-	if ago, notDuration := time.ParseDuration(text); notDuration == nil {
+	since, err := usertime.Parse(text)
+	if ago, notDuration := usertime.ParseDuration(text); notDuration == nil {
 		since = now.Add(-ago)
 		err = nil
 	}
 	switch {
 	case err != nil:
-		return since, hint.Usagef("--since %s: want a duration such as 90m or 168h, or a time with its zone such as 2026-03-01T00:00:00Z", text)
+		return since, hint.Usagef("--since %s: want a duration such as 90m or 7d, or %s", text, usertime.Wanted)
 	case since.After(now) || since.Unix() < 0:
 		return since, hint.Usagef("--since %s: want a time between 1970 and now", text)
 	}

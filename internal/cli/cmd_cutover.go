@@ -73,7 +73,8 @@ and never sends a second, different stop. If it cannot continue after the stop, 
 how to restart the job.
 
 If -f is a directory of migrations, --dry-run prints a line for each, and one digest for
-those that are ready. Blocked jobs are listed and keep running. The exit status is 0 if
+those that are ready. -o wide adds each job's load and group, and what was observed.
+Blocked jobs are listed and keep running. The exit status is 0 if
 there is a digest, or if every job is cut over. --approve replaces the ready jobs one after
 another, so that only one is paused at a time. The migrations of one job share one stop.
 It ends at the first job that fails, with that job's exit status. An idle source is no

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -50,6 +52,16 @@ func TestCutover_OfADirectory(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &document); err != nil || status != 0 || document.Migrations[1].Result.Stage != "proven" {
 		t.Errorf("status %d, %v; want 0, and one document in which payments is proven:\n%s%s", status, err, out, errs)
 	}
+
+	for _, report := range []string{"state/index.html", "orders/state/report.html", "payments/state/report.html"} {
+		if text, err := os.ReadFile(filepath.Join(e.Set.Dir, report)); !strings.Contains(string(text), digest) {
+			t.Errorf("%s lacks the approved digest: %v", report, err)
+		}
+	}
+	_, errs, _ = typeIn(t, "-f "+e.Set.Dir+" lint")
+	wantInOutput(t, errs, `lint works on one migration: give -f`)
+	_, errs, _ = typeIn(t, "lint --kafka 4.3 "+filepath.Join(e.Set.Dir, "orders"))
+	wantInOutput(t, errs, `is a directory: give a connector's config`)
 
 	out, errs, status = typeIn(t, cutover+"--dry-run")
 	t.Log(errs)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -78,7 +79,12 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	if file != "" {
 		a.ignoreUnwrittenFile()
 	}
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return hint.Usagef("%s is a directory: give a connector's config, such as its connector.json, or give a migration's directory with -f", file)
+	}
 	switch {
+	case a.isSet:
+		return a.errIsSet()
 	case file == "" && a.file == "":
 		return hint.Usagef("nothing to check: give a FILE, or a migration file with -f")
 	case file == "" && mirror:

@@ -173,7 +173,7 @@ func (a *app) rollbackTable(w io.Writer, s *session.Session, plan *offsetmap.Pla
 		return
 	}
 	fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; Flink resumes at the rollback offsets (C')\n\n", plan.Body.Connector.Name)
-	copied, lost := boundaryRows(w, back)
+	copied, lost := jobRows(w, back)
 	method := func(flag, value string) string { return a.command(new(rollbackFlags).with(flag, value)...) }
 	fmt.Fprintf(w, `
 %s
@@ -208,6 +208,19 @@ func (a *app) notStartedText(w io.Writer, plan *offsetmap.Plan, back *migration.
 	}
 	fmt.Fprintf(w, "%s\n\n%s\n", untouchedText(len(back.Untouched), len(plan.Body.Rows)), resume)
 	a.haltedText(w, back.Halted, plan)
+}
+
+// jobRows is boundaryRows for a job that may have several connectors. The sums are those of this one.
+func jobRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) {
+	if back.Boundary.ResumeAt == nil {
+		return boundaryRows(w, back)
+	}
+	tables.Line(w, "PARTITION", "C'")
+	for _, p := range back.Boundary.ResumeAt {
+		tables.Line(w, p.TopicPartition, p.Next)
+	}
+	fmt.Fprintln(w, "\nall connectors of the job are STOPPED, and these are their lowest offsets: resumeAt in boundary.json")
+	return boundaryRows(io.Discard, back)
 }
 
 // boundaryRows prints C' of every partition, and returns the sums.
@@ -305,7 +318,7 @@ func withDuplicates(out string, b *migration.FailbackOffsets) string {
 
 // choices prints the duplicates and losses of each rollback method. It changes nothing.
 func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.Plan) error {
-	found, err := s.Steps.RollbackChoices(ctx, plan, migration.ChoicesOptions{})
+	found, err := workspaceOf(s).RollbackChoices(ctx)
 	if err != nil {
 		return err
 	}
@@ -321,6 +334,9 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 
 func choicesTable(w io.Writer, plan *offsetmap.Plan, c *migration.RollbackChoices) {
 	fmt.Fprintf(w, "connector %s is %s at %s; nothing was changed\n\n", plan.Body.Connector.Name, c.State, c.At)
+	if len(c.Siblings) > 0 {
+		fmt.Fprintf(w, "a rollback also stops %s, so these are the job's lowest offsets, and the counts of all its targets\n\n", english.Join(escape.Names(c.Siblings)))
+	}
 	choicesCounts(w, c)
 	doubts := map[string]bool{}
 	for _, p := range c.Partitions {

@@ -104,7 +104,7 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 		source := stageOf(ts).source
 		producer.Go(func() {
 			for ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
-				if saved, _ := filepath.Glob(filepath.Join(dir, "*", "_metadata")); saved != nil {
+				if saved, _ := filepath.Glob(filepath.Join(dir, "flinkmm2-trial", "*", "_metadata")); saved != nil {
 					_ = source.produce(ctx, "orders", 0, 1000, 1005) // the script counts these records
 					return
 				}

@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/usertime"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -53,7 +54,7 @@ func (p *Problems) Principal(field, value string) {
 
 // duration parses a positive duration. It returns zero for a field that is left out.
 func (p *Problems) duration(field string, text durationText, example string) time.Duration {
-	d, err := time.ParseDuration(string(text))
+	d, err := usertime.ParseDuration(string(text))
 	if text != "" && (err != nil || d <= 0) {
 		p.Add(field, "%q is not a duration such as %s", text, example)
 	}
@@ -203,7 +204,7 @@ func (m *Migration) checkWindow(p *Problems) {
 	if m.Window == "" {
 		return
 	}
-	d, err := time.ParseDuration(string(m.Window))
+	d, err := usertime.ParseDuration(string(m.Window))
 	if err != nil || d < 0 {
 		p.Add("window", "%q is not a duration such as 5s, or 0s to skip the observation", m.Window)
 	}

@@ -54,6 +54,9 @@ type View struct {
 // OpClearLeftovers is the operation in which a cutover removes what a rollback has left of the topics that updates had added.
 const OpClearLeftovers = "clear-leftovers"
 
+// OpJobOffsets records that the file of the rollback offsets has been given the lowest offsets of the job's connectors.
+const OpJobOffsets = "job-offsets"
+
 // StopState is the outcome of the last stop of the job.
 type StopState int
 
@@ -291,6 +294,6 @@ func (v *View) Conflicts() bool {
 func IsReadOnly(op string) bool {
 	return slices.Contains([]string{
 		journal.OpPositions, journal.OpPlan, journal.OpVerify, journal.OpWatch, journal.OpAcknowledge,
-		journal.OpDraft, journal.OpSettle, journal.OpFirstCopy,
+		journal.OpDraft, journal.OpSettle, journal.OpFirstCopy, OpJobOffsets,
 	}, op)
 }

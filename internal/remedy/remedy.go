@@ -4,7 +4,9 @@ package remedy
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
@@ -56,6 +58,9 @@ func (f Filler) For(findings []offsetmap.Finding, reader hint.Reader) []Remedy {
 			continue
 		}
 		finding := findings[n]
+		if finding.Check == checkid.TargetMaxMessageBytes {
+			text = withSize(text, finding)
+		}
 		text = f.fillScope(text, finding.Scope)
 		i, known := at[key{finding.Check, text}]
 		if !known {
@@ -91,6 +96,10 @@ func worded(findings []offsetmap.Finding, reader hint.Reader) []string {
 			entry.Remedy = retryRemedy
 		case f.Check == checkid.FlinkNotReplaced:
 			entry.Remedy = cmp.Or(sinkRemedies[f.Scope], sourceRemedy)
+		case f.Check == checkid.WorkerVersion && f.Severity == offsetmap.Block:
+			entry.Remedy = versionRemedy(f)
+		case f.Check == checkid.TargetMaxMessageBytes && strings.HasPrefix(f.Scope, "producer.override."):
+			entry.Remedy = producerSizeRemedy
 		}
 		if expanded[entry.Remedy] == "" {
 			expanded[entry.Remedy] = reader.Expand(entry.Remedy)
@@ -110,6 +119,44 @@ var abortingChecks = []string{
 const retryRemedy = `The transactions could not be read, so do not change them or the job yet. ` +
 	`If a broker or a coordinator is unavailable, wait for it or restore it. ` +
 	"If access is denied, grant the ACLs that `{run:acls}` lists. Then run the step again."
+
+// versionRemedy returns the part of the remedy of worker/version that fits a finding. The checks of a plan give no scope.
+func versionRemedy(f offsetmap.Finding) string {
+	switch {
+	case f.Scope == "" && f.Unmade:
+		return "Check that the workers answer, and run the step again."
+	case f.Scope == "":
+		return "A plan is valid only for the versions that it was made with. When all workers have the same version, make a new plan with `{run:plan --replace}`."
+	case f.Unmade:
+		return "Find out which Kafka version your vendor's version is based on. If that is 3.6 or later, waive the finding."
+	default:
+		return "Use workers and a connect-mirror plugin of Kafka 3.6 or later. You need not upgrade the brokers or these workers: " +
+			"start a separate Connect cluster with its own group.id and internal topics, and give its address in {set:connect.urls}."
+	}
+}
+
+const producerSizeRemedy = `Set "<SCOPE>" in the connector's config to the size that the finding asks for. If you know that the largest record fits, waive the scope.`
+
+// A finding has its sizes only in its text.
+var (
+	sourceLimit   = regexp.MustCompile(`on the source accepts batches of up to (\d+) bytes`)
+	largestRecord = regexp.MustCompile(`on the source has (\d+) bytes`)
+)
+
+// withSize fills in the size and the topic in a remedy of target/max-message-bytes.
+func withSize(text string, f offsetmap.Finding) string {
+	if offsetmap.ValidateTopic(f.Scope) == nil { // the plan lacks a topic that an update adds
+		text = strings.ReplaceAll(text, "<TARGET-TOPIC>", f.Scope)
+	}
+	if limit := sourceLimit.FindStringSubmatch(f.Detail); limit != nil {
+		return strings.ReplaceAll(text, "<BYTES>", limit[1])
+	}
+	if record := largestRecord.FindStringSubmatch(f.Detail); record != nil {
+		size, _ := strconv.Atoi(record[1]) // it has only digits
+		return strings.ReplaceAll(text, "<BYTES>", strconv.Itoa(2*size))
+	}
+	return text
+}
 
 // together says how the migrations of one job are cut over.
 const together = "[[ with workspace.Set||: run cutover --dry-run with -f DIRECTORY, the directory that holds them" +

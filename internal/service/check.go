@@ -271,6 +271,11 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		earlier = preflight.Judge(facts, question).Findings
 	}
 	found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !u.concerns(f, earlier) })
+	for i, f := range found {
+		if f.Check == checkid.ConfigIsolation && !f.Unmade && !u.isNew { // there may be no old job
+			found[i].Detail = "the level decides which records are copied and verified, so it must stay " + string(isolationOf(approved))
+		}
+	}
 	return append(found, u.checkKeys(ctx, approved)...), ctx.Err()
 }
 

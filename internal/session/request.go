@@ -53,7 +53,7 @@ func (s *Session) EarlyRequest(ctx context.Context) (migration.PlanRequest, erro
 	if s.Positions.Savepoint == "" {
 		var err error
 		if state.Running {
-			savepoint, err = s.Steps.TakeSavepoint(ctx, state.Job, s.Flink.SavepointDir)
+			savepoint, err = s.Steps.TakeTrialSavepoint(ctx, state.Job, s.Flink.SavepointDir)
 		}
 		if err := cmp.Or(unknown, err); err != nil {
 			return migration.PlanRequest{}, err

@@ -174,6 +174,7 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 		Line(w, "sink", line)
 	}
 	changes(w, d)
+	background(w, d)
 	Attestations(w, b.Attestations)
 	warnings := warningsOf(b)
 	others := waivers(w, b.Acceptances, warnings)
@@ -191,7 +192,7 @@ func warningsOf(b offsetmap.Body) []offsetmap.Finding {
 	return collect.Without(b.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 }
 
-// changes lists how the connector's copy will differ from the job's, the job's load and other migrations, and the custom checks.
+// changes lists how the connector's copy will differ from the job's, the job's other migrations, and the custom checks.
 func changes(w io.Writer, d *migration.Draft) {
 	for _, f := range d.Body.Findings {
 		if f.Check == checkid.FlinkSinks && f.Scope == jobgraph.Together {
@@ -200,23 +201,29 @@ func changes(w io.Writer, d *migration.Draft) {
 		if f.Check == preflight.CheckNotACopy && f.Severity == offsetmap.Info {
 			Line(w, "change", f.Detail)
 		}
-		if f.Check == checkid.ConnectorCapacity && f.Severity == offsetmap.Info {
-			Line(w, "load", f.Detail)
-		}
 		if f.Check == checkid.BoundaryDeliveredEvidence && f.Scope != "" {
 			Line(w, "skipped", f.Detail)
 		}
-	}
-	if g := d.Body.FoundGroup; g != nil {
-		Fieldf(w, "group", "the offsets of %s are nearest to the job's, so the plan will record that group; no action is needed", escape.Name(g.ID))
 	}
 	for _, id := range d.Checks {
 		Line(w, "check", id+" (custom)")
 	}
 }
 
+// background lists what needs no decision: the job's load and its group.
+func background(w io.Writer, d *migration.Draft) {
+	for _, f := range d.Body.Findings {
+		if f.Check == checkid.ConnectorCapacity && f.Severity == offsetmap.Info {
+			Line(w, "load", f.Detail)
+		}
+	}
+	if g := d.Body.FoundGroup; g != nil {
+		Fieldf(w, "group", "the offsets of %s are nearest to the job's, so the plan will record that group; no action is needed", escape.Name(g.ID))
+	}
+}
+
 // Drafts prints what a person must decide about several drafts, which are given by name, and the digest that covers
-// them. A line that several drafts have is printed once, with their names.
+// them. A line that several drafts have is printed once, with their names. A [Wide] table adds what needs no decision.
 func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
 	var lines []string
 	names := map[string][]string{}
@@ -231,6 +238,10 @@ func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
 			Line(page, "sink", line)
 		}
 		changes(page, drafts[name])
+		if IsWide(w) {
+			background(page, drafts[name])
+			attestations(page, b.Attestations, "observed")
+		}
 		for _, f := range waivers(page, b.Acceptances, warningsOf(b)) {
 			if f.Scope == "" {
 				Fieldf(page, "warning", "%s: %s", f.Check, f.Detail)

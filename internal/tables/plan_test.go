@@ -51,3 +51,21 @@ func TestAttestationsNamesWhoChoseAnIsolationLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestDrafts_LeavesWhatNeedsNoDecisionToTheWideTable(t *testing.T) {
+	drafts := map[string]*migration.Draft{"orders": {Body: offsetmap.Body{
+		FoundGroup: &offsetmap.Group{ID: "copy-orders"},
+		Findings: []offsetmap.Finding{
+			{Severity: offsetmap.Warn, Check: "connector/capacity", Detail: "too slow"},
+			{Severity: offsetmap.Info, Check: "connector/capacity", Detail: "5 MB/s"},
+		},
+	}}}
+	var brief, wide strings.Builder
+	tables.Drafts(&brief, drafts, "")
+	tables.Drafts(tables.Wide{Writer: &wide}, drafts, "")
+	for text, always := range map[string]bool{"too slow": true, "5 MB/s": false, "copy-orders": false} {
+		if strings.Contains(brief.String(), text) != always || !strings.Contains(wide.String(), text) {
+			t.Errorf("want %q in the wide table, and in the other one only if it is a warning:\n%s%s", text, &brief, &wide)
+		}
+	}
+}

@@ -1,4 +1,4 @@
-// Package usertime reads times as people write them.
+// Package usertime reads times and durations as people write them.
 package usertime
 
 import (

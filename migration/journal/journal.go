@@ -110,6 +110,8 @@ type Entry struct {
 	// Draft is the digest of a cutover's draft. It is set by the draft's own entry, by the stop
 	// of the job, and by a start that the draft's approval authorized. An update has its own digest here.
 	Draft string `json:"draft,omitempty"`
+	// SetDigest is the approved digest of a directory that has this draft. It is set by the stop of the job and by the start.
+	SetDigest string `json:"setDigest,omitempty"`
 	// Config is the connector's config at a start, or the one that an update sets. PreviousConfig is the
 	// one that the update replaces. Secrets are redacted. The starts of earlier releases lack Config.
 	Config         map[string]string `json:"config,omitempty"`
