@@ -236,7 +236,7 @@ func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses boo
 	}
 	if phase == statetopic.Returned { // whatever the target receives from now on shows that the old job runs
 		for name, t := range r.Topics {
-			if !t.LeftBehind {
+			if !t.LeftBehind && !t.Removed { // the next cutover clears the Connect offsets of the others
 				t.Ends = nil
 			}
 			r.Topics[name] = t

@@ -1,3 +1,5 @@
+//go:build slow
+
 package workspace_test
 
 import (
@@ -31,11 +33,15 @@ func TestCutover_ClearsOnlyWhatItsRollbackHasLeftOfAnAddedTopic(t *testing.T) {
 	t.Parallel()
 	s := newService(t, settest.Start(t, fastFlush()), "orders")
 	s.AddTopic("payments")
-	removePayments := s.edit("topics", "orders,payments")
+	s.AddTopic("refunds")
+	removePayments := s.edit("topics", "orders,payments,refunds")
 	// As in the chart, only the state topic has the update.
 	state := filepath.Join(filepath.Dir(s.path), "state")
 	aside := filepath.Join(t.TempDir(), "state")
 	s.must(os.Rename(state, aside))
+	s.apply()
+	s.edit("topics", "orders,payments") // Connect keeps the offsets of refunds
+	s.must(s.open().Waive(offsetmap.Acceptance{Check: checkid.ConnectorTopicRemoved, Scope: "refunds", By: "li", Reason: "for now"}))
 	s.apply()
 	s.must(os.RemoveAll(state))
 	s.must(os.Rename(aside, state))
@@ -72,5 +78,9 @@ func TestCutover_ClearsOnlyWhatItsRollbackHasLeftOfAnAddedTopic(t *testing.T) {
 	if _, err := done[0].Value.Evidence.Audit(); errors.Is(err, migration.ErrEvidence) {
 		t.Error(err)
 	}
-	s.CheckCopy("orders", s.Target, "orders")
+	s.edit("topics", "orders,payments,refunds")
+	s.apply()
+	for _, topic := range []string{"orders", "payments", "refunds"} {
+		s.CheckCopy(topic, s.Target, topic)
+	}
 }
