@@ -46,7 +46,7 @@ containers: ## the module internal/e2e: images, manifests and part of the fault 
 
 kubernetes: ## the Helm chart as a service, and upgrades from the released chart, on a real cluster (root, containerd; see internal/testing/helmchart/doc.go)
 	@.ci/kubernetes-tools.sh >/dev/null
-	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 -parallel 4 $(TESTFLAGS)
+	@go test -C internal/testing/helmchart -tags kubernetes -count=1 -v -timeout 0 -parallel 6 $(TESTFLAGS)
 
 images: ## build the chart's two images, push them to REGISTRY, and print their values (Docker, curl; see docker/mm2/README.md)
 	@docker/images.sh '$(REGISTRY)'

@@ -1,5 +1,5 @@
 # SASL_SSL to the brokers, HTTPS between the workers, metrics and NetworkPolicies. Replace the example addresses,
-# and add apply, workers.properties and your jobs under migrations, as in values-example.yaml.
+# and add name, apply, workers.properties and your jobs under migrations, as in values-example.yaml.
 images: # make images prints these with digests, so that all workers run the same image
   worker: registry.example.com/mm2@sha256:0000000000000000000000000000000000000000000000000000000000000000
   runbook: registry.example.com/runbook@sha256:1111111111111111111111111111111111111111111111111111111111111111

@@ -1,8 +1,8 @@
 # Every value, with its default. Start from values-example.yaml.
 
 # The beginning of every object's name, and of the workers' group and internal topics. "" is the release's name.
-# Each release on the same target needs its own, also in another namespace. Never change it: that would start other workers,
-# which have neither the connectors nor their offsets.
+# Each release on the same target needs its own, also in another namespace. Another name starts other workers, which have
+# neither the connectors nor their offsets, so helm upgrade refuses it while a connector runs.
 name: flink-mm2
 commonLabels: {}
 # Only for an earlier images.runbook: how its hints name this chart and your values files.
@@ -55,6 +55,8 @@ target:
 authSecret: mm2-connect-auth
 # A Secret whose ca.crt holds the CAs of the brokers and of workers.tls. It is mounted as /etc/mm2/tls/ca.crt.
 caSecret: ""
+# After you change a Secret, set this to any new text, such as the date. That replaces the workers one by one, and the watching process.
+restart: ""
 
 connect: {} # as in migration.yaml; with existing workers, set urls
 
@@ -78,7 +80,7 @@ attempt: 1 # raise it to run the same step, the rollback or the dry run again
 # --- How a migration is described ---
 # These values are the fields of migration.yaml (docs/configuration.md). The dry run discovers the topics and their target names.
 # An entry inherits what is not about one job: flink without its job, the five usual attestations, boundary, window,
-# connector.config, and generate without topicPattern and savepoint.
+# connector.config, and generate without config, topicPattern and savepoint.
 
 flink: {} # rest and job, or a resource such as flink/flinkdeployment/copy-orders
 attest: {} # as in values-example.yaml
@@ -97,6 +99,8 @@ window: ""
 connector: {}
 # How the config is generated, as with the flags of init: topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity
 # and targetSecurity. Set the last two if existing workers need TLS or SASL. Write secrets as references to their config providers.
+# generate.config is the result, as the draft and the status print it. With it, nothing is generated again, and the config does not
+# depend on the state topic. The brokers, their security, topics, generate.tasks and connector.config still apply over it.
 generate: {}
 
 # --- The Jobs and the watching process ---
@@ -150,8 +154,7 @@ workers:
   enabled: true # false uses the workers of connect.urls
   # Never scale to 0 or use an autoscaler, because each change moves tasks. Do not change the workers during the cutover.
   replicas: 3
-  # The group.id, and the beginning of the internal topics' names. By default, NAME-connect. Never change it: another name is
-  # another cluster, which has neither the connector nor its offsets.
+  # The group.id, and the beginning of the internal topics' names. By default, NAME-connect. As with name, stop every connector before you change it.
   groupId: ""
   # These override those of docker/mm2/connect-mm2.properties. With fewer than three brokers and no migration, lower the
   # three *.storage.replication.factor, because the workers then create their internal topics.
@@ -165,7 +168,7 @@ workers:
     limits: {memory: 1Gi} # the heap is 60 % of this limit; a draft warns if the connectors need more
   # HTTPS for the REST API. The workers then run as a StatefulSet. The Secret has keystore.p12 and truststore.p12, as
   # cert-manager writes them, for the names NAME-connect.NAMESPACE.svc and *.NAME-connect-workers.NAMESPACE.svc. passwordSecret
-  # has their password. Restart the workers after the certificate is renewed.
+  # has their password. Change restart after the certificate is renewed.
   tls: {secret: "", passwordSecret: ""}
   env: []
   envFrom: []

@@ -109,7 +109,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	every, ends := cmp.Or(o.Every, defaultEvery), time.Now().Add(cmp.Or(length, math.MaxInt64))
 	w.o.Quiet = max(every, shortestRound)
 	patience := w.o.Quiet
-	err = service.Follow(ctx, every, length, m.log, stores, func() error {
+	err = service.Follow(ctx, every, length, nil, m.log, stores, func() error {
 		w.o.Within = max(min(patience, time.Until(ends)), shortestRound)
 		w.longestRound = min(longestRound, time.Until(ends))
 		p, err := w.compare(ctx)

@@ -32,6 +32,8 @@ import (
 //
 //	generate: {topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity, targetSecurity} # as in [Setup]
 //	workers: {group, count} # the group.id and the number of workers that are deployed with the migration
+//
+// generate.config takes the place of the generated config: see [Declaration.Values].
 type Declaration struct {
 	o    session.Options
 	path string
@@ -42,6 +44,7 @@ type Declaration struct {
 type declaredFile struct {
 	config.File
 	Generate struct {
+		Config         map[string]string `json:"config"`
 		TopicPattern   string            `json:"topicPattern"`
 		Tasks          int               `json:"tasks"`
 		SourceAlias    string            `json:"sourceAlias"`
@@ -76,7 +79,8 @@ func ReadDeclaration(path string, o Options) (*Declaration, error) {
 
 func (f declaredFile) checkSecrets() error {
 	sections := map[string]map[string]string{
-		"connector.config": f.Connector.Config, "generate.sourceSecurity": f.Generate.SourceSecurity, "generate.targetSecurity": f.Generate.TargetSecurity,
+		"connector.config": f.Connector.Config, "generate.config": f.Generate.Config,
+		"generate.sourceSecurity": f.Generate.SourceSecurity, "generate.targetSecurity": f.Generate.TargetSecurity,
 	}
 	if file, err := config.ReadConnectors(f.Connector.File); err == nil { // otherwise there is none, or Open reports it
 		sections["connector.file"], _ = file.Exact() // Open reports a malformed line
@@ -107,6 +111,8 @@ type CompleteOptions struct {
 	Update bool
 	// Copy is a path that gets the file too, such as NAME/migration.yaml in the directory of a [Set]. By default, there is none.
 	Copy string
+	// InRelease says that a [Release] runs the connector, so that no error advises one.
+	InRelease bool
 }
 
 // Complete writes a migration file to the state directory, and returns its path, for [Open]. The
@@ -134,7 +140,7 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	refresh := o.Refresh && !progress.Started
 	fresh := refresh || undiscovered
 	if fresh {
-		if err := d.prepareWorkers(ctx); err != nil {
+		if err := d.PrepareWorkers(ctx); err != nil {
 			return "", nil, err
 		}
 	}
@@ -152,7 +158,7 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 		case running:
 			return "", found, err
 		case !have || !stopped:
-			return "", found, d.explainMissingJob(d.lookUp(ctx), err)
+			return "", found, d.explainMissingJob(d.lookUp(ctx), o.InRelease, err)
 		default: // the dry run says how to continue with a job that is still stopped
 			found = nil
 		}
@@ -258,6 +264,7 @@ func (d *Declaration) discover(ctx context.Context, created string) (statetopic.
 	n := newInitializer(d.path, setup, d.o)
 	n.declared = true
 	n.created = created
+	n.declaredTopics = d.file.Topics
 	n.overrides = d.file.Connector.Config
 	n.m.Kube = d.file.Kube
 	found, err := n.discover(ctx)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -24,7 +25,8 @@ import (
 func (d *Declaration) connector(known statetopic.Discovered, planned bool, o CompleteOptions) (statetopic.Copy, error) {
 	path := filepath.Join(d.Dir(), statedir.Pinned)
 	if !planned {
-		c := d.overridden(known.Connector)
+		c := d.overridden(d.forCutover(known.Connector))
+		d.leaveOutAdded(&c)
 		if o.Update {
 			d.addRenames(&c)
 		}
@@ -59,6 +61,20 @@ func (d *Declaration) connector(known statetopic.Discovered, planned bool, o Com
 	return pinned, nil
 }
 
+// leaveOutAdded removes the declared topics that the job does not read. A cutover has no offsets for them.
+func (d *Declaration) leaveOutAdded(c *statetopic.Copy) {
+	selected, err := mm2config.CompileJavaList(cmp.Or(c.Config["topics"], ".*"))
+	if err != nil {
+		return
+	}
+	added := collect.Without(c.Topics, selected.Matches)
+	if len(added) == 0 || len(added) == len(c.Topics) { // the checks refuse a list without any topic of the job
+		return
+	}
+	d.o.Warnf("the cutover leaves out %s, which the job does not read: an update adds that after the cutover", english.Few(added))
+	c.Topics = collect.Without(c.Topics, func(topic string) bool { return slices.Contains(added, topic) })
+}
+
 // overridden returns a connector with the declared name, topics and keys.
 func (d *Declaration) overridden(c statetopic.Copy) statetopic.Copy {
 	c.Name = cmp.Or(d.file.Connector.Name, c.Name)
@@ -74,6 +90,11 @@ func (d *Declaration) overridden(c statetopic.Copy) statetopic.Copy {
 // that a discovery would take from the declaration.
 func (d *Declaration) regenerated(known statetopic.Discovered) (statetopic.Copy, error) {
 	c := known.Connector
+	if d.isWhole() {
+		c.Config = d.file.Generate.Config
+		c.Rename = nil
+		known.Adopted = hasLogin(c.Config)
+	}
 	if len(c.Config) == 0 { // a resource holds the config
 		return d.overridden(c), nil
 	}
@@ -87,6 +108,9 @@ func (d *Declaration) regenerated(known statetopic.Discovered) (statetopic.Copy,
 	}
 	var p config.Problems
 	d.selectTopics(c.Config, &p)
+	if d.isWhole() && c.Config["topics"]+d.file.Connector.Config["topics"] == "" {
+		p.Add("topics", "missing: generate.config names no topics, so the connector would copy all")
+	}
 	source := config.CheckCluster(new(d.file.Source), "source", &p)
 	target := config.CheckCluster(new(d.file.Target), "target", &p)
 	connect := func(prefix, field string, cluster config.Cluster, security map[string]string) {
@@ -160,6 +184,17 @@ func (d *Declaration) addRenames(c *statetopic.Copy) {
 	if len(renamed) > 0 {
 		c.Rename = renamed
 	}
+}
+
+// inService returns the connector that the declaration asks for after the cutover.
+func (d *Declaration) inService(known statetopic.Discovered) (statetopic.Copy, error) {
+	c, err := d.regenerated(known)
+	if err != nil {
+		return c, err
+	}
+	c.Topics = nil // only a cutover needs them
+	d.addRenames(&c)
+	return c, nil
 }
 
 // merged returns the fields of the migration file.

@@ -29,6 +29,14 @@ type existing struct {
 
 func (e existing) isInService() bool { return e.record != nil && e.record.Phase.InService() }
 
+func (e existing) isMissing() bool { return errors.Is(e.infoErr, connectrest.ErrNotFound) }
+
+func (e existing) isUnknown() bool { return e.infoErr != nil && !e.isMissing() }
+
+func (e existing) isRunning() bool {
+	return len(e.info.Tasks) > 0 && connectrest.IsMirrorSource(e.info.Config["connector.class"])
+}
+
 // connectorName returns the name that the connector has, as far as the declaration shows it.
 func (d *Declaration) connectorName() string {
 	f := d.file
@@ -83,17 +91,23 @@ func (d *Declaration) existingIn(ctx context.Context, store *statetopic.Store) e
 
 // explainMissingJob returns an error that names the connector which has replaced the job, so that the job is not
 // restarted. If there is no such connector, it returns cause.
-func (d *Declaration) explainMissingJob(e existing, cause error) error {
+func (d *Declaration) explainMissingJob(e existing, inRelease bool, cause error) error {
 	const keep = ", so do not restart the job: it would duplicate every record"
 	const needsNoDirectory = "[[manage the connector through a Release||manage the connector with its migration file||" +
 		"set apply: true at the top level of the values, so that the connector needs no volume]]"
+	adopt := hint.Textf("if the state directory of its cutover is lost, remove flink from {file}")
+	manage := adopt
+	if !inRelease {
+		manage = hint.Textf(needsNoDirectory)
+		adopt = hint.Textf("%s, and %s", adopt, manage)
+	}
 	if e.isInService() {
 		err := hint.Blockedf("connector %s has replaced the job, although %s has no journal of that"+keep, e.record.Connector, d.Dir())
-		return hint.NoNext(hint.Fix(err, needsNoDirectory))
+		return hint.NoNext(hint.Fix(err, "%s", manage))
 	}
-	if len(e.info.Tasks) > 0 && connectrest.IsMirrorSource(e.info.Config["connector.class"]) {
+	if e.isRunning() {
 		err := hint.Blockedf("connector %s is running, and may have replaced the job"+keep+"\n%s", d.connectorName(), cause.Error())
-		return hint.NoNext(hint.Fix(err, "if the state directory of its cutover is lost, remove flink from {file}, and "+needsNoDirectory))
+		return hint.NoNext(hint.Fix(err, "%s", adopt))
 	}
 	job := cmp.Or(d.file.Flink.Name, d.file.Flink.Job)
 	if e.store == nil || job == "" {

@@ -170,7 +170,7 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 		}
 	}
 	for topic := range n.Rename {
-		if !slices.Contains(m.Topics, topic) {
+		if !slices.Contains(m.Topics, topic) && !slices.Contains(n.declaredTopics, topic) {
 			return hint.Usagef("{set:Setup.Rename}: the job does not read topic %s; it reads %s", topic, english.List(m.Topics, 3))
 		}
 	}

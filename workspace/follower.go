@@ -25,6 +25,9 @@ type follower struct {
 	open    func() ([]member, error)
 	options WatchOptions
 	every   time.Duration
+	// changed begins a round at once, and remaining gives the rows of a round that has none. Both may be nil.
+	changed   <-chan struct{}
+	remaining func() []Result[*migration.Status]
 
 	stores     session.Stores
 	background sync.WaitGroup
@@ -81,7 +84,7 @@ func (f *follower) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.options.Follow.For, math.MaxInt64))
 	defer cancel()
 	log := cmp.Or(f.set.Options.Logger, slog.New(slog.DiscardHandler))
-	if err := service.Follow(ctx, f.every, 0, log, f.stores.All, func() error { return f.round(ctx) }); ctx.Err() == nil {
+	if err := service.Follow(ctx, f.every, 0, f.changed, log, f.stores.All, func() error { return f.round(ctx) }); ctx.Err() == nil {
 		return err
 	}
 	return nil
@@ -95,6 +98,9 @@ func (f *follower) round(ctx context.Context) error {
 	}
 	round := &sharedRound{Round: session.Round{OfSet: true, Stores: &f.stores}}
 	rows := f.set.statusOf(ctx, &round.Round, members, f.earlier)
+	if len(rows) == 0 && f.remaining != nil {
+		rows = f.remaining()
+	}
 	f.share(round)
 	if len(sessionsOf(members)) > 0 {
 		f.earlier = members

@@ -349,9 +349,11 @@ type initializer struct {
 	created string
 	// overrides replace generated settings in a new resource.
 	overrides connectrest.Config
-	workers   *connectrest.Client // open while the config is generated
-	kube      kube.API            // set if the connector has a resource
-	existing  *strimzi.Resource   // the connector's resource, if it exists
+	// declaredTopics may have topics that an update has added, and that the job does not read.
+	declaredTopics []string
+	workers        *connectrest.Client // open while the config is generated
+	kube           kube.API            // set if the connector has a resource
+	existing       *strimzi.Resource   // the connector's resource, if it exists
 }
 
 func newInitializer(path string, s Setup, o session.Options) *initializer {

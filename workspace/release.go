@@ -11,30 +11,32 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
-	"github.com/flinkmm2/flinkmm2/internal/restapi"
-	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // A Release is a directory of declarations whose connectors are run without any state directory, as the Helm
-// chart runs them. What was discovered about each copy is kept in the state topic. See [Declaration].
+// chart runs them. What a [Declaration] leaves out is kept in the state topic.
 type Release struct {
 	// Name keeps the release apart from others on the same target.
 	Name string
-	// Dir has a declaration for each migration, as NAME.yaml.
+	// Dir has a declaration for each migration, as NAME.yaml. It may also have servers.json, a declaration with only target,
+	// connect, workers and state. [Release.Watch] then reports the release's connectors even if no declaration is left.
 	Dir string
 	// Options apply to every migration.
 	Options Options
+	// Approved reports whether a person has approved the cutover of a migration. Its running connector is then
+	// adopted if the state topic was lost. By default, none is approved.
+	Approved func(name string) bool
+	// Changed, if not nil, makes [Release.Watch] begin its next round at once.
+	Changed <-chan struct{}
 }
 
 // declaration reads the declaration of a migration. It logs nothing, because its notes would be repeated in each round.
@@ -72,6 +74,9 @@ func (r Release) Save(ctx context.Context, name string) error {
 		return explainDenied(err)
 	}
 	now := d.existingIn(ctx, store)
+	if now.isMissing() && d.progress().Started { // it may run on other workers
+		return nil
+	}
 	if now.record == nil && d.progress().Started {
 		d.enterService(ctx, r.Options)
 	}
@@ -138,106 +143,33 @@ func (r Release) Complete(ctx context.Context, name, path string) error {
 	if err := store.Read(ctx); err != nil {
 		return explainDenied(err)
 	}
-	file, err := r.fileOf(ctx, name, d, store)
+	file, _, err := r.fileOf(ctx, name, d, store)
 	if err != nil {
 		return err
 	}
 	return statedir.Write(path, file)
 }
 
-var errNotDiscovered = restapi.WithText(ErrNoPlan, "no dry run has discovered the job yet")
-
-// fileOf returns the fields of a migration's file. The store must have been read.
-func (r Release) fileOf(ctx context.Context, name string, d *Declaration, store *statetopic.Store) (fields, error) {
+// fileOf returns the fields of a migration's file, and what [Declaration.Values] describes. The store must have been read.
+func (r Release) fileOf(ctx context.Context, name string, d *Declaration, store *statetopic.Store) (file fields, values []byte, _ error) {
+	known, err := r.find(ctx, name, d, store)
+	if err != nil {
+		return nil, nil, err
+	}
 	if d.file.Connector.File != "" {
-		return maps.Clone(d.tree), nil
+		return maps.Clone(d.tree), nil, nil
 	}
-	key := r.keyOf(name, d)
-	known, found, err := store.Discovered(key)
+	c, err := d.inService(known)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var record *statetopic.Record
-	if found {
-		record = recordOf(store, known.Connector)
-	}
-	switch {
-	case d.file.Connector.Start != "" && record == nil: // until it starts, any of its values may change
-		known, _, err = d.discover(ctx, "")
-	case !found:
-		now := d.existingIn(ctx, store)
-		if d.file.ReplacesJob() && !now.isInService() {
-			return nil, d.explainMissingJob(now, errNotDiscovered)
-		}
-		known, err = d.adopt(now)
-	case record != nil && record.Phase.InService():
-		err = d.checkSavedJob(known)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if err := store.SaveDiscovered(ctx, key, known); err != nil {
-		return nil, explainDenied(err)
-	}
-	c, err := d.regenerated(known)
-	if err != nil {
-		return nil, err
-	}
-	c.Topics = nil // only a cutover needs them
-	d.addRenames(&c)
-	return d.merged(known, c), nil
-}
-
-// recordOf returns the record of a discovered connector, or nil.
-func recordOf(store *statetopic.Store, c statetopic.Copy) *statetopic.Record {
-	config, err := preflight.Renamed(c.Config, c.Rename)
-	if err != nil {
-		return nil
-	}
-	return service.RecordOf(store, c.Name, config, service.VersionOf(nil))
-}
-
-// adopt takes the config of the existing connector as the discovered one.
-func (d *Declaration) adopt(now existing) (statetopic.Discovered, error) {
-	known := statetopic.Discovered{Adopted: true, Connector: statetopic.Copy{Name: d.connectorName(), Config: map[string]string{}}}
-	if d.file.Connector.Resource != "" {
-		return known, nil
-	}
-	info, err := now.info, now.infoErr
-	if errors.Is(err, connectrest.ErrNotFound) {
-		return known, hint.Fix(hint.Usagef("the workers have no connector %s to adopt", known.Connector.Name),
-			"in {file}, set flink to replace a job, connector.start to begin a new copy, or connector.name to that of a running connector")
-	}
-	if err != nil {
-		return known, err
-	}
-	secrets := preflight.PlaintextSecrets(info.Config)
-	for key, value := range info.Config {
-		if mm2config.IsMask(value) {
-			secrets = append(secrets, key)
-		}
-	}
-	known.Connector.Config = maps.Clone(info.Config)
-	delete(known.Connector.Config, "name")
-	for _, key := range secrets {
-		delete(known.Connector.Config, key)
-	}
-	declared, err := d.regenerated(known)
-	if err != nil {
-		return known, err
-	}
-	secrets = slices.DeleteFunc(secrets, func(key string) bool { return declared.Config[key] != "" })
-	if len(secrets) > 0 {
-		slices.Sort(secrets)
-		err := hint.Blockedf("connector %s is not adopted, because its config has a secret in %s", known.Connector.Name, english.Join(slices.Compact(secrets)))
-		return known, hint.Fix(err, "under connector.config in {file}, give each of these keys a reference that the workers resolve, such as ${env:MM2_PASSWORD}")
-	}
-	return known, nil
+	return d.merged(known, c), d.valuesFor(known), nil
 }
 
 // Watch is [Set.Watch] for the release, and needs o.Follow. Before each round, it writes the file of each migration to
 // dir/NAME, as [Release.Complete] does. It uses neither the declared state directories nor their locks, so dir may be temporary.
 // A migration that has not been saved yet is left out. One whose file cannot be made is reported as unreadable.
+// dir/NAME/values.json gets what [Declaration.Values] describes.
 func (r Release) Watch(ctx context.Context, dir string, o WatchOptions) error {
 	if err := o.check(); err != nil {
 		return err
@@ -248,7 +180,43 @@ func (r Release) Watch(ctx context.Context, dir string, o WatchOptions) error {
 	set := Set{Dir: dir, Options: r.Options}
 	f := newFollower(set, nil, o)
 	f.open = func() ([]member, error) { return r.open(ctx, set.quiet(), &f.stores) }
+	f.changed = r.Changed
+	f.remaining = func() []Result[*migration.Status] { return r.remaining(ctx, &f.stores) }
 	return f.run(ctx)
+}
+
+// remaining returns a row for each connector of the release that is still in service. It is for a round without migrations.
+func (r Release) remaining(ctx context.Context, stores *session.Stores) (rows []Result[*migration.Status]) {
+	path := filepath.Join(r.Dir, "servers.json")
+	if _, err := os.Stat(path); err != nil {
+		return nil
+	}
+	unknown := func(err error) []Result[*migration.Status] {
+		return []Result[*migration.Status]{{Name: "state", Err: err}} // no migration can have this name
+	}
+	d, err := ReadDeclaration(path, r.Options)
+	if err != nil {
+		return unknown(err)
+	}
+	store, err := d.store(stores)
+	if err != nil {
+		return unknown(err)
+	}
+	if err := store.Read(ctx); err != nil {
+		return unknown(explainDenied(err))
+	}
+	prefix := r.keyOf("", d)
+	for key, saved := range collect.InOrder(store.AllDiscovered()) {
+		if !strings.HasPrefix(key, prefix) {
+			continue
+		}
+		d.file.Connector.Name = saved.Connector.Name
+		now := d.existingIn(ctx, store)
+		if mayExist := now.isUnknown() && shouldExist(recordOf(store, saved.Connector)); mayExist || now.isInService() {
+			rows = append(rows, rowWithoutFiles(saved.Connector.Name))
+		}
+	}
+	return rows
 }
 
 // completedAtOnce is how many files are made at the same time. Some need the servers' answers.
@@ -300,13 +268,16 @@ func (r Release) write(ctx context.Context, m member, stores *session.Stores, re
 	if err := reader.read(ctx, store); err != nil {
 		return err
 	}
-	file, err := r.fileOf(ctx, m.Name, d, store)
+	file, values, err := r.fileOf(ctx, m.Name, d, store)
 	if err != nil {
 		return err
 	}
 	delete(file, "lock") // the lease in the state topic keeps an update apart from a cutover or a rollback
 	file.set("state", "dir", filepath.Join(filepath.Dir(m.Path), "state"))
-	return statedir.Write(m.Path, file)
+	if err := statedir.Write(m.Path, file); err != nil {
+		return err
+	}
+	return localfs.WriteFile(filepath.Join(filepath.Dir(m.Path), statedir.Values), values)
 }
 
 // A storeReader reads each store once. The zero value is ready to use.

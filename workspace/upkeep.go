@@ -116,6 +116,9 @@ func (u *upkeep) plan(row Result[*migration.Status], files fileHashes) chore {
 	if !s.UpdatePending && s.Topics != nil {
 		u.inForceSince = cmp.Or(u.inForceSince, time.Now())
 	}
+	if u.files != files {
+		u.err = nil
+	}
 	if u.files != files || !s.UpdatePending {
 		u.updates = backOff{}
 		u.files = files

@@ -24,9 +24,10 @@ import (
 // workersStart limits the wait for workers, whose image may still have to be pulled.
 const workersStart = 10 * time.Minute
 
-// prepareWorkers creates the internal topics of the declared workers, and waits until all of them
+// PrepareWorkers creates the internal topics of the declared workers, and waits until all of them
 // have joined their group. The checks would take a worker that joins later for a fault.
-func (d *Declaration) prepareWorkers(ctx context.Context) error {
+// It fails after ten minutes. [Declaration.Complete] calls it before it discovers a job.
+func (d *Declaration) PrepareWorkers(ctx context.Context) error {
 	want := d.file.Workers
 	if want.Count == 0 {
 		return nil

@@ -55,7 +55,7 @@ They have no version, so that a new chart alone replaces no pod.
 {{- end }}
 {{- range $name, $settings := dict "source.security" ($v.source).security "target.security" ($v.target).security "workers.properties" ($v.workers).properties
   "generate.sourceSecurity" ($v.generate).sourceSecurity "generate.targetSecurity" ($v.generate).targetSecurity
-  "connector.config" ($v.connector).config "connector.file" ($v.connector).file }}
+  "generate.config" ($v.generate).config "connector.config" ($v.connector).config "connector.file" ($v.connector).file }}
   {{- $text := kindIs "string" $settings | ternary $settings (toJson $settings) }}
   {{- if regexMatch $default $text }}
     {{- fail (printf $inDefault $path $name) }}

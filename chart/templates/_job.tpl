@@ -110,10 +110,19 @@ With its keys migration and files, the command is for that migration. Otherwise 
   {{- $cordon := dict "key" "node.kubernetes.io/unschedulable" "operator" "Exists" "effect" "NoSchedule" }}
   {{- $_ := set $settings "tolerations" (append ($settings.tolerations | default list) $cordon) }}
 {{- end }}
+{{- /* By default, a pod stays on a dead node for five minutes. */}}
+{{- if not $hasVolume }}
+  {{- $settings = deepCopy $v.jobs }}
+  {{- range list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+    {{- $brief := dict "key" . "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 30 }}
+    {{- if not (contains . (toJson $v.jobs.tolerations)) }}{{ $_ := set $settings "tolerations" (prepend ($settings.tolerations | default list) $brief) }}{{ end }}
+  {{- end }}
+{{- end }}
 {{- $writesSavepoint := or $v.savepoints.writable $job.writesSavepoint }}
 {{- $annotations := dict }}
 {{- with $job.trigger }}{{ $_ := set $annotations "flink-mm2/files" (toJson . | sha256sum) }}{{ end }}
 {{- if $follow }}{{ $_ := merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "9464") }}{{ end }}
+{{- if and $follow $v.restart }}{{ $_ := set $annotations "flink-mm2/restart" (toString $v.restart) }}{{ end }}
 {{- /* Only an earlier image uses this command, in its hints. */}}
 {{- $upgrade := printf "helm upgrade %s %s -n %s" $root.Release.Name $v.chart $root.Release.Namespace }}
 {{- range kindIs "slice" $v.valuesFiles | ternary $v.valuesFiles (list "values.yaml") }}{{ $upgrade = print $upgrade " -f " . }}{{ end }}
@@ -177,6 +186,10 @@ spec:
       ports:
         - {name: metrics, containerPort: 9464}
       readinessProbe: {tcpSocket: {port: metrics}, periodSeconds: 5}
+      {{- if $v.apply }}
+      # It fails if the rounds have stopped, whatever they report. An earlier image ignores the query.
+      livenessProbe: {httpGet: {path: "/metrics?live", port: metrics}, periodSeconds: 20, timeoutSeconds: 10, failureThreshold: 6}
+      {{- end }}
       {{- end }}
       resources: {{ toJson $settings.resources }}
       {{- include "flinkmm2.containerSecurity" $v.jobs | nindent 6 }}

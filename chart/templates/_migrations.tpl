@@ -5,9 +5,9 @@
 {{- if or ($v.flink).job ($v.flink).resource $isUnnamed }}true{{ end }}
 {{- end }}
 
-{{/* Not empty if the release has a migration. */}}
+{{/* Not empty if the release has a migration. With apply, it may still have the connector of a removed entry. */}}
 {{- define "flinkmm2.migrates" -}}
-{{- if or .Values.migrations (include "flinkmm2.hasTopLevelJob" .) }}true{{ end }}
+{{- if or .Values.apply .Values.migrations (include "flinkmm2.hasTopLevelJob" .) }}true{{ end }}
 {{- end }}
 
 {{/* Not empty if the release has the watching process. */}}
@@ -39,12 +39,13 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
   {{- range $key, $value := dict "approve" $v.approve "accept" $v.accept "acceptance" $v.acceptance "topics" $v.topics "rename" $v.rename "positions" $v.positions
     "flink.name" ($v.flink).name "connector.name" $v.connector.name "connector.file" $v.connector.file "connector.resource" $v.connector.resource
     "connector.state" $v.connector.state "connector.start" $v.connector.start "connector.verify" (hasKey $v.connector "verify") "rollback" $v.rollback
-    "generate.topicPattern" $v.generate.topicPattern "generate.savepoint" $v.generate.savepoint "step" (and (not $v.migrations) $v.step) }}
+    "generate.topicPattern" $v.generate.topicPattern "generate.savepoint" $v.generate.savepoint "generate.config" $v.generate.config
+    "step" (and (not $v.migrations) $v.step) }}
     {{- if $value }}{{ fail (printf "%s concerns one migration: move it to migrations.NAME.%s" $key $key) }}{{ end }}
   {{- end }}
 {{- end }}
 {{- $inherited := pick $v "source" "target" "connect" "attest" "window" "boundary" "within" }}
-{{- $_ := set $inherited "generate" (omit $v.generate "topicPattern" "savepoint") }}
+{{- $_ := set $inherited "generate" (omit $v.generate "topicPattern" "savepoint" "config") }}
 {{- $_ := set $inherited "attest" (pick $v.attest "by" "autoRestartOff" "isolation" "maxDuplicates" "rollbackWindow") }}
 {{- range $name, $own := $v.migrations }}
   {{- $path := printf "migrations.%s." $name }}
@@ -137,4 +138,12 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
   {{- $_ := set $files (print $migration ".yaml") (toPrettyJson $file) }}
 {{- end }}
 {{- toJson $files }}
+{{- end }}
+
+{{/* The files that name the target and the workers even if the release has no entry, as JSON. */}}
+{{- define "flinkmm2.serverFiles" -}}
+{{- $m := merge (dict "suffix" "" "prefix" "" "generate" dict "connector" dict) (pick .Values "source" "target" "state") }}
+{{- $files := include "flinkmm2.files" (list . (dict "servers" $m)) | fromJson }}
+{{- $servers := pick (get $files "servers.yaml" | fromJson) "target" "connect" "workers" "state" }}
+{{- set (pick $files "target.properties") "servers.json" (toPrettyJson $servers) | toJson }}
 {{- end }}

@@ -18,12 +18,16 @@
     {{- end }}
   {{- end }}
 {{- end }}
-{{- /* RBAC cannot restrict create to a name. */}}
-{{- $roles = prepend $roles (dict "name" $account "namespace" .Release.Namespace "rules" (list
-  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "create"))
-  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "resourceNames" $leases "verbs" (list "get" "update"))
+{{- $own := list
   (dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list (print $name "-migrations")) "verbs" (list "get"))
-  (dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list (print $name "-status")) "verbs" (list "get" "patch")))) }}
+  (dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list (print $name "-status")) "verbs" (list "get" "patch")) }}
+{{- /* RBAC cannot restrict create to a name, and an empty list of names allows all. */}}
+{{- if $leases }}
+  {{- $own = concat $own (list
+    (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "create"))
+    (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "resourceNames" $leases "verbs" (list "get" "update"))) }}
+{{- end }}
+{{- $roles = prepend $roles (dict "name" $account "namespace" .Release.Namespace "rules" $own) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -9,14 +9,22 @@ metadata:
     {{- include "flinkmm2.labels" (list $ (print $name "-migration")) | nindent 4 }}
 spec:
   replicas: 1
+  {{- if .Values.apply }}
+  # Recreate would wait for ever for a pod on a dead node. The lease in the state topic keeps two processes apart.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: 1, maxSurge: 0}
+  {{- else }}
   strategy: {type: Recreate} # two processes would write the same proofs
+  {{- end }}
   selector:
     matchLabels: {app.kubernetes.io/name: {{ $name }}-migration, flink-mm2/step: follow}
   template:
     {{- $command := printf "watch --follow --%s --metrics-addr :9464" (empty .Values.apply | ternary "resume" "apply") }}
     {{- with .Values.followEvery }}{{ $command = print $command " --every " . }}{{ end }}
     {{- with .Values.followBytesPerSecond }}{{ $command = print $command " --bytes-per-second " (int64 .) }}{{ end }}
-    {{- /* A change replaces the pod, because the kubelet would need a minute to show it in the files. */}}
-    {{- $files := include "flinkmm2.files" (list . (include "flinkmm2.migrations" . | fromJson)) }}
-    {{- include "flinkmm2.programPod" (list . (dict "step" "follow" "command" $command "attempt" 1 "trigger" $files)) | nindent 4 }}
+    {{- /* A new pod restarts the alerts' timers, so only what the process reads once replaces it. With apply, that is its state topic. */}}
+    {{- $readOnce := list .Values.target .Values.state.topic }}
+    {{- if not .Values.apply }}{{ $readOnce = include "flinkmm2.files" (list . (include "flinkmm2.migrations" . | fromJson)) }}{{ end }}
+    {{- include "flinkmm2.programPod" (list . (dict "step" "follow" "command" $command "attempt" 1 "trigger" $readOnce)) | nindent 4 }}
 {{- end }}

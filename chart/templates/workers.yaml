@@ -1,3 +1,4 @@
+{{- include "flinkmm2.refuseOtherWorkers" . }}
 {{- if .Values.workers.enabled }}
 {{- $w := .Values.workers }}
 {{- $name := print (include "flinkmm2.name" $) "-connect" }}
@@ -122,6 +123,9 @@ spec:
         {{- include "flinkmm2.podLabels" (list . $w $labels) | nindent 8 }}
       annotations:
         flink-mm2/settings: {{ list $env $settings | toJson | sha256sum | quote }} # a change replaces the workers
+        {{- with .Values.restart }}
+        flink-mm2/restart: {{ quote . }}
+        {{- end }}
         {{- with $w.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ $name }}

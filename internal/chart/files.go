@@ -74,7 +74,8 @@ func (p *Pod) pathOf(name string) string {
 
 // asRelease returns the declarations of the pod as a release.
 func (p *Pod) asRelease() workspace.Release {
-	return workspace.Release{Name: p.release, Dir: filepath.Dir(p.File), Options: p.Options}
+	approved := func(name string) bool { return p.entry(name).Approved }
+	return workspace.Release{Name: p.release, Dir: filepath.Dir(p.File), Options: p.Options, Approved: approved}
 }
 
 // quiet returns the options without a logger.
@@ -112,7 +113,12 @@ func (p *Pod) statusWithoutVolume(ctx context.Context) *migration.Status {
 
 // statusOf returns the present status of a migration whose file the pod has written. It returns nil if there is none.
 func (p *Pod) statusOf(ctx context.Context, name string) *migration.Status {
-	w, err := workspace.Open(p.completed[name], p.quiet())
+	return p.statusAt(ctx, p.completed[name])
+}
+
+// statusAt is statusOf for a migration file.
+func (p *Pod) statusAt(ctx context.Context, path string) *migration.Status {
+	w, err := workspace.Open(path, p.quiet())
 	if err != nil {
 		return nil
 	}
@@ -126,9 +132,10 @@ func (p *Pod) complete(ctx context.Context, name string, o workspace.CompleteOpt
 	if unapproved := o.Update && !o.Pin && !p.applies; p.directory != "" && !unapproved {
 		o.Copy = p.pathOf(name)
 	}
+	o.InRelease = p.applies
 	declared := p.declared[name]
 	if p.applies && !o.Update && p.history(name).Progress.Planned { // it would warn of changes that need no approval
-		if quiet, err := workspace.ReadDeclaration(filepath.Join(filepath.Dir(p.File), name+".yaml"), p.quiet()); err == nil {
+		if quiet, err := p.readQuietly(name); err == nil {
 			declared = quiet
 		}
 	}
@@ -141,6 +148,44 @@ func (p *Pod) complete(ctx context.Context, name string, o workspace.CompleteOpt
 	}
 	p.completed[name] = path
 	p.target = path
+	return nil
+}
+
+// readQuietly returns a declaration that logs nothing.
+func (p *Pod) readQuietly(name string) (*workspace.Declaration, error) {
+	return workspace.ReadDeclaration(filepath.Join(filepath.Dir(p.File), name+".yaml"), p.quiet())
+}
+
+// pinIfApplied records the declared config on the volume if the connector has it already. While the value apply
+// was set, the watching process has changed the connector without the volume. The command reports any error.
+func (p *Pod) pinIfApplied(ctx context.Context, name string) {
+	declared, err := p.readQuietly(name)
+	if err != nil || p.applies || !p.hasStarted(name) {
+		return
+	}
+	pinned, _, _ := declared.Complete(ctx, workspace.CompleteOptions{})
+	wanted, _, err := declared.Complete(ctx, workspace.CompleteOptions{Update: true})
+	if err != nil || wanted == pinned {
+		return
+	}
+	if s := p.statusAt(ctx, wanted); s != nil && s.Topics != nil && s.ConnectorState != "" && !s.UpdatePending {
+		_, _, _ = declared.Complete(ctx, workspace.CompleteOptions{Update: true, Pin: true})
+	}
+}
+
+// findRebuilt looks for the connector of an approved migration that the volume has no journal of. The release may have
+// been installed again, so it first waits for the workers. It prints its error.
+func (p *Pod) findRebuilt(ctx context.Context) error {
+	movesCopy := p.asked.Name == "cutover" || p.asked.Name == "rollback"
+	if !p.applies || !movesCopy || !p.entry(p.name).Approved || p.hasJournal(p.name) {
+		return nil
+	}
+	if err := p.declared[p.name].PrepareWorkers(ctx); err != nil {
+		return p.failToComplete(p.name, nil, err)
+	}
+	if _, err := p.completeWithoutVolume(ctx, p.name); err != nil {
+		return p.failToComplete(p.name, nil, err)
+	}
 	return nil
 }
 
@@ -157,6 +202,7 @@ func (p *Pod) failToComplete(name string, found *workspace.Discovery, err error)
 func (p *Pod) completeAll(ctx context.Context) {
 	for name := range p.declared {
 		if p.history(name).Progress.Planned {
+			p.pinIfApplied(ctx, name)
 			_ = p.complete(ctx, name, workspace.CompleteOptions{Update: p.applies && p.hasStarted(name)})
 		} else if _, err := p.completeWithoutVolume(ctx, name); err != nil {
 			p.Program.Report(name, nil, err)
@@ -194,6 +240,9 @@ func (p *Pod) prepare(ctx context.Context, o workspace.CompleteOptions) error {
 		} else if done {
 			return nil
 		}
+	}
+	if !p.asked.changes() {
+		p.pinIfApplied(ctx, p.name)
 	}
 	switch {
 	case p.isUpdate():

@@ -69,6 +69,8 @@ type values struct {
 	Wanted     []string         `json:"wanted"` // the names of the Jobs
 	Migrations map[string]entry `json:"migrations"`
 	Workers    workers          `json:"workers"`
+	// Apply is nil with a chart that does not know generate.config.
+	Apply *bool `json:"apply"`
 }
 
 // An entry has the values of a migration that are neither in its declaration nor in a Job's spec.
@@ -76,6 +78,7 @@ type entry struct {
 	Attempt  int    `json:"attempt"`
 	Rollback bool   `json:"rollback"`
 	Within   string `json:"within"`
+	Approved bool   `json:"approved"` // in this entry, or in another of the same Flink job
 }
 
 // parseValues reads the data of that ConfigMap. It reports whether the data has the key.

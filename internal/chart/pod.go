@@ -81,10 +81,12 @@ type Pod struct {
 	declined bool   // its Job has been run before, or has nothing left to do
 	proving  func() // if not nil, is called repeatedly during the proof of a cutover
 
-	mu      sync.Mutex
-	said    []string
-	updates map[string][]string // what the watching process has logged about the updates of each migration
-	values  values              // as they were when the Job started, or in the watcher's last round
+	mu       sync.Mutex
+	said     []string
+	updates  map[string][]string // what the watching process has logged about the updates of each migration
+	values   values              // as they were when the Job started, or in the watcher's last round
+	revision int                 // counts the files that commits have changed
+	roundDue time.Time           // see [Pod.IsStuck]
 }
 
 // errEnded reports that Kubernetes has ended the pod. Its exit status, that of SIGTERM, makes the Job retry.
@@ -165,6 +167,9 @@ func (p *Pod) perform(ctx context.Context) error {
 	if err := p.readDeclarations(); err != nil {
 		return markEnded(ctx, p.fail(err))
 	}
+	if err := p.findRebuilt(ctx); err != nil {
+		return markEnded(ctx, err)
+	}
 	switch {
 	case p.name == "":
 		return p.performOnAll(ctx)
@@ -186,6 +191,9 @@ func (p *Pod) performNow(ctx context.Context) error {
 	err := p.prepare(ctx, workspace.CompleteOptions{Refresh: p.asked.isDryRun()})
 	if err == nil {
 		err = p.runAndAdviseHeap(ctx)
+	}
+	if err == nil && p.words[0] == "cutover" {
+		p.offerDraftedValues(ctx)
 	}
 	return markEnded(ctx, err)
 }
@@ -374,7 +382,7 @@ func (p *Pod) cutoverIsOver(ctx context.Context) bool {
 
 // declaresItsJob reports whether the values still describe the cutover that the journal has. Otherwise the command says why not.
 func (p *Pod) declaresItsJob(ctx context.Context) bool {
-	declared, err := workspace.ReadDeclaration(p.File, p.quiet())
+	declared, err := p.readQuietly(p.name)
 	if err == nil {
 		_, _, err = declared.Complete(ctx, workspace.CompleteOptions{})
 	}
@@ -385,8 +393,10 @@ func (p *Pod) declaresItsJob(ctx context.Context) bool {
 func (p *Pod) decline(ctx context.Context, err error) error {
 	p.declined = true
 	started := p.hasStarted(p.name)
-	isUndone := started && p.asked.Name == "rollback" || !started && p.asked.isApproval() // by a request in a sibling's entry
-	if errors.Is(err, workspace.ErrDone) && isUndone {
+	// A request in a sibling's entry can undo this one. A connector without a journal has no start to undo.
+	isCutOverAgain := started && p.asked.Name == "rollback"
+	isRolledBack := !started && p.asked.isApproval() && p.hasJournal(p.name)
+	if isUndone := isCutOverAgain || isRolledBack; isUndone && errors.Is(err, workspace.ErrDone) {
 		err = hint.Blockedf("nothing was changed, because %w: it has succeeded, but a later request has undone it", workspace.ErrSpent)
 	}
 	plan, _ := session.ReadPlan(p.dirOf(p.name)) // without one, nothing was rolled back

@@ -1,16 +1,20 @@
 package chart
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -18,18 +22,21 @@ import (
 
 // Follow is the watching process. It does what [workspace.Set.Watch] does with o.Follow, and writes the status after each round.
 func (p *Pod) Follow(ctx context.Context, set workspace.Set, o workspace.WatchOptions) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var background sync.WaitGroup
+	defer background.Wait()
+	defer cancel()
+	every := cmp.Or(o.Follow.Every, time.Minute)
 	if p.objects != nil && p.name == "" {
 		w := &watcher{Pod: p, rounds: make(chan []migration.Round, 1), proposals: map[string]*proposal{}}
-		ctx, cancel := context.WithCancel(ctx)
-		var writer sync.WaitGroup
-		defer writer.Wait()
-		defer cancel()
-		writer.Go(func() { w.run(ctx) })
+		background.Go(func() { w.run(ctx) })
+		p.expectRound(every)
 		export := o.Rounds
 		o.Rounds = func(rounds []migration.Round) {
 			if export != nil {
 				export(rounds)
 			}
+			p.expectRound(every)
 			w.offer(rounds)
 		}
 	}
@@ -39,7 +46,35 @@ func (p *Pod) Follow(ctx context.Context, set workspace.Set, o workspace.WatchOp
 	}
 	release := p.asRelease()
 	release.Options = set.Options
+	if p.objects != nil {
+		c := &commits{Pod: p, dir: filepath.Join(p.directory, ".values"), changed: make(chan struct{}, 1), written: map[string]string{}}
+		if err := os.RemoveAll(c.dir); err != nil { // an earlier container of the pod may have left files
+			return err
+		}
+		if _, err := c.refresh(ctx); err != nil {
+			return err
+		}
+		background.Go(func() { c.run(ctx, min(every, commitsEvery)) })
+		release.Dir = c.dir
+		release.Changed = c.changed
+	}
 	return release.Watch(ctx, p.directory, o)
+}
+
+// longestRound is more than a round takes if no server answers.
+const longestRound = 10 * time.Minute
+
+func (p *Pod) expectRound(every time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.roundDue = time.Now().Add(2*every + longestRound)
+}
+
+// IsStuck reports whether the watching process has stopped making rounds. A round that finds every server down counts too.
+func (p *Pod) IsStuck() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.roundDue.IsZero() && time.Now().After(p.roundDue)
 }
 
 // A watcher writes the status. It works behind the rounds, because a dry run may compare records.
@@ -80,7 +115,7 @@ func (w *watcher) write(ctx context.Context, rounds []migration.Round) error {
 	if err != nil {
 		return err
 	}
-	// A Job may have written the result of an entry that is newer than this pod.
+	// A Job may have written the result of an entry that is newer than this round.
 	declared, err := w.objects.read(ctx, w.objects.values)
 	if err != nil {
 		return err
@@ -99,6 +134,10 @@ func (w *watcher) write(ctx context.Context, rounds []migration.Round) error {
 		if lines := w.updatesOf(r.Name); len(lines) > 0 {
 			keys[keyOf(r.Name)+"."+updateKind] = new(block(lines))
 		}
+		if r.Status != nil && declared[r.Name+".yaml"] != nil {
+			fields, _ := os.ReadFile(filepath.Join(w.directory, r.Name, statedir.Values)) // only a release with apply has the file
+			keys[r.Name+"."+valuesKind] = w.offerOf(r.Name, fields)
+		}
 		if r.Status != nil && r.Status.Copying == "flink" {
 			retireRollback(r.Name, old, keys)
 		}
@@ -113,7 +152,7 @@ func (w *watcher) write(ctx context.Context, rounds []migration.Round) error {
 	return w.objects.setStatus(ctx, keys)
 }
 
-// Updating keeps a line about an update for the status, because the next commit replaces the watching process and its log.
+// Updating keeps a line about an update for the status, until a commit changes the migration.
 func (p *Pod) Updating(name, line string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -182,6 +221,8 @@ func (w *watcher) describe(ctx context.Context, r migration.Round) state {
 		s.add("not applied", w.Program.Describe(r.Name, r.UpdateErr))
 	case r.Status.UpdatePending && w.applies:
 		s.add("pending", "the values have a change that is not applied yet")
+	case r.Status.Copying == "flink" && w.entry(r.Name).Rollback:
+		s.add("next", w.Hints(r.Name).Command(hint.Step{"cutover", "--dry-run"})+", if you want a new cutover")
 	}
 	return s
 }
@@ -209,11 +250,19 @@ func (w *watcher) propose(ctx context.Context, r migration.Round) state {
 		delete(w.proposals, r.Name)
 		return nil
 	}
-	cause := fmt.Sprint(o.Repair, o.CancelRollback, r.Status.Stage, r.Status.ConnectorState, r.Status.LastProofAt, w.entry(r.Name).Attempt)
+	cause := fmt.Sprint(o.Repair, o.CancelRollback, r.Status.Stage, r.Status.ConnectorState, r.Status.LastProofAt, w.entry(r.Name).Attempt, w.versionOf(r.Name))
 	if known := w.proposals[r.Name]; known == nil || known.cause != cause {
 		w.proposals[r.Name] = &proposal{cause: cause, lines: w.dryRun(ctx, r.Name, o)}
 	}
 	return w.proposals[r.Name].lines
+}
+
+// versionOf changes with the files of a migration. Its own file follows a commit only in the next round.
+func (w *watcher) versionOf(name string) string {
+	text, _ := os.ReadFile(w.pathOf(name)) // the round reports it
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return fmt.Sprint(w.revision, statedir.Hash(text))
 }
 
 // dryRun describes an update, and names the values that approve it.

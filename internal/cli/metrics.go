@@ -29,7 +29,15 @@ func (a *app) serveMetrics(ctx context.Context, address string, metrics promethe
 		return nil, fmt.Errorf("--metrics-addr: %w", err)
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
+	scrape := promhttp.HandlerFor(metrics, promhttp.HandlerOpts{})
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
+		// The chart's liveness probe uses this path, because it must also pass with an earlier image.
+		if isProbe := a.pod != nil && r.URL.Query().Has("live"); !isProbe {
+			scrape.ServeHTTP(w, r)
+		} else if a.pod.IsStuck() {
+			http.Error(w, "the watching process has stopped making rounds", http.StatusServiceUnavailable)
+		}
+	})
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second}
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(l) }) // ends with Shutdown

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
-	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -274,7 +273,8 @@ func (s *state) awaitTransactions(ctx context.Context, o VerifyOptions) *goal {
 
 // Follow calls round at intervals, until it returns an error, or until the next round would begin after length has passed.
 // A length of zero has no end. Before and after each round, it writes back what the stores' topics have lost.
-func Follow(ctx context.Context, every, length time.Duration, log *slog.Logger, stores func() []*statetopic.Store, round func() error) error {
+// A value from wake, which may be nil, begins the next round at once.
+func Follow(ctx context.Context, every, length time.Duration, wake <-chan struct{}, log *slog.Logger, stores func() []*statetopic.Store, round func() error) error {
 	for began := time.Now(); ; {
 		due := time.Now().Add(every)
 		for _, store := range stores() {
@@ -290,7 +290,12 @@ func Follow(ctx context.Context, every, length time.Duration, log *slog.Logger, 
 		if length > 0 && due.Sub(began) >= length {
 			return ctx.Err()
 		}
-		if err := ctxtime.Sleep(ctx, time.Until(due)); err != nil {
+		select {
+		case <-time.After(time.Until(due)):
+		case <-wake:
+		case <-ctx.Done():
+		}
+		if err := ctx.Err(); err != nil {
 			return err
 		}
 	}

@@ -47,6 +47,8 @@ const (
 	Discovered = Jobs + "/discovered.json" // what was last found out about the job
 	Pinned     = Jobs + "/pinned.json"     // the connector that the plan was made for
 	Done       = Jobs + "/done.json"       // the plan whose cutover a directory has finished
+	// Values is next to a migration file that the watch of a release has written. It has what the declaration lacks.
+	Values = "values.json"
 	// Service is the directory of the files that take the place of a state topic that is denied.
 	Service         = "service"
 	ServiceRecord   = Service + "/record.json"

@@ -289,6 +289,21 @@ func (s *Store) Discovered(key string) (Discovered, bool, error) {
 	return load[Discovered](s, discoveredPrefix+key)
 }
 
+// AllDiscovered returns what was saved under each key. It leaves out what cannot be read.
+func (s *Store) AllDiscovered() map[string]Discovered {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := map[string]Discovered{}
+	for key, e := range s.entries {
+		if rest, isDiscovered := strings.CutPrefix(key, discoveredPrefix); isDiscovered {
+			if d, err := decode[Discovered](s, e); err == nil {
+				all[rest] = d
+			}
+		}
+	}
+	return all
+}
+
 // SaveDiscovered writes what was discovered, unless the key has that value.
 func (s *Store) SaveDiscovered(ctx context.Context, key string, d Discovered) error {
 	value, err := json.Marshal(d)

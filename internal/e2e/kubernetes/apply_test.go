@@ -348,7 +348,7 @@ func TestApply_AdoptsAConnectorWhoseVolumeAndStateAreLost(t *testing.T) {
 	r.run("orders draft", 3, "do not restart the job", "set apply: true")
 	r.DeleteTopic(r.Target, statetopic.Default)
 	r.set("", "apply: true")
-	r.run("orders draft", 3, "do not restart the job", "remove flink")
+	r.run("orders draft", 3, "do not restart the job", "remove flink", "!apply: true")
 
 	r.commit("orders", "{flink: {}, connector: {config: {tasks.max: 2}}}")
 	r.awaitSetting("orders", "tasks.max", "2")

@@ -29,7 +29,7 @@ func texts(all []object) map[string]string {
 
 func TestRelease_WithoutAMigrationHasOnlyTheWorkers(t *testing.T) {
 	t.Parallel()
-	for _, args := range [][]string{{"--set", "name=,images.worker=mm2,target.bootstrap=kafka:9092"}, entries("migrations=null")} {
+	for _, args := range [][]string{{"--set", "name=,images.worker=mm2,target.bootstrap=kafka:9092"}, entries("migrations=null,apply=false")} {
 		all := render(t, args...)
 		named[*apps.Deployment](t, all, "release-connect")
 		for name := range texts(all) {
@@ -43,7 +43,7 @@ func TestRelease_WithoutAMigrationHasOnlyTheWorkers(t *testing.T) {
 func TestEntry_ChangesNeitherTheWorkersNorAnotherEntry(t *testing.T) {
 	t.Parallel()
 	const payments = "migrations.payments.flink.job=copy-payments"
-	alone, first := texts(render(t, entries("migrations=null")...)), texts(render(t, entries()...))
+	alone, first := texts(render(t, entries("migrations=null,apply=false")...)), texts(render(t, entries()...))
 	for _, change := range []string{
 		"files=false", "flink.job=copy-audit", payments, payments + ",migrations.payments.connector.config.tasks\\.max=3,migrations.payments.step=rollback",
 		payments + ",migrations.payments.source.bootstrap=other:9092,migrations.payments.by=li,migrations.payments.approve=" + digest,
@@ -61,7 +61,7 @@ func TestEntry_ChangesNeitherTheWorkersNorAnotherEntry(t *testing.T) {
 	}
 }
 
-func TestApply_ASharedValueReplacesOnlyTheWatcher(t *testing.T) {
+func TestApply_ASharedValueReplacesNoPod(t *testing.T) {
 	t.Parallel()
 	const entry = "migrations.payments."
 	base := []string{
@@ -76,9 +76,61 @@ func TestApply_ASharedValueReplacesOnlyTheWatcher(t *testing.T) {
 				t.Errorf("%s replaces %s", change, name)
 			}
 		}
-		if watcher := "Deployment mm2/release-watch"; (later[watcher] == first[watcher]) != (change == "within=1h") {
-			t.Errorf("%s: want a new watcher exactly if a file changes", change)
+		if watcher := "Deployment mm2/release-watch"; later[watcher] != first[watcher] {
+			t.Errorf("%s replaces the watcher, which restarts the alerts' timers", change)
 		}
+	}
+}
+
+func TestApply_KeepsTheWatcherWithoutAnEntryAndOffADeadNode(t *testing.T) {
+	t.Parallel()
+	all := render(t, entries("migrations=null")...)
+	watcher := named[*apps.Deployment](t, all, "release-watch")
+	if diff := cmp.Diff(pods(render(t, entries()...))["release-watch"], watcher.Spec.Template); diff != "" {
+		t.Errorf("the removal of the last entry replaces the watcher:\n%s", diff)
+	}
+	pod := watcher.Spec.Template.Spec
+	leaves := slices.ContainsFunc(pod.Tolerations, func(o core.Toleration) bool { return o.Key == core.TaintNodeUnreachable && *o.TolerationSeconds <= 60 })
+	if !leaves || watcher.Spec.Strategy.Type != apps.RollingUpdateDeploymentStrategyType || pod.Containers[0].LivenessProbe == nil {
+		t.Errorf("want a short toleration, a rolling update and a liveness probe in %v", watcher.Spec)
+	}
+	if role := texts(all)["Role mm2/release-migration"]; !strings.Contains(role, "release-status") || strings.Contains(role, "leases") {
+		t.Errorf("want access to the status, and to no Lease:\n%s", role)
+	}
+}
+
+func TestRestart_ReplacesThePodsButNoJob(t *testing.T) {
+	t.Parallel()
+	later := texts(render(t, entries("restart=2027-01-04")...))
+	for name, text := range texts(render(t, entries()...)) {
+		if want := strings.HasPrefix(name, "Deployment "); (later[name] != text) != want {
+			t.Errorf("%s: changed is %t, want %t", name, !want, want)
+		}
+	}
+}
+
+func TestFollowBytesPerSecond_ReachesTheWatcher(t *testing.T) {
+	t.Parallel()
+	matches(t, command(pods(render(t, entries()...))["release-watch"]), "!bytes-per-second")
+	limited := render(t, append(entries(), "-f", write(t, "followBytesPerSecond: 50000000"))...) // Helm reads a file's numbers as floats
+	matches(t, command(pods(limited)["release-watch"]), " --bytes-per-second 50000000$")
+}
+
+func TestConnectorVerify_ReachesOnlyItsEntry(t *testing.T) {
+	t.Parallel()
+	all := render(t, entries("migrations.orders.connector.verify=false,migrations.payments.flink.job=a")...)
+	files := named[*core.ConfigMap](t, all, "release-migrations").Data
+	matches(t, files["orders.yaml"], `"verify": false`)
+	matches(t, files["payments.yaml"], "!verify")
+	topLevel := named[*core.ConfigMap](t, render(t, example("connector.verify=false")...), "flink-mm2-migrations")
+	matches(t, topLevel.Data["migration.yaml"], `"verify": false`)
+}
+
+func TestJobs_AreLeftOutOfTheStatusOfArgoCD(t *testing.T) {
+	t.Parallel()
+	got := job(t, render(t, entries()...), "draft").Annotations
+	if got["argocd.argoproj.io/compare-options"] != "IgnoreExtraneous" || got["argocd.argoproj.io/ignore-healthcheck"] != "true" {
+		t.Errorf("the annotations are %v, want the Job left out of the comparison and the health", got)
 	}
 }
 

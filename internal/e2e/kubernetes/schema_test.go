@@ -63,6 +63,9 @@ func TestValues_MistakesInAnEntryAreRefused(t *testing.T) {
 		"source.bootstrap=":                                    entry + "source.bootstrap: missing",
 		approval:                                               "move it to migrations.NAME.approve",
 		"connector.state=stopped":                              "move it to migrations.NAME.connector.state",
+		"connector.verify=false":                               "move it to migrations.NAME.connector.verify",
+		"generate.config.a=b":                                  "move it to migrations.NAME.generate.config",
+		"followBytesPerSecond=-1":                              "followBytesPerSecond",
 		"follow=false":                                         "remove follow: false",
 		entry + "connector.start=earliest":                     "has no flink",
 		entry + "rollback.savepoint=/a":                        "by",
@@ -88,7 +91,8 @@ func TestValues_SecretsMustBeReferences(t *testing.T) {
 		"source.security": `{"sasl.jaas.config":` + jaas + "}", "target.security": `{"ssl.key.password":"SECRET"}`,
 		"generate.sourceSecurity": `{"ssl.keystore.key":"SECRET"}`, "generate.targetSecurity": `{"sasl.jaas.config":` + jaas + "}",
 		"workers.properties": `{"admin.ssl.truststore.password":"SECRET"}`, "connector.config": `{"registry.url":"https://li:SECRET@registry"}`,
-		"connector.file": strconv.Quote(`{"source.cluster.sasl.jaas.config": ` + jaas + "}"),
+		"generate.config": `{"source.cluster.ssl.key.password":"SECRET"}`,
+		"connector.file":  strconv.Quote(`{"source.cluster.sasl.jaas.config": ` + jaas + "}"),
 	} {
 		with := func(secret string) []string {
 			return []string{"--set-json", name + "=" + strings.Replace(value, "SECRET", secret, 1)}

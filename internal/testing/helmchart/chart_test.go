@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 )
 
-// TestChart runs four releases at the same time, because each spends most of its time waiting. The last scenario needs the cluster for itself.
+// TestChart runs six releases at the same time, because each spends most of its time waiting. The last scenario needs the cluster for itself.
 //
 // A release calls t.Parallel only once it has a connector. The group of empty workers is found only if no other group
 // on the target seems empty, and an approval is refused if that has changed since its draft.
@@ -31,10 +31,12 @@ func TestChart(t *testing.T) {
 	}
 	shared := c.newTenant(t)
 	scenarios := map[string]func(*testing.T){
-		"helm":           func(t *testing.T) { runService(t, c, "helm", helmSync) },
-		"kubectl":        func(t *testing.T) { runService(t, c, "kubectl", kubectlSync) },
-		"upgrade-during": func(t *testing.T) { upgradeDuringMigration(t, shared) },
-		"upgrade-after":  func(t *testing.T) { upgradeAfterMigration(t, shared) },
+		"helm":            func(t *testing.T) { runService(t, c, "helm", helmSync) },
+		"kubectl":         func(t *testing.T) { runService(t, c, "kubectl", kubectlSync) },
+		"operations":      func(t *testing.T) { runOperations(t, c.newTenant(t)) },
+		"upgrade-service": func(t *testing.T) { upgradeService(t, shared) },
+		"upgrade-during":  func(t *testing.T) { upgradeDuringMigration(t, shared) },
+		"upgrade-after":   func(t *testing.T) { upgradeAfterMigration(t, shared) },
 	}
 	var ended atomic.Int64
 	t.Run("releases", func(t *testing.T) {
@@ -77,14 +79,19 @@ func (c *cluster) newTenant(t *testing.T) *tenant {
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: savepoints, namespace: %[1]s}
-spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
----
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}`, n.namespace)))
+	n.setLogin(t, "mm2", password)
+	return n
+}
+
+// setLogin writes the Secret with the logins.
+func (n *tenant) setLogin(t *testing.T, user, secret string) {
+	must(t, n.Apply(t.Context(), fmt.Sprintf(`
 apiVersion: v1
 kind: Secret
 metadata: {name: mm2-connect-auth, namespace: %[1]s}
 stringData: {sasl-jaas-config: %[2]q, source-sasl-jaas-config: %[2]q}`,
-		n.namespace, flinklab.SCRAM(mechanism, "mm2", password)["sasl.jaas.config"])))
-	return n
+		n.namespace, flinklab.SCRAM(mechanism, user, secret)["sasl.jaas.config"])))
 }
 
 // stage runs a part of the test, and prints its time.

@@ -14,15 +14,18 @@
 //	make kubernetes TESTFLAGS='-run /releases/upgrade-after -helmchart.released 9153ab63'
 //
 // The first run builds the released chart and program from the repository's history, so a shallow clone needs
-// "git fetch --unshallow". The flag -helmchart.released names that commit.
+// "git fetch --unshallow". The flag -helmchart.released names the commit for upgrade-during and upgrade-after.
 //
 // # Scenarios
 //
-// The first four scenarios are releases that run at the same time, and replace exactly-once Flink jobs under load.
+// The first six scenarios are releases that run at the same time, and replace exactly-once Flink jobs under load.
 //
 //   - helm changes only by commits to one values file, and applies each with the options that Flux uses. Its pods have
 //     a user id like those of OpenShift. service_test.go lists the steps, from the install to the end of a copy.
 //   - kubectl does the same with helm template and kubectl apply. It prunes nothing, as Argo CD does.
+//   - operations commits the values of its draft. It then meets a second cutover after an added topic, a skipped record,
+//     a rotated Secret, a lost name, a deleted state topic, a removed last entry, and a move to other workers.
+//   - upgrade-service upgrades a release of commit 58bca5b2, and commits the values that the status then offers.
 //   - upgrade-during halts a cutover on the released chart, with values-production.yaml, SASL_SSL and HTTPS. It
 //     upgrades the chart and then the image, and approves the plan.
 //   - upgrade-after completes a migration on the released chart, upgrades it, and returns the job to Flink. A helm
@@ -34,9 +37,10 @@
 //
 //   - An independent reader finds every record in order, and exactly once unless its task was made to fail.
 //   - Neither the logs nor the metrics of the watching process report a loss, and it proves new records of each copy.
+//     The scenario operations does not check this, because it causes a loss.
 //   - Each hint in a Job's log names values to set, and some scenario follows each kind of hint. A run of only
 //     some scenarios does not check the second part.
-//   - No Job fails unexpectedly. A change of a connector creates no Job, and keeps the workers' pods.
+//   - No Job fails unexpectedly. A change of a connector creates no Job, and replaces no pod.
 //   - An upgrade keeps the journal, the workers' pods, and every object but the Jobs.
 //
 // # What is real

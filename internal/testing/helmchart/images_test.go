@@ -22,6 +22,7 @@ const (
 	workerImage   = "images.invalid/mm2:test"
 	runbookImage  = "images.invalid/runbook:test"
 	releasedImage = "images.invalid/runbook:released"
+	serviceImage  = "images.invalid/runbook:service"
 	agentVersion  = "1.0.1"
 )
 
@@ -36,9 +37,11 @@ func (n *node) importImages(t *testing.T) {
 	runbook.followDockerfile("runbook", n.dir)
 	runbook.importAs(runbookImage)
 
-	released := newImage(t)
-	released.followDockerfile("runbook", releasedDir(t))
-	released.importAs(releasedImage)
+	for name, commit := range map[string]string{releasedImage: *releasedCommit, serviceImage: serviceCommit} {
+		released := newImage(t)
+		released.followDockerfile("runbook", releasedDir(t, commit))
+		released.importAs(name)
+	}
 
 	worker := newImage(t)
 	worker.addPrograms("bash", "busybox")

@@ -45,7 +45,8 @@ func runInNamespaces(t *testing.T) {
 	lab.Agent(t, agentVersion)
 	flinklab.FetchCluster(t, flinkVersion)
 	run(t, "env", "CGO_ENABLED=0", "go", "build", "-o", filepath.Join(dir, "runbook"), root+"/examples/runbook")
-	buildRelease(t)
+	buildRelease(t, *releasedCommit)
+	buildRelease(t, serviceCommit)
 	defer createCgroup(t, filepath.Base(dir))()
 
 	cache, err := lab.CacheDir()
@@ -69,22 +70,25 @@ func runInNamespaces(t *testing.T) {
 // releasedCommit has the chart and the program from which a release is upgraded.
 var releasedCommit = flag.String("helmchart.released", "6364410e", "the commit from which a release is upgraded; 9153ab63 runs only upgrade-after")
 
-// releasedDir is a directory of the cache with the program "runbook" and the directory "chart" of releasedCommit.
-func releasedDir(t *testing.T) string {
+// serviceCommit is the first release whose chart has the value apply.
+const serviceCommit = "58bca5b2"
+
+// releasedDir is a directory of the cache with the program "runbook" and the directory "chart" of a commit.
+func releasedDir(t *testing.T, commit string) string {
 	cache, err := lab.CacheDir()
 	must(t, err)
-	return filepath.Join(cache, "released-"+*releasedCommit)
+	return filepath.Join(cache, "released-"+commit)
 }
 
 // buildRelease fills releasedDir from the repository's history, unless an earlier run has done so.
-func buildRelease(t *testing.T) {
-	dir := releasedDir(t)
+func buildRelease(t *testing.T, commit string) {
+	dir := releasedDir(t, commit)
 	if _, err := os.Stat(filepath.Join(dir, "runbook")); err == nil {
 		return
 	}
 	source := t.TempDir()
-	if out, err := try("git", "-C", root, "archive", "-o", source+"/source.tar", *releasedCommit); err != nil {
-		t.Fatalf("the test needs commit %s: in a shallow clone, run git fetch --unshallow\n%s", *releasedCommit, out)
+	if out, err := try("git", "-C", root, "archive", "-o", source+"/source.tar", commit); err != nil {
+		t.Fatalf("the test needs commit %s: in a shallow clone, run git fetch --unshallow\n%s", commit, out)
 	}
 	run(t, "tar", "-xf", source+"/source.tar", "-C", source)
 	must(t, os.MkdirAll(dir, 0o755))

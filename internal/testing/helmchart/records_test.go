@@ -4,6 +4,7 @@ package helmchart
 
 import (
 	"context"
+	"crypto/rand"
 	"strconv"
 	"strings"
 	"sync"
@@ -36,7 +37,8 @@ func startRecords(t *testing.T, l *lab.Lab, topic string) *records {
 }
 
 func createTopic(t *testing.T, broker *lab.Broker, topic string) *kgo.Client {
-	c, err := kgo.NewClient(kgo.SeedBrokers(broker.Bootstrap), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))
+	c, err := kgo.NewClient(kgo.SeedBrokers(broker.Bootstrap), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1),
+		kgo.ProducerBatchMaxBytes(2*tooLarge))
 	must(t, err)
 	t.Cleanup(c.Close)
 	_, err = kadm.NewClient(c).CreateTopic(t.Context(), partitions, 1, nil, topic)
@@ -117,4 +119,23 @@ func (r *records) reject(t *testing.T) (undo func()) {
 	r.mayRepeat = true
 	alter(kadm.SetConfig)
 	return func() { alter(kadm.DeleteConfig) }
+}
+
+// tooLarge is twice the size that a topic takes by default.
+const tooLarge = 2 << 20
+
+// writeTooLarge writes a record without a number to partition 0, which the target refuses. It returns its offset.
+func (r *records) writeTooLarge(t *testing.T) int64 {
+	limit := kadm.AlterConfig{Name: "max.message.bytes", Value: new(strconv.Itoa(2 * tooLarge))}
+	changed, err := kadm.NewClient(r.source).AlterTopicConfigs(t.Context(), []kadm.AlterConfig{limit}, r.topic)
+	must(t, err)
+	must(t, changed[0].Err)
+	record := &kgo.Record{Topic: r.topic, Value: make([]byte, tooLarge)}
+	_, err = rand.Read(record.Value)
+	must(t, err)
+	r.mayRepeat = true
+	r.pause()
+	defer r.resume(t)
+	await(t, "the source to take the record", func() bool { return r.source.ProduceSync(t.Context(), record).FirstErr() == nil })
+	return record.Offset
 }

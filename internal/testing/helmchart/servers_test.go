@@ -48,19 +48,24 @@ func startServers(t *testing.T) *servers {
 		{Name: loginListener, Host: nodeAddress, Protocol: "SASL_PLAINTEXT", Properties: login},
 		{Name: tlsListener, Host: nodeAddress, Protocol: "SASL_SSL", Properties: tls},
 	}})
-	for _, broker := range []*lab.Broker{s.Source, s.Target} {
-		c, err := kgo.NewClient(kgo.SeedBrokers(broker.Bootstrap))
-		must(t, err)
-		users, err := kadm.NewClient(c).AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{
-			{User: "mm2", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: password},
-		})
-		c.Close()
-		must(t, errors.Join(err, users.Error()))
-	}
+	s.setPassword(t, "mm2", password)
 	// A rollback writes there. The kubelet applies no fsGroup to a local volume that another pod has mounted.
 	must(t, errors.Join(os.MkdirAll(savepointDir, 0o755), os.Chmod(savepointDir, 0o777)))
 	s.flink = flinklab.StartSession(t, flinkVersion, flinklab.WithSavepointDir("file://"+savepointDir), flinklab.WithSetting("rest.bind-address", "0.0.0.0"))
 	return s
+}
+
+// setPassword creates or changes a user on both clusters.
+func (s *servers) setPassword(t *testing.T, user, secret string) {
+	for _, broker := range []*lab.Broker{s.Source, s.Target} {
+		c, err := kgo.NewClient(kgo.SeedBrokers(broker.Bootstrap))
+		must(t, err)
+		users, err := kadm.NewClient(c).AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{
+			{User: user, Mechanism: kadm.ScramSha512, Iterations: 4096, Password: secret},
+		})
+		c.Close()
+		must(t, errors.Join(err, users.Error()))
+	}
 }
 
 // flinkURL is the address of Flink's REST API for pods.

@@ -3,6 +3,7 @@
 package helmchart
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -64,6 +65,27 @@ func (r *release) requireConnector(name, state string) connector {
 		r.t.Fatalf("connector %s is %+v, want it %s", name, c.Status, state)
 	}
 	return c
+}
+
+func (r *release) requireConfig(name string, want map[string]string) {
+	r.t.Helper()
+	if got := r.connectors()[name].Info.Config; !maps.Equal(got, want) {
+		r.t.Errorf("connector %s has the config %v, want %v", name, got, want)
+	}
+}
+
+// watcherPods returns the pods of the watching process, as [release.objects] does.
+func (r *release) watcherPods() []string {
+	r.t.Helper()
+	return r.objects("pods -l flink-mm2/step=follow")
+}
+
+// requireLiveWatcher sends the request of the liveness probe. The kubelet would act only after two minutes.
+func (r *release) requireLiveWatcher() {
+	r.t.Helper()
+	pod := strings.Split(r.watcherPods()[0], "/")[1]
+	path := r.shell("kubectl get pod " + pod + " -o jsonpath={.spec.containers[0].livenessProbe.httpGet.path}")
+	r.shell("kubectl get --raw '/api/v1/namespaces/" + r.namespace + "/pods/" + pod + ":9464/proxy" + path + "'")
 }
 
 // awaitSetting waits until the watching process has given a connector a setting, and has nothing left to apply.

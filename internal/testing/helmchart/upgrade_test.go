@@ -17,7 +17,7 @@ const withoutDelay = "workers: {properties: {scheduled.rebalance.max.delay.ms: 1
 
 // upgradeDuringMigration halts a cutover on the released chart, and approves its plan on this one. It runs values-production.yaml.
 func upgradeDuringMigration(t *testing.T, n *tenant) {
-	r := n.newRelease(t, "secure", filepath.Join(releasedDir(t), "chart"), tlsListener)
+	r := n.newRelease(t, "secure", filepath.Join(releasedDir(t, *releasedCommit), "chart"), tlsListener)
 	r.sync = "helm upgrade --install secure ./chart -f chart/values-production.yaml -f values.yaml"
 	r.createCertificates()
 	r.edit(withoutDelay)
@@ -72,7 +72,7 @@ workers: {antiAffinity: preferred}
 
 // upgradeAfterMigration finishes a migration at the top level of the released chart's values, and continues on this chart.
 func upgradeAfterMigration(t *testing.T, n *tenant) {
-	r := n.newRelease(t, "flink-mm2", filepath.Join(releasedDir(t), "chart"), loginListener)
+	r := n.newRelease(t, "flink-mm2", filepath.Join(releasedDir(t, *releasedCommit), "chart"), loginListener)
 	r.sync = "helm upgrade --install mm2 ./chart -f values.yaml"
 	r.edit(withoutDelay)
 	r.edit("{name: flink-mm2, images: {runbook: %s}, flink: {job: copy-clicks}, migrations: null, workers: {replicas: 1}}", releasedImage)
@@ -135,6 +135,40 @@ func upgradeAfterMigration(t *testing.T, n *tenant) {
 			t.Errorf("the journal has changed from:\n%s\nto:\n%s", before, after)
 		}
 	})
+}
+
+// upgradeService upgrades a release with apply: first its chart, then its image, and then its values.
+func upgradeService(t *testing.T, n *tenant) {
+	r := n.newRelease(t, "fifth", filepath.Join(releasedDir(t, serviceCommit), "chart"), loginListener)
+	r.sync = strings.ReplaceAll(helmSync, "RELEASE", r.name)
+	r.edit(withoutDelay)
+	r.edit("{images: {runbook: %s}, followEvery: 10s, workers: {replicas: 1}, migrations: {orders: null, views: {flink: {job: copy-views}}}}", serviceImage)
+	views := r.startCopy("views")
+	watcher := r.observeWatcher()
+	stage(t, "a migration with the released chart", func() {
+		r.says(r.follow(r.apply(r.sync).want("views/draft"), "approve").want("views/approve"), cutoverProven)
+	})
+	t.Parallel()
+	requireKept := r.remember("migrations/views/state")
+	r.useChart(root + "/chart")
+	stage(t, "an upgrade with --reuse-values, and a commit that the released image applies", func() {
+		r.apply("helm upgrade fifth ./chart --reuse-values --wait").want()
+		r.commit("connector: {config: {tasks.max: 2}}").want()
+		r.awaitSetting("views", "tasks.max", "2")
+		r.requireLiveWatcher()
+	})
+	stage(t, "the new image, and the values that it offers", func() {
+		before := r.connectors()["views"].Info.Config
+		r.says(r.commit("images: {runbook: %s}", runbookImage).want("views/approve"), alreadyDone)
+		r.commit("%s", r.awaitStatus("views.values", "connector.class")).want()
+		await(t, "the offer to end", func() bool { return r.status("views.values") == "" })
+		r.awaitSettled("views")
+		r.requireConfig("views", before)
+	})
+	watcher.awaitProof("views")
+	views.count(t)
+	requireKept()
+	r.requireNoFailedJob()
 }
 
 // remember returns a check that the release still has its present objects, workers' pods and journal entries.
