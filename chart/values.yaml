@@ -11,7 +11,7 @@ valuesFiles: [values.yaml]
 
 images:
   worker: "" # make images builds both
-  runbook: "" # by default, ghcr.io/flinkmm2/runbook in the chart's version; apply and rollback need that version
+  runbook: "" # by default, ghcr.io/flinkmm2/runbook in the chart's version; apply, rollback and generate.config need that version
   pullSecrets: []
 
 # --- The migrations ---
