@@ -66,7 +66,21 @@ func (n *initializer) tuning(ctx context.Context) (map[string]capacity.Setting, 
 	if m.Connector.Start == "earliest" {
 		n.load.AddBacklog()
 	}
-	choices := capacity.ChoicesOf(n.overrides)
+	// The other settings fit the overrides. An overridden key keeps its own value, so that removing the override restores it.
+	tuned, plain := n.tune(n.overrides), n.tune(nil)
+	for key := range n.overrides {
+		delete(tuned, key)
+		if setting, isTuned := plain[key]; isTuned {
+			tuned[key] = setting
+		}
+	}
+	return tuned, nil
+}
+
+// tune returns the settings for the observed load, given those that the user has chosen.
+func (n *initializer) tune(chosen map[string]string) map[string]capacity.Setting {
+	d := n.found
+	choices := capacity.ChoicesOf(chosen)
 	choices.Tasks = cmp.Or(choices.Tasks, n.Tasks)
 	choices.HasPattern = n.TopicPattern != ""
 	choices.Parallelism = n.template.Tasks
@@ -78,7 +92,7 @@ func (n *initializer) tuning(ctx context.Context) (map[string]capacity.Setting, 
 		}
 		choices.Codec = cmp.Or(choices.Codec, codec)
 	}
-	return n.load.Tune(choices), nil
+	return n.load.Tune(choices)
 }
 
 // validateConfig validates the config as the connector will have it, and stores the findings.

@@ -91,7 +91,8 @@ func TestEntries_AreAddedApprovedAndWatched(t *testing.T) {
 	matches(t, logs["orders approve"], "nothing left to do", "no difference", "!warning")
 	r.CheckCopy("orders", r.Target, "orders")
 	r.CheckCopy("payments", r.Target, "payments")
-	matches(t, watcher.log(), "!warning")
+	const duringPause = "warning: payments: nothing has been copied since" // a round may fall into the pause of that cutover
+	matches(t, strings.Replace(watcher.log(), duringPause, "", 1), "!warning")
 }
 
 func TestEntries_ChangeASettingThroughUpdate(t *testing.T) {

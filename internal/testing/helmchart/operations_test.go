@@ -75,7 +75,7 @@ func (o *operations) skipRecord() {
 	o.commit("migrations: {orders: {accept: [{check: connector/records-lost, scope: %q, reason: it is too large}]}}", scope).want()
 	o.follow(o.awaitStatus("orders", "needs an approval: ", "--repair"), "update --approve").want("orders/update")
 	o.awaitSettled("orders")
-	o.says(o.status("orders"), "lost")
+	o.says(o.status("orders"), "accepted loss: 1 offset")
 	o.orders.count(o.t)
 }
 
