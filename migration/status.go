@@ -415,7 +415,7 @@ func (s *Status) stageErr() error {
 	onlyUnchecked := !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return !f.Unmade })
 	switch {
 	case s.Failure == FailureUncovered && s.Topics == nil: // a rollback has left the topic behind
-		return hint.Next(restapi.WithText(ErrNotProven, why), "{run:status}, after you have decided about that topic")
+		return hint.Next(restapi.WithText(ErrNotProven, why), "{run:status}, after you add the topic to a connector, or waive its removal")
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
 	case s.Failure == FailureUnexplained, s.Failure == FailureOpenTransaction, s.Failure == FailureUncovered, s.Failure == FailureComparisonBehind:

@@ -77,6 +77,8 @@ func (n *initializer) fromConnector(ctx context.Context) error {
 	d.Connector = generatedConfig{Config: live.Redacted(), Reasons: map[string]string{}, Left: map[string]string{}}
 	if n.existing == nil {
 		d.Connector.Config, d.MissingSecrets = n.withoutSecrets(live)
+	} else { // no file needs these values
+		maps.DeleteFunc(d.Connector.Config, mm2config.MayBeSecret)
 	}
 	return n.findCopiedTopics(ctx, live)
 }

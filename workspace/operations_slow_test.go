@@ -53,7 +53,7 @@ func TestRepair_SkipsOnlyTheRecordThatAWaiverNames(t *testing.T) {
 	drop := s.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: second}})
 	first := s.lose("orders")
 	drop.Remove()
-	s.must(s.open().Waive(offsetmap.Acceptance{Check: "connector/records-lost", Scope: fmt.Sprint("orders-0@", first), By: "li", Reason: "nobody needs it"}))
+	s.must(s.open().Waive(offsetmap.Acceptance{Check: "connector/records-lost", Scope: fmt.Sprint("orders-0@", first, ":skip"), By: "li", Reason: "nobody needs it"}))
 	s.wantRepairFrom(second)
 }
 
@@ -88,6 +88,14 @@ func TestUpdate_MovesAStoppedConnectorExactly(t *testing.T) {
 	s.setState("running")
 	draft, _ := s.approve(migration.UpdateOptions{})
 	wantNote(t, draft.Notes, "exactly where it was stopped")
+	s.wantTargetEnd(s.sourceEnd(s.name))
+
+	s.setState("stopped")
+	s.approve(migration.UpdateOptions{})
+	s.Edit(s.path, other.URL, s.Worker.URL)
+	s.setState("running")
+	draft, _ = s.approve(migration.UpdateOptions{})
+	wantNote(t, draft.Notes, "outdated offsets")
 	s.wantTargetEnd(s.sourceEnd(s.name))
 }
 

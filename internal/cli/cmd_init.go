@@ -213,7 +213,7 @@ func (a *app) initialize(ctx context.Context, f *initFlags) error {
 	if setup.Start != "" || d.Adopts {
 		a.note("%s", written)
 		if len(d.MissingSecrets) > 0 {
-			a.note("note: no secret was written; in %s, replace the TODO of %s with a reference to a config provider of the workers",
+			a.note("note: in %s, replace the TODO of %s with a reference to a config provider of the workers",
 				config.ConnectorFileName, english.Join(escape.Names(d.MissingSecrets)))
 		}
 		a.next("update", "--dry-run")

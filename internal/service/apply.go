@@ -133,6 +133,7 @@ func (u *updater) begin(ctx context.Context) error {
 	if u.isNew {
 		r.Config = u.After
 	}
+	r.Recreated = r.Recreated || u.does(Create) && !u.isNew
 	r.By = u.req.By
 	r.PausedAt = time.Time{}
 	r.SourceCluster = u.source.ClusterID
@@ -221,9 +222,11 @@ func (u *updater) finish(ctx context.Context) error {
 		t.Removed = !slices.Contains(selected, name)
 		t.LeftBehind = t.LeftBehind && t.Removed
 		t.TargetID = u.topic(name, u.wanted).withIDs().TargetID
-		if !t.Removed && u.State == statetopic.Running {
+		if hasCopiedSince := u.State == statetopic.Running || u.does(Stop); hasCopiedSince && !t.Removed {
 			t.Ends = nil
-		} else if u.exists && slices.Contains(u.Removed, name) || u.does(Stop) {
+		}
+		staysStopped := u.State == statetopic.Stopped && !u.isNew
+		if isRemovedNow := u.exists && slices.Contains(u.Removed, name); isRemovedNow || staysStopped {
 			idle = append(idle, u.topic(name, u.wanted))
 		}
 		r.Topics[name] = t
@@ -357,7 +360,7 @@ func (u *updater) restore(ctx context.Context, cause error, hadFailed bool) erro
 			return err == nil || hadFailed, nil
 		})
 		for name, t := range u.record.Topics {
-			if !t.Removed || slices.Contains(u.Resumed, name) { // the new config may have copied some records
+			if !t.Removed { // the new config may have copied some records
 				t.Ends = nil
 			}
 			u.record.Topics[name] = t
@@ -403,7 +406,7 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		for _, partition := range t.source.Partitions {
 			tp := t.sourceOf(partition)
 			hasOwnStart := u.isNew || u.does(Create) && slices.Contains(u.Added, t.name)
-			isOutdated := u.does(Create) && valueOf(stored[tp].Next()) < t.Ends[partition].Source
+			isOutdated := u.record.Recreated && valueOf(stored[tp].Next()) < t.Ends[partition].Source
 			isLost := stored[tp].IsNone() || isOutdated
 			if needed := t.resumesAt(partition); hasOwnStart && needed >= 0 || isLost && needed > 0 {
 				first[tp] = needed
@@ -444,6 +447,9 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 	for _, l := range losses {
 		reasons = append(reasons, l.String())
 	}
+	if err := u.remember(ctx); err != nil { // the copy is no longer new, so the next update sees the losses too
+		return err
+	}
 	return u.needsRepair(reasons)
 }
 
@@ -457,7 +463,7 @@ func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) error
 		t := u.record.Topics[tp.Topic]
 		start, planned := t.Start[tp.Partition]
 		kept := valueOf(stored[tp].Next())
-		if isOwn := kept == start.Source && !u.does(Create) && !u.record.Pending.HasOffsets; !planned || kept < 0 || isOwn {
+		if isOwn := kept == start.Source && !u.does(Create) && !u.record.Pending.HasOffsets; !planned || t.Removed || kept < 0 || isOwn {
 			continue
 		}
 		needsPerson = u.req.Unattended

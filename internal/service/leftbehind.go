@@ -44,7 +44,9 @@ func (s *state) judgeLeftBehind(f *Facts) {
 		_, exists := s.source.Topics[name]
 		copies := func(r statetopic.Record) bool {
 			other := r.Topics[name]
-			return r.Phase.InService() && r.Phase != statetopic.Absent && other.Target == t.Target && !other.Removed
+			hasTakenOver := other.Epoch == t.Epoch && !other.LeftBehind && r.Pending == nil && r.Phase == statetopic.Absent
+			selects := r.Phase.InService() && r.Phase != statetopic.Absent && !other.Removed
+			return other.Target == t.Target && (hasTakenOver || selects)
 		}
 		if !t.LeftBehind || !exists || s.isWaived(checkid.ConnectorTopicRemoved, name) || copies(s.record) || slices.ContainsFunc(s.otherRecords(), copies) {
 			continue
@@ -61,13 +63,21 @@ func (u *updater) takeOver(name string, others []statetopic.Record) bool {
 	}
 	for _, r := range others {
 		left := r.Topics[name]
-		if !left.LeftBehind || left.Ends == nil {
+		wasAdded := r.Phase == statetopic.Returned && left.Epoch != r.Origin && !left.Adopted && !left.Removed // earlier releases have marked no topic
+		if isLeft := left.LeftBehind || wasAdded; !isLeft || left.Ends == nil {
 			continue
 		}
-		if t := u.topic(name, u.wanted); left.Target == t.Target && left.ID == t.source.ID && cmp.Or(left.TargetID, t.target.ID) == t.target.ID {
-			u.record.Topics[name] = statetopic.Topic{Target: t.Target, ID: left.ID, TargetID: t.target.ID, Epoch: left.Epoch, Start: left.Ends, Ends: left.Ends, Removed: true}
-			return true
+		t := u.topic(name, u.wanted)
+		if left.Target != t.Target || left.ID != t.source.ID || cmp.Or(left.TargetID, t.target.ID) != t.target.ID {
+			continue
 		}
+		left.Removed, left.LeftBehind = true, false
+		u.record.Topics[name] = left
+		u.record.Lost += int64(len(u.topic(name, u.wanted).skippedRecords()))
+		if progress, err := u.Store.Progress(r.Key); err == nil { // otherwise the copy is compared from its start
+			u.progress.Topics[name] = progress.Topics[name]
+		}
+		return true
 	}
 	return false
 }
@@ -84,7 +94,7 @@ func (u *updater) lacksOffsets(ctx context.Context) (bool, error) {
 	for _, name := range u.Resumed {
 		t := u.topic(name, u.wanted)
 		for _, partition := range t.source.Partitions {
-			if stored[t.sourceOf(partition)].IsNone() && t.Ends[partition].Source > 0 {
+			if stored[t.sourceOf(partition)].IsNone() && t.resumesAt(partition) > t.Start[partition].Source {
 				return true, nil
 			}
 		}

@@ -54,7 +54,7 @@ func (u *updater) noteWaiting(ctx context.Context, topics []*topic) error {
 	return err
 }
 
-// noteEarlierOffsets counts the duplicates of a connector that was rewound by hand, or that returns to its earlier workers.
+// noteEarlierOffsets is for a connector that was rewound by hand, or that returns to its earlier workers.
 func (u *updater) noteEarlierOffsets(ctx context.Context, topics []*topic) error {
 	stored, err := u.readOffsets(ctx)
 	var duplicates int64
@@ -65,7 +65,9 @@ func (u *updater) noteEarlierOffsets(ctx context.Context, topics []*topic) error
 			}
 		}
 	}
-	if duplicates > 0 {
+	if duplicates > 0 && u.record.Recreated {
+		u.note("these workers have outdated offsets, which are replaced with those of the connector's stop")
+	} else if duplicates > 0 {
 		u.note("these workers have earlier offsets than the connector had at its stop, so it writes up to %s", english.Count(duplicates, "duplicate"))
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,6 +48,11 @@ func scopeOf(tp offsetmap.TopicPartition, offset int64) string {
 	return fmt.Sprintf("%s@%d", tp, offset)
 }
 
+// scopeOfSkip differs from the scope of a gap that begins at the offset, because its waiver accepts the loss of only one record.
+func scopeOfSkip(tp offsetmap.TopicPartition, offset int64) string {
+	return scopeOf(tp, offset) + ":skip"
+}
+
 // skipRefused examines the next record to copy in each partition that is rewound or stands still. It
 // skips a record that a waiver names, and asks for that waiver if the record would fail its task.
 func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []proof.PartitionReport, stored offsets) error {
@@ -62,10 +68,8 @@ func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []pr
 			rewind = &u.Rewinds[i]
 		case stored == nil: // the connector is copying
 			continue
-		case t.Adopted && t.needed(r.Source.Partition) < 0: // the comparison may have begun after the record
-			rewind.To = max(log.Start, valueOf(stored[r.Source].Next()))
-		case rewind.To < 0:
-			continue
+		case t.needed(r.Source.Partition) < 0 && t.Adopted, rewind.To < 0: // the comparison may have begun after the record, or has no order
+			rewind.To = max(log.Start, valueOf(stored[r.Source].Next()), t.needed(r.Source.Partition))
 		}
 		record, err := u.skipWaived(ctx, t, log, r, rewind)
 		if err != nil {
@@ -75,7 +79,7 @@ func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []pr
 			u.Rewinds = append(u.Rewinds, *rewind)
 		}
 		if reason := u.whyRefused(record, targets[t.Target]); reason != "" {
-			u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scopeOf(r.Source, record.Offset),
+			u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scopeOfSkip(r.Source, record.Offset),
 				"the record at offset %d of %s cannot be copied, because %s. With a waiver, the repair skips this one record instead", record.Offset, r.Source, reason))
 		}
 	}
@@ -89,7 +93,7 @@ func (u *updater) skipWaived(ctx context.Context, t *topic, log peek.Log, r proo
 		if err != nil || record == nil {
 			return nil, err
 		}
-		scope := scopeOf(r.Source, record.Offset)
+		scope := scopeOfSkip(r.Source, record.Offset)
 		if !u.isWaived(checkid.ConnectorRecordsLost, scope) {
 			return record, nil
 		}
@@ -143,13 +147,19 @@ func (u *updater) whyRefused(r *kgo.Record, target proof.Topic) string {
 	for _, h := range r.Headers {
 		size += int64(len(h.Key) + len(h.Value))
 	}
-	limit := func(key string, otherwise int64) int64 {
-		n, _ := strconv.ParseInt(u.wanted[key], 10, 64) // the checks of the config report a malformed value
-		return cmp.Or(n, otherwise)
-	}
 	traces := u.traces()
+	hasFailed := strings.Contains(traces, tooLarge)
+	limit := func(key string, kafkaDefault int64) int64 {
+		if n, err := strconv.ParseInt(u.wanted[key], 10, 64); err == nil {
+			return n
+		}
+		if hasFailed {
+			return kafkaDefault
+		}
+		return math.MaxInt64 // the workers may have their own
+	}
 	// The topic's limit applies after compression.
-	sizeMatters := strings.Contains(traces, tooLarge) || cmp.Or(u.wanted[mm2config.ProducerPrefix+"compression.type"], "none") == "none"
+	sizeMatters := hasFailed || cmp.Or(u.wanted[mm2config.ProducerPrefix+"compression.type"], "none") == "none"
 	var toRaise []string
 	if size > limit(mm2config.KeyRequestSize, defaultRequestSize) {
 		toRaise = append(toRaise, "the connector's "+mm2config.KeyRequestSize)
@@ -162,7 +172,7 @@ func (u *updater) whyRefused(r *kgo.Record, target proof.Topic) string {
 	}
 	switch {
 	case len(toRaise) > 0:
-		return fmt.Sprintf("it has %d bytes. To copy it, raise %s to %d", size, strings.Join(toRaise, " and "), 2*size)
+		return fmt.Sprintf("it has about %d bytes. To copy it, raise %s to %d", size, strings.Join(toRaise, " and "), 2*size)
 	case r.Key == nil && target.Compacted:
 		return "it has no key. To copy it, remove compact from the target topic's cleanup.policy"
 	case strings.Contains(traces, fmt.Sprintf("Timestamp %d of", r.Timestamp.UnixMilli())):

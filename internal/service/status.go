@@ -136,7 +136,7 @@ func (s *state) readOutOfService(ctx context.Context, f *Facts) (err error) {
 		return nil
 	}
 	// The old job may run on another cluster, or under another name. Only its records show it then.
-	topics = slices.DeleteFunc(topics, func(t *topic) bool { return t.LeftBehind })
+	topics = slices.DeleteFunc(topics, func(t *topic) bool { return t.LeftBehind || t.Removed })
 	logs := s.readLogs(ctx, topics)
 	isMeasured, hasGrown, waits := false, false, false
 	for _, t := range topics {

@@ -100,7 +100,7 @@ var remedies = map[Kind]remedy{
 	Misnamed:        {stage.NoConnector, update, "after you have corrected connector.name, or have set connector.start for a new copy", ""},
 	Halted:          {stage.Stopped, update, "", "to start the connector; if it should stay stopped, first set connector.state to stopped"},
 	TaskFailed:      {stage.Failed, update, "after you fix the cause", "to restart what has failed"},
-	RecordRefused:   {stage.Failed, repair, "", "to find the record, and either to skip it or to restart the task once the target takes it"},
+	RecordRefused:   {stage.Failed, repair, "", "to find the record; the dry run says how to copy or skip it"},
 	KeepsFailing:    {stage.Failed, compare, "after you fix the cause", ""},
 	ExpiringStopped: {stage.Failed, update, "after you have set connector.state to running", ""},
 	Expiring:        {stage.Failed, compare, "after you have raised the source's retention", "to find out whether records are lost"},

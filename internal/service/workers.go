@@ -202,7 +202,7 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	isOld := func(t connectrest.TaskInfo) bool {
 		return slices.ContainsFunc(knownDifferences(t.Config, u.live), func(key string) bool {
 			mayHaveChanged := slices.Contains(u.Keys, key) || offsetmap.IsSecretSetting(key) // an interrupted update may have replaced a secret
-			return mayHaveChanged && !u.resolvesAlike(t.Config[key], u.live[key])
+			return mayHaveChanged && !u.resolvesAlike(key, t.Config[key])
 		})
 	}
 	if slices.ContainsFunc(tasks, isOld) {
@@ -212,12 +212,13 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	return false, nil
 }
 
-// resolvesAlike reports whether the tasks keep an old value because the new one is the same, once a config provider has resolved it.
-// Workers before 3.7.1 write no task configs then. Only the time that has passed shows that.
-func (u *updater) resolvesAlike(old, wanted string) bool {
+// resolvesAlike reports whether the tasks keep an old secret because the new one is the same, once a config provider has resolved it.
+// Workers before 3.7.1 write no task configs then. With a wrong login, the connector would have given up its tasks within seconds.
+func (u *updater) resolvesAlike(key, old string) bool {
 	fixedIn, _ := connectrest.ParseVersion("3.7.1")
 	hasWaited := u.record.Pending == nil || u.Now().Sub(u.record.Pending.At) >= u.StartWait/2
-	return u.version.Compare(fixedIn) < 0 && mm2config.Reference(old)+mm2config.Reference(wanted) != "" && hasWaited
+	hasProvider := mm2config.Reference(old) != "" || mm2config.Reference(u.live[key]) != ""
+	return u.version.Compare(fixedIn) < 0 && offsetmap.IsSecretSetting(key) && hasProvider && hasWaited
 }
 
 // TaskOfPartitions returns the task of each source partition, by the partition's name.

@@ -60,6 +60,8 @@ type Record struct {
 	RepairedAt time.Time `json:"repairedAt,omitzero"`
 	Lost       int64     `json:"lost,omitempty"`
 
+	// Recreated says that the connector was created again, so that other workers may have outdated offsets of it.
+	Recreated bool `json:"recreated,omitempty"`
 	// Rewound counts the source offsets that repairs have copied again. The limit does not apply to their duplicates.
 	Rewound int64 `json:"rewound,omitempty"`
 	// MaxDuplicates is nil if there is no limit.

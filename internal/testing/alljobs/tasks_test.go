@@ -92,8 +92,10 @@ func (o *operator) rotateSecret() {
 	o.addWaivers(name, o.run(3, "-f", fileOf(name), "update", "--dry-run")) // the program itself has no login for that address
 	o.approve(name, "update")
 
-	o.write("secrets", "login="+login("mm2"))
+	o.write("secrets", "login="+login("unknown"))
 	o.configure(name, map[string]string{key: "${file:" + filepath.Join(o.dir, "secrets") + ":login}"})
+	o.run(6, "-f", fileOf(name), "update", "--by", "li", "--approve", o.digest(o.run(0, "-f", fileOf(name), "update", "--dry-run")))
+	o.write("secrets", "login="+login("mm2"))
 	o.approve(name, "update")
 	o.configure(name, map[string]string{"flinkmm2.restart": "1"}) // only now do the tasks get the reference
 	o.approve(name, "update")
@@ -112,7 +114,7 @@ func (o *operator) moveConnector() {
 	other := o.StartWorker(o.t, lab.WorkerOptions{Group: "other", OffsetFlushInterval: round})
 	o.setState("clicks", "stopped")
 	o.approve("clicks", "update")
-	o.edit(fileOf("clicks"), "\nconnect:", fmt.Sprintf("\nconnect:\n  urls: [%q]", other.RESTURL))
+	o.write(fileOf("clicks"), o.read(fileOf("clicks"))+fmt.Sprintf("connect: {urls: [%q]}\n", other.RESTURL))
 	o.setState("clicks", "running")
 	o.wantText(o.approve("clicks", "update"), "exactly where it was stopped")
 	o.run(0, "-f", fileOf("clicks"), "watch")
