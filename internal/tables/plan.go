@@ -218,7 +218,7 @@ func background(w io.Writer, d *migration.Draft) {
 		}
 	}
 	if g := d.Body.FoundGroup; g != nil {
-		Fieldf(w, "group", "the offsets of %s are nearest to the job's, so the plan will record that group; no action is needed", escape.Name(g.ID))
+		Fieldf(w, "group", "%s is the only group that can be the job's, so the plan will record it; no action is needed", escape.Name(g.ID))
 	}
 }
 

@@ -70,7 +70,7 @@ func (o *operations) cutOverAgain() {
 
 func (o *operations) skipRecord() {
 	o.late.mayRepeat = true // it has the same task
-	scope := fmt.Sprintf("%s-0@%d", o.orders.topic, o.orders.writeTooLarge(o.t))
+	scope := fmt.Sprintf("%s-0@%d:skip", o.orders.topic, o.orders.writeTooLarge(o.t))
 	o.awaitStatus("orders", "check: connector/records-lost", scope)
 	o.commit("migrations: {orders: {accept: [{check: connector/records-lost, scope: %q, reason: it is too large}]}}", scope).want()
 	o.follow(o.awaitStatus("orders", "needs an approval: ", "--repair"), "update --approve").want("orders/update")
