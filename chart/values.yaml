@@ -100,7 +100,7 @@ connector: {}
 # How the config is generated, as with the flags of init: topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity
 # and targetSecurity. Set the last two if existing workers need TLS or SASL. Write secrets as references to their config providers.
 # generate.config is the result, as the draft and the status print it. With it, nothing is generated again, and the config does not
-# depend on the state topic. The brokers, their security, topics, generate.tasks and connector.config still apply over it.
+# depend on the state topic. The brokers, their security, topics, generate.tasks and connector.config override it.
 generate: {}
 
 # --- The Jobs and the watching process ---

@@ -180,7 +180,7 @@ func (m *Migration) checkNotSelected(left leftovers, job []offsetmap.Position) e
 		where = hint.Textf("the topics of %s, and from {file}", m.resource.ref)
 	}
 	names := english.Join(unread)
-	err := hint.Blockedf("an update added %s before the rollback, and the job has no offsets there for the cutover to transfer", names)
+	err := hint.Blockedf("an update added %s before the rollback, but a cutover can transfer only the topics that the job reads", names)
 	return hint.Fix(err, "for the cutover, remove %s from %s; add %s again afterwards, and the copy continues where the rollback stopped it", names, where, names)
 }
 

@@ -10,12 +10,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -71,7 +73,7 @@ func (d *Declaration) leaveOutAdded(c *statetopic.Copy) {
 	if len(added) == 0 || len(added) == len(c.Topics) { // the checks refuse a list without any topic of the job
 		return
 	}
-	d.o.Warnf("the cutover leaves out %s, which the job does not read: an update adds that after the cutover", english.Few(added))
+	d.o.Warnf("the cutover leaves out %s, which the job does not read. The first update afterwards adds each of them, and needs no approval with apply", english.Few(added))
 	c.Topics = collect.Without(c.Topics, func(topic string) bool { return slices.Contains(added, topic) })
 }
 
@@ -109,7 +111,7 @@ func (d *Declaration) regenerated(known statetopic.Discovered) (statetopic.Copy,
 	var p config.Problems
 	d.selectTopics(c.Config, &p)
 	if d.isWhole() && c.Config["topics"]+d.file.Connector.Config["topics"] == "" {
-		p.Add("topics", "missing: generate.config names no topics, so the connector would copy all")
+		p.Add("topics", "missing: generate.config names no topics, so the connector would copy every topic")
 	}
 	source := config.CheckCluster(new(d.file.Source), "source", &p)
 	target := config.CheckCluster(new(d.file.Target), "target", &p)
@@ -172,7 +174,9 @@ func (d *Declaration) addRenames(c *statetopic.Copy) {
 	for topic, target := range collect.InOrder(d.file.Rename) {
 		// The transforms of an adopted connector are part of its config.
 		given, _ := preflight.TargetTopic(c.Config, topic)
-		if target == cmp.Or(renamed[topic], given, topic) {
+		isWaived := func(a offsetmap.Acceptance) bool { return a.Check == checkid.ConnectorTopicRemoved && a.Scope == topic }
+		isRemoved := unknown == nil && !selected.Matches(topic) && slices.ContainsFunc(d.file.Accept, isWaived)
+		if isRemoved || target == cmp.Or(renamed[topic], given, topic) {
 			continue
 		}
 		renamed[topic] = target

@@ -22,7 +22,8 @@ func (d *Declaration) isWhole() bool {
 // Values returns the fields to add to the declaration, as JSON, so that it describes its connector without a state
 // directory or a state topic. Adding them changes neither the connector nor a draft's digest.
 //
-// It returns nil if the declaration lacks nothing, if [Declaration.Complete] has not discovered the job, or if a setting may be a secret.
+// It returns nil if the declaration lacks nothing, if [Declaration.Complete] has not discovered the job, if a setting may be
+// a secret, or if an adopted connector lacks a setting that a declaration would add.
 func (d *Declaration) Values() ([]byte, error) {
 	var known statetopic.Discovered
 	if have, err := readRecord(filepath.Join(d.Dir(), statedir.Discovered), &known); !have {
@@ -47,10 +48,15 @@ func (d *Declaration) valuesFor(known statetopic.Discovered) []byte {
 	if !known.Adopted {
 		maps.DeleteFunc(settings, func(key, _ string) bool { return isLoginKey(key) })
 	}
+	merged := *d
 	if len(d.file.Topics) > 0 {
 		delete(settings, "topics")
+		if entries, _ := mm2config.TopicEntries(d.file.Generate.TopicPattern, d.file.Topics); strings.Join(entries, ",") != now.Config["topics"] {
+			settings["topics"] = known.Connector.Config["topics"] // it keeps their order
+		}
 	} else if names := plainNames(settings["topics"]); names != nil && d.file.Generate.TopicPattern == "" {
 		values["topics"] = encoded(names)
+		merged.file.Topics = names
 		delete(settings, "topics")
 	}
 	for key, value := range settings {
@@ -61,12 +67,17 @@ func (d *Declaration) valuesFor(known statetopic.Discovered) []byte {
 	values.set("generate", "config", settings)
 	if known.Adopted && d.file.Generate.SourceAlias != "" { // that field does not apply to an adopted connector
 		values.set("generate", "sourceAlias", settings[mm2config.KeySourceAlias])
+		merged.file.Generate.SourceAlias = settings[mm2config.KeySourceAlias]
 	}
 	if len(now.Rename) > 0 {
 		values["rename"] = encoded(now.Rename)
 	}
 	if now.Name != d.connectorName() {
 		values.set("connector", "name", now.Name)
+	}
+	merged.file.Generate.Config = settings
+	if later, err := merged.inService(known); err != nil || !maps.Equal(later.Config, now.Config) {
+		return nil
 	}
 	return encoded(values)
 }

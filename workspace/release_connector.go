@@ -13,7 +13,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -52,7 +51,11 @@ func (r Release) find(ctx context.Context, name string, d *Declaration, store *s
 	if l.stated != nil && recordOf(store, *l.stated) == nil { // a dry run may be saving its discovery
 		return known, nil
 	}
-	return known, explainDenied(store.SaveDiscovered(ctx, key, known))
+	err = store.SaveDiscovered(ctx, key, known)
+	if err == nil && l.earlierKey != "" {
+		err = store.DeleteDiscovered(ctx, l.earlierKey)
+	}
+	return known, explainDenied(err)
 }
 
 // stated returns the connector of a declaration that has its whole config. Otherwise it returns nil.
@@ -79,14 +82,25 @@ type locator struct {
 	store      *statetopic.Store
 	stated     *statetopic.Copy // see [Declaration.stated]
 	isApproved bool
+	earlierKey string // under which the connector was found
 }
 
-func (l locator) findUnsaved(ctx context.Context) (statetopic.Discovered, error) {
+func (l *locator) findUnsaved(ctx context.Context) (statetopic.Discovered, error) {
 	now := l.existingIn(ctx, l.store)
-	if known, found, err := l.findUnderOtherKey(now); found {
+	known, key, err := l.findUnderOtherKey(now)
+	if key != "" && err == nil {
+		// While the workers are replaced one by one, their address leads to both groups.
+		if err := l.checkGroup(ctx); err != nil {
+			return known, hint.NoNext(hint.Blockedf("connector %s waits until all workers are replaced: %w", l.connectorName(), err))
+		}
+		now = l.existingIn(ctx, l.store)
+		known, key, err = l.findUnderOtherKey(now)
+	}
+	if key != "" {
+		l.earlierKey = key
 		return known, err
 	}
-	hasReplacedJob := l.isApproved && (now.isRunning() || now.isUnknown())
+	hasReplacedJob := l.isApproved && !now.isMissing()
 	switch {
 	case l.stated != nil:
 		mayBeRenamed := l.isWhole() && l.file.ReplacesJob() && now.isMissing() && recordOf(l.store, *l.stated) == nil
@@ -100,15 +114,25 @@ func (l locator) findUnsaved(ctx context.Context) (statetopic.Discovered, error)
 		known, _, err := l.discover(ctx, "")
 		return known, err
 	case l.file.ReplacesJob() && !now.isInService() && !hasReplacedJob:
-		return statetopic.Discovered{}, l.explainMissingJob(now, true, errNotDiscovered)
+		return statetopic.Discovered{}, l.explainMissingJob(now, true, l.errUnknownConnector())
 	default:
 		return l.adopt(now)
 	}
 }
 
+// errUnknownConnector is for a job whose connector neither the state topic nor the workers have.
+func (l *locator) errUnknownConnector() error {
+	if !l.isApproved || strings.EqualFold(l.file.Connector.State, config.StateAbsent) {
+		return errNotDiscovered
+	}
+	err := hint.Blockedf("the cutover is approved, but neither the state topic nor the workers have connector %s", l.connectorName())
+	return hint.NoNext(hint.Fix(err, "if that cutover has stopped the job, replace flink and approve in {file} with topics and connector.start. "+
+		"Give a time just before the connector was lost, so that no record is skipped"))
+}
+
 // findUnderOtherKey returns what was saved for the same copy before the release's name, or its workers, have changed.
 // It fails if that change has left a running connector behind.
-func (l locator) findUnderOtherKey(now existing) (_ statetopic.Discovered, found bool, _ error) {
+func (l *locator) findUnderOtherKey(now existing) (_ statetopic.Discovered, key string, _ error) {
 	for key, saved := range collect.InOrder(l.store.AllDiscovered()) {
 		if saved.Connector.Name != l.connectorName() {
 			continue
@@ -118,19 +142,23 @@ func (l locator) findUnderOtherKey(now existing) (_ statetopic.Discovered, found
 			continue
 		}
 		shouldRun := strings.EqualFold(cmp.Or(l.file.Connector.State, string(statetopic.Running)), string(statetopic.Running))
+		shouldRun = shouldRun && record.Phase == statetopic.Running
+		hasConnector := now.record != nil && now.record.Key == record.Key
 		switch {
-		case now.record != nil && now.record.Key == record.Key: // the same workers have another address
-			return saved, true, l.checkSavedJob(saved)
+		case hasConnector && shouldRun && !now.isRunning(): // the connector has moved away from these workers
+			return saved, key, l.errLeftBehind(key)
+		case hasConnector: // the same workers have another address
+			return saved, key, l.checkSavedJob(saved)
 		case now.infoErr == nil || !l.isSameCopy(saved, record):
 		case now.isUnknown():
-			return saved, true, now.infoErr
-		case record.Phase == statetopic.Running && shouldRun:
-			return saved, true, l.errLeftBehind(key)
+			return saved, key, now.infoErr
+		case shouldRun:
+			return saved, key, l.errLeftBehind(key)
 		default:
-			return saved, true, nil
+			return saved, key, nil
 		}
 	}
-	return statetopic.Discovered{}, false, nil
+	return statetopic.Discovered{}, "", nil
 }
 
 // shouldExist reports whether a record, which may be nil, is that of a connector in service whose copy has not ended.
@@ -139,7 +167,7 @@ func shouldExist(r *statetopic.Record) bool {
 }
 
 // isSameCopy reports whether a saved connector is the declared one. Another release may use its name for another copy.
-func (l locator) isSameCopy(saved statetopic.Discovered, record *statetopic.Record) bool {
+func (l *locator) isSameCopy(saved statetopic.Discovered, record *statetopic.Record) bool {
 	if l.stated != nil {
 		own := recordOf(l.store, *l.stated)
 		return own != nil && own.Key == record.Key
@@ -162,7 +190,7 @@ func (l locator) isSameCopy(saved statetopic.Discovered, record *statetopic.Reco
 }
 
 // errLeftBehind says that the connector belongs to the workers in a key of [Release.keyOf].
-func (l locator) errLeftBehind(key string) error {
+func (l *locator) errLeftBehind(key string) error {
 	release, rest, _ := strings.Cut(key, "/")
 	group, _, _ := strings.Cut(rest, "/")
 	changed := "name or workers.groupId has changed, and the connector belongs to the workers of group " + group
@@ -198,12 +226,7 @@ func (d *Declaration) adopt(now existing) (statetopic.Discovered, error) {
 	if err != nil {
 		return known, err
 	}
-	secrets := preflight.PlaintextSecrets(info.Config)
-	for key, value := range info.Config {
-		if mm2config.IsMask(value) {
-			secrets = append(secrets, key)
-		}
-	}
+	secrets := secretKeys(info.Config)
 	known.Connector.Config = maps.Clone(info.Config)
 	delete(known.Connector.Config, "name")
 	for _, key := range secrets {
@@ -215,8 +238,7 @@ func (d *Declaration) adopt(now existing) (statetopic.Discovered, error) {
 	}
 	secrets = slices.DeleteFunc(secrets, func(key string) bool { return declared.Config[key] != "" })
 	if len(secrets) > 0 {
-		slices.Sort(secrets)
-		err := hint.Blockedf("connector %s is not adopted, because its config has a secret in %s", known.Connector.Name, english.Join(slices.Compact(secrets)))
+		err := hint.Blockedf("connector %s is not adopted, because its config has a secret in %s", known.Connector.Name, english.Join(secrets))
 		return known, hint.Fix(err, "under connector.config in {file}, give each of these keys a reference that the workers resolve, such as ${env:MM2_PASSWORD}")
 	}
 	return known, nil

@@ -97,13 +97,13 @@ func rank(first bool) int {
 }
 
 // fileHashes change with anything in the files that an update depends on. They cover secrets, and never leave the process.
-type fileHashes struct{ connector, waivers string }
+type fileHashes struct{ connector, others string }
 
 func (w *Workspace) hashOfFiles() fileHashes {
 	s := w.session()
 	return fileHashes{
 		connector: statedir.Hash(slices.Concat(encoded(map[string]string(s.Config)), []byte(s.Connector.State))),
-		waivers:   statedir.Hash(encoded(s.Accept)),
+		others:    statedir.Hash(slices.Concat(encoded(s.Accept), encoded(s.Connect.URLs), []byte(s.Connector.Start))),
 	}
 }
 

@@ -28,8 +28,7 @@ const workersStart = 10 * time.Minute
 // have joined their group. The checks would take a worker that joins later for a fault.
 // It fails after ten minutes. [Declaration.Complete] calls it before it discovers a job.
 func (d *Declaration) PrepareWorkers(ctx context.Context) error {
-	want := d.file.Workers
-	if want.Count == 0 {
+	if d.file.Workers.Count == 0 {
 		return nil
 	}
 	var p config.Problems
@@ -54,10 +53,21 @@ func (d *Declaration) PrepareWorkers(ctx context.Context) error {
 		if _, err := workers.Connectors(ctx); err != nil {
 			return err
 		}
-		return cluster.Ask(ctx, func(admin *kadm.Client) error {
-			groups, err := admin.DescribeGroups(ctx, want.Group)
-			return groupReady(groups[want.Group], err, want.Count)
-		})
+		return d.checkGroup(ctx)
+	})
+}
+
+// checkGroup returns an error unless all declared workers have joined their group.
+func (d *Declaration) checkGroup(ctx context.Context) error {
+	want := d.file.Workers
+	if want.Count == 0 {
+		return nil
+	}
+	cluster := config.CheckCluster(new(d.file.Target), "target", new(config.Problems)) // the caller has used the target
+	cluster.Extra = d.o.TargetKafka
+	return cluster.Ask(ctx, func(admin *kadm.Client) error {
+		groups, err := admin.DescribeGroups(ctx, want.Group)
+		return groupReady(groups[want.Group], err, want.Count)
 	})
 }
 

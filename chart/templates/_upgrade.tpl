@@ -36,7 +36,7 @@ With helm template and Argo CD, lookup finds nothing. The watching process then 
 {{- range $key, $text := last . }}
   {{- $copies := regexMatch "(?m)^copying: (mirrormaker2|both)$" $text }}
   {{- /* Broken workers cannot stop a connector, so the values decide. */}}
-  {{- $shouldCopy := and (regexMatch "(?m)^stage: (failed|unknown)$" $text) (eq (dig $key "connector" "state" "running" $all | lower) "running") }}
+  {{- $shouldCopy := and (regexMatch "(?m)^stage: (failed|unknown|unreadable)$" $text) (eq (dig $key "connector" "state" "running" $all | lower) "running") }}
   {{- if and (not (contains "." $key)) (or $copies $shouldCopy) }}{{ $running = append $running $key }}{{ end }}
 {{- end }}
 {{- join ", " $running }}

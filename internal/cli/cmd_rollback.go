@@ -219,7 +219,7 @@ func jobRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) {
 	for _, p := range back.Boundary.ResumeAt {
 		tables.Line(w, p.TopicPartition, p.Next)
 	}
-	fmt.Fprintln(w, "\nall connectors of the job are STOPPED, and these are their lowest offsets: resumeAt in boundary.json")
+	fmt.Fprintln(w, "\nall connectors of the job are STOPPED, and these are their lowest offsets. Resume Flink there; boundary.json has them in resumeAt")
 	return boundaryRows(io.Discard, back)
 }
 

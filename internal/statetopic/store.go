@@ -319,6 +319,11 @@ func (s *Store) SaveDiscovered(ctx context.Context, key string, d Discovered) er
 	return s.write(ctx, discoveredPrefix+key, value)
 }
 
+// DeleteDiscovered removes what was saved under a key.
+func (s *Store) DeleteDiscovered(ctx context.Context, key string) error {
+	return s.write(ctx, discoveredPrefix+key, nil)
+}
+
 // SaveRecord writes a record, and creates the topic if needed.
 func (s *Store) SaveRecord(ctx context.Context, r Record) error {
 	value, err := json.Marshal(r)
