@@ -12,6 +12,7 @@ metadata:
   annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous # the claim outlives the last Job
 spec:
   accessModes: [{{ .Values.state.accessMode }}]
   {{- with .Values.state.storageClass }}

@@ -134,6 +134,14 @@ func TestJobs_AreLeftOutOfTheStatusOfArgoCD(t *testing.T) {
 	}
 }
 
+func TestVolume_KeepsArgoCDSyncedAfterTheLastJob(t *testing.T) {
+	t.Parallel()
+	got := named[*core.PersistentVolumeClaim](t, render(t, entries()...), "release-migration-state").Annotations
+	if got["argocd.argoproj.io/compare-options"] != "IgnoreExtraneous" {
+		t.Errorf("the annotations are %v, want the kept claim left out of the comparison", got)
+	}
+}
+
 func TestApply_OnlyJobsHaveTheVolume(t *testing.T) {
 	t.Parallel()
 	watcher := pods(render(t, entries()...))["release-watch"]
