@@ -271,7 +271,8 @@
       description: The status command names the cause and the next step.
       runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrormigrationfailed
       summary: Migration {{ $labels.migration }} needs attention
-    expr: max by (namespace, job, migration) (flinkmm2_stage{namespace="__NAMESPACE__",job="__NAME__-migration",stage=~"failed|overtaken|astray"})
+    expr: max by (namespace, job, migration) (flinkmm2_stage{namespace="__NAMESPACE__",job="__NAME__-migration",stage=~"failed|overtaken|astray"}
+      or flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason="uncovered-topic"})
       > 0 unless on (namespace, job, migration) (flinkmm2_failure{namespace="__NAMESPACE__",job="__NAME__-migration",reason=~"proof|connector|stalled|no-progress|open-transaction|falls-behind|comparison-behind|retention|no-files"}
       or flinkmm2_disrupted{namespace="__NAMESPACE__",job="__NAME__-migration"} >
       0)

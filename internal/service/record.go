@@ -46,6 +46,9 @@ func (s *state) findRecord() (err error) {
 	if s.record.Topics == nil {
 		s.record.Topics = map[string]statetopic.Topic{}
 	}
+	if s.record.Phase == statetopic.Cutover && s.isManaged() { // the old job has written to these topics since their rollback
+		maps.DeleteFunc(s.record.Topics, func(_ string, t statetopic.Topic) bool { return t.Ends != nil && !t.LeftBehind && !t.Removed })
+	}
 	if s.record.Key == "" {
 		s.record.Key = s.Name + "/"
 		if topics := s.selected(s.effective()); len(topics) > 0 {
