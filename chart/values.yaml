@@ -17,7 +17,7 @@ images:
 # --- The migrations ---
 
 # One entry for each copy. Its key names its connector, and its directory below /state/migrations, so never rename it.
-# An entry takes source and the values of the next two sections. Removing it ends its watch, but not its connector.
+# An entry takes source and the values of the next two sections. Removing it never ends its copy. Only with apply is that copy then reported.
 # Do not remove an entry while nothing copies its topics: other cutovers wait until you finish its cutover or its rollback.
 #
 #   migrations:

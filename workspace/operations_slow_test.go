@@ -47,6 +47,23 @@ func TestRepair_SkipsARecordThatTheTargetRefuses(t *testing.T) {
 	}
 }
 
+func TestRepair_SkipsARecordWhileItsRestartedTaskIsRunning(t *testing.T) {
+	s := newCopy(t, "earliest")
+	s.edit("producer.override.max.request.size", "100000")
+	s.approve(migration.UpdateOptions{})
+	s.must(s.client(s.Source).ProduceSync(t.Context(), &kgo.Record{Topic: s.name, Value: make([]byte, 200_000)}).FirstErr())
+	s.expect(migration.StageFailed, migration.ExitNoProgress, "update --dry-run --repair")
+	s.waiveBlocking(repair, "connector/records-lost")
+	before, err := s.open().UpdateWith(t.Context(), repair)
+	s.must(err)
+	s.Worker.Inject(connecttest.SilencePartition{Topic: s.name})
+	_, err = s.open().UpdateWith(t.Context(), migration.UpdateOptions{Unattended: true, OnlyRestart: true})
+	s.must(err)
+	if after, err := s.open().UpdateWith(t.Context(), repair); err != nil || after.Digest != before.Digest {
+		t.Errorf("got %+v and %v, want the same repair as before the restart", after, err)
+	}
+}
+
 func TestRepair_SkipsOnlyTheRecordThatAWaiverNames(t *testing.T) {
 	s := newIdleClone(t)
 	second := s.sourceEnd("orders") + 6

@@ -190,6 +190,7 @@ func (l *locator) isSameCopy(saved statetopic.Discovered, record *statetopic.Rec
 }
 
 // errLeftBehind says that the connector belongs to the workers in a key of [Release.keyOf].
+// The chart's _upgrade.tpl looks for its first words in the status.
 func (l *locator) errLeftBehind(key string) error {
 	release, rest, _ := strings.Cut(key, "/")
 	group, _, _ := strings.Cut(rest, "/")

@@ -2,6 +2,7 @@ package chart
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -101,6 +102,46 @@ func (p *Pod) completeWithoutVolume(ctx context.Context, name string) (bool, err
 	p.completed[name] = p.pathOf(name)
 	p.target = p.pathOf(name)
 	return true, nil
+}
+
+// completeAsAdopted writes the file that the watching process has, if that process has adopted the connector after the loss of
+// the state topic. With the journal, an update would not have the digest in the status. It reports whether it has done so.
+func (p *Pod) completeAsAdopted(ctx context.Context) bool {
+	if !p.applies || !p.hasStarted(p.name) {
+		return false
+	}
+	dir := filepath.Join(p.dirOf(p.name), statedir.Jobs, "adopted")
+	path := filepath.Join(dir, config.FileName)
+	if p.asRelease().Complete(ctx, p.name, path) != nil || setStateDir(path, dir) != nil { // the command reports the same cause
+		return false
+	}
+	if s := p.statusAt(ctx, path); s == nil || !s.InService || s.Plan != "" {
+		return false
+	}
+	p.completed[p.name] = path
+	p.target = path
+	return true
+}
+
+// setStateDir changes state.dir in a migration file that the program has written.
+func setStateDir(path, dir string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	var file map[string]json.RawMessage
+	if err := json.Unmarshal(text, &file); err != nil {
+		return err
+	}
+	var section map[string]string
+	if err := json.Unmarshal(file["state"], &section); err != nil {
+		return err
+	}
+	section["dir"] = dir
+	if file["state"], err = json.Marshal(section); err != nil {
+		return err
+	}
+	return statedir.Write(path, file)
 }
 
 // statusWithoutVolume returns the status of the pod's migration, if completeWithoutVolume can write its file. Otherwise it returns nil.
@@ -245,6 +286,8 @@ func (p *Pod) prepare(ctx context.Context, o workspace.CompleteOptions) error {
 		p.pinIfApplied(ctx, p.name)
 	}
 	switch {
+	case p.asked.Name == "update" && p.completeAsAdopted(ctx):
+		return nil
 	case p.isUpdate():
 		p.wordAsUpdate()
 		return p.complete(ctx, p.name, workspace.CompleteOptions{Update: true})

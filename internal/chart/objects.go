@@ -69,7 +69,7 @@ type values struct {
 	Wanted     []string         `json:"wanted"` // the names of the Jobs
 	Migrations map[string]entry `json:"migrations"`
 	Workers    workers          `json:"workers"`
-	// Apply is nil with a chart that does not know generate.config.
+	// Apply is nil with an earlier chart.
 	Apply *bool `json:"apply"`
 }
 
@@ -91,6 +91,13 @@ func (p *Pod) entry(name string) entry {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.values.Migrations[name]
+}
+
+// hasCurrentChart reports whether the chart takes the values generate.config and restart.
+func (p *Pod) hasCurrentChart() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.values.Apply != nil
 }
 
 func (p *Pod) setValues(v values) {

@@ -15,10 +15,7 @@ const valuesKind = "values"
 
 // offerOf returns the result of [workspace.Declaration.Values] as a part of the values file. It returns nil if there is nothing to add.
 func (p *Pod) offerOf(name string, fields json.RawMessage) *string {
-	p.mu.Lock()
-	chartTakesThem := p.values.Apply != nil
-	p.mu.Unlock()
-	if len(fields) == 0 || !p.applies || !chartTakesThem {
+	if len(fields) == 0 || !p.applies || !p.hasCurrentChart() {
 		return nil
 	}
 	text, err := yaml.JSONToYAML(fields)

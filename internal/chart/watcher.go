@@ -13,6 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -210,6 +212,9 @@ func StateOf(r migration.Round, word func(error) string) []string {
 // describe returns the state of a migration, with its problems and any change that is not applied.
 func (w *watcher) describe(ctx context.Context, r migration.Round) state {
 	s := state(StateOf(r, func(err error) string { return w.Program.Describe(r.Name, err) }))
+	if errors.Is(r.Unreadable, kerr.SaslAuthenticationFailed) && w.hasCurrentChart() {
+		s.add("next", fmt.Sprintf("set {restart: %q} at the top level of the values, once the Secret has the right login", now()))
+	}
 	if r.Status == nil || r.Status.Failure == migration.FailureNoFiles {
 		return s
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -438,7 +437,12 @@ func (u *updater) digest() (string, error) {
 	for _, r := range u.Rewinds {
 		rewinds = append(rewinds, r.identity)
 	}
-	actions := collect.Without(u.Actions, func(a Action) bool { return a == Restart }) // a task can fail at any time
+	var actions []Action
+	for _, a := range u.Actions {
+		if a != Restart { // a task can fail at any time
+			actions = append(actions, a)
+		}
+	}
 	text, err := json.Marshal(struct {
 		Connector, Origin, Revision, Start string
 		HeldAt                             time.Time

@@ -91,6 +91,12 @@ func TestValues_AreOfferedForAnEntryThatOutlivesItsKeyAndTheStateTopic(t *testin
 	if diff := cmp.Diff(before, r.config("orders")); diff != "" {
 		t.Errorf("the offered values have changed the config:\n%s", diff)
 	}
+
+	// The Job has the journal, and the watching process does not.
+	must(t, r.workers().Stop(t.Context(), "orders"))
+	r.follow(r.awaitStatus("orders", "^needs an approval: start the connector"))
+	r.run("orders update", 0, "updated")
+	r.awaitStatus("orders", settled...)
 }
 
 func TestApply_ReportsTheConnectorOfTheLastEntry(t *testing.T) {

@@ -81,10 +81,10 @@ func (o *operations) skipRecord() {
 
 func (o *operations) rotateSecret() {
 	o.setPassword("the-second-secret")
-	o.awaitStatus("orders", "problem: ", "SASL")
+	status := o.awaitStatus("orders", "SASL", "next: ")
 	o.requireLiveWatcher()
 	before := o.workers()
-	o.commit("restart: second-secret").want()
+	o.follow(status, "restart").want()
 	await(o.t, "the old worker to end", func() bool { return !strings.Contains(fmt.Sprint(o.workers()), before[0]) })
 	o.orders.count(o.t)
 	o.awaitSettled("orders")

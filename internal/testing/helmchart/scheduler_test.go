@@ -152,7 +152,8 @@ func (c *crowd) tryOtherMethods() {
 	name := c.names[1]
 	comparison := c.follow(stop(name), "watch --within").log(name + "/watch")
 	c.says(comparison, "rolled back (records: proven)", "missing 0, altered 0, out of order 0, duplicates 0")
-	status := c.says(c.commit("migrations: {%s: {step: status}}", name).log(name+"/status"), "rolled-back")
+	status := c.says(c.commit("migrations: {%s: {step: status}}", name).want(name+"/status fails"), "rolled-back", "nothing has been copied")
+	c.shell("kubectl delete job -l flink-mm2/step=status") // no other Job may fail
 	again := c.follow(status, "rollback").want(name + "/rollback")
 	c.says(c.follow(again, "rollback --commit-group", "GROUP", "resume-"+name).want(name+"/rollback"), "committed and read back")
 	c.says(c.commit("step: status").want("status"), "first", "halted", name)
