@@ -30,7 +30,8 @@ flink: {savepointDir: "file://%s"}
 migrations: {orders: null, invoices: {flink: {job: copy-invoices}}}
 connect: {calm: 5s}
 jobs: {envFrom: []}
-workers: {antiAffinity: preferred}
+# The two charts' files differ in the memory, and a change of it replaces the workers.
+workers: {antiAffinity: preferred, resources: {requests: {memory: 2Gi}, limits: {memory: 2Gi}}}
 `, releasedImage, savepointDir)
 	invoices := r.startCopy("invoices")
 
