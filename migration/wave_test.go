@@ -353,6 +353,9 @@ func TestReconfigureWaitsWhileTheWorkerAppliesTheConfig(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWaves(t, nil)
+			if c.want == nil {
+				w.options = append(w.options, migration.WithReadBackTimeout(time.Minute))
+			}
 			w.otherConnect = reloading{fastConnect{w.connect}, new(atomic.Int32), c.states}
 			if _, err := w.migration(w.source.admin).Reconfigure(t.Context(), w.first, migration.ReconfigureOptions{}); !errors.Is(err, c.want) {
 				t.Errorf("got %v, want %v", err, c.want)
@@ -368,6 +371,7 @@ func TestStartWaitsWhileTheWorkersRejoinTheirGroup(t *testing.T) {
 	second := w.secondApplied()
 	reads := new(atomic.Int32)
 	reads.Store(1)
+	w.options = append(w.options, migration.WithReadBackTimeout(time.Minute))
 	w.otherConnect = reloading{fastConnect{w.connect}, reads, slices.Repeat([]connectrest.State{connectrest.StateUnassigned}, 3)}
 	if _, err := w.migration(w.source.admin).Start(t.Context(), second, migration.Approval{Digest: second.Digest, By: "li"}); err != nil {
 		t.Error(err)
