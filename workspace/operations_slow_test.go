@@ -38,8 +38,11 @@ func TestRepair_SkipsARecordThatTheTargetRefuses(t *testing.T) {
 	draft, _ := s.approve(repair)
 	wantNote(t, draft.Notes, fmt.Sprintf("offset %d of audit-0 is skipped", offset))
 	s.wantTargetEnd(offset + 5)
-	_, err := s.open().Watch(t.Context(), workspace.WatchOptions{FromStart: true})
+	whole, err := s.open().Watch(t.Context(), workspace.WatchOptions{FromStart: true})
 	s.must(err)
+	if p := whole.Partitions[0]; p.Copied != offset+5 || p.Foreign > 0 {
+		t.Errorf("got %+v, want %d copies and no other record", p, offset+5)
+	}
 	status := s.expect(migration.StageProven, 0, "")
 	wantNote(t, status.Why, fmt.Sprintf("skipped with a waiver: audit-0@%d", offset))
 	if status.Lost != 1 {

@@ -283,6 +283,7 @@ func (u *updater) hasIdleConfig() bool {
 // run leaves the connector copying with the wanted config, or else with the old one.
 func (u *updater) run(ctx context.Context) error {
 	hadFailed := FailureOf(u.status, u.live) != ""
+	hadFailedOnRecord := u.failsOnRecord()
 	changes := len(u.Keys) > 0 || u.wasInterrupted // that update may have replaced a secret
 	canRestore := changes && !u.does(Create) && !u.isNew
 	var cause error
@@ -304,6 +305,7 @@ func (u *updater) run(ctx context.Context) error {
 		cause = u.requestRestart(ctx)
 	case changes || !maps.Equal(u.live, u.wanted):
 		cause = u.put(ctx, u.wanted)
+		hadFailedOnRecord = hadFailedOnRecord && cause == nil
 	default:
 		return nil
 	}
@@ -313,10 +315,10 @@ func (u *updater) run(ctx context.Context) error {
 	if u.Idle && idleSize >= 0 && u.targetSize(ctx) > idleSize { // the backlog was copied before the first measurement
 		u.Idle, u.Copied = false, true
 	}
-	switch {
+	switch oldIsNoBetter := hadFailedOnRecord && u.failsOnRecord() && len(u.Added) == 0; {
 	case cause == nil:
 		return nil
-	case canRestore:
+	case canRestore && !oldIsNoBetter:
 		return u.restore(ctx, cause, hadFailed)
 	case ctx.Err() != nil:
 		return cause
@@ -325,6 +327,9 @@ func (u *updater) run(ctx context.Context) error {
 		return err
 	}
 	notCopying := restapi.WithText(outcome.ErrNoProgress, "the connector is updated, but it does not copy: "+cause.Error())
+	if u.failsOnRecord() {
+		return hint.Next(notCopying, findRecord)
+	}
 	if FailureOf(u.status, u.live) != "" {
 		return hint.Next(notCopying, "{run:update --dry-run}, to restart what has failed, after you fix the cause")
 	}

@@ -150,6 +150,7 @@ func (s *state) compareAgain(ctx context.Context, topics []*topic, chosen func(*
 	}
 	byName := topicsByName(topics)
 	var done []proof.PartitionReport
+	beforeSkip := map[offsetmap.TopicPartition]int64{} // counts the copies before a skipped record
 	for deadline := time.Now().Add(o.Within); len(due) > 0; {
 		reports, _, err := p.run(ctx, due, max(time.Until(deadline), quietPass))
 		if err != nil {
@@ -161,16 +162,28 @@ func (s *state) compareAgain(ctx context.Context, topics []*topic, chosen func(*
 			later, found := t.laterStart(r)
 			if first := firstLacking(r); slices.Contains(t.Repaired[r.Source.Partition].Skipped, first) {
 				later, found = statetopic.Position{Source: first + 1, Target: valueOf(r.TargetEnd)}, true
+				beforeSkip[r.Source] += s.count(ctx, r.Source, valueOf(r.Next), first)
 			}
 			if found {
 				due = append(due, s.partitionAt(t, r.Source.Partition, startAt(later), valueOf(r.End)))
 				continue
 			}
 			s.noteWhole(t, r)
-			done = append(done, r)
+			done = append(done, withEarlierCopies(r, beforeSkip[r.Source]))
 		}
 	}
 	return done, nil
+}
+
+// withEarlierCopies adds the copies of the records before its start to a report, which has taken them for foreign records.
+func withEarlierCopies(r proof.PartitionReport, n int64) proof.PartitionReport {
+	r.Counts.Source += n
+	r.Counts.Copied += n
+	r.Counts.Foreign = max(0, r.Counts.Foreign-n)
+	if n > 0 && r.Outcome == proof.PartitionNothingToCopy {
+		r.Outcome = proof.PartitionProven
+	}
+	return r
 }
 
 // isPartial reports whether the topic has copies from before its adoption that were never compared.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,12 +23,17 @@ import (
 
 // This file lets a repair skip a record that the target will never take. Only a waiver that names the record allows that.
 
-// The producer fails with these exceptions because of one record.
-const (
-	tooLarge         = "RecordTooLargeException"
-	invalidRecord    = "InvalidRecordException"
-	invalidTimestamp = "InvalidTimestampException"
-)
+// tooLarge is the producer's exception for a record above any limit.
+const tooLarge = "RecordTooLargeException"
+
+// refusedBatch matches the failures of the records in a batch that the broker has refused because of one of them.
+var refusedBatch = regexp.MustCompile(`InvalidRecordException|InvalidTimestampException|part of a batch which had`)
+
+// isolateRecord says how the valid records before that one are copied.
+const isolateRecord = "if the target will never take that record, first set " + mm2config.KeyBatchSize + " to 0 with an update, " +
+	"which copies the records before it. A repair then names it. Restore the setting afterwards"
+
+const findRecord = "{run:update --dry-run --repair}, to find the record that the target refuses"
 
 // traces returns the stack traces of the failed tasks.
 func (s *state) traces() string {
@@ -41,7 +47,7 @@ func (s *state) traces() string {
 // failsOnRecord reports whether a task has failed because of one record.
 func (s *state) failsOnRecord() bool {
 	traces := s.traces()
-	return strings.Contains(traces, tooLarge) || strings.Contains(traces, invalidRecord) || strings.Contains(traces, invalidTimestamp)
+	return strings.Contains(traces, tooLarge) || refusedBatch.MatchString(traces)
 }
 
 func scopeOf(tp offsetmap.TopicPartition, offset int64) string {
@@ -82,6 +88,9 @@ func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []pr
 			u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scopeOfSkip(r.Source, record.Offset),
 				"the record at offset %d of %s cannot be copied, because %s. With a waiver, the repair skips this one record instead", record.Offset, r.Source, reason))
 		}
+	}
+	if len(u.losses) == 0 && refusedBatch.MatchString(u.traces()) {
+		u.note("the broker has refused a whole batch because of one record, such as one without a key in a compacted topic: %s", isolateRecord)
 	}
 	return nil
 }

@@ -293,6 +293,7 @@ func (s *state) judgeConnector(f *Facts, topics []*topic) {
 	isStarting := s.Cutover != nil && !s.isIn(cmp.Or(s.stored, s.local)) && s.Now().Sub(s.record.ChangedAt) < s.StartWait
 	switch phase := s.phase(); {
 	case s.isUpdating():
+		f.Doubt = cmp.Or(FailureOf(s.status, s.live), f.Doubt)
 	case !s.exists && phase == statetopic.Stopped:
 		f.Found.add(Deleted, "the workers do not have the stopped connector %s: it was deleted, or is on other workers", s.Name)
 	case !s.exists && phase != statetopic.Absent:

@@ -43,8 +43,6 @@ func producerFix(failure string, config connectrest.Config) string {
 	case strings.Contains(failure, tooLarge):
 		return fmt.Sprintf(" Set %s and %s in the connector's config to twice the record's size. "+
 			"If the broker has refused the record, raise the target topic's max.message.bytes", mm2config.KeyRequestSize, mm2config.KeyBufferMemory)
-	case strings.Contains(failure, invalidRecord), strings.Contains(failure, invalidTimestamp):
-		return fmt.Sprintf(" The broker refuses a whole batch for one record. If the repair names no record, set %s to 0 with an update, and repeat the repair. Then restore that setting", mm2config.KeyBatchSize)
 	case strings.Contains(failure, "ClusterAuthorizationException") && config[mm2config.KeyIdempotence] == "true":
 		return fmt.Sprintf(" Give the workers' login the Write ACL on the target topics. If it has that, set %s to false", mm2config.KeyIdempotence)
 	}

@@ -147,6 +147,7 @@ const (
 
 // restart restarts what has failed, and waits until it has run for a moment.
 func (u *updater) restart(ctx context.Context) error {
+	mayFailLater := u.failsOnRecord()
 	if err := u.requestRestart(ctx); err != nil {
 		return err
 	}
@@ -161,10 +162,17 @@ func (u *updater) restart(ctx context.Context) error {
 		}
 		return u.Now().Sub(since) >= patience, nil
 	})
-	if err != nil && ctx.Err() == nil {
-		return hint.Next(restapi.WithText(outcome.ErrNoProgress, "the restart has not helped: "+err.Error()), "{run:update --dry-run}, after you fix the cause")
+	if err == nil && mayFailLater && !u.req.Unattended { // the watching process sees that in its next round
+		err = u.awaitCopying(ctx, true)
 	}
-	return err
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	err = restapi.WithText(outcome.ErrNoProgress, "the restart has not helped: "+err.Error())
+	if u.failsOnRecord() {
+		return hint.Next(err, findRecord)
+	}
+	return hint.Next(err, "{run:update --dry-run}, after you fix the cause")
 }
 
 // errNoTasks means that the connector has found no partition to copy.

@@ -25,6 +25,7 @@ func TestTasksOfAnOperator(t *testing.T) {
 	s.cutOver(100_000)
 	for _, task := range []event{
 		{"skipped record", (*operator).skipRecord},
+		{"skipped record inside a batch", (*operator).skipInsideBatch},
 		{"rotated secret", (*operator).rotateSecret},
 		{"other workers", (*operator).moveConnector},
 		{"second cutover after an added topic", (*operator).cutOverAgain},
@@ -70,6 +71,26 @@ func (o *operator) skipRecord() {
 	o.run(0, "-f", fileOf("orders"), "watch", "--from-start")
 	o.wantText(o.run(0, "-f", fileOf("orders"), "status"), fmt.Sprint("orders-0@", large.Offset))
 	o.wantText(o.run(0, "-f", directory, "status"), "accepted loss: 1 offset")
+	o.checkCount()
+}
+
+// skipInsideBatch gets past a record without a key, for which a compacted target refuses its whole batch.
+func (o *operator) skipInsideBatch() {
+	const name = "payments"
+	o.setTopicConfig(o.site.target, name, "min.compaction.lag.ms", "86400000")
+	o.setTopicConfig(o.site.target, name, "cleanup.policy", "compact")
+	o.stopByHand(name)
+	o.load.write(10, name)
+	must(o.t, o.load.producer.ProduceSync(o.t.Context(), &kgo.Record{Topic: name, Value: []byte("{}")}).FirstErr())
+	o.load.write(10, name)
+	must(o.t, o.site.connect.Resume(o.t.Context(), name))
+	o.awaitTask(name, connectrest.StateFailed)
+	o.wantText(o.run(0, "-f", fileOf(name), "update", "--dry-run", "--repair"), "batch.size to 0")
+	o.configure(name, map[string]string{"producer.override.batch.size": "0"})
+	digest := o.digest(o.run(0, "-f", fileOf(name), "update", "--dry-run"))
+	o.wantText(o.run(6, "-f", fileOf(name), "update", "--by", "li", "--approve", digest), "--repair")
+	o.addWaivers(name, o.run(3, "-f", fileOf(name), "update", "--dry-run", "--repair"))
+	o.approve(name, "update", "--repair")
 	o.checkCount()
 }
 
