@@ -120,6 +120,7 @@ func TestUpdate_MovesAStoppedConnectorExactly(t *testing.T) {
 }
 
 func TestStatus_ReportsATopicThatARollbackLeavesUntilAConnectorContinuesIt(t *testing.T) {
+	t.Parallel()
 	for _, isNewCopy := range []bool{true, false} {
 		t.Run(fmt.Sprint("new copy: ", isNewCopy), func(t *testing.T) {
 			heir := newCopy(t, "latest")

@@ -53,11 +53,12 @@ func ByCheck(findings []offsetmap.Finding, reader hint.Reader) map[string]string
 func (f Filler) For(findings []offsetmap.Finding, reader hint.Reader) []Remedy {
 	type key struct{ check, text string }
 	out, at := []Remedy{}, map[key]int{}
-	for n, text := range worded(findings, reader) {
+	texts := worded(findings, reader)
+	for n, finding := range findings {
+		text := texts[n]
 		if text == "" {
 			continue
 		}
-		finding := findings[n]
 		if finding.Check == checkid.TargetMaxMessageBytes {
 			text = withSize(text, finding)
 		}

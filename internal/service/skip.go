@@ -30,8 +30,8 @@ const tooLarge = "RecordTooLargeException"
 var refusedBatch = regexp.MustCompile(`InvalidRecordException|InvalidTimestampException|part of a batch which had`)
 
 // isolateRecord says how the valid records before that one are copied.
-const isolateRecord = "if the target will never take that record, first set " + mm2config.KeyBatchSize + " to 0 with an update, " +
-	"which copies the records before it. A repair then names it. Restore the setting afterwards"
+const isolateRecord = "the broker refuses a whole batch because of one record, such as one without a key in a compacted topic. To skip that record, set " +
+	mm2config.KeyBatchSize + " to 0, and approve a repair, which copies the records before it. The next repair names it. Restore the setting afterwards"
 
 const findRecord = "{run:update --dry-run --repair}, to find the record that the target refuses"
 
@@ -90,7 +90,7 @@ func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []pr
 		}
 	}
 	if len(u.losses) == 0 && refusedBatch.MatchString(u.traces()) {
-		u.note("the broker has refused a whole batch because of one record, such as one without a key in a compacted topic: %s", isolateRecord)
+		u.note("%s", isolateRecord)
 	}
 	return nil
 }

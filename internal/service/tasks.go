@@ -43,6 +43,8 @@ func producerFix(failure string, config connectrest.Config) string {
 	case strings.Contains(failure, tooLarge):
 		return fmt.Sprintf(" Set %s and %s in the connector's config to twice the record's size. "+
 			"If the broker has refused the record, raise the target topic's max.message.bytes", mm2config.KeyRequestSize, mm2config.KeyBufferMemory)
+	case refusedBatch.MatchString(failure) && config[mm2config.KeyBatchSize] != "0":
+		return "; " + isolateRecord
 	case strings.Contains(failure, "ClusterAuthorizationException") && config[mm2config.KeyIdempotence] == "true":
 		return fmt.Sprintf(" Give the workers' login the Write ACL on the target topics. If it has that, set %s to false", mm2config.KeyIdempotence)
 	}

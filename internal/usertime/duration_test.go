@@ -6,8 +6,8 @@ import (
 )
 
 func TestParseDuration_ReadsDays(t *testing.T) {
-	for text, hours := range map[string]time.Duration{"4d": 96, "1d12h": 36, "1.5d": 36, "3 days": 72, "120m": 2, "0d": 0} {
-		if got, err := ParseDuration(text); err != nil || got != hours*time.Hour {
+	for text, hours := range map[string]int{"4d": 96, "1d12h": 36, "1.5d": 36, "3 days": 72, "120m": 2, "0d": 0} {
+		if got, err := ParseDuration(text); err != nil || got != time.Duration(hours)*time.Hour {
 			t.Errorf("%q gives %s and %v, want %d hours", text, got, err, hours)
 		}
 	}
