@@ -30,8 +30,9 @@ const tooLarge = "RecordTooLargeException"
 var refusedBatch = regexp.MustCompile(`InvalidRecordException|InvalidTimestampException|part of a batch which had`)
 
 // isolateRecord says how the valid records before that one are copied.
-const isolateRecord = "the broker refuses a whole batch because of one record, such as one without a key in a compacted topic. To skip that record, set " +
-	mm2config.KeyBatchSize + " to 0, and approve a repair, which copies the records before it. The next repair names it. Restore the setting afterwards"
+const isolateRecord = "the broker refuses a whole batch because of one record, such as one without a key in a compacted topic. " +
+	"To skip that record, set " + mm2config.KeyBatchSize + " to 0 without compression, and approve a repair, which copies the records before it. " +
+	"The next repair names it. Restore the settings afterwards"
 
 const findRecord = "{run:update --dry-run --repair}, to find the record that the target refuses"
 
@@ -84,7 +85,14 @@ func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []pr
 		if i < 0 && len(rewind.Skipped) > 0 {
 			u.Rewinds = append(u.Rewinds, *rewind)
 		}
-		if reason := u.whyRefused(record, targets[t.Target]); reason != "" {
+		reason := u.whyRefused(record, targets[t.Target])
+		if reason == "" && record != nil && u.live[mm2config.KeyBatchSize] == "0" { // a very small record still joins the batch before it
+			later, _ := log.First(ctx, record.Offset+1) // the next repair asks again
+			if why := u.whyRefused(later, targets[t.Target]); why != "" && len(later.Value) <= len(record.Value) {
+				reason = fmt.Sprintf("it shares a batch with the record at offset %d. The target refuses that one, because %s", later.Offset, why)
+			}
+		}
+		if reason != "" {
 			u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scopeOfSkip(r.Source, record.Offset),
 				"the record at offset %d of %s cannot be copied, because %s. With a waiver, the repair skips this one record instead", record.Offset, r.Source, reason))
 		}
