@@ -11,6 +11,7 @@ CONNECT_WORKER ?= 4.3.1
 FLINK ?= 1.20.5
 SCENARIOS ?= all
 REGISTRY ?=
+IMAGE ?= flinkmm2/runbook:dev
 FAULTS ?= .
 STATE ?= /flink
 TOPICS ?= 300
@@ -50,6 +51,10 @@ kubernetes: ## the Helm chart as a service, and upgrades from the released chart
 
 images: ## build the chart's two images, push them to REGISTRY, and print their values (Docker, curl; see docker/mm2/README.md)
 	@docker/images.sh '$(REGISTRY)'
+
+runbook-image: ## build only the image of the program as IMAGE (flinkmm2/runbook:dev), for GOARCH
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && CGO_ENABLED=0 go build -C examples/runbook -trimpath -ldflags '-s -w' -o "$$dir/runbook" . && \
+		docker build -q -t '$(IMAGE)' --build-arg BUILDER_PLATFORM=linux/$$(go env GOHOSTARCH) -f docker/runbook/Dockerfile "$$dir"
 
 versions: ## the cutover suite on brokers and workers of VERSIONS (3.9.2,4.3.1); prints its record counts
 	@figures=$$(mktemp) && trap 'rm -f "$$figures"' EXIT && go test -tags slow,e2e ./internal/testing/cutover -count=1 -timeout 30m \

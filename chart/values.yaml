@@ -187,7 +187,7 @@ workers:
   topologySpreadConstraints: [] # by default, the workers prefer different zones
 
 # The workers' metrics on port 18088, monitors for them and for the watching process, and the alerts and the dashboard of
-# examples/monitoring. This needs the Prometheus Operator, and a worker image that was built with JMX_EXPORTER_URL.
+# examples/monitoring. This needs the Prometheus Operator, and the metrics agent that make images adds to the worker image.
 metrics:
   enabled: false
   labels: {} # of the monitors and the rules

@@ -37,7 +37,7 @@ With helm template and Argo CD, lookup finds nothing. The watching process then 
   {{- $copies := regexMatch "(?m)^copying: (mirrormaker2|both)$" $text }}
   {{- /* Broken workers cannot stop a connector, so the values decide. */}}
   {{- $shouldCopy := and (regexMatch "(?m)^stage: (failed|unknown|unreadable)$" $text) (eq (dig $key "connector" "state" "running" $all | lower) "running") }}
-  {{- /* After a mistake that nothing has refused, the upgrade is the way back. */}}
+  {{- /* After a mistake that nothing has refused, this upgrade corrects it. */}}
   {{- $isElsewhere := contains "these workers do not have connector" $text }}
   {{- if and (not (contains "." $key)) (not $isElsewhere) (or $copies $shouldCopy) }}{{ $running = append $running $key }}{{ end }}
 {{- end }}

@@ -148,8 +148,8 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source rang
 		return err
 	}
 	var stored offsets
-	mayStandStill := u.isIdle() || u.progress.Restarts.Count > 0 // a restarted task is RUNNING until it fails again
-	if u.exists && mayStandStill {
+	mayBeStuck := u.isIdle() || u.progress.Restarts.Count > 0 // a restarted task is RUNNING until it fails again
+	if u.exists && mayBeStuck {
 		if stored, err = u.readOffsets(ctx); err != nil {
 			return err
 		}

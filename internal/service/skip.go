@@ -60,7 +60,7 @@ func scopeOfSkip(tp offsetmap.TopicPartition, offset int64) string {
 	return scopeOf(tp, offset) + ":skip"
 }
 
-// skipRefused examines the next record to copy in each partition that is rewound or stands still. It
+// skipRefused examines the next record to copy in each partition that is rewound or is not being copied. It
 // skips a record that a waiver names, and asks for that waiver if the record would fail its task.
 func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []proof.PartitionReport, stored offsets) error {
 	logs := peek.Open(ctx, u.Source.Client, kafkaread.Level(isolationOf(u.effective())), sourceNames(topics)...)

@@ -42,5 +42,7 @@
 // unclean leader elections, a lost state topic, a hanging transaction, duplicates, a slow copy and a rollback without
 // a job. For a revoked login and for rolling restarts, the alert rules keep their durations.
 //
+// Its third test skips records, rotates a secret, moves a connector, and cuts over again after an added topic.
+//
 // Neither the check of each push nor the nightly check runs "make yarn" or "make service".
 package alljobs
