@@ -150,7 +150,8 @@ func (c *crowd) tryOtherMethods() {
 
 	// The comparison ends at the rollback offsets, although the source has later records.
 	name := c.names[1]
-	comparison := c.follow(stop(name), "watch --within").log(name + "/watch")
+	c.says(stop(name), "has found no gap on the target")
+	comparison := c.commit("migrations: {%s: {step: watch --within 1m}}", name).log(name + "/watch")
 	c.says(comparison, "rolled back (records: proven)", "missing 0, altered 0, out of order 0, duplicates 0")
 	status := c.says(c.commit("migrations: {%s: {step: status}}", name).want(name+"/status fails"), "rolled-back", "nothing has been copied")
 	c.shell("kubectl delete job -l flink-mm2/step=status") // no other Job may fail
