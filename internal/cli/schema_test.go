@@ -60,6 +60,7 @@ func followSchemas(dir string, before map[string]string) error {
 			migration.RestartMarkKind:    migration.RestartMarkSchema,
 			migration.CheckpointKind:     migration.CheckpointSchema,
 			migration.AcceptanceListKind: migration.AcceptanceListSchema,
+			migration.StatusKind:         migration.StatusSchema,
 			preflight.DocumentKind:       migration.PreflightSchema,
 			translate.PlanKind:           migration.TranslationPlanSchema,
 			translate.RecordingKind:      migration.TranslationRecordingSchema,
