@@ -276,6 +276,9 @@ func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
 			s.Why = slices.Insert(s.Why, 0, p.Detail)
 		}
 	}
+	if isRolledBack := s.Stage == StageRolledBack || s.Stage == StageHandedBack; isRolledBack && s.Failure == FailureUncovered {
+		s.Next = NextStep(service.LeftBehindStep())
+	}
 	return s
 }
 
@@ -415,7 +418,7 @@ func (s *Status) stageErr() error {
 	onlyUnchecked := !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return !f.Unmade })
 	switch {
 	case s.Failure == FailureUncovered && s.Topics == nil: // a rollback has left the topic behind
-		return hint.Next(restapi.WithText(ErrNotProven, why), "{run:status}, after you add the topic to a connector, or waive its removal")
+		return hint.Next(restapi.WithText(ErrNotProven, why), "{run:status}, %s", service.LeftBehindStep().Why)
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
 	case s.Failure == FailureUnexplained, s.Failure == FailureOpenTransaction, s.Failure == FailureUncovered, s.Failure == FailureComparisonBehind:

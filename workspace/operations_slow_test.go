@@ -131,9 +131,9 @@ func TestStatus_ReportsATopicThatARollbackLeavesUntilAConnectorContinuesIt(t *te
 			s.must(err)
 			s.WriteForeign("orders") // as if the old job ran elsewhere
 			s.write("audit", 5)
-			wantNote(t, s.expect(migration.StageHandedBack, migration.ExitNotProven, "").Why, "nothing has copied topic audit")
+			wantNote(t, s.expect(migration.StageHandedBack, migration.ExitNotProven, "status").Why, "nothing has copied topic audit")
 			s.loseState()
-			s.expect(migration.StageHandedBack, migration.ExitNotProven, "")
+			s.expect(migration.StageHandedBack, migration.ExitNotProven, "status")
 			if !isNewCopy {
 				s.AddTopic("refunds")
 				heir.edit("topics", "refunds")

@@ -370,6 +370,9 @@ func (u *updater) restore(ctx context.Context, cause error, hadFailed bool) erro
 			}
 			u.record.Topics[name] = t
 		}
+		if u.does(CancelRollback) { // a new revision shows the journal that the rollback has ended
+			u.record.Revision = u.Digest
+		}
 		u.record.Phase = statetopic.Running
 		u.record.Pending = nil
 		err = u.remember(ctx)

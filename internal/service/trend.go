@@ -65,7 +65,7 @@ func (s *state) judgeQueues(ctx context.Context, all []*queue, tasksRun bool) ma
 		switch {
 		case s.isStopped() && isThreatened:
 			waits[q] = []Wait{NearRetention}
-		case !tasksRun:
+		case !tasksRun, isSticky(q.topic.progress.Partitions[q.Partition].Fault): // another problem explains the wait
 		case s.hangs(q):
 			waits[q] = []Wait{InHangingTransaction}
 		case q.hidden && s.waited(q) >= longestTransaction:
@@ -118,7 +118,8 @@ func (s *state) sampleTwice(ctx context.Context, late []*queue) (changes []chang
 			continue
 		}
 		for _, q := range late {
-			if before, found := saved.Partitions[q.String()]; found {
+			before, found := saved.Partitions[q.String()]
+			if mayHaveStalledSince := q.Next >= before.End && s.waited(q) >= stuckAfter; found && !mayHaveStalledSince {
 				changes = append(changes, change{q, before, q.Backlog, s.waited(q)})
 			}
 		}

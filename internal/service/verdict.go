@@ -126,6 +126,9 @@ var remedies = map[Kind]remedy{
 // RepairStep is the next step after a comparison has found a fault.
 func RepairStep() stage.Step { return step(commands[repair], remedies[Damaged].purpose) }
 
+// LeftBehindStep is the next step after a rollback has left a topic without a copy.
+func LeftBehindStep() stage.Step { return step(commands[look], remedies[LeftBehind].first) }
+
 func step(command, why string) stage.Step {
 	return stage.Step{Command: strings.Fields(command), Why: why}
 }
@@ -167,6 +170,9 @@ func Judge(f Facts) Verdict {
 		j.judgeInService()
 	} else {
 		j.judgeOutOfService()
+		if j.Problems.Has(LeftBehind) && len(j.Next.Command) == 0 {
+			j.Next = LeftBehindStep()
+		}
 	}
 	return j.Verdict
 }

@@ -3,6 +3,7 @@ package life
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -99,6 +100,7 @@ var preconditions = []struct {
 	{"after you have set connector.state to stopped", func(l *life) { l.setState(stopped) }},
 	{"after you have removed the topic", (*life).removeDeletedTopics},
 	{"after you fix or waive the findings", func(*life) {}}, // see resolve
+	{"or have added its waiver", (*life).waiveLeftTopics},
 	{"in a moment", func(*life) { time.Sleep(10 * time.Second) }},
 }
 
@@ -106,6 +108,17 @@ func (l *life) cancelJob() {
 	if l.jobRuns() {
 		l.note("the operator cancels the old job")
 		l.flink.Cancel()
+	}
+}
+
+var leftTopic = regexp.MustCompile(`\{check: (\S+), scope: (\S+), by: NAME`)
+
+// waiveLeftTopics adds the waivers that the status prints after a rollback.
+func (l *life) waiveLeftTopics() {
+	for _, match := range leftTopic.FindAllStringSubmatch(strings.Join(l.status().Why, "\n"), -1) {
+		l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
+			return w.Waive(offsetmap.Acceptance{Check: match[1], Scope: match[2], By: "li", Reason: "it needs no copy"})
+		}))
 	}
 }
 
