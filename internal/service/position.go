@@ -68,7 +68,8 @@ func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 	at, _ := t.position(partition)
 	f := &statetopic.Fault{At: s.Now(), Truncated: true, Located: d.First >= 0, First: d.First}
 	began, hasStart := t.began(partition)
-	if !hasStart && (at.FirstCopy == nil || d.First <= *at.FirstCopy) { // the connector may have had a backlog at its adoption
+	mayLackEarlierCopies := at.FirstCopy == nil || d.Target >= 0 && d.First <= *at.FirstCopy
+	if !hasStart && mayLackEarlierCopies { // the connector may have had a backlog at its adoption
 		f.Located = false
 	}
 	switch {
