@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -19,7 +22,7 @@ import (
 
 // This file finds the job's consumer group by its offsets, if nobody has named it. Flink does not show the name, and
 // a job's group lags by up to a checkpoint interval, so another job's group can be nearer. A group is therefore
-// recorded only if it is the only candidate, and it never blocks.
+// recorded only if the job commits offsets and there is no other candidate. It never blocks.
 
 // groupLister is the part of [*kadm.Client] that the search needs.
 type groupLister interface {
@@ -61,6 +64,29 @@ func (m *Migration) searchGroups(ctx context.Context, positions []offsetmap.Posi
 	}
 	near := nearestGroups(ctx, admin, ids, positions)
 	return near[:min(len(near), mostGroups)]
+}
+
+// committedMetric matches the offset that a Kafka source has last committed for a partition. It is negative until the first commit.
+var committedMetric = regexp.MustCompile(`\.partition\.\d+\.committedOffsets?$`)
+
+// jobCommits reports whether Flink's metrics show that the job has committed an offset, and therefore has a group.
+func (m *Migration) jobCommits(ctx context.Context, job flinkrest.Evidence) bool {
+	flink, hasMetrics := m.flink.(assess.Flink)
+	if !hasMetrics {
+		return false
+	}
+	id := valueOf(job.Job).ID
+	for _, v := range valueOf(job.Vertices) {
+		names, _ := flink.MetricNames(ctx, id, v.ID) // a failure only leaves the group unrecorded
+		names = slices.DeleteFunc(names, func(name string) bool { return !committedMetric.MatchString(name) })
+		offsets, _ := flink.Metrics(ctx, id, v.ID, names...)
+		for _, offset := range offsets {
+			if offset.Max >= 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // rereadGroups returns the current offsets of the groups that a search has found.

@@ -241,6 +241,9 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	}
 	facts := m.withResource(ctx, probe.Resurvey(ctx, *before)) // without earlier facts, this is a full survey
 	searching.Wait()
+	if req.Running && len(groups) > 0 && !m.jobCommits(ctx, valueOf(facts.Flink)) {
+		groups = nil
+	}
 	assessed.sample.Groups = idsOf(groups)
 	if !req.Running {
 		req.prior.recent.keep(facts, m.now(), len(past.Entries))

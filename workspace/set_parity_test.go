@@ -182,6 +182,8 @@ func TestSet_Cutover_RecordsTheJobsGroupWithoutItsName(t *testing.T) {
 	e.AddMigration("a")
 	e.AddMigration("b")
 	e.AddMigration("c")
+	withoutGroup, path := e.AddMigration("d")
+	e.Edit(path, withoutGroup.URL, e.WithoutCommits(withoutGroup))
 	client, err := kgo.NewClient(kgo.SeedBrokers(e.Source.ListenAddrs()...))
 	if err != nil {
 		t.Fatal(err)
@@ -198,6 +200,7 @@ func TestSet_Cutover_RecordsTheJobsGroupWithoutItsName(t *testing.T) {
 	}
 	commit("copy-c", "c", 2)
 	commit("another-job", "c", 20)
+	commit("another-reader", "d", 20)
 	commit("copy-a", "a", 20)
 	commit("reads-on", "b", 20)
 	o := approveSet(t, e)
@@ -208,7 +211,7 @@ func TestSet_Cutover_RecordsTheJobsGroupWithoutItsName(t *testing.T) {
 		}
 	}
 	results, _ := e.Set.Cutover(t.Context(), o)
-	wantStages(t, results, "a:proven b:proven c:proven")
+	wantStages(t, results, "a:proven b:proven c:proven d:proven")
 	for _, r := range results[1:] {
 		if group := r.Value.Plan.Body.FoundGroup; group != nil {
 			t.Errorf("the plan of %s records group %s, which may be another job's", r.Name, group.ID)

@@ -137,6 +137,15 @@ func (e *Env) ShareCluster(jobs ...*flinktest.Cluster) {
 	}
 }
 
+// WithoutCommits returns another URL of a job's cluster, whose metrics show that the job has committed no offset.
+func (e *Env) WithoutCommits(job *flinktest.Cluster) string {
+	committed := regexp.MustCompile(`(committedOffset"[^}]*"max":)\d+`)
+	return e.serve(func(r *http.Request) (int, []byte) {
+		status, body := forward(job.URL, r)
+		return status, committed.ReplaceAll(body, []byte("${1}-1"))
+	})
+}
+
 func (e *Env) serve(answer func(*http.Request) (int, []byte)) string {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		status, body := answer(r)
