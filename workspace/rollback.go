@@ -170,7 +170,7 @@ type rollback struct {
 	s      *session.Session
 	plan   *offsetmap.Plan
 	result RollbackResult
-	// undoSiblings sets the migrations of the job, and their offsets. Those are nil if the connector never ran.
+	// undoSiblings sets the migrations of the job, and their offsets. Those are nil if the connector never ran, or if they were not saved.
 	group    []member
 	siblings []*migration.FailbackOffsets
 }
@@ -212,8 +212,9 @@ func (r *rollback) undo(ctx context.Context) error {
 		if err := r.save(back.Boundary, other); err != nil {
 			return err
 		}
+		r.result.Offsets = back.Boundary
 	}
-	r.result.RolledBack, r.result.Offsets = back, back.Boundary
+	r.result.RolledBack = back
 	return nil
 }
 

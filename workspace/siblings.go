@@ -110,9 +110,6 @@ func (r *rollback) undoSiblings(ctx context.Context) (err error) {
 		}
 		r.siblings = append(r.siblings, one.Value)
 	}
-	if r.Form == journal.FormOldSavepoint { // it needs no offsets, and a failed proof may forbid saving them
-		return nil
-	}
 	for i, offsets := range r.siblings {
 		if err := r.saveJobOffsets(ctx, r.group[i].Value.session(), offsets); err != nil {
 			return err
@@ -124,7 +121,7 @@ func (r *rollback) undoSiblings(ctx context.Context) (err error) {
 // jobOffsets returns the offsets at which the job resumes so that no sibling's target misses a record.
 func (r *rollback) jobOffsets() (lowest []migration.StartingOffset) {
 	all := migration.FailbackOffsets{Siblings: r.siblings}
-	if slices.Contains(r.siblings, nil) { // that connector never ran, so its target lacks all records since the cutover
+	if slices.Contains(r.siblings, nil) { // that connector's target may lack any record since the cutover
 		all.ResumeAt = r.cutoverOffsets()
 	}
 	for _, p := range all.Positions() {

@@ -350,6 +350,27 @@ func TestRollback_UsesTheFinalSavepointIfASiblingNeverRan(t *testing.T) {
 	}
 }
 
+func TestRollback_ToTheOldSavepointSavesTheOffsetsOfTheWholeJob(t *testing.T) {
+	t.Parallel()
+	e := settest.Start(t)
+	_, a, b := twoSiblings(e, e.Sink("orders", "archive"))
+	cutOverSet(t, e)
+	options := rollbackTo("")
+	options.Form = journal.FormOldSavepoint
+	if _, err := openAlone(t, a, workspace.Options{}).Rollback(t.Context(), options); err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range []string{a, b} {
+		w := openAlone(t, path, workspace.Options{})
+		if saved, err := migration.ReadFailbackOffsets(filepath.Join(w.Dir(), "boundary.json")); err != nil || len(saved.ResumeAt) != settest.Partitions {
+			t.Errorf("boundary.json of %s is %+v, with error %v; want an offset of the job for each partition", path, saved, err)
+		}
+		if _, err := w.Evidence(""); err != nil {
+			t.Errorf("the evidence of %s: %v", path, err)
+		}
+	}
+}
+
 func TestNamesakes_AreToldFromARestart(t *testing.T) {
 	t.Parallel()
 	e := settest.Start(t)
