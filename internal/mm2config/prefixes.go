@@ -11,6 +11,17 @@ func isTopicName(entry string) bool {
 	return IsPlainName(strings.ReplaceAll(strings.ReplaceAll(entry, `\.`, "."), ".", "_"))
 }
 
+// Readable returns a list of regexes without the backslashes in the entries that are just a topic's name.
+func Readable(list string) string {
+	entries := SplitList(list)
+	for i, entry := range entries {
+		if isTopicName(entry) {
+			entries[i] = strings.ReplaceAll(entry, `\.`, ".")
+		}
+	}
+	return strings.Join(entries, ",")
+}
+
 // Patterns returns the entries of the setting topics that are not just a topic's name. It returns none if
 // only the worker can resolve the setting.
 func (s Settings) Patterns() []string {

@@ -26,3 +26,9 @@ func TestNamesAndPrefixes(t *testing.T) {
 		}
 	}
 }
+
+func TestReadable_KeepsTheBackslashesOfAPattern(t *testing.T) {
+	if got, want := Readable(`eu\.pay, ad\..*`), `eu.pay,ad\..*`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -23,7 +24,7 @@ func Overview(name string, s *migration.Status) []any {
 	if s == nil {
 		return []any{name, "-", "unreadable", "unknown", "-", "-", "-"}
 	}
-	topics := strings.ReplaceAll(s.Selects, `\.`, ".") // a connector's topics are patterns, but most are plain names
+	topics := mm2config.Readable(s.Selects)
 	return []any{name, fmt.Sprintf("%.40s", topics), PlainStage(s.Stage), s.Copying, Lag(s), Dash(LastProof(s)), Dash(strings.Join(s.Next.Command, " "))}
 }
 
