@@ -92,6 +92,9 @@ func (u *updater) lacksOffsets(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	for _, name := range u.Resumed {
+		if u.isActive() && u.selectionOf(u.live).copies(name) { // an interrupted update has begun to copy it, and the first commit may be due
+			continue
+		}
 		t := u.topic(name, u.wanted)
 		for _, partition := range t.source.Partitions {
 			if stored[t.sourceOf(partition)].IsNone() && t.resumesAt(partition) > t.Start[partition].Source {
