@@ -68,14 +68,17 @@ func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 	at, _ := t.position(partition)
 	f := &statetopic.Fault{At: s.Now(), Truncated: true, Located: d.First >= 0, First: d.First}
 	began, hasStart := t.began(partition)
-	mayLackEarlierCopies := at.FirstCopy == nil || d.Target >= 0 && d.First <= *at.FirstCopy
-	if !hasStart && mayLackEarlierCopies { // the connector may have had a backlog at its adoption
+	if !hasStart && (at.FirstCopy == nil || d.First <= *at.FirstCopy) { // the connector may have had a backlog at its adoption
 		f.Located = false
 	}
 	switch {
 	case d.Source >= 0:
 		f.Detail = fmt.Sprintf("the source was truncated at offset %d, after it was copied up to %d, so the connector may skip the records that now have those offsets", d.Source, at.Source)
 		began.Source = min(began.Source, d.Source)
+		if !hasStart { // the new records need copies, although their offsets may be from before the adoption
+			at.FirstCopy = new(min(t.firstCompared(partition), d.Source))
+			t.setProgress(partition, at)
+		}
 	case d.Target >= 0:
 		f.Detail = fmt.Sprintf("the target was truncated at offset %d, and has lost its copies up to offset %d", d.Target, at.Target)
 		if f.Located {

@@ -3,21 +3,39 @@ package life
 import (
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/migration"
 )
 
-// cutoverSeed draws a cutover of two topics, with a window of an hour.
-const cutoverSeed = 20
+const (
+	// cutoverSeed draws a cutover of two topics, with a window of an hour.
+	cutoverSeed = 20
+	// newCopySeed draws a new copy of two topics.
+	newCopySeed = 1798748136612
+	// rareCommitsSeed draws a cutover of one topic, on a worker that commits offsets once a minute.
+	rareCommitsSeed = 1798751011414
+)
 
 // This file holds lives that have shown a fault. Their events are written out, so that they stay when the drawn events change.
 
 // afterCutover lets events happen within the rollback window, and then lets the operator come.
 func afterCutover(t *testing.T, happen func(*life)) {
 	t.Helper()
+	withEvents(t, cutoverSeed, func(l *life) {
+		if l.flink == nil {
+			l.t.Fatal("the seed draws a new copy, want a cutover")
+		}
+		happen(l)
+	})
+}
+
+// withEvents lets events happen after the start that a seed draws, and then lets the operator come.
+func withEvents(t *testing.T, seed uint64, happen func(*life)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		live(t, cutoverSeed, func(l *life) {
-			if l.flink == nil {
-				t.Fatal("the seed draws a new copy, want a cutover")
-			}
+		live(t, seed, func(l *life) {
 			happen(l)
 			l.pass()
 			l.visit()
@@ -47,4 +65,47 @@ func TestStatus_RecreatesAConnectorThatWasDeletedInARollback(t *testing.T) {
 		l.beginRollback()
 		l.must(l.connect.Delete(l.ctx, connector))
 	})
+}
+
+func TestUpdate_FinishesAnAddedTopicWithoutAStopAfterAKill(t *testing.T) {
+	withEvents(t, rareCommitsSeed, func(l *life) {
+		c := l.files()
+		c.topics = toggled(c.topics, "refunds")
+		l.commit(c)
+		p := &process{killAfterWrites: 3, killAfterRequests: 1, onKill: func() {}}
+		l.must(l.update(migration.UpdateOptions{}, p))
+		if !p.isKilled() || len(p.changes) != 1 {
+			l.t.Fatalf("the update has sent %q, want it killed after the new config", p.changes)
+		}
+		time.Sleep(31 * time.Second) // its lease expires
+		l.pass()
+		l.compareRecords()
+	})
+}
+
+func TestRepair_BeginsAtATruncationBeforeTheAdoption(t *testing.T) {
+	for name, sinceAdoption := range map[string]int{"idle": 0, "busy": 3} {
+		t.Run(name, func(t *testing.T) {
+			withEvents(t, newCopySeed, func(l *life) {
+				l.write("orders", 20)
+				time.Sleep(2 * time.Minute) // the worker commits its offsets
+				l.must(l.target.DeleteTopic(stateTopic))
+				l.loseStateDirectory()
+				l.mayLackState = true
+				l.must(l.update(migration.UpdateOptions{}, &process{}))
+				time.Sleep(2 * time.Second)
+				l.write("orders", sinceAdoption)
+				l.compareRecords()
+
+				l.must(l.connect.Pause(l.ctx, connector))
+				time.Sleep(time.Second)
+				_, err := unclean.Elect(l.ctx, l.source, l.oracle.source, "orders", 0, l.endsAtStart["sourceorders-0"])
+				l.must(err)
+				l.unrepaired["orders"] = true
+				l.observe("orders")
+				l.write("orders", 40)
+				time.Sleep(6 * time.Second) // the worker's clients find the new leader
+			})
+		})
+	}
 }
