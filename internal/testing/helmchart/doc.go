@@ -31,7 +31,7 @@
 //   - upgrade-after completes a migration on the released chart, upgrades it, and returns the job to Flink. A helm
 //     rollback to the old approval must then start nothing, and helm uninstall must keep the journal.
 //   - nodes approves twenty in-memory jobs while another is halted, so that their Jobs wait and fill the node.
-//     A rollback must still run on the cordoned node, and the watching process must move to another Node object.
+//     A rollback must still run on the cordoned node, and the watching process must leave a dead one.
 //
 // # What must hold
 //

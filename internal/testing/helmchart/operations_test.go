@@ -101,6 +101,9 @@ func (o *operations) loseName() {
 	other.name = "other"
 	o.shell(render + "apply -f -")
 	other.awaitStatus("orders", "name or workers.groupId has changed", "set {name: ops, workers: {groupId: ops-connect}}")
+	// If Helm itself has installed the mistake, it accepts the upgrade that corrects it.
+	o.shell("kubectl annotate configmap other-connect other-status meta.helm.sh/release-name=ops")
+	o.shell("helm upgrade ops ./chart -f values.yaml --set name=ops --dry-run=server >/dev/null")
 	o.shell(render + "delete --wait=false -f -")
 
 	o.follow(refusal, "name").want()

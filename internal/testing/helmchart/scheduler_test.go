@@ -30,6 +30,7 @@ func runOnSeveralNodes(t *testing.T, n *tenant) {
 	stage(t, "a rollback beside the waiting approvals, on the cordoned node", c.rollBackInTheCrowd)
 	stage(t, "the end of the pause, and the approvals", c.finishApprovals)
 	stage(t, "the other methods of a rollback", c.tryOtherMethods)
+	stage(t, "the watching process on a dead node", c.leaveDeadNode)
 	c.requireNoFailedJob()
 }
 
@@ -98,9 +99,22 @@ func (c *crowd) rollBackInTheCrowd() {
 	must(c.t, c.flink["first"].Restore(c.t.Context(), c.find(result, `start the Flink job from savepoint (\S+)`)))
 	c.copies["first"].count(c.t)
 
-	c.shell("kubectl delete pod -l flink-mm2/step=follow")
-	await(c.t, "the watching process to be scheduled to another node", func() bool { return strings.Contains(fmt.Sprint(c.pods("follow")), ":spare-") })
 	c.shell("kubectl uncordon node")
+	removeNodes()
+}
+
+// leaveDeadNode moves the watching process to a node that becomes unreachable, and never confirms the end of a pod.
+func (c *crowd) leaveDeadNode() {
+	removeNodes := c.addNodes("dead")
+	c.shell("kubectl cordon node")
+	c.shell("kubectl delete pod -l flink-mm2/step=follow")
+	await(c.t, "the watching process to be scheduled to another node", func() bool { return slices.Contains(c.pods("follow"), "Pending:dead") })
+	c.shell("kubectl uncordon node")
+	c.shell(`kubectl patch node dead --subresource=status --type=merge -p '{"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}'`)
+	await(c.t, "the watching process to leave the dead node", func() bool { return slices.Contains(c.pods("follow"), "Running:node") })
+
+	c.commit("followEvery: 20s") // a change of the pod must not wait for the old one either
+	c.shell("kubectl rollout status deployment/crowd-watch --timeout=2m")
 	removeNodes()
 }
 
