@@ -164,6 +164,10 @@ func (p *pass) prepare(ctx context.Context, t *topic, partition int32) []proof.P
 	if !wasFixed && !p.o.Committed {
 		at.Hidden = p.hiddenSince(t, tp, at.Hidden, hidden)
 	}
+	if p.o.offsetsOnly && at.Copied == 0 { // no record can confirm this position, so only the epochs will show a truncation
+		at.SourceEpoch = cmp.Or(at.SourceEpoch, epochOf(t.sourceEpochs, partition))
+		at.TargetEpoch = cmp.Or(at.TargetEpoch, epochOf(t.targetEpochs, partition))
+	}
 	t.setProgress(partition, at)
 	if isSticky(at.Fault) || at.Fault != nil && p.o.Round || at.Fault == nil && p.o.offsetsOnly {
 		p.skipped = append(p.skipped, t.lastReport(partition))

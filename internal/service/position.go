@@ -25,6 +25,14 @@ func isSticky(f *statetopic.Fault) bool { return f != nil && (f.Truncated || f.P
 // isUnlocated reports whether a fault, which may be nil, has no known first offset.
 func isUnlocated(f *statetopic.Fault) bool { return isSticky(f) && !f.Located }
 
+// epochOf returns the leader epoch of a partition, or nil if the brokers report none.
+func epochOf(epochs []int32, partition int32) *int32 {
+	if int(partition) >= len(epochs) || epochs[partition] < 0 {
+		return nil
+	}
+	return new(epochs[partition])
+}
+
 // hasNewLeader reports whether a partition has left an epoch, which may be nil.
 func hasNewLeader(epochs []int32, partition int32, epoch *int32) bool {
 	return epoch != nil && int(partition) < len(epochs) && epochs[partition] != *epoch

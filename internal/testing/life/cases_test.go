@@ -87,25 +87,46 @@ func TestRepair_BeginsAtATruncationBeforeTheAdoption(t *testing.T) {
 	for name, sinceAdoption := range map[string]int{"idle": 0, "busy": 3} {
 		t.Run(name, func(t *testing.T) {
 			withEvents(t, newCopySeed, func(l *life) {
-				l.write("orders", 20)
-				time.Sleep(2 * time.Minute) // the worker commits its offsets
-				l.must(l.target.DeleteTopic(stateTopic))
-				l.loseStateDirectory()
-				l.mayLackState = true
-				l.must(l.update(migration.UpdateOptions{}, &process{}))
-				time.Sleep(2 * time.Second)
+				l.adoptAgain()
 				l.write("orders", sinceAdoption)
 				l.compareRecords()
 
 				l.must(l.connect.Pause(l.ctx, connector))
 				time.Sleep(time.Second)
-				_, err := unclean.Elect(l.ctx, l.source, l.oracle.source, "orders", 0, l.endsAtStart["sourceorders-0"])
-				l.must(err)
-				l.unrepaired["orders"] = true
-				l.observe("orders")
-				l.write("orders", 40)
-				time.Sleep(6 * time.Second) // the worker's clients find the new leader
+				l.truncateOrders()
 			})
 		})
 	}
+}
+
+// adoptAgain lets the connector copy some records, loses all state, and adopts the connector.
+func (l *life) adoptAgain() {
+	l.write("orders", 20)
+	time.Sleep(2 * time.Minute) // the worker commits its offsets
+	l.must(l.target.DeleteTopic(stateTopic))
+	l.loseStateDirectory()
+	l.mayLackState = true
+	l.must(l.update(migration.UpdateOptions{}, &process{}))
+	time.Sleep(2 * time.Second)
+}
+
+// truncateOrders removes all that was copied from the source's orders-0, which then grows past its old end.
+func (l *life) truncateOrders() {
+	_, err := unclean.Elect(l.ctx, l.source, l.oracle.source, "orders", 0, l.endsAtStart["sourceorders-0"])
+	l.must(err)
+	l.unrepaired["orders"] = true
+	l.observe("orders")
+	l.write("orders", 40)
+	time.Sleep(6 * time.Second) // the worker's clients find the new leader
+}
+
+func TestStatus_FindsATruncationAfterAnAdoptionWithoutComparisons(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		l.edit(`  state: running\n`, "  state: running\n  verify: false\n")
+		l.adoptAgain()
+		l.must(l.connect.Pause(l.ctx, connector))
+		time.Sleep(time.Second)
+		l.truncateOrders()
+		l.edit(`  verify: false\n`, "")
+	})
 }
