@@ -31,6 +31,9 @@ type Divergence struct {
 	Source, Target int64
 	// First is a source offset before which every compared record still has its copy.
 	First int64
+	// MayBeEarlier says that the source may have been truncated before Source and First. The
+	// brokers give the log's start as the end of an epoch that retention has removed.
+	MayBeEarlier bool
 }
 
 // CheckMarks checks the marks of the partitions as [Run] does, and compares nothing else. It returns the
@@ -133,6 +136,7 @@ func (l *brokerLogs) checkMark(ctx context.Context, m *Mark) (markCheck, Diverge
 	}
 	d.Source = l.truncatedAt(ctx, sourceSide, m.Epochs.Source, m.Source)
 	d.Target = l.truncatedAt(ctx, targetSide, m.Epochs.Target, m.Target)
+	d.MayBeEarlier = d.Source > 0 && d.Source <= source.start
 	at := position{source: m.Source, target: m.Target, timestamp: m.Timestamp, mayFollow: m.Read - m.Copied + m.OutOfOrder}
 	if d.Source < 0 && d.Target < 0 {
 		if same := m.Epochs.sharedWith(l.leaderEpochs(l.p)); l.Incremental && !l.p.NoTopicID && same.Source != nil && same.Target != nil {

@@ -80,6 +80,13 @@ func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 		f.Located = false
 	}
 	switch {
+	case d.MayBeEarlier: // any expired offset may have had a new record
+		f.Detail = fmt.Sprintf("the source was truncated at offset %d or earlier, after it was copied up to %d, so the connector may skip records, and some may have expired", d.Source, at.Source)
+		f.Located = true
+		f.First = 0
+		if began.Source >= d.Source {
+			began.Source = 0
+		}
 	case d.Source >= 0:
 		f.Detail = fmt.Sprintf("the source was truncated at offset %d, after it was copied up to %d, so the connector may skip the records that now have those offsets", d.Source, at.Source)
 		began.Source = min(began.Source, d.Source)

@@ -130,3 +130,16 @@ func TestStatus_FindsATruncationAfterAnAdoptionWithoutComparisons(t *testing.T) 
 		l.edit(`  verify: false\n`, "")
 	})
 }
+
+func TestRepair_NamesTheRecordsThatExpiredAfterATruncation(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		l.write("orders", 20)
+		time.Sleep(2 * time.Minute) // the worker commits its offsets
+		l.compareRecords()
+		l.must(l.connect.Pause(l.ctx, connector))
+		time.Sleep(time.Second)
+		l.truncateOrders()
+		l.must(l.source.DeleteRecords("orders", 0, l.endsAtStart["sourceorders-0"]+10))
+		l.observe("orders")
+	})
+}
