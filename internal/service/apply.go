@@ -70,6 +70,9 @@ func (u *updater) apply(ctx context.Context) error {
 	if len(u.Rewinds) > 0 && u.State == statetopic.Running {
 		return u.proveRepair(ctx)
 	}
+	if len(u.Rewinds) > 0 && u.State == statetopic.Stopped {
+		u.savePositions(ctx)
+	}
 	keepsCopying := u.State == statetopic.Running && (len(u.Keys) > 0 || u.does(CancelRollback))
 	if u.does(Start, Restart) || keepsCopying {
 		u.countDuplicates(ctx)
@@ -77,6 +80,12 @@ func (u *updater) apply(ctx context.Context) error {
 		u.compareBriefly(ctx, VerifyOptions{Round: true, Committed: true}, repairWait)
 	}
 	return nil
+}
+
+// savePositions saves the positions with their leader epochs, which show a later truncation.
+func (u *updater) savePositions(ctx context.Context) {
+	_, err := u.verify(ctx, VerifyOptions{Round: true, Committed: true, offsetsOnly: true})
+	u.saveQuietly(ctx, err)
 }
 
 // countDuplicates compares the topics for a moment after tasks have started. They copy their uncommitted

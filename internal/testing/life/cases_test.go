@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
@@ -141,5 +142,19 @@ func TestRepair_NamesTheRecordsThatExpiredAfterATruncation(t *testing.T) {
 		l.truncateOrders()
 		l.must(l.source.DeleteRecords("orders", 0, l.endsAtStart["sourceorders-0"]+10))
 		l.observe("orders")
+	})
+}
+
+func TestStatus_FindsATruncationAfterTheRepairOfAStoppedCopy(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: 20}})
+		l.write("orders", 20)
+		time.Sleep(time.Second)
+		drop.Remove()
+		l.setState(stopped)
+		l.must(l.update(migration.UpdateOptions{}, &process{}))
+		l.must(l.update(migration.UpdateOptions{Repair: true}, &process{}))
+		l.truncateOrders()
+		l.setState(running)
 	})
 }
