@@ -79,6 +79,9 @@ func (u *updater) apply(ctx context.Context) error {
 	} else if u.does(Stop) && u.State == statetopic.Stopped { // a later truncation shows only below a saved position
 		u.compareBriefly(ctx, VerifyOptions{Round: true, Committed: true}, repairWait)
 	}
+	if u.isNew && u.Start != earliest { // the source can be truncated below this start
+		u.savePositions(ctx)
+	}
 	return nil
 }
 

@@ -158,3 +158,15 @@ func TestStatus_FindsATruncationAfterTheRepairOfAStoppedCopy(t *testing.T) {
 		l.setState(running)
 	})
 }
+
+func TestStatus_FindsATruncationBelowTheStartOfANewCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		live(t, newCopySeed, func(l *life) {
+			l.must(l.connect.Pause(l.ctx, connector))
+			time.Sleep(time.Second)
+			l.endsAtStart["sourceorders-0"] -= 10
+			l.truncateOrders()
+			l.visit()
+		}, func(l *life) { l.write("orders", 10) })
+	})
+}

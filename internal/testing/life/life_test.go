@@ -62,7 +62,7 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 }
 
 // live runs one life. Its seed fixes the events, but not the order of the goroutines.
-func live(t *testing.T, seed uint64, happen func(*life)) {
+func live(t *testing.T, seed uint64, happen func(*life), beforeStart ...func(*life)) {
 	l := &life{
 		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
 		everCopied: map[string]bool{}, approved: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
@@ -74,6 +74,9 @@ func live(t *testing.T, seed uint64, happen func(*life)) {
 		}
 	}()
 	l.startServers()
+	for _, prepare := range beforeStart {
+		prepare(l)
+	}
 	l.begin()
 	l.noteEndsAtStart()
 	l.pass()
