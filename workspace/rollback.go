@@ -170,7 +170,8 @@ type rollback struct {
 	s      *session.Session
 	plan   *offsetmap.Plan
 	result RollbackResult
-	// undoSiblings sets the migrations of the job, and their offsets. Those are nil if the connector never ran, or if they were not saved.
+	// undoSiblings sets the migrations of the job, and their offsets. A migration has none if its connector never ran,
+	// or if a failed proof has forbidden saving them.
 	group    []member
 	siblings []*migration.FailbackOffsets
 }

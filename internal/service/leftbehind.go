@@ -92,7 +92,7 @@ func (u *updater) lacksOffsets(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	for _, name := range u.Resumed {
-		if u.isActive() && u.selectionOf(u.live).copies(name) { // an interrupted update has begun to copy it, and the first commit may be due
+		if u.isActive() && u.selectionOf(u.live).copies(name) { // an interrupted update has added it, and Connect may not have committed yet
 			continue
 		}
 		t := u.topic(name, u.wanted)

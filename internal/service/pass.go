@@ -226,7 +226,8 @@ func (s *state) partitionAt(t *topic, partition int32, at statetopic.PartitionPr
 		OtherWriters: t.Shared, LatestValues: t.LatestValues, ChecksMark: true, NoTopicID: t.source.ID == noID || t.target.ID == noID,
 		Age: s.Now().Sub(s.record.ChangedAt),
 	}
-	if isAtStart := at.Position == at.Base && at.Window >= at.Source && at.Copied+at.Repeated+at.Foreign == 0; !isAtStart {
+	isAtStart := at.Position == at.Base && at.Window >= at.Source && at.Copied+at.Repeated+at.Foreign == 0
+	if !isAtStart || t.hasNewLeader(partition, at) {
 		p.From = markOf(at)
 	}
 	return p

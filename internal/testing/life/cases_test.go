@@ -5,6 +5,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -168,5 +172,20 @@ func TestStatus_FindsATruncationBelowTheStartOfANewCopy(t *testing.T) {
 			l.truncateOrders()
 			l.visit()
 		}, func(l *life) { l.write("orders", 10) })
+	})
+}
+
+func TestWatch_FindsATruncationAfterItsCheckHasFailed(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		l.adoptAgain()
+		l.compareRecords()
+		l.must(l.connect.Stop(l.ctx, connector))
+		time.Sleep(time.Second)
+		l.truncateOrders()
+		l.must(l.connect.Resume(l.ctx, connector))
+		time.Sleep(time.Minute)
+		refusal := l.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetForLeaderEpoch}, Err: kerr.UnknownServerError, Count: -1})
+		l.compareRecords()
+		refusal.Remove()
 	})
 }
