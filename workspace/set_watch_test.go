@@ -46,6 +46,8 @@ type setWatcher struct {
 	log    bytes.Buffer // valid after stop
 	stop   func()
 	ahead  atomic.Int64 // of the watcher's clock
+	// foreign is how many of the next rounds are each preceded by another producer's record in orders.
+	foreign atomic.Int64
 }
 
 func startSetWatcher(t *testing.T) *setWatcher {
@@ -58,7 +60,14 @@ func startSetWatcher(t *testing.T) *setWatcher {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	go func() {
 		defer close(w.rounds)
-		_, err := set.Watch(ctx, workspace.WatchOptions{Follow: &migration.FollowOptions{Every: 50 * time.Millisecond}, Rounds: func(r []migration.Round) { w.rounds <- byName(r) }})
+		afterRound := func(r []migration.Round) {
+			w.rounds <- byName(r)
+			if w.foreign.Load() > 0 {
+				w.foreign.Add(-1)
+				w.WriteForeign("orders")
+			}
+		}
+		_, err := set.Watch(ctx, workspace.WatchOptions{Follow: &migration.FollowOptions{Every: 50 * time.Millisecond}, Rounds: afterRound})
 		if err != nil {
 			t.Errorf("Watch has ended with %v, want no error", err)
 		}
@@ -201,21 +210,17 @@ func TestSetWatch_RecordsInFlightAreNoProblem(t *testing.T) {
 	}
 }
 
-func TestSetWatch_JournalsAnotherProducerOnceAnHour(t *testing.T) {
+func TestSetWatch_DoesNotJournalEachRoundWithAnotherProducer(t *testing.T) {
 	w := startSetWatcher(t)
 	_, path := w.AddMigration("orders")
 	w.StartAlone(path)
 	w.proven("orders", 0)
 	w.Idle("orders")
-	written := int64(0)
-	const rounds = 8
+	const written = 8
 	before := strings.Count(w.stateFile("orders", "journal.jsonl"), "\n")
-	for ; written < rounds; written++ {
-		w.WriteForeign("orders")
-		<-w.rounds
-	}
+	w.foreign.Store(written)
 	w.until("each record of the other producer", func(all roundsByName) bool { return all["orders"].Proof.OtherWriterRecords() == written })
-	if added := strings.Count(w.stateFile("orders", "journal.jsonl"), "\n") - before; added >= rounds/2 {
+	if added := strings.Count(w.stateFile("orders", "journal.jsonl"), "\n") - before; added >= written/2 {
 		t.Errorf("the journal has grown by %d entries, want none for most rounds", added)
 	}
 	w.ahead.Store(int64(61 * time.Minute))
