@@ -52,6 +52,8 @@ func (u *updater) apply(ctx context.Context) error {
 	if err := u.begin(ctx); err != nil {
 		return err
 	}
+	// The tasks may copy for a moment, and then fail on the same record.
+	repairsRecord := u.req.Repair && u.failsOnRecord()
 	var err error
 	switch u.State {
 	case statetopic.Absent:
@@ -67,7 +69,7 @@ func (u *updater) apply(ctx context.Context) error {
 	if err := u.finish(ctx); err != nil {
 		return err
 	}
-	if len(u.Rewinds) > 0 && u.State == statetopic.Running {
+	if (len(u.Rewinds) > 0 || repairsRecord) && u.State == statetopic.Running {
 		return u.proveRepair(ctx)
 	}
 	if len(u.Rewinds) > 0 && u.State == statetopic.Stopped {
@@ -587,9 +589,12 @@ const proofWait = 10 * time.Minute
 
 // proveRepair compares the topics after a repair.
 func (u *updater) proveRepair(ctx context.Context) (err error) {
-	u.logWait(ctx, "the copy of the rewound records", proofWait)
+	u.logWait(ctx, "the copy to catch up", proofWait)
 	if u.Verification, err = u.verify(ctx, VerifyOptions{Within: proofWait}); err != nil {
-		return fmt.Errorf("the connector was rewound, but the copy could not be compared: %w", err)
+		return fmt.Errorf("the repair was applied, but the copy could not be compared: %w", err)
+	}
+	if u.failsOnRecord() {
+		return hint.Next(u.Verification.Err(), findRecord)
 	}
 	return u.Verification.Err()
 }
