@@ -631,7 +631,7 @@ func (u *updater) verifyLast(ctx context.Context) (err error) {
 	open := u.Verification.Partitions[i]
 	err = fmt.Errorf("%w: the connector is not deleted, because the target does not have the last records yet: %s: %s", outcome.ErrNotProven, open.Source, open.Reason)
 	if u.isIdle() {
-		return hint.Next(err, "{run:update --dry-run}, after you have set {set:connector.state} to running; or to stopped, to end the copy without those records")
+		return hint.Next(err, "%s, after you have set {set:connector.state} to running; or to stopped, to end the copy without those records", u.dryRunStep())
 	}
 	return hint.Next(err, "{again}; or first set {set:connector.state} to stopped, to end the copy without those records")
 }

@@ -82,7 +82,7 @@ func (u *updater) judge(ctx context.Context, found []offsetmap.Finding) error {
 		}
 	}
 	if u.does(Delete) && slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == checkid.ConnectorRecordsLost }) {
-		return hint.Next(preflight.Blocked(found), "{run:update --dry-run --repair}, after you have set {set:connector.state} to running")
+		return hint.Next(preflight.Blocked(found), "%s, after you have set {set:connector.state} to running", u.repairStep())
 	}
 	return hint.Next(preflight.Blocked(found), "%s, after you fix or waive the findings", u.dryRunStep())
 }
@@ -187,11 +187,16 @@ func (u *updater) checkNeedsNoRepair(ctx context.Context) error {
 }
 
 func (u *updater) needsRepair(reasons []string) error {
+	return hint.Next(hint.Blockedf("the connector needs a repair before it copies:\n  %s", strings.Join(reasons, "\n  ")), "%s", u.repairStep())
+}
+
+// repairStep returns the command that shows this update with a repair.
+func (u *updater) repairStep() hint.Step {
 	step := hint.Step{"update", "--dry-run", "--repair"}
 	if u.does(CancelRollback) {
 		step = append(step, "--cancel-rollback")
 	}
-	return hint.Next(hint.Blockedf("the connector needs a repair before it copies:\n  %s", strings.Join(reasons, "\n  ")), "%s", step)
+	return step
 }
 
 // withConfig shows the connector as if it had another config, and reads no offsets.
