@@ -309,6 +309,8 @@ func (p *pass) conclude(reports, again []proof.PartitionReport) *Verification {
 	for _, r := range again {
 		whole[r.Source] = r
 	}
+	// Such an update may have moved the start back during this pass, so that its first copies look foreign. The next pass counts again.
+	startMayMove := p.record.Pending != nil && (p.record.Pending.Creates || p.record.Pending.Repairs)
 	byName := topicsByName(p.topics)
 	for i, r := range reports {
 		t := byName[r.Source.Topic]
@@ -325,7 +327,7 @@ func (p *pass) conclude(reports, again []proof.PartitionReport) *Verification {
 		}
 		v.Uncompared += at.Uncompared
 		reports[i] = p.withProgress(t, at, r)
-		v.Expected[r.Source] = r.Compacted || p.foreignIn(t, r.Source.Partition) == 0
+		v.Expected[r.Source] = r.Compacted || startMayMove || p.foreignIn(t, r.Source.Partition) == 0
 	}
 	slices.SortFunc(reports, func(a, b proof.PartitionReport) int { return a.Source.Compare(b.Source) })
 	if !p.o.Committed {
