@@ -38,6 +38,15 @@ func (c *Connector) judged(ctx context.Context, withLag bool) (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.Listing != nil && s.isAboutToStop() { // otherwise the round would report that the connector runs in spite of the rollback
+		err = c.poll(ctx, rollbackStop, func() (_ bool, err error) {
+			s, err = c.read(ctx)
+			return err != nil || !s.isAboutToStop(), err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
 	lost := s.unassignLostTasks()
 	f := Facts{Record: s.record, Managed: s.isManaged(), Wanted: s.State, Exists: s.exists, Connector: s.status, Unverified: s.Unverified}
 	if len(lost) > 0 {
@@ -52,6 +61,19 @@ func (c *Connector) judged(ctx context.Context, withLag bool) (*Status, error) {
 	}
 	s.judgeLeftBehind(&f)
 	return &Status{f, Judge(f)}, ctx.Err()
+}
+
+// rollbackStop is how long a rollback may take from its entry in the record to the stop of the connector.
+const rollbackStop = 20 * time.Second
+
+// isAboutToStop reports whether a rollback has just begun, and has not stopped the connector yet.
+func (s *state) isAboutToStop() bool {
+	for _, t := range s.record.Topics {
+		if t.Ends != nil && !t.Removed {
+			return false
+		}
+	}
+	return s.record.Phase == statetopic.Rollback && s.hasStarted() && s.Now().Sub(s.record.PausedAt) < rollbackStop
 }
 
 // readCopier finds out what copies the records.

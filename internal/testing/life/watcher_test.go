@@ -307,3 +307,21 @@ func TestWatcher_ReportsWhatIsWrongWithTheStateTopic(t *testing.T) {
 		want("", "found every record")
 	})
 }
+
+func TestWatcher_WaitsForARollbackToStopTheConnector(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		var w *watcher
+		l.inClone(func() { w = l.startWatcher(migration.FollowOptions{Every: time.Second}) })
+		defer w.stop()
+		rebalance := l.worker.Inject(connecttest.Rebalance{Requests: connecttest.Requests{Path: "/connectors/copy/stop"}})
+		var beforeStop atomic.Pointer[migration.Round]
+		time.AfterFunc(8*time.Second, func() {
+			beforeStop.Store(w.last.Load())
+			rebalance.Remove()
+		})
+		l.beginRollback()
+		if before, after := beforeStop.Load().Status.Stage, w.after(1).Status.Stage; before != migration.StageProven || after != migration.StageRolledBack {
+			t.Errorf("the stage is %s before the stop and %s after it, want proven and rolled-back", before, after)
+		}
+	})
+}
