@@ -123,9 +123,12 @@ func (s *state) sampleTwice(ctx context.Context, late []*queue) (changes []chang
 				changes = append(changes, change{q, before, q.Backlog, s.waited(q)})
 			}
 		}
-		if len(changes) > 0 {
+		// Once all records of a sample are copied, the backlog may have ended and begun again.
+		isSameBacklog := slices.ContainsFunc(changes, func(c change) bool { return c.now.Next < c.before.End })
+		if isSameBacklog || trendOf(changes) == Growing {
 			return changes
 		}
+		changes = nil
 	}
 	for _, pause := range []time.Duration{time.Second, 4 * time.Second} {
 		if len(late) == 0 || s.Sleep(ctx, pause) != nil {
