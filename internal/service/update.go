@@ -257,6 +257,9 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	if pending != nil && pending.HasOffsets {
 		u.needsPerson = earlierOffsets
 	}
+	if err := u.forgetUnstarted(ctx); err != nil {
+		return u, err
+	}
 	u.findConfig()
 	u.findActions()
 	if u.needsOffsets, err = u.lacksOffsets(ctx); err != nil {
@@ -319,6 +322,30 @@ func (u *updater) findOwner() error {
 		u.isNew = true
 	}
 	u.Managed = true
+	return nil
+}
+
+// forgetUnstarted removes the topics from the record that a failed or interrupted update wanted to add, and
+// that were never copied. They are new again, so the records that have expired meanwhile are no loss.
+func (u *updater) forgetUnstarted(ctx context.Context) error {
+	unstarted := map[string]bool{}
+	for name, t := range u.record.Topics {
+		hasHistory := t.Ends != nil || t.LeftBehind || len(t.Repaired) > 0 || len(u.progress.Topics[name].Partitions) > 0
+		if u.exists && t.Removed && !hasHistory && !u.selectionOf(u.live).copies(name) {
+			unstarted[name] = true
+		}
+	}
+	if len(unstarted) == 0 {
+		return nil
+	}
+	stored, err := u.readOffsets(ctx)
+	if err != nil {
+		return err
+	}
+	for tp := range stored {
+		delete(unstarted, tp.Topic)
+	}
+	maps.DeleteFunc(u.record.Topics, func(name string, _ statetopic.Topic) bool { return unstarted[name] })
 	return nil
 }
 

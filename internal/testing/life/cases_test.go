@@ -1,6 +1,7 @@
 package life
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -187,5 +188,37 @@ func TestWatch_FindsATruncationAfterItsCheckHasFailed(t *testing.T) {
 		refusal := l.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetForLeaderEpoch}, Err: kerr.UnknownServerError, Count: -1})
 		l.compareRecords()
 		refusal.Remove()
+	})
+}
+
+func TestUpdate_TakesATopicAsNewIfAKilledUpdateNeverCopiedIt(t *testing.T) {
+	withEvents(t, rareCommitsSeed, func(l *life) {
+		c := l.files()
+		c.topics = toggled(c.topics, "refunds")
+		l.commit(c)
+		p := &process{killAfterWrites: 2, onKill: func() {}}
+		l.must(l.update(migration.UpdateOptions{}, p))
+		if len(p.changes) > 0 || !strings.Contains(strings.Join(l.status().Why, "\n"), "was interrupted") {
+			l.t.Fatalf("the update has sent %q, want it killed just before the new config", p.changes)
+		}
+		time.Sleep(31 * time.Second) // its lease expires
+		l.must(l.source.DeleteRecords("refunds", 0, 2))
+		l.observe("refunds")
+		l.oracle.giveUp(partition{"refunds", 0}, func(r *record) bool { return r.expired })
+	})
+}
+
+func TestStatus_ReportsALagThatGrowsAgain(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.brake.on.Store(true)
+		l.underLoad(allTopics[:1], func() {
+			time.Sleep(time.Minute)
+			l.askWatcher()
+		})
+		l.brake.on.Store(false)
+		time.Sleep(3 * time.Second)
+		if !l.slowDown() {
+			l.t.Fatal("the connector has not caught up")
+		}
 	})
 }
