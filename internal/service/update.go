@@ -257,9 +257,7 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	if pending != nil && pending.HasOffsets {
 		u.needsPerson = earlierOffsets
 	}
-	if err := u.forgetUnstarted(ctx); err != nil {
-		return u, err
-	}
+	u.forgetUnstarted(ctx)
 	u.findConfig()
 	u.findActions()
 	if u.needsOffsets, err = u.lacksOffsets(ctx); err != nil {
@@ -325,28 +323,21 @@ func (u *updater) findOwner() error {
 	return nil
 }
 
-// forgetUnstarted removes the topics from the record that a failed or interrupted update wanted to add, and
-// that were never copied. They are new again, so the records that have expired meanwhile are no loss.
-func (u *updater) forgetUnstarted(ctx context.Context) error {
-	unstarted := map[string]bool{}
-	for name, t := range u.record.Topics {
-		hasHistory := t.Ends != nil || t.LeftBehind || len(t.Repaired) > 0 || len(u.progress.Topics[name].Partitions) > 0
-		if u.exists && t.Removed && !hasHistory && !u.selectionOf(u.live).copies(name) {
-			unstarted[name] = true
+// forgetUnstarted forgets each wanted topic that a failed or interrupted update has recorded but
+// never copied. It is new again, so the records that have expired meanwhile are no loss.
+func (u *updater) forgetUnstarted(ctx context.Context) {
+	for name, recorded := range u.record.Topics {
+		wasOnlyAdded := recorded.Removed && recorded.Ends == nil && !recorded.Adopted && recorded.Epoch != u.record.Origin && len(recorded.Repaired) == 0
+		if !wasOnlyAdded || !u.exists || u.selectionOf(u.live).copies(name) || !u.selectionOf(u.Config).copies(name) {
+			continue
+		}
+		t := u.topic(name, u.Config)
+		ends, err := u.targetEnds(ctx, []*topic{t})
+		maps.DeleteFunc(ends, func(_ offsetmap.TopicPartition, end int64) bool { return end == 0 })
+		if isEmpty := err == nil && len(ends) == 0; isEmpty && !t.targetWasReplaced() && len(t.progress.Partitions) == 0 {
+			delete(u.record.Topics, name)
 		}
 	}
-	if len(unstarted) == 0 {
-		return nil
-	}
-	stored, err := u.readOffsets(ctx)
-	if err != nil {
-		return err
-	}
-	for tp := range stored {
-		delete(unstarted, tp.Topic)
-	}
-	maps.DeleteFunc(u.record.Topics, func(name string, _ statetopic.Topic) bool { return unstarted[name] })
-	return nil
 }
 
 // findConfig compares the configs, and the topics that they select.
