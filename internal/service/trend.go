@@ -123,9 +123,9 @@ func (s *state) sampleTwice(ctx context.Context, late []*queue) (changes []chang
 				changes = append(changes, change{q, before, q.Backlog, s.waited(q)})
 			}
 		}
-		// Once all records of a sample are copied, the backlog may have ended and begun again.
-		isSameBacklog := slices.ContainsFunc(changes, func(c change) bool { return c.now.Next < c.before.End })
-		if isSameBacklog || trendOf(changes) == Growing {
+		// If only one comparison has seen a backlog, and all its records are copied, the present backlog may be a new one.
+		isSameBacklog := len(s.progress.Backlogs) > 1 || slices.ContainsFunc(changes, func(c change) bool { return c.now.Next < c.before.End })
+		if len(changes) > 0 && (isSameBacklog || trendOf(changes) == Growing) {
 			return changes
 		}
 		changes = nil
