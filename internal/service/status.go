@@ -39,8 +39,10 @@ func (c *Connector) judged(ctx context.Context, withLag bool) (*Status, error) {
 		return nil, err
 	}
 	if c.Listing != nil && s.isAboutToStop() { // otherwise the round would report that the connector runs in spite of the rollback
-		err = c.poll(ctx, rollbackStop, func() (_ bool, err error) {
-			s, err = c.read(ctx)
+		err = c.poll(ctx, rollbackStopWait, func() (_ bool, err error) {
+			if err = c.Sleep(ctx, time.Second); err == nil { // each read lists both clusters
+				s, err = c.read(ctx)
+			}
 			return err != nil || !s.isAboutToStop(), err
 		})
 		if err != nil {
@@ -63,8 +65,8 @@ func (c *Connector) judged(ctx context.Context, withLag bool) (*Status, error) {
 	return &Status{f, Judge(f)}, ctx.Err()
 }
 
-// rollbackStop is how long a rollback may take from its entry in the record to the stop of the connector.
-const rollbackStop = 20 * time.Second
+// rollbackStopWait is how long a rollback may take from its entry in the record to the stop of the connector.
+const rollbackStopWait = 20 * time.Second
 
 // isAboutToStop reports whether a rollback has just begun, and has not stopped the connector yet.
 func (s *state) isAboutToStop() bool {
@@ -73,7 +75,7 @@ func (s *state) isAboutToStop() bool {
 			return false
 		}
 	}
-	return s.record.Phase == statetopic.Rollback && s.hasStarted() && s.Now().Sub(s.record.PausedAt) < rollbackStop
+	return s.record.Phase == statetopic.Rollback && s.hasStarted() && s.Now().Sub(s.record.PausedAt) < rollbackStopWait
 }
 
 // readCopier finds out what copies the records.
