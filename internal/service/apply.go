@@ -52,7 +52,7 @@ func (u *updater) apply(ctx context.Context) error {
 	if err := u.begin(ctx); err != nil {
 		return err
 	}
-	// The tasks may copy for a moment, and then fail on the same record.
+	// The tasks may copy for a moment, and then fail on the same record, so only a comparison shows whether the repair has worked.
 	repairsRecord := u.req.Repair && u.failsOnRecord()
 	var err error
 	switch u.State {
@@ -72,17 +72,11 @@ func (u *updater) apply(ctx context.Context) error {
 	if (len(u.Rewinds) > 0 || repairsRecord) && u.State == statetopic.Running {
 		return u.proveRepair(ctx)
 	}
-	if len(u.Rewinds) > 0 && u.State == statetopic.Stopped {
-		u.savePositions(ctx)
-	}
 	keepsCopying := u.State == statetopic.Running && (len(u.Keys) > 0 || u.does(CancelRollback))
-	if u.does(Start, Restart) || keepsCopying {
+	if !u.isNew && (u.does(Start, Restart) || keepsCopying) {
 		u.countDuplicates(ctx)
 	} else if u.does(Stop) && u.State == statetopic.Stopped { // a later truncation shows only below a saved position
 		u.compareBriefly(ctx, VerifyOptions{Round: true, Committed: true}, repairWait)
-	}
-	if u.isNew && u.Start != earliest { // the source can be truncated below this start
-		u.savePositions(ctx)
 	}
 	return nil
 }
@@ -229,6 +223,9 @@ func (u *updater) finish(ctx context.Context) error {
 	if target, err := kafkaread.Topics(ctx, u.Target.Admin); err == nil { // otherwise a comparison records the ids of new target topics
 		u.target = target
 	}
+	if source, err := kafkaread.Topics(ctx, u.Source.Admin); err == nil { // an epoch that has ended before a new position would look like a truncation
+		u.source.LeaderEpochs = source.LeaderEpochs
+	}
 	r := &u.record
 	selected := u.selected(u.wanted)
 	var idle []*topic
@@ -264,6 +261,9 @@ func (u *updater) finish(ctx context.Context) error {
 	if u.does(Adopt) && u.State == statetopic.Running {
 		_, err := u.verify(ctx, VerifyOptions{Round: true, offsetsOnly: u.Unverified}) // it fixes the offsets from which records are verified
 		u.saveQuietly(ctx, err)
+	}
+	if u.isNew && u.Start != earliest || len(u.Rewinds) > 0 && u.State == statetopic.Stopped {
+		u.savePositions(ctx)
 	}
 	return nil
 }

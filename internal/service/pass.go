@@ -52,6 +52,10 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 	for _, t := range topics {
 		for _, partition := range t.source.Partitions {
 			due = append(due, p.prepare(ctx, t, partition)...)
+			// No record can confirm a position without copies, so only the epochs will show a truncation.
+			if at, known := t.position(partition); o.offsetsOnly && known && at.Copied == 0 && at.SourceEpoch == nil {
+				t.saveEpochs(partition, at)
+			}
 		}
 	}
 	reports, marks, err := p.run(ctx, due, within)
@@ -163,10 +167,6 @@ func (p *pass) prepare(ctx context.Context, t *topic, partition int32) []proof.P
 	at.SourceGaps = at.SourceGaps || hidden.From < hidden.To // the transaction will end with a marker
 	if !wasFixed && !p.o.Committed {
 		at.Hidden = p.hiddenSince(t, tp, at.Hidden, hidden)
-	}
-	if p.o.offsetsOnly && at.Copied == 0 { // no record can confirm this position, so only the epochs will show a truncation
-		at.SourceEpoch = cmp.Or(at.SourceEpoch, epochOf(t.sourceEpochs, partition))
-		at.TargetEpoch = cmp.Or(at.TargetEpoch, epochOf(t.targetEpochs, partition))
 	}
 	t.setProgress(partition, at)
 	if isSticky(at.Fault) || at.Fault != nil && p.o.Round || at.Fault == nil && p.o.offsetsOnly {
@@ -309,8 +309,8 @@ func (p *pass) conclude(reports, again []proof.PartitionReport) *Verification {
 	for _, r := range again {
 		whole[r.Source] = r
 	}
-	// Such an update may have moved the start back during this pass, so that its first copies look foreign. The next pass counts again.
-	startMayMove := p.record.Pending != nil && (p.record.Pending.Creates || p.record.Pending.Repairs)
+	// A repair or a new copy may have moved the start back during this pass, so that the first copies look foreign. The next pass counts again.
+	startMayMove := p.record.Pending != nil && p.isUpdating() && (p.record.Pending.Creates || p.record.Pending.Repairs)
 	byName := topicsByName(p.topics)
 	for i, r := range reports {
 		t := byName[r.Source.Topic]

@@ -68,7 +68,19 @@ func (s *state) checkPositions(ctx context.Context, topics []*topic, ends func(*
 	for tp, d := range found {
 		s.diverge(byName[tp.Topic], tp.Partition, d)
 	}
+	for _, p := range o.Partitions {
+		t := byName[p.Source.Topic]
+		if at, _ := t.position(p.Source.Partition); s.Unverified && err == nil && at.Fault == nil { // no comparison will save the new epochs
+			t.saveEpochs(p.Source.Partition, at)
+		}
+	}
 	return err
+}
+
+// saveEpochs saves a valid position with the current leader epochs.
+func (t *topic) saveEpochs(partition int32, at statetopic.PartitionProgress) {
+	at.SourceEpoch, at.TargetEpoch = epochOf(t.sourceEpochs, partition), epochOf(t.targetEpochs, partition)
+	t.setProgress(partition, at)
 }
 
 // diverge gives a partition the fault of a truncated log. The fault never begins before the copy does.
@@ -79,9 +91,10 @@ func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 	if !hasStart && (at.FirstCopy == nil || d.First <= *at.FirstCopy) { // the connector may have had a backlog at its adoption
 		f.Located = false
 	}
+	wasFoundInTime := at.Fault != nil && at.Fault.Truncated && at.Fault.First < d.Source
 	switch {
-	case d.MayBeEarlier: // any expired offset may have had a new record
-		f.Detail = fmt.Sprintf("the source was truncated at offset %d or earlier, after it was copied up to %d, so the connector may skip records, and some may have expired", d.Source, at.Source)
+	case d.MayBeEarlier && !wasFoundInTime: // the truncation may be at any expired offset
+		f.Detail = fmt.Sprintf("the source was truncated at offset %d or earlier, after it was copied up to %d, so the connector may skip records, and those may have expired", d.Source, at.Source)
 		f.Located = true
 		f.First = 0
 		if began.Source >= d.Source {
