@@ -9,15 +9,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // RolledBack is the result of [Migration.Rollback].
@@ -160,10 +163,24 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 	account.ask(ctx)
 	// After a failed proof, a job without a savepoint continues from its own offsets, for which the connector must stop.
 	mustStop := plan.Body.Savepoint == nil && account.failure(ctx) != ""
-	if err := m.blockedRollback(ctx, plan, account.findings(ctx)); err != nil && !mustStop && ctx.Err() == nil {
+	findings := account.findings(ctx)
+	if preflight.Blocked(findings) != nil && !mustStop && ctx.Err() == nil {
+		err := m.blockedRollback(ctx, plan, append(findings, m.recreatedTopics(ctx, plan)...))
 		return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
 	}
 	return nil
+}
+
+// recreatedTopics returns a finding for each partition that has no rollback offset even with a waiver, because its topic was recreated.
+func (m *Migration) recreatedTopics(ctx context.Context, plan *offsetmap.Plan) (findings []offsetmap.Finding) {
+	source, _ := kafkaread.Topics(ctx, m.source.Admin) // the rollback is refused anyway
+	var noID offsetmap.TopicID
+	for _, row := range plan.Body.Rows {
+		if id := source.Topics[row.Topic].ID; id != noID && row.TopicID != noID && id != row.TopicID {
+			findings = append(findings, blocking(checkid.SourceTopicRecreated, row.TopicPartition.String(), "the topic was recreated, so the job's offsets are not valid in it"))
+		}
+	}
+	return findings
 }
 
 // RollbackOptions configures [Migration.Rollback].
