@@ -106,7 +106,7 @@ func (f impatientFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 
 // jobsNamed returns the ids of the running jobs that may be the old one, given its name or its id.
 // Its cluster may be gone for good, so silence counts as no job.
-func (m *Migration) jobsNamed(ctx context.Context, name string) (ids []string) {
+func (m *Migration) jobsNamed(ctx context.Context, name string, orStarting bool) (ids []string) {
 	jobs := m.shared().Jobs
 	server, canList := m.flink.(jobManager)
 	switch {
@@ -114,6 +114,11 @@ func (m *Migration) jobsNamed(ctx context.Context, name string) (ids []string) {
 		evidence, _ := impatientFlink{m.flinkServer()}.Evidence(ctx, m.flinkJob)
 		for _, job := range valueOf(evidence.Running()) {
 			ids = append(ids, string(job.ID))
+		}
+		if owner := evidence.Owner; orStarting && len(ids) == 0 && owner != nil {
+			if state, known := owner.State.Get(); known && !state.Suspended {
+				return []string{owner.Resource}
+			}
 		}
 		return ids
 	case canList && m.shared().Listing == nil: // the evidence about a job that has just ended would wait for Flink's cache

@@ -467,7 +467,7 @@ func (u *updater) checkRemoved(ctx context.Context) (found []offsetmap.Finding, 
 // checkWriters blocks the start of a copy whose target has another writer.
 func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, _ error) {
 	if u.State == statetopic.Running && u.does(Start, Restart, CancelRollback) {
-		for _, id := range u.runningJobs(ctx) {
+		for _, id := range u.runningJobs(ctx, true) {
 			found = append(found, waivable(checkid.FlinkNamesakeRunning, id, "the old job is running, and would write the same records as the connector: cancel it first"))
 		}
 	}

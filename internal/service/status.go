@@ -82,7 +82,7 @@ func (s *state) isAboutToStop() bool {
 func (s *state) readCopier(ctx context.Context, f *Facts) {
 	var jobs []string
 	if f.Managed || s.record.Phase != "" {
-		jobs = s.runningJobs(ctx)
+		jobs = s.runningJobs(ctx, f.Managed) // after a rollback, only a job that runs ends the pause
 	}
 	mirrors := slices.ContainsFunc(s.status.Tasks, func(t connectrest.TaskStatus) bool { return t.State == connectrest.StateRunning })
 	switch {
@@ -216,7 +216,7 @@ func (s *state) unaccounted(ctx context.Context) (found Problems, _ error) {
 	if s.record.Phase == "" && !s.exists && s.MustExist && s.State != statetopic.Absent {
 		found.add(Misnamed, "the workers have no connector %s, and the files name neither a job to replace nor the start of a new copy", s.Name)
 	}
-	if s.record.Phase != "" || !s.isStopped() || !s.isMirror() || s.State != statetopic.Running || len(s.runningJobs(ctx)) > 0 {
+	if s.record.Phase != "" || !s.isStopped() || !s.isMirror() || s.State != statetopic.Running || len(s.runningJobs(ctx, true)) > 0 {
 		return found, nil
 	}
 	stored, err := s.readOffsets(ctx)
@@ -465,12 +465,12 @@ func (s *state) jobName() string {
 }
 
 // runningJobs returns the ids of the running jobs that have the old job's name or id.
-func (s *state) runningJobs(ctx context.Context) []string {
+func (s *state) runningJobs(ctx context.Context, orStarting bool) []string {
 	name := s.jobName()
 	if name == "" || s.Jobs == nil {
 		return nil
 	}
-	return slices.DeleteFunc(s.Jobs(ctx, name), func(id string) bool {
+	return slices.DeleteFunc(s.Jobs(ctx, name, orStarting), func(id string) bool {
 		return slices.Contains(s.record.OtherJobs, id) || s.isWaived(checkid.FlinkNamesakeRunning, id)
 	})
 }
