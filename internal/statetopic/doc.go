@@ -9,6 +9,7 @@
 //	proven/KEY             the time up to which most topics are verified
 //	lease/ID               a claim of [Store.Lease], which keeps two updates apart
 //	discovered/KEY         a [Discovered], for a connector whose config is not in Git
+//	piece/ID/N             up to 256 KiB of a larger value, whose own key then has the list of these keys
 //
 // The values are JSON. They hold no secret and no content of a record. Where the brokers deny the topic, [Files] take its place.
 package statetopic

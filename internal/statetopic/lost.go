@@ -29,6 +29,7 @@ func (s *Store) isAnother(ctx context.Context, now kafkaread.Topic) (bool, error
 // rewind lets the topic be read from its start, which shows what it still has.
 func (s *Store) rewind() {
 	s.next, s.newest = 0, time.Time{}
+	clear(s.pieces)
 	s.markLost(math.MaxInt64)
 }
 

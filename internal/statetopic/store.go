@@ -47,6 +47,7 @@ type Store struct {
 	generation  int       // counts how often the topic was found to be another one
 	describedAt time.Time
 	deletes     bool
+	pieces      pieces
 
 	mu      sync.Mutex
 	exists  bool
@@ -75,7 +76,6 @@ func Open(topic string, options ...kgo.Opt) (*Store, error) {
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerLinger(10 * time.Millisecond), // so that the values of one write share a batch
 		kgo.ProducerBatchCompression(kgo.GzipCompression()),
-		kgo.ProducerBatchMaxBytes(maxMessageBytes),
 		kgo.MetadataMinAge(100 * time.Millisecond), // the first write follows the creation of the topic
 		kgo.UnknownTopicRetries(-1),
 	})...)
@@ -84,7 +84,7 @@ func Open(topic string, options ...kgo.Opt) (*Store, error) {
 	}
 	return &Store{
 		topic: topic, client: client, saving: make(chan struct{}, 1), reading: make(chan struct{}, 1), entries: map[string]entry{},
-		keys: map[string][]string{}, parts: map[string]map[string]bool{}, unsaved: map[string]*Unsaved{},
+		keys: map[string][]string{}, parts: map[string]map[string]bool{}, unsaved: map[string]*Unsaved{}, pieces: pieces{},
 	}, nil
 }
 
@@ -170,7 +170,10 @@ func (s *Store) readToEnd(ctx context.Context, fetched func(bytes int)) error {
 	read := map[string]entry{}
 	reading := kafkaread.Reading{Compacted: true, Bytes: 1 << 20, Fetched: fetched}
 	s.next, err = kafkaread.NewFetcher(s.client).Read(ctx, tp, max(start, s.next), end, reading, func(r *kgo.Record) bool {
-		read[string(r.Key)] = s.entryOf(r)
+		s.pieces.note(r)
+		if e, isWhole := s.entryOf(r); isWhole {
+			read[string(r.Key)] = e
+		}
 		if r.Timestamp.After(s.newest) {
 			s.newest = r.Timestamp
 		}
@@ -186,8 +189,10 @@ func (s *Store) readToEnd(ctx context.Context, fetched func(bytes int)) error {
 	return err
 }
 
-func (s *Store) entryOf(r *kgo.Record) entry {
-	return entry{value: r.Value, offset: r.Offset, at: r.Timestamp, generation: s.generation}
+func (s *Store) entryOf(r *kgo.Record) (e entry, isWhole bool) {
+	e, isWhole = s.pieces.join(r)
+	e.generation = s.generation
+	return e, isWhole
 }
 
 // keep makes an entry the last one of its key. An entry without a value deletes the key. The caller holds the mutex.
@@ -339,12 +344,8 @@ type keyValue struct {
 	value []byte
 }
 
-const (
-	// maxMessageBytes limits a value before its compression. The brokers' own limit applies after it.
-	maxMessageBytes = 32 << 20
-	// batchBytes is the size before compression from which a batch takes no more values.
-	batchBytes = 512 << 10
-)
+// batchBytes is the size before compression from which a batch takes no more values. With one more, it is still below Kafka's default limit.
+const batchBytes = 512 << 10
 
 func (s *Store) write(ctx context.Context, key string, value []byte) error {
 	return s.writeAll(ctx, []keyValue{{key, value}})
@@ -352,6 +353,14 @@ func (s *Store) write(ctx context.Context, key string, value []byte) error {
 
 // writeAll appends values in their order, and reads the topic up to them.
 func (s *Store) writeAll(ctx context.Context, values []keyValue) error {
+	if err := s.writeBatches(ctx, inPieces(values)); err != nil || len(values) == 0 {
+		return err
+	}
+	_ = s.writeBatches(ctx, s.unusedPieces()) // the values are saved, and the next write tries this again
+	return nil
+}
+
+func (s *Store) writeBatches(ctx context.Context, values []keyValue) error {
 	for len(values) > 0 {
 		var batch []*kgo.Record
 		for size := 0; size < batchBytes && len(values) > 0; values = values[1:] {
@@ -389,8 +398,12 @@ func (s *Store) writeBatch(ctx context.Context, batch []*kgo.Record) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range batch {
+		e, isWhole := s.entryOf(r)
+		if !isWhole && !bytes.HasPrefix(r.Key, []byte(piecePrefix)) {
+			return fmt.Errorf("the state topic %s on the target has lost a part of %s during the write", s.topic, r.Key)
+		}
 		if s.entries[string(r.Key)].lost { // it outranks the values of other processes, but not this one
-			s.keep(string(r.Key), s.entryOf(r))
+			s.keep(string(r.Key), e)
 		}
 	}
 	s.denied = nil
