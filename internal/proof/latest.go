@@ -194,7 +194,7 @@ func (p *partition) addTo(u *unordered, end offsetmap.NextOffset, measured bound
 	if g.wholeTarget = p.latest.wholeTarget || g.wholeSource; g.wholeTarget {
 		target.at = 0
 	}
-	source.trusted = p.latest.trusted
+	source.trusted, source.committed = p.latest.trusted, p.Committed
 	for _, m := range []*Mark{p.From, p.mark} {
 		if m != nil && m.Missing+m.Altered+m.Unprovable+m.Expired == 0 {
 			source.trusted = max(source.trusted, m.Source)
@@ -258,21 +258,31 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) (done bool) {
 }
 
 // markAgreement moves the mark past the last copy, if the latest values have proven the partition. The next run
-// then compares in order again, and reads only the new records. Without timestamps, that copy may be one of a removed record.
+// then compares in order again, and reads only the new records.
 func (p *partition) markAgreement(r PartitionReport, g *groupState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	last := g.source[0].found.last
+	source := g.source[0]
+	last := source.found.last
 	onlyExpired := r.Outcome == PartitionUnprovable && r.SourceExpired > 0 && r.Counts.Unprovable == 0
 	agrees := r.Outcome == PartitionProven || onlyExpired
-	followsAllCounted := last.exists && last.target.offset >= g.source[0].found.additionalBelow
-	if !p.latest.decides || !agrees || !followsAllCounted || !g.timed {
+	followsAllCounted := last.exists && last.target.offset >= source.found.additionalBelow
+	duplicatesAreCertain := g.timed || source.duplicates() <= max(0, source.surplus()) // a mark keeps them for ever
+	if !p.latest.decides || !agrees || !followsAllCounted || !duplicatesAreCertain {
 		return
 	}
 	earlier := cmp.Or(p.From, new(Mark))
+	copied := r.Counts.Copied
+	if !g.timed { // the next run counts the records after the mark
+		copied = max(1, copied-(source.end-last.source.offset-1))
+	}
 	m := Mark{
-		Source: last.source.offset + 1, Window: last.source.offset, Target: last.target.offset + 1, Timestamp: last.source.time, First: r.First,
-		Copied: max(earlier.Copied, r.Counts.Copied), Repeated: r.Counts.Repeated, Foreign: max(earlier.Foreign, r.Counts.Foreign), Expired: r.SourceExpired,
+		Source: last.source.offset + 1, Window: last.source.offset, Target: last.target.offset + 1, First: r.First,
+		Copied: max(earlier.Copied, copied), Repeated: r.Counts.Repeated, Foreign: max(earlier.Foreign, r.Counts.Foreign), Expired: r.SourceExpired,
+		Untimed: p.learned.hasUntimedRecords || p.latest.untimed,
+	}
+	if g.timed {
+		m.Timestamp = last.source.time
 	}
 	m.Read = m.Copied + m.Repeated + m.Foreign
 	p.mark = &m

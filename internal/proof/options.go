@@ -101,6 +101,8 @@ type Partition struct {
 	LatestValues bool
 	// LatestAgreed says that the latest values were compared after the last duplicate or foreign record that From counts.
 	LatestAgreed bool
+	// Committed is a source offset below which the copier had written every record before the run. It decides no verdict; see [lastCopy].
+	Committed int64
 	// Age is about how long ago the record at Next was written. It shows whether a compacted source
 	// can have purged a later tombstone.
 	Age time.Duration

@@ -160,14 +160,15 @@ type logState struct {
 
 	topic Topic
 
-	from     int64 // the start of the span
-	end      int64 // the fixed end of a source partition
-	trusted  int64 // an earlier comparison has proven the source records below this offset
-	at       int64 // the next offset to read
-	readable int64 // the end of the current round
-	existing int64 // the end of the first round
-	written  int64 // the high watermark of the current round
-	awaited  int64 // the high watermark at the last improvement
+	from      int64 // the start of the span
+	end       int64 // the fixed end of a source partition
+	trusted   int64 // an earlier comparison has proven the source records below this offset
+	committed int64 // see [Partition.Committed]
+	at        int64 // the next offset to read
+	readable  int64 // the end of the current round
+	existing  int64 // the end of the first round
+	written   int64 // the high watermark of the current round
+	awaited   int64 // the high watermark at the last improvement
 
 	cursor                     *kafkaread.Cursor // nil while the log is not being read
 	reads                      int               // how many cursors it has had
@@ -476,7 +477,7 @@ func (g *groupState) reports() (parts []PartitionReport) {
 // other number, every further copy of a remaining record counts, except where it shows nothing.
 func (l *logState) duplicates() int64 {
 	f, g := &l.found, l.group
-	surplus := f.Repeated + f.unmatched - l.removed - l.expired
+	surplus := l.surplus()
 	switch {
 	case !l.wasCleaned() || !g.keepsOrder() || g.otherWriters:
 		return f.Repeated
@@ -488,6 +489,11 @@ func (l *logState) duplicates() int64 {
 		return max(0, surplus)
 	}
 	return max(f.Repeated, surplus)
+}
+
+// surplus counts the additional target records that no removed source offset explains. It can be negative.
+func (l *logState) surplus() int64 {
+	return l.found.Repeated + l.found.unmatched - l.removed - l.expired
 }
 
 // outcome judges a source partition, by the first case that applies. The error is that of its whole group.
