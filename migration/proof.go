@@ -57,6 +57,8 @@ type Proof struct {
 	Causes []string `json:"causes,omitempty"`
 	// RolledBack is true if the plan had been rolled back, so the connector was no longer copying.
 	RolledBack bool `json:"rolledBack,omitempty"`
+	// Unverified is true for a single comparison after the cutover, with [Service.Unverified]. Whatever its Outcome is, the copy is not proven.
+	Unverified bool `json:"unverified,omitempty"`
 }
 
 // A DuplicateLimit is the limit on [ProofCounts.Repeated], and who set it. The limit is the

@@ -116,11 +116,14 @@ func (w *watcher) warnOfDrift(ctx context.Context, now *service.Status) {
 	}
 }
 
+func (m *Migration) isUnverified() bool { return m.service != nil && m.service.Unverified }
+
 // proofInService converts a comparison of package service. The proof has no plan.
 func (m *Migration) proofInService(v *service.Verification) *Proof {
 	p := &Proof{
 		APIVersion: offsetmap.APIVersion, Kind: ProofKind, CreatedAt: offsetmap.At(m.now()), Connector: m.connector,
 		Outcome: string(v.Outcome), ProofCounts: countsOf(v.Total), Lost: v.Record.Lost, Partitions: []PartitionProof{}, Lag: []LagPoint{}, Causes: v.Uncovered,
+		Unverified: m.isUnverified(),
 	}
 	for _, one := range v.Partitions {
 		part := partitionProofOf(one, v.Expected[one.Source])

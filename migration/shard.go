@@ -158,6 +158,7 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (_ *Proof, err error) {
 		out.Partitions = append(out.Partitions, p.Partitions...)
 		out.Causes = append(out.Causes, p.Causes...)
 		out.RolledBack = out.RolledBack || p.RolledBack
+		out.Unverified = out.Unverified || p.Unverified
 		lags = append(lags, p.Lag)
 	}
 	if err := errors.Join(checkShardParts(plan, parts)...); err != nil {

@@ -269,13 +269,15 @@ func summaryOf(p *migration.Proof) string {
 		outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
 }
 
-// outcomeLabel keeps the proof of a disrupted or undone cutover from reading as a plain success.
+// outcomeLabel keeps the proof of a disrupted or undone cutover, or of an unverified copy, from reading as a plain success.
 func outcomeLabel(p *migration.Proof) string {
 	switch {
 	case len(p.Disruptions) > 0:
 		return fmt.Sprintf("disrupted (records: %s)", p.Outcome)
 	case p.RolledBack:
 		return fmt.Sprintf("rolled back (records: %s)", p.Outcome)
+	case p.Unverified && p.Outcome == "proven":
+		return "compared once (connector.verify is false)"
 	}
 	return p.Outcome
 }
@@ -334,18 +336,21 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 			return cmp.Or(rank[a.Outcome]-rank[b.Outcome], cmp.Compare(b.Repeated, a.Repeated))
 		})[:screenRows]
 	}
-	proofRows(w, rows)
+	proofRows(w, rows, p.Unverified)
 	if more := len(p.Partitions) - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %s (unproven ones are listed first): -o wide lists all\n", english.Count(more, "more partition"))
 	}
 	proofEnd(w, p)
 }
 
-func proofRows(w io.Writer, partitions []migration.PartitionProof) {
+func proofRows(w io.Writer, partitions []migration.PartitionProof, isUnverified bool) {
 	tables.Line(w, "PARTITION", "C", "FIRST", "END", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "OUTCOME",
 		tables.IfWide("TARGET TOPIC", "LAG", "PENDING", "EARLY", "FOREIGN", "UNPROVABLE", "LOST"))
 	for _, p := range partitions {
 		outcome := p.Outcome
+		if isUnverified && outcome == "proven" {
+			outcome = "complete"
+		}
 		if p.Reason != "" {
 			outcome += ": " + p.Reason
 		}

@@ -140,7 +140,14 @@ func withoutOracle(t *testing.T, happen func(*life)) {
 }
 
 func TestWatcher_ReadsACompactedCopyOnce(t *testing.T) {
+	for _, timestamps := range []string{"CreateTime", "LogAppendTime"} {
+		t.Run(timestamps, func(t *testing.T) { readCompactedCopy(t, timestamps) })
+	}
+}
+
+func readCompactedCopy(t *testing.T, timestamps string) {
 	withoutOracle(t, func(l *life) {
+		l.configure(l.target, "orders", "message.timestamp.type", timestamps)
 		write := func(keys string) {
 			for key := range strings.FieldsSeq(keys) {
 				l.written++
@@ -151,7 +158,7 @@ func TestWatcher_ReadsACompactedCopyOnce(t *testing.T) {
 		l.compareRecords()
 		l.worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark + 5}})
 		write("a b a b a c d")
-		time.Sleep(time.Second)
+		time.Sleep(2 * time.Minute) // the worker commits its offsets
 		for _, c := range []*kfake.Cluster{l.source, l.target} {
 			l.configure(c, "orders", "cleanup.policy", "compact")
 		}
@@ -255,6 +262,29 @@ func TestWatcher_KeepsTheOtherChecksWithoutAComparison(t *testing.T) {
 			s, err := w.Status(ctx)
 			if err == nil && s.LastProof == "proven" {
 				t.Error("the proof from before the comparison was turned off counts again")
+			}
+			return err
+		}))
+	})
+}
+
+func TestACopyWithoutComparisonsIsNeverProven(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.edit(`  state: running\n`, "  state: running\n  verify: false\n")
+		drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: l.source.PartitionInfo("orders", 0).HighWatermark}})
+		l.write("orders", 20)
+		time.Sleep(time.Second)
+		drop.Remove()
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			draft, err := w.UpdateWith(ctx, migration.UpdateOptions{Repair: true})
+			l.must(err)
+			u, err := w.UpdateWith(ctx, migration.UpdateOptions{Repair: true, Approval: migration.Approval{Digest: draft.Digest, By: "operator"}})
+			l.must(err)
+			p, err := w.Watch(ctx, workspace.WatchOptions{FromStart: true})
+			l.must(err)
+			s, err := w.Status(ctx)
+			if err == nil && (len(u.Rewinds) != 1 || !u.Proof.Unverified || !p.Unverified || s.Stage != migration.StageRunning) {
+				t.Errorf("got %+v, %+v and the stage %s, want a repair and an unverified copy", u, p, s.Stage)
 			}
 			return err
 		}))
