@@ -34,6 +34,8 @@ type Divergence struct {
 	// MayBeEarlier says that the source may have been truncated before Source and First. The
 	// brokers give the log's start as the end of an epoch that retention has removed.
 	MayBeEarlier bool
+	// CountsExpired says that First is right only if each expired source offset had a record.
+	CountsExpired bool
 }
 
 // CheckMarks checks the marks of the partitions as [Run] does, and compares nothing else. It returns the
@@ -150,7 +152,12 @@ func (l *brokerLogs) checkMark(ctx context.Context, m *Mark) (markCheck, Diverge
 		at.source = d.Source
 	}
 	if d.Target >= 0 {
-		at.source = min(at.source, l.recordsBack(ctx, min(m.Source, source.readable), m.Target-d.Target))
+		lacking := m.Target - d.Target
+		if d.Target < l.p.GivenUpBelow {
+			lacking += l.p.GivenUp
+		}
+		at.source = min(at.source, l.recordsBack(ctx, min(m.Source, source.readable), lacking))
+		d.CountsExpired = at.source < source.start
 		at.target = d.Target
 	}
 	at.mayFollow += m.Source - at.source

@@ -103,6 +103,8 @@ type Partition struct {
 	LatestAgreed bool
 	// Committed is a source offset below which the copier had written every record before the run. It decides no verdict; see [lastCopy].
 	Committed int64
+	// GivenUp counts the source offsets before From that never had a copy. Those copies would be below the target offset GivenUpBelow.
+	GivenUp, GivenUpBelow int64
 	// Age is about how long ago the record at Next was written. It shows whether a compacted source
 	// can have purged a later tombstone.
 	Age time.Duration

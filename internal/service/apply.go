@@ -551,6 +551,7 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 			skipped = slices.Compact(skipped)
 			u.record.Lost += int64(len(skipped) - len(repaired.Skipped))
 			repaired.Skipped = skipped
+			repaired.Lost += r.Lost
 			recorded.Repaired[r.Partition] = repaired
 			recorded.Start[r.Partition] = start
 			if recorded.Ends != nil {
@@ -574,7 +575,8 @@ func (t *topic) repaired(partition int32, start statetopic.Position) statetopic.
 		kept.Began = &start
 		return kept
 	}
-	kept.Skipped = t.Repaired[partition].Skipped
+	kept.Skipped, kept.Lost = t.Repaired[partition].Skipped, t.Repaired[partition].Lost
+	kept.SourceGaps = t.Repaired[partition].SourceGaps || t.progress.Partitions[partition].SourceGaps
 	kept.FirstCopy = cmp.Or(t.Repaired[partition].FirstCopy, t.progress.Partitions[partition].FirstCopy)
 	if began, known := t.began(partition); known {
 		kept.Began = &statetopic.Position{Source: min(began.Source, start.Source), Target: min(began.Target, start.Target)}

@@ -141,6 +141,9 @@ func (s *state) completeRecord() {
 			if began, planned := known.Topics[name].Start[partition]; planned && t.Epoch == known.Origin && one.Began == nil {
 				one.Began = &began
 			}
+			if lacksStarts {
+				one.Lost = r.Lost // it may be in any partition
+			}
 			if found || lacksStarts {
 				repaired[partition] = one
 			}

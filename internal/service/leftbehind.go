@@ -73,7 +73,9 @@ func (u *updater) takeOver(name string, others []statetopic.Record) bool {
 		}
 		left.Removed, left.LeftBehind = true, false
 		u.record.Topics[name] = left
-		u.record.Lost += int64(len(u.topic(name, u.wanted).skippedRecords()))
+		for _, repaired := range left.Repaired {
+			u.record.Lost += repaired.GivenUp()
+		}
 		if progress, err := u.Store.Progress(r.Key); err == nil { // otherwise the copy is compared from its start
 			u.progress.Topics[name] = progress.Topics[name]
 		}

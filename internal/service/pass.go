@@ -225,7 +225,7 @@ func (s *state) partitionAt(t *topic, partition int32, at statetopic.PartitionPr
 	p := proof.Partition{
 		Source: t.sourceOf(partition), Next: next(at.Base.Source), End: next(max(end, at.Source)), Target: t.targetOf(partition), TargetEnd: next(at.Base.Target),
 		OtherWriters: t.Shared, LatestValues: t.LatestValues, ChecksMark: true, NoTopicID: t.source.ID == noID || t.target.ID == noID,
-		Age: s.Now().Sub(s.record.ChangedAt),
+		Age: s.Now().Sub(s.record.ChangedAt), GivenUp: t.Repaired[partition].GivenUp(), GivenUpBelow: at.From.Target,
 	}
 	isAtStart := at.Position == at.Base && at.Window >= at.Source && at.Copied+at.Repeated+at.Foreign == 0
 	if !isAtStart || t.hasNewLeader(partition, at) {

@@ -86,6 +86,9 @@ func (t *topic) saveEpochs(partition int32, at statetopic.PartitionProgress) {
 // diverge gives a partition the fault of a truncated log. The fault never begins before the copy does.
 func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 	at, _ := t.position(partition)
+	if d.CountsExpired && (at.SourceGaps || t.Repaired[partition].SourceGaps) {
+		d.First = min(d.First, intactBefore(at, d.Target))
+	}
 	f := &statetopic.Fault{At: s.Now(), Truncated: true, Located: d.First >= 0, First: d.First}
 	began, hasStart := t.began(partition)
 	if !hasStart && (at.FirstCopy == nil || d.First <= *at.FirstCopy) { // the connector may have had a backlog at its adoption
@@ -124,6 +127,16 @@ func (s *state) diverge(t *topic, partition int32, d proof.Divergence) {
 		f.First = min(at.Source, began.Source)
 	}
 	t.addFault(partition, f)
+}
+
+// intactBefore returns a source offset before which every record had its copy below a target offset.
+func intactBefore(at statetopic.PartitionProgress, target int64) int64 {
+	for _, p := range []statetopic.Position{at.NextBase, at.Base, at.From} {
+		if p.Target <= target {
+			return p.Source
+		}
+	}
+	return 0
 }
 
 // addFault gives a partition a sticky fault, which also covers the one that it has.
@@ -265,7 +278,8 @@ func (s *state) noteWhole(t *topic, r proof.PartitionReport) {
 		located := *earlier
 		located.Located = true
 		located.Missing = r.Counts.Missing
-		if found := min(firstNotCopied(r), at.Source); found > valueOf(r.Next) {
+		_, isRepaired := t.Repaired[partition] // the only copy of an expired record may then follow those of later ones
+		if found := min(firstNotCopied(r), at.Source); found > valueOf(r.Next) && (!isRepaired || !hasExpired) {
 			located.First = found
 		} else if _, known := t.began(partition); !known {
 			located.First = min(valueOf(r.Next), t.firstCompared(partition)) // verified records may have expired since

@@ -126,6 +126,11 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*topic, source ra
 			began, _ := t.began(r.Source.Partition)
 			rewind.To = began.Source
 		}
+		if f := t.progress.Partitions[r.Source.Partition].Fault; t.sourceWasRecreated() && f != nil && f.Missing+f.Altered > 0 {
+			rewind.Lost = f.Missing + f.Altered
+			u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:%d", r.Source, rewind.Lost),
+				"%s lacks %s of the source topic that was deleted, which the repair cannot copy", r.Target, english.Count(rewind.Lost, "record")))
+		}
 		u.rewind(t, rewind, rewind.To, source[r.Source])
 	}
 	return nil
@@ -169,12 +174,13 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*topic, source rang
 				u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:%d", r.Source, f.BeforeStart),
 					"%s has lost %s from before the connector's start, which the repair does not copy", r.Target, english.Count(f.BeforeStart, "offset")))
 			}
-			if began, _ := t.began(r.Source.Partition); !f.Located { // all that the source has of the copy
+			began, hasStart := t.began(r.Source.Partition)
+			if !f.Located { // all that the source has of the copy
 				rewind.To = min(max(rewind.To, began.Source), valueOf(log.End))
 			}
 			first := rewind.To
-			if !f.Located && f.Truncated {
-				first = max(first, valueOf(log.Start))
+			if !f.Located && f.Truncated && !hasStart {
+				first = min(valueOf(log.Start), t.firstCompared(r.Source.Partition))
 			}
 			rewind.Duplicates = max(0, u.count(ctx, r.Source, max(first, valueOf(log.Start)), min(u.readableEnd(log), u.copiedUpTo(r.Source, stored)))-f.Missing)
 			u.rewind(t, rewind, first, log)

@@ -129,7 +129,13 @@ type Repaired struct {
 	Duplicates int64     `json:"duplicates,omitempty"`
 	// Skipped has the source offsets of the records that were skipped with a waiver.
 	Skipped []int64 `json:"skipped,omitempty"`
+	// Lost counts the other offsets whose loss was accepted. SourceGaps is that of the earlier progress.
+	Lost       int64 `json:"lost,omitempty"`
+	SourceGaps bool  `json:"sourceGaps,omitempty"`
 }
+
+// GivenUp counts the source offsets that need no copy, because a waiver names them.
+func (r Repaired) GivenUp() int64 { return r.Lost + int64(len(r.Skipped)) }
 
 // A Position is a source offset, and a target offset before which no later source record has its copy.
 type Position struct {

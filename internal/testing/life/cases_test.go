@@ -1,6 +1,7 @@
 package life
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
@@ -117,8 +119,11 @@ func (l *life) adoptAgain() {
 }
 
 // truncateOrders removes all that was copied from the source's orders-0, which then grows past its old end.
-func (l *life) truncateOrders() {
-	_, err := unclean.Elect(l.ctx, l.source, l.oracle.source, "orders", 0, l.endsAtStart["sourceorders-0"])
+func (l *life) truncateOrders() { l.elect(l.source, l.oracle.source, l.endsAtStart["sourceorders-0"]) }
+
+// elect ends orders-0 at an offset on one cluster, and then writes more records to the source.
+func (l *life) elect(c *kfake.Cluster, client *kgo.Client, end int64) {
+	_, err := unclean.Elect(l.ctx, c, client, "orders", 0, end)
 	l.must(err)
 	l.unrepaired["orders"] = true
 	l.observe("orders")
@@ -147,6 +152,59 @@ func TestRepair_NamesTheRecordsThatExpiredAfterATruncation(t *testing.T) {
 		l.truncateOrders()
 		l.must(l.source.DeleteRecords("orders", 0, l.endsAtStart["sourceorders-0"]+10))
 		l.observe("orders")
+	})
+}
+
+func TestRepair_NamesTheLostCopiesFromBeforeAnAcceptedLoss(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		l.write("orders", 20)
+		time.Sleep(2 * time.Minute) // the worker commits its offsets
+		l.compareRecords()
+		l.setState(stopped)
+		l.must(l.update(migration.UpdateOptions{}, &process{}))
+		copied := l.target.PartitionInfo("orders", 0).HighWatermark
+		l.write("orders", 10)
+		l.must(l.source.DeleteRecords("orders", 0, l.source.PartitionInfo("orders", 0).HighWatermark-2))
+		l.observe("orders")
+		l.setState(running)
+		l.visit()
+		l.elect(l.target, l.oracle.target, copied-3)
+	})
+}
+
+func TestRepair_NamesTheLostCopiesOfExpiredTransactions(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		producer := l.client(l.source, kgo.TransactionalID("single"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		for range 10 {
+			l.written++
+			l.must(producer.BeginTransaction())
+			l.must(producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Value: fmt.Append(nil, "record ", l.written)}).FirstErr())
+			l.must(producer.EndTransaction(l.ctx, kgo.TryCommit))
+		}
+		l.write("orders", 1)
+		time.Sleep(2 * time.Minute) // the worker commits its offsets
+		l.compareRecords()
+		l.must(l.source.DeleteRecords("orders", 0, l.source.PartitionInfo("orders", 0).HighWatermark-1))
+		l.observe("orders")
+		l.elect(l.target, l.oracle.target, l.target.PartitionInfo("orders", 0).HighWatermark-8)
+	})
+}
+
+func TestRepair_NamesAKnownLossOfARecreatedSource(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: 20}})
+		l.write("orders", 20)
+		time.Sleep(time.Second)
+		drop.Remove()
+		l.compareRecords()
+		l.noteRecreated("orders")
+		l.must(l.source.DeleteTopic("orders"))
+		l.must(l.source.CreateTopic("orders", partitions, nil))
+		l.write("orders", 5)
+		l.visit()
+		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "loss of up to 1 offset") {
+			t.Errorf("got %s, want the accepted loss", why)
+		}
 	})
 }
 
