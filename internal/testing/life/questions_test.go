@@ -202,9 +202,11 @@ func (l *life) followFor(length time.Duration, round func(migration.Round)) {
 
 // askWatcher holds that the metrics and the chart's status show what the status command shows just before or just after.
 func (l *life) askWatcher() {
+	began := time.Now()
 	before := l.status()
 	var first *migration.Round
-	l.followFor(9*time.Second, func(r migration.Round) { first = &r })
+	// A round begins with a status, which takes several seconds if it samples the lag.
+	l.followFor(time.Since(began)+9*time.Second, func(r migration.Round) { first = &r })
 	if first == nil || first.Status == nil {
 		l.t.Fatalf("the watcher has no status: %+v", first)
 	}
