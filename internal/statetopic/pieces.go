@@ -33,7 +33,7 @@ func inPieces(values []keyValue) (small []keyValue) {
 				key := fmt.Sprintf("%s%s/%d", piecePrefix, id, len(keys))
 				keys, small = append(keys, key), append(small, keyValue{key, value})
 			}
-			v.value, _ = json.Marshal(keys) // strings cannot fail
+			v.value, _ = json.Marshal(keys) //nolint:errchkjson // a list of strings always has a JSON form
 		}
 		small = append(small, v)
 	}
