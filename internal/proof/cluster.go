@@ -195,11 +195,14 @@ type logs interface {
 // whatever was concluded from the records must be discarded.
 type brokerLogs struct {
 	*runner
-	p   *partition
-	err error
+	timestamps Timestamps
+	p          *partition
+	err        error
 }
 
-func (r *runner) logsOf(p *partition) *brokerLogs { return &brokerLogs{runner: r, p: p} }
+func (r *runner) logsOf(p *partition) *brokerLogs {
+	return &brokerLogs{runner: r, p: p, timestamps: p.timestamps}
+}
 
 func (l *brokerLogs) scan(ctx context.Context, w sideID, from, to int64, fetchBytes int32, fn func(Print) bool) {
 	if l.err != nil {
@@ -211,7 +214,7 @@ func (l *brokerLogs) scan(ctx context.Context, w sideID, from, to int64, fetchBy
 		return ctx.Err()
 	}}
 	_, l.err = c.fetcher.Scan(ctx, l.p.name(w), from, to, reading, func(r *kafkaread.Record) bool {
-		return !fn(l.digester.printOf(r, l.p.timestamps))
+		return !fn(l.digester.printOf(r, l.timestamps))
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -95,6 +96,9 @@ func (p *partition) discardOrderedResult() {
 	r.Reason, r.Remarks, r.First.Fault = "", "", ""
 	r.Examples = nil
 	r.Missing = nil
+	if p.timestamps == Stamped && p.cmp.removed > 0 { // the copies of removed records may have been matched with equal later ones
+		p.mark = nil
+	}
 }
 
 // needsLatest reports whether a report of the comparison in order depends on the latest values.
@@ -146,9 +150,10 @@ func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport) (w
 			}
 			if !r.parts[i].takeLatest(&reports[i], g) {
 				again = append(again, i)
-			} else if r.Incremental {
-				r.parts[i].markAgreement(reports[i], g)
 			}
+		}
+		if r.Incremental {
+			parallel.Each(len(due), rereadConcurrency, func(n int) { r.markAgreement(ctx, r.parts[due[n]], &reports[due[n]], u.groups[n]) })
 		}
 		due = again
 	}
@@ -194,7 +199,7 @@ func (p *partition) addTo(u *unordered, end offsetmap.NextOffset, measured bound
 	if g.wholeTarget = p.latest.wholeTarget || g.wholeSource; g.wholeTarget {
 		target.at = 0
 	}
-	source.trusted, source.committed = p.latest.trusted, p.Committed
+	source.trusted = p.latest.trusted
 	for _, m := range []*Mark{p.From, p.mark} {
 		if m != nil && m.Missing+m.Altered+m.Unprovable+m.Expired == 0 {
 			source.trusted = max(source.trusted, m.Source)
@@ -255,37 +260,6 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) (done bool) {
 	}
 	*r = found
 	return true
-}
-
-// markAgreement moves the mark past the last copy, if the latest values have proven the partition. The next run
-// then compares in order again, and reads only the new records.
-func (p *partition) markAgreement(r PartitionReport, g *groupState) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	source := g.source[0]
-	last := source.found.last
-	onlyExpired := r.Outcome == PartitionUnprovable && r.SourceExpired > 0 && r.Counts.Unprovable == 0
-	agrees := r.Outcome == PartitionProven || onlyExpired
-	followsAllCounted := last.exists && last.target.offset >= source.found.additionalBelow
-	duplicatesAreCertain := g.timed || source.duplicates() <= max(0, source.surplus()) // a mark keeps them for ever
-	if !p.latest.decides || !agrees || !followsAllCounted || !duplicatesAreCertain {
-		return
-	}
-	earlier := cmp.Or(p.From, new(Mark))
-	copied := r.Counts.Copied
-	if !g.timed { // the next run counts the records after the mark
-		copied = max(1, copied-(source.end-last.source.offset-1))
-	}
-	m := Mark{
-		Source: last.source.offset + 1, Window: last.source.offset, Target: last.target.offset + 1, First: r.First,
-		Copied: max(earlier.Copied, copied), Repeated: r.Counts.Repeated, Foreign: max(earlier.Foreign, r.Counts.Foreign), Expired: r.SourceExpired,
-		Untimed: p.learned.hasUntimedRecords || p.latest.untimed,
-	}
-	if g.timed {
-		m.Timestamp = last.source.time
-	}
-	m.Read = m.Copied + m.Repeated + m.Foreign
-	p.mark = &m
 }
 
 // nameCompaction adds the limits that compaction puts on a report.

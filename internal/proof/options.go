@@ -101,7 +101,8 @@ type Partition struct {
 	LatestValues bool
 	// LatestAgreed says that the latest values were compared after the last duplicate or foreign record that From counts.
 	LatestAgreed bool
-	// Committed is a source offset below which the copier had written every record before the run. It decides no verdict; see [lastCopy].
+	// Committed, if positive, is a source offset below which the copier had written every record when [Cluster.Ranges] were measured.
+	// End must then be the source's end in those ranges. Without timestamps, an incremental run needs it to find where the copier is.
 	Committed int64
 	// GivenUp counts the source offsets before From that never had a copy. Those copies would be below the target offset GivenUpBelow.
 	GivenUp, GivenUpBelow int64

@@ -160,15 +160,14 @@ type logState struct {
 
 	topic Topic
 
-	from      int64 // the start of the span
-	end       int64 // the fixed end of a source partition
-	trusted   int64 // an earlier comparison has proven the source records below this offset
-	committed int64 // see [Partition.Committed]
-	at        int64 // the next offset to read
-	readable  int64 // the end of the current round
-	existing  int64 // the end of the first round
-	written   int64 // the high watermark of the current round
-	awaited   int64 // the high watermark at the last improvement
+	from     int64 // the start of the span
+	end      int64 // the fixed end of a source partition
+	trusted  int64 // an earlier comparison has proven the source records below this offset
+	at       int64 // the next offset to read
+	readable int64 // the end of the current round
+	existing int64 // the end of the first round
+	written  int64 // the high watermark of the current round
+	awaited  int64 // the high watermark at the last improvement
 
 	cursor                     *kafkaread.Cursor // nil while the log is not being read
 	reads                      int               // how many cursors it has had

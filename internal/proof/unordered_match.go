@@ -40,8 +40,7 @@ type findings struct {
 	orphansBelow int64 // follows the last target record of an orphan, even of one that [Options.Expired] excuses
 }
 
-// lastCopy is the highest required source record that has a copy and equals no other, with its last copy. Without timestamps,
-// the source record must be below [Partition.Committed]. Otherwise the target record may be the copy of an equal record that compaction has removed.
+// lastCopy is the highest required source record that has a copy and equals no other, with its last copy.
 type lastCopy struct {
 	source, target entry
 	exists         bool
@@ -283,8 +282,7 @@ func (m matching) concludeDigest(x *match) {
 	if f.first.Source.IsNone() || x.first < offsetOf(f.first.Source) {
 		f.first = First{Source: nextOffset(x.first), Target: nextOffset(t.offset)}
 	}
-	isOwnCopy := x.source.n == 1 && (x.group.timed || s.offset < m.logs[s.log].committed)
-	if isHigher := !f.last.exists || s.offset > f.last.source.offset; isHigher && x.required == 1 && isOwnCopy {
+	if isHigher := !f.last.exists || s.offset > f.last.source.offset; isHigher && x.required == 1 && x.source.n == 1 {
 		f.last = lastCopy{source: s, target: t, exists: true}
 	}
 	f.Later += max(0, min(x.target.n, x.source.n)-x.required)

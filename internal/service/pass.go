@@ -184,7 +184,9 @@ func (p *pass) prepare(ctx context.Context, t *topic, partition int32) []proof.P
 		return nil
 	}
 	one := p.partitionAt(t, partition, at, p.goal.ends[tp])
-	one.Committed = valueOf(p.stored[tp].Next())
+	if p.goal.ends[tp] == p.readableEnd(p.source[tp]) {
+		one.Committed = valueOf(p.stored[tp].Next())
+	}
 	if p.o.Round && at.Settled != nil && !t.progress.ProvenAt.IsZero() {
 		one.LatestAgreed, one.Age = true, min(one.Age, p.Now().Sub(t.progress.ProvenAt))
 	}

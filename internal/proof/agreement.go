@@ -1,0 +1,118 @@
+package proof
+
+import (
+	"cmp"
+	"context"
+	"slices"
+)
+
+// Once the latest values have proven a partition, its mark moves to a source record and its copy. The next run then compares
+// in order again, and reads only the new records. A wrong pair could hide no stale value, because every later source record needs
+// a copy after the mark, and any other target record makes that run compare the latest values. But it would show false lag or duplicates.
+
+// markAgreement moves the mark of a partition that the group has proven, if it can tell where the copier is.
+func (r *runner) markAgreement(ctx context.Context, p *partition, report *PartitionReport, g *groupState) {
+	onlyExpired := report.Outcome == PartitionUnprovable && report.SourceExpired > 0 && report.Counts.Unprovable == 0
+	if agrees := report.Outcome == PartitionProven || onlyExpired; !agrees || !p.latest.decides {
+		return
+	}
+	source, earlier := g.source[0], cmp.Or(p.From, new(Mark))
+	m := Mark{
+		First: report.First, Copied: max(earlier.Copied, report.Counts.Copied), Foreign: max(earlier.Foreign, report.Counts.Foreign),
+		Expired: report.SourceExpired, Untimed: p.learned.hasUntimedRecords || p.latest.untimed,
+	}
+	if g.timed {
+		last := source.found.last
+		if followsAllCounted := last.exists && last.target.offset >= source.found.additionalBelow; !followsAllCounted {
+			return
+		}
+		m.Source, m.Target, m.Timestamp = last.source.offset+1, last.target.offset+1, last.source.time
+	} else {
+		var found bool
+		if m.Source, m.Target, found = r.alignTails(ctx, p, g); !found {
+			return
+		}
+		// The group may have taken the copies of removed records for duplicates. The offsets show how many there can be.
+		possible := max(earlier.Repeated+max(0, p.additionalOffsets(m.Source, m.Target)), source.surplus())
+		report.Counts.Repeated = min(report.Counts.Repeated, possible)
+		report.Examples = slices.DeleteFunc(report.Examples, func(e Example) bool { return e.Fault == Repeated && possible == 0 })
+	}
+	m.Window, m.Repeated = m.Source-1, report.Counts.Repeated
+	m.Read = m.Copied + m.Repeated + m.Foreign
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.mark = &m
+}
+
+// additionalOffsets returns by how many offsets the target has advanced further than the source since the start of the run.
+func (p *partition) additionalOffsets(source, target int64) int64 {
+	return (target - p.targetEnd) - (source - p.from)
+}
+
+// alignTails finds the original of the record with which the target ended before the run, without timestamps.
+// It returns the offsets after the two. That original is the last committed record, or a later one.
+func (r *runner) alignTails(ctx context.Context, p *partition, g *groupState) (source, target int64, found bool) {
+	if p.Committed <= 0 {
+		return 0, 0, false
+	}
+	logs, s, t := r.logsOf(p), g.source[0], g.target[0]
+	logs.timestamps = Stamped
+	search := tailSearch{from: p.Committed - 1}
+	const tailOffsets = 2 * certainRun // each record may be followed by a transaction marker
+	logs.scan(ctx, targetSide, max(p.targetEnd, t.first, p.targetEndAtStart-tailOffsets), p.targetEndAtStart, rereadBytes, func(record Print) bool {
+		search.tail, target = append(search.tail, record.sum), record.offset+1
+		return false
+	})
+	if lastIsRemoved := target < p.targetEndAtStart && !t.hasMarkers; len(search.tail) == 0 || lastIsRemoved {
+		return 0, 0, false
+	}
+	logs.scan(ctx, sourceSide, max(s.first, search.from-tailOffsets), s.end, rereadBytes, func(record Print) bool {
+		search.see(record)
+		return false
+	})
+	source = search.highest + 1
+	mayBeRemoved := search.records < s.end-search.from && !s.hasMarkers
+	switch {
+	case logs.err != nil, search.equal != 1 && search.runs == 0, source <= p.from:
+		return 0, 0, false
+	case search.runs <= 1 && !mayBeRemoved:
+		return source, target, true
+	}
+	// The copier may be at an earlier run of the same records. The copies that it still has to write would then count
+	// as duplicates, which is true only if the target has as many that are not counted yet.
+	return source, target, !t.hasMarkers && p.additionalOffsets(source, target) >= 0
+}
+
+// tailSearch looks in the source for the original of the target's last record.
+type tailSearch struct {
+	tail   []sum // the target's last records
+	from   int64 // the lowest offset that the original can have
+	recent []sum // the last source records, at most certainRun
+
+	records int64 // the source records from that offset on
+	equal   int   // those that equal the target's last record
+	runs    int   // those that also end the same certainRun records
+	highest int64 // the offset of the last that ends such a run, or else of the last that is equal
+}
+
+// see takes the next source record.
+func (s *tailSearch) see(record Print) {
+	s.recent = lastOf(append(s.recent, record.sum))
+	if record.offset < s.from {
+		return
+	}
+	s.records++
+	if record.sum != s.tail[len(s.tail)-1] {
+		return
+	}
+	s.equal++
+	endsRun := len(s.recent) == certainRun && slices.Equal(s.recent, lastOf(s.tail))
+	if endsRun {
+		s.runs++
+	}
+	if endsRun || s.runs == 0 {
+		s.highest = record.offset
+	}
+}
+
+func lastOf(sums []sum) []sum { return sums[max(0, len(sums)-certainRun):] }
