@@ -244,7 +244,7 @@ func checkFirstRecord(f acceptanceFacts, j *evaluation) {
 		switch {
 		case one.Early > 0:
 			wrong.Add("%s (%s from before the cutover offset %s)", one.TopicPartition, english.Count(one.Early, "record"), one.Next)
-		case one.Outcome == history.OutcomeProven && !one.First.IsNone():
+		case history.IsSuccess(one.Outcome) && !one.First.IsNone():
 			right.Add("%s from %s (C = %s)", one.TopicPartition, one.First, one.Next)
 		case one.Outcome == history.OutcomeNothingToCopy && one.Added: // no offset was imported that could be wrong
 		case one.Outcome == history.OutcomeNothingToCopy:

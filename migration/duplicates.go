@@ -177,7 +177,7 @@ func (p *Proof) WithJournal(plan *offsetmap.Plan, journal []journal.Entry) *Proo
 	case p.Restart != nil && len(p.Restart.Open) > 0:
 		out.Outcome = history.OutcomeRestartNotProven
 	default:
-		out.Outcome = history.OutcomeProven
+		out.Outcome = successOf(p.Partitions)
 	}
 	return &out
 }

@@ -31,7 +31,8 @@ type Proof struct {
 	Connector  string         `json:"connector"`
 	// Outcome is "proven", "failed", "not-proven", "no-progress",
 	// "progress-without-records", "nothing-to-copy", "too-many-repeated" (too many
-	// duplicates) or, from [Migration.AfterRestart], "restart-not-proven".
+	// duplicates) or, from [Migration.AfterRestart], "restart-not-proven". With [Service.Unverified],
+	// a comparison after the cutover has "compared-once" instead of "proven", and so have its partitions.
 	Outcome string `json:"outcome"`
 	// Until says how far the watch was asked to compare.
 	Until Until `json:"until"`
@@ -57,8 +58,6 @@ type Proof struct {
 	Causes []string `json:"causes,omitempty"`
 	// RolledBack is true if the plan had been rolled back, so the connector was no longer copying.
 	RolledBack bool `json:"rolledBack,omitempty"`
-	// Unverified is true for a single comparison after the cutover, with [Service.Unverified]. Whatever its Outcome is, the copy is not proven.
-	Unverified bool `json:"unverified,omitempty"`
 }
 
 // A DuplicateLimit is the limit on [ProofCounts.Repeated], and who set it. The limit is the
@@ -130,7 +129,7 @@ type ProofExample struct {
 // Encode returns the proof as JSON, in the format of a proof file.
 func (p *Proof) Encode() ([]byte, error) { return jsonfile.Encode(p) }
 
-// Err returns nil if the outcome is "proven" and nothing disrupted the cutover. For another outcome,
+// Err returns nil if the outcome is "proven" or "compared-once", and nothing disrupted the cutover. For another outcome,
 // the error wraps [ErrProofFailed], [ErrTooManyDuplicates], [ErrNoProgress],
 // [ErrProgressWithoutRecords] or [ErrNotProven]. With disruptions, it also wraps [ErrDisrupted].
 // The message has a line for each partition that has records and is not proven.
@@ -157,7 +156,7 @@ func (p *Proof) outcomeErr() error {
 			return ErrNotProven
 		}
 		return fmt.Errorf("%w:\n  %s", ErrNotProven, strings.Join(p.Restart.Open, "\n  "))
-	case proof.Proven:
+	case proof.Proven, history.OutcomeComparedOnce:
 		return nil
 	case proof.Failed:
 		kind = ErrProofFailed
@@ -175,7 +174,7 @@ func (p *Proof) outcomeErr() error {
 	}
 	var b strings.Builder
 	for _, one := range p.Partitions {
-		if one.Outcome == string(proof.PartitionProven) || one.Outcome == string(proof.PartitionNothingToCopy) {
+		if history.IsSuccess(one.Outcome) || one.Outcome == string(proof.PartitionNothingToCopy) {
 			continue
 		}
 		fmt.Fprintf(&b, "\n  %s: %s", one.TopicPartition, one.Outcome)
@@ -200,7 +199,27 @@ func (p *Proof) outcomeErr() error {
 
 // ShowsEveryRecord reports whether every record was found, even if a restart was not proven.
 func (p *Proof) ShowsEveryRecord() bool {
-	return p.Outcome == history.OutcomeProven || p.Outcome == history.OutcomeRestartNotProven
+	return history.IsSuccess(p.Outcome) || p.Outcome == history.OutcomeRestartNotProven
+}
+
+// markComparedOnce gives the proof and its partitions the outcomes of a copy whose new records are not verified.
+func (p *Proof) markComparedOnce() {
+	if p.Outcome == history.OutcomeProven {
+		p.Outcome = history.OutcomeComparedOnce
+	}
+	for i, one := range p.Partitions {
+		if one.Outcome == history.OutcomeProven {
+			p.Partitions[i].Outcome = history.OutcomeComparedOnce
+		}
+	}
+}
+
+// successOf returns the outcome that a proof with these partitions has if it passes.
+func successOf(partitions []PartitionProof) string {
+	if slices.ContainsFunc(partitions, func(p PartitionProof) bool { return p.Outcome == history.OutcomeComparedOnce }) {
+		return history.OutcomeComparedOnce
+	}
+	return history.OutcomeProven
 }
 
 // OtherWriterRecords counts the target records that an unknown producer wrote. Unlike a [Disruption],

@@ -155,7 +155,7 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (p *Proof
 		if p, err = w.prove(ctx); p == nil {
 			return nil, err
 		}
-		if tasks, running = m.runningTasks(ctx, plan); running != nil || p.Outcome != history.OutcomeProven || slices.Equal(before, tasks) {
+		if tasks, running = m.runningTasks(ctx, plan); running != nil || !history.IsSuccess(p.Outcome) || slices.Equal(before, tasks) {
 			break
 		}
 		if attempt == 2 {
@@ -178,7 +178,7 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (p *Proof
 		}
 	}
 	p.Restart.Open = append(p.Restart.Open, lacks...)
-	if len(lacks) > 0 && p.Outcome == history.OutcomeProven {
+	if len(lacks) > 0 && history.IsSuccess(p.Outcome) {
 		p.Outcome = history.OutcomeRestartNotProven
 		err = p.Err()
 	}

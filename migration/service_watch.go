@@ -63,6 +63,9 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 		recorded := w.past.Plan(w.plan.Digest).Proofs
 		w.failed, w.topicIDs, w.isNoted = slices.Concat(recorded.Failed, recorded.Unprovable), v.TopicIDs, true
 		m.journalLimit(ctx, w.plan, now.Record)
+		if m.isUnverified() { // for the partitions of removed topics
+			p.markComparedOnce()
+		}
 	}
 	return p, verdict
 }
@@ -123,7 +126,6 @@ func (m *Migration) proofInService(v *service.Verification) *Proof {
 	p := &Proof{
 		APIVersion: offsetmap.APIVersion, Kind: ProofKind, CreatedAt: offsetmap.At(m.now()), Connector: m.connector,
 		Outcome: string(v.Outcome), ProofCounts: countsOf(v.Total), Lost: v.Record.Lost, Partitions: []PartitionProof{}, Lag: []LagPoint{}, Causes: v.Uncovered,
-		Unverified: m.isUnverified(),
 	}
 	for _, one := range v.Partitions {
 		part := partitionProofOf(one, v.Expected[one.Source])
@@ -132,6 +134,9 @@ func (m *Migration) proofInService(v *service.Verification) *Proof {
 	}
 	if limit := v.Record.MaxDuplicates; limit != nil {
 		p.Bearable = &DuplicateLimit{MaxDuplicates: limit.Count, By: limit.By}
+	}
+	if m.isUnverified() {
+		p.markComparedOnce()
 	}
 	return p
 }
@@ -156,7 +161,7 @@ func (p *Proof) extendTo(plan *offsetmap.Plan, v *service.Verification) bool {
 	own, accounted := engine.TargetsOf(plan.Body.Rows), accountedTopics(plan)
 	for _, part := range parts {
 		row, isPlanned := rows[part.TopicPartition]
-		isComplete := part.Outcome == history.OutcomeProven || part.Outcome == history.OutcomeNothingToCopy
+		isComplete := history.IsSuccess(part.Outcome) || part.Outcome == history.OutcomeNothingToCopy
 		switch isOfOtherWave := accounted[part.Topic] && own[part.Topic] == ""; {
 		case isOfOtherWave && isComplete && part.Repeated == 0:
 			continue

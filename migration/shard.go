@@ -158,7 +158,6 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (_ *Proof, err error) {
 		out.Partitions = append(out.Partitions, p.Partitions...)
 		out.Causes = append(out.Causes, p.Causes...)
 		out.RolledBack = out.RolledBack || p.RolledBack
-		out.Unverified = out.Unverified || p.Unverified
 		lags = append(lags, p.Lag)
 	}
 	if err := errors.Join(checkShardParts(plan, parts)...); err != nil {
@@ -244,22 +243,23 @@ func checkShardParts(plan *offsetmap.Plan, parts []*Proof) (errs []error) {
 func mergedOutcome(partitions []PartitionProof, parts []*Proof) string {
 	reports := make([]proof.PartitionReport, 0, len(partitions))
 	for _, p := range partitions {
+		if history.IsSuccess(p.Outcome) {
+			p.Outcome = history.OutcomeProven
+		}
 		reports = append(reports, proof.PartitionReport{
 			Source: p.TopicPartition, Outcome: proof.PartitionOutcome(p.Outcome), Counts: p.engine(),
 			Moved: !p.First.IsNone() || p.Copied+p.Altered+p.Early > 0,
 		})
 	}
-	outcome := proof.Conclude(reports).Outcome
+	if outcome := proof.Conclude(reports).Outcome; outcome != proof.Proven {
+		return string(outcome)
+	}
 	for _, p := range parts {
-		switch p.Outcome {
-		case string(proof.Proven), string(proof.NothingToCopy), history.OutcomeTooManyRepeated:
-		default:
-			if outcome == proof.Proven {
-				outcome = proof.NotProven
-			}
+		if !history.FoundEveryRecord(p.Outcome) && p.Outcome != history.OutcomeNothingToCopy {
+			return string(proof.NotProven)
 		}
 	}
-	return string(outcome)
+	return successOf(partitions)
 }
 
 // otherWriter describes the records of another producer in some partitions.

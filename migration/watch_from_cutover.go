@@ -328,7 +328,9 @@ func (w *watcher) conclude(ctx context.Context, r proof.Report) (*Proof, error) 
 	out := proofOf(w.plan, r).WithJournal(w.plan, w.past.Entries)
 	out.CreatedAt, out.Until = offsetmap.At(w.m.now()), w.o.Until
 	out.RolledBack = w.past.Plan(w.plan.Digest).Aborted
-	out.Unverified = w.m.isUnverified() && !w.owesProof(ctx)
+	if w.m.isUnverified() && !w.owesProof(ctx) {
+		out.markComparedOnce()
+	}
 	if shard := w.o.Shard; shard.Of > 0 {
 		out.Shard = &shard
 	}

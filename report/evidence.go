@@ -104,7 +104,7 @@ func (d *Document) compared() []Partition {
 
 // outcomeOf keeps a proof of only the first records from reading as a proof of the copy.
 func outcomeOf(outcome string, limited bool) string {
-	if limited && outcome == "proven" {
+	if limited && history.IsSuccess(outcome) {
 		return "limited"
 	}
 	return outcome

@@ -32,7 +32,7 @@ func toneOf(outcome string) tone {
 		return good
 	case "failed", "no-progress", "progress-without-records", "too-many-repeated":
 		return bad
-	case "nothing-to-copy":
+	case "nothing-to-copy", "compared-once":
 		return plain
 	}
 	return open
@@ -111,6 +111,8 @@ func (p *Proof) sentence(expected *preflight.Forecast) string {
 	switch p.Outcome {
 	case "proven":
 		return "Proven: " + counts
+	case "compared-once":
+		return "Compared once, but new records are not verified, because connector.verify is false: " + counts
 	case "limited":
 		return "Not proven yet, because only the first records were compared: " + counts
 	case "failed":

@@ -22,6 +22,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
@@ -383,7 +384,7 @@ func trialSavepoints(done *workspace.CutoverResult) []string {
 // proofRemarks returns a sentence for each way in which the target differs from the source, although the proof allows it.
 func proofRemarks(done *workspace.CutoverResult) (sentences []string) {
 	if p := done.Proof; p != nil && !isIdle(p) {
-		if i := slices.IndexFunc(p.Partitions, func(one migration.PartitionProof) bool { return one.Outcome == "proven" && one.Reason != "" }); i >= 0 {
+		if i := slices.IndexFunc(p.Partitions, func(one migration.PartitionProof) bool { return history.IsSuccess(one.Outcome) && one.Reason != "" }); i >= 0 {
 			sentences = append(sentences, fmt.Sprintf("In %s, %s.", p.Partitions[i].TopicPartition, p.Partitions[i].Reason))
 		}
 		if p.Foreign > 0 {

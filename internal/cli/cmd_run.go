@@ -314,7 +314,7 @@ func (g *guide) proveRestart(ctx context.Context) error {
 		return err
 	}
 	if p := g.proofIn(statedir.RestartProof, plan); p != nil && p.Restart != nil && len(p.Restart.Open) == 0 {
-		g.say("proven at %s", p.CreatedAt)
+		g.say("%s at %s", p.Outcome, p.CreatedAt)
 		return nil
 	}
 	if restart, attested := g.read.Acceptance[migration.AcceptRestart]; attested {

@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -257,7 +258,7 @@ func (a *app) printRound(p *migration.Proof, verdict error) error {
 func summaryOf(p *migration.Proof) string {
 	var open []offsetmap.TopicPartition
 	for _, one := range p.Partitions {
-		if one.Outcome != "proven" && one.Outcome != "nothing-to-copy" {
+		if !history.IsSuccess(one.Outcome) && one.Outcome != "nothing-to-copy" {
 			open = append(open, one.TopicPartition)
 		}
 	}
@@ -269,15 +270,13 @@ func summaryOf(p *migration.Proof) string {
 		outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
 }
 
-// outcomeLabel keeps the proof of a disrupted or undone cutover, or of an unverified copy, from reading as a plain success.
+// outcomeLabel keeps the proof of a disrupted or undone cutover from reading as a plain success.
 func outcomeLabel(p *migration.Proof) string {
 	switch {
 	case len(p.Disruptions) > 0:
 		return fmt.Sprintf("disrupted (records: %s)", p.Outcome)
 	case p.RolledBack:
 		return fmt.Sprintf("rolled back (records: %s)", p.Outcome)
-	case p.Unverified && p.Outcome == "proven":
-		return "compared once (connector.verify is false)"
 	}
 	return p.Outcome
 }
@@ -331,26 +330,23 @@ const screenRows = 20
 func proofTable(w io.Writer, p *migration.Proof, most int) {
 	rows := p.Partitions
 	if len(rows) > tables.Limit(w, most) {
-		rank := map[string]int{"failed": -1, "proven": 1, "nothing-to-copy": 2}
+		rank := map[string]int{"failed": -1, "proven": 1, "compared-once": 1, "nothing-to-copy": 2}
 		rows = slices.SortedStableFunc(slices.Values(rows), func(a, b migration.PartitionProof) int {
 			return cmp.Or(rank[a.Outcome]-rank[b.Outcome], cmp.Compare(b.Repeated, a.Repeated))
 		})[:screenRows]
 	}
-	proofRows(w, rows, p.Unverified)
+	proofRows(w, rows)
 	if more := len(p.Partitions) - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %s (unproven ones are listed first): -o wide lists all\n", english.Count(more, "more partition"))
 	}
 	proofEnd(w, p)
 }
 
-func proofRows(w io.Writer, partitions []migration.PartitionProof, isUnverified bool) {
+func proofRows(w io.Writer, partitions []migration.PartitionProof) {
 	tables.Line(w, "PARTITION", "C", "FIRST", "END", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "OUTCOME",
 		tables.IfWide("TARGET TOPIC", "LAG", "PENDING", "EARLY", "FOREIGN", "UNPROVABLE", "LOST"))
 	for _, p := range partitions {
 		outcome := p.Outcome
-		if isUnverified && outcome == "proven" {
-			outcome = "complete"
-		}
 		if p.Reason != "" {
 			outcome += ": " + p.Reason
 		}

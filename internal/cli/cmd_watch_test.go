@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
-	"github.com/flinkmm2/flinkmm2/migration"
 )
 
 func TestWatch_OnADirectory(t *testing.T) {
@@ -78,16 +77,5 @@ func TestWatch_OnADirectory(t *testing.T) {
 	}
 	if interrupt(); <-ended != 0 {
 		t.Error("want the exit status 0 after a signal")
-	}
-}
-
-func TestAnUnverifiedCopyIsNotCalledProven(t *testing.T) {
-	p := &migration.Proof{Outcome: "proven", Unverified: true, Partitions: []migration.PartitionProof{{Outcome: "proven"}}}
-	var table strings.Builder
-	proofTable(&table, p, maxRows)
-	for _, text := range []string{table.String(), summaryOf(p)} {
-		if strings.Contains(text, "proven") || !strings.Contains(text, "compared once") {
-			t.Errorf("got:\n%s", text)
-		}
 	}
 }

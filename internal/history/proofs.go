@@ -214,10 +214,18 @@ const (
 	OutcomeNothingToCopy = "nothing-to-copy"
 )
 
+// OutcomeComparedOnce replaces OutcomeProven after the cutover, if the copy's new records are not verified.
+const OutcomeComparedOnce = "compared-once"
+
+// IsSuccess reports whether a proof or a partition with the outcome has records, and has passed.
+func IsSuccess(outcome string) bool {
+	return outcome == OutcomeProven || outcome == OutcomeComparedOnce
+}
+
 // FoundEveryRecord reports whether a proof with the outcome found every record on the
 // target, however many duplicates it counted.
 func FoundEveryRecord(outcome string) bool {
-	return outcome == OutcomeProven || outcome == OutcomeRestartNotProven || outcome == OutcomeTooManyRepeated
+	return IsSuccess(outcome) || outcome == OutcomeRestartNotProven || outcome == OutcomeTooManyRepeated
 }
 
 // OutcomeTooManyRepeated means that the proof found every record, but more duplicates than

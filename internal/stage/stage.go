@@ -486,7 +486,7 @@ func AfterProof(f Facts) Step {
 	switch {
 	case restart == history.OutcomeRestartNotProven && !files.RestartAttested:
 		return step(afterRestart, "the proof of the restart ended with "+restart+"; if the restart cannot be proven, attest it under acceptance.restart")
-	case !slices.Contains([]string{"", history.OutcomeProven, history.OutcomeRestartNotProven}, restart):
+	case restart != "" && restart != history.OutcomeRestartNotProven && !history.IsSuccess(restart):
 		return step(afterRestart, "the proof of the restart ended with "+restart)
 	case untested && files.RestartMarked:
 		return step(afterRestart, "a restart was marked; restart the workers one by one first")

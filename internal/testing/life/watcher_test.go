@@ -1,8 +1,10 @@
 package life
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math/bits"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -181,6 +183,57 @@ func readCompactedCopy(t *testing.T, timestamps string) {
 	})
 }
 
+// Without timestamps, no record of such a partition shows where the copier is.
+func TestWatcher_ReadsACompactedCopyOfEqualRecordsOnce(t *testing.T) {
+	for cleaned, key := range map[string]func(int) int{
+		"source":            func(i int) int { return bits.OnesCount(uint(i*i)) % 3 },
+		"target":            func(i int) int { return i % 3 },
+		"source and target": func(int) int { return 0 },
+	} {
+		t.Run(cleaned, func(t *testing.T) { withoutOracle(t, func(l *life) { l.readEqualRecords(key, cleaned) }) })
+	}
+}
+
+func (l *life) readEqualRecords(key func(int) int, cleaned string) {
+	l.compareRecords()
+	l.configure(l.target, "orders", "message.timestamp.type", "LogAppendTime")
+	end := func() int64 { return l.source.PartitionInfo("orders", 0).HighWatermark }
+	writeRounds := func(rounds int) {
+		for range rounds * 20 {
+			l.written++
+			l.must(l.producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Key: fmt.Append(nil, key(l.written)), Value: []byte("up")}).FirstErr())
+			time.Sleep(every / 20)
+		}
+	}
+	clusters := map[string]*kfake.Cluster{"source": l.source, "target": l.target}
+	writeRounds(1)
+	for _, c := range clusters {
+		l.configure(c, "orders", "cleanup.policy", "compact")
+		c.Compact() // the earlier records have no keys
+	}
+	writeRounds(4)
+	for name, c := range clusters {
+		if strings.Contains(cleaned, name) {
+			c.Compact()
+		}
+	}
+	writeRounds(4)
+	w := l.startWatcher(migration.FollowOptions{Every: every})
+	defer w.stop()
+	fetched, compared := l.lowestFetch(), end()
+	writeRounds(3)
+	if r, from := w.after(1), fetched(); from != compared || r.Proof.Outcome != "proven" || r.Proof.Repeated != 0 {
+		l.t.Errorf("rounds with new records from %d fetch from %d, and give %+v", compared, from, r.Proof)
+	}
+	l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: end()}})
+	for key := range 12 {
+		l.must(l.producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Key: fmt.Append(nil, key), Value: []byte("down")}).FirstErr())
+	}
+	if r := w.after(5); r.Proof.Err() == nil {
+		l.t.Errorf("got %+v, want the lost value", r.Proof)
+	}
+}
+
 // writeBacklog writes more records than a watcher with slowRate compares in many turns.
 func (l *life) writeBacklog() {
 	for range 100 {
@@ -280,15 +333,43 @@ func TestACopyWithoutComparisonsIsNeverProven(t *testing.T) {
 			l.must(err)
 			u, err := w.UpdateWith(ctx, migration.UpdateOptions{Repair: true, Approval: migration.Approval{Digest: draft.Digest, By: "operator"}})
 			l.must(err)
-			p, err := w.Watch(ctx, workspace.WatchOptions{FromStart: true})
-			l.must(err)
+			wantComparedOnce(t, u.Proof)
 			s, err := w.Status(ctx)
-			if err == nil && (len(u.Rewinds) != 1 || !u.Proof.Unverified || !p.Unverified || s.Stage != migration.StageRunning) {
-				t.Errorf("got %+v, %+v and the stage %s, want a repair and an unverified copy", u, p, s.Stage)
+			if err == nil && (len(u.Rewinds) != 1 || s.Stage != migration.StageRunning) {
+				t.Errorf("got %+v and the stage %s, want a repair and an unverified copy", u, s.Stage)
 			}
 			return err
 		}))
 	})
+}
+
+func TestASingleComparisonOfAnUnverifiedCopyIsNoProof(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.edit(`  state: running\n`, "  state: running\n  verify: false\n")
+		l.write("orders", 20)
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			for _, o := range []workspace.WatchOptions{
+				{FromStart: true}, {Until: migration.UntilCaughtUp()}, {Shard: migration.Shard{Of: 2}}, {Shard: migration.Shard{Index: 1, Of: 2}},
+			} {
+				p, err := w.Watch(ctx, o)
+				l.must(err)
+				wantComparedOnce(t, p)
+				report, err := w.Report(t.TempDir())
+				l.must(err)
+				if report.Verdict != "compared-once" {
+					t.Errorf("after %+v, the report has the verdict %s: %s", o, report.Verdict, report.Summary)
+				}
+			}
+			return nil
+		}))
+	})
+}
+
+func wantComparedOnce(t *testing.T, p *migration.Proof) {
+	t.Helper()
+	if text, err := p.Encode(); err != nil || p.Err() != nil || p.Outcome != "compared-once" || strings.Contains(string(text), "proven") {
+		t.Errorf("got %v and %s, want a single comparison", cmp.Or(err, p.Err()), text)
+	}
 }
 
 func TestWatcher_DoesNotUndoAnotherOne(t *testing.T) {
