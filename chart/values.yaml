@@ -35,7 +35,7 @@ migrations: {}
 # The reviewed commit is then the approval. It needs the state topic, and no volume.
 # With false, a Job prints each change, and applies it once its digest is in approve.
 apply: false
-# The watching process, a Deployment with metrics on port 9464. "" runs it if migrations has an entry, or with apply.
+# The watching process, a Deployment with metrics on port 9464. "" runs it with apply, or once migrations has had an entry.
 follow: ""
 followEvery: "" # by default, 1m
 followBytesPerSecond: 0 # its average read rate from both clusters together, which must exceed their write rates; 0 is no limit

@@ -3,7 +3,6 @@ package workspace
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -64,24 +63,14 @@ func (s Set) withoutFiles(ctx context.Context, round *session.Round, members, ea
 	return round.WithoutFiles(ctx, sessions, sessionsOf(earlier))
 }
 
-func noFilesDetail(connector string) string {
-	return "connector " + connector + " is in service, but no migration of the directory names it, so nothing verifies or updates it"
-}
-
 func errNoFiles(connector string) error {
 	finding := offsetmap.Finding{
-		Check: checkid.ConnectorNoFiles, Severity: offsetmap.Block, Scope: connector, Acceptable: offsetmap.Exact, Detail: noFilesDetail(connector),
+		Check: checkid.ConnectorNoFiles, Severity: offsetmap.Block, Scope: connector, Acceptable: offsetmap.Exact, Detail: session.NoFilesDetail(connector),
 	}
 	return hint.Next(preflight.Blocked([]offsetmap.Finding{finding}), "{again}, after you restore its files")
 }
 
 // rowWithoutFiles returns the status of a connector in service that has no files.
 func rowWithoutFiles(connector string) Result[*migration.Status] {
-	status := &migration.Status{
-		APIVersion: offsetmap.APIVersion, Kind: migration.StatusKind, At: offsetmap.At(time.Now()), Connector: connector, InService: true,
-		Stage: migration.StageFailed, Failure: migration.FailureNoFiles, Copying: "unknown", Why: []string{noFilesDetail(connector)},
-		Next:    migration.NextStep{Why: "restore its files; to end the copy, set connector.state to absent there"},
-		Against: []offsetmap.Finding{}, Unknown: []offsetmap.Finding{}, LatestRollback: []migration.RollbackPath{}, Earlier: []string{},
-	}
-	return Result[*migration.Status]{Name: connector, Value: status, Err: errNoFiles(connector)}
+	return Result[*migration.Status]{Name: connector, Value: session.StatusWithoutFiles(connector), Err: errNoFiles(connector)}
 }

@@ -5,16 +5,21 @@
 {{- if or ($v.flink).job ($v.flink).resource $isUnnamed }}true{{ end }}
 {{- end }}
 
-{{/* Not empty if the release has a migration. With apply, it may still have the connector of a removed entry. */}}
+{{/* Not empty if the release has a migration, or may still have the connector of a removed entry. */}}
 {{- define "flinkmm2.migrates" -}}
-{{- if or .Values.apply .Values.migrations (include "flinkmm2.hasTopLevelJob" .) }}true{{ end }}
+{{- if or .Values.migrations (include "flinkmm2.hasTopLevelJob" .) (include "flinkmm2.watches" .) }}true{{ end }}
 {{- end }}
 
-{{/* Not empty if the release has the watching process. */}}
+{{/* Not empty if the release has the watching process. It outlives the last entry, but lookup finds nothing with helm template and Argo CD. */}}
 {{- define "flinkmm2.watches" -}}
-{{- $follow := kindIs "bool" .Values.follow | ternary .Values.follow (or .Values.migrations .Values.apply) }}
-{{- if and .Values.apply (not $follow) }}{{ fail "apply: the watching process applies the changes: remove follow: false" }}{{ end }}
-{{- if and $follow (include "flinkmm2.migrates" .) }}true{{ end }}
+{{- $v := .Values }}
+{{- if kindIs "bool" $v.follow }}
+  {{- if and $v.apply (not $v.follow) }}{{ fail "apply: the watching process applies the changes: remove follow: false" }}{{ end }}
+  {{- if $v.follow }}true{{ end }}
+{{- else if or $v.migrations $v.apply }}true
+{{- else if and .Release.IsUpgrade (not (include "flinkmm2.hasTopLevelJob" .)) }}
+  {{- if lookup "apps/v1" "Deployment" .Release.Namespace (print (include "flinkmm2.name" .) "-watch") }}true{{ end }}
+{{- end }}
 {{- end }}
 
 {{/* Not empty unless a migration only describes a connector, which needs apply. The arguments are all values, and the migration's own. */}}

@@ -14,8 +14,7 @@
 {{- if and $workers.enabled $limits.memory (not (contains "KAFKA_HEAP_OPTS" (toJson $workers.env))) }}
   {{- $_ := set $jobs "workers" (dict "replicas" (int $workers.replicas) "memory" (toString $limits.memory)) }}
 {{- end }}
-{{- $files := include "flinkmm2.files" (list . $all) | fromJson }}
-{{- if .Values.apply }}{{ $_ := merge $files (include "flinkmm2.serverFiles" . | fromJson) }}{{ end }}
+{{- $files := merge (include "flinkmm2.files" (list . $all) | fromJson) (include "flinkmm2.serverFiles" . | fromJson) }}
 # The files of all migrations, and the values that must not be part of a Job's spec.
 apiVersion: v1
 kind: ConfigMap

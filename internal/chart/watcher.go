@@ -15,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -34,7 +35,11 @@ func (p *Pod) Follow(ctx context.Context, set workspace.Set, o workspace.WatchOp
 		background.Go(func() { w.run(ctx) })
 		p.expectRound(every)
 		export := o.Rounds
+		_, noServers := os.Stat(p.serversFile()) // an earlier chart has no such file
 		o.Rounds = func(rounds []migration.Round) {
+			if !p.applies && noServers == nil {
+				rounds = append(rounds, p.removedEntries(ctx, rounds)...)
+			}
 			if export != nil {
 				export(rounds)
 			}
@@ -43,6 +48,7 @@ func (p *Pod) Follow(ctx context.Context, set workspace.Set, o workspace.WatchOp
 		}
 	}
 	if !p.applies || p.name != "" {
+		set.Only = collect.NonNil(set.Only) // the volume also has the files of removed entries
 		_, err := set.Watch(ctx, o)
 		return err
 	}

@@ -87,3 +87,18 @@ func (s *Session) validDraft(e *journal.Entry) *migration.Draft {
 	}
 	return draft
 }
+
+// NoFilesDetail describes a connector in service that has no files.
+func NoFilesDetail(connector string) string {
+	return "connector " + connector + " is in service, but no migration of the directory names it, so nothing verifies or updates it"
+}
+
+// StatusWithoutFiles returns the status of such a connector.
+func StatusWithoutFiles(connector string) *migration.Status {
+	return &migration.Status{
+		APIVersion: offsetmap.APIVersion, Kind: migration.StatusKind, At: offsetmap.At(time.Now()), Connector: connector, InService: true,
+		Stage: migration.StageFailed, Failure: migration.FailureNoFiles, Copying: "unknown", Why: []string{NoFilesDetail(connector)},
+		Next:    migration.NextStep{Why: "restore its files; to end the copy, set connector.state to absent there"},
+		Against: []offsetmap.Finding{}, Unknown: []offsetmap.Finding{}, LatestRollback: []migration.RollbackPath{}, Earlier: []string{},
+	}
+}

@@ -93,6 +93,19 @@ func TestEntries_AreAddedApprovedAndWatched(t *testing.T) {
 	r.CheckCopy("payments", r.Target, "payments")
 	const duringPause = "warning: payments: nothing has been copied since" // a round may fall into the pause of that cutover
 	matches(t, strings.Replace(watcher.log(), duringPause, "", 1), "!warning")
+
+	r.set("", "follow: true")
+	for _, name := range []string{"payments", "orders"} {
+		watcher.end()
+		delete(r.values["migrations"].(tree), name)
+		r.apply(nil)
+		watcher = r.watch()
+		r.awaitStatus(name, "connector "+name+" is in service, but has no entry")
+		matches(t, watcher.metrics(), `^flinkmm2_stage\{migration="`+name+`",stage="failed"\} 1`)
+	}
+	must(t, r.workers().Delete(t.Context(), "payments"))
+	r.awaitStatus("payments", "!.")
+	r.awaitStatus("orders", "has no entry")
 }
 
 func TestEntries_ChangeASettingThroughUpdate(t *testing.T) {

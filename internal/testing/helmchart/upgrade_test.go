@@ -104,6 +104,16 @@ func upgradeAfterMigration(t *testing.T, n *tenant) {
 		r.says(r.follow(r.status(topLevel+".draft"), "approve").want("approve"), "updated, and the tasks are copying")
 		requireKept()
 	})
+	stage(t, "the removal of the only job without apply", func() {
+		watcher.failing.Store(true)
+		defer watcher.failing.Store(false)
+		values := r.shell("cat values.yaml")
+		r.commit("{flink: {job: null}, approve: null, approveAttempt: null, follow: null}").want()
+		r.awaitStatus(topLevel, "connector copy-clicks is in service, but has no entry")
+		r.edit("%s", values)
+		r.says(r.apply(r.sync).want("approve"), alreadyDone)
+		r.awaitSettled(topLevel)
+	})
 	stage(t, "apply", func() {
 		r.says(r.commit("{apply: true, connector: {config: null}}").want("approve"), alreadyDone)
 		r.awaitStatus(topLevel, "final savepoint: file:")
