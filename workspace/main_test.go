@@ -9,6 +9,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testmain.Setup(12)
+	testmain.Setup(20)
 	m.Run()
 }
