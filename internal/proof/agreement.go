@@ -4,22 +4,36 @@ import (
 	"cmp"
 	"context"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 )
 
 // Once the latest values have proven a partition, its mark moves to a source record and its copy. The next run then compares
 // in order again, and reads only the new records. A wrong pair could hide no stale value, because every later source record needs
 // a copy after the mark, and any other target record makes that run compare the latest values. But it would show false lag or duplicates.
 
-// markAgreement moves the mark of a partition that the group has proven, if it can tell where the copier is.
+// markAgreements moves the marks of the partitions that the latest values have proven. It has a time
+// limit of its own, because another partition may have used all the time of the run.
+func (r *runner) markAgreements(ctx context.Context, reports []PartitionReport) {
+	ctx, cancel := context.WithTimeout(ctx, r.Bound/2)
+	defer cancel()
+	parallel.Each(len(reports), rereadConcurrency, func(i int) {
+		if p := r.parts[i]; p.latest.decidedBy != nil {
+			r.markAgreement(ctx, p, &reports[i], p.latest.decidedBy)
+		}
+	})
+}
+
+// markAgreement leaves the mark as it is unless it can find the copier's position.
 func (r *runner) markAgreement(ctx context.Context, p *partition, report *PartitionReport, g *groupState) {
 	onlyExpired := report.Outcome == PartitionUnprovable && report.SourceExpired > 0 && report.Counts.Unprovable == 0
-	if agrees := report.Outcome == PartitionProven || onlyExpired; !agrees || !p.latest.decides {
+	if agrees := report.Outcome == PartitionProven || onlyExpired; !agrees {
 		return
 	}
 	source, earlier := g.source[0], cmp.Or(p.From, new(Mark))
 	m := Mark{
 		First: report.First, Copied: max(earlier.Copied, report.Counts.Copied), Foreign: max(earlier.Foreign, report.Counts.Foreign),
-		Expired: report.SourceExpired, Untimed: p.learned.hasUntimedRecords || p.latest.untimed,
+		Repeated: report.Counts.Repeated, Expired: report.SourceExpired, Untimed: p.learned.hasUntimedRecords || p.latest.untimed,
 	}
 	if g.timed {
 		last := source.found.last
@@ -32,12 +46,19 @@ func (r *runner) markAgreement(ctx context.Context, p *partition, report *Partit
 		if m.Source, m.Target, found = r.alignTails(ctx, p, g); !found {
 			return
 		}
-		// The group may have taken the copies of removed records for duplicates. The offsets show how many there can be.
-		possible := max(earlier.Repeated+max(0, p.additionalOffsets(m.Source, m.Target)), source.surplus())
-		report.Counts.Repeated = min(report.Counts.Repeated, possible)
-		report.Examples = slices.DeleteFunc(report.Examples, func(e Example) bool { return e.Fault == Repeated && possible == 0 })
+		// The group may have taken the copies of removed records for duplicates. The offsets count them better,
+		// unless the source has offsets that the copier never read as records.
+		additional := p.additionalOffsets(m.Source, m.Target)
+		duplicates := earlier.Repeated + max(0, additional)
+		if additional < 0 || source.hasMarkers {
+			duplicates = max(duplicates, source.found.repeatedUnique, source.surplus())
+		}
+		m.Repeated = min(m.Repeated, duplicates)
+		if report.Counts.Repeated = max(m.Repeated, min(report.Counts.Repeated, source.surplus())); report.Counts.Repeated == 0 {
+			report.Examples = slices.DeleteFunc(report.Examples, func(e Example) bool { return e.Fault == Repeated })
+		}
 	}
-	m.Window, m.Repeated = m.Source-1, report.Counts.Repeated
+	m.Window = m.Source - 1
 	m.Read = m.Copied + m.Repeated + m.Foreign
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -78,8 +99,8 @@ func (r *runner) alignTails(ctx context.Context, p *partition, g *groupState) (s
 	case search.runs <= 1 && !mayBeRemoved:
 		return source, target, true
 	}
-	// The copier may be at an earlier run of the same records. The copies that it still has to write would then count
-	// as duplicates, which is true only if the target has as many that are not counted yet.
+	// The position is ambiguous, and one that is too high would show false duplicates later. So it is
+	// accepted only if the target has advanced at least as far as the source.
 	return source, target, !t.hasMarkers && p.additionalOffsets(source, target) >= 0
 }
 

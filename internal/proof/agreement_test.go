@@ -14,19 +14,21 @@ func TestAMarkFollowsTheCopierAmongEqualRecords(t *testing.T) {
 	const cleaned, end = 100, 300
 	periodic := func(i int) int { return i % 3 }
 	irregular := func(i int) int { return bits.OnesCount(uint(i*i)) % 3 }
+	uniqueFrom30 := func(i int) int { return max(i, 30) }
 	for name, tt := range map[string]struct {
 		key                                   func(int) int
 		uncommitted, lag, duplicates, skipped int
 		hasNoMark                             bool
 	}{
-		"idle":                        {key: periodic, skipped: 9},
-		"periodic":                    {key: periodic, uncommitted: 50},
-		"periodic with duplicates":    {key: periodic, uncommitted: 50, duplicates: 6},
-		"less than a period behind":   {key: periodic, uncommitted: 50, lag: 2},
-		"several periods behind":      {key: periodic, uncommitted: 50, lag: 9, hasNoMark: true},
-		"irregular":                   {key: irregular, uncommitted: 50, lag: 9},
-		"irregular with duplicates":   {key: irregular, uncommitted: 50, lag: 9, duplicates: 6},
-		"cleaned ahead of the copier": {key: irregular, uncommitted: 50, lag: 9, skipped: 20},
+		"idle":                                  {key: periodic, skipped: 9},
+		"periodic":                              {key: periodic, uncommitted: 50},
+		"periodic with duplicates":              {key: periodic, uncommitted: 50, duplicates: 6},
+		"less than a period behind":             {key: periodic, uncommitted: 50, lag: 2},
+		"several periods behind":                {key: periodic, uncommitted: 50, lag: 9, hasNoMark: true},
+		"irregular":                             {key: irregular, uncommitted: 50, lag: 9},
+		"irregular with duplicates":             {key: irregular, uncommitted: 50, lag: 9, duplicates: 6},
+		"duplicates in a copy of a cleaned log": {key: uniqueFrom30, uncommitted: 50, skipped: 29, duplicates: 6},
+		"cleaned ahead of the copier":           {key: irregular, uncommitted: 50, lag: 9, skipped: 20},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -43,7 +45,7 @@ func TestAMarkFollowsTheCopierAmongEqualRecords(t *testing.T) {
 			c.source.Compact()
 			c.source.write(t, copyOf(rs[cleaned+1:]...)...)
 			copier := end - tt.lag
-			copies := slices.Concat(rs[:30], rs[30-tt.duplicates+tt.skipped:copier])
+			copies := slices.Concat(rs[:1], rs[1+tt.skipped:60], rs[60-tt.duplicates:copier])
 			c.target.write(t, copyOf(copies...)...)
 
 			o := c.proof(c.from(topic, 0, 0, end, 0))

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -36,7 +35,8 @@ type latestState struct {
 	since           time.Time
 	keepsTombstones time.Duration
 
-	untimed, wholeTarget bool // see groupState
+	untimed, wholeTarget bool        // see groupState
+	decidedBy            *groupState // the last group that has decided the partition
 }
 
 // defaultKeepsTombstones is Kafka's default of delete.retention.ms.
@@ -152,9 +152,6 @@ func (r *runner) compareByKey(ctx context.Context, reports []PartitionReport) (w
 				again = append(again, i)
 			}
 		}
-		if r.Incremental {
-			parallel.Each(len(due), rereadConcurrency, func(n int) { r.markAgreement(ctx, r.parts[due[n]], &reports[due[n]], u.groups[n]) })
-		}
 		due = again
 	}
 	for i, p := range r.parts {
@@ -254,6 +251,7 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) (done bool) {
 	if s.decides {
 		found.Limits = p.limits()
 		p.report = found
+		s.decidedBy = g
 	}
 	if s.decides && agree {
 		p.lastShift = g.source[0].at - g.target[0].at

@@ -54,7 +54,8 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	}
 	r.reportMarks()
 	r.concludeByKey(bounded, parts)
-	if o.Incremental { // see markAgreement
+	if o.Incremental {
+		r.markAgreements(ctx, parts)
 		r.reportMarks()
 	}
 	for i, p := range r.parts {

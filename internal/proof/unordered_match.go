@@ -22,6 +22,7 @@ type findings struct {
 	first             First                // the lowest source record that has a copy, if any
 	last              lastCopy
 	additionalBelow   int64                  // follows the last target record that is a duplicate, or has no original
+	repeatedUnique    int64                  // further copies of source records that equal no other
 	unmatched         int64                  // target records that equal no source record
 	replayed          bool                   // two of those are equal
 	orphanIsRewritten bool                   // the source has a record after the end for an orphan's key
@@ -288,6 +289,9 @@ func (m matching) concludeDigest(x *match) {
 	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
 	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {
 		f.Repeated += surplus
+		if x.source.n == 1 {
+			f.repeatedUnique += surplus
+		}
 		f.additionalBelow = max(f.additionalBelow, t.offset+1)
 		f.addExample(example(Repeated, s.offset, t.offset))
 	}
