@@ -76,6 +76,8 @@ type Pod struct {
 	target    string            // the -f of the command
 	completed map[string]string // the files that this pod has written, by name
 
+	existing []string // the connectors that [Pod.removedEntries] has last found on the workers
+
 	drafting bool   // see [Pod.IsDrafting]
 	claimed  bool   // this pod carries out a request
 	declined bool   // its Job has been run before, or has nothing left to do

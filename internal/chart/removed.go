@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -36,18 +35,20 @@ func (p *Pod) removedEntries(ctx context.Context, declared []migration.Round) (r
 			}
 		}
 	}
-	existing, err := p.connectors(ctx)
+	if existing, err := p.connectors(ctx); err == nil {
+		p.existing = existing
+	} else if ctx.Err() == nil {
+		p.Program.Notef("warning: the connectors of removed entries could not be checked: %v", err)
+	}
 	for connector, name := range collect.InOrder(started) {
-		if err != nil {
-			rounds = append(rounds, migration.Round{Name: name, Unreadable: fmt.Errorf("the entry was removed, and it is unknown whether connector %s still runs: %w", connector, err)})
-		} else if slices.Contains(existing, connector) {
+		if slices.Contains(p.existing, connector) {
 			rounds = append(rounds, migration.Round{Name: name, Status: session.StatusWithoutFiles(connector)})
 		}
 	}
 	return rounds
 }
 
-// startedByRemovedEntries returns the name of each removed entry by its connector, unless that was never started or was rolled back.
+// startedByRemovedEntries returns the name of each removed entry by its connector, unless the connector was never started or was rolled back.
 func (p *Pod) startedByRemovedEntries() map[string]string {
 	started := map[string]string{}
 	paths, _ := filepath.Glob(p.pathOf("*")) // the pattern is valid
@@ -66,7 +67,7 @@ func (p *Pod) startedByRemovedEntries() map[string]string {
 	return started
 }
 
-// connectors lists those of the release's workers.
+// connectors lists the connectors of the release's workers.
 func (p *Pod) connectors(ctx context.Context) ([]string, error) {
 	servers, err := readFile(p.serversFile())
 	if err != nil {

@@ -35,9 +35,10 @@ func (p *Pod) Follow(ctx context.Context, set workspace.Set, o workspace.WatchOp
 		background.Go(func() { w.run(ctx) })
 		p.expectRound(every)
 		export := o.Rounds
-		_, noServers := os.Stat(p.serversFile()) // an earlier chart has no such file
+		_, err := os.Stat(p.serversFile())
+		hasServers := err == nil // an earlier chart has no such file
 		o.Rounds = func(rounds []migration.Round) {
-			if !p.applies && noServers == nil {
+			if !p.applies && hasServers {
 				rounds = append(rounds, p.removedEntries(ctx, rounds)...)
 			}
 			if export != nil {
