@@ -132,7 +132,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 		before := last
 		last, verdict = p, prefixed("follow", err)
 		m.notifyProof(ctx, last)
-		if before != journaled && before.Outcome == history.OutcomeProven && (last.Outcome != history.OutcomeProven || last.Plan == "") {
+		if before != journaled && history.IsSuccess(before.Outcome) && (!history.IsSuccess(last.Outcome) || last.Plan == "") {
 			// This proof may be the one that is kept, for example after a rollback. An audit
 			// accepts only proofs that the journal records.
 			verdict = errors.Join(verdict, w.record(ctx, before, nil))

@@ -64,9 +64,9 @@ func TestSchemasListTheConstants(t *testing.T) {
 		"cause in a proof":  {member(proofs.Def("disruption"), "cause"), texts(migration.DisruptionCauses()...)},
 		"cause in a status": {member(schematest.New(t, migration.StatusSchema()).Def("disruption"), "cause"), texts(migration.DisruptionCauses()...)},
 		"state of a point":  {member(lists.Def("point"), "state"), texts(migration.Verified, migration.Attested, migration.NotProven)},
-		"outcome":           {proofs.Def("outcome"), texts(proof.Proven, proof.Failed, proof.NotProven, proof.NoProgress, proof.NothingToCopy, proof.ProgressWithoutRecords, "too-many-repeated", "restart-not-proven")},
+		"outcome":           {proofs.Def("outcome"), texts(proof.Proven, "compared-once", proof.Failed, proof.NotProven, proof.NoProgress, proof.NothingToCopy, proof.ProgressWithoutRecords, "too-many-repeated", "restart-not-proven")},
 		"outcome of a partition": {member(proofs.Def("partitionProof"), "outcome"), texts(
-			proof.PartitionProven, proof.PartitionFailed, proof.PartitionNothingToCopy, proof.PartitionPending,
+			proof.PartitionProven, "compared-once", proof.PartitionFailed, proof.PartitionNothingToCopy, proof.PartitionPending,
 			proof.PartitionUnread, proof.PartitionUnprovable, proof.PartitionHidden, proof.PartitionWaiting, proof.PartitionWithoutRecords)},
 		"fault": {member(proofs.Def("example"), "fault"), texts(
 			proof.Missing, proof.Altered, proof.OutOfOrder, proof.Early, proof.Unprovable, proof.Repeated, proof.Foreign, proof.Older)},

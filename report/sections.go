@@ -128,7 +128,7 @@ func faultsOf(partitions []Partition) (out []fault, left int) {
 			continue
 		}
 		tone := toneOf(p.Proof.Outcome)
-		if faultless := tone == good && len(p.Proof.Examples) == 0; faultless || tone == plain {
+		if faultless := (tone == good || tone == plain) && len(p.Proof.Examples) == 0; faultless {
 			continue
 		}
 		if len(out)+max(1, len(p.Proof.Examples)) > maxFaults {

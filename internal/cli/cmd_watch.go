@@ -277,6 +277,8 @@ func outcomeLabel(p *migration.Proof) string {
 		return fmt.Sprintf("disrupted (records: %s)", p.Outcome)
 	case p.RolledBack:
 		return fmt.Sprintf("rolled back (records: %s)", p.Outcome)
+	case p.Outcome == history.OutcomeComparedOnce:
+		return p.Outcome + " (connector.verify is false)"
 	}
 	return p.Outcome
 }
