@@ -17,19 +17,25 @@ import (
 func (r *runner) markAgreements(ctx context.Context, reports []PartitionReport) {
 	ctx, cancel := context.WithTimeout(ctx, r.Bound/2)
 	defer cancel()
-	parallel.Each(len(reports), rereadConcurrency, func(i int) {
-		if p := r.parts[i]; p.latest.decidedBy != nil {
-			r.markAgreement(ctx, p, &reports[i], p.latest.decidedBy)
+	var due []int
+	for i, p := range r.parts {
+		if g := p.latest.decidedBy; g != nil && (g.timed && r.Incremental || !g.timed && p.Committed > 0) {
+			due = append(due, i)
 		}
-	})
+	}
+	parallel.Each(len(due), rereadConcurrency, func(n int) { r.markAgreement(ctx, r.parts[due[n]], &reports[due[n]]) })
+	if len(due) > 0 {
+		r.reportMarks()
+	}
 }
 
 // markAgreement leaves the mark as it is unless it can find the copier's position.
-func (r *runner) markAgreement(ctx context.Context, p *partition, report *PartitionReport, g *groupState) {
+func (r *runner) markAgreement(ctx context.Context, p *partition, report *PartitionReport) {
 	onlyExpired := report.Outcome == PartitionUnprovable && report.SourceExpired > 0 && report.Counts.Unprovable == 0
 	if agrees := report.Outcome == PartitionProven || onlyExpired; !agrees {
 		return
 	}
+	g := p.latest.decidedBy
 	source, earlier := g.source[0], cmp.Or(p.From, new(Mark))
 	m := Mark{
 		First: report.First, Copied: max(earlier.Copied, report.Counts.Copied), Foreign: max(earlier.Foreign, report.Counts.Foreign),
@@ -46,14 +52,7 @@ func (r *runner) markAgreement(ctx context.Context, p *partition, report *Partit
 		if m.Source, m.Target, found = r.alignTails(ctx, p, g); !found {
 			return
 		}
-		// The group may have taken the copies of removed records for duplicates. The offsets count them better,
-		// unless the source has offsets that the copier never read as records.
-		additional := p.additionalOffsets(m.Source, m.Target)
-		duplicates := earlier.Repeated + max(0, additional)
-		if additional < 0 || source.hasMarkers {
-			duplicates = max(duplicates, source.found.repeatedUnique, source.surplus())
-		}
-		m.Repeated = min(m.Repeated, duplicates)
+		m.Repeated = p.duplicatesBefore(m)
 		if report.Counts.Repeated = max(m.Repeated, min(report.Counts.Repeated, source.surplus())); report.Counts.Repeated == 0 {
 			report.Examples = slices.DeleteFunc(report.Examples, func(e Example) bool { return e.Fault == Repeated })
 		}
@@ -65,6 +64,21 @@ func (r *runner) markAgreement(ctx context.Context, p *partition, report *Partit
 	p.mark = &m
 }
 
+// duplicatesBefore corrects the duplicates of a new mark by its offsets. Without timestamps,
+// the content cannot tell a duplicate from the copy of a removed record.
+func (p *partition) duplicatesBefore(m Mark) int64 {
+	g, earlier := p.latest.decidedBy, cmp.Or(p.From, new(Mark))
+	source, additional := g.source[0], p.additionalOffsets(m.Source, m.Target)
+	byOffsets := earlier.Repeated + max(0, additional)
+	switch {
+	case additional < 0, source.hasMarkers: // some source offsets were never copied, so the offsets count too few
+		return min(m.Repeated, max(byOffsets, source.found.repeatedUnique, source.surplus()))
+	case g.target[0].hasMarkers, p.OtherWriters, m.Foreign > earlier.Foreign, earlier.Copied == 0: // some target offsets may be no copies
+		return min(m.Repeated, byOffsets)
+	}
+	return byOffsets
+}
+
 // additionalOffsets returns by how many offsets the target has advanced further than the source since the start of the run.
 func (p *partition) additionalOffsets(source, target int64) int64 {
 	return (target - p.targetEnd) - (source - p.from)
@@ -73,18 +87,15 @@ func (p *partition) additionalOffsets(source, target int64) int64 {
 // alignTails finds the original of the record with which the target ended before the run, without timestamps.
 // It returns the offsets after the two. That original is the last committed record, or a later one.
 func (r *runner) alignTails(ctx context.Context, p *partition, g *groupState) (source, target int64, found bool) {
-	if p.Committed <= 0 {
-		return 0, 0, false
-	}
 	logs, s, t := r.logsOf(p), g.source[0], g.target[0]
 	logs.timestamps = Stamped
 	search := tailSearch{from: p.Committed - 1}
 	const tailOffsets = 2 * certainRun // each record may be followed by a transaction marker
-	logs.scan(ctx, targetSide, max(p.targetEnd, t.first, p.targetEndAtStart-tailOffsets), p.targetEndAtStart, rereadBytes, func(record Print) bool {
+	logs.scan(ctx, targetSide, max(t.first, p.Written-tailOffsets), p.Written, rereadBytes, func(record Print) bool {
 		search.tail, target = append(search.tail, record.sum), record.offset+1
 		return false
 	})
-	if lastIsRemoved := target < p.targetEndAtStart && !t.hasMarkers; len(search.tail) == 0 || lastIsRemoved {
+	if lastIsRemoved := target < p.Written && !t.hasMarkers; len(search.tail) == 0 || lastIsRemoved {
 		return 0, 0, false
 	}
 	logs.scan(ctx, sourceSide, max(s.first, search.from-tailOffsets), s.end, rereadBytes, func(record Print) bool {
@@ -94,7 +105,7 @@ func (r *runner) alignTails(ctx context.Context, p *partition, g *groupState) (s
 	source = search.highest + 1
 	mayBeRemoved := search.records < s.end-search.from && !s.hasMarkers
 	switch {
-	case logs.err != nil, search.equal != 1 && search.runs == 0, source <= p.from:
+	case logs.err != nil, search.equal != 1 && search.runs == 0, source < p.from, target < p.targetEnd:
 		return 0, 0, false
 	case search.runs <= 1 && !mayBeRemoved:
 		return source, target, true

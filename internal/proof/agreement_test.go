@@ -49,7 +49,8 @@ func TestAMarkFollowsTheCopierAmongEqualRecords(t *testing.T) {
 			c.target.write(t, copyOf(copies...)...)
 
 			o := c.proof(c.from(topic, 0, 0, end, 0))
-			o.Incremental, o.Lookback, o.Partitions[0].Committed = true, -1, int64(end-tt.uncommitted)
+			o.Incremental, o.Lookback = true, -1
+			o.Partitions[0].Committed, o.Partitions[0].Written = int64(end-tt.uncommitted), int64(len(copies))
 			var marks []PartitionMark
 			o.Marks = func(all []PartitionMark) { marks = all }
 			_, p := onlyPartition(t, o)
@@ -64,6 +65,7 @@ func TestAMarkFollowsTheCopierAmongEqualRecords(t *testing.T) {
 				o.Partitions[0].From, o.Partitions[0].LatestAgreed = m, true
 			}
 			c.target.write(t, copyOf(rs[copier:]...)...)
+			o.Partitions[0].Written += int64(tt.lag)
 			if outcome, p := onlyPartition(t, o); outcome != Proven || p.Counts.Repeated != int64(tt.duplicates) {
 				t.Errorf("got %+v after the copier has caught up, want %d duplicates", p, tt.duplicates)
 			}

@@ -96,7 +96,7 @@ func (p *partition) discardOrderedResult() {
 	r.Reason, r.Remarks, r.First.Fault = "", "", ""
 	r.Examples = nil
 	r.Missing = nil
-	if p.timestamps == Stamped && p.cmp.removed > 0 { // the copies of removed records may have been matched with equal later ones
+	if p.timestamps == Stamped { // equal records may have been matched in place of removed ones
 		p.mark = nil
 	}
 }

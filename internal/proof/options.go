@@ -101,9 +101,9 @@ type Partition struct {
 	LatestValues bool
 	// LatestAgreed says that the latest values were compared after the last duplicate or foreign record that From counts.
 	LatestAgreed bool
-	// Committed, if positive, is a source offset below which the copier had written every record when [Cluster.Ranges] were measured.
-	// End must then be the source's end in those ranges. Without timestamps, an incremental run needs it to find where the copier is.
-	Committed int64
+	// Committed, if positive, is a source offset below which the copier had written every record when the target ended at Written.
+	// End must be the source's end at a later time. Without timestamps, a mark needs both to follow a comparison of latest values.
+	Committed, Written int64
 	// GivenUp counts the source offsets before From that never had a copy. Those copies would be below the target offset GivenUpBelow.
 	GivenUp, GivenUpBelow int64
 	// Age is about how long ago the record at Next was written. It shows whether a compacted source

@@ -54,10 +54,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	}
 	r.reportMarks()
 	r.concludeByKey(bounded, parts)
-	if o.Incremental {
-		r.markAgreements(ctx, parts)
-		r.reportMarks()
-	}
+	r.markAgreements(ctx, parts)
 	for i, p := range r.parts {
 		parts[i].Epochs = r.epochsOf(p)
 	}

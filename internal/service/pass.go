@@ -185,7 +185,7 @@ func (p *pass) prepare(ctx context.Context, t *topic, partition int32) []proof.P
 	}
 	one := p.partitionAt(t, partition, at, p.goal.ends[tp])
 	if p.goal.ends[tp] == p.readableEnd(p.source[tp]) {
-		one.Committed = valueOf(p.stored[tp].Next())
+		one.Committed, one.Written = valueOf(p.stored[tp].Next()), valueOf(p.target[one.Target].Stable)
 	}
 	if p.o.Round && at.Settled != nil && !t.progress.ProvenAt.IsZero() {
 		one.LatestAgreed, one.Age = true, min(one.Age, p.Now().Sub(t.progress.ProvenAt))

@@ -225,6 +225,11 @@ func (l *life) readEqualRecords(key func(int) int, cleaned string) {
 	if r, from := w.after(1), fetched(); from != compared || r.Proof.Outcome != "proven" || r.Proof.Repeated != 0 {
 		l.t.Errorf("rounds with new records from %d fetch from %d, and give %+v", compared, from, r.Proof)
 	}
+	l.worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: "orders", Offset: end()}})
+	writeRounds(4)
+	if r := w.after(1); r.Proof.Repeated != 1 {
+		l.t.Errorf("got %+v, want one duplicate", r.Proof)
+	}
 	l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: end()}})
 	for key := range 12 {
 		l.must(l.producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Key: fmt.Append(nil, key), Value: []byte("down")}).FirstErr())
