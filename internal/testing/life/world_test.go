@@ -86,7 +86,7 @@ type life struct {
 	mayLackState  bool
 	verifiedSince map[string]time.Time
 
-	// everCopied has the topics that the connector has ever selected.
+	// everCopied has the topics that the connector has ever selected, unless that was only by hand while it did not run.
 	everCopied map[string]bool
 	// approved has the topics whose present logs were copied when a cutover or an update ended. The program
 	// cannot know the earlier log of any other topic, such as one that was added by hand.
@@ -196,8 +196,9 @@ func (l *life) pass() {
 		}
 	}
 	time.Sleep(time.Second)
-	for _, topic := range l.live().topics {
-		l.everCopied[topic] = true
+	live := l.live()
+	for _, topic := range live.topics {
+		l.everCopied[topic] = l.everCopied[topic] || live.isRunning || slices.Contains(l.files().topics, topic)
 	}
 }
 
