@@ -262,7 +262,7 @@ func (u *updater) finish(ctx context.Context) error {
 		_, err := u.verify(ctx, VerifyOptions{Round: true, offsetsOnly: u.Unverified}) // it fixes the offsets from which records are verified
 		u.saveQuietly(ctx, err)
 	}
-	if u.isNew && u.Start != earliest || len(u.Rewinds) > 0 && u.State == statetopic.Stopped {
+	if u.isNew && u.Start != earliest {
 		u.savePositions(ctx)
 	}
 	return nil
@@ -571,6 +571,7 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 // repaired returns what is kept of a partition that is copied again from a start.
 func (t *topic) repaired(partition int32, start statetopic.Position) statetopic.Repaired {
 	kept := statetopic.Repaired{Count: t.Repaired[partition].Count + 1, Duplicates: t.duplicates(partition)}
+	kept.SourceEpoch, kept.TargetEpoch = epochOf(t.sourceEpochs, partition), epochOf(t.targetEpochs, partition)
 	if t.replacement() != "" {
 		kept.Began = &start
 		return kept

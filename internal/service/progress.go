@@ -40,7 +40,9 @@ func (t *topic) position(partition int32) (_ statetopic.PartitionProgress, known
 		return at, true
 	}
 	start, found := t.Start[partition]
-	return startAt(start), found
+	at := startAt(start)
+	at.SourceEpoch, at.TargetEpoch = t.Repaired[partition].SourceEpoch, t.Repaired[partition].TargetEpoch
+	return at, found
 }
 
 // began returns where the copy of a partition began, before any repair. It is zero if that is not known.

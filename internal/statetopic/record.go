@@ -132,6 +132,9 @@ type Repaired struct {
 	// Lost counts the other offsets whose loss was accepted. SourceGaps is that of the earlier progress.
 	Lost       int64 `json:"lost,omitempty"`
 	SourceGaps bool  `json:"sourceGaps,omitempty"`
+	// SourceEpoch and TargetEpoch are the leader epochs at the last repair. They show a truncation before the next comparison.
+	SourceEpoch *int32 `json:"sourceEpoch,omitempty"`
+	TargetEpoch *int32 `json:"targetEpoch,omitempty"`
 }
 
 // GivenUp counts the source offsets that need no copy, because a waiver names them.

@@ -2,6 +2,7 @@ package life
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -219,6 +220,23 @@ func TestStatus_FindsATruncationAfterTheRepairOfAStoppedCopy(t *testing.T) {
 		l.must(l.update(migration.UpdateOptions{Repair: true}, &process{}))
 		l.truncateOrders()
 		l.setState(running)
+	})
+}
+
+func TestStatus_FindsATruncationAfterARepairThatWasKilledBeforeItsProof(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: 20}})
+		l.write("orders", 20)
+		time.Sleep(time.Second)
+		drop.Remove()
+		l.compareRecords()
+		p := &process{killAfterWrites: 7, onKill: func() {}}
+		_ = l.update(migration.UpdateOptions{Repair: true}, p)
+		if !p.isKilled() || !slices.Contains(p.changes, "PUT /connectors/copy/resume") {
+			l.t.Fatalf("the repair has sent %q, want it killed after the resume", p.changes)
+		}
+		time.Sleep(31 * time.Second) // its lease expires
+		l.elect(l.target, l.oracle.target, 0)
 	})
 }
 
