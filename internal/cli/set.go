@@ -79,7 +79,8 @@ func documentsOf[T any](a *app, results []workspace.Result[T]) []resultDocument[
 	for i, r := range results {
 		documents[i] = resultDocument[T]{Name: r.Name, File: r.Path, Result: r.Value, Status: migration.ExitStatus(r.Err)}
 		if r.Err != nil {
-			documents[i].Error = a.about(r.Path).reader().Message(r.Err)
+			one := a.about(r.Path)
+			documents[i].Error = one.message(r.Err, one.allFindings)
 		}
 	}
 	return documents
