@@ -81,12 +81,6 @@ func (u *updater) apply(ctx context.Context) error {
 	return nil
 }
 
-// savePositions saves the positions with their leader epochs, which show a later truncation.
-func (u *updater) savePositions(ctx context.Context) {
-	_, err := u.verify(ctx, VerifyOptions{Round: true, Committed: true, offsetsOnly: true})
-	u.saveQuietly(ctx, err)
-}
-
 // countDuplicates compares the topics for a moment after tasks have started. They copy their uncommitted
 // records again, which a status could not tell from another producer's.
 func (u *updater) countDuplicates(ctx context.Context) {
@@ -95,7 +89,7 @@ func (u *updater) countDuplicates(ctx context.Context) {
 
 // compareBriefly continues the comparisons that have begun.
 func (u *updater) compareBriefly(ctx context.Context, o VerifyOptions, within time.Duration) {
-	topics := slices.DeleteFunc(u.topics(u.live), func(t *topic) bool { return len(t.progress.Partitions) == 0 })
+	topics := slices.DeleteFunc(u.topics(u.live), func(t *topic) bool { return len(t.progress.Partitions)+len(t.Repaired) == 0 })
 	if len(topics) == 0 || u.Unverified {
 		return
 	}
@@ -170,6 +164,7 @@ func (u *updater) recordAdded(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	sourceEpochs, targetEpochs := u.Source.leaderEpochs(ctx, sourceNames(topics)), u.Target.leaderEpochs(ctx, targetNames(topics))
 	for _, t := range topics {
 		recorded := statetopic.Topic{Target: t.Target, ID: t.source.ID, TargetID: t.target.ID, Epoch: u.Digest, Removed: !u.isNew}
 		if alreadyCopied := u.exists && u.selectionOf(u.live).copies(t.name); !alreadyCopied {
@@ -177,6 +172,7 @@ func (u *updater) recordAdded(ctx context.Context) error {
 			for _, partition := range t.source.Partitions {
 				recorded.Start[partition] = statetopic.Position{Source: starts[t.sourceOf(partition)], Target: targets[t.targetOf(partition)]}
 			}
+			recorded.StartEpochs = withEpochs(recorded, sourceEpochs[t.name], targetEpochs[t.Target])
 		}
 		u.record.Topics[t.name] = recorded
 	}
@@ -261,9 +257,6 @@ func (u *updater) finish(ctx context.Context) error {
 	if u.does(Adopt) && u.State == statetopic.Running {
 		_, err := u.verify(ctx, VerifyOptions{Round: true, offsetsOnly: u.Unverified}) // it fixes the offsets from which records are verified
 		u.saveQuietly(ctx, err)
-	}
-	if u.isNew && u.Start != earliest {
-		u.savePositions(ctx)
 	}
 	return nil
 }
@@ -525,15 +518,17 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 	if err != nil {
 		return err
 	}
+	targetEpochs := u.Target.leaderEpochs(ctx, targetNames(topics))
 	for _, t := range topics {
 		recorded := t.withIDs()
 		if t.replacement() != "" {
 			recorded.ID, recorded.TargetID = t.source.ID, t.target.ID
 			recorded.Epoch = u.Digest
 			recorded.Adopted = false
-			recorded.Start = nil
+			recorded.Start, recorded.StartEpochs = nil, nil
 		}
 		recorded.Start = maps.Clone(recorded.Start)
+		recorded.StartEpochs = maps.Clone(recorded.StartEpochs)
 		recorded.Ends = maps.Clone(recorded.Ends)
 		recorded.Repaired = map[int32]statetopic.Repaired{}
 		maps.Copy(recorded.Repaired, t.Repaired)
@@ -554,10 +549,12 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 			repaired.Lost += r.Lost
 			recorded.Repaired[r.Partition] = repaired
 			recorded.Start[r.Partition] = start
+			delete(recorded.StartEpochs, r.Partition)
 			if recorded.Ends != nil {
 				recorded.Ends[r.Partition] = start
 			}
 		}
+		recorded.StartEpochs = withEpochs(recorded, t.sourceEpochs, targetEpochs[t.Target]) // the source offsets were chosen earlier
 		u.record.Topics[t.name] = recorded
 	}
 	u.record.RepairedAt = u.Now()
@@ -571,7 +568,6 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 // repaired returns what is kept of a partition that is copied again from a start.
 func (t *topic) repaired(partition int32, start statetopic.Position) statetopic.Repaired {
 	kept := statetopic.Repaired{Count: t.Repaired[partition].Count + 1, Duplicates: t.duplicates(partition)}
-	kept.SourceEpoch, kept.TargetEpoch = epochOf(t.sourceEpochs, partition), epochOf(t.targetEpochs, partition)
 	if t.replacement() != "" {
 		kept.Began = &start
 		return kept

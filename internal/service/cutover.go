@@ -195,11 +195,12 @@ func (t *topic) importCounts(proofs *Proofs) {
 		t.progress.ProvenAt, t.progress.Covered, t.progress.Journaled = proofs.ProvenAt, n, true
 	}
 	for partition, start := range collect.InOrder(t.Start) {
-		at := startAt(start)
+		at, _ := t.position(partition)
 		if m, saved := proofs.Marks[t.sourceOf(partition)]; saved && !m.HasFaults() {
 			at.Position, at.Verified, at.Window = statetopic.Position{Source: m.Source, Target: m.Target}, m.Source, max(m.Window, m.Source-window)
 			at.Copied, at.Repeated, at.Excused, at.Foreign = m.Copied, m.Repeated+m.Older, m.Older, m.Foreign
 			at.Timestamp, at.Untimed, at.FirstCopy = m.Timestamp, m.Untimed, new(valueOf(m.First.Source))
+			at.SourceEpoch, at.TargetEpoch = m.Epochs.Source, m.Epochs.Target
 			at.Uncompared = m.Expired + m.Unprovable
 			at.SourceGaps, at.TargetGaps = m.Source-start.Source > m.Copied, m.Target-start.Target > m.Read
 		} else if len(proofs.Marks) == 0 {

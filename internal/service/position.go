@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -31,6 +33,25 @@ func epochOf(epochs []int32, partition int32) *int32 {
 		return nil
 	}
 	return new(epochs[partition])
+}
+
+// leaderEpochs returns the current epochs by topic, or none. Read the offsets that
+// they are for first, because an epoch that has ended before an offset looks like a truncation.
+func (c Cluster) leaderEpochs(ctx context.Context, topics []string) map[string][]int32 {
+	if len(topics) == 0 {
+		return nil
+	}
+	now, _ := kafkaread.Topics(ctx, c.Admin, topics...) // otherwise the first comparison saves them
+	return now.LeaderEpochs
+}
+
+// withEpochs returns the epochs of a topic's starts. A start that has none gets the given ones.
+func withEpochs(t statetopic.Topic, source, target []int32) map[int32]statetopic.LeaderEpochs {
+	all := map[int32]statetopic.LeaderEpochs{}
+	for partition := range t.Start {
+		all[partition] = cmp.Or(t.StartEpochs[partition], statetopic.LeaderEpochs{Source: epochOf(source, partition), Target: epochOf(target, partition)})
+	}
+	return all
 }
 
 // hasNewLeader reports whether a partition has left an epoch, which may be nil.

@@ -41,7 +41,7 @@ func (t *topic) position(partition int32) (_ statetopic.PartitionProgress, known
 	}
 	start, found := t.Start[partition]
 	at := startAt(start)
-	at.SourceEpoch, at.TargetEpoch = t.Repaired[partition].SourceEpoch, t.Repaired[partition].TargetEpoch
+	at.SourceEpoch, at.TargetEpoch = t.StartEpochs[partition].Source, t.StartEpochs[partition].Target
 	return at, found
 }
 

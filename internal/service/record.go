@@ -150,6 +150,9 @@ func (s *state) saveKnown(ctx context.Context) error {
 	}
 	for _, t := range s.topics(s.effective()) {
 		if _, recorded := s.record.Topics[t.name]; recorded {
+			if s.entering {
+				t.StartEpochs = withEpochs(t.Topic, t.sourceEpochs, t.targetEpochs)
+			}
 			s.record.Topics[t.name] = t.withIDs()
 		}
 	}

@@ -105,6 +105,8 @@ type Topic struct {
 	Epoch string `json:"epoch"`
 	// Start has the first offsets of the copy. A partition that it lacks is copied from its first record.
 	Start map[int32]Position `json:"start,omitempty"`
+	// StartEpochs show a truncation below Start, even if no comparison has been made from there.
+	StartEpochs map[int32]LeaderEpochs `json:"startEpochs,omitempty"`
 	// Repaired has the partitions whose Start a repair has replaced.
 	Repaired map[int32]Repaired `json:"repaired,omitempty"`
 	// Adopted says that the start is not known, so that only records after the first comparison can be verified.
@@ -120,6 +122,12 @@ type Topic struct {
 	Ends map[int32]Position `json:"ends,omitempty"`
 }
 
+// LeaderEpochs are those of a source partition and its target. An epoch is nil if it is not known.
+type LeaderEpochs struct {
+	Source *int32 `json:"source,omitempty"`
+	Target *int32 `json:"target,omitempty"`
+}
+
 // Repaired is what is kept of a partition's copy from before its repairs.
 type Repaired struct {
 	Count int `json:"count,omitempty"`
@@ -132,9 +140,6 @@ type Repaired struct {
 	// Lost counts the other offsets whose loss was accepted. SourceGaps is that of the earlier progress.
 	Lost       int64 `json:"lost,omitempty"`
 	SourceGaps bool  `json:"sourceGaps,omitempty"`
-	// SourceEpoch and TargetEpoch are the leader epochs at the last repair. They show a truncation before the next comparison.
-	SourceEpoch *int32 `json:"sourceEpoch,omitempty"`
-	TargetEpoch *int32 `json:"targetEpoch,omitempty"`
 }
 
 // GivenUp counts the source offsets that need no copy, because a waiver names them.

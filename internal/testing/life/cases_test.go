@@ -240,16 +240,24 @@ func TestStatus_FindsATruncationAfterARepairThatWasKilledBeforeItsProof(t *testi
 	})
 }
 
-func TestStatus_FindsATruncationBelowTheStartOfANewCopy(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		live(t, newCopySeed, func(l *life) {
-			l.must(l.connect.Pause(l.ctx, connector))
-			time.Sleep(time.Second)
-			l.endsAtStart["sourceorders-0"] -= 10
-			l.truncateOrders()
-			l.visit()
-		}, func(l *life) { l.write("orders", 10) })
-	})
+func TestStatus_FindsATruncationBelowAStartBeforeAnyComparison(t *testing.T) {
+	for _, seed := range []uint64{newCopySeed, cutoverSeed} {
+		synctest.Test(t, func(t *testing.T) {
+			live(t, seed, func(l *life) {
+				l.must(l.connect.Pause(l.ctx, connector))
+				time.Sleep(time.Second)
+				l.endsAtStart["sourceorders-0"] -= 10
+				l.truncateOrders()
+				if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "the source was truncated") {
+					t.Errorf("got %s, want the truncation", why)
+				}
+				l.visit()
+			}, func(l *life) {
+				l.cutoverUntil = migration.StageStarted
+				l.write("orders", 10)
+			})
+		})
+	}
 }
 
 func TestWatch_FindsATruncationAfterItsCheckHasFailed(t *testing.T) {

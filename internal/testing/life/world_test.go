@@ -86,6 +86,7 @@ type life struct {
 	mayLackState  bool
 	verifiedSince map[string]time.Time
 
+	cutoverUntil migration.Stage // by default, the cutover includes its proof
 	// everCopied has the topics that the connector has ever selected, unless that was only by hand while it did not run.
 	everCopied map[string]bool
 	// approved has the topics whose present logs were copied when a cutover or an update ended. The program
@@ -395,7 +396,7 @@ func (l *life) cutOver() {
 	}
 	l.underLoad(l.files().topics, func() {
 		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
-			_, err := w.Cutover(ctx, workspace.CutoverOptions{ConfirmDraft: approve})
+			_, err := w.Cutover(ctx, workspace.CutoverOptions{ConfirmDraft: approve, Until: l.cutoverUntil})
 			return err
 		}))
 	})
