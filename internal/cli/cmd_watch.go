@@ -66,8 +66,9 @@ or --shard.
 watch writes state.dir/proof.json for every outcome, and records the file's SHA-256 in
 state.dir/journal.jsonl. It notes its progress in the state topic. It exits with status 0
 if everything is proven, 7 if records are missing or altered or Connect has committed
-records that the target lacks, 8 if time ran out, and 6 if there is no progress. If a healthy copy
-is stopped on purpose, or connector.verify is false, it prints no proof and exits with 0.
+records that the target lacks, 8 if time ran out, and 6 if there is no progress. If the copy
+is stopped on purpose, or connector.verify is false, there is a proof only for a fault or with
+--from-start, and the status 0 means that the copy is healthy.
 
 If a worse proof replaces a good one, the good one is kept in state.dir/proofs. After a
 rollback, watch still checks for loss, and a failed proof replaces proof.json. An
@@ -178,7 +179,7 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 			a.awaitScrape(ctx, a.metrics.Comparison)
 		}
 		if proof == nil && err == nil {
-			if verifies := s.Connector.Verify; verifies != nil && !*verifies {
+			if verifies := s.Connector.Verify; verifies != nil && !*verifies && !o.FromStart {
 				a.note("nothing was compared, because connector.verify is false; {run:watch --from-start} compares once")
 			} else {
 				a.note("nothing was compared, because the connector is stopped or deleted on purpose")

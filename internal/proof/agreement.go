@@ -19,7 +19,9 @@ func (r *runner) markAgreements(ctx context.Context, reports []PartitionReport) 
 	defer cancel()
 	var due []int
 	for i, p := range r.parts {
-		if g := p.latest.decidedBy; g != nil && (g.timed && r.Incremental || !g.timed && p.Committed > 0) {
+		switch g := p.latest.decidedBy; {
+		case g == nil:
+		case g.timed && r.Incremental, !g.timed && p.Committed > 0:
 			due = append(due, i)
 		}
 	}
@@ -73,7 +75,7 @@ func (p *partition) duplicatesBefore(m Mark) int64 {
 	switch {
 	case additional < 0, source.hasMarkers: // some source offsets were never copied, so the offsets count too few
 		return min(m.Repeated, max(byOffsets, source.found.repeatedUnique, source.surplus()))
-	case g.target[0].hasMarkers, p.OtherWriters, m.Foreign > earlier.Foreign, earlier.Copied == 0: // some target offsets may be no copies
+	case g.target[0].hasMarkers, p.OtherWriters, source.found.Foreign > 0, earlier.Copied == 0: // some target offsets may not hold copies
 		return min(m.Repeated, byOffsets)
 	}
 	return byOffsets
