@@ -109,7 +109,7 @@ func (s *state) readInService(ctx context.Context, f *Facts, withLag bool) {
 	s.judgeConfig(f)
 	s.judgeConnector(f, topics)
 	s.judgeStore(ctx, f)
-	if s.phase() == statetopic.Absent {
+	if s.phase() == statetopic.Absent && !s.exists {
 		return
 	}
 	if s.phase() == statetopic.Running && !s.Unverified {

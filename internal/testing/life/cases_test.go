@@ -260,6 +260,22 @@ func TestStatus_FindsATruncationBelowAStartBeforeAnyComparison(t *testing.T) {
 	}
 }
 
+func TestStatus_ShowsAFaultAfterTheRestartOfAnEndedCopyWasKilled(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.write("orders", 20)
+		time.Sleep(time.Second)
+		l.setState(absent)
+		l.must(l.update(migration.UpdateOptions{}, &process{}))
+		l.setState(running)
+		for writes := 1; len(l.live().topics) == 0 && writes < 9; writes++ {
+			_ = l.update(migration.UpdateOptions{}, &process{killAfterWrites: writes, onKill: func() {}})
+			time.Sleep(31 * time.Second) // its lease expires
+		}
+		l.elect(l.target, l.oracle.target, l.endsAtStart["targetorders-0"])
+		l.askWatch()
+	})
+}
+
 func TestWatch_FindsATruncationAfterItsCheckHasFailed(t *testing.T) {
 	withEvents(t, newCopySeed, func(l *life) {
 		l.adoptAgain()
