@@ -276,7 +276,7 @@ func summaryOf(p *migration.Proof) string {
 		outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
 }
 
-// outcomeLabel keeps the proof of a disrupted or undone cutover from reading as a plain success.
+// outcomeLabel keeps the proof of a disrupted or undone cutover, or of an unverified copy, from reading as a plain success.
 func outcomeLabel(p *migration.Proof) string {
 	switch {
 	case len(p.Disruptions) > 0:

@@ -35,8 +35,8 @@ func epochOf(epochs []int32, partition int32) *int32 {
 	return new(epochs[partition])
 }
 
-// leaderEpochs returns the current epochs by topic, or none. Read the offsets that
-// they are for first, because an epoch that has ended before an offset looks like a truncation.
+// leaderEpochs returns the current epochs by topic, or none. Call it after
+// reading the offsets, because an epoch that has ended before an offset looks like a truncation.
 func (c Cluster) leaderEpochs(ctx context.Context, topics []string) map[string][]int32 {
 	if len(topics) == 0 {
 		return nil
