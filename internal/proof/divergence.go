@@ -76,6 +76,12 @@ func (r *runner) epochsOf(p *partition) Epochs {
 	return r.firstEpochs[p.Source].sharedWith(r.leaderEpochs(p))
 }
 
+// MayFollow reports whether an election on either side may have ended one of the earlier epochs before e.
+func (e Epochs) MayFollow(earlier Epochs) bool {
+	mayFollow := func(now, earlier *int32) bool { return earlier != nil && (now == nil || *now > *earlier) }
+	return mayFollow(e.Source, earlier.Source) || mayFollow(e.Target, earlier.Target)
+}
+
 func (e Epochs) sharedWith(now Epochs) Epochs {
 	unchanged := func(first, now *int32) *int32 {
 		if first == nil || now == nil || *first != *now {

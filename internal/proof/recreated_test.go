@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"sync"
 	"testing"
 	"time"
 
@@ -48,5 +49,33 @@ func TestAMarkSaysThatTimestampsWereNotCompared(t *testing.T) {
 	c.source.deleteBefore(t, topic, 1)
 	if outcome, p := onlyPartition(t, o); outcome != Proven || !p.Untimed {
 		t.Errorf("got %+v, want a proof that has not compared timestamps", p)
+	}
+}
+
+func TestACompactedPartitionGetsNoMarkAcrossAnElection(t *testing.T) {
+	t.Parallel()
+	c := startClusters(t)
+	const topic = "orders"
+	c.topic(topic, 1, map[string]string{"cleanup.policy": "compact"})
+	rs := records(topic, 0, 0, 20)
+	c.source.write(t, rs...)
+	c.target.write(t, copyOf(rs[:10]...)...)
+	o := c.proof(c.from(topic, 0, 0, 20, 0))
+	o.Partitions[0].ChecksMark = true
+	o.MarkInterval = time.Millisecond
+	elect := sync.OnceFunc(func() {
+		c.target.ShufflePartitionLeaders()
+		c.target.write(t, copyOf(rs[10:]...)...)
+	})
+	var last Mark
+	o.Marks = func(marks []PartitionMark) {
+		for _, m := range marks {
+			if last = m.Mark; last.Source == 10 {
+				elect()
+			}
+		}
+	}
+	if outcome, _ := onlyPartition(t, o); outcome != Proven || last.Source != 10 || last.Epochs.Target == nil {
+		t.Errorf("got %s with the mark %+v, want a proof with the mark from before the election", outcome, last)
 	}
 }

@@ -258,10 +258,11 @@ func (s *state) noteProof(ctx context.Context, done Comparison) error {
 		if isComplete(r) && done.Whole {
 			complete = append(complete, r)
 		}
-		switch at, found := t.progress.Partitions[r.Source.Partition]; {
+		switch _, found := t.progress.Partitions[r.Source.Partition]; {
 		case r.TargetEnd.IsNone(), r.Outcome == proof.PartitionUnread:
 		case s.canTake(t, r, done.Whole):
-			if !found {
+			at, known := t.position(r.Source.Partition)
+			if !known {
 				at = startAt(statetopic.Position{Source: valueOf(r.Next), Target: valueOf(r.TargetEnd)})
 			}
 			if done.Whole {

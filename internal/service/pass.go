@@ -32,6 +32,8 @@ type pass struct {
 	isDoubled, mayBeDoubled bool
 	// isCutShort says that the comparison has used all its time.
 	isCutShort bool
+	// hadElection says that a partition has got a new leader during the pass, so that its position has not moved.
+	hadElection bool
 }
 
 func (s *state) newPass(topics []*topic, g *goal, o VerifyOptions) *pass {
@@ -306,7 +308,8 @@ func (p *pass) positionOf(ctx context.Context, t *topic, partition int32, source
 // conclude returns the result of the pass. again has the reports of the earlier records, if those were compared again.
 func (p *pass) conclude(reports, again []proof.PartitionReport) *Verification {
 	v := &Verification{
-		Record: p.record, Expected: map[offsetmap.TopicPartition]bool{}, TopicIDs: map[string]offsetmap.TopicID{}, isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled,
+		Record: p.record, Expected: map[offsetmap.TopicPartition]bool{}, TopicIDs: map[string]offsetmap.TopicID{},
+		isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, hadElection: p.hadElection,
 	}
 	whole := map[offsetmap.TopicPartition]proof.PartitionReport{}
 	for _, r := range again {

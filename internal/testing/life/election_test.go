@@ -1,0 +1,62 @@
+package life
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/migration"
+)
+
+// No record can confirm a position in a compacted topic, so only its leader epochs show a truncation.
+func TestWatch_FindsATruncationAfterAnElectionDuringAComparison(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		live(t, newCopySeed, func(l *life) {
+			for _, c := range []*kfake.Cluster{l.source, l.target} {
+				l.configure(c, "orders", "cleanup.policy", "compact")
+			}
+			write := func(n int) {
+				for range n {
+					l.written++
+					l.must(l.producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Key: fmt.Append(nil, l.written), Value: []byte("v")}).FirstErr())
+				}
+			}
+			elect := func(end int64) {
+				if _, err := unclean.Elect(l.ctx, l.target, l.oracle.target, "orders", 0, end); err != nil {
+					t.Error(err)
+				}
+			}
+			write(1)
+			l.compareRecords()
+			kept := l.target.PartitionInfo("orders", 0).HighWatermark
+			write(5)
+			l.compareRecords()
+
+			stall := l.worker.Inject(connecttest.SilencePartition{Topic: "orders"})
+			write(1)
+			time.AfterFunc(500*time.Millisecond, func() {
+				elect(math.MaxInt64)
+				stall.Remove()
+			})
+			l.must(l.watch(migration.Until{}))
+			if status := l.status(); status.Stage != migration.StageProven {
+				t.Errorf("after a clean election, got %s, want a proven copy", status.Why)
+			}
+
+			elect(kept)
+			write(20)
+			time.Sleep(6 * time.Second) // the worker's clients find the new leader
+			if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "the target was truncated") {
+				t.Errorf("got %s, want the truncation", why)
+			}
+		})
+	})
+}
