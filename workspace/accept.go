@@ -28,7 +28,7 @@ import (
 func (w *Workspace) Accept(ctx context.Context, req migration.AcceptanceRequest) (*migration.AcceptanceList, error) {
 	s, plan, err := w.planned(ctx)
 	if err != nil {
-		return nil, needsCutover(err)
+		return nil, w.needsCutover(err)
 	}
 	if req.Proof != nil && req.Proof.Plan != plan.Digest {
 		err := fmt.Errorf("accept: the proof belongs to plan %s, not to %s", req.Proof.Plan, plan.Digest)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -66,11 +67,11 @@ func (w *Workspace) presentStatus(ctx context.Context) *migration.Status {
 }
 
 // needsCutover replaces the advice to make a plan, which is wrong for a connector in service.
-func needsCutover(err error) error {
+func (w *Workspace) needsCutover(err error) error {
 	if !errors.Is(err, ErrNoPlan) {
 		return err
 	}
-	return hint.Next(err, "{run:status}; a report, the evidence and the sign-off need the state directory of a cutover")
+	return hint.Next(restapi.WithText(err, "there is no plan in "+w.session().Dir), "{run:status}; a report, the evidence and the sign-off need the state directory of a cutover")
 }
 
 // keepStatus saves a status with a problem for the evidence, and removes an earlier one otherwise. The status may be nil.
@@ -92,7 +93,7 @@ func (w *Workspace) report(dir string, status *migration.Status) (*report.Docume
 	s := w.session()
 	d, err := documentOf(s, status)
 	if err != nil {
-		return nil, needsCutover(err)
+		return nil, w.needsCutover(err)
 	}
 	for _, file := range []struct {
 		name  string
@@ -120,7 +121,7 @@ func (w *Workspace) evidence(path string, status *migration.Status) (*evidence.B
 	s := w.session()
 	path = cmp.Or(path, s.PathOf(statedir.Evidence))
 	if _, err := w.Plan(); err != nil {
-		return nil, needsCutover(err)
+		return nil, w.needsCutover(err)
 	}
 	if err := keepStatus(s, status); err != nil {
 		return nil, err
