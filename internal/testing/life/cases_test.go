@@ -191,12 +191,17 @@ func TestRepair_NamesTheLostCopiesOfExpiredTransactions(t *testing.T) {
 	})
 }
 
+// loseAnOrder writes records to orders, of which the connector skips one.
+func (l *life) loseAnOrder() {
+	drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: 20}})
+	l.write("orders", 20)
+	time.Sleep(time.Second)
+	drop.Remove()
+}
+
 func TestRepair_NamesAKnownLossOfARecreatedSource(t *testing.T) {
 	withEvents(t, newCopySeed, func(l *life) {
-		drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: 20}})
-		l.write("orders", 20)
-		time.Sleep(time.Second)
-		drop.Remove()
+		l.loseAnOrder()
 		l.compareRecords()
 		l.noteRecreated("orders")
 		l.must(l.source.DeleteTopic("orders"))
@@ -211,10 +216,7 @@ func TestRepair_NamesAKnownLossOfARecreatedSource(t *testing.T) {
 
 func TestStatus_FindsATruncationAfterTheRepairOfAStoppedCopy(t *testing.T) {
 	withEvents(t, newCopySeed, func(l *life) {
-		drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: 20}})
-		l.write("orders", 20)
-		time.Sleep(time.Second)
-		drop.Remove()
+		l.loseAnOrder()
 		l.setState(stopped)
 		l.must(l.update(migration.UpdateOptions{}, &process{}))
 		l.must(l.update(migration.UpdateOptions{Repair: true}, &process{}))
@@ -225,10 +227,7 @@ func TestStatus_FindsATruncationAfterTheRepairOfAStoppedCopy(t *testing.T) {
 
 func TestStatus_FindsATruncationAfterARepairThatWasKilledBeforeItsProof(t *testing.T) {
 	withEvents(t, newCopySeed, func(l *life) {
-		drop := l.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Offset: 20}})
-		l.write("orders", 20)
-		time.Sleep(time.Second)
-		drop.Remove()
+		l.loseAnOrder()
 		l.compareRecords()
 		p := &process{killAfterWrites: 7, onKill: func() {}}
 		_ = l.update(migration.UpdateOptions{Repair: true}, p)
