@@ -76,10 +76,17 @@ func (r *runner) epochsOf(p *partition) Epochs {
 	return r.firstEpochs[p.Source].sharedWith(r.leaderEpochs(p))
 }
 
-// MayFollow reports whether an election on either side may have ended one of the earlier epochs before e.
-func (e Epochs) MayFollow(earlier Epochs) bool {
-	mayFollow := func(now, earlier *int32) bool { return earlier != nil && (now == nil || *now > *earlier) }
-	return mayFollow(e.Source, earlier.Source) || mayFollow(e.Target, earlier.Target)
+// lacksNeededEpoch reports whether an election has left a partition's progress without an epoch, although only epochs
+// could show a later truncation. Records cannot show it if there are no copies, or if compaction may remove them.
+func (r *runner) lacksNeededEpoch(p *partition, copies int64) bool {
+	needsEpochs := copies == 0 || p.source.compacted || p.target.compacted
+	return needsEpochs && r.firstEpochs[p.Source].mayHaveEnded(r.leaderEpochs(p))
+}
+
+// mayHaveEnded reports whether a known epoch is not the current one.
+func (e Epochs) mayHaveEnded(now Epochs) bool {
+	same := e.sharedWith(now)
+	return e.Source != nil && same.Source == nil || e.Target != nil && same.Target == nil
 }
 
 func (e Epochs) sharedWith(now Epochs) Epochs {
@@ -115,11 +122,15 @@ func (r *runner) checkMarks(ctx context.Context) {
 	}
 	parallel.Each(len(checked), rereadConcurrency, func(i int) {
 		p := checked[i]
-		if p.From == nil {
+		from := p.From
+		if from == nil && p.StartEpochs.mayHaveEnded(r.firstEpochs[p.Source]) {
+			from = &Mark{Source: offsetOf(p.Next), Target: offsetOf(p.TargetEnd), Epochs: p.StartEpochs}
+		}
+		if from == nil {
 			return
 		}
 		l := r.logsOf(p)
-		found, divergence := l.checkMark(ctx, p.From)
+		found, divergence := l.checkMark(ctx, from)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.unchecked = p.NoTopicID && (found == markUnknown || l.err != nil)

@@ -125,6 +125,8 @@ type Partition struct {
 	// ChecksMark makes a resumed run confirm that the last records before From are still in both logs. A log
 	// that was truncated and has grown again would otherwise be compared from a wrong offset.
 	ChecksMark bool
+	// StartEpochs are those in which Next and TargetEnd were valid. With ChecksMark, they are checked if there is no From.
+	StartEpochs Epochs
 	// NoTopicID says that a recreated topic on either side has to be noticed by its records. It implies ChecksMark.
 	NoTopicID bool
 
@@ -210,7 +212,7 @@ type Options struct {
 	Window int
 
 	// Marks is called about every MarkInterval and at the end, from one goroutine, with
-	// the sorted marks of the partitions that have one. A zero MarkInterval is ten seconds.
+	// the sorted marks from which a run may continue. A zero MarkInterval is ten seconds.
 	Marks        func([]PartitionMark)
 	MarkInterval time.Duration
 

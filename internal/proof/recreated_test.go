@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
 )
 
 // The new source is longer than the old one, and the copier continues at its old offset.
@@ -77,5 +79,26 @@ func TestACompactedPartitionGetsNoMarkAcrossAnElection(t *testing.T) {
 	}
 	if outcome, _ := onlyPartition(t, o); outcome != Proven || last.Source != 10 || last.Epochs.Target == nil {
 		t.Errorf("got %s with the mark %+v, want a proof with the mark from before the election", outcome, last)
+	}
+}
+
+func TestARunNoticesATruncationBelowItsStart(t *testing.T) {
+	t.Parallel()
+	c := startClusters(t)
+	const topic = "orders"
+	c.topic(topic, 1, nil)
+	rs := records(topic, 0, 0, 20)
+	c.source.write(t, rs[:5]...)
+	c.source.write(t, rs[5:10]...)
+	o := c.proof(c.from(topic, 0, 10, 15, 0))
+	o.Partitions[0].ChecksMark = true
+	o.Partitions[0].StartEpochs.Source = new(c.source.PartitionInfo(topic, 0).Epoch)
+	if _, err := unclean.Elect(t.Context(), c.source.Cluster, c.source.client, topic, 0, 5); err != nil {
+		t.Fatal(err)
+	}
+	c.source.write(t, rs[10:]...)
+	c.target.write(t, copyOf(rs[15:]...)...)
+	if _, p := onlyPartition(t, o); !p.Recreated || p.Divergence.Source != 5 {
+		t.Errorf("got %+v, want a source that was truncated at offset 5", p)
 	}
 }

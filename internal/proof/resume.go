@@ -43,19 +43,16 @@ func (r *runner) reportMarks() {
 	}
 }
 
-// noteMarks saves and returns the progress of the partitions. It leaves out
-// a compacted partition after an election, so that the caller keeps its earlier mark.
+// noteMarks saves and returns the progress of the partitions.
 func (r *runner) noteMarks() (marks []PartitionMark) {
 	for _, p := range r.parts {
 		p.mu.Lock()
 		if !p.decided {
 			p.noteMark()
 		}
-		epochs := r.epochsOf(p)
-		needsEpochs := p.source.compacted || p.target.compacted // its records cannot confirm a mark
-		if p.mark != nil && (!needsEpochs || !epochs.MayFollow(r.firstEpochs[p.Source])) {
+		if p.mark != nil && !r.lacksNeededEpoch(p, p.mark.Copied) {
 			if !p.isUnreadable() {
-				p.mark.Epochs = epochs
+				p.mark.Epochs = r.epochsOf(p)
 			}
 			marks = append(marks, PartitionMark{p.Source, *p.mark, p.markedStart})
 		}

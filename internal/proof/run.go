@@ -57,6 +57,10 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	r.markAgreements(ctx, parts)
 	for i, p := range r.parts {
 		parts[i].Epochs = r.epochsOf(p)
+		if r.lacksNeededEpoch(p, parts[i].Counts.Copied) {
+			parts[i].NewLeader = true
+			parts[i].Epochs = r.firstEpochs[p.Source]
+		}
 	}
 	report := Conclude(parts)
 	if o.Until.Kind == CaughtUp && !r.caughtUp && report.Outcome == Proven {

@@ -255,14 +255,13 @@ func (s *state) noteProof(ctx context.Context, done Comparison) error {
 		if t == nil || r.Recreated {
 			continue
 		}
-		if isComplete(r) && done.Whole {
+		if isComplete(r) && done.Whole && !r.NewLeader {
 			complete = append(complete, r)
 		}
-		switch _, found := t.progress.Partitions[r.Source.Partition]; {
+		switch at, found := t.progress.Partitions[r.Source.Partition]; {
 		case r.TargetEnd.IsNone(), r.Outcome == proof.PartitionUnread:
 		case s.canTake(t, r, done.Whole):
-			at, known := t.position(r.Source.Partition)
-			if !known {
+			if !found {
 				at = startAt(statetopic.Position{Source: valueOf(r.Next), Target: valueOf(r.TargetEnd)})
 			}
 			if done.Whole {
@@ -312,7 +311,7 @@ func (s *state) canTake(t *topic, r proof.PartitionReport, whole bool) bool {
 	switch {
 	case hasStart && start != statetopic.Position{Source: valueOf(r.Next), Target: valueOf(r.TargetEnd)}:
 		return false
-	case r.Outcome == proof.PartitionUnprovable, isSticky(at.Fault):
+	case r.Outcome == proof.PartitionUnprovable, isSticky(at.Fault), r.NewLeader && !isFault(r):
 		return false
 	case at.Copied == 0:
 		return true

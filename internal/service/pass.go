@@ -32,8 +32,6 @@ type pass struct {
 	isDoubled, mayBeDoubled bool
 	// isCutShort says that the comparison has used all its time.
 	isCutShort bool
-	// hadElection says that a partition has got a new leader during the pass, so that its position has not moved.
-	hadElection bool
 }
 
 func (s *state) newPass(topics []*topic, g *goal, o VerifyOptions) *pass {
@@ -77,7 +75,11 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 			s.diverge(t, r.Source.Partition, r.Divergence)
 		}
 		judgeUnprovable(&reports[i], t.progress.Partitions[r.Source.Partition], p.target[r.Target])
-		if !p.mayContinueFrom(marks[r.Source], &reports[i], t.progress.Partitions[r.Source.Partition]) {
+		if r.NewLeader && isSettled(reports[i]) {
+			reports[i].Outcome = proof.PartitionPending
+			reports[i].Reason = "the partition or its copy got a new leader during the comparison, so its new records must be compared again"
+		}
+		if r.NewLeader || !p.mayContinueFrom(marks[r.Source], &reports[i], t.progress.Partitions[r.Source.Partition]) {
 			delete(marks, r.Source)
 		}
 	}
@@ -232,7 +234,9 @@ func (s *state) partitionAt(t *topic, partition int32, at statetopic.PartitionPr
 		Age: s.Now().Sub(s.record.ChangedAt), GivenUp: t.Repaired[partition].GivenUp(), GivenUpBelow: at.From.Target,
 	}
 	isAtStart := at.Position == at.Base && at.Window >= at.Source && at.Copied+at.Repeated+at.Foreign == 0
-	if !isAtStart || t.hasNewLeader(partition, at) {
+	if isAtStart {
+		p.StartEpochs = proof.Epochs{Source: at.SourceEpoch, Target: at.TargetEpoch}
+	} else {
 		p.From = markOf(at)
 	}
 	return p
@@ -308,8 +312,7 @@ func (p *pass) positionOf(ctx context.Context, t *topic, partition int32, source
 // conclude returns the result of the pass. again has the reports of the earlier records, if those were compared again.
 func (p *pass) conclude(reports, again []proof.PartitionReport) *Verification {
 	v := &Verification{
-		Record: p.record, Expected: map[offsetmap.TopicPartition]bool{}, TopicIDs: map[string]offsetmap.TopicID{},
-		isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, hadElection: p.hadElection,
+		Record: p.record, Expected: map[offsetmap.TopicPartition]bool{}, TopicIDs: map[string]offsetmap.TopicID{}, isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled,
 	}
 	whole := map[offsetmap.TopicPartition]proof.PartitionReport{}
 	for _, r := range again {

@@ -177,9 +177,7 @@ func (p *pass) note(reports []proof.PartitionReport, marks map[offsetmap.TopicPa
 			continue
 		}
 		before := t.progress.Partitions[partition]
-		hadElection := r.Epochs.MayFollow(proof.Epochs{Source: epochOf(t.sourceEpochs, partition), Target: epochOf(t.targetEpochs, partition)})
-		p.hadElection = p.hadElection || hadElection
-		after := p.advance(before, r, marks[r.Source], hadElection)
+		after := p.advance(before, r, marks[r.Source])
 		if sign := p.judgeWriters(t, r, before, &after); sign != "" {
 			p.goal.writers[t.name] = sign
 		}
@@ -225,15 +223,9 @@ func describeWriter(records int64, target offsetmap.TopicPartition) string {
 	return fmt.Sprintf("another producer has written %s to %s", english.Count(records, "record"), target)
 }
 
-// advance returns the progress of a partition after a comparison. The mark may be nil. If there was an election
-// meanwhile, the position and its epochs stay, so that the next comparison checks them against the new leader.
-func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport, mark *proof.Mark, hadElection bool) statetopic.PartitionProgress {
-	if hadElection {
-		mark = nil
-		at.SourceEpoch, at.TargetEpoch = cmp.Or(at.SourceEpoch, r.Epochs.Source), cmp.Or(at.TargetEpoch, r.Epochs.Target)
-	} else {
-		at.SourceEpoch, at.TargetEpoch = r.Epochs.Source, r.Epochs.Target
-	}
+// advance returns the progress of a partition after a comparison. The mark may be nil.
+func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport, mark *proof.Mark) statetopic.PartitionProgress {
+	at.SourceEpoch, at.TargetEpoch = r.Epochs.Source, r.Epochs.Target
 	at.Settled = nil
 	if at.FirstCopy == nil && at.Copied == 0 && r.Counts.Copied > 0 && !isFault(r) {
 		at.FirstCopy = new(max(at.Source, valueOf(r.First.Source)))
@@ -254,7 +246,6 @@ func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport
 	isSettled, older := isSettled(r), int64(0)
 	endsTogether := counts.Later+counts.Undecided == 0 && !hasLatestValues(r)
 	switch {
-	case hadElection:
 	case isSettled && endsTogether && end >= at.Source && valueOf(r.TargetRead) >= at.Target:
 		at.Position = statetopic.Position{Source: end, Target: valueOf(r.TargetRead)}
 		at.Copied, at.Repeated, at.Foreign = counts.Copied, counts.Repeated+counts.Older, counts.Foreign

@@ -67,7 +67,7 @@ type Verification struct {
 	// Uncovered describes the topics that should be copied, and that the report lacks.
 	Uncovered []string
 
-	isDoubled, mayBeDoubled, hadElection bool // see pass
+	isDoubled, mayBeDoubled bool // see pass
 }
 
 // Err returns nil unless the target lacks records, or some are not compared yet.
@@ -176,7 +176,7 @@ func (s *state) verifyWhile(ctx context.Context, o VerifyOptions, patience int) 
 			patience = doubledPatience
 		}
 		hasFault := slices.ContainsFunc(v.Partitions, isFault)
-		isUnsure := v.hadElection || len(g.writers) == 0 && (v.isDoubled || patience > 0)
+		isUnsure := len(g.writers) == 0 && (v.isDoubled || patience > 0)
 		if v.Total.Copied > copied {
 			copied, arrived = v.Total.Copied, time.Now()
 		}
@@ -204,13 +204,12 @@ func (s *state) verifyWhile(ctx context.Context, o VerifyOptions, patience int) 
 		if !waits {
 			g = newGoal(s.Now())
 		}
-		// The connector may have been stopped, or may have created a target partition. A leader may have changed.
+		// The connector may have been stopped, or may have created a target partition.
 		again, err := s.read(ctx)
 		if err != nil {
 			return nil, err
 		}
 		s.target, s.exists, s.status = again.target, again.exists, again.status
-		s.source.LeaderEpochs = again.source.LeaderEpochs
 	}
 }
 
