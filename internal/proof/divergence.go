@@ -18,8 +18,8 @@ import (
 
 var errRecreated = errors.New("the records that were compared earlier have changed, so the topic or its copy was recreated or truncated: compare again without the saved progress")
 
-// Epochs are the leader epochs in which two logs were compared. An epoch is nil if the brokers
-// report none, or if the leader has changed during the comparison.
+// Epochs are the leader epochs in which two logs were compared. An epoch is nil
+// if the brokers report none, or if an election has left it unknown.
 type Epochs struct {
 	Source *int32 `json:"source,omitempty"`
 	Target *int32 `json:"target,omitempty"`
@@ -86,7 +86,9 @@ func (r *runner) lacksNeededEpoch(p *partition, copies int64) bool {
 // mayHaveEnded reports whether a known epoch is not the current one.
 func (e Epochs) mayHaveEnded(now Epochs) bool {
 	same := e.sharedWith(now)
-	return e.Source != nil && same.Source == nil || e.Target != nil && same.Target == nil
+	sourceChanged := e.Source != nil && same.Source == nil
+	targetChanged := e.Target != nil && same.Target == nil
+	return sourceChanged || targetChanged
 }
 
 func (e Epochs) sharedWith(now Epochs) Epochs {

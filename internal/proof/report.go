@@ -104,9 +104,9 @@ type PartitionReport struct {
 	Divergence Divergence `json:"-"`
 	// Epochs are those in which the logs were read. They are set only if marks are checked.
 	Epochs Epochs `json:"-"`
-	// NewLeader says that no comparison may continue from the end of this one. After an election
-	// during it, a later truncation could go unseen. Epochs are then those in which it began.
-	NewLeader bool `json:"-"`
+	// MustRepeat says that the progress must not be saved, because an election during the run
+	// could hide a later truncation. Epochs are then those from before the election.
+	MustRepeat bool `json:"-"`
 	// Moved says whether any record of the source was seen on the target.
 	Moved bool `json:"moved"`
 	// Lag is how many readable source records, those read beyond the end

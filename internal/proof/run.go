@@ -58,7 +58,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	for i, p := range r.parts {
 		parts[i].Epochs = r.epochsOf(p)
 		if r.lacksNeededEpoch(p, parts[i].Counts.Copied) {
-			parts[i].NewLeader = true
+			parts[i].MustRepeat = true
 			parts[i].Epochs = r.firstEpochs[p.Source]
 		}
 	}

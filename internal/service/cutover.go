@@ -255,7 +255,7 @@ func (s *state) noteProof(ctx context.Context, done Comparison) error {
 		if t == nil || r.Recreated {
 			continue
 		}
-		if isComplete(r) && done.Whole && !r.NewLeader {
+		if isComplete(r) && done.Whole && !r.MustRepeat {
 			complete = append(complete, r)
 		}
 		switch at, found := t.progress.Partitions[r.Source.Partition]; {
@@ -311,7 +311,7 @@ func (s *state) canTake(t *topic, r proof.PartitionReport, whole bool) bool {
 	switch {
 	case hasStart && start != statetopic.Position{Source: valueOf(r.Next), Target: valueOf(r.TargetEnd)}:
 		return false
-	case r.Outcome == proof.PartitionUnprovable, isSticky(at.Fault), r.NewLeader && !isFault(r):
+	case r.Outcome == proof.PartitionUnprovable, isSticky(at.Fault), r.MustRepeat && !isFault(r):
 		return false
 	case at.Copied == 0:
 		return true

@@ -38,8 +38,9 @@ func (s *state) newPass(topics []*topic, g *goal, o VerifyOptions) *pass {
 	return &pass{state: s, topics: topics, goal: g, o: o}
 }
 
-// compare makes one pass, and updates the progress of the topics.
+// compare makes one pass, and updates the progress of the topics. An election can make it repeat the pass.
 func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyOptions, within time.Duration) (*Verification, error) {
+	deadline := time.Now().Add(within)
 	p := s.newPass(topics, g, o)
 	if err := p.measure(ctx); err != nil {
 		return nil, err
@@ -75,15 +76,20 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 			s.diverge(t, r.Source.Partition, r.Divergence)
 		}
 		judgeUnprovable(&reports[i], t.progress.Partitions[r.Source.Partition], p.target[r.Target])
-		if r.NewLeader && isSettled(reports[i]) {
+		if r.MustRepeat && isSettled(reports[i]) {
 			reports[i].Outcome = proof.PartitionPending
-			reports[i].Reason = "the partition or its copy got a new leader during the comparison, so its new records must be compared again"
+			reports[i].Reason = "the partition or its copy got a new leader, so the comparison must be repeated"
 		}
-		if r.NewLeader || !p.mayContinueFrom(marks[r.Source], &reports[i], t.progress.Partitions[r.Source.Partition]) {
+		if r.MustRepeat || !p.mayContinueFrom(marks[r.Source], &reports[i], t.progress.Partitions[r.Source.Partition]) {
 			delete(marks, r.Source)
 		}
 	}
 	p.note(reports, marks)
+	mustRepeat := slices.ContainsFunc(reports, func(r proof.PartitionReport) bool { return r.MustRepeat })
+	if mustRepeat && !p.isCutShort && o.repeats < mostRepeats {
+		o.repeats++
+		return s.compare(ctx, topics, g, o, max(time.Until(deadline), quietPass))
+	}
 	p.noteBehind(ctx, due, reports)
 	reports = append(reports, p.skipped...)
 	for _, r := range reports {
@@ -333,6 +339,9 @@ func (p *pass) conclude(reports, again []proof.PartitionReport) *Verification {
 				r.Outcome, r.Reason = proof.PartitionProven, ""
 			}
 			p.goal.rereading = p.goal.rereading || !isComplete(r)
+			if reports[i].MustRepeat && isComplete(r) { // no position covers the new records yet
+				r = reports[i]
+			}
 		}
 		v.Uncompared += at.Uncompared
 		reports[i] = p.withProgress(t, at, r)

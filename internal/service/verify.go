@@ -44,6 +44,8 @@ type VerifyOptions struct {
 
 	// offsetsOnly reads no records of a partition without a known fault.
 	offsetsOnly bool
+	// repeats counts how often elections have made the pass start again.
+	repeats int
 }
 
 func (o VerifyOptions) rereads(t *topic) bool {
@@ -95,6 +97,8 @@ const (
 	quietPass = 2 * time.Second
 	// passInterval is the time between two passes.
 	passInterval = time.Second
+	// mostRepeats limits how often elections make a pass start again. A partition then stays pending.
+	mostRepeats = 3
 	// longestPass limits a pass that should last for as long as it makes progress.
 	longestPass = 24 * time.Hour
 	// Only new records can show whether duplicates keep arriving. A comparison waits doubledPatience passes for each, and doubledWait in all.

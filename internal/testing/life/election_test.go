@@ -1,6 +1,7 @@
 package life
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"strings"
@@ -14,10 +15,17 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 // No record can confirm a position in a compacted topic, so only its leader epochs show a truncation.
-func TestWatch_FindsATruncationAfterAnElectionDuringAComparison(t *testing.T) {
+func TestStatus_FindsATruncationAfterAnElectionDuringAComparison(t *testing.T) {
+	for name, o := range map[string]workspace.WatchOptions{"new records": {}, "from the start": {FromStart: true}} {
+		t.Run(name, func(t *testing.T) { electDuringWatch(t, o) })
+	}
+}
+
+func electDuringWatch(t *testing.T, o workspace.WatchOptions) {
 	synctest.Test(t, func(t *testing.T) {
 		live(t, newCopySeed, func(l *life) {
 			for _, c := range []*kfake.Cluster{l.source, l.target} {
@@ -38,7 +46,7 @@ func TestWatch_FindsATruncationAfterAnElectionDuringAComparison(t *testing.T) {
 			l.compareRecords()
 			kept := l.target.PartitionInfo("orders", 0).HighWatermark
 			write(5)
-			l.compareRecords()
+			time.Sleep(time.Second)
 
 			stall := l.worker.Inject(connecttest.SilencePartition{Topic: "orders"})
 			write(1)
@@ -46,7 +54,10 @@ func TestWatch_FindsATruncationAfterAnElectionDuringAComparison(t *testing.T) {
 				elect(math.MaxInt64)
 				stall.Remove()
 			})
-			l.must(l.watch(migration.Until{}))
+			l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+				_, err := w.Watch(ctx, o)
+				return err
+			}))
 			if status := l.status(); status.Stage != migration.StageProven {
 				t.Errorf("after a clean election, got %s, want a proven copy", status.Why)
 			}
