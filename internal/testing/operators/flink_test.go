@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -361,6 +362,33 @@ func TestFlinkOperator_RemovesTheJobManagerAfterASuspendByHand(t *testing.T) {
 	}})
 	must(t, err)
 	j.operator.replaceJobManagerPod(t)
+	must(t, j.CheckCopy(t.Context()))
+}
+
+func TestFlinkOperator_StartsIfTheJobManagerIsRemovedDuringTheChecks(t *testing.T) {
+	t.Parallel()
+	j := startOwnedJob(t, flinkDeployments)
+	flink, err := url.Parse(j.Flink)
+	must(t, err)
+	var exitsNext atomic.Bool
+	forward := httputil.NewSingleHostReverseProxy(flink)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/checkpoints") && exitsNext.Swap(false) {
+			j.JobManager.Exit()
+			j.operator.control(t, 200*time.Millisecond, j.operator.reconcile)
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	w := j.open(t, j.Flink, proxy.URL)
+	must(t, j.operator.patch(t.Context(), "spec: {job: {state: suspended, upgradeMode: savepoint}}"))
+	j.operator.round(t)
+	j.operator.stop()
+	_, err = w.Cutover(t.Context(), workspace.CutoverOptions{ConfirmPlan: func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
+		exitsNext.Store(true)
+		return migration.Approval{Digest: halted.Plan.Digest, By: "ana"}, nil
+	}})
+	must(t, err)
 	must(t, j.CheckCopy(t.Context()))
 }
 
