@@ -78,7 +78,7 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 		judgeUnprovable(&reports[i], t.progress.Partitions[r.Source.Partition], p.target[r.Target])
 		if r.MustRepeat && isSettled(reports[i]) {
 			reports[i].Outcome = proof.PartitionPending
-			reports[i].Reason = "the partition or its copy got a new leader, so the comparison must be repeated"
+			reports[i].Reason = "the source or target partition got a new leader, so the next comparison checks it again"
 		}
 		if r.MustRepeat || !p.mayContinueFrom(marks[r.Source], &reports[i], t.progress.Partitions[r.Source.Partition]) {
 			delete(marks, r.Source)
@@ -88,7 +88,11 @@ func (s *state) compare(ctx context.Context, topics []*topic, g *goal, o VerifyO
 	mustRepeat := slices.ContainsFunc(reports, func(r proof.PartitionReport) bool { return r.MustRepeat })
 	if mustRepeat && !p.isCutShort && o.repeats < mostRepeats {
 		o.repeats++
-		return s.compare(ctx, topics, g, o, max(time.Until(deadline), quietPass))
+		if v, err := s.compare(ctx, topics, g, o, max(time.Until(deadline), quietPass)); err == nil { // otherwise this pass counts
+			v.isDoubled = v.isDoubled || p.isDoubled
+			v.mayBeDoubled = v.mayBeDoubled || p.mayBeDoubled
+			return v, nil
+		}
 	}
 	p.noteBehind(ctx, due, reports)
 	reports = append(reports, p.skipped...)
