@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -67,15 +68,40 @@ func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *
 			Server:    flinkrest.Server{Kind: flinkrest.JobManager},
 			Savepoint: state.Savepoint,
 		}.Evidence(resource, m.now())
-		e.Vertices = offsetmap.NotKnown[[]flinkrest.Vertex](errors.New("the JobManager has been removed"))
+		e.Vertices = offsetmap.NotKnown[[]flinkrest.Vertex](errJobManagerRemoved)
 	default:
+		asking, cancel := m.untilRemoval(ctx, state)
+		defer cancel()
 		var invalid error
-		if e, invalid = m.askFlink(ctx, job, stop); invalid != nil {
+		if e, invalid = m.askFlink(asking, job, stop); errors.Is(context.Cause(asking), errJobManagerRemoved) {
+			return m.ownedEvidence(ctx, job, stop)
+		} else if invalid != nil {
 			return e, invalid
 		}
 	}
 	e.Owner = &flinkrest.Owner{Resource: resource, State: factOf(state.OwnerState, err)}
 	return e, nil
+}
+
+var errJobManagerRemoved = errors.New("the JobManager has been removed")
+
+// untilRemoval returns a context that ends when the operator has removed the JobManager of a job that
+// it has suspended with a savepoint. That can happen between two requests, and no retry would succeed.
+func (m *Migration) untilRemoval(ctx context.Context, state flinkoperator.State) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	if state.Savepoint != "" {
+		watching.Go(func() {
+			_ = m.operator.AwaitRemoval(ctx) // it also returns for other reasons, so the state decides
+			if now, _ := m.operator.State(ctx); now.JobManagerGone {
+				cancel(errJobManagerRemoved)
+			}
+		})
+	}
+	return ctx, func() {
+		cancel(nil)
+		watching.Wait()
+	}
 }
 
 // jobComesFromOperator reports whether only the resource names the job.

@@ -138,32 +138,11 @@ func (m *Migration) askFlink(ctx context.Context, job flinkrest.Job, stop *journ
 	}
 	// Flink confirms a savepoint that the user reported, until it forgets the job.
 	if s := stop.Stop; !s.IsOwn() && !s.ExitsWithJob && !m.hasExited(ctx, s) {
-		if now, exited, err := m.askUntilExit(ctx, s); !exited && !now.Job.IsAbsent() {
+		if now, err := m.flink.Evidence(ctx, jobOf(s)); err != nil || !now.Job.IsAbsent() {
 			return now, err
 		}
 	}
 	return server.EvidenceAfter(ctx, stoppedJob(stop))
-}
-
-// askUntilExit asks Flink about a stopped job, and reports whether the cluster has exited before it gave all answers.
-// The Kubernetes operator removes a JobManager during the pause, which retries would only make longer.
-func (m *Migration) askUntilExit(ctx context.Context, s *journal.JobStop) (e flinkrest.Evidence, exited bool, err error) {
-	attempts := []context.Context{ctx}
-	if s.Application {
-		attempts = []context.Context{restapi.WithoutRetries(ctx), ctx}
-	}
-	for _, attempt := range attempts {
-		e, err = m.flink.Evidence(attempt, jobOf(s))
-		unanswered := cmp.Or(e.Server.Err(), e.Job.Err(), e.Namesakes.Err(), e.Vertices.Err(), e.Checkpoints.Err(), e.CheckpointConfig.Err(), e.RestartStrategy.Err())
-		runsAgain := len(valueOf(e.Running())) > 0
-		if err != nil || unanswered == nil || runsAgain {
-			break
-		}
-		if m.hasExited(ctx, s) {
-			return e, true, nil
-		}
-	}
-	return e, false, err
 }
 
 // stoppedJob returns what the journal has recorded about a job at its stop.
