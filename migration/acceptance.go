@@ -15,7 +15,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -207,8 +208,8 @@ type acceptanceFacts struct {
 	past    *history.Plan
 
 	// verified is the comparison of what was unverified, and verdict is the status afterwards, with its next step.
-	verified offsetmap.Fact[*service.Verification]
-	verdict  *service.Status // nil if it is not known
+	verified offsetmap.Fact[*verify.Result]
+	verdict  *judge.Status // nil if it is not known
 	next     NextStep
 
 	// first and later are the two samples of the connector, and between is the time between them.
@@ -262,25 +263,25 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 }
 
 // verifyForAcceptance compares what is unverified, and sets the verdict. It does not wait for a copy that has a problem.
-func (m *Migration) verifyForAcceptance(ctx context.Context, past *history.View, f *acceptanceFacts) (_ *service.Verification, err error) {
+func (m *Migration) verifyForAcceptance(ctx context.Context, past *history.View, f *acceptanceFacts) (_ *verify.Result, err error) {
 	c, done := m.inService(f.plan, past)
 	defer done()
-	if f.verdict, err = m.ask(ctx, past, c.Status); err != nil {
+	if f.verdict, err = m.ask(ctx, past, c, judge.Read); err != nil {
 		return nil, err
 	}
-	var o service.VerifyOptions
-	if f.verdict.Stage != stage.Failed || f.verdict.Problems[0].Kind == service.Unexplained {
+	var o verify.Options
+	if f.verdict.Stage != stage.Failed || f.verdict.Problems[0].Kind == judge.Unexplained {
 		o.Patient, o.Within = true, 2*f.sampleInterval
 	}
-	v, err := c.Verify(ctx, o)
+	v, err := verify.Run(ctx, c, o)
 	if err != nil {
 		return nil, err
 	}
-	f.verdict, err = c.Status(ctx)
+	f.verdict, err = judge.Read(ctx, c)
 	return v, err
 }
 
-func (f acceptanceFacts) problems() service.Problems {
+func (f acceptanceFacts) problems() judge.Problems {
 	if f.verdict == nil {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -315,11 +315,11 @@ func AcceptanceIDs() (ids []AcceptanceID) {
 }
 
 // criterionOf returns the criterion that a kind of problem contradicts.
-func criterionOf(kind service.Kind) AcceptanceID {
+func criterionOf(kind judge.Kind) AcceptanceID {
 	switch kind {
-	case service.Damaged, service.Duplicates, service.OpenTransaction, service.NeverCopied, service.Unverifiable, service.Unreadable:
+	case judge.Damaged, judge.Duplicates, judge.OpenTransaction, judge.NeverCopied, judge.Unverifiable, judge.Unreadable:
 		return AcceptNothingMissing
-	case service.JobRunning, service.OtherWriter, service.Unexplained:
+	case judge.JobRunning, judge.OtherWriter, judge.Unexplained:
 		return AcceptOneWriter
 	default:
 		return AcceptRunning

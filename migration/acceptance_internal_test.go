@@ -8,7 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -65,7 +65,7 @@ func TestCheckOneWriter_ReadsAProofOfAnEarlierVersion(t *testing.T) {
 				{TopicPartition: orders, TargetTopic: "orders", End: at(5), ProofCounts: ProofCounts{Records: 5, Foreign: foreign}},
 			}},
 			past:     &history.Plan{Start: &journal.Entry{Ends: []journal.PartitionEnd{{TopicPartition: orders, End: at(0)}}}},
-			verified: offsetmap.Known(new(service.Verification)),
+			verified: offsetmap.Known(new(verify.Result)),
 		}
 		all := criteria()
 		return all[slices.IndexFunc(all, func(c criterion) bool { return c.id == AcceptOneWriter })].evaluate(f, AcceptanceRequest{})

@@ -20,7 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -367,7 +367,7 @@ func plannedConfig(f acceptanceFacts, j *evaluation) map[string]string {
 		return nil
 	}
 	if len(f.drift) > 0 {
-		j.addUnknown("%s", service.DescribeDrift(f.drift))
+		j.addUnknown("%s", judge.DescribeDrift(f.drift))
 		j.next = "Restore or approve the change: `flinkmm2 -f <MIGRATION> update --dry-run`"
 	} else {
 		j.addEvidence("the connector has the approved config: %s", syncSettings(info.Config))

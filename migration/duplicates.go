@@ -12,7 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -78,7 +79,7 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 		now = duplicateCount{counted: h.Counted(), limit: duplicateLimit(h, plan), failure: h.Failure()}
 	}
 	if m.service != nil {
-		status, err := c.Health(ctx)
+		status, err := judge.Health(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -99,7 +100,7 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 	}
 	limit := statetopic.Limit{Count: counted.Value, By: counted.By, Reason: counted.Reason}
 	if m.service != nil {
-		if err := c.Acknowledge(ctx, limit); plan == nil || err != nil && !errors.Is(err, statetopic.ErrDenied) {
+		if err := verify.Acknowledge(ctx, c, limit); plan == nil || err != nil && !errors.Is(err, statetopic.ErrDenied) {
 			return err
 		}
 	}
@@ -117,12 +118,12 @@ func (c duplicateCount) exceedsLimit() bool {
 	return c.limit != nil && c.counted > c.limit.MaxDuplicates
 }
 
-func duplicatesIn(status *service.Status) duplicateCount {
+func duplicatesIn(status *judge.Status) duplicateCount {
 	c := duplicateCount{counted: status.Duplicates}
 	if limit := status.Record.MaxDuplicates; limit != nil {
 		c.limit = &DuplicateLimit{MaxDuplicates: limit.Count, By: limit.By}
 	}
-	if i := slices.IndexFunc(status.Problems, func(p service.Problem) bool { return p.Kind == service.Damaged }); i >= 0 {
+	if i := slices.IndexFunc(status.Problems, func(p judge.Problem) bool { return p.Kind == judge.Damaged }); i >= 0 {
 		c.failure = status.Problems[i].Detail
 	}
 	return c

@@ -14,7 +14,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -109,7 +110,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	every, ends := cmp.Or(o.Every, defaultEvery), time.Now().Add(cmp.Or(length, math.MaxInt64))
 	w.o.Quiet = max(every, shortestRound)
 	patience := w.o.Quiet
-	err = service.Follow(ctx, every, length, nil, m.log, stores, func() error {
+	err = verify.Follow(ctx, every, length, nil, m.log, stores, func() error {
 		w.o.Within = max(min(patience, time.Until(ends)), shortestRound)
 		w.longestRound = min(longestRound, time.Until(ends))
 		p, err := w.compare(ctx)
@@ -230,12 +231,12 @@ func (w *watcher) isDue(ctx context.Context, length time.Duration) (bool, error)
 	if length > 0 {
 		return true, nil
 	}
-	r, _, err := w.judge.Record(ctx)
+	r, _, err := w.judge.ReadRecord(ctx)
 	if err != nil || r.RollbackUntil.IsZero() || w.m.now().Before(r.RollbackUntil) {
 		return err == nil, err
 	}
-	now, err := w.judge.Health(ctx)
-	return err == nil && (now.Behind.Offsets > 0 || now.Problems.Has(service.Unexplained, service.OtherWriter, service.Unsaved)), err
+	now, err := judge.Health(ctx, w.judge)
+	return err == nil && (now.Behind.Offsets > 0 || now.Problems.Has(judge.Unexplained, judge.OtherWriter, judge.Unsaved)), err
 }
 
 // isSaved reports whether the proof in a file says all that matters of a later round.

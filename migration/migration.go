@@ -23,6 +23,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/sharedlock"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
@@ -138,7 +139,7 @@ type Migration struct {
 	saveBackup      func(context.Context, *OffsetsBackup) error
 
 	readState    func(context.Context, *observer) engine.Observed // reads the live state
-	readAccount  func(*service.Connector, context.Context) (service.Account, error)
+	readAccount  func(context.Context, *service.Connector) (verify.Account, error)
 	configDigest func(map[string]string) (string, error)
 
 	delivery       preflight.DeliveryReader
@@ -187,7 +188,7 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 		startWait:       defaultStartWait,
 		windows:         windows{observation: defaultWindow},
 		readState:       func(ctx context.Context, o *observer) engine.Observed { return o.readClusterState(ctx) },
-		readAccount:     (*service.Connector).Account,
+		readAccount:     verify.AccountFor,
 		configDigest:    offsetmap.ConfigDigest,
 		resolveProducer: preflight.ReachedBy("producer.override.bootstrap.servers", cfg.Target.Options...),
 		resolveSource:   preflight.ReachedBy("source.cluster.bootstrap.servers", cfg.Source.Options...),

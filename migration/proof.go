@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -265,7 +265,7 @@ func (p *Proof) Next() (NextStep, bool) {
 	switch {
 	case p == nil:
 	case p.Plan == "" && isFault(p.outcomeErr()):
-		return NextStep(service.RepairStep()), true
+		return NextStep(judge.RepairStep()), true
 	case p.Plan == "" && p.Outcome != history.OutcomeTooManyRepeated:
 	case p.Outcome == string(proof.Failed), p.Outcome == string(proof.ProgressWithoutRecords):
 		return NextStep{[]string{"rollback"}, "the target is not a correct copy"}, true

@@ -16,7 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -386,7 +386,7 @@ func (m *Migration) RollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 		if f, failed := account.Faults[p.TopicPartition]; failed {
 			out.Partitions[i].Missing = f.Missing + f.Altered
 			if f.Missing+f.Altered+f.OutOfOrder == 0 {
-				out.Unverified = cmp.Or(out.Unverified, service.DescribeFault(p.TopicPartition, f))
+				out.Unverified = cmp.Or(out.Unverified, judge.DescribeFault(p.TopicPartition, f))
 			}
 		}
 	}

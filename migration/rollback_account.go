@@ -13,6 +13,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -26,7 +28,7 @@ type accountant struct {
 	waivers []offsetmap.Acceptance
 	judge   *service.Connector
 
-	service.Account // the last answer
+	verify.Account // the last answer
 	// hasNoStart says that the journal does not show where a comparison would begin.
 	hasNoStart bool
 }
@@ -56,9 +58,9 @@ func (a *accountant) ask(ctx context.Context) {
 	if isWaived {
 		brief, cancel := context.WithTimeout(ctx, stateTimeout)
 		defer cancel()
-		a.Account, err = a.judge.KnownAccount(brief)
+		a.Account, err = verify.KnownAccount(brief, a.judge)
 	} else {
-		a.Account, err = m.readAccount(a.judge, ctx)
+		a.Account, err = m.readAccount(ctx, a.judge)
 	}
 	a.Unverified = cmp.Or(err, a.Unverified)
 	if isWaived {
@@ -79,7 +81,7 @@ func (a *accountant) isOfPlan() bool { return a.m.service != nil && a.Record.Ori
 func (a *accountant) failure(ctx context.Context) string {
 	var faults []string
 	for _, tp := range collect.KeysInOrder(a.Faults) {
-		faults = append(faults, service.DescribeFault(tp, a.Faults[tp]))
+		faults = append(faults, judge.DescribeFault(tp, a.Faults[tp]))
 	}
 	if a.isOfPlan() {
 		return english.Few(faults)

@@ -339,7 +339,7 @@ func (m *Migration) readRecord(ctx context.Context, plan *offsetmap.Plan) (r sta
 	past := m.readJournal(ctx)
 	c, done := m.inService(plan, past)
 	defer done()
-	r, _, err := c.Record(ctx)
+	r, _, err := c.ReadRecord(ctx)
 	if err != nil && !errors.Is(err, context.Canceled) {
 		m.log.WarnContext(ctx, "updates that only the state topic has are not taken into account", "connector", m.connector, "error", err)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -17,23 +18,23 @@ import (
 
 // causes and failures give each kind of problem its released name. A problem that neither has makes the stage unknown.
 var (
-	causes = map[service.Kind]DisruptionCause{
-		service.JobRunning: CauseJobRunning, service.OtherWriter: CauseOtherWriter,
-		service.Deleted: CauseConnectorDeleted, service.Misnamed: CauseConnectorDeleted, service.Halted: CauseConnectorStopped,
+	causes = map[judge.Kind]DisruptionCause{
+		judge.JobRunning: CauseJobRunning, judge.OtherWriter: CauseOtherWriter,
+		judge.Deleted: CauseConnectorDeleted, judge.Misnamed: CauseConnectorDeleted, judge.Halted: CauseConnectorStopped,
 	}
-	failures = map[service.Kind]Failure{
-		service.Damaged: FailureProof, service.TaskFailed: FailureConnector, service.RecordRefused: FailureConnector, service.KeepsFailing: FailureConnector,
-		service.ExpiringStopped: FailureRetention, service.Expiring: FailureRetention,
-		service.NoPartition: FailureStalled, service.WorkerLost: FailureStalled, service.TasksMissing: FailureStalled,
-		service.NoProgress: FailureNoProgress, service.FallsBehind: FailureFallsBehind, service.OpenTransaction: FailureOpenTransaction,
-		service.Duplicates: FailureDuplicates, service.TopicMissing: FailureTopic,
-		service.NeverCopied: FailureUncovered, service.LeftBehind: FailureUncovered, service.Unverifiable: FailureUncovered, service.Unexplained: FailureUnexplained,
-		service.ComparisonBehind: FailureComparisonBehind, service.Unsaved: FailureStateTopic, service.Uncompacted: FailureStateTopic,
+	failures = map[judge.Kind]Failure{
+		judge.Damaged: FailureProof, judge.TaskFailed: FailureConnector, judge.RecordRefused: FailureConnector, judge.KeepsFailing: FailureConnector,
+		judge.ExpiringStopped: FailureRetention, judge.Expiring: FailureRetention,
+		judge.NoPartition: FailureStalled, judge.WorkerLost: FailureStalled, judge.TasksMissing: FailureStalled,
+		judge.NoProgress: FailureNoProgress, judge.FallsBehind: FailureFallsBehind, judge.OpenTransaction: FailureOpenTransaction,
+		judge.Duplicates: FailureDuplicates, judge.TopicMissing: FailureTopic,
+		judge.NeverCopied: FailureUncovered, judge.LeftBehind: FailureUncovered, judge.Unverifiable: FailureUncovered, judge.Unexplained: FailureUnexplained,
+		judge.ComparisonBehind: FailureComparisonBehind, judge.Unsaved: FailureStateTopic, judge.Uncompacted: FailureStateTopic,
 	}
 )
 
 // disruptionsOf returns the first problem of each cause.
-func disruptionsOf(problems service.Problems) (found Disruptions) {
+func disruptionsOf(problems judge.Problems) (found Disruptions) {
 	for _, p := range problems {
 		if cause := causes[p.Kind]; cause != "" && !found.Has(cause) {
 			found = append(found, Disruption{cause, p.Detail})
@@ -45,20 +46,20 @@ func disruptionsOf(problems service.Problems) (found Disruptions) {
 // resumeDelay is how long a worker may still report STOPPED after it has accepted a resume.
 const resumeDelay = 2 * time.Second
 
-// ask calls judge, which is a method of [service.Connector]. Just after a resume, it gives the worker time to report that.
-func (m *Migration) ask(ctx context.Context, past *history.View, judge func(context.Context) (*service.Status, error)) (*service.Status, error) {
-	now, err := judge(ctx)
-	if err != nil || !now.Problems.Has(service.Halted) || past.LastResume == nil {
+// ask calls read, which is [judge.Read] or [judge.Health]. Just after a resume, it gives the worker time to report that.
+func (m *Migration) ask(ctx context.Context, past *history.View, c *service.Connector, read func(context.Context, *service.Connector) (*judge.Status, error)) (*judge.Status, error) {
+	now, err := read(ctx, c)
+	if err != nil || !now.Problems.Has(judge.Halted) || past.LastResume == nil {
 		return now, err
 	}
 	if rest := min(resumeDelay, resumeDelay-m.now().Sub(past.LastResume.At)); rest > 0 && m.sleep(ctx, rest) == nil {
-		return judge(ctx)
+		return read(ctx, c)
 	}
 	return now, nil
 }
 
 // statusOf returns the status for a verdict. The plan may be nil.
-func (m *Migration) statusOf(now *service.Status, plan *offsetmap.Plan) *Status {
+func (m *Migration) statusOf(now *judge.Status, plan *offsetmap.Plan) *Status {
 	s := &Status{
 		APIVersion: offsetmap.APIVersion, Kind: StatusKind, At: offsetmap.At(m.now()), Connector: m.connector, Plan: now.Record.Origin,
 		Stage: Stage(now.Stage), Disruptions: disruptionsOf(now.Problems), Next: NextStep(now.Next), InService: now.Managed && !m.offersRollback(now.Record, plan),
@@ -94,7 +95,7 @@ func (m *Migration) statusOf(now *service.Status, plan *offsetmap.Plan) *Status 
 	case s.Failure == FailureProof && m.service == nil: // a repair needs a store
 		s.Next = NextStep{[]string{"rollback"}, "the target is not a correct copy, and the proof has example offsets; " +
 			"if you have fixed the cause, a complete run of the watch command that finds every record clears the failure"}
-	case !s.InService && now.Problems.Has(service.Damaged, service.TaskFailed, service.RecordRefused, service.Duplicates, service.JobRunning, service.OtherWriter):
+	case !s.InService && now.Problems.Has(judge.Damaged, judge.TaskFailed, judge.RecordRefused, judge.Duplicates, judge.JobRunning, judge.OtherWriter):
 		s.Next.Why += "; or roll back"
 	}
 	return s
@@ -117,13 +118,13 @@ func (s *Status) setTasks(status connectrest.Status) {
 }
 
 // setCopying sets what copies the records, and the last comparison.
-func (s *Status) setCopying(now *service.Status) {
+func (s *Status) setCopying(now *judge.Status) {
 	s.Copying = string(now.Copying)
 	s.LastProof, s.LastProofAt = now.LastProof, now.LastProofAt.UTC().Truncate(time.Microsecond)
 	switch {
-	case now.Copying != service.Nothing:
+	case now.Copying != judge.Nothing:
 		s.NotCopyingSince = nil
-	case now.Problems.Has(service.Halted, service.Deleted): // it is not known since when
+	case now.Problems.Has(judge.Halted, judge.Deleted): // it is not known since when
 		s.NotCopyingSince = new(s.At)
 	case !now.Managed:
 		s.NotCopyingSince = cmp.Or(s.NotCopyingSince, new(offsetmap.At(now.Record.ChangedAt)))

@@ -13,7 +13,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -27,11 +28,11 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	if err := w.consult(ctx); err != nil {
 		return nil, err
 	}
-	o := service.VerifyOptions{
+	o := verify.Options{
 		Within: cmp.Or(max(w.o.Within, 0), defaultWatchTimeout), Round: w.isRound, VisibleOnly: w.o.VisibleOnly, FromStart: w.o.FromStart, Pace: w.pace,
 		Longest: w.longestRound, Quiet: w.o.Quiet, Progress: func(p proof.Progress) { w.showProgress(ctx, p) },
 	}
-	v, err := w.judge.Verify(ctx, o)
+	v, err := verify.Run(ctx, w.judge, o)
 	if err != nil {
 		return nil, err
 	}
@@ -40,11 +41,11 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	if hasNoProof && w.isRound {
 		return nil, nil //nolint:nilnil // see above
 	}
-	judge := w.judge.Status
+	read := judge.Read
 	if w.omitsLag {
-		judge = w.judge.Health
+		read = judge.Health
 	}
-	now, err := m.ask(ctx, w.past, judge)
+	now, err := m.ask(ctx, w.past, w.judge, read)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +100,7 @@ func (w *watcher) consult(ctx context.Context) error {
 }
 
 // verdictOn returns the error of a comparison. If that has found every record, it returns the error of the status afterwards.
-func (m *Migration) verdictOn(p *Proof, now *service.Status, plan *offsetmap.Plan) error {
+func (m *Migration) verdictOn(p *Proof, now *judge.Status, plan *offsetmap.Plan) error {
 	s := m.statusOf(now, plan)
 	err := errors.Join(p.Disruptions.err(s.InService), p.outcomeErr())
 	// Records that have arrived since the comparison are for the next one.
@@ -113,16 +114,16 @@ func (m *Migration) verdictOn(p *Proof, now *service.Status, plan *offsetmap.Pla
 	return hint.Next(err, "%s, %s", hint.Step(s.Next.Command), s.Next.Why)
 }
 
-func (w *watcher) warnOfDrift(ctx context.Context, now *service.Status) {
+func (w *watcher) warnOfDrift(ctx context.Context, now *judge.Status) {
 	if len(now.Drift) > 0 && !w.isRound {
-		w.m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", w.m.connector, "detail", service.DescribeDrift(now.Drift))
+		w.m.log.WarnContext(ctx, "the update command restores or approves a change", "connector", w.m.connector, "detail", judge.DescribeDrift(now.Drift))
 	}
 }
 
 func (m *Migration) isUnverified() bool { return m.service != nil && m.service.Unverified }
 
 // proofInService converts a comparison of package service. The proof has no plan.
-func (m *Migration) proofInService(v *service.Verification) *Proof {
+func (m *Migration) proofInService(v *verify.Result) *Proof {
 	p := &Proof{
 		APIVersion: offsetmap.APIVersion, Kind: ProofKind, CreatedAt: offsetmap.At(m.now()), Connector: m.connector,
 		Outcome: string(v.Outcome), ProofCounts: countsOf(v.Total), Lost: v.Record.Lost, Partitions: []PartitionProof{}, Lag: []LagPoint{}, Causes: v.Uncovered,
@@ -143,7 +144,7 @@ func (m *Migration) proofInService(v *service.Verification) *Proof {
 
 // extendTo makes a comparison the proof of a plan, and reports whether it could. It can if, together with the earlier
 // comparisons, it covers each partition of the plan from its cutover offset on, and excuses no record.
-func (p *Proof) extendTo(plan *offsetmap.Plan, v *service.Verification) bool {
+func (p *Proof) extendTo(plan *offsetmap.Plan, v *verify.Result) bool {
 	if v.Record.Origin != plan.Digest || v.Record.Lost > 0 || v.Uncompared > 0 || v.Outcome == proof.NothingToCopy {
 		return false
 	}
@@ -188,20 +189,20 @@ func (p *Proof) extendTo(plan *offsetmap.Plan, v *service.Verification) bool {
 
 // note gives the judge what a proof from the cutover offsets has found, and returns the verdict on the connector afterwards.
 // It returns nil if the connector should not be copying for the plan, or if a server cannot be read.
-func (w *watcher) note(ctx context.Context, r proof.Report) *service.Status {
+func (w *watcher) note(ctx context.Context, r proof.Report) *judge.Status {
 	m := w.m
 	run, copying := w.past.CurrentRun(w.plan.Digest)
 	if w.abandoned || !copying && m.service == nil {
 		return nil
 	}
-	done := service.Comparison{
+	done := verify.Comparison{
 		Report: r, Marks: slices.Collect(maps.Values(w.reached)), At: w.began, Whole: w.o.Until.reachesEnd() && copying, Hidden: w.stillHidden, IsRound: w.isRound,
 	}
 	w.judge.Cutover = m.cutoverOf(w.plan, w.past)
-	err := w.judge.Note(ctx, done)
-	var now *service.Status
+	err := verify.Note(ctx, w.judge, done)
+	var now *judge.Status
 	if w.isNoted = err == nil && m.service != nil; err == nil {
-		now, err = m.ask(ctx, w.past, w.judge.Health)
+		now, err = m.ask(ctx, w.past, w.judge, judge.Health)
 	}
 	if err != nil {
 		m.log.WarnContext(ctx, "the connector's state could not be checked after the proof", "connector", m.connector, "error", err)

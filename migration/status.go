@@ -16,7 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -270,14 +270,14 @@ func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
 			s.Next = NextStep(now.Next)
 		}
 	}
-	for _, p := range cmp.Or(now, new(service.Status)).Problems {
-		if p.Kind == service.LeftBehind {
+	for _, p := range cmp.Or(now, new(judge.Status)).Problems {
+		if p.Kind == judge.LeftBehind {
 			s.Failure = failures[p.Kind]
 			s.Why = slices.Insert(s.Why, 0, p.Detail)
 		}
 	}
 	if isRolledBack := s.Stage == StageRolledBack || s.Stage == StageHandedBack; isRolledBack && s.Failure == FailureUncovered {
-		s.Next = NextStep(service.LeftBehindStep())
+		s.Next = NextStep(judge.LeftBehindStep())
 	}
 	return s
 }
@@ -288,7 +288,7 @@ type statusReading struct {
 	observer // its plan may be nil
 	past     *history.View
 	// verdict is nil if it could not be read, which unread then explains, or if no store and no start call for one.
-	verdict  *service.Status
+	verdict  *judge.Status
 	unread   error
 	complete bool // every fact about the plan was asked for
 }
@@ -323,7 +323,7 @@ func (r *statusReading) read(ctx context.Context) {
 	if !down && r.past.Err == nil && (m.service != nil || wasResumed) {
 		c, done := m.inService(plan, r.past)
 		defer done()
-		r.verdict, r.unread = m.ask(ctx, r.past, c.Status)
+		r.verdict, r.unread = m.ask(ctx, r.past, c, judge.Read)
 	}
 	if r.replaced = r.isJudged(); r.replaced && (m.shared().Connector() != nil || !m.offersRollback(r.verdict.Record, plan)) {
 		r.Connector, r.History = offsetmap.Known(engine.Connector{}), r.past.History("")
@@ -410,7 +410,7 @@ func (s *Status) Err() error {
 // awaitsFlink reports whether a rollback has stopped the connector, and nothing copies in its place.
 func (s *Status) awaitsFlink() bool {
 	isRolledBack := s.Stage == StageRollingBack || s.Stage == StageRolledBack || s.Stage == StageHandedBack || s.Stage == StageNoConnector && s.Plan != ""
-	return isRolledBack && s.Copying == string(service.Nothing) && s.NotCopyingSince != nil
+	return isRolledBack && s.Copying == string(judge.Nothing) && s.NotCopyingSince != nil
 }
 
 func (s *Status) stageErr() error {
@@ -418,7 +418,7 @@ func (s *Status) stageErr() error {
 	onlyUnchecked := !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return !f.Unmade })
 	switch {
 	case s.Failure == FailureUncovered && s.Topics == nil: // a rollback has left the topic behind
-		return hint.Next(restapi.WithText(ErrNotProven, why), "{run:status}, %s", service.LeftBehindStep().Why)
+		return hint.Next(restapi.WithText(ErrNotProven, why), "{run:status}, %s", judge.LeftBehindStep().Why)
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
 	case s.Failure == FailureUnexplained, s.Failure == FailureOpenTransaction, s.Failure == FailureUncovered, s.Failure == FailureComparisonBehind:
@@ -436,7 +436,7 @@ func (s *Status) stageErr() error {
 	case s.Stage == StageSuperseded || s.Stage == StageDrifted || s.Stage == StageConflict:
 		return fmt.Errorf("the live state %w: %s", ErrDrift, why)
 	case len(s.DriftedKeys) > 0:
-		return hint.Next(restapi.WithText(ErrDrift, service.DescribeDrift(s.DriftedKeys)), hint.ReviewUpdate)
+		return hint.Next(restapi.WithText(ErrDrift, judge.DescribeDrift(s.DriftedKeys)), hint.ReviewUpdate)
 	case len(s.Against) == 0 && s.awaitsFlink():
 		idle := restapi.WithText(ErrNoProgress, fmt.Sprintf("nothing has been copied since %s, because the connector is rolled back, and nothing has taken its place", s.NotCopyingSince))
 		if len(s.Next.Command) == 0 {

@@ -25,6 +25,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -347,7 +348,7 @@ func (s *story) migration() *Migration {
 		}
 		return digest, nil
 	}
-	m.readAccount = func(*service.Connector, context.Context) (service.Account, error) { return service.Account{}, nil } // a story has no records
+	m.readAccount = func(context.Context, *service.Connector) (verify.Account, error) { return verify.Account{}, nil } // a story has no records
 	m.readState = func(_ context.Context, o *observer) engine.Observed {
 		seen := s.visibleTo(o)
 		o.waveFindings = seen.Flink // a story's Flink job is or may be running, which also blocks a wave

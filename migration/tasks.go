@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -36,10 +37,10 @@ func (m *Migration) ConfirmCopying(ctx context.Context, plan *offsetmap.Plan) er
 	past := m.readJournal(ctx)
 	c, done := m.inService(plan, past)
 	defer done()
-	if now, err := m.ask(ctx, past, c.Health); err == nil { // otherwise the tasks decide
+	if now, err := m.ask(ctx, past, c, judge.Health); err == nil { // otherwise the tasks decide
 		// A proof reports another producer itself.
 		found := slices.DeleteFunc(disruptionsOf(now.Problems), func(d Disruption) bool { return d.Cause == CauseOtherWriter })
-		if now.Problems.Has(service.Damaged) {
+		if now.Problems.Has(judge.Damaged) {
 			return m.statusOf(now, plan).Err()
 		}
 		if len(found) > 0 {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/update"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -94,7 +94,7 @@ type UpdateOptions struct {
 // Update is [Migration.UpdateWith] for a change of the config or the state. With a nil approval, it only checks the
 // difference, and returns its digest. The waivers apply in addition to those of the plan and of [WithService].
 func (m *Migration) Update(ctx context.Context, plan *offsetmap.Plan, approval *Approval, waivers ...offsetmap.Acceptance) (*Update, error) {
-	var req service.Request
+	var req update.Request
 	if approval != nil {
 		req = approval.request()
 	}
@@ -126,7 +126,7 @@ func (m *Migration) UpdateWith(ctx context.Context, plan *offsetmap.Plan, o Upda
 	if o.Unattended && (o.Repair || o.CancelRollback || o.Approval.Digest != "") {
 		return &Update{State: UpdateNotCopying, Digest: "none"}, hint.Usagef("an unattended update takes no approval, and neither repairs nor cancels a rollback")
 	}
-	req := service.Request{Unattended: o.Unattended, By: m.actor}
+	req := update.Request{Unattended: o.Unattended, By: m.actor}
 	if o.Approval.Digest != "" {
 		req = o.Approval.request()
 	}
@@ -136,11 +136,11 @@ func (m *Migration) UpdateWith(ctx context.Context, plan *offsetmap.Plan, o Upda
 	return m.update(ctx, plan, req, nil)
 }
 
-func (a Approval) request() service.Request {
-	return service.Request{By: a.By, Approve: func(digest string) error { return a.checkDigest("update", digest) }}
+func (a Approval) request() update.Request {
+	return update.Request{By: a.By, Approve: func(digest string) error { return a.checkDigest("update", digest) }}
 }
 
-func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req service.Request, waivers []offsetmap.Acceptance) (*Update, error) {
+func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req update.Request, waivers []offsetmap.Acceptance) (*Update, error) {
 	result := &Update{State: UpdateNotCopying, Digest: "none"}
 	if plan != nil || m.service == nil {
 		if err := m.checkPlan(plan); err != nil {
@@ -158,7 +158,7 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req servic
 		c, done := m.inService(plan, past)
 		defer done()
 		c.Waivers = append(c.Waivers, waivers...)
-		u, err := c.Update(ctx, req)
+		u, err := update.Run(ctx, c, req)
 		result = m.updateOf(u)
 		return result, err
 	}
@@ -180,8 +180,8 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req servic
 }
 
 // journalUpdate returns the function that records an update in the journal, which has the given number of entries.
-func (m *Migration) journalUpdate(plan *offsetmap.Plan, entries int, by string) func(context.Context, *service.Update, func(context.Context) error) error {
-	return func(ctx context.Context, u *service.Update, apply func(context.Context) error) error {
+func (m *Migration) journalUpdate(plan *offsetmap.Plan, entries int, by string) func(context.Context, *update.Update, func(context.Context) error) error {
+	return func(ctx context.Context, u *update.Update, apply func(context.Context) error) error {
 		intent := journal.Entry{
 			Act: journal.OpUpdate, Plan: plan.Digest, Draft: u.Digest, Approved: by, Config: u.After, ConfigDigest: u.ConfigDigest, PreviousConfig: u.Before,
 			Request: m.changeRequest("/config"), Detail: english.Join(slices.Concat(m.updateOf(u).Actions, u.Keys)),
@@ -201,7 +201,7 @@ func (m *Migration) journalUpdate(plan *offsetmap.Plan, entries int, by string) 
 	}
 }
 
-func (m *Migration) updateOf(u *service.Update) *Update {
+func (m *Migration) updateOf(u *update.Update) *Update {
 	out := &Update{State: UpdateNotCopying, Digest: u.Digest, Drift: u.Drift, Added: u.Added, Start: u.From, Removed: u.Removed, Resumed: u.Resumed, Copied: u.Copied}
 	out.Idle = u.Idle
 	out.Notes = u.Notes

@@ -141,7 +141,7 @@ func (w *watcher) owesProof(ctx context.Context) bool {
 	if proofs := w.past.Plan(w.plan.Digest).Proofs; !proofs.ProvenAt.IsZero() || len(proofs.Unprovable) > 0 {
 		return false
 	}
-	r, isOverruled, err := w.judge.Record(ctx)
+	r, isOverruled, err := w.judge.ReadRecord(ctx)
 	return err != nil || w.m.offersRollback(r, w.plan) && r.Revision == "" && !isOverruled
 }
 

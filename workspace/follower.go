@@ -13,7 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
@@ -84,7 +84,7 @@ func (f *follower) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.options.Follow.For, math.MaxInt64))
 	defer cancel()
 	log := cmp.Or(f.set.Options.Logger, slog.New(slog.DiscardHandler))
-	if err := service.Follow(ctx, f.every, 0, f.changed, log, f.stores.All, func() error { return f.round(ctx) }); ctx.Err() == nil {
+	if err := verify.Follow(ctx, f.every, 0, f.changed, log, f.stores.All, func() error { return f.round(ctx) }); ctx.Err() == nil {
 		return err
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -164,7 +164,7 @@ func (f *follower) takeTurn(ctx context.Context, round *session.Round, row Resul
 	if f.options.Apply { // it compares after the rollback window too
 		o.For = math.MaxInt64
 	}
-	ctx, cancel = context.WithTimeout(ctx, o.Every<<service.MostDoublings+turnOverhead)
+	ctx, cancel = context.WithTimeout(ctx, o.Every<<verify.MostDoublings+turnOverhead)
 	defer cancel()
 	if plan != nil { // an earlier release may have left its progress there
 		if o.Checkpoint, t.err = checkpointOf(s, plan, statedir.Checkpoint); t.err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/update"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -173,7 +173,7 @@ func (f *follower) do(ctx context.Context, c chore) (failed bool) {
 	if applied {
 		u.inForceSince = time.Now()
 	}
-	if mustWait := errors.Is(err, service.ErrPaused) || errors.Is(err, lock.ErrLocked); mustWait {
+	if mustWait := errors.Is(err, update.ErrPaused) || errors.Is(err, lock.ErrLocked); mustWait {
 		return false
 	}
 	if c.update {

@@ -14,7 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/history"
-	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/update"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -78,7 +78,7 @@ func (r router) printNamed(record slog.Record) {
 	r.shared.mu.Lock()
 	defer r.shared.mu.Unlock()
 	label, _, _ := strings.Cut(record.Message, ": ")
-	if r.pod != nil && (label == "updated" || record.Message == service.LogCheckConfig) {
+	if r.pod != nil && (label == "updated" || record.Message == update.LogCheckConfig) {
 		r.pod.Updating(r.name, sentence(record))
 	}
 	switch change := fmt.Sprint(attrsOf(record)["name"]); {

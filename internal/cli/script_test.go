@@ -32,7 +32,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-var update = flag.Bool("update", false, "write the outputs that the scripts compare with into them")
+var updateGolden = flag.Bool("update", false, "write the outputs that the scripts compare with into them")
 
 // theProgram is main as a program of its own. The scripts' command runbook runs
 // it, and keeps its exit status.
@@ -136,7 +136,7 @@ func runScripts(t *testing.T, names []string) {
 	}
 	testscript.Run(t, testscript.Params{
 		Files:               files,
-		UpdateScripts:       *update,
+		UpdateScripts:       *updateGolden,
 		RequireUniqueNames:  true,
 		RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {

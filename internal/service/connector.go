@@ -1,11 +1,13 @@
-// Package service runs a connector after its start, and is the only judge of its copy. It knows neither a plan nor a journal.
+// Package service reads a connector after its start, and keeps its record and its progress. It knows neither a plan nor a journal.
 //
 // What the connector should be is in a [Connector], which the caller reads from its files. What it is, is in
-// Connect and Kafka. What must be remembered is in package statetopic. There are three operations:
+// Connect and Kafka. What must be remembered is in package statetopic. [Connector.Read] puts all three
+// into a [Snapshot], on which the packages in this directory work:
 //
-//   - [Connector.Status] reads the [Facts], and [Judge] turns them into the stage, the problems and the next step;
-//   - [Connector.Verify] compares the records that are new since the last comparison;
-//   - [Connector.Update] makes the servers match the files.
+//   - lag finds the records that wait to be copied;
+//   - verify compares the records that are new since the last comparison;
+//   - judge turns the facts into the stage, the problems and the next step;
+//   - update makes the servers match the files.
 //
 // A cutover gives the connector to this package with [Connector.Enter], and a rollback takes it back with [Connector.Hold].
 package service
@@ -57,7 +59,7 @@ type Connector struct {
 	Files          *statetopic.Files // for what the store cannot take
 	// Cutover is nil if the caller has no journal that says anything about the connector.
 	Cutover *Cutover
-	// Listing saves [Connector.Status] its requests when many connectors are read together. It may be nil.
+	// Listing saves a status its requests when many connectors are read together. It may be nil.
 	Listing *Listing
 	// Earlier, if not nil, lists all topics of a moment ago, so that only those of this connector are described again.
 	Earlier *Listing
@@ -92,8 +94,8 @@ type Cluster struct {
 	Client  *kgo.Client
 }
 
-// describe returns the settings of those of the topics that can be described. A comparison reports the others.
-func (c Cluster) describe(ctx context.Context, names []string) map[string]proof.Topic {
+// Describe returns the settings of those of the topics that can be described. A comparison reports the others.
+func (c Cluster) Describe(ctx context.Context, names []string) map[string]proof.Topic {
 	topics, unknown, _ := proof.DescribeOrAssume(ctx, c.Client, names...)
 	maps.DeleteFunc(topics, func(name string, _ proof.Topic) bool { return unknown[name] != nil })
 	return topics
@@ -124,45 +126,45 @@ type Listing struct {
 	Version        connectrest.Version
 	// Connector is nil if the workers' list must not be trusted.
 	Connector *connectrest.ListedConnector
-	// Logs returns the result of [ReadLogs]. It may be nil.
+	// Logs returns the logs of all topics that the store knows. It may be nil.
 	Logs func() *Logs
 	// LostWorkers returns the ids of the workers that have died with their tasks. It may be nil.
 	LostWorkers func() []string
 }
 
-// A state is one reading of the connector, the clusters and the store.
-type state struct {
+// A Snapshot is one reading of the connector, the clusters and the store.
+type Snapshot struct {
 	*Connector
-	source, target kafkaread.Cluster
-	version        connectrest.Version
+	SourceCluster, TargetCluster kafkaread.Cluster
+	Version                      connectrest.Version
 
-	exists bool
-	live   connectrest.Config // without masks
-	status connectrest.Status
-	tasks  int // how many the connector has configured
+	Exists bool
+	Live   connectrest.Config // without masks
+	Status connectrest.Status
+	Tasks  int // how many the connector has configured
 
-	// record has no Phase if nothing is known about the connector. stored is its version in the store, or nil.
-	record statetopic.Record
-	stored *statetopic.Record
-	local  *statetopic.Record // its version in the files, if the store has none
+	// Record has no Phase if nothing is known about the connector. Stored is its version in the store, or nil.
+	Record statetopic.Record
+	Stored *statetopic.Record
+	Local  *statetopic.Record // its version in the files, if the store has none
 	// loaded is the progress as it was last read or saved.
-	progress, loaded statetopic.Progress
+	Progress, loaded statetopic.Progress
 	// observed has the topics of a connector whose config only Java can evaluate.
 	observed observed
 
-	selections map[string]*selection
+	selections map[string]*Selection // a cache, by config
 }
 
-// read asks every server.
-func (c *Connector) read(ctx context.Context) (*state, error) {
+// Read asks every server.
+func (c *Connector) Read(ctx context.Context) (*Snapshot, error) {
 	fresh := *c
 	fresh.Listing = nil
-	return fresh.readListed(ctx)
+	return fresh.ReadListed(ctx)
 }
 
-// readListed reads the store first, because what it says must be older than the offsets that it is compared with.
-func (c *Connector) readListed(ctx context.Context) (*state, error) {
-	s := &state{Connector: c, selections: map[string]*selection{}}
+// ReadListed reads the store first, because what it says must be older than the offsets that it is compared with.
+func (c *Connector) ReadListed(ctx context.Context) (*Snapshot, error) {
+	s := &Snapshot{Connector: c}
 	if c.Source.Client == nil || c.Target.Client == nil {
 		return nil, errors.New("the options of a Kafka client are not valid")
 	}
@@ -186,42 +188,42 @@ func (c *Connector) readListed(ctx context.Context) (*state, error) {
 			return nil, err
 		}
 	}
-	s.live = s.unmasked(s.live)
+	s.Live = s.unmasked(s.Live)
 	s.completeRecord()
 	s.markLeftBehind()
 	s.importProofs()
 	return s, nil
 }
 
-func (s *state) readClusters(ctx context.Context) (err error) {
+func (s *Snapshot) readClusters(ctx context.Context) (err error) {
 	if l := cmp.Or(s.Listing, s.Earlier); l != nil {
-		s.source, s.target, s.version = l.Source, l.Target, l.Version
+		s.SourceCluster, s.TargetCluster, s.Version = l.Source, l.Target, l.Version
 		return nil
 	}
-	if s.source, err = kafkaread.Topics(ctx, s.Source.Admin); err != nil {
+	if s.SourceCluster, err = kafkaread.Topics(ctx, s.Source.Admin); err != nil {
 		return fmt.Errorf("list the source's topics: %w", err)
 	}
-	if s.target, err = kafkaread.Topics(ctx, s.Target.Admin); err != nil {
+	if s.TargetCluster, err = kafkaread.Topics(ctx, s.Target.Admin); err != nil {
 		return fmt.Errorf("list the target's topics: %w", err)
 	}
 	plugins, _ := s.Connect.Plugins(ctx) // the next request reports workers that do not answer
-	s.version = VersionOf(plugins)
+	s.Version = VersionOf(plugins)
 	return nil
 }
 
 // describeAgain replaces what an earlier listing says of the connector's topics.
-func (s *state) describeAgain(ctx context.Context) (err error) {
+func (s *Snapshot) describeAgain(ctx context.Context) (err error) {
 	var sources, targets []string
-	for _, t := range s.allTopics() {
-		sources = append(sources, t.name)
+	for _, t := range s.AllTopics() {
+		sources = append(sources, t.Name)
 		if t.Target != "" {
 			targets = append(targets, t.Target)
 		}
 	}
-	if s.source, err = s.source.Updated(ctx, s.Source.Admin, sources); err != nil {
+	if s.SourceCluster, err = s.SourceCluster.Updated(ctx, s.Source.Admin, sources); err != nil {
 		return fmt.Errorf("describe the source's topics: %w", err)
 	}
-	if s.target, err = s.target.Updated(ctx, s.Target.Admin, targets); err != nil {
+	if s.TargetCluster, err = s.TargetCluster.Updated(ctx, s.Target.Admin, targets); err != nil {
 		return fmt.Errorf("describe the target's topics: %w", err)
 	}
 	return nil
@@ -237,10 +239,10 @@ func VersionOf(plugins []connectrest.PluginInfo) connectrest.Version {
 	return version
 }
 
-func (s *state) readConnector(ctx context.Context) error {
+func (s *Snapshot) readConnector(ctx context.Context) error {
 	if s.Listing != nil && s.Listing.Connector != nil {
 		listed := s.Listing.Connector
-		s.exists, s.live, s.status, s.tasks = true, listed.Info.Config, listed.Status, len(listed.Info.Tasks)
+		s.Exists, s.Live, s.Status, s.Tasks = true, listed.Info.Config, listed.Status, len(listed.Info.Tasks)
 		return nil
 	}
 	info, err := s.Connect.Connector(ctx, s.Name)
@@ -250,10 +252,10 @@ func (s *state) readConnector(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.exists, s.live, s.tasks = true, info.Config, len(info.Tasks)
-	s.status, err = s.Connect.Status(ctx, s.Name)
+	s.Exists, s.Live, s.Tasks = true, info.Config, len(info.Tasks)
+	s.Status, err = s.Connect.Status(ctx, s.Name)
 	if errors.Is(err, connectrest.ErrNoStatus) { // it was created just now
-		s.status.Connector.State = connectrest.StateUnassigned
+		s.Status.Connector.State = connectrest.StateUnassigned
 		return nil
 	}
 	return err
@@ -261,13 +263,13 @@ func (s *state) readConnector(ctx context.Context) error {
 
 // unmasked replaces the masks that some workers show in place of secrets. A mask is an unknown value, so it counts as
 // the approved one where that is not secret, and otherwise as the wanted one. A mask that is neither stays.
-func (s *state) unmasked(config connectrest.Config) connectrest.Config {
+func (s *Snapshot) unmasked(config connectrest.Config) connectrest.Config {
 	out := maps.Clone(config)
 	for key, value := range config {
 		if !mm2config.IsMask(value) {
 			continue
 		}
-		if approved, known := s.record.Config[key]; known && !isRedacted(approved) && !mm2config.IsMask(approved) {
+		if approved, known := s.Record.Config[key]; known && !IsRedacted(approved) && !mm2config.IsMask(approved) {
 			out[key] = approved
 		} else if wanted, set := s.Config[key]; set {
 			out[key] = wanted
@@ -276,47 +278,49 @@ func (s *state) unmasked(config connectrest.Config) connectrest.Config {
 	return out
 }
 
-// wanted returns the config that the connector should have.
-func (s *state) wanted() connectrest.Config {
+// Wanted returns the config that the connector should have.
+func (s *Snapshot) Wanted() connectrest.Config {
 	if s.Resource == nil && s.Config != nil {
 		return s.Config
 	}
 	config := connectrest.Config{}
-	maps.Copy(config, s.live)
+	maps.Copy(config, s.Live)
 	maps.Copy(config, s.Config)
 	return config
 }
 
-// effective returns the config that says which topics are copied, even if the connector was deleted.
-func (s *state) effective() connectrest.Config {
+// Effective returns the config that says which topics are copied, even if the connector was deleted.
+func (s *Snapshot) Effective() connectrest.Config {
 	switch {
-	case s.exists:
-		return s.live
-	case s.record.Config != nil:
-		return s.record.Config
+	case s.Exists:
+		return s.Live
+	case s.Record.Config != nil:
+		return s.Record.Config
 	default:
 		return s.Config
 	}
 }
 
-// isStopped reports whether the connector exists, and was told not to copy.
-func (s *state) isStopped() bool {
-	state := s.status.Connector.State
+// IsStopped reports whether the connector exists, and was told not to copy.
+func (s *Snapshot) IsStopped() bool {
+	state := s.Status.Connector.State
 	return state == connectrest.StateStopped || state == connectrest.StatePaused
 }
 
-// isActive reports whether the connector exists, and was told to copy.
-func (s *state) isActive() bool { return s.exists && !s.isStopped() }
+// IsActive reports whether the connector exists, and was told to copy.
+func (s *Snapshot) IsActive() bool { return s.Exists && !s.IsStopped() }
 
-// hasStarted reports whether the connector is a MirrorSourceConnector that has been started. A cutover's
+// HasStarted reports whether the connector is a MirrorSourceConnector that has been started. A cutover's
 // connector can be UNASSIGNED or RUNNING for a moment, but it has no tasks before its start.
-func (s *state) hasStarted() bool {
-	return s.isActive() && s.tasks > 0 && s.isMirror()
+func (s *Snapshot) HasStarted() bool {
+	return s.IsActive() && s.Tasks > 0 && s.IsMirror()
 }
 
-func (s *state) isMirror() bool { return connectrest.IsMirrorSource(s.live["connector.class"]) }
+// IsMirror reports whether the connector is a MirrorSourceConnector.
+func (s *Snapshot) IsMirror() bool { return connectrest.IsMirrorSource(s.Live["connector.class"]) }
 
-func isolationOf(config connectrest.Config) offsetmap.Isolation {
+// IsolationOf returns the isolation level with which a config reads the source.
+func IsolationOf(config connectrest.Config) offsetmap.Isolation {
 	level, _ := preflight.ConsumerValue(config, mm2config.KeyIsolation) // the checks of an update report a value that is not known
 	if level == string(offsetmap.ReadCommitted) {
 		return offsetmap.ReadCommitted
@@ -324,38 +328,39 @@ func isolationOf(config connectrest.Config) offsetmap.Isolation {
 	return offsetmap.ReadUncommitted
 }
 
-// offsets holds the offsets that Connect stores.
-type offsets = map[offsetmap.TopicPartition]offsetmap.SourceOffset
+// Offsets holds the offsets that Connect stores.
+type Offsets = map[offsetmap.TopicPartition]offsetmap.SourceOffset
 
-// offsetsTimeout limits the wait for Connect's offsets. A worker with exactly-once support can need seconds.
-const offsetsTimeout = 30 * time.Second
+// OffsetsTimeout limits the wait for Connect's offsets. A worker with exactly-once support can need seconds.
+const OffsetsTimeout = 30 * time.Second
 
-// readOffsets returns the offsets that Connect stores now.
-func (s *state) readOffsets(ctx context.Context) (offsets, error) {
-	all, err := s.Connect.AwaitOffsets(ctx, s.Name, func([]connectrest.Offset) error { return nil }, offsetsTimeout)
+// ReadOffsets returns the offsets that Connect stores now.
+func (s *Snapshot) ReadOffsets(ctx context.Context) (Offsets, error) {
+	all, err := s.Connect.AwaitOffsets(ctx, s.Name, func([]connectrest.Offset) error { return nil }, OffsetsTimeout)
 	if err != nil {
 		return nil, err
 	}
 	return s.decodeOffsets(all)
 }
 
-func (s *state) alias() string {
-	return cmp.Or(s.effective()[mm2config.KeySourceAlias], s.Config[mm2config.KeySourceAlias])
+func (s *Snapshot) alias() string {
+	return cmp.Or(s.Effective()[mm2config.KeySourceAlias], s.Config[mm2config.KeySourceAlias])
 }
 
-func (s *state) hasEmptyAlias() bool {
-	alias, isSet := s.effective()[mm2config.KeySourceAlias]
+func (s *Snapshot) hasEmptyAlias() bool {
+	alias, isSet := s.Effective()[mm2config.KeySourceAlias]
 	return isSet && alias == ""
 }
 
-func (s *state) encodeOffsets(writes map[offsetmap.TopicPartition]offsetmap.Write) ([]connectrest.Offset, error) {
+// EncodeOffsets converts writes to the form of Connect's REST API.
+func (s *Snapshot) EncodeOffsets(writes map[offsetmap.TopicPartition]offsetmap.Write) ([]connectrest.Offset, error) {
 	if s.hasEmptyAlias() {
 		return connectrest.EmptyAliasWrites(writes)
 	}
 	return connectrest.MirrorSourceWrites(s.alias(), writes)
 }
 
-func (s *state) decodeOffsets(all []connectrest.Offset) (offsets, error) {
+func (s *Snapshot) decodeOffsets(all []connectrest.Offset) (Offsets, error) {
 	if s.hasEmptyAlias() {
 		view, err := connectrest.EmptyAliasOffsets(all)
 		return view.Stored, err
@@ -364,8 +369,8 @@ func (s *state) decodeOffsets(all []connectrest.Offset) (offsets, error) {
 	return view.Stored, err
 }
 
-// poll calls try until it is done or the limit has passed, and returns its last error.
-func (c *Connector) poll(ctx context.Context, limit time.Duration, try func() (done bool, _ error)) error {
+// Poll calls try until it is done or the limit has passed, and returns its last error.
+func (c *Connector) Poll(ctx context.Context, limit time.Duration, try func() (done bool, _ error)) error {
 	for deadline := c.Now().Add(limit); ; {
 		if done, err := try(); done || !c.Now().Before(deadline) {
 			return err
@@ -376,16 +381,16 @@ func (c *Connector) poll(ctx context.Context, limit time.Duration, try func() (d
 	}
 }
 
-// valueOf returns an offset, or -1 if it is none.
-func valueOf(offset offsetmap.NextOffset) int64 {
+// ValueOf returns an offset, or -1 if it is none.
+func ValueOf(offset offsetmap.NextOffset) int64 {
 	if n, known := offset.Value(); known {
 		return n
 	}
 	return -1
 }
 
-// next returns an offset, or none if it is negative.
-func next(offset int64) offsetmap.NextOffset {
+// Next returns an offset, or none if it is negative.
+func Next(offset int64) offsetmap.NextOffset {
 	n, _ := offsetmap.Next(offset)
 	return n
 }

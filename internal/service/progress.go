@@ -3,50 +3,40 @@ package service
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// This file turns the reports of a comparison into the progress of the topics.
-
-const (
-	// baseAge is how far back a comparison can recognize a duplicate, at least.
-	baseAge = time.Hour
-	// doubledPasses is how many consecutive comparisons must find new copies and new duplicates to show a second
-	// writer. A task that replays records after a crash copies nothing new meanwhile, so it affects at most two.
-	doubledPasses = 3
-)
-
-func startAt(p statetopic.Position) statetopic.PartitionProgress {
+// StartAt returns the progress of a partition whose comparison begins at a position.
+func StartAt(p statetopic.Position) statetopic.PartitionProgress {
 	return statetopic.PartitionProgress{Position: p, Window: p.Source, Verified: p.Source, From: p, Base: p, NextBase: p}
 }
 
-func (t *topic) setProgress(partition int32, p statetopic.PartitionProgress) {
-	if t.progress.Partitions == nil {
-		t.progress.Partitions = map[int32]statetopic.PartitionProgress{}
+// SetProgress replaces the progress of a partition.
+func (t *Topic) SetProgress(partition int32, p statetopic.PartitionProgress) {
+	if t.Progress.Partitions == nil {
+		t.Progress.Partitions = map[int32]statetopic.PartitionProgress{}
 	}
 	p.From, p.Repairs = t.Start[partition], t.Repaired[partition].Count
-	t.progress.Partitions[partition] = p
+	t.Progress.Partitions[partition] = p
 }
 
-// position returns where the comparison of a partition continues, if that is known before its first one.
-func (t *topic) position(partition int32) (_ statetopic.PartitionProgress, known bool) {
-	if at, found := t.progress.Partitions[partition]; found {
+// Position returns where the comparison of a partition continues, if that is known before its first one.
+func (t *Topic) Position(partition int32) (_ statetopic.PartitionProgress, known bool) {
+	if at, found := t.Progress.Partitions[partition]; found {
 		return at, true
 	}
 	start, found := t.Start[partition]
-	at := startAt(start)
+	at := StartAt(start)
 	at.SourceEpoch, at.TargetEpoch = t.StartEpochs[partition].Source, t.StartEpochs[partition].Target
 	return at, found
 }
 
-// began returns where the copy of a partition began, before any repair. It is zero if that is not known.
-func (t *topic) began(partition int32) (_ statetopic.Position, known bool) {
+// Began returns where the copy of a partition began, before any repair. It is zero if that is not known.
+func (t *Topic) Began(partition int32) (_ statetopic.Position, known bool) {
 	if repaired, found := t.Repaired[partition]; found {
 		return *cmp.Or(repaired.Began, new(statetopic.Position)), repaired.Began != nil
 	}
@@ -56,303 +46,89 @@ func (t *topic) began(partition int32) (_ statetopic.Position, known bool) {
 	return t.Start[partition], true
 }
 
-// firstCompared returns the first source offset of a partition that any comparison has covered, also before a repair.
-func (t *topic) firstCompared(partition int32) int64 {
-	at, _ := t.position(partition)
+// FirstCompared returns the first source offset of a partition that any comparison has covered, also before a repair.
+func (t *Topic) FirstCompared(partition int32) int64 {
+	at, _ := t.Position(partition)
 	return min(*cmp.Or(at.FirstCopy, &at.Source), *cmp.Or(t.Repaired[partition].FirstCopy, &at.Source))
 }
 
-// duplicates counts those of a partition, without those that a repair has made.
-func (t *topic) duplicates(partition int32) int64 {
-	at := t.progress.Partitions[partition]
+// Duplicates counts those of a partition, without those that a repair has made.
+func (t *Topic) Duplicates(partition int32) int64 {
+	at := t.Progress.Partitions[partition]
 	return t.Repaired[partition].Duplicates + max(0, at.Repeated+at.LaterRepeated-at.Excused-at.LaterExcused)
 }
 
-// foreignIn counts the records that another producer has written to a partition's target.
-func (s *state) foreignIn(t *topic, partition int32) int64 {
-	at := t.progress.Partitions[partition]
-	if _, hasStart := t.Start[partition]; !hasStart || s.waivesWriters(t) || at.Uncompared > 0 {
+// ForeignIn counts the records that another producer has written to a partition's target.
+func (s *Snapshot) ForeignIn(t *Topic, partition int32) int64 {
+	at := t.Progress.Partitions[partition]
+	if _, hasStart := t.Start[partition]; !hasStart || s.WaivesWriters(t) || at.Uncompared > 0 {
 		return 0
 	}
 	return max(0, at.Foreign+at.LaterForeign-at.Explained)
 }
 
-// markOf returns the mark from which a comparison continues.
-func markOf(at statetopic.PartitionProgress) *proof.Mark {
-	m := &proof.Mark{
-		Source: at.Source, Window: min(at.Source, max(at.Window, at.Base.Source)), Target: at.Target,
-		Read: at.Copied + at.Repeated + at.Foreign, Copied: at.Copied, Repeated: at.Repeated, Foreign: at.Foreign,
-		Timestamp: at.Timestamp, Untimed: at.Untimed, Epochs: proof.Epochs{Source: at.SourceEpoch, Target: at.TargetEpoch},
-		First: proof.First{Source: next(*cmp.Or(at.FirstCopy, &at.From.Source)), Target: next(at.From.Target)},
-	}
-	if at.FirstCopy == nil && at.Copied == 0 {
-		m.First = proof.First{Source: next(at.Source), Target: next(at.Target)}
-	}
-	m.Trust()
-	return m
-}
-
-// judgeUnprovable decides a partition in which not every record could be compared. Records that the source has deleted
-// need no copy if the target has enough other records in their place. Otherwise the connector has skipped them.
-// A doubt that retention does not explain counts as a fault, because only a repair can remove it.
-func judgeUnprovable(r *proof.PartitionReport, at statetopic.PartitionProgress, target offsetmap.Range) {
-	targetIsWhole := valueOf(target.Start) <= at.Target && !hasLatestValues(*r)
-	if r.Outcome == proof.PartitionUnprovable && r.Counts.Unprovable > 0 && targetIsWhole {
-		r.Outcome = proof.PartitionFailed
-	}
-	if r.Outcome != proof.PartitionUnprovable || r.SourceExpired == 0 || r.Counts.Unprovable > 0 {
-		return
-	}
-	unverified := r.SourceExpired - (at.Verified - at.Source)
-	inTheirPlace := r.Counts.Foreign + r.Counts.Older - at.Foreign
-	offsetsAreRecords := at.Copied > 0 && !at.SourceGaps
-	tooFew := inTheirPlace == 0 || offsetsAreRecords && inTheirPlace < unverified
-	switch {
-	case at.Fault != nil && at.Fault.First < at.Source+r.SourceExpired:
-		r.Outcome = proof.PartitionFailed
-		r.Reason = at.Fault.Detail
-		r.Counts.Missing = at.Fault.Missing
-	case unverified > 0 && tooFew && targetIsWhole:
-		r.Outcome = proof.PartitionFailed
-		r.Counts.Missing = unverified - inTheirPlace
-		r.Reason = fmt.Sprintf("the target has no copies of %s, which the source has deleted", english.Count(r.Counts.Missing, "offset"))
-	default:
-		r.Outcome = proof.PartitionProven
-	}
-}
-
-// mayContinueFrom reports whether the next comparison may begin at a mark, which may be nil. That comparison will not see the
-// removed records before the mark. So an unfinished report is judged by them now, and fails if the connector has skipped them.
-func (p *pass) mayContinueFrom(mark *proof.Mark, r *proof.PartitionReport, at statetopic.PartitionProgress) bool {
-	if mark == nil || mark.Expired+mark.Unprovable == 0 || isSettled(*r) || isFault(*r) {
-		return true
-	}
-	logStart := max(at.Source, valueOf(p.source[r.Source].Start))
-	followsExpired := mark.Source > logStart && r.SourceExpired == logStart-at.Source
-	if !followsExpired || mark.HasFaults() || hasLatestValues(*r) {
-		return false
-	}
-	upToMark := *r
-	upToMark.Outcome = proof.PartitionUnprovable
-	upToMark.Counts.Unprovable = mark.Unprovable
-	upToMark.Counts.Foreign = mark.Foreign
-	upToMark.Counts.Older = mark.Older
-	judgeUnprovable(&upToMark, at, p.target[r.Target])
-	if isFault(upToMark) && mark.Unprovable == 0 {
-		*r = upToMark
-	}
-	return !isFault(upToMark)
-}
-
-func hasLatestValues(r proof.PartitionReport) bool {
-	return slices.ContainsFunc(r.Limits, func(l proof.Limit) bool { return l.Kind == proof.LimitLatestValues })
-}
-
-func isFault(r proof.PartitionReport) bool {
-	return r.Outcome == proof.PartitionFailed || r.Outcome == proof.PartitionWithoutRecords
-}
-
-// lacksRecords reports whether a report has a fault other than copies of records before its start.
-func lacksRecords(r proof.PartitionReport) bool {
-	onlyEarly := r.Counts.Early > 0 && r.Counts.Early == r.Counts.Faults()
-	return isFault(r) && !onlyEarly
-}
-
-// isComplete reports whether the target has every record up to the report's end.
-func isComplete(r proof.PartitionReport) bool {
-	return r.Outcome == proof.PartitionProven || r.Outcome == proof.PartitionNothingToCopy
-}
-
-// isSettled reports whether another comparison up to the report's end would find no more.
-func isSettled(r proof.PartitionReport) bool {
-	return isComplete(r) || r.Outcome == proof.PartitionWaiting || r.Outcome == proof.PartitionUnprovable
-}
-
-// note updates the progress of the compared partitions, with the signs of other writers.
-func (p *pass) note(reports []proof.PartitionReport, marks map[offsetmap.TopicPartition]*proof.Mark) {
-	byName := topicsByName(p.topics)
-	for _, r := range reports {
-		t, partition := byName[r.Source.Topic], r.Source.Partition
-		if r.Outcome == proof.PartitionUnread {
-			continue
-		}
-		before := t.progress.Partitions[partition]
-		after := p.advance(before, r, marks[r.Source])
-		if sign := p.judgeWriters(t, r, before, &after); sign != "" {
-			p.goal.writers[t.name] = sign
-		}
-		t.progress.OtherWriter = p.goal.writers[t.name]
-		t.setProgress(partition, after)
-	}
-}
-
-// judgeWriters classifies the new records of a partition that are no first copies. It describes the sign of another writer, or returns "".
-func (p *pass) judgeWriters(t *topic, r proof.PartitionReport, before statetopic.PartitionProgress, after *statetopic.PartitionProgress) string {
-	foreign := after.Foreign + after.LaterForeign - before.Foreign - before.LaterForeign
-	repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
-	copied := max(after.Copied-before.Copied, after.Verified-before.Verified) // the position does not move while duplicates keep arriving
-	_, hasStart := t.Start[r.Source.Partition]
-	followsEarlierCopies := !hasStart && before.Copied == 0
-	if followsEarlierCopies && t.Adopted {
-		after.Excused, after.LaterExcused = after.Repeated, after.LaterRepeated
-	}
-	// A new leader of the source may lack records that were copied, and never compared.
-	lacksOriginals := r.Compacted || r.SourceExpired > 0 || hasNewLeader(t.sourceEpochs, r.Source.Partition, before.SourceEpoch)
-	if t.Shared || lacksOriginals || followsEarlierCopies || before.Fault != nil || after.Fault != nil {
-		after.Explained += max(0, foreign)
-		after.Doubled = 0
-		return ""
-	}
-	switch {
-	case foreign > 0:
-		return describeWriter(max(foreign, after.Foreign+after.LaterForeign-after.Explained), r.Target)
-	case copied <= 0: // a quiet partition shows nothing
-	case repeated <= 0:
-		after.Doubled = 0
-	default:
-		if after.Doubled++; after.Doubled >= doubledPasses {
-			return fmt.Sprintf("new records keep arriving twice in %s", r.Target)
-		}
-		p.isDoubled = true
-		p.mayBeDoubled = p.mayBeDoubled || 4*repeated >= copied
-	}
-	return ""
-}
-
-func describeWriter(records int64, target offsetmap.TopicPartition) string {
+// DescribeWriter describes another producer's records in a target partition.
+func DescribeWriter(records int64, target offsetmap.TopicPartition) string {
 	return fmt.Sprintf("another producer has written %s to %s", english.Count(records, "record"), target)
 }
 
-// advance returns the progress of a partition after a comparison. The mark may be nil.
-func (s *state) advance(at statetopic.PartitionProgress, r proof.PartitionReport, mark *proof.Mark) statetopic.PartitionProgress {
-	at.SourceEpoch, at.TargetEpoch = r.Epochs.Source, r.Epochs.Target
-	at.Settled = nil
-	if at.FirstCopy == nil && at.Copied == 0 && r.Counts.Copied > 0 && !isFault(r) {
-		at.FirstCopy = new(max(at.Source, valueOf(r.First.Source)))
-	}
-	if isFault(r) {
-		at.Fault = s.faultOf(r, at)
-		return at
-	}
-	end, counts := valueOf(r.End), r.Counts
-	if at.Fault != nil {
-		if !isComplete(r) || end <= at.Fault.First {
-			return at
-		}
-		at.Fault = nil // the connector was rewound over it
-	}
+// IsSticky reports whether a fault, which may be nil, is before its partition's position.
+func IsSticky(f *statetopic.Fault) bool { return f != nil && (f.Truncated || f.Passed) }
 
-	before := at
-	isSettled, older := isSettled(r), int64(0)
-	endsTogether := counts.Later+counts.Undecided == 0 && !hasLatestValues(r)
-	switch {
-	case isSettled && endsTogether && end >= at.Source && valueOf(r.TargetRead) >= at.Target:
-		at.Position = statetopic.Position{Source: end, Target: valueOf(r.TargetRead)}
-		at.Copied, at.Repeated, at.Foreign = counts.Copied, counts.Repeated+counts.Older, counts.Foreign
-		older = counts.Older
-		at.Timestamp = 0
-		if mark != nil && mark.Source == end {
-			at.Timestamp = mark.Timestamp
-		}
-	case mark != nil && !mark.HasFaults() && mark.Source > at.Source:
-		at.Position = statetopic.Position{Source: mark.Source, Target: mark.Target}
-		at.Copied, at.Repeated, at.Foreign = mark.Copied, mark.Repeated+mark.Older, mark.Foreign
-		older = mark.Older
-		at.Timestamp = mark.Timestamp
-	}
-	if mark != nil {
-		at.Untimed = mark.Untimed
-		at.Window = max(at.Window, mark.Window, at.Source-window)
-	}
-	expired := max(0, r.SourceExpired-(before.Verified-before.Source))
-	if isSettled && end > at.Verified {
-		at.Uncompared += expired + counts.Unprovable
-		at.Verified = end
-	} else if !isSettled && mark != nil && at.Source > at.Verified {
-		at.Uncompared += expired + mark.Unprovable
-	}
-	at.Verified = max(at.Verified, at.Source)
-	if isComplete(r) {
-		at.Settled = &statetopic.Settled{Target: valueOf(r.TargetRead), LatestValues: hasLatestValues(r), Untimed: r.Untimed}
-	}
-	at.LaterRepeated = max(0, counts.Repeated+counts.Older-at.Repeated)
-	at.Excused += older
-	at.LaterExcused = max(0, counts.Older-older)
-	at.LaterForeign = max(0, counts.Foreign-at.Foreign)
+// IsUnlocated reports whether a fault, which may be nil, has no known first offset.
+func IsUnlocated(f *statetopic.Fault) bool { return IsSticky(f) && !f.Located }
 
-	read := at.Copied + at.Repeated + at.Foreign - before.Copied - before.Repeated - before.Foreign
-	at.SourceGaps = at.SourceGaps || at.Source-before.Source > at.Copied-before.Copied+r.SourceExpired
-	at.TargetGaps = at.TargetGaps || at.Target-before.Target > read || hasLatestValues(r)
-	if now := s.Now(); now.Sub(at.NextBaseAt) > baseAge {
-		at.Base, at.NextBase, at.NextBaseAt = at.NextBase, at.Position, now
+// EpochOf returns the leader epoch of a partition, or nil if the brokers report none.
+func EpochOf(epochs []int32, partition int32) *int32 {
+	if int(partition) >= len(epochs) || epochs[partition] < 0 {
+		return nil
 	}
-	return at
+	return new(epochs[partition])
 }
 
-// faultOf describes the fault in a report. It keeps the offset of an earlier fault, whose record may have expired since.
-func (s *state) faultOf(r proof.PartitionReport, at statetopic.PartitionProgress) *statetopic.Fault {
-	f := &statetopic.Fault{
-		At: s.Now(), Detail: r.Reason, First: firstLacking(r),
-		Missing: r.Counts.Missing, Altered: r.Counts.Altered, OutOfOrder: r.Counts.OutOfOrder,
+// WithEpochs returns the epochs of a topic's starts. A start that has none gets the given ones.
+func WithEpochs(t statetopic.Topic, source, target []int32) map[int32]statetopic.LeaderEpochs {
+	all := map[int32]statetopic.LeaderEpochs{}
+	for partition := range t.Start {
+		all[partition] = cmp.Or(t.StartEpochs[partition], statetopic.LeaderEpochs{Source: EpochOf(source, partition), Target: EpochOf(target, partition)})
 	}
-	if r.Outcome == proof.PartitionWithoutRecords {
-		f.Missing = max(1, r.Counts.Missing)
-	}
-	if f.First < 0 || r.SourceExpired > at.Verified-at.Source && at.Fault == nil {
-		f.First = min(at.Verified, at.Source+r.SourceExpired) // only the position was checked for a truncation
-	}
-	if earlier := at.Fault; earlier != nil && earlier.First < at.Source+r.SourceExpired {
-		f.First = earlier.First
-	}
-	return f
+	return all
 }
 
-// firstLacking returns the source offset of the first record that the report shows as not copied, or -1.
-func firstLacking(r proof.PartitionReport) int64 {
-	var candidates []int64
-	for _, e := range r.Examples {
-		lacks := e.Fault == proof.Missing || e.Fault == proof.Altered || e.Fault == proof.OutOfOrder
-		if lacks && !e.Source.IsNone() {
-			candidates = append(candidates, valueOf(e.Source))
-		}
-	}
-	if hasAll := int64(len(candidates)) >= max(1, r.Counts.Faults()+r.Counts.Undecided); hasLatestValues(r) && !hasAll { // its examples are in no order
-		return -1
-	}
-	if len(r.Missing) > 0 {
-		candidates = append(candidates, r.Missing[0].From)
-	}
-	if !r.Waits.IsNone() {
-		candidates = append(candidates, valueOf(r.Waits))
-	}
-	if len(candidates) == 0 {
-		return -1
-	}
-	return slices.Min(candidates)
+// AddFault gives a partition a sticky fault, which also covers the one that it has.
+func (t *Topic) AddFault(partition int32, f *statetopic.Fault) {
+	at, _ := t.Position(partition)
+	at.Fault = covering(*f, at.Fault)
+	t.SetProgress(partition, at)
 }
 
-// noteProven records the time for each topic whose partitions are all complete in the reports.
-func (p *pass) noteProven(reports []proof.PartitionReport) {
-	complete := map[string]int{}
-	for _, r := range reports {
-		if isComplete(r) {
-			complete[r.Source.Topic]++
-		}
+// covering extends a sticky fault over another one, which may be nil.
+func covering(f statetopic.Fault, other *statetopic.Fault) *statetopic.Fault {
+	if other == nil {
+		return &f
 	}
-	allAreComplete := len(p.topics) >= len(p.selected(p.effective()))
-	for _, t := range p.topics {
-		if complete[t.name] < len(t.source.Partitions) || t.hasFault() {
-			allAreComplete = false
-			continue
-		}
-		t.progress.ProvenAt, t.progress.Covered = p.goal.at, len(t.source.Partitions)
-		for _, at := range t.progress.Partitions {
-			if at.Hidden.End > 0 && at.Hidden.VisibleAt.Before(t.progress.ProvenAt) {
-				t.progress.ProvenAt = at.Hidden.VisibleAt
-			}
-		}
+	if IsSticky(other) {
+		f.At = other.At
 	}
-	if allAreComplete {
-		p.progress.Restarts = statetopic.Restarts{}
-	}
+	f.Truncated = f.Truncated || other.Truncated
+	f.First = min(f.First, other.First)
+	f.Located = f.Located && !IsUnlocated(other)
+	f.Missing = max(f.Missing, other.Missing)
+	f.BeforeStart = max(f.BeforeStart, other.BeforeStart)
+	return &f
 }
+
+const (
+	// Window is how many source records a comparison remembers. It is small, because each one reads them again.
+	Window = 1 << 12
+	// QuietPass ends a pass in which nothing arrives, so that Connect's offsets can show whether anything still will.
+	QuietPass = 2 * time.Second
+	// PassInterval is the time between two passes.
+	PassInterval = time.Second
+	// MostRepeats limits how often elections make a pass start again. A partition then stays pending.
+	MostRepeats = 3
+	// LongestPass limits a pass that should last for as long as it makes progress.
+	LongestPass = 24 * time.Hour
+	// Only new records can show whether duplicates keep arriving. A comparison waits doubledPatience passes for each, and doubledWait in all.
+	DoubledPatience, DoubledWait = 5, 20 * time.Second
+)

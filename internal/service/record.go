@@ -22,47 +22,47 @@ import (
 // This file finds and saves the connector's record, and passes the connector between a migration and the service.
 
 // findRecord sets the record and the progress.
-func (s *state) findRecord() (err error) {
-	if s.stored, err = s.findStored(); err != nil {
+func (s *Snapshot) findRecord() (err error) {
+	if s.Stored, err = s.findStored(); err != nil {
 		return err
 	}
-	if s.stored == nil {
-		if s.local, err = s.Files.Record(s.Name); err != nil {
+	if s.Stored == nil {
+		if s.Local, err = s.Files.Record(s.Name); err != nil {
 			return err
 		}
 	}
-	if saved := cmp.Or(s.stored, s.local); s.Cutover != nil {
-		s.record = s.withCutover(saved)
+	if saved := cmp.Or(s.Stored, s.Local); s.Cutover != nil {
+		s.Record = s.withCutover(saved)
 	} else if saved != nil {
-		s.record = *saved
+		s.Record = *saved
 	}
-	s.record.Connector = s.Name
-	for _, config := range []connectrest.Config{s.live, s.wanted()} {
-		if digest, _ := offsetmap.ConfigDigest(config); s.record.Config == nil && digest == s.record.ConfigDigest {
-			s.record.Config = config.Redacted()
+	s.Record.Connector = s.Name
+	for _, config := range []connectrest.Config{s.Live, s.Wanted()} {
+		if digest, _ := offsetmap.ConfigDigest(config); s.Record.Config == nil && digest == s.Record.ConfigDigest {
+			s.Record.Config = config.Redacted()
 		}
 	}
-	s.record.Topics = maps.Clone(s.record.Topics)
-	if s.record.Topics == nil {
-		s.record.Topics = map[string]statetopic.Topic{}
+	s.Record.Topics = maps.Clone(s.Record.Topics)
+	if s.Record.Topics == nil {
+		s.Record.Topics = map[string]statetopic.Topic{}
 	}
-	if s.record.Phase == statetopic.Cutover && s.isManaged() { // the old job has written to these topics since their rollback
-		maps.DeleteFunc(s.record.Topics, func(_ string, t statetopic.Topic) bool { return t.Ends != nil && !t.LeftBehind && !t.Removed })
+	if s.Record.Phase == statetopic.Cutover && s.IsManaged() { // the old job has written to these topics since their rollback
+		maps.DeleteFunc(s.Record.Topics, func(_ string, t statetopic.Topic) bool { return t.Ends != nil && !t.LeftBehind && !t.Removed })
 	}
-	if s.record.Key == "" {
-		s.record.Key = s.Name + "/"
-		if topics := s.selected(s.effective()); len(topics) > 0 {
-			s.record.Key += topics[0]
+	if s.Record.Key == "" {
+		s.Record.Key = s.Name + "/"
+		if topics := s.Selected(s.Effective()); len(topics) > 0 {
+			s.Record.Key += topics[0]
 		}
 	}
-	s.progress, err = s.loadProgress()
-	s.loaded = s.progress.Clone()
+	s.Progress, err = s.loadProgress()
+	s.loaded = s.Progress.Clone()
 	return err
 }
 
 // findStored returns the connector's record in the store, or nil. A connector of another Connect
 // cluster can have the same name, but it cannot write to the same topics.
-func (s *state) findStored() (*statetopic.Record, error) {
+func (s *Snapshot) findStored() (*statetopic.Record, error) {
 	if s.Store == nil {
 		return nil, nil
 	}
@@ -76,7 +76,7 @@ func (s *state) findStored() (*statetopic.Record, error) {
 			withoutTopics = &r
 		}
 		for name, topic := range r.Topics {
-			if s.writes(s.live, name, topic.Target) || s.writes(s.Config, name, topic.Target) {
+			if s.writes(s.Live, name, topic.Target) || s.writes(s.Config, name, topic.Target) {
 				return &r, nil
 			}
 		}
@@ -84,26 +84,26 @@ func (s *state) findStored() (*statetopic.Record, error) {
 	return withoutTopics, nil
 }
 
-// errNoStore is the error of a write without a store.
-var errNoStore = fmt.Errorf("the connector has no state topic: %w", statetopic.ErrDenied)
+// ErrNoStore is the error of a write without a store.
+var ErrNoStore = fmt.Errorf("the connector has no state topic: %w", statetopic.ErrDenied)
 
-// save writes the record to the store. If that is denied and has never had the record, it writes it to the files.
-func (s *state) save(ctx context.Context) error {
+// Save writes the record to the store. If that is denied and has never had the record, it writes it to the files.
+func (s *Snapshot) Save(ctx context.Context) error {
 	err := s.saveInStore(ctx)
-	if !errors.Is(err, statetopic.ErrDenied) || s.stored != nil || s.Files.Dir == "" {
+	if !errors.Is(err, statetopic.ErrDenied) || s.Stored != nil || s.Files.Dir == "" {
 		return err
 	}
-	if failed := s.Files.SaveRecord(s.record); failed != nil {
+	if failed := s.Files.SaveRecord(s.Record); failed != nil {
 		return errors.Join(err, failed)
 	}
-	s.local = new(s.record)
+	s.Local = new(s.Record)
 	return nil
 }
 
 // saveInStore writes the record, unless another process has changed it since it was read.
-func (s *state) saveInStore(ctx context.Context) error {
+func (s *Snapshot) saveInStore(ctx context.Context) error {
 	if s.Store == nil {
-		return errNoStore
+		return ErrNoStore
 	}
 	if err := s.Store.Refresh(ctx); err != nil {
 		return err
@@ -112,75 +112,75 @@ func (s *state) saveInStore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !reflect.DeepEqual(now, s.stored) {
+	if !reflect.DeepEqual(now, s.Stored) {
 		return outcome.ErrConflict
 	}
-	if err := s.Store.SaveRecord(ctx, s.record); err != nil {
+	if err := s.Store.SaveRecord(ctx, s.Record); err != nil {
 		return err
 	}
-	s.stored, err = s.loadRecord()
+	s.Stored, err = s.loadRecord()
 	return err
 }
 
 // loadRecord returns the store's record with the key of this one, or nil.
-func (s *state) loadRecord() (*statetopic.Record, error) {
+func (s *Snapshot) loadRecord() (*statetopic.Record, error) {
 	all, err := s.Store.Records(s.Name)
-	i := slices.IndexFunc(all, func(r statetopic.Record) bool { return r.Key == s.record.Key })
+	i := slices.IndexFunc(all, func(r statetopic.Record) bool { return r.Key == s.Record.Key })
 	if i < 0 {
 		return nil, err
 	}
 	return &all[i], nil
 }
 
-// isIn reports whether a saved record, which may be nil, has all that the caller knows.
-func (s *state) isIn(saved *statetopic.Record) bool {
-	if saved == nil || saved.Phase != s.record.Phase || saved.Origin != s.record.Origin {
+// IsIn reports whether a saved record, which may be nil, has all that the caller knows.
+func (s *Snapshot) IsIn(saved *statetopic.Record) bool {
+	if saved == nil || saved.Phase != s.Record.Phase || saved.Origin != s.Record.Origin {
 		return false
 	}
-	return (saved.MaxDuplicates == nil) == (s.record.MaxDuplicates == nil) && len(saved.Unwanted) == len(s.record.Unwanted)
+	return (saved.MaxDuplicates == nil) == (s.Record.MaxDuplicates == nil) && len(saved.Unwanted) == len(s.Record.Unwanted)
 }
 
-// saveKnown writes what the caller knows, unless the store has it.
-func (s *state) saveKnown(ctx context.Context) error {
-	if knows := s.Cutover != nil || s.local != nil; !knows || s.isIn(s.stored) || s.record.Config == nil {
+// SaveKnown writes what the caller knows, unless the store has it.
+func (s *Snapshot) SaveKnown(ctx context.Context) error {
+	if knows := s.Cutover != nil || s.Local != nil; !knows || s.IsIn(s.Stored) || s.Record.Config == nil {
 		return nil
 	}
-	if s.isIn(s.local) { // the brokers may allow it now
+	if s.IsIn(s.Local) { // the brokers may allow it now
 		return s.saveInStore(ctx)
 	}
-	for _, t := range s.topics(s.effective()) {
-		if _, recorded := s.record.Topics[t.name]; recorded {
+	for _, t := range s.Topics(s.Effective()) {
+		if _, recorded := s.Record.Topics[t.Name]; recorded {
 			if s.entering {
-				t.StartEpochs = withEpochs(t.Topic, t.sourceEpochs, t.targetEpochs)
+				t.StartEpochs = WithEpochs(t.Topic, t.SourceEpochs, t.TargetEpochs)
 			}
-			s.record.Topics[t.name] = t.withIDs()
+			s.Record.Topics[t.Name] = t.WithIDs()
 		}
 	}
-	return s.save(ctx)
+	return s.Save(ctx)
 }
 
 // Enter puts the connector in service, with the record in [Connector.Cutover]. It also fails if only the files have the record then.
 func (c *Connector) Enter(ctx context.Context) error {
 	entering := *c
 	entering.entering = true
-	s, err := entering.read(ctx)
-	if err != nil || !s.record.Phase.InService() {
+	s, err := entering.Read(ctx)
+	if err != nil || !s.Record.Phase.InService() {
 		return err
 	}
-	if err := s.saveKnown(ctx); err != nil || s.stored != nil {
+	if err := s.SaveKnown(ctx); err != nil || s.Stored != nil {
 		return err
 	}
 	return s.Store.Denied()
 }
 
-// Record returns what is known about the connector. The record has no phase if nothing is known.
+// ReadRecord returns what is known about the connector. The record has no phase if nothing is known.
 // isOverruled says that a repair has found every record that the cutover's proof has missed.
-func (c *Connector) Record(ctx context.Context) (_ statetopic.Record, isOverruled bool, _ error) {
-	s, err := c.read(ctx)
+func (c *Connector) ReadRecord(ctx context.Context) (_ statetopic.Record, isOverruled bool, _ error) {
+	s, err := c.Read(ctx)
 	if err != nil {
 		return statetopic.Record{}, false, err
 	}
-	return s.record, s.progress.Overruled == s.record.Origin, nil
+	return s.Record, s.Progress.Overruled == s.Record.Origin, nil
 }
 
 // StoredPhase returns the phase of the connector's record in the store. It is empty if there is none, or if a server cannot be read.
@@ -188,11 +188,11 @@ func (c *Connector) StoredPhase(ctx context.Context) statetopic.Phase {
 	if c.Store == nil || c.Store.Refresh(ctx) != nil || !slices.Contains(c.Store.Connectors(), c.Name) {
 		return ""
 	}
-	s, err := c.read(ctx)
-	if err != nil || s.stored == nil {
+	s, err := c.Read(ctx)
+	if err != nil || s.Stored == nil {
 		return ""
 	}
-	return s.stored.Phase
+	return s.Stored.Phase
 }
 
 // holdWait limits how long Hold waits for an update.
@@ -216,8 +216,8 @@ func (c *Connector) Hold(ctx context.Context, phase statetopic.Phase, pauses boo
 	if !c.Store.Claimed(connector) {
 		return nil
 	}
-	c.logWait(ctx, "an update to end", holdWait)
-	err = c.poll(ctx, holdWait, func() (bool, error) {
+	c.LogWait(ctx, "an update to end", holdWait)
+	err = c.Poll(ctx, holdWait, func() (bool, error) {
 		err := c.Store.Refresh(ctx)
 		return !c.Store.Claimed(connector), err
 	})
@@ -228,11 +228,11 @@ func (c *Connector) Hold(ctx context.Context, phase statetopic.Phase, pauses boo
 }
 
 func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses bool) error {
-	s, err := c.read(ctx)
+	s, err := c.Read(ctx)
 	if err != nil {
 		return err
 	}
-	r := &s.record
+	r := &s.Record
 	if r.Phase == statetopic.Returned && phase == statetopic.Rollback { // a repeated rollback does not stop the old job
 		return nil
 	}
@@ -257,52 +257,52 @@ func (c *Connector) hold(ctx context.Context, phase statetopic.Phase, pauses boo
 	if pauses {
 		r.PausedAt = c.Now()
 	}
-	if phase != statetopic.Cutover && s.isStopped() && len(s.status.Tasks) == 0 {
-		if err := s.recordEnds(ctx, s.topics(s.live)); err != nil {
+	if phase != statetopic.Cutover && s.IsStopped() && len(s.Status.Tasks) == 0 {
+		if err := s.RecordEnds(ctx, s.Topics(s.Live)); err != nil {
 			return err
 		}
 	}
-	return s.save(ctx)
+	return s.Save(ctx)
 }
 
-// recordEnds records where the copy of each topic has stopped, unless the record has that.
-func (s *state) recordEnds(ctx context.Context, topics []*topic) error {
+// RecordEnds records where the copy of each topic has stopped, unless the record has that.
+func (s *Snapshot) RecordEnds(ctx context.Context, topics []*Topic) error {
 	if len(topics) == 0 {
 		return nil
 	}
-	stored, err := s.readOffsets(ctx)
+	stored, err := s.ReadOffsets(ctx)
 	if err != nil {
 		return err
 	}
-	ends, err := s.targetEnds(ctx, topics)
+	ends, err := s.TargetEnds(ctx, topics)
 	if err != nil {
 		return err
 	}
 	for _, t := range topics {
-		recorded, found := s.record.Topics[t.name]
+		recorded, found := s.Record.Topics[t.Name]
 		if !found {
-			recorded = t.withIDs()
+			recorded = t.WithIDs()
 		}
 		if recorded.Ends == nil {
 			recorded.Ends = map[int32]statetopic.Position{}
-			for _, p := range t.target.Partitions {
-				recorded.Ends[p] = statetopic.Position{Source: max(0, valueOf(stored[t.sourceOf(p)].Next())), Target: ends[t.targetOf(p)]}
+			for _, p := range t.TargetTopic.Partitions {
+				recorded.Ends[p] = statetopic.Position{Source: max(0, ValueOf(stored[t.SourceOf(p)].Next())), Target: ends[t.TargetOf(p)]}
 			}
 		}
-		s.record.Topics[t.name] = recorded
+		s.Record.Topics[t.Name] = recorded
 	}
 	return nil
 }
 
-// targetEnds returns the end offsets of the topics' targets, as far as those exist.
-func (s *state) targetEnds(ctx context.Context, topics []*topic) (map[offsetmap.TopicPartition]int64, error) {
-	ranges, err := kafkaread.Ranges(ctx, s.Target.Admin, targetNames(topics)...)
+// TargetEnds returns the end offsets of the topics' targets, as far as those exist.
+func (s *Snapshot) TargetEnds(ctx context.Context, topics []*Topic) (map[offsetmap.TopicPartition]int64, error) {
+	ranges, err := kafkaread.Ranges(ctx, s.Target.Admin, TargetNames(topics)...)
 	if err != nil {
 		return nil, fmt.Errorf("read the target's end offsets: %w", err)
 	}
 	ends := map[offsetmap.TopicPartition]int64{}
 	for tp, r := range ranges {
-		ends[tp] = valueOf(r.End)
+		ends[tp] = ValueOf(r.End)
 	}
 	return ends, nil
 }
@@ -322,7 +322,7 @@ func Paused(store *statetopic.Store, now time.Time) string {
 
 // RecordOf returns the record of the connector with a name and a config. It returns nil if the store has none that can be read.
 func RecordOf(store *statetopic.Store, name string, config connectrest.Config, version connectrest.Version) *statetopic.Record {
-	s := &state{Connector: &Connector{Name: name, Store: store}, version: version, live: config, selections: map[string]*selection{}}
+	s := &Snapshot{Connector: &Connector{Name: name, Store: store}, Version: version, Live: config}
 	r, _ := s.findStored() // the connector's own status reports the error
 	return r
 }
@@ -341,9 +341,10 @@ func InService(store *statetopic.Store, listed connectrest.ConnectorList, versio
 	return names
 }
 
-func isRedacted(value string) bool { return strings.Contains(value, offsetmap.SecretMark) }
+// IsRedacted reports whether a config value has had a secret removed.
+func IsRedacted(value string) bool { return strings.Contains(value, offsetmap.SecretMark) }
 
-// logWait logs a wait as the steps of a migration do.
-func (c *Connector) logWait(ctx context.Context, what string, limit time.Duration) {
+// LogWait logs a wait as the steps of a migration do.
+func (c *Connector) LogWait(ctx context.Context, what string, limit time.Duration) {
 	c.Log.InfoContext(ctx, "wait", "for", what, "duration", limit, "limit", true)
 }

@@ -3,31 +3,28 @@ package service
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 )
 
-// This file loads and saves the progress, and reports what is wrong with its store.
+// This file loads and saves the progress.
 
 // loadProgress returns the saved progress. A later one in the store replaces that of the
 // files, except for the faults that no comparison from its positions would find again.
-func (s *state) loadProgress() (statetopic.Progress, error) {
-	local, isCurrent, err := s.Files.Progress(s.record.Key, s.progressTime())
-	if u := s.unsaved(); u != nil {
+func (s *Snapshot) loadProgress() (statetopic.Progress, error) {
+	local, isCurrent, err := s.Files.Progress(s.Record.Key, s.progressTime())
+	if u := s.Unsaved(); u != nil {
 		local, isCurrent, err = u.Progress.Clone(), u.Replaces.Equal(s.progressTime()), nil
 	}
 	if isCurrent || err != nil || s.Store == nil {
 		return local, err
 	}
-	stored, err := s.Store.Progress(s.record.Key)
+	stored, err := s.Store.Progress(s.Record.Key)
 	for name, t := range local.Topics {
 		for partition, own := range t.Partitions {
 			at, found := stored.Topics[name].Partitions[partition]
-			if isSameCopy := found && stored.Topics[name].Epoch == t.Epoch && !isRepairedSince(own, at); isSameCopy && isSticky(own.Fault) {
+			if isSameCopy := found && stored.Topics[name].Epoch == t.Epoch && !isRepairedSince(own, at); isSameCopy && IsSticky(own.Fault) {
 				at.Fault = covering(*own.Fault, at.Fault)
 				stored.Topics[name].Partitions[partition] = at
 			}
@@ -36,57 +33,58 @@ func (s *state) loadProgress() (statetopic.Progress, error) {
 	return stored, err
 }
 
-func (s *state) unsaved() *statetopic.Unsaved {
+// Unsaved returns the progress that this process could not save, or nil.
+func (s *Snapshot) Unsaved() *statetopic.Unsaved {
 	if s.Store == nil {
 		return nil
 	}
-	return s.Store.Unsaved(s.record.Key)
+	return s.Store.Unsaved(s.Record.Key)
 }
 
 func isRepairedSince(before, now statetopic.PartitionProgress) bool {
 	return now.From != before.From || now.Repairs != before.Repairs
 }
 
-func (s *state) progressTime() time.Time {
+func (s *Snapshot) progressTime() time.Time {
 	if s.Store == nil {
 		return time.Time{}
 	}
-	return s.Store.ProgressTime(s.record.Key)
+	return s.Store.ProgressTime(s.Record.Key)
 }
 
-// saveProgress keeps the progress of the topics, and writes it to the store, or to the files if that is denied.
-func (s *state) saveProgress(ctx context.Context, topics []*topic) {
+// SaveProgress keeps the progress of the topics, and writes it to the store, or to the files if that is denied.
+func (s *Snapshot) SaveProgress(ctx context.Context, topics []*Topic) {
 	for _, t := range topics {
-		ids := t.withIDs()
-		t.progress.ID, t.progress.TargetID = ids.ID, ids.TargetID
-		s.progress.Topics[t.name] = t.progress
+		ids := t.WithIDs()
+		t.Progress.ID, t.Progress.TargetID = ids.ID, ids.TargetID
+		s.Progress.Topics[t.Name] = t.Progress
 	}
 	s.keepOthersWork(ctx)
-	s.loaded = s.progress.Clone()
-	err := errNoStore
+	s.loaded = s.Progress.Clone()
+	err := ErrNoStore
 	if s.Store != nil {
-		err = s.Store.SaveProgress(ctx, s.record.Key, s.progress)
+		err = s.Store.SaveProgress(ctx, s.Record.Key, s.Progress)
 	}
 	var unsaved *statetopic.Unsaved
 	if err != nil {
-		unsaved = &statetopic.Unsaved{Progress: s.progress.Clone(), Replaces: s.progressTime(), Err: err}
+		unsaved = &statetopic.Unsaved{Progress: s.Progress.Clone(), Replaces: s.progressTime(), Err: err}
 	}
 	if errors.Is(err, statetopic.ErrDenied) {
-		if err = s.Files.SaveProgress(s.record.Key, s.progressTime(), s.progress); err == nil {
+		if err = s.Files.SaveProgress(s.Record.Key, s.progressTime(), s.Progress); err == nil {
 			unsaved = nil
 		}
-	} else if err == nil && s.stored != nil {
+	} else if err == nil && s.Stored != nil {
 		s.Files.Remove()
 	}
 	if s.Store != nil {
-		s.Store.SetUnsaved(s.record.Key, unsaved)
+		s.Store.SetUnsaved(s.Record.Key, unsaved)
 	}
-	s.saveQuietly(ctx, err)
+	s.SaveQuietly(ctx, err)
 }
 
 // keepOthersWork takes over what other processes have saved since the progress was loaded: their
 // faults, their repairs, and the partitions that this one has not compared as far.
-func (s *state) keepOthersWork(ctx context.Context) {
+func (s *Snapshot) keepOthersWork(ctx context.Context) {
 	if s.Store == nil || s.Store.Refresh(ctx) != nil {
 		return
 	}
@@ -95,24 +93,24 @@ func (s *state) keepOthersWork(ctx context.Context) {
 		return
 	}
 	if !saved.Restarts.At.Equal(s.loaded.Restarts.At) {
-		s.progress.Restarts = saved.Restarts
+		s.Progress.Restarts = saved.Restarts
 	}
 	for name, theirs := range saved.Topics {
-		ours, loaded := s.progress.Topics[name], s.loaded.Topics[name]
+		ours, loaded := s.Progress.Topics[name], s.loaded.Topics[name]
 		if theirs.Epoch != ours.Epoch || ours.Partitions == nil {
 			if theirs.Epoch != loaded.Epoch {
-				s.progress.Topics[name] = theirs
+				s.Progress.Topics[name] = theirs
 			}
 			continue
 		}
 		ours.Reread = ours.Reread || theirs.Reread
-		s.progress.Topics[name] = ours
+		s.Progress.Topics[name] = ours
 		for partition, at := range theirs.Partitions {
 			was, wasKnown := loaded.Partitions[partition]
 			own, isOurs := ours.Partitions[partition]
 			hasNewFault := at.Fault != nil && (was.Fault == nil || at.Fault.First < was.Fault.First)
 			isRepaired := wasKnown && isRepairedSince(was, at)
-			if hasNewFault && !isRepaired && isSticky(own.Fault) {
+			if hasNewFault && !isRepaired && IsSticky(own.Fault) {
 				at.Fault = covering(*own.Fault, at.Fault)
 			}
 			isFurther := isOurs && own.Fault == nil && !isRepairedSince(own, at) && at.Verified > max(was.Verified, own.Verified)
@@ -123,31 +121,9 @@ func (s *state) keepOthersWork(ctx context.Context) {
 	}
 }
 
-// saveQuietly logs the error of a write that only saves work later. The status names a store that is denied.
-func (s *state) saveQuietly(ctx context.Context, err error) {
+// SaveQuietly logs the error of a write that only saves work later. The status names a store that is denied.
+func (s *Snapshot) SaveQuietly(ctx context.Context, err error) {
 	if err != nil && !errors.Is(err, statetopic.ErrDenied) && ctx.Err() == nil {
 		s.Log.WarnContext(ctx, "the progress of the comparison could not be saved", "connector", s.Name, "error", err)
-	}
-}
-
-// judgeStore adds the problems of the state topic, and says what cannot be known without it.
-func (s *state) judgeStore(ctx context.Context, f *Facts) {
-	if s.Store == nil {
-		return
-	}
-	if u := s.unsaved(); u != nil && (s.Files.Dir != "" || !errors.Is(u.Err, statetopic.ErrDenied)) {
-		f.Found.add(Unsaved, "the progress of the comparison cannot be saved, so no other process sees what it finds: %v", u.Err)
-	}
-	if s.Store.LosesRecords(ctx) {
-		seeds, _ := s.Target.Client.OptValue(kgo.SeedBrokers).([]string)
-		f.Found.add(Uncompacted, "retention will delete the records of the state topic, because it does not have cleanup.policy=compact: run "+
-			"'kafka-configs.sh --bootstrap-server %s --alter --topic %s --add-config cleanup.policy=compact'", strings.Join(seeds, ","), s.Store.Topic())
-	}
-	switch {
-	case s.stored != nil:
-	case s.Store.Denied() != nil:
-		f.Notes = append(f.Notes, "the brokers deny the state topic, so what comparisons in other directories have found is unknown")
-	default:
-		f.Notes = append(f.Notes, "the state topic does not have the connector yet, or has lost it, so what comparisons in other directories have found is unknown")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
@@ -17,46 +18,50 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A selection says which topics a config copies, and where to.
-type selection struct {
+// A Selection says which topics a config copies, and where to.
+type Selection struct {
 	policy    mm2config.Policy
-	hasPolicy bool
+	HasPolicy bool
 	// selector is nil if only Java can evaluate the config, as with a custom filter class.
 	selector *mm2config.Selector
-	// names are the topics that the config spells out. Every other topic that it selects has one of the prefixes.
-	names, prefixes []string
+	// Names are the topics that the config spells out. Every other topic that it selects has one of the prefixes.
+	Names, prefixes []string
 }
 
-func (s *state) selectionOf(config connectrest.Config) *selection {
+// SelectionOf returns which topics a config copies, and where to.
+func (s *Snapshot) SelectionOf(config connectrest.Config) *Selection {
 	key := fmt.Sprint(map[string]string(config))
 	if known := s.selections[key]; known != nil {
 		return known
 	}
-	sel := &selection{}
-	sel.names, sel.prefixes = mm2config.NamesAndPrefixes(cmp.Or(config["topics"], ".*"))
+	sel := &Selection{}
+	sel.Names, sel.prefixes = mm2config.NamesAndPrefixes(cmp.Or(config["topics"], ".*"))
 	if policy, err := mm2config.PolicyOfConfig(config); err == nil {
 		sel.policy = policy
-		sel.hasPolicy = true
-		sel.selector, _ = mm2config.NewSelector(mm2config.Settings{Config: config}, policy, s.version)
+		sel.HasPolicy = true
+		sel.selector, _ = mm2config.NewSelector(mm2config.Settings{Config: config}, policy, s.Version)
+	}
+	if s.selections == nil {
+		s.selections = map[string]*Selection{}
 	}
 	s.selections[key] = sel
 	return sel
 }
 
-// copies reports whether the config selects a topic. MirrorMaker 2 also copies heartbeats that it does not select.
-func (sel *selection) copies(topic string) bool {
+// Copies reports whether the config selects a topic. MirrorMaker 2 also copies heartbeats that it does not select.
+func (sel *Selection) Copies(topic string) bool {
 	if sel.selector == nil {
-		return slices.Contains(sel.names, topic)
+		return slices.Contains(sel.Names, topic)
 	}
 	return sel.mayMatch(topic) && sel.selector.Copies(topic) && !sel.isUnaskedHeartbeats(topic)
 }
 
-func (sel *selection) mayMatch(topic string) bool {
-	return slices.Contains(sel.names, topic) || slices.ContainsFunc(sel.prefixes, func(prefix string) bool { return strings.HasPrefix(topic, prefix) })
+func (sel *Selection) mayMatch(topic string) bool {
+	return slices.Contains(sel.Names, topic) || slices.ContainsFunc(sel.prefixes, func(prefix string) bool { return strings.HasPrefix(topic, prefix) })
 }
 
-func (sel *selection) isUnaskedHeartbeats(topic string) bool {
-	if !isHeartbeats(topic) || slices.Contains(sel.names, topic) {
+func (sel *Selection) isUnaskedHeartbeats(topic string) bool {
+	if !isHeartbeats(topic) || slices.Contains(sel.Names, topic) {
 		return false
 	}
 	return sel.selector == nil || !sel.selector.Include.Matches(topic)
@@ -66,52 +71,52 @@ func isHeartbeats(topic string) bool {
 	return topic == "heartbeats" || strings.HasSuffix(topic, ".heartbeats")
 }
 
-// target returns the name of a topic's copy, or "" if the config has a replication policy of its own.
-func (sel *selection) target(topic string) string {
-	if !sel.hasPolicy {
+// Target returns the name of a topic's copy, or "" if the config has a replication policy of its own.
+func (sel *Selection) Target(topic string) string {
+	if !sel.HasPolicy {
 		return ""
 	}
 	return sel.policy.Target(topic)
 }
 
 // writes reports whether a config copies a source topic to a target topic.
-func (s *state) writes(config connectrest.Config, source, target string) bool {
+func (s *Snapshot) writes(config connectrest.Config, source, target string) bool {
 	if config == nil {
 		return false
 	}
-	sel := s.selectionOf(config)
-	return sel.selector == nil || sel.copies(source) && sel.target(source) == target
+	sel := s.SelectionOf(config)
+	return sel.selector == nil || sel.Copies(source) && sel.Target(source) == target
 }
 
 // candidates returns the source's topics that a selection may match.
-func (s *state) candidates(sel *selection) []string {
-	names := sel.names
+func (s *Snapshot) candidates(sel *Selection) []string {
+	names := sel.Names
 	if len(sel.prefixes) > 0 {
-		names = slices.Collect(maps.Keys(s.source.Topics))
+		names = slices.Collect(maps.Keys(s.SourceCluster.Topics))
 	}
 	return collect.Without(names, func(name string) bool {
-		listed, exists := s.source.Topics[name]
+		listed, exists := s.SourceCluster.Topics[name]
 		return !exists || listed.Internal || !sel.mayMatch(name)
 	})
 }
 
-// selected returns the sorted source topics that a config selects. A topic that was copied stays among them after its deletion.
-func (s *state) selected(config connectrest.Config) []string {
-	sel := s.selectionOf(config)
-	names := slices.DeleteFunc(s.candidates(sel), func(name string) bool { return !sel.copies(name) })
+// Selected returns the sorted source topics that a config selects. A topic that was copied stays among them after its deletion.
+func (s *Snapshot) Selected(config connectrest.Config) []string {
+	sel := s.SelectionOf(config)
+	names := slices.DeleteFunc(s.candidates(sel), func(name string) bool { return !sel.Copies(name) })
 	for _, name := range s.observed.topics {
-		if _, exists := s.source.Topics[name]; exists && sel.selector == nil && !sel.isUnaskedHeartbeats(name) {
+		if _, exists := s.SourceCluster.Topics[name]; exists && sel.selector == nil && !sel.isUnaskedHeartbeats(name) {
 			names = append(names, name)
 		}
 	}
-	for name, recorded := range s.record.Topics {
-		mayBeCopied := sel.selector == nil && !recorded.Removed && !s.isWaived(checkid.ConnectorTopicRemoved, name)
-		if sel.copies(name) || mayBeCopied {
+	for name, recorded := range s.Record.Topics {
+		mayBeCopied := sel.selector == nil && !recorded.Removed && !s.IsWaived(checkid.ConnectorTopicRemoved, name)
+		if sel.Copies(name) || mayBeCopied {
 			names = append(names, name)
 		}
 	}
-	for name, progress := range s.progress.Topics {
-		if progress.Epoch == s.record.Origin && sel.copies(name) {
+	for name, progress := range s.Progress.Topics {
+		if progress.Epoch == s.Record.Origin && sel.Copies(name) {
 			names = append(names, name)
 		}
 	}
@@ -126,12 +131,12 @@ type observed struct {
 }
 
 // observe asks the workers which topics they copy, unless the config says that.
-func (s *state) observe(ctx context.Context) {
-	if !s.exists || s.selectionOf(s.live).selector != nil {
+func (s *Snapshot) observe(ctx context.Context) {
+	if !s.Exists || s.SelectionOf(s.Live).selector != nil {
 		return
 	}
 	o := &s.observed
-	if lister, can := s.Connect.(taskLister); can && s.tasks > 0 {
+	if lister, can := s.Connect.(TaskLister); can && s.Tasks > 0 {
 		var tasks []connectrest.TaskInfo
 		tasks, o.err = lister.Tasks(ctx, s.Name)
 		for partition := range TaskOfPartitions(tasks) {
@@ -139,19 +144,20 @@ func (s *state) observe(ctx context.Context) {
 		}
 	}
 	if len(o.topics) == 0 && o.err == nil {
-		var stored offsets
-		stored, o.err = s.readOffsets(ctx)
+		var stored Offsets
+		stored, o.err = s.ReadOffsets(ctx)
 		for tp := range stored {
 			o.topics = append(o.topics, tp.Topic)
 		}
 	}
 	o.topics = collect.SortedUnique(o.topics)
-	if !s.selectionOf(s.live).hasPolicy {
+	if !s.SelectionOf(s.Live).HasPolicy {
 		o.written, _ = s.Connect.ActiveTopics(ctx, s.Name) // each topic then has an unknown target
 	}
 }
 
-const unknownTarget = "only the workers can evaluate the connector's replication policy, and they show no single topic that it writes and whose name ends with this one's"
+// UnknownTarget says why the target of a topic is not known.
+const UnknownTarget = "only the workers can evaluate the connector's replication policy, and they show no single topic that it writes and whose name ends with this one's"
 
 // target returns the one written topic whose name ends with a source topic's, or "". A name belongs to the longest source topic with which it ends.
 func (o observed) target(topic string) string {
@@ -166,13 +172,13 @@ func (o observed) target(topic string) string {
 }
 
 // skipped returns the reason for each topic that matches the connector's topics, and that MirrorMaker 2 never copies.
-func (s *state) skipped() map[string]string {
-	sel, reasons := s.selectionOf(s.effective()), map[string]string{}
+func (s *Snapshot) skipped() map[string]string {
+	sel, reasons := s.SelectionOf(s.Effective()), map[string]string{}
 	if sel.selector == nil {
 		return nil
 	}
 	for _, name := range s.candidates(sel) {
-		if reason := sel.selector.Skips(name); reason != "" && !slices.Contains(s.record.Unwanted, name) {
+		if reason := sel.selector.Skips(name); reason != "" && !slices.Contains(s.Record.Unwanted, name) {
 			reasons[name] = fmt.Sprintf("topic %s matches the connector's topics, but is not copied: %s; "+
 				"move its producers to a topic with another name, or copy it with another tool, and then add it to the connector's topics.exclude", name, reason)
 		}
@@ -180,24 +186,43 @@ func (s *state) skipped() map[string]string {
 	return reasons
 }
 
-// uncovered returns the problems of the topics that should be copied, and that no comparison covers. A skipped topic is only a note while it is empty.
-func (s *state) uncovered(ctx context.Context) (found Problems, notes []string) {
-	config := s.effective()
-	sel := s.selectionOf(config)
+// An Omission describes topics that should be copied, and that no comparison covers.
+type Omission struct {
+	Cause  Cause
+	Detail string
+}
+
+// A Cause says why no comparison covers a topic.
+type Cause int
+
+// These are the causes. The first two concern a selection that only the workers can evaluate.
+const (
+	WorkersUnreachable Cause = iota + 1
+	NoTopicShown
+	SkippedTopic // MirrorMaker 2 never copies it
+)
+
+// Uncovered returns the topics that should be copied, and that no comparison covers. A skipped topic is only a note while it is empty.
+func (s *Snapshot) Uncovered(ctx context.Context) (found []Omission, notes []string) {
+	add := func(cause Cause, format string, args ...any) {
+		found = append(found, Omission{cause, fmt.Sprintf(format, args...)})
+	}
+	config := s.Effective()
+	sel := s.SelectionOf(config)
 	switch {
 	case s.observed.err != nil:
-		found.add(Unreadable, "only the workers can evaluate which topics connector %s selects, and they could not be asked: %v", s.Name, s.observed.err)
-	case sel.selector == nil && s.isActive() && len(s.selected(config)) == 0:
-		found.add(Unverifiable, "only the workers can evaluate which topics connector %s selects, and they show none that this login may describe", s.Name)
+		add(WorkersUnreachable, "only the workers can evaluate which topics connector %s selects, and they could not be asked: %v", s.Name, s.observed.err)
+	case sel.selector == nil && s.IsActive() && len(s.Selected(config)) == 0:
+		add(NoTopicShown, "only the workers can evaluate which topics connector %s selects, and they show none that this login may describe", s.Name)
 	}
 	reasons := s.skipped()
 	logs, err := kafkaread.Ranges(ctx, s.Source.Admin, collect.SortedKeys(reasons)...)
 	for name, reason := range collect.InOrder(reasons) {
 		hasRecords := func(partition int32) bool {
-			return valueOf(logs[offsetmap.TopicPartition{Topic: name, Partition: partition}].End) != 0
+			return ValueOf(logs[offsetmap.TopicPartition{Topic: name, Partition: partition}].End) != 0
 		}
-		if err != nil || slices.ContainsFunc(s.source.Topics[name].Partitions, hasRecords) {
-			found.add(NeverCopied, "%s", reason)
+		if err != nil || slices.ContainsFunc(s.SourceCluster.Topics[name].Partitions, hasRecords) {
+			add(SkippedTopic, "%s", reason)
 		} else {
 			notes = append(notes, reason)
 		}
@@ -205,15 +230,15 @@ func (s *state) uncovered(ctx context.Context) (found Problems, notes []string) 
 	return found, notes
 }
 
-// missing returns the topics that the config spells out, and that the source does not list.
-func (s *state) missing() []string {
-	config := s.effective()
-	sel := s.selectionOf(config)
-	return collect.Without(sel.names, func(name string) bool {
-		_, exists := s.source.Topics[name]
-		_, wasCopied := s.record.Topics[name]
+// Missing returns the topics that the config spells out, and that the source does not list.
+func (s *Snapshot) Missing() []string {
+	config := s.Effective()
+	sel := s.SelectionOf(config)
+	return collect.Without(sel.Names, func(name string) bool {
+		_, exists := s.SourceCluster.Topics[name]
+		_, wasCopied := s.Record.Topics[name]
 		isEntry := slices.Contains(mm2config.SplitList(strings.ReplaceAll(config["topics"], `\.`, ".")), name) // a pattern need not have all its matches
-		return exists || !sel.copies(name) || !wasCopied && !isEntry
+		return exists || !sel.Copies(name) || !wasCopied && !isEntry
 	})
 }
 
@@ -226,34 +251,37 @@ type Coverage struct {
 	Skipped, SkippedEmpty []string
 }
 
+// coverageTimeout limits [Connector.Coverage].
+const coverageTimeout = 30 * time.Second
+
 // Coverage returns the topics that the connector copies now. With an error, there may be others.
 func (c *Connector) Coverage(ctx context.Context) (Coverage, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*lagTimeout)
+	ctx, cancel := context.WithTimeout(ctx, coverageTimeout)
 	defer cancel()
-	s, err := c.read(ctx)
+	s, err := c.Read(ctx)
 	if err != nil {
 		return Coverage{}, err
 	}
-	out := Coverage{Source: s.source, Targets: map[string]string{}}
-	if !s.exists {
+	out := Coverage{Source: s.SourceCluster, Targets: map[string]string{}}
+	if !s.Exists {
 		return out, nil
 	}
-	for _, t := range s.topics(s.live) {
-		out.Targets[t.name] = t.Target
+	for _, t := range s.Topics(s.Live) {
+		out.Targets[t.Name] = t.Target
 	}
-	var found Problems
-	found, out.SkippedEmpty = s.uncovered(ctx)
+	var found []Omission
+	found, out.SkippedEmpty = s.Uncovered(ctx)
 	for _, p := range found {
-		if p.Kind == NeverCopied {
+		if p.Cause == SkippedTopic {
 			out.Skipped = append(out.Skipped, p.Detail)
 		}
 	}
-	stored, err := s.readOffsets(ctx)
+	stored, err := s.ReadOffsets(ctx)
 	var unlisted []string
 	for tp := range stored {
-		_, isListed := s.source.Topics[tp.Topic]
-		_, isRecorded := s.record.Topics[tp.Topic]
-		if sel := s.selectionOf(s.live); !isListed && !isRecorded && (sel.selector == nil || sel.copies(tp.Topic)) {
+		_, isListed := s.SourceCluster.Topics[tp.Topic]
+		_, isRecorded := s.Record.Topics[tp.Topic]
+		if sel := s.SelectionOf(s.Live); !isListed && !isRecorded && (sel.selector == nil || sel.Copies(tp.Topic)) {
 			unlisted = append(unlisted, tp.Topic)
 		}
 	}

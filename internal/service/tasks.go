@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -40,19 +41,19 @@ func FailureOf(status connectrest.Status, config connectrest.Config) string {
 // producerFix names the settings behind a failure of the producer, or returns "".
 func producerFix(failure string, config connectrest.Config) string {
 	switch {
-	case strings.Contains(failure, tooLarge):
+	case strings.Contains(failure, TooLarge):
 		return fmt.Sprintf(" Set %s and %s in the connector's config to twice the record's size. "+
 			"If the broker has refused the record, raise the target topic's max.message.bytes", mm2config.KeyRequestSize, mm2config.KeyBufferMemory)
-	case refusedBatch.MatchString(failure) && config[mm2config.KeyBatchSize] != "0":
-		return "; " + isolateRecord
+	case RefusedBatch.MatchString(failure) && config[mm2config.KeyBatchSize] != "0":
+		return "; " + IsolateRecord
 	case strings.Contains(failure, "ClusterAuthorizationException") && config[mm2config.KeyIdempotence] == "true":
 		return fmt.Sprintf(" Give the workers' login the Write ACL on the target topics. If it has that, set %s to false", mm2config.KeyIdempotence)
 	}
 	return ""
 }
 
-// A taskLister is a [Connect] that can list the configs of the tasks.
-type taskLister interface {
+// A TaskLister is a [Connect] that can list the configs of the tasks.
+type TaskLister interface {
 	Tasks(ctx context.Context, name string) ([]connectrest.TaskInfo, error)
 }
 
@@ -82,4 +83,41 @@ func TaskProblem(name string, status connectrest.Status, configured int) string 
 	default:
 		return ""
 	}
+}
+
+// TooLarge is the producer's exception for a record above any limit.
+const TooLarge = "RecordTooLargeException"
+
+// RefusedBatch matches the failures of the records in a batch that the broker has refused because of one of them.
+var RefusedBatch = regexp.MustCompile(`InvalidRecordException|InvalidTimestampException|part of a batch which had`)
+
+// IsolateRecord says how the valid records before that one are copied.
+const IsolateRecord = "the broker refuses a whole batch because of one record, such as one without a key in a compacted topic. " +
+	"To skip that record, set " + mm2config.KeyBatchSize + " to 0 without compression, and approve a repair, which copies the records before it. " +
+	"The next repair names it. Restore the settings afterwards"
+
+// Traces returns the stack traces of the failed tasks.
+func (s *Snapshot) Traces() string {
+	var all strings.Builder
+	for _, t := range s.Status.Tasks {
+		all.WriteString(t.Trace)
+	}
+	return all.String()
+}
+
+// FailsOnRecord reports whether a task has failed because of one record.
+func (s *Snapshot) FailsOnRecord() bool {
+	traces := s.Traces()
+	return strings.Contains(traces, TooLarge) || RefusedBatch.MatchString(traces)
+}
+
+// TaskOfPartitions returns the task of each source partition, by the partition's name.
+func TaskOfPartitions(tasks []connectrest.TaskInfo) map[string]int {
+	taskOf := map[string]int{}
+	for _, t := range tasks {
+		for _, partition := range mm2config.SplitList(t.Config["task.assigned.partitions"]) {
+			taskOf[partition] = t.ID.Task
+		}
+	}
+	return taskOf
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -115,7 +116,7 @@ func (r *Round) askSite(ctx context.Context, s *Session) (*site, error) {
 			at.down = append(at.down, err.Error())
 		}
 		at.logs = sync.OnceValue(func() *service.Logs {
-			return service.ReadLogs(ctx, at.store, service.Cluster{Admin: at.source.admin, Client: at.source.client}, service.Cluster{Admin: at.target.admin, Client: at.target.client}, at.listing())
+			return lag.ReadLogs(ctx, at.store, service.Cluster{Admin: at.source.admin, Client: at.source.client}, service.Cluster{Admin: at.target.admin, Client: at.target.client}, at.listing())
 		})
 		at.lost = sync.OnceValue(func() []string { return at.readLostWorkers(ctx, s.Connect.URLs) })
 		return at, errors.Join(at.source.refusal, at.target.refusal)

@@ -1,4 +1,4 @@
-package service
+package update
 
 import (
 	"context"
@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 )
 
 // This file tells the approver of an update which records it leaves uncopied, or copies twice.
@@ -16,36 +18,36 @@ func (u *updater) note(format string, args ...any) {
 
 // noteConsequences sets [Update.Notes].
 func (u *updater) noteConsequences(ctx context.Context) error {
-	topics := slices.DeleteFunc(u.topics(u.wanted), func(t *topic) bool { return t.isDeleted() || slices.Contains(u.Added, t.name) })
-	if len(u.Added) > 0 && u.record.Origin != "" {
+	topics := slices.DeleteFunc(u.Topics(u.wanted), func(t *service.Topic) bool { return t.IsDeleted() || slices.Contains(u.Added, t.Name) })
+	if len(u.Added) > 0 && u.Record.Origin != "" {
 		u.note("a rollback does not return %s to Flink", english.Few(u.Added))
 	}
 	switch {
 	case u.isNew:
-	case u.does(Delete) && u.isStopped():
+	case u.does(Delete) && u.IsStopped():
 		return u.noteWaiting(ctx, topics)
-	case u.does(Create) && slices.ContainsFunc(topics, func(t *topic) bool { return t.Ends == nil }):
+	case u.does(Create) && slices.ContainsFunc(topics, func(t *service.Topic) bool { return t.Ends == nil }):
 		u.note("if these workers have never had the connector, it continues after the last compared record, and duplicates any later copies. " +
 			"To move a connector exactly, first set connector.state to stopped on its old workers")
 	case u.does(Create):
 		u.note("the connector continues exactly where it was stopped")
 	case u.does(Start):
 		return u.noteEarlierOffsets(ctx, topics)
-	case u.needsOffsets && u.isActive():
+	case u.needsOffsets && u.IsActive():
 		u.note("the connector stops for a moment, so that the offsets of %s can be written", english.Few(u.Resumed))
 	}
 	return nil
 }
 
 // noteWaiting names the records that the end of a stopped copy leaves on the source.
-func (u *updater) noteWaiting(ctx context.Context, topics []*topic) error {
-	backlogs, err := u.backlogs(ctx, topics)
+func (u *updater) noteWaiting(ctx context.Context, topics []*service.Topic) error {
+	backlogs, err := verify.Backlogs(ctx, u.Snapshot, topics)
 	var total int64
 	var where english.ListBuilder
 	for _, b := range backlogs {
-		if waiting := valueOf(b.log.End) - b.next; waiting > 0 {
+		if waiting := service.ValueOf(b.Log.End) - b.Next; waiting > 0 {
 			total += waiting
-			where.Add("%s from offset %d", b.TopicPartition, b.next)
+			where.Add("%s from offset %d", b.TopicPartition, b.Next)
 		}
 	}
 	if total > 0 {
@@ -55,17 +57,17 @@ func (u *updater) noteWaiting(ctx context.Context, topics []*topic) error {
 }
 
 // noteEarlierOffsets is for a connector that was rewound by hand, or that returns to its earlier workers.
-func (u *updater) noteEarlierOffsets(ctx context.Context, topics []*topic) error {
-	stored, err := u.readOffsets(ctx)
+func (u *updater) noteEarlierOffsets(ctx context.Context, topics []*service.Topic) error {
+	stored, err := u.ReadOffsets(ctx)
 	var duplicates int64
 	for _, t := range topics {
 		for partition, stopped := range t.Ends {
-			if resumes := valueOf(stored[t.sourceOf(partition)].Next()); resumes >= 0 {
+			if resumes := service.ValueOf(stored[t.SourceOf(partition)].Next()); resumes >= 0 {
 				duplicates += max(0, stopped.Source-resumes)
 			}
 		}
 	}
-	if duplicates > 0 && u.record.Recreated {
+	if duplicates > 0 && u.Record.Recreated {
 		u.note("these workers have outdated offsets, which are replaced with those of the connector's stop")
 	} else if duplicates > 0 {
 		u.note("these workers have earlier offsets than the connector had at its stop, so it writes up to %s", english.Count(duplicates, "duplicate"))

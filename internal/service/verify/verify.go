@@ -1,4 +1,5 @@
-package service
+// Package verify compares the records that a running connector has copied with their originals, and saves its progress.
+package verify
 
 import (
 	"cmp"
@@ -15,12 +16,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// VerifyOptions configure [Connector.Verify].
-type VerifyOptions struct {
+// Options configure [Run].
+type Options struct {
 	// Within limits the comparison, including the wait for records that are not on the target yet.
 	Within time.Duration
 	// Longest limits how far a Round extends Within, after rounds that were too short to make progress.
@@ -42,18 +45,18 @@ type VerifyOptions struct {
 	Pace           *proof.Pace // may be nil
 	Progress       func(proof.Progress)
 
-	// offsetsOnly reads no records of a partition without a known fault.
-	offsetsOnly bool
+	// OffsetsOnly reads no records of a partition without a known fault.
+	OffsetsOnly bool
 	// repeats counts how often elections have made the pass start again.
 	repeats int
 }
 
-func (o VerifyOptions) rereads(t *topic) bool {
-	return o.FromStart || o.BeforeAdoption && t.isPartial()
+func (o Options) rereads(t *service.Topic) bool {
+	return o.FromStart || o.BeforeAdoption && isPartial(t)
 }
 
-// A Verification is the result of [Connector.Verify]. Its counts include those of earlier comparisons.
-type Verification struct {
+// A Result is the result of [Run]. Its counts include those of earlier comparisons.
+type Result struct {
 	proof.Report
 	Record statetopic.Record
 	// Idle says that the connector is stopped or deleted on purpose, or that its files turn the comparison off.
@@ -73,15 +76,15 @@ type Verification struct {
 }
 
 // Err returns nil unless the target lacks records, or some are not compared yet.
-func (v *Verification) Err() error {
+func (v *Result) Err() error {
 	var open strings.Builder
 	for _, p := range v.Partitions {
-		if !isComplete(p) {
+		if !IsComplete(p) {
 			fmt.Fprintf(&open, "\n  %s: %s: %s", p.Source, p.Outcome, p.Reason)
 		}
 	}
 	switch {
-	case slices.ContainsFunc(v.Partitions, isFault):
+	case slices.ContainsFunc(v.Partitions, IsFault):
 		return hint.Next(fmt.Errorf("%w:%s", outcome.ErrProofFailed, &open), "{run:update --dry-run --repair}")
 	case open.Len() > 0:
 		return fmt.Errorf("%w:%s", outcome.ErrNotProven, &open)
@@ -90,43 +93,28 @@ func (v *Verification) Err() error {
 	}
 }
 
-const (
-	// window is how many source records a comparison remembers. It is small, because each one reads them again.
-	window = 1 << 12
-	// quietPass ends a pass in which nothing arrives, so that Connect's offsets can show whether anything still will.
-	quietPass = 2 * time.Second
-	// passInterval is the time between two passes.
-	passInterval = time.Second
-	// mostRepeats limits how often elections make a pass start again. A partition then stays pending.
-	mostRepeats = 3
-	// longestPass limits a pass that should last for as long as it makes progress.
-	longestPass = 24 * time.Hour
-	// Only new records can show whether duplicates keep arriving. A comparison waits doubledPatience passes for each, and doubledWait in all.
-	doubledPatience, doubledWait = 5, 20 * time.Second
-)
-
-// Verify compares the records that are new since the last comparison, each topic by itself, and saves how far it has come.
+// Run compares the records that are new since the last comparison, each topic by itself, and saves how far it has come.
 // A source topic that was deleted is left out. The error says why nothing could be compared. It is
 // [outcome.ErrNotInService] if the files do not govern the connector.
-func (c *Connector) Verify(ctx context.Context, o VerifyOptions) (*Verification, error) {
-	s, err := c.read(ctx)
+func Run(ctx context.Context, c *service.Connector, o Options) (*Result, error) {
+	s, err := c.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if !s.isManaged() {
+	if !s.IsManaged() {
 		return nil, outcome.ErrNotInService
 	}
-	s.saveQuietly(ctx, s.saveKnown(ctx))
-	isIdle := !s.isActive() && s.phase() != statetopic.Running
-	if isIdle && !s.exists {
-		return &Verification{Idle: true}, nil
+	s.SaveQuietly(ctx, s.SaveKnown(ctx))
+	isIdle := !s.IsActive() && s.Phase() != statetopic.Running
+	if isIdle && !s.Exists {
+		return &Result{Idle: true}, nil
 	}
 	o.Committed = o.Committed || isIdle
-	o.offsetsOnly = c.Unverified && !o.FromStart
+	o.OffsetsOnly = c.Unverified && !o.FromStart
 	if o.Round {
-		o.Within = min(o.Within<<s.progress.Behind.Doublings, max(o.Within, o.Longest))
+		o.Within = min(o.Within<<s.Progress.Behind.Doublings, max(o.Within, o.Longest))
 	}
-	v, err := s.verify(ctx, o)
+	v, err := Verify(ctx, s, o)
 	if err != nil {
 		return nil, err
 	}
@@ -134,26 +122,27 @@ func (c *Connector) Verify(ctx context.Context, o VerifyOptions) (*Verification,
 	return v, nil
 }
 
-func (s *state) verify(ctx context.Context, o VerifyOptions) (*Verification, error) {
-	v, err := s.verifyWhile(ctx, o, 0)
+// Verify is [Run] for a connector that was read already.
+func Verify(ctx context.Context, s *service.Snapshot, o Options) (*Result, error) {
+	v, err := verifyWhile(ctx, s, o, 0)
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range s.allTopics() {
-		for partition := range collect.InOrder(t.progress.Partitions) {
-			if t.Removed && t.replacement() == "" {
-				v.Removed = append(v.Removed, t.verifiedReport(partition))
+	for _, t := range s.AllTopics() {
+		for partition := range collect.InOrder(t.Progress.Partitions) {
+			if t.Removed && t.Replacement() == "" {
+				v.Removed = append(v.Removed, verifiedReport(t, partition))
 			}
 		}
 	}
-	found, _ := s.uncovered(ctx)
+	found, _ := s.Uncovered(ctx)
 	for _, p := range found {
 		v.Uncovered = append(v.Uncovered, p.Detail)
 	}
 	if isWhole := v.Outcome == proof.Proven || v.Outcome == proof.NothingToCopy; isWhole && len(v.Uncovered) > 0 {
 		v.Outcome = proof.NotProven
 	}
-	if limit := s.record.MaxDuplicates; limit != nil && v.Total.Repeated > limit.Count && v.Count(proof.PartitionProven)+v.Count(proof.PartitionNothingToCopy) == len(v.Partitions) {
+	if limit := s.Record.MaxDuplicates; limit != nil && v.Total.Repeated > limit.Count && v.Count(proof.PartitionProven)+v.Count(proof.PartitionNothingToCopy) == len(v.Partitions) {
 		v.Outcome = TooManyRepeated
 	}
 	return v, nil
@@ -161,59 +150,59 @@ func (s *state) verify(ctx context.Context, o VerifyOptions) (*Verification, err
 
 // verifyWhile makes passes until every record has arrived, and it is known whether duplicates keep arriving.
 // patience is how many passes may still show that.
-func (s *state) verifyWhile(ctx context.Context, o VerifyOptions, patience int) (*Verification, error) {
+func verifyWhile(ctx context.Context, s *service.Snapshot, o Options, patience int) (*Result, error) {
 	deadline := time.Now().Add(o.Within)
-	g := s.awaitTransactions(ctx, o)
+	g := awaitTransactions(ctx, s, o)
 	for copied, arrived := int64(-1), time.Now(); ; {
-		topics := s.topics(s.effective())
-		within := max(time.Until(deadline), quietPass)
+		topics := s.Topics(s.Effective())
+		within := max(time.Until(deadline), service.QuietPass)
 		if o.Patient {
-			within = longestPass
+			within = service.LongestPass
 		}
-		v, err := s.compare(ctx, topics, g, o, within)
+		v, err := Compare(ctx, s, topics, g, o, within)
 		if err != nil {
 			return nil, err
 		}
 		o.FromStart, o.BeforeAdoption = false, false
 		waits := v.Count(proof.PartitionPending)+v.Count(proof.PartitionHidden) > 0
 		if patience--; v.mayBeDoubled {
-			patience = doubledPatience
+			patience = service.DoubledPatience
 		}
-		hasFault := slices.ContainsFunc(v.Partitions, isFault)
+		hasFault := slices.ContainsFunc(v.Partitions, IsFault)
 		isUnsure := len(g.writers) == 0 && (v.isDoubled || patience > 0)
 		if v.Total.Copied > copied {
 			copied, arrived = v.Total.Copied, time.Now()
 		}
 		isQuiet := o.Quiet > 0 && time.Since(arrived) >= o.Quiet
-		isOver := o.Round || o.offsetsOnly || isQuiet || time.Until(deadline) < passInterval || s.isIdle() || g.rereading || hasFault
+		isOver := o.Round || o.OffsetsOnly || isQuiet || time.Until(deadline) < service.PassInterval || s.IsIdle() || g.rereading || hasFault
 		isLast := isOver || !waits && !isUnsure
 		hasGivenUp := isLast && !o.Round
 		switch {
 		case o.Committed:
-		case o.offsetsOnly: // the last proof must not count again when the comparison is turned on
-			s.progress.Doubt = string(proof.NotProven)
+		case o.OffsetsOnly: // the last proof must not count again when the comparison is turned on
+			s.Progress.Doubt = string(proof.NotProven)
 		case !waits, hasGivenUp:
-			s.progress.Doubt = doubtOf(v.Report)
+			s.Progress.Doubt = doubtOf(v.Report)
 		}
 		if isLast {
-			s.noteBacklogs(ctx, pendingTopics(topics, v.Report))
+			lag.NoteBacklogs(ctx, s, pendingTopics(topics, v.Report))
 		}
-		s.saveProgress(ctx, topics)
+		s.SaveProgress(ctx, topics)
 		if isLast {
 			return v, nil
 		}
-		if err := s.Sleep(ctx, passInterval); err != nil {
+		if err := s.Sleep(ctx, service.PassInterval); err != nil {
 			return nil, err
 		}
 		if !waits {
-			g = newGoal(s.Now())
+			g = NewGoal(s.Now())
 		}
 		// The connector may have been stopped, or may have created a target partition.
-		again, err := s.read(ctx)
+		again, err := s.Read(ctx)
 		if err != nil {
 			return nil, err
 		}
-		s.target, s.exists, s.status = again.target, again.exists, again.status
+		s.TargetCluster, s.Exists, s.Status = again.TargetCluster, again.Exists, again.Status
 	}
 }
 
@@ -225,16 +214,16 @@ func doubtOf(r proof.Report) string {
 	return ""
 }
 
-func pendingTopics(topics []*topic, r proof.Report) []*topic {
+func pendingTopics(topics []*service.Topic, r proof.Report) []*service.Topic {
 	pending := map[string]bool{}
 	for _, p := range r.Partitions {
 		pending[p.Source.Topic] = pending[p.Source.Topic] || p.Outcome == proof.PartitionPending
 	}
-	return collect.Without(topics, func(t *topic) bool { return !pending[t.name] })
+	return collect.Without(topics, func(t *service.Topic) bool { return !pending[t.Name] })
 }
 
-// A goal is what the passes of one comparison share.
-type goal struct {
+// A Goal is what the passes of one comparison share.
+type Goal struct {
 	// at is a time before the source's end offsets were read.
 	at time.Time
 	// ends has the source offset up to which each partition is compared. A pass adds those that it lacks.
@@ -247,17 +236,18 @@ type goal struct {
 	rereading bool
 }
 
-func newGoal(now time.Time) *goal {
-	return &goal{at: now, ends: map[offsetmap.TopicPartition]int64{}, writers: map[string]string{}}
+// NewGoal returns the goal of a comparison that begins now.
+func NewGoal(now time.Time) *Goal {
+	return &Goal{at: now, ends: map[offsetmap.TopicPartition]int64{}, writers: map[string]string{}}
 }
 
 // awaitTransactions returns the goal of a comparison, after it has given the open transactions half of its time to end.
-func (s *state) awaitTransactions(ctx context.Context, o VerifyOptions) *goal {
-	g := newGoal(s.Now())
-	if o.Round || o.VisibleOnly || o.Committed || isolationOf(s.effective()) != offsetmap.ReadCommitted {
+func awaitTransactions(ctx context.Context, s *service.Snapshot, o Options) *Goal {
+	g := NewGoal(s.Now())
+	if o.Round || o.VisibleOnly || o.Committed || service.IsolationOf(s.Effective()) != offsetmap.ReadCommitted {
 		return g
 	}
-	logs, err := kafkaread.Ranges(ctx, s.Source.Admin, sourceNames(s.topics(s.effective()))...)
+	logs, err := kafkaread.Ranges(ctx, s.Source.Admin, service.SourceNames(s.Topics(s.Effective()))...)
 	if err != nil { // the pass reports it
 		return g
 	}
@@ -269,7 +259,7 @@ func (s *state) awaitTransactions(ctx context.Context, o VerifyOptions) *goal {
 	}
 	if len(g.hidden) > 0 {
 		wait := min(o.Within/2, cmp.Or(max(o.Quiet, 0), o.Within))
-		s.logWait(ctx, "the end of an open transaction in "+english.List(collect.KeysInOrder(g.hidden), 5), wait)
+		s.LogWait(ctx, "the end of an open transaction in "+english.List(collect.KeysInOrder(g.hidden), 5), wait)
 		proof.AwaitStable(ctx, s.Source.Admin, g.hidden, wait)
 	}
 	return g
@@ -316,3 +306,6 @@ func writeBack(ctx context.Context, log *slog.Logger, stores []*statetopic.Store
 		}
 	}
 }
+
+// TooManyRepeated is the outcome of a comparison that has found every record, and more duplicates than are allowed.
+const TooManyRepeated = "too-many-repeated"

@@ -1,4 +1,4 @@
-package service
+package verify
 
 import (
 	"context"
@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -22,14 +24,14 @@ const (
 // noteBehind records how many copies a pass has left uncompared for lack of time.
 func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []proof.PartitionReport) {
 	isUnread := func(r proof.PartitionReport) bool { return r.Outcome == proof.PartitionUnread }
-	isPartial := p.o.Committed || len(p.topics) < len(p.selected(p.effective()))
+	isPartial := p.o.Committed || len(p.topics) < len(p.Selected(p.Effective()))
 	isInconclusive := !p.isCutShort && slices.ContainsFunc(slices.Concat(reports, p.skipped), isUnread)
 	if isPartial || isInconclusive {
 		return
 	}
 	began := map[offsetmap.TopicPartition]int64{}
 	for _, one := range due {
-		began[one.Source] = valueOf(one.TargetEnd)
+		began[one.Source] = service.ValueOf(one.TargetEnd)
 		if one.From != nil {
 			began[one.Source] = one.From.Target
 		}
@@ -37,28 +39,28 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 	var now statetopic.Behind
 	var largest int64
 	isStuck, isThreatened, isOvertaken := false, false, false
-	byName := topicsByName(p.topics)
+	byName := TopicsByName(p.topics)
 	for _, r := range reports {
-		progress := byName[r.Source.Topic].progress
+		progress := byName[r.Source.Topic].Progress
 		at := progress.Partitions[r.Source.Partition]
 		source, target := p.source[r.Source], p.target[r.Target]
-		left := valueOf(target.Stable) - at.Target
+		left := service.ValueOf(target.Stable) - at.Target
 		if !p.isCutShort || r.Outcome != proof.PartitionPending || left <= 0 {
 			continue
 		}
 		now.Offsets += left
-		if wasRead := valueOf(r.TargetRead) != began[r.Source]; wasRead && left > largest {
+		if wasRead := service.ValueOf(r.TargetRead) != began[r.Source]; wasRead && left > largest {
 			largest, isStuck = left, at.Target == began[r.Source]
 		}
-		isOvertaken = isOvertaken || at.Verified < valueOf(source.Start)
+		isOvertaken = isOvertaken || at.Verified < service.ValueOf(source.Start)
 		since := max(at.Timestamp, progress.ProvenAt.UnixMilli())
 		sources, targets := p.settings(ctx)
-		isThreatened = isThreatened || p.isHalfExpired(sources[r.Source.Topic], source, at.Source, since) ||
-			p.isHalfExpired(targets[r.Target.Topic], target, at.Target, since)
+		isThreatened = isThreatened || lag.IsHalfExpired(p.Snapshot, sources[r.Source.Topic], source, at.Source, since) ||
+			lag.IsHalfExpired(p.Snapshot, targets[r.Target.Topic], target, at.Target, since)
 	}
-	before := p.progress.Behind
+	before := p.Progress.Behind
 	if now.Offsets == 0 {
-		p.progress.Behind = now
+		p.Progress.Behind = now
 		return
 	}
 	if !p.o.Round { // a person's comparison may have had little time
@@ -75,13 +77,5 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 	if isStuck {
 		now.Doublings = min(before.Doublings+1, MostDoublings)
 	}
-	p.progress.Behind = now
-}
-
-// isHalfExpired reports whether the record at an offset has used up half of its retention. Its timestamp may be 0.
-func (s *state) isHalfExpired(topic proof.Topic, log offsetmap.Range, offset, timestamp int64) bool {
-	start, end := valueOf(log.Start), valueOf(log.End)
-	byTime := topic.Retention > 0 && timestamp > 0 && s.Now().Sub(time.UnixMilli(timestamp)) > topic.Retention/2
-	bySize := topic.RetentionBytes > 0 && start > 0 && offset-start < end-offset
-	return byTime || bySize
+	p.Progress.Behind = now
 }

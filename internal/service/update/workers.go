@@ -1,4 +1,4 @@
-package service
+package update
 
 import (
 	"cmp"
@@ -19,6 +19,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -27,13 +30,13 @@ import (
 
 // This file sends an update's requests to the connector's owner, which is Connect or Strimzi, and waits for their effect.
 
-func (s *state) readResource(ctx context.Context) (*strimzi.Resource, error) {
+func readResource(ctx context.Context, s *service.Snapshot) (*strimzi.Resource, error) {
 	return strimzi.Read(ctx, s.Resource.API, s.Resource.Ref, s.Name)
 }
 
 // setResourceState gives the resource a state, unless it has it.
 func (u *updater) setResourceState(ctx context.Context, state string) error {
-	r, err := u.readResource(ctx)
+	r, err := readResource(ctx, u.Snapshot)
 	if err != nil || r.State == state {
 		return err
 	}
@@ -46,8 +49,8 @@ func (u *updater) create(ctx context.Context) error {
 	if _, err := u.Connect.CreateThenStop(ctx, request, connectrest.MirrorSourceIdle(u.wanted)); err != nil {
 		return err
 	}
-	u.exists = true
-	u.live = u.wanted
+	u.Exists = true
+	u.Live = u.wanted
 	return u.awaitStopped(ctx)
 }
 
@@ -56,7 +59,7 @@ func (u *updater) stop(ctx context.Context) (err error) {
 	switch {
 	case u.Resource != nil:
 		err = u.setResourceState(ctx, strimzi.Stopped)
-	case u.status.Connector.State != connectrest.StateStopped:
+	case u.Status.Connector.State != connectrest.StateStopped:
 		err = u.Connect.Stop(ctx, u.Name)
 	}
 	if err != nil {
@@ -68,7 +71,7 @@ func (u *updater) stop(ctx context.Context) (err error) {
 func (u *updater) awaitStopped(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, max(u.StopWait, u.StartWait))
 	defer cancel()
-	u.status, err = u.Connect.AwaitStopped(ctx, u.Name)
+	u.Status, err = u.Connect.AwaitStopped(ctx, u.Name)
 	return hint.Next(err, "{again}")
 }
 
@@ -81,13 +84,13 @@ func (u *updater) resume(ctx context.Context) error {
 
 // put gives the config to the connector, which keeps its state.
 func (u *updater) put(ctx context.Context, config connectrest.Config) error {
-	from := u.live
-	u.live = config // even a request that fails may take effect
+	from := u.Live
+	u.Live = config // even a request that fails may take effect
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
 	if u.Resource != nil {
-		r, err := u.readResource(ctx)
+		r, err := readResource(ctx, u.Snapshot)
 		if err != nil {
 			return err
 		}
@@ -111,14 +114,14 @@ func knownDifferences(shown, config connectrest.Config) []string {
 
 // awaitConfig waits until the workers report a config, and until a stopped connector has been restarted with it.
 func (u *updater) awaitConfig(ctx context.Context, config connectrest.Config) error {
-	err := u.poll(ctx, u.StartWait, func() (bool, error) {
+	err := u.Poll(ctx, u.StartWait, func() (bool, error) {
 		info, err := u.Connect.Connector(ctx, u.Name)
 		if err == nil && len(knownDifferences(info.Config, config)) == 0 {
 			return true, nil
 		}
 		return false, errors.Join(fmt.Errorf("%w: the workers do not report the new config of connector %s", outcome.ErrOutcomeUnknown, u.Name), err)
 	})
-	if err == nil && u.isStopped() {
+	if err == nil && u.IsStopped() {
 		return u.awaitStopped(ctx)
 	}
 	return err
@@ -132,8 +135,8 @@ func (u *updater) requestRestart(ctx context.Context) error {
 	if !can {
 		return errors.New("the Connect client has no method Restart")
 	}
-	u.progress.Restarts = statetopic.Restarts{Count: u.progress.Restarts.Count + 1, At: u.Now()}
-	u.saveProgress(ctx, nil)
+	u.Progress.Restarts = statetopic.Restarts{Count: u.Progress.Restarts.Count + 1, At: u.Now()}
+	u.SaveProgress(ctx, nil)
 	_, err := restarter.Restart(ctx, u.Name, connectrest.RestartRequest{IncludeTasks: true, OnlyFailed: true})
 	return err
 }
@@ -147,12 +150,12 @@ const (
 
 // restart restarts what has failed, and waits until it has run for a moment.
 func (u *updater) restart(ctx context.Context) error {
-	mayFailLater := u.failsOnRecord()
+	mayFailLater := u.FailsOnRecord()
 	if err := u.requestRestart(ctx); err != nil {
 		return err
 	}
 	var since time.Time
-	err := u.poll(ctx, min(restartWait, u.StartWait), func() (bool, error) {
+	err := u.Poll(ctx, min(restartWait, u.StartWait), func() (bool, error) {
 		_, err := u.checkTasks(ctx)
 		if err != nil {
 			return !since.IsZero(), err
@@ -169,7 +172,7 @@ func (u *updater) restart(ctx context.Context) error {
 		return err
 	}
 	err = restapi.WithText(outcome.ErrNoProgress, "the restart has not helped: "+err.Error())
-	if u.failsOnRecord() {
+	if u.FailsOnRecord() {
 		return hint.Next(err, findRecord)
 	}
 	return hint.Next(err, "{run:update --dry-run}, after you fix the cause")
@@ -181,7 +184,7 @@ var errNoTasks = errors.New("the connector has no tasks, so it could not list th
 // checkTasks returns an error unless all tasks have the config that was set, and are RUNNING. The old tasks keep
 // copying until the connector has listed the source's topics, so the status alone shows nothing.
 func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
-	lister, can := u.Connect.(taskLister)
+	lister, can := u.Connect.(service.TaskLister)
 	if !can {
 		return true, errors.New("the Connect client has no method Tasks")
 	}
@@ -189,26 +192,26 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	if u.status, err = u.Connect.Status(ctx, u.Name); err != nil {
+	if u.Status, err = u.Connect.Status(ctx, u.Name); err != nil {
 		return false, err
 	}
-	if failure := FailureOf(u.status, u.live); failure != "" {
+	if failure := service.FailureOf(u.Status, u.Live); failure != "" {
 		return true, errors.New(failure)
 	}
-	if state := u.status.Connector.State; state != connectrest.StateRunning {
+	if state := u.Status.Connector.State; state != connectrest.StateRunning {
 		return false, fmt.Errorf("connector %s is %s", u.Name, state)
 	}
-	if len(sourceNames(u.topics(u.live))) == 0 { // it has nothing to copy yet
+	if len(service.SourceNames(u.Topics(u.Live))) == 0 { // it has nothing to copy yet
 		return false, nil
 	}
 	if len(tasks) == 0 {
 		return false, errNoTasks
 	}
-	if problem := TaskProblem(u.Name, u.status, len(tasks)); problem != "" {
+	if problem := service.TaskProblem(u.Name, u.Status, len(tasks)); problem != "" {
 		return false, errors.New(problem)
 	}
 	isOld := func(t connectrest.TaskInfo) bool {
-		return slices.ContainsFunc(knownDifferences(t.Config, u.live), func(key string) bool {
+		return slices.ContainsFunc(knownDifferences(t.Config, u.Live), func(key string) bool {
 			mayHaveChanged := slices.Contains(u.Keys, key) || offsetmap.IsSecretSetting(key) // an interrupted update may have replaced a secret
 			return mayHaveChanged && !u.resolvesAlike(key, t.Config[key])
 		})
@@ -216,7 +219,7 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 	if slices.ContainsFunc(tasks, isOld) {
 		return false, errors.New("the tasks have not received the new config: check that the connector can list the source's topics, and that its operator is running")
 	}
-	u.taskOf = TaskOfPartitions(tasks)
+	u.taskOf = service.TaskOfPartitions(tasks)
 	return false, nil
 }
 
@@ -224,32 +227,21 @@ func (u *updater) checkTasks(ctx context.Context) (failed bool, _ error) {
 // Workers before 3.7.1 write no task configs then. With a wrong login, the connector would have given up its tasks within seconds.
 func (u *updater) resolvesAlike(key, old string) bool {
 	fixedIn, _ := connectrest.ParseVersion("3.7.1")
-	hasWaited := u.record.Pending == nil || u.Now().Sub(u.record.Pending.At) >= u.StartWait/2
-	hasProvider := mm2config.Reference(old) != "" || mm2config.Reference(u.live[key]) != ""
-	return u.version.Compare(fixedIn) < 0 && offsetmap.IsSecretSetting(key) && hasProvider && hasWaited
-}
-
-// TaskOfPartitions returns the task of each source partition, by the partition's name.
-func TaskOfPartitions(tasks []connectrest.TaskInfo) map[string]int {
-	taskOf := map[string]int{}
-	for _, t := range tasks {
-		for _, partition := range mm2config.SplitList(t.Config["task.assigned.partitions"]) {
-			taskOf[partition] = t.ID.Task
-		}
-	}
-	return taskOf
+	hasWaited := u.Record.Pending == nil || u.Now().Sub(u.Record.Pending.At) >= u.StartWait/2
+	hasProvider := mm2config.Reference(old) != "" || mm2config.Reference(u.Live[key]) != ""
+	return u.Version.Compare(fixedIn) < 0 && offsetmap.IsSecretSetting(key) && hasProvider && hasWaited
 }
 
 // awaitCopying waits until the tasks run with the config that was set, and no partition has stalled. The target must
 // grow twice, because a producer can stall after its first batch. failFast is false if a task had failed before.
 func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
-	u.logWait(ctx, "the tasks to copy", u.StartWait)
-	wasCopying := u.isActive() && u.tasks > 0
-	g := &growth{topics: u.topics(u.live), partitions: map[offsetmap.TopicPartition]*partitionGrowth{}}
+	u.LogWait(ctx, "the tasks to copy", u.StartWait)
+	wasCopying := u.IsActive() && u.Tasks > 0
+	g := &growth{topics: u.Topics(u.Live), partitions: map[offsetmap.TopicPartition]*partitionGrowth{}}
 	var runningSince, emptySince time.Time
 	// Old tasks with full buffers can take most of the wait to stop, so the new ones get a wait of their own.
 	began := u.Now()
-	return u.poll(ctx, 2*u.StartWait, func() (bool, error) {
+	return u.Poll(ctx, 2*u.StartWait, func() (bool, error) {
 		failed, err := u.checkTasks(ctx)
 		if !errors.Is(err, errNoTasks) || !wasCopying {
 			emptySince = time.Time{}
@@ -282,7 +274,7 @@ func (u *updater) awaitCopying(ctx context.Context, failFast bool) error {
 
 // growth says how the target of each source partition has grown.
 type growth struct {
-	topics     []*topic
+	topics     []*service.Topic
 	last       ranges
 	partitions map[offsetmap.TopicPartition]*partitionGrowth
 }
@@ -297,35 +289,35 @@ type partitionGrowth struct {
 // measureGrowth measures both clusters, and returns the request for the partitions that have waiting records and have not grown twice.
 // A task drains one partition at a time, so the request leaves out the partitions of a task that is copying a backlog.
 func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflight.DeliveryRequest, _ error) {
-	stored, err := u.readOffsets(ctx)
+	stored, err := u.ReadOffsets(ctx)
 	if err != nil {
 		return request, err
 	}
-	source, err := kafkaread.Ranges(ctx, u.Source.Admin, sourceNames(g.topics)...)
+	source, err := kafkaread.Ranges(ctx, u.Source.Admin, service.SourceNames(g.topics)...)
 	if err != nil {
 		return request, err
 	}
 	targets := map[string]string{}
 	for _, t := range g.topics {
-		targets[t.name] = t.Target
+		targets[t.Name] = t.Target
 	}
 	targetTopics := collect.SortedUnique(slices.Collect(maps.Values(targets)))
 	target, _ := kafkaread.Ranges(ctx, u.Target.Admin, targetTopics...) // the connector may have yet to create a topic
 	request = preflight.DeliveryRequest{
-		Isolation: isolationOf(u.live), TargetTopic: func(topic string) string { return targets[topic] },
-		SourceMayBeCompacted: compacted(ctx, u.Source, sourceNames(g.topics)), MayBeCompacted: compacted(ctx, u.Target, targetTopics),
+		Isolation: service.IsolationOf(u.Live), TargetTopic: func(topic string) string { return targets[topic] },
+		SourceMayBeCompacted: compacted(ctx, u.Source, service.SourceNames(g.topics)), MayBeCompacted: compacted(ctx, u.Target, targetTopics),
 		From: map[offsetmap.TopicPartition]offsetmap.NextOffset{}, Ranges: ranges{},
 	}
 	catchingUp := map[int]bool{} // by task
 	for _, t := range g.topics {
-		for _, partition := range t.source.Partitions {
-			tp := t.sourceOf(partition)
-			from, end := max(valueOf(stored[tp].Next()), valueOf(source[tp].Start)), u.readableEnd(source[tp])
+		for _, partition := range t.SourceTopic.Partitions {
+			tp := t.SourceOf(partition)
+			from, end := max(service.ValueOf(stored[tp].Next()), service.ValueOf(source[tp].Start)), verify.ReadableEnd(u.Snapshot, source[tp])
 			p := cmp.Or(g.partitions[tp], &partitionGrowth{from: from, backlog: end - from, backlogEnd: end})
 			g.partitions[tp] = p
-			grown, _ := target[t.targetOf(partition)].End.Sub(g.last[t.targetOf(partition)].End)
+			grown, _ := target[t.TargetOf(partition)].End.Sub(g.last[t.TargetOf(partition)].End)
 			if t.Shared { // only Connect's offsets show which records are the connector's
-				grown = valueOf(stored[tp].Next()) - p.from
+				grown = service.ValueOf(stored[tp].Next()) - p.from
 			}
 			p.from = from
 			if grown > 0 {
@@ -336,10 +328,10 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 			if task, assigned := u.taskOf[tp.String()]; assigned && p.times >= 2 && p.backlog > 0 && from < p.backlogEnd {
 				catchingUp[task] = true
 			}
-			if p.times < 2 && from < end && t.replacement() == "" {
-				request.From[tp] = next(from)
+			if p.times < 2 && from < end && t.Replacement() == "" {
+				request.From[tp] = service.Next(from)
 				request.Ranges[tp] = source[tp]
-				request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: next(end)})
+				request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: tp, Next: service.Next(end)})
 			}
 		}
 	}
@@ -367,12 +359,12 @@ func (u *updater) checkCopied(ctx context.Context, request preflight.DeliveryReq
 	if waiting.N == 0 {
 		return nil
 	}
-	return fmt.Errorf("records are waiting in %s, and are not copied: %s", &waiting, searchTheLog)
+	return fmt.Errorf("records are waiting in %s, and are not copied: %s", &waiting, judge.SearchTheLog)
 }
 
 // compacted returns a function that reports whether one of the topics may be compacted. It asks at its first call.
-func compacted(ctx context.Context, c Cluster, topics []string) func(topic string) bool {
-	settings := sync.OnceValue(func() map[string]proof.Topic { return c.describe(ctx, topics) })
+func compacted(ctx context.Context, c service.Cluster, topics []string) func(topic string) bool {
+	settings := sync.OnceValue(func() map[string]proof.Topic { return c.Describe(ctx, topics) })
 	return func(topic string) bool {
 		described, known := settings()[topic]
 		return !known || described.Compacted

@@ -1,10 +1,11 @@
-package service
+package judge
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -21,8 +22,8 @@ func healthy() Facts {
 }
 
 func TestJudge(t *testing.T) {
-	waiting := func(w Wait) func(*Copy) {
-		return func(c *Copy) { c.Lag.Waiting = map[Wait][]offsetmap.TopicPartition{w: {{Topic: "orders"}}} }
+	waiting := func(w lag.Wait) func(*Copy) {
+		return func(c *Copy) { c.Lag.Waiting = map[lag.Wait][]offsetmap.TopicPartition{w: {{Topic: "orders"}}} }
 	}
 	for _, tt := range []struct {
 		name       string
@@ -31,13 +32,13 @@ func TestJudge(t *testing.T) {
 		next, says string
 	}{
 		{"old event times", func(c *Copy) { c.Lag.Age = 24 * time.Hour }, stage.Proven, "", "found every record"},
-		{"a shrinking backlog", waiting(Shrinking), stage.Proven, "", "catching up in orders-0"},
-		{"a short transaction", waiting(InTransaction), stage.Proven, "", "wait for an open transaction"},
-		{"a transaction with an old timestamp", waiting(InOldTransaction), stage.Running, "watch", "may hang"},
-		{"a growing backlog", waiting(Growing), stage.Failed, "update --dry-run", "falls behind in orders-0"},
-		{"no progress", waiting(Stuck), stage.Failed, "watch", "are not copied"},
-		{"a hanging transaction", waiting(InHangingTransaction), stage.Failed, "watch", "find-hanging"},
-		{"half of the retention", waiting(NearRetention), stage.Failed, "watch", "half of the source's retention"},
+		{"a shrinking backlog", waiting(lag.Shrinking), stage.Proven, "", "catching up in orders-0"},
+		{"a short transaction", waiting(lag.InTransaction), stage.Proven, "", "wait for an open transaction"},
+		{"a transaction with an old timestamp", waiting(lag.InOldTransaction), stage.Running, "watch", "may hang"},
+		{"a growing backlog", waiting(lag.Growing), stage.Failed, "update --dry-run", "falls behind in orders-0"},
+		{"no progress", waiting(lag.Stuck), stage.Failed, "watch", "are not copied"},
+		{"a hanging transaction", waiting(lag.InHangingTransaction), stage.Failed, "watch", "find-hanging"},
+		{"half of the retention", waiting(lag.NearRetention), stage.Failed, "watch", "half of the source's retention"},
 		{"an unknown lag", func(c *Copy) { c.Lag.Unknown = "of a reason" }, stage.Proven, "", "is unknown, because of a reason"},
 		{"no comparison", func(c *Copy) { c.Verified = Verified{} }, stage.Running, "watch", "has been compared yet"},
 		{"an unknown target", func(c *Copy) { c.Verified.Unknown = "of a reason" }, stage.Failed, "watch", "cannot be verified"},

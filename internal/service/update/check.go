@@ -1,4 +1,4 @@
-package service
+package update
 
 import (
 	"cmp"
@@ -20,6 +20,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -97,7 +101,7 @@ func (u *updater) warn(ctx context.Context, reason string) {
 // checkPossible refuses an update that this process cannot carry out, or cannot judge.
 func (u *updater) checkPossible(ctx context.Context) error {
 	for _, c := range []struct{ side, is, was string }{
-		{"source", u.source.ClusterID, u.record.SourceCluster}, {"target", u.target.ClusterID, u.record.TargetCluster},
+		{"source", u.SourceCluster.ClusterID, u.Record.SourceCluster}, {"target", u.TargetCluster.ClusterID, u.Record.TargetCluster},
 	} {
 		if c.was != "" && c.is != c.was {
 			return hint.Blocked(restapi.WithText(outcome.ErrDrift, fmt.Sprintf("the %s client options connect to cluster %s instead of %s", c.side, c.is, c.was)))
@@ -107,13 +111,13 @@ func (u *updater) checkPossible(ctx context.Context) error {
 		return hint.Next(hint.Blockedf("{set:connector.start} is %s in the future, and the connector cannot wait for that time", at.Sub(u.Now()).Round(time.Second)),
 			"{run:update --dry-run}, after you have corrected the time or its zone, or when that time has come")
 	}
-	denied := errNoStore
+	denied := service.ErrNoStore
 	if u.Store != nil {
 		u.Store.CheckCreation(ctx)
 		denied = u.Store.Denied()
 	}
 	switch {
-	case u.record.Phase.InService() && u.record.Config == nil && !u.isNew:
+	case u.Record.Phase.InService() && u.Record.Config == nil && !u.isNew:
 		return preflight.Blocked([]offsetmap.Finding{blocking(checkid.ConnectorConfig, "", "neither the connector nor the migration has the plan's config, "+
 			"and the journal has only its digest: first update the connector with the plan's config")})
 	case u.Resource != nil && u.does(Create):
@@ -130,7 +134,7 @@ func (u *updater) checkPossible(ctx context.Context) error {
 		return needsStore("a repair", denied)
 	case u.does(CancelRollback):
 		return needsStore("canceling a rollback", denied)
-	case u.stored != nil:
+	case u.Stored != nil:
 		return needsStore("a connector in service", denied)
 	default:
 		return nil
@@ -138,13 +142,13 @@ func (u *updater) checkPossible(ctx context.Context) error {
 }
 
 // starting returns the topics whose copy begins or resumes with this update.
-func (u *updater) starting() []*topic {
+func (u *updater) starting() []*service.Topic {
 	if u.State != statetopic.Running {
 		return nil
 	}
-	return slices.DeleteFunc(u.topics(u.wanted), func(t *topic) bool {
+	return slices.DeleteFunc(u.Topics(u.wanted), func(t *service.Topic) bool {
 		isCopied := !u.does(Start) && !t.Removed
-		return isCopied || t.isDeleted()
+		return isCopied || t.IsDeleted()
 	})
 }
 
@@ -154,17 +158,17 @@ func (u *updater) checkNeedsNoRepair(ctx context.Context) error {
 		return nil
 	}
 	topics := u.starting()
-	if err := u.checkPositions(ctx, topics, u.readLogs(ctx, topics).ends); err != nil {
+	if err := verify.CheckPositions(ctx, u.Snapshot, topics, lag.Read(ctx, u.Connector, topics).Ends); err != nil {
 		return err
 	}
 	var reasons []string
 	for _, t := range topics {
-		if detail := t.replacement(); detail != "" {
+		if detail := t.Replacement(); detail != "" {
 			reasons = append(reasons, detail)
 		}
 	}
 	if u.does(Restart) {
-		topics = u.topics(u.wanted)
+		topics = u.Topics(u.wanted)
 	}
 	losses, err := u.expiredUnread(ctx, topics)
 	if err != nil {
@@ -174,9 +178,9 @@ func (u *updater) checkNeedsNoRepair(ctx context.Context) error {
 		reasons = append(reasons, l.String())
 	}
 	for _, t := range topics {
-		for partition, at := range collect.InOrder(t.progress.Partitions) {
-			if at.Fault != nil && at.Fault.Truncated && !u.does(Restart) && !t.isDeleted() {
-				reasons = append(reasons, DescribeFault(t.sourceOf(partition), *at.Fault))
+		for partition, at := range collect.InOrder(t.Progress.Partitions) {
+			if at.Fault != nil && at.Fault.Truncated && !u.does(Restart) && !t.IsDeleted() {
+				reasons = append(reasons, judge.DescribeFault(t.SourceOf(partition), *at.Fault))
 			}
 		}
 	}
@@ -201,7 +205,7 @@ func (u *updater) repairStep() hint.Step {
 
 // withConfig shows the connector as if it had another config, and reads no offsets.
 type withConfig struct {
-	Connect
+	service.Connect
 	config connectrest.Config
 }
 
@@ -234,9 +238,9 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		return nil, nil
 	}
 	probe := u.Probe
-	probe.Topics = sourceNames(u.topics(u.wanted))
+	probe.Topics = service.SourceNames(u.Topics(u.wanted))
 	probe.Connect = withConfig{u.Connect, u.wanted}
-	if !u.exists {
+	if !u.Exists {
 		probe.Connect, probe.Config, probe.Running = u.Connect, u.wanted, true
 	}
 	facts := probe.Survey(ctx)
@@ -250,12 +254,12 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 	}
 	if u.Resource != nil {
 		var fact offsetmap.Fact[preflight.ConnectorResource]
-		if r, err := u.readResource(ctx); err != nil {
+		if r, err := readResource(ctx, u.Snapshot); err != nil {
 			fact = offsetmap.NotKnown[preflight.ConnectorResource](err)
-		} else if err := r.ChangeConfig(u.live, u.wanted).Err(); err != nil {
+		} else if err := r.ChangeConfig(u.Live, u.wanted).Err(); err != nil {
 			return nil, hint.Blocked(err)
 		} else {
-			fact = offsetmap.Known(r.Facts(ctx, u.live))
+			fact = offsetmap.Known(r.Facts(ctx, u.Live))
 		}
 		facts.Resource = &fact
 	}
@@ -267,7 +271,7 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 	if u.isNew {
 		approved = u.After
 	}
-	question := preflight.Question{Attestations: offsetmap.Attestations{Isolation: offsetmap.Attest(isolationOf(approved), u.Name, "the approved config has it")}}
+	question := preflight.Question{Attestations: offsetmap.Attestations{Isolation: offsetmap.Attest(service.IsolationOf(approved), u.Name, "the approved config has it")}}
 	found := preflight.Judge(facts, question, u.Checks...).Findings
 	var earlier []offsetmap.Finding
 	if !u.isNew {
@@ -278,7 +282,7 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 	found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !u.concerns(f, earlier) })
 	for i, f := range found {
 		if f.Check == checkid.ConfigIsolation && !f.Unmade && !u.isNew { // there may be no old job
-			found[i].Detail = "the level decides which records are copied and verified, so it must stay " + string(isolationOf(approved))
+			found[i].Detail = "the level decides which records are copied and verified, so it must stay " + string(service.IsolationOf(approved))
 		}
 	}
 	return append(found, u.checkKeys(ctx, approved)...), ctx.Err()
@@ -287,9 +291,9 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 // warnOfConfig reports the faults of a config that no cutover has checked. Those that would block a change are only
 // warnings in an adoption, because the connector runs with them already.
 func (u *updater) warnOfConfig(ctx context.Context) {
-	for _, f := range preflight.Lint(u.wanted, preflight.LintOptions{Version: u.version, Mirror: true}) {
+	for _, f := range preflight.Lint(u.wanted, preflight.LintOptions{Version: u.Version, Mirror: true}) {
 		isFault := f.Severity == offsetmap.Warn || f.Severity == offsetmap.Block && !u.isNew
-		if isFault && !f.Unmade && !slices.Contains(u.Keys, f.Scope) && !u.isWaived(f.Check, f.Scope) {
+		if isFault && !f.Unmade && !slices.Contains(u.Keys, f.Scope) && !u.IsWaived(f.Check, f.Scope) {
 			u.warn(ctx, fmt.Sprintf("%s (%s)", f.Detail, f.Check))
 		}
 	}
@@ -312,7 +316,7 @@ func (u *updater) concerns(f offsetmap.Finding, earlier []offsetmap.Finding) boo
 	case checkid.ConnectorGitOps: // the tool's own change can be approved
 		return len(u.Keys) > 0 || u.does(Start)
 	case checkid.ConnectorResource: // an interrupted update may have patched it
-		return f.Scope != preflight.ResourceState && u.record.Pending == nil
+		return f.Scope != preflight.ResourceState && u.Record.Pending == nil
 	case checkid.TargetTopicMissing: // MirrorMaker 2 creates it, unless it is renamed
 		return begins && f.Acceptable == offsetmap.Never
 	case checkid.TargetMaxMessageBytes:
@@ -337,13 +341,13 @@ func readsFromStart(config connectrest.Config) bool {
 
 // checkKeys blocks the changes that would lose the connector's place, or move its records.
 func (u *updater) checkKeys(ctx context.Context, approved connectrest.Config) (found []offsetmap.Finding) {
-	wanted := u.selectionOf(u.wanted)
+	wanted := u.SelectionOf(u.wanted)
 	for _, name := range u.Resumed {
-		if was := u.record.Topics[name].Target; wanted.hasPolicy && wanted.target(name) != was {
+		if was := u.Record.Topics[name].Target; wanted.HasPolicy && wanted.Target(name) != was {
 			found = append(found, unsafe(name, "the topic continues where it was removed, so its target must stay %s", was))
 		}
 	}
-	kept := collect.Without(u.selected(approved), func(name string) bool { return slices.Contains(u.Removed, name) })
+	kept := collect.Without(u.Selected(approved), func(name string) bool { return slices.Contains(u.Removed, name) })
 	sameTargets := mm2config.KeepsTargets(slices.Values(kept), approved, u.wanted)
 	for _, key := range mm2config.ChangedKeys(approved, u.After) {
 		switch {
@@ -354,8 +358,8 @@ func (u *updater) checkKeys(ctx context.Context, approved connectrest.Config) (f
 		case strings.HasSuffix(key, resetKey) && !readsFromStart(u.wanted):
 			found = append(found, unsafe(key, "a partition that is added later would lose its first records: leave it at earliest"))
 		case key == mm2config.KeyTargetBootstrap && u.Probe.ResolveProducer != nil: // only the admin client uses it, so no other check does
-			if id, _ := u.Probe.ResolveProducer(ctx, connectrest.Config{mm2config.KeyProducerBootstrap: u.wanted[key]}); id != "" && id != u.target.ClusterID {
-				found = append(found, unsafe(key, "it points to cluster %s, but the target is %s", id, u.target.ClusterID))
+			if id, _ := u.Probe.ResolveProducer(ctx, connectrest.Config{mm2config.KeyProducerBootstrap: u.wanted[key]}); id != "" && id != u.TargetCluster.ClusterID {
+				found = append(found, unsafe(key, "it points to cluster %s, but the target is %s", id, u.TargetCluster.ClusterID))
 			}
 		}
 	}
@@ -364,8 +368,8 @@ func (u *updater) checkKeys(ctx context.Context, approved connectrest.Config) (f
 
 // checkAdded checks the topics that are copied for the first time.
 func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ error) {
-	for _, name := range u.selectionOf(u.wanted).names {
-		if _, exists := u.source.Topics[name]; !exists && len(u.Keys) > 0 || !exists && u.isNew {
+	for _, name := range u.SelectionOf(u.wanted).Names {
+		if _, exists := u.SourceCluster.Topics[name]; !exists && len(u.Keys) > 0 || !exists && u.isNew {
 			u.warn(ctx, "it lists topic "+name+", which the source does not have")
 		}
 	}
@@ -377,29 +381,29 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 	if len(u.Added) == 0 {
 		return found, nil
 	}
-	var topics []*topic
+	var topics []*service.Topic
 	for _, name := range u.Added {
-		topics = append(topics, u.topic(name, u.wanted))
+		topics = append(topics, u.Topic(name, u.wanted))
 	}
 	u.warnOfAborted(ctx, topics)
-	targets, err := kafkaread.Ranges(ctx, u.Target.Admin, targetNames(topics)...)
+	targets, err := kafkaread.Ranges(ctx, u.Target.Admin, service.TargetNames(topics)...)
 	if err != nil {
 		return nil, fmt.Errorf("read the target's offsets: %w", err)
 	}
-	var stored offsets
-	if u.exists && !u.isNew {
-		if stored, err = u.readOffsets(ctx); err != nil {
+	var stored service.Offsets
+	if u.Exists && !u.isNew {
+		if stored, err = u.ReadOffsets(ctx); err != nil {
 			return nil, err
 		}
 	}
 	var stale []string
 	for _, t := range topics {
-		alreadyCopied := u.exists && u.selectionOf(u.live).copies(t.name) // by hand, or by an interrupted update
-		for _, partition := range t.source.Partitions {
-			tp := t.sourceOf(partition)
+		alreadyCopied := u.Exists && u.SelectionOf(u.Live).Copies(t.Name) // by hand, or by an interrupted update
+		for _, partition := range t.SourceTopic.Partitions {
+			tp := t.SourceOf(partition)
 			switch {
 			case alreadyCopied, u.isNew && u.Start != earliest:
-			case valueOf(targets[t.targetOf(partition)].End) > 0:
+			case service.ValueOf(targets[t.TargetOf(partition)].End) > 0:
 				f := unsafe(tp.String(), "the target topic %s already has records, and a copy from the start would duplicate them", t.Target)
 				if u.isNew {
 					f.Detail += "; if a deleted connector of this name has copied them, set connector.start to latest, and it continues from Connect's offsets"
@@ -420,8 +424,8 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 const abortedSample = 1000
 
 // warnOfAborted warns if the connector would copy the aborted records of a new topic.
-func (u *updater) warnOfAborted(ctx context.Context, topics []*topic) {
-	if isolationOf(u.wanted) == offsetmap.ReadCommitted {
+func (u *updater) warnOfAborted(ctx context.Context, topics []*service.Topic) {
+	if service.IsolationOf(u.wanted) == offsetmap.ReadCommitted {
 		return
 	}
 	client, err := kafkaread.NewClient(u.Source.Options...)
@@ -431,7 +435,7 @@ func (u *updater) warnOfAborted(ctx context.Context, topics []*topic) {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	for name, topic := range collect.InOrder(peek.Open(ctx, client, kgo.ReadCommitted(), sourceNames(topics)...)) {
+	for name, topic := range collect.InOrder(peek.Open(ctx, client, kgo.ReadCommitted(), service.SourceNames(topics)...)) {
 		aborted := false
 		reading := kafkaread.Reading{Bytes: 1 << 20, Aborted: func(int64) { aborted = true }}
 		for _, log := range topic.Logs {
@@ -467,18 +471,18 @@ func (u *updater) checkRemoved(ctx context.Context) (found []offsetmap.Finding, 
 // checkWriters blocks the start of a copy whose target has another writer.
 func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, _ error) {
 	if u.State == statetopic.Running && u.does(Start, Restart, CancelRollback) {
-		for _, id := range u.runningJobs(ctx, true) {
+		for _, id := range judge.RunningJobs(ctx, u.Snapshot, true) {
 			found = append(found, waivable(checkid.FlinkNamesakeRunning, id, "the old job is running, and would write the same records as the connector: cancel it first"))
 		}
 	}
-	topics := slices.DeleteFunc(u.starting(), func(t *topic) bool { return t.Shared || t.target.Name == "" })
+	topics := slices.DeleteFunc(u.starting(), func(t *service.Topic) bool { return t.Shared || t.TargetTopic.Name == "" })
 	if len(topics) == 0 || len(found) > 0 {
 		return found, nil
 	}
-	var stored offsets
-	if u.exists {
+	var stored service.Offsets
+	if u.Exists {
 		var err error
-		if stored, err = u.readOffsets(ctx); err != nil {
+		if stored, err = u.ReadOffsets(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -486,7 +490,7 @@ func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, 
 	if err != nil {
 		return nil, err
 	}
-	before, err := u.targetEnds(ctx, topics)
+	before, err := u.TargetEnds(ctx, topics)
 	if err != nil {
 		return nil, err
 	}
@@ -494,27 +498,27 @@ func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, 
 	if err := u.Sleep(ctx, u.Observation); err != nil {
 		return nil, err
 	}
-	after, err := u.targetEnds(ctx, topics)
+	after, err := u.TargetEnds(ctx, topics)
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range topics {
 		var growing, sinceStop int64
-		for _, partition := range t.target.Partitions {
-			tp := t.targetOf(partition)
+		for _, partition := range t.TargetTopic.Partitions {
+			tp := t.TargetOf(partition)
 			growing += after[tp] - before[tp]
-			if end, recorded := t.Ends[partition]; recorded && t.replacement() == "" {
-				own := max(0, valueOf(stored[t.sourceOf(partition)].Next())-end.Source) // a person may have let the connector run
+			if end, recorded := t.Ends[partition]; recorded && t.Replacement() == "" {
+				own := max(0, service.ValueOf(stored[t.SourceOf(partition)].Next())-end.Source) // a person may have let the connector run
 				sinceStop += max(0, after[tp]-end.Target-own)
 			}
 		}
 		// A waiver with a count accepts what has happened, and not a writer that continues.
-		switch past := max(sinceStop, uncommitted[t.name]); {
-		case u.exists && u.isActive() && u.selectionOf(u.live).copies(t.name): // the connector itself writes there already
+		switch past := max(sinceStop, uncommitted[t.Name]); {
+		case u.Exists && u.IsActive() && u.SelectionOf(u.Live).Copies(t.Name): // the connector itself writes there already
 		case growing > 0:
 			found = append(found, waivable(checkid.TargetOtherWriters, t.Target,
 				"topic %s on the target is growing, although the connector does not copy to it: stop the other producer, which may be the old job", t.Target))
-		case past > 0 && !u.waivesWriters(t):
+		case past > 0 && !u.WaivesWriters(t):
 			found = append(found, waivable(checkid.TargetOtherWriters, fmt.Sprintf("%s:%d", t.Target, past),
 				"topic %s on the target has %s beyond the connector's last one: make sure that the producer, which may be the old job, has stopped",
 				t.Target, english.Count(past, "record")))
@@ -525,20 +529,20 @@ func (u *updater) checkWriters(ctx context.Context) (found []offsetmap.Finding, 
 
 // uncommittedCopies counts, by topic, the copies of records after Connect's offsets, where no end offsets were recorded
 // at the stop. A task commits when it stops, so another producer has written them, unless the task had crashed.
-func (u *updater) uncommittedCopies(ctx context.Context, topics []*topic, stored offsets) (map[string]int64, error) {
-	topics = slices.DeleteFunc(slices.Clone(topics), func(t *topic) bool { return t.Ends != nil || t.Removed || slices.Contains(u.Added, t.name) })
-	if len(topics) == 0 || !u.exists || u.record.Pending != nil {
+func (u *updater) uncommittedCopies(ctx context.Context, topics []*service.Topic, stored service.Offsets) (map[string]int64, error) {
+	topics = slices.DeleteFunc(slices.Clone(topics), func(t *service.Topic) bool { return t.Ends != nil || t.Removed || slices.Contains(u.Added, t.Name) })
+	if len(topics) == 0 || !u.Exists || u.Record.Pending != nil {
 		return nil, nil
 	}
-	if _, err := u.compare(ctx, topics, newGoal(u.Now()), VerifyOptions{Round: true}, repairWait); err != nil {
+	if _, err := verify.Compare(ctx, u.Snapshot, topics, verify.NewGoal(u.Now()), verify.Options{Round: true}, repairWait); err != nil {
 		return nil, err
 	}
 	counts := map[string]int64{}
 	for _, t := range topics {
-		for partition, p := range t.progress.Partitions {
-			tp := t.sourceOf(partition)
-			if committed := valueOf(stored[tp].Next()); committed >= 0 && p.Copied > 0 && t.replacement() == "" {
-				counts[t.name] += u.count(ctx, tp, committed, p.Source)
+		for partition, p := range t.Progress.Partitions {
+			tp := t.SourceOf(partition)
+			if committed := service.ValueOf(stored[tp].Next()); committed >= 0 && p.Copied > 0 && t.Replacement() == "" {
+				counts[t.Name] += verify.Count(ctx, u.Snapshot, tp, committed, p.Source)
 			}
 		}
 	}
@@ -547,9 +551,9 @@ func (u *updater) uncommittedCopies(ctx context.Context, topics []*topic, stored
 
 // faults returns a finding for each fault that will stay if the copy ends.
 func (u *updater) faults() (found []offsetmap.Finding) {
-	all := u.accountOf(u.topics(u.live)).Faults
+	all := verify.AccountOf(u.Snapshot, u.Topics(u.Live)).Faults
 	for _, tp := range collect.KeysInOrder(all) {
-		found = append(found, waivable(checkid.ConnectorRecordsLost, scopeOf(tp, all[tp].First),
+		found = append(found, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(tp, all[tp].First),
 			"%s; to repair it first, set connector.state back to running", all[tp].Detail))
 	}
 	return found

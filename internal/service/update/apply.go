@@ -1,4 +1,4 @@
-package service
+package update
 
 import (
 	"cmp"
@@ -19,11 +19,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// The values of [Connector.Start] that are no time.
+// The values of [service.Connector.Start] that are no time.
 const (
 	earliest = "earliest"
 	latest   = "latest"
@@ -39,7 +42,7 @@ func (u *updater) apply(ctx context.Context) error {
 		u.countDuplicates(ctx)
 		return nil
 	}
-	if u.record.Phase == statetopic.Returned { // it stays out of service
+	if u.Record.Phase == statetopic.Returned { // it stays out of service
 		err := u.stop(ctx)
 		u.Applied = err == nil
 		return err
@@ -53,7 +56,7 @@ func (u *updater) apply(ctx context.Context) error {
 		return err
 	}
 	// The tasks may copy for a moment, and then fail on the same record, so only a comparison shows whether the repair has worked.
-	repairsRecord := u.req.Repair && u.failsOnRecord()
+	repairsRecord := u.req.Repair && u.FailsOnRecord()
 	var err error
 	switch u.State {
 	case statetopic.Absent:
@@ -76,7 +79,7 @@ func (u *updater) apply(ctx context.Context) error {
 	if !u.isNew && (u.does(Start, Restart) || keepsCopying) {
 		u.countDuplicates(ctx)
 	} else if u.does(Stop) && u.State == statetopic.Stopped { // a later truncation shows only below a saved position
-		u.compareBriefly(ctx, VerifyOptions{Round: true, Committed: true}, repairWait)
+		u.compareBriefly(ctx, verify.Options{Round: true, Committed: true}, repairWait)
 	}
 	return nil
 }
@@ -84,25 +87,25 @@ func (u *updater) apply(ctx context.Context) error {
 // countDuplicates compares the topics for a moment after tasks have started. They copy their uncommitted
 // records again, which a status could not tell from another producer's.
 func (u *updater) countDuplicates(ctx context.Context) {
-	u.compareBriefly(ctx, VerifyOptions{Round: true}, quietPass)
+	u.compareBriefly(ctx, verify.Options{Round: true}, service.QuietPass)
 }
 
 // compareBriefly continues the comparisons that have begun.
-func (u *updater) compareBriefly(ctx context.Context, o VerifyOptions, within time.Duration) {
-	topics := slices.DeleteFunc(u.topics(u.live), func(t *topic) bool { return len(t.progress.Partitions)+len(t.Repaired) == 0 })
+func (u *updater) compareBriefly(ctx context.Context, o verify.Options, within time.Duration) {
+	topics := slices.DeleteFunc(u.Topics(u.Live), func(t *service.Topic) bool { return len(t.Progress.Partitions)+len(t.Repaired) == 0 })
 	if len(topics) == 0 || u.Unverified {
 		return
 	}
-	if _, err := u.compare(ctx, topics, newGoal(u.Now()), o, within); err == nil { // otherwise the next watch does it
-		u.saveProgress(ctx, topics)
+	if _, err := verify.Compare(ctx, u.Snapshot, topics, verify.NewGoal(u.Now()), o, within); err == nil { // otherwise the next watch does it
+		u.SaveProgress(ctx, topics)
 	}
 }
 
 // remember saves the record. It does without the store if that is denied and has never had the record.
 func (u *updater) remember(ctx context.Context) error {
-	u.record.ChangedAt = u.Now()
-	err := u.save(ctx)
-	if errors.Is(err, statetopic.ErrDenied) && u.stored == nil {
+	u.Record.ChangedAt = u.Now()
+	err := u.Save(ctx)
+	if errors.Is(err, statetopic.ErrDenied) && u.Stored == nil {
 		return nil
 	}
 	return err
@@ -110,19 +113,19 @@ func (u *updater) remember(ctx context.Context) error {
 
 // begin records the intent, with the start of each new topic.
 func (u *updater) begin(ctx context.Context) error {
-	r := &u.record
+	r := &u.Record
 	if u.Store != nil && u.Store.Denied() != nil {
 		u.Log.WarnContext(ctx, "without the state topic, a change by hand or a recreated topic is noticed only where the state directory is", "error", u.Store.Denied())
 	}
 	if u.does(Adopt) {
-		*r = statetopic.Record{Key: r.Key, Connector: u.Name, Config: u.live.Redacted(), Job: u.Job, MaxDuplicates: r.MaxDuplicates, Topics: map[string]statetopic.Topic{}}
-		for _, t := range u.topics(u.live) {
-			r.Topics[t.name] = t.withIDs()
+		*r = statetopic.Record{Key: r.Key, Connector: u.Name, Config: u.Live.Redacted(), Job: u.Job, MaxDuplicates: r.MaxDuplicates, Topics: map[string]statetopic.Topic{}}
+		for _, t := range u.Topics(u.Live) {
+			r.Topics[t.Name] = t.WithIDs()
 		}
 	}
-	for _, t := range u.topics(u.approved()) {
+	for _, t := range u.Topics(u.approved()) {
 		if !u.isNew {
-			r.Topics[t.name] = t.withIDs()
+			r.Topics[t.Name] = t.WithIDs()
 		}
 	}
 	if err := u.recordAdded(ctx); err != nil {
@@ -138,8 +141,8 @@ func (u *updater) begin(ctx context.Context) error {
 	r.Recreated = r.Recreated || u.does(Create) && !u.isNew
 	r.By = u.req.By
 	r.PausedAt = time.Time{}
-	r.SourceCluster = u.source.ClusterID
-	r.TargetCluster = u.target.ClusterID
+	r.SourceCluster = u.SourceCluster.ClusterID
+	r.TargetCluster = u.TargetCluster.ClusterID
 	hasOffsets := r.Pending != nil && r.Pending.HasOffsets
 	r.Pending = &statetopic.Pending{
 		Digest: u.Digest, At: u.Now(), Phase: u.State, Config: u.After, Before: u.Before,
@@ -150,13 +153,13 @@ func (u *updater) begin(ctx context.Context) error {
 
 // recordAdded records where the copy of each new topic begins. Until the update has finished, it counts as removed.
 func (u *updater) recordAdded(ctx context.Context) error {
-	var topics []*topic
+	var topics []*service.Topic
 	for _, name := range u.Added {
-		if _, recorded := u.record.Topics[name]; !recorded { // an interrupted update may have begun to copy it
-			topics = append(topics, u.topic(name, u.wanted))
+		if _, recorded := u.Record.Topics[name]; !recorded { // an interrupted update may have begun to copy it
+			topics = append(topics, u.Topic(name, u.wanted))
 		}
 	}
-	targets, err := u.targetEnds(ctx, topics)
+	targets, err := u.TargetEnds(ctx, topics)
 	if err != nil {
 		return err
 	}
@@ -164,32 +167,32 @@ func (u *updater) recordAdded(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	sourceEpochs, targetEpochs := u.Source.leaderEpochs(ctx, sourceNames(topics)), u.Target.leaderEpochs(ctx, targetNames(topics))
+	sourceEpochs, targetEpochs := verify.LeaderEpochs(ctx, u.Source, service.SourceNames(topics)), verify.LeaderEpochs(ctx, u.Target, service.TargetNames(topics))
 	for _, t := range topics {
-		recorded := statetopic.Topic{Target: t.Target, ID: t.source.ID, TargetID: t.target.ID, Epoch: u.Digest, Removed: !u.isNew}
-		if alreadyCopied := u.exists && u.selectionOf(u.live).copies(t.name); !alreadyCopied {
+		recorded := statetopic.Topic{Target: t.Target, ID: t.SourceTopic.ID, TargetID: t.TargetTopic.ID, Epoch: u.Digest, Removed: !u.isNew}
+		if alreadyCopied := u.Exists && u.SelectionOf(u.Live).Copies(t.Name); !alreadyCopied {
 			recorded.Start = map[int32]statetopic.Position{}
-			for _, partition := range t.source.Partitions {
-				recorded.Start[partition] = statetopic.Position{Source: starts[t.sourceOf(partition)], Target: targets[t.targetOf(partition)]}
+			for _, partition := range t.SourceTopic.Partitions {
+				recorded.Start[partition] = statetopic.Position{Source: starts[t.SourceOf(partition)], Target: targets[t.TargetOf(partition)]}
 			}
-			recorded.StartEpochs = withEpochs(recorded, sourceEpochs[t.name], targetEpochs[t.Target])
+			recorded.StartEpochs = service.WithEpochs(recorded, sourceEpochs[t.Name], targetEpochs[t.Target])
 		}
-		u.record.Topics[t.name] = recorded
+		u.Record.Topics[t.Name] = recorded
 	}
 	return nil
 }
 
 // firstOffsets returns the offset of the first record to copy in each partition of new topics.
-func (u *updater) firstOffsets(ctx context.Context, topics []*topic) (map[offsetmap.TopicPartition]int64, error) {
-	logs, err := kafkaread.Ranges(ctx, u.Source.Admin, sourceNames(topics)...)
+func (u *updater) firstOffsets(ctx context.Context, topics []*service.Topic) (map[offsetmap.TopicPartition]int64, error) {
+	logs, err := kafkaread.Ranges(ctx, u.Source.Admin, service.SourceNames(topics)...)
 	if err != nil {
 		return nil, fmt.Errorf("read the source's offsets: %w", err)
 	}
 	starts := map[offsetmap.TopicPartition]int64{}
 	for tp, log := range logs {
-		starts[tp] = valueOf(log.Start)
+		starts[tp] = service.ValueOf(log.Start)
 		if u.isNew && u.Start != earliest {
-			starts[tp] = u.readableEnd(log)
+			starts[tp] = verify.ReadableEnd(u.Snapshot, log)
 		}
 	}
 	if !u.isNew || u.Start == earliest || u.Start == latest || len(logs) == 0 {
@@ -217,28 +220,28 @@ func (u *updater) firstOffsets(ctx context.Context, topics []*topic) (map[offset
 // finish records that the servers match the files.
 func (u *updater) finish(ctx context.Context) error {
 	if target, err := kafkaread.Topics(ctx, u.Target.Admin); err == nil { // otherwise a comparison records the ids of new target topics
-		u.target = target
+		u.TargetCluster = target
 	}
 	if source, err := kafkaread.Topics(ctx, u.Source.Admin); err == nil { // an epoch that has ended before a new position would look like a truncation
-		u.source.LeaderEpochs = source.LeaderEpochs
+		u.SourceCluster.LeaderEpochs = source.LeaderEpochs
 	}
-	r := &u.record
-	selected := u.selected(u.wanted)
-	var idle []*topic
+	r := &u.Record
+	selected := u.Selected(u.wanted)
+	var idle []*service.Topic
 	for name, t := range r.Topics {
 		t.Removed = !slices.Contains(selected, name)
 		t.LeftBehind = t.LeftBehind && t.Removed
-		t.TargetID = u.topic(name, u.wanted).withIDs().TargetID
+		t.TargetID = u.Topic(name, u.wanted).WithIDs().TargetID
 		if hasCopiedSince := u.State == statetopic.Running || u.does(Stop); hasCopiedSince && !t.Removed {
 			t.Ends = nil
 		}
 		staysStopped := u.State == statetopic.Stopped && !u.isNew
-		if isRemovedNow := u.exists && slices.Contains(u.Removed, name); isRemovedNow || staysStopped {
-			idle = append(idle, u.topic(name, u.wanted))
+		if isRemovedNow := u.Exists && slices.Contains(u.Removed, name); isRemovedNow || staysStopped {
+			idle = append(idle, u.Topic(name, u.wanted))
 		}
 		r.Topics[name] = t
 	}
-	if err := u.recordEnds(ctx, idle); err != nil {
+	if err := u.RecordEnds(ctx, idle); err != nil {
 		return err
 	}
 	r.Phase = u.State
@@ -255,20 +258,20 @@ func (u *updater) finish(ctx context.Context) error {
 	}
 	u.Applied = true
 	if u.does(Adopt) && u.State == statetopic.Running {
-		_, err := u.verify(ctx, VerifyOptions{Round: true, offsetsOnly: u.Unverified}) // it fixes the offsets from which records are verified
-		u.saveQuietly(ctx, err)
+		_, err := verify.Verify(ctx, u.Snapshot, verify.Options{Round: true, OffsetsOnly: u.Unverified}) // it fixes the offsets from which records are verified
+		u.SaveQuietly(ctx, err)
 	}
 	return nil
 }
 
 // prepareStopped leaves the connector STOPPED, with the wanted config and offsets.
 func (u *updater) prepareStopped(ctx context.Context) error {
-	if u.exists {
+	if u.Exists {
 		if err := u.stop(ctx); err != nil {
 			return err
 		}
 	}
-	if !u.exists || u.hasIdleConfig() {
+	if !u.Exists || u.hasIdleConfig() {
 		if err := u.create(ctx); err != nil {
 			return err
 		}
@@ -284,19 +287,19 @@ func (u *updater) prepareStopped(ctx context.Context) error {
 
 // hasIdleConfig reports whether the creation of the connector on an early worker was interrupted.
 func (u *updater) hasIdleConfig() bool {
-	return maps.Equal(u.live, connectrest.MirrorSourceIdle(u.wanted)) && !maps.Equal(u.live, u.wanted)
+	return maps.Equal(u.Live, connectrest.MirrorSourceIdle(u.wanted)) && !maps.Equal(u.Live, u.wanted)
 }
 
 // run leaves the connector copying with the wanted config, or else with the old one.
 func (u *updater) run(ctx context.Context) error {
-	hadFailed := FailureOf(u.status, u.live) != ""
-	hadFailedOnRecord := u.failsOnRecord()
+	hadFailed := service.FailureOf(u.Status, u.Live) != ""
+	hadFailedOnRecord := u.FailsOnRecord()
 	changes := len(u.Keys) > 0 || u.wasInterrupted // that update may have replaced a secret
 	canRestore := changes && !u.does(Create) && !u.isNew
 	var cause error
 	idleSize := int64(-1) // of the target, if the connector was not copying
 	switch {
-	case !u.isActive() || len(u.Rewinds) > 0 || u.needsOffsets || u.hasIdleConfig():
+	case !u.IsActive() || len(u.Rewinds) > 0 || u.needsOffsets || u.hasIdleConfig():
 		if err := u.prepareStopped(ctx); err != nil {
 			return err
 		}
@@ -307,10 +310,10 @@ func (u *updater) run(ctx context.Context) error {
 		if err := u.resume(ctx); err != nil {
 			return err
 		}
-	case hadFailed && maps.Equal(u.live, u.wanted):
+	case hadFailed && maps.Equal(u.Live, u.wanted):
 		idleSize = u.targetSize(ctx)
 		cause = u.requestRestart(ctx)
-	case changes || !maps.Equal(u.live, u.wanted):
+	case changes || !maps.Equal(u.Live, u.wanted):
 		cause = u.put(ctx, u.wanted)
 		hadFailedOnRecord = hadFailedOnRecord && cause == nil
 	default:
@@ -322,7 +325,7 @@ func (u *updater) run(ctx context.Context) error {
 	if u.Idle && idleSize >= 0 && u.targetSize(ctx) > idleSize { // the backlog was copied before the first measurement
 		u.Idle, u.Copied = false, true
 	}
-	switch oldIsNoBetter := hadFailedOnRecord && u.failsOnRecord() && len(u.Added) == 0; {
+	switch oldIsNoBetter := hadFailedOnRecord && u.FailsOnRecord() && len(u.Added) == 0; {
 	case cause == nil:
 		return nil
 	case canRestore && !oldIsNoBetter:
@@ -334,10 +337,10 @@ func (u *updater) run(ctx context.Context) error {
 		return err
 	}
 	notCopying := restapi.WithText(outcome.ErrNoProgress, "the connector is updated, but it does not copy: "+cause.Error())
-	if u.failsOnRecord() {
+	if u.FailsOnRecord() {
 		return hint.Next(notCopying, findRecord)
 	}
-	if FailureOf(u.status, u.live) != "" {
+	if service.FailureOf(u.Status, u.Live) != "" {
 		return hint.Next(notCopying, "{run:update --dry-run}, to restart what has failed, after you fix the cause")
 	}
 	return hint.Next(notCopying, "{run:status}, after you fix the cause")
@@ -346,14 +349,14 @@ func (u *updater) run(ctx context.Context) error {
 // targetSize returns the sum of the end offsets of the target topics that have no other writer. A topic that cannot be read counts as empty.
 func (u *updater) targetSize(ctx context.Context) (size int64) {
 	var names []string
-	for _, t := range u.topics(u.wanted) {
+	for _, t := range u.Topics(u.wanted) {
 		if !t.Shared {
 			names = append(names, t.Target)
 		}
 	}
 	logs, _ := kafkaread.Ranges(ctx, u.Target.Admin, collect.SortedUnique(names)...) // the connector may have yet to create a topic
 	for _, log := range logs {
-		size += max(0, valueOf(log.End))
+		size += max(0, service.ValueOf(log.End))
 	}
 	return size
 }
@@ -367,21 +370,21 @@ func (u *updater) restore(ctx context.Context, cause error, hadFailed bool) erro
 		err = u.awaitConfig(ctx, old)
 	}
 	if err == nil {
-		_ = u.poll(ctx, u.StartWait, func() (bool, error) { // so that a status shows the restored tasks
+		_ = u.Poll(ctx, u.StartWait, func() (bool, error) { // so that a status shows the restored tasks
 			_, err := u.checkTasks(ctx)
 			return err == nil || hadFailed, nil
 		})
-		for name, t := range u.record.Topics {
+		for name, t := range u.Record.Topics {
 			if !t.Removed { // the new config may have copied some records
 				t.Ends = nil
 			}
-			u.record.Topics[name] = t
+			u.Record.Topics[name] = t
 		}
 		if u.does(CancelRollback) { // a new revision shows the journal that the rollback has ended
-			u.record.Revision = u.Digest
+			u.Record.Revision = u.Digest
 		}
-		u.record.Phase = statetopic.Running
-		u.record.Pending = nil
+		u.Record.Phase = statetopic.Running
+		u.Record.Pending = nil
 		err = u.remember(ctx)
 	}
 	if err != nil {
@@ -404,9 +407,9 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 		}
 	}
 	if u.does(Create) && !u.isNew { // other workers continue after the last copy that is known
-		u.compareBriefly(ctx, VerifyOptions{Round: true}, repairWait)
+		u.compareBriefly(ctx, verify.Options{Round: true}, repairWait)
 	}
-	stored, err := u.readOffsets(ctx)
+	stored, err := u.ReadOffsets(ctx)
 	if err != nil {
 		return err
 	}
@@ -415,15 +418,15 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 			return err
 		}
 	}
-	topics := u.topics(u.wanted)
+	topics := u.Topics(u.wanted)
 	first := map[offsetmap.TopicPartition]int64{}
 	for _, t := range topics {
-		for _, partition := range t.source.Partitions {
-			tp := t.sourceOf(partition)
-			hasOwnStart := u.isNew || u.does(Create) && slices.Contains(u.Added, t.name)
-			isOutdated := u.record.Recreated && valueOf(stored[tp].Next()) < t.Ends[partition].Source
+		for _, partition := range t.SourceTopic.Partitions {
+			tp := t.SourceOf(partition)
+			hasOwnStart := u.isNew || u.does(Create) && slices.Contains(u.Added, t.Name)
+			isOutdated := u.Record.Recreated && service.ValueOf(stored[tp].Next()) < t.Ends[partition].Source
 			isLost := stored[tp].IsNone() || isOutdated
-			if needed := t.resumesAt(partition); hasOwnStart && needed >= 0 || isLost && needed > 0 {
+			if needed := t.ResumesAt(partition); hasOwnStart && needed >= 0 || isLost && needed > 0 {
 				first[tp] = needed
 			}
 		}
@@ -433,12 +436,12 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 	}
 	writes := map[offsetmap.TopicPartition]offsetmap.Write{}
 	for tp, offset := range first {
-		if writes[tp], err = next(offset).Write(); err != nil {
+		if writes[tp], err = service.Next(offset).Write(); err != nil {
 			return err
 		}
 	}
 	if len(writes) > 0 {
-		entries, err := u.encodeOffsets(writes)
+		entries, err := u.EncodeOffsets(writes)
 		if err != nil {
 			return err
 		}
@@ -449,12 +452,12 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 	if err := u.recordRewinds(ctx, topics, stored); err != nil {
 		return err
 	}
-	u.record.Pending.Creates, u.record.Pending.HasOffsets = false, false
+	u.Record.Pending.Creates, u.Record.Pending.HasOffsets = false, false
 	if !u.does(Create) || u.State != statetopic.Running {
 		return nil
 	}
 	// Connect shows no offsets of a deleted connector, so the checks could not see them.
-	losses, err := u.expiredUnread(ctx, u.topics(u.wanted))
+	losses, err := u.expiredUnread(ctx, u.Topics(u.wanted))
 	if err != nil || len(losses) == 0 {
 		return err
 	}
@@ -468,17 +471,15 @@ func (u *updater) writeOffsets(ctx context.Context) error {
 	return u.needsRepair(reasons)
 }
 
-const earlierOffsets = "Connect has the offsets of an earlier connector of this name, whose record in the state topic may be lost"
-
 // continueEarlierCopy moves the start of a new copy to the offsets that Connect has kept under its name, so that it neither skips nor
 // duplicates records. The copy may only seem new, because its record was lost, so only a person may start it then.
-func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) error {
+func (u *updater) continueEarlierCopy(ctx context.Context, stored service.Offsets) error {
 	needsPerson := false
 	for _, tp := range collect.KeysInOrder(stored) {
-		t := u.record.Topics[tp.Topic]
+		t := u.Record.Topics[tp.Topic]
 		start, planned := t.Start[tp.Partition]
-		kept := valueOf(stored[tp].Next())
-		if isOwn := kept == start.Source && !u.does(Create) && !u.record.Pending.HasOffsets; !planned || t.Removed || kept < 0 || isOwn {
+		kept := service.ValueOf(stored[tp].Next())
+		if isOwn := kept == start.Source && !u.does(Create) && !u.Record.Pending.HasOffsets; !planned || t.Removed || kept < 0 || isOwn {
 			continue
 		}
 		needsPerson = u.req.Unattended
@@ -489,13 +490,13 @@ func (u *updater) continueEarlierCopy(ctx context.Context, stored offsets) error
 			t.Start[tp.Partition] = statetopic.Position{Source: kept, Target: start.Target}
 		}
 		t.Adopted = t.Adopted || hasCopies
-		u.record.Topics[tp.Topic] = t
+		u.Record.Topics[tp.Topic] = t
 	}
 	if !needsPerson {
 		return nil
 	}
-	u.record.Pending.HasOffsets = true
-	u.needsPerson = earlierOffsets
+	u.Record.Pending.HasOffsets = true
+	u.needsPerson = judge.EarlierOffsets
 	return errors.Join(u.approve(), u.remember(ctx))
 }
 
@@ -505,24 +506,24 @@ func (u *updater) awaitLateCommits(ctx context.Context) error {
 	if err := u.Sleep(ctx, u.FlushTimeout); err != nil {
 		return err
 	}
-	_, err := u.Connect.AwaitStableOffsets(ctx, u.Name, 200*time.Millisecond, offsetsTimeout)
+	_, err := u.Connect.AwaitStableOffsets(ctx, u.Name, 200*time.Millisecond, service.OffsetsTimeout)
 	return err
 }
 
 // recordRewinds makes the rewinds the new starts of their partitions. That also voids their faults.
-func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored offsets) error {
+func (u *updater) recordRewinds(ctx context.Context, topics []*service.Topic, stored service.Offsets) error {
 	if len(u.Rewinds) == 0 {
 		return nil
 	}
-	ends, err := u.targetEnds(ctx, topics)
+	ends, err := u.TargetEnds(ctx, topics)
 	if err != nil {
 		return err
 	}
-	targetEpochs := u.Target.leaderEpochs(ctx, targetNames(topics))
+	targetEpochs := verify.LeaderEpochs(ctx, u.Target, service.TargetNames(topics))
 	for _, t := range topics {
-		recorded := t.withIDs()
-		if t.replacement() != "" {
-			recorded.ID, recorded.TargetID = t.source.ID, t.target.ID
+		recorded := t.WithIDs()
+		if t.Replacement() != "" {
+			recorded.ID, recorded.TargetID = t.SourceTopic.ID, t.TargetTopic.ID
 			recorded.Epoch = u.Digest
 			recorded.Adopted = false
 			recorded.Start, recorded.StartEpochs = nil, nil
@@ -533,18 +534,18 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 		recorded.Repaired = map[int32]statetopic.Repaired{}
 		maps.Copy(recorded.Repaired, t.Repaired)
 		for _, r := range u.Rewinds {
-			if r.Topic != t.name {
+			if r.Topic != t.Name {
 				continue
 			}
 			if recorded.Start == nil {
 				recorded.Start = map[int32]statetopic.Position{}
 			}
-			start := statetopic.Position{Source: r.To, Target: ends[t.targetOf(r.Partition)]}
-			repaired := t.repaired(r.Partition, start)
+			start := statetopic.Position{Source: r.To, Target: ends[t.TargetOf(r.Partition)]}
+			repaired := repaired(t, r.Partition, start)
 			skipped := slices.Concat(repaired.Skipped, r.Skipped)
 			slices.Sort(skipped)
 			skipped = slices.Compact(skipped)
-			u.record.Lost += int64(len(skipped) - len(repaired.Skipped))
+			u.Record.Lost += int64(len(skipped) - len(repaired.Skipped))
 			repaired.Skipped = skipped
 			repaired.Lost += r.Lost
 			recorded.Repaired[r.Partition] = repaired
@@ -554,31 +555,31 @@ func (u *updater) recordRewinds(ctx context.Context, topics []*topic, stored off
 				recorded.Ends[r.Partition] = start
 			}
 		}
-		recorded.StartEpochs = withEpochs(recorded, t.sourceEpochs, targetEpochs[t.Target]) // the source offsets were chosen earlier
-		u.record.Topics[t.name] = recorded
+		recorded.StartEpochs = service.WithEpochs(recorded, t.SourceEpochs, targetEpochs[t.Target]) // the source offsets were chosen earlier
+		u.Record.Topics[t.Name] = recorded
 	}
-	u.record.RepairedAt = u.Now()
+	u.Record.RepairedAt = u.Now()
 	for _, r := range u.Rewinds {
-		u.record.Lost += r.Lost
-		u.record.Rewound += max(r.Duplicates, valueOf(stored[r.TopicPartition].Next())-r.To)
+		u.Record.Lost += r.Lost
+		u.Record.Rewound += max(r.Duplicates, service.ValueOf(stored[r.TopicPartition].Next())-r.To)
 	}
 	return nil
 }
 
 // repaired returns what is kept of a partition that is copied again from a start.
-func (t *topic) repaired(partition int32, start statetopic.Position) statetopic.Repaired {
-	kept := statetopic.Repaired{Count: t.Repaired[partition].Count + 1, Duplicates: t.duplicates(partition)}
-	if t.replacement() != "" {
+func repaired(t *service.Topic, partition int32, start statetopic.Position) statetopic.Repaired {
+	kept := statetopic.Repaired{Count: t.Repaired[partition].Count + 1, Duplicates: t.Duplicates(partition)}
+	if t.Replacement() != "" {
 		kept.Began = &start
 		return kept
 	}
 	kept.Skipped, kept.Lost = t.Repaired[partition].Skipped, t.Repaired[partition].Lost
-	kept.SourceGaps = t.Repaired[partition].SourceGaps || t.progress.Partitions[partition].SourceGaps
-	kept.FirstCopy = cmp.Or(t.Repaired[partition].FirstCopy, t.progress.Partitions[partition].FirstCopy)
-	if began, known := t.began(partition); known {
+	kept.SourceGaps = t.Repaired[partition].SourceGaps || t.Progress.Partitions[partition].SourceGaps
+	kept.FirstCopy = cmp.Or(t.Repaired[partition].FirstCopy, t.Progress.Partitions[partition].FirstCopy)
+	if began, known := t.Began(partition); known {
 		kept.Began = &statetopic.Position{Source: min(began.Source, start.Source), Target: min(began.Target, start.Target)}
-	} else if _, wasCompared := t.position(partition); wasCompared {
-		kept.FirstCopy = new(t.firstCompared(partition))
+	} else if _, wasCompared := t.Position(partition); wasCompared {
+		kept.FirstCopy = new(t.FirstCompared(partition))
 	}
 	return kept
 }
@@ -588,11 +589,11 @@ const proofWait = 10 * time.Minute
 
 // proveRepair compares the topics after a repair.
 func (u *updater) proveRepair(ctx context.Context) (err error) {
-	u.logWait(ctx, "the copy to catch up", proofWait)
-	if u.Verification, err = u.verify(ctx, VerifyOptions{Within: proofWait}); err != nil {
+	u.LogWait(ctx, "the copy to catch up", proofWait)
+	if u.Verification, err = verify.Verify(ctx, u.Snapshot, verify.Options{Within: proofWait}); err != nil {
 		return fmt.Errorf("the repair was applied, but the copy could not be compared: %w", err)
 	}
-	if u.failsOnRecord() {
+	if u.FailsOnRecord() {
 		return hint.Next(u.Verification.Err(), findRecord)
 	}
 	return u.Verification.Err()
@@ -600,36 +601,37 @@ func (u *updater) proveRepair(ctx context.Context) (err error) {
 
 // verifyLast refuses to end a copy that should be running before the target has the records that the source has now.
 func (u *updater) verifyLast(ctx context.Context) (err error) {
-	if uncovered, _ := u.uncovered(ctx); uncovered.Has(Unverifiable) {
+	showsNoTopic := func(o service.Omission) bool { return o.Cause == service.NoTopicShown }
+	if uncovered, _ := u.Uncovered(ctx); slices.ContainsFunc(uncovered, showsNoTopic) {
 		unknown := waivable(checkid.ConnectorRecordsLost, u.Name, "it is unknown which topics the connector copies, so their last records cannot be verified")
 		if err := u.judge(ctx, []offsetmap.Finding{unknown}); err != nil {
 			return err
 		}
 	}
-	wasStoppedOnPurpose := u.isStopped() && (u.record.Phase == statetopic.Stopped || u.wasInterrupted || cmp.Or(u.stored, u.local) == nil)
+	wasStoppedOnPurpose := u.IsStopped() && (u.Record.Phase == statetopic.Stopped || u.wasInterrupted || cmp.Or(u.Stored, u.Local) == nil)
 	if wasStoppedOnPurpose {
 		return u.verifyStopped(ctx)
 	}
-	o := VerifyOptions{Patient: true, BeforeAdoption: true}
-	if !u.isIdle() {
+	o := verify.Options{Patient: true, BeforeAdoption: true}
+	if !u.IsIdle() {
 		o.Within = u.StartWait
-		u.logWait(ctx, "the last records to be copied", o.Within)
+		u.LogWait(ctx, "the last records to be copied", o.Within)
 	}
-	if u.Verification, err = u.verify(ctx, o); err != nil {
+	if u.Verification, err = verify.Verify(ctx, u.Snapshot, o); err != nil {
 		return err
 	}
 	if err := u.judge(ctx, u.faults()); err != nil {
 		return err
 	}
 	i := slices.IndexFunc(u.Verification.Partitions, func(r proof.PartitionReport) bool {
-		return !isComplete(r) && !isFault(r) && r.Outcome != proof.PartitionUnprovable
+		return !verify.IsComplete(r) && !verify.IsFault(r) && r.Outcome != proof.PartitionUnprovable
 	})
 	if i < 0 {
 		return nil
 	}
 	open := u.Verification.Partitions[i]
 	err = fmt.Errorf("%w: the connector is not deleted, because the target does not have the last records yet: %s: %s", outcome.ErrNotProven, open.Source, open.Reason)
-	if u.isIdle() {
+	if u.IsIdle() {
 		return hint.Next(err, "%s, after you have set {set:connector.state} to running; or to stopped, to end the copy without those records", u.dryRunStep())
 	}
 	return hint.Next(err, "{again}; or first set {set:connector.state} to stopped, to end the copy without those records")
@@ -637,7 +639,7 @@ func (u *updater) verifyLast(ctx context.Context) (err error) {
 
 // verifyStopped refuses to end a stopped copy unless the target has the records that Connect's offsets have passed, or a waiver accepts their loss.
 func (u *updater) verifyStopped(ctx context.Context) error {
-	v, unverified := u.verifyCommitted(ctx, u.topics(u.live), VerifyOptions{BeforeAdoption: true})
+	v, unverified := verify.VerifyCommitted(ctx, u.Snapshot, u.Topics(u.Live), verify.Options{BeforeAdoption: true})
 	u.Verification = v
 	found := u.faults()
 	if unverified != nil {
@@ -648,7 +650,7 @@ func (u *updater) verifyStopped(ctx context.Context) error {
 
 // end stops the connector, verifies what it has copied meanwhile, and deletes it. Connect keeps its offsets.
 func (u *updater) end(ctx context.Context) error {
-	if !u.exists {
+	if !u.Exists {
 		return nil
 	}
 	if err := u.stop(ctx); err != nil {
@@ -657,13 +659,13 @@ func (u *updater) end(ctx context.Context) error {
 	if err := u.verifyStopped(ctx); err != nil {
 		return err
 	}
-	if err := u.recordEnds(ctx, u.topics(u.live)); err != nil {
+	if err := u.RecordEnds(ctx, u.Topics(u.Live)); err != nil {
 		return err
 	}
 	if err := u.Connect.Delete(ctx, u.Name); err != nil && !errors.Is(err, connectrest.ErrNotFound) {
 		return err
 	}
-	return u.poll(ctx, u.StopWait, func() (bool, error) {
+	return u.Poll(ctx, u.StopWait, func() (bool, error) {
 		_, err := u.Connect.Connector(ctx, u.Name)
 		if errors.Is(err, connectrest.ErrNotFound) {
 			return true, nil

@@ -1,4 +1,5 @@
-package service
+// Package update makes the servers match the files of a connector, and repairs a damaged copy.
+package update
 
 import (
 	"cmp"
@@ -16,13 +17,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file finds out what an update has to do. check.go says whether that is safe, and apply.go does it.
 
-// A Request says what [Connector.Update] may do.
+// A Request says what [Run] may do.
 type Request struct {
 	// Approve returns nil if a digest is approved, and By is the approver. If Approve is nil, the update is a dry run.
 	Approve func(digest string) error
@@ -67,7 +71,7 @@ type Update struct {
 	Drift         []string
 	// Added are copied from their first record, and Resumed from where an earlier update has removed them.
 	Added, Resumed, Removed []string
-	// From is [Connector.Start] if the update begins a new copy.
+	// From is [service.Connector.Start] if the update begins a new copy.
 	From    string
 	Rewinds []Rewind
 	// Notes has the other consequences that the approver must know.
@@ -79,7 +83,7 @@ type Update struct {
 	// Idle is true if the tasks run, and had nothing to copy.
 	Idle bool
 	// Verification is the comparison after a repair, or before the connector was deleted.
-	Verification *Verification
+	Verification *verify.Result
 	// AddedIDs has the number of partitions of each added topic, by its id.
 	AddedIDs map[string]int
 }
@@ -90,7 +94,7 @@ func (u *Update) does(actions ...Action) bool {
 
 // An updater is one attempt to update.
 type updater struct {
-	*state
+	*service.Snapshot
 	Update
 	req Request
 
@@ -105,7 +109,7 @@ type updater struct {
 	taskOf          map[string]int // the task of each source partition, by its name
 }
 
-// Update makes the servers match the files. The result is never nil. The error:
+// Run makes the servers match the files. The result is never nil. The error:
 //
 //   - is an [*offsetmap.BlockedError] if the change could lose or misplace records;
 //   - wraps [outcome.ErrApproval] if the approval is for another difference, or if an unattended update needs a person;
@@ -113,11 +117,11 @@ type updater struct {
 //   - wraps [outcome.ErrOutcomeUnknown] if the old config could not be restored.
 //
 // After an interruption, call it again with the same approval.
-func (c *Connector) Update(ctx context.Context, req Request) (*Update, error) {
+func Run(ctx context.Context, c *service.Connector, req Request) (*Update, error) {
 	isDryRun := req.Approve == nil && !req.Unattended
 	first := req
 	first.Repair = req.Repair && isDryRun // otherwise the comparison is made under the lease
-	u, err := c.decide(ctx, first)
+	u, err := decide(ctx, c, first)
 	mayRepair := req.Repair && !isDryRun && u.Managed
 	switch {
 	case err != nil:
@@ -127,22 +131,22 @@ func (c *Connector) Update(ctx context.Context, req Request) (*Update, error) {
 	case isDryRun:
 		return &u.Update, nil
 	case !u.Pending && !mayRepair:
-		if u.Managed || u.stored != nil {
-			u.saveQuietly(ctx, u.saveKnown(ctx))
+		if u.Managed || u.Stored != nil {
+			u.SaveQuietly(ctx, u.SaveKnown(ctx))
 		}
 		return &u.Update, nil
 	case req.Unattended && u.unexplainedStop != "":
 		return &u.Update, hint.Next(hint.Blockedf("%s", u.unexplainedStop), "%s, if nothing else copies its topics", u.dryRunStep())
-	case req.Unattended && u.needsPerson != "" && !u.isUpdating():
+	case req.Unattended && u.needsPerson != "" && !u.IsUpdating():
 		return &u.Update, u.approve()
 	}
 
-	ctx, release, err := c.lease(ctx, req.Unattended)
+	ctx, release, err := lease(ctx, c, req.Unattended)
 	if err != nil {
 		return &u.Update, err
 	}
 	defer release()
-	if u, err = c.decide(ctx, req); err != nil || !u.Pending { // another process may have acted meanwhile
+	if u, err = decide(ctx, c, req); err != nil || !u.Pending { // another process may have acted meanwhile
 		return &u.Update, err
 	}
 	if err := u.check(ctx); err != nil {
@@ -161,11 +165,11 @@ func (c *Connector) Update(ctx context.Context, req Request) (*Update, error) {
 var ErrPaused = hint.Sentinel(hint.Waiting, "a cutover or a rollback is in its pause", "")
 
 // lease keeps other updates away. A person may update without it if the store is denied.
-func (c *Connector) lease(ctx context.Context, unattended bool) (context.Context, func(), error) {
-	held, release, err := ctx, func() {}, errNoStore
+func lease(ctx context.Context, c *service.Connector, unattended bool) (context.Context, func(), error) {
+	held, release, err := ctx, func() {}, service.ErrNoStore
 	if c.Store != nil {
 		held, release, err = c.Store.Lease(ctx, c.Actor, c.Name, func(holder string) {
-			c.logWait(ctx, "the update by "+holder+" to end", c.StartWait)
+			c.LogWait(ctx, "the update by "+holder+" to end", c.StartWait)
 		})
 	}
 	switch {
@@ -176,7 +180,7 @@ func (c *Connector) lease(ctx context.Context, unattended bool) (context.Context
 	case err != nil:
 		return nil, nil, err
 	}
-	if paused := Paused(c.Store, c.Now()); unattended && paused != "" {
+	if paused := service.Paused(c.Store, c.Now()); unattended && paused != "" {
 		release()
 		return nil, nil, fmt.Errorf("nothing is changed for now, because %w: that of connector %s", ErrPaused, paused)
 	}
@@ -217,20 +221,20 @@ func (u *updater) dryRunStep() hint.Step {
 }
 
 func (u *updater) onlyRestarts() bool {
-	return slices.Equal(u.Actions, []Action{Restart}) && len(u.Keys)+len(u.Drift)+len(u.Rewinds) == 0 && u.record.Pending == nil
+	return slices.Equal(u.Actions, []Action{Restart}) && len(u.Keys)+len(u.Drift)+len(u.Rewinds) == 0 && u.Record.Pending == nil
 }
 
 // decide reads the servers, and finds the difference.
-func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
+func decide(ctx context.Context, c *service.Connector, req Request) (*updater, error) {
 	u := &updater{Update: Update{Digest: "none", AddedIDs: map[string]int{}}, req: req}
 	var err error
-	if u.state, err = c.read(ctx); err != nil {
+	if u.Snapshot, err = c.Read(ctx); err != nil {
 		return u, err
 	}
-	switch found, err := u.unaccounted(ctx); {
+	switch found, err := judge.Unaccounted(ctx, u.Snapshot); {
 	case err != nil:
 		return u, err
-	case found.Has(Misnamed):
+	case found.Has(judge.Misnamed):
 		return u, hint.Next(hint.Blockedf("%s", found[0].Detail), "{run:update --dry-run}, after you correct {set:connector.name}, or set {set:connector.start} for a new copy")
 	case len(found) > 0:
 		u.unexplainedStop = found[0].Detail
@@ -238,13 +242,13 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	if err := u.findOwner(); err != nil || !u.Managed {
 		return u, err
 	}
-	u.Digest = cmp.Or(u.record.Revision, u.Digest)
-	pending := u.record.Pending
+	u.Digest = cmp.Or(u.Record.Revision, u.Digest)
+	pending := u.Record.Pending
 	u.wasInterrupted = pending != nil
 	if req.OnlyRestart {
 		u.Actions = nil
-		u.old, u.wanted = u.live, u.live
-		if u.record.Phase == statetopic.Running && u.State == statetopic.Running && pending == nil && u.isActive() && u.isIdle() {
+		u.old, u.wanted = u.Live, u.Live
+		if u.Record.Phase == statetopic.Running && u.State == statetopic.Running && pending == nil && u.IsActive() && u.IsIdle() {
 			u.Actions = []Action{Restart}
 			u.Pending = true
 		}
@@ -255,7 +259,7 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 		u.needsPerson = "a repair was interrupted"
 	}
 	if pending != nil && pending.HasOffsets {
-		u.needsPerson = earlierOffsets
+		u.needsPerson = judge.EarlierOffsets
 	}
 	u.forgetUnstarted(ctx)
 	u.findConfig()
@@ -271,7 +275,7 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 	u.Pending = len(u.Actions)+len(u.Keys)+len(u.Drift)+len(u.Rewinds) > 0 || pending != nil || u.changesPhase()
 	if u.undoesOtherWatcher() {
 		conflict := hint.Blockedf("the files are not applied, because another watching process (%s) has applied other files at %s, and the two would undo each other's changes",
-			escape.Line(u.record.AppliedBy), offsetmap.At(u.record.AppliedAt))
+			escape.Line(u.Record.AppliedBy), offsetmap.At(u.Record.AppliedAt))
 		return u, hint.Next(conflict, "give both processes the same commit; or stop the other one, and restart this one")
 	}
 	if u.Pending {
@@ -283,38 +287,38 @@ func (c *Connector) decide(ctx context.Context, req Request) (*updater, error) {
 // undoesOtherWatcher reports whether the difference has arisen from an unattended update, while the caller's files stayed the same.
 func (u *updater) undoesOtherWatcher() bool {
 	differs := len(u.Keys) > len(u.Drift) || u.changesPhase()
-	return differs && !u.InForceSince.IsZero() && u.record.AppliedAt.After(u.InForceSince)
+	return differs && !u.InForceSince.IsZero() && u.Record.AppliedAt.After(u.InForceSince)
 }
 
 // changesPhase reports whether the record must change, even if the connector is already as the files say.
 func (u *updater) changesPhase() bool {
-	return cmp.Or(u.stored, u.local) != nil && u.record.Phase.InService() && u.record.Phase != u.State
+	return cmp.Or(u.Stored, u.Local) != nil && u.Record.Phase.InService() && u.Record.Phase != u.State
 }
 
 // findOwner finds out whether the files govern the connector. If it cannot tell, they do not.
 func (u *updater) findOwner() error {
-	phase := u.record.Phase
+	phase := u.Record.Phase
 	switch {
 	case u.req.CancelRollback && phase == statetopic.Returned:
 		return hint.Next(hint.Blockedf("the rollback of connector %s cannot be canceled, because the old job has been given its offsets", u.Name),
 			"{run:cutover --dry-run}, once the job runs again")
-	case u.req.CancelRollback && phase == statetopic.Rollback && u.record.Origin != "":
+	case u.req.CancelRollback && phase == statetopic.Rollback && u.Record.Origin != "":
 		u.Actions = append(u.Actions, CancelRollback)
 	case u.req.CancelRollback && phase == statetopic.Rollback:
 		return hint.Next(hint.Blockedf("the rollback of connector %s cannot be canceled, because its last cutover never started it", u.Name), "{run:status}")
-	case phase == statetopic.Rollback && u.hasStarted():
+	case phase == statetopic.Rollback && u.HasStarted():
 		return hint.Next(hint.Blockedf("connector %s is running, but its rollback was begun and not finished", u.Name),
 			"{run:update --dry-run --cancel-rollback}, to keep the connector")
-	case phase == statetopic.Returned && u.exists && u.status.Connector.State != connectrest.StateStopped && u.State != statetopic.Running:
+	case phase == statetopic.Returned && u.Exists && u.Status.Connector.State != connectrest.StateStopped && u.State != statetopic.Running:
 		u.State = statetopic.Stopped // the old job may be running too
-	case u.isManaged() && !phase.InService(), u.unexplainedStop != "":
+	case u.IsManaged() && !phase.InService(), u.unexplainedStop != "":
 		u.Actions = append(u.Actions, Adopt)
-	case u.isManaged():
-		u.isNew = u.record.Pending != nil && u.record.Pending.Creates
+	case u.IsManaged():
+		u.isNew = u.Record.Pending != nil && u.Record.Pending.Creates
 	case phase != "" || u.Start == "" || u.State == statetopic.Absent:
 		return nil
-	case u.exists:
-		return hint.Next(hint.Blockedf("connector %s exists and is %s, but it is not in service, so it may be in a cutover or rolled back", u.Name, u.status.Connector.State),
+	case u.Exists:
+		return hint.Next(hint.Blockedf("connector %s exists and is %s, but it is not in service, so it may be in a cutover or rolled back", u.Name, u.Status.Connector.State),
 			"{run:update --dry-run}, after you give the new copy another {set:connector.name}")
 	default:
 		u.isNew = true
@@ -326,33 +330,33 @@ func (u *updater) findOwner() error {
 // forgetUnstarted forgets each wanted topic that a failed or interrupted update has recorded but
 // never copied. It is new again, so the records that have expired meanwhile are no loss.
 func (u *updater) forgetUnstarted(ctx context.Context) {
-	for name, recorded := range u.record.Topics {
-		wasOnlyAdded := recorded.Removed && recorded.Ends == nil && !recorded.Adopted && recorded.Epoch != u.record.Origin && len(recorded.Repaired) == 0
-		if !wasOnlyAdded || !u.exists || u.selectionOf(u.live).copies(name) || !u.selectionOf(u.Config).copies(name) {
+	for name, recorded := range u.Record.Topics {
+		wasOnlyAdded := recorded.Removed && recorded.Ends == nil && !recorded.Adopted && recorded.Epoch != u.Record.Origin && len(recorded.Repaired) == 0
+		if !wasOnlyAdded || !u.Exists || u.SelectionOf(u.Live).Copies(name) || !u.SelectionOf(u.Config).Copies(name) {
 			continue
 		}
-		t := u.topic(name, u.Config)
-		ends, err := u.targetEnds(ctx, []*topic{t})
+		t := u.Topic(name, u.Config)
+		ends, err := u.TargetEnds(ctx, []*service.Topic{t})
 		maps.DeleteFunc(ends, func(_ offsetmap.TopicPartition, end int64) bool { return end == 0 })
-		if isEmpty := err == nil && len(ends) == 0; isEmpty && !t.targetWasReplaced() && len(t.progress.Partitions) == 0 {
-			delete(u.record.Topics, name)
+		if isEmpty := err == nil && len(ends) == 0; isEmpty && !t.TargetWasReplaced() && len(t.Progress.Partitions) == 0 {
+			delete(u.Record.Topics, name)
 		}
 	}
 }
 
 // findConfig compares the configs, and the topics that they select.
 func (u *updater) findConfig() {
-	u.old = u.live
-	switch pending := u.record.Pending; {
+	u.old = u.Live
+	switch pending := u.Record.Pending; {
 	case pending != nil:
-		u.old = withSecrets(pending.Before, u.live, u.Config)
-	case !u.exists:
-		u.old = withSecrets(u.record.Config, u.Config)
+		u.old = withSecrets(pending.Before, u.Live, u.Config)
+	case !u.Exists:
+		u.old = withSecrets(u.Record.Config, u.Config)
 	default:
-		u.Drift = u.drift()
+		u.Drift = u.DriftedKeys()
 	}
-	u.wanted = u.state.wanted()
-	if u.State == statetopic.Absent || u.record.Phase == statetopic.Returned {
+	u.wanted = u.Snapshot.Wanted()
+	if u.State == statetopic.Absent || u.Record.Phase == statetopic.Returned {
 		u.wanted = u.old
 		u.Drift = nil
 	}
@@ -366,18 +370,18 @@ func (u *updater) findConfig() {
 
 	var before []string
 	if !u.isNew {
-		before = u.selected(u.approved())
+		before = u.Selected(u.approved())
 	}
-	after := u.selected(u.wanted)
-	others := sync.OnceValue(u.otherRecords)
+	after := u.Selected(u.wanted)
+	others := sync.OnceValue(u.OtherRecords)
 	for _, name := range after {
 		switch {
 		case slices.Contains(before, name):
-		case u.record.Topics[name].Removed, u.takeOver(name, others()):
+		case u.Record.Topics[name].Removed, u.takeOver(name, others()):
 			u.Resumed = append(u.Resumed, name)
 		default:
 			u.Added = append(u.Added, name)
-			u.AddedIDs[u.source.Topics[name].ID.String()] = len(u.source.Topics[name].Partitions)
+			u.AddedIDs[u.SourceCluster.Topics[name].ID.String()] = len(u.SourceCluster.Topics[name].Partitions)
 		}
 	}
 	for _, name := range before {
@@ -389,10 +393,10 @@ func (u *updater) findConfig() {
 
 // approved returns the config that the new one is compared with. The connector's own may have been changed without an approval.
 func (u *updater) approved() connectrest.Config {
-	if u.record.Config != nil && !u.does(Adopt) {
-		return u.record.Config
+	if u.Record.Config != nil && !u.does(Adopt) {
+		return u.Record.Config
 	}
-	return u.live.Redacted()
+	return u.Live.Redacted()
 }
 
 // withSecrets returns a redacted config with the secrets of the first config that has them.
@@ -400,7 +404,7 @@ func withSecrets(redacted map[string]string, sources ...connectrest.Config) conn
 	config := connectrest.Config{}
 	maps.Copy(config, redacted)
 	for key, value := range redacted {
-		if !isRedacted(value) {
+		if !service.IsRedacted(value) {
 			continue
 		}
 		delete(config, key)
@@ -416,30 +420,30 @@ func withSecrets(redacted map[string]string, sources ...connectrest.Config) conn
 // findActions compares the connector's state with the wanted one.
 func (u *updater) findActions() {
 	do := func(a Action) { u.Actions = append(u.Actions, a) }
-	pending := u.record.Pending
+	pending := u.Record.Pending
 	isOwnWork := pending != nil && pending.Stops
 	if u.State == statetopic.Absent {
-		if u.exists {
+		if u.Exists {
 			do(Delete)
 		}
 		return
 	}
-	if !u.exists {
+	if !u.Exists {
 		do(Create)
-		if u.record.Phase != statetopic.Absent && !u.isNew && !isOwnWork {
+		if u.Record.Phase != statetopic.Absent && !u.isNew && !isOwnWork {
 			u.needsPerson = "the connector was deleted, or is on other workers"
 		}
 	}
 	switch {
-	case u.State == statetopic.Stopped && u.exists && u.status.Connector.State != connectrest.StateStopped:
+	case u.State == statetopic.Stopped && u.Exists && u.Status.Connector.State != connectrest.StateStopped:
 		do(Stop)
 	case u.State == statetopic.Stopped:
-	case !u.isActive():
+	case !u.IsActive():
 		do(Start)
-		if u.exists && u.record.Phase != statetopic.Stopped && !isOwnWork {
+		if u.Exists && u.Record.Phase != statetopic.Stopped && !isOwnWork {
 			u.needsPerson = "the connector was stopped"
 		}
-	case FailureOf(u.status, u.live) != "":
+	case service.FailureOf(u.Status, u.Live) != "":
 		do(Restart)
 	}
 }
@@ -447,7 +451,7 @@ func (u *updater) findActions() {
 // digest identifies the update. It covers no secret, and nothing that changes while records are copied. It
 // covers the last update, so that one approval cannot change the same secret twice.
 func (u *updater) digest() (string, error) {
-	pending := u.record.Pending
+	pending := u.Record.Pending
 	if pending != nil && pending.Phase == u.State && maps.Equal(pending.Config, u.After) && pending.Repairs == u.req.Repair {
 		return pending.Digest, nil
 	}
@@ -468,7 +472,7 @@ func (u *updater) digest() (string, error) {
 		Actions                            []Action
 		Before, After                      map[string]string
 		Keys, Rewinds                      []string
-	}{u.Name, u.record.Origin, u.record.Revision, u.Start, u.heldAt(), u.State, actions, u.Before, u.After, u.Keys, rewinds})
+	}{u.Name, u.Record.Origin, u.Record.Revision, u.Start, u.heldAt(), u.State, actions, u.Before, u.After, u.Keys, rewinds})
 	if err != nil {
 		return "", err
 	}
@@ -477,8 +481,8 @@ func (u *updater) digest() (string, error) {
 
 // heldAt returns when the rollback that is to be canceled last changed the record.
 func (u *updater) heldAt() time.Time {
-	if u.does(CancelRollback) && u.stored != nil {
-		return u.stored.ChangedAt.UTC()
+	if u.does(CancelRollback) && u.Stored != nil {
+		return u.Stored.ChangedAt.UTC()
 	}
 	return time.Time{}
 }

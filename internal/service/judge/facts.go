@@ -1,18 +1,18 @@
-package service
+package judge
 
 import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Facts are what [Judge] needs to know about a connector.
 type Facts struct {
 	// Record has no phase if nothing is known about the connector.
 	Record statetopic.Record
-	// Managed is true if the files govern the connector. That includes a running one that [Connector.Update] can adopt.
+	// Managed is true if the files govern the connector. That includes a running one that an update can adopt.
 	Managed bool
 	// Wanted is the state that the files give.
 	Wanted statetopic.Phase
@@ -55,34 +55,9 @@ const (
 // A Copy says how far behind one source topic is, and what is verified.
 type Copy struct {
 	Topic, Target string
-	Lag           Lag
+	Lag           lag.Lag
 	Verified      Verified
 }
-
-// Lag says how far behind a topic is.
-type Lag struct {
-	// Age is that of the oldest record that is not copied yet, by its timestamp.
-	Age time.Duration
-	// Unknown says why Age may be too low.
-	Unknown string
-	// Waiting lists the partitions whose records wait for longer than usual.
-	Waiting map[Wait][]offsetmap.TopicPartition
-}
-
-// A Wait is a way in which records wait.
-type Wait int
-
-// These are the waits. The first three say how a backlog changes.
-const (
-	Shrinking Wait = iota + 1
-	Growing
-	Stuck
-	InTransaction
-	InOldTransaction // by its timestamp, which may be an event time
-	InHangingTransaction
-	NearRetention
-	PastRetention
-)
 
 // Verified says which records of a topic the comparisons have found on the target.
 type Verified struct {

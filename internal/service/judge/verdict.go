@@ -1,4 +1,4 @@
-package service
+package judge
 
 import (
 	"cmp"
@@ -12,6 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -153,7 +155,7 @@ type Verdict struct {
 
 // Judge returns the verdict on a connector.
 func Judge(f Facts) Verdict {
-	j := &judge{Facts: f}
+	j := &judgement{Facts: f}
 	j.Problems = slices.Clone(f.Found)
 	j.Copying = f.Copier
 	for _, c := range f.Copies {
@@ -177,25 +179,27 @@ func Judge(f Facts) Verdict {
 	return j.Verdict
 }
 
-type judge struct {
+type judgement struct {
 	Facts
 	Verdict
 }
 
-func (j *judge) say(format string, args ...any) { j.Why = append(j.Why, fmt.Sprintf(format, args...)) }
+func (j *judgement) say(format string, args ...any) {
+	j.Why = append(j.Why, fmt.Sprintf(format, args...))
+}
 
-func (j *judge) set(s stage.Stage, format string, args ...any) {
+func (j *judgement) set(s stage.Stage, format string, args ...any) {
 	j.Stage = s
 	j.Why = slices.Insert(j.Why, 0, fmt.Sprintf(format, args...))
 }
 
-func (j *judge) exceedsLimit() bool {
+func (j *judgement) exceedsLimit() bool {
 	limit := j.Record.MaxDuplicates
 	return limit != nil && j.Duplicates > limit.Count
 }
 
 // addVerified adds what the comparisons have found, and what they do not cover.
-func (j *judge) addVerified() {
+func (j *judgement) addVerified() {
 	var foreign, uncompared int64
 	var reread, skipped []string
 	since := map[string][]string{}
@@ -243,12 +247,12 @@ func (j *judge) addVerified() {
 		j.say("repairs have accepted the loss of up to %s, which no comparison covers", english.Count(lost, "offset"))
 	}
 	if uncompared > 0 {
-		j.say("%s", describeUncompared(uncompared))
+		j.say("%s", verify.DescribeUncompared(uncompared))
 	}
 }
 
 // addBehind says how many copies the rounds have had no time to compare.
-func (j *judge) addBehind() {
+func (j *judgement) addBehind() {
 	switch behind := "the comparison is " + english.Count(j.Behind.Offsets, "offset") + " behind the copy"; {
 	case j.Behind.Expiring:
 		j.Problems.add(ComparisonBehind, "%s, which is more than half of the retention: records may have expired already, and those are never verified", behind)
@@ -259,15 +263,11 @@ func (j *judge) addBehind() {
 	}
 }
 
-func describeUncompared(offsets int64) string {
-	return "retention removed " + english.Phrase(offsets, "offset before it was", "offsets before they were") + " compared"
-}
-
 // addLag adds the highest lag, and a problem for each way in which records wait for too long.
-func (j *judge) addLag() {
+func (j *judgement) addLag() {
 	var highest time.Duration
 	var unknown string
-	waiting := map[Wait][]offsetmap.TopicPartition{}
+	waiting := map[lag.Wait][]offsetmap.TopicPartition{}
 	for _, c := range j.Copies {
 		highest = max(highest, c.Lag.Age)
 		if c.Lag.Unknown != "" && unknown == "" {
@@ -284,36 +284,37 @@ func (j *judge) addLag() {
 	}
 	for wait, partitions := range collect.InOrder(waiting) {
 		switch where := english.List(partitions, 5); wait {
-		case Shrinking:
+		case lag.Shrinking:
 			j.say("the connector is catching up in %s", where)
-		case Growing:
+		case lag.Growing:
 			j.Problems.add(FallsBehind, "the connector falls behind in %s: records are lost once the lag reaches the source's retention", where)
-		case Stuck:
-			j.Problems.add(NoProgress, "records are waiting in %s, and are not copied: %s", where, searchTheLog)
-		case InTransaction:
+		case lag.Stuck:
+			j.Problems.add(NoProgress, "records are waiting in %s, and are not copied: %s", where, SearchTheLog)
+		case lag.InTransaction:
 			j.say("the records in %s wait for an open transaction on the source", where)
-		case InOldTransaction:
+		case lag.InOldTransaction:
 			j.Doubt = fmt.Sprintf("the records in %s wait for a transaction on the source that may hang", where)
-		case InHangingTransaction:
+		case lag.InHangingTransaction:
 			j.Problems.add(OpenTransaction, "an open transaction on the source keeps the later records of %s from being copied: "+
 				"if its producer does not end it, find it with kafka-transactions.sh find-hanging", where)
-		case NearRetention:
+		case lag.NearRetention:
 			kind := Expiring
 			if j.isStopped() {
 				kind = ExpiringStopped
 			}
 			j.Problems.add(kind, "the records that wait in %s have used up half of the source's retention", where)
-		case PastRetention:
+		case lag.PastRetention:
 			j.Problems.add(Expiring, "the source has deleted records of %s that do not seem to be copied", where)
 		}
 	}
 }
 
-const searchTheLog = "Connect reports RUNNING even if the worker cannot read the source or write to the target, " +
+// SearchTheLog is the advice for a connector that is RUNNING and copies nothing.
+const SearchTheLog = "Connect reports RUNNING even if the worker cannot read the source or write to the target, " +
 	"so search the worker's log for authentication, authorization or TLS warnings"
 
 // unproven returns the topics that no comparison has covered.
-func (j *judge) unproven() (topics []string) {
+func (j *judgement) unproven() (topics []string) {
 	for _, c := range j.Copies {
 		if c.Verified.Until.IsZero() {
 			topics = append(topics, c.Topic)
@@ -326,11 +327,9 @@ func (j *judge) unproven() (topics []string) {
 const (
 	proven   = string(proof.Proven)
 	outdated = "outdated"
-	// TooManyRepeated is the outcome of a comparison that has found every record, and more duplicates than the limit.
-	TooManyRepeated = "too-many-repeated"
 )
 
-func (j *judge) setLastProof() {
+func (j *judgement) setLastProof() {
 	hasRecords, hasFaults := false, false
 	for _, c := range j.Copies {
 		v := c.Verified
@@ -352,18 +351,18 @@ func (j *judge) setLastProof() {
 	case !hasRecords:
 		j.LastProof = string(proof.NothingToCopy)
 	case j.exceedsLimit():
-		j.LastProof = TooManyRepeated
+		j.LastProof = verify.TooManyRepeated
 	default:
 		j.LastProof = proven
 	}
 }
 
-func (j *judge) isStopped() bool {
+func (j *judgement) isStopped() bool {
 	return j.Connector.Connector.State == connectrest.StateStopped || j.Connector.Connector.State == connectrest.StatePaused
 }
 
 // judgeInService sets the stage and the next step of a connector that its files govern.
-func (j *judge) judgeInService() {
+func (j *judgement) judgeInService() {
 	state := j.Connector.Connector.State
 	is := fmt.Sprintf("the connector is %s, tasks: %d", state, len(j.Connector.Tasks))
 	watch := step("watch", "the connector is running, but the copy is not proven yet")
@@ -397,7 +396,7 @@ func (j *judge) judgeInService() {
 	}
 }
 
-func (j *judge) stageOfProblems() stage.Stage {
+func (j *judgement) stageOfProblems() stage.Stage {
 	for _, s := range []stage.Stage{stage.Failed, stage.NoConnector, stage.Stopped, stage.Drifted} {
 		if slices.ContainsFunc(j.Problems, func(p Problem) bool { return remedies[p.Kind].stage == s }) {
 			return s
@@ -407,7 +406,7 @@ func (j *judge) stageOfProblems() stage.Stage {
 }
 
 // stepForProblems returns one step for all problems, with what must be done first for each.
-func (j *judge) stepForProblems() stage.Step {
+func (j *judgement) stepForProblems() stage.Step {
 	var all []remedy
 	for _, p := range j.Problems {
 		if isCommitted := p.Kind == ExpiringStopped && j.Wanted == statetopic.Running && len(j.ToUpdate) > 0; !isCommitted {
@@ -441,7 +440,7 @@ func (j *judge) stepForProblems() stage.Step {
 func (v *Verdict) CancelsRollback() bool { return slices.Contains(v.Next.Command, "--cancel-rollback") }
 
 // judgeOutOfService is for a connector that has no record, or that a cutover or a rollback has taken out of service.
-func (j *judge) judgeOutOfService() {
+func (j *judgement) judgeOutOfService() {
 	const cancel = "update --dry-run --cancel-rollback"
 	since, state := offsetmap.At(j.Record.ChangedAt), j.Connector.Connector.State
 	runs := state == connectrest.StatePaused || state != connectrest.StateStopped && len(j.Connector.Tasks) > 0

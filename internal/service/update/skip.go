@@ -1,11 +1,10 @@
-package service
+package update
 
 import (
 	"cmp"
 	"context"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,70 +12,41 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
-	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file lets a repair skip a record that the target will never take. Only a waiver that names the record allows that.
 
-// tooLarge is the producer's exception for a record above any limit.
-const tooLarge = "RecordTooLargeException"
-
-// refusedBatch matches the failures of the records in a batch that the broker has refused because of one of them.
-var refusedBatch = regexp.MustCompile(`InvalidRecordException|InvalidTimestampException|part of a batch which had`)
-
-// isolateRecord says how the valid records before that one are copied.
-const isolateRecord = "the broker refuses a whole batch because of one record, such as one without a key in a compacted topic. " +
-	"To skip that record, set " + mm2config.KeyBatchSize + " to 0 without compression, and approve a repair, which copies the records before it. " +
-	"The next repair names it. Restore the settings afterwards"
-
 const findRecord = "{run:update --dry-run --repair}, to find the record that the target refuses"
-
-// traces returns the stack traces of the failed tasks.
-func (s *state) traces() string {
-	var all strings.Builder
-	for _, t := range s.status.Tasks {
-		all.WriteString(t.Trace)
-	}
-	return all.String()
-}
-
-// failsOnRecord reports whether a task has failed because of one record.
-func (s *state) failsOnRecord() bool {
-	traces := s.traces()
-	return strings.Contains(traces, tooLarge) || refusedBatch.MatchString(traces)
-}
-
-func scopeOf(tp offsetmap.TopicPartition, offset int64) string {
-	return fmt.Sprintf("%s@%d", tp, offset)
-}
 
 // scopeOfSkip differs from the scope of a gap that begins at the offset, because its waiver accepts the loss of only one record.
 func scopeOfSkip(tp offsetmap.TopicPartition, offset int64) string {
-	return scopeOf(tp, offset) + ":skip"
+	return service.ScopeOf(tp, offset) + ":skip"
 }
 
 // skipRefused examines the next record to copy in each partition that is rewound or is not being copied. It
 // skips a record that a waiver names, and asks for that waiver if the record would fail its task.
-func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []proof.PartitionReport, stored offsets) error {
-	logs := peek.Open(ctx, u.Source.Client, kafkaread.Level(isolationOf(u.effective())), sourceNames(topics)...)
-	targets := u.Target.describe(ctx, targetNames(topics))
-	byName := topicsByName(topics)
+func (u *updater) skipRefused(ctx context.Context, topics []*service.Topic, reports []proof.PartitionReport, stored service.Offsets) error {
+	logs := peek.Open(ctx, u.Source.Client, kafkaread.Level(service.IsolationOf(u.Effective())), service.SourceNames(topics)...)
+	targets := u.Target.Describe(ctx, service.TargetNames(topics))
+	byName := verify.TopicsByName(topics)
 	for _, r := range reports {
 		t, log := byName[r.Source.Topic], logs[r.Source.Topic].Log(r.Source.Partition)
-		rewind := &Rewind{TopicPartition: r.Source, To: firstLacking(r), identity: r.Source.String()}
+		rewind := &Rewind{TopicPartition: r.Source, To: verify.FirstLacking(r), identity: r.Source.String()}
 		i := slices.IndexFunc(u.Rewinds, func(other Rewind) bool { return other.TopicPartition == r.Source })
 		switch {
 		case i >= 0:
 			rewind = &u.Rewinds[i]
 		case stored == nil: // the connector is copying
 			continue
-		case t.needed(r.Source.Partition) < 0 && t.Adopted, rewind.To < 0: // the comparison may have begun after the record, or has no order
-			rewind.To = max(log.Start, valueOf(stored[r.Source].Next()), t.needed(r.Source.Partition))
+		case t.Needed(r.Source.Partition) < 0 && t.Adopted, rewind.To < 0: // the comparison may have begun after the record, or has no order
+			rewind.To = max(log.Start, service.ValueOf(stored[r.Source].Next()), t.Needed(r.Source.Partition))
 		}
 		record, err := u.skipWaived(ctx, t, log, r, rewind)
 		if err != nil {
@@ -86,7 +56,7 @@ func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []pr
 			u.Rewinds = append(u.Rewinds, *rewind)
 		}
 		reason := u.whyRefused(record, targets[t.Target])
-		if reason == "" && record != nil && u.live[mm2config.KeyBatchSize] == "0" { // a very small record still joins the batch before it
+		if reason == "" && record != nil && u.Live[mm2config.KeyBatchSize] == "0" { // a very small record still joins the batch before it
 			later, _ := log.First(ctx, record.Offset+1) // the next repair asks again
 			if why := u.whyRefused(later, targets[t.Target]); why != "" && len(later.Value) <= len(record.Value) {
 				reason = fmt.Sprintf("it shares a batch with the record at offset %d. The target refuses that one, because %s", later.Offset, why)
@@ -97,21 +67,21 @@ func (u *updater) skipRefused(ctx context.Context, topics []*topic, reports []pr
 				"the record at offset %d of %s cannot be copied, because %s. With a waiver, the repair skips this one record instead", record.Offset, r.Source, reason))
 		}
 	}
-	if len(u.losses) == 0 && refusedBatch.MatchString(u.traces()) {
-		u.note("%s", isolateRecord)
+	if len(u.losses) == 0 && service.RefusedBatch.MatchString(u.Traces()) {
+		u.note("%s", service.IsolateRecord)
 	}
 	return nil
 }
 
 // skipWaived moves a rewind past the records that waivers name. It returns the next record to copy, or nil.
-func (u *updater) skipWaived(ctx context.Context, t *topic, log peek.Log, r proof.PartitionReport, rewind *Rewind) (*kgo.Record, error) {
+func (u *updater) skipWaived(ctx context.Context, t *service.Topic, log peek.Log, r proof.PartitionReport, rewind *Rewind) (*kgo.Record, error) {
 	for {
 		record, err := log.First(ctx, rewind.To)
 		if err != nil || record == nil {
 			return nil, err
 		}
 		scope := scopeOfSkip(r.Source, record.Offset)
-		if !u.isWaived(checkid.ConnectorRecordsLost, scope) {
+		if !u.IsWaived(checkid.ConnectorRecordsLost, scope) {
 			return record, nil
 		}
 		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scope, "the repair skips the record at offset %d of %s", record.Offset, r.Source))
@@ -119,7 +89,7 @@ func (u *updater) skipWaived(ctx context.Context, t *topic, log peek.Log, r proo
 		rewind.Skipped = append(rewind.Skipped, record.Offset)
 		rewind.identity += " " + scope
 		rewind.To = record.Offset + 1
-		if !isSticky(t.progress.Partitions[r.Source.Partition].Fault) {
+		if !service.IsSticky(t.Progress.Partitions[r.Source.Partition].Fault) {
 			rewind.To = nextLacking(r, rewind.To)
 		}
 		rewind.Duplicates = max(0, rewind.Duplicates-(rewind.To-record.Offset-1))
@@ -134,7 +104,7 @@ func nextLacking(r proof.PartitionReport, from int64) int64 {
 	}
 	c := r.Counts
 	listsAllGaps := listed > 0 && listed == c.Missing && c.Faults() == c.Missing && c.Unprovable+c.Undecided == 0
-	if !listsAllGaps || hasLatestValues(r) {
+	if !listsAllGaps || verify.HasLatestValues(r) {
 		return from
 	}
 	for _, run := range r.Missing {
@@ -143,9 +113,9 @@ func nextLacking(r proof.PartitionReport, from int64) int64 {
 		}
 	}
 	if !r.Waits.IsNone() {
-		return max(from, valueOf(r.Waits))
+		return max(from, service.ValueOf(r.Waits))
 	}
-	return max(from, min(valueOf(r.End), valueOf(r.SourceRead)))
+	return max(from, min(service.ValueOf(r.End), service.ValueOf(r.SourceRead)))
 }
 
 const (
@@ -164,8 +134,8 @@ func (u *updater) whyRefused(r *kgo.Record, target proof.Topic) string {
 	for _, h := range r.Headers {
 		size += int64(len(h.Key) + len(h.Value))
 	}
-	traces := u.traces()
-	hasFailed := strings.Contains(traces, tooLarge)
+	traces := u.Traces()
+	hasFailed := strings.Contains(traces, service.TooLarge)
 	limit := func(key string, kafkaDefault int64) int64 {
 		if n, err := strconv.ParseInt(u.wanted[key], 10, 64); err == nil {
 			return n
@@ -197,14 +167,4 @@ func (u *updater) whyRefused(r *kgo.Record, target proof.Topic) string {
 	default:
 		return ""
 	}
-}
-
-// skippedRecords names the records of a topic that repairs have skipped.
-func (t *topic) skippedRecords() (names []string) {
-	for partition, repaired := range collect.InOrder(t.Repaired) {
-		for _, offset := range repaired.Skipped {
-			names = append(names, scopeOf(t.sourceOf(partition), offset))
-		}
-	}
-	return names
 }

@@ -1,4 +1,4 @@
-package service
+package lag
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -24,8 +25,8 @@ const (
 	stuckAfter = 90 * time.Second
 	// commitInterval is the default of offset.flush.interval.ms, plus the time for a commit.
 	commitInterval = 70 * time.Second
-	// longestTransaction is how long an open transaction on the source may hold records back.
-	longestTransaction = 5 * time.Minute
+	// LongestTransaction is how long an open transaction on the source may hold records back.
+	LongestTransaction = 5 * time.Minute
 	// A saved sample is used at an age between these two. Otherwise the status takes a second sample itself.
 	youngestSample, oldestSample = 20 * time.Second, 5 * time.Minute
 	// largestSample limits the partitions of a saved sample, and so the size of its record.
@@ -35,14 +36,14 @@ const (
 )
 
 // waited returns how long the connector may have been able to copy the first record of a queue.
-func (s *state) waited(q *queue) time.Duration {
-	since := slices.MaxFunc([]time.Time{q.oldest, q.topic.progress.ProvenAt, s.record.ChangedAt}, time.Time.Compare)
+func waited(s *service.Snapshot, q *Queue) time.Duration {
+	since := slices.MaxFunc([]time.Time{q.oldest, q.topic.Progress.ProvenAt, s.Record.ChangedAt}, time.Time.Compare)
 	waited := s.Now().Sub(since)
 	if q.coarse && !q.hidden {
 		waited -= commitInterval
 	}
 	if _, hasStart := q.topic.Start[q.Partition]; !hasStart && q.Target == 0 { // the connector has yet to find a new partition
-		seconds, err := strconv.Atoi(s.live["refresh.topics.interval.seconds"])
+		seconds, err := strconv.Atoi(s.Live["refresh.topics.interval.seconds"])
 		if err != nil {
 			seconds = 600
 		}
@@ -52,79 +53,79 @@ func (s *state) waited(q *queue) time.Duration {
 }
 
 // judgeQueues returns the ways in which the records of each queue wait for longer than usual.
-func (s *state) judgeQueues(ctx context.Context, all []*queue, tasksRun bool) map[*queue][]Wait {
-	all = collect.Without(all, func(q *queue) bool { return q.isFresh || q.err != nil })
-	if len(all) == 0 || !s.exists || s.isUpdating() {
+func judgeQueues(ctx context.Context, s *service.Snapshot, all []*Queue, tasksRun bool) map[*Queue][]Wait {
+	all = collect.Without(all, func(q *Queue) bool { return q.IsFresh || q.err != nil })
+	if len(all) == 0 || !s.Exists || s.IsUpdating() {
 		return nil
 	}
-	settings := s.Source.describe(ctx, sourceNames(topicsOf(all)))
-	waits := map[*queue][]Wait{}
-	var late []*queue
+	settings := s.Source.Describe(ctx, service.SourceNames(topicsOf(all)))
+	waits := map[*Queue][]Wait{}
+	var late []*Queue
 	for _, q := range all {
-		isThreatened := s.nearsRetention(q, settings[q.Topic])
+		isThreatened := nearsRetention(s, q, settings[q.Topic])
 		switch {
-		case s.isStopped() && isThreatened:
+		case s.IsStopped() && isThreatened:
 			waits[q] = []Wait{NearRetention}
-		case !tasksRun, isSticky(q.topic.progress.Partitions[q.Partition].Fault): // another problem explains the wait
-		case s.hangs(q):
+		case !tasksRun, service.IsSticky(q.topic.Progress.Partitions[q.Partition].Fault): // another problem explains the wait
+		case hangs(s, q):
 			waits[q] = []Wait{InHangingTransaction}
-		case q.hidden && s.waited(q) >= longestTransaction:
+		case q.hidden && waited(s, q) >= LongestTransaction:
 			waits[q] = []Wait{InOldTransaction}
 		case q.hidden:
 			waits[q] = []Wait{InTransaction}
-		case s.waited(q) >= lateAfter, s.waited(q) >= 0 && (isThreatened || q.hasExpired()):
+		case waited(s, q) >= lateAfter, waited(s, q) >= 0 && (isThreatened || q.hasExpired()):
 			late = append(late, q)
 		}
 	}
-	changes := s.sampleTwice(ctx, late)
+	changes := sampleTwice(ctx, s, late)
 	trend := trendOf(changes)
 	for _, c := range changes {
 		if trend != 0 {
-			waits[c.queue] = []Wait{trend}
+			waits[c.Queue] = []Wait{trend}
 		}
 		switch isOvertaken := c.now.Next >= c.before.End; {
 		case c.hasExpired():
-			waits[c.queue] = append(waits[c.queue], PastRetention)
-		case trend != Shrinking && !isOvertaken && s.nearsRetention(c.queue, settings[c.Topic]):
-			waits[c.queue] = append(waits[c.queue], NearRetention)
+			waits[c.Queue] = append(waits[c.Queue], PastRetention)
+		case trend != Shrinking && !isOvertaken && nearsRetention(s, c.Queue, settings[c.Topic]):
+			waits[c.Queue] = append(waits[c.Queue], NearRetention)
 		}
 	}
 	return waits
 }
 
 // nearsRetention reports whether the first record of a queue has used up half of its retention.
-func (s *state) nearsRetention(q *queue, topic proof.Topic) bool {
-	return s.isHalfExpired(topic, offsetmap.Range{Start: next(q.log.Start), End: next(q.End)}, q.Next, q.oldest.UnixMilli())
+func nearsRetention(s *service.Snapshot, q *Queue, topic proof.Topic) bool {
+	return IsHalfExpired(s, topic, offsetmap.Range{Start: service.Next(q.log.Start), End: service.Next(q.End)}, q.Next, q.oldest.UnixMilli())
 }
 
 // hangs reports whether the comparisons have seen an open transaction hold a queue back for too long.
-func (s *state) hangs(q *queue) bool {
-	seen := q.topic.progress.Partitions[q.Partition].Hidden
-	return q.log.End < min(seen.End, q.log.High) && (seen.Overdue || s.Now().Sub(seen.Since) >= longestTransaction)
+func hangs(s *service.Snapshot, q *Queue) bool {
+	seen := q.topic.Progress.Partitions[q.Partition].Hidden
+	return q.log.End < min(seen.End, q.log.High) && (seen.Overdue || s.Now().Sub(seen.Since) >= LongestTransaction)
 }
 
 // A change is two samples of a queue.
 type change struct {
-	*queue
+	*Queue
 	before, now statetopic.Backlog
 	waited      time.Duration
 }
 
 // sampleTwice compares the queues with a sample that a comparison has saved, or else with one that it takes within seconds.
 // It empties the queues whose records are copied meanwhile, and leaves them out.
-func (s *state) sampleTwice(ctx context.Context, late []*queue) (changes []change) {
-	for _, saved := range s.progress.Backlogs { // the older one first, because a throttled task copies in bursts
-		if age := s.Now().Sub(saved.At); age < youngestSample || age > oldestSample || saved.At.Before(s.record.ChangedAt) {
+func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (changes []change) {
+	for _, saved := range s.Progress.Backlogs { // the older one first, because a throttled task copies in bursts
+		if age := s.Now().Sub(saved.At); age < youngestSample || age > oldestSample || saved.At.Before(s.Record.ChangedAt) {
 			continue
 		}
 		for _, q := range late {
 			before, found := saved.Partitions[q.String()]
-			if mayHaveStalledSince := q.Next >= before.End && s.waited(q) >= stuckAfter; found && !mayHaveStalledSince {
-				changes = append(changes, change{q, before, q.Backlog, s.waited(q)})
+			if mayHaveStalledSince := q.Next >= before.End && waited(s, q) >= stuckAfter; found && !mayHaveStalledSince {
+				changes = append(changes, change{q, before, q.Backlog, waited(s, q)})
 			}
 		}
 		// If only one comparison has seen a backlog, and all its records are copied, the present backlog may be a new one.
-		isSameBacklog := len(s.progress.Backlogs) > 1 || slices.ContainsFunc(changes, func(c change) bool { return c.now.Next < c.before.End })
+		isSameBacklog := len(s.Progress.Backlogs) > 1 || slices.ContainsFunc(changes, func(c change) bool { return c.now.Next < c.before.End })
 		if len(changes) > 0 && (isSameBacklog || trendOf(changes) == Growing) {
 			return changes
 		}
@@ -135,16 +136,16 @@ func (s *state) sampleTwice(ctx context.Context, late []*queue) (changes []chang
 			return nil
 		}
 		topics := topicsOf(late)
-		later := sampleOf(s.queues(ctx, topics, s.readLogs(ctx, topics)))
+		later := sampleOf(queues(ctx, s, topics, Read(ctx, s.Connector, topics)))
 		changes = nil
-		late = slices.DeleteFunc(late, func(q *queue) bool {
+		late = slices.DeleteFunc(late, func(q *Queue) bool {
 			now, waits := later[q.String()]
 			if !waits || now.Next >= q.End {
 				q.Next = q.End
 				return true
 			}
 			if mayHaveMoved := q.coarse && now.Target > q.Target; !mayHaveMoved {
-				changes = append(changes, change{q, q.Backlog, now, s.waited(q)})
+				changes = append(changes, change{q, q.Backlog, now, waited(s, q)})
 			}
 			return false
 		})
@@ -152,7 +153,7 @@ func (s *state) sampleTwice(ctx context.Context, late []*queue) (changes []chang
 	return changes
 }
 
-func sampleOf(queues []*queue) map[string]statetopic.Backlog {
+func sampleOf(queues []*Queue) map[string]statetopic.Backlog {
 	sample := map[string]statetopic.Backlog{}
 	for _, q := range queues {
 		if !q.hidden { // the connector has copied all that it can read
@@ -189,21 +190,29 @@ func trendOf(changes []change) Wait {
 	}
 }
 
-// noteBacklogs saves a sample of the late queues after a comparison, so that a status sees their trend over minutes, and need not wait.
-func (s *state) noteBacklogs(ctx context.Context, topics []*topic) {
-	earlier := s.progress.Backlogs
-	s.progress.Backlogs = nil
-	if len(topics) == 0 || TaskProblem(s.Name, s.status, s.tasks) != "" {
+// NoteBacklogs saves a sample of the late queues after a comparison, so that a status sees their trend over minutes, and need not wait.
+func NoteBacklogs(ctx context.Context, s *service.Snapshot, topics []*service.Topic) {
+	earlier := s.Progress.Backlogs
+	s.Progress.Backlogs = nil
+	if len(topics) == 0 || service.TaskProblem(s.Name, s.Status, s.Tasks) != "" {
 		return
 	}
 	if n := len(earlier); n > 0 && s.Now().Sub(earlier[n-1].At) < youngestSample {
-		s.progress.Backlogs = earlier
+		s.Progress.Backlogs = earlier
 		return
 	}
-	late := slices.DeleteFunc(s.queues(ctx, topics, s.readLogs(ctx, topics)), func(q *queue) bool {
-		return q.isFresh || q.hidden || q.err != nil || s.waited(q) < lateAfter
+	late := slices.DeleteFunc(queues(ctx, s, topics, Read(ctx, s.Connector, topics)), func(q *Queue) bool {
+		return q.IsFresh || q.hidden || q.err != nil || waited(s, q) < lateAfter
 	})
 	if late = late[:min(len(late), largestSample)]; len(late) > 0 {
-		s.progress.Backlogs = append(slices.Clone(earlier[max(0, len(earlier)-1):]), statetopic.Sample{At: s.Now(), Partitions: sampleOf(late)})
+		s.Progress.Backlogs = append(slices.Clone(earlier[max(0, len(earlier)-1):]), statetopic.Sample{At: s.Now(), Partitions: sampleOf(late)})
 	}
+}
+
+// IsHalfExpired reports whether the record at an offset has used up half of its retention. Its timestamp may be 0.
+func IsHalfExpired(s *service.Snapshot, topic proof.Topic, log offsetmap.Range, offset, timestamp int64) bool {
+	start, end := service.ValueOf(log.Start), service.ValueOf(log.End)
+	byTime := topic.Retention > 0 && timestamp > 0 && s.Now().Sub(time.UnixMilli(timestamp)) > topic.Retention/2
+	bySize := topic.RetentionBytes > 0 && start > 0 && offset-start < end-offset
+	return byTime || bySize
 }

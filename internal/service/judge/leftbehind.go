@@ -1,0 +1,31 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+)
+
+// judgeLeftBehind adds a problem for each such topic, until a connector copies it or a waiver ends its copy. A pause has more urgent steps.
+func judgeLeftBehind(s *service.Snapshot, f *Facts) {
+	if !f.Managed && f.Copier == Nothing {
+		return
+	}
+	for name, t := range collect.InOrder(s.Record.Topics) {
+		_, exists := s.SourceCluster.Topics[name]
+		copies := func(r statetopic.Record) bool {
+			other := r.Topics[name]
+			hasTakenOver := other.Epoch == t.Epoch && !other.LeftBehind && r.Pending == nil && r.Phase == statetopic.Absent
+			selects := r.Phase.InService() && r.Phase != statetopic.Absent && !other.Removed
+			return other.Target == t.Target && (hasTakenOver || selects)
+		}
+		if !t.LeftBehind || !exists || s.IsWaived(checkid.ConnectorTopicRemoved, name) || copies(s.Record) || slices.ContainsFunc(s.OtherRecords(), copies) {
+			continue
+		}
+		f.Found.add(LeftBehind, "nothing has copied topic %[1]s since the rollback, because the old job does not read it. Add it to a running connector or to a new copy, "+
+			"which continues where the rollback has stopped. If it needs no copy, add this waiver under accept: {check: %[2]s, scope: %[1]s, by: NAME, reason: WHY}", name, checkid.ConnectorTopicRemoved)
+	}
+}

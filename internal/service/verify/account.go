@@ -1,0 +1,110 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/outcome"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// An Account says whether the target has the records that Connect's offsets have passed. Whoever continues from those offsets copies none of them.
+type Account struct {
+	Record statetopic.Record
+	// Faults has what the target lacks, by source partition. A recreated topic is a fault of its first partition.
+	Faults map[offsetmap.TopicPartition]statetopic.Fault
+	// Uncompared lists the partitions in which retention has removed records before they were compared or repaired.
+	Uncompared []offsetmap.TopicPartition
+	// Unverified says why there may be other faults.
+	Unverified error
+}
+
+// KnownAccount returns the account of the earlier comparisons, including the topics that were removed from the connector.
+func KnownAccount(ctx context.Context, c *service.Connector) (Account, error) {
+	s, err := c.Read(ctx)
+	if err != nil {
+		return Account{}, err
+	}
+	return AccountOf(s, s.AllTopics()), nil
+}
+
+// AccountFor is like [KnownAccount], but first compares what is unverified, for as long as that makes progress.
+func AccountFor(ctx context.Context, c *service.Connector) (Account, error) {
+	s, err := c.Read(ctx)
+	if err != nil {
+		return Account{}, err
+	}
+	if s.IsManaged() {
+		s.SaveQuietly(ctx, s.SaveKnown(ctx))
+	}
+	topics := s.AllTopics()
+	_, unverified := VerifyCommitted(ctx, s, topics, Options{})
+	a := AccountOf(s, topics)
+	a.Unverified = unverified
+	return a, nil
+}
+
+// committedPasses is enough for a partition to get a new leader.
+const committedPasses = 8
+
+// VerifyCommitted compares the topics up to Connect's offsets. The error names what could not be compared, and no fault.
+func VerifyCommitted(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options) (*Result, error) {
+	o.Committed = true
+	for g, passes := NewGoal(s.Now()), 1; ; passes++ {
+		v, err := Compare(ctx, s, topics, g, o, service.LongestPass)
+		if err != nil {
+			return nil, err
+		}
+		s.SaveProgress(ctx, topics)
+		var open english.ListBuilder
+		for _, r := range v.Partitions {
+			if !isSettled(r) && !IsFault(r) {
+				open.Add("%s (%s)", r.Source, r.Reason)
+			}
+		}
+		if open.N == 0 {
+			return v, nil
+		}
+		if passes == committedPasses || s.Sleep(ctx, service.PassInterval) != nil {
+			return v, fmt.Errorf("the comparison has not finished in %s", &open)
+		}
+	}
+}
+
+// AccountOf returns the account of the topics, from their saved progress.
+func AccountOf(s *service.Snapshot, topics []*service.Topic) Account {
+	a := Account{Record: s.Record, Faults: map[offsetmap.TopicPartition]statetopic.Fault{}}
+	for _, t := range topics {
+		if detail := t.Replacement(); detail != "" {
+			a.Faults[t.SourceOf(0)] = statetopic.Fault{Detail: detail}
+			continue
+		}
+		for partition, at := range collect.InOrder(t.Progress.Partitions) {
+			if at.Fault != nil && !t.IsDeleted() {
+				a.Faults[t.SourceOf(partition)] = *at.Fault
+			}
+			if _, isRepaired := t.Repaired[partition]; at.Uncompared > 0 || isRepaired && s.Record.Lost > 0 {
+				a.Uncompared = append(a.Uncompared, t.SourceOf(partition))
+			}
+		}
+	}
+	return a
+}
+
+// Acknowledge raises the limit on duplicates.
+func Acknowledge(ctx context.Context, c *service.Connector, limit statetopic.Limit) error {
+	s, err := c.Read(ctx)
+	switch {
+	case err != nil:
+		return err
+	case s.Record.Phase == "":
+		return hint.Next(hint.Blocked(outcome.ErrNotInService), "{run:update --dry-run}, to adopt the connector")
+	}
+	s.Record.MaxDuplicates = &limit
+	return s.Save(ctx)
+}
