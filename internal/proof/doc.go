@@ -29,6 +29,7 @@
 //	report.go           the outcome of a run, from those of its partitions ([Conclude])
 //
 // delivered.go answers a separate question for a rollback: how far a stopped copier got ([Delivered]).
+// table.go compares the whole table of a compacted partition whose log was damaged ([CompareTable]).
 // cluster.go, run.go and partition.go read the logs, and store.go holds the data structures.
 //
 // # What is proven
