@@ -165,6 +165,9 @@ func (l *brokerLogs) checkMark(ctx context.Context, m *Mark) (markCheck, Diverge
 		}
 		return l.confirm(ctx, m, at), d
 	}
+	if l.disproves(ctx, m, d) {
+		return markValid, Divergence{Source: -1, Target: -1, First: -1}
+	}
 	// Each lost target offset held at most one copy, and the copies of lost source records remain.
 	at.timestamp = 0
 	if d.Source >= 0 {
@@ -200,6 +203,88 @@ func (l *brokerLogs) truncatedAt(ctx context.Context, w sideID, epoch *int32, of
 		return -1
 	}
 	return end
+}
+
+// maxDisputed limits the records that are read to disprove a truncation. So many do not return to their offsets by chance.
+const maxDisputed = 10_000
+
+// disproves reports whether the records show that nothing was truncated before a Mark. Some brokers report too low an
+// end for an epoch. The last record is not enough, because a producer's retry or a rewound copier can put it at its old
+// offset. So each source record that the truncation would concern must have its copy, in order, and the last copy must be
+// directly before the Mark. Records that are gone disprove nothing.
+func (l *brokerLogs) disproves(ctx context.Context, m *Mark, d Divergence) bool {
+	source, target := l.source.bounds(l.p.Source), l.target.bounds(l.p.Target)
+	if m.Copied == 0 || d.MayBeEarlier || source.readable < m.Source || target.readable < m.Target || l.err != nil {
+		return false
+	}
+	defer func() {
+		if errors.Is(l.err, kerr.OffsetOutOfRange) { // retention has removed the records during the check
+			l.err = nil
+		}
+	}()
+	var disputed int64
+	if d.Source >= 0 {
+		disputed = m.Source - d.Source
+	}
+	if d.Target >= 0 {
+		disputed = max(disputed, m.Target-d.Target)
+	}
+	disputed = min(disputed, maxDisputed)
+	first := offsetOf(m.First.Source)
+	sourceLow := max(source.start, first)
+	targetLow := max(target.start, offsetOf(m.First.Target))
+
+	last := l.lastRecords(ctx, sourceSide, sourceLow, m.Source, 1)
+	lastCopy := l.lastRecords(ctx, targetSide, targetLow, m.Target, 1)
+	if len(last) == 0 || !l.hasCopies(last, lastCopy) {
+		return false
+	}
+	timed := m.Timestamp != 0 && l.timestamps == Kept
+	if timed && last[0].parts.time != m.Timestamp {
+		return false
+	}
+	// Where records repeat, later ones can take the place of those that were lost.
+	originals := l.lastRecords(ctx, sourceSide, sourceLow, m.Source, disputed+certainRun)
+	isLast := func(p Print) bool { return p.sum == last[0].sum }
+	isUnique := len(originals) > 0 && slices.IndexFunc(originals, isLast) == len(originals)-1
+	someExpired := int64(len(originals)) < disputed && source.start > first
+	if !isUnique || someExpired {
+		return false
+	}
+	originals = originals[max(0, len(originals)-int(disputed)):]
+	additional := min(m.Read-m.Copied, maxDisputed)
+	return l.hasCopies(originals, l.lastRecords(ctx, targetSide, targetLow, m.Target, disputed+additional))
+}
+
+// lastRecords returns the last n readable records from an offset up to another, or all of them if there are fewer.
+func (l *brokerLogs) lastRecords(ctx context.Context, w sideID, from, to, n int64) (records []Print) {
+	for step := n; to > from && int64(len(records)) < n && l.err == nil; step = min(2*step, maxDisputed) {
+		var earlier []Print
+		l.scan(ctx, w, max(from, to-step), to, rereadBytes, func(record Print) bool {
+			earlier = append(earlier, record)
+			return false
+		})
+		records = append(earlier, records...)
+		to -= step
+	}
+	return records[max(0, len(records)-int(n)):]
+}
+
+// hasCopies reports whether the source records are among the target records, in order.
+func (l *brokerLogs) hasCopies(source, target []Print) bool {
+	for _, t := range target {
+		if len(source) > 0 && l.isCopy(source[0], t) {
+			source = source[1:]
+		}
+	}
+	return len(source) == 0
+}
+
+func (l *brokerLogs) isCopy(original, t Print) bool {
+	if l.StampsUntimed && original.parts.time < 0 {
+		t.parts.time = original.parts.time
+	}
+	return t.parts == original.parts
 }
 
 // recordsBack returns a source offset from which there are at least n records before an end offset. An expired offset counts as a record.
@@ -247,12 +332,7 @@ func (l *brokerLogs) confirm(ctx context.Context, m *Mark, at position) (found m
 	case timed && !expired && (!isLast || !isCopy(*original)):
 		return markStale
 	case original != nil:
-		isCopy = func(t Print) bool {
-			if l.StampsUntimed && original.parts.time < 0 {
-				t.parts.time = original.parts.time
-			}
-			return t.parts == original.parts
-		}
+		isCopy = func(t Print) bool { return l.isCopy(*original, t) }
 	case !timed && targetStart < at.target:
 		return markUnknown
 	}
