@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Mark is the saved progress of a comparison, from which another run can resume. It holds
@@ -236,15 +237,21 @@ func (c *Comparer) restoreRepeats() {
 
 // validate returns an error if the Mark is not valid for the partition.
 func (m *Mark) validate(p Partition) error {
-	next := offsetOf(p.Next)
-	switch {
-	case m.Window < next || m.Window > m.Source:
-		return fmt.Errorf("the source offset %d and the window start %d are inconsistent with each other or with the cutover offset %d",
-			m.Source, m.Window, next)
-	case m.Source > offsetOf(p.End):
+	if m.Source > offsetOf(p.End) {
 		return fmt.Errorf("the source offset %d is above the end offset %s", m.Source, p.End)
-	case m.Target < offsetOf(p.TargetEnd):
-		return fmt.Errorf("the target offset %d is below the recorded end offset %s", m.Target, p.TargetEnd)
+	}
+	return m.Validate(p.Next, p.TargetEnd)
+}
+
+// Validate returns an error if the Mark contradicts itself, or the offsets at which its comparison
+// began; see [Partition.Next] and [Partition.TargetEnd].
+func (m *Mark) Validate(next, targetEnd offsetmap.NextOffset) error {
+	switch {
+	case m.Window < offsetOf(next) || m.Window > m.Source:
+		return fmt.Errorf("the source offset %d and the window start %d are inconsistent with each other or with the cutover offset %d",
+			m.Source, m.Window, offsetOf(next))
+	case m.Target < offsetOf(targetEnd):
+		return fmt.Errorf("the target offset %d is below the recorded end offset %s", m.Target, targetEnd)
 	case m.First.Source.IsNone() || m.First.Target.IsNone():
 		return errors.New("the first record is not recorded")
 	case min(m.Read, m.Copied, m.Missing, m.Altered, m.Unprovable, m.OutOfOrder, m.Repeated, m.Early, m.Foreign, m.Older, m.Expired) < 0:
@@ -253,7 +260,7 @@ func (m *Mark) validate(p Partition) error {
 		return fmt.Errorf("the counts do not add up to %d target records", m.Read)
 	}
 	skipped := map[GapState]int64{}
-	lowest := next
+	lowest := offsetOf(next)
 	for _, r := range m.Gaps {
 		if r.From < lowest || r.To < r.From || r.To >= m.Source {
 			return fmt.Errorf("the skipped offsets %d to %d are not in order, or not below %d", r.From, r.To, m.Source)
