@@ -34,6 +34,7 @@ var layers = []string{
 	"internal/service/lag",
 	"internal/service",
 	"internal/statetopic",
+	"internal/service/ledger",
 	"kube/flinkoperator kube/strimzi",
 	"kube internal/stage internal/statedir internal/sharedlock",
 	"migration/lock internal/history flow",

@@ -1,0 +1,5 @@
+//go:build slow
+
+package ledger
+
+const defaultDepth = 7
