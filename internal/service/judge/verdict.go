@@ -286,6 +286,8 @@ func (j *judgement) addLag() {
 		switch where := english.List(partitions, 5); wait {
 		case lag.Shrinking:
 			j.say("the connector is catching up in %s", where)
+		case lag.Delayed:
+			j.say("the lag in %s is growing, which is a problem once records have waited for two minutes", where)
 		case lag.Growing:
 			j.Problems.add(FallsBehind, "the connector falls behind in %s: records are lost once the lag reaches the source's retention", where)
 		case lag.Stuck:

@@ -33,6 +33,7 @@ func TestJudge(t *testing.T) {
 	}{
 		{"old event times", func(c *Copy) { c.Lag.Age = 24 * time.Hour }, stage.Proven, "", "found every record"},
 		{"a shrinking backlog", waiting(lag.Shrinking), stage.Proven, "", "catching up in orders-0"},
+		{"a short burst", waiting(lag.Delayed), stage.Proven, "", "the lag in orders-0 is growing"},
 		{"a short transaction", waiting(lag.InTransaction), stage.Proven, "", "wait for an open transaction"},
 		{"a transaction with an old timestamp", waiting(lag.InOldTransaction), stage.Running, "watch", "may hang"},
 		{"a growing backlog", waiting(lag.Growing), stage.Failed, "update --dry-run", "falls behind in orders-0"},

@@ -96,6 +96,8 @@ type Queue struct {
 	statetopic.Backlog
 	// counted says that Next comes from counting, and coarse that it is only Connect's last commit.
 	counted, coarse bool
+	// shared says that other producers may write to the target.
+	shared bool
 	// copiedUntil is the target's largest timestamp, if Next comes from that.
 	copiedUntil time.Time
 	// IsFresh says that the timestamps show only records in flight. The log is then not read.
@@ -112,9 +114,10 @@ type Queue struct {
 func Estimate(s *service.Snapshot, topics []*service.Topic, logs *service.Logs) (all []*Queue) {
 	exactlyOnce, _ := mm2config.Settings{Config: s.Effective()}.ExactlyOnce() // its markers make a late copy look new
 	for _, t := range topics {
-		isOwn := s.IsActive() && !exactlyOnce && !s.WaivesWriters(t)
+		shared := s.WaivesWriters(t)
+		isOwn := s.IsActive() && !exactlyOnce && !shared
 		for _, partition := range t.SourceTopic.Partitions {
-			q := &Queue{TopicPartition: t.SourceOf(partition), topic: t, coarse: s.IsActive()}
+			q := &Queue{TopicPartition: t.SourceOf(partition), topic: t, coarse: s.IsActive(), shared: shared}
 			q.End, q.Target = logs.Ends(t, partition)
 			q.Next = max(0, t.Needed(partition))
 			if q.Next < q.End && q.Target >= 0 && isOwn {
@@ -151,7 +154,7 @@ func refine(s *service.Snapshot, q *Queue, logs *service.Logs) {
 		if q.oldest = time.UnixMilli(newer.Timestamp); newer.Offset.IsNone() {
 			q.oldest = time.UnixMilli(largest.Timestamp)
 		}
-		q.IsFresh = s.Now().Sub(q.oldest).Abs() < inFlight && !at.Hidden.Overdue
+		q.IsFresh = s.Now().Sub(q.oldest).Abs() < inFlight && !isOld(at.Hidden, s.Now())
 	}
 	if !q.coarse {
 		q.Next = max(q.Next, estimate)
@@ -187,6 +190,13 @@ func queues(ctx context.Context, s *service.Snapshot, topics []*service.Topic, l
 		if isUnsure := q.coarse && q.err == nil && !q.hidden && q.Next < q.End; isUnsure && endsAlike(ctx, q.log, target()[q.topic.Target].Log(q.Partition)) {
 			q.Next = q.log.End
 			q.err = readOldest(ctx, s, q)
+		}
+	})
+	peek.Each(len(behind), func(i int) {
+		q := behind[i]
+		waits := q.err == nil && !q.hidden && q.Next < q.End
+		if waits && q.shared && q.coarse && waited(s, q) >= 0 { // otherwise Connect's next commit is not due yet
+			locate(ctx, s, q, target()[q.topic.Target].Log(q.Partition))
 		}
 	})
 	return slices.DeleteFunc(all, func(q *Queue) bool { return q.Next >= q.End && q.err == nil })
@@ -277,9 +287,10 @@ type Lag struct {
 // A Wait is a way in which records wait.
 type Wait int
 
-// These are the waits. The first three say how a backlog changes.
+// These are the waits. The first four say how a backlog changes.
 const (
 	Shrinking Wait = iota + 1
+	Delayed        // it grows, but no record has waited for two minutes
 	Growing
 	Stuck
 	InTransaction

@@ -19,10 +19,10 @@ import (
 const (
 	// lateAfter is the wait from which a backlog is sampled twice.
 	lateAfter = 10 * time.Second
-	// longestHiccup is how long a rebalance or a new leader may keep a task from copying.
-	longestHiccup = 30 * time.Second
 	// stuckAfter is how long records may wait while none is copied.
 	stuckAfter = 90 * time.Second
+	// longestBurst is the lag up to which a backlog may grow while records are copied.
+	longestBurst = 2 * time.Minute
 	// commitInterval is the default of offset.flush.interval.ms, plus the time for a commit.
 	commitInterval = 70 * time.Second
 	// LongestTransaction is how long an open transaction on the source may hold records back.
@@ -42,7 +42,11 @@ func waited(s *service.Snapshot, q *Queue) time.Duration {
 	if q.coarse && !q.hidden {
 		waited -= commitInterval
 	}
-	if _, hasStart := q.topic.Start[q.Partition]; !hasStart && q.Target == 0 { // the connector has yet to find a new partition
+	hasCopies := q.Target != 0
+	if q.shared {
+		hasCopies = q.Next > 0
+	}
+	if _, hasStart := q.topic.Start[q.Partition]; !hasStart && !hasCopies { // the connector has yet to find a new partition
 		seconds, err := strconv.Atoi(s.Live["refresh.topics.interval.seconds"])
 		if err != nil {
 			seconds = 600
@@ -101,7 +105,12 @@ func nearsRetention(s *service.Snapshot, q *Queue, topic proof.Topic) bool {
 // hangs reports whether the comparisons have seen an open transaction hold a queue back for too long.
 func hangs(s *service.Snapshot, q *Queue) bool {
 	seen := q.topic.Progress.Partitions[q.Partition].Hidden
-	return q.log.End < min(seen.End, q.log.High) && (seen.Overdue || s.Now().Sub(seen.Since) >= LongestTransaction)
+	return q.log.End < min(seen.End, q.log.High) && isOld(seen, s.Now())
+}
+
+// isOld reports whether a comparison has seen an open transaction so long ago that it hangs, unless it has ended.
+func isOld(seen statetopic.Hidden, now time.Time) bool {
+	return seen.End > 0 && now.Sub(seen.Since) >= LongestTransaction
 }
 
 // A change is two samples of a queue.
@@ -136,16 +145,19 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 			return nil
 		}
 		topics := topicsOf(late)
-		later := sampleOf(queues(ctx, s, topics, Read(ctx, s.Connector, topics)))
+		later := map[offsetmap.TopicPartition]*Queue{}
+		for _, q := range queues(ctx, s, topics, Read(ctx, s.Connector, topics)) {
+			later[q.TopicPartition] = q
+		}
 		changes = nil
 		late = slices.DeleteFunc(late, func(q *Queue) bool {
-			now, waits := later[q.String()]
-			if !waits || now.Next >= q.End {
+			now, waits := later[q.TopicPartition]
+			if !waits || now.hidden || now.Next >= q.End { // before a transaction, the connector has copied all that it can read
 				q.Next = q.End
 				return true
 			}
-			if mayHaveMoved := q.coarse && now.Target > q.Target; !mayHaveMoved {
-				changes = append(changes, change{q, q.Backlog, now, waited(s, q)})
+			if !mayHaveMoved(q, now) {
+				changes = append(changes, change{q, q.Backlog, now.Backlog, waited(s, q)})
 			}
 			return false
 		})
@@ -153,12 +165,21 @@ func sampleTwice(ctx context.Context, s *service.Snapshot, late []*Queue) (chang
 	return changes
 }
 
+// mayHaveMoved reports whether the connector may have copied records between two samples that their source offsets do not show.
+func mayHaveMoved(before, now *Queue) bool {
+	if now.Target <= before.Target {
+		return false
+	}
+	if before.shared {
+		return now.coarse
+	}
+	return before.coarse
+}
+
 func sampleOf(queues []*Queue) map[string]statetopic.Backlog {
 	sample := map[string]statetopic.Backlog{}
 	for _, q := range queues {
-		if !q.hidden { // the connector has copied all that it can read
-			sample[q.String()] = q.Backlog
-		}
+		sample[q.String()] = q.Backlog
 	}
 	return sample
 }
@@ -169,20 +190,21 @@ func trendOf(changes []change) Wait {
 	var waited time.Duration
 	for _, c := range changes {
 		progress := c.now.Next - c.before.Next
-		if !c.topic.Shared { // a task that copies records again is catching up too
+		if !c.shared { // a task that copies records again is catching up too
 			progress = max(progress, c.now.Target-c.before.Target)
 		}
 		copied += max(0, progress)
 		written += c.now.End - c.before.End
 		waited = max(waited, c.waited)
 	}
+	grows := float64(copied) < float64(written)*(1-rateNoise)
 	switch {
 	case copied == 0 && waited >= stuckAfter:
 		return Stuck
-	case copied == 0 && waited < longestHiccup:
-		return 0
-	case float64(copied) < float64(written)*(1-rateNoise):
+	case grows && waited >= longestBurst:
 		return Growing
+	case grows:
+		return Delayed
 	case copied > written:
 		return Shrinking
 	default:

@@ -238,7 +238,7 @@ func (o *operator) connectorExists(name string) bool {
 
 func (o *operator) hangTransaction() {
 	o.startCopy("bookings", map[string]string{"source.consumer.isolation.level": "read_committed"})
-	producer := client(o.t, o.Source, kgo.TransactionalID("hangs"), kgo.TransactionTimeout(10*time.Minute))
+	producer := client(o.t, o.Source, kgo.TransactionalID("hangs"), kgo.TransactionTimeout(15*time.Minute))
 	defer producer.Close()
 	must(o.t, producer.BeginTransaction())
 	must(o.t, producer.ProduceSync(o.t.Context(), &kgo.Record{Topic: "bookings", Value: []byte("{}")}).FirstErr())
@@ -246,6 +246,9 @@ func (o *operator) hangTransaction() {
 	o.load.write(backlog, "bookings")
 	o.tolerate("bookings", lagAlerts...)
 	o.wantText(o.run(8, "-f", fileOf("bookings"), "watch", "--within", "10s"), "open transaction")
+	o.run(0, "-f", fileOf("bookings"), "status")
+	o.tolerate("bookings", "MirrorProofStands") // its scaled rule is shorter than this wait
+	time.Sleep(5 * time.Minute)                 // a younger transaction is no problem
 	o.awaitAlert("bookings", "MirrorRecordsWaiting")
 	o.wantHint("bookings", 8, "watch")
 	o.setState("bookings", "absent")
@@ -303,6 +306,8 @@ func (o *operator) slowDown() {
 		"source.consumer.fetch.min.bytes": "1000000", "source.consumer.fetch.max.wait.ms": "1000", "source.consumer.max.partition.fetch.bytes": "200",
 	})
 	o.tolerate("orders", lagAlerts...)
+	o.tolerate("orders", "MirrorProofStands") // its scaled rule is shorter than this wait
+	time.Sleep(3 * time.Minute)               // a lag under two minutes is no problem
 	o.awaitAlert("orders", "MirrorFallsBehind")
 	o.wantHintInBoth("orders", 6, "update --dry-run")
 	o.wantText(o.run(8, "-f", fileOf(original("orders")), "accept", "--between", "1s"), "falls behind")

@@ -69,9 +69,14 @@ func (l *life) hangTransaction() bool {
 	l.must(producer.BeginTransaction())
 	l.must(producer.ProduceSync(l.ctx, &kgo.Record{Topic: allTopics[0], Value: fmt.Append(nil, "record ", l.written)}).FirstErr())
 	l.write(allTopics[0], 3)
-	l.ask()
+	began := time.Now()
 	l.inClone(l.askWatch)
-	l.wantProblem("a comparison has waited in vain for the transaction")
+	if time.Since(began) < 4*time.Minute {
+		l.wantNoProblem("the transaction is less than five minutes old")
+	}
+	l.ask()
+	time.Sleep(time.Until(began.Add(5*time.Minute + 30*time.Second)))
+	l.wantProblem("a comparison has seen the transaction over five minutes ago")
 	if l.oneIn(2) {
 		l.setState(absent)
 		l.inClone(func() { _ = l.update(migration.UpdateOptions{}, &process{}) })
@@ -147,7 +152,9 @@ func (l *life) slowDown() bool {
 	l.brake.on.Store(true)
 	l.underLoad(allTopics[:1], func() {
 		time.Sleep(40 * time.Second)
-		l.wantProblem("the lag keeps growing")
+		l.wantNoProblem("records are copied, and the lag is under two minutes")
+		time.Sleep(4 * time.Minute)
+		l.wantProblem("the lag is over two minutes, and keeps growing")
 		pick(l, l.askWatcher, l.askReport, l.askAccept)()
 	})
 	l.note("the connector is fast again")

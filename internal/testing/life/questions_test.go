@@ -86,6 +86,13 @@ func (l *life) wantProblem(what string) {
 	}
 }
 
+// wantNoProblem holds that both directories have the status 0.
+func (l *life) wantNoProblem(what string) {
+	if original, clone := l.askStatus(); original.Err() != nil || clone.Err() != nil {
+		l.t.Fatalf("the status has the errors %v and %v, although %s", original.Err(), clone.Err(), what)
+	}
+}
+
 // askWatch holds that a comparison fails exactly if the status afterwards shows a fault, or too many duplicates.
 func (l *life) askWatch() {
 	if !l.isInService() {

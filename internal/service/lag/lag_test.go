@@ -1,0 +1,171 @@
+package lag
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+var orders = offsetmap.TopicPartition{Topic: "orders"}
+
+// The rates count the records of one second.
+type rates struct{ written, copied, foreign int }
+
+// A world is one partition and its copy, on a virtual clock. Connect commits once a minute.
+type world struct {
+	service.Connect
+	t              *testing.T
+	source, target service.Cluster
+	now            time.Time
+	eventAge       time.Duration // of the source's timestamps
+	rates          rates
+
+	records           []kgo.Record
+	copied, committed int
+}
+
+func (w *world) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *world) startCluster(retention time.Duration) service.Cluster {
+	cluster, err := fakekafka.NewCluster(kfake.NumBrokers(1))
+	w.must(err)
+	w.t.Cleanup(cluster.Close)
+	w.must(cluster.CreateTopic(orders.Topic, 1, map[string]string{"retention.ms": strconv.FormatInt(retention.Milliseconds(), 10)}))
+	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.ProducerLinger(0))
+	w.must(err)
+	w.t.Cleanup(client.Close)
+	return service.Cluster{Admin: kadm.NewClient(client), Client: client}
+}
+
+// sleep advances the clock, and writes and copies the records of that time.
+func (w *world) sleep(ctx context.Context, d time.Duration) error {
+	var source, target []*kgo.Record
+	for range d / time.Second {
+		w.now = w.now.Add(time.Second)
+		for i := range w.rates.written {
+			at := w.now.Add(time.Duration(i-w.rates.written)*time.Millisecond - w.eventAge)
+			r := kgo.Record{Topic: orders.Topic, Value: fmt.Append(nil, len(w.records)), Timestamp: at}
+			w.records = append(w.records, r)
+			source = append(source, &r)
+		}
+		for range min(w.rates.copied, len(w.records)-w.copied) {
+			target = append(target, new(w.records[w.copied]))
+			w.copied++
+		}
+		for range w.rates.foreign {
+			target = append(target, &kgo.Record{Topic: orders.Topic, Value: []byte("foreign"), Timestamp: w.now})
+		}
+		if w.now.Sub(noon)%time.Minute == 0 {
+			w.committed = w.copied
+		}
+	}
+	w.must(w.source.Client.ProduceSync(ctx, source...).FirstErr())
+	w.must(w.target.Client.ProduceSync(ctx, target...).FirstErr())
+	return nil
+}
+
+func (w *world) AwaitOffsets(context.Context, string, func([]connectrest.Offset) error, time.Duration) ([]connectrest.Offset, error) {
+	write, err := service.Next(int64(w.committed)).Write()
+	if err != nil {
+		return nil, err
+	}
+	return connectrest.MirrorSourceWrites("east", map[offsetmap.TopicPartition]offsetmap.Write{orders: write})
+}
+
+// measure returns the waits of a running connector that no comparison has seen.
+func (w *world) measure(waivers ...offsetmap.Acceptance) []Wait {
+	ctx := w.t.Context()
+	s := &service.Snapshot{
+		Connector: &service.Connector{Source: w.source, Target: w.target, Connect: w, Waivers: waivers, Now: func() time.Time { return w.now }, Sleep: w.sleep},
+		Exists:    true,
+		Live:      connectrest.Config{mm2config.KeySourceAlias: "east"},
+		Record:    statetopic.Record{Topics: map[string]statetopic.Topic{orders.Topic: {Target: orders.Topic}}},
+	}
+	var err error
+	s.SourceCluster, err = kafkaread.Topics(ctx, w.source.Admin)
+	w.must(err)
+	s.TargetCluster, err = kafkaread.Topics(ctx, w.target.Admin)
+	w.must(err)
+	topics := []*service.Topic{s.Topic(orders.Topic, s.Live)}
+	lag := Measure(ctx, s, topics, Read(ctx, s.Connector, topics), true)[orders.Topic]
+	if lag.Unknown != "" {
+		w.t.Fatal(lag.Unknown)
+	}
+	return slices.Sorted(maps.Keys(lag.Waiting))
+}
+
+func TestMeasure(t *testing.T) {
+	const minute, day = time.Minute, 24 * time.Hour
+	for _, tt := range []struct {
+		name     string
+		rates    rates
+		length   time.Duration
+		eventAge time.Duration
+		want     []Wait
+	}{
+		{"a copy that keeps up", rates{5, 5, 0}, 5 * minute, 0, nil},
+		{"a short burst", rates{20, 5, 0}, minute, 0, []Wait{Delayed}},
+		{"a long overload", rates{20, 5, 0}, 3 * minute, 0, []Wait{Growing}},
+		{"a stall", rates{5, 0, 0}, 2 * minute, 0, []Wait{Stuck}},
+		{"a shared target that keeps up", rates{5, 5, 20}, 5 * minute, 0, nil},
+		{"a shared target that keeps up with old event times", rates{5, 5, 20}, 5 * minute, day, nil},
+		{"a short burst on a shared target", rates{20, 5, 20}, 2 * minute, 0, []Wait{Delayed}},
+		{"a long overload on a shared target", rates{20, 5, 20}, 5 * minute, 0, []Wait{Growing}},
+		{"a stall on a shared target", rates{5, 0, 5}, 2 * minute, 0, []Wait{Stuck}},
+		{"a stall on a shared target whose newest records are all foreign", rates{5, 0, 20}, 2 * minute, 0, []Wait{Stuck}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			w := startWorld(t, 7*day, tt.eventAge)
+			w.rates = tt.rates
+			w.must(w.sleep(t.Context(), tt.length))
+			var waivers []offsetmap.Acceptance
+			if tt.rates.foreign > 0 {
+				waivers = append(waivers, offsetmap.Acceptance{Check: checkid.TargetOtherWriters, Scope: orders.Topic})
+			}
+			if got := w.measure(waivers...); !slices.Equal(got, tt.want) {
+				t.Errorf("got the waits %v, want %v", got, tt.want)
+			}
+		})
+	}
+}
+
+func TestMeasure_ReportsAShortLagNearRetention(t *testing.T) {
+	w := startWorld(t, time.Minute, 0)
+	w.rates = rates{written: 20, copied: 5}
+	w.must(w.sleep(t.Context(), time.Minute))
+	if got, want := w.measure(), []Wait{Delayed, NearRetention}; !slices.Equal(got, want) {
+		t.Errorf("got the waits %v, want %v", got, want)
+	}
+}
+
+// startWorld returns a copy that has kept up for 70 seconds, so that its last commit is ten seconds old.
+func startWorld(t *testing.T, retention, eventAge time.Duration) *world {
+	t.Helper()
+	w := &world{t: t, now: noon, eventAge: eventAge, rates: rates{written: 5, copied: 5}}
+	w.source = w.startCluster(retention)
+	w.target = w.startCluster(retention)
+	w.must(w.sleep(t.Context(), 70*time.Second))
+	return w
+}
