@@ -13,6 +13,8 @@
 //   - They run status, update, rollback and watch on a stored directory of migrations, which has a shared
 //     file, finished updates and an interrupted one. Its brokers need the local ports 17361 and 17362.
 //   - They restore a state topic with its journals and checkpoints, and require that its gaps stay known.
+//   - They restore the state topic of 6185811e, which has a record for each partition. Its gaps, accepted losses,
+//     uncompared offsets and adoption must stay known, and no verified record may be read again.
 //   - They build 544b173 and start a migration with it. The current program then watches, rolls
 //     back and audits that migration.
 //

@@ -159,15 +159,20 @@ func (s *site) lastUpdate(name string) (last journal.Entry) {
 	return last
 }
 
-// produce writes the records from..to-1 to both partitions. They equal the records that the release has compared.
+// storedRecord returns the source record at an offset. It equals the record that the release has compared.
+func storedRecord(topic string, partition int32, offset int) *kgo.Record {
+	stamp := time.Date(2025, 1, 1, 0, 0, offset, 0, time.UTC)
+	return &kgo.Record{Topic: topic, Partition: partition, Value: fmt.Appendf(nil, "%s %d-%d", topic, partition, offset), Timestamp: stamp}
+}
+
+// produce writes the records from..to-1 to both partitions.
 func (s *site) produce(c *kfake.Cluster, topic string, from, to int) {
 	client := must(kgo.NewClient(kgo.SeedBrokers(c.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner())))
 	defer client.Close()
 	var records []*kgo.Record
 	for n := from; n < to; n++ {
 		for p := range int32(2) {
-			stamp := time.Date(2025, 1, 1, 0, 0, n, 0, time.UTC)
-			records = append(records, &kgo.Record{Topic: topic, Partition: p, Value: fmt.Appendf(nil, "%s %d-%d", topic, p, n), Timestamp: stamp})
+			records = append(records, storedRecord(topic, p, n))
 		}
 	}
 	s.check(client.ProduceSync(s.t.Context(), records...).FirstErr())

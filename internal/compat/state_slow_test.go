@@ -30,9 +30,9 @@ const storedState = "testdata/58bca5b2"
 // lostOffset is the record of partition 0 that clicks and payments lack.
 const lostOffset = 13
 
-func stateRecords(t *testing.T) (all []*kgo.Record) {
+func stateRecords(t *testing.T, stored string) (all []*kgo.Record) {
 	t.Helper()
-	for line := range bytes.Lines(read(t, filepath.Join(storedState, "state-topic.tsv"))) {
+	for line := range bytes.Lines(read(t, filepath.Join(stored, "state-topic.tsv"))) {
 		key, value, _ := bytes.Cut(bytes.TrimSpace(line), []byte("\t"))
 		all = append(all, &kgo.Record{Topic: statetopic.Default, Key: key, Value: value})
 	}
@@ -75,7 +75,7 @@ func writtenBack[T statetopic.Record | statetopic.Progress](t *testing.T, stored
 
 func TestAStoredStateTopicOpensWhole(t *testing.T) {
 	t.Parallel()
-	for _, r := range stateRecords(t) {
+	for _, r := range stateRecords(t, storedState) {
 		rewrite := writtenBack[statetopic.Record]
 		if bytes.HasPrefix(r.Key, []byte("progress/")) {
 			rewrite = writtenBack[statetopic.Progress]
@@ -92,14 +92,14 @@ func TestStoredGapsStayKnown(t *testing.T) {
 	program := buildProgram(t, "../../cmd/flinkmm2")
 
 	t.Run("with the state topic and the journals", func(t *testing.T) {
-		s := restoreState(t, program, stateRecords(t))
+		s := restoreState(t, program, stateRecords(t, storedState))
 		s.wantProgressKept()
 		s.exits(migration.ExitBlocked, "-f", "migrations/payments", "rollback")
 		s.wantRepair("clicks")
 		s.wantRepair("payments")
 	})
 	t.Run("with only the state topic", func(t *testing.T) {
-		s := restoreState(t, program, stateRecords(t))
+		s := restoreState(t, program, stateRecords(t, storedState))
 		for _, dir := range must(filepath.Glob(s.state("*", ""))) {
 			s.check(os.RemoveAll(dir))
 		}

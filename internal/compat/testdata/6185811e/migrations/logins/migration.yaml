@@ -1,0 +1,12 @@
+# A copy of topics by MirrorMaker 2, written by flinkmm2 init.
+# Run flinkmm2 update --dry-run. docs/configuration.md lists every field.
+
+source:
+  bootstrap: ["127.0.0.1:17361"]
+target:
+  bootstrap: ["127.0.0.1:17362"]
+connect:
+  urls: ["http://127.0.0.1:39735"]
+connector:
+  name: "logins" # offsets are stored under this name: never change it
+  file: connector.json
