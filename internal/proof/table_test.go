@@ -51,8 +51,8 @@ func TestCompareTable(t *testing.T) {
 		want                 TableReport
 	}{
 		{name: "empty logs"},
-		{name: "equal tables", source: "a=1 b=1 a=2 b c=", target: "a=2 b=1 b c= c="},
-		{name: "a truncated source", source: "a=1 b=1 c=1", target: "a=1 b=1 a=2 b c=1 c=1", want: TableReport{Outdated: 2}},
+		{name: "equal tables", source: "a=1 b=1 a=2 b c=", target: "a=2 c= b=1 b c="},
+		{name: "a truncated source", source: "a=1 b=1 c=1", target: "a=1 b=1 a=2 b c=1", want: TableReport{Outdated: 2}},
 		{name: "the latest source record is the first to copy again", source: "a=1 b=1 c=1 b a=2", target: "a=1 b=1 c=1", want: TableReport{Outdated: 2, First: 3}},
 		{name: "an empty value is no tombstone", source: "a=1 b=", target: "a=1 b", want: TableReport{Outdated: 1, First: 1}},
 		{name: "purged tombstones that the target has lost", source: "c=1", target: "a=1 b=1 c=1 a=2", want: TableReport{Stale: 2, Examples: []int64{1, 3}}},
@@ -80,6 +80,7 @@ func TestCompareTable(t *testing.T) {
 		{name: "the source has no retention", topic: compacted, start: 1, source: "a=1 b=1@1", target: "a=1 b=1@1", want: TableReport{Stale: 1, Examples: []int64{0}}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
 			topic := fmt.Sprint("table-", i)
 			c.source.create(t, topic, 1, nil)
 			c.target.create(t, topic, 1, nil)
