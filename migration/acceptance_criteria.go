@@ -317,7 +317,7 @@ func AcceptanceIDs() (ids []AcceptanceID) {
 // criterionOf returns the criterion that a kind of problem contradicts.
 func criterionOf(kind judge.Kind) AcceptanceID {
 	switch kind {
-	case judge.Damaged, judge.Duplicates, judge.OpenTransaction, judge.NeverCopied, judge.Unverifiable, judge.Unreadable:
+	case judge.Damaged, judge.Duplicates, judge.OpenTransaction, judge.NeverCopied, judge.Unverifiable, judge.Hidden, judge.Unreadable:
 		return AcceptNothingMissing
 	case judge.JobRunning, judge.OtherWriter, judge.Unexplained:
 		return AcceptOneWriter

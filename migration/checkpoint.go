@@ -7,12 +7,17 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -68,121 +73,99 @@ type partitionCheckpoint struct {
 	proof.Mark
 }
 
-// progressMarks records how far each partition has been compared. The marks last across the runs
-// of one watch and, if there is a store, across watches.
-type progressMarks struct {
+// A checkpointFile is the content of a [CheckpointStore].
+type checkpointFile struct {
 	m     *Migration
 	plan  *offsetmap.Plan
-	store CheckpointStore // may be nil
+	store CheckpointStore
 
 	savedAt          time.Time // of the loaded marks
-	at               map[offsetmap.TopicPartition]proof.Mark
+	marks            map[offsetmap.TopicPartition]proof.Mark
 	sources, targets map[string]offsetmap.TopicID // the topics that the marks refer to
 }
 
-func (m *Migration) newMarks(plan *offsetmap.Plan, store CheckpointStore) *progressMarks {
-	return &progressMarks{
-		m: m, plan: plan, store: store, at: map[offsetmap.TopicPartition]proof.Mark{},
+// loadCheckpoint reads the watcher's store. A checkpoint of another plan or shard is an error: to start at C again, give an empty store.
+func (w *watcher) loadCheckpoint(ctx context.Context) (*checkpointFile, error) {
+	k := &checkpointFile{
+		m: w.m, plan: w.plan, store: w.o.Checkpoint, marks: map[offsetmap.TopicPartition]proof.Mark{},
 		sources: map[string]offsetmap.TopicID{}, targets: map[string]offsetmap.TopicID{},
 	}
-}
-
-// loadMarks reads a store, and returns nil if none is given. A checkpoint of another plan
-// or shard is an error: to start at C again, give an empty store.
-func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store CheckpointStore, partitions []coveredPartition) (*progressMarks, error) {
-	if store == nil {
-		return nil, nil
-	}
-	k := m.newMarks(plan, store)
-	raw, err := store.Load(ctx)
-	switch {
+	rows := w.o.Shard.rows(w.plan)
+	switch raw, err := k.store.Load(ctx); {
 	case errors.Is(err, fs.ErrNotExist):
-		return k, nil
 	case err != nil:
 		return nil, fmt.Errorf("load: %w", err)
+	default:
+		if err := k.decode(raw, rows, w.past.Plan(w.plan.Digest).StartEnds); err != nil {
+			return nil, err
+		}
 	}
-	var old checkpoint
-	if err := offsetmap.DecodeKind(raw, CheckpointKind, &old); err != nil {
+	if err := k.checkTargets(ctx, rows); err != nil {
 		return nil, err
 	}
-	if err := checkMadeFor(plan, "the file", old.Plan, old.Connector); err != nil {
-		return nil, err
+	return k, k.checkSources(ctx)
+}
+
+func (k *checkpointFile) decode(raw []byte, rows []offsetmap.Row, startEnds history.Ends) error {
+	var saved checkpoint
+	if err := offsetmap.DecodeKind(raw, CheckpointKind, &saved); err != nil {
+		return err
 	}
-	k.savedAt = old.CreatedAt.Time
+	if err := checkMadeFor(k.plan, "the file", saved.Plan, saved.Connector); err != nil {
+		return err
+	}
+	k.savedAt = saved.CreatedAt.Time
 	var names english.ListBuilder
-	for _, t := range old.TargetTopics {
+	for _, t := range saved.TargetTopics {
 		k.targets[t.Topic] = t.ID
 		names.Add("%s", t.Topic)
 	}
-	for _, t := range old.SourceTopics {
+	for _, t := range saved.SourceTopics {
 		k.sources[t.Topic] = t.ID
 	}
-	planned := map[offsetmap.TopicPartition]bool{}
-	for _, p := range partitions {
-		planned[p.TopicPartition] = !p.Added
-		if _, known := k.targets[p.TargetTopic]; !known && !p.Added {
-			return nil, fmt.Errorf("the file has the target topic %s, but the plan has %s", &names, p.TargetTopic)
+	planned := history.Ends{}
+	for _, r := range rows {
+		planned[r.TopicPartition] = r.Next
+		if _, known := k.targets[r.TargetTopic]; !known {
+			return fmt.Errorf("the file has the target topic %s, but the plan has %s", &names, r.TargetTopic)
 		}
 	}
-	for _, p := range old.Partitions {
-		_, duplicate := k.at[p.TopicPartition]
-		_, added := k.sources[p.Topic]
-		if known := added || planned[p.TopicPartition]; duplicate || !known {
-			return nil, fmt.Errorf("%s is not a partition of the plan, or is listed twice", p.TopicPartition)
+	for _, p := range saved.Partitions {
+		_, isRepeated := k.marks[p.TopicPartition]
+		_, isAdded := k.sources[p.Topic]
+		next, isPlanned := planned[p.TopicPartition]
+		if isRepeated || !isAdded && !isPlanned {
+			return fmt.Errorf("%s is not a partition of the plan, or is listed twice", p.TopicPartition)
 		}
-		p.Trust()
-		k.at[p.TopicPartition] = p.Mark
-	}
-	return k, nil
-}
-
-// attach makes a run resume from the marks, and update them.
-func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []coveredPartition) error {
-	if err := k.checkTargets(ctx, o.Partitions); err != nil {
-		return err
-	}
-	noID := map[string]bool{} // by source topic
-	for _, p := range covered {
-		noID[p.Topic] = p.TopicID == offsetmap.TopicID{} || k.targets[p.TargetTopic] == offsetmap.TopicID{}
-		if !p.Added {
-			continue
+		targetEnd := startEnds[p.TopicPartition]
+		if !isPlanned {
+			next, targetEnd = firstOffset, firstOffset
 		}
-		if id, known := k.sources[p.Topic]; known && id != p.TopicID { // the topic was recreated
-			maps.DeleteFunc(k.at, func(tp offsetmap.TopicPartition, _ proof.Mark) bool { return tp.Topic == p.Topic })
+		if err := p.Mark.Validate(next, targetEnd); err != nil {
+			return fmt.Errorf("%s: %w", p.TopicPartition, err)
 		}
-		k.sources[p.Topic] = p.TopicID
-	}
-	for i, p := range o.Partitions {
-		o.Partitions[i].NoTopicID = noID[p.Source.Topic]
-		if mark, some := k.at[p.Source]; some {
-			o.Partitions[i].From = &mark
-		}
-	}
-	o.Marks = func(marks []proof.PartitionMark) {
-		for _, p := range marks {
-			k.at[p.Source] = p.Mark
-		}
-		// The marks of an interrupted watch are worth saving too. The proof does not need them.
-		if err := k.save(context.WithoutCancel(ctx)); err != nil {
-			k.m.log.WarnContext(ctx, "the proof's checkpoint could not be saved; the next comparison resumes from the previous checkpoint", "connector", k.m.connector, "error", err)
-		}
+		k.marks[p.TopicPartition] = p.Mark
 	}
 	return nil
 }
 
-// checkTargets records the ids of the target topics, and fails if one was recreated.
-func (k *progressMarks) checkTargets(ctx context.Context, partitions []proof.Partition) error {
-	topics := distinct(partitions, func(p proof.Partition) string { return p.Target.Topic })
-	found, err := kafkaread.Topics(ctx, k.m.target.Admin, topics...)
+// checkTargets records the ids of the target topics. If one was recreated, only a state topic can know which of its copies are good.
+func (k *checkpointFile) checkTargets(ctx context.Context, rows []offsetmap.Row) error {
+	names := slices.AppendSeq(distinct(rows, func(r offsetmap.Row) string { return r.TargetTopic }), maps.Keys(k.targets))
+	found, err := kafkaread.Topics(ctx, k.m.target.Admin, collect.SortedUnique(names)...)
 	if err != nil {
 		return fmt.Errorf("the target's topics: %w", err)
 	}
-	for _, name := range topics {
+	for _, name := range names {
 		t := found.Topics[name]
-		if t.Err != nil {
+		was, isKnown := k.targets[name]
+		switch {
+		case t.Err == nil && (!isKnown || was == t.ID):
+		case k.m.service != nil:
+			clear(k.marks)
+		case t.Err != nil:
 			return fmt.Errorf("target topic %s: %w", name, t.Err)
-		}
-		if was, known := k.targets[name]; known && was != t.ID {
+		default:
 			return fmt.Errorf("target topic %s was recreated: its id is %s and was %s", name, t.ID, was)
 		}
 		k.targets[name] = t.ID
@@ -190,22 +173,60 @@ func (k *progressMarks) checkTargets(ctx context.Context, partitions []proof.Par
 	return nil
 }
 
-func (k *progressMarks) save(ctx context.Context) error {
-	if k.store == nil {
+// checkSources drops the marks of the added partitions whose topic was recreated.
+func (k *checkpointFile) checkSources(ctx context.Context) error {
+	if len(k.sources) == 0 {
 		return nil
+	}
+	found, err := kafkaread.Topics(ctx, k.m.source.Admin, collect.SortedKeys(k.sources)...)
+	if err != nil {
+		return fmt.Errorf("the source's topics: %w", err)
+	}
+	maps.DeleteFunc(k.marks, func(tp offsetmap.TopicPartition, _ proof.Mark) bool {
+		id, isAdded := k.sources[tp.Topic]
+		return isAdded && id != found.Topics[tp.Topic].ID
+	})
+	return nil
+}
+
+// addTo adds the marks to what the journal's proofs have found.
+func (k *checkpointFile) addTo(p *service.Proofs) {
+	p.Marks = maps.Clone(k.marks)
+	for tp, m := range k.marks {
+		if _, hasFailed := p.Failed[tp]; !m.HasFaults() || hasFailed {
+			continue
+		}
+		if p.Failed == nil {
+			p.Failed = map[offsetmap.TopicPartition]service.Failure{}
+		}
+		fault := statetopic.Fault{At: k.savedAt, Detail: "the saved progress of a proof has a fault", Missing: m.Missing, Altered: m.Altered}
+		p.Failed[tp] = service.Failure{Fault: fault, End: m.Source}
+	}
+}
+
+// update saves later marks. Those of an interrupted watch are worth saving too. The proof does not need them.
+func (k *checkpointFile) update(ctx context.Context, marks []verify.Mark) {
+	for _, m := range marks {
+		k.marks[m.Source] = m.Mark
+		k.targets[m.Topic.Target] = m.Topic.TargetTopic.ID
+		if _, isPlanned := m.Topic.Start[m.Source.Partition]; !isPlanned {
+			k.sources[m.Source.Topic] = m.Topic.SourceTopic.ID
+		}
 	}
 	c := checkpoint{
 		APIVersion: offsetmap.APIVersion, Kind: CheckpointKind, CreatedAt: offsetmap.At(k.m.now()), Plan: k.plan.Digest, Connector: k.plan.Body.Connector.Name,
-		TargetTopics: topicList(k.targets), SourceTopics: topicList(k.sources), Partitions: make([]partitionCheckpoint, 0, len(k.at)),
+		TargetTopics: topicList(k.targets), SourceTopics: topicList(k.sources), Partitions: make([]partitionCheckpoint, 0, len(k.marks)),
 	}
-	for _, tp := range collect.KeysInOrder(k.at) {
-		c.Partitions = append(c.Partitions, partitionCheckpoint{tp, k.at[tp]})
+	for _, tp := range collect.KeysInOrder(k.marks) {
+		c.Partitions = append(c.Partitions, partitionCheckpoint{tp, k.marks[tp]})
 	}
 	data, err := json.Marshal(c)
-	if err != nil {
-		return err
+	if err == nil {
+		err = k.store.Save(context.WithoutCancel(ctx), append(data, '\n'))
 	}
-	return k.store.Save(ctx, append(data, '\n'))
+	if err != nil {
+		k.m.log.WarnContext(ctx, "the proof's checkpoint could not be saved; the next comparison resumes from the previous checkpoint", "connector", k.m.connector, "error", err)
+	}
 }
 
 func topicList(ids map[string]offsetmap.TopicID) []topicID {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -477,6 +478,8 @@ func (a withoutTopic) Metadata(ctx context.Context, topics ...string) (kadm.Meta
 	m, err := a.Client.Metadata(ctx, topics...)
 	if len(topics) == 0 {
 		delete(m.Topics, a.hidden)
+	} else if slices.Contains(topics, a.hidden) {
+		m.Topics[a.hidden] = kadm.TopicDetail{Topic: a.hidden, Err: kerr.TopicAuthorizationFailed}
 	}
 	return m, err
 }
@@ -495,7 +498,7 @@ func TestACopiedTopicThatCannotBeListedIsNotProven(t *testing.T) {
 			stored = stored || strings.Contains(string(o.Partition), addedTopic.Topic)
 		}
 	}
-	if _, err := w.steps.Watch(t.Context(), w.plan, aMinute); !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "orders-eu, which the source does not list") {
+	if _, err := w.steps.Watch(t.Context(), w.plan, aMinute); !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "source topic orders-eu cannot be seen") {
 		t.Errorf("watch: %v", err)
 	}
 }

@@ -136,8 +136,9 @@ func TestOnlyACompleteLaterProofSupersedesAFailedOne(t *testing.T) {
 	w := started(t)
 	w.drops(offsetmap.TopicPartition{Topic: "orders", Partition: 1}, 36)
 	w.source.produce(t, 1, 5)
+	resumed := migration.WatchOptions{Within: time.Minute, Quiet: time.Second, Checkpoint: &memoryCheckpoint{}}
 	for { // until Connect has stored the offset of the dropped record
-		_, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute, Quiet: time.Second})
+		_, err := w.steps.Watch(t.Context(), w.plan, resumed)
 		if errors.Is(err, migration.ErrProgressWithoutRecords) {
 			break
 		} else if !errors.Is(err, migration.ErrNotProven) {
@@ -147,16 +148,18 @@ func TestOnlyACompleteLaterProofSupersedesAFailedOne(t *testing.T) {
 	w.target.wrote[1] = 36
 	w.target.produce(t, 1, 1) // an operator copies it by hand
 	for name, o := range map[string]migration.WatchOptions{
-		"of the boundary":   {Until: migration.UntilFirst(1)},
-		"of another shard":  {Shard: migration.Shard{Index: 0, Of: 2}},
-		"with a checkpoint": {Checkpoint: &memoryCheckpoint{}},
+		"of the boundary":  {Until: migration.UntilFirst(1)},
+		"of another shard": {Shard: migration.Shard{Index: 0, Of: 2}},
 	} {
 		w.proves(o)
 		if s, err := w.steps.Status(t.Context(), w.plan); err != nil || s.Failure != migration.FailureProof {
 			t.Errorf("after a proof %s: %+v, %v", name, s, err)
 		}
 	}
-	w.proves(aMinute)
+	resumed.Quiet = 0
+	if one := w.proves(resumed).Partitions[1]; len(one.Limits) > 0 {
+		t.Errorf("got the limits %v, want a partition that is read again in spite of the checkpoint", one.Limits)
+	}
 	w.wantStatus(w.plan, migration.StageProven, "accept")
 	w.rollBackAgain() // the rollback needs no waiver
 }

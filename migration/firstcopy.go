@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -244,4 +245,9 @@ func readableEnd(plan *offsetmap.Plan, r offsetmap.Range) offsetmap.NextOffset {
 		return r.Stable
 	}
 	return r.End
+}
+
+// readAt returns the cluster as a comparison reads it, at an isolation level.
+func (c Cluster) readAt(isolation offsetmap.Isolation) proof.Cluster {
+	return proof.Cluster{Options: c.Options, Isolation: isolation, Admin: c.Admin}
 }

@@ -109,9 +109,8 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	var journaled *Proof // the last proof in the journal
 	every, ends := cmp.Or(o.Every, defaultEvery), time.Now().Add(cmp.Or(length, math.MaxInt64))
 	w.o.Quiet = max(every, shortestRound)
-	patience := w.o.Quiet
 	err = verify.Follow(ctx, every, length, nil, m.log, stores, func() error {
-		w.o.Within = max(min(patience, time.Until(ends)), shortestRound)
+		w.o.Within = max(min(w.o.Quiet, time.Until(ends)), shortestRound)
 		w.longestRound = min(longestRound, time.Until(ends))
 		p, err := w.compare(ctx)
 		switch isFinal := last == nil || errors.Is(err, outcome.ErrNotInService) || errors.As(err, new(*RefusedError)); {
@@ -123,12 +122,6 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 			verdict = prefixed("follow", err)
 			m.log.WarnContext(ctx, "this round has compared nothing", "connector", m.connector, "error", err)
 			return nil
-		}
-		// Many duplicates or foreign records in a row must be classified within one round. Package service extends its rounds itself.
-		patience = min(2*patience, max(longestRound, every))
-		isOfService := m.service != nil && o.Shard == (Shard{})
-		if isOfService || last == nil || p.Copied > last.Copied || history.FoundEveryRecord(p.Outcome) {
-			patience = w.o.Quiet
 		}
 		before := last
 		last, verdict = p, prefixed("follow", err)
@@ -231,7 +224,7 @@ func (w *watcher) isDue(ctx context.Context, length time.Duration) (bool, error)
 	if length > 0 {
 		return true, nil
 	}
-	r, _, err := w.judge.ReadRecord(ctx)
+	r, err := w.judge.ReadRecord(ctx)
 	if err != nil || r.RollbackUntil.IsZero() || w.m.now().Before(r.RollbackUntil) {
 		return err == nil, err
 	}

@@ -141,7 +141,7 @@ func (m *Migration) unchangedOffsets(ctx context.Context, h *history.Plan, alias
 func (m *Migration) offsetsInRecord(ctx context.Context, topic string) (string, error) {
 	c, done := m.inService(nil, m.readJournal(ctx))
 	defer done()
-	record, _, err := c.ReadRecord(ctx)
+	record, err := c.ReadRecord(ctx)
 	offsets := history.Offsets{}
 	for partition, end := range record.Topics[topic].Ends {
 		if end.Source > 0 {

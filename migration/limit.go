@@ -1,6 +1,9 @@
 package migration
 
-import "github.com/flinkmm2/flinkmm2/internal/proof"
+import (
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
+)
 
 // A Limit is one reason why the outcome of a [PartitionProof] says less than "the target is an exact
 // copy of the source from C on, and this watch has read all of it". It has the fields Kind, Count and
@@ -45,7 +48,7 @@ func (p *Proof) Limits() []string {
 }
 
 // limitsOf returns all limits of a partition's report.
-func limitsOf(r proof.PartitionReport, added bool) (limits []Limit) {
+func limitsOf(r proof.PartitionReport, foreign verify.Explanation) (limits []Limit) {
 	if r.Untimed {
 		limits = append(limits, Limit{Kind: LimitIgnored, Detail: "timestamp"})
 	}
@@ -54,7 +57,7 @@ func limitsOf(r proof.PartitionReport, added bool) (limits []Limit) {
 	case n == 0:
 	case r.Compacted:
 		limits = append(limits, Limit{Kind: LimitUnmatched, Count: n, Detail: "compacted records"})
-	case r.SourceExpired > 0, added: // an added partition is compared from its log start
+	case r.SourceExpired > 0, foreign == verify.EarlierCopies:
 		limits = append(limits, Limit{Kind: LimitUnmatched, Count: n, Detail: "expired records"})
 	default:
 		limits = append(limits, Limit{Kind: LimitOtherWriter, Count: n})

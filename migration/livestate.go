@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -161,7 +162,7 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 
 func (o *observer) targetOf(topic string) string { return o.targets[topic] }
 
-// addLaterTopics adds to o.targets the topics with added partitions, once the plan
+// addLaterTopics adds to o.targets the topics that the connector has begun to select, once the plan
 // has been started. If they cannot be found, a rollback still stops the connector, and
 // reports the offsets of such topics as rollback/unplanned.
 func (o *observer) addLaterTopics(ctx context.Context) {
@@ -169,10 +170,14 @@ func (o *observer) addLaterTopics(ctx context.Context) {
 	if past.Start == nil {
 		return
 	}
-	covered, _, _ := o.m.coveredPartitions(ctx, o.plan, past)
-	for _, p := range covered {
-		if p.Added {
-			o.targets[p.Topic] = p.TargetTopic
+	c, done := o.m.inService(o.plan, o.m.readJournal(ctx))
+	defer done()
+	c.Store, c.Files = nil, new(statetopic.Files) // a rollback must work without the state
+	selected, _ := c.Targets(ctx)
+	isOwn := ownsTopic(o.plan, past)
+	for topic, target := range selected {
+		if _, isKnown := o.targets[topic]; !isKnown && isOwn(topic) {
+			o.targets[topic] = target
 		}
 	}
 }

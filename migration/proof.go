@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -321,35 +322,47 @@ func waivesWriters(plan *offsetmap.Plan, shared map[string]bool, p PartitionProo
 	return shared[p.TargetTopic] || engine.MayMove(plan, p.TopicPartition.String())
 }
 
-// proofOf converts a report to a Proof.
-func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
+// proofOf converts the result of a comparison. The proof has no plan.
+func (m *Migration) proofOf(v *verify.Result) *Proof {
 	p := &Proof{
-		APIVersion: offsetmap.APIVersion, Kind: ProofKind, Plan: plan.Digest, Connector: plan.Body.Connector.Name,
-		Outcome: string(r.Outcome), ProofCounts: countsOf(r.Total), Partitions: make([]PartitionProof, 0, len(r.Partitions)),
+		APIVersion: offsetmap.APIVersion, Kind: ProofKind, CreatedAt: offsetmap.At(m.now()), Connector: m.connector,
+		Outcome: string(v.Outcome), ProofCounts: countsOf(v.Total), Lost: v.Record.Lost, Partitions: []PartitionProof{}, Lag: []LagPoint{}, Causes: v.Uncovered,
 	}
-	lost, shared := map[offsetmap.TopicPartition]int64{}, sharedTargets(plan)
-	for _, row := range plan.Body.Rows {
-		lost[row.TopicPartition] = row.Lost
+	for _, one := range v.Partitions {
+		p.Partitions = append(p.Partitions, partitionProofOf(one, v.Foreign[one.Source]))
 	}
-	for _, one := range r.Partitions {
-		_, planned := lost[one.Source]
-		part := partitionProofOf(one, !planned)
-		part.Lost = lost[one.Source]
-		part.Added = !planned
-		if part.Foreign > 0 {
-			part.ForeignExpected = waivesWriters(plan, shared, part) || part.Added || one.Compacted || one.SourceExpired > 0
-		}
-		p.Lost += part.Lost
-		p.Partitions = append(p.Partitions, part)
+	if limit := v.Record.MaxDuplicates; limit != nil {
+		p.Bearable = &DuplicateLimit{MaxDuplicates: limit.Count, By: limit.By}
 	}
 	return p
 }
 
-// partitionProofOf converts the report of a partition. fromLogStart says that the copy may have begun before the comparison.
-func partitionProofOf(one proof.PartitionReport, fromLogStart bool) PartitionProof {
+// setPlan makes the proof that of a plan, with some partitions.
+func (p *Proof) setPlan(plan *offsetmap.Plan, parts []PartitionProof) {
+	rows := map[offsetmap.TopicPartition]offsetmap.Row{}
+	for _, row := range plan.Body.Rows {
+		rows[row.TopicPartition] = row
+	}
+	p.Plan, p.Partitions, p.ProofCounts, p.Lost = plan.Digest, []PartitionProof{}, ProofCounts{}, 0
+	for _, part := range parts {
+		if row, isPlanned := rows[part.TopicPartition]; isPlanned {
+			part.Next, part.Lost = row.Next, row.Lost
+		} else {
+			part.Next, part.Added = firstOffset, true
+		}
+		p.Partitions = append(p.Partitions, part)
+		p.ProofCounts = p.plus(part.ProofCounts)
+		p.Lost += part.Lost
+	}
+	slices.SortFunc(p.Partitions, func(a, b PartitionProof) int { return a.Compare(b.TopicPartition) })
+}
+
+// partitionProofOf converts the report of a partition.
+func partitionProofOf(one proof.PartitionReport, foreign verify.Explanation) PartitionProof {
 	part := PartitionProof{
 		TopicPartition: one.Source, TargetTopic: one.Target.Topic, Next: one.Next, End: one.End, First: one.First.Source,
-		Outcome: string(one.Outcome), Reason: one.Reason, Lag: one.Lag, Unread: one.Unread, ProofCounts: countsOf(one.Counts), Limits: limitsOf(one, fromLogStart),
+		Outcome: string(one.Outcome), Reason: one.Reason, Lag: one.Lag, Unread: one.Unread, ProofCounts: countsOf(one.Counts), Limits: limitsOf(one, foreign),
+		ForeignExpected: one.Counts.Foreign > 0 && foreign != verify.Unexplained,
 	}
 	read, _ := one.TargetRead.Sub(one.TargetEnd)
 	part.TargetGaps = read > one.Counts.Target

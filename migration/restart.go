@@ -332,3 +332,19 @@ func ReadRestartMark(path string) (*RestartMark, error) {
 		return r, offsetmap.DecodeKind(text, RestartMarkKind, r)
 	})
 }
+
+// storedOffsetsTimeout limits a request for Connect's offsets.
+const storedOffsetsTimeout = 10 * time.Second
+
+// anyOffsets makes AwaitOffsets return its first read.
+func anyOffsets([]connectrest.Offset) error { return nil }
+
+// storedOffsets returns the current Connect offsets of the plan's connector.
+func (m *Migration) storedOffsets(ctx context.Context, plan *offsetmap.Plan) (history.Offsets, error) {
+	all, err := m.connect.AwaitOffsets(ctx, m.connector, anyOffsets, storedOffsetsTimeout)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := mirrorOffsets(plan.Body.Connector.SourceAlias, all)
+	return stored.Offsets, err
+}

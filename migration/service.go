@@ -14,7 +14,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -142,16 +141,12 @@ func (m *Migration) cutoverOf(plan *offsetmap.Plan, past *history.View) *service
 		return c
 	}
 	if h.Resumed && h.Start != nil {
-		c.Record, c.Proofs = *m.recordOf(plan, past, h), proofsOf(plan, h)
-		c.Added = h.AddedTopics
+		c = m.startedCutover(plan, past)
 	}
 	for _, e := range past.Entries {
 		if e.Act == journal.OpResume && e.Plan != plan.Digest {
 			c.Earlier = append(c.Earlier, e.Plan)
 		}
-	}
-	if preflight.LaterTopics(plan.Body.Findings) == "" { // the pattern need not be the job's, and the job did not read the old topics
-		c.OtherTopics = collect.SortedKeys(h.OtherTopics)
 	}
 	switch {
 	case copying && run.Confirmed:
@@ -166,16 +161,29 @@ func (m *Migration) cutoverOf(plan *offsetmap.Plan, past *history.View) *service
 	return c
 }
 
+// startedCutover returns what the journal says about a plan that has a start record.
+func (m *Migration) startedCutover(plan *offsetmap.Plan, past *history.View) *service.Cutover {
+	h := past.Plan(plan.Digest)
+	c := &service.Cutover{Record: *m.recordOf(plan, past, h), Proofs: proofsOf(plan, h), Added: h.AddedTopics, Existing: h.OtherTopics}
+	if preflight.LaterTopics(plan.Body.Findings) == "" { // the pattern need not be the job's, and the job did not read the old topics
+		c.OtherTopics = collect.SortedKeys(h.OtherTopics)
+	}
+	return c
+}
+
 // proofsOf returns what the journal's proofs of a plan have found.
 func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
-	p := service.Proofs{Partitions: map[string]int{}, Faults: map[offsetmap.TopicPartition]statetopic.Fault{}}
+	p := service.Proofs{Failed: map[offsetmap.TopicPartition]service.Failure{}, Added: map[offsetmap.TopicPartition]int64{}, TopicIDs: map[string]offsetmap.TopicID{}}
 	for _, e := range h.Proofs.Failed {
-		partitions := history.Unproven([]journal.Entry{{Faults: e.Faults}})
-		if len(partitions) == 0 { // older journals do not name them
-			partitions = collect.KeysInOrder(cutoverOffsets(plan))
+		faults := e.Faults
+		if len(faults) == 0 { // older journals do not name them
+			for _, row := range plan.Body.Rows {
+				faults = append(faults, journal.PartitionEnd{TopicPartition: row.TopicPartition})
+			}
 		}
-		for _, tp := range partitions {
-			p.Faults[tp] = statetopic.Fault{At: e.At, Detail: strings.TrimPrefix(e.Detail, "failed: ")}
+		for _, f := range faults {
+			fault := statetopic.Fault{At: e.At, Detail: strings.TrimPrefix(e.Detail, "failed: ")}
+			p.Failed[f.TopicPartition] = service.Failure{Fault: fault, End: max(service.ValueOf(f.End), p.Failed[f.TopicPartition].End)}
 		}
 	}
 	// If a store had the later results and has lost them, only the faults are sure to hold.
@@ -184,19 +192,11 @@ func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
 	}
 	p.Duplicates, p.Foreign = h.Proofs.Counted(), h.Proofs.Foreign
 	_, p.OtherWriter = h.Proofs.OtherWriters()
-	if len(h.Proofs.Unprovable) > 0 {
-		p.Doubt = "unprovable records in " + english.List(history.Unproven(h.Proofs.Unprovable), 10)
+	if h.Proven && len(h.Proofs.Unprovable) == 0 {
+		p.ProvenAt = h.Proofs.ProvenAt
 	}
-	if p.ProvenAt = h.Proofs.ProvenAt; !h.Proven {
-		p.ProvenAt = time.Time{}
-	}
-	for _, row := range plan.Body.Rows {
-		p.Partitions[row.Topic]++
-	}
-	p.TopicIDs = map[string]offsetmap.TopicID{}
 	for tp, added := range h.Proofs.Added {
-		p.Partitions[tp.Topic]++
-		p.TopicIDs[tp.Topic] = added.TopicID
+		p.Added[tp], p.TopicIDs[tp.Topic] = service.ValueOf(added.Proven), added.TopicID
 	}
 	return p
 }
@@ -211,7 +211,7 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 		window = defaultRollbackWindow
 	}
 	r := &statetopic.Record{
-		Phase: statetopic.Cutover, By: h.FirstResume.Approved, Origin: plan.Digest, RollbackUntil: h.Start.At.Add(window),
+		Phase: statetopic.Cutover, By: cmp.Or(h.FirstResume, h.Start).Approved, Origin: plan.Digest, RollbackUntil: h.Start.At.Add(window),
 		SourceCluster: plan.Body.Source.ID, TargetCluster: plan.Body.Target.ID,
 		Config: h.Config, ConfigDigest: h.ConfigOf(plan), Topics: map[string]statetopic.Topic{},
 	}
@@ -221,7 +221,7 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 	if s := plan.Body.Savepoint; s != nil {
 		r.Savepoint = strings.TrimSuffix(reportedLocation(past, s.Location), "/_metadata")
 	}
-	for _, f := range past.LastResume.Accepted {
+	for _, f := range cmp.Or(past.LastResume, h.Start).Accepted {
 		if f.Check == checkid.FlinkNamesakeRunning {
 			r.OtherJobs = append(r.OtherJobs, f.Scope)
 		}
@@ -339,7 +339,7 @@ func (m *Migration) readRecord(ctx context.Context, plan *offsetmap.Plan) (r sta
 	past := m.readJournal(ctx)
 	c, done := m.inService(plan, past)
 	defer done()
-	r, _, err := c.ReadRecord(ctx)
+	r, err := c.ReadRecord(ctx)
 	if err != nil && !errors.Is(err, context.Canceled) {
 		m.log.WarnContext(ctx, "updates that only the state topic has are not taken into account", "connector", m.connector, "error", err)
 	}

@@ -28,7 +28,8 @@ var (
 		judge.NoPartition: FailureStalled, judge.WorkerLost: FailureStalled, judge.TasksMissing: FailureStalled,
 		judge.NoProgress: FailureNoProgress, judge.FallsBehind: FailureFallsBehind, judge.OpenTransaction: FailureOpenTransaction,
 		judge.Duplicates: FailureDuplicates, judge.TopicMissing: FailureTopic,
-		judge.NeverCopied: FailureUncovered, judge.LeftBehind: FailureUncovered, judge.Unverifiable: FailureUncovered, judge.Unexplained: FailureUnexplained,
+		judge.NeverCopied: FailureUncovered, judge.LeftBehind: FailureUncovered, judge.Unverifiable: FailureUncovered, judge.Hidden: FailureUncovered,
+		judge.Unexplained:      FailureUnexplained,
 		judge.ComparisonBehind: FailureComparisonBehind, judge.Unsaved: FailureStateTopic, judge.Uncompacted: FailureStateTopic,
 	}
 )

@@ -67,27 +67,6 @@ func (s Shard) rows(plan *offsetmap.Plan) []offsetmap.Row {
 	return out
 }
 
-// partitions returns the covered partitions that belong to the shard.
-func (s Shard) partitions(all []coveredPartition) []coveredPartition {
-	if s.Of == 0 {
-		return all
-	}
-	var out []coveredPartition
-	row := 0
-	for _, p := range all {
-		belongs := row%s.Of == s.Index
-		if p.Added {
-			belongs = s.hasAdded(p.TopicPartition)
-		} else {
-			row++
-		}
-		if belongs {
-			out = append(out, p)
-		}
-	}
-	return out
-}
-
 // hasAdded reports whether an added partition belongs to the shard. That depends only on
 // the partition's name, so shards that run at different times agree.
 func (s Shard) hasAdded(tp offsetmap.TopicPartition) bool {

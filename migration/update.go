@@ -226,7 +226,10 @@ func (m *Migration) updateOf(u *update.Update) *Update {
 		})
 	}
 	if u.Verification != nil {
-		out.Proof = m.proofInService(u.Verification)
+		out.Proof = m.proofOf(u.Verification)
+		if m.isUnverified() {
+			out.Proof.markComparedOnce()
+		}
 	}
 	return out
 }

@@ -1,8 +1,11 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -10,8 +13,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -42,7 +45,7 @@ type WatchOptions struct {
 	// from there, up to the new end offsets. By default, each watch begins at C.
 	Checkpoint CheckpointStore
 	// FromStart compares again all records that the source still has, with [WithService]. It finds a gap that
-	// an earlier comparison has passed over, or that is older than the state. Until and Shard always begin at C.
+	// an earlier comparison has passed over, or that is older than the state. Until and Shard ignore it.
 	FromStart bool
 	// Progress, if not nil, is called about once a second, from one goroutine.
 	Progress func(WatchProgress)
@@ -80,7 +83,7 @@ const defaultWatchTimeout = 10 * time.Minute
 // topic that the connector has begun to select, even during the comparison. They are compared
 // from offset 0 on both clusters, or from the log start if the partition is older than the
 // start and the target begins with that record. A failed proof stops counting against the plan once a
-// later Watch without a Checkpoint finds every record of the same range.
+// later Watch has read the same range again, and has found every record.
 //
 // MirrorMaker 2 skips some topics that match its pattern, such as orders-internal before Kafka 4.0. Watch
 // logs such a topic while it is empty. Once it has a record, the copy is not proven, and [Proof.Causes]
@@ -99,10 +102,10 @@ const defaultWatchTimeout = 10 * time.Minute
 //   - [ErrNotProven] if the proof is incomplete, the journal has no start record, or there
 //     is nothing to copy.
 //
-// With [WithService], only the cutover's proof, Until and Shard begin at C. Any other call continues where the last comparison ended,
-// and the plan may be nil. Its error also has the problems of [Migration.Status]. Its proof is the plan's, and is journaled, if
-// the comparisons together cover every record from C on. There is none if the connector is stopped or deleted on purpose,
-// or with [Service.Unverified].
+// With [WithService], a watch continues where the last comparison has ended, unless Until limits it to some records.
+// After the cutover's proof, and without Until or Shard, the plan may be nil, and the error also has the problems of
+// [Migration.Status]. The proof is then the plan's, and is journaled, if the comparisons together cover every record
+// from C on. There is none if the connector is stopped or deleted on purpose, or with [Service.Unverified].
 //
 // If records were compared, Watch returns the [Proof] even with an error. The journal
 // records the outcome and the SHA-256 of the proof file.
@@ -118,14 +121,14 @@ func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOpti
 
 // newWatcher returns a watcher. The plan may be nil. Call done afterwards.
 func (m *Migration) newWatcher(ctx context.Context, plan *offsetmap.Plan, o WatchOptions) (_ *watcher, done func()) {
-	w := &watcher{m: m, plan: plan, o: o, past: m.readJournal(ctx), hidden: map[offsetmap.TopicPartition]hiddenOffsets{}}
+	w := &watcher{m: m, plan: plan, o: o, past: m.readJournal(ctx)}
 	w.judge, done = m.inService(plan, w.past)
 	return w, done
 }
 
-// compare makes one comparison. Either kind gives the judge what it finds.
+// compare makes one comparison, which is strict if it must be the proof of the plan.
 func (w *watcher) compare(ctx context.Context) (*Proof, error) {
-	if fromCutover := w.m.service == nil || w.o.Until != (Until{}) || w.o.Shard != (Shard{}) || w.owesProof(ctx); !fromCutover {
+	if isStrict := w.m.service == nil || w.o.Until != (Until{}) || w.o.Shard != (Shard{}) || w.owesProof(ctx); !isStrict {
 		if p, err := w.verify(ctx); w.plan == nil || !errors.Is(err, outcome.ErrNotInService) {
 			return p, err
 		}
@@ -135,14 +138,14 @@ func (w *watcher) compare(ctx context.Context) (*Proof, error) {
 
 // owesProof reports whether the cutover still lacks its proof, which also looks for records from before the cutover offsets.
 func (w *watcher) owesProof(ctx context.Context) bool {
-	if w.plan == nil || w.isRound {
+	if w.plan == nil || w.isRound || w.m.service == nil {
 		return false
 	}
 	if proofs := w.past.Plan(w.plan.Digest).Proofs; !proofs.ProvenAt.IsZero() || len(proofs.Unprovable) > 0 {
 		return false
 	}
-	r, isOverruled, err := w.judge.ReadRecord(ctx)
-	return err != nil || w.m.offersRollback(r, w.plan) && r.Revision == "" && !isOverruled
+	r, err := w.judge.ReadRecord(ctx)
+	return err != nil || w.m.offersRollback(r, w.plan) && r.Revision == ""
 }
 
 // watcher is one Watch or Follow.
@@ -155,30 +158,51 @@ type watcher struct {
 	longestRound time.Duration
 	// isRound is set for Follow. omitsLag is set if the caller measures the lag itself.
 	isRound, omitsLag bool
-	judge             *service.Connector
-	// isNoted says that the judge's store has the last comparison.
-	isNoted bool
 
-	startEnds     history.Ends                 // the target's end offsets before the start
-	failed        []journal.Entry              // the failed and unprovable proofs that this one may supersede
-	topicIDs      map[string]offsetmap.TopicID // of added partitions, when they were first measured
-	stalls        map[string]string            // by source topic: why its target stalls the connector; set by remaining
-	marks         *progressMarks
-	reached       map[offsetmap.TopicPartition]proof.PartitionMark // for the state topic
-	lag           lagSeries
+	past       *history.View
+	judge      *service.Connector
+	memory     statetopic.Files // has the progress of a plan that the judge's state is not about
+	checkpoint *checkpointFile  // nil if there is none
+	earlier    history.Proofs   // those that the journal had when the last comparison began
+
+	// isNoted says that the judge's store has the last comparison.
+	isNoted  bool
+	topicIDs map[string]offsetmap.TopicID // of the last comparison's source topics
+	lag      lagSeries
+
 	tasksDue      time.Time // when checkTasks asks the worker next
 	taskProblem   string    // what it has found last
 	warnedProblem string    // the last one that was logged
-	began         time.Time
-	hidden        map[offsetmap.TopicPartition]hiddenOffsets
-	stillHidden   map[offsetmap.TopicPartition]statetopic.Hidden
+}
 
-	// The fields below are set by refresh.
-	past       *history.View
-	partitions []coveredPartition // those of the shard
-	incomplete error              // why partitions may lack some
-	skipped    skippedTopics
-	abandoned  bool // the plan was rolled back, and the target has changed since
+// consult gives the watcher's judge what the journal and the checkpoint say now.
+func (w *watcher) consult(ctx context.Context) (err error) {
+	if w.past = w.m.readJournal(ctx); w.past.Err != nil {
+		return fmt.Errorf("%w: the journal could not be read: %w", ErrNotProven, w.past.Err)
+	}
+	w.judge.Cutover = w.m.cutoverOf(w.plan, w.past)
+	if w.plan == nil {
+		return nil
+	}
+	recorded := w.past.Plan(w.plan.Digest)
+	if w.earlier = recorded.Proofs; w.o.Checkpoint == nil || recorded.StartEnds == nil {
+		return nil
+	}
+	if w.checkpoint == nil {
+		if w.checkpoint, err = w.loadCheckpoint(ctx); err != nil {
+			return prefixed("checkpoint", err)
+		}
+	}
+	w.checkpoint.addTo(&w.judge.Cutover.Proofs)
+	return nil
+}
+
+// options returns what every comparison of the watcher has in common.
+func (w *watcher) options(ctx context.Context) verify.Options {
+	return verify.Options{
+		Within: cmp.Or(max(w.o.Within, 0), defaultWatchTimeout), Round: w.isRound, VisibleOnly: w.o.VisibleOnly, FromStart: w.o.FromStart, Pace: w.pace,
+		Longest: w.longestRound, Quiet: w.o.Quiet, Progress: func(p proof.Progress) { w.showProgress(ctx, p) },
+	}
 }
 
 func (w *watcher) showProgress(ctx context.Context, p proof.Progress) {
@@ -222,7 +246,7 @@ func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
 	if p == nil || p.Plan == "" {
 		return verdict
 	}
-	e, err := proofEntry(p, w.failed, w.topicIDs)
+	e, err := proofEntry(p, slices.Concat(w.earlier.Failed, w.earlier.Unprovable), w.topicIDs)
 	if err != nil {
 		return errors.Join(verdict, err)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/testing/settest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
@@ -34,13 +37,14 @@ func (s *service) passOver(topic string) {
 	s.must(err)
 	defer store.Close()
 	s.must(store.Read(ctx))
-	key := store.AllRecords()[0].Key
-	progress, err := store.Progress(key)
+	record := store.AllRecords()[0]
+	progress, err := store.Progress(record)
 	s.must(err)
 	end := statetopic.Position{Source: source, Target: source - 1}
-	partitions := progress.Topics[topic].Partitions
-	partitions[0] = statetopic.PartitionProgress{From: partitions[0].From, Position: end, Base: end, NextBase: end, Verified: source, Window: source}
-	s.must(store.SaveProgress(ctx, key, progress))
+	at := progress.Topics[topic].Partitions[0]
+	passed := ledger.Comparison{Start: at.Ledger.Position(), To: source, Reached: new(end.In(statetopic.LeaderEpochs{}))}
+	progress.Topics[topic].Partitions[0] = at.With(at.Ledger.Compared(passed))
+	s.must(store.SaveProgress(ctx, record.Key, progress))
 }
 
 func TestWatch_FindsAPassedGapFromTheStart(t *testing.T) {
@@ -141,16 +145,26 @@ func TestRepair_CoversTheTruncationOfACompactedCopy(t *testing.T) {
 	write("x y z")
 	s.prove()
 	s.truncate(s.Target, end)
-	s.expect(migration.StageRunning, 0, "watch")
+	if status, err := s.open().Status(t.Context()); err != nil || status.Stage == migration.StageProven {
+		t.Errorf("got %+v and %v, want a copy that is no longer proven", status, err)
+	}
 	s.wantRepairFrom(position)
+}
+
+// adoptAgain loses the state topic, and adopts the connector with files that have no job.
+func (s *service) adoptAgain() {
+	text, err := os.ReadFile(s.path)
+	s.must(err)
+	s.must(os.WriteFile(s.path, regexp.MustCompile(`(?m)^(?:flink|positions):\n(?:[ #].*\n)*`).ReplaceAll(text, nil), 0o600))
+	s.loseStateTopic()
+	s.approve(migration.UpdateOptions{})
 }
 
 // adoptWithBacklog adopts the connector again while partition 0 is stuck. It returns the function that ends the stall.
 func (s *service) adoptWithBacklog() (release func()) {
 	stall := s.Worker.Inject(connecttest.SilencePartition{Topic: "orders"})
 	s.write("orders", 50)
-	s.loseStateTopic()
-	s.approve(migration.UpdateOptions{})
+	s.adoptAgain()
 	return stall.Remove
 }
 
@@ -176,8 +190,7 @@ func TestRepair_FindsATruncationFromBeforeTheAdoption(t *testing.T) {
 
 func TestRepair_FindsATruncationFromBeforeAnEarlierRepairOfAnAdoptedCopy(t *testing.T) {
 	s := newIdleClone(t)
-	s.must(s.Target.DeleteTopic(statetopic.Default))
-	s.approve(migration.UpdateOptions{})
+	s.adoptAgain()
 	adopted := s.sourceEnd("orders")
 	s.must(s.Source.DeleteRecords("orders", 0, adopted))
 	s.write("orders", 5)

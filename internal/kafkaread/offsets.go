@@ -199,10 +199,15 @@ func newMeasuring(topics []Topic) *measuring {
 	return m
 }
 
-// describe reads the partitions of the topics to measure.
-func describe(ctx context.Context, admin Admin, names []string) (topics []Topic) {
+func describe(ctx context.Context, admin Admin, names []string) []Topic {
+	topics, _ := Describe(ctx, admin, names)
+	return topics
+}
+
+// Describe reads the partitions of the topics to measure, and their leader epochs. A topic that cannot be read has an error.
+func Describe(ctx context.Context, admin Admin, names []string) (topics []Topic, epochs map[string][]int32) {
 	if len(names) == 0 { // Topics would read all topics
-		return nil
+		return nil, nil
 	}
 	names = collect.SortedUnique(names)
 	c, err := Topics(ctx, admin, names...)
@@ -214,7 +219,7 @@ func describe(ctx context.Context, admin Admin, names []string) (topics []Topic)
 		}
 		topics = append(topics, t)
 	}
-	return topics
+	return topics, c.LeaderEpochs
 }
 
 // Listing is a function that requests one kind of offset for every partition of the topics.

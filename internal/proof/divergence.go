@@ -38,18 +38,22 @@ type Divergence struct {
 	CountsExpired bool
 }
 
-// CheckMarks checks the marks of the partitions as [Run] does, and compares nothing else. It returns the
-// divergence of each mark that is no longer valid. The error names the marks that could not be checked.
-func CheckMarks(ctx context.Context, o Options) (map[offsetmap.TopicPartition]Divergence, error) {
+// CheckMarks checks the marks of the partitions as [Run] does, and compares nothing else. It returns the divergence
+// of each mark that is no longer valid, and the marks that could not be checked, whose reasons are in the error.
+func CheckMarks(ctx context.Context, o Options) (_ map[offsetmap.TopicPartition]Divergence, unchecked map[offsetmap.TopicPartition]bool, _ error) {
+	unchecked = map[offsetmap.TopicPartition]bool{}
+	for _, p := range o.Partitions {
+		unchecked[p.Source] = true
+	}
 	if err := o.validate(); err != nil {
-		return nil, fmt.Errorf("proof options: %w", err)
+		return nil, unchecked, fmt.Errorf("proof options: %w", err)
 	}
 	o.setDefaults()
 	ctx, cancel := context.WithTimeout(ctx, o.Bound)
 	defer cancel()
 	r, err := prepare(ctx, &o)
 	if err != nil {
-		return nil, err
+		return nil, unchecked, err
 	}
 	defer r.close()
 	for _, p := range r.parts { // a log that ends before its mark cannot be compared, but it can be checked
@@ -62,9 +66,11 @@ func CheckMarks(ctx context.Context, o Options) (map[offsetmap.TopicPartition]Di
 			found[p.Source] = p.divergence
 		} else if p.isUnreadable() {
 			err = errors.Join(err, fmt.Errorf("%s: %w", p.Source, p.source.fatal))
+			continue
 		}
+		delete(unchecked, p.Source)
 	}
-	return found, err
+	return found, unchecked, err
 }
 
 func (r *runner) leaderEpochs(p *partition) Epochs {

@@ -77,7 +77,7 @@ func TestCheckMarks_LetsTheRecordsDecideWhetherAnEpochHasEndedEarly(t *testing.T
 			o.Partitions[0].ChecksMark = true
 			o.Partitions[0].From = marked(t, o, 20)
 			tt.change(t, c)
-			found, err := CheckMarks(t.Context(), o)
+			found, _, err := CheckMarks(t.Context(), o)
 			if stale := len(found) > 0; err != nil || stale != tt.stale {
 				t.Errorf("got %+v and the error %v, want a stale mark: %t", found, err, tt.stale)
 			}

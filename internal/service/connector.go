@@ -84,8 +84,17 @@ type Connector struct {
 	// commit. Observation is how long a target must not grow before the connector may start.
 	StartWait, StopWait, FlushTimeout, Observation time.Duration
 
+	// NeedsNoWorkers lets a reading succeed while the workers do not answer. It then has the recorded topics, and an [Omission].
+	NeedsNoWorkers bool
+
 	entering bool // the caller has just started the cutover
 }
+
+// These are the values of [Connector.Start] that are no time.
+const (
+	Earliest = "earliest"
+	Latest   = "latest"
+)
 
 // A Cluster gives access to one Kafka cluster.
 type Cluster struct {
@@ -151,6 +160,8 @@ type Snapshot struct {
 	Progress, loaded statetopic.Progress
 	// observed has the topics of a connector whose config only Java can evaluate.
 	observed observed
+	// hidden has the source topics for which [Topic.IsHidden] is true.
+	hidden map[string]bool
 
 	selections map[string]*Selection // a cache, by config
 }
@@ -176,10 +187,14 @@ func (c *Connector) ReadListed(ctx context.Context) (*Snapshot, error) {
 	if err := s.readClusters(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.readConnector(ctx); err != nil {
+	if err := s.readConnector(ctx); err == nil {
+		s.observe(ctx)
+	} else if c.NeedsNoWorkers {
+		s.Exists = false
+		s.observed.err = err
+	} else {
 		return nil, err
 	}
-	s.observe(ctx)
 	if err := s.findRecord(); err != nil {
 		return nil, err
 	}
@@ -191,9 +206,28 @@ func (c *Connector) ReadListed(ctx context.Context) (*Snapshot, error) {
 	s.Live = s.unmasked(s.Live)
 	s.completeRecord()
 	s.markLeftBehind()
+	s.findHidden(ctx)
 	s.importProofs()
 	return s, nil
 }
+
+// Refresh reads the clusters and the connector again. The record and the progress stay.
+func (s *Snapshot) Refresh(ctx context.Context) error {
+	now, err := s.Read(ctx)
+	if err != nil {
+		return err
+	}
+	s.SourceCluster, s.TargetCluster = now.SourceCluster, now.TargetCluster
+	s.Exists, s.Status = now.Exists, now.Status
+	s.observed, s.hidden = now.observed, now.hidden
+	if now.Exists {
+		s.Live = now.Live
+	}
+	return nil
+}
+
+// AreWorkersUnknown reports whether the connector could not be read, which only [Connector.NeedsNoWorkers] allows.
+func (s *Snapshot) AreWorkersUnknown() bool { return !s.Exists && s.observed.err != nil }
 
 func (s *Snapshot) readClusters(ctx context.Context) (err error) {
 	if l := cmp.Or(s.Listing, s.Earlier); l != nil {

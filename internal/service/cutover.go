@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -25,25 +25,33 @@ type Cutover struct {
 	Added []string
 	// OtherTopics has the ids of the source topics that the old job did not read, although they existed.
 	OtherTopics []string
+	// Existing has the number of partitions of each source topic that existed before the connector selected it, by the topic's id.
+	Existing map[string]int
 	// Proofs are imported once.
 	Proofs Proofs
 }
 
-// Proofs is what the proofs of a journal have found.
+// Proofs is what the proofs of a journal and a checkpoint have found.
 type Proofs struct {
-	// ProvenAt is when one found every record of so many Partitions of each topic. It is zero if the store has been given that proof.
-	ProvenAt   time.Time
-	Partitions map[string]int
-	TopicIDs   map[string]offsetmap.TopicID // of the topics with added partitions
-	Faults     map[offsetmap.TopicPartition]statetopic.Fault
+	// ProvenAt is when one found every record of the plan's partitions, and of the Added ones up to an
+	// offset. It is zero if the store has been given that proof.
+	ProvenAt time.Time
+	Added    map[offsetmap.TopicPartition]int64
+	// TopicIDs has the ids of the topics of the added partitions.
+	TopicIDs   map[string]offsetmap.TopicID
+	Failed     map[offsetmap.TopicPartition]Failure
 	Duplicates int64
 	// Foreign counts another producer's records by the name of the source partition. OtherWriter says that the last proof found new ones.
 	Foreign     map[string]int64
 	OtherWriter bool
-	// Doubt is that of [statetopic.Progress].
-	Doubt string
 	// Marks is the saved progress of the last one.
 	Marks map[offsetmap.TopicPartition]proof.Mark
+}
+
+// A Failure is a fault that a proof has found somewhere before a source offset.
+type Failure struct {
+	statetopic.Fault
+	End int64
 }
 
 // withCutover returns the record that counts, given a saved one, which may be nil. A migration saves each of its steps itself,
@@ -157,59 +165,94 @@ func (s *Snapshot) completeRecord() {
 	}
 }
 
-// importProofs adds the journal's proofs to the progress, unless that was done before. The next comparison saves the result.
+// importProofs adds the journal's proofs to the ledgers, unless that was done before. The next comparison saves the result.
 func (s *Snapshot) importProofs() {
 	if s.Cutover == nil || s.Cutover.Origin != s.Record.Origin || s.Progress.Imported == s.Record.Origin || s.Record.Origin == "" {
 		return
 	}
 	s.Progress.Imported = s.Record.Origin
 	proofs := s.Cutover.Proofs
-	for _, t := range s.Topics(s.Effective()) {
-		if t.Adopted || t.Epoch != s.Record.Origin {
+	for _, t := range s.AllTopics() {
+		isSameTopic := cmp.Or(proofs.TopicIDs[t.Name], t.SourceTopic.ID) == t.SourceTopic.ID
+		if t.Adopted || t.Epoch != s.Record.Origin || !isSameTopic && len(t.Start) == 0 {
 			continue
 		}
 		if isNew := len(t.Progress.Partitions) == 0 && s.Record.RepairedAt.IsZero(); isNew {
-			t.importCounts(&proofs)
-			s.Progress.Doubt = cmp.Or(s.Progress.Doubt, proofs.Doubt)
+			t.importMatches(&proofs)
 		}
-		for _, partition := range t.SourceTopic.Partitions {
-			f, failed := proofs.Faults[t.SourceOf(partition)]
-			at, _ := t.Position(partition)
-			if isOpen := f.At.After(s.Record.RepairedAt) && s.Progress.Overruled != s.Record.Origin; failed && isOpen && at.Fault == nil {
-				began, _ := t.Began(partition)
-				f.First = max(f.First, began.Source)
-				f.Passed = f.First < at.Source
-				t.AddFault(partition, &f)
+		for _, partition := range t.Partitions() {
+			if f, failed := proofs.Failed[t.SourceOf(partition)]; failed && f.At.After(s.Record.RepairedAt) {
+				t.importFailure(partition, f)
 			}
 		}
 		s.Progress.Topics[t.Name] = t.Progress
 	}
 }
 
-// importCounts gives a topic that was never compared in service what the proofs have found. The journal has
-// only the total of the duplicates, so the first partition gets them, until a comparison counts them again.
-func (t *Topic) importCounts(proofs *Proofs) {
-	isSameTopic := cmp.Or(proofs.TopicIDs[t.Name], t.SourceTopic.ID) == t.SourceTopic.ID
-	if n := proofs.Partitions[t.Name]; n > 0 && isSameTopic && !proofs.ProvenAt.IsZero() {
-		t.Progress.ProvenAt, t.Progress.Covered, t.Progress.Journaled = proofs.ProvenAt, n, true
-	}
-	for partition, start := range collect.InOrder(t.Start) {
-		at, _ := t.Position(partition)
-		if m, saved := proofs.Marks[t.SourceOf(partition)]; saved && !m.HasFaults() {
-			at.Position, at.Verified, at.Window = statetopic.Position{Source: m.Source, Target: m.Target}, m.Source, max(m.Window, m.Source-Window)
-			at.Copied, at.Repeated, at.Excused, at.Foreign = m.Copied, m.Repeated+m.Older, m.Older, m.Foreign
-			at.Timestamp, at.Untimed, at.FirstCopy = m.Timestamp, m.Untimed, new(ValueOf(m.First.Source))
-			at.SourceEpoch, at.TargetEpoch = m.Epochs.Source, m.Epochs.Target
-			at.Uncompared = m.Expired + m.Unprovable
-			at.SourceGaps, at.TargetGaps = m.Source-start.Source > m.Copied, m.Target-start.Target > m.Read
-		} else if len(proofs.Marks) == 0 {
+// importMatches gives a topic that has no ledgers what the proofs have found. The journal has only
+// the total of the duplicates, so the first partition gets them, until a comparison counts them again.
+func (t *Topic) importMatches(proofs *Proofs) {
+	for _, partition := range t.Partitions() {
+		tp, at := t.SourceOf(partition), t.Partition(partition)
+		_, isPlanned := t.Start[partition]
+		end, isAdded := proofs.Added[tp]
+		isProven := !proofs.ProvenAt.IsZero() && (isPlanned || isAdded)
+		m, hasMark := proofs.Marks[tp]
+		switch {
+		case hasMark && !m.HasFaults():
+			at = markedProgress(at, m)
+		case isProven && isAdded: // the journal does not say where the copies of its first records end
+			at = statetopic.Opened(ledger.Open(end, statetopic.Position{Source: end}.In(statetopic.LeaderEpochs{})))
+			at.IsRecounting = true
+		case !at.Ledger.IsOpen():
+			continue
+		case isPlanned && len(proofs.Marks) == 0:
 			at.LaterRepeated, proofs.Duplicates = proofs.Duplicates, 0
 		}
-		foreign := proofs.Foreign[t.SourceOf(partition).String()]
+		if isProven { // the journal has no end offsets, so the ledger vouches for no record after its position
+			at.Ledger = at.Ledger.Demanded(at.Source)
+			t.Progress.ComparedAt, t.Progress.Journaled = proofs.ProvenAt, true
+		}
+		foreign := proofs.Foreign[tp.String()]
 		at.LaterForeign = max(0, foreign-at.Foreign)
 		if foreign > 0 && proofs.OtherWriter {
 			t.Progress.OtherWriter = DescribeWriter(foreign, t.TargetOf(partition))
 		}
-		t.SetProgress(partition, at)
+		t.SetPartition(partition, at)
 	}
+}
+
+// markedProgress returns the progress of a partition that a proof has compared from its start up to a mark without faults.
+func markedProgress(at statetopic.PartitionProgress, m proof.Mark) statetopic.PartitionProgress {
+	first, epochs := ValueOf(m.First.Source), statetopic.LeaderEpochs(m.Epochs)
+	if !at.Ledger.IsOpen() {
+		at = statetopic.Opened(ledger.Open(first, statetopic.Position{Source: first}.In(epochs)))
+	}
+	at.Position = statetopic.Position{Source: m.Source, Target: m.Target}
+	at.Ledger = at.Ledger.Compared(ledger.Comparison{Start: at.Ledger.Position(), To: m.Source, Unprovable: m.Expired + m.Unprovable, Reached: new(at.In(epochs))})
+	at.Window = max(m.Window, m.Source-Window)
+	at.Copied, at.Foreign = m.Copied, m.Foreign
+	at.Repeated, at.Excused = m.Repeated+m.Older, m.Older
+	at.Timestamp, at.Untimed = m.Timestamp, m.Untimed
+	at.FirstCopy = &first
+	at.SourceGaps = m.Source-at.From.Source > m.Copied
+	at.TargetGaps = m.Target-at.From.Target > m.Read
+	return at.With(at.Ledger)
+}
+
+// importFailure counts all that a failed proof has covered as missing, until a comparison finds where the fault is.
+func (t *Topic) importFailure(partition int32, f Failure) {
+	at := t.Partition(partition)
+	if at.Ledger.IsDamaged() {
+		return
+	}
+	began, _ := t.Began(partition)
+	start := began.In(statetopic.LeaderEpochs{})
+	if !at.Ledger.IsOpen() {
+		at = statetopic.Opened(ledger.Open(start.Source, start))
+	}
+	covered := ledger.Between(began.Source, max(f.End, began.Source+1))
+	at = at.With(at.Ledger.Compared(ledger.Comparison{Start: start, Missing: []ledger.Range{covered}}))
+	at.Finding = f.Fault
+	t.SetPartition(partition, at)
 }

@@ -3,65 +3,157 @@ package service
 import (
 	"cmp"
 	"fmt"
-	"time"
+	"maps"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// StartAt returns the progress of a partition whose comparison begins at a position.
-func StartAt(p statetopic.Position) statetopic.PartitionProgress {
-	return statetopic.PartitionProgress{Position: p, Window: p.Source, Verified: p.Source, From: p, Base: p, NextBase: p}
+// This file gives each partition of a topic its ledger.
+
+// Window is how many source records a comparison remembers. It is small, because each one reads them again.
+const Window = 1 << 12
+
+// Partitions returns the sorted partitions that are owed a copy: those that the brokers, the record or the progress name.
+// A deleted topic has none. A hidden one has at least one.
+func (t *Topic) Partitions() []int32 {
+	if !t.IsHidden {
+		return t.SourceTopic.Partitions
+	}
+	all := slices.AppendSeq([]int32{0}, maps.Keys(t.Start))
+	all = slices.AppendSeq(all, maps.Keys(t.Progress.Partitions))
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
-// SetProgress replaces the progress of a partition.
-func (t *Topic) SetProgress(partition int32, p statetopic.PartitionProgress) {
+// Partition returns the progress of a partition, with the record's last repair. Its ledger is not
+// open if only a comparison can find out from where the copy is owed.
+func (t *Topic) Partition(partition int32) statetopic.PartitionProgress {
+	at, found := t.Progress.Partitions[partition]
+	if !found {
+		at = t.opened(partition)
+	}
+	repaired := t.Repaired[partition]
+	if repaired.Count <= at.Ledger.Repairs() {
+		return at
+	}
+	to := t.Start[partition].In(t.StartEpochs[partition])
+	at = at.With(at.Ledger.Repaired(repaired.Event(to)))
+	at.IsRecounting = at.Position != t.Start[partition] // the comparison will meet the repair's duplicates
+	return at
+}
+
+// opened returns the progress of a partition before its first comparison.
+func (t *Topic) opened(partition int32) (at statetopic.PartitionProgress) {
+	start, hasStart := t.Start[partition]
+	repaired, isRepaired := t.Repaired[partition]
+	epochs := t.StartEpochs[partition]
+	if began := repaired.Began; repaired.Count > 0 && began != nil && *began != start {
+		start, epochs = *began, statetopic.LeaderEpochs{}
+	}
+	isNew := t.beginsAtZero
+	if t.Adopted {
+		isNew = t.Progress.Adopted > 0 && int(partition) >= t.Progress.Adopted
+	}
+	if isRecorded := isRepaired || hasStart && !t.IsForgotten; !isRecorded && !isNew {
+		return at
+	}
+	at = statetopic.Opened(ledger.Open(start.Source, start.In(epochs)))
+	at.EarlierDuplicates = repaired.Duplicates
+	return at
+}
+
+// SetPartition replaces the progress of a partition.
+func (t *Topic) SetPartition(partition int32, at statetopic.PartitionProgress) {
 	if t.Progress.Partitions == nil {
 		t.Progress.Partitions = map[int32]statetopic.PartitionProgress{}
 	}
-	p.From, p.Repairs = t.Start[partition], t.Repaired[partition].Count
-	t.Progress.Partitions[partition] = p
+	at.Start = t.Start[partition]
+	t.Progress.Partitions[partition] = at
 }
 
-// Position returns where the comparison of a partition continues, if that is known before its first one.
-func (t *Topic) Position(partition int32) (_ statetopic.PartitionProgress, known bool) {
-	if at, found := t.Progress.Partitions[partition]; found {
-		return at, true
+// takeProgress gives the topic the part of a saved progress that is about its recorded copy.
+func (t *Topic) takeProgress(saved statetopic.TopicProgress) {
+	t.Progress = saved
+	t.Progress.Partitions = nil
+	for partition, at := range saved.Partitions {
+		repairs := t.Repaired[partition].Count
+		if repairs > at.Ledger.Repairs() {
+			t.Progress.OtherWriter = "" // a comparison from the earlier start takes the rewound records for foreign ones
+		}
+		if isOfOtherStart := at.Start != t.Start[partition] && repairs == at.Ledger.Repairs(); !isOfOtherStart {
+			t.SetPartition(partition, at)
+		}
 	}
-	start, found := t.Start[partition]
-	at := StartAt(start)
-	at.SourceEpoch, at.TargetEpoch = t.StartEpochs[partition].Source, t.StartEpochs[partition].Target
-	return at, found
+}
+
+// Logs returns the present state of a partition with two end offsets, each of which is -1 if it could not be read.
+func (t *Topic) Logs(partition int32, sourceEnd, targetEnd int64) ledger.Logs {
+	// A broker can report an epoch that has ended.
+	known := t.Partition(partition).Ledger
+	now := statetopic.LeaderEpochs{Source: EpochOf(t.SourceEpochs, partition), Target: EpochOf(t.TargetEpochs, partition)}.ForLedger()
+	if known.IsOpen() {
+		now.Source = max(now.Source, known.Position().Epochs.Source)
+		now.Target = max(now.Target, known.Position().Epochs.Target)
+	}
+	return ledger.Logs{
+		AreSeen: !t.IsHidden && t.Target != "" && min(sourceEnd, targetEnd) >= 0, AreReplaced: t.Replacement() != "",
+		SourceEnd: sourceEnd, TargetEnd: targetEnd, Epochs: now,
+	}
 }
 
 // Began returns where the copy of a partition began, before any repair. It is zero if that is not known.
 func (t *Topic) Began(partition int32) (_ statetopic.Position, known bool) {
-	if repaired, found := t.Repaired[partition]; found {
-		return *cmp.Or(repaired.Began, new(statetopic.Position)), repaired.Began != nil
+	if repaired, found := t.Repaired[partition]; found && repaired.Began != nil {
+		return *repaired.Began, true
+	} else if !found && !t.Adopted {
+		return t.Start[partition], true
 	}
-	if t.Adopted {
-		return statetopic.Position{}, false
+	at := t.Partition(partition)
+	if t.Progress.Reread && at.Ledger.IsOpen() {
+		return statetopic.Position{Source: at.Ledger.Owed()}, true
 	}
-	return t.Start[partition], true
+	return statetopic.Position{}, false
 }
 
-// FirstCompared returns the first source offset of a partition that any comparison has covered, also before a repair.
-func (t *Topic) FirstCompared(partition int32) int64 {
-	at, _ := t.Position(partition)
-	return min(*cmp.Or(at.FirstCopy, &at.Source), *cmp.Or(t.Repaired[partition].FirstCopy, &at.Source))
+// Needed returns the source offset from which the target still needs records, as far as the store knows.
+// It is -1 if the partition is copied from whatever its first record is.
+func (t *Topic) Needed(partition int32) int64 {
+	_, hasStart := t.Start[partition]
+	at := t.Partition(partition)
+	switch {
+	case !at.Ledger.IsOpen() && hasStart:
+		return t.Start[partition].Source
+	case !at.Ledger.IsOpen():
+		return -1
+	case t.Adopted && !hasStart && at.FirstCopy == nil && int(partition) < t.Progress.Adopted:
+		return -1 // its comparison may begin at an offset that the connector has not reached
+	default:
+		return at.Ledger.Settled()
+	}
 }
 
-// Duplicates counts those of a partition, without those that a repair has made.
-func (t *Topic) Duplicates(partition int32) int64 {
-	at := t.Progress.Partitions[partition]
-	return t.Repaired[partition].Duplicates + max(0, at.Repeated+at.LaterRepeated-at.Excused-at.LaterExcused)
+// ResumesAt is like [Topic.Needed], but also counts what was copied before a stop, and not compared.
+func (t *Topic) ResumesAt(partition int32) int64 {
+	if stopped := t.Ends[partition].Source; stopped > 0 {
+		return max(stopped, t.Needed(partition))
+	}
+	return t.Needed(partition)
+}
+
+// Uncompared counts the offsets of a partition that retention removed before they were compared.
+func (t *Topic) Uncompared(partition int32) int64 {
+	l := t.Partition(partition).Ledger
+	return l.Count(ledger.Uncompared, l.Owed(), l.Seen())
 }
 
 // ForeignIn counts the records that another producer has written to a partition's target.
 func (s *Snapshot) ForeignIn(t *Topic, partition int32) int64 {
-	at := t.Progress.Partitions[partition]
-	if _, hasStart := t.Start[partition]; !hasStart || s.WaivesWriters(t) || at.Uncompared > 0 {
+	at := t.Partition(partition)
+	if _, hasStart := t.Start[partition]; !hasStart || s.WaivesWriters(t) || t.Uncompared(partition) > 0 {
 		return 0
 	}
 	return max(0, at.Foreign+at.LaterForeign-at.Explained)
@@ -71,12 +163,6 @@ func (s *Snapshot) ForeignIn(t *Topic, partition int32) int64 {
 func DescribeWriter(records int64, target offsetmap.TopicPartition) string {
 	return fmt.Sprintf("another producer has written %s to %s", english.Count(records, "record"), target)
 }
-
-// IsSticky reports whether a fault, which may be nil, is before its partition's position.
-func IsSticky(f *statetopic.Fault) bool { return f != nil && (f.Truncated || f.Passed) }
-
-// IsUnlocated reports whether a fault, which may be nil, has no known first offset.
-func IsUnlocated(f *statetopic.Fault) bool { return IsSticky(f) && !f.Located }
 
 // EpochOf returns the leader epoch of a partition, or nil if the brokers report none.
 func EpochOf(epochs []int32, partition int32) *int32 {
@@ -94,41 +180,3 @@ func WithEpochs(t statetopic.Topic, source, target []int32) map[int32]statetopic
 	}
 	return all
 }
-
-// AddFault gives a partition a sticky fault, which also covers the one that it has.
-func (t *Topic) AddFault(partition int32, f *statetopic.Fault) {
-	at, _ := t.Position(partition)
-	at.Fault = covering(*f, at.Fault)
-	t.SetProgress(partition, at)
-}
-
-// covering extends a sticky fault over another one, which may be nil.
-func covering(f statetopic.Fault, other *statetopic.Fault) *statetopic.Fault {
-	if other == nil {
-		return &f
-	}
-	if IsSticky(other) {
-		f.At = other.At
-	}
-	f.Truncated = f.Truncated || other.Truncated
-	f.First = min(f.First, other.First)
-	f.Located = f.Located && !IsUnlocated(other)
-	f.Missing = max(f.Missing, other.Missing)
-	f.BeforeStart = max(f.BeforeStart, other.BeforeStart)
-	return &f
-}
-
-const (
-	// Window is how many source records a comparison remembers. It is small, because each one reads them again.
-	Window = 1 << 12
-	// QuietPass ends a pass in which nothing arrives, so that Connect's offsets can show whether anything still will.
-	QuietPass = 2 * time.Second
-	// PassInterval is the time between two passes.
-	PassInterval = time.Second
-	// MostRepeats limits how often elections make a pass start again. A partition then stays pending.
-	MostRepeats = 3
-	// LongestPass limits a pass that should last for as long as it makes progress.
-	LongestPass = 24 * time.Hour
-	// Only new records can show whether duplicates keep arriving. A comparison waits doubledPatience passes for each, and doubledWait in all.
-	DoubledPatience, DoubledWait = 5, 20 * time.Second
-)

@@ -174,13 +174,12 @@ func (c *Connector) Enter(ctx context.Context) error {
 }
 
 // ReadRecord returns what is known about the connector. The record has no phase if nothing is known.
-// isOverruled says that a repair has found every record that the cutover's proof has missed.
-func (c *Connector) ReadRecord(ctx context.Context) (_ statetopic.Record, isOverruled bool, _ error) {
+func (c *Connector) ReadRecord(ctx context.Context) (statetopic.Record, error) {
 	s, err := c.Read(ctx)
 	if err != nil {
-		return statetopic.Record{}, false, err
+		return statetopic.Record{}, err
 	}
-	return s.Record, s.Progress.Overruled == s.Record.Origin, nil
+	return s.Record, nil
 }
 
 // StoredPhase returns the phase of the connector's record in the store. It is empty if there is none, or if a server cannot be read.

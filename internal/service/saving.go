@@ -10,27 +10,37 @@ import (
 
 // This file loads and saves the progress.
 
-// loadProgress returns the saved progress. A later one in the store replaces that of the
-// files, except for the faults that no comparison from its positions would find again.
+// loadProgress returns the saved progress. A later one in the store replaces that of the files, whose ledgers it takes over.
 func (s *Snapshot) loadProgress() (statetopic.Progress, error) {
-	local, isCurrent, err := s.Files.Progress(s.Record.Key, s.progressTime())
+	local, isCurrent, err := s.Files.Progress(s.Record, s.progressTime())
 	if u := s.Unsaved(); u != nil {
 		local, isCurrent, err = u.Progress.Clone(), u.Replaces.Equal(s.progressTime()), nil
 	}
 	if isCurrent || err != nil || s.Store == nil {
 		return local, err
 	}
-	stored, err := s.Store.Progress(s.Record.Key)
+	stored, err := s.Store.Progress(s.Record)
 	for name, t := range local.Topics {
 		for partition, own := range t.Partitions {
-			at, found := stored.Topics[name].Partitions[partition]
-			if isSameCopy := found && stored.Topics[name].Epoch == t.Epoch && !isRepairedSince(own, at); isSameCopy && IsSticky(own.Fault) {
-				at.Fault = covering(*own.Fault, at.Fault)
-				stored.Topics[name].Partitions[partition] = at
+			if at, found := stored.Topics[name].Partitions[partition]; found && stored.Topics[name].Epoch == t.Epoch {
+				stored.Topics[name].Partitions[partition] = merge(own, at)
 			}
 		}
 	}
 	return stored, err
+}
+
+// merge joins two states of a partition. If they are of different copies, the one that was saved counts.
+func merge(own, saved statetopic.PartitionProgress) statetopic.PartitionProgress {
+	if own.Start != saved.Start && own.Ledger.Repairs() == saved.Ledger.Repairs() {
+		return saved
+	}
+	merged := own.Merge(saved)
+	merged.Start = own.Start
+	if saved.Ledger.Repairs() > own.Ledger.Repairs() {
+		merged.Start = saved.Start
+	}
+	return merged
 }
 
 // Unsaved returns the progress that this process could not save, or nil.
@@ -39,10 +49,6 @@ func (s *Snapshot) Unsaved() *statetopic.Unsaved {
 		return nil
 	}
 	return s.Store.Unsaved(s.Record.Key)
-}
-
-func isRepairedSince(before, now statetopic.PartitionProgress) bool {
-	return now.From != before.From || now.Repairs != before.Repairs
 }
 
 func (s *Snapshot) progressTime() time.Time {
@@ -82,8 +88,7 @@ func (s *Snapshot) SaveProgress(ctx context.Context, topics []*Topic) {
 	s.SaveQuietly(ctx, err)
 }
 
-// keepOthersWork takes over what other processes have saved since the progress was loaded: their
-// faults, their repairs, and the partitions that this one has not compared as far.
+// keepOthersWork takes over what other processes have saved since the progress was loaded.
 func (s *Snapshot) keepOthersWork(ctx context.Context) {
 	if s.Store == nil || s.Store.Refresh(ctx) != nil {
 		return
@@ -104,18 +109,16 @@ func (s *Snapshot) keepOthersWork(ctx context.Context) {
 			continue
 		}
 		ours.Reread = ours.Reread || theirs.Reread
+		ours.Adopted = max(ours.Adopted, theirs.Adopted)
 		s.Progress.Topics[name] = ours
 		for partition, at := range theirs.Partitions {
-			was, wasKnown := loaded.Partitions[partition]
 			own, isOurs := ours.Partitions[partition]
-			hasNewFault := at.Fault != nil && (was.Fault == nil || at.Fault.First < was.Fault.First)
-			isRepaired := wasKnown && isRepairedSince(was, at)
-			if hasNewFault && !isRepaired && IsSticky(own.Fault) {
-				at.Fault = covering(*own.Fault, at.Fault)
-			}
-			isFurther := isOurs && own.Fault == nil && !isRepairedSince(own, at) && at.Verified > max(was.Verified, own.Verified)
-			if hasNewFault || isFurther || isRepaired || !isOurs && !wasKnown {
+			switch was := loaded.Partitions[partition]; {
+			case at.Ledger.Equal(was.Ledger):
+			case !isOurs, own.Ledger.Equal(was.Ledger):
 				ours.Partitions[partition] = at
+			default:
+				ours.Partitions[partition] = merge(own, at)
 			}
 		}
 	}

@@ -7,12 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -55,6 +53,12 @@ func (sel *Selection) Copies(topic string) bool {
 	}
 	return sel.mayMatch(topic) && sel.selector.Copies(topic) && !sel.isUnaskedHeartbeats(topic)
 }
+
+// mayCopy is like [Selection.Copies], but is true for every topic if only Java can evaluate the config.
+func (sel *Selection) mayCopy(topic string) bool { return sel.selector == nil || sel.Copies(topic) }
+
+// IsOpenEnded reports whether the config may select topics that it does not spell out.
+func (sel *Selection) IsOpenEnded() bool { return sel.selector == nil || len(sel.prefixes) > 0 }
 
 func (sel *Selection) mayMatch(topic string) bool {
 	return slices.Contains(sel.Names, topic) || slices.ContainsFunc(sel.prefixes, func(prefix string) bool { return strings.HasPrefix(topic, prefix) })
@@ -102,6 +106,9 @@ func (s *Snapshot) candidates(sel *Selection) []string {
 
 // Selected returns the sorted source topics that a config selects. A topic that was copied stays among them after its deletion.
 func (s *Snapshot) Selected(config connectrest.Config) []string {
+	if config == nil { // the connector is gone, and an early journal has only the digest of its config
+		return collect.SortedKeys(s.Record.Topics)
+	}
 	sel := s.SelectionOf(config)
 	names := slices.DeleteFunc(s.candidates(sel), func(name string) bool { return !sel.Copies(name) })
 	for _, name := range s.observed.topics {
@@ -116,7 +123,7 @@ func (s *Snapshot) Selected(config connectrest.Config) []string {
 		}
 	}
 	for name, progress := range s.Progress.Topics {
-		if progress.Epoch == s.Record.Origin && sel.Copies(name) {
+		if isOwed := sel.Copies(name) || s.hidden[name] && sel.mayCopy(name); isOwed && progress.Epoch == s.Record.Origin {
 			names = append(names, name)
 		}
 	}
@@ -210,6 +217,8 @@ func (s *Snapshot) Uncovered(ctx context.Context) (found []Omission, notes []str
 	config := s.Effective()
 	sel := s.SelectionOf(config)
 	switch {
+	case s.AreWorkersUnknown():
+		add(WorkersUnreachable, "the topics that connector %s selects could not be found: %v", s.Name, s.observed.err)
 	case s.observed.err != nil:
 		add(WorkersUnreachable, "only the workers can evaluate which topics connector %s selects, and they could not be asked: %v", s.Name, s.observed.err)
 	case sel.selector == nil && s.IsActive() && len(s.Selected(config)) == 0:
@@ -238,56 +247,21 @@ func (s *Snapshot) Missing() []string {
 		_, exists := s.SourceCluster.Topics[name]
 		_, wasCopied := s.Record.Topics[name]
 		isEntry := slices.Contains(mm2config.SplitList(strings.ReplaceAll(config["topics"], `\.`, ".")), name) // a pattern need not have all its matches
-		return exists || !sel.Copies(name) || !wasCopied && !isEntry
+		return exists || s.hidden[name] || !sel.Copies(name) || !wasCopied && !isEntry
 	})
 }
 
-// Coverage says which topics a connector copies.
-type Coverage struct {
-	Source kafkaread.Cluster // with all topics
-	// Targets has the target of each selected source topic. It is empty if it is not known.
-	Targets map[string]string
-	// Skipped and SkippedEmpty describe the topics that match, and that MirrorMaker 2 never copies.
-	Skipped, SkippedEmpty []string
-}
-
-// coverageTimeout limits [Connector.Coverage].
-const coverageTimeout = 30 * time.Second
-
-// Coverage returns the topics that the connector copies now. With an error, there may be others.
-func (c *Connector) Coverage(ctx context.Context) (Coverage, error) {
-	ctx, cancel := context.WithTimeout(ctx, coverageTimeout)
-	defer cancel()
+// Targets returns the target of each source topic that the connector selects now and the source lists. It leaves out a target that is not known.
+func (c *Connector) Targets(ctx context.Context) (map[string]string, error) {
 	s, err := c.Read(ctx)
-	if err != nil {
-		return Coverage{}, err
+	if err != nil || !s.Exists {
+		return nil, err
 	}
-	out := Coverage{Source: s.SourceCluster, Targets: map[string]string{}}
-	if !s.Exists {
-		return out, nil
-	}
+	targets := map[string]string{}
 	for _, t := range s.Topics(s.Live) {
-		out.Targets[t.Name] = t.Target
-	}
-	var found []Omission
-	found, out.SkippedEmpty = s.Uncovered(ctx)
-	for _, p := range found {
-		if p.Cause == SkippedTopic {
-			out.Skipped = append(out.Skipped, p.Detail)
+		if t.Target != "" && t.SourceTopic.Name != "" {
+			targets[t.Name] = t.Target
 		}
 	}
-	stored, err := s.ReadOffsets(ctx)
-	var unlisted []string
-	for tp := range stored {
-		_, isListed := s.SourceCluster.Topics[tp.Topic]
-		_, isRecorded := s.Record.Topics[tp.Topic]
-		if sel := s.SelectionOf(s.Live); !isListed && !isRecorded && (sel.selector == nil || sel.Copies(tp.Topic)) {
-			unlisted = append(unlisted, tp.Topic)
-		}
-	}
-	if len(unlisted) > 0 {
-		err = fmt.Errorf("the connector has stored offsets of %s, which the source does not list: "+
-			"grant this login Describe and Read there, or, if a topic was deleted, add it to the connector's topics.exclude", english.Join(collect.SortedUnique(unlisted)))
-	}
-	return out, cmp.Or(s.observed.err, err)
+	return targets, nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -22,13 +21,34 @@ type Topic struct {
 	// SourceTopic and TargetTopic have no partitions if the cluster does not list them.
 	SourceTopic, TargetTopic   kafkaread.Topic
 	SourceEpochs, TargetEpochs []int32 // of their leaders
+	// IsHidden says that the topic or its target is not listed, and that the brokers have not confirmed its deletion.
+	IsHidden bool
+	// IsMerged says that the connector writes another topic to the same target.
+	IsMerged bool
+	// IsForgotten says that the start of the copy is not known, although the files describe no adoption. The state was lost then.
+	IsForgotten bool
+
+	// beginsAtZero says that the connector has selected the topic since its creation, or that the record has its start.
+	// A partition without a recorded start is then new, and all its records need copies.
+	beginsAtZero bool
 }
 
 // Topics returns the topics that a config selects.
 func (s *Snapshot) Topics(config connectrest.Config) []*Topic {
-	var all []*Topic
-	for _, name := range s.Selected(config) {
-		all = append(all, s.Topic(name, config))
+	return s.named(s.Selected(config), config)
+}
+
+func (s *Snapshot) named(names []string, config connectrest.Config) (all []*Topic) {
+	sources := map[string]int{}
+	for _, name := range names {
+		t := s.Topic(name, config)
+		all = append(all, t)
+		if !t.Removed && !t.IsDeleted() {
+			sources[t.Target]++
+		}
+	}
+	for _, t := range all {
+		t.IsMerged = t.Target != "" && sources[t.Target] > 1
 	}
 	return all
 }
@@ -47,21 +67,34 @@ func (s *Snapshot) Topic(name string, config connectrest.Config) *Topic {
 	}
 	t := &Topic{Topic: recorded, Name: name, SourceTopic: s.SourceCluster.Topics[name], TargetTopic: s.TargetCluster.Topics[recorded.Target]}
 	t.SourceEpochs, t.TargetEpochs = s.SourceCluster.LeaderEpochs[name], s.TargetCluster.LeaderEpochs[recorded.Target]
+	t.IsHidden = s.hidden[name]
+	t.IsForgotten = t.Adopted && s.Record.Origin == "" && !s.MustExist && !s.Unverified
+	t.beginsAtZero = s.beginsAtZero(t, found)
 	if progress, found := s.Progress.Topics[name]; found && progress.Epoch == t.Epoch {
-		t.Progress = progress
-		t.Progress.Partitions = maps.Clone(progress.Partitions)
-		maps.DeleteFunc(t.Progress.Partitions, func(partition int32, p statetopic.PartitionProgress) bool {
-			return p.From != t.Start[partition] || p.Repairs != t.Repaired[partition].Count
-		})
-		if wasRewound := len(t.Progress.Partitions) < len(progress.Partitions); wasRewound {
-			t.Progress.ProvenAt = time.Time{}
-			t.Progress.OtherWriter = "" // a comparison from the earlier start takes the rewound records for foreign ones
-		}
+		t.takeProgress(progress)
 	}
 	t.Progress.Epoch = t.Epoch
 	t.ID = cmp.Or(t.ID, t.Progress.ID)
 	t.TargetID = cmp.Or(t.TargetID, t.Progress.TargetID)
 	return t
+}
+
+func (s *Snapshot) beginsAtZero(t *Topic, isRecorded bool) bool {
+	switch {
+	case len(t.Start) > 0:
+		return true
+	case s.IsOlderThanCopy(t):
+		return false
+	case isRecorded:
+		return t.Epoch == s.Record.Origin
+	default:
+		return s.Record.Config != nil && s.SelectionOf(s.Record.Config).Copies(t.Name)
+	}
+}
+
+// IsOlderThanCopy reports whether the journal shows that a topic existed before the connector selected it.
+func (s *Snapshot) IsOlderThanCopy(t *Topic) bool {
+	return s.Cutover != nil && s.Cutover.Existing[t.SourceTopic.ID.String()] > 0
 }
 
 // WithIDs returns the topic's record, with the current ids where it has none.
@@ -82,8 +115,8 @@ func (t *Topic) TargetOf(partition int32) offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: t.Target, Partition: partition}
 }
 
-// IsDeleted reports whether the source no longer lists the topic.
-func (t *Topic) IsDeleted() bool { return t.SourceTopic.Name == "" }
+// IsDeleted reports whether the source certainly does not have the topic.
+func (t *Topic) IsDeleted() bool { return t.SourceTopic.Name == "" && !t.IsHidden }
 
 // NoID is the id of a topic whose id is not known.
 var NoID offsetmap.TopicID
@@ -102,7 +135,7 @@ func (t *Topic) TargetWasReplaced() bool {
 // Replacement says how the topic or its target was replaced. It is empty if both are the ones that were copied.
 func (t *Topic) Replacement() string {
 	switch {
-	case t.IsDeleted():
+	case t.IsDeleted(), t.IsHidden:
 		return ""
 	case t.SourceWasRecreated():
 		return fmt.Sprintf("source topic %s was recreated, so the connector may have skipped its first records", t.Name)
@@ -115,45 +148,10 @@ func (t *Topic) Replacement() string {
 	}
 }
 
-// HasFault reports whether a comparison has found a fault that is not repaired.
-func (t *Topic) HasFault() bool {
-	for _, p := range t.Progress.Partitions {
-		if p.Fault != nil {
-			return true
-		}
-	}
-	return false
-}
-
-// Needed returns the source offset from which the target still needs records, as far as the store knows.
-// It is -1 if the partition is copied from whatever its first record is.
-func (t *Topic) Needed(partition int32) int64 {
-	start, hasStart := t.Start[partition]
-	p, found := t.Progress.Partitions[partition]
-	switch {
-	case t.Adopted && !hasStart && p.Copied == 0: // its comparison begins at the source's end, which the connector may not have reached
-		return -1
-	case found:
-		return max(p.Source, p.Verified)
-	case hasStart:
-		return start.Source
-	default:
-		return -1
-	}
-}
-
-// ResumesAt is like needed, but also counts what was copied before a stop, and not compared.
-func (t *Topic) ResumesAt(partition int32) int64 {
-	if stopped := t.Ends[partition].Source; stopped > 0 {
-		return max(stopped, t.Needed(partition))
-	}
-	return t.Needed(partition)
-}
-
-// SourceNames returns the names of the topics that the source has.
+// SourceNames returns the names of the topics that the source lists.
 func SourceNames(topics []*Topic) (names []string) {
 	for _, t := range topics {
-		if !t.IsDeleted() {
+		if t.SourceTopic.Name != "" {
 			names = append(names, t.Name)
 		}
 	}
@@ -171,12 +169,9 @@ func TargetNames(topics []*Topic) (names []string) {
 }
 
 // AllTopics returns the topics that the connector selects, and those that it has selected.
-func (s *Snapshot) AllTopics() (all []*Topic) {
+func (s *Snapshot) AllTopics() []*Topic {
 	config := s.Effective()
-	for _, name := range collect.SortedUnique(slices.AppendSeq(s.Selected(config), maps.Keys(s.Record.Topics))) {
-		all = append(all, s.Topic(name, config))
-	}
-	return all
+	return s.named(collect.SortedUnique(slices.AppendSeq(s.Selected(config), maps.Keys(s.Record.Topics))), config)
 }
 
 // ScopeOf returns the scope of a waiver for a source offset.

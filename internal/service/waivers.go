@@ -9,7 +9,7 @@ import (
 
 // WaivesWriters reports whether other producers may write to a topic's target.
 func (s *Snapshot) WaivesWriters(t *Topic) bool {
-	return t.Shared || s.IsWaived(checkid.TargetOtherWriters, t.Target)
+	return t.Shared || t.IsMerged || s.IsWaived(checkid.TargetOtherWriters, t.Target)
 }
 
 // IsWaived reports whether the files waive a check for a scope.

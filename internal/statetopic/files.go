@@ -31,8 +31,14 @@ type progressFile struct {
 	Progress Progress  `json:"progress"`
 }
 
+// storedFile is a progressFile of any release.
+type storedFile struct {
+	progressFile
+	Progress storedProgress `json:"progress"`
+}
+
 // readFile returns nil if there is no such file.
-func readFile[T recordFile | progressFile](dir, name string) (*T, error) {
+func readFile[T recordFile | storedFile](dir, name string) (*T, error) {
 	if dir == "" {
 		return nil, nil //nolint:nilnil // see above
 	}
@@ -71,14 +77,18 @@ func (f *Files) SaveRecord(r Record) error {
 	return writeFile(f.Dir, statedir.ServiceRecord, recordFile{r.Key, r})
 }
 
-// Progress returns the progress, which may be empty, and whether it replaces the topic's progress of a time.
-func (f *Files) Progress(key string, replaces time.Time) (_ Progress, isCurrent bool, err error) {
+// Progress returns the progress of a record, which may be empty, and whether it replaces the topic's progress of a time.
+func (f *Files) Progress(r Record, replaces time.Time) (_ Progress, isCurrent bool, _ error) {
 	file := f.unsaved
 	if file == nil {
-		file, err = readFile[progressFile](f.Dir, statedir.ServiceProgress)
+		stored, err := readFile[storedFile](f.Dir, statedir.ServiceProgress)
+		if err != nil || stored == nil {
+			return Progress{}.Clone(), false, err
+		}
+		file = &progressFile{stored.Key, stored.Replaces, stored.Progress.upgrade(r)}
 	}
-	if err != nil || file == nil || file.Key != key {
-		return Progress{}.Clone(), false, err
+	if file.Key != r.Key {
+		return Progress{}.Clone(), false, nil
 	}
 	return file.Progress.Clone(), file.Replaces.Equal(replaces), nil
 }

@@ -1,9 +1,11 @@
 package statetopic
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,11 +97,12 @@ func (s *Store) lostValues() (lost []keyValue) {
 	defer s.mu.Unlock()
 	var partitions []keyValue
 	for key, e := range s.entries {
-		if e.lost && strings.HasPrefix(key, partitionPrefix) {
+		if k, _ := parsePart(key); e.lost && k.isPartition() {
 			partitions = append(partitions, keyValue{key, e.value})
 		} else if e.lost {
 			lost = append(lost, keyValue{key, e.value})
 		}
 	}
+	slices.SortFunc(partitions, func(a, b keyValue) int { return cmp.Compare(s.entries[a.key].offset, s.entries[b.key].offset) })
 	return append(lost, partitions...)
 }

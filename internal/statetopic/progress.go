@@ -1,237 +1,243 @@
 package statetopic
 
 import (
-	"bytes"
-	"context"
-	"encoding/json"
-	"errors"
-	"hash/crc32"
-	"slices"
-	"strconv"
-	"strings"
+	"cmp"
+	"maps"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// This file stores a [Progress] in parts, so that only those that have changed are written.
-
-const (
-	partitionPrefix = "partition/"
-	topicPrefix     = "topic/"
-	provenPrefix    = "proven/"
-	progressPrefix  = "progress/"
-)
-
-// A topicPart is a topic without its partitions. If it is Current, its ProvenAt is in the provenPart.
-type topicPart struct {
-	TopicProgress
-	Current bool `json:"current,omitempty"`
+// Progress is how far the topics of a connector are verified.
+type Progress struct {
+	Topics map[string]TopicProgress `json:"topics"`
+	// Imported is the origin of the cutover whose journal has been taken into account.
+	Imported string `json:"imported,omitempty"`
+	// Restarts counts the restarts of failed tasks since a comparison last found every record.
+	Restarts Restarts `json:"restarts,omitzero"`
+	// Backlogs has the last two samples of the partitions that are behind, the older one first.
+	Backlogs []Sample `json:"backlogs,omitempty"`
+	Behind   Behind   `json:"behind,omitzero"`
 }
 
-// A provenPart is all that changes while a connector is idle. Its last two fields show
-// whether the other parts belong to it, because a write can fail halfway, or cross another one.
-type provenPart struct {
-	At         time.Time `json:"at,omitzero"`
-	Current    uint32    `json:"current"` // a checksum of the names of the current topics
-	Partitions int       `json:"partitions"`
+// Behind describes the copies that the last round had no time to compare.
+type Behind struct {
+	// Offsets counts them. Sample is an earlier count, which is renewed every few minutes.
+	Offsets   int64     `json:"offsets"`
+	Sample    int64     `json:"sample"`
+	SampledAt time.Time `json:"sampledAt"`
+	// Growing says that Sample is no lower than the one before it, and Expiring that retention threatens them.
+	Growing  bool `json:"growing,omitempty"`
+	Expiring bool `json:"expiring,omitempty"`
+	// Doublings says how often the time of the next round is doubled.
+	Doublings int `json:"doublings,omitempty"`
 }
 
-func (p *provenPart) addCurrent(topic string) { p.Current += crc32.ChecksumIEEE([]byte(topic)) }
-
-// A partKey is the parsed key of a part. Owner is the key of the connector's record.
-type partKey struct {
-	prefix, owner, topic string
-	partition            int32
-}
-
-func parsePart(key string) (k partKey, isPart bool) {
-	kind, rest, _ := strings.Cut(key, "/")
-	k.prefix, k.owner = kind+"/", rest
-	if k.prefix == partitionPrefix {
-		var number string
-		k.owner, number = cutLast(k.owner)
-		n, err := strconv.ParseInt(number, 10, 32)
-		if err != nil {
-			return k, false
-		}
-		k.partition = int32(n)
+// Clone returns a copy whose topics and partitions can be replaced. Its Topics is not nil.
+func (p Progress) Clone() Progress {
+	topics := make(map[string]TopicProgress, len(p.Topics))
+	for name, t := range p.Topics {
+		t.Partitions = maps.Clone(t.Partitions)
+		topics[name] = t
 	}
-	if k.prefix == partitionPrefix || k.prefix == topicPrefix {
-		k.owner, k.topic = cutLast(k.owner)
-		return k, true
-	}
-	return k, k.prefix == provenPrefix || k.prefix == progressPrefix
+	p.Topics = topics
+	return p
 }
 
-// cutLast cuts at the last slash. A connector's name can contain slashes, but a topic's cannot.
-func cutLast(key string) (before, after string) {
-	i := strings.LastIndex(key, "/")
-	return key[:max(0, i)], key[i+1:]
+// Restarts describes the last of some restarts.
+type Restarts struct {
+	Count int       `json:"count"`
+	At    time.Time `json:"at"`
 }
 
-// partsOf returns the entries of the progress of a record, by their keys.
-func (s *Store) partsOf(owner string) map[string]entry {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	parts := make(map[string]entry, len(s.parts[owner]))
-	for key := range s.parts[owner] {
-		parts[key] = s.entries[key]
-	}
-	return parts
+// A Sample has the backlogs of some source partitions at one time, by the partition's name.
+type Sample struct {
+	At         time.Time          `json:"at"`
+	Partitions map[string]Backlog `json:"partitions"`
 }
 
-// ProgressTime returns when the progress of the record with a key was last written to the topic, or the zero time.
-func (s *Store) ProgressTime(key string) (last time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for part := range s.parts[key] {
-		if at := s.entries[part].at; at.After(last) {
-			last = at
-		}
-	}
-	return last
+// A Backlog is the source offsets from Next to End that are not copied yet, with the target's end offset.
+type Backlog struct {
+	Next   int64 `json:"next"`
+	End    int64 `json:"end"`
+	Target int64 `json:"target"`
 }
 
-// Progress returns the progress of the record with a key. It is empty if nothing was verified yet.
-func (s *Store) Progress(key string) (Progress, error) {
-	parts := s.partsOf(key)
-	p, err := decode[Progress](s, parts[progressPrefix+key])
-	if err != nil {
-		return p.Clone(), err
-	}
-	joined, err := s.join(key, parts)
-	if p.Topics == nil {
-		p.Topics = joined
-		return p, err
-	}
-	keepFaults(p.Topics, joined)
-	return p, err
+// TopicProgress is how far one topic is verified.
+type TopicProgress struct {
+	Epoch    string            `json:"epoch"`
+	ID       offsetmap.TopicID `json:"id,omitzero"`
+	TargetID offsetmap.TopicID `json:"targetId,omitzero"`
+	// The ledgers cover the records that were written from Since to ComparedAt. Since is zero for the copy's start.
+	// These times only date a verdict, which follows from the ledgers.
+	Since      time.Time `json:"since,omitzero"`
+	ComparedAt time.Time `json:"provenAt,omitzero"`
+	// Reread says that the ledgers of an adopted topic also have its earlier records, as far as the source still had them.
+	Reread bool `json:"reread,omitempty"`
+	// Adopted is the number of partitions at the adoption. Later ones are copied from their first record.
+	Adopted int `json:"adopted,omitempty"`
+	// Journaled says that ComparedAt is that of a journal's proof, whose records are not counted here.
+	Journaled bool `json:"journaled,omitempty"`
+	// OtherWriter describes the signs of another producer that the last comparison found.
+	OtherWriter string                      `json:"otherWriter,omitempty"`
+	Partitions  map[int32]PartitionProgress `json:"partitions,omitempty"`
 }
 
-// keepFaults adds the faults of the parts to the topics that an earlier release has written since, without reading the parts.
-func keepFaults(whole, parts map[string]TopicProgress) {
-	for name, t := range parts {
-		later, found := whole[name]
-		if !found || later.Partitions == nil {
-			whole[name] = t
-			continue
-		}
-		for partition, at := range t.Partitions {
-			if now, found := later.Partitions[partition]; at.Fault != nil && later.Epoch == t.Epoch && (!found || now.From == at.From) {
-				later.Partitions[partition] = at
-			}
-		}
-	}
+// PartitionProgress is how far one partition is verified. Only its ledger decides whether the copy is proven.
+type PartitionProgress struct {
+	Ledger ledger.Ledger `json:"ledger"`
+	// Start is the partition's entry in [Topic.Start]. If anything but a repair changes that entry, the progress is void.
+	Start  Position `json:"start"`
+	Cursor `json:"cursor"`
+	// Finding describes the ledger's faults.
+	Finding Fault  `json:"finding,omitzero"`
+	Hidden  Hidden `json:"hidden,omitzero"`
+	// ComparedAt is like that of the topic. It is set if a shard has compared the partition without the others.
+	ComparedAt time.Time `json:"comparedAt,omitzero"`
 }
 
-// join returns the topics that are stored in parts.
-func (s *Store) join(key string, parts map[string]entry) (map[string]TopicProgress, error) {
-	joined := map[string]TopicProgress{}
-	proven, err := decode[provenPart](s, parts[provenPrefix+key])
-	topics, partitions := map[string]topicPart{}, map[string]map[int32]PartitionProgress{}
-	var found provenPart
-	for name, e := range parts {
-		switch k, _ := parsePart(name); {
-		case err != nil:
-			return joined, err
-		case k.prefix == topicPrefix:
-			if topics[k.topic], err = decode[topicPart](s, e); topics[k.topic].Current {
-				found.addCurrent(k.topic)
-			}
-		case k.prefix == partitionPrefix:
-			if partitions[k.topic] == nil {
-				partitions[k.topic] = map[int32]PartitionProgress{}
-			}
-			partitions[k.topic][k.partition], err = decode[PartitionProgress](s, e)
-			found.Partitions++
-		}
-	}
-	for name, t := range topics {
-		if found.Partitions < proven.Partitions {
-			t.ProvenAt = time.Time{}
-		} else if t.Current && found.Current == proven.Current {
-			t.ProvenAt = proven.At
-		}
-		t.Partitions = partitions[name]
-		joined[name] = t.TopicProgress
-	}
-	return joined, err
+// A Cursor lets a comparison continue at the ledger's position, and counts the target's records.
+type Cursor struct {
+	Position
+	// From is where the counts begin.
+	From Position `json:"from"`
+	// Window is the source offset from which records are read again, to recognize their duplicates.
+	Window int64 `json:"window"`
+	// Base limits how far back a comparison searches. NextBase replaces it some time after NextBaseAt.
+	Base       Position  `json:"base"`
+	NextBase   Position  `json:"nextBase"`
+	NextBaseAt time.Time `json:"nextBaseAt,omitzero"`
+
+	// These count the target records before Position.
+	Copied   int64 `json:"copied,omitempty"`
+	Repeated int64 `json:"repeated,omitempty"`
+	Foreign  int64 `json:"foreign,omitempty"`
+	// These count the records that the last comparison found after Position.
+	LaterRepeated int64 `json:"laterRepeated,omitempty"`
+	LaterForeign  int64 `json:"laterForeign,omitempty"`
+	// Excused and LaterExcused count those of the repeated records that may be first copies, such as of expired records.
+	Excused      int64 `json:"excused,omitempty"`
+	LaterExcused int64 `json:"laterExcused,omitempty"`
+	// Explained counts those of the foreign records that do not show another producer.
+	Explained int64 `json:"explained,omitempty"`
+	// EarlierDuplicates counts the duplicates before From.
+	EarlierDuplicates int64 `json:"earlierDuplicates,omitempty"`
+	// IsRecounting says that the next records were counted before, or precede the copy. None of them is a new duplicate.
+	IsRecounting bool `json:"recounting,omitempty"`
+	// Orphans counts the copies of records that a new leader of the source lacks. ExpectsOrphans says that there may be more.
+	Orphans        int64 `json:"orphans,omitempty"`
+	ExpectsOrphans bool  `json:"expectsOrphans,omitempty"`
+	// FirstCopy is the source offset of the first record that was found on the target.
+	FirstCopy *int64 `json:"firstCopy,omitempty"`
+	// Doubled counts the consecutive comparisons that found both new copies and new duplicates.
+	Doubled int `json:"doubled,omitempty"`
+
+	// SourceGaps and TargetGaps say that a log has offsets without a record, such as transaction markers.
+	SourceGaps bool `json:"sourceGaps,omitempty"`
+	TargetGaps bool `json:"targetGaps,omitempty"`
+	// Timestamp and Untimed are those of the comparison's mark.
+	Timestamp int64 `json:"timestamp,omitempty"`
+	Untimed   bool  `json:"untimed,omitempty"`
+	// Settled is set if the last comparison has left nothing open.
+	Settled *Settled `json:"settled,omitempty"`
 }
 
-// SaveProgress writes the parts of a record's progress that differ from those in the topic.
-func (s *Store) SaveProgress(ctx context.Context, key string, p Progress) error {
-	parts, err := split(key, p)
-	if err != nil {
-		return err
-	}
-	s.saving <- struct{}{}
-	defer func() { <-s.saving }()
-	obsolete := s.partsOf(key)
-	parts = slices.DeleteFunc(parts, func(part keyValue) bool {
-		saved := obsolete[part.key]
-		delete(obsolete, part.key)
-		return !saved.lost && bytes.Equal(saved.value, part.value)
-	})
-	var deletions []keyValue
-	for name := range obsolete {
-		deletions = append(deletions, keyValue{key: name})
-	}
-	return s.writeAll(ctx, append(deletions, parts...))
+// Duplicates counts those of the partition, without those that a repair has made.
+func (c Cursor) Duplicates() int64 {
+	return c.EarlierDuplicates + max(0, c.Repeated+c.LaterRepeated-c.Excused-c.LaterExcused)
 }
 
-// split returns the parts of a progress. Each follows those that it makes a statement about.
-func split(key string, p Progress) (parts []keyValue, failed error) {
-	add := func(part keyValue, err error) {
-		parts, failed = append(parts, part), errors.Join(failed, err)
+// Opened returns the progress of a partition that has not been compared yet.
+func Opened(l ledger.Ledger) PartitionProgress {
+	return PartitionProgress{Ledger: l, Cursor: cursorAt(l.Position())}
+}
+
+func cursorAt(at ledger.Position) Cursor {
+	p := Position{at.Source, at.Target}
+	return Cursor{Position: p, From: p, Window: p.Source, Base: p, NextBase: p}
+}
+
+func (c Cursor) isAt(p ledger.Position) bool { return c.Position == Position{p.Source, p.Target} }
+
+// With returns the progress with a later state of its ledger. If that has another position, the counts begin again there.
+func (p PartitionProgress) With(l ledger.Ledger) PartitionProgress {
+	isRepaired := l.Repairs() > p.Ledger.Repairs()
+	if earlier := p.Cursor; !earlier.isAt(l.Position()) {
+		p.Cursor = cursorAt(l.Position())
+		p.EarlierDuplicates = earlier.Duplicates()
+		p.Orphans = earlier.Orphans
+		p.FirstCopy = earlier.FirstCopy
+		p.SourceGaps = earlier.SourceGaps
+		p.IsRecounting = !isRepaired
 	}
-	var proven provenPart
-	for _, t := range p.Topics {
-		if t.ProvenAt.After(proven.At) {
-			proven.At = t.ProvenAt
-		}
+	if isRepaired && !l.IsDamaged() {
+		p.Finding = Fault{}
 	}
-	for name, t := range collect.InOrder(p.Topics) {
-		for partition, at := range collect.InOrder(t.Partitions) {
-			add(encode(partitionPrefix+key+"/"+name+"/"+strconv.Itoa(int(partition)), at))
-			proven.Partitions++
-		}
-		part := topicPart{TopicProgress: t, Current: !t.ProvenAt.IsZero() && t.ProvenAt.Equal(proven.At)}
-		if part.Partitions = nil; part.Current {
-			part.ProvenAt = time.Time{}
-			proven.addCurrent(name)
-		}
-		add(encode(topicPrefix+key+"/"+name, part))
+	p.Ledger = l
+	return p
+}
+
+// Merge joins the progress of two processes.
+func (p PartitionProgress) Merge(other PartitionProgress) PartitionProgress {
+	merged := ledger.Merge(p.Ledger, other.Ledger)
+	if other.isAt(merged.Position()) && !p.isAt(merged.Position()) || !p.Ledger.IsOpen() {
+		p, other = other, p
 	}
-	p.Topics = nil
-	add(encode(provenPrefix+key, proven))
-	add(encode(progressPrefix+key, p))
-	return parts, failed
+	if !p.Ledger.IsDamaged() && merged.IsDamaged() {
+		p.Finding = other.Finding
+	}
+	return p.With(merged)
 }
 
-func encode[T Progress | provenPart | topicPart | PartitionProgress](key string, part T) (keyValue, error) {
-	value, err := json.Marshal(part)
-	return keyValue{key, value}, err
+// Fault describes what the target lacks. It returns nil unless the ledger is damaged.
+func (p PartitionProgress) Fault() *Fault {
+	if !p.Ledger.IsDamaged() {
+		return nil
+	}
+	f := p.Finding
+	f.First = p.Ledger.Settled()
+	if missing := p.Ledger.Ranges(ledger.Missing); len(missing) > 0 {
+		f.First = missing[0].From
+	} else if table := p.Ledger.Table(); table.Outdated > 0 {
+		f.First = table.First
+	}
+	f.Detail = cmp.Or(f.Detail, "the target lacks records")
+	return &f
 }
 
-// Unsaved is progress that neither the topic nor a file has taken. The process continues from it.
-type Unsaved struct {
-	Progress Progress
-	// Replaces is the [Store.ProgressTime] after the write has failed with Err.
-	Replaces time.Time
-	Err      error
+// IsTruncated reports whether the partition is damaged because a log has lost records.
+func (p PartitionProgress) IsTruncated() bool { return p.Ledger.IsDamaged() && p.Finding.Truncated }
+
+// Settled has what is needed to repeat the result of a comparison, while neither log grows.
+type Settled struct {
+	// Target is the offset up to which the target was read.
+	Target int64 `json:"target"`
+	// LatestValues says that only the latest value of each key was compared, and Untimed that the timestamps were not.
+	LatestValues bool `json:"latestValues,omitempty"`
+	Untimed      bool `json:"untimed,omitempty"`
 }
 
-// Unsaved returns the unsaved progress of the record with a key, or nil.
-func (s *Store) Unsaved(key string) *Unsaved {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.unsaved[key]
+// Hidden says that an open transaction has kept the source offsets below End from being read since a time.
+type Hidden struct {
+	End   int64     `json:"end"`
+	Since time.Time `json:"since"`
+	// VisibleAt is a time before which no hidden record was written.
+	VisibleAt time.Time `json:"visibleAt,omitzero"`
 }
 
-// SetUnsaved replaces what [Store.Unsaved] returns.
-func (s *Store) SetUnsaved(key string, u *Unsaved) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unsaved[key] = u
+// A Fault describes what is wrong with the copy of a partition.
+type Fault struct {
+	// At is when a comparison last found it.
+	At     time.Time `json:"at,omitzero"`
+	Detail string    `json:"detail"`
+	// First is the source offset of the first record that the target lacks.
+	First      int64 `json:"first,omitempty"`
+	Missing    int64 `json:"missing,omitempty"`
+	Altered    int64 `json:"altered,omitempty"`
+	OutOfOrder int64 `json:"outOfOrder,omitempty"`
+	// Truncated says that a log has lost records.
+	Truncated bool `json:"truncated,omitempty"`
+	// RetryAt is when a round compares the partition again.
+	RetryAt time.Time `json:"retryAt,omitzero"`
 }

@@ -1,9 +1,9 @@
 package statetopic
 
 import (
-	"maps"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -128,6 +128,28 @@ type LeaderEpochs struct {
 	Target *int32 `json:"target,omitempty"`
 }
 
+// EpochsOf converts the epochs of a ledger.
+func EpochsOf(e ledger.Epochs) LeaderEpochs {
+	known := func(epoch int32) *int32 {
+		if epoch == ledger.NoEpoch {
+			return nil
+		}
+		return &epoch
+	}
+	return LeaderEpochs{known(e.Source), known(e.Target)}
+}
+
+// ForLedger is the inverse of [EpochsOf].
+func (e LeaderEpochs) ForLedger() ledger.Epochs {
+	value := func(epoch *int32) int32 {
+		if epoch == nil {
+			return ledger.NoEpoch
+		}
+		return *epoch
+	}
+	return ledger.Epochs{Source: value(e.Source), Target: value(e.Target)}
+}
+
 // Repaired is what is kept of a partition's copy from before its repairs.
 type Repaired struct {
 	Count int `json:"count,omitempty"`
@@ -140,6 +162,23 @@ type Repaired struct {
 	// Lost counts the other offsets whose loss was accepted. SourceGaps is that of the earlier progress.
 	Lost       int64 `json:"lost,omitempty"`
 	SourceGaps bool  `json:"sourceGaps,omitempty"`
+	// Accepted has the last ranges that Lost counts. It is nil in the records of earlier releases.
+	Accepted []ledger.Range `json:"accepted,omitzero"`
+	// StaleKeys is the accepted number of keys that have a value only on a compacted target.
+	StaleKeys int64 `json:"staleKeys,omitempty"`
+}
+
+// Event returns the last repair for the ledger. The record has it even if the process was killed before it saved the ledger.
+func (r Repaired) Event(to ledger.Position) ledger.Repair {
+	repair := ledger.Repair{Number: r.Count, To: to}
+	for _, offset := range r.Skipped {
+		repair.Accepted = append(repair.Accepted, ledger.Between(offset, offset+1))
+	}
+	if r.Accepted == nil { // every earlier record was verified, or is among the lost ones
+		repair.Accepted = append(repair.Accepted, ledger.Range{To: to.Source, Count: r.Lost})
+	}
+	repair.Accepted = append(repair.Accepted, r.Accepted...)
+	return repair
 }
 
 // GivenUp counts the source offsets that need no copy, because a waiver names them.
@@ -151,173 +190,9 @@ type Position struct {
 	Target int64 `json:"target"`
 }
 
-// Progress is how far the topics of a connector are verified.
-type Progress struct {
-	Topics map[string]TopicProgress `json:"topics"`
-	// Doubt is the outcome of the last comparison, if it has waited in vain or needs a person's attention.
-	Doubt string `json:"doubt,omitempty"`
-	// Overruled is the origin of a cutover whose proof has failed, although the comparison of a repair has found every record.
-	Overruled string `json:"overruled,omitempty"`
-	// Imported is the origin of the cutover whose journal has been taken into account.
-	Imported string `json:"imported,omitempty"`
-	// Restarts counts the restarts of failed tasks since a comparison last found every record.
-	Restarts Restarts `json:"restarts,omitzero"`
-	// Backlogs has the last two samples of the partitions that are behind, the older one first.
-	Backlogs []Sample `json:"backlogs,omitempty"`
-	Behind   Behind   `json:"behind,omitzero"`
-}
-
-// Behind describes the copies that the last round had no time to compare.
-type Behind struct {
-	// Offsets counts them. Sample is an earlier count, which is renewed every few minutes.
-	Offsets   int64     `json:"offsets"`
-	Sample    int64     `json:"sample"`
-	SampledAt time.Time `json:"sampledAt"`
-	// Growing says that Sample is no lower than the one before it, and Expiring that retention threatens them.
-	Growing  bool `json:"growing,omitempty"`
-	Expiring bool `json:"expiring,omitempty"`
-	// Doublings says how often the time of the next round is doubled.
-	Doublings int `json:"doublings,omitempty"`
-}
-
-// Clone returns a copy whose topics and partitions can be replaced. Its Topics is not nil.
-func (p Progress) Clone() Progress {
-	topics := make(map[string]TopicProgress, len(p.Topics))
-	for name, t := range p.Topics {
-		t.Partitions = maps.Clone(t.Partitions)
-		topics[name] = t
-	}
-	p.Topics = topics
-	return p
-}
-
-// Restarts describes the last of some restarts.
-type Restarts struct {
-	Count int       `json:"count"`
-	At    time.Time `json:"at"`
-}
-
-// A Sample has the backlogs of some source partitions at one time, by the partition's name.
-type Sample struct {
-	At         time.Time          `json:"at"`
-	Partitions map[string]Backlog `json:"partitions"`
-}
-
-// A Backlog is the source offsets from Next to End that are not copied yet, with the target's end offset.
-type Backlog struct {
-	Next   int64 `json:"next"`
-	End    int64 `json:"end"`
-	Target int64 `json:"target"`
-}
-
-// TopicProgress is how far one topic is verified.
-type TopicProgress struct {
-	Epoch    string            `json:"epoch"`
-	ID       offsetmap.TopicID `json:"id,omitzero"`
-	TargetID offsetmap.TopicID `json:"targetId,omitzero"`
-	// The records that were written from Since to ProvenAt are verified. Since is zero for the copy's start.
-	Since    time.Time `json:"since,omitzero"`
-	ProvenAt time.Time `json:"provenAt,omitzero"`
-	// Reread says that the records before Since were compared too, as far as the source still had them.
-	Reread bool `json:"reread,omitempty"`
-	// Covered is the number of partitions at ProvenAt. Earlier releases have not recorded it.
-	Covered int `json:"covered,omitempty"`
-	// Journaled says that ProvenAt is that of a journal's proof, whose records are not counted here.
-	Journaled bool `json:"journaled,omitempty"`
-	// OtherWriter describes the signs of another producer that the last comparison found.
-	OtherWriter string                      `json:"otherWriter,omitempty"`
-	Partitions  map[int32]PartitionProgress `json:"partitions,omitempty"`
-}
-
-// PartitionProgress is how far one partition is verified.
-type PartitionProgress struct {
-	// Position is where the next comparison continues. It never passes a fault.
-	Position
-	// From is the partition's entry in [Topic.Start]. A repair changes that entry, which makes the progress void.
-	From Position `json:"from"`
-	// Repairs is [Repaired.Count], which does the same if a repair leaves that entry as it was.
-	Repairs int `json:"repairs,omitempty"`
-	// Window is the source offset from which records are read again, to recognize their duplicates.
-	Window int64 `json:"window"`
-	// Verified is the source offset below which the target had every record.
-	Verified int64 `json:"verified"`
-	// Base limits how far back a comparison searches. NextBase replaces it some time after NextBaseAt.
-	Base       Position  `json:"base"`
-	NextBase   Position  `json:"nextBase"`
-	NextBaseAt time.Time `json:"nextBaseAt,omitzero"`
-
-	// These count the target records before Position.
-	Copied   int64 `json:"copied,omitempty"`
-	Repeated int64 `json:"repeated,omitempty"`
-	Foreign  int64 `json:"foreign,omitempty"`
-	// These count the records that the last comparison found after Position.
-	LaterRepeated int64 `json:"laterRepeated,omitempty"`
-	LaterForeign  int64 `json:"laterForeign,omitempty"`
-	// Excused and LaterExcused count those of the repeated records that may be first copies, such as of expired records.
-	Excused      int64 `json:"excused,omitempty"`
-	LaterExcused int64 `json:"laterExcused,omitempty"`
-	// Explained counts those of the foreign records that do not show another producer.
-	Explained int64 `json:"explained,omitempty"`
-	// FirstCopy is the source offset of the first record that was found on the target.
-	FirstCopy *int64 `json:"firstCopy,omitempty"`
-	// Uncompared counts the offsets that retention removed before they were compared.
-	Uncompared int64 `json:"uncompared,omitempty"`
-	// Doubled counts the consecutive comparisons that found both new copies and new duplicates.
-	Doubled int `json:"doubled,omitempty"`
-
-	// SourceGaps and TargetGaps say that a log has offsets without a record, such as transaction markers.
-	SourceGaps bool `json:"sourceGaps,omitempty"`
-	TargetGaps bool `json:"targetGaps,omitempty"`
-	// Timestamp and Untimed are those of the comparison's mark.
-	Timestamp int64 `json:"timestamp,omitempty"`
-	Untimed   bool  `json:"untimed,omitempty"`
-
-	// SourceEpoch and TargetEpoch are the leader epochs in which Position was valid.
-	SourceEpoch *int32 `json:"sourceEpoch,omitempty"`
-	TargetEpoch *int32 `json:"targetEpoch,omitempty"`
-
-	// Settled is set if the last comparison has left nothing open below Verified.
-	Settled *Settled `json:"settled,omitempty"`
-	Hidden  Hidden   `json:"hidden,omitzero"`
-	Fault   *Fault   `json:"fault,omitempty"`
-}
-
-// Settled has what is needed to repeat the result of a comparison, while neither log grows.
-type Settled struct {
-	// Target is the offset up to which the target was read.
-	Target int64 `json:"target"`
-	// LatestValues says that only the latest value of each key was compared, and Untimed that the timestamps were not.
-	LatestValues bool `json:"latestValues,omitempty"`
-	Untimed      bool `json:"untimed,omitempty"`
-}
-
-// Hidden says that an open transaction has kept the source offsets below End from being read since a time.
-type Hidden struct {
-	End   int64     `json:"end"`
-	Since time.Time `json:"since"`
-	// VisibleAt is a time before which no hidden record was written.
-	VisibleAt time.Time `json:"visibleAt,omitzero"`
-	// Overdue says that a comparison has waited for the transaction in vain.
-	Overdue bool `json:"overdue,omitempty"`
-}
-
-// A Fault is what a comparison found wrong in a partition.
-type Fault struct {
-	At     time.Time `json:"at"`
-	Detail string    `json:"detail"`
-	// First is the source offset of the first record that the target lacks.
-	First      int64 `json:"first"`
-	Missing    int64 `json:"missing,omitempty"`
-	Altered    int64 `json:"altered,omitempty"`
-	OutOfOrder int64 `json:"outOfOrder,omitempty"`
-	// BeforeStart counts the offsets that the target has lost from before the connector's start.
-	BeforeStart int64 `json:"beforeStart,omitempty"`
-	// Truncated says that a log has lost records that were compared, so that Position is void.
-	Truncated bool `json:"truncated,omitempty"`
-	// Passed says that the fault is before Position, so that a comparison from there would not find it again.
-	Passed bool `json:"passed,omitempty"`
-	// Located says that First is known, although the fault is Truncated or Passed.
-	Located bool `json:"located,omitempty"`
+// In returns the position for a ledger.
+func (p Position) In(epochs LeaderEpochs) ledger.Position {
+	return ledger.Position{Source: p.Source, Target: p.Target, Epochs: epochs.ForLedger()}
 }
 
 // Discovered is what was found out about a copy whose config is generated. Its declaration changes this config.

@@ -247,7 +247,7 @@ func load[T Record | Discovered](s *Store, key string) (value T, found bool, err
 }
 
 // decode returns the zero value for the zero entry.
-func decode[T Record | Discovered | Progress | provenPart | topicPart | PartitionProgress](s *Store, e entry) (value T, _ error) {
+func decode[T Record | Discovered | storedProgress | provenPart | topicPart | storedPartition](s *Store, e entry) (value T, _ error) {
 	if err := json.Unmarshal(e.value, &value); err != nil && e.value != nil {
 		return value, fmt.Errorf("the state topic %s on the target has an invalid value at offset %d: %w", s.topic, e.offset, err)
 	}

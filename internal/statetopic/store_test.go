@@ -2,7 +2,6 @@ package statetopic
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 )
 
 // withCluster runs a test on a virtual clock. Each call of open returns the store of another process.
@@ -122,19 +122,25 @@ func TestAHolderGivesUpBeforeItsClaimExpires(t *testing.T) {
 func progressOf(topics, partitions int) Progress {
 	p := Progress{Imported: "a cutover"}.Clone()
 	for i := range topics {
-		t := TopicProgress{Epoch: "first", ProvenAt: time.Now().UTC(), Partitions: map[int32]PartitionProgress{}}
+		t := TopicProgress{Epoch: "first", ComparedAt: time.Now().UTC(), Partitions: map[int32]PartitionProgress{}}
 		for n := range int32(partitions) {
-			t.Partitions[n] = PartitionProgress{Position: Position{Source: int64(n), Target: int64(i)}}
+			t.Partitions[n] = Opened(ledger.Open(0, Position{Source: int64(n), Target: int64(i)}.In(LeaderEpochs{})))
 		}
 		p.Topics[fmt.Sprint("topic-", i)] = t
 	}
 	return p
 }
 
+// withGap returns a progress in which the target lacks the record at the position.
+func withGap(at PartitionProgress) PartitionProgress {
+	gap := ledger.Between(at.Source, at.Source+1)
+	return at.With(at.Ledger.Compared(ledger.Comparison{Start: at.Ledger.Position(), Missing: []ledger.Range{gap}}))
+}
+
 func readProgress(t *testing.T, s *Store) Progress {
 	t.Helper()
 	check(t, s.Read(t.Context()))
-	p, err := s.Progress("a/b/orders")
+	p, err := s.Progress(Record{Key: "a/b/orders"})
 	check(t, err)
 	return p
 }
@@ -160,18 +166,18 @@ func TestOnlyTheChangedPartsOfAProgressAreWritten(t *testing.T) {
 		save(p, 0)
 		later := progressOf(3, 4)
 		later.Topics["topic-0"] = p.Topics["topic-0"]
-		later.Topics["topic-0"].Partitions[1] = PartitionProgress{Fault: &Fault{Missing: 1}}
+		later.Topics["topic-0"].Partitions[1] = withGap(later.Topics["topic-0"].Partitions[1])
 		delete(later.Topics["topic-2"].Partitions, 3)
 		save(later, 4)
 	})
 }
 
-func TestAProgressThatLacksAPartProvesNothing(t *testing.T) {
+func TestALostPartitionHasNoLedger(t *testing.T) {
 	withCluster(t, func(t *testing.T, cluster *kfake.Cluster, open func() *Store) {
 		check(t, open().SaveProgress(t.Context(), "a/b/orders", progressOf(1, 2)))
 		check(t, cluster.DeleteRecords(Default, 0, 1))
-		if got := readProgress(t, open()).Topics["topic-0"]; !got.ProvenAt.IsZero() || len(got.Partitions) != 1 {
-			t.Errorf("got %+v, want one partition and no time", got)
+		if got := readProgress(t, open()).Topics["topic-0"]; got.Partitions[0].Ledger.IsOpen() || !got.Partitions[1].Ledger.IsOpen() {
+			t.Errorf("got %+v, want only the ledger of partition 1", got)
 		}
 	})
 }
@@ -179,13 +185,13 @@ func TestAProgressThatLacksAPartProvesNothing(t *testing.T) {
 func TestAnEarlierReleaseErasesNoFault(t *testing.T) {
 	withCluster(t, func(t *testing.T, _ *kfake.Cluster, open func() *Store) {
 		s, p := open(), progressOf(1, 2)
-		whole, err := json.Marshal(p)
-		check(t, err)
-		p.Topics["topic-0"].Partitions[1] = PartitionProgress{Fault: &Fault{Missing: 1}}
+		p.Topics["topic-0"].Partitions[1] = withGap(p.Topics["topic-0"].Partitions[1])
 		check(t, s.SaveProgress(t.Context(), "a/b/orders", p))
-		check(t, s.write(t.Context(), "progress/a/b/orders", whole))
-		if diff := cmp.Diff(p, readProgress(t, open())); diff != "" {
-			t.Errorf("(-saved +read):\n%s", diff)
+		const passed = `{"from":{"source":5,"target":4},"source":9,"target":8,"verified":9}`
+		check(t, s.write(t.Context(), "progress/a/b/orders", []byte(`{"topics":{"topic-0":{"epoch":"first","partitions":{"1":`+passed+`}}}}`)))
+		check(t, s.write(t.Context(), "partition/a/b/orders/topic-0/1", []byte(passed)))
+		if got := readProgress(t, open()).Topics["topic-0"].Partitions[1]; got.Fault() == nil || got.Fault().First != 1 {
+			t.Errorf("got %+v, want the gap at offset 1", got)
 		}
 	})
 }

@@ -1,7 +1,10 @@
 package judge
 
 import (
+	"slices"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
@@ -61,6 +64,11 @@ type Copy struct {
 
 // Verified says which records of a topic the comparisons have found on the target.
 type Verified struct {
+	// Verdicts has those of the partitions' ledgers. HasNewPartition says that one of them has never been compared to its end.
+	Verdicts        []ledger.Verdict
+	HasNewPartition bool
+	// IsForgotten says that the state of the copy was lost, so that it is verified again.
+	IsForgotten bool
 	// Partial says that the comparisons began at Since, and not at the copy's start. Since is zero if it was not recorded.
 	Partial bool
 	// Reread says that the earlier records were compared later, as far as the source still had them.
@@ -77,4 +85,12 @@ type Verified struct {
 	Skipped []string
 	// Foreign counts the records of another producer, and Uncompared the offsets that expired before they were compared.
 	Duplicates, Foreign, Uncompared int64
+	// Orphans counts the copies of records that the source has lost in an election.
+	Orphans int64
+}
+
+// isProven reports whether every ledger of the topic is proven, and it is known as of when.
+func (v Verified) isProven() bool {
+	isOpen := func(one ledger.Verdict) bool { return one != ledger.Proven }
+	return len(v.Verdicts) > 0 && !slices.ContainsFunc(v.Verdicts, isOpen) && !v.Until.IsZero()
 }

@@ -23,7 +23,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -138,7 +137,12 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 	}
 	f.Notes = append(f.Notes, notes...)
 	topics = slices.DeleteFunc(topics, (*service.Topic).IsDeleted)
-	intact := collect.Without(topics, func(t *service.Topic) bool { return t.Replacement() != "" })
+	intact := collect.Without(topics, func(t *service.Topic) bool { return t.Replacement() != "" || t.IsHidden })
+	for _, t := range topics {
+		if t.IsHidden {
+			f.Found.add(Hidden, "%s", t.DescribeHidden())
+		}
+	}
 	logs := logsOf(ctx, s, intact, withLag)
 	judgeLogs(ctx, s, f, intact, logs)
 	var lags map[string]lag.Lag
@@ -147,7 +151,7 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 		lags = lag.Measure(ctx, s, intact, logs, tasksRun)
 	}
 	for _, t := range topics {
-		f.Copies = append(f.Copies, Copy{t.Name, t.Target, lags[t.Name], verified(s, t)})
+		f.Copies = append(f.Copies, Copy{t.Name, t.Target, lags[t.Name], verified(s, t, logs)})
 	}
 }
 
@@ -170,7 +174,7 @@ func readOutOfService(ctx context.Context, s *service.Snapshot, f *Facts) (err e
 	topics := slices.DeleteFunc(s.AllTopics(), (*service.Topic).IsDeleted)
 	for _, t := range topics {
 		if s.Record.Origin != "" && !t.Removed {
-			f.Copies = append(f.Copies, Copy{Topic: t.Name, Target: t.Target, Verified: verified(s, t)})
+			f.Copies = append(f.Copies, Copy{Topic: t.Name, Target: t.Target, Verified: verified(s, t, nil)})
 		}
 	}
 	if f.Copier != Nothing {
@@ -265,9 +269,6 @@ const longestRecovery = 10 * time.Minute
 
 // judgeConnector judges the state of the connector and its tasks.
 func judgeConnector(s *service.Snapshot, f *Facts, topics []*service.Topic) {
-	if s.Progress.Doubt != "" {
-		f.Doubt = "the last comparison ended with " + s.Progress.Doubt
-	}
 	problem, restarts := service.TaskProblem(s.Name, s.Status, s.Tasks), s.Progress.Restarts
 	isRecent := s.Now().Sub(restarts.At) < longestRecovery
 	isStarting := s.Cutover != nil && !s.IsIn(cmp.Or(s.Stored, s.Local)) && s.Now().Sub(s.Record.ChangedAt) < s.StartWait
@@ -301,58 +302,11 @@ func judgeConnector(s *service.Snapshot, f *Facts, topics []*service.Topic) {
 	}
 }
 
-// verified returns what the comparisons of a topic have found.
-func verified(s *service.Snapshot, t *service.Topic) Verified {
-	v := Verified{Partial: t.Adopted, Reread: t.Progress.Reread, Since: t.Progress.Since, Until: t.Progress.ProvenAt, HasRecords: t.Progress.Journaled}
-	if covered := cmp.Or(t.Progress.Covered, len(t.Progress.Partitions)); covered < len(t.SourceTopic.Partitions) {
-		v.Until = time.Time{}
-	}
-	v.Skipped = skippedRecords(t)
-	if t.Target == "" {
-		v.Unknown = service.UnknownTarget
-	}
-	if detail := t.Replacement(); detail != "" {
-		v.Faults = []string{detail}
-		return v
-	}
-	for _, partition := range t.SourceTopic.Partitions {
-		p := t.Progress.Partitions[partition]
-		v.HasRecords = v.HasRecords || p.Copied > 0 || p.Verified > p.Source // the position may not have moved yet
-		v.Duplicates += t.Duplicates(partition)
-		v.Foreign += s.ForeignIn(t, partition)
-		v.Uncompared += p.Uncompared
-		if f := p.Fault; f != nil {
-			v.Faults = append(v.Faults, DescribeFault(t.SourceOf(partition), *f))
-			if isSaved := s.Progress.Topics[t.Name].Partitions[partition].Fault != nil; isSaved {
-				v.FailedAt = f.At
-			}
-		}
-	}
-	return v
-}
-
-// DescribeFault says where a fault is, and what it is.
-func DescribeFault(tp offsetmap.TopicPartition, f statetopic.Fault) string {
-	where := tp.String()
-	if !service.IsUnlocated(&f) {
-		where += fmt.Sprintf(", from source offset %d", f.First)
-	}
-	if f.Truncated || f.At.IsZero() {
-		return fmt.Sprintf("the copy is damaged in %s: %s", where, f.Detail)
-	}
-	return fmt.Sprintf("the comparison at %s failed in %s: %s", offsetmap.At(f.At), where, f.Detail)
-}
-
 // judgeLogs checks the logs of the topics against the last comparison.
 func judgeLogs(ctx context.Context, s *service.Snapshot, f *Facts, topics []*service.Topic, logs *service.Logs) {
 	for _, t := range topics {
 		if stall := preflight.MissingPartitions(s.Effective(), t.Name, len(t.SourceTopic.Partitions), len(t.TargetTopic.Partitions)); stall != "" {
 			f.Found.add(NoPartition, "%s", stall)
-		}
-		for partition, at := range collect.InOrder(t.Progress.Partitions) {
-			if at.Verified > at.Source && verify.HasNewLeader(t, partition, at) { // only a position can be checked without a comparison
-				f.Doubt = cmp.Or(f.Doubt, fmt.Sprintf("%s or its copy has had a new leader since the last comparison", t.SourceOf(partition)))
-			}
 		}
 		if sign := t.Progress.OtherWriter; sign != "" && s.IsActive() && !s.Unverified && !s.WaivesWriters(t) {
 			f.Found.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
@@ -370,12 +324,8 @@ func judgeLogs(ctx context.Context, s *service.Snapshot, f *Facts, topics []*ser
 	if s.Exists && s.IsIdle() {
 		ctx, cancel := context.WithTimeout(ctx, lag.Timeout)
 		defer cancel()
-		backlogs, err := verify.Backlogs(ctx, s, topics)
-		if err != nil {
+		if _, err := verify.Backlogs(ctx, s, topics); err != nil {
 			f.Found.add(Unreadable, "it is unknown whether the source still has the records that are not copied yet: %v", err)
-		}
-		for _, l := range verify.Expired(backlogs) {
-			f.Found.add(Damaged, "%s", l)
 		}
 	}
 	if !f.Found.Has(OtherWriter) && !s.Unverified && s.Phase() == statetopic.Running { // the start of a stopped copy checks for another writer
@@ -389,9 +339,10 @@ func judgeGrowth(s *service.Snapshot, f *Facts, topics []*service.Topic, logs *s
 	var extra int64
 	var where english.ListBuilder
 	for _, t := range topics {
-		for partition, p := range collect.InOrder(t.Progress.Partitions) {
+		for _, partition := range t.Partitions() {
+			p := t.Partition(partition)
 			sourceEnd, targetEnd := logs.Ends(t, partition)
-			offsetsAreCopies := p.Copied > 0 && p.Fault == nil && !p.TargetGaps && !s.WaivesWriters(t)
+			offsetsAreCopies := p.Copied > 0 && !p.Ledger.IsDamaged() && !p.TargetGaps && !s.WaivesWriters(t)
 			if n := targetEnd - p.Target - p.LaterRepeated - p.LaterForeign - (sourceEnd - p.Source); n > 0 && offsetsAreCopies && sourceEnd >= 0 {
 				extra += n
 				where.Add("%s", t.TargetOf(partition))
@@ -445,14 +396,4 @@ func judgeStore(ctx context.Context, s *service.Snapshot, f *Facts) {
 	default:
 		f.Notes = append(f.Notes, "the state topic does not have the connector yet, or has lost it, so what comparisons in other directories have found is unknown")
 	}
-}
-
-// skippedRecords names the records of a topic that repairs have skipped.
-func skippedRecords(t *service.Topic) (names []string) {
-	for partition, repaired := range collect.InOrder(t.Repaired) {
-		for _, offset := range repaired.Skipped {
-			names = append(names, service.ScopeOf(t.SourceOf(partition), offset))
-		}
-	}
-	return names
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -47,6 +48,7 @@ const (
 	TopicMissing                 // the config names a topic that the source does not have
 	NeverCopied                  // MirrorMaker 2 skips a topic that matches the config
 	LeftBehind                   // a rollback has ended the copy of a topic, and no person has decided about it
+	Hidden                       // this login cannot see a topic, or its target
 	Unverifiable                 // it is not known which topics are copied, or where to
 	ComparisonBehind             // the rounds of the comparison do not keep up with the copy
 	Unexplained                  // the target has grown by more than the source since the last comparison
@@ -116,6 +118,7 @@ var remedies = map[Kind]remedy{
 	TopicMissing:    {stage.Failed, update, "after you have removed the topic from the connector's topics, or corrected its name", ""},
 	NeverCopied:     {stage.Failed, update, "after you have added the topics that are not copied to the connector's topics.exclude", ""},
 	LeftBehind:      {stage.Failed, update, "after you have added the topic that nothing copies to a connector, or have added its waiver", ""},
+	Hidden:          {stage.Failed, compare, "after you have given this login the ACLs on the topic that it cannot see", ""},
 	Unverifiable:    {stage.Failed, compare, "after the connector has copied a record of each topic", ""},
 	ComparisonBehind: {stage.Failed, compare, "", "to catch up once; then raise the watching process's --bytes-per-second, or give it more processor time. " +
 		"If the copy needs no proof, set connector.verify to false"},
@@ -201,7 +204,7 @@ func (j *judgement) exceedsLimit() bool {
 // addVerified adds what the comparisons have found, and what they do not cover.
 func (j *judgement) addVerified() {
 	var foreign, uncompared int64
-	var reread, skipped []string
+	var reread, forgotten, skipped []string
 	since := map[string][]string{}
 	for _, c := range j.Copies {
 		v := c.Verified
@@ -215,7 +218,12 @@ func (j *judgement) addVerified() {
 		if j.Unverified {
 			continue
 		}
-		if v.Partial && v.Reread {
+		if v.Orphans > 0 {
+			j.say("the source of %s was truncated, and the target keeps its copies of up to %s", c.Topic, english.Count(v.Orphans, "lost record"))
+		}
+		if v.IsForgotten {
+			forgotten = append(forgotten, c.Topic)
+		} else if v.Partial && v.Reread {
 			reread = append(reread, c.Topic)
 		} else if v.Partial {
 			when := "the adoption"
@@ -233,6 +241,9 @@ func (j *judgement) addVerified() {
 	for when, topics := range collect.InOrder(since) {
 		j.say("only the records of %s since %s are verified, because the state topic does not have the start of that copy: "+
 			"the watch command compares the earlier ones with --from-start", english.Few(topics), when)
+	}
+	if len(forgotten) > 0 {
+		j.say("the state topic does not have the start of the copy of %s, so it is verified again from the source's first record", english.Few(forgotten))
 	}
 	if len(reread) > 0 {
 		j.say("the copies of %s from before the adoption are verified as far as the source still had their records", english.Few(reread))
@@ -315,14 +326,28 @@ func (j *judgement) addLag() {
 const SearchTheLog = "Connect reports RUNNING even if the worker cannot read the source or write to the target, " +
 	"so search the worker's log for authentication, authorization or TLS warnings"
 
-// unproven returns the topics that no comparison has covered.
-func (j *judgement) unproven() (topics []string) {
+// whyUnproven describes the topics whose ledgers are not all proven. It returns "" if there are none.
+func (j *judgement) whyUnproven() string {
+	topics := map[string][]string{}
 	for _, c := range j.Copies {
-		if c.Verified.Until.IsZero() {
-			topics = append(topics, c.Topic)
+		reason := "some records of %s are not verified yet, as after an election, a repair or a comparison that has ended early"
+		switch v := c.Verified; {
+		case v.isProven():
+			continue
+		case slices.Contains(v.Verdicts, ledger.InDoubt):
+			reason = "the source of %s was truncated, so the connector may have skipped its new records"
+		case v.HasNewPartition, v.Until.IsZero():
+			reason = "not every partition of %s has been compared yet"
+		case slices.Contains(v.Verdicts, ledger.TableOwed):
+			reason = "the latest values of %s have not been compared since a truncation or a repair"
 		}
+		topics[reason] = append(topics[reason], c.Topic)
 	}
-	return topics
+	var all []string
+	for reason, names := range collect.InOrder(topics) {
+		all = append(all, fmt.Sprintf(reason, english.Few(names)))
+	}
+	return strings.Join(all, "; ")
 }
 
 // The values of [Verdict.LastProof].
@@ -347,8 +372,8 @@ func (j *judgement) setLastProof() {
 	}
 	switch {
 	case j.LastProofAt.IsZero():
-	case hasFaults, j.Unverified, len(j.unproven()) > 0, j.Doubt != "",
-		j.Problems.Has(Damaged, ComparisonBehind, Unexplained, OtherWriter, JobRunning, NeverCopied, Unverifiable, Unreadable):
+	case hasFaults, j.Unverified, j.whyUnproven() != "", j.Doubt != "",
+		j.Problems.Has(Damaged, ComparisonBehind, Unexplained, OtherWriter, JobRunning, NeverCopied, Hidden, Unverifiable, Unreadable):
 		j.LastProof = outdated
 	case !hasRecords:
 		j.LastProof = string(proof.NothingToCopy)
@@ -382,8 +407,8 @@ func (j *judgement) judgeInService() {
 	case j.Doubt != "":
 		j.set(stage.Running, "%s, and %s", is, j.Doubt)
 		j.Next = watch
-	case len(j.unproven()) > 0:
-		j.set(stage.Running, "%s, and not every partition of %s has been compared yet", is, english.Few(j.unproven()))
+	case j.whyUnproven() != "":
+		j.set(stage.Running, "%s, and %s", is, j.whyUnproven())
 		j.Next = watch
 	case j.LastProof != proven:
 		j.set(stage.Running, "%s, and the last comparison found nothing to copy", is)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -17,7 +18,7 @@ func healthy() Facts {
 	return Facts{
 		Record:  statetopic.Record{Phase: statetopic.Running, MaxDuplicates: &statetopic.Limit{Count: 5, By: "li"}},
 		Managed: true, Exists: true, Copier: MirrorMaker, HasLag: true,
-		Copies: []Copy{{Topic: "orders", Target: "orders", Verified: Verified{Until: noon, HasRecords: true}}},
+		Copies: []Copy{{Topic: "orders", Target: "orders", Verified: Verified{Verdicts: []ledger.Verdict{ledger.Proven}, Until: noon, HasRecords: true}}},
 	}
 }
 
@@ -42,6 +43,7 @@ func TestJudge(t *testing.T) {
 		{"half of the retention", waiting(lag.NearRetention), stage.Failed, "watch", "half of the source's retention"},
 		{"an unknown lag", func(c *Copy) { c.Lag.Unknown = "of a reason" }, stage.Proven, "", "is unknown, because of a reason"},
 		{"no comparison", func(c *Copy) { c.Verified = Verified{} }, stage.Running, "watch", "has been compared yet"},
+		{"a new leader", func(c *Copy) { c.Verified.Verdicts[0] = ledger.NotChecked }, stage.Running, "watch", "after an election"},
 		{"an unknown target", func(c *Copy) { c.Verified.Unknown = "of a reason" }, stage.Failed, "watch", "cannot be verified"},
 		{"a later start", func(c *Copy) { c.Verified.Partial, c.Verified.Since = true, noon }, stage.Proven, "", "since 2025-01-01T12:00:00"},
 		{"duplicates at the limit", func(c *Copy) { c.Verified.Duplicates = 5 }, stage.Proven, "", "found every record"},

@@ -46,7 +46,7 @@ func ReadLogs(ctx context.Context, store *statetopic.Store, source, target servi
 	var topics []*service.Topic
 	for _, r := range store.AllRecords() {
 		s := &service.Snapshot{Connector: c, SourceCluster: listed.Source, TargetCluster: listed.Target, Version: listed.Version, Record: r}
-		s.Progress, _ = store.Progress(r.Key) // the connector's own status reports the error
+		s.Progress, _ = store.Progress(r) // the connector's own status reports the error
 		if r.Config != nil && r.Phase != statetopic.Absent {
 			topics = append(topics, s.Topics(r.Config)...)
 		}
@@ -134,15 +134,15 @@ func Estimate(s *service.Snapshot, topics []*service.Topic, logs *service.Logs) 
 // refine estimates the next record to copy. New duplicates make the count too high, and so
 // do old timestamps for the other estimate, so the lower one counts.
 func refine(s *service.Snapshot, q *Queue, logs *service.Logs) {
-	at := q.topic.Progress.Partitions[q.Partition]
+	at := q.topic.Partition(q.Partition)
 	estimate := q.End
-	if q.counted = at.Copied > 0 && !at.SourceGaps && !at.TargetGaps && at.Fault == nil && !s.Unverified; q.counted {
+	if q.counted = at.Copied > 0 && !at.SourceGaps && !at.TargetGaps && !at.Ledger.IsDamaged() && !s.Unverified; q.counted {
 		q.coarse = false
 		if estimate = at.Source + q.Target - at.Target - at.LaterRepeated - at.LaterForeign; estimate == q.End {
 			q.Next = q.End
 			return
 		}
-	} else if from, _ := q.topic.Position(q.Partition); q.topic.Needed(q.Partition) >= 0 && q.Target <= from.Target+at.LaterRepeated+at.LaterForeign {
+	} else if q.topic.Needed(q.Partition) >= 0 && q.Target <= at.Target+at.LaterRepeated+at.LaterForeign {
 		q.coarse, estimate = false, q.Next // nothing was copied since the last comparison
 	}
 	largest, keepsTimes := logs.Times().Largest[q.topic.TargetOf(q.Partition)]

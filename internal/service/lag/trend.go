@@ -37,7 +37,7 @@ const (
 
 // waited returns how long the connector may have been able to copy the first record of a queue.
 func waited(s *service.Snapshot, q *Queue) time.Duration {
-	since := slices.MaxFunc([]time.Time{q.oldest, q.topic.Progress.ProvenAt, s.Record.ChangedAt}, time.Time.Compare)
+	since := slices.MaxFunc([]time.Time{q.oldest, q.topic.Progress.ComparedAt, s.Record.ChangedAt}, time.Time.Compare)
 	waited := s.Now().Sub(since)
 	if q.coarse && !q.hidden {
 		waited -= commitInterval
@@ -70,7 +70,7 @@ func judgeQueues(ctx context.Context, s *service.Snapshot, all []*Queue, tasksRu
 		switch {
 		case s.IsStopped() && isThreatened:
 			waits[q] = []Wait{NearRetention}
-		case !tasksRun, service.IsSticky(q.topic.Progress.Partitions[q.Partition].Fault): // another problem explains the wait
+		case !tasksRun, q.topic.Partition(q.Partition).IsTruncated(): // another problem explains the wait
 		case hangs(s, q):
 			waits[q] = []Wait{InHangingTransaction}
 		case q.hidden && waited(s, q) >= LongestTransaction:

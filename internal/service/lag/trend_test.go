@@ -63,7 +63,7 @@ func TestHangs_OnlyByTheAgeOfTheTransaction(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := &service.Snapshot{Connector: &service.Connector{Now: func() time.Time { return noon }}}
 			q := &Queue{topic: &service.Topic{}, log: peek.Log{End: tt.stable, High: 20}}
-			q.topic.SetProgress(0, statetopic.PartitionProgress{Hidden: tt.seen})
+			q.topic.SetPartition(0, statetopic.PartitionProgress{Hidden: tt.seen})
 			if got := hangs(s, q); got != tt.want {
 				t.Errorf("got %v, want %v", got, tt.want)
 			}

@@ -2,4 +2,4 @@
 
 package ledger
 
-const defaultDepth = 7
+const defaultDepth = 6

@@ -10,7 +10,7 @@ func (l Ledger) Demanded(end int64) Ledger {
 
 // demandedAgain is [Ledger.Demanded] for a ledger that has seen the source's end. No lower offset may take the place of that end.
 func (l Ledger) demandedAgain(end int64) Ledger {
-	if l.due < 0 {
+	if !l.IsDemanded() {
 		return l
 	}
 	return l.Demanded(end)

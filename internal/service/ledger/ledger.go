@@ -94,6 +94,9 @@ func (l Ledger) IsOpen() bool { return l.isOpen }
 // Owed returns the first source offset that needs a copy.
 func (l Ledger) Owed() int64 { return l.owed }
 
+// IsDemanded reports whether a comparison has ever seen the end of the source.
+func (l Ledger) IsDemanded() bool { return l.isOpen && l.due >= 0 }
+
 // Position returns where the next comparison begins. It never passes a fault.
 func (l Ledger) Position() Position { return l.position }
 
@@ -137,6 +140,11 @@ func (l Ledger) Count(kind Kind, from, to int64) (n int64) {
 		n += r.within(from, to).Count
 	}
 	return n
+}
+
+// Unknown returns how many offsets from one up to another are unknown.
+func (l Ledger) Unknown(from, to int64) int64 {
+	return l.Count(Unknown, from, to) + Between(max(from, l.end()), to).Count
 }
 
 // Equal reports whether two ledgers know the same.

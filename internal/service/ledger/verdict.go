@@ -49,7 +49,7 @@ func (l Ledger) VerdictUpTo(end int64, now Logs) Verdict {
 		return InDoubt
 	case end < 0, l.Settled() < due:
 		return NotCompared
-	case l.table.IsOwed:
+	case l.table.IsOwed && !l.IsDamaged(): // a later fault keeps it owed
 		return TableOwed
 	default:
 		return Proven

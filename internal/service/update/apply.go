@@ -26,12 +26,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// The values of [service.Connector.Start] that are no time.
-const (
-	earliest = "earliest"
-	latest   = "latest"
-)
-
 // apply carries out the update. It first records its intent, so that a second call continues after a kill.
 func (u *updater) apply(ctx context.Context) error {
 	if u.onlyRestarts() {
@@ -87,7 +81,7 @@ func (u *updater) apply(ctx context.Context) error {
 // countDuplicates compares the topics for a moment after tasks have started. They copy their uncommitted
 // records again, which a status could not tell from another producer's.
 func (u *updater) countDuplicates(ctx context.Context) {
-	u.compareBriefly(ctx, verify.Options{Round: true}, service.QuietPass)
+	u.compareBriefly(ctx, verify.Options{Round: true}, verify.QuietPass)
 }
 
 // compareBriefly continues the comparisons that have begun.
@@ -96,7 +90,7 @@ func (u *updater) compareBriefly(ctx context.Context, o verify.Options, within t
 	if len(topics) == 0 || u.Unverified {
 		return
 	}
-	if _, err := verify.Compare(ctx, u.Snapshot, topics, verify.NewGoal(u.Now()), o, within); err == nil { // otherwise the next watch does it
+	if _, err := verify.Compare(ctx, u.Snapshot, topics, o, within); err == nil { // otherwise the next watch does it
 		u.SaveProgress(ctx, topics)
 	}
 }
@@ -191,11 +185,11 @@ func (u *updater) firstOffsets(ctx context.Context, topics []*service.Topic) (ma
 	starts := map[offsetmap.TopicPartition]int64{}
 	for tp, log := range logs {
 		starts[tp] = service.ValueOf(log.Start)
-		if u.isNew && u.Start != earliest {
+		if u.isNew && u.Start != service.Earliest {
 			starts[tp] = verify.ReadableEnd(u.Snapshot, log)
 		}
 	}
-	if !u.isNew || u.Start == earliest || u.Start == latest || len(logs) == 0 {
+	if !u.isNew || u.Start == service.Earliest || u.Start == service.Latest || len(logs) == 0 {
 		return starts, nil
 	}
 	at, err := time.Parse(time.RFC3339, u.Start)
@@ -350,7 +344,7 @@ func (u *updater) run(ctx context.Context) error {
 func (u *updater) targetSize(ctx context.Context) (size int64) {
 	var names []string
 	for _, t := range u.Topics(u.wanted) {
-		if !t.Shared {
+		if !u.WaivesWriters(t) {
 			names = append(names, t.Target)
 		}
 	}
@@ -484,7 +478,7 @@ func (u *updater) continueEarlierCopy(ctx context.Context, stored service.Offset
 		}
 		needsPerson = u.req.Unattended
 		hasCopies := start.Target > 0
-		if continues := kept < start.Source || hasCopies && u.Start != latest; continues && u.Start != earliest && !needsPerson {
+		if continues := kept < start.Source || hasCopies && u.Start != service.Latest; continues && u.Start != service.Earliest && !needsPerson {
 			u.warn(ctx, fmt.Sprintf("%s continues at offset %d, where an earlier connector of this name has ended", tp, kept))
 			t.Start = maps.Clone(t.Start)
 			t.Start[tp.Partition] = statetopic.Position{Source: kept, Target: start.Target}
@@ -508,80 +502,6 @@ func (u *updater) awaitLateCommits(ctx context.Context) error {
 	}
 	_, err := u.Connect.AwaitStableOffsets(ctx, u.Name, 200*time.Millisecond, service.OffsetsTimeout)
 	return err
-}
-
-// recordRewinds makes the rewinds the new starts of their partitions. That also voids their faults.
-func (u *updater) recordRewinds(ctx context.Context, topics []*service.Topic, stored service.Offsets) error {
-	if len(u.Rewinds) == 0 {
-		return nil
-	}
-	ends, err := u.TargetEnds(ctx, topics)
-	if err != nil {
-		return err
-	}
-	targetEpochs := verify.LeaderEpochs(ctx, u.Target, service.TargetNames(topics))
-	for _, t := range topics {
-		recorded := t.WithIDs()
-		if t.Replacement() != "" {
-			recorded.ID, recorded.TargetID = t.SourceTopic.ID, t.TargetTopic.ID
-			recorded.Epoch = u.Digest
-			recorded.Adopted = false
-			recorded.Start, recorded.StartEpochs = nil, nil
-		}
-		recorded.Start = maps.Clone(recorded.Start)
-		recorded.StartEpochs = maps.Clone(recorded.StartEpochs)
-		recorded.Ends = maps.Clone(recorded.Ends)
-		recorded.Repaired = map[int32]statetopic.Repaired{}
-		maps.Copy(recorded.Repaired, t.Repaired)
-		for _, r := range u.Rewinds {
-			if r.Topic != t.Name {
-				continue
-			}
-			if recorded.Start == nil {
-				recorded.Start = map[int32]statetopic.Position{}
-			}
-			start := statetopic.Position{Source: r.To, Target: ends[t.TargetOf(r.Partition)]}
-			repaired := repaired(t, r.Partition, start)
-			skipped := slices.Concat(repaired.Skipped, r.Skipped)
-			slices.Sort(skipped)
-			skipped = slices.Compact(skipped)
-			u.Record.Lost += int64(len(skipped) - len(repaired.Skipped))
-			repaired.Skipped = skipped
-			repaired.Lost += r.Lost
-			recorded.Repaired[r.Partition] = repaired
-			recorded.Start[r.Partition] = start
-			delete(recorded.StartEpochs, r.Partition)
-			if recorded.Ends != nil {
-				recorded.Ends[r.Partition] = start
-			}
-		}
-		recorded.StartEpochs = service.WithEpochs(recorded, t.SourceEpochs, targetEpochs[t.Target]) // the source offsets were chosen earlier
-		u.Record.Topics[t.Name] = recorded
-	}
-	u.Record.RepairedAt = u.Now()
-	for _, r := range u.Rewinds {
-		u.Record.Lost += r.Lost
-		u.Record.Rewound += max(r.Duplicates, service.ValueOf(stored[r.TopicPartition].Next())-r.To)
-	}
-	return nil
-}
-
-// repaired returns what is kept of a partition that is copied again from a start.
-func repaired(t *service.Topic, partition int32, start statetopic.Position) statetopic.Repaired {
-	kept := statetopic.Repaired{Count: t.Repaired[partition].Count + 1, Duplicates: t.Duplicates(partition)}
-	if t.Replacement() != "" {
-		kept.Began = &start
-		return kept
-	}
-	kept.Skipped, kept.Lost = t.Repaired[partition].Skipped, t.Repaired[partition].Lost
-	kept.SourceGaps = t.Repaired[partition].SourceGaps || t.Progress.Partitions[partition].SourceGaps
-	kept.FirstCopy = cmp.Or(t.Repaired[partition].FirstCopy, t.Progress.Partitions[partition].FirstCopy)
-	if began, known := t.Began(partition); known {
-		kept.Began = &statetopic.Position{Source: min(began.Source, start.Source), Target: min(began.Target, start.Target)}
-	} else if _, wasCompared := t.Position(partition); wasCompared {
-		kept.FirstCopy = new(t.FirstCompared(partition))
-	}
-	return kept
 }
 
 // proofWait limits the wait for the records of a repair, or of a copy that ends.

@@ -178,9 +178,9 @@ func (u *updater) checkNeedsNoRepair(ctx context.Context) error {
 		reasons = append(reasons, l.String())
 	}
 	for _, t := range topics {
-		for partition, at := range collect.InOrder(t.Progress.Partitions) {
-			if at.Fault != nil && at.Fault.Truncated && !u.does(Restart) && !t.IsDeleted() {
-				reasons = append(reasons, judge.DescribeFault(t.SourceOf(partition), *at.Fault))
+		for _, partition := range t.Partitions() {
+			if at := t.Partition(partition); at.IsTruncated() && !u.does(Restart) {
+				reasons = append(reasons, judge.DescribeFault(t.SourceOf(partition), *at.Fault()))
 			}
 		}
 	}
@@ -402,7 +402,7 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 		for _, partition := range t.SourceTopic.Partitions {
 			tp := t.SourceOf(partition)
 			switch {
-			case alreadyCopied, u.isNew && u.Start != earliest:
+			case alreadyCopied, u.isNew && u.Start != service.Earliest:
 			case service.ValueOf(targets[t.TargetOf(partition)].End) > 0:
 				f := unsafe(tp.String(), "the target topic %s already has records, and a copy from the start would duplicate them", t.Target)
 				if u.isNew {
@@ -534,7 +534,7 @@ func (u *updater) uncommittedCopies(ctx context.Context, topics []*service.Topic
 	if len(topics) == 0 || !u.Exists || u.Record.Pending != nil {
 		return nil, nil
 	}
-	if _, err := verify.Compare(ctx, u.Snapshot, topics, verify.NewGoal(u.Now()), verify.Options{Round: true}, repairWait); err != nil {
+	if _, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{Round: true}, repairWait); err != nil {
 		return nil, err
 	}
 	counts := map[string]int64{}

@@ -27,7 +27,7 @@ func (u *updater) takeOver(name string, others []statetopic.Record) bool {
 		for _, repaired := range left.Repaired {
 			u.Record.Lost += repaired.GivenUp()
 		}
-		if progress, err := u.Store.Progress(r.Key); err == nil { // otherwise the copy is compared from its start
+		if progress, err := u.Store.Progress(r); err == nil { // otherwise the copy is compared from its start
 			u.Progress.Topics[name] = progress.Topics[name]
 		}
 		return true

@@ -1,16 +1,21 @@
 package update
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"math"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/lag"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -29,6 +34,9 @@ type Rewind struct {
 	Skipped []int64
 	Reason  string
 
+	// accepted has the ranges that Lost counts, and staleKeys the keys that stay only on a compacted target.
+	accepted  []ledger.Range
+	staleKeys int64
 	// identity says what is repaired. Unlike To, it does not change as records are copied or expire.
 	identity string
 }
@@ -39,6 +47,10 @@ const repairWait = time.Minute
 // findRewinds compares the topics, and finds the partitions to copy again.
 func (u *updater) findRewinds(ctx context.Context) error {
 	topics := slices.DeleteFunc(u.Topics(u.wanted), func(t *service.Topic) bool { return t.IsDeleted() })
+	if i := slices.IndexFunc(topics, func(t *service.Topic) bool { return t.IsHidden }); i >= 0 {
+		return hint.Next(hint.Blockedf("nothing can be repaired now, because %s", topics[i].DescribeHidden()),
+			"%s, after you have given this login the ACLs on that topic", u.repairStep())
+	}
 	source, err := kafkaread.Ranges(ctx, u.Source.Admin, service.SourceNames(topics)...)
 	if err != nil {
 		return fmt.Errorf("read the source's offsets: %w", err)
@@ -69,16 +81,23 @@ func (u *updater) findRewinds(ctx context.Context) error {
 
 type ranges = map[offsetmap.TopicPartition]offsetmap.Range
 
-// rewind adds a rewind over the records from the offset first on, as far as the source has them.
-func (u *updater) rewind(t *service.Topic, r Rewind, first int64, log offsetmap.Range) {
-	start := service.ValueOf(log.Start)
-	r.To = max(r.To, start)
-	r.identity = fmt.Sprint(r.TopicPartition, first, t.SourceTopic.ID, t.TargetWasReplaced())
-	if first < start {
-		r.Lost += start - first
-		u.losses = append(u.losses, lossFinding(verify.Loss{TopicPartition: r.TopicPartition, From: first, To: start}))
+// accept asks for a waiver of the expired ranges that a rewind leaves out. Its scope does not change as more records expire.
+func (u *updater) accept(r *Rewind, lost []ledger.Range) {
+	if len(lost) == 0 {
+		return
 	}
-	u.Rewinds = append(u.Rewinds, r)
+	var offsets int64
+	for _, one := range lost {
+		offsets += one.Count
+	}
+	r.Lost += offsets
+	r.accepted = lost
+	all := verify.Loss{TopicPartition: r.TopicPartition, From: lost[0].From, To: lost[len(lost)-1].To}
+	detail := all.String()
+	if offsets < all.To-all.From {
+		detail += fmt.Sprintf(", up to %d of them", offsets)
+	}
+	u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(r.TopicPartition, all.From), "%s", detail))
 }
 
 // rewindAdded removes the offsets that Connect has from an earlier copy of a new topic.
@@ -108,14 +127,15 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 	for _, t := range topics {
 		trial := &service.Topic{Topic: statetopic.Topic{Target: t.Target, Start: map[int32]statetopic.Position{}}, Name: t.Name, SourceTopic: t.SourceTopic, TargetTopic: t.TargetTopic}
 		for _, partition := range t.SourceTopic.Partitions {
+			start := statetopic.Position{Source: service.ValueOf(source[t.SourceOf(partition)].Start)}
 			if !t.TargetWasReplaced() { // the copies of the earlier topic need not be read
-				start := service.ValueOf(source[t.SourceOf(partition)].Start)
-				trial.Start[partition] = statetopic.Position{Source: start, Target: max(t.Start[partition].Target, t.Progress.Partitions[partition].Target)}
+				start.Target = max(t.Start[partition].Target, t.Partition(partition).Target)
 			}
+			trial.Start[partition] = start
 		}
 		trials = append(trials, trial)
 	}
-	v, err := verify.Compare(ctx, u.Snapshot, trials, verify.NewGoal(u.Now()), verify.Options{}, repairWait)
+	v, err := verify.Compare(ctx, u.Snapshot, trials, verify.Options{}, repairWait)
 	if err != nil {
 		return err
 	}
@@ -127,32 +147,31 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 			began, _ := t.Began(r.Source.Partition)
 			rewind.To = began.Source
 		}
-		if f := t.Progress.Partitions[r.Source.Partition].Fault; t.SourceWasRecreated() && f != nil && f.Missing+f.Altered > 0 {
+		if f := t.Partition(r.Source.Partition).Fault(); t.SourceWasRecreated() && f != nil && f.Missing+f.Altered > 0 {
 			rewind.Lost = f.Missing + f.Altered
 			u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:%d", r.Source, rewind.Lost),
 				"%s lacks %s of the source topic that was deleted, which the repair cannot copy", r.Target, english.Count(rewind.Lost, "record")))
 		}
-		u.rewind(t, rewind, rewind.To, source[r.Source])
+		rewind.identity = fmt.Sprint(r.Source, rewind.To, t.SourceTopic.ID, t.TargetWasReplaced())
+		if start := service.ValueOf(source[r.Source].Start); rewind.To < start {
+			u.accept(&rewind, []ledger.Range{ledger.Between(rewind.To, start)})
+			rewind.To = start
+		}
+		u.Rewinds = append(u.Rewinds, rewind)
 	}
 	return nil
 }
 
-// rewindFaults rewinds each partition with a fault to its first missing record.
+// rewindFaults rewinds each damaged partition as its ledger plans.
 func (u *updater) rewindFaults(ctx context.Context, topics []*service.Topic, source ranges) error {
-	hadFault := slices.ContainsFunc(topics, (*service.Topic).HasFault)
-	v, err := verify.Compare(ctx, u.Snapshot, topics, verify.NewGoal(u.Now()), verify.Options{}, repairWait)
-	if err != nil {
+	if _, err := u.expiredUnread(ctx, topics); err != nil { // it notes them in the ledgers
 		return err
 	}
-	// A person may have repaired the fault by hand. A cutover's proof also fails for copies of records before its offsets.
-	if hadFault && !slices.ContainsFunc(topics, (*service.Topic).HasFault) {
-		u.Progress.Overruled = u.Record.Origin
+	v, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{}, repairWait)
+	if err != nil {
+		return err
 	}
 	u.SaveProgress(ctx, topics)
-	unread, err := u.expiredUnread(ctx, topics)
-	if err != nil {
-		return err
-	}
 	var stored service.Offsets
 	mayBeStuck := u.IsIdle() || u.Progress.Restarts.Count > 0 // a restarted task is RUNNING until it fails again
 	if u.Exists && mayBeStuck {
@@ -160,50 +179,36 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*service.Topic, sou
 			return err
 		}
 	}
-	byName := verify.TopicsByName(topics)
-	for _, r := range v.Partitions {
-		t, log := byName[r.Source.Topic], source[r.Source]
-		at := t.Progress.Partitions[r.Source.Partition]
-		i := slices.IndexFunc(unread, func(l verify.Loss) bool { return l.TopicPartition == r.Source })
-		switch f := at.Fault; {
-		case f == nil && i < 0:
-		case f == nil:
-			u.rewind(t, Rewind{TopicPartition: r.Source, Reason: "records expired while the connector was not copying"}, unread[i].From, log)
-		case service.IsSticky(f):
-			rewind := Rewind{TopicPartition: r.Source, Reason: f.Detail, To: min(f.First, service.ValueOf(log.End)), Lost: f.BeforeStart}
-			if f.BeforeStart > 0 {
-				u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:%d", r.Source, f.BeforeStart),
-					"%s has lost %s from before the connector's start, which the repair does not copy", r.Target, english.Count(f.BeforeStart, "offset")))
+	for _, t := range topics {
+		for _, partition := range t.Partitions() {
+			if t.Partition(partition).Ledger.IsDamaged() {
+				u.Rewinds = append(u.Rewinds, u.rewindOf(ctx, t, partition, source[t.SourceOf(partition)]))
 			}
-			began, hasStart := t.Began(r.Source.Partition)
-			if !f.Located { // all that the source has of the copy
-				rewind.To = min(max(rewind.To, began.Source), service.ValueOf(log.End))
-			}
-			first := rewind.To
-			if !f.Located && f.Truncated && !hasStart {
-				first = min(service.ValueOf(log.Start), t.FirstCompared(r.Source.Partition))
-			}
-			rewind.Duplicates = max(0, verify.Count(ctx, u.Snapshot, r.Source, max(first, service.ValueOf(log.Start)), min(verify.ReadableEnd(u.Snapshot, log), u.copiedUpTo(r.Source, stored)))-f.Missing)
-			u.rewind(t, rewind, first, log)
-		default:
-			rewind := Rewind{TopicPartition: r.Source, Reason: f.Detail, To: f.First}
-			if f.First < service.ValueOf(log.Start) { // only the gaps that the source can still fill are worth duplicates
-				rewind.To = verify.FirstNotCopied(r)
-			}
-			copiedBefore := at.Copied + verify.Count(ctx, u.Snapshot, r.Source, at.Source, rewind.To)
-			rewind.Duplicates = max(0, r.Counts.Copied-copiedBefore)
-			u.rewind(t, rewind, f.First, log)
 		}
 	}
 	return u.skipRefused(ctx, topics, v.Partitions, stored)
 }
 
-// copiedUpTo returns the source offset that a stopped connector has reached. A running one will reach any.
-func (u *updater) copiedUpTo(tp offsetmap.TopicPartition, stored service.Offsets) int64 {
-	if !u.IsStopped() {
-		return math.MaxInt64
+// rewindOf returns the rewind of a damaged partition, and asks for the waivers that it needs.
+func (u *updater) rewindOf(ctx context.Context, t *service.Topic, partition int32, log offsetmap.Range) Rewind {
+	at := t.Partition(partition)
+	plan := at.Ledger.Plan(service.ValueOf(log.Start), service.ValueOf(log.End))
+	r := Rewind{TopicPartition: t.SourceOf(partition), To: plan.To, Reason: at.Fault().Detail, Lost: plan.Earlier + plan.Stale, staleKeys: plan.Stale}
+	// The position stays while the partition is damaged, unless there is earlier damage. The first missing record moves with the cleaner.
+	r.identity = fmt.Sprint(r.TopicPartition, at.Ledger.Position().Source, at.Ledger.Repairs(), t.SourceTopic.ID)
+	copiedTo := min(at.Ledger.Seen(), verify.ReadableEnd(u.Snapshot, log))
+	r.Duplicates = max(0, verify.Count(ctx, u.Snapshot, r.TopicPartition, r.To, copiedTo)-at.Ledger.Count(ledger.Missing, r.To, copiedTo))
+	u.accept(&r, plan.Lost)
+	if plan.Earlier > 0 {
+		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:%d", r.TopicPartition, plan.Earlier),
+			"%s has lost %s from before the connector's start, which the repair does not copy", t.TargetOf(partition), english.Count(plan.Earlier, "offset")))
 	}
-	return service.ValueOf(stored[tp].Next())
+	if plan.Stale > 0 {
+		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:keys:%d", r.TopicPartition, plan.Stale),
+			"%s has a value for %s that the source does not have, and no rewind removes that. If the application writes those keys or their tombstones to the source "+
+				"again, the connector copies them, and the fault ends. With a waiver, they stay", t.TargetOf(partition), english.Count(plan.Stale, "key")))
+	}
+	return r
 }
 
 // expiredUnread returns the records that have expired while their topic was not being copied.
@@ -218,7 +223,99 @@ func (u *updater) expiredUnread(ctx context.Context, topics []*service.Topic) ([
 	return verify.Expired(backlogs), err
 }
 
-// lossFinding returns the finding that a waiver must accept. Its scope does not change as more records expire.
-func lossFinding(l verify.Loss) offsetmap.Finding {
-	return waivable(checkid.ConnectorRecordsLost, service.ScopeOf(l.TopicPartition, l.From), "%s", l)
+// recordRewinds makes the rewinds the new starts of their partitions. The ledgers take them from the record.
+func (u *updater) recordRewinds(ctx context.Context, topics []*service.Topic, stored service.Offsets) error {
+	if len(u.Rewinds) == 0 {
+		return nil
+	}
+	ends, err := u.TargetEnds(ctx, topics)
+	if err != nil {
+		return err
+	}
+	targetEpochs := verify.LeaderEpochs(ctx, u.Target, service.TargetNames(topics))
+	for _, t := range topics {
+		if epochs := targetEpochs[t.Target]; epochs != nil {
+			t.TargetEpochs = epochs
+		}
+	}
+	// After an election, a ledger moves to its new start only once it knows that the new leader has its copies.
+	_ = verify.CheckPositions(ctx, u.Snapshot, topics, lag.Read(ctx, u.Connector, topics).Ends)
+	u.SaveProgress(ctx, collect.Without(topics, func(t *service.Topic) bool { return len(t.Progress.Partitions) == 0 }))
+	for _, t := range topics {
+		recorded := t.WithIDs()
+		if t.Replacement() != "" {
+			recorded.ID, recorded.TargetID = t.SourceTopic.ID, t.TargetTopic.ID
+			recorded.Epoch = u.Digest
+			recorded.Adopted = false
+			recorded.Start, recorded.StartEpochs = nil, nil
+		}
+		for _, r := range u.Rewinds {
+			if r.Topic == t.Name {
+				recorded = u.withRewind(recorded, t, r, ends[t.TargetOf(r.Partition)])
+			}
+		}
+		u.Record.Topics[t.Name] = recorded
+	}
+	u.Record.RepairedAt = u.Now()
+	for _, r := range u.Rewinds {
+		u.Record.Rewound += max(r.Duplicates, service.ValueOf(stored[r.TopicPartition].Next())-r.To)
+	}
+	return nil
+}
+
+// mostAccepted limits the accepted ranges in the record of a partition. Its ledger has the earlier ones.
+const mostAccepted = 64
+
+// withRewind returns the record of a topic after a rewind, and adds its losses to the connector's record.
+func (u *updater) withRewind(recorded statetopic.Topic, t *service.Topic, r Rewind, targetEnd int64) statetopic.Topic {
+	start := statetopic.Position{Source: r.To, Target: targetEnd}
+	kept := repaired(t, r.Partition, start)
+	skipped := slices.Concat(kept.Skipped, r.Skipped)
+	slices.Sort(skipped)
+	skipped = slices.Compact(skipped)
+	u.Record.Lost += r.Lost + int64(len(skipped)-len(kept.Skipped))
+	kept.Skipped = skipped
+	kept.Lost += r.Lost - r.staleKeys
+	kept.StaleKeys = max(kept.StaleKeys, r.staleKeys)
+	accepted := slices.Concat(kept.Accepted, r.accepted)
+	kept.Accepted = collect.NonNil(accepted[max(0, len(accepted)-mostAccepted):])
+
+	epochs := statetopic.LeaderEpochs{Source: service.EpochOf(t.SourceEpochs, r.Partition), Target: service.EpochOf(t.TargetEpochs, r.Partition)}
+	if t.Replacement() == "" {
+		epochs = statetopic.EpochsOf(t.Logs(r.Partition, 0, 0).Epochs)
+	}
+	recorded.Repaired = with(recorded.Repaired, r.Partition, kept)
+	recorded.Start = with(recorded.Start, r.Partition, start)
+	recorded.StartEpochs = with(recorded.StartEpochs, r.Partition, epochs)
+	if recorded.Ends != nil {
+		recorded.Ends = with(recorded.Ends, r.Partition, start)
+	}
+	return recorded
+}
+
+// with returns a copy of a map, which may be nil, with a value for a partition.
+func with[V statetopic.Repaired | statetopic.Position | statetopic.LeaderEpochs](values map[int32]V, partition int32, value V) map[int32]V {
+	changed := map[int32]V{}
+	maps.Copy(changed, values)
+	changed[partition] = value
+	return changed
+}
+
+// repaired returns what is kept of a partition that is copied again from a start.
+func repaired(t *service.Topic, partition int32, start statetopic.Position) statetopic.Repaired {
+	at, kept := t.Partition(partition), t.Repaired[partition]
+	if t.Replacement() != "" {
+		return statetopic.Repaired{Count: kept.Count + 1, Duplicates: at.Duplicates(), Began: &start}
+	}
+	if isOfEarlierRelease := kept.Accepted == nil && kept.Lost > 0; isOfEarlierRelease {
+		kept.Accepted = []ledger.Range{{To: t.Start[partition].Source, Count: kept.Lost}}
+	}
+	kept.Count++
+	kept.Duplicates = at.Duplicates()
+	kept.SourceGaps = kept.SourceGaps || at.SourceGaps
+	kept.FirstCopy = cmp.Or(kept.FirstCopy, at.FirstCopy)
+	if began, known := t.Began(partition); known {
+		kept.Began = &statetopic.Position{Source: min(began.Source, start.Source), Target: min(began.Target, start.Target)}
+	}
+	return kept
 }

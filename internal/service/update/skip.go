@@ -38,17 +38,17 @@ func (u *updater) skipRefused(ctx context.Context, topics []*service.Topic, repo
 	byName := verify.TopicsByName(topics)
 	for _, r := range reports {
 		t, log := byName[r.Source.Topic], logs[r.Source.Topic].Log(r.Source.Partition)
-		rewind := &Rewind{TopicPartition: r.Source, To: verify.FirstLacking(r), identity: r.Source.String()}
+		rewind := &Rewind{TopicPartition: r.Source, To: t.Needed(r.Source.Partition), identity: r.Source.String()}
 		i := slices.IndexFunc(u.Rewinds, func(other Rewind) bool { return other.TopicPartition == r.Source })
 		switch {
 		case i >= 0:
 			rewind = &u.Rewinds[i]
 		case stored == nil: // the connector is copying
 			continue
-		case t.Needed(r.Source.Partition) < 0 && t.Adopted, rewind.To < 0: // the comparison may have begun after the record, or has no order
-			rewind.To = max(log.Start, service.ValueOf(stored[r.Source].Next()), t.Needed(r.Source.Partition))
+		default: // the comparison may have begun after the record, or has no order
+			rewind.To = max(log.Start, service.ValueOf(stored[r.Source].Next()), rewind.To)
 		}
-		record, err := u.skipWaived(ctx, t, log, r, rewind)
+		record, err := u.skipWaived(ctx, t, log, rewind)
 		if err != nil {
 			return fmt.Errorf("read the next record to copy of %s: %w", r.Source, err)
 		}
@@ -74,48 +74,26 @@ func (u *updater) skipRefused(ctx context.Context, topics []*service.Topic, repo
 }
 
 // skipWaived moves a rewind past the records that waivers name. It returns the next record to copy, or nil.
-func (u *updater) skipWaived(ctx context.Context, t *service.Topic, log peek.Log, r proof.PartitionReport, rewind *Rewind) (*kgo.Record, error) {
+func (u *updater) skipWaived(ctx context.Context, t *service.Topic, log peek.Log, rewind *Rewind) (*kgo.Record, error) {
 	for {
 		record, err := log.First(ctx, rewind.To)
 		if err != nil || record == nil {
 			return nil, err
 		}
-		scope := scopeOfSkip(r.Source, record.Offset)
+		scope := scopeOfSkip(rewind.TopicPartition, record.Offset)
 		if !u.IsWaived(checkid.ConnectorRecordsLost, scope) {
 			return record, nil
 		}
-		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scope, "the repair skips the record at offset %d of %s", record.Offset, r.Source))
-		u.note("the record at offset %d of %s is skipped, and the target will never have it", record.Offset, r.Source)
+		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, scope, "the repair skips the record at offset %d of %s", record.Offset, rewind.TopicPartition))
+		u.note("the record at offset %d of %s is skipped, and the target will never have it", record.Offset, rewind.TopicPartition)
 		rewind.Skipped = append(rewind.Skipped, record.Offset)
 		rewind.identity += " " + scope
 		rewind.To = record.Offset + 1
-		if !service.IsSticky(t.Progress.Partitions[r.Source.Partition].Fault) {
-			rewind.To = nextLacking(r, rewind.To)
+		if l := t.Partition(rewind.Partition).Ledger; rewind.To > l.Owed() {
+			rewind.To = l.SettledFrom(rewind.To)
 		}
 		rewind.Duplicates = max(0, rewind.Duplicates-(rewind.To-record.Offset-1))
 	}
-}
-
-// nextLacking returns the first source offset from another one on whose record a report does not show on the target.
-func nextLacking(r proof.PartitionReport, from int64) int64 {
-	var listed int64
-	for _, run := range r.Missing {
-		listed += run.To - run.From
-	}
-	c := r.Counts
-	listsAllGaps := listed > 0 && listed == c.Missing && c.Faults() == c.Missing && c.Unprovable+c.Undecided == 0
-	if !listsAllGaps || verify.HasLatestValues(r) {
-		return from
-	}
-	for _, run := range r.Missing {
-		if run.To > from {
-			return max(from, run.From)
-		}
-	}
-	if !r.Waits.IsNone() {
-		return max(from, service.ValueOf(r.Waits))
-	}
-	return max(from, min(service.ValueOf(r.End), service.ValueOf(r.SourceRead)))
 }
 
 const (

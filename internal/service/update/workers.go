@@ -316,7 +316,7 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 			p := cmp.Or(g.partitions[tp], &partitionGrowth{from: from, backlog: end - from, backlogEnd: end})
 			g.partitions[tp] = p
 			grown, _ := target[t.TargetOf(partition)].End.Sub(g.last[t.TargetOf(partition)].End)
-			if t.Shared { // only Connect's offsets show which records are the connector's
+			if u.WaivesWriters(t) { // only Connect's offsets show which records are the connector's
 				grown = service.ValueOf(stored[tp].Next()) - p.from
 			}
 			p.from = from

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
@@ -55,8 +54,8 @@ const committedPasses = 8
 // VerifyCommitted compares the topics up to Connect's offsets. The error names what could not be compared, and no fault.
 func VerifyCommitted(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options) (*Result, error) {
 	o.Committed = true
-	for g, passes := NewGoal(s.Now()), 1; ; passes++ {
-		v, err := Compare(ctx, s, topics, g, o, service.LongestPass)
+	for g, passes := newGoal(s.Now()), 1; ; passes++ {
+		v, err := g.repeat(ctx, s, topics, o, longestPass)
 		if err != nil {
 			return nil, err
 		}
@@ -70,7 +69,7 @@ func VerifyCommitted(ctx context.Context, s *service.Snapshot, topics []*service
 		if open.N == 0 {
 			return v, nil
 		}
-		if passes == committedPasses || s.Sleep(ctx, service.PassInterval) != nil {
+		if passes == committedPasses || s.Sleep(ctx, passInterval) != nil {
 			return v, fmt.Errorf("the comparison has not finished in %s", &open)
 		}
 	}
@@ -84,11 +83,11 @@ func AccountOf(s *service.Snapshot, topics []*service.Topic) Account {
 			a.Faults[t.SourceOf(0)] = statetopic.Fault{Detail: detail}
 			continue
 		}
-		for partition, at := range collect.InOrder(t.Progress.Partitions) {
-			if at.Fault != nil && !t.IsDeleted() {
-				a.Faults[t.SourceOf(partition)] = *at.Fault
+		for _, partition := range t.Partitions() {
+			if f := t.Partition(partition).Fault(); f != nil {
+				a.Faults[t.SourceOf(partition)] = *f
 			}
-			if _, isRepaired := t.Repaired[partition]; at.Uncompared > 0 || isRepaired && s.Record.Lost > 0 {
+			if _, isRepaired := t.Repaired[partition]; t.Uncompared(partition) > 0 || isRepaired && s.Record.Lost > 0 {
 				a.Uncompared = append(a.Uncompared, t.SourceOf(partition))
 			}
 		}

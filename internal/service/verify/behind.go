@@ -24,9 +24,8 @@ const (
 // noteBehind records how many copies a pass has left uncompared for lack of time.
 func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []proof.PartitionReport) {
 	isUnread := func(r proof.PartitionReport) bool { return r.Outcome == proof.PartitionUnread }
-	isPartial := p.o.Committed || len(p.topics) < len(p.Selected(p.Effective()))
 	isInconclusive := !p.isCutShort && slices.ContainsFunc(slices.Concat(reports, p.skipped), isUnread)
-	if isPartial || isInconclusive {
+	if !p.o.reachesEnd() || isInconclusive {
 		return
 	}
 	began := map[offsetmap.TopicPartition]int64{}
@@ -39,9 +38,8 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 	var now statetopic.Behind
 	var largest int64
 	isStuck, isThreatened, isOvertaken := false, false, false
-	byName := TopicsByName(p.topics)
 	for _, r := range reports {
-		progress := byName[r.Source.Topic].Progress
+		progress := p.byName[r.Source.Topic].Progress
 		at := progress.Partitions[r.Source.Partition]
 		source, target := p.source[r.Source], p.target[r.Target]
 		left := service.ValueOf(target.Stable) - at.Target
@@ -52,13 +50,19 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 		if wasRead := service.ValueOf(r.TargetRead) != began[r.Source]; wasRead && left > largest {
 			largest, isStuck = left, at.Target == began[r.Source]
 		}
-		isOvertaken = isOvertaken || at.Verified < service.ValueOf(source.Start)
-		since := max(at.Timestamp, progress.ProvenAt.UnixMilli())
+		isOvertaken = isOvertaken || at.Ledger.Settled() < service.ValueOf(source.Start)
+		since := max(at.Timestamp, progress.ComparedAt.UnixMilli())
 		sources, targets := p.settings(ctx)
 		isThreatened = isThreatened || lag.IsHalfExpired(p.Snapshot, sources[r.Source.Topic], source, at.Source, since) ||
 			lag.IsHalfExpired(p.Snapshot, targets[r.Target.Topic], target, at.Target, since)
 	}
 	before := p.Progress.Behind
+	if isPartial := p.o.Only != nil || len(p.topics) < len(p.Selected(p.Effective())); isPartial { // the other partitions may be behind
+		if isStuck && p.o.Round {
+			p.Progress.Behind.Doublings = min(before.Doublings+1, MostDoublings)
+		}
+		return
+	}
 	if now.Offsets == 0 {
 		p.Progress.Behind = now
 		return

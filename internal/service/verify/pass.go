@@ -5,108 +5,122 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// A pass is one comparison of some topics.
+// A pass is one reading of some topics.
 type pass struct {
 	*service.Snapshot
 	topics []*service.Topic
-	goal   *Goal
+	byName map[string]*service.Topic
+	goal   *goal
 	o      Options
 
-	source, target                 map[offsetmap.TopicPartition]offsetmap.Range
+	source, target                 ranges
 	stored                         service.Offsets         // nil if they could not be read
 	sourceSettings, targetSettings map[string]proof.Topic  // see settings
 	skipped                        []proof.PartitionReport // of the partitions that are not compared
 
 	// isDoubled says that a partition has new copies and new duplicates, and mayBeDoubled that those are as many as a second copier makes.
 	isDoubled, mayBeDoubled bool
-	// isCutShort says that the comparison has used all its time.
-	isCutShort bool
+	// isCutShort says that the comparison has used all its time, and isLagging that it was to catch up and has not.
+	isCutShort, isLagging bool
 }
 
-func newPass(s *service.Snapshot, topics []*service.Topic, g *Goal, o Options) *pass {
-	return &pass{Snapshot: s, topics: topics, goal: g, o: o}
+type ranges = map[offsetmap.TopicPartition]offsetmap.Range
+
+// mostRepeats limits how often elections make a pass start again. A partition then stays pending.
+const mostRepeats = 3
+
+// Compare makes one pass, and updates the progress of the topics without saving it.
+func Compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, error) {
+	return newGoal(s.Now()).repeat(ctx, s, topics, o, within)
 }
 
-// Compare makes one pass, and updates the progress of the topics. An election can make it repeat the pass.
-func Compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, g *Goal, o Options, within time.Duration) (*Result, error) {
+// compare is one pass over the topics, and over the hidden ones that Connect's offsets name. It also returns all of those.
+func (g *goal) compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, []*service.Topic, error) {
+	if s.Exists && s.SelectionOf(s.Live).IsOpenEnded() {
+		stored, _ := s.ReadOffsets(ctx) // a later pass asks again
+		topics = append(topics, s.AddHidden(ctx, stored)...)
+	}
+	v, err := g.repeat(ctx, s, topics, o, within)
+	return v, topics, err
+}
+
+// repeat makes a pass, and makes it again while elections leave a position unchecked.
+func (g *goal) repeat(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, error) {
 	deadline := time.Now().Add(within)
-	p := newPass(s, topics, g, o)
+	var earlier *pass
+	var reports []proof.PartitionReport
+	for repeats := 0; ; repeats++ {
+		p := &pass{Snapshot: s, topics: topics, byName: TopicsByName(topics), goal: g, o: o}
+		found, err := p.read(ctx, within)
+		if err != nil && earlier == nil {
+			return nil, err
+		}
+		if err != nil { // the earlier pass counts
+			return earlier.finish(ctx, reports, within)
+		}
+		if earlier != nil {
+			p.isDoubled = p.isDoubled || earlier.isDoubled
+			p.mayBeDoubled = p.mayBeDoubled || earlier.mayBeDoubled
+		}
+		if !slices.ContainsFunc(found, p.mustRepeat) || p.isCutShort || repeats == mostRepeats {
+			return p.finish(ctx, found, within)
+		}
+		earlier, reports = p, found
+		within = max(time.Until(deadline), QuietPass)
+	}
+}
+
+func (p *pass) mustRepeat(r proof.PartitionReport) bool {
+	t := p.byName[r.Source.Topic]
+	isUnchecked := r.Outcome != proof.PartitionUnread && t.Partition(r.Source.Partition).Ledger.NeedsCheck(p.logsOf(t, r.Source.Partition))
+	return r.MustRepeat || r.Recreated || isUnchecked
+}
+
+// read checks the positions, compares from there, and notes the result in the ledgers. It returns the reports of the compared partitions.
+func (p *pass) read(ctx context.Context, within time.Duration) ([]proof.PartitionReport, error) {
 	if err := p.measure(ctx); err != nil {
 		return nil, err
 	}
-	// The run checks its own positions. This call is for the partitions that it skips, because they have a fault.
-	_ = CheckPositions(ctx, s, topics, func(t *service.Topic, partition int32) (source, target int64) {
-		return service.ValueOf(p.source[t.SourceOf(partition)].End), service.ValueOf(p.target[t.TargetOf(partition)].End)
-	})
+	if err := p.open(ctx, within); err != nil {
+		return nil, err
+	}
+	p.inspect(ctx)
 	var due []proof.Partition
-	for _, t := range topics {
-		for _, partition := range t.SourceTopic.Partitions {
+	for _, t := range p.topics {
+		for _, partition := range p.o.partitionsOf(t) {
 			due = append(due, p.prepare(ctx, t, partition)...)
-			// No record can confirm a position without copies, so only the epochs will show a truncation.
-			if at, known := t.Position(partition); o.OffsetsOnly && known && at.Copied == 0 && at.SourceEpoch == nil {
-				saveEpochs(t, partition, at)
-			}
 		}
 	}
 	reports, marks, err := p.run(ctx, due, within)
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(reports, func(r proof.PartitionReport) bool { return r.SourceExpired > 0 }) {
-		// The target's retention may have deleted their copies during the run.
-		if target, err := kafkaread.Ranges(ctx, p.Target.Admin, service.TargetNames(topics)...); err == nil {
-			p.target = target
-		}
-	}
-	byName := TopicsByName(topics)
-	for i, r := range reports {
-		t := byName[r.Source.Topic]
-		if r.Recreated {
-			diverge(s, t, r.Source.Partition, r.Divergence)
-		}
-		judgeUnprovable(&reports[i], t.Progress.Partitions[r.Source.Partition], p.target[r.Target])
-		if r.MustRepeat && isSettled(reports[i]) {
-			reports[i].Outcome = proof.PartitionPending
-			reports[i].Reason = "the source or target partition got a new leader, so the next comparison checks it again"
-		}
-		if r.MustRepeat || !p.mayContinueFrom(marks[r.Source], &reports[i], t.Progress.Partitions[r.Source.Partition]) {
-			delete(marks, r.Source)
-		}
-	}
-	p.note(reports, marks)
-	mustRepeat := slices.ContainsFunc(reports, func(r proof.PartitionReport) bool { return r.MustRepeat })
-	if mustRepeat && !p.isCutShort && o.repeats < service.MostRepeats {
-		o.repeats++
-		if v, err := Compare(ctx, s, topics, g, o, max(time.Until(deadline), service.QuietPass)); err == nil { // otherwise this pass counts
-			v.isDoubled = v.isDoubled || p.isDoubled
-			v.mayBeDoubled = v.mayBeDoubled || p.mayBeDoubled
-			return v, nil
-		}
+	for _, r := range reports {
+		p.note(ctx, r, marks[r.Source])
 	}
 	p.noteBehind(ctx, due, reports)
-	reports = append(reports, p.skipped...)
-	for _, r := range reports {
-		checkStored(s, byName[r.Source.Topic], r.Source.Partition, p.stored[r.Source], p.source[r.Source])
-	}
-	var again []proof.PartitionReport
-	if whole := collect.Without(topics, func(t *service.Topic) bool { return !o.rereads(t) }); len(whole) > 0 {
-		again, err = reread(ctx, s, whole, o)
-	} else if !o.Round {
-		err = locate(ctx, s, topics, within)
-	}
+	return reports, nil
+}
+
+// finish compares the earlier records and the tables where that is due, and returns the result.
+func (p *pass) finish(ctx context.Context, reports []proof.PartitionReport, within time.Duration) (*Result, error) {
+	again, err := p.reread(ctx)
+	reports = slices.Concat(reports, p.skipped)
+	p.compareTables(ctx, reports, within)
 	return p.conclude(reports, again), err
 }
 
@@ -119,16 +133,50 @@ func (p *pass) measure(ctx context.Context) (err error) {
 			return fmt.Errorf("read the connector's offsets: %w", err)
 		}
 	}
-	var unmeasured *kafkaread.UnmeasuredError
-	p.target, err = kafkaread.Ranges(ctx, p.Target.Admin, service.TargetNames(p.topics)...)
-	if err != nil && !errors.As(err, &unmeasured) {
+	var sourceEpochs, targetEpochs map[string][]int32
+	if p.target, targetEpochs, err = measure(ctx, p.Target, service.TargetNames(p.topics)); err != nil {
 		return fmt.Errorf("read the target's offsets: %w", err)
 	}
-	p.source, err = kafkaread.Ranges(ctx, p.Source.Admin, service.SourceNames(p.topics)...)
-	if err != nil && !errors.As(err, &unmeasured) {
+	if p.source, sourceEpochs, err = measure(ctx, p.Source, service.SourceNames(p.topics)); err != nil {
 		return fmt.Errorf("read the source's offsets: %w", err)
 	}
+	for _, t := range p.topics {
+		if epochs := sourceEpochs[t.Name]; epochs != nil {
+			t.SourceEpochs = epochs
+		}
+		if epochs := targetEpochs[t.Target]; epochs != nil {
+			t.TargetEpochs = epochs
+		}
+	}
 	return nil
+}
+
+// measure returns the offsets of some topics, as far as they can be read, and their leader epochs from before that.
+func measure(ctx context.Context, c service.Cluster, names []string) (ranges, map[string][]int32, error) {
+	described, epochs := kafkaread.Describe(ctx, c.Admin, names)
+	logs, err := kafkaread.RangesOf(ctx, c.Admin, described)
+	if errors.As(err, new(*kafkaread.UnmeasuredError)) {
+		err = nil
+	}
+	return logs, epochs, err
+}
+
+// ends returns the measured end offsets of a partition. One that could not be read is -1, and a target that does not exist is empty.
+func (p *pass) ends(t *service.Topic, partition int32) (source, target int64) {
+	if t.TargetTopic.Has(partition) {
+		target = service.ValueOf(p.target[t.TargetOf(partition)].End)
+	}
+	return service.ValueOf(p.source[t.SourceOf(partition)].End), target
+}
+
+// logsOf returns the logs of a partition as the pass has seen them. It has read beyond the end offsets that it has measured.
+func (p *pass) logsOf(t *service.Topic, partition int32) ledger.Logs {
+	source, target := p.ends(t, partition)
+	now := t.Logs(partition, source, target)
+	at := t.Partition(partition)
+	now.SourceEnd = max(now.SourceEnd, at.Ledger.Settled())
+	now.TargetEnd = max(now.TargetEnd, at.Target)
+	return now
 }
 
 // ReadableEnd returns the source offset up to which the connector can read.
@@ -139,86 +187,126 @@ func ReadableEnd(s *service.Snapshot, r offsetmap.Range) int64 {
 	return service.ValueOf(r.End)
 }
 
-// canCompare reports whether both logs of a partition can be compared, and sets the end of its comparison. Otherwise it notes why not.
-func (p *pass) canCompare(t *service.Topic, partition int32) bool {
+// endOf returns the source offset up to which a partition is compared. The first call that knows it fixes it.
+func (p *pass) endOf(t *service.Topic, partition int32) int64 {
 	tp := t.SourceOf(partition)
-	source, target := p.source[tp], p.target[t.TargetOf(partition)]
-	if _, fixed := p.goal.ends[tp]; !fixed && ReadableEnd(p.Snapshot, source) >= 0 {
-		p.goal.ends[tp] = ReadableEnd(p.Snapshot, source)
-		if p.o.Committed {
-			p.goal.ends[tp] = min(ReadableEnd(p.Snapshot, source), max(0, service.ValueOf(p.stored[tp].Next())))
-		}
+	if end, isFixed := p.goal.ends[tp]; isFixed {
+		return min(end, max(ReadableEnd(p.Snapshot, p.source[tp]), 0))
 	}
-	skip := func(result proof.PartitionOutcome, reason string) bool {
-		p.skipped = append(p.skipped, proof.PartitionReport{Source: tp, Target: t.TargetOf(partition), End: source.End, Outcome: result, Reason: reason})
-		return false
+	end := ReadableEnd(p.Snapshot, p.source[tp])
+	if end < 0 {
+		return end
 	}
+	if p.o.Committed || p.o.Strict && t.Removed {
+		end = min(end, max(0, service.ValueOf(p.stored[tp].Next())))
+	}
+	if latest, isLimited := p.o.Ends[tp]; isLimited {
+		end = min(end, latest)
+	}
+	p.goal.ends[tp] = end
+	return end
+}
+
+// obstacle returns the outcome of a partition whose logs cannot be compared, with its reason. Otherwise it returns no outcome.
+func (p *pass) obstacle(t *service.Topic, partition int32) (proof.PartitionOutcome, string) {
+	source, target := p.source[t.SourceOf(partition)], p.target[t.TargetOf(partition)]
+	lacksTarget := !t.TargetTopic.Has(partition)
 	switch {
+	case t.IsHidden:
+		return proof.PartitionUnread, t.DescribeHidden()
 	case t.Replacement() != "":
-		return skip(proof.PartitionFailed, t.Replacement())
+		return proof.PartitionFailed, t.Replacement()
 	case source.Start.IsNone() || ReadableEnd(p.Snapshot, source) < 0:
-		return skip(proof.PartitionUnread, "the source's offsets could not be read")
+		return proof.PartitionUnread, "the source's offsets could not be read"
 	case t.Target == "":
-		return skip(proof.PartitionUnread, service.UnknownTarget)
-	case !t.TargetTopic.Has(partition) && (source.Empty() || p.o.Committed && p.goal.ends[tp] <= t.Start[partition].Source):
-		return skip(proof.PartitionNothingToCopy, "")
-	case !t.TargetTopic.Has(partition):
+		return proof.PartitionUnread, service.UnknownTarget
+	case lacksTarget && (source.Empty() || p.o.Committed && p.endOf(t, partition) <= t.Start[partition].Source):
+		return proof.PartitionNothingToCopy, ""
+	case lacksTarget:
 		stall := preflight.MissingPartitions(p.Effective(), t.Name, len(t.SourceTopic.Partitions), len(t.TargetTopic.Partitions))
-		return skip(proof.PartitionPending, cmp.Or(stall, "the target does not have this partition yet; MirrorMaker 2 creates it within refresh.topics.interval.seconds"))
+		return proof.PartitionPending, cmp.Or(stall, fmt.Sprintf("the target does not list %s yet; MirrorMaker 2 creates it within refresh.topics.interval.seconds (600 by default), "+
+			"if it has DescribeConfigs on every new source topic, and Create or Alter on the target", t.TargetOf(partition)))
 	case target.Start.IsNone() || target.End.IsNone():
-		return skip(proof.PartitionUnread, "the target's offsets could not be read")
+		return proof.PartitionUnread, "the target's offsets could not be read"
 	}
-	return true
+	return "", ""
 }
 
 // prepare returns what to compare of a partition, which may be nothing.
 func (p *pass) prepare(ctx context.Context, t *service.Topic, partition int32) []proof.Partition {
 	tp := t.SourceOf(partition)
 	_, wasFixed := p.goal.ends[tp]
-	if !p.canCompare(t, partition) {
+	end, at := p.endOf(t, partition), t.Partition(partition)
+	skip := func(r proof.PartitionReport) []proof.Partition {
+		p.skipped = append(p.skipped, r)
 		return nil
 	}
-	at := p.positionOf(ctx, t, partition, p.source[tp], p.target[t.TargetOf(partition)])
+	result, reason := p.obstacle(t, partition)
+	if result == "" && !at.Ledger.IsOpen() {
+		result, reason = proof.PartitionPending, "the first copy on the target has not been found yet"
+	}
+	if result == proof.PartitionNothingToCopy && at.Ledger.IsOpen() { // there is no target, so it has no copy of a deleted record
+		logStart := service.ValueOf(p.source[tp].Start)
+		p.noteEvidence(t, partition, ledger.Comparison{Start: at.Ledger.Position(), Expired: min(logStart, end), Lacking: logStart})
+	}
+	if result != "" {
+		r := proof.PartitionReport{Source: tp, Target: t.TargetOf(partition), Next: service.Next(at.Source), End: service.Next(end), Outcome: result, Reason: reason}
+		if result == proof.PartitionPending {
+			r.Unread = max(0, end-at.Source)
+		}
+		return skip(r)
+	}
+
 	hidden := proof.HiddenIn(p.source[tp], service.IsolationOf(p.Effective()))
 	at.SourceGaps = at.SourceGaps || hidden.From < hidden.To // the transaction will end with a marker
-	if !wasFixed && !p.o.Committed {
+	if !wasFixed && p.o.reachesEnd() {
 		at.Hidden = p.hiddenSince(t, tp, at.Hidden, hidden)
 	}
-	t.SetProgress(partition, at)
-	if service.IsSticky(at.Fault) || at.Fault != nil && p.o.Round || at.Fault == nil && p.o.OffsetsOnly {
-		p.skipped = append(p.skipped, lastReport(t, partition))
-		return nil
+	t.SetPartition(partition, at)
+	if _, isCounted := p.goal.trusted[tp]; !isCounted {
+		p.goal.trusted[tp] = at.Copied
 	}
-	hasSameLeaders := at.SourceEpoch != nil && at.TargetEpoch != nil && !HasNewLeader(t, partition, at)
-	if p.o.Committed && hasSameLeaders && at.Fault == nil && at.Source >= p.goal.ends[tp] {
-		p.skipped = append(p.skipped, verifiedReport(t, partition))
-		return nil
-	}
-	if p.o.Round && p.isUnchanged(t, partition, at) {
+	verdict := at.Ledger.VerdictUpTo(end, p.logsOf(t, partition))
+	switch isDamaged := at.Ledger.IsDamaged(); {
+	case isDamaged && p.o.Round && p.Now().Before(at.Finding.RetryAt):
+		return skip(lastReport(t, partition))
+	case isDamaged:
+	case p.o.OffsetsOnly && !at.Ledger.Table().IsOwed:
+		if verdict != ledger.Proven && at.Ledger.Verdict(p.logsOf(t, partition)) == ledger.Proven {
+			t.SetPartition(partition, at.With(at.Ledger.Demanded(end))) // the last proof must not count when the comparison is turned on
+		}
+		return skip(lastReport(t, partition))
+	case p.o.Committed && verdict == ledger.Proven && at.Source >= end:
+		return skip(verifiedReport(t, partition))
+	case p.o.Round && verdict == ledger.Proven && p.isUnchanged(t, partition):
 		t.Progress.OtherWriter = p.goal.writers[t.Name]
-		p.skipped = append(p.skipped, settledReport(t, partition))
-		return nil
+		return skip(settledReport(t, partition))
 	}
-	one := partitionAt(p.Snapshot, t, partition, at, p.goal.ends[tp])
-	if p.goal.ends[tp] == ReadableEnd(p.Snapshot, p.source[tp]) {
+	if p.o.isLimited() {
+		began, _ := t.Began(partition)
+		at = statetopic.Opened(ledger.Open(0, ledger.Position{Source: max(began.Source, at.Ledger.Owed()), Target: began.Target, Epochs: at.Ledger.Position().Epochs}))
+	}
+	one := partitionAt(p.Snapshot, t, partition, at, end)
+	if one.From != nil {
+		one.From.Trusted = min(at.Copied, p.goal.trusted[tp])
+	}
+	if end == ReadableEnd(p.Snapshot, p.source[tp]) {
 		one.Committed, one.Written = service.ValueOf(p.stored[tp].Next()), service.ValueOf(p.target[one.Target].Stable)
 	}
-	if p.o.Round && at.Settled != nil && !t.Progress.ProvenAt.IsZero() {
-		one.LatestAgreed, one.Age = true, min(one.Age, p.Now().Sub(t.Progress.ProvenAt))
+	if p.o.Round && at.Settled != nil && !t.Progress.ComparedAt.IsZero() {
+		one.LatestAgreed, one.Age = true, min(one.Age, p.Now().Sub(t.Progress.ComparedAt))
 	}
-	if at.Hidden.End > 0 && at.Hidden.VisibleAt.Before(p.goal.at) {
+	if at.Hidden.End > 0 && at.Hidden.VisibleAt.Before(p.goal.at) || p.o.Strict && p.o.VisibleOnly {
 		one.Hidden = hidden
 	}
 	return []proof.Partition{one}
 }
 
-// isUnchanged reports whether both logs of a partition are as its last comparison has found them.
-func (p *pass) isUnchanged(t *service.Topic, partition int32, at statetopic.PartitionProgress) bool {
-	isInEpoch := func(epochs []int32, epoch *int32) bool {
-		return int(partition) < len(epochs) && epochs[partition] == *cmp.Or(epoch, new(int32(-1)))
-	}
-	return at.Settled != nil && isInEpoch(t.SourceEpochs, at.SourceEpoch) && isInEpoch(t.TargetEpochs, at.TargetEpoch) &&
-		service.ValueOf(p.source[t.SourceOf(partition)].End) == at.Verified && service.ValueOf(p.target[t.TargetOf(partition)].End) == at.Settled.Target
+// isUnchanged reports whether both logs of a partition end where its last comparison has.
+func (p *pass) isUnchanged(t *service.Topic, partition int32) bool {
+	at := t.Partition(partition)
+	source, target := p.ends(t, partition)
+	return at.Settled != nil && source == at.Ledger.Settled() && target == at.Settled.Target
 }
 
 // hiddenSince returns what is known of the offsets that an open transaction hides now.
@@ -227,226 +315,197 @@ func (p *pass) hiddenSince(t *service.Topic, tp offsetmap.TopicPartition, seen s
 		return statetopic.Hidden{}
 	}
 	if hasEnded := now.From >= seen.End; hasEnded {
-		seen = statetopic.Hidden{End: now.To, Since: p.goal.at, VisibleAt: cmp.Or(seen.Since, t.Progress.ProvenAt)}
+		seen = statetopic.Hidden{End: now.To, Since: p.goal.at, VisibleAt: cmp.Or(seen.Since, t.Progress.ComparedAt)}
 	}
 	switch awaited := p.goal.hidden[tp]; {
 	case now.From < awaited.To, p.Now().Sub(seen.Since) >= lag.LongestTransaction:
-		seen.Overdue = true
+		p.goal.overdue[tp] = true
 	case p.goal.hidden != nil: // it began during the wait for the others
 		seen.VisibleAt = p.goal.at
 	}
 	return seen
 }
 
-// partitionAt describes the comparison of a partition from a position up to a source offset.
+// partitionAt describes the comparison of a partition from its cursor up to a source offset.
 func partitionAt(s *service.Snapshot, t *service.Topic, partition int32, at statetopic.PartitionProgress, end int64) proof.Partition {
 	p := proof.Partition{
-		Source: t.SourceOf(partition), Next: service.Next(at.Base.Source), End: service.Next(max(end, at.Source)), Target: t.TargetOf(partition), TargetEnd: service.Next(at.Base.Target),
-		OtherWriters: t.Shared, LatestValues: t.LatestValues, ChecksMark: true, NoTopicID: t.SourceTopic.ID == service.NoID || t.TargetTopic.ID == service.NoID,
-		Age: s.Now().Sub(s.Record.ChangedAt), GivenUp: t.Repaired[partition].GivenUp(), GivenUpBelow: at.From.Target,
+		Source: t.SourceOf(partition), Next: service.Next(at.Base.Source), End: service.Next(max(end, at.Source)),
+		Target: t.TargetOf(partition), TargetEnd: service.Next(at.Base.Target),
+		OtherWriters: s.WaivesWriters(t), LatestValues: t.LatestValues,
+		ChecksMark: true, NoTopicID: t.SourceTopic.ID == service.NoID || t.TargetTopic.ID == service.NoID,
+		Age: s.Now().Sub(s.Record.ChangedAt), GivenUp: t.Repaired[partition].GivenUp(), GivenUpBelow: t.Start[partition].Target,
 	}
-	isAtStart := at.Position == at.Base && at.Window >= at.Source && at.Copied+at.Repeated+at.Foreign == 0
-	if isAtStart {
-		p.StartEpochs = proof.Epochs{Source: at.SourceEpoch, Target: at.TargetEpoch}
+	if m := markOf(at); at.Position == at.Base && at.Window >= at.Source && m.Read == 0 {
+		p.StartEpochs = m.Epochs
 	} else {
-		p.From = markOf(at)
+		p.From = m
 	}
 	return p
+}
+
+// markOf returns the mark from which a comparison continues.
+func markOf(at statetopic.PartitionProgress) *proof.Mark {
+	m := &proof.Mark{
+		Source: at.Source, Window: min(at.Source, max(at.Window, at.Base.Source)), Target: at.Target,
+		Read: at.Copied + at.Repeated + at.Foreign, Copied: at.Copied, Repeated: at.Repeated, Foreign: at.Foreign,
+		Timestamp: at.Timestamp, Untimed: at.Untimed, Epochs: proof.Epochs(statetopic.EpochsOf(at.Ledger.Position().Epochs)),
+		First: proof.First{Source: service.Next(max(at.From.Source, *cmp.Or(at.FirstCopy, &at.From.Source))), Target: service.Next(at.From.Target)},
+	}
+	if at.FirstCopy == nil && at.Copied == 0 {
+		m.First = proof.First{Source: service.Next(at.Source), Target: service.Next(at.Target)}
+	}
+	return m
+}
+
+// marksOf returns the progress of the partitions that have a copy, as a checkpoint stores it.
+func marksOf(topics []*service.Topic, o Options) (marks []Mark) {
+	for _, t := range topics {
+		for _, partition := range o.partitionsOf(t) {
+			if at := t.Partition(partition); at.Copied > 0 && fitsMark(at) {
+				m := markOf(at)
+				m.Expired = at.Ledger.Count(ledger.Uncompared, at.Ledger.Owed(), at.Source)
+				m.Gaps, m.Repeats, m.Examples = []proof.GapRun{}, []proof.RepeatRun{}, []proof.Example{}
+				marks = append(marks, Mark{proof.PartitionMark{Source: t.SourceOf(partition), Mark: *m}, t})
+			}
+		}
+	}
+	return marks
+}
+
+// fitsMark reports whether a mark can say all that a partition's ledger knows.
+func fitsMark(at statetopic.PartitionProgress) bool {
+	return !at.Ledger.IsDamaged() && at.Ledger.Repairs() == 0 && !at.Finding.Truncated
 }
 
 func proofOptions(s *service.Snapshot, within time.Duration) proof.Options {
 	return proof.Options{
 		Source: proof.Cluster{Options: s.Source.Options, Admin: s.Source.Admin, Isolation: service.IsolationOf(s.Effective())},
 		Target: proof.Cluster{Options: s.Target.Options, Admin: s.Target.Admin, Isolation: offsetmap.ReadCommitted},
-		Bound:  within, Quiet: service.QuietPass, Interval: 250 * time.Millisecond, Window: service.Window, Lookback: -1, StampsUntimed: true, OmitsLag: true,
+		Bound:  within, Quiet: QuietPass, Interval: 250 * time.Millisecond, Window: service.Window, Lookback: -1, StampsUntimed: true, OmitsLag: true,
 	}
 }
 
-// run compares partitions.
-func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Duration) ([]proof.PartitionReport, map[offsetmap.TopicPartition]*proof.Mark, error) {
-	if len(due) == 0 {
-		return nil, nil, nil
+type marks = map[offsetmap.TopicPartition]*proof.Mark
+
+// run compares partitions. Those with the same target are read in turn, and a topic that cannot be described is left out.
+func (p *pass) run(ctx context.Context, due []proof.Partition, within time.Duration) (reports []proof.PartitionReport, _ marks, _ error) {
+	reached := marks{}
+	began := time.Now()
+	for turns := byTurns(due); len(turns) > 0; turns = turns[1:] {
+		found, err := p.runTogether(ctx, turns[0], max(within-time.Since(began), QuietPass), reached)
+		if err != nil {
+			described, unread := p.describable(ctx, turns[0])
+			if len(described) == 0 || len(unread) == 0 || ctx.Err() != nil {
+				return nil, nil, err
+			}
+			found, turns = unread, append(turns, described)
+		}
+		p.isCutShort = time.Since(began) >= within
+		reports = append(reports, found...)
 	}
+	return reports, reached, nil
+}
+
+// byTurns divides partitions into groups in which no two have the same target.
+func byTurns(all []proof.Partition) (turns [][]proof.Partition) {
+	sources := map[offsetmap.TopicPartition]int{}
+	for _, one := range all {
+		turn := sources[one.Target]
+		sources[one.Target]++
+		if turn == len(turns) {
+			turns = append(turns, nil)
+		}
+		turns[turn] = append(turns[turn], one)
+	}
+	return turns
+}
+
+// describable returns the partitions whose topics' settings can be read, and reports of the others.
+func (p *pass) describable(ctx context.Context, all []proof.Partition) (described []proof.Partition, unread []proof.PartitionReport) {
+	sources, targets := p.settings(ctx)
+	for _, one := range all {
+		_, hasSource := sources[one.Source.Topic]
+		_, hasTarget := targets[one.Target.Topic]
+		if hasSource && hasTarget {
+			described = append(described, one)
+			continue
+		}
+		unread = append(unread, proof.PartitionReport{
+			Source: one.Source, Target: one.Target, Next: one.Next, End: one.End, Outcome: proof.PartitionUnread,
+			Reason: "the settings of the topic or its target could not be read: this login needs DescribeConfigs on both",
+		})
+	}
+	return described, unread
+}
+
+// runTogether compares partitions with different targets, and adds their marks to reached.
+func (p *pass) runTogether(ctx context.Context, due []proof.Partition, within time.Duration, reached marks) ([]proof.PartitionReport, error) {
 	o := proofOptions(p.Snapshot, within)
-	o.Partitions, o.Pace, o.Progress = due, p.o.Pace, p.o.Progress
-	var marks []proof.PartitionMark
-	o.Marks = func(last []proof.PartitionMark) { marks = last }
+	o.Partitions, o.Until, o.Pace, o.Progress = due, p.o.Until, p.o.Pace, p.o.Progress
+	o.Window = cmp.Or(p.o.Window, o.Window)
+	if p.o.Strict {
+		o.Window, o.Interval, o.OmitsLag = p.o.Window, 0, false
+	}
+	if p.o.Until.Kind == proof.CaughtUp { // the ends advance within one run
+		o.Quiet = max(0, p.o.Quiet)
+	}
+	if p.o.Strict && !slices.ContainsFunc(due, p.followsItsStart) {
+		o.Lookback = 0 // the default
+	}
+	o.Marks = func(last []proof.PartitionMark) {
+		var plain []Mark
+		for _, m := range last {
+			reached[m.Source] = &m.Mark
+			t := p.byName[m.Source.Topic]
+			excuses := m.Mark.Expired+m.Mark.Unprovable+t.Uncompared(m.Source.Partition) > 0
+			if !excuses && !m.Mark.HasFaults() && fitsMark(t.Partition(m.Source.Partition)) {
+				plain = append(plain, Mark{m, t})
+			}
+		}
+		if p.o.Marks != nil && !p.o.isLimited() {
+			p.o.Marks(plain)
+		}
+	}
 	if o.Incremental = p.o.Round; o.Incremental {
 		o.Source.Topics, o.Target.Topics = p.settings(ctx)
 		o.Source.Ranges, o.Target.Ranges = p.source, p.target
 	}
-	began := time.Now()
 	report, err := proof.Run(ctx, o)
-	p.isCutShort = time.Since(began) >= within
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	if slices.ContainsFunc(report.Partitions, proof.WaitsForRecords) && p.stored != nil {
-		targets, _ := kafkaread.Ranges(ctx, p.Target.Admin, service.TargetNames(p.topics)...) // a partition that is not measured keeps waiting
-		proof.FindWithoutRecords(report.Partitions, p.stored, targets)
-	}
-	return report.Partitions, bySource(marks), nil
-}
-
-func bySource(marks []proof.PartitionMark) map[offsetmap.TopicPartition]*proof.Mark {
-	all := map[offsetmap.TopicPartition]*proof.Mark{}
-	for _, m := range marks {
-		all[m.Source] = &m.Mark
-	}
-	return all
-}
-
-// positionOf returns where the comparison of a partition continues.
-func (p *pass) positionOf(ctx context.Context, t *service.Topic, partition int32, source, target offsetmap.Range) statetopic.PartitionProgress {
-	logStart := service.ValueOf(source.Start)
-	_, found := t.Progress.Partitions[partition]
-	if _, isRepaired := t.Repaired[partition]; t.Adopted && (!found && !isRepaired || t.Progress.Since.IsZero()) {
-		t.Progress.Since = p.Now()
-	}
-	if at, known := t.Position(partition); known {
-		return at
-	}
-	if !t.Adopted {
-		return service.StartAt(statetopic.Position{Source: logStart, Target: service.ValueOf(target.Start)})
-	}
-	// The copies of the records from Connect's offset on may still arrive. They are recognized as repeated. A compacted topic may be
-	// compared by its latest values from the base on, so its base must not precede the copies that are searched.
-	at := service.StartAt(statetopic.Position{Source: ReadableEnd(p.Snapshot, source), Target: service.ValueOf(target.End)})
-	sources, _ := p.settings(ctx)
-	if settings, known := sources[t.Name]; known && !settings.Compacted {
-		at.Base.Source = min(at.Source, max(logStart, service.ValueOf(p.stored[t.SourceOf(partition)].Next())))
-		at.NextBase = at.Base
-		at.Window = max(at.Base.Source, at.Source-service.Window)
-	}
-	return at
-}
-
-// conclude returns the result of the pass. again has the reports of the earlier records, if those were compared again.
-func (p *pass) conclude(reports, again []proof.PartitionReport) *Result {
-	v := &Result{
-		Record: p.Record, Expected: map[offsetmap.TopicPartition]bool{}, TopicIDs: map[string]offsetmap.TopicID{}, isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled,
-	}
-	whole := map[offsetmap.TopicPartition]proof.PartitionReport{}
-	for _, r := range again {
-		whole[r.Source] = r
-	}
-	// A repair or a new copy may have moved the start back during this pass, so that the first copies look foreign. The next pass counts again.
-	startMayMove := p.Record.Pending != nil && p.IsUpdating() && (p.Record.Pending.Creates || p.Record.Pending.Repairs)
-	byName := TopicsByName(p.topics)
-	for i, r := range reports {
-		t := byName[r.Source.Topic]
-		v.TopicIDs[t.Name] = t.SourceTopic.ID
-		at, found := t.Progress.Partitions[r.Source.Partition]
-		if !found || t.Replacement() != "" {
-			continue
-		}
-		if reread, found := whole[r.Source]; found {
-			if r = reread; r.Outcome == proof.PartitionUnprovable && r.Counts.Unprovable == 0 { // the target also has the copies of expired records
-				r.Outcome, r.Reason = proof.PartitionProven, ""
-			}
-			p.goal.rereading = p.goal.rereading || !IsComplete(r)
-			if reports[i].MustRepeat && IsComplete(r) { // no position covers the new records yet
-				r = reports[i]
+	p.isLagging = p.isLagging || report.Outcome != proof.Conclude(report.Partitions).Outcome
+	if slices.ContainsFunc(report.Partitions, func(r proof.PartitionReport) bool { return r.SourceExpired > 0 || proof.WaitsForRecords(r) }) {
+		// A partition that is not measured keeps waiting. The target's retention may also have deleted copies during the run.
+		targets, _ := kafkaread.Ranges(ctx, p.Target.Admin, service.TargetNames(p.topics)...)
+		proof.FindWithoutRecords(report.Partitions, p.certainOffsets(), targets)
+		for tp, log := range targets {
+			if measured := p.target[tp]; log.Start.Compare(measured.Start) > 0 {
+				measured.Start = log.Start
+				p.target[tp] = measured
 			}
 		}
-		v.Uncompared += at.Uncompared
-		reports[i] = p.withProgress(t, at, r)
-		v.Expected[r.Source] = r.Compacted || startMayMove || p.ForeignIn(t, r.Source.Partition) == 0
 	}
-	slices.SortFunc(reports, func(a, b proof.PartitionReport) int { return a.Source.Compare(b.Source) })
-	if !p.o.Committed {
-		p.noteProven(reports)
-	}
-	v.Report = proof.Conclude(reports)
-	return v
+	return report.Partitions, nil
 }
 
-// withProgress corrects a report by what is known from before its comparison.
-func (p *pass) withProgress(t *service.Topic, at statetopic.PartitionProgress, r proof.PartitionReport) proof.PartitionReport {
-	partition := r.Source.Partition
-	switch isVisible := IsComplete(r) || r.Outcome == proof.PartitionWaiting; {
-	case service.IsSticky(at.Fault), IsFault(r) != (at.Fault != nil):
-		r = lastReport(t, partition)
-	case isVisible && at.Hidden.Overdue && !p.o.Committed:
-		r.Outcome = proof.PartitionWaiting
-		r.Reason = proof.HiddenReason(proof.OffsetRun{From: service.ValueOf(r.End), To: at.Hidden.End}, p.Now().Sub(at.Hidden.Since).Round(time.Second))
-	case r.Outcome == proof.PartitionWaiting:
-		r.Outcome = proof.PartitionNothingToCopy
-	}
-	r.Counts.Repeated, r.Counts.Older = t.Duplicates(partition), 0
-	repaired, isRepaired := t.Repaired[partition]
-	if first := cmp.Or(repaired.FirstCopy, at.FirstCopy); first != nil {
-		r.First.Source = service.Next(*first)
-	}
-	if at.Uncompared > 0 && r.Outcome == proof.PartitionProven {
-		r.Reason = DescribeUncompared(at.Uncompared)
-		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: at.Uncompared})
-	}
-	if isPartial(t) && IsComplete(r) && r.Reason == "" && !p.o.rereads(t) {
-		r.Reason = "the state topic does not have the start of this copy, so its earlier records are not compared"
-	}
-	if isRepaired && r.Outcome == proof.PartitionProven && r.Reason == "" && !p.o.FromStart {
-		r.Reason = fmt.Sprintf("since a repair, the records are counted from offset %d", at.From.Source)
-	}
-	return r
+// followsItsStart reports whether a comparison begins after the start of its copy, so that earlier records may have copies.
+func (p *pass) followsItsStart(one proof.Partition) bool {
+	t := p.byName[one.Source.Topic]
+	_, isRepaired := t.Repaired[one.Source.Partition]
+	began, known := t.Began(one.Source.Partition)
+	return isRepaired || !known || service.ValueOf(one.Next) != began.Source && len(t.Start) > 0
 }
 
-// lastReport describes a partition by its progress alone.
-func lastReport(t *service.Topic, partition int32) proof.PartitionReport {
-	at := t.Progress.Partitions[partition]
-	r := proof.PartitionReport{
-		Source: t.SourceOf(partition), Target: t.TargetOf(partition), Next: service.Next(at.Base.Source), End: service.Next(at.Verified),
-		Outcome: proof.PartitionPending, Reason: "the new records have not been compared yet", Counts: proof.Counts{Source: at.Copied, Copied: at.Copied},
-	}
-	if at.FirstCopy != nil {
-		r.First.Source = service.Next(*at.FirstCopy)
-	}
-	if f := at.Fault; f != nil {
-		r.Outcome, r.Reason = proof.PartitionFailed, f.Detail
-		if service.IsSticky(f) {
-			r.Counts.Copied = max(0, at.Copied-f.Missing-f.Altered)
-		}
-		r.Counts.Missing, r.Counts.Altered, r.Counts.OutOfOrder = f.Missing, f.Altered, f.OutOfOrder
-		r.Counts.Source = r.Counts.Copied + f.Missing + f.Altered
-	}
-	return r
-}
-
-// verifiedReport is lastReport for a partition whose later records need no comparison.
-func verifiedReport(t *service.Topic, partition int32) proof.PartitionReport {
-	r := lastReport(t, partition)
-	switch {
-	case IsFault(r):
-	case r.Counts.Copied == 0:
-		r.Outcome, r.Reason = proof.PartitionNothingToCopy, ""
-	case t.Removed:
-		r.Outcome, r.Reason = proof.PartitionProven, "the topic was removed from the connector, so its later records are not compared"
-	default:
-		r.Outcome, r.Reason = proof.PartitionProven, ""
-	}
-	return r
-}
-
-// settledReport is the report of a partition that has not changed since a comparison settled it.
-func settledReport(t *service.Topic, partition int32) proof.PartitionReport {
-	at, r := t.Progress.Partitions[partition], verifiedReport(t, partition)
-	r.Counts.Foreign, r.Untimed, r.Moved = at.Foreign+at.LaterForeign, at.Settled.Untimed, at.Copied > 0
-	if at.Copied > 0 {
-		r.Limits = []proof.Limit{{Kind: proof.LimitResumed, Count: at.Copied}}
-	}
-	if r.Compacted = at.Settled.LatestValues; r.Compacted {
-		r.Outcome, r.Limits = proof.PartitionProven, append(r.Limits, proof.Limit{Kind: proof.LimitLatestValues})
-	}
-	return r
-}
-
-// TopicsByName indexes topics by the name of their source topic.
-func TopicsByName(topics []*service.Topic) map[string]*service.Topic {
-	byName := map[string]*service.Topic{}
-	for _, t := range topics {
-		byName[t.Name] = t
-	}
-	return byName
+// certainOffsets returns Connect's offsets, except for those that a running connector may have
+// stored before the source was truncated. A round leaves the connector time to rewind itself.
+func (p *pass) certainOffsets() service.Offsets {
+	certain := maps.Clone(p.stored)
+	maps.DeleteFunc(certain, func(tp offsetmap.TopicPartition, stored offsetmap.SourceOffset) bool {
+		t, last := p.byName[tp.Topic], service.ValueOf(stored.Next())-1
+		return p.o.Round && t != nil && t.Partition(tp.Partition).Ledger.Count(ledger.Doubtful, last, last+1) > 0
+	})
+	return certain
 }
 
 // settings returns the settings of the topics. It asks at its first call.
@@ -455,4 +514,13 @@ func (p *pass) settings(ctx context.Context) (sources, targets map[string]proof.
 		p.sourceSettings, p.targetSettings = p.Source.Describe(ctx, service.SourceNames(p.topics)), p.Target.Describe(ctx, service.TargetNames(p.topics))
 	}
 	return p.sourceSettings, p.targetSettings
+}
+
+// TopicsByName returns the topics by their names.
+func TopicsByName(topics []*service.Topic) map[string]*service.Topic {
+	byName := map[string]*service.Topic{}
+	for _, t := range topics {
+		byName[t.Name] = t
+	}
+	return byName
 }

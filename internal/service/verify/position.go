@@ -2,21 +2,21 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// This file handles what is wrong before a saved position: a log that was truncated there, and a gap that an earlier
-// comparison has passed over. A comparison from the position would not find either, so such a fault stays until it is repaired.
+// This file finds out whether a log has changed behind a ledger's position.
 
 // checkTimeout limits the check of the positions.
 const checkTimeout = 30 * time.Second
@@ -31,105 +31,173 @@ func LeaderEpochs(ctx context.Context, c service.Cluster, topics []string) map[s
 	return now.LeaderEpochs
 }
 
-// hasNewLeader reports whether a partition has left an epoch, which may be nil.
-func hasNewLeader(epochs []int32, partition int32, epoch *int32) bool {
-	return epoch != nil && int(partition) < len(epochs) && epochs[partition] != *epoch
+// Ends returns the end offsets of a partition and its target. One that could not be read is -1.
+type Ends func(t *service.Topic, partition int32) (source, target int64)
+
+// CheckPositions checks the positions whose logs have a new leader or have become shorter, and notes
+// the result in the ledgers, without saving them. The error names the positions that stay unchecked.
+func CheckPositions(ctx context.Context, s *service.Snapshot, topics []*service.Topic, ends Ends) error {
+	p := &pass{Snapshot: s, topics: topics, byName: TopicsByName(topics)}
+	return p.check(ctx, ends)
 }
 
-// HasNewLeader reports whether a partition or its copy has had an election since its progress was saved.
-func HasNewLeader(t *service.Topic, partition int32, at statetopic.PartitionProgress) bool {
-	return hasNewLeader(t.SourceEpochs, partition, at.SourceEpoch) || hasNewLeader(t.TargetEpochs, partition, at.TargetEpoch)
+// inspect notes what the measured offsets show, before any record is compared.
+func (p *pass) inspect(ctx context.Context) {
+	_ = p.check(ctx, p.ends) // an unchecked ledger proves nothing
+	if p.stored == nil || p.startMayMove() {
+		return
+	}
+	for _, t := range p.topics {
+		for _, partition := range p.o.partitionsOf(t) {
+			tp := t.SourceOf(partition)
+			noteOffset(t, partition, p.stored[tp], p.source[tp], p.IsManaged() && p.IsIdle() && !t.Removed)
+		}
+	}
 }
 
-// CheckPositions checks the positions whose logs have a new leader or have become shorter, and gives
-// a fault to those that are no longer valid. A comparison also checks all others.
-func CheckPositions(ctx context.Context, s *service.Snapshot, topics []*service.Topic, ends func(*service.Topic, int32) (source, target int64)) error {
-	o := proofOptions(s, checkTimeout)
-	for _, t := range topics {
-		for _, partition := range t.SourceTopic.Partitions {
-			at, known := t.Position(partition)
+func (p *pass) check(ctx context.Context, ends Ends) error {
+	o := proofOptions(p.Snapshot, checkTimeout)
+	logs := map[offsetmap.TopicPartition]ledger.Logs{}
+	var due []proof.Partition
+	for _, t := range p.topics {
+		for _, partition := range p.o.partitionsOf(t) {
 			source, target := ends(t, partition)
-			if !known || min(source, target) < 0 || !t.TargetTopic.Has(partition) || t.Replacement() != "" {
+			at, now := t.Partition(partition), t.Logs(partition, source, target)
+			if !at.Ledger.IsOpen() || !now.AreSeen || now.AreReplaced || !at.Ledger.NeedsCheck(now) {
 				continue
 			}
-			if source < at.Source || target < at.Target || HasNewLeader(t, partition, at) {
-				p := partitionAt(s, t, partition, at, at.Source)
-				p.From = markOf(at)
-				o.Partitions = append(o.Partitions, p)
+			isShorter := source < at.Source || target < at.Target
+			if !t.TargetTopic.Has(partition) || at.Copied == 0 && !isShorter && !at.Ledger.Position().Epochs.HaveEnded(now.Epochs) {
+				noteChecked(t, partition, now) // neither an epoch nor a record could show a truncation
+				continue
+			}
+			one := partitionAt(p.Snapshot, t, partition, at, at.Source)
+			one.From = markOf(at)
+			due = append(due, one)
+			logs[one.Source] = now
+		}
+	}
+	var failed error
+	var elected []offsetmap.TopicPartition
+	for _, o.Partitions = range byTurns(due) {
+		found, unchecked, err := proof.CheckMarks(ctx, o)
+		failed = errors.Join(failed, err)
+		for _, one := range o.Partitions {
+			t, partition := p.byName[one.Source.Topic], one.Source.Partition
+			d, isStale := found[one.Source]
+			epoch := t.Partition(partition).Ledger.Position().Epochs.Target
+			switch {
+			case isStale:
+				p.diverge(ctx, t, partition, d)
+			case unchecked[one.Source]:
+				continue
+			case epoch != ledger.NoEpoch && epoch != logs[one.Source].Epochs.Target:
+				elected = append(elected, one.Source)
+			}
+			noteChecked(t, partition, logs[one.Source])
+		}
+	}
+	p.countCopies(ctx, elected)
+	return failed
+}
+
+func noteChecked(t *service.Topic, partition int32, now ledger.Logs) {
+	at := t.Partition(partition)
+	if epoch := at.Ledger.Position().Epochs.Source; epoch != ledger.NoEpoch && epoch != now.Epochs.Source {
+		at.ExpectsOrphans = true // the new leader may lack records that were copied, and never compared
+	}
+	at.Settled = nil
+	t.SetPartition(partition, at.With(at.Ledger.Checked(now)))
+}
+
+// countCopies finds the targets whose new leader lacks copies that were never compared. Their logs are too short for Connect's offsets.
+func (p *pass) countCopies(ctx context.Context, elected []offsetmap.TopicPartition) {
+	var targets []string
+	elected = slices.DeleteFunc(elected, func(tp offsetmap.TopicPartition) bool {
+		t := p.byName[tp.Topic]
+		at := t.Partition(tp.Partition)
+		targets = append(targets, t.Target)
+		return at.Copied == 0 || at.SourceGaps || at.ExpectsOrphans || at.Ledger.IsDamaged()
+	})
+	if len(elected) == 0 || !p.Exists {
+		return
+	}
+	stored, _ := p.ReadOffsets(ctx) // without either, only a comparison finds the loss
+	logs, _ := kafkaread.Ranges(ctx, p.Target.Admin, targets...)
+	for _, tp := range elected {
+		t := p.byName[tp.Topic]
+		at := t.Partition(tp.Partition)
+		passed, end := service.ValueOf(stored[tp].Next()), service.ValueOf(logs[t.TargetOf(tp.Partition)].End)
+		lost := passed - at.Source - (end - at.Target)
+		if end < at.Target || lost <= 0 {
+			continue
+		}
+		unknown := ledger.Range{From: at.Source, To: passed, Count: lost}
+		at = at.With(at.Ledger.Compared(ledger.Comparison{Start: at.Ledger.Position(), Missing: []ledger.Range{unknown}}))
+		at.Finding = statetopic.Fault{Truncated: true, Missing: lost, Detail: fmt.Sprintf(
+			"the target has a new leader, and has %s fewer than the connector has copied since the last comparison, so it was probably truncated", english.Count(lost, "record"))}
+		t.SetPartition(tp.Partition, at)
+	}
+}
+
+// diverge notes in a partition's ledger that a log was truncated below its position.
+func (p *pass) diverge(ctx context.Context, t *service.Topic, partition int32, d proof.Divergence) {
+	at := t.Partition(partition)
+	began, hasStart := t.Began(partition)
+	if d.CountsExpired && (at.SourceGaps || t.Repaired[partition].SourceGaps) {
+		d.First = min(d.First, intactBefore(at.Cursor, d.Target))
+	}
+	from := statetopic.Position{Source: d.First, Target: at.Target}
+	if d.Target >= 0 { // if some of the lost offsets held no first copy, the copies of that many records remain
+		others := max(0, at.Target-at.From.Target-at.Copied)
+		remain := min(others, at.Target-d.Target)
+		if sources, _ := p.settings(ctx); sources[t.Name].Compacted { // the cleaner may have removed the originals of the lost copies
+			remain = max(remain, at.Source-d.First+others-(at.Target-d.Target))
+		}
+		from.Target = max(min(began.Target, d.Target), d.Target-remain)
+	}
+	mayPrecedeAdoption := !hasStart && d.Target >= 0 && (at.FirstCopy == nil || d.First <= *at.FirstCopy)
+	if d.First < 0 || mayPrecedeAdoption {
+		from = p.earliestDamage(ctx, t, partition)
+		if d.Target >= 0 {
+			from.Target = min(from.Target, d.Target)
+		}
+	}
+
+	l, f := at.Ledger, statetopic.Fault{Truncated: true}
+	if d.Target >= 0 || d.Source < 0 {
+		first, earlier := max(from.Source, began.Source), int64(0)
+		f.Detail = "the records that were compared have changed, so the source or the target was truncated"
+		if d.Target >= 0 {
+			earlier = max(0, began.Target-d.Target)
+			f.Detail = fmt.Sprintf("the target was truncated at offset %d, and has lost its copies up to offset %d", d.Target, at.Target)
+			f.Missing = max(0, min(at.Target-d.Target, at.Source-first))
+		}
+		if earlier > 0 {
+			f.Detail += fmt.Sprintf("; the target has also lost %s from before the connector's start, which no repair copies", english.Count(earlier, "offset"))
+		}
+		l = l.TargetTruncated(first, from.Target, earlier)
+	}
+	if d.Source >= 0 {
+		first := min(d.Source, max(from.Source, began.Source))
+		f.Detail = fmt.Sprintf("the source was truncated at offset %d, after it was copied up to %d, so the connector may skip the records that now have those offsets", d.Source, at.Source)
+		if d.MayBeEarlier { // the truncation may be at any expired offset
+			f.Detail = fmt.Sprintf("the source was truncated at offset %d or earlier, after it was copied up to %d, so the connector may skip records, and those may have expired", d.Source, at.Source)
+			if first = began.Source; first >= d.Source {
+				first = 0
 			}
 		}
+		l = l.SourceTruncated(first, service.ValueOf(p.stored[t.SourceOf(partition)].Next()), from.Target)
+		at.Orphans += at.Source - d.Source
 	}
-	if len(o.Partitions) == 0 {
-		return nil
-	}
-	found, err := proof.CheckMarks(ctx, o)
-	byName := TopicsByName(topics)
-	for tp, d := range found {
-		diverge(s, byName[tp.Topic], tp.Partition, d)
-	}
-	for _, p := range o.Partitions {
-		t := byName[p.Source.Topic]
-		if at, _ := t.Position(p.Source.Partition); s.Unverified && err == nil && at.Fault == nil { // no comparison will save the new epochs
-			saveEpochs(t, p.Source.Partition, at)
-		}
-	}
-	return err
-}
-
-// saveEpochs saves a valid position with the current leader epochs.
-func saveEpochs(t *service.Topic, partition int32, at statetopic.PartitionProgress) {
-	at.SourceEpoch, at.TargetEpoch = service.EpochOf(t.SourceEpochs, partition), service.EpochOf(t.TargetEpochs, partition)
-	t.SetProgress(partition, at)
-}
-
-// diverge gives a partition the fault of a truncated log. The fault never begins before the copy does.
-func diverge(s *service.Snapshot, t *service.Topic, partition int32, d proof.Divergence) {
-	at, _ := t.Position(partition)
-	if d.CountsExpired && (at.SourceGaps || t.Repaired[partition].SourceGaps) {
-		d.First = min(d.First, intactBefore(at, d.Target))
-	}
-	f := &statetopic.Fault{At: s.Now(), Truncated: true, Located: d.First >= 0, First: d.First}
-	began, hasStart := t.Began(partition)
-	if !hasStart && (at.FirstCopy == nil || d.First <= *at.FirstCopy) { // the connector may have had a backlog at its adoption
-		f.Located = false
-	}
-	wasFoundInTime := at.Fault != nil && at.Fault.Truncated && at.Fault.First < d.Source
-	switch {
-	case d.MayBeEarlier && !wasFoundInTime: // the truncation may be at any expired offset
-		f.Detail = fmt.Sprintf("the source was truncated at offset %d or earlier, after it was copied up to %d, so the connector may skip records, and those may have expired", d.Source, at.Source)
-		f.Located = true
-		f.First = 0
-		if began.Source >= d.Source {
-			began.Source = 0
-		}
-	case d.Source >= 0:
-		f.Detail = fmt.Sprintf("the source was truncated at offset %d, after it was copied up to %d, so the connector may skip the records that now have those offsets", d.Source, at.Source)
-		began.Source = min(began.Source, d.Source)
-		if !hasStart { // the new records need copies, although their offsets may be from before the adoption
-			at.FirstCopy = new(min(t.FirstCompared(partition), d.Source))
-			t.SetProgress(partition, at)
-		}
-	case d.Target >= 0:
-		f.Detail = fmt.Sprintf("the target was truncated at offset %d, and has lost its copies up to offset %d", d.Target, at.Target)
-		if f.Located {
-			f.Missing = max(0, min(at.Target-d.Target, at.Source-max(f.First, began.Source)))
-		}
-	default:
-		f.Detail = "the records that were compared have changed, so the source or the target was truncated"
-	}
-	if d.Target >= 0 && d.Target < began.Target {
-		f.BeforeStart = began.Target - d.Target
-		f.Detail += fmt.Sprintf("; the target has also lost %s from before the connector's start, which no repair copies", english.Count(f.BeforeStart, "offset"))
-	}
-	f.First = max(f.First, began.Source)
-	if !f.Located {
-		f.First = min(at.Source, began.Source)
-	}
-	t.AddFault(partition, f)
+	at = at.With(l)
+	at.IsRecounting = true
+	at.Finding = f
+	t.SetPartition(partition, at)
 }
 
 // intactBefore returns a source offset before which every record had its copy below a target offset.
-func intactBefore(at statetopic.PartitionProgress, target int64) int64 {
+func intactBefore(at statetopic.Cursor, target int64) int64 {
 	for _, p := range []statetopic.Position{at.NextBase, at.Base, at.From} {
 		if p.Target <= target {
 			return p.Source
@@ -138,157 +206,70 @@ func intactBefore(at statetopic.PartitionProgress, target int64) int64 {
 	return 0
 }
 
-// checkStored gives a fault to a partition that ends before Connect's offset. The source was truncated after the last comparison then.
-func checkStored(s *service.Snapshot, t *service.Topic, partition int32, stored offsetmap.SourceOffset, log offsetmap.Range) {
-	at, known := t.Position(partition)
-	if end, resumes := service.ValueOf(log.End), service.ValueOf(stored.Next()); known && t.Replacement() == "" && !service.IsSticky(at.Fault) && end >= 0 && resumes > end {
-		t.AddFault(partition, &statetopic.Fault{
-			At: s.Now(), Truncated: true, Located: true, First: min(at.Verified, end),
-			Detail: fmt.Sprintf("the source was truncated: it ends at offset %d, but the connector resumes at %d, and may skip the records in between", end, resumes),
-		})
+// earliestDamage returns from where a copy must be compared again if the leader epochs do not locate a truncation. That is its
+// start, unless the target has the source's first record. No repair must have put the copy of an earlier record after that one.
+func (p *pass) earliestDamage(ctx context.Context, t *service.Topic, partition int32) statetopic.Position {
+	at := t.Partition(partition)
+	began, hasStart := t.Began(partition)
+	if !hasStart {
+		began.Source = at.Ledger.Owed()
 	}
-}
-
-// compareAgain compares all that the source still has of the chosen partitions. It keeps their positions and counts, and
-// changes only their sticky faults: it adds those that it finds, locates those that are known, and removes those that it disproves.
-func compareAgain(ctx context.Context, s *service.Snapshot, topics []*service.Topic, chosen func(*service.Topic, int32) bool, o Options) ([]proof.PartitionReport, error) {
-	p := newPass(s, topics, NewGoal(s.Now()), o)
-	if err := p.measure(ctx); err != nil {
-		return nil, err
+	if p.goal == nil { // a status reads no more
+		return began
 	}
-	var due []proof.Partition
-	for _, t := range topics {
-		for _, partition := range t.SourceTopic.Partitions {
-			if _, known := t.Position(partition); !known || !chosen(t, partition) || !p.canCompare(t, partition) {
-				continue
-			}
-			tp := t.SourceOf(partition)
-			start, _ := t.Began(partition)
-			start.Source = min(max(start.Source, service.ValueOf(p.source[tp].Start)), p.goal.ends[tp])
-			start.Target = min(start.Target, service.ValueOf(p.target[t.TargetOf(partition)].End))
-			due = append(due, partitionAt(s, t, partition, service.StartAt(start), p.goal.ends[tp]))
-		}
+	s := p.wholeOf(t, partition)
+	if hasStart && s.from.Source <= began.Source {
+		return began
 	}
-	byName := TopicsByName(topics)
-	var done []proof.PartitionReport
-	beforeSkip := map[offsetmap.TopicPartition]int64{} // counts the copies before a skipped record
-	for deadline := time.Now().Add(o.Within); len(due) > 0; {
-		reports, _, err := p.run(ctx, due, max(time.Until(deadline), service.QuietPass))
-		if err != nil {
-			return nil, err
-		}
-		due = nil
-		for _, r := range reports {
-			t := byName[r.Source.Topic]
-			later, found := laterStart(t, r)
-			if first := FirstLacking(r); slices.Contains(t.Repaired[r.Source.Partition].Skipped, first) {
-				later, found = statetopic.Position{Source: first + 1, Target: service.ValueOf(r.TargetEnd)}, true
-				beforeSkip[r.Source] += Count(ctx, s, r.Source, service.ValueOf(r.Next), first)
-			}
-			if found {
-				due = append(due, partitionAt(s, t, r.Source.Partition, service.StartAt(later), service.ValueOf(r.End)))
-				continue
-			}
-			noteWhole(s, t, r)
-			done = append(done, withEarlierCopies(r, beforeSkip[r.Source]))
-		}
-	}
-	return done, nil
-}
-
-// withEarlierCopies adds the copies of the records before its start to a report, which has taken them for foreign records.
-func withEarlierCopies(r proof.PartitionReport, n int64) proof.PartitionReport {
-	r.Counts.Source += n
-	r.Counts.Copied += n
-	r.Counts.Foreign = max(0, r.Counts.Foreign-n)
-	if n > 0 && r.Outcome == proof.PartitionNothingToCopy {
-		r.Outcome = proof.PartitionProven
-	}
-	return r
-}
-
-// isPartial reports whether the topic has copies from before its adoption that were never compared.
-func isPartial(t *service.Topic) bool { return t.Adopted && !t.Progress.Reread }
-
-// reread compares the topics again, for as long as that makes progress.
-func reread(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options) ([]proof.PartitionReport, error) {
-	o.Within = service.LongestPass
-	reports, err := compareAgain(ctx, s, topics, func(*service.Topic, int32) bool { return true }, o)
-	settled := map[string]int{}
-	for _, r := range reports {
-		if isSettled(r) {
-			settled[r.Source.Topic]++
-		}
-	}
-	for _, t := range topics {
-		t.Progress.Reread = t.Progress.Reread || t.Adopted && !o.Committed && settled[t.Name] == len(t.SourceTopic.Partitions)
-	}
-	return reports, err
-}
-
-// laterStart finds the start of a copy that has no recorded one, by its first copy. The source's earlier records need none,
-// unless a comparison has covered them. The source offset of that copy shows only once the target is read from the copy on.
-func laterStart(t *service.Topic, r proof.PartitionReport) (later statetopic.Position, found bool) {
-	at, _ := t.Position(r.Source.Partition)
-	covered := min(at.Base.Source, t.FirstCompared(r.Source.Partition))
+	found, _ := p.findStarts(ctx, []search{s}, searchTime) // without a result, the whole copy is in question
+	r := found[t.SourceOf(partition)]
 	start := statetopic.Position{Source: service.ValueOf(r.Next), Target: service.ValueOf(r.TargetEnd)}
-	if _, known := t.Began(r.Source.Partition); known || IsComplete(r) || start.Source >= covered {
-		return start, false
-	}
-	later = statetopic.Position{Source: min(service.ValueOf(r.First.Source), covered), Target: service.ValueOf(r.First.Target)}
-	if r.First.Target.IsNone() {
-		return statetopic.Position{Source: covered, Target: start.Target}, IsFault(r)
-	}
-	return later, later != start
-}
-
-// noteWhole notes the faults of a comparison that began before a partition's position.
-func noteWhole(s *service.Snapshot, t *service.Topic, r proof.PartitionReport) {
-	partition := r.Source.Partition
-	at, _ := t.Position(partition)
-	earlier, first := at.Fault, FirstLacking(r)
-	hasExpired := earlier != nil && earlier.First < service.ValueOf(r.Next)+r.SourceExpired
-	isRead := isSettled(r) || IsFault(r) || first >= 0 && r.Counts.Undecided == 0
+	_, isRepaired := t.Repaired[partition]
+	beginsIntact := !r.First.Source.IsNone() && r.First.Fault == ""
 	switch {
-	case service.IsUnlocated(earlier) && earlier.Truncated && isRead:
-		located := *earlier
-		located.Located = true
-		located.Missing = r.Counts.Missing
-		_, isRepaired := t.Repaired[partition] // the only copy of an expired record may then follow those of later ones
-		if found := min(FirstNotCopied(r), at.Source); found > service.ValueOf(r.Next) && (!isRepaired || !hasExpired) {
-			located.First = found
-		} else if _, known := t.Began(partition); !known {
-			located.First = min(service.ValueOf(r.Next), t.FirstCompared(partition)) // verified records may have expired since
-		}
-		at.Fault = &located
-	case lacksRecords(r) && first < at.Source:
-		f := faultOf(s, r, service.StartAt(statetopic.Position{Source: service.ValueOf(r.Next) + r.SourceExpired}))
-		f.Passed, f.Located, f.First = true, true, max(first, service.ValueOf(r.Next))
-		if service.IsUnlocated(earlier) && !hasExpired {
-			at.Fault = nil
-			t.SetProgress(partition, at)
-		}
-		t.AddFault(partition, f)
-		return
-	case earlier != nil && earlier.Passed && !earlier.Truncated && !hasExpired && IsComplete(r) && service.ValueOf(r.End) >= at.Source:
-		at.Fault = nil // the connector was rewound over it
+	case r.Next.IsNone():
+		return began
+	case !hasStart && r.First.Source.IsNone(): // every copy is lost, so the copy may have begun with the source's first record
+		return statetopic.Position{Source: min(began.Source, s.from.Source)}
+	case beginsIntact && !isRepaired, start.Source < began.Source:
+		return start
+	default:
+		return began
 	}
-	t.SetProgress(partition, at)
 }
 
-// locate finds the first offset of the faults for which the leader epochs have not given it.
-func locate(ctx context.Context, s *service.Snapshot, topics []*service.Topic, within time.Duration) error {
-	chosen := func(t *service.Topic, partition int32) bool {
-		return service.IsUnlocated(t.Progress.Partitions[partition].Fault)
+// noteOffset notes what Connect's offset shows about a source partition. isIdle says that the connector is not copying it.
+func noteOffset(t *service.Topic, partition int32, stored offsetmap.SourceOffset, log offsetmap.Range, isIdle bool) {
+	at := t.Partition(partition)
+	logStart, end := service.ValueOf(log.Start), service.ValueOf(log.End)
+	if !at.Ledger.IsOpen() || t.Replacement() != "" || min(logStart, end) < 0 {
+		return
 	}
-	topics = collect.Without(topics, func(t *service.Topic) bool {
-		return !slices.ContainsFunc(t.SourceTopic.Partitions, func(partition int32) bool { return chosen(t, partition) })
-	})
-	if len(topics) == 0 {
-		return nil
+	passed := service.ValueOf(stored.Next())
+	if passed > end && passed > at.Ledger.Seen() {
+		at = at.With(at.Ledger.SourceTruncated(min(at.Ledger.Settled(), end), passed, at.Target))
+		at.ExpectsOrphans = true
+		if !at.Finding.Truncated {
+			at.Finding.Truncated = true
+			at.Finding.Detail = fmt.Sprintf("the source was truncated: it ends at offset %d, but the connector resumes at %d, and may skip the records in between", end, passed)
+		}
 	}
-	_, err := compareAgain(ctx, s, topics, chosen, Options{Within: within})
-	return err
+	if resumes := resumesAt(t, partition, stored); isIdle && resumes >= 0 {
+		wasDamaged := at.Ledger.IsDamaged()
+		at = at.With(at.Ledger.Idle(resumes, logStart))
+		if resumes < logStart && !wasDamaged && !at.Finding.Truncated {
+			at.Finding = statetopic.Fault{Missing: logStart - resumes, Detail: Loss{t.SourceOf(partition), resumes, logStart}.String()}
+		}
+	}
+	t.SetPartition(partition, at)
+}
+
+// resumesAt returns the offset of the first record that a stopped connector has yet to copy, or -1 if that is not known.
+func resumesAt(t *service.Topic, partition int32, stored offsetmap.SourceOffset) int64 {
+	if stored.IsNone() {
+		return t.ResumesAt(partition)
+	}
+	return max(service.ValueOf(stored.Next()), t.Needed(partition))
 }
 
 // Count returns the number of source records from an offset up to another. An offset that cannot be read counts as one.

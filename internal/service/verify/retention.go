@@ -29,7 +29,8 @@ type Backlog struct {
 	Log  offsetmap.Range
 }
 
-// Backlogs returns the backlog of each partition whose position is known. It also notes a source that ends before Connect's offset.
+// Backlogs returns the backlog of each partition whose position is known. The
+// connector must not be copying the topics. It also notes in their ledgers what the connector will skip when it resumes.
 func Backlogs(ctx context.Context, s *service.Snapshot, topics []*service.Topic) ([]Backlog, error) {
 	stored, err := s.ReadOffsets(ctx)
 	if err != nil {
@@ -43,12 +44,8 @@ func Backlogs(ctx context.Context, s *service.Snapshot, topics []*service.Topic)
 	for _, t := range topics {
 		for _, partition := range t.SourceTopic.Partitions {
 			tp := t.SourceOf(partition)
-			checkStored(s, t, partition, stored[tp], ranges[tp])
-			at := max(service.ValueOf(stored[tp].Next()), t.Needed(partition))
-			if stored[tp].IsNone() {
-				at = t.ResumesAt(partition)
-			}
-			if at >= 0 && t.Replacement() == "" {
+			noteOffset(t, partition, stored[tp], ranges[tp], true)
+			if at := resumesAt(t, partition, stored[tp]); at >= 0 && t.Replacement() == "" {
 				all = append(all, Backlog{tp, at, ranges[tp]})
 			}
 		}

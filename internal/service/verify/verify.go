@@ -1,16 +1,19 @@
-// Package verify compares the records that a running connector has copied with their originals, and saves its progress.
+// Package verify compares the records that a connector has copied with their originals, and keeps the ledgers of its partitions.
+//
+// Every comparison is a series of passes. A pass checks each ledger's position (position.go), reads both logs from there
+// (pass.go), turns what it has read into events of the ledger (evidence.go), and reports the ledger's verdict (report.go).
 package verify
 
 import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -32,7 +35,7 @@ type Options struct {
 	Quiet time.Duration
 	// Patient makes Within limit only that wait.
 	Patient bool
-	// Round makes a single pass, which reads only the new records, and none of a partition with a known fault. It implies VisibleOnly.
+	// Round makes a single pass, which reads only the new records, and seldom those of a damaged partition. It implies VisibleOnly.
 	Round bool
 	// VisibleOnly does not wait for an open transaction on the source.
 	VisibleOnly bool
@@ -42,18 +45,51 @@ type Options struct {
 	FromStart bool
 	// BeforeAdoption does the same for the topics whose earlier records were never compared.
 	BeforeAdoption bool
-	Pace           *proof.Pace // may be nil
-	Progress       func(proof.Progress)
-
-	// OffsetsOnly reads no records of a partition without a known fault.
+	// OffsetsOnly reads no records of a partition that is not damaged.
 	OffsetsOnly bool
-	// repeats counts how often elections have made the pass start again.
-	repeats int
+
+	// Strict makes the proof of a plan. It excuses no record that has expired, looks for copies of records
+	// from before the start, measures the lag, and needs no connector in service.
+	Strict bool
+	// Only, if not nil, selects the partitions to compare.
+	Only func(offsetmap.TopicPartition) bool
+	// Ends has source offsets at which the comparison ends at the latest.
+	Ends map[offsetmap.TopicPartition]int64
+	// Until and Window are those of [proof.Options]. A number of records is counted from the start of the copy.
+	Until  proof.Until
+	Window int
+
+	Pace     *proof.Pace // may be nil
+	Progress func(proof.Progress)
+	// Marks, if not nil, is given the progress in the form of a checkpoint, during and after each pass.
+	Marks func([]Mark)
+}
+
+// A Mark says that a partition was compared from its start up to a position, without a fault.
+type Mark struct {
+	proof.PartitionMark
+	Topic *service.Topic
 }
 
 func (o Options) rereads(t *service.Topic) bool {
 	return o.FromStart || o.BeforeAdoption && isPartial(t)
 }
+
+// isLimited reports whether the comparison ends after a number of records.
+func (o Options) isLimited() bool {
+	return o.Until.Kind == proof.FirstRecords || o.Until.Kind == proof.TotalRecords
+}
+
+// reachesEnd reports whether the comparison is to cover all that the source has.
+func (o Options) reachesEnd() bool { return !o.Committed && !o.isLimited() && o.Ends == nil }
+
+// partitionsOf returns the partitions of a topic that are compared.
+func (o Options) partitionsOf(t *service.Topic) []int32 {
+	return collect.Without(t.Partitions(), func(partition int32) bool { return o.Only != nil && !o.Only(t.SourceOf(partition)) })
+}
+
+// TooManyRepeated is the outcome of a comparison that has found every record, and more duplicates than the limit.
+const TooManyRepeated = "too-many-repeated"
 
 // A Result is the result of [Run]. Its counts include those of earlier comparisons.
 type Result struct {
@@ -61,8 +97,8 @@ type Result struct {
 	Record statetopic.Record
 	// Idle says that the connector is stopped or deleted on purpose, or that its files turn the comparison off.
 	Idle bool
-	// Expected has the source partitions whose foreign records do not show another producer.
-	Expected map[offsetmap.TopicPartition]bool
+	// Foreign says what explains the foreign records of each source partition.
+	Foreign map[offsetmap.TopicPartition]Explanation
 	// Removed has the last reports of the topics that the connector no longer selects.
 	Removed []proof.PartitionReport
 	// TopicIDs has the ids of the source topics.
@@ -72,8 +108,18 @@ type Result struct {
 	// Uncovered describes the topics that should be copied, and that the report lacks.
 	Uncovered []string
 
-	isDoubled, mayBeDoubled bool // see pass
+	isDoubled, mayBeDoubled, isLagging bool // see pass
 }
+
+// An Explanation says why a target has records that equal no compared source record.
+type Explanation int
+
+// These are the explanations.
+const (
+	Unexplained   Explanation = iota // an unknown producer has written them
+	AllowedWriter                    // a waiver allows other producers
+	EarlierCopies                    // they may be copies of records that the comparison has not read
+)
 
 // Err returns nil unless the target lacks records, or some are not compared yet.
 func (v *Result) Err() error {
@@ -93,27 +139,44 @@ func (v *Result) Err() error {
 	}
 }
 
+const (
+	// QuietPass ends a pass in which nothing arrives, so that Connect's offsets can show whether anything still will.
+	QuietPass = 2 * time.Second
+	// passInterval is the time between two passes.
+	passInterval = time.Second
+	// longestPass limits a pass that should last for as long as it makes progress.
+	longestPass = 24 * time.Hour
+	// doubledPatience is how many passes a comparison waits for new records, which alone can show whether duplicates keep arriving.
+	doubledPatience = 5
+)
+
 // Run compares the records that are new since the last comparison, each topic by itself, and saves how far it has come.
 // A source topic that was deleted is left out. The error says why nothing could be compared. It is
-// [outcome.ErrNotInService] if the files do not govern the connector.
+// [outcome.ErrNotInService] if the files do not govern the connector, unless the comparison is strict.
 func Run(ctx context.Context, c *service.Connector, o Options) (*Result, error) {
-	s, err := c.Read(ctx)
-	if err != nil {
+	reader := *c
+	reader.NeedsNoWorkers = o.Strict
+	s, err := reader.Read(ctx)
+	switch {
+	case err != nil:
 		return nil, err
-	}
-	if !s.IsManaged() {
+	case s.IsManaged():
+		s.SaveQuietly(ctx, s.SaveKnown(ctx))
+	case !o.Strict:
 		return nil, outcome.ErrNotInService
 	}
-	s.SaveQuietly(ctx, s.SaveKnown(ctx))
+	if o.Round {
+		o.Within = min(o.Within<<s.Progress.Behind.Doublings, max(o.Within, o.Longest))
+	}
+	if o.Strict {
+		return Verify(ctx, s, o)
+	}
 	isIdle := !s.IsActive() && s.Phase() != statetopic.Running
 	if isIdle && !s.Exists {
 		return &Result{Idle: true}, nil
 	}
 	o.Committed = o.Committed || isIdle
 	o.OffsetsOnly = c.Unverified && !o.FromStart
-	if o.Round {
-		o.Within = min(o.Within<<s.Progress.Behind.Doublings, max(o.Within, o.Longest))
-	}
 	v, err := Verify(ctx, s, o)
 	if err != nil {
 		return nil, err
@@ -122,96 +185,117 @@ func Run(ctx context.Context, c *service.Connector, o Options) (*Result, error) 
 	return v, nil
 }
 
-// Verify is [Run] for a connector that was read already.
+// Verify is [Run] for a connector that has been read.
 func Verify(ctx context.Context, s *service.Snapshot, o Options) (*Result, error) {
-	v, err := verifyWhile(ctx, s, o, 0)
+	v, err := makePasses(ctx, s, o)
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range s.AllTopics() {
 		for partition := range collect.InOrder(t.Progress.Partitions) {
-			if t.Removed && t.Replacement() == "" {
+			if t.Removed && t.Replacement() == "" && !o.Strict {
 				v.Removed = append(v.Removed, verifiedReport(t, partition))
 			}
 		}
 	}
-	found, _ := s.Uncovered(ctx)
-	for _, p := range found {
-		v.Uncovered = append(v.Uncovered, p.Detail)
+	found, notes := s.Uncovered(ctx)
+	for _, omission := range found {
+		v.Uncovered = append(v.Uncovered, omission.Detail)
 	}
-	if isWhole := v.Outcome == proof.Proven || v.Outcome == proof.NothingToCopy; isWhole && len(v.Uncovered) > 0 {
+	for _, detail := range notes {
+		if o.Strict && !o.Round {
+			s.Log.WarnContext(ctx, "an empty topic will not be copied", "connector", s.Name, "detail", detail)
+		}
+	}
+	isWhole := v.Outcome == proof.Proven || v.Outcome == proof.NothingToCopy
+	if isWhole && (len(v.Uncovered) > 0 || v.isLagging) {
 		v.Outcome = proof.NotProven
 	}
-	if limit := s.Record.MaxDuplicates; limit != nil && v.Total.Repeated > limit.Count && v.Count(proof.PartitionProven)+v.Count(proof.PartitionNothingToCopy) == len(v.Partitions) {
+	if limit := s.Record.MaxDuplicates; limit != nil && v.Total.Repeated > limit.Count && isWhole {
 		v.Outcome = TooManyRepeated
 	}
 	return v, nil
 }
 
-// verifyWhile makes passes until every record has arrived, and it is known whether duplicates keep arriving.
-// patience is how many passes may still show that.
-func verifyWhile(ctx context.Context, s *service.Snapshot, o Options, patience int) (*Result, error) {
+// topicsOf returns the topics to compare. The proof of a plan also has those that were removed since.
+func topicsOf(s *service.Snapshot, o Options) []*service.Topic {
+	all := s.Topics(s.Effective())
+	if o.Strict {
+		all = s.AllTopics()
+	}
+	return slices.DeleteFunc(all, func(t *service.Topic) bool { return o.Only != nil && len(o.partitionsOf(t)) == 0 })
+}
+
+func countPartitions(topics []*service.Topic, o Options) (n int) {
+	for _, t := range topics {
+		n += len(o.partitionsOf(t))
+	}
+	return n
+}
+
+// makePasses compares until every record has arrived, and it is known whether duplicates keep arriving.
+func makePasses(ctx context.Context, s *service.Snapshot, o Options) (*Result, error) {
 	deadline := time.Now().Add(o.Within)
 	g := awaitTransactions(ctx, s, o)
-	for copied, arrived := int64(-1), time.Now(); ; {
-		topics := s.Topics(s.Effective())
-		within := max(time.Until(deadline), service.QuietPass)
+	patience := 0 // how many passes may still show that duplicates keep arriving
+	copied, arrived := int64(-1), time.Now()
+	for {
+		within := max(time.Until(deadline), QuietPass)
 		if o.Patient {
-			within = service.LongestPass
+			within = longestPass
 		}
-		v, err := Compare(ctx, s, topics, g, o, within)
+		began := time.Now()
+		v, topics, err := g.compare(ctx, s, topicsOf(s, o), o, within)
 		if err != nil {
 			return nil, err
 		}
 		o.FromStart, o.BeforeAdoption = false, false
 		waits := v.Count(proof.PartitionPending)+v.Count(proof.PartitionHidden) > 0
-		if patience--; v.mayBeDoubled {
-			patience = service.DoubledPatience
+		patience--
+		if v.mayBeDoubled {
+			patience = doubledPatience
 		}
-		hasFault := slices.ContainsFunc(v.Partitions, IsFault)
 		isUnsure := len(g.writers) == 0 && (v.isDoubled || patience > 0)
 		if v.Total.Copied > copied {
-			copied, arrived = v.Total.Copied, time.Now()
+			arrived = time.Now()
+			if copied < 0 && waits && v.Total.Copied == 0 {
+				arrived = began
+			}
+			copied = v.Total.Copied
 		}
 		isQuiet := o.Quiet > 0 && time.Since(arrived) >= o.Quiet
-		isOver := o.Round || o.OffsetsOnly || isQuiet || time.Until(deadline) < service.PassInterval || s.IsIdle() || g.rereading || hasFault
-		isLast := isOver || !waits && !isUnsure
-		hasGivenUp := isLast && !o.Round
-		switch {
-		case o.Committed:
-		case o.OffsetsOnly: // the last proof must not count again when the comparison is turned on
-			s.Progress.Doubt = string(proof.NotProven)
-		case !waits, hasGivenUp:
-			s.Progress.Doubt = doubtOf(v.Report)
+		nothingCopies := s.IsIdle() && !s.AreWorkersUnknown()
+		isOver := o.Round || o.OffsetsOnly || isQuiet || time.Until(deadline) < passInterval || g.rereading || slices.ContainsFunc(v.Partitions, IsFault)
+		isLast := isOver || nothingCopies || !waits && !isUnsure
+		if isLast && !o.Round && o.reachesEnd() {
+			g.demand(topics, o)
 		}
-		if isLast {
+		if isLast && o.Only == nil {
 			lag.NoteBacklogs(ctx, s, pendingTopics(topics, v.Report))
 		}
 		s.SaveProgress(ctx, topics)
-		if isLast {
+		if o.Marks != nil {
+			o.Marks(marksOf(topics, o))
+		}
+		if isLast && (isOver || !o.Strict) {
 			return v, nil
 		}
-		if err := s.Sleep(ctx, service.PassInterval); err != nil {
+		if !isLast {
+			if err := ctxtime.Sleep(ctx, passInterval); err != nil {
+				return nil, err
+			}
+		}
+		// The connector may have been stopped, or may have created a target partition. The source may have a new one.
+		if err := s.Refresh(ctx); err != nil {
 			return nil, err
 		}
-		if !waits {
-			g = NewGoal(s.Now())
+		if isLast && countPartitions(topicsOf(s, o), o) <= countPartitions(topics, o) {
+			return v, nil
 		}
-		// The connector may have been stopped, or may have created a target partition.
-		again, err := s.Read(ctx)
-		if err != nil {
-			return nil, err
+		if !waits && !isLast {
+			g = g.next(s.Now())
 		}
-		s.TargetCluster, s.Exists, s.Status = again.TargetCluster, again.Exists, again.Status
 	}
-}
-
-// doubtOf returns the outcome of a comparison that has neither found every record nor a fault. Otherwise it returns "".
-func doubtOf(r proof.Report) string {
-	if r.Outcome == proof.NotProven || r.Outcome == proof.NoProgress {
-		return string(r.Outcome)
-	}
-	return ""
 }
 
 func pendingTopics(topics []*service.Topic, r proof.Report) []*service.Topic {
@@ -222,90 +306,86 @@ func pendingTopics(topics []*service.Topic, r proof.Report) []*service.Topic {
 	return collect.Without(topics, func(t *service.Topic) bool { return !pending[t.Name] })
 }
 
-// A Goal is what the passes of one comparison share.
-type Goal struct {
+// A goal is what the passes of one comparison share.
+type goal struct {
 	// at is a time before the source's end offsets were read.
 	at time.Time
 	// ends has the source offset up to which each partition is compared. A pass adds those that it lacks.
 	ends map[offsetmap.TopicPartition]int64
+	// trusted counts the records of each partition that earlier comparisons have found.
+	trusted map[offsetmap.TopicPartition]int64
 	// hidden is nil unless the comparison has waited for open transactions. It has the offsets that stayed hidden.
 	hidden map[offsetmap.TopicPartition]proof.OffsetRun
+	// overdue has the partitions in which a transaction has been waited for in vain.
+	overdue map[offsetmap.TopicPartition]bool
 	// writers has the signs of another producer, by topic.
 	writers map[string]string
+	// duplicates has the examples that the passes have found.
+	duplicates map[offsetmap.TopicPartition][]proof.Example
 	// rereading says that the earlier records were to be compared again, and that this has not finished.
 	rereading bool
 }
 
-// NewGoal returns the goal of a comparison that begins now.
-func NewGoal(now time.Time) *Goal {
-	return &Goal{at: now, ends: map[offsetmap.TopicPartition]int64{}, writers: map[string]string{}}
+func newGoal(now time.Time) *goal {
+	return &goal{
+		at: now, ends: map[offsetmap.TopicPartition]int64{}, trusted: map[offsetmap.TopicPartition]int64{},
+		overdue: map[offsetmap.TopicPartition]bool{}, writers: map[string]string{}, duplicates: map[offsetmap.TopicPartition][]proof.Example{},
+	}
+}
+
+// next returns the goal of further passes, up to later end offsets.
+func (g *goal) next(now time.Time) *goal {
+	later := newGoal(now)
+	later.trusted, later.duplicates = g.trusted, g.duplicates
+	return later
+}
+
+// demand makes the ledgers require all that the comparison was to cover, whether it has found it or not.
+func (g *goal) demand(topics []*service.Topic, o Options) {
+	for _, t := range topics {
+		for _, partition := range o.partitionsOf(t) {
+			at, tp := t.Partition(partition), t.SourceOf(partition)
+			end, isMeasured := g.ends[tp]
+			if g.overdue[tp] {
+				end = at.Hidden.End
+			}
+			if isMeasured && at.Ledger.IsOpen() && !t.Removed {
+				t.SetPartition(partition, at.With(at.Ledger.Demanded(end)))
+			}
+		}
+	}
 }
 
 // awaitTransactions returns the goal of a comparison, after it has given the open transactions half of its time to end.
-func awaitTransactions(ctx context.Context, s *service.Snapshot, o Options) *Goal {
-	g := NewGoal(s.Now())
-	if o.Round || o.VisibleOnly || o.Committed || service.IsolationOf(s.Effective()) != offsetmap.ReadCommitted {
+// A comparison of only the visible records waits only in the partitions that have no visible record to compare.
+func awaitTransactions(ctx context.Context, s *service.Snapshot, o Options) *goal {
+	g := newGoal(s.Now())
+	isEverywhere := !o.VisibleOnly && o.reachesEnd()
+	if o.Round || !isEverywhere && !o.Strict || service.IsolationOf(s.Effective()) != offsetmap.ReadCommitted {
 		return g
 	}
-	logs, err := kafkaread.Ranges(ctx, s.Source.Admin, service.SourceNames(s.Topics(s.Effective()))...)
+	topics := topicsOf(s, o)
+	logs, err := kafkaread.Ranges(ctx, s.Source.Admin, service.SourceNames(topics)...)
 	if err != nil { // the pass reports it
 		return g
 	}
-	g.hidden = map[offsetmap.TopicPartition]proof.OffsetRun{}
-	for tp, log := range logs {
-		if run := proof.HiddenIn(log, offsetmap.ReadCommitted); run.From < run.To {
-			g.hidden[tp] = run
+	awaited := map[offsetmap.TopicPartition]proof.OffsetRun{}
+	for _, t := range topics {
+		for _, partition := range o.partitionsOf(t) {
+			began, _ := t.Began(partition)
+			run := proof.HiddenIn(logs[t.SourceOf(partition)], offsetmap.ReadCommitted)
+			if run.From < run.To && (isEverywhere || run.From <= began.Source) {
+				awaited[t.SourceOf(partition)] = run
+			}
 		}
 	}
-	if len(g.hidden) > 0 {
+	if len(awaited) > 0 {
 		wait := min(o.Within/2, cmp.Or(max(o.Quiet, 0), o.Within))
-		s.LogWait(ctx, "the end of an open transaction in "+english.List(collect.KeysInOrder(g.hidden), 5), wait)
-		proof.AwaitStable(ctx, s.Source.Admin, g.hidden, wait)
+		s.LogWait(ctx, "the end of an open transaction in "+english.List(collect.KeysInOrder(awaited), 5), wait)
+		proof.AwaitStable(ctx, s.Source.Admin, awaited, wait)
+	}
+	if isEverywhere {
+		g.hidden = awaited
 	}
 	return g
 }
-
-// Follow calls round at intervals, until it returns an error, or until the next round would begin after length has passed.
-// A length of zero has no end. Before and after each round, it writes back what the stores' topics have lost.
-// A value from wake, which may be nil, begins the next round at once.
-func Follow(ctx context.Context, every, length time.Duration, wake <-chan struct{}, log *slog.Logger, stores func() []*statetopic.Store, round func() error) error {
-	for began := time.Now(); ; {
-		due := time.Now().Add(every)
-		for _, store := range stores() {
-			brief, cancel := context.WithTimeout(ctx, time.Second)
-			_ = store.Refresh(brief) // the round reports a target that does not answer
-			cancel()
-		}
-		writeBack(ctx, log, stores())
-		if err := round(); err != nil {
-			return err
-		}
-		writeBack(ctx, log, stores())
-		if length > 0 && due.Sub(began) >= length {
-			return ctx.Err()
-		}
-		select {
-		case <-time.After(time.Until(due)):
-		case <-wake:
-		case <-ctx.Done():
-		}
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-	}
-}
-
-func writeBack(ctx context.Context, log *slog.Logger, stores []*statetopic.Store) {
-	for _, store := range stores {
-		switch restored, err := store.Restore(ctx); {
-		case err != nil && ctx.Err() == nil:
-			log.WarnContext(ctx, "the state topic has lost its records, and they could not be written back", "error", err)
-		case restored > 0:
-			log.WarnContext(ctx, "the state topic had lost records, so they were written back: find out who has deleted it, or check that it has cleanup.policy=compact",
-				"topic", store.Topic())
-		}
-	}
-}
-
-// TooManyRepeated is the outcome of a comparison that has found every record, and more duplicates than are allowed.
-const TooManyRepeated = "too-many-repeated"

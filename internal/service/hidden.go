@@ -1,0 +1,89 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"maps"
+
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+)
+
+// A list of all topics lacks both the deleted ones and those that this login may not describe. This file tells them apart.
+
+// findHidden asks by name for the topics that were copied and are not listed, and for their targets.
+func (s *Snapshot) findHidden(ctx context.Context) {
+	isListed := func(c kafkaread.Cluster, name string) bool { return c.Topics[name].Name != "" }
+	var sources, targets []string
+	for name := range s.Progress.Topics {
+		if !isListed(s.SourceCluster, name) {
+			sources = append(sources, name)
+		}
+	}
+	for name := range s.Record.Topics {
+		if !isListed(s.SourceCluster, name) {
+			sources = append(sources, name)
+		}
+	}
+	s.hidden = askFor(ctx, s.Source.Admin, &s.SourceCluster, sources)
+	topics := s.AllTopics()
+	for _, t := range topics {
+		if t.TargetID != NoID && !t.IsDeleted() && !isListed(s.TargetCluster, t.Target) {
+			targets = append(targets, t.Target)
+		}
+	}
+	hiddenTargets := askFor(ctx, s.Target.Admin, &s.TargetCluster, targets)
+	for _, t := range topics {
+		s.hidden[t.Name] = s.hidden[t.Name] || hiddenTargets[t.Target]
+	}
+}
+
+// askFor returns those of some topics that the brokers neither describe nor call unknown. It adds the described ones to a list.
+func askFor(ctx context.Context, admin kafkaread.Admin, listed *kafkaread.Cluster, names []string) map[string]bool {
+	hidden := map[string]bool{}
+	if len(names) == 0 {
+		return hidden
+	}
+	answer, _ := kafkaread.Topics(ctx, admin, collect.SortedUnique(names)...) // without an answer, no deletion is certain
+	for _, name := range names {
+		switch t, isAnswered := answer.Topics[name]; {
+		case isAnswered && t.Err == nil:
+			listed.Topics, listed.LeaderEpochs = maps.Clone(listed.Topics), maps.Clone(listed.LeaderEpochs) // other connectors share them
+			listed.Topics[name], listed.LeaderEpochs[name] = t, answer.LeaderEpochs[name]
+		case !t.Missing():
+			hidden[name] = true
+		}
+	}
+	return hidden
+}
+
+// AddHidden adds the hidden topics that only Connect's offsets name to the progress, and returns them.
+func (s *Snapshot) AddHidden(ctx context.Context, stored Offsets) (added []*Topic) {
+	config := s.Effective()
+	sel := s.SelectionOf(config)
+	var names []string
+	for tp := range stored {
+		_, isListed := s.SourceCluster.Topics[tp.Topic]
+		_, isRecorded := s.Record.Topics[tp.Topic]
+		_, isCompared := s.Progress.Topics[tp.Topic]
+		if !isListed && !isRecorded && !isCompared && sel.mayCopy(tp.Topic) {
+			names = append(names, tp.Topic)
+		}
+	}
+	for _, name := range collect.SortedKeys(askFor(ctx, s.Source.Admin, &s.SourceCluster, names)) {
+		s.hidden[name] = true
+		s.Progress.Topics[name] = statetopic.TopicProgress{Epoch: s.Record.Origin}
+		added = append(added, s.Topic(name, config))
+	}
+	return added
+}
+
+// DescribeHidden says why a hidden topic cannot be verified.
+func (t *Topic) DescribeHidden() string {
+	name := "source topic " + t.Name
+	if t.SourceTopic.Name != "" {
+		name = "target topic " + t.Target
+	}
+	return fmt.Sprintf("%s cannot be seen, and the brokers do not confirm that it was deleted: this login needs Describe and Read on it", name)
+}

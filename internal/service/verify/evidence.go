@@ -1,0 +1,328 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+)
+
+// This file turns the reports of package proof into events of the ledgers, and moves their cursors.
+
+const (
+	// baseAge is how far back a comparison can recognize a duplicate, at least.
+	baseAge = time.Hour
+	// doubledPasses is how many consecutive comparisons must find new copies and new duplicates to show a second
+	// writer. A task that replays records after a crash copies nothing new meanwhile, so it affects at most two.
+	doubledPasses = 3
+	// retryAfter is how long the rounds leave out a damaged partition, because each one would read the same records again.
+	retryAfter = 5 * time.Minute
+)
+
+// HasLatestValues reports whether only the latest value of each key was compared.
+func HasLatestValues(r proof.PartitionReport) bool {
+	return slices.ContainsFunc(r.Limits, func(l proof.Limit) bool { return l.Kind == proof.LimitLatestValues })
+}
+
+// IsFault reports whether a report shows that the target is not a correct copy.
+func IsFault(r proof.PartitionReport) bool {
+	return r.Outcome == proof.PartitionFailed || r.Outcome == proof.PartitionWithoutRecords
+}
+
+// IsComplete reports whether the target has every record up to the report's end.
+func IsComplete(r proof.PartitionReport) bool {
+	return r.Outcome == proof.PartitionProven || r.Outcome == proof.PartitionNothingToCopy
+}
+
+// isSettled reports whether another comparison up to the report's end would find no more.
+func isSettled(r proof.PartitionReport) bool {
+	return IsComplete(r) || r.Outcome == proof.PartitionWaiting || r.Outcome == proof.PartitionUnprovable
+}
+
+// note updates the progress of a partition that was compared from its cursor. The mark may be nil.
+func (p *pass) note(ctx context.Context, r proof.PartitionReport, mark *proof.Mark) {
+	t, partition := p.byName[r.Source.Topic], r.Source.Partition
+	switch {
+	case r.Recreated:
+		p.diverge(ctx, t, partition, r.Divergence)
+		return
+	case r.Outcome == proof.PartitionUnread:
+		return
+	case p.o.isLimited():
+		p.noteWhole(ctx, t, r)
+		return
+	}
+	before := t.Partition(partition)
+	start := before.Ledger.Position()
+	if HasLatestValues(r) {
+		start.Source = max(before.Base.Source, min(start.Source, service.ValueOf(p.source[r.Source].Start)))
+		start.Target = before.Base.Target
+	}
+	c, counted := p.evidenceOf(ctx, before, start, r, mark)
+	after := p.noteEvidence(t, partition, c)
+	if c.Reached != nil && after.Ledger.Position() == *c.Reached {
+		after.Cursor = p.advance(before.Cursor, c, counted, r)
+	}
+	after.Settled = nil
+	if after.From == before.From && !IsFault(r) {
+		after.Cursor = countLater(after.Cursor, r, mark, counted)
+	}
+	excusesExpired := r.Outcome == proof.PartitionUnprovable && r.SourceExpired > 0 && after.Source == service.ValueOf(r.End)
+	if (IsComplete(r) || excusesExpired) && !after.Ledger.IsDamaged() {
+		after.Settled = &statetopic.Settled{Target: service.ValueOf(r.TargetRead), LatestValues: HasLatestValues(r), Untimed: r.Untimed}
+	}
+	if sign := p.judgeWriters(t, r, before, &after); sign != "" {
+		p.goal.writers[t.Name] = sign
+	}
+	t.Progress.OtherWriter = p.goal.writers[t.Name]
+	if mayHaveLostTombstone := r.Outcome == proof.PartitionUnprovable && HasLatestValues(r); mayHaveLostTombstone && r.SourceExpired == 0 {
+		after.Ledger = after.Ledger.Orphaned()
+	}
+	if after.Ledger.IsDamaged() && after.Position == before.Position && (IsFault(r) || r.SourceExpired > 0) {
+		after.Finding.RetryAt = p.Now().Add(retryAfter)
+	}
+	t.SetPartition(partition, after)
+	p.describeFault(t, r, c)
+}
+
+// noteEvidence gives a comparison to a partition's ledger, and returns its progress.
+func (p *pass) noteEvidence(t *service.Topic, partition int32, c ledger.Comparison) statetopic.PartitionProgress {
+	before := t.Partition(partition)
+	after := before.With(before.Ledger.Compared(c))
+	if after.Ledger.IsDamaged() && !before.Ledger.IsDamaged() {
+		lost := after.Ledger.Count(ledger.Missing, c.Start.Source, c.Expired)
+		after.Finding = statetopic.Fault{At: p.Now(), Missing: lost, Truncated: before.Finding.Truncated}
+		after.Finding.Detail = fmt.Sprintf("the target has no copies of %s, which the source has deleted", english.Count(lost, "offset"))
+		if before.Finding.Truncated {
+			after.Finding.Detail = before.Finding.Detail
+		}
+	}
+	if isSound := after.Ledger.Settled() >= after.Ledger.Seen() && !after.Ledger.IsDamaged(); isSound {
+		after.Finding = statetopic.Fault{}
+	}
+	t.SetPartition(partition, after)
+	return after
+}
+
+// describeFault words the faults that a report has given to a ledger. A truncation stays their cause.
+func (p *pass) describeFault(t *service.Topic, r proof.PartitionReport, c ledger.Comparison) {
+	at := t.Partition(r.Source.Partition)
+	if len(c.Missing) == 0 || !at.Ledger.IsDamaged() {
+		return
+	}
+	f := &at.Finding
+	f.At = p.Now()
+	expired := at.Ledger.Count(ledger.Missing, at.Ledger.Owed(), c.Expired)
+	f.Missing, f.Altered, f.OutOfOrder = r.Counts.Missing+expired, r.Counts.Altered, r.Counts.OutOfOrder
+	if r.Outcome == proof.PartitionWithoutRecords {
+		f.Missing = max(1, c.Missing[0].Count) + expired
+	}
+	if !f.Truncated {
+		f.Detail = r.Reason
+	}
+	t.SetPartition(r.Source.Partition, at)
+}
+
+// evidenceOf returns what a report and its mark, which may be nil, show about the records from a position on.
+// If the comparison has reached another position, the counts are those of the records before it.
+func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, start ledger.Position, r proof.PartitionReport, mark *proof.Mark) (ledger.Comparison, proof.Mark) {
+	c := ledger.Comparison{Start: start}
+	counts := r.Counts
+	counted := proof.Mark{Source: service.ValueOf(r.End), Target: service.ValueOf(r.TargetRead), Copied: counts.Copied, Repeated: counts.Repeated, Older: counts.Older, Foreign: counts.Foreign}
+	if mark != nil && mark.Source == counted.Source {
+		counted.Timestamp = mark.Timestamp
+	}
+	isClassified := counts.Pending+counts.Undecided == 0 && service.ValueOf(r.SourceRead) >= counted.Source
+	endsTogether := isClassified && counts.Later == 0 && (!HasLatestValues(r) || IsFault(r))
+	targetIsWhole := service.ValueOf(p.target[r.Target].Start) <= start.Target && !HasLatestValues(r)
+	hasMark := mark != nil && !mark.HasFaults() && mark.Source > at.Source
+	switch {
+	case counts.Early > 0 && counts.Early == counts.Faults(): // nothing is lost, but the records before are not classified
+		return c, counted
+	case p.o.Strict && r.Outcome == proof.PartitionUnprovable && r.SourceExpired == 0 && targetIsWhole:
+		return c, counted
+	case IsFault(r), isSettled(r) && counts.Unprovable > 0 && targetIsWhole: // only a repair removes a doubt that retention does not explain
+		c.To, c.Missing = p.faultsOf(r, start.Source, isClassified)
+		c.Unprovable = counts.Unprovable
+	case isSettled(r):
+		c.To, c.Unprovable = counted.Source, counts.Unprovable
+	case hasMark && (mark.Unprovable == 0 || !targetIsWhole) && (mark.Expired == 0 || !HasLatestValues(r)):
+		c.To, c.Unprovable = mark.Source, mark.Unprovable
+		counts.Foreign, counts.Older = mark.Foreign, mark.Older
+		endsTogether = false
+	default:
+		hasMark, endsTogether = false, false
+	}
+	if isInOrder := !HasLatestValues(r) && counts.Faults()+counts.Unprovable == 0 && r.SourceExpired == 0; isInOrder && proof.WaitsForRecords(r) {
+		c.To = max(c.To, service.ValueOf(r.Waits))
+	}
+	if r.SourceExpired > 0 && c.To > 0 {
+		c.Expired = min(p.logStartAfter(ctx, r, start.Source), service.ValueOf(r.End))
+		if targetIsWhole && counts.Undecided == 0 {
+			c.Lacking = lacking(at, min(r.SourceExpired, at.Ledger.Unknown(start.Source, c.Expired)), counts)
+		}
+	}
+	if !endsTogether {
+		if !hasMark {
+			return c, counted
+		}
+		counted = *mark
+	}
+	if !r.MustRepeat {
+		c.Reached = &ledger.Position{Source: counted.Source, Target: counted.Target, Epochs: statetopic.LeaderEpochs(r.Epochs).ForLedger()}
+	}
+	return c, counted
+}
+
+// logStartAfter returns the offset below which a comparison has missed source records. Retention may have overtaken it.
+func (p *pass) logStartAfter(ctx context.Context, r proof.PartitionReport, start int64) int64 {
+	logStart := service.ValueOf(p.source[r.Source].Start)
+	if r.SourceExpired <= logStart-start {
+		return logStart
+	}
+	now, _ := kafkaread.Ranges(ctx, p.Source.Admin, r.Source.Topic)
+	if now[r.Source].Start.IsNone() {
+		return service.ValueOf(r.SourceRead)
+	}
+	return service.ValueOf(now[r.Source].Start)
+}
+
+// lacking returns how many of some expired offsets certainly have no copy. The target has too few other records in their place then.
+func lacking(at statetopic.PartitionProgress, expired int64, counts proof.Counts) int64 {
+	inTheirPlace := counts.Foreign + counts.Older - at.Foreign
+	if offsetsAreRecords := at.Copied > 0 && !at.SourceGaps; inTheirPlace > 0 && !offsetsAreRecords {
+		return 0
+	}
+	return max(0, expired-inTheirPlace)
+}
+
+// faultsOf returns the ranges in which a report has faults, and the offset up to which it has found every other record.
+func (p *pass) faultsOf(r proof.PartitionReport, start int64, isClassified bool) (matchedTo int64, faults []ledger.Range) {
+	end, waits := service.ValueOf(r.End), service.ValueOf(r.Waits)
+	switch {
+	case isClassified:
+		matchedTo = end
+	case !HasLatestValues(r) && r.Counts.Undecided == 0:
+		matchedTo = max(0, waits)
+	}
+	if r.Outcome == proof.PartitionWithoutRecords {
+		passed := ledger.Between(waits, min(end, service.ValueOf(p.stored[r.Source].Next())))
+		passed.Count = min(passed.Count, max(1, r.Counts.Pending+r.Unread))
+		return matchedTo, []ledger.Range{passed}
+	}
+	var listed int64
+	for _, run := range r.Missing {
+		faults = append(faults, ledger.Between(run.From, run.To))
+		listed += run.To - run.From
+	}
+	for _, e := range r.Examples {
+		isWrong := e.Fault == proof.Altered || e.Fault == proof.OutOfOrder || e.Fault == proof.Unprovable && !IsFault(r)
+		if offset := service.ValueOf(e.Source); isWrong && offset >= 0 && !HasLatestValues(r) {
+			faults = append(faults, ledger.Between(offset, offset+1))
+			listed++
+		}
+	}
+	slices.SortFunc(faults, func(a, b ledger.Range) int { return cmp.Compare(a.From, b.From) })
+	total := r.Counts.Missing + r.Counts.Altered + r.Counts.OutOfOrder
+	if !IsFault(r) {
+		total = r.Counts.Unprovable
+	}
+	if listed >= total {
+		return matchedTo, faults
+	}
+	all := ledger.Between(start, max(matchedTo, min(end, service.ValueOf(r.SourceRead))))
+	if len(faults) > 0 && !HasLatestValues(r) { // the examples of each kind are the first ones
+		all = ledger.Between(faults[0].From, all.To)
+	}
+	all.Count = min(all.Count, total)
+	return matchedTo, []ledger.Range{all}
+}
+
+// advance moves a cursor to the position that a comparison has reached.
+func (p *pass) advance(at statetopic.Cursor, c ledger.Comparison, counted proof.Mark, r proof.PartitionReport) statetopic.Cursor {
+	before := at
+	at.Position = statetopic.Position{Source: counted.Source, Target: counted.Target}
+	at.Copied, at.Repeated, at.Foreign = counted.Copied, counted.Repeated+counted.Older, counted.Foreign
+	at.Excused += counted.Older
+	at.LaterRepeated, at.LaterExcused, at.LaterForeign = 0, 0, 0
+	at.Timestamp = counted.Timestamp
+	read := at.Copied + at.Repeated + at.Foreign - before.Copied - before.Repeated - before.Foreign
+	expired := max(0, c.Expired-before.Source)
+	at.SourceGaps = at.SourceGaps || at.Source-before.Source > at.Copied-before.Copied+expired
+	at.TargetGaps = at.TargetGaps || at.Target-before.Target > read || HasLatestValues(r)
+	if now := p.Now(); now.Sub(at.NextBaseAt) > baseAge {
+		at.Base, at.NextBase, at.NextBaseAt = at.NextBase, at.Position, now
+	}
+	return at
+}
+
+// countLater notes what a report has found after the cursor. The mark may be nil.
+func countLater(at statetopic.Cursor, r proof.PartitionReport, mark *proof.Mark, counted proof.Mark) statetopic.Cursor {
+	if at.FirstCopy == nil && r.Counts.Copied > 0 {
+		at.FirstCopy = new(max(at.From.Source, service.ValueOf(r.First.Source)))
+	}
+	if mark != nil {
+		at.Untimed = mark.Untimed
+		at.Window = max(at.Window, min(at.Source, mark.Window), at.Source-service.Window)
+	}
+	older := r.Counts.Older
+	if at.Source == counted.Source && at.Target == counted.Target {
+		older -= counted.Older
+	}
+	at.LaterRepeated = max(0, r.Counts.Repeated+r.Counts.Older-at.Repeated)
+	at.LaterExcused = max(0, older)
+	at.LaterForeign = max(0, r.Counts.Foreign-at.Foreign)
+	at.TargetGaps = at.TargetGaps || HasLatestValues(r)
+	return at
+}
+
+// judgeWriters classifies the new records of a partition that are no first copies. It describes the sign of another writer, or returns "".
+func (p *pass) judgeWriters(t *service.Topic, r proof.PartitionReport, before statetopic.PartitionProgress, after *statetopic.PartitionProgress) string {
+	foreign := max(0, after.Foreign+after.LaterForeign-before.Foreign-before.LaterForeign)
+	repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
+	copied := max(after.Copied-before.Copied, after.Ledger.Settled()-before.Ledger.Settled()) // the position does not move while duplicates keep arriving
+	_, hasStart := t.Start[r.Source.Partition]
+	followsEarlierCopies := !hasStart && before.Copied == 0
+	if before.IsRecounting || followsEarlierCopies && t.Adopted {
+		after.Excused, after.LaterExcused = after.Repeated, after.LaterRepeated
+	}
+	if before.ExpectsOrphans && foreign > 0 && !p.WaivesWriters(t) {
+		after.Ledger = after.Ledger.Orphaned()
+		if !r.Compacted && r.SourceExpired == 0 && !before.IsRecounting {
+			after.Orphans += foreign
+		}
+	}
+	if isSettled(r) && after.From == before.From {
+		after.IsRecounting, after.ExpectsOrphans = false, false
+	}
+	lacksOriginals := r.Compacted || r.SourceExpired > 0 || before.ExpectsOrphans
+	isDamaged := before.Ledger.IsDamaged() || after.Ledger.IsDamaged()
+	if t.Shared || t.IsMerged || lacksOriginals || followsEarlierCopies || before.IsRecounting || isDamaged {
+		after.Explained += foreign
+		after.Doubled = 0
+		return ""
+	}
+	switch {
+	case foreign > 0:
+		return service.DescribeWriter(max(foreign, after.Foreign+after.LaterForeign-after.Explained), r.Target)
+	case copied <= 0: // a quiet partition shows nothing
+	case repeated <= 0:
+		after.Doubled = 0
+	default:
+		after.Doubled++
+		if after.Doubled >= doubledPasses {
+			return fmt.Sprintf("new records keep arriving twice in %s", r.Target)
+		}
+		p.isDoubled = true
+		p.mayBeDoubled = p.mayBeDoubled || 4*repeated >= copied
+	}
+	return ""
+}

@@ -1,0 +1,254 @@
+package verify
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file words the verdicts of the ledgers as reports. A report is complete only if its ledger is proven.
+
+// conclude returns the result of the pass. again has the reports of the earlier records, if those were compared again.
+func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.TopicPartition]proof.PartitionReport) *Result {
+	v := &Result{
+		Record: p.Record, Foreign: map[offsetmap.TopicPartition]Explanation{}, TopicIDs: map[string]offsetmap.TopicID{},
+		isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isLagging: p.isLagging,
+	}
+	for i, r := range reports {
+		t, partition := p.byName[r.Source.Topic], r.Source.Partition
+		v.TopicIDs[t.Name] = t.SourceTopic.ID
+		if t.Replacement() != "" {
+			continue
+		}
+		if whole, found := again[r.Source]; found {
+			whole.MustRepeat = whole.MustRepeat || r.MustRepeat
+			r = whole
+		}
+		reports[i] = p.withVerdict(t, r)
+		p.goal.keepExamples(&reports[i])
+		if _, found := again[r.Source]; found && !IsComplete(reports[i]) {
+			p.goal.rereading = true
+		}
+		v.Uncompared += t.Uncompared(partition)
+		v.Foreign[r.Source] = p.explanationOf(t, r)
+	}
+	slices.SortFunc(reports, func(a, b proof.PartitionReport) int { return a.Source.Compare(b.Source) })
+	if p.o.reachesEnd() {
+		p.noteComplete(reports)
+	}
+	v.Report = proof.Conclude(reports)
+	return v
+}
+
+// keepExamples gives a complete report the examples of an earlier pass, if it has none of its own.
+func (g *goal) keepExamples(r *proof.PartitionReport) {
+	switch {
+	case !IsComplete(*r):
+	case len(r.Examples) > 0:
+		g.duplicates[r.Source] = r.Examples
+	default:
+		r.Examples = g.duplicates[r.Source]
+	}
+}
+
+// startMayMove reports whether a repair or a new copy is under way. It may have moved the start back during this pass.
+func (p *pass) startMayMove() bool {
+	pending := p.Record.Pending
+	return pending != nil && (pending.Creates || pending.Repairs) && p.IsUpdating()
+}
+
+func (p *pass) explanationOf(t *service.Topic, r proof.PartitionReport) Explanation {
+	switch {
+	case p.WaivesWriters(t):
+		return AllowedWriter
+	case p.o.isLimited() && len(t.Start) > 0 && !r.Compacted && r.SourceExpired == 0:
+		return Unexplained
+	case r.Compacted, p.startMayMove(), p.ForeignIn(t, r.Source.Partition) == 0:
+		return EarlierCopies
+	default:
+		return Unexplained
+	}
+}
+
+// withVerdict gives a report the outcome that follows from its partition's ledger.
+func (p *pass) withVerdict(t *service.Topic, r proof.PartitionReport) proof.PartitionReport {
+	partition := r.Source.Partition
+	at := t.Partition(partition)
+	verdict := at.Ledger.VerdictUpTo(max(0, service.ValueOf(r.End)), p.logsOf(t, partition))
+	if at.Ledger.IsDamaged() && !p.o.isLimited() {
+		verdict = ledger.Damaged
+	}
+	hasEarlyCopies := r.Counts.Early > 0
+	switch {
+	case verdict == ledger.Damaged && IsFault(r) && r.SourceExpired == 0 && !at.Finding.Truncated:
+	case verdict == ledger.Damaged:
+		r = lastReport(t, partition)
+	case hasEarlyCopies, !isSettled(r) && !IsFault(r):
+	case p.o.Strict && r.Outcome == proof.PartitionUnprovable && verdict != ledger.Proven:
+	case verdict != ledger.Proven && r.Outcome == proof.PartitionNothingToCopy && !at.Ledger.IsOpen():
+	case verdict != ledger.Proven, r.MustRepeat:
+		r.Outcome, r.Reason = proof.PartitionPending, pendingReasons[verdict]
+	default:
+		r = p.provenReport(t, r)
+	}
+	if p.o.isLimited() {
+		return r
+	}
+	r.Counts.Repeated = at.Duplicates()
+	if r.Outcome != proof.PartitionUnprovable {
+		r.Counts.Older = 0
+	}
+	if first := cmp.Or(t.Repaired[partition].FirstCopy, at.FirstCopy); first != nil && !hasEarlyCopies {
+		r.First.Source = service.Next(*first)
+	}
+	return r
+}
+
+const newLeader = "the source or target partition got a new leader, so the next comparison checks it again"
+
+var pendingReasons = map[ledger.Verdict]string{
+	ledger.NotCompared: "the new records have not been compared yet",
+	ledger.NotSeen:     "the end offsets could not be read",
+	ledger.NotChecked:  newLeader,
+	ledger.InDoubt:     "the source was truncated, and its new records are not on the target yet",
+	ledger.TableOwed:   "the latest values have not been compared since the partition was damaged",
+	ledger.Proven:      newLeader, // during the comparison
+}
+
+// provenReport is for a partition whose ledger is proven up to the report's end. It names what the verdict leaves out.
+func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.PartitionReport {
+	partition := r.Source.Partition
+	at, uncompared := t.Partition(partition), t.Uncompared(partition)
+	switch {
+	case p.o.Strict && uncompared > 0 && r.Outcome == proof.PartitionUnprovable:
+		return r
+	case p.o.Strict && uncompared > 0:
+		r.Outcome = proof.PartitionUnprovable
+		r.Reason = english.Phrase(uncompared, "source offset expired before it was read", "source offsets expired before they were read")
+		return r
+	case p.goal.overdue[r.Source]:
+		r.Outcome = proof.PartitionWaiting
+		r.Reason = proof.HiddenReason(proof.OffsetRun{From: service.ValueOf(r.End), To: at.Hidden.End}, p.Now().Sub(at.Hidden.Since).Round(time.Second))
+		return r
+	case r.Outcome == proof.PartitionWaiting && p.o.Strict && !p.o.Round:
+		return r
+	case r.Outcome == proof.PartitionWaiting:
+		r.Outcome = proof.PartitionNothingToCopy
+	case !IsComplete(r): // the ledger has what this comparison could not find, or a waiver has accepted its loss
+		r.Outcome, r.Reason, r.Examples = proof.PartitionProven, "", nil
+		r.Counts = proof.Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Target: r.Counts.Target, Repeated: r.Counts.Repeated, Foreign: r.Counts.Foreign}
+	}
+	_, isRepaired := t.Repaired[partition]
+	switch {
+	case uncompared > 0:
+		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared)
+		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: uncompared})
+	case r.Reason != "", p.o.rereads(t):
+	case isPartial(t):
+		r.Reason = "the state topic does not have the start of this copy, so its earlier records are not compared"
+	case isRepaired && r.Outcome == proof.PartitionProven:
+		r.Reason = fmt.Sprintf("since a repair, the records are counted from offset %d", at.From.Source)
+	}
+	return r
+}
+
+// DescribeUncompared words a count of [ledger.Uncompared] offsets.
+func DescribeUncompared(offsets int64) string {
+	return "retention removed " + english.Phrase(offsets, "offset before it was", "offsets before they were") + " compared"
+}
+
+// noteComplete notes the end offsets of the complete partitions in their ledgers, and dates the topics that have no others.
+func (p *pass) noteComplete(reports []proof.PartitionReport) {
+	complete := map[string]int{}
+	for _, r := range reports {
+		t, partition := p.byName[r.Source.Topic], r.Source.Partition
+		at := t.Partition(partition)
+		if !IsComplete(r) || t.Removed || !at.Ledger.IsOpen() {
+			continue
+		}
+		complete[t.Name]++
+		at.Ledger = at.Ledger.Demanded(service.ValueOf(r.End))
+		at.ComparedAt = time.Time{}
+		if len(p.o.partitionsOf(t)) < len(t.Partitions()) {
+			at.ComparedAt = visibleAt(at, p.goal.at)
+		}
+		t.SetPartition(partition, at)
+	}
+	allAreComplete := len(p.topics) >= len(p.Selected(p.Effective()))
+	for _, t := range p.topics {
+		if complete[t.Name] < len(t.Partitions()) {
+			allAreComplete = false
+			continue
+		}
+		t.Progress.ComparedAt = p.goal.at
+		for _, at := range t.Progress.Partitions {
+			t.Progress.ComparedAt = visibleAt(at, t.Progress.ComparedAt)
+		}
+	}
+	if allAreComplete {
+		p.Progress.Restarts = statetopic.Restarts{}
+	}
+}
+
+// visibleAt returns a time, or an earlier one before which no record of a partition was written that a transaction hides.
+func visibleAt(at statetopic.PartitionProgress, latest time.Time) time.Time {
+	if at.Hidden.End > 0 && at.Hidden.VisibleAt.Before(latest) {
+		return at.Hidden.VisibleAt
+	}
+	return latest
+}
+
+// lastReport describes a partition by its progress alone.
+func lastReport(t *service.Topic, partition int32) proof.PartitionReport {
+	at := t.Partition(partition)
+	r := proof.PartitionReport{
+		Source: t.SourceOf(partition), Target: t.TargetOf(partition), Next: service.Next(at.Base.Source), End: service.Next(at.Ledger.Seen()),
+		Outcome: proof.PartitionPending, Reason: pendingReasons[ledger.NotCompared], Counts: proof.Counts{Source: at.Copied, Copied: at.Copied},
+	}
+	if at.FirstCopy != nil {
+		r.First.Source = service.Next(*at.FirstCopy)
+	}
+	if f := at.Fault(); f != nil {
+		r.Outcome, r.Reason = proof.PartitionFailed, f.Detail
+		r.Counts.Missing, r.Counts.Altered, r.Counts.OutOfOrder = f.Missing, f.Altered, f.OutOfOrder
+		r.Counts.Source += f.Missing + f.Altered
+	}
+	return r
+}
+
+// verifiedReport is lastReport for a partition whose later records need no comparison.
+func verifiedReport(t *service.Topic, partition int32) proof.PartitionReport {
+	r := lastReport(t, partition)
+	r.End = service.Next(t.Partition(partition).Ledger.Settled())
+	switch {
+	case IsFault(r):
+	case r.Counts.Copied == 0:
+		r.Outcome, r.Reason = proof.PartitionNothingToCopy, ""
+	case t.Removed:
+		r.Outcome, r.Reason = proof.PartitionProven, "the topic was removed from the connector, so its later records are not compared"
+	default:
+		r.Outcome, r.Reason = proof.PartitionProven, ""
+	}
+	return r
+}
+
+// settledReport is the report of a partition that has not changed since a comparison settled it.
+func settledReport(t *service.Topic, partition int32) proof.PartitionReport {
+	at, r := t.Partition(partition), verifiedReport(t, partition)
+	r.Counts.Foreign, r.Untimed, r.Moved = at.Foreign+at.LaterForeign, at.Settled.Untimed, at.Copied > 0
+	if at.Copied > 0 {
+		r.Limits = []proof.Limit{{Kind: proof.LimitResumed, Count: at.Copied}}
+	}
+	if r.Compacted = at.Settled.LatestValues; r.Compacted {
+		r.Outcome, r.Limits = proof.PartitionProven, append(r.Limits, proof.Limit{Kind: proof.LimitLatestValues})
+	}
+	return r
+}
