@@ -21,13 +21,18 @@ import (
 const (
 	// cutoverSeed draws a cutover of two topics, with a window of an hour.
 	cutoverSeed = 20
-	// newCopySeed draws a new copy of two topics.
+	// newCopySeed draws a new copy of two topics from their end offsets.
 	newCopySeed = 1798748136612
+	// earliestSeed draws a new copy of one topic from its first records.
+	earliestSeed = 4
+	// adoptionSeed draws the adoption of a connector with one topic.
+	adoptionSeed = 1
 	// rareCommitsSeed draws a cutover of one topic, on a worker that commits offsets once a minute.
 	rareCommitsSeed = 1798751011414
 )
 
 // This file holds lives that have shown a fault. Their events are written out, so that they stay when the drawn events change.
+// The files of single subjects, such as shared_test.go, have more of them.
 
 // afterCutover lets events happen within the rollback window, and then lets the operator come.
 func afterCutover(t *testing.T, happen func(*life)) {
@@ -114,7 +119,8 @@ func (l *life) adoptAgain() {
 	time.Sleep(2 * time.Minute) // the worker commits its offsets
 	l.must(l.target.DeleteTopic(stateTopic))
 	l.loseStateDirectory()
-	l.mayLackState = true
+	l.describeAdoption()
+	l.noteStateLost()
 	l.must(l.update(migration.UpdateOptions{}, &process{}))
 	time.Sleep(2 * time.Second)
 }

@@ -17,9 +17,16 @@
 //   - A rollback is begun, canceled or finished.
 //   - Either cluster has an unclean leader election, a transaction hangs, records are duplicated, or
 //     the copy is slow or stuck.
-//   - The state topic is denied, deleted or expires, with or without a running watcher.
+//   - The state topic is denied, deleted or expires, with or without a running watcher. Unless the files
+//     describe an adoption, all that the source still has must then be verified again.
+//   - A partition is added, or records expire before they are copied or compared: see retention_test.go.
+//   - The program loses its ACLs on a source topic, and the connector keeps its own: see acl_test.go.
+//   - Another producer writes to the target, also while records are lost or wait: see shared_test.go.
+//   - A compacted topic is added, and either cluster truncates it. The oracle compares the latest
+//     values of its keys: see table_test.go.
 //
-// After each event, the commands are asked about the copy: see questions_test.go.
+// After each event, the commands are asked about the copy: see questions_test.go. The other
+// tests are lives whose events are written out.
 //
 // The default tests run the first 6 seeds, and the slow tests run 24. "make life" runs 1,000 fresh
 // seeds. This command runs one life, and prints its history:

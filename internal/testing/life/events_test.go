@@ -48,11 +48,20 @@ var events = []event{
 	{7, (*life).electUncleanly},
 	{3, (*life).hangTransaction},
 	{3, (*life).duplicateRecords},
-	{1, (*life).stallPartition},
-	{1, (*life).slowDown},
+	{1, unlessShared((*life).stallPartition)},
+	{1, unlessShared((*life).slowDown)},
 	{2, (*life).denyStateTopic},
 	{2, (*life).loseWatchedState},
 	{2, (*life).loseState},
+	{2, (*life).loseStateAfterLoss},
+	{2, (*life).addPartition},
+	{2, (*life).hideSourceTopic},
+	{2, (*life).expireUncompared},
+	{2, (*life).expireWhileStopped},
+	{1, (*life).writeToTarget},
+	{1, (*life).stallSharedTopic},
+	{1, (*life).loseTombstones},
+	{1, (*life).truncateTable},
 }
 
 // drawEvent makes one event happen.
@@ -120,8 +129,14 @@ func (l *life) nextRecord() (connecttest.Record, bool) {
 	if !live.allTasksRun {
 		return connecttest.Record{}, false
 	}
-	p := pick(l, partitionsOf(l.sourceTopics(live.topics)...)...)
-	return connecttest.Record{Topic: p.topic, Partition: p.index, Offset: l.source.PartitionInfo(p.topic, p.index).HighWatermark + l.random.Int64N(3)}, true
+	r := l.endOf(pick(l, l.allPartitions(l.sourceTopics(live.topics)...)...))
+	r.Offset += l.random.Int64N(3)
+	return r, true
+}
+
+// endOf names the record that a source partition receives next.
+func (l *life) endOf(p partition) connecttest.Record {
+	return connecttest.Record{Topic: p.topic, Partition: p.index, Offset: l.source.PartitionInfo(p.topic, p.index).HighWatermark}
 }
 
 func (l *life) failTask() bool {
@@ -153,12 +168,17 @@ func (l *life) loseRecord() bool {
 	if !found {
 		return false
 	}
+	l.drop(r)
+	return true
+}
+
+// drop writes three records to each partition of a topic, of which the connector skips one.
+func (l *life) drop(r connecttest.Record) {
 	l.note("the connector drops %v", r)
 	drop := l.worker.Inject(connecttest.DropRecord{Record: r})
 	l.write(r.Topic, 3)
 	time.Sleep(time.Second)
 	drop.Remove()
-	return true
 }
 
 func (l *life) killWorker() bool {
@@ -204,19 +224,23 @@ func (l *life) killUpdate() bool {
 }
 
 func (l *life) expireRecords() bool {
-	p := pick(l, partitionsOf(l.sourceTopics(allTopics)...)...)
+	p := pick(l, l.allPartitions(l.sourceTopics(allTopics)...)...)
 	info := l.source.PartitionInfo(p.topic, p.index)
 	below := info.HighWatermark - pick[int64](l, 0, 1, 3, 8)
 	if below <= info.LogStartOffset {
 		return false
 	}
-	l.note("the records of %s below %d expire", p, below)
-	l.must(l.source.DeleteRecords(p.topic, p.index, below))
-	l.observe(p.topic)
+	l.expire(p, below)
 	if !l.everCopied[p.topic] { // a new topic is copied from its first record
 		l.oracle.giveUp(p, func(r *record) bool { return r.expired })
 	}
 	return true
+}
+
+func (l *life) expire(p partition, below int64) {
+	l.note("the records of %s below %d expire", p, below)
+	l.must(l.source.DeleteRecords(p.topic, p.index, below))
+	l.observe(p.topic)
 }
 
 func (l *life) deleteSourceTopic() bool {
@@ -238,7 +262,7 @@ func (l *life) recreateSourceTopic() bool {
 	if l.source.TopicInfo(topic) != nil {
 		l.must(l.source.DeleteTopic(topic))
 	}
-	l.must(l.source.CreateTopic(topic, partitions, nil))
+	l.must(l.source.CreateTopic(topic, l.width(topic), nil))
 	l.write(topic, n)
 	return true
 }
@@ -255,7 +279,7 @@ func (l *life) replaceTargetTopic() bool {
 		return true
 	}
 	l.note("target topic %s is recreated", topic)
-	l.must(l.target.CreateTopic(topic, partitions, nil))
+	l.must(l.target.CreateTopic(topic, l.width(topic), nil))
 	return true
 }
 
@@ -312,7 +336,7 @@ func (l *life) restartOldJob() bool {
 		return false
 	}
 	from := map[offsetmap.TopicPartition]int64{}
-	for _, p := range partitionsOf(l.commits[0].topics...) {
+	for _, p := range l.allPartitions(l.commits[0].topics...) {
 		info := l.source.PartitionInfo(p.topic, p.index)
 		from[offsetmap.TopicPartition{Topic: p.topic, Partition: p.index}] = max(info.LogStartOffset, info.HighWatermark-3)
 	}

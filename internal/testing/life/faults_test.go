@@ -25,7 +25,7 @@ func (l *life) electUncleanly() bool {
 	if len(topics) == 0 || l.returned || l.jobRuns() {
 		return false
 	}
-	p := pick(l, partitionsOf(topics...)...)
+	p := pick(l, l.allPartitions(topics...)...)
 	side, cluster, client := "target", l.target, l.oracle.target
 	if l.oneIn(3) {
 		side, cluster, client = "source", l.source, l.oracle.source
@@ -109,7 +109,7 @@ func (l *life) duplicateRecords() bool {
 		duplicates += fault.Hits()
 		fault.Remove()
 	}
-	if l.maxDuplicates == 5 && duplicates > 5 && !l.mayLackState {
+	if l.maxDuplicates == 5 && duplicates > 5 && !l.mayLackState && !l.shared[r.Topic] {
 		l.inClone(l.askWatch)
 		l.wantProblem("there are more duplicates than the limit")
 	}
@@ -170,15 +170,16 @@ func (l *life) denyStateTopic() bool {
 	}
 	l.note("the state topic is denied")
 	denial := l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.TopicAuthorizationFailed, Count: -1})
-	lackedState, unreported := l.mayLackState, l.unreported
-	l.mayLackState, l.unreported = true, nil
+	lackedState, unreported, beforeFirstCopy := l.mayLackState, l.unreported, l.beforeFirstCopy
+	l.unreported = nil
 	if l.oneIn(2) {
 		l.loseRecord()
 	}
+	l.noteStateLost()
 	l.ask()
 	l.note("the state topic is allowed")
 	denial.Remove()
-	l.mayLackState, l.unreported = lackedState, unreported
+	l.mayLackState, l.unreported, l.beforeFirstCopy = lackedState, unreported, beforeFirstCopy
 	return true
 }
 
@@ -215,7 +216,8 @@ func (l *life) loseState() bool {
 		return false
 	}
 	l.loseStateTopic()
-	l.mayLackState = true
+	l.noteStateLost()
+	l.wantNoProofInClone()
 	clear(l.approved)
 	clear(l.unreported)
 	for _, topic := range allTopics { // earlier repairs are forgotten
@@ -224,7 +226,7 @@ func (l *life) loseState() bool {
 	if l.start == "latest" && l.oneIn(2) {
 		l.note("by hand: delete")
 		l.must(l.connect.Delete(l.ctx, connector))
-		for _, p := range partitionsOf(l.files().topics...) { // nothing shows any more that a topic was added, so it begins as the files say
+		for _, p := range l.allPartitions(l.files().topics...) { // nothing shows any more that a topic was added, so it begins as the files say
 			l.oracle.giveUp(p, func(*record) bool { return !l.everCopied[p.topic] })
 		}
 		l.updateUnattended()

@@ -35,13 +35,15 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// The test holds five properties, which properties_test.go, questions_test.go and [life.visit] check:
+// The test holds six properties, which properties_test.go, questions_test.go and [life.visit] check:
 //
 //  1. Nothing is called proven that is missing, unless a waiver has accepted its loss.
 //  2. Each loss is reported while records are compared, and a recreated topic always.
 //  3. No hint stops a healthy copy, makes two writers, contains curl, or advises a rollback after the window.
 //  4. The hints reach status 0 within three steps. A dry run with its waivers and its approval is one step.
 //  5. All commands, the metrics and the chart agree, in the original directory and in a clone, or say what they cannot know.
+//  6. Forgetting improves no verdict. A reported loss stays until it is repaired or accepted, and neither lost state
+//     nor a topic that the program may not describe makes a copy proven.
 func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 	var lives sync.WaitGroup
 	defer lives.Wait()
@@ -66,6 +68,7 @@ func live(t *testing.T, seed uint64, happen func(*life), beforeStart ...func(*li
 	l := &life{
 		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
 		everCopied: map[string]bool{}, approved: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
+		added: map[string]int32{}, shared: map[string]bool{}, reported: map[partition][]*record{}, uncompared: map[*record]bool{},
 	}
 	t.Cleanup(func() { time.Sleep(time.Minute) }) // the goroutines of closed clients end
 	defer func() {

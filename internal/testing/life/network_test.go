@@ -3,9 +3,12 @@ package life
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,6 +30,8 @@ var (
 type network struct {
 	id      int64
 	program atomic.Pointer[process]
+	// marksProgram makes the program's requests known to the brokers: see [marked].
+	marksProgram atomic.Bool
 }
 
 func newNetwork() *network { return &network{id: networks.Add(1)} }
@@ -142,7 +147,7 @@ func dialAsProgram(ctx context.Context, network, to string) (net.Conn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.conns = append(p.conns, conn)
-	return &programConn{Conn: conn, process: p}, nil
+	return &programConn{Conn: conn, network: l.network, process: p}, nil
 }
 
 // A process is one run of the program. It can be killed at a request.
@@ -216,6 +221,7 @@ func isProduce(request []byte) bool {
 
 type programConn struct {
 	net.Conn
+	network *network
 	process *process
 }
 
@@ -223,5 +229,39 @@ func (c *programConn) Write(request []byte) (int, error) {
 	if !c.process.allows(request) {
 		return 0, net.ErrClosed
 	}
+	if c.network.marksProgram.Load() {
+		n, err := c.Conn.Write(marked(request))
+		return min(n, len(request)), err
+	}
 	return c.Conn.Write(request)
+}
+
+// topicReads are the requests that a login without ACLs on a topic may not make.
+var topicReads = []kmsg.Key{kmsg.Metadata, kmsg.ListOffsets, kmsg.Fetch, kmsg.OffsetForLeaderEpoch, kmsg.DescribeConfigs, kmsg.DescribeProducers}
+
+// marked adds an empty tagged field to a request of topicReads, because a fault of kfake
+// sees neither the login nor the client id. Brokers ignore a tag that they do not know.
+func marked(request []byte) []byte {
+	const (
+		lengthSize = 4
+		headerSize = 8 // the length, the API key and the version
+		tag        = 99
+	)
+	if len(request) <= headerSize || int(binary.BigEndian.Uint32(request)) != len(request)-lengthSize {
+		return request
+	}
+	key := kmsg.Key(binary.BigEndian.Uint16(request[lengthSize:]))
+	last := len(request) - 1 // the number of tagged fields, in the versions that the brokers support
+	if !slices.Contains(topicReads, key) || request[last] != 0 {
+		return request
+	}
+	longer := slices.Concat(request[:last], []byte{1, tag, 0})
+	binary.BigEndian.PutUint32(longer, uint32(len(longer)-lengthSize))
+	return longer
+}
+
+// isMarked reports whether a request of topicReads has the field that [marked] adds.
+func isMarked(r kmsg.Request) bool {
+	tags, _ := reflect.TypeAssert[kmsg.Tags](reflect.ValueOf(r).Elem().FieldByName("UnknownTags"))
+	return tags.Len() > 0
 }

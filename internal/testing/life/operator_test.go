@@ -23,6 +23,8 @@ const (
 	mostSteps = 3
 	// mostStepsOfAVisit also counts the steps that a status of 0 advises.
 	mostStepsOfAVisit = 10
+
+	recordsLost = "connector/records-lost"
 )
 
 // advice is a hint: a command, and the words around it.
@@ -98,6 +100,7 @@ var preconditions = []struct {
 	{"after you correct the config", (*life).removePoison},
 	{"after you have set connector.state to running", func(l *life) { l.setState(running) }},
 	{"after you have set connector.state to stopped", func(l *life) { l.setState(stopped) }},
+	{giveACLs, (*life).showSourceTopic},
 	{"after you have removed the topic", (*life).removeDeletedTopics},
 	{"after you fix or waive the findings", func(*life) {}}, // see resolve
 	{"or have added its waiver", (*life).waiveLeftTopics},
@@ -209,14 +212,20 @@ func (l *life) status() *migration.Status {
 }
 
 func (l *life) watch(until migration.Until) error {
+	return l.watchWith(workspace.WatchOptions{Until: until})
+}
+
+func (l *life) watchWith(o workspace.WatchOptions) error {
+	o.Within = 15 * time.Second
 	began := time.Now().Add(time.Nanosecond)
 	var proof *migration.Proof
 	err := l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) (err error) {
-		proof, err = w.Watch(ctx, workspace.WatchOptions{Until: until, Within: 15 * time.Second})
+		proof, err = w.Watch(ctx, o)
 		return err
 	})
 	l.noteError("watch", err)
 	if proof != nil {
+		l.noteReportedLosses(proof, err, began)
 		l.checkProof(proof, began)
 	}
 	return err
@@ -267,6 +276,27 @@ func (l *life) rollBack(o workspace.RollbackOptions, p *process) error {
 		}
 	}
 	return err
+}
+
+// tryRepair makes the dry run of a repair, and resolves none of its findings.
+func (l *life) tryRepair() (u *migration.Update, err error) {
+	err = l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) (err error) {
+		u, err = w.UpdateWith(ctx, migration.UpdateOptions{Repair: true})
+		return err
+	})
+	l.noteError("update --repair --dry-run", err)
+	return u, err
+}
+
+// wantWaiver holds that a repair needs the waiver of lost records with a scope.
+func (l *life) wantWaiver(scope string) {
+	_, err := l.tryRepair()
+	isWanted := func(f offsetmap.Finding) bool {
+		return f.Check == recordsLost && f.Scope == scope && f.Acceptable != offsetmap.Never
+	}
+	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); !ok || !slices.ContainsFunc(blocked.Findings, isWanted) {
+		l.t.Fatalf("the repair gives %v, want the waivable finding %s %s", err, recordsLost, scope)
+	}
 }
 
 // update makes a dry run, resolves its findings, and approves its digest in the process p.
@@ -372,12 +402,16 @@ func (l *life) waive(f offsetmap.Finding) {
 	l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
 		return w.Waive(offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "li", Reason: "the dry run has printed it"})
 	}))
+	if strings.Contains(f.Scope, ":keys:") {
+		l.giveUpKeys(f.Scope)
+		return
+	}
 	if name, offset, found := strings.Cut(f.Scope, "@"); found {
 		from, err := strconv.ParseInt(offset, 10, 64)
 		l.must(err)
 		l.waivedLosses = append(l.waivedLosses, waivedLoss{partition: name, from: from})
 	}
-	if name, count, found := strings.Cut(f.Scope, ":"); found && f.Check == "connector/records-lost" {
+	if name, count, found := strings.Cut(f.Scope, ":"); found && f.Check == recordsLost {
 		n, err := strconv.ParseInt(count, 10, 64)
 		l.must(err)
 		l.waivedLosses = append(l.waivedLosses, waivedLoss{partition: name, oldCopies: n})

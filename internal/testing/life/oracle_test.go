@@ -1,6 +1,7 @@
 package life
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 // This file imports nothing of the product. The oracle knows only what it has read from the two logs, and what the
 // operator has given up. Every value is unique, so a record is copied if the target's partition has its value.
+// That also sets the records of another producer apart.
 
 // A partition is the name of a log, which is the same on both clusters.
 type partition struct {
@@ -66,6 +68,9 @@ func readLog(ctx context.Context, client *kgo.Client, p partition) (log, error) 
 		return log{}, err
 	}
 	l := log{id: described.Topics[0].TopicID}
+	if int(p.index) >= len(described.Topics[0].Partitions) { // the target gets an added partition later
+		return l, nil
+	}
 
 	const earliest = -2
 	first := kmsg.NewListOffsetsRequestTopicPartition()
@@ -161,4 +166,60 @@ func (o *oracle) compare(ctx context.Context, p partition, before time.Time) (co
 		}
 	}
 	return c, nil
+}
+
+// beforeFirstCopy returns the records that precede the first one that both clusters have. If there is no such record, it returns all.
+func (o *oracle) beforeFirstCopy(ctx context.Context, p partition) ([]*record, error) {
+	l, err := readLog(ctx, o.target, p)
+	if err != nil || o.histories[p] == nil {
+		return nil, err
+	}
+	copied := map[string]bool{}
+	for _, r := range l.records {
+		copied[string(r.Value)] = true
+	}
+	records := o.histories[p].records
+	if first := slices.IndexFunc(records, func(r *record) bool { return !r.expired && copied[r.value] }); first >= 0 {
+		return records[:first], nil
+	}
+	return records, nil
+}
+
+// readTable returns the latest value of each key of a compacted partition. It is nil for a tombstone.
+func readTable(ctx context.Context, client *kgo.Client, p partition) (map[string][]byte, error) {
+	l, err := readLog(ctx, client, p)
+	values := map[string][]byte{}
+	for _, r := range l.records {
+		values[string(r.Key)] = r.Value
+	}
+	return values, err
+}
+
+// A tableComparison has the keys whose latest values differ, sorted.
+type tableComparison struct {
+	// outdated has those that the source has a record of, so that a repair can copy it. onlyOnTarget has the others.
+	outdated, onlyOnTarget []string
+}
+
+// compareTables reads a compacted partition on both clusters.
+func (o *oracle) compareTables(ctx context.Context, p partition) (tableComparison, error) {
+	var c tableComparison
+	source, err := readTable(ctx, o.source, p)
+	if err != nil {
+		return c, err
+	}
+	target, err := readTable(ctx, o.target, p)
+	for key, value := range source {
+		if !bytes.Equal(value, target[key]) {
+			c.outdated = append(c.outdated, key)
+		}
+	}
+	for key, value := range target {
+		if _, found := source[key]; !found && value != nil {
+			c.onlyOnTarget = append(c.onlyOnTarget, key)
+		}
+	}
+	slices.Sort(c.outdated)
+	slices.Sort(c.onlyOnTarget)
+	return c, err
 }

@@ -16,22 +16,25 @@ func (l *life) isInService() bool { return !l.rollingBack && !l.returned }
 
 // missing returns the records of the topics that were written before a time, and that the target lacks.
 func (l *life) missing(topics []string, before time.Time) (all []*record) {
-	for _, p := range partitionsOf(topics...) {
+	for _, p := range l.allPartitions(topics...) {
 		c, err := l.oracle.compare(l.ctx, p, before)
 		l.must(err)
 		all = append(all, c.missing...)
 	}
-	return slices.DeleteFunc(all, func(r *record) bool { return r.seenAt.Before(l.verifiedSince[r.topic]) })
+	return slices.DeleteFunc(all, func(r *record) bool {
+		mayPrecedeCopy := l.beforeFirstCopy[r] && !l.knowsStart(r.topic)
+		return mayPrecedeCopy || r.seenAt.Before(l.verifiedSince[r.topic])
+	})
 }
 
 var sinceNote = regexp.MustCompile(`only the records of (.*) since (\S+) are verified`)
 
-// noteVerifiedSince notes which records a status leaves out, and holds that it does so only without the copy's state.
+// noteVerifiedSince notes which records a status leaves out, and holds that it does so only after an adoption.
 func (l *life) noteVerifiedSince(s *migration.Status) {
 	l.verifiedSince = map[string]time.Time{}
 	for _, match := range sinceNote.FindAllStringSubmatch(strings.Join(s.Why, "\n"), -1) {
-		if !l.mayLackState && !l.isOpaque {
-			l.t.Fatalf("the copy's start is known, but %s", match[0])
+		if !l.isAdopted {
+			l.t.Fatalf("the files describe no adoption, but %s", match[0])
 		}
 		since, err := time.Parse(time.RFC3339, match[2])
 		l.must(err)
@@ -49,7 +52,8 @@ var uncomparedNote = regexp.MustCompile(`retention removed (\d+) offset`)
 // before any comparison could see them are beyond a verdict, but then the status must count them.
 func (l *life) checkVerdict(s *migration.Status) {
 	l.noteVerifiedSince(s)
-	if s.Stage != migration.StageProven && s.LastProof != "proven" || !l.isInService() {
+	l.checkHiddenIsReported(s)
+	if !saysProven(s) || !l.isInService() {
 		return
 	}
 	var topics []string
@@ -64,6 +68,53 @@ func (l *life) checkVerdict(s *migration.Status) {
 	if len(missing) > counted || slices.ContainsFunc(missing, func(r *record) bool { return !r.expired }) {
 		l.t.Fatalf("the status says proven at %.1fs, but the target lacks %v", s.LastProofAt.Sub(l.began).Seconds(), missing)
 	}
+	l.checkReportedLossStays(topics)
+	l.checkTablesAgree()
+	for _, r := range missing {
+		l.uncompared[r] = true
+	}
+}
+
+func saysProven(s *migration.Status) bool {
+	return s.Stage == migration.StageProven || s.LastProof == "proven"
+}
+
+// noteReportedLosses notes the records that the target lacks in the partitions in which a comparison has
+// failed. A loss that no record shows is only in the comparison's error.
+func (l *life) noteReportedLosses(proof *migration.Proof, err error, began time.Time) {
+	if migration.ExitStatus(err) != migration.ExitProof || l.mayLackState || !l.isInService() {
+		return
+	}
+	lines := strings.Split(err.Error(), "\n")
+	for _, compared := range proof.Partitions {
+		p := partition{compared.Topic, compared.Partition}
+		namesFailure := func(line string) bool { return strings.Contains(line, p.String()) && strings.Contains(line, "failed") }
+		hasFailed := compared.Outcome == "failed" || compared.Outcome == "progress-without-records"
+		isReported := hasFailed || slices.ContainsFunc(lines, namesFailure)
+		// A truncated or recreated log fails a comparison even if no record is missing.
+		if !isReported || l.unrepaired[p.topic] {
+			continue
+		}
+		l.reported[p] = slices.DeleteFunc(l.missing([]string{p.topic}, began), func(r *record) bool {
+			isOnlyWaiting := !hasFailed && !r.expired
+			return r.partition != p || l.uncompared[r] || isOnlyWaiting
+		})
+	}
+}
+
+// checkReportedLossStays holds that topics are not proven while a reported loss is neither repaired nor accepted. The
+// oracle cannot tell which of the missing records a comparison has meant, so a copy or a waiver of any of them counts.
+func (l *life) checkReportedLossStays(topics []string) {
+	for p, lost := range l.reported {
+		if len(lost) == 0 || l.mayLackState || !slices.Contains(topics, p.topic) {
+			continue
+		}
+		missing := l.missing([]string{p.topic}, time.Now())
+		if !slices.ContainsFunc(lost, func(r *record) bool { return !slices.Contains(missing, r) }) {
+			l.t.Fatalf("the status says proven, but the reported loss of %v is neither repaired nor accepted", lost)
+		}
+		delete(l.reported, p)
+	}
 }
 
 // checkProof holds that a comparison reports each loss of a record that the source still has. checkVerdict judges the others.
@@ -71,7 +122,8 @@ func (l *life) checkProof(p *migration.Proof, began time.Time) {
 	if p.Outcome != "proven" && p.Outcome != "nothing-to-copy" || !l.isInService() {
 		return
 	}
-	if l.mayLackState {
+	l.checkTablesAgree()
+	if l.mayLackState && l.isAdopted {
 		l.status() // it says since when
 	}
 	if missing := l.lacking(began); len(missing) > 0 {
@@ -112,7 +164,10 @@ func (l *life) isHealthy() bool {
 	if !l.isInService() || l.files().state != running || !live.allTasksRun || l.jobRuns() {
 		return false
 	}
-	for _, p := range partitionsOf(slices.Concat(live.topics, l.files().topics)...) {
+	if l.table != nil && l.table.isDamaged {
+		return false
+	}
+	for _, p := range l.allPartitions(slices.Concat(live.topics, l.files().topics)...) {
 		c, err := l.oracle.compare(l.ctx, p, time.Now())
 		l.must(err)
 		isNew := !l.everCopied[p.topic]

@@ -93,6 +93,26 @@ func (l *life) wantNoProblem(what string) {
 	}
 }
 
+// wantFault holds that both directories report a fault, and returns the observations of the original.
+func (l *life) wantFault(what string) string {
+	original, clone := l.askStatus()
+	for _, s := range []*migration.Status{original, clone} {
+		if exit := migration.ExitStatus(s.Err()); exit != migration.ExitProof {
+			l.t.Fatalf("the status is %d, want %d, because %s", exit, migration.ExitProof, what)
+		}
+	}
+	return strings.Join(original.Why, "\n")
+}
+
+// wantProven holds that both directories call the copy proven, and returns the status of the original.
+func (l *life) wantProven(what string) *migration.Status {
+	original, clone := l.askStatus()
+	if original.Stage != migration.StageProven || clone.Stage != migration.StageProven {
+		l.t.Fatalf("the stage is %s, want proven, because %s", original.Stage, what)
+	}
+	return original
+}
+
 // askWatch holds that a comparison fails exactly if the status afterwards shows a fault, or too many duplicates.
 func (l *life) askWatch() {
 	if !l.isInService() {

@@ -64,6 +64,7 @@ type life struct {
 	producer       *kgo.Client
 	oracle         *oracle
 	written        int
+	added          map[string]int32 // counts the partitions that were added to each topic
 
 	dir     string
 	commits []commit // the last one is in the files
@@ -75,16 +76,27 @@ type life struct {
 	poison       []*connecttest.Injected // records on which a task fails
 	waivedLosses []waivedLoss
 	brake        brake
+	shared       map[string]bool // the topics whose target may have another producer
+	hidden       *hiddenTopic    // nil if the program may describe every topic
+	table        *table          // nil if the connector copies no compacted topic
 
 	start          string // of a new copy
 	readsCommitted bool
 	isOpaque       bool // only Java can evaluate which topics the connector selects
+	isAdopted      bool // the files describe an adoption
+	usesPattern    bool // the connector selects its topics with a pattern
 	maxDuplicates  int64
 	endsAtStart    map[string]int64 // by side and partition
-	// mayLackState says that the state topic is denied, or was lost. Only then, and after an adoption, may a status leave out
-	// the earlier records of a topic. verifiedSince has the times that the last status has given for that.
-	mayLackState  bool
+	// mayLackState says that the state topic is denied, or was lost. beforeFirstCopy then has the records that
+	// preceded the first copy on the target, which need none if the start of the copy is not known.
+	mayLackState    bool
+	beforeFirstCopy map[*record]bool
+	// Only after an adoption may a status leave out the earlier records of a topic. verifiedSince has the times that the last status has given for that.
 	verifiedSince map[string]time.Time
+	// reported has the missing records of each partition from when a comparison last reported its loss.
+	// uncompared has the missing records that a status has counted instead.
+	reported   map[partition][]*record
+	uncompared map[*record]bool
 
 	cutoverUntil migration.Stage // by default, the cutover includes its proof
 	// everCopied has the topics that the connector has ever selected, unless that was only by hand while it did not run.
@@ -150,6 +162,7 @@ func (l *life) client(c *kfake.Cluster, options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
+// partitionsOf returns the partitions that the topics have from the start.
 func partitionsOf(topics ...string) (all []partition) {
 	for _, topic := range topics {
 		for index := range int32(partitions) {
@@ -159,10 +172,23 @@ func partitionsOf(topics ...string) (all []partition) {
 	return all
 }
 
+// width returns the number of a topic's partitions.
+func (l *life) width(topic string) int32 { return partitions + l.added[topic] }
+
+// allPartitions is like partitionsOf, and includes the added partitions.
+func (l *life) allPartitions(topics ...string) (all []partition) {
+	for _, topic := range topics {
+		for index := range l.width(topic) {
+			all = append(all, partition{topic, index})
+		}
+	}
+	return all
+}
+
 // produce writes n records to each partition of a source topic.
 func (l *life) produce(topic string, n int) error {
 	var records []*kgo.Record
-	for _, p := range partitionsOf(topic) {
+	for _, p := range l.allPartitions(topic) {
 		for range n {
 			l.written++
 			records = append(records, &kgo.Record{Topic: topic, Partition: p.index, Value: fmt.Append(nil, "record ", l.written)})
@@ -179,7 +205,7 @@ func (l *life) write(topic string, n int) {
 
 func (l *life) observe(topics ...string) {
 	time.Sleep(time.Millisecond) // so that an earlier verdict has an earlier time
-	for _, p := range partitionsOf(topics...) {
+	for _, p := range l.allPartitions(topics...) {
 		l.must(l.oracle.observe(l.ctx, p))
 	}
 }
@@ -256,10 +282,18 @@ func (l *life) edit(pattern, replacement string) {
 	l.must(os.WriteFile(l.path(), matcher.ReplaceAll(text, []byte(replacement)), 0o600))
 }
 
-// commit writes the files.
 func (l *life) commit(c commit) {
 	l.note("commit %v", c)
 	l.commits = append(l.commits, c)
+	l.writeFiles()
+}
+
+// writeFiles writes the last commit, and adds the compacted topic if there is one.
+func (l *life) writeFiles() {
+	c := l.files()
+	if l.table != nil {
+		c.topics = append(slices.Clone(c.topics), l.table.topic)
+	}
 	l.edit(`\nconnector:.*\n(  state: \w+\n)?`, "\nconnector:\n  state: "+c.state+"\n")
 	path := filepath.Join(l.dir, "connector.json")
 	text, err := os.ReadFile(path)
@@ -267,8 +301,10 @@ func (l *life) commit(c commit) {
 	var config map[string]string
 	l.must(json.Unmarshal(text, &config))
 	config["topics"] = strings.Join(c.topics, ",")
-	if l.isOpaque {
+	if l.isOpaque || l.usesPattern {
 		config["topics"] = "(" + strings.Join(c.topics, "|") + ").*"
+	}
+	if l.isOpaque {
 		config["replication.policy.separator"] = "${env:SEPARATOR}"
 	}
 	config["tasks.max"] = c.tasks
@@ -348,7 +384,7 @@ func (l *life) begin() {
 // adopt starts the connector by hand, and lets an update adopt it.
 func (l *life) adopt() {
 	l.note("a connector whose policy depends on a config provider is adopted")
-	l.edit(`\n  start: .*`, "")
+	l.describeAdoption()
 	text, err := os.ReadFile(filepath.Join(l.dir, "connector.json"))
 	l.must(err)
 	request := connectrest.CreateRequest{Name: connector}
@@ -357,6 +393,13 @@ func (l *life) adopt() {
 	l.must(err)
 	time.Sleep(3 * time.Second)
 	l.must(l.update(migration.UpdateOptions{}, &process{}))
+}
+
+// describeAdoption removes the start of a new copy from the files.
+func (l *life) describeAdoption() {
+	l.edit(`\n  start: .*`, "")
+	l.start = ""
+	l.isAdopted = true
 }
 
 // noteEndsAtStart notes the end offsets of both clusters just after the copy has started.

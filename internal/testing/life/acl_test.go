@@ -1,0 +1,120 @@
+package life
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/flinkmm2/flinkmm2/migration"
+)
+
+// This file holds the event in which the program loses its ACLs on a source topic, and the connector keeps its own.
+
+const giveACLs = "after you have given this login the ACLs"
+
+// A hiddenTopic is a source topic that the program may not describe. The list of all topics lacks it.
+type hiddenTopic struct {
+	name   string
+	denial *kfake.FaultHandle
+}
+
+// hideSourceTopic hides a topic, which may have a known gap, while the commands are asked.
+func (l *life) hideSourceTopic() bool {
+	if !l.isVerified() {
+		return false
+	}
+	p := pick(l, l.allPartitions(l.drawTopic())...)
+	if l.oneIn(2) {
+		l.hideGap(p)
+	} else {
+		l.hide(p.topic)
+	}
+	l.pass()
+	l.ask()
+	if l.oneIn(2) {
+		l.visit()
+	}
+	l.showSourceTopic()
+	return true
+}
+
+// hide hides a topic, and holds that no comparison and no repair succeeds without it.
+func (l *life) hide(topic string) {
+	l.note("the program loses its ACLs on source topic %s", topic)
+	l.network.marksProgram.Store(true)
+	denial := l.source.Fault(kfake.Fault{Keys: topicReads, Topic: topic, When: isMarked, Err: kerr.TopicAuthorizationFailed, Count: -1})
+	l.hidden = &hiddenTopic{topic, denial}
+	l.askStatus()
+	if l.watch(migration.Until{}) == nil {
+		l.t.Fatalf("watch exits with 0, although it cannot read topic %s", topic)
+	}
+	if _, err := l.tryRepair(); err == nil {
+		l.t.Fatalf("the repair is not refused, although it cannot read topic %s", topic)
+	}
+}
+
+// hideGap lets a comparison find a gap in a partition, hides its topic, and holds that the gap stays reported.
+func (l *life) hideGap(p partition) {
+	l.drop(l.endOf(p))
+	l.compareRecords()
+	l.wantFault("a record was dropped")
+	l.hide(p.topic)
+	if why := l.wantFault("the hidden topic has a known gap"); !strings.Contains(why, p.String()) {
+		l.t.Fatalf("the status does not name the gap in %s", p)
+	}
+}
+
+func (l *life) showSourceTopic() {
+	if l.hidden == nil {
+		return
+	}
+	l.note("the program gets its ACLs on source topic %s", l.hidden.name)
+	l.hidden.denial.Remove()
+	l.hidden = nil
+	l.network.marksProgram.Store(false)
+}
+
+// checkHiddenIsReported holds that a status with a hidden topic is neither proven nor 0, and asks for the ACLs.
+func (l *life) checkHiddenIsReported(s *migration.Status) {
+	if l.hidden == nil {
+		return
+	}
+	if saysProven(s) || s.Err() == nil {
+		l.t.Fatalf("the status is proven or 0, although topic %s is hidden", l.hidden.name)
+	}
+	if !strings.Contains(s.Next.Why, giveACLs) {
+		l.t.Fatalf("the hint does not ask for the ACLs on topic %s", l.hidden.name)
+	}
+}
+
+func TestStatus_KeepsATopicThatItMayNotDescribe(t *testing.T) {
+	for name, c := range map[string]struct {
+		seed                uint64
+		topic               string
+		usesPattern, hasGap bool
+	}{
+		"a gap in a topic of a pattern": {seed: newCopySeed, topic: "payments", usesPattern: true, hasGap: true},
+		"a whole topic of a pattern":    {seed: newCopySeed, topic: "payments", usesPattern: true},
+		"a gap after a cutover":         {seed: cutoverSeed, topic: "payments", hasGap: true},
+		"a gap after an adoption":       {seed: adoptionSeed, topic: "orders", hasGap: true},
+	} {
+		happen := func(l *life) {
+			l.compareRecords()
+			if c.hasGap {
+				l.hideGap(partition{c.topic, 0})
+			} else {
+				l.hide(c.topic)
+			}
+			l.updateUnattended()
+			l.askWatcher()
+			l.visit()
+			l.wantProven("the topic is visible and whole again")
+		}
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { live(t, c.seed, happen, func(l *life) { l.usesPattern = c.usesPattern }) })
+		})
+	}
+}

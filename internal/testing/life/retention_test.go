@@ -1,0 +1,203 @@
+package life
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+// This file holds the events in which records expire before they are copied or compared.
+
+var firstOrders = partition{"orders", 0}
+
+// isVerified reports whether the copy is settled, and a comparison has just found nothing wrong.
+func (l *life) isVerified() bool { return l.isSettled() && l.watch(migration.Until{}) == nil }
+
+// drawTopic draws a topic that is being copied.
+func (l *life) drawTopic() string { return pick(l, l.sourceTopics(l.live().topics)...) }
+
+func (l *life) stopByHand() {
+	l.note("by hand: stop")
+	l.must(l.connect.Stop(l.ctx, connector))
+	time.Sleep(time.Second)
+}
+
+func (l *life) resumeByHand() {
+	l.note("by hand: resume")
+	l.must(l.connect.Resume(l.ctx, connector))
+	time.Sleep(6 * time.Second) // the connector finds new partitions
+}
+
+// addPartition adds a partition to a source topic. Its first records may expire while the connector is stopped.
+func (l *life) addPartition() bool {
+	if !l.isVerified() {
+		return false
+	}
+	topic := l.drawTopic()
+	// Another producer's records can make up for the lost ones, which are then only uncompared.
+	if l.oneIn(3) || l.shared[topic] {
+		l.widen(topic)
+		l.write(topic, 3)
+		time.Sleep(6 * time.Second) // the connector finds new partitions
+		return true
+	}
+	l.loseStartOfNewPartition(topic, l.oneIn(2))
+	return true
+}
+
+func (l *life) widen(topic string) partition {
+	p := partition{topic, l.width(topic)}
+	l.note("partition %s is added to the source", p)
+	l.added[topic]++
+	widened, err := kadm.NewClient(l.oracle.source).UpdatePartitions(l.ctx, int(l.width(topic)), topic)
+	l.must(err)
+	l.must(widened.Error())
+	l.producer.PurgeTopicsFromProducing(topic) // it knows only the earlier partitions
+	return p
+}
+
+// loseStartOfNewPartition holds that the records of a new partition that expire while the connector is stopped are a loss.
+func (l *life) loseStartOfNewPartition(topic string, isResumed bool) {
+	l.stopByHand()
+	p := l.widen(topic)
+	l.write(topic, 8)
+	l.expire(p, 6)
+	if isResumed {
+		l.resumeByHand()
+	}
+	l.compareRecords()
+	l.wantFault("the first records of a new partition have expired")
+	l.wantWaiver(p.String() + "@0")
+}
+
+func TestWatch_ReportsTheExpiredStartOfANewPartition(t *testing.T) {
+	for start, seed := range map[string]uint64{"cutover": cutoverSeed, "new copy": newCopySeed, "adoption": adoptionSeed} {
+		for state, isResumed := range map[string]bool{"stopped": false, "resumed": true} {
+			t.Run(start+", "+state, func(t *testing.T) {
+				withEvents(t, seed, func(l *life) {
+					l.compareRecords()
+					l.loseStartOfNewPartition("orders", isResumed)
+					l.visit()
+					if s := l.wantProven("the loss is accepted"); s.Lost != 6 {
+						t.Errorf("got %d lost offsets, want 6", s.Lost)
+					}
+				})
+			})
+		}
+	}
+}
+
+// expireUncompared lets copied records expire before a comparison. A later record of their partition is then lost and repaired.
+func (l *life) expireUncompared() bool {
+	if !l.isVerified() {
+		return false
+	}
+	l.repairAfterUncompared(pick(l, l.allPartitions(l.drawTopic())...), pick(l, 1, 7))
+	return true
+}
+
+// repairAfterUncompared holds that a repair keeps the count of the uncompared offsets.
+func (l *life) repairAfterUncompared(p partition, n int) {
+	want := l.status().Uncompared + int64(n)
+	l.write(p.topic, n)
+	time.Sleep(time.Second)
+	l.expire(p, l.endOf(p).Offset)
+	l.write(p.topic, 2)
+	l.compareRecords()
+	l.wantUncompared(want)
+	l.drop(l.endOf(p))
+	l.compareRecords()
+	l.must(l.update(migration.UpdateOptions{Repair: true}, &process{}))
+	l.wantUncompared(want)
+}
+
+// wantUncompared holds that both directories count that number of uncompared offsets, and say so.
+func (l *life) wantUncompared(want int64) {
+	original, clone := l.askStatus()
+	for _, s := range []*migration.Status{original, clone} {
+		if s.Uncompared != want || !strings.Contains(fmt.Sprint(s.Why), fmt.Sprintf("retention removed %d offset", want)) {
+			l.t.Fatalf("the status counts %d uncompared offsets and says %q, want %d", s.Uncompared, s.Why, want)
+		}
+	}
+}
+
+func TestRepair_KeepsTheCountOfUncomparedOffsets(t *testing.T) {
+	for start, seed := range map[string]uint64{"cutover": cutoverSeed, "new copy": newCopySeed} {
+		t.Run(start, func(t *testing.T) {
+			withEvents(t, seed, func(l *life) {
+				l.compareRecords()
+				l.repairAfterUncompared(firstOrders, 37)
+				l.visit()
+				l.wantUncompared(37)
+			})
+		})
+	}
+}
+
+func TestWatch_FromStartAcceptsVerifiedRecordsThatHaveExpired(t *testing.T) {
+	for name, kept := range map[string]struct{ source, target int64 }{
+		"equal starts":            {10, 10},
+		"the source expires more": {5, 10},
+		"the target expires more": {10, 5},
+		"all records":             {0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withEvents(t, earliestSeed, func(l *life) {
+				l.write("orders", 30)
+				time.Sleep(2 * time.Minute) // the worker commits its offsets
+				l.compareRecords()
+				for _, p := range partitionsOf("orders") {
+					end := l.endOf(p).Offset
+					l.expire(p, end-kept.source)
+					l.expireCopies(p, end-kept.target)
+				}
+				if err := l.watchWith(workspace.WatchOptions{FromStart: true}); err != nil {
+					t.Errorf("got %v, want status 0, because the expired records were verified", err)
+				}
+				if s := l.wantProven("every record was verified"); s.Uncompared != 0 {
+					t.Errorf("got %d uncompared offsets, want none", s.Uncompared)
+				}
+			})
+		})
+	}
+}
+
+// expireCopies applies the target's retention to a partition whose copies have the offsets of their source records.
+func (l *life) expireCopies(p partition, below int64) {
+	l.note("the copies in %s below %d expire", p, below)
+	l.must(l.target.DeleteRecords(p.topic, p.index, below))
+	l.oracle.giveUp(p, func(r *record) bool { return r.offset < below })
+}
+
+func TestRepair_AcceptsOnlyTheSizeOfAGapThatHasExpired(t *testing.T) {
+	const gap = 15
+	withEvents(t, newCopySeed, func(l *life) {
+		l.compareRecords()
+		first := l.endOf(firstOrders)
+		for r := first; r.Offset < first.Offset+gap; r.Offset++ {
+			l.worker.Inject(connecttest.DropRecord{Record: r})
+		}
+		l.write("orders", gap+30)
+		l.compareRecords()
+		for range 2 {
+			l.write("orders", 40)
+			l.compareRecords()
+			l.expire(firstOrders, l.endOf(firstOrders).Offset-5)
+			l.wantWaiver(fmt.Sprintf("%s@%d", firstOrders, first.Offset))
+			if u, _ := l.tryRepair(); u == nil || len(u.Rewinds) != 1 || u.Rewinds[0].Lost != gap {
+				t.Errorf("got %+v, want a repair that loses %d offsets", u, gap)
+			}
+		}
+		l.visit()
+		if s := l.wantProven("the loss is accepted"); s.Lost != gap {
+			t.Errorf("got %d lost offsets, want %d", s.Lost, gap)
+		}
+	})
+}

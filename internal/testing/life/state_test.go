@@ -1,0 +1,137 @@
+package life
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/migration"
+)
+
+// This file holds what a copy still owes after its state is lost.
+
+// noteStateLost notes that the program cannot read what it has stored in the state topic.
+func (l *life) noteStateLost() {
+	l.mayLackState = true
+	excused := map[*record]bool{}
+	maps.Copy(excused, l.beforeFirstCopy)
+	for _, p := range l.allPartitions(allTopics...) {
+		records, err := l.oracle.beforeFirstCopy(l.ctx, p)
+		l.must(err)
+		for _, r := range records {
+			excused[r] = true
+		}
+	}
+	l.beforeFirstCopy = excused
+}
+
+// knowsStart reports whether the files or the journal of the current directory say where the copy of a topic has begun.
+func (l *life) knowsStart(topic string) bool {
+	isInPlan := l.hasPlan() && slices.Contains(l.commits[0].topics, topic)
+	return isInPlan || l.start == "earliest"
+}
+
+// wantNoProofInClone holds that a directory without a journal does not call a copy proven whose state has just been lost.
+func (l *life) wantNoProofInClone() {
+	l.inClone(func() {
+		if saysProven(l.status()) {
+			l.t.Fatal("the status says proven, although nothing was compared since the state was lost")
+		}
+	})
+}
+
+// loseStateAfterLoss loses a record, and then all state that may know about it.
+func (l *life) loseStateAfterLoss() bool {
+	if !l.isSettled() || !l.loseRecord() {
+		return false
+	}
+	if l.oneIn(2) {
+		l.compareRecords()
+	}
+	if l.oneIn(2) {
+		l.loseStateDirectory()
+	}
+	l.loseState()
+	return true
+}
+
+// loseAllState deletes the state topic and the state directory, after the worker has committed its offsets.
+func (l *life) loseAllState() {
+	time.Sleep(2 * time.Minute)
+	l.note("the state topic is deleted")
+	l.must(l.target.DeleteTopic(stateTopic))
+	l.loseStateDirectory()
+	l.noteStateLost()
+}
+
+var startsWithoutAdoption = map[string]uint64{"earliest": earliestSeed, "latest": newCopySeed, "cutover": cutoverSeed}
+
+func TestWatcher_FindsAGapAgainAfterLostState(t *testing.T) {
+	for start, seed := range startsWithoutAdoption {
+		t.Run(start, func(t *testing.T) {
+			withEvents(t, seed, func(l *life) {
+				l.write("orders", 10)
+				l.drop(l.endOf(firstOrders))
+				l.write("orders", 10)
+				l.compareRecords()
+				l.loseAllState()
+				l.followFor(time.Minute, func(r migration.Round) {
+					if r.Status != nil && saysProven(r.Status) {
+						t.Errorf("a round says proven, although a record is missing: %q", r.Status.Why)
+					}
+				})
+				l.updateUnattended()
+				l.wantFault("the watcher has compared all that the source has")
+			})
+		})
+	}
+}
+
+func TestStatus_SaysThatACopyIsVerifiedAgainAfterLostState(t *testing.T) {
+	for start, seed := range startsWithoutAdoption {
+		t.Run(start, func(t *testing.T) {
+			withEvents(t, seed, func(l *life) {
+				l.write("orders", 20)
+				l.compareRecords()
+				l.loseAllState()
+				l.wantNoProofInClone()
+				l.must(l.update(migration.UpdateOptions{}, &process{}))
+				if s := l.status(); !strings.Contains(fmt.Sprint(s.Why), "verified again") { // the update has compared the records
+					t.Errorf("got %s and %q, want a copy that is verified again", s.Stage, s.Why)
+				}
+				l.compareRecords()
+				if s := l.wantProven("every record is verified again"); !s.ProvenSince.IsZero() {
+					t.Errorf("the copy is proven only since %s, want all of it", s.ProvenSince)
+				}
+			})
+		})
+	}
+}
+
+func TestStatus_CountsWhatHasExpiredBeforeItIsVerifiedAgain(t *testing.T) {
+	withEvents(t, earliestSeed, func(l *life) {
+		l.write("orders", 20)
+		l.compareRecords()
+		l.expire(firstOrders, 12)
+		l.loseAllState()
+		l.updateUnattended()
+		l.wantProven("all that the source has is verified again")
+		l.wantUncompared(12)
+	})
+}
+
+func TestWatcher_AdoptsAgainAfterLostState(t *testing.T) {
+	withEvents(t, adoptionSeed, func(l *life) {
+		l.compareRecords()
+		l.loseAllState()
+		l.updateUnattended()
+		l.write("orders", 3)
+		l.compareRecords()
+		if s := l.wantProven("the files describe an adoption"); s.ProvenSince.IsZero() {
+			t.Errorf("got %q, want a proof that begins at the adoption", s.Why)
+		}
+	})
+}
