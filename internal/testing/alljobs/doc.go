@@ -44,5 +44,8 @@
 //
 // Its third test skips records, rotates a secret, moves a connector, and cuts over again after an added topic.
 //
+// Its fourth test, TestDamagedCopies, needs no Prometheus. It has gaps that a lost state topic, a missing ACL or the cleaner
+// could hide, and unclean elections that truncate a compacted topic or the source of a running connector.
+//
 // Neither the check of each push nor the nightly check runs "make yarn" or "make service".
 package alljobs

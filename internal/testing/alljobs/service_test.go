@@ -111,12 +111,17 @@ func startSite(t *testing.T, brokers int) *site {
 		"default.replication.factor": replicas, "offsets.topic.replication.factor": replicas,
 		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
 	}
-	s := &site{metrics: freeAddress(t), flink: map[string]*flinktest.Cluster{}}
-	s.stage = newStage(t, lab.Options{
+	s := newSite(t, lab.Options{
 		Worker: worker, OffsetFlushInterval: round,
 		Users: map[string]string{"mm2": password, "rotated": password}, Source: broker, Target: broker, ExtraNodes: brokers - 1,
 	})
 	s.second = s.StartWorker(t, lab.WorkerOptions{Properties: worker, OffsetFlushInterval: round})
+	return s
+}
+
+// newSite starts the servers, and allows their users to do everything with the source topics.
+func newSite(t *testing.T, o lab.Options) *site {
+	s := &site{stage: newStage(t, o), metrics: freeAddress(t), flink: map[string]*flinktest.Cluster{}}
 	var err error
 	s.connect, err = connectrest.New(s.Worker.RESTURL)
 	must(t, err)
@@ -124,7 +129,11 @@ func startSite(t *testing.T, brokers int) *site {
 	s.target = kadm.NewClient(client(t, s.Target))
 	t.Cleanup(s.source.Close)
 	t.Cleanup(s.target.Close)
-	s.permit(t, kadm.NewACLs().Topics("*").Allow("User:mm2", "User:rotated", "User:ANONYMOUS").Operations(kadm.OpAll))
+	principals := []string{"User:ANONYMOUS"}
+	for user := range o.Users {
+		principals = append(principals, "User:"+user)
+	}
+	s.permit(t, kadm.NewACLs().Topics("*").Allow(principals...).Operations(kadm.OpAll))
 	return s
 }
 

@@ -93,28 +93,32 @@ func (o *operator) reassign(cluster *kadm.Client, topic string, brokers ...int32
 	o.awaitPartitions(cluster, func(p kadm.PartitionDetail) bool { return slices.Equal(p.Replicas, brokers) && isInSync(p) }, topic)
 }
 
-// electUncleanly stops a follower of a topic, calls meanwhile, kills the leader, and elects the follower. The topic then lacks
-// what it has received in between. The first broker has no replica of it, because it is the only controller.
-func (o *operator) electUncleanly(broker *lab.Broker, cluster *kadm.Client, topic string, meanwhile func()) {
+// electUncleanly stops a follower of some topics, calls meanwhile, kills the leader, and elects the follower. The topics then lack
+// what they have received in between. The first broker has no replica of them, because it is the only controller.
+func (o *operator) electUncleanly(broker *lab.Broker, cluster *kadm.Client, topics []string, meanwhile func()) {
 	o.tolerateOutage()
 	leader, follower := broker.Nodes[0], broker.Nodes[1]
-	o.reassign(cluster, topic, leader.ID, follower.ID)
-	o.setTopicConfig(cluster, topic, "unclean.leader.election.enable", "true")
+	for _, topic := range topics {
+		o.reassign(cluster, topic, leader.ID, follower.ID)
+		o.setTopicConfig(cluster, topic, "unclean.leader.election.enable", "true")
+	}
 	follower.Stop(o.t)
 	meanwhile()
 	leader.Kill(o.t)
 	follower.Start(o.t)
-	o.awaitPartitions(cluster, func(p kadm.PartitionDetail) bool { return p.Leader == follower.ID }, topic)
+	o.awaitPartitions(cluster, func(p kadm.PartitionDetail) bool { return p.Leader == follower.ID }, topics...)
 	leader.Start(o.t)
 	o.awaitPartitions(cluster, isInSync)
-	o.setTopicConfig(cluster, topic, "unclean.leader.election.enable", "false")
+	for _, topic := range topics {
+		o.setTopicConfig(cluster, topic, "unclean.leader.election.enable", "false")
+	}
 }
 
 // truncated is how many records an unclean election removes at least.
 const truncated = 100
 
 func (o *operator) truncateTarget() {
-	o.electUncleanly(o.Target, o.site.target, "orders_dr", func() {
+	o.electUncleanly(o.Target, o.site.target, []string{"orders_dr"}, func() {
 		o.load.write(truncated, "orders")
 		o.awaitStage("orders", "proven")
 	})
@@ -125,7 +129,7 @@ func (o *operator) truncateTarget() {
 
 // truncateUnwatchedTarget lets the target grow beyond the saved position before anything looks at it.
 func (o *operator) truncateUnwatchedTarget() {
-	o.electUncleanly(o.Target, o.site.target, "refunds", func() {
+	o.electUncleanly(o.Target, o.site.target, []string{"refunds"}, func() {
 		o.load.write(truncated, "refunds")
 		o.awaitStage("payments", "proven")
 		o.site.watcher.stop()
@@ -138,7 +142,7 @@ func (o *operator) truncateUnwatchedTarget() {
 }
 
 func (o *operator) truncateIdleSource() {
-	o.electUncleanly(o.Source, o.site.source, "orders", func() {
+	o.electUncleanly(o.Source, o.site.source, []string{"orders"}, func() {
 		o.load.write(truncated, "orders")
 		o.drain("orders")
 		o.setState("orders", "stopped")
@@ -174,7 +178,7 @@ func (o *operator) startCopy(topic string, config map[string]string) {
 func (o *operator) truncateBusySource() {
 	o.startCopy("sensors", nil)
 	o.load.write(10*truncated, "sensors")
-	o.electUncleanly(o.Source, o.site.source, "sensors", func() {
+	o.electUncleanly(o.Source, o.site.source, []string{"sensors"}, func() {
 		o.load.write(truncated, "sensors")
 		o.drain("sensors")
 	})
