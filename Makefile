@@ -129,7 +129,7 @@ yarn: ## cut over three applications on real YARN and HDFS, a job in its own pro
 	@go test -C internal/testing/alljobs -tags e2e,yarn -count=1 -v -timeout 40m -run 'YARN|OwnProcess|Chain|Compacted' $(TESTFLAGS)
 
 service: ## take a directory of connectors in service through their faults and repairs, on two real workers and three brokers (Java 17, Maven, Prometheus)
-	@go test -C internal/testing/alljobs -tags e2e,service -count=1 -v -timeout 75m -run '^Test(ConnectorsInService|VerdictsWithReplicas|TasksOfAnOperator)$$' $(TESTFLAGS)
+	@go test -C internal/testing/alljobs -tags e2e,service -count=1 -v -timeout 75m -run '^Test(ConnectorsInService|VerdictsWithReplicas|DamagedCopies|TasksOfAnOperator)$$' $(TESTFLAGS)
 
 bench-all-jobs: ## compare the cutover of 20 jobs and the status of 100 with those of one, and measure the memory of watching 100 (Linux)
 	@go test -C internal/testing/alljobs -tags slow,e2e -run '^$$' -bench '^BenchmarkAllJobs$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
