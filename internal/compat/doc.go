@@ -1,5 +1,5 @@
 // Package compat tests the promises of docs/library.md against the released commits 544b173,
-// 55ed8d94, 9153ab63, 6364410e and 58bca5b2: their Go API, their commands, flags and fields, and the files that they stored.
+// 55ed8d94, 9153ab63, 6364410e, 58bca5b2 and 6185811e: their Go API, their commands, flags and fields, and the files that they stored.
 //
 // The tests do the following, all of them with "go test -tags slow,e2e ./internal/compat":
 //

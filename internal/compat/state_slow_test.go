@@ -64,23 +64,18 @@ func (s *site) expire(topic string) {
 	s.check(must(admin.DeleteRecords(s.t.Context(), must(admin.ListEndOffsets(s.t.Context(), topic)).Offsets())).Error())
 }
 
-func writtenBack[T statetopic.Record | statetopic.Progress](t *testing.T, stored []byte) []byte {
-	t.Helper()
-	var value T
-	if err := json.Unmarshal(stored, &value); err != nil {
-		t.Fatal(err)
-	}
-	return must(json.Marshal(value))
-}
-
-func TestAStoredStateTopicOpensWhole(t *testing.T) {
+// The progress is converted when it is read, so [TestStoredGapsStayKnown] checks that.
+func TestAStoredRecordOpensWhole(t *testing.T) {
 	t.Parallel()
 	for _, r := range stateRecords(t, storedState) {
-		rewrite := writtenBack[statetopic.Record]
 		if bytes.HasPrefix(r.Key, []byte("progress/")) {
-			rewrite = writtenBack[statetopic.Progress]
+			continue
 		}
-		if diff := cmp.Diff(string(r.Value), string(rewrite(t, r.Value))); diff != "" {
+		var record statetopic.Record
+		if err := json.Unmarshal(r.Value, &record); err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(string(r.Value), string(must(json.Marshal(record)))); diff != "" {
 			t.Errorf("%s (-stored +written back):\n%s", r.Key, diff)
 		}
 	}

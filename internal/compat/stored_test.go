@@ -3,6 +3,7 @@ package compat_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,7 +22,7 @@ import (
 )
 
 // releases are the released commits. Each has a directory in testdata.
-var releases = []string{"544b173", "55ed8d94", "9153ab63", "6364410e", "58bca5b2"}
+var releases = []string{"544b173", "55ed8d94", "9153ab63", "6364410e", "58bca5b2", "6185811e"}
 
 func read(t *testing.T, path string) []byte {
 	t.Helper()
@@ -172,7 +173,11 @@ func TestStoredEvidenceGetsTheSameAudit(t *testing.T) {
 			if err := json.Unmarshal(read(t, "testdata/"+release+"/audit.json"), &want); err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(verdicts(&want), verdicts(must(bundle.Audit()))); diff != "" {
+			got, err := bundle.Audit()
+			if lacksProof := release == "6185811e"; errors.Is(err, migration.ErrNotProven) != lacksProof || err != nil && !lacksProof { // its source was idle
+				t.Fatalf("the audit gives %v", err)
+			}
+			if diff := cmp.Diff(verdicts(&want), verdicts(got)); diff != "" {
 				t.Errorf("(-released +now):\n%s", diff)
 			}
 		})
