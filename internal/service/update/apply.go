@@ -51,20 +51,8 @@ func (u *updater) apply(ctx context.Context) error {
 	}
 	// The tasks may copy for a moment, and then fail on the same record, so only a comparison shows whether the repair has worked.
 	repairsRecord := u.req.Repair && u.FailsOnRecord()
-	var err error
-	switch u.State {
-	case statetopic.Absent:
-		err = u.end(ctx)
-	case statetopic.Stopped:
-		err = u.prepareStopped(ctx)
-	default:
-		err = u.run(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	if err := u.finish(ctx); err != nil {
-		return err
+	if err := u.change(ctx); err != nil {
+		return u.explainStop(err)
 	}
 	if (len(u.Rewinds) > 0 || repairsRecord) && u.State == statetopic.Running {
 		return u.proveRepair(ctx)
@@ -76,6 +64,37 @@ func (u *updater) apply(ctx context.Context) error {
 		u.compareBriefly(ctx, verify.Options{Round: true, Committed: true}, repairWait)
 	}
 	return nil
+}
+
+// change gives the connector its wanted state, config and offsets, and records that.
+func (u *updater) change(ctx context.Context) (err error) {
+	switch u.State {
+	case statetopic.Absent:
+		err = u.end(ctx)
+	case statetopic.Stopped:
+		err = u.prepareStopped(ctx)
+	default:
+		err = u.run(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return u.finish(ctx)
+}
+
+// continueUpdate is the next step after a failure. The record keeps the digest of the update, so its approval stays valid.
+const continueUpdate = "{again}, after you fix the cause"
+
+// explainStop adds to the error of an update that the connector is still stopped, if it is. An error keeps its own next step.
+func (u *updater) explainStop(err error) error {
+	if u.Status.Connector.State != connectrest.StateStopped {
+		return err
+	}
+	err = fmt.Errorf("the update failed, and connector %s is still stopped: %w", u.Name, err)
+	if !hint.Of(err).Next.IsZero() {
+		return err
+	}
+	return hint.Next(err, continueUpdate)
 }
 
 // countDuplicates compares the topics for a moment after tasks have started. They copy their uncommitted
@@ -585,6 +604,7 @@ func (u *updater) end(ctx context.Context) error {
 	if err := u.Connect.Delete(ctx, u.Name); err != nil && !errors.Is(err, connectrest.ErrNotFound) {
 		return err
 	}
+	u.Status = connectrest.Status{}
 	return u.Poll(ctx, u.StopWait, func() (bool, error) {
 		_, err := u.Connect.Connector(ctx, u.Name)
 		if errors.Is(err, connectrest.ErrNotFound) {

@@ -68,18 +68,31 @@ func (u *updater) stop(ctx context.Context) (err error) {
 	return u.awaitStopped(ctx)
 }
 
-func (u *updater) awaitStopped(ctx context.Context) (err error) {
+func (u *updater) awaitStopped(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, max(u.StopWait, u.StartWait))
 	defer cancel()
-	u.Status, err = u.Connect.AwaitStopped(ctx, u.Name)
-	return hint.Next(err, "{again}")
+	status, err := u.Connect.AwaitStopped(ctx, u.Name)
+	if err != nil {
+		u.Status = connectrest.Status{}
+		return hint.Next(fmt.Errorf("connector %s was told to stop and will not resume by itself, but its stop is not confirmed: %w", u.Name, err), "{again}")
+	}
+	u.Status = status
+	u.Tasks = 0
+	return nil
 }
 
-func (u *updater) resume(ctx context.Context) error {
+// resume starts the stopped connector. Its status is then unknown, because even a request that fails may take effect.
+func (u *updater) resume(ctx context.Context) (err error) {
+	u.Status = connectrest.Status{}
 	if u.Resource != nil {
-		return u.setResourceState(ctx, strimzi.Running)
+		err = u.setResourceState(ctx, strimzi.Running)
+	} else {
+		err = u.Connect.Resume(ctx, u.Name)
 	}
-	return u.Connect.Resume(ctx, u.Name)
+	if err != nil {
+		return hint.Next(fmt.Errorf("the request to resume connector %s failed, so it may still be stopped: %w", u.Name, err), continueUpdate)
+	}
+	return nil
 }
 
 // put gives the config to the connector, which keeps its state.
