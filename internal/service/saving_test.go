@@ -1,0 +1,84 @@
+package service
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
+)
+
+func TestSaveProgress_KeepsTheFaultsOfAnotherProcess(t *testing.T) {
+	early, late := ledger.Between(110, 112), ledger.Between(170, 171)
+	for name, c := range map[string]struct {
+		other func(*Topic) // while one process finds the early gap in partition 0
+		want  [2][]ledger.Range
+	}{
+		"the other has compared nothing":         {func(*Topic) {}, [2][]ledger.Range{{early}}},
+		"the other has stopped before the gap":   {func(t *Topic) { compare(t, 0, 105) }, [2][]ledger.Range{{early}}},
+		"the other has matched the same records": {func(t *Topic) { compare(t, 0, 200) }, [2][]ledger.Range{{early}}},
+		"the other has found a later gap":        {func(t *Topic) { compare(t, 0, 200, late) }, [2][]ledger.Range{{early, late}}},
+		"the other has a gap in partition 1":     {func(t *Topic) { compare(t, 1, 200, late) }, [2][]ledger.Range{{early}, {late}}},
+	} {
+		for _, finderSavesLast := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s/the finder saves last=%t", name, finderSavesLast), func(t *testing.T) {
+				inWorld(t, func(w *world) {
+					finder, found := w.read()
+					other, compared := w.read()
+					compare(found, 0, 150, early)
+					c.other(compared)
+					if !finderSavesLast {
+						finder.SaveProgress(w.t.Context(), []*Topic{found})
+					}
+					other.SaveProgress(w.t.Context(), []*Topic{compared})
+					if finderSavesLast {
+						finder.SaveProgress(w.t.Context(), []*Topic{found})
+					}
+					w.wantMissing(c.want)
+				})
+			})
+		}
+	}
+}
+
+// A comparison of several passes saves the same topics after each one.
+func TestSaveProgress_KeepsTheFaultOfAnotherProcessWhenItSavesAgain(t *testing.T) {
+	inWorld(t, func(w *world) {
+		gap := ledger.Between(110, 112)
+		finder, found := w.read()
+		other, compared := w.read()
+		compare(found, 0, 150, gap)
+		finder.SaveProgress(w.t.Context(), []*Topic{found})
+		for _, to := range []int64{10, 20} {
+			compare(compared, 1, to)
+			other.SaveProgress(w.t.Context(), []*Topic{compared})
+			w.wantMissing([2][]ledger.Range{{gap}})
+		}
+	})
+}
+
+func TestSaveProgress_DoesNotRestoreAFaultThatAnotherProcessHasEnded(t *testing.T) {
+	inWorld(t, func(w *world) {
+		s, topic := w.read()
+		compare(topic, 0, 150, ledger.Between(110, 112))
+		s.SaveProgress(w.t.Context(), []*Topic{topic})
+
+		slow, stale := w.read()
+		s, topic = w.read()
+		compare(topic, 0, 150) // the records have arrived late
+		s.SaveProgress(w.t.Context(), []*Topic{topic})
+		slow.SaveProgress(w.t.Context(), []*Topic{stale})
+		w.wantMissing([2][]ledger.Range{})
+	})
+}
+
+// wantMissing requires that a new process reads these missing ranges for the two partitions.
+func (w *world) wantMissing(want [2][]ledger.Range) {
+	w.t.Helper()
+	_, topic := w.read()
+	for partition, ranges := range want {
+		if got := topic.Partition(int32(partition)).Ledger.Ranges(ledger.Missing); !slices.Equal(got, ranges) {
+			w.t.Errorf("partition %d lacks %v, want %v", partition, got, ranges)
+		}
+	}
+}
