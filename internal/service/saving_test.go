@@ -57,6 +57,23 @@ func TestSaveProgress_KeepsTheFaultOfAnotherProcessWhenItSavesAgain(t *testing.T
 	})
 }
 
+// A process has no ledgers of a new topic for as long as it cannot read the topic.
+func TestSaveProgress_KeepsTheFaultOfAnotherProcessInATopicWithoutLedgers(t *testing.T) {
+	inWorld(t, func(w *world) {
+		s, topic := w.read()
+		topic.Progress.Partitions = nil
+		s.SaveProgress(w.t.Context(), []*Topic{topic})
+
+		gap := ledger.Between(110, 112)
+		other, unread := w.read()
+		finder, found := w.read()
+		compare(found, 0, 150, gap)
+		finder.SaveProgress(w.t.Context(), []*Topic{found})
+		other.SaveProgress(w.t.Context(), []*Topic{unread})
+		w.wantMissing([2][]ledger.Range{{gap}})
+	})
+}
+
 func TestSaveProgress_DoesNotRestoreAFaultThatAnotherProcessHasEnded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		s, topic := w.read()

@@ -134,6 +134,12 @@ func TestRun_ExplainsForeignRecords(t *testing.T) {
 			w.write(w.source, 0, 6)
 			w.must(w.source.DeleteRecords(orders.Topic, 0, 2))
 		}},
+		"an unknown producer in an added partition": {want: Unexplained, partition: 1, happen: func(w *world) {
+			addPartition(w)
+			w.write(w.source, 1, 3)
+			w.wantProven(w.run(Options{}), 3)
+			intrude(w, 1)
+		}},
 		"earlier records in an added partition": {want: EarlierCopies, partition: 1, happen: func(w *world) {
 			addPartition(w)
 			w.write(w.target, 1, 2)
