@@ -136,12 +136,12 @@ func (w *watcher) compare(ctx context.Context) (*Proof, error) {
 	return w.prove(ctx)
 }
 
-// owesProof reports whether the cutover still lacks its proof, which also looks for records from before the cutover offsets.
+// owesProof reports whether the cutover still lacks the result of its proof, which also looks for records from before the cutover offsets.
 func (w *watcher) owesProof(ctx context.Context) bool {
 	if w.plan == nil || w.isRound || w.m.service == nil {
 		return false
 	}
-	if proofs := w.past.Plan(w.plan.Digest).Proofs; !proofs.ProvenAt.IsZero() || len(proofs.Unprovable) > 0 {
+	if proofs := w.past.Plan(w.plan.Digest).Proofs; !proofs.ProvenAt.IsZero() || len(proofs.Unprovable)+len(proofs.Failed) > 0 {
 		return false
 	}
 	r, err := w.judge.ReadRecord(ctx)

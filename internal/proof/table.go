@@ -29,9 +29,9 @@ type TableReport struct {
 	// offset of those latest source records, so a rewind to First fixes them all. It is zero without such a key.
 	Outdated, First int64
 	// Stale counts the keys that have a value on the target and no record on the source. Examples has the
-	// target offsets of the first ten, sorted.
-	Stale    int64
-	Examples []int64
+	// target offsets of the first ten, sorted. StaleSum is the sum of all those offsets, which tells one set of records from another.
+	Stale, StaleSum int64
+	Examples        []int64
 }
 
 // CompareTable compares the latest value of each key in the whole of both logs. Of the options, it
@@ -162,6 +162,7 @@ func (c *tableComparison) judge(ctx context.Context) (TableReport, error) {
 		case !r.onSource:
 			if !r.target.tombstone && r.target.time > deletedUntil {
 				report.Stale++
+				report.StaleSum += r.target.offset
 				report.Examples = keepLowest(report.Examples, r.target.offset, maxExamples, cmp.Compare[int64])
 			}
 		case r.source.offset < c.From && r.source.sum != r.target.sum:

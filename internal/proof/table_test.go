@@ -55,10 +55,10 @@ func TestCompareTable(t *testing.T) {
 		{name: "a truncated source", source: "a=1 b=1 c=1", target: "a=1 b=1 a=2 b c=1", want: TableReport{Outdated: 2}},
 		{name: "the latest source record is the first to copy again", source: "a=1 b=1 c=1 b a=2", target: "a=1 b=1 c=1", want: TableReport{Outdated: 2, First: 3}},
 		{name: "an empty value is no tombstone", source: "a=1 b=", target: "a=1 b", want: TableReport{Outdated: 1, First: 1}},
-		{name: "purged tombstones that the target has lost", source: "c=1", target: "a=1 b=1 c=1 a=2", want: TableReport{Stale: 2, Examples: []int64{1, 3}}},
+		{name: "purged tombstones that the target has lost", source: "c=1", target: "a=1 b=1 c=1 a=2", want: TableReport{Stale: 2, StaleSum: 4, Examples: []int64{1, 3}}},
 		{
 			name: "ten examples", target: "a=1 b=1 c=1 d=1 e=1 f=1 g=1 h=1 i=1 j=1 k=1 l=1",
-			want: TableReport{Stale: 12, Examples: []int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}},
+			want: TableReport{Stale: 12, StaleSum: 66, Examples: []int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}},
 		},
 		{name: "a tombstone that only the source has purged", source: "b=1", target: "a=1 b=1 a"},
 		{name: "a key that the target lacks", source: "a=1 b=1", target: "b=1"},
@@ -68,13 +68,13 @@ func TestCompareTable(t *testing.T) {
 		{name: "another producer", source: "a=1", target: "a=2 b=1", otherWriters: true},
 		{
 			name: "retention explains only an older key", topic: deletes, start: 1, source: "a=1 b=1@1", target: "a=1 b=1@1 c=1@2",
-			want: TableReport{Stale: 1, Examples: []int64{2}},
+			want: TableReport{Stale: 1, StaleSum: 2, Examples: []int64{2}},
 		},
 		{name: "retention explains a copy with a later timestamp", topic: deletes, start: 1, source: "a=1 b=1@1", target: "a=1@5 b=1@6"},
 		{name: "retention has emptied the source", topic: deletes, start: 1, source: "a=1", target: "a=1"},
 		{
 			name: "a key is older than the retention", topic: Topic{Compacted: true, Deletes: true, Retention: 30 * time.Minute},
-			start: 1, source: "a=1@2 b=1", target: "a=1@2 b=1 c=1@45", want: TableReport{Stale: 1, Examples: []int64{2}},
+			start: 1, source: "a=1@2 b=1", target: "a=1@2 b=1 c=1@45", want: TableReport{Stale: 1, StaleSum: 2, Examples: []int64{2}},
 		},
 		{name: "retention has deleted nothing", topic: deletes, source: "b=1@1", target: "a=1 b=1@1", want: TableReport{Stale: 1, Examples: []int64{0}}},
 		{name: "the source has no retention", topic: compacted, start: 1, source: "a=1 b=1@1", target: "a=1 b=1@1", want: TableReport{Stale: 1, Examples: []int64{0}}},

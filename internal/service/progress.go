@@ -112,10 +112,6 @@ func (t *Topic) Began(partition int32) (_ statetopic.Position, known bool) {
 	} else if !found && !t.Adopted {
 		return t.Start[partition], true
 	}
-	at := t.Partition(partition)
-	if t.Progress.Reread && at.Ledger.IsOpen() {
-		return statetopic.Position{Source: at.Ledger.Owed()}, true
-	}
 	return statetopic.Position{}, false
 }
 

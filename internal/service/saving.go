@@ -101,9 +101,10 @@ func (s *Snapshot) keepOthersWork(ctx context.Context) {
 		s.Progress.Restarts = saved.Restarts
 	}
 	for name, theirs := range saved.Topics {
-		ours, loaded := s.Progress.Topics[name], s.loaded.Topics[name]
+		ours := s.Progress.Topics[name]
+		loaded, wasLoaded := s.loaded.Topics[name]
 		if theirs.Epoch != ours.Epoch || ours.Partitions == nil {
-			if theirs.Epoch != loaded.Epoch {
+			if !wasLoaded && ours.Partitions == nil || theirs.Epoch != loaded.Epoch || theirs.Epoch == ours.Epoch {
 				s.Progress.Topics[name] = theirs
 			}
 			continue

@@ -181,8 +181,12 @@ func (p PartitionProgress) With(l ledger.Ledger) PartitionProgress {
 // Merge joins the progress of two processes.
 func (p PartitionProgress) Merge(other PartitionProgress) PartitionProgress {
 	merged := ledger.Merge(p.Ledger, other.Ledger)
-	if other.isAt(merged.Position()) && !p.isAt(merged.Position()) || !p.Ledger.IsOpen() {
+	hasCountedMore := !p.isAt(merged.Position()) || other.Copied > p.Copied
+	if other.isAt(merged.Position()) && hasCountedMore || !p.Ledger.IsOpen() {
 		p, other = other, p
+	}
+	if p.FirstCopy == nil || other.FirstCopy != nil && *other.FirstCopy < *p.FirstCopy {
+		p.FirstCopy = other.FirstCopy
 	}
 	if !p.Ledger.IsDamaged() && merged.IsDamaged() {
 		p.Finding = other.Finding
@@ -238,6 +242,8 @@ type Fault struct {
 	OutOfOrder int64 `json:"outOfOrder,omitempty"`
 	// Truncated says that a log has lost records.
 	Truncated bool `json:"truncated,omitempty"`
+	// Early says that the target only has copies of records from before the start. Only a strict comparison can see that.
+	Early bool `json:"early,omitempty"`
 	// RetryAt is when a round compares the partition again.
 	RetryAt time.Time `json:"retryAt,omitzero"`
 }

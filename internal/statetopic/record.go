@@ -164,8 +164,9 @@ type Repaired struct {
 	SourceGaps bool  `json:"sourceGaps,omitempty"`
 	// Accepted has the last ranges that Lost counts. It is nil in the records of earlier releases.
 	Accepted []ledger.Range `json:"accepted,omitzero"`
-	// StaleKeys is the accepted number of keys that have a value only on a compacted target.
+	// StaleKeys and StaleSum identify the accepted keys that have a value only on a compacted target, as in [ledger.Table].
 	StaleKeys int64 `json:"staleKeys,omitempty"`
+	StaleSum  int64 `json:"staleSum,omitempty"`
 }
 
 // Event returns the last repair for the ledger. The record has it even if the process was killed before it saved the ledger.

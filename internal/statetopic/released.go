@@ -29,12 +29,12 @@ type storedPartition struct {
 	released *releasedPartition
 }
 
-func (p *storedPartition) UnmarshalJSON(text []byte) error {
-	if err := json.Unmarshal(text, &p.current); err != nil || p.current.Ledger.IsOpen() {
+func (s *storedPartition) UnmarshalJSON(text []byte) error {
+	if err := json.Unmarshal(text, &s.current); err != nil || s.current.Ledger.IsOpen() {
 		return err
 	}
-	p.released = new(releasedPartition)
-	return json.Unmarshal(text, p.released)
+	s.released = new(releasedPartition)
+	return json.Unmarshal(text, s.released)
 }
 
 // A releasedPartition has a cursor whose From is the partition's entry in [Topic.Start].
@@ -77,7 +77,7 @@ func (s storedProgress) upgrade(r Record) Progress {
 }
 
 // upgrade returns the zero value if the progress is void.
-func (s storedPartition) upgrade(t Topic, partition int32) PartitionProgress {
+func (s *storedPartition) upgrade(t Topic, partition int32) PartitionProgress {
 	old := s.released
 	if old == nil {
 		return s.current

@@ -203,7 +203,7 @@ func (j *judgement) exceedsLimit() bool {
 
 // addVerified adds what the comparisons have found, and what they do not cover.
 func (j *judgement) addVerified() {
-	var foreign, uncompared int64
+	var foreign, uncompared, beforeFirstCopy int64
 	var reread, forgotten, skipped []string
 	since := map[string][]string{}
 	for _, c := range j.Copies {
@@ -233,7 +233,11 @@ func (j *judgement) addVerified() {
 			since[when] = append(since[when], c.Topic)
 		}
 		foreign += v.Foreign
-		uncompared += v.Uncompared
+		if v.IsForgotten {
+			beforeFirstCopy += v.Uncompared
+		} else {
+			uncompared += v.Uncompared
+		}
 	}
 	if limit := j.Record.MaxDuplicates; j.exceedsLimit() {
 		j.Problems.add(Duplicates, "%s counted, and %s allowed %d", english.Phrase(j.Duplicates, "duplicate was", "duplicates were"), escape.Line(limit.By), limit.Count)
@@ -243,7 +247,10 @@ func (j *judgement) addVerified() {
 			"the watch command compares the earlier ones with --from-start", english.Few(topics), when)
 	}
 	if len(forgotten) > 0 {
-		j.say("the state topic does not have the start of the copy of %s, so it is verified again from the source's first record", english.Few(forgotten))
+		j.say("the state topic does not have the start of the copy of %s, so it is verified again from the first copy that the target has", english.Few(forgotten))
+	}
+	if beforeFirstCopy > 0 {
+		j.say("%s", verify.DescribeUncompared(beforeFirstCopy, true))
 	}
 	if len(reread) > 0 {
 		j.say("the copies of %s from before the adoption are verified as far as the source still had their records", english.Few(reread))
@@ -258,7 +265,7 @@ func (j *judgement) addVerified() {
 		j.say("repairs have accepted the loss of up to %s, which no comparison covers", english.Count(lost, "offset"))
 	}
 	if uncompared > 0 {
-		j.say("%s", verify.DescribeUncompared(uncompared))
+		j.say("%s", verify.DescribeUncompared(uncompared, false))
 	}
 }
 
@@ -330,7 +337,7 @@ const SearchTheLog = "Connect reports RUNNING even if the worker cannot read the
 func (j *judgement) whyUnproven() string {
 	topics := map[string][]string{}
 	for _, c := range j.Copies {
-		reason := "some records of %s are not verified yet, as after an election, a repair or a comparison that has ended early"
+		reason := "the last comparison or repair has left some records of %s unverified"
 		switch v := c.Verified; {
 		case v.isProven():
 			continue
@@ -340,6 +347,8 @@ func (j *judgement) whyUnproven() string {
 			reason = "not every partition of %s has been compared yet"
 		case slices.Contains(v.Verdicts, ledger.TableOwed):
 			reason = "the latest values of %s have not been compared since a truncation or a repair"
+		case slices.Contains(v.Verdicts, ledger.NotChecked), slices.Contains(v.Verdicts, ledger.NotSeen):
+			reason = "it is not known whether the logs of %s still have the verified records, for example after an election"
 		}
 		topics[reason] = append(topics[reason], c.Topic)
 	}

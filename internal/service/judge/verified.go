@@ -41,7 +41,7 @@ func verified(s *service.Snapshot, t *service.Topic, logs *service.Logs) Verifie
 		v.Verdicts = append(v.Verdicts, at.Ledger.Verdict(now))
 		v.HasNewPartition = v.HasNewPartition || !at.Ledger.IsDemanded()
 		times = append(times, slices.MaxFunc([]time.Time{at.ComparedAt, t.Progress.ComparedAt}, time.Time.Compare))
-		v.HasRecords = v.HasRecords || at.FirstCopy != nil || at.Ledger.Settled() > at.Source // the position may not have moved yet
+		v.HasRecords = v.HasRecords || at.FirstCopy != nil || at.Copied > 0 || at.Ledger.Settled() > at.Source // the position may not have moved yet
 		v.Duplicates += at.Duplicates()
 		v.Foreign += s.ForeignIn(t, partition)
 		v.Orphans += at.Orphans

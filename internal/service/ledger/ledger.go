@@ -74,8 +74,10 @@ type Table struct {
 	// Outdated counts the keys that a rewind to First corrects.
 	Outdated int64 `json:"outdated,omitempty"`
 	First    int64 `json:"first,omitempty"`
-	// Stale counts the keys that have a value only on the target.
-	Stale int64 `json:"stale,omitempty"`
+	// Stale counts the keys that have a value only on the target. The first of their target offsets and the sum of all tell them from others.
+	Stale     int64 `json:"stale,omitempty"`
+	StaleFrom int64 `json:"staleFrom,omitempty"`
+	StaleSum  int64 `json:"staleSum,omitempty"`
 }
 
 // Differs reports whether the last comparison of the tables has found a fault.
@@ -174,6 +176,8 @@ func compareTables(a, b Table) int {
 		compareBool(a.IsOwed, b.IsOwed),
 		cmp.Compare(a.Outdated, b.Outdated),
 		cmp.Compare(a.Stale, b.Stale),
+		cmp.Compare(a.StaleFrom, b.StaleFrom),
+		cmp.Compare(a.StaleSum, b.StaleSum),
 		cmp.Compare(b.First, a.First),
 	)
 }

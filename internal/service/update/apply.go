@@ -97,6 +97,14 @@ func (u *updater) explainStop(err error) error {
 	return hint.Next(err, continueUpdate)
 }
 
+// explainInterrupted is explainStop for the checks of an update that continues an earlier one. The error may be nil.
+func (u *updater) explainInterrupted(err error) error {
+	if err == nil || u.Snapshot == nil || u.Record.Pending == nil || !u.Record.Pending.Stops {
+		return err
+	}
+	return u.explainStop(err)
+}
+
 // countDuplicates compares the topics for a moment after tasks have started. They copy their uncommitted
 // records again, which a status could not tell from another producer's.
 func (u *updater) countDuplicates(ctx context.Context) {
@@ -578,7 +586,7 @@ func (u *updater) verifyLast(ctx context.Context) (err error) {
 
 // verifyStopped refuses to end a stopped copy unless the target has the records that Connect's offsets have passed, or a waiver accepts their loss.
 func (u *updater) verifyStopped(ctx context.Context) error {
-	v, unverified := verify.VerifyCommitted(ctx, u.Snapshot, u.Topics(u.Live), verify.Options{BeforeAdoption: true})
+	v, unverified := verify.UpToOffsets(ctx, u.Snapshot, u.Topics(u.Live), verify.Options{BeforeAdoption: true})
 	u.Verification = v
 	found := u.faults()
 	if unverified != nil {

@@ -47,17 +47,15 @@ const repairWait = time.Minute
 // findRewinds compares the topics, and finds the partitions to copy again.
 func (u *updater) findRewinds(ctx context.Context) error {
 	topics := slices.DeleteFunc(u.Topics(u.wanted), func(t *service.Topic) bool { return t.IsDeleted() })
-	if i := slices.IndexFunc(topics, func(t *service.Topic) bool { return t.IsHidden }); i >= 0 {
-		return hint.Next(hint.Blockedf("nothing can be repaired now, because %s", topics[i].DescribeHidden()),
-			"%s, after you have given this login the ACLs on that topic", u.repairStep())
-	}
 	source, err := kafkaread.Ranges(ctx, u.Source.Admin, service.SourceNames(topics)...)
 	if err != nil {
 		return fmt.Errorf("read the source's offsets: %w", err)
 	}
-	var added, intact, replaced []*service.Topic
+	var hidden, added, intact, replaced []*service.Topic
 	for _, t := range topics {
 		switch {
+		case t.IsHidden:
+			hidden = append(hidden, t)
 		case slices.Contains(u.Added, t.Name):
 			added = append(added, t)
 		case t.Replacement() != "":
@@ -74,6 +72,10 @@ func (u *updater) findRewinds(ctx context.Context) error {
 	}
 	if err := u.rewindFaults(ctx, intact, source); err != nil {
 		return err
+	}
+	if len(hidden) > 0 && len(u.Rewinds) == 0 { // otherwise the comparison after the repair names the topic
+		return hint.Next(hint.Blockedf("nothing can be repaired now, because %s", hidden[0].DescribeHidden()),
+			"%s, after you have given this login the ACLs on that topic", u.repairStep())
 	}
 	slices.SortFunc(u.Rewinds, func(a, b Rewind) int { return a.Compare(b.TopicPartition) })
 	return nil
@@ -167,7 +169,7 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*service.Topic, sou
 	if _, err := u.expiredUnread(ctx, topics); err != nil { // it notes them in the ledgers
 		return err
 	}
-	v, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{}, repairWait)
+	v, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{ForRepair: true}, repairWait)
 	if err != nil {
 		return err
 	}
@@ -204,7 +206,7 @@ func (u *updater) rewindOf(ctx context.Context, t *service.Topic, partition int3
 			"%s has lost %s from before the connector's start, which the repair does not copy", t.TargetOf(partition), english.Count(plan.Earlier, "offset")))
 	}
 	if plan.Stale > 0 {
-		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:keys:%d", r.TopicPartition, plan.Stale),
+		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:keys:%d@%d", r.TopicPartition, plan.Stale, at.Ledger.Table().StaleFrom),
 			"%s has a value for %s that the source does not have, and no rewind removes that. If the application writes those keys or their tombstones to the source "+
 				"again, the connector copies them, and the fault ends. With a waiver, they stay", t.TargetOf(partition), english.Count(plan.Stale, "key")))
 	}
@@ -276,7 +278,9 @@ func (u *updater) withRewind(recorded statetopic.Topic, t *service.Topic, r Rewi
 	u.Record.Lost += r.Lost + int64(len(skipped)-len(kept.Skipped))
 	kept.Skipped = skipped
 	kept.Lost += r.Lost - r.staleKeys
-	kept.StaleKeys = max(kept.StaleKeys, r.staleKeys)
+	if r.staleKeys > 0 {
+		kept.StaleKeys, kept.StaleSum = r.staleKeys, t.Partition(r.Partition).Ledger.Table().StaleSum
+	}
 	accepted := slices.Concat(kept.Accepted, r.accepted)
 	kept.Accepted = collect.NonNil(accepted[max(0, len(accepted)-mostAccepted):])
 

@@ -125,7 +125,7 @@ func Run(ctx context.Context, c *service.Connector, req Request) (*Update, error
 	mayRepair := req.Repair && !isDryRun && u.Managed
 	switch {
 	case err != nil:
-		return &u.Update, err
+		return &u.Update, u.explainInterrupted(err)
 	case isDryRun && u.Pending:
 		return &u.Update, u.check(ctx)
 	case isDryRun:
@@ -147,10 +147,10 @@ func Run(ctx context.Context, c *service.Connector, req Request) (*Update, error
 	}
 	defer release()
 	if u, err = decide(ctx, c, req); err != nil || !u.Pending { // another process may have acted meanwhile
-		return &u.Update, err
+		return &u.Update, u.explainInterrupted(err)
 	}
 	if err := u.check(ctx); err != nil {
-		return &u.Update, err
+		return &u.Update, u.explainInterrupted(err)
 	}
 	if err := u.approve(); err != nil {
 		return &u.Update, err

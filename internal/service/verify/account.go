@@ -42,7 +42,7 @@ func AccountFor(ctx context.Context, c *service.Connector) (Account, error) {
 		s.SaveQuietly(ctx, s.SaveKnown(ctx))
 	}
 	topics := s.AllTopics()
-	_, unverified := VerifyCommitted(ctx, s, topics, Options{})
+	_, unverified := UpToOffsets(ctx, s, topics, Options{})
 	a := AccountOf(s, topics)
 	a.Unverified = unverified
 	return a, nil
@@ -51,8 +51,8 @@ func AccountFor(ctx context.Context, c *service.Connector) (Account, error) {
 // committedPasses is enough for a partition to get a new leader.
 const committedPasses = 8
 
-// VerifyCommitted compares the topics up to Connect's offsets. The error names what could not be compared, and no fault.
-func VerifyCommitted(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options) (*Result, error) {
+// UpToOffsets compares the topics up to Connect's offsets. The error names what could not be compared, and no fault.
+func UpToOffsets(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options) (*Result, error) {
 	o.Committed = true
 	for g, passes := newGoal(s.Now()), 1; ; passes++ {
 		v, err := g.repeat(ctx, s, topics, o, longestPass)

@@ -42,6 +42,11 @@ func IsComplete(r proof.PartitionReport) bool {
 	return r.Outcome == proof.PartitionProven || r.Outcome == proof.PartitionNothingToCopy
 }
 
+// hasOnlyEarlyCopies reports whether the only faults of a report are copies of records from before its start.
+func hasOnlyEarlyCopies(r proof.PartitionReport) bool {
+	return r.Counts.Early > 0 && r.Counts.Early == r.Counts.Faults()
+}
+
 // isSettled reports whether another comparison up to the report's end would find no more.
 func isSettled(r proof.PartitionReport) bool {
 	return IsComplete(r) || r.Outcome == proof.PartitionWaiting || r.Outcome == proof.PartitionUnprovable
@@ -107,6 +112,9 @@ func (p *pass) noteEvidence(t *service.Topic, partition int32, c ledger.Comparis
 	}
 	if isSound := after.Ledger.Settled() >= after.Ledger.Seen() && !after.Ledger.IsDamaged(); isSound {
 		after.Finding = statetopic.Fault{}
+		if after.Ledger.Table().IsOwed && !before.Ledger.IsDamaged() { // its last comparison may have failed
+			after.Finding.RetryAt = before.Finding.RetryAt
+		}
 	}
 	t.SetPartition(partition, after)
 	return after
@@ -119,7 +127,7 @@ func (p *pass) describeFault(t *service.Topic, r proof.PartitionReport, c ledger
 		return
 	}
 	f := &at.Finding
-	f.At = p.Now()
+	f.At, f.Early = p.Now(), hasOnlyEarlyCopies(r)
 	expired := at.Ledger.Count(ledger.Missing, at.Ledger.Owed(), c.Expired)
 	f.Missing, f.Altered, f.OutOfOrder = r.Counts.Missing+expired, r.Counts.Altered, r.Counts.OutOfOrder
 	if r.Outcome == proof.PartitionWithoutRecords {
@@ -145,7 +153,8 @@ func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, 
 	targetIsWhole := service.ValueOf(p.target[r.Target].Start) <= start.Target && !HasLatestValues(r)
 	hasMark := mark != nil && !mark.HasFaults() && mark.Source > at.Source
 	switch {
-	case counts.Early > 0 && counts.Early == counts.Faults(): // nothing is lost, but the records before are not classified
+	case hasOnlyEarlyCopies(r): // nothing is lost, but the copy has not begun with the first record that it owes
+		c.Missing = []ledger.Range{ledger.Between(start.Source, start.Source+1)}
 		return c, counted
 	case p.o.Strict && r.Outcome == proof.PartitionUnprovable && r.SourceExpired == 0 && targetIsWhole:
 		return c, counted

@@ -51,7 +51,7 @@ func Compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, 
 // compare is one pass over the topics, and over the hidden ones that Connect's offsets name. It also returns all of those.
 func (g *goal) compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, []*service.Topic, error) {
 	if s.Exists && s.SelectionOf(s.Live).IsOpenEnded() {
-		stored, _ := s.ReadOffsets(ctx) // a later pass asks again
+		stored, _ := s.ReadOffsets(ctx) // the status reports workers that do not answer
 		topics = append(topics, s.AddHidden(ctx, stored)...)
 	}
 	v, err := g.repeat(ctx, s, topics, o, within)
@@ -102,7 +102,7 @@ func (p *pass) read(ctx context.Context, within time.Duration) ([]proof.Partitio
 	var due []proof.Partition
 	for _, t := range p.topics {
 		for _, partition := range p.o.partitionsOf(t) {
-			due = append(due, p.prepare(ctx, t, partition)...)
+			due = append(due, p.prepare(t, partition)...)
 		}
 	}
 	reports, marks, err := p.run(ctx, due, within)
@@ -233,7 +233,7 @@ func (p *pass) obstacle(t *service.Topic, partition int32) (proof.PartitionOutco
 }
 
 // prepare returns what to compare of a partition, which may be nothing.
-func (p *pass) prepare(ctx context.Context, t *service.Topic, partition int32) []proof.Partition {
+func (p *pass) prepare(t *service.Topic, partition int32) []proof.Partition {
 	tp := t.SourceOf(partition)
 	_, wasFixed := p.goal.ends[tp]
 	end, at := p.endOf(t, partition), t.Partition(partition)
@@ -268,7 +268,7 @@ func (p *pass) prepare(ctx context.Context, t *service.Topic, partition int32) [
 	}
 	verdict := at.Ledger.VerdictUpTo(end, p.logsOf(t, partition))
 	switch isDamaged := at.Ledger.IsDamaged(); {
-	case isDamaged && p.o.Round && p.Now().Before(at.Finding.RetryAt):
+	case isDamaged && p.o.Round && p.Now().Before(at.Finding.RetryAt), isDamaged && at.Finding.Early && !p.o.Strict && !p.o.ForRepair:
 		return skip(lastReport(t, partition))
 	case isDamaged:
 	case p.o.OffsetsOnly && !at.Ledger.Table().IsOwed:

@@ -129,6 +129,9 @@ func (p *pass) countCopies(ctx context.Context, elected []offsetmap.TopicPartiti
 		at := t.Partition(tp.Partition)
 		passed, end := service.ValueOf(stored[tp].Next()), service.ValueOf(logs[t.TargetOf(tp.Partition)].End)
 		lost := passed - at.Source - (end - at.Target)
+		if end >= at.Target && lost > 0 { // some of those offsets may have no record
+			lost = Count(ctx, p.Snapshot, tp, at.Source, passed) - (end - at.Target)
+		}
 		if end < at.Target || lost <= 0 {
 			continue
 		}

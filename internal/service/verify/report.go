@@ -14,7 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// This file words the verdicts of the ledgers as reports. A report is complete only if its ledger is proven.
+// This file words the verdicts of the ledgers as reports. A report is proven only if its ledger is.
 
 // conclude returns the result of the pass. again has the reports of the earlier records, if those were compared again.
 func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.TopicPartition]proof.PartitionReport) *Result {
@@ -88,12 +88,11 @@ func (p *pass) withVerdict(t *service.Topic, r proof.PartitionReport) proof.Part
 	}
 	hasEarlyCopies := r.Counts.Early > 0
 	switch {
-	case verdict == ledger.Damaged && IsFault(r) && r.SourceExpired == 0 && !at.Finding.Truncated:
+	case verdict == ledger.Damaged && IsFault(r) && r.SourceExpired == 0 && !at.Finding.Truncated: // the report has the fault's details
 	case verdict == ledger.Damaged:
 		r = lastReport(t, partition)
-	case hasEarlyCopies, !isSettled(r) && !IsFault(r):
-	case p.o.Strict && r.Outcome == proof.PartitionUnprovable && verdict != ledger.Proven:
-	case verdict != ledger.Proven && r.Outcome == proof.PartitionNothingToCopy && !at.Ledger.IsOpen():
+	case !isSettled(r) && !IsFault(r), p.o.Strict && r.Outcome == proof.PartitionUnprovable && verdict != ledger.Proven: // the report says why it is not proven
+	case r.Outcome == proof.PartitionNothingToCopy && !at.Ledger.IsOpen(): // the source is empty, so nothing is owed yet
 	case verdict != ledger.Proven, r.MustRepeat:
 		r.Outcome, r.Reason = proof.PartitionPending, pendingReasons[verdict]
 	default:
@@ -149,7 +148,7 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 	_, isRepaired := t.Repaired[partition]
 	switch {
 	case uncompared > 0:
-		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared)
+		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared, t.IsForgotten)
 		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: uncompared})
 	case r.Reason != "", p.o.rereads(t):
 	case isPartial(t):
@@ -161,7 +160,10 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 }
 
 // DescribeUncompared words a count of [ledger.Uncompared] offsets.
-func DescribeUncompared(offsets int64) string {
+func DescribeUncompared(offsets int64, startIsLost bool) string {
+	if startIsLost {
+		return english.Phrase(offsets, "source offset was", "source offsets were") + " not compared: those have expired, or precede the first copy on the target"
+	}
 	return "retention removed " + english.Phrase(offsets, "offset before it was", "offsets before they were") + " compared"
 }
 

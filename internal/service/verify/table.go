@@ -16,6 +16,9 @@ import (
 
 // This file compares the whole table of a compacted partition after it was damaged.
 
+// shortestTable is the least time that the comparison of a table may take.
+const shortestTable = 10 * time.Minute
+
 // compareTables compares the tables that are owed, of the partitions whose records have been compared as far as they can be.
 func (p *pass) compareTables(ctx context.Context, reports []proof.PartitionReport, within time.Duration) {
 	for _, r := range reports {
@@ -34,9 +37,9 @@ func (p *pass) compareTables(ctx context.Context, reports []proof.PartitionRepor
 		case !isDescribed:
 		case !hasTable, !t.TargetTopic.Has(partition):
 			t.SetPartition(partition, at.With(at.Ledger.TableCompared(ledger.Table{})))
-		case !isSettled(r) && !isDamaged, isDamaged && p.o.Round && p.Now().Before(at.Finding.RetryAt):
+		case !isSettled(r) && !isDamaged, p.o.Round && p.Now().Before(at.Finding.RetryAt):
 		default:
-			p.compareTable(ctx, t, partition, max(within, p.o.Longest))
+			p.compareTable(ctx, t, partition, max(within, p.o.Longest, shortestTable))
 		}
 	}
 }
@@ -49,16 +52,22 @@ func (p *pass) compareTable(ctx context.Context, t *service.Topic, partition int
 	found, err := proof.CompareTable(ctx, o, table)
 	if err != nil {
 		p.Log.WarnContext(ctx, "the latest values of a damaged partition could not be compared", "partition", table.Source.String(), "error", err)
+		at.Finding.RetryAt = p.Now().Add(retryAfter)
+		t.SetPartition(partition, at)
 		return
 	}
 	repaired := t.Repaired[partition]
-	if found.Stale <= repaired.StaleKeys {
+	if isAccepted := found.Stale == repaired.StaleKeys && found.StaleSum == repaired.StaleSum; isAccepted {
 		found.Stale = 0
 	}
 	if found.Outdated <= int64(len(repaired.Skipped)) && slices.Contains(repaired.Skipped, found.First) {
 		found.Outdated = 0
 	}
-	at = at.With(at.Ledger.TableCompared(ledger.Table{Outdated: found.Outdated, First: found.First, Stale: found.Stale}))
+	values := ledger.Table{Outdated: found.Outdated, First: found.First}
+	if found.Stale > 0 {
+		values.Stale, values.StaleFrom, values.StaleSum = found.Stale, found.Examples[0], found.StaleSum
+	}
+	at = at.With(at.Ledger.TableCompared(values))
 	if lacksRecords := len(at.Ledger.Ranges(ledger.Missing)) > 0; at.Ledger.Table().Differs() && !lacksRecords {
 		at.Finding = statetopic.Fault{At: p.Now(), Detail: describeTable(found), Altered: found.Outdated + found.Stale}
 	}

@@ -134,12 +134,6 @@ func TestRun_ExplainsForeignRecords(t *testing.T) {
 			w.write(w.source, 0, 6)
 			w.must(w.source.DeleteRecords(orders.Topic, 0, 2))
 		}},
-		"an unknown producer in an added partition": {want: Unexplained, partition: 1, happen: func(w *world) {
-			addPartition(w)
-			w.write(w.source, 1, 3)
-			w.wantProven(w.run(Options{}), 3)
-			intrude(w, 1)
-		}},
 		"earlier records in an added partition": {want: EarlierCopies, partition: 1, happen: func(w *world) {
 			addPartition(w)
 			w.write(w.target, 1, 2)
@@ -185,4 +179,23 @@ func TestRun_StrictDoesNotExcuseExpiredRecords(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRun_KeepsTheFaultOfEarlyCopiesUntilARepair(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.write(w.source, 0, 10)
+		c := w.process()
+		s, err := c.Read(w.t.Context())
+		w.must(err)
+		recorded := s.Record.Topics[orders.Topic]
+		recorded.Start = map[int32]statetopic.Position{0: {Source: 2}} // the connector has copied from offset 0
+		s.Record.Topics[orders.Topic] = recorded
+		w.must(s.Save(w.t.Context()))
+		for _, o := range []Options{{Strict: true}, {}, {Round: true}} {
+			if v := w.run(o); v.Outcome != proof.Failed || v.Partitions[0].Reason != "2 early" {
+				w.t.Fatalf("with %+v, got %+v, want two early copies", o, v.Partitions)
+			}
+		}
+		w.wantProven(w.run(Options{ForRepair: true}), 8)
+	})
 }

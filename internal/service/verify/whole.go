@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -46,7 +47,7 @@ func (p *pass) open(ctx context.Context, within time.Duration) error {
 				openAt(t, partition, 0, logStart)
 			case !t.Progress.Reread:
 				p.adopt(ctx, t, partition)
-			case lacksTarget:
+			case lacksTarget, targetEnd == 0 && p.Start == "": // the old job or the connector has copied whatever the source has
 				openAt(t, partition, 0, logStart)
 			default:
 				passed := max(logStart.Source, min(p.endOf(t, partition), service.ValueOf(p.stored[tp].Next())))
@@ -71,22 +72,24 @@ func (p *pass) open(ctx context.Context, within time.Duration) error {
 func openAt(t *service.Topic, partition int32, owed int64, start statetopic.Position) {
 	at := statetopic.Opened(ledger.Open(owed, start.In(statetopic.LeaderEpochs{})))
 	at.IsRecounting = t.Adopted
+	if t.IsForgotten { // it may have been damaged
+		at.Ledger = at.Ledger.Orphaned()
+	}
 	t.SetPartition(partition, at)
 }
 
-// openFound opens a ledger where a search has found the start, and reports whether it has. If the copy
-// begins with the source's first record, the records before that one may have been owed too. They were not
-// if the connector has selected an older topic, and that record is the first one on the target.
+// openFound opens a ledger where a search has found the start, and reports whether it has. The earlier records count as
+// uncompared, unless the connector has selected an older topic, and the target begins with the source's first record.
 func (p *pass) openFound(s search, r proof.PartitionReport) bool {
 	start := statetopic.Position{Source: service.ValueOf(r.Next), Target: service.ValueOf(r.TargetEnd)}
 	isFound := isSettled(r) || !r.First.Target.IsNone() || start.Source >= s.latest
 	switch {
 	case !isFound, r.Outcome == proof.PartitionUnread:
 		return false
-	case start.Source == s.from.Source && (s.topic.Adopted || service.ValueOf(r.First.Target) != 0):
-		openAt(s.topic, s.partition, 0, start)
-	default:
+	case !s.topic.Adopted && service.ValueOf(r.First.Target) == 0:
 		openAt(s.topic, s.partition, start.Source, start)
+	default:
+		openAt(s.topic, s.partition, 0, start)
 	}
 	return true
 }
@@ -171,7 +174,10 @@ func (p *pass) wholeOf(t *service.Topic, partition int32) search {
 	s.from.Source = min(max(began.Source, service.ValueOf(p.source[t.SourceOf(partition)].Start)), s.end)
 	s.from.Target = min(began.Target, targetEnd)
 	if at := t.Partition(partition); !isKnown {
-		s.latest = min(at.Base.Source, at.Ledger.Owed())
+		s.latest = min(at.Base.Source, *cmp.Or(at.FirstCopy, &at.Base.Source))
+		if !t.IsForgotten {
+			s.latest = min(s.latest, at.Ledger.Owed())
+		}
 	}
 	return s
 }

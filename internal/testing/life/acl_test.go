@@ -41,7 +41,7 @@ func (l *life) hideSourceTopic() bool {
 	return true
 }
 
-// hide hides a topic, and holds that no comparison and no repair succeeds without it.
+// hide hides a topic, and holds that no comparison succeeds without it, and no repair that has nothing else to do.
 func (l *life) hide(topic string) {
 	l.note("the program loses its ACLs on source topic %s", topic)
 	l.network.marksProgram.Store(true)
@@ -51,7 +51,7 @@ func (l *life) hide(topic string) {
 	if l.watch(migration.Until{}) == nil {
 		l.t.Fatalf("watch exits with 0, although it cannot read topic %s", topic)
 	}
-	if _, err := l.tryRepair(); err == nil {
+	if u, err := l.tryRepair(); err == nil && len(u.Rewinds) == 0 {
 		l.t.Fatalf("the repair is not refused, although it cannot read topic %s", topic)
 	}
 }
@@ -117,4 +117,16 @@ func TestStatus_KeepsATopicThatItMayNotDescribe(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { live(t, c.seed, happen, func(l *life) { l.usesPattern = c.usesPattern }) })
 		})
 	}
+}
+
+func TestRepair_IsNotHeldUpByAHiddenTopic(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		l.drop(l.endOf(firstOrders))
+		l.compareRecords()
+		l.hide("payments")
+		_ = l.update(migration.UpdateOptions{Repair: true}, &process{}) // its comparison names the hidden topic
+		l.showSourceTopic()
+		l.compareRecords()
+		l.wantProven("the gap was repaired while the other topic was hidden")
+	})
 }

@@ -292,7 +292,8 @@ func (l *life) tryRepair() (u *migration.Update, err error) {
 func (l *life) wantWaiver(scope string) {
 	_, err := l.tryRepair()
 	isWanted := func(f offsetmap.Finding) bool {
-		return f.Check == recordsLost && f.Scope == scope && f.Acceptable != offsetmap.Never
+		isOfKeys := strings.Contains(scope, ":keys:") && strings.HasPrefix(f.Scope, scope)
+		return f.Check == recordsLost && (f.Scope == scope || isOfKeys) && f.Acceptable != offsetmap.Never
 	}
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); !ok || !slices.ContainsFunc(blocked.Findings, isWanted) {
 		l.t.Fatalf("the repair gives %v, want the waivable finding %s %s", err, recordsLost, scope)

@@ -2,7 +2,7 @@ package life
 
 import (
 	"fmt"
-	"strings"
+	"regexp"
 	"testing"
 	"time"
 
@@ -122,7 +122,8 @@ func (l *life) repairAfterUncompared(p partition, n int) {
 func (l *life) wantUncompared(want int64) {
 	original, clone := l.askStatus()
 	for _, s := range []*migration.Status{original, clone} {
-		if s.Uncompared != want || !strings.Contains(fmt.Sprint(s.Why), fmt.Sprintf("retention removed %d offset", want)) {
+		says := regexp.MustCompile(fmt.Sprintf(`retention removed %d offset|\b%[1]d source offsets? (was|were) not compared`, want))
+		if s.Uncompared != want || !says.MatchString(fmt.Sprint(s.Why)) {
 			l.t.Fatalf("the status counts %d uncompared offsets and says %q, want %d", s.Uncompared, s.Why, want)
 		}
 	}

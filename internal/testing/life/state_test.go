@@ -1,14 +1,17 @@
 package life
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 // This file holds what a copy still owes after its state is lost.
@@ -134,4 +137,30 @@ func TestWatcher_AdoptsAgainAfterLostState(t *testing.T) {
 			t.Errorf("got %q, want a proof that begins at the adoption", s.Why)
 		}
 	})
+}
+
+func TestWatch_DoesNotProveATargetThatWasLostWithItsState(t *testing.T) {
+	for start, seed := range startsWithoutAdoption {
+		t.Run(start, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				live(t, seed, func(l *life) {
+					l.write("orders", 20)
+					l.compareRecords()
+					l.must(l.target.DeleteTopic("orders"))
+					l.must(l.target.CreateTopic("orders", l.width("orders"), nil))
+					l.loseAllState()
+					l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+						_, _ = w.Watch(ctx, workspace.WatchOptions{Within: 15 * time.Second}) // the status has the result
+						s, err := w.Status(ctx)
+						l.must(err)
+						// A copy from the latest offsets may have begun after those records.
+						if isCounted := start == "latest" && s.Uncompared >= 20; !isCounted && s.Failure != migration.FailureProof {
+							t.Errorf("got %s and %q, want a fault", s.Stage, s.Why)
+						}
+						return nil
+					}))
+				})
+			})
+		})
+	}
 }

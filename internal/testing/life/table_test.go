@@ -117,12 +117,13 @@ func (l *life) giveUpKeys(scope string) {
 		l.t.Fatalf("a waiver has the scope %s, but no topic is compacted", scope)
 	}
 	l.table.givenUp = l.compareTables().onlyOnTarget
-	if want := l.scopeOfKeys(len(l.table.givenUp)); scope != want {
+	if want := l.scopeOfKeys(len(l.table.givenUp)); !strings.HasPrefix(scope, want) {
 		l.t.Fatalf("a waiver has the scope %s, want %s", scope, want)
 	}
 }
 
-func (l *life) scopeOfKeys(n int) string { return fmt.Sprintf("%s:keys:%d", l.table, n) }
+// scopeOfKeys returns the scope of a waiver for n keys, without the offset of the first one.
+func (l *life) scopeOfKeys(n int) string { return fmt.Sprintf("%s:keys:%d@", l.table, n) }
 
 // loseTombstones lets the target lose tombstones that the source then removes. The fault ends with a waiver, or with new tombstones.
 func (l *life) loseTombstones() bool {
@@ -278,4 +279,21 @@ func (l *life) repairAroundCleaner() {
 		l.t.Fatalf("after the repair, the tables differ in %+v, want no difference", c)
 	}
 	l.wantProven("the table is repaired")
+}
+
+func TestWatch_AcceptsOnlyTheKeysOfAWaiver(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		l.withTable(func() {
+			l.leaveDeletedKeys(2)
+			l.must(l.update(migration.UpdateOptions{Repair: true}, &process{}))
+			l.deleteKeysAgain(2)
+			l.put("x=1 y=1")
+			l.putAndTruncate(l.target, "x= y=")
+			l.put("last=2")
+			l.cleanSource()
+			l.compareRecords()
+			l.wantFault("two other keys are only on the target")
+			l.visit()
+		})
+	})
 }

@@ -1,17 +1,22 @@
 package life
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 // This file holds truncations whose verdict depends on what the connector does next.
@@ -128,4 +133,25 @@ func TestStatus_FindsATruncationOfTheTargetAboveTheLastComparison(t *testing.T) 
 			})
 		})
 	}
+}
+
+func TestStatus_DoesNotTakeTransactionMarkersForLostCopies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		live(t, earliestSeed, func(l *life) {
+			l.write("orders", 10)
+			l.compareRecords()
+			producer := l.client(l.source, kgo.TransactionalID("app"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+			for i := range 3 {
+				l.must(producer.BeginTransaction())
+				l.must(producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Value: fmt.Append(nil, "committed ", i)}).FirstErr())
+				l.must(producer.EndTransaction(l.ctx, kgo.TryCommit))
+			}
+			time.Sleep(2 * time.Minute)
+			l.truncate(l.target, firstOrders, l.target.PartitionInfo("orders", 0).HighWatermark)
+			l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+				s, err := w.Status(ctx)
+				return cmp.Or(err, s.Err())
+			}))
+		})
+	})
 }
