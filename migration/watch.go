@@ -184,6 +184,7 @@ func (w *watcher) consult(ctx context.Context) (err error) {
 	if w.plan == nil {
 		return nil
 	}
+	w.judge.Cutover.Proofs.Added = nil // a comparison finds out where those copies begin
 	recorded := w.past.Plan(w.plan.Digest)
 	if w.earlier = recorded.Proofs; w.o.Checkpoint == nil || recorded.StartEnds == nil {
 		return nil

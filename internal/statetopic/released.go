@@ -115,7 +115,7 @@ func (s *storedPartition) upgrade(t Topic, partition int32) PartitionProgress {
 			l = l.TargetTruncated(f.First, began.Target, f.BeforeStart)
 		}
 		before := Position{min(f.First, old.Source), began.Target}
-		l = l.Compared(ledger.Comparison{Start: before.In(epochs), Missing: []ledger.Range{gap}})
+		l = l.Compared(ledger.Comparison{Start: before.In(epochs), To: f.First, Missing: []ledger.Range{gap}})
 	}
 	return p.With(l)
 }

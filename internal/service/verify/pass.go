@@ -197,7 +197,7 @@ func (p *pass) endOf(t *service.Topic, partition int32) int64 {
 	if end < 0 {
 		return end
 	}
-	if p.o.Committed || p.o.Strict && t.Removed {
+	if p.o.endsAtOffsets(t) {
 		end = min(end, max(0, service.ValueOf(p.stored[tp].Next())))
 	}
 	if latest, isLimited := p.o.Ends[tp]; isLimited {

@@ -173,7 +173,7 @@ func (p *pass) noteComplete(reports []proof.PartitionReport) {
 	for _, r := range reports {
 		t, partition := p.byName[r.Source.Topic], r.Source.Partition
 		at := t.Partition(partition)
-		if !IsComplete(r) || t.Removed || !at.Ledger.IsOpen() {
+		if !IsComplete(r) || p.o.endsAtOffsets(t) || !at.Ledger.IsOpen() {
 			continue
 		}
 		complete[t.Name]++

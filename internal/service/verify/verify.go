@@ -85,6 +85,9 @@ func (o Options) isLimited() bool {
 // reachesEnd reports whether the comparison is to cover all that the source has.
 func (o Options) reachesEnd() bool { return !o.Committed && !o.isLimited() && o.Ends == nil }
 
+// endsAtOffsets reports whether a topic is compared only up to Connect's offsets.
+func (o Options) endsAtOffsets(t *service.Topic) bool { return o.Committed || o.Strict && t.Removed }
+
 // partitionsOf returns the partitions of a topic that are compared.
 func (o Options) partitionsOf(t *service.Topic) []int32 {
 	return collect.Without(t.Partitions(), func(partition int32) bool { return o.Only != nil && !o.Only(t.SourceOf(partition)) })
@@ -351,7 +354,7 @@ func (g *goal) demand(topics []*service.Topic, o Options) {
 			if g.overdue[tp] {
 				end = at.Hidden.End
 			}
-			if isMeasured && at.Ledger.IsOpen() && !t.Removed {
+			if isMeasured && at.Ledger.IsOpen() && !o.endsAtOffsets(t) {
 				t.SetPartition(partition, at.With(at.Ledger.Demanded(end)))
 			}
 		}

@@ -194,16 +194,13 @@ func (o *scenario) cleanBeforeApproval() {
 // deletedKeys are the keys whose tombstones the target loses.
 const deletedKeys = "a b c d e f g"
 
-// loseTombstones repairs a truncated target after the source has purged the lost tombstones. It returns the refusal of the next repair.
+// loseTombstones truncates a target, and lets the source purge the lost tombstones. It returns the refusal of the repair.
 func (o *scenario) loseTombstones(name string) output {
 	o.startTableCopy(name, "x=1 y=1 a=1 b=1 c=1 d=1 e=1 f=1 g=1")
 	o.truncate(o.Target, name, func(o *operator) { o.put(name, deletedKeys+" y=2") })
 	o.wantDifferentKeys(name, deletedKeys+" y")
 	o.wantWatch(name, 7)
 	o.cleanSource(name, func(r *kgo.Record) bool { return slices.Contains(strings.Fields(deletedKeys), string(r.Key)) })
-	o.run(anyStatus, "-f", fileOf(name), "update", "--repair", "--by", "li", "--approve", o.digest(o.draftRepair(name)))
-	o.wantDifferentKeys(name, deletedKeys)
-
 	o.wantUnproven(name)
 	refusal := o.want(3, name, "update", "--dry-run", "--repair")
 	o.wantText(refusal, "connector/records-lost")
@@ -215,6 +212,8 @@ func (o *scenario) rewriteTombstones() {
 	const name = "users"
 	o.loseTombstones(name)
 	o.put(name, deletedKeys)
+	o.wantWatch(name, 7) // y still has its earlier value
+	o.followHints(name)
 	o.wantProven(name)
 	o.wantDifferentKeys(name, "")
 }
