@@ -39,8 +39,8 @@ proceed, and 1 if the stage cannot be determined. Otherwise it says what to do, 
 
   4  if the live state differs from the plan, the old job runs again, another producer writes
      to the target, or a person has deleted, stopped or paused the connector;
-  6  if a task is FAILED, records wait without progress, the lag keeps growing or has used
-     half of the retention, or no job runs after a rollback;
+  6  if a task is FAILED, records wait without progress, a lag of two minutes keeps growing,
+     the lag has used half of the retention, or no job runs after a rollback;
   7  if the target lacks records, a log was truncated, or there are too many duplicates;
   8  if a topic is not copied or cannot be verified, or a transaction on the source hangs.
 

@@ -75,8 +75,8 @@ rollback, watch still checks for loss, and a failed proof replaces proof.json. A
 incomplete proof then goes to state.dir/proofs, and the earlier result stays. Once Flink
 writes to the target again, the plan is no longer judged: every partition is pending.
 
---until and --shard begin at the cutover offsets. With --resume, they save their progress in
-state.dir/proof.checkpoint.json, and continue from there on the next run.
+--until and --shard cover the records from the cutover offsets on, and excuse none that has
+expired. With --resume, they also save their progress in state.dir/proof.checkpoint.json.
 
 --shard splits the work. With --shard 0/4 to 3/4, four runs (such as the pods of an
 Indexed Job) each compare a quarter of the partitions. They write

@@ -64,6 +64,9 @@ func (l Limit) String() string {
 	case LimitResumed:
 		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
 	case LimitDeletedStart:
+		if l.Detail != "" {
+			return english.Phrase(l.Count, "source offset was", "source offsets were") + " not compared, " + l.Detail
+		}
 		return english.Phrase(l.Count, "earlier offset is deleted on the source, and was", "earlier offsets are deleted on the source, and were") + " not compared"
 	case LimitNotFound:
 		return "the records that were not found may have been deleted on the target, or never copied"

@@ -247,7 +247,7 @@ func (j *judgement) addVerified() {
 			"the watch command compares the earlier ones with --from-start", english.Few(topics), when)
 	}
 	if len(forgotten) > 0 {
-		j.say("the state topic does not have the start of the copy of %s, so it is verified again from the first copy that the target has", english.Few(forgotten))
+		j.say("the start of the copy of %s was lost with the state topic, so a proof covers only the records that were verified again", english.Few(forgotten))
 	}
 	if beforeFirstCopy > 0 {
 		j.say("%s", verify.DescribeUncompared(beforeFirstCopy, true))

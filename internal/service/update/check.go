@@ -406,7 +406,8 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 			case service.ValueOf(targets[t.TargetOf(partition)].End) > 0:
 				f := unsafe(tp.String(), "the target topic %s already has records, and a copy from the start would duplicate them", t.Target)
 				if u.isNew {
-					f.Detail += "; if a deleted connector of this name has copied them, set connector.start to latest, and it continues from Connect's offsets"
+					f.Detail += "; if a deleted connector of this name has copied them, set connector.start to latest, and it continues from Connect's offsets. " +
+						"Under another name, that would skip the records that are not copied yet"
 				}
 				found = append(found, f)
 			case !stored[tp].IsNone() && !u.req.Repair:

@@ -83,23 +83,32 @@ func (u *updater) findRewinds(ctx context.Context) error {
 
 type ranges = map[offsetmap.TopicPartition]offsetmap.Range
 
-// accept asks for a waiver of the expired ranges that a rewind leaves out. Its scope does not change as more records expire.
+// mostGapWaivers limits the waivers of one partition. The last one is also for all later gaps.
+const mostGapWaivers = 5
+
+// accept asks for a waiver of each expired gap that a rewind leaves out. Its scope does not change as more of that gap expires.
 func (u *updater) accept(r *Rewind, lost []ledger.Range) {
-	if len(lost) == 0 {
-		return
-	}
-	var offsets int64
+	var gaps []ledger.Range
 	for _, one := range lost {
-		offsets += one.Count
+		r.Lost += one.Count
+		if last := len(gaps) - 1; last >= 0 && (gaps[last].To == one.From || len(gaps) == mostGapWaivers) {
+			gaps[last].To = one.To
+			gaps[last].Count += one.Count
+		} else {
+			gaps = append(gaps, one)
+		}
 	}
-	r.Lost += offsets
 	r.accepted = lost
-	all := verify.Loss{TopicPartition: r.TopicPartition, From: lost[0].From, To: lost[len(lost)-1].To}
-	detail := all.String()
-	if offsets < all.To-all.From {
-		detail += fmt.Sprintf(", up to %d of them", offsets)
+	for _, gap := range gaps {
+		detail := verify.Loss{TopicPartition: r.TopicPartition, From: gap.From, To: gap.To}.String()
+		if gap.Count < gap.To-gap.From {
+			detail += fmt.Sprintf(", up to %d of them", gap.Count)
+		}
+		if gap.To == r.To {
+			detail += ". A waiver also accepts the missing records after those, if they expire before the repair"
+		}
+		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(r.TopicPartition, gap.From), "%s", detail))
 	}
-	u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(r.TopicPartition, all.From), "%s", detail))
 }
 
 // rewindAdded removes the offsets that Connect has from an earlier copy of a new topic.
@@ -156,8 +165,9 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 		}
 		rewind.identity = fmt.Sprint(r.Source, rewind.To, t.SourceTopic.ID, t.TargetWasReplaced())
 		if start := service.ValueOf(source[r.Source].Start); rewind.To < start {
-			u.accept(&rewind, []ledger.Range{ledger.Between(rewind.To, start)})
+			expired := ledger.Between(rewind.To, start)
 			rewind.To = start
+			u.accept(&rewind, []ledger.Range{expired})
 		}
 		u.Rewinds = append(u.Rewinds, rewind)
 	}
@@ -207,8 +217,9 @@ func (u *updater) rewindOf(ctx context.Context, t *service.Topic, partition int3
 	}
 	if plan.Stale > 0 {
 		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:keys:%d@%d", r.TopicPartition, plan.Stale, at.Ledger.Table().StaleFrom),
-			"%s has a value for %s that the source does not have, and no rewind removes that. If the application writes those keys or their tombstones to the source "+
-				"again, the connector copies them, and the fault ends. With a waiver, they stay", t.TargetOf(partition), english.Count(plan.Stale, "key")))
+			"the target partition %s has %s that the source does not have, from target offset %d on. A repair cannot delete a key. "+
+				"To end the fault, write each key or its tombstone to the source again. With a waiver, the target keeps the old values",
+			t.TargetOf(partition), english.Count(plan.Stale, "key"), at.Ledger.Table().StaleFrom))
 	}
 	return r
 }

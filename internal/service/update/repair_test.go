@@ -68,6 +68,20 @@ func TestRun_RepairNeedsAWaiverForMissingRecordsThatHaveExpired(t *testing.T) {
 	})
 }
 
+func TestRun_AWaiverDoesNotAcceptAnotherGap(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.writeWithGaps(10, 2, 7)
+		_, err := w.dryRunRepair()
+		w.must(err)
+		w.waive(checkid.ConnectorRecordsLost, "orders-0@2")
+		w.must(w.source.DeleteRecords(orders.Topic, 0, 9))
+		_, err = w.dryRunRepair()
+		if blocked, isBlocked := errors.AsType[*offsetmap.BlockedError](err); !isBlocked || len(blocked.Findings) != 1 || blocked.Findings[0].Scope != "orders-0@7" {
+			w.t.Errorf("got %v, want only a finding for the second gap", err)
+		}
+	})
+}
+
 func TestRun_RepairKeepsItsDigestWhenTheCleanerRemovesRecords(t *testing.T) {
 	inWorld(t, map[string]string{"cleanup.policy": "compact"}, func(w *world) {
 		w.writeWithGaps(10, 3, 6)

@@ -258,9 +258,9 @@ func noteOffset(t *service.Topic, partition int32, stored offsetmap.SourceOffset
 		}
 	}
 	if resumes := resumesAt(t, partition, stored); isIdle && resumes >= 0 {
-		wasDamaged := at.Ledger.IsDamaged()
+		hasOtherFault := at.Ledger.IsDamaged() && at.Fault().First != resumes
 		at = at.With(at.Ledger.Idle(resumes, logStart))
-		if resumes < logStart && !wasDamaged && !at.Finding.Truncated {
+		if resumes < logStart && !hasOtherFault && !at.Finding.Truncated {
 			at.Finding = statetopic.Fault{Missing: logStart - resumes, Detail: Loss{t.SourceOf(partition), resumes, logStart}.String()}
 		}
 	}

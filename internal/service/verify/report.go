@@ -143,26 +143,36 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 		r.Outcome = proof.PartitionNothingToCopy
 	case !IsComplete(r): // the ledger has what this comparison could not find, or a waiver has accepted its loss
 		r.Outcome, r.Reason, r.Examples = proof.PartitionProven, "", nil
+		if n := r.Counts.Unprovable; n > 0 && uncompared == 0 {
+			r.Reason = "the target has deleted " + english.Phrase(n, "copy after it was", "copies after they were") + " verified"
+		}
 		r.Counts = proof.Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Target: r.Counts.Target, Repeated: r.Counts.Repeated, Foreign: r.Counts.Foreign}
 	}
 	_, isRepaired := t.Repaired[partition]
 	switch {
 	case uncompared > 0:
 		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared, t.IsForgotten)
-		r.Limits = append(slices.Clip(r.Limits), proof.Limit{Kind: proof.LimitDeletedStart, Count: uncompared})
+		limit := proof.Limit{Kind: proof.LimitDeletedStart, Count: uncompared}
+		if t.IsForgotten {
+			limit.Detail = beforeFirstCopy
+		}
+		r.Limits = append(slices.Clip(r.Limits), limit)
 	case r.Reason != "", p.o.rereads(t):
 	case isPartial(t):
 		r.Reason = "the state topic does not have the start of this copy, so its earlier records are not compared"
 	case isRepaired && r.Outcome == proof.PartitionProven:
-		r.Reason = fmt.Sprintf("since a repair, the records are counted from offset %d", at.From.Source)
+		r.Reason = fmt.Sprintf("a repair has reset the counts, which begin at offset %d", at.From.Source)
 	}
 	return r
 }
 
+// beforeFirstCopy says which offsets are not compared after the state was lost.
+const beforeFirstCopy = "before the first record that both clusters have"
+
 // DescribeUncompared words a count of [ledger.Uncompared] offsets.
 func DescribeUncompared(offsets int64, startIsLost bool) string {
 	if startIsLost {
-		return english.Phrase(offsets, "source offset was", "source offsets were") + " not compared: those have expired, or precede the first copy on the target"
+		return english.Phrase(offsets, "source offset was", "source offsets were") + " not compared, " + beforeFirstCopy
 	}
 	return "retention removed " + english.Phrase(offsets, "offset before it was", "offsets before they were") + " compared"
 }

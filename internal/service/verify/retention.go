@@ -19,6 +19,9 @@ type Loss struct {
 
 // String describes the loss.
 func (l Loss) String() string {
+	if l.To == l.From+1 {
+		return fmt.Sprintf("the source no longer has offset %d of %s, and the target may lack its record", l.From, l.TopicPartition)
+	}
 	return fmt.Sprintf("the source no longer has the offsets %d to %d of %s, and the target may lack their records", l.From, l.To-1, l.TopicPartition)
 }
 
