@@ -8,7 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"runtime/metrics"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -317,9 +317,9 @@ func FuzzSinkState(f *testing.F) {
 func bounded(t *testing.T, size int, do func()) {
 	t.Helper()
 	taken := func() uint64 {
-		sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
-		metrics.Read(sample)
-		return sample[0].Value.Uint64()
+		var stats runtime.MemStats // runtime/metrics counts earlier allocations late
+		runtime.ReadMemStats(&stats)
+		return stats.TotalAlloc
 	}
 	before := taken()
 	do()
