@@ -57,7 +57,7 @@ func TestUpgrade_GivesAReleasedPartitionItsLedger(t *testing.T) {
 		},
 		"a gap after the cursor": {
 			started, upTo150 + `, "fault": {"detail": "a gap", "first": 160, "missing": 2}`,
-			upgraded{Verdict: ledger.Damaged, Settled: 150, Position: Position{150, 90}, Missing: []ledger.Range{ledger.Between(160, 162)}, Detail: "a gap"},
+			upgraded{Verdict: ledger.Damaged, Settled: 160, Position: Position{150, 90}, Missing: []ledger.Range{ledger.Between(160, 162)}, Detail: "a gap"},
 		},
 		"a gap before the cursor": {
 			started, upTo150 + `, "fault": {"detail": "a gap", "first": 120, "missing": 2, "altered": 1}`,

@@ -163,6 +163,9 @@ func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, 
 		c.Unprovable = counts.Unprovable
 	case isSettled(r):
 		c.To, c.Unprovable = counted.Source, counts.Unprovable
+		if hasMark && mark.Unprovable == 0 { // a busy partition is compared beyond the report's end
+			c.To = max(c.To, mark.Source)
+		}
 	case hasMark && (mark.Unprovable == 0 || !targetIsWhole) && (mark.Expired == 0 || !HasLatestValues(r)):
 		c.To, c.Unprovable = mark.Source, mark.Unprovable
 		counts.Foreign, counts.Older = mark.Foreign, mark.Older

@@ -199,3 +199,15 @@ func TestRun_KeepsTheFaultOfEarlyCopiesUntilARepair(t *testing.T) {
 		w.wantProven(w.run(Options{ForRepair: true}), 8)
 	})
 }
+
+func TestRun_MovesThePositionOfAPartitionThatIsCopiedBeyondTheEnd(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.write(w.source, 0, 10)
+		v := w.run(Options{Ends: map[offsetmap.TopicPartition]int64{orders: 6}})
+		s, err := w.process().Read(w.t.Context())
+		w.must(err)
+		if at := s.Topic(orders.Topic, w.config).Partition(0); v.Outcome != proof.Proven || at.Source < 6 {
+			w.t.Errorf("got %s and the position %+v, want a proof, and a position at or after its end", v.Outcome, at.Position)
+		}
+	})
+}
