@@ -42,7 +42,7 @@ func (p *pass) open(ctx context.Context, within time.Duration) error {
 			case isOlder && (targetEnd == 0 || logStart.Source == 0):
 				openAt(t, partition, logStart.Source, logStart)
 			case isOlder:
-				searches = append(searches, search{t, partition, logStart, logStart.Source, min(p.endOf(t, partition), logStart.Source+service.Window)})
+				searches = append(searches, search{t, partition, logStart, logStart.Source, min(p.endOf(t, partition), logStart.Source+service.Window), 0})
 			case !t.Adopted, t.Progress.Reread && p.Start == service.Earliest:
 				openAt(t, partition, 0, logStart)
 			case !t.Progress.Reread:
@@ -51,7 +51,7 @@ func (p *pass) open(ctx context.Context, within time.Duration) error {
 				openAt(t, partition, 0, logStart)
 			default:
 				passed := max(logStart.Source, min(p.endOf(t, partition), service.ValueOf(p.stored[tp].Next())))
-				searches = append(searches, search{t, partition, logStart, passed, p.endOf(t, partition)})
+				searches = append(searches, search{t, partition, logStart, passed, p.endOf(t, partition), 0})
 			}
 		}
 	}
@@ -119,6 +119,8 @@ type search struct {
 	partition   int32
 	from        statetopic.Position
 	latest, end int64
+	// copied counts the records before from that the search has found already.
+	copied int64
 }
 
 // findStarts makes the searches. Each report begins at the first copy that was found, because the source's earlier records need none.
@@ -141,14 +143,41 @@ func (p *pass) findStarts(ctx context.Context, searches []search, within time.Du
 		searches = nil
 		for _, r := range reports {
 			s := bySource[r.Source]
-			found[r.Source] = r
-			if later := s.laterStart(r); later != s.from {
+			found[r.Source] = withEarlierCopies(r, s.copied)
+			later := s.laterStart(r)
+			if first := p.firstLacking(r); slices.Contains(s.topic.Repaired[s.partition].Skipped, first) { // it would make a later repair's copies look reordered
+				later = statetopic.Position{Source: first + 1, Target: s.from.Target}
+				s.copied += Count(ctx, p.Snapshot, r.Source, s.from.Source, first)
+			}
+			if later != s.from {
 				s.from = later
 				searches = append(searches, s)
 			}
 		}
 	}
 	return found, nil
+}
+
+// firstLacking returns the source offset of the first fault of a report, or -1.
+func (p *pass) firstLacking(r proof.PartitionReport) int64 {
+	if !IsFault(r) {
+		return -1
+	}
+	if _, faults := p.faultsOf(r, service.ValueOf(r.Next), false); len(faults) > 0 {
+		return faults[0].From
+	}
+	return -1
+}
+
+// withEarlierCopies adds the copies of the records before its start to a report, which has taken them for foreign records.
+func withEarlierCopies(r proof.PartitionReport, n int64) proof.PartitionReport {
+	r.Counts.Source += n
+	r.Counts.Copied += n
+	r.Counts.Foreign = max(0, r.Counts.Foreign-n)
+	if n > 0 && r.Outcome == proof.PartitionNothingToCopy {
+		r.Outcome = proof.PartitionProven
+	}
+	return r
 }
 
 // laterStart returns where a search continues, or where it began if it is done. The source offset
