@@ -208,7 +208,7 @@ func (w *watcher) unjudged() *verify.Result {
 // whose stored offset has moved beyond that, because the records in between may be lost.
 func (w *watcher) rollbackOffsets(ctx context.Context) map[offsetmap.TopicPartition]int64 {
 	recorded := w.past.Plan(w.plan.Digest)
-	if !recorded.Aborted || w.isRound { // a round must not replace the proof from before the rollback
+	if !recorded.Aborted || w.o.Until == UntilCaughtUp() || w.isRound { // a round must not replace the proof from before the rollback
 		return nil
 	}
 	offsets := map[offsetmap.TopicPartition]int64{}

@@ -53,7 +53,7 @@ const committedPasses = 8
 
 // UpToOffsets compares the topics up to Connect's offsets. The error names what could not be compared, and no fault.
 func UpToOffsets(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options) (*Result, error) {
-	o.Committed = true
+	o.Committed, o.leavesBacklog = true, true
 	for g, passes := newGoal(s.Now()), 1; ; passes++ {
 		v, err := g.repeat(ctx, s, topics, o, longestPass)
 		if err != nil {

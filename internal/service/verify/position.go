@@ -50,7 +50,7 @@ func (p *pass) inspect(ctx context.Context) {
 	for _, t := range p.topics {
 		for _, partition := range p.o.partitionsOf(t) {
 			tp := t.SourceOf(partition)
-			noteOffset(t, partition, p.stored[tp], p.source[tp], p.IsManaged() && p.IsIdle() && !t.Removed)
+			noteOffset(t, partition, p.stored[tp], p.source[tp], p.IsManaged() && p.IsIdle() && !t.Removed && !p.o.leavesBacklog)
 		}
 	}
 }

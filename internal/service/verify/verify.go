@@ -65,6 +65,9 @@ type Options struct {
 	Progress func(proof.Progress)
 	// Marks, if not nil, is given the progress in the form of a checkpoint, during and after each pass.
 	Marks func([]Mark)
+
+	// leavesBacklog says that the caller judges the records after Connect's offsets itself, even if they have expired.
+	leavesBacklog bool
 }
 
 // A Mark says that a partition was compared from its start up to a position, without a fault.
