@@ -12,7 +12,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
-	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
@@ -196,10 +195,9 @@ func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
 		return nil
 	}
 	var added english.ListBuilder
-	own, accounted := engine.TargetsOf(f.plan.Body.Rows), accountedTopics(f.plan)
+	isOwn := ownsTopic(f.plan, f.past)
 	for _, p := range v.Partitions {
-		isOfPlan := own[p.Source.Topic] != "" || !accounted[p.Source.Topic] && !f.past.LaterWave
-		if _, compared := f.proof.Partition(p.Source); isOfPlan && !compared {
+		if _, compared := f.proof.Partition(p.Source); isOwn(p.Source.Topic) && !compared {
 			added.Add("%s", p.Source)
 		}
 	}

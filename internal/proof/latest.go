@@ -202,9 +202,6 @@ func (p *partition) addTo(u *unordered, end offsetmap.NextOffset, measured bound
 			source.trusted = max(source.trusted, m.Source)
 		}
 	}
-	if p.FromLogStart && p.expired == 0 && !p.latest.decides {
-		source.trusted = source.end // reportOf has checked where the copier began
-	}
 }
 
 // takeLatest changes the report of the comparison in order by what the group has found. It returns

@@ -110,11 +110,6 @@ type Partition struct {
 	// can have purged a later tombstone.
 	Age time.Duration
 
-	// FromLogStart says that the log is older than the replication, so records that
-	// expired before the connector's first read are not required. The target must then
-	// begin with the copy of the source's first record.
-	FromLogStart bool
-
 	// EndsAtExpiry leaves the rest of the partition unread once the source has deleted records before they
 	// were read, because the caller will compare it again from a later offset.
 	EndsAtExpiry bool

@@ -170,9 +170,6 @@ func (p *partition) begin(source, target bounds, lookback int64) {
 		p.source.position = max(m.Window, source.start)
 	}
 	p.noteRemoved(sourceSide, p.next, source.start)
-	if p.FromLogStart && p.from == p.next {
-		p.expired = 0 // reportOf checks that the copier began here
-	}
 	p.endBefore(p.source.position)
 
 	if target.endsBelow(p.targetEnd) {

@@ -298,15 +298,9 @@ func (p *partition) reportOf(r Result, moved bool) PartitionReport {
 	if duplicateMayHideLoss && report.Outcome == PartitionProven {
 		report.addLimit(LimitEqualRecords)
 	}
-	copyBeganEarlier := p.FromLogStart && p.target.position > 0 && offsetOf(r.First.Target) != 0
-	switch {
-	case report.Outcome == PartitionFailed:
+	if report.Outcome == PartitionFailed {
 		report.Remarks = p.explainFaults(r.Counts)
 		report.Reason += report.Remarks
-	case report.Outcome.isComplete() && copyBeganEarlier:
-		report.Outcome = PartitionUnprovable
-		report.Reason = "the target does not begin with the first record that the source still has, " +
-			"so records may have expired after the copying began"
 	}
 	return report
 }
