@@ -53,9 +53,9 @@ func (g *log) find(id int8, from int64) int64 {
 // A set has record ids.
 type set uint16
 
-func (s set) has(id int8) bool { return s&(1<<id) != 0 }
-func (s *set) add(id int8)     { *s |= 1 << id }
-func (s *set) remove(id int8)  { *s &^= 1 << id }
+func (s set) has(id int8) bool    { return s&(1<<id) != 0 }
+func (s set) with(id int8) set    { return s | 1<<id }
+func (s set) without(id int8) set { return s &^ (1 << id) }
 
 // An origin is what the stored record says about the start of the copy.
 type origin uint8
@@ -116,8 +116,8 @@ func (w *world) copyNext(skips bool) bool {
 	if !skips {
 		id := w.source.ids[w.next]
 		w.target.append(id)
-		w.reported.remove(id)
-		w.unsavedReported.remove(id)
+		w.reported = w.reported.without(id)
+		w.unsavedReported = w.unsavedReported.without(id)
 	}
 	w.next++
 	return true
@@ -253,11 +253,11 @@ func (w *world) observe(l Ledger) (demanded, reported set) {
 		return 0, 0
 	}
 	for _, offset := range w.owed() {
-		demanded.add(w.source.ids[offset])
+		demanded = demanded.with(w.source.ids[offset])
 		isSkipped := offset < int64(w.next) || offset < int64(w.source.start)
 		isCertain := w.isStopped && offset >= int64(w.next) && kindAt(l, offset) != Matched && offset >= w.load(ledgers.get(w.stored)).Seen()
 		if isSkipped && !w.isDelivered(offset) && (kindAt(l, offset) == Missing || isCertain) {
-			reported.add(w.source.ids[offset])
+			reported = reported.with(w.source.ids[offset])
 		}
 	}
 	return demanded, reported
@@ -287,7 +287,7 @@ func (w *world) approveRepair(during func() bool) bool {
 	for _, r := range plan.Lost {
 		for offset := r.From; offset < r.To; offset++ {
 			w.repair.accepted[offset] = true
-			w.waived.add(w.source.ids[offset])
+			w.waived = w.waived.with(w.source.ids[offset])
 		}
 	}
 	w.next = int8(plan.To)
