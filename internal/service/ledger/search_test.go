@@ -76,7 +76,7 @@ var events = []event{
 	}},
 	{"the ledger is lost", func(w *world) bool {
 		w.stored = 0
-		w.reported = 0
+		w.demanded, w.reported = 0, 0
 		return true
 	}},
 }
