@@ -42,7 +42,7 @@ type WatchOptions struct {
 	// bytes, and each partition has at least 1024. By default, 2^21.
 	Window int
 	// Checkpoint saves the progress of the proof. The next watch of the same plan resumes
-	// from there, up to the new end offsets. By default, each watch begins at C.
+	// from there, up to the new end offsets. Without it or [WithService], each watch begins at C.
 	Checkpoint CheckpointStore
 	// FromStart compares again all records that the source still has, with [WithService]. It finds a gap that
 	// an earlier comparison has passed over, or that is older than the state. Until and Shard ignore it.

@@ -6,7 +6,7 @@ import (
 )
 
 // This file has the small world that search_test.go explores: one partition on both clusters, a connector, and two processes.
-// The world knows the true logs. The processes see only what brokers and Connect would show them.
+// The model knows the true logs. The processes see only what brokers and Connect would show them.
 
 const mostRecords, mostCopies, mostElections = 4, 6, 2
 
@@ -61,7 +61,7 @@ func (s set) without(id int8) set { return s &^ (1 << id) }
 type origin uint8
 
 const (
-	recorded  origin = iota // it began at the world's first offsets
+	recorded  origin = iota // it began at the first offsets of both logs
 	unlisted                // the partition was added later
 	forgotten               // the state was lost
 )
