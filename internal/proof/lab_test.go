@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,9 +33,10 @@ type clusters struct {
 // brokers are one cluster, in memory or, without a kfake.Cluster, real.
 type brokers struct {
 	*kfake.Cluster
-	seed   string
-	client *kgo.Client
-	admin  *kadm.Client
+	seed    string
+	client  *kgo.Client
+	admin   *kadm.Client
+	dialing []kgo.Opt
 }
 
 func startClusters(t testing.TB) *clusters {
@@ -54,9 +56,26 @@ func startBrokers(t testing.TB) *brokers {
 	return b
 }
 
-func connect(t testing.TB, seed string) *brokers {
+// startVirtualClusters is for a test in a bubble of package synctest.
+func startVirtualClusters(t testing.TB) *clusters {
 	t.Helper()
-	b := &brokers{seed: seed}
+	start := func() *brokers {
+		network := new(kfake.VirtualNetwork)
+		c, err := fakekafka.NewCluster(kfake.Ports(9092), kfake.ListenFn(network.Listen))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(c.Close)
+		b := connect(t, c.ListenAddrs()[0], kgo.Dialer(network.DialContext))
+		b.Cluster = c
+		return b
+	}
+	return &clusters{t: t, source: start(), target: start()}
+}
+
+func connect(t testing.TB, seed string, dialing ...kgo.Opt) *brokers {
+	t.Helper()
+	b := &brokers{seed: seed, dialing: dialing}
 	b.client = b.newClient(t)
 	b.admin = kadm.NewClient(b.client)
 	return b
@@ -74,7 +93,7 @@ func (b *brokers) newClient(t testing.TB, more ...kgo.Opt) *kgo.Client {
 }
 
 func (b *brokers) options(more ...kgo.Opt) []kgo.Opt {
-	return append([]kgo.Opt{kgo.SeedBrokers(b.seed), kgo.FetchMaxWait(100 * time.Millisecond), kgo.MetadataMinAge(50 * time.Millisecond)}, more...)
+	return slices.Concat([]kgo.Opt{kgo.SeedBrokers(b.seed), kgo.FetchMaxWait(100 * time.Millisecond), kgo.MetadataMinAge(50 * time.Millisecond)}, b.dialing, more)
 }
 
 // topic creates a topic on both clusters.

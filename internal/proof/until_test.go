@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -150,31 +151,33 @@ func TestUntilCaughtUpWithASourceThatIsWrittenOn(t *testing.T) {
 
 func TestUntilCaughtUpEndsAtTheBoundWhenTheTargetFallsBehind(t *testing.T) {
 	t.Parallel()
-	c := startClusters(t)
-	const topic = "orders"
-	c.topic(topic, 2, nil)
-	still := records(topic, 1, 0, 10)
-	c.source.write(t, still...)
-	c.target.write(t, copyOf(still...)...)
-	rs := records(topic, 0, 0, 10)
-	c.source.write(t, rs...)
-	o := c.proof(c.from(topic, 0, 0, 10, 0), c.from(topic, 1, 0, 10, 0))
-	o.Until, o.Bound = Until{Kind: CaughtUp}, 2*time.Second
-	behind := false
-	o.Progress = func(Progress) {
-		// The target reaches the first end offset, and never the second. That happens early, because the idle
-		// partition would be undecided too if Bound expired just after the move to the second end offset.
-		if !behind {
-			behind = true
-			c.source.write(t, records(topic, 0, len(rs), 20)...)
-			time.Sleep((caughtUpIntervals + 1) * o.Interval) // otherwise the first end offset would end the run
-			c.target.write(t, copyOf(rs...)...)
+	synctest.Test(t, func(t *testing.T) {
+		c := startVirtualClusters(t)
+		const topic = "orders"
+		c.topic(topic, 2, nil)
+		still := records(topic, 1, 0, 10)
+		c.source.write(t, still...)
+		c.target.write(t, copyOf(still...)...)
+		rs := records(topic, 0, 0, 10)
+		c.source.write(t, rs...)
+		o := c.proof(c.from(topic, 0, 0, 10, 0), c.from(topic, 1, 0, 10, 0))
+		o.Until, o.Bound = Until{Kind: CaughtUp}, 2*time.Second
+		behind := false
+		o.Progress = func(Progress) {
+			// The target reaches the first end offset, and never the second. That happens early, because the idle
+			// partition would be undecided too if Bound expired just after the move to the second end offset.
+			if !behind {
+				behind = true
+				c.source.write(t, records(topic, 0, len(rs), 20)...)
+				time.Sleep((caughtUpIntervals + 1) * o.Interval) // otherwise the first end offset would end the run
+				c.target.write(t, copyOf(rs...)...)
+			}
 		}
-	}
-	r := mustRun(t, o)
-	if r.Outcome != NotProven || r.Partitions[0].Outcome != PartitionPending || r.Partitions[0].Counts.Pending == 0 || r.Partitions[1].Outcome != PartitionProven {
-		t.Errorf("%s, %+v", r.Outcome, r.Partitions)
-	}
+		r := mustRun(t, o)
+		if r.Outcome != NotProven || r.Partitions[0].Outcome != PartitionPending || r.Partitions[0].Counts.Pending == 0 || r.Partitions[1].Outcome != PartitionProven {
+			t.Errorf("%s, %+v", r.Outcome, r.Partitions)
+		}
+	})
 }
 
 // A fault beyond a reached end offset counts, although the run did not wait for those records.
