@@ -57,17 +57,17 @@ func TestImportProofs(t *testing.T) {
 				_, topic := w.read()
 				at := topic.Partition(0)
 				if verdictOf(at) != c.verdict || topic.Needed(0) != c.needed || at.Duplicates() != c.duplicates {
-					w.t.Errorf("got the verdict %d, the needed offset %d and %d duplicates, want %d, %d and %d",
+					w.T.Errorf("got the verdict %d, the needed offset %d and %d duplicates, want %d, %d and %d",
 						verdictOf(at), topic.Needed(0), at.Duplicates(), c.verdict, c.needed, c.duplicates)
 				}
 				if missing := at.Ledger.Ranges(ledger.Missing); !slices.Equal(missing, c.missing) {
-					w.t.Errorf("got the missing ranges %v, want %v", missing, c.missing)
+					w.T.Errorf("got the missing ranges %v, want %v", missing, c.missing)
 				}
 				if f := at.Fault(); f != nil && f.Detail != c.proofs.Failed[orders].Detail {
-					w.t.Errorf("got the fault %q, want that of the proof", f.Detail)
+					w.T.Errorf("got the fault %q, want that of the proof", f.Detail)
 				}
 				if other := topic.Partition(1); other.Ledger.IsDamaged() || other.Duplicates() != 0 {
-					w.t.Errorf("got %+v for partition 1, want neither the fault nor the duplicates of partition 0", other)
+					w.T.Errorf("got %+v for partition 1, want neither the fault nor the duplicates of partition 0", other)
 				}
 			})
 		})
@@ -79,7 +79,7 @@ func (w *world) recordRepairOfPartition1(at time.Time) {
 	topic.Repaired = map[int32]statetopic.Repaired{1: {Count: 1}}
 	s.Record.Topics[topic.Name] = topic.Topic
 	s.Record.RepairedAt = at
-	w.must(s.Save(w.t.Context()))
+	w.Must(s.Save(w.T.Context()))
 }
 
 func TestImportProofs_DoesNotRestoreAFailureThatAComparisonHasDisproved(t *testing.T) {
@@ -87,9 +87,9 @@ func TestImportProofs_DoesNotRestoreAFailureThatAComparisonHasDisproved(t *testi
 		w.cutover.Proofs.Failed = failureBefore150()
 		s, topic := w.read()
 		compare(topic, 0, 150)
-		s.SaveProgress(w.t.Context(), []*Topic{topic})
+		s.SaveProgress(w.T.Context(), []*Topic{topic})
 		if _, topic = w.read(); topic.Partition(0).Fault() != nil || topic.Needed(0) != 150 {
-			w.t.Errorf("got %+v and the needed offset %d, want no fault up to 150", topic.Partition(0).Fault(), topic.Needed(0))
+			w.T.Errorf("got %+v and the needed offset %d, want no fault up to 150", topic.Partition(0).Fault(), topic.Needed(0))
 		}
 	})
 }
@@ -99,7 +99,7 @@ func TestImportProofs_IgnoresTheProofOfAnotherCutover(t *testing.T) {
 		w.cutover.Origin = "another plan"
 		w.cutover.Proofs = Proofs{ProvenAt: noon, Marks: markAt150(0)}
 		if _, topic := w.read(); verdictOf(topic.Partition(0)) != ledger.NotCompared || topic.Needed(0) != 100 {
-			w.t.Errorf("got the verdict %d and the needed offset %d, want nothing compared from 100 on", verdictOf(topic.Partition(0)), topic.Needed(0))
+			w.T.Errorf("got the verdict %d and the needed offset %d, want nothing compared from 100 on", verdictOf(topic.Partition(0)), topic.Needed(0))
 		}
 	})
 }

@@ -10,10 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
+	"github.com/flinkmm2/flinkmm2/internal/testing/virtual"
 )
 
 // deny makes the brokers treat a topic as one that the login may not describe. The list of all topics then lacks it.
-func (c cluster) deny(topic string) *kfake.FaultHandle {
+func deny(c virtual.Cluster, topic string) *kfake.FaultHandle {
 	return c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Metadata}, Topic: topic, Err: kerr.TopicAuthorizationFailed, Count: -1})
 }
 
@@ -25,23 +26,23 @@ func TestRead_TellsAHiddenTopicFromADeletedOne(t *testing.T) {
 		partitions            []int32
 	}{
 		"both are visible":      {happen: func(*world) {}, partitions: []int32{0, 1}},
-		"the source is denied":  {happen: func(w *world) { w.source.deny(orders.Topic) }, hidden: "source topic orders", partitions: []int32{0, 1}},
-		"the target is denied":  {happen: func(w *world) { w.target.deny(orders.Topic) }, hidden: "target topic orders", partitions: []int32{0, 1}},
-		"the source is deleted": {happen: func(w *world) { w.must(w.source.DeleteTopic(orders.Topic)) }, isDeleted: true},
-		"the target is deleted": {happen: func(w *world) { w.must(w.target.DeleteTopic(orders.Topic)) }, isReplaced: true, partitions: []int32{0, 1}},
+		"the source is denied":  {happen: func(w *world) { deny(w.Source, orders.Topic) }, hidden: "source topic orders", partitions: []int32{0, 1}},
+		"the target is denied":  {happen: func(w *world) { deny(w.Target, orders.Topic) }, hidden: "target topic orders", partitions: []int32{0, 1}},
+		"the source is deleted": {happen: func(w *world) { w.Must(w.Source.DeleteTopic(orders.Topic)) }, isDeleted: true},
+		"the target is deleted": {happen: func(w *world) { w.Must(w.Target.DeleteTopic(orders.Topic)) }, isReplaced: true, partitions: []int32{0, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				c.happen(w)
 				_, topic := w.read()
 				if topic.IsHidden != (c.hidden != "") || topic.IsDeleted() != c.isDeleted || (topic.Replacement() != "") != c.isReplaced {
-					w.t.Errorf("got hidden %t, deleted %t and the replacement %q, want %+v", topic.IsHidden, topic.IsDeleted(), topic.Replacement(), c)
+					w.T.Errorf("got hidden %t, deleted %t and the replacement %q, want %+v", topic.IsHidden, topic.IsDeleted(), topic.Replacement(), c)
 				}
 				if got := topic.DescribeHidden(); !strings.HasPrefix(got, c.hidden) {
-					w.t.Errorf("got %q, want it to name %s", got, c.hidden)
+					w.T.Errorf("got %q, want it to name %s", got, c.hidden)
 				}
 				if got := topic.Partitions(); !slices.Equal(got, c.partitions) {
-					w.t.Errorf("got the partitions %v, want %v", got, c.partitions)
+					w.T.Errorf("got the partitions %v, want %v", got, c.partitions)
 				}
 			})
 		})
@@ -53,20 +54,20 @@ func TestRead_DoesNotProveAHiddenTopic(t *testing.T) {
 		s, topic := w.read()
 		compare(topic, 0, 150)
 		compare(topic, 1, 50, ledger.Between(20, 22))
-		s.SaveProgress(w.t.Context(), []*Topic{topic})
+		s.SaveProgress(w.T.Context(), []*Topic{topic})
 		want := func(verdicts ...ledger.Verdict) {
-			w.t.Helper()
+			w.T.Helper()
 			_, topic := w.read()
 			var got []ledger.Verdict
 			for _, partition := range topic.Partitions() {
 				got = append(got, topic.Partition(partition).Ledger.Verdict(topic.Logs(partition, 1000, 1000)))
 			}
 			if !slices.Equal(got, verdicts) {
-				w.t.Errorf("got the verdicts %v, want %v", got, verdicts)
+				w.T.Errorf("got the verdicts %v, want %v", got, verdicts)
 			}
 		}
 
-		denial := w.source.deny(orders.Topic)
+		denial := deny(w.Source, orders.Topic)
 		want(ledger.NotSeen, ledger.Damaged)
 		denial.Remove()
 		want(ledger.Proven, ledger.Damaged)
@@ -76,23 +77,23 @@ func TestRead_DoesNotProveAHiddenTopic(t *testing.T) {
 func TestAddHidden_AddsOnlyTheDeniedTopicsThatTheConnectorSelects(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, name := range []string{"orders-denied", "payments"} {
-			w.must(w.source.CreateTopic(name, 1, nil))
-			w.source.deny(name)
+			w.Must(w.Source.CreateTopic(name, 1, nil))
+			deny(w.Source, name)
 		}
 		s, _ := w.read()
-		added := s.AddHidden(w.t.Context(), Offsets{orders: {}, {Topic: "orders-denied"}: {}, {Topic: "orders-deleted"}: {}, {Topic: "payments"}: {}})
+		added := s.AddHidden(w.T.Context(), Offsets{orders: {}, {Topic: "orders-denied"}: {}, {Topic: "orders-deleted"}: {}, {Topic: "payments"}: {}})
 		var names []string
 		for _, topic := range added {
 			names = append(names, topic.Name)
 		}
 		if !slices.Equal(names, []string{"orders-denied"}) {
-			w.t.Fatalf("got %v, want only orders-denied", names)
+			w.T.Fatalf("got %v, want only orders-denied", names)
 		}
 
-		s.SaveProgress(w.t.Context(), added)
+		s.SaveProgress(w.T.Context(), added)
 		later, _ := w.read()
 		if !slices.ContainsFunc(later.AllTopics(), func(t *Topic) bool { return t.Name == "orders-denied" && t.IsHidden }) {
-			w.t.Error("another process does not list orders-denied, want it as a hidden topic")
+			w.T.Error("another process does not list orders-denied, want it as a hidden topic")
 		}
 	})
 }

@@ -160,7 +160,11 @@ func (s *Snapshot) SaveKnown(ctx context.Context) error {
 }
 
 // Enter puts the connector in service, with the record in [Connector.Cutover]. It also fails if only the files have the record then.
+// Like [Connector.Hold], it does nothing without a store.
 func (c *Connector) Enter(ctx context.Context) error {
+	if c.Store == nil {
+		return nil
+	}
 	entering := *c
 	entering.entering = true
 	s, err := entering.Read(ctx)
@@ -201,6 +205,9 @@ const holdWait = 2 * time.Minute
 // continues, during which no unattended update changes any connector. Before a cutover's pause, Hold also
 // waits for the updates that have begun, because their rebalance would prolong it.
 func (c *Connector) Hold(ctx context.Context, phase statetopic.Phase, pauses bool) error {
+	if c.Store == nil {
+		return nil
+	}
 	err := c.hold(ctx, phase, pauses)
 	if errors.Is(err, outcome.ErrConflict) {
 		err = c.hold(ctx, phase, pauses)

@@ -28,11 +28,11 @@ func TestSaveProgress_KeepsTheFaultsOfAnotherProcess(t *testing.T) {
 					compare(found, 0, 150, early)
 					c.other(compared)
 					if !finderSavesLast {
-						finder.SaveProgress(w.t.Context(), []*Topic{found})
+						finder.SaveProgress(w.T.Context(), []*Topic{found})
 					}
-					other.SaveProgress(w.t.Context(), []*Topic{compared})
+					other.SaveProgress(w.T.Context(), []*Topic{compared})
 					if finderSavesLast {
-						finder.SaveProgress(w.t.Context(), []*Topic{found})
+						finder.SaveProgress(w.T.Context(), []*Topic{found})
 					}
 					w.wantMissing(c.want)
 				})
@@ -48,10 +48,10 @@ func TestSaveProgress_KeepsTheFaultOfAnotherProcessWhenItSavesAgain(t *testing.T
 		finder, found := w.read()
 		other, compared := w.read()
 		compare(found, 0, 150, gap)
-		finder.SaveProgress(w.t.Context(), []*Topic{found})
+		finder.SaveProgress(w.T.Context(), []*Topic{found})
 		for _, to := range []int64{10, 20} {
 			compare(compared, 1, to)
-			other.SaveProgress(w.t.Context(), []*Topic{compared})
+			other.SaveProgress(w.T.Context(), []*Topic{compared})
 			w.wantMissing([2][]ledger.Range{{gap}})
 		}
 	})
@@ -62,14 +62,14 @@ func TestSaveProgress_KeepsTheFaultOfAnotherProcessInATopicWithoutLedgers(t *tes
 	inWorld(t, func(w *world) {
 		s, topic := w.read()
 		topic.Progress.Partitions = nil
-		s.SaveProgress(w.t.Context(), []*Topic{topic})
+		s.SaveProgress(w.T.Context(), []*Topic{topic})
 
 		gap := ledger.Between(110, 112)
 		other, unread := w.read()
 		finder, found := w.read()
 		compare(found, 0, 150, gap)
-		finder.SaveProgress(w.t.Context(), []*Topic{found})
-		other.SaveProgress(w.t.Context(), []*Topic{unread})
+		finder.SaveProgress(w.T.Context(), []*Topic{found})
+		other.SaveProgress(w.T.Context(), []*Topic{unread})
 		w.wantMissing([2][]ledger.Range{{gap}})
 	})
 }
@@ -78,24 +78,24 @@ func TestSaveProgress_DoesNotRestoreAFaultThatAnotherProcessHasEnded(t *testing.
 	inWorld(t, func(w *world) {
 		s, topic := w.read()
 		compare(topic, 0, 150, ledger.Between(110, 112))
-		s.SaveProgress(w.t.Context(), []*Topic{topic})
+		s.SaveProgress(w.T.Context(), []*Topic{topic})
 
 		slow, stale := w.read()
 		s, topic = w.read()
 		compare(topic, 0, 150) // the records have arrived late
-		s.SaveProgress(w.t.Context(), []*Topic{topic})
-		slow.SaveProgress(w.t.Context(), []*Topic{stale})
+		s.SaveProgress(w.T.Context(), []*Topic{topic})
+		slow.SaveProgress(w.T.Context(), []*Topic{stale})
 		w.wantMissing([2][]ledger.Range{})
 	})
 }
 
 // wantMissing requires that a new process reads these missing ranges for the two partitions.
 func (w *world) wantMissing(want [2][]ledger.Range) {
-	w.t.Helper()
+	w.T.Helper()
 	_, topic := w.read()
 	for partition, ranges := range want {
 		if got := topic.Partition(int32(partition)).Ledger.Ranges(ledger.Missing); !slices.Equal(got, ranges) {
-			w.t.Errorf("partition %d lacks %v, want %v", partition, got, ranges)
+			w.T.Errorf("partition %d lacks %v, want %v", partition, got, ranges)
 		}
 	}
 }

@@ -205,6 +205,8 @@ func (p PartitionProgress) Fault() *Fault {
 		f.First = missing[0].From
 	} else if table := p.Ledger.Table(); table.Outdated > 0 {
 		f.First = table.First
+	} else if p.Ledger.Early() > 0 {
+		f.First = p.Ledger.Owed()
 	}
 	f.Detail = cmp.Or(f.Detail, "the target lacks records")
 	return &f
@@ -242,8 +244,6 @@ type Fault struct {
 	OutOfOrder int64 `json:"outOfOrder,omitempty"`
 	// Truncated says that a log has lost records.
 	Truncated bool `json:"truncated,omitempty"`
-	// Early says that the target only has copies of records from before the start. Only a strict comparison can see that.
-	Early bool `json:"early,omitempty"`
 	// RetryAt is when a round compares the partition again.
 	RetryAt time.Time `json:"retryAt,omitzero"`
 }

@@ -4,10 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
-
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 )
 
@@ -26,6 +25,8 @@ type Facts struct {
 	// Copier says who copies the topics of Copies. Found has the topics that nothing copies.
 	Copier Copier
 	Copies []Copy
+	// LostWithSource counts the missing records of deleted source topics, as far as waivers accept their loss.
+	LostWithSource int64
 	// HasLag is false if the lag was not measured.
 	HasLag bool
 	// Unverified says that the files turn the comparison off.
@@ -87,6 +88,10 @@ type Verified struct {
 	Duplicates, Foreign, Uncompared int64
 	// Orphans counts the copies of records that the source has lost in an election.
 	Orphans int64
+	// StaleKeys counts the keys that a waiver lets the target keep, although the source does not have them.
+	StaleKeys int64
+	// HasSharedTable says that the latest values were not compared after a repair, because other producers may write any key.
+	HasSharedTable bool
 }
 
 // isProven reports whether every ledger of the topic is proven, and it is known as of when.

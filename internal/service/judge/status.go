@@ -136,6 +136,7 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 		f.Found.add(kindOfOmission[omission.Cause], "%s", omission.Detail)
 	}
 	f.Notes = append(f.Notes, notes...)
+	judgeDeleted(s, f, topics)
 	topics = slices.DeleteFunc(topics, (*service.Topic).IsDeleted)
 	intact := collect.Without(topics, func(t *service.Topic) bool { return t.Replacement() != "" || t.IsHidden })
 	for _, t := range topics {
@@ -152,6 +153,22 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 	}
 	for _, t := range topics {
 		f.Copies = append(f.Copies, Copy{t.Name, t.Target, lags[t.Name], verified(s, t, logs)})
+	}
+}
+
+// judgeDeleted adds a problem for each known gap in the copy of a deleted source topic, until a waiver accepts it.
+func judgeDeleted(s *service.Snapshot, f *Facts, topics []*service.Topic) {
+	for _, t := range collect.Without(topics, func(t *service.Topic) bool { return !t.IsDeleted() }) {
+		gaps := t.Gaps()
+		for _, tp := range collect.KeysInOrder(gaps) {
+			gap, scope := gaps[tp], service.ScopeOf(tp, gaps[tp].First)
+			if s.IsWaived(checkid.ConnectorRecordsLost, scope) {
+				f.LostWithSource += max(1, gap.Missing+gap.Altered)
+				continue
+			}
+			f.Found.add(Unrepairable, "%s. The source topic was deleted since, so no repair can copy those records. "+
+				"To accept their loss, add this waiver under accept: {check: %s, scope: %s, by: NAME, reason: WHY}", DescribeFault(tp, gap), checkid.ConnectorRecordsLost, scope)
+		}
 	}
 }
 
@@ -224,7 +241,8 @@ func Unaccounted(ctx context.Context, s *service.Snapshot) (found Problems, _ er
 	if s.Record.Phase == "" && !s.Exists && s.MustExist && s.State != statetopic.Absent {
 		found.add(Misnamed, "the workers have no connector %s, and the files name neither a job to replace nor the start of a new copy", s.Name)
 	}
-	if s.Record.Phase != "" || !s.IsStopped() || !s.IsMirror() || s.State != statetopic.Running || len(RunningJobs(ctx, s, true)) > 0 {
+	shouldExist := s.State == statetopic.Running || s.State == statetopic.Stopped && s.Start != "" // a new copy has no cutover that could explain it
+	if s.Record.Phase != "" || !s.IsStopped() || !s.IsMirror() || !shouldExist || len(RunningJobs(ctx, s, true)) > 0 {
 		return found, nil
 	}
 	stored, err := s.ReadOffsets(ctx)

@@ -30,6 +30,7 @@ const (
 	JobRunning       Kind = iota // the old job runs again
 	OtherWriter                  // the last comparison found signs of another producer
 	Damaged                      // the target lacks records, or may lack them
+	Unrepairable                 // it lacks records of a source topic that was deleted
 	Deleted                      // a person or an operator has deleted the connector
 	Misnamed                     // the files describe a running connector that does not exist
 	Halted                       // a person has stopped or paused it, or an update was interrupted
@@ -100,6 +101,7 @@ var remedies = map[Kind]remedy{
 	JobRunning:      {stage.Drifted, compare, "after you have canceled the old job", ""},
 	OtherWriter:     {stage.Drifted, compare, "after you have stopped the other producer", ""},
 	Damaged:         {stage.Failed, repair, "", "to copy again what the target lacks"},
+	Unrepairable:    {stage.Failed, look, "after you have added the waiver of the lost records", ""},
 	Deleted:         {stage.NoConnector, update, "", "to create the connector again; if the copy should end, first set connector.state to absent"},
 	Misnamed:        {stage.NoConnector, update, "after you have corrected connector.name, or have set connector.start for a new copy", ""},
 	Halted:          {stage.Stopped, update, "", "to start the connector; if it should stay stopped, first set connector.state to stopped"},
@@ -203,7 +205,7 @@ func (j *judgement) exceedsLimit() bool {
 
 // addVerified adds what the comparisons have found, and what they do not cover.
 func (j *judgement) addVerified() {
-	var foreign, uncompared, beforeFirstCopy int64
+	var foreign, uncompared, beforeFirstCopy, staleKeys int64
 	var reread, forgotten, skipped []string
 	since := map[string][]string{}
 	for _, c := range j.Copies {
@@ -214,6 +216,12 @@ func (j *judgement) addVerified() {
 		}
 		if v.Unknown != "" {
 			j.Problems.add(Unverifiable, "topic %s cannot be verified, because %s", c.Topic, v.Unknown)
+		}
+		if staleKeys += v.StaleKeys; v.StaleKeys > 0 {
+			j.say("as a waiver has accepted, the copy of %s keeps %s that the source does not have", c.Topic, english.Count(v.StaleKeys, "key"))
+		}
+		if v.HasSharedTable {
+			j.say("other producers may write any key to the target of %s, so a tombstone that was lost before its repair can go unnoticed", c.Topic)
 		}
 		if j.Unverified {
 			continue
@@ -261,8 +269,11 @@ func (j *judgement) addVerified() {
 	if len(skipped) > 0 {
 		j.say("the target lacks %s skipped with a waiver: %s", english.Phrase(len(skipped), "record that was", "records that were"), english.List(skipped, 10))
 	}
-	if lost := j.Record.Lost - int64(len(skipped)); lost > 0 {
+	if lost := j.Record.Lost - int64(len(skipped)) - staleKeys; lost > 0 {
 		j.say("repairs have accepted the loss of up to %s, which no comparison covers", english.Count(lost, "offset"))
+	}
+	if j.LostWithSource > 0 {
+		j.say("waivers have accepted the loss of up to %s whose source topic was deleted", english.Count(j.LostWithSource, "record"))
 	}
 	if uncompared > 0 {
 		j.say("%s", verify.DescribeUncompared(uncompared, false))
@@ -382,7 +393,7 @@ func (j *judgement) setLastProof() {
 	switch {
 	case j.LastProofAt.IsZero():
 	case hasFaults, j.Unverified, j.whyUnproven() != "", j.Doubt != "",
-		j.Problems.Has(Damaged, ComparisonBehind, Unexplained, OtherWriter, JobRunning, NeverCopied, Hidden, Unverifiable, Unreadable):
+		j.Problems.Has(Damaged, Unrepairable, ComparisonBehind, Unexplained, OtherWriter, JobRunning, NeverCopied, Hidden, Unverifiable, Unreadable):
 		j.LastProof = outdated
 	case !hasRecords:
 		j.LastProof = string(proof.NothingToCopy)
@@ -421,7 +432,7 @@ func (j *judgement) judgeInService() {
 		j.Next = watch
 	case j.LastProof != proven:
 		j.set(stage.Running, "%s, and the last comparison found nothing to copy", is)
-	case j.Record.Lost > 0 || slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 }):
+	case j.Record.Lost+j.LostWithSource > 0 || slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 }):
 		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target, except as noted", is, offsetmap.At(j.LastProofAt))
 	default:
 		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target", is, offsetmap.At(j.LastProofAt))
@@ -487,6 +498,8 @@ func (j *judgement) judgeOutOfService() {
 	switch phase := j.Record.Phase; {
 	case j.Problems.Has(Misnamed):
 		j.Stage, j.Next = j.stageOfProblems(), j.stepForProblems()
+	case j.Problems.Has(Halted) && j.Wanted == statetopic.Stopped:
+		j.Stage, j.Next = stage.Stopped, step(commands[update], "to adopt the stopped connector")
 	case j.Problems.Has(Halted):
 		j.Stage, j.Next = stage.Stopped, step(commands[update], "to adopt and start the connector, if nothing else copies its topics")
 	case phase == statetopic.Rollback && runs:

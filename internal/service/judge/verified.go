@@ -45,6 +45,8 @@ func verified(s *service.Snapshot, t *service.Topic, logs *service.Logs) Verifie
 		v.Duplicates += at.Duplicates()
 		v.Foreign += s.ForeignIn(t, partition)
 		v.Orphans += at.Orphans
+		v.StaleKeys += t.Repaired[partition].StaleKeys
+		v.HasSharedTable = v.HasSharedTable || at.Ledger.Repairs() > 0 && at.Settled != nil && at.Settled.LatestValues && s.WaivesWriters(t)
 		v.Uncompared += t.Uncompared(partition)
 		if f := at.Fault(); f != nil {
 			v.Faults = append(v.Faults, DescribeFault(t.SourceOf(partition), *f))

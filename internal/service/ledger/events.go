@@ -27,6 +27,8 @@ type Comparison struct {
 	To         int64
 	Missing    []Range
 	Unprovable int64
+	// Early counts the copies of records from before the copy's start.
+	Early int64
 	// Reached is where another comparison can continue. It is nil if there is no such position, or
 	// if an election during the comparison has left it without the epochs that it needs.
 	Reached *Position
@@ -47,6 +49,7 @@ func (l Ledger) Compared(c Comparison) Ledger {
 		l = l.changeAll(found, becomes(Missing, Doubtful))
 	}
 	l = l.changeAll(c.Missing, becomes(Missing, Unknown, Matched, Accepted, Uncompared, Doubtful))
+	l.early = max(l.early, c.Early)
 	l.table.IsOwed = l.table.IsOwed || l.IsDamaged()
 	switch settled := l.Settled(); {
 	case settled < l.position.Source:
@@ -178,7 +181,7 @@ func (l Ledger) Repaired(r Repair) Ledger {
 	for _, accepted := range r.Accepted {
 		l = l.change(accepted, becomes(Accepted, Unknown, Doubtful, Missing))
 	}
-	l.earlier = 0
+	l.earlier, l.early = 0, 0
 	l.table = Table{IsOwed: true}
 	// After an election that the ledger has not seen, only the old position can show a truncation.
 	if l.Settled() >= r.To.Source && !l.position.Epochs.HaveEnded(r.To.Epochs) {

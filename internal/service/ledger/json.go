@@ -13,6 +13,7 @@ type stored struct {
 	Spans    []span   `json:"spans,omitempty"`
 	Position Position `json:"position"`
 	Earlier  int64    `json:"earlier,omitempty"`
+	Early    int64    `json:"early,omitempty"`
 	Table    Table    `json:"table,omitzero"`
 	Repairs  int      `json:"repairs,omitempty"`
 }
@@ -22,7 +23,7 @@ func (l Ledger) MarshalJSON() ([]byte, error) {
 	if !l.isOpen {
 		return []byte("null"), nil
 	}
-	return json.Marshal(stored{l.owed, l.due, l.spans, l.position, l.earlier, l.table, l.repairs})
+	return json.Marshal(stored{l.owed, l.due, l.spans, l.position, l.earlier, l.early, l.table, l.repairs})
 }
 
 // UnmarshalJSON refuses ranges that do not follow each other, because a hole would count as settled.
@@ -38,7 +39,7 @@ func (l *Ledger) UnmarshalJSON(text []byte) error {
 		}
 		next = one.To
 	}
-	*l = Ledger{true, s.Owed, s.Due, s.Spans, s.Position, s.Earlier, s.Table, s.Repairs}
+	*l = Ledger{true, s.Owed, s.Due, s.Spans, s.Position, s.Earlier, s.Early, s.Table, s.Repairs}
 	return nil
 }
 

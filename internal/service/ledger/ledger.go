@@ -38,7 +38,9 @@ type Ledger struct {
 	position Position
 	// earlier counts the target offsets that were lost from before the copy's start. No rewind restores them.
 	earlier int64
-	table   Table
+	// early counts the copies of records from before the copy's start. Only some comparisons can see them, so none ends that fault.
+	early int64
+	table Table
 	// repairs is the number of the last repair that was applied.
 	repairs int
 }
@@ -101,6 +103,9 @@ func (l Ledger) IsDemanded() bool { return l.isOpen && l.due >= 0 }
 
 // Position returns where the next comparison begins. It never passes a fault.
 func (l Ledger) Position() Position { return l.position }
+
+// Early counts the copies of records from before the copy's start that were found since the last repair.
+func (l Ledger) Early() int64 { return l.early }
 
 // Table returns what is known about the latest values.
 func (l Ledger) Table() Table { return l.table }
@@ -165,6 +170,7 @@ func compare(a, b Ledger) int {
 		cmp.Compare(b.owed, a.owed),
 		cmp.Compare(a.due, b.due),
 		cmp.Compare(a.earlier, b.earlier),
+		cmp.Compare(a.early, b.early),
 		compareTables(a.table, b.table),
 		slices.CompareFunc(a.spans, b.spans, compareSpans),
 	)

@@ -23,10 +23,11 @@ func Merge(a, b Ledger) Ledger {
 	}
 	merged.due = max(a.due, b.due)
 	merged.repairs = a.repairs
-	merged.earlier = a.earlier
+	merged.earlier, merged.early = a.earlier, a.early
 	merged.table = a.table
 	if a.repairs == b.repairs {
 		merged.earlier = max(a.earlier, b.earlier)
+		merged.early = max(a.early, b.early)
 		merged.table = slices.MaxFunc([]Table{a.table, b.table}, compareTables)
 	}
 	if settled := merged.Settled(); settled < merged.position.Source { // the two were opened at different offsets

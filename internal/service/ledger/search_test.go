@@ -53,6 +53,12 @@ var events = []event{
 	{"watch", func(w *world) bool { w.watch(false, nil); return true }},
 	{"watch from the start", func(w *world) bool { w.watch(true, nil); return true }},
 	{"watch during an election", func(w *world) bool { w.watch(false, func() bool { return w.electTarget(0) }); return true }},
+	{"a comparison finds an early copy", func(w *world) bool {
+		l := w.inspect(w.load(ledgers.get(w.stored)))
+		w.stored = ledgers.id(l.Compared(Comparison{Start: l.Position(), Early: 1}))
+		w.hasEarlyCopy = true
+		return w.first > 0
+	}},
 	{"repair", func(w *world) bool { return w.approveRepair(nil) }},
 	{"repair during a truncation", func(w *world) bool { return w.approveRepair(func() bool { return w.electTarget(1) }) }},
 	{"a second process compares", func(w *world) bool {
@@ -70,13 +76,13 @@ var events = []event{
 	{"it crashes", (*world).crash},
 	{"the state is lost", func(w *world) bool {
 		w.origin, w.repair, w.stored = forgotten, storedRepair{}, 0
-		w.demanded, w.reported = 0, 0
+		w.demanded, w.reported, w.hasEarlyCopy = 0, 0, false
 		w.crash()
 		return true
 	}},
 	{"the ledger is lost", func(w *world) bool {
 		w.stored = 0
-		w.demanded, w.reported = 0, 0
+		w.demanded, w.reported, w.hasEarlyCopy = 0, 0, false
 		return true
 	}},
 }
@@ -131,8 +137,13 @@ func provenIsTrue(w world) error {
 	if l.Verdict(w.logs()) != Proven {
 		return nil
 	}
-	if l.Verdict(Logs{}) == Proven {
+	unseen := w.logs()
+	unseen.AreSeen = false
+	if l.Verdict(unseen) == Proven {
 		return errors.New("the copy is also proven while its topic is hidden")
+	}
+	if w.hasEarlyCopy {
+		return errors.New("the copy is proven, although an early copy was reported")
 	}
 	for _, offset := range w.owed() {
 		id, kind := w.source.ids[offset], kindAt(l, offset)
@@ -206,7 +217,7 @@ func (w *world) isWhole() bool {
 
 // wholeCopyHeals holds that a comparison proves a whole copy, as long as the logs have the records that show it.
 func wholeCopyHeals(w world) error {
-	if !w.catchUp() || !w.isWhole() || w.next > w.source.end || w.source.start+w.target.start > 0 {
+	if !w.catchUp() || !w.isWhole() || ledgers.get(w.stored).Early() > 0 || w.next > w.source.end || w.source.start+w.target.start > 0 {
 		return nil
 	}
 	if v := w.watch(false, nil).Verdict(w.logs()); v != Proven && !w.hasFaultBeyondItsEnd() {

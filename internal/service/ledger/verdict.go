@@ -21,7 +21,7 @@ const (
 	NotChecked                 // a log has a new leader or has become shorter, and the position has not been checked
 	InDoubt                    // the source was truncated, and its new records have not been compared
 	TableOwed                  // the latest values have not been compared since the partition was damaged
-	Damaged                    // the target lacks records, or its table differs
+	Damaged                    // the target lacks records, has early copies, or its table differs
 	Proven                     // each record that is due is on the target, or is counted as uncompared or accepted
 )
 
@@ -61,7 +61,7 @@ func (l Ledger) IsDamaged() bool { return l.isDamagedBelow(math.MaxInt64) }
 
 func (l Ledger) isDamagedBelow(end int64) bool {
 	hasMissing := l.first(l.owed, func(k Kind) bool { return k == Missing }) < end
-	return hasMissing || l.earlier > 0 || l.table.Differs()
+	return hasMissing || l.earlier+l.early > 0 || l.table.Differs()
 }
 
 // NeedsCheck reports whether a log may have changed behind the position.

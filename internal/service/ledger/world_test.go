@@ -93,6 +93,8 @@ type world struct {
 	demanded, reported, waived set
 	// These are the same for the comparison that is not saved yet.
 	unsavedDemanded, unsavedReported set
+	// hasEarlyCopy says that a saved comparison has found one since the last repair.
+	hasEarlyCopy bool
 }
 
 func (w *world) String() string {
@@ -293,6 +295,7 @@ func (w *world) approveRepair(during func() bool) bool {
 	w.next = int8(plan.To)
 	w.isStopped = false
 	w.reported, w.unsavedReported = 0, 0
+	w.hasEarlyCopy = false
 	return true
 }
 
@@ -309,12 +312,13 @@ func kindAt(l Ledger, offset int64) Kind {
 type ledgerID int32
 
 type ledgerKey struct {
-	isOpen             bool
-	owed, due, earlier int64
-	position           Position
-	table              Table
-	repairs            int
-	spans              [mostRecords + 1]span
+	isOpen         bool
+	owed, due      int64
+	earlier, early int64
+	position       Position
+	table          Table
+	repairs        int
+	spans          [mostRecords + 1]span
 }
 
 type ledgerTable struct {
@@ -327,7 +331,7 @@ var ledgers = ledgerTable{all: []Ledger{{}}, ids: map[ledgerKey]ledgerID{{}: 0}}
 func (t *ledgerTable) get(id ledgerID) Ledger { return t.all[id] }
 
 func (t *ledgerTable) id(l Ledger) ledgerID {
-	key := ledgerKey{isOpen: l.isOpen, owed: l.owed, due: l.due, earlier: l.earlier, position: l.position, table: l.table, repairs: l.repairs}
+	key := ledgerKey{isOpen: l.isOpen, owed: l.owed, due: l.due, earlier: l.earlier, early: l.early, position: l.position, table: l.table, repairs: l.repairs}
 	copy(key.spans[:], l.spans)
 	id, known := t.ids[key]
 	if !known {

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/testing/virtual"
 )
 
 // approved returns a request that approves only one digest.
@@ -30,32 +31,32 @@ func approved(digest string, repair bool) Request {
 }
 
 func (w *world) dryRunRepair() (*Update, error) {
-	return Run(w.t.Context(), w.process(), Request{Repair: true})
+	return Run(w.T.Context(), w.process(), Request{Repair: true})
 }
 
 // repair carries out the repair with a digest, and requires that the copy is proven afterwards.
 func (w *world) repair(digest string) {
-	w.t.Helper()
-	u, err := Run(w.t.Context(), w.process(), approved(digest, true))
+	w.T.Helper()
+	u, err := Run(w.T.Context(), w.process(), approved(digest, true))
 	if err != nil || !u.Applied || w.state() != connectrest.StateRunning {
-		w.t.Fatalf("got %v, applied %t and a %s connector, want a finished repair", err, u.Applied, w.state())
+		w.T.Fatalf("got %v, applied %t and a %s connector, want a finished repair", err, u.Applied, w.state())
 	}
 	after, err := w.dryRunRepair()
 	if err != nil || after.Pending {
-		w.t.Fatalf("after the repair, got %+v and %v, want nothing to do", after, err)
+		w.T.Fatalf("after the repair, got %+v and %v, want nothing to do", after, err)
 	}
 }
 
 func (w *world) state() connectrest.State {
-	status, err := w.connect.Status(w.t.Context(), connector)
-	w.must(err)
+	status, err := w.Connect.Status(w.T.Context(), virtual.Connector)
+	w.Must(err)
 	return status.Connector.State
 }
 
 // loseLeaderAtStop leaves orders without a leader from the moment at which a process stops the connector.
-func (w *world) loseLeaderAtStop(c *service.Connector, side cluster) (elect func()) {
+func (w *world) loseLeaderAtStop(c *service.Connector, side virtual.Cluster) (elect func()) {
 	var fault *kfake.FaultHandle
-	c.Connect = afterStop{w.connect, func() {
+	c.Connect = afterStop{w.Connect, func() {
 		fault = side.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.ListOffsets}, Topic: orders.Topic, Err: kerr.LeaderNotAvailable, Count: -1})
 	}}
 	return func() { fault.Remove() }
@@ -73,23 +74,23 @@ func (c afterStop) Stop(ctx context.Context, name string) error {
 }
 
 func (w *world) refuse(method, path string) (fix func()) {
-	return w.worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: method, Path: path}, Status: http.StatusForbidden}).Remove
+	return w.Worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Method: method, Path: path}, Status: http.StatusForbidden}).Remove
 }
 
 // wantRepeat requires an error with some phrases, whose next step is the same command.
 func (w *world) wantRepeat(err error, phrases ...string) {
-	w.t.Helper()
+	w.T.Helper()
 	if err == nil {
-		w.t.Fatal("the update has succeeded, want a failure")
+		w.T.Fatal("the update has succeeded, want a failure")
 	}
 	program := hint.Program("flinkmm2", "")
 	for _, phrase := range phrases {
 		if message := program.Message(err); !strings.Contains(message, phrase) {
-			w.t.Errorf("got %q, want %q in it", message, phrase)
+			w.T.Errorf("got %q, want %q in it", message, phrase)
 		}
 	}
 	if next := program.Advice(err).Next; !strings.HasPrefix(next, "the same command") {
-		w.t.Errorf("got the next step %q, want the same command", next)
+		w.T.Errorf("got the next step %q, want the same command", next)
 	}
 }
 
@@ -101,13 +102,13 @@ func TestRun_SaysThatAFailedRepairLeavesTheConnectorStopped(t *testing.T) {
 		want []string
 	}{
 		"a target partition has no leader": {
-			func(w *world, c *service.Connector) func() { return w.loseLeaderAtStop(c, w.target) },
+			func(w *world, c *service.Connector) func() { return w.loseLeaderAtStop(c, w.Target) },
 			[]string{stillStopped, "read the target's end offsets", "LEADER_NOT_AVAILABLE"},
 		},
 		"the worker dies after the stop": {
 			func(w *world, c *service.Connector) func() {
-				c.Connect = afterStop{w.connect, w.worker.Kill}
-				return func() { w.must(w.worker.Restart(w.t.Context())) }
+				c.Connect = afterStop{w.Connect, w.Worker.Kill}
+				return func() { w.Must(w.Worker.Restart(w.T.Context())) }
 			},
 			[]string{"was told to stop and will not resume by itself", "/status"},
 		},
@@ -124,23 +125,23 @@ func TestRun_SaysThatAFailedRepairLeavesTheConnectorStopped(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, nil, func(w *world) {
-				w.writeWithGaps(10, 4)
+				w.WriteWithGaps(10, 4)
 				plan, err := w.dryRunRepair()
-				w.must(err)
+				w.Must(err)
 
 				process := w.process()
 				fix := c.fail(w, process)
-				_, err = Run(w.t.Context(), process, approved(plan.Digest, true))
+				_, err = Run(w.T.Context(), process, approved(plan.Digest, true))
 				w.wantRepeat(err, c.want...)
 
 				fix()
 				time.Sleep(time.Second)
 				if state := w.state(); state != connectrest.StateStopped {
-					w.t.Fatalf("the connector is %s, want it stopped as the error says", state)
+					w.T.Fatalf("the connector is %s, want it stopped as the error says", state)
 				}
 				w.repair(plan.Digest)
-				if end := w.target.PartitionInfo(orders.Topic, 0).HighWatermark; end != 15 {
-					w.t.Errorf("the target has %d records, want the first 9 and the 6 from the gap on", end)
+				if end := w.Target.PartitionInfo(orders.Topic, 0).HighWatermark; end != 15 {
+					w.T.Errorf("the target has %d records, want the first 9 and the 6 from the gap on", end)
 				}
 			})
 		})
@@ -151,21 +152,21 @@ func TestRun_SaysThatAFailedStopOrDeletionLeavesTheConnectorStopped(t *testing.T
 	for _, state := range []statetopic.Phase{statetopic.Stopped, statetopic.Absent} {
 		t.Run(string(state), func(t *testing.T) {
 			inWorld(t, nil, func(w *world) {
-				w.write(w.source, 0, 3)
+				w.Write(w.Source, 0, 3)
 				process := w.process()
 				process.State = state
-				plan, err := Run(w.t.Context(), process, Request{})
-				w.must(err)
+				plan, err := Run(w.T.Context(), process, Request{})
+				w.Must(err)
 
-				elect := w.loseLeaderAtStop(process, w.target)
-				_, err = Run(w.t.Context(), process, approved(plan.Digest, false))
+				elect := w.loseLeaderAtStop(process, w.Target)
+				_, err = Run(w.T.Context(), process, approved(plan.Digest, false))
 				if err == nil || !strings.Contains(err.Error(), stillStopped) || hint.Of(err).Next.IsZero() {
-					w.t.Errorf("got %v, want %q and a next step", err, stillStopped)
+					w.T.Errorf("got %v, want %q and a next step", err, stillStopped)
 				}
 
 				elect()
-				if u, err := Run(w.t.Context(), process, approved(plan.Digest, false)); err != nil || !u.Applied {
-					w.t.Errorf("got %v and applied %t, want a finished update", err, u.Applied)
+				if u, err := Run(w.T.Context(), process, approved(plan.Digest, false)); err != nil || !u.Applied {
+					w.T.Errorf("got %v and applied %t, want a finished update", err, u.Applied)
 				}
 			})
 		})
@@ -179,13 +180,13 @@ func TestRun_DoesNotCallARunningConnectorStopped(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, nil, func(w *world) {
-				w.writeWithGaps(10, 4)
+				w.WriteWithGaps(10, 4)
 				plan, err := w.dryRunRepair()
-				w.must(err)
+				w.Must(err)
 				w.refuse(request.method, request.path)
-				_, err = Run(w.t.Context(), w.process(), approved(plan.Digest, true))
+				_, err = Run(w.T.Context(), w.process(), approved(plan.Digest, true))
 				if err == nil || strings.Contains(err.Error(), "stopped") || w.state() != connectrest.StateRunning {
-					w.t.Errorf("got %v and a %s connector, want a running one and an error that does not call it stopped", err, w.state())
+					w.T.Errorf("got %v and a %s connector, want a running one and an error that does not call it stopped", err, w.state())
 				}
 			})
 		})

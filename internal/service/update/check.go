@@ -451,7 +451,7 @@ func (u *updater) warnOfAborted(ctx context.Context, topics []*service.Topic) {
 	}
 }
 
-// checkRemoved requires a waiver for each removed topic that still exists. It asks for them by name, because
+// checkRemoved requires a waiver for each removed topic that still exists, and for each known gap. It asks for them by name, because
 // the list of all topics also lacks those that this login may not describe.
 func (u *updater) checkRemoved(ctx context.Context) (found []offsetmap.Finding, _ error) {
 	if len(u.Removed) == 0 {
@@ -465,6 +465,7 @@ func (u *updater) checkRemoved(ctx context.Context) (found []offsetmap.Finding, 
 		if !source.Topics[name].Missing() {
 			found = append(found, waivable(checkid.ConnectorTopicRemoved, name, "the new config does not select topic %s, so its later records would not be copied", name))
 		}
+		found = append(found, lossFindings(u.Topic(name, u.old), "to repair it first, keep the topic in the connector's topics")...)
 	}
 	return found, nil
 }
@@ -552,10 +553,24 @@ func (u *updater) uncommittedCopies(ctx context.Context, topics []*service.Topic
 
 // faults returns a finding for each fault that will stay if the copy ends.
 func (u *updater) faults() (found []offsetmap.Finding) {
-	all := verify.AccountOf(u.Snapshot, u.Topics(u.Live)).Faults
-	for _, tp := range collect.KeysInOrder(all) {
-		found = append(found, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(tp, all[tp].First),
-			"%s; to repair it first, set connector.state back to running", all[tp].Detail))
+	const advice = "to repair it first, set connector.state back to running"
+	for _, t := range u.Topics(u.Live) {
+		if detail := t.Replacement(); detail != "" {
+			found = append(found, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(t.SourceOf(0), 0), "%s; %s", detail, advice))
+		}
+		found = append(found, lossFindings(t, advice)...)
+	}
+	return found
+}
+
+// lossFindings returns a finding for each known gap of a topic whose copy ends.
+func lossFindings(t *service.Topic, advice string) (found []offsetmap.Finding) {
+	if t.IsDeleted() {
+		advice = "the source topic was deleted, so no repair is possible"
+	}
+	gaps := t.Gaps()
+	for _, tp := range collect.KeysInOrder(gaps) {
+		found = append(found, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(tp, gaps[tp].First), "%s; %s", gaps[tp].Detail, advice))
 	}
 	return found
 }

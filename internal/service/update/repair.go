@@ -179,7 +179,7 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*service.Topic, sou
 	if _, err := u.expiredUnread(ctx, topics); err != nil { // it notes them in the ledgers
 		return err
 	}
-	v, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{ForRepair: true}, repairWait)
+	v, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{}, repairWait)
 	if err != nil {
 		return err
 	}
@@ -290,6 +290,7 @@ func (u *updater) withRewind(recorded statetopic.Topic, t *service.Topic, r Rewi
 	kept.Skipped = skipped
 	kept.Lost += r.Lost - r.staleKeys
 	if r.staleKeys > 0 {
+		u.Record.Lost -= kept.StaleKeys // the new count includes those that are left
 		kept.StaleKeys, kept.StaleSum = r.staleKeys, t.Partition(r.Partition).Ledger.Table().StaleSum
 	}
 	accepted := slices.Concat(kept.Accepted, r.accepted)

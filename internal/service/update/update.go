@@ -319,8 +319,7 @@ func (u *updater) findOwner() error {
 		return nil
 	case u.Exists:
 		return hint.Next(hint.Blockedf("connector %s exists and is %s, but it is not in service, so it may be in a cutover or rolled back", u.Name, u.Status.Connector.State),
-			"{run:update --dry-run}, after you set {set:connector.state} to running if the connector is this copy's and the state topic was lost, "+
-				"or else give the new copy another {set:connector.name}")
+			"{run:update --dry-run}, after you give the new copy another {set:connector.name}")
 	default:
 		u.isNew = true
 	}

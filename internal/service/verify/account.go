@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -29,7 +30,7 @@ func KnownAccount(ctx context.Context, c *service.Connector) (Account, error) {
 	if err != nil {
 		return Account{}, err
 	}
-	return AccountOf(s, s.AllTopics()), nil
+	return accountOf(s, s.AllTopics()), nil
 }
 
 // AccountFor is like [KnownAccount], but first compares what is unverified, for as long as that makes progress.
@@ -41,9 +42,9 @@ func AccountFor(ctx context.Context, c *service.Connector) (Account, error) {
 	if s.IsManaged() {
 		s.SaveQuietly(ctx, s.SaveKnown(ctx))
 	}
-	topics := s.AllTopics()
+	topics := slices.Concat(s.AllTopics(), hiddenTopics(ctx, s))
 	_, unverified := UpToOffsets(ctx, s, topics, Options{})
-	a := AccountOf(s, topics)
+	a := accountOf(s, topics)
 	a.Unverified = unverified
 	return a, nil
 }
@@ -75,8 +76,8 @@ func UpToOffsets(ctx context.Context, s *service.Snapshot, topics []*service.Top
 	}
 }
 
-// AccountOf returns the account of the topics, from their saved progress.
-func AccountOf(s *service.Snapshot, topics []*service.Topic) Account {
+// accountOf returns the account of the topics, from their saved progress.
+func accountOf(s *service.Snapshot, topics []*service.Topic) Account {
 	a := Account{Record: s.Record, Faults: map[offsetmap.TopicPartition]statetopic.Fault{}}
 	for _, t := range topics {
 		if detail := t.Replacement(); detail != "" {
@@ -97,6 +98,9 @@ func AccountOf(s *service.Snapshot, topics []*service.Topic) Account {
 
 // Acknowledge raises the limit on duplicates.
 func Acknowledge(ctx context.Context, c *service.Connector, limit statetopic.Limit) error {
+	if c.Store == nil {
+		return service.ErrNoStore
+	}
 	s, err := c.Read(ctx)
 	switch {
 	case err != nil:

@@ -123,11 +123,11 @@ func (p *pass) noteEvidence(t *service.Topic, partition int32, c ledger.Comparis
 // describeFault words the faults that a report has given to a ledger. A truncation stays their cause.
 func (p *pass) describeFault(t *service.Topic, r proof.PartitionReport, c ledger.Comparison) {
 	at := t.Partition(r.Source.Partition)
-	if len(c.Missing) == 0 || !at.Ledger.IsDamaged() {
+	if len(c.Missing) == 0 && c.Early == 0 || !at.Ledger.IsDamaged() {
 		return
 	}
 	f := &at.Finding
-	f.At, f.Early = p.Now(), hasOnlyEarlyCopies(r)
+	f.At = p.Now()
 	expired := at.Ledger.Count(ledger.Missing, at.Ledger.Owed(), c.Expired)
 	f.Missing, f.Altered, f.OutOfOrder = r.Counts.Missing+expired, r.Counts.Altered, r.Counts.OutOfOrder
 	if r.Outcome == proof.PartitionWithoutRecords {
@@ -142,56 +142,71 @@ func (p *pass) describeFault(t *service.Topic, r proof.PartitionReport, c ledger
 // evidenceOf returns what a report and its mark, which may be nil, show about the records from a position on.
 // If the comparison has reached another position, the counts are those of the records before it.
 func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, start ledger.Position, r proof.PartitionReport, mark *proof.Mark) (ledger.Comparison, proof.Mark) {
-	c := ledger.Comparison{Start: start}
-	counts := r.Counts
-	counted := proof.Mark{Source: service.ValueOf(r.End), Target: service.ValueOf(r.TargetRead), Copied: counts.Copied, Repeated: counts.Repeated, Older: counts.Older, Foreign: counts.Foreign}
-	if mark != nil && mark.Source == counted.Source {
-		counted.Timestamp = mark.Timestamp
-	}
-	isClassified := counts.Pending+counts.Undecided == 0 && service.ValueOf(r.SourceRead) >= counted.Source
-	endsTogether := isClassified && counts.Later == 0 && (!HasLatestValues(r) || IsFault(r))
+	c := ledger.Comparison{Start: start, Early: r.Counts.Early}
+	atEnd := markAtEnd(r, mark)
 	targetIsWhole := service.ValueOf(p.target[r.Target].Start) <= start.Target && !HasLatestValues(r)
-	hasMark := mark != nil && !mark.HasFaults() && mark.Source > at.Source
+	if mark != nil && (mark.HasFaults() || mark.Source <= at.Source) {
+		mark = nil
+	}
+	reached, isCutShort := mark, false
+	if endsTogether := isClassified(r) && r.Counts.Later == 0 && (!HasLatestValues(r) || IsFault(r)); endsTogether {
+		reached = &atEnd
+	}
 	switch {
-	case hasOnlyEarlyCopies(r): // nothing is lost, but the copy has not begun with the first record that it owes
-		c.Missing = []ledger.Range{ledger.Between(start.Source, start.Source+1)}
-		return c, counted
-	case p.o.Strict && r.Outcome == proof.PartitionUnprovable && r.SourceExpired == 0 && targetIsWhole:
-		return c, counted
-	case IsFault(r), isSettled(r) && counts.Unprovable > 0 && targetIsWhole: // only a repair removes a doubt that retention does not explain
-		c.To, c.Missing = p.faultsOf(r, start.Source, isClassified)
-		c.Unprovable = counts.Unprovable
+	case hasOnlyEarlyCopies(r), p.o.Strict && r.Outcome == proof.PartitionUnprovable && r.SourceExpired == 0 && targetIsWhole:
+		return c, atEnd
+	case IsFault(r), isSettled(r) && r.Counts.Unprovable > 0 && targetIsWhole: // only a repair removes a doubt that retention does not explain
+		c.To, c.Missing = p.faultsOf(r, start.Source)
+		c.Unprovable = r.Counts.Unprovable
 	case isSettled(r):
-		c.To, c.Unprovable = counted.Source, counts.Unprovable
-		if hasMark && mark.Unprovable == 0 { // a busy partition is compared beyond the report's end
+		c.To, c.Unprovable = atEnd.Source, r.Counts.Unprovable
+		if mark != nil && mark.Unprovable == 0 { // a busy partition is compared beyond the report's end
 			c.To = max(c.To, mark.Source)
 		}
-	case hasMark && (mark.Unprovable == 0 || !targetIsWhole) && (mark.Expired == 0 || !HasLatestValues(r)):
+	case mark != nil && (mark.Unprovable == 0 || !targetIsWhole) && (mark.Expired == 0 || !HasLatestValues(r)):
 		c.To, c.Unprovable = mark.Source, mark.Unprovable
-		counts.Foreign, counts.Older = mark.Foreign, mark.Older
-		endsTogether = false
+		reached, isCutShort = mark, true
 	default:
-		hasMark, endsTogether = false, false
+		reached = nil
 	}
-	if isInOrder := !HasLatestValues(r) && counts.Faults()+counts.Unprovable == 0 && r.SourceExpired == 0; isInOrder && proof.WaitsForRecords(r) {
+	if isInOrder := !HasLatestValues(r) && r.Counts.Faults()+r.Counts.Unprovable == 0 && r.SourceExpired == 0; isInOrder && proof.WaitsForRecords(r) {
 		c.To = max(c.To, service.ValueOf(r.Waits))
 	}
 	if r.SourceExpired > 0 && c.To > 0 {
-		c.Expired = min(p.logStartAfter(ctx, r, start.Source), service.ValueOf(r.End))
-		if targetIsWhole && counts.Undecided == 0 {
-			c.Lacking = lacking(at, min(r.SourceExpired, at.Ledger.Unknown(start.Source, c.Expired)), counts)
+		c.Expired = min(p.logStartAfter(ctx, r, start.Source), atEnd.Source)
+		// The target's records in the place of the expired ones must all be counted.
+		counted, coversExpired := atEnd, r.Counts.Undecided == 0
+		if isCutShort {
+			counted, coversExpired = *mark, mark.Source > c.Expired
+		}
+		if targetIsWhole && coversExpired {
+			c.Lacking = lacking(at, min(r.SourceExpired, at.Ledger.Unknown(start.Source, c.Expired)), counted)
 		}
 	}
-	if !endsTogether {
-		if !hasMark {
-			return c, counted
-		}
-		counted = *mark
+	if reached == nil {
+		return c, atEnd
 	}
 	if !r.MustRepeat {
-		c.Reached = &ledger.Position{Source: counted.Source, Target: counted.Target, Epochs: statetopic.LeaderEpochs(r.Epochs).ForLedger()}
+		c.Reached = &ledger.Position{Source: reached.Source, Target: reached.Target, Epochs: statetopic.LeaderEpochs(r.Epochs).ForLedger()}
 	}
-	return c, counted
+	return c, *reached
+}
+
+// markAtEnd returns the offsets and the counts at the end of a report. The comparison's own mark may be nil.
+func markAtEnd(r proof.PartitionReport, own *proof.Mark) proof.Mark {
+	m := proof.Mark{
+		Source: service.ValueOf(r.End), Target: service.ValueOf(r.TargetRead),
+		Copied: r.Counts.Copied, Repeated: r.Counts.Repeated, Older: r.Counts.Older, Foreign: r.Counts.Foreign,
+	}
+	if own != nil && own.Source == m.Source {
+		m.Timestamp = own.Timestamp
+	}
+	return m
+}
+
+// isClassified reports whether a comparison has decided on each source record up to its end, and on each target record that it has read.
+func isClassified(r proof.PartitionReport) bool {
+	return r.Counts.Pending+r.Counts.Undecided == 0 && service.ValueOf(r.SourceRead) >= service.ValueOf(r.End)
 }
 
 // logStartAfter returns the offset below which a comparison has missed source records. Retention may have overtaken it.
@@ -208,8 +223,8 @@ func (p *pass) logStartAfter(ctx context.Context, r proof.PartitionReport, start
 }
 
 // lacking returns how many of some expired offsets certainly have no copy. The target has too few other records in their place then.
-func lacking(at statetopic.PartitionProgress, expired int64, counts proof.Counts) int64 {
-	inTheirPlace := counts.Foreign + counts.Older - at.Foreign
+func lacking(at statetopic.PartitionProgress, expired int64, counted proof.Mark) int64 {
+	inTheirPlace := counted.Foreign + counted.Older - at.Foreign
 	if offsetsAreRecords := at.Copied > 0 && !at.SourceGaps; inTheirPlace > 0 && !offsetsAreRecords {
 		return 0
 	}
@@ -217,10 +232,10 @@ func lacking(at statetopic.PartitionProgress, expired int64, counts proof.Counts
 }
 
 // faultsOf returns the ranges in which a report has faults, and the offset up to which it has found every other record.
-func (p *pass) faultsOf(r proof.PartitionReport, start int64, isClassified bool) (matchedTo int64, faults []ledger.Range) {
+func (p *pass) faultsOf(r proof.PartitionReport, start int64) (matchedTo int64, faults []ledger.Range) {
 	end, waits := service.ValueOf(r.End), service.ValueOf(r.Waits)
 	switch {
-	case isClassified:
+	case isClassified(r):
 		matchedTo = end
 	case !HasLatestValues(r) && r.Counts.Undecided == 0:
 		matchedTo = max(0, waits)

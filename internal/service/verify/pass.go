@@ -50,12 +50,18 @@ func Compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, 
 
 // compare is one pass over the topics, and over the hidden ones that Connect's offsets name. It also returns all of those.
 func (g *goal) compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, []*service.Topic, error) {
-	if s.Exists && s.SelectionOf(s.Live).IsOpenEnded() {
-		stored, _ := s.ReadOffsets(ctx) // the status reports workers that do not answer
-		topics = append(topics, s.AddHidden(ctx, stored)...)
-	}
+	topics = append(topics, hiddenTopics(ctx, s)...)
 	v, err := g.repeat(ctx, s, topics, o, within)
 	return v, topics, err
+}
+
+// hiddenTopics returns the topics that this login cannot see, and that only Connect's offsets name.
+func hiddenTopics(ctx context.Context, s *service.Snapshot) []*service.Topic {
+	if !s.Exists || !s.SelectionOf(s.Live).IsOpenEnded() {
+		return nil
+	}
+	stored, _ := s.ReadOffsets(ctx) // the status reports workers that do not answer
+	return s.AddHidden(ctx, stored)
 }
 
 // repeat makes a pass, and makes it again while elections leave a position unchecked.
@@ -268,7 +274,7 @@ func (p *pass) prepare(t *service.Topic, partition int32) []proof.Partition {
 	}
 	verdict := at.Ledger.VerdictUpTo(end, p.logsOf(t, partition))
 	switch isDamaged := at.Ledger.IsDamaged(); {
-	case isDamaged && p.o.Round && p.Now().Before(at.Finding.RetryAt), isDamaged && at.Finding.Early && !p.o.Strict && !p.o.ForRepair:
+	case isDamaged && p.o.Round && p.Now().Before(at.Finding.RetryAt):
 		return skip(lastReport(t, partition))
 	case isDamaged:
 	case p.o.OffsetsOnly && !at.Ledger.Table().IsOwed:

@@ -231,6 +231,7 @@ func lastReport(t *service.Topic, partition int32) proof.PartitionReport {
 	if f := at.Fault(); f != nil {
 		r.Outcome, r.Reason = proof.PartitionFailed, f.Detail
 		r.Counts.Missing, r.Counts.Altered, r.Counts.OutOfOrder = f.Missing, f.Altered, f.OutOfOrder
+		r.Counts.Early = at.Ledger.Early()
 		r.Counts.Source += f.Missing + f.Altered
 	}
 	return r

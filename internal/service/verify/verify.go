@@ -45,8 +45,6 @@ type Options struct {
 	FromStart bool
 	// BeforeAdoption does the same for the topics whose earlier records were never compared.
 	BeforeAdoption bool
-	// ForRepair ends the fault of a partition that has early copies, if it has every record.
-	ForRepair bool
 	// OffsetsOnly reads no records of a partition that is not damaged.
 	OffsetsOnly bool
 

@@ -15,62 +15,63 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
+	"github.com/flinkmm2/flinkmm2/internal/testing/virtual"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // run makes a comparison in a new process.
 func (w *world) run(o Options) *Result {
-	w.t.Helper()
+	w.T.Helper()
 	o.Within = 10 * time.Second
-	v, err := Run(w.t.Context(), w.process(), o)
-	w.must(err)
+	v, err := Run(w.T.Context(), w.process(), o)
+	w.Must(err)
 	return v
 }
 
 func (w *world) wantProven(v *Result, copied int64) {
-	w.t.Helper()
+	w.T.Helper()
 	if v.Outcome != proof.Proven || v.Err() != nil || v.Total.Copied != copied {
-		w.t.Fatalf("got %s, %v and %+v, want a proven copy of %d records", v.Outcome, v.Err(), v.Total, copied)
+		w.T.Fatalf("got %s, %v and %+v, want a proven copy of %d records", v.Outcome, v.Err(), v.Total, copied)
 	}
 }
 
 // wantFault requires a failed comparison that asks for a repair, and returns the fault that it has saved.
 func (w *world) wantFault(v *Result, first, missing int64) statetopic.Fault {
-	w.t.Helper()
+	w.T.Helper()
 	if err := v.Err(); !errors.Is(err, outcome.ErrProofFailed) || !slices.Contains(hint.Go.Advice(err).Command, "--repair") {
-		w.t.Fatalf("got %s and %v, want a failed comparison that asks for a repair", v.Outcome, err)
+		w.T.Fatalf("got %s and %v, want a failed comparison that asks for a repair", v.Outcome, err)
 	}
-	account, err := KnownAccount(w.t.Context(), w.process())
-	w.must(err)
+	account, err := KnownAccount(w.T.Context(), w.process())
+	w.Must(err)
 	f := account.Faults[orders]
 	if f.First != first || f.Missing != missing {
-		w.t.Fatalf("got the saved fault %+v, want %d missing records from offset %d on", f, missing, first)
+		w.T.Fatalf("got the saved fault %+v, want %d missing records from offset %d on", f, missing, first)
 	}
 	return f
 }
 
 func TestRun_ProvesACopyAndContinuesInAnotherProcess(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
-		w.write(w.source, 0, 10)
+		w.Write(w.Source, 0, 10)
 		w.wantProven(w.run(Options{}), 10)
 
-		w.write(w.source, 0, 5)
-		w.must(w.source.DeleteRecords(orders.Topic, 0, 10)) // only the saved ledger knows these records now
+		w.Write(w.Source, 0, 5)
+		w.Must(w.Source.DeleteRecords(orders.Topic, 0, 10)) // only the saved ledger knows these records now
 		v := w.run(Options{})
 		w.wantProven(v, 15)
 		if v.Uncompared != 0 {
-			w.t.Errorf("got %d uncompared offsets, want none", v.Uncompared)
+			w.T.Errorf("got %d uncompared offsets, want none", v.Uncompared)
 		}
 	})
 }
 
 func TestRun_KeepsAGapAfterItsRecordsExpire(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
-		w.writeWithGaps(10, 4, 5)
+		w.WriteWithGaps(10, 4, 5)
 		w.wantFault(w.run(Options{}), 4, 2)
 
-		w.write(w.source, 0, 5)
-		w.must(w.source.DeleteRecords(orders.Topic, 0, 10))
+		w.Write(w.Source, 0, 5)
+		w.Must(w.Source.DeleteRecords(orders.Topic, 0, 10))
 		for _, o := range []Options{{}, {Round: true}, {FromStart: true}, {Strict: true}} {
 			w.wantFault(w.run(o), 4, 2)
 		}
@@ -82,16 +83,16 @@ func TestRun_FindsATruncatedTarget(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, nil, func(w *world) {
 				for range 5 { // the copies are in several batches
-					w.write(w.source, 0, 2)
+					w.Write(w.Source, 0, 2)
 				}
 				w.wantProven(w.run(Options{}), 10)
 
-				end, err := unclean.Elect(w.t.Context(), w.target.Cluster, w.target.access.Client, orders.Topic, 0, 6)
-				w.must(err)
+				end, err := unclean.Elect(w.T.Context(), w.Target.Cluster, w.Target.Client, orders.Topic, 0, 6)
+				w.Must(err)
 				time.Sleep(6 * time.Second) // the clients find the new leader
-				w.write(w.source, 0, later)
+				w.Write(w.Source, 0, later)
 				if f := w.wantFault(w.run(Options{}), end, 10-end); !f.Truncated || !strings.Contains(f.Detail, "the target was truncated") {
-					w.t.Errorf("got %+v, want the truncation as its cause", f)
+					w.T.Errorf("got %+v, want the truncation as its cause", f)
 				}
 			})
 		})
@@ -101,15 +102,15 @@ func TestRun_FindsATruncatedTarget(t *testing.T) {
 func TestRun_ExplainsForeignRecords(t *testing.T) {
 	// intrude lets another producer write two records between the copies of a partition.
 	intrude := func(w *world, partition int32) {
-		w.write(w.source, partition, 3)
-		w.write(w.target, partition, 2)
-		w.write(w.source, partition, 3)
+		w.Write(w.Source, partition, 3)
+		w.Write(w.Target, partition, 2)
+		w.Write(w.Source, partition, 3)
 	}
 	addPartition := func(w *world) {
-		for _, c := range []cluster{w.target, w.source} {
-			_, err := kadm.NewClient(c.access.Client).UpdatePartitions(w.t.Context(), 2, orders.Topic)
-			w.must(err)
-			c.access.Client.ForceMetadataRefresh()
+		for _, c := range []virtual.Cluster{w.Target, w.Source} {
+			_, err := kadm.NewClient(c.Client).UpdatePartitions(w.T.Context(), 2, orders.Topic)
+			w.Must(err)
+			c.Client.ForceMetadataRefresh()
 		}
 		time.Sleep(10 * time.Second) // the connector finds the partition
 	}
@@ -121,23 +122,23 @@ func TestRun_ExplainsForeignRecords(t *testing.T) {
 	}{
 		"an unknown producer": {want: Unexplained, happen: func(w *world) { intrude(w, 0) }},
 		"a waiver": {want: AllowedWriter, happen: func(w *world) {
-			w.waive(checkid.TargetOtherWriters, orders.Topic)
+			w.Waive(checkid.TargetOtherWriters, orders.Topic)
 			intrude(w, 0)
 		}},
 		"a compacted source": {want: EarlierCopies, compacted: true, happen: func(w *world) {
-			w.write(w.source, 0, 2)
-			w.written = 0 // the same keys again
-			w.write(w.source, 0, 4)
-			w.source.Compact()
+			w.Write(w.Source, 0, 2)
+			w.Written = 0 // the same keys again
+			w.Write(w.Source, 0, 4)
+			w.Source.Compact()
 		}},
 		"an expired source": {want: EarlierCopies, happen: func(w *world) {
-			w.write(w.source, 0, 6)
-			w.must(w.source.DeleteRecords(orders.Topic, 0, 2))
+			w.Write(w.Source, 0, 6)
+			w.Must(w.Source.DeleteRecords(orders.Topic, 0, 2))
 		}},
 		"earlier records in an added partition": {want: EarlierCopies, partition: 1, happen: func(w *world) {
 			addPartition(w)
-			w.write(w.target, 1, 2)
-			w.write(w.source, 1, 3)
+			w.Write(w.Target, 1, 2)
+			w.Write(w.Source, 1, 3)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -148,12 +149,12 @@ func TestRun_ExplainsForeignRecords(t *testing.T) {
 			inWorld(t, settings, func(w *world) {
 				c.happen(w)
 				v := w.run(Options{})
-				w.must(v.Err())
+				w.Must(v.Err())
 				if counts := v.Partitions[c.partition].Counts; counts.Foreign != 2 {
-					w.t.Errorf("got %+v, want 2 foreign records", counts)
+					w.T.Errorf("got %+v, want 2 foreign records", counts)
 				}
 				if got, found := v.Foreign[offsetmap.TopicPartition{Topic: orders.Topic, Partition: c.partition}]; !found || got != c.want {
-					w.t.Errorf("got the explanations %v, want %d for partition %d", v.Foreign, c.want, c.partition)
+					w.T.Errorf("got the explanations %v, want %d for partition %d", v.Foreign, c.want, c.partition)
 				}
 			})
 		})
@@ -164,8 +165,8 @@ func TestRun_StrictDoesNotExcuseExpiredRecords(t *testing.T) {
 	for name, isStrict := range map[string][]bool{"a strict comparison first": {true, false, true}, "an ordinary comparison first": {false, true}} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, nil, func(w *world) {
-				w.write(w.source, 0, 10)
-				w.must(w.source.DeleteRecords(orders.Topic, 0, 4))
+				w.Write(w.Source, 0, 10)
+				w.Must(w.Source.DeleteRecords(orders.Topic, 0, 4))
 				for i, strict := range isStrict {
 					want, wantErr := proof.PartitionProven, error(nil)
 					if strict {
@@ -173,7 +174,7 @@ func TestRun_StrictDoesNotExcuseExpiredRecords(t *testing.T) {
 					}
 					v := w.run(Options{Strict: strict})
 					if got := v.Partitions[0].Outcome; got != want || !errors.Is(v.Err(), wantErr) || v.Uncompared != 4 {
-						w.t.Errorf("comparison %d: got %s, %v and %d uncompared offsets, want %s, %v and 4", i, got, v.Err(), v.Uncompared, want, wantErr)
+						w.T.Errorf("comparison %d: got %s, %v and %d uncompared offsets, want %s, %v and 4", i, got, v.Err(), v.Uncompared, want, wantErr)
 					}
 				}
 			})
@@ -181,33 +182,45 @@ func TestRun_StrictDoesNotExcuseExpiredRecords(t *testing.T) {
 	}
 }
 
-func TestRun_KeepsTheFaultOfEarlyCopiesUntilARepair(t *testing.T) {
+func TestRun_KeepsTheFaultOfEarlyCopies(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
-		w.write(w.source, 0, 10)
+		w.Write(w.Source, 0, 10)
 		c := w.process()
-		s, err := c.Read(w.t.Context())
-		w.must(err)
+		s, err := c.Read(w.T.Context())
+		w.Must(err)
 		recorded := s.Record.Topics[orders.Topic]
 		recorded.Start = map[int32]statetopic.Position{0: {Source: 2}} // the connector has copied from offset 0
 		s.Record.Topics[orders.Topic] = recorded
-		w.must(s.Save(w.t.Context()))
+		w.Must(s.Save(w.T.Context()))
 		for _, o := range []Options{{Strict: true}, {}, {Round: true}} {
 			if v := w.run(o); v.Outcome != proof.Failed || v.Partitions[0].Reason != "2 early" {
-				w.t.Fatalf("with %+v, got %+v, want two early copies", o, v.Partitions)
+				w.T.Fatalf("with %+v, got %+v, want two early copies", o, v.Partitions)
 			}
 		}
-		w.wantProven(w.run(Options{ForRepair: true}), 8)
+	})
+}
+
+func TestRun_FromStartNamesVerifiedCopiesThatTheTargetHasDeleted(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.Write(w.Source, 0, 10)
+		w.wantProven(w.run(Options{}), 10)
+		w.Must(w.Target.DeleteRecords(orders.Topic, 0, 4))
+		v := w.run(Options{FromStart: true})
+		w.wantProven(v, 6)
+		if got, want := v.Partitions[0].Reason, "the target has deleted 4 copies after they were verified"; got != want {
+			w.T.Errorf("got %q, want %q", got, want)
+		}
 	})
 }
 
 func TestRun_MovesThePositionOfAPartitionThatIsCopiedBeyondTheEnd(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
-		w.write(w.source, 0, 10)
+		w.Write(w.Source, 0, 10)
 		v := w.run(Options{Ends: map[offsetmap.TopicPartition]int64{orders: 6}})
-		s, err := w.process().Read(w.t.Context())
-		w.must(err)
-		if at := s.Topic(orders.Topic, w.config).Partition(0); v.Outcome != proof.Proven || at.Source < 6 {
-			w.t.Errorf("got %s and the position %+v, want a proof, and a position at or after its end", v.Outcome, at.Position)
+		s, err := w.process().Read(w.T.Context())
+		w.Must(err)
+		if at := s.Topic(orders.Topic, w.Config).Partition(0); v.Outcome != proof.Proven || at.Source < 6 {
+			w.T.Errorf("got %s and the position %+v, want a proof, and a position at or after its end", v.Outcome, at.Position)
 		}
 	})
 }

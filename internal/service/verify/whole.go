@@ -163,7 +163,7 @@ func (p *pass) firstLacking(r proof.PartitionReport) int64 {
 	if !IsFault(r) {
 		return -1
 	}
-	if _, faults := p.faultsOf(r, service.ValueOf(r.Next), false); len(faults) > 0 {
+	if _, faults := p.faultsOf(r, service.ValueOf(r.Next)); len(faults) > 0 {
 		return faults[0].From
 	}
 	return -1
