@@ -161,7 +161,7 @@ func (k *checkpointFile) checkTargets(ctx context.Context, rows []offsetmap.Row)
 		was, isKnown := k.targets[name]
 		switch {
 		case t.Err == nil && (!isKnown || was == t.ID):
-		case k.m.service != nil:
+		case k.m.hasStateTopic():
 			clear(k.marks)
 		case t.Err != nil:
 			return fmt.Errorf("target topic %s: %w", name, t.Err)

@@ -61,10 +61,7 @@ func (e *DuplicatesError) Command() []string { return stage.Acknowledge(e.Counte
 // more duplicates than the limit.
 func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.Plan, counted offsetmap.Attestation[int64]) (err error) {
 	defer addPrefix(&err, "acknowledge duplicates")
-	if plan != nil || m.service == nil {
-		err = m.checkPlan(plan)
-	}
-	if err := errors.Join(err, counted.Check()); err != nil {
+	if err := errors.Join(m.checkOptionalPlan(plan), counted.Check()); err != nil {
 		return err
 	}
 	past := m.readJournal(ctx)
@@ -78,7 +75,7 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 		h := past.Plan(plan.Digest).Proofs
 		now = duplicateCount{counted: h.Counted(), limit: duplicateLimit(h, plan), failure: h.Failure()}
 	}
-	if m.service != nil {
+	if c.Store != nil { // it has the later comparisons
 		status, err := judge.Health(ctx, c)
 		if err != nil {
 			return err
@@ -99,10 +96,8 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 		return fmt.Errorf("%d is not the number that was counted: %w", counted.Value, &DuplicatesError{Counted: now.counted, Limit: *now.limit})
 	}
 	limit := statetopic.Limit{Count: counted.Value, By: counted.By, Reason: counted.Reason}
-	if m.service != nil {
-		if err := verify.Acknowledge(ctx, c, limit); plan == nil || err != nil && !errors.Is(err, statetopic.ErrDenied) {
-			return err
-		}
+	if err := verify.Acknowledge(ctx, c, limit); plan == nil || err != nil && !errors.Is(err, statetopic.ErrDenied) {
+		return err
 	}
 	return m.record(ctx, m.acknowledgement(plan, limit), nil)
 }
@@ -130,14 +125,10 @@ func duplicatesIn(status *judge.Status) duplicateCount {
 }
 
 func (m *Migration) acknowledgement(plan *offsetmap.Plan, limit statetopic.Limit) journal.Entry {
-	e := journal.Entry{
-		Act: journal.OpAcknowledge, Plan: plan.Digest, Approved: limit.By, Duplicates: limit.Count,
+	return journal.Entry{
+		Act: journal.OpAcknowledge, Plan: plan.Digest, Approved: limit.By, Duplicates: limit.Count, Topics: m.stateTopics(),
 		Detail: fmt.Sprintf("%s: %s", english.Count(limit.Count, "duplicate"), limit.Reason),
 	}
-	if m.service != nil {
-		e.Topics = []string{m.service.Topic}
-	}
-	return e
 }
 
 // journalLimit raises the journal's limit on duplicates by what was acknowledged elsewhere, and by what approved

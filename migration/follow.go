@@ -186,15 +186,18 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 	w, done := m.newRounds(ctx, plan, o)
 	defer done()
 	w.omitsLag, w.longestRound = true, longestRound
-	if m.service == nil && w.past.Plan(plan.Digest).ProofFailed {
+	compare := w.verify
+	switch {
+	case m.hasStateTopic():
+	case w.past.Plan(plan.Digest).ProofFailed:
 		return ReadProof(path)
+	case !isCopying(w.past, plan):
+		return nil, w.past.Err
+	default:
+		compare = w.prove
 	}
 	if due, err := w.isDue(ctx, o.For); !due {
 		return nil, err
-	}
-	compare := w.verify
-	if m.service == nil {
-		compare = w.prove
 	}
 	p, verdict := compare(ctx)
 	switch {
@@ -218,9 +221,6 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 
 // isDue reports whether a round should read records.
 func (w *watcher) isDue(ctx context.Context, length time.Duration) (bool, error) {
-	if w.m.service == nil && !isCopying(w.past, w.plan) {
-		return false, w.past.Err
-	}
 	if length > 0 {
 		return true, nil
 	}
@@ -263,7 +263,7 @@ func (w *watcher) followDuration(o FollowOptions) (time.Duration, error) {
 		return o.For, nil
 	}
 	window, err := rollbackWindow(w.plan.Body.Attestations)
-	if err != nil && w.m.service != nil {
+	if err != nil && w.m.hasStateTopic() {
 		window = defaultRollbackWindow
 	} else if err != nil {
 		return 0, fmt.Errorf("%w: specify how long to keep comparing", err)
@@ -273,7 +273,7 @@ func (w *watcher) followDuration(o FollowOptions) (time.Duration, error) {
 		return 0, nil
 	}
 	left := start.At.Add(window).Sub(w.m.now())
-	if left <= 0 && w.m.service != nil && o.Shard == (Shard{}) && isCopying(w.past, w.plan) {
+	if left <= 0 && w.m.hasStateTopic() && o.Shard == (Shard{}) && isCopying(w.past, w.plan) {
 		return 0, nil
 	}
 	if left <= 0 {

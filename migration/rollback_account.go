@@ -47,7 +47,7 @@ func (a *accountant) ask(ctx context.Context) {
 	past := m.readJournal(ctx)
 	h := past.Plan(a.plan.Digest)
 	// Without a store, the rollback's comparison would begin at the cutover offsets again.
-	isSettled := (h.ReturnedToFlink || h.RollbackDone) && m.service == nil
+	isSettled := (h.ReturnedToFlink || h.RollbackDone) && a.judge.Store == nil
 	a.hasNoStart = !h.Resumed || h.Start == nil || h.StartConflict || h.OtherStarted != ""
 	if a.hasNoStart || isSettled {
 		return
@@ -75,7 +75,7 @@ func (a *accountant) unverified() offsetmap.Finding {
 }
 
 // isOfPlan reports whether the last answer is about the plan's copy, and replaces what the journal says.
-func (a *accountant) isOfPlan() bool { return a.m.service != nil && a.Record.Origin == a.plan.Digest }
+func (a *accountant) isOfPlan() bool { return a.Record.Origin == a.plan.Digest }
 
 // failure describes what the target lacks, or returns "".
 func (a *accountant) failure(ctx context.Context) string {

@@ -53,22 +53,39 @@ type Service struct {
 func WithService(s Service) Option {
 	return func(m *Migration) {
 		s.Topic = cmp.Or(s.Topic, statetopic.Default)
-		m.service = &s
+		m.service = s
 	}
 }
 
 // check returns an error if a field has an invalid value.
 func (s *Service) check() error {
-	if s == nil {
-		return nil
-	}
 	if s.State != "" && !statetopic.Phase(s.State).InService() {
 		return errors.New("WithService: the state must be running, stopped or absent")
 	}
 	if _, err := time.Parse(time.RFC3339, s.Start); err != nil && !slices.Contains([]string{"", "earliest", "latest"}, s.Start) {
 		return errors.New("WithService: the start must be earliest, latest or a time in RFC 3339")
 	}
-	return prefixed("WithService", offsetmap.ValidateTopic(s.Topic))
+	return prefixed("WithService", offsetmap.ValidateTopic(cmp.Or(s.Topic, statetopic.Default)))
+}
+
+// hasStateTopic reports whether [WithService] was given. Without it, the same code runs on a connector that has no store.
+// Only the journal then remembers anything, so every step needs the plan, and no repair is possible.
+func (m *Migration) hasStateTopic() bool { return m.service.Topic != "" }
+
+// stateTopics returns the value of [journal.Entry.Topics] for an entry whose content the state topic has too.
+func (m *Migration) stateTopics() []string {
+	if !m.hasStateTopic() {
+		return nil
+	}
+	return []string{m.service.Topic}
+}
+
+// checkOptionalPlan is [Migration.checkPlan] for a step that the state topic can tell enough.
+func (m *Migration) checkOptionalPlan(plan *offsetmap.Plan) error {
+	if plan == nil && m.hasStateTopic() {
+		return nil
+	}
+	return m.checkPlan(plan)
 }
 
 // inService returns the connector for package service, with what the journal knows. The plan may be nil. Call done afterwards.
@@ -84,8 +101,10 @@ func (m *Migration) inService(plan *offsetmap.Plan, past *history.View) (_ *serv
 		return service.Cluster{Admin: of.Admin, Options: of.Options, Client: client}
 	}
 	c := &service.Connector{
-		Name: m.connector, Config: m.connectorConfig, State: statetopic.Running, MaxDuplicates: m.shared().MaxDuplicates, MustExist: m.shared().MustExist,
-		Source: cluster(m.source, m.shared().SourceClient), Target: cluster(m.target, m.shared().TargetClient), Files: new(statetopic.Files),
+		Name: m.connector, Config: m.connectorConfig, State: cmp.Or(statetopic.Phase(m.service.State), statetopic.Running),
+		Start: m.service.Start, Unverified: m.service.Unverified, MaxDuplicates: m.shared().MaxDuplicates, MustExist: m.shared().MustExist,
+		Earlier: m.shared().Earlier, InForceSince: m.shared().InForceSince,
+		Source: cluster(m.source, m.shared().SourceClient), Target: cluster(m.target, m.shared().TargetClient), Files: &statetopic.Files{Dir: m.service.Dir},
 		Connect: m.connect, Cutover: m.cutoverOf(plan, past), Jobs: m.jobsNamed, HowToStop: m.howToStop, Job: m.jobName(past),
 		Probe: m.probe(nil), Checks: m.checks, Delivery: m.delivery,
 		Actor: m.actor + " on " + m.host, Log: m.log, Now: m.now, Sleep: m.sleep,
@@ -97,25 +116,20 @@ func (m *Migration) inService(plan *offsetmap.Plan, past *history.View) (_ *serv
 	if plan != nil {
 		c.Waivers = slices.Clone(plan.Body.Acceptances)
 	}
-	done = func() {
+	c.Waivers = append(c.Waivers, m.service.Waivers...)
+	if store := m.shared().Store; store != nil && store.Topic() == m.service.Topic {
+		c.Store, c.Listing = store, m.shared().Listing
+	} else if m.hasStateTopic() {
+		if store, err := statetopic.Open(m.service.Topic, m.target.Options...); err == nil { // as above
+			c.Store = store
+			closers = append(closers, store.Close)
+		}
+	}
+	return c, func() {
 		for _, closeClient := range closers {
 			closeClient()
 		}
 	}
-	if m.service == nil {
-		return c, done
-	}
-	c.State = statetopic.Phase(cmp.Or(m.service.State, string(statetopic.Running)))
-	c.Start, c.Files.Dir, c.Unverified = m.service.Start, m.service.Dir, m.service.Unverified
-	c.Earlier, c.InForceSince = m.shared().Earlier, m.shared().InForceSince
-	c.Waivers = append(c.Waivers, m.service.Waivers...)
-	if store := m.shared().Store; store != nil && store.Topic() == m.service.Topic {
-		c.Store, c.Listing = store, m.shared().Listing
-	} else if store, err := statetopic.Open(m.service.Topic, m.target.Options...); err == nil { // as above
-		c.Store = store
-		closers = append(closers, store.Close)
-	}
-	return c, done
 }
 
 // isCopying reports whether the journal says that the connector is copying, and that this plan has resumed it.
@@ -136,7 +150,7 @@ func (m *Migration) cutoverOf(plan *offsetmap.Plan, past *history.View) *service
 	h := past.Plan(plan.Digest)
 	run, copying := past.CurrentRun(plan.Digest)
 	// The connector may run for a later wave. Only a store has that wave's record.
-	copying = copying && !h.StartConflict && (run.Resume.Plan == plan.Digest || m.service == nil)
+	copying = copying && !h.StartConflict && (run.Resume.Plan == plan.Digest || !m.hasStateTopic())
 	if h.OtherStarted != "" && !copying {
 		return c
 	}
@@ -286,9 +300,6 @@ const stateTimeout = 20 * time.Second
 
 // enterService puts the connector of a started plan in service.
 func (m *Migration) enterService(ctx context.Context, plan *offsetmap.Plan) {
-	if m.service == nil {
-		return
-	}
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
 	c, done := m.inService(plan, m.readJournal(ctx))
@@ -301,9 +312,6 @@ func (m *Migration) enterService(ctx context.Context, plan *offsetmap.Plan) {
 // hold takes the connector out of service, as [service.Connector.Hold] does. A failure blocks no step,
 // because an update starts no stopped connector without a person's approval. The plan may be nil.
 func (m *Migration) hold(ctx context.Context, plan *offsetmap.Plan, phase statetopic.Phase, pauses bool) {
-	if m.service == nil {
-		return
-	}
 	c, done := m.inService(plan, m.readJournal(ctx))
 	defer done()
 	if err := c.Hold(ctx, phase, pauses); err != nil && !errors.Is(err, statetopic.ErrDenied) && ctx.Err() == nil {
@@ -314,7 +322,7 @@ func (m *Migration) hold(ctx context.Context, plan *offsetmap.Plan, phase statet
 // checkNotInService refuses to prepare a cutover for a connector that has replaced its job from another state directory.
 func (m *Migration) checkNotInService(ctx context.Context) error {
 	past := m.readJournal(ctx)
-	if m.service == nil || past.LastResume != nil {
+	if past.LastResume != nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
@@ -331,7 +339,7 @@ func (m *Migration) checkNotInService(ctx context.Context) error {
 // readRecord returns the record of the plan's connector in the state topic.
 // The record is empty if there is none for this plan, or if it cannot be read.
 func (m *Migration) readRecord(ctx context.Context, plan *offsetmap.Plan) (r statetopic.Record) {
-	if m.service == nil || m.checkPlan(plan) != nil {
+	if !m.hasStateTopic() || m.checkPlan(plan) != nil {
 		return r
 	}
 	ctx, cancel := context.WithTimeout(ctx, stateTimeout)

@@ -23,7 +23,8 @@ var (
 		judge.Deleted: CauseConnectorDeleted, judge.Misnamed: CauseConnectorDeleted, judge.Halted: CauseConnectorStopped,
 	}
 	failures = map[judge.Kind]Failure{
-		judge.Damaged: FailureProof, judge.TaskFailed: FailureConnector, judge.RecordRefused: FailureConnector, judge.KeepsFailing: FailureConnector,
+		judge.Damaged: FailureProof, judge.Unrepairable: FailureProof,
+		judge.TaskFailed: FailureConnector, judge.RecordRefused: FailureConnector, judge.KeepsFailing: FailureConnector,
 		judge.ExpiringStopped: FailureRetention, judge.Expiring: FailureRetention,
 		judge.NoPartition: FailureStalled, judge.WorkerLost: FailureStalled, judge.TasksMissing: FailureStalled,
 		judge.NoProgress: FailureNoProgress, judge.FallsBehind: FailureFallsBehind, judge.OpenTransaction: FailureOpenTransaction,
@@ -77,10 +78,12 @@ func (m *Migration) statusOf(now *judge.Status, plan *offsetmap.Plan) *Status {
 		}
 	}
 	s.Why = append(s.Why, now.Why...)
-	if !now.Managed || s.Stage == StageEnded {
+	if !now.Managed {
 		return s
 	}
-	s.Lost = now.Record.Lost
+	if s.Lost = now.Record.Lost + now.LostWithSource; s.Stage == StageEnded {
+		return s
+	}
 	s.Topics = map[string]string{}
 	for _, c := range now.Copies {
 		s.Topics[c.Topic] = c.Target
@@ -93,7 +96,7 @@ func (m *Migration) statusOf(now *judge.Status, plan *offsetmap.Plan) *Status {
 		s.LagSeconds = new(now.Lag.Seconds())
 	}
 	switch {
-	case s.Failure == FailureProof && m.service == nil: // a repair needs a store
+	case s.Failure == FailureProof && !m.hasStateTopic():
 		s.Next = NextStep{[]string{"rollback"}, "the target is not a correct copy, and the proof has example offsets; " +
 			"if you have fixed the cause, a complete run of the watch command that finds every record clears the failure"}
 	case !s.InService && now.Problems.Has(judge.Damaged, judge.TaskFailed, judge.RecordRefused, judge.Duplicates, judge.JobRunning, judge.OtherWriter):
@@ -107,7 +110,7 @@ func (m *Migration) offersRollback(r statetopic.Record, plan *offsetmap.Plan) bo
 	if plan == nil || r.Origin != plan.Digest {
 		return false
 	}
-	return m.service == nil || r.Phase == statetopic.Running && r.RepairedAt.IsZero() && m.now().Before(r.RollbackUntil)
+	return !m.hasStateTopic() || r.Phase == statetopic.Running && r.RepairedAt.IsZero() && m.now().Before(r.RollbackUntil)
 }
 
 func (s *Status) setTasks(status connectrest.Status) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
@@ -57,11 +56,11 @@ func (w *watcher) verify(ctx context.Context) (*Proof, error) {
 	p.Disruptions = disruptionsOf(now.Problems)
 	w.warnOfDrift(ctx, now)
 	verdict := m.verdictOn(p, now, w.plan)
-	if w.plan != nil && p.extendTo(w.plan, v) {
+	if w.plan != nil && p.extendTo(w.plan, w.past.Plan(w.plan.Digest), v) {
 		w.topicIDs, w.isNoted = v.TopicIDs, true
 		m.journalLimit(ctx, w.plan, now.Record)
 	}
-	if m.isUnverified() {
+	if m.service.Unverified {
 		p.markComparedOnce()
 	}
 	return p, verdict
@@ -88,15 +87,13 @@ func (w *watcher) warnOfDrift(ctx context.Context, now *judge.Status) {
 	}
 }
 
-func (m *Migration) isUnverified() bool { return m.service != nil && m.service.Unverified }
-
 // extendTo makes a comparison the proof of a plan, and reports whether it could. It can if, together with the earlier
 // comparisons, it covers each partition of the plan from its cutover offset on, and excuses no record.
-func (p *Proof) extendTo(plan *offsetmap.Plan, v *verify.Result) bool {
+func (p *Proof) extendTo(plan *offsetmap.Plan, past *history.Plan, v *verify.Result) bool {
 	if !continuesPlan(v.Record, plan) || v.Uncompared > 0 || v.Outcome == proof.NothingToCopy {
 		return false
 	}
-	planned, own, accounted := cutoverOffsets(plan), engine.TargetsOf(plan.Body.Rows), accountedTopics(plan)
+	planned, isOwn := cutoverOffsets(plan), ownsTopic(plan, past)
 	var parts []PartitionProof
 	for _, removed := range v.Removed {
 		if _, isPlanned := planned[removed.Source]; isPlanned && removed.Outcome != proof.PartitionFailed {
@@ -105,8 +102,8 @@ func (p *Proof) extendTo(plan *offsetmap.Plan, v *verify.Result) bool {
 	}
 	for _, part := range p.Partitions {
 		isComplete := history.IsSuccess(part.Outcome) || part.Outcome == history.OutcomeNothingToCopy
-		switch isOfOtherWave := accounted[part.Topic] && own[part.Topic] == ""; {
-		case !isOfOtherWave:
+		switch {
+		case isOwn(part.Topic):
 			parts = append(parts, part)
 		case !isComplete, part.Repeated > 0:
 			return false

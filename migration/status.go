@@ -232,7 +232,7 @@ func (r *statusReading) isJudged() bool {
 	}
 	h := r.past.Plan(r.plan.Digest)
 	awaitsFlink := h.OtherStarted != "" && h.RolledBack && !h.ReturnedToFlink
-	isEarlierWave := h.OtherStarted != "" && r.m.service == nil && len(disruptionsOf(r.verdict.Problems)) == 0
+	isEarlierWave := h.OtherStarted != "" && !r.m.hasStateTopic() && len(disruptionsOf(r.verdict.Problems)) == 0
 	return r.verdict.Managed && !awaitsFlink && !isEarlierWave
 }
 
@@ -242,7 +242,7 @@ func (r *statusReading) addSignOff(s *Status, facts stage.Facts) {
 	case s.UpdatePending:
 	case s.Stage == StageProven:
 		s.Next = NextStep(stage.AfterProof(facts))
-	case s.Stage == StageRunning && len(proofs.Unprovable) > 0 && r.m.service == nil:
+	case s.Stage == StageRunning && len(proofs.Unprovable) > 0 && !r.m.hasStateTopic():
 		s.Next = NextStep(stage.Unprovable())
 	}
 }
@@ -261,12 +261,12 @@ func (r *statusReading) statusOfPlan(facts stage.Facts) *Status {
 	r.fillOverview(s, facts.Files)
 	switch {
 	case now == nil:
-	case now.Record.Phase == "" && !now.Exists && m.service != nil && m.service.Start != "":
+	case now.Record.Phase == "" && !now.Exists && m.service.Start != "":
 		s.UpdatePending = m.service.State != string(statetopic.Absent)
 	case now.Record.Origin != "" && (now.Record.Phase == statetopic.Rollback || now.Record.Phase == statetopic.Returned) && !r.past.StopIsNew:
 		s.setCopying(now)
 		s.Why = append(s.Why, now.Why[1:]...)
-		if now.CancelsRollback() && m.service != nil {
+		if now.CancelsRollback() && m.hasStateTopic() {
 			s.Next = NextStep(now.Next)
 		}
 	}
@@ -320,7 +320,7 @@ func (r *statusReading) read(ctx context.Context) {
 	m, plan := r.m, r.plan
 	down := len(m.shared().Down) > 0
 	wasResumed := plan != nil && r.past.Plan(plan.Digest).Resumed
-	if !down && r.past.Err == nil && (m.service != nil || wasResumed) {
+	if !down && r.past.Err == nil && (m.hasStateTopic() || wasResumed) {
 		c, done := m.inService(plan, r.past)
 		defer done()
 		r.verdict, r.unread = m.ask(ctx, r.past, c, judge.Read)

@@ -15,7 +15,7 @@ import (
 func (r *statusReading) fillOverview(s *Status, files *stage.Files) {
 	s.setTasks(valueOf(r.facts.Status))
 	s.Down = r.m.shared().Down
-	if r.unread != nil && r.m.service != nil {
+	if r.unread != nil && r.m.hasStateTopic() {
 		s.Down = []string{r.unread.Error()}
 	} else if r.unread != nil {
 		s.Why = append(s.Why, r.unread.Error())

@@ -142,10 +142,8 @@ func (a Approval) request() update.Request {
 
 func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req update.Request, waivers []offsetmap.Acceptance) (*Update, error) {
 	result := &Update{State: UpdateNotCopying, Digest: "none"}
-	if plan != nil || m.service == nil {
-		if err := m.checkPlan(plan); err != nil {
-			return result, prefixed("update", hint.Blocked(err))
-		}
+	if err := m.checkOptionalPlan(plan); err != nil {
+		return result, prefixed("update", hint.Blocked(err))
 	}
 	run := func(ctx context.Context) (*Update, error) {
 		past := m.readJournal(ctx)
@@ -227,7 +225,7 @@ func (m *Migration) updateOf(u *update.Update) *Update {
 	}
 	if u.Verification != nil {
 		out.Proof = m.proofOf(u.Verification)
-		if m.isUnverified() {
+		if m.service.Unverified {
 			out.Proof.markComparedOnce()
 		}
 	}

@@ -128,7 +128,7 @@ func (m *Migration) newWatcher(ctx context.Context, plan *offsetmap.Plan, o Watc
 
 // compare makes one comparison, which is strict if it must be the proof of the plan.
 func (w *watcher) compare(ctx context.Context) (*Proof, error) {
-	if isStrict := w.m.service == nil || w.o.Until != (Until{}) || w.o.Shard != (Shard{}) || w.owesProof(ctx); !isStrict {
+	if isStrict := !w.m.hasStateTopic() || w.o.Until != (Until{}) || w.o.Shard != (Shard{}) || w.owesProof(ctx); !isStrict {
 		if p, err := w.verify(ctx); w.plan == nil || !errors.Is(err, outcome.ErrNotInService) {
 			return p, err
 		}
@@ -138,7 +138,7 @@ func (w *watcher) compare(ctx context.Context) (*Proof, error) {
 
 // owesProof reports whether the cutover still lacks the result of its proof, which also looks for records from before the cutover offsets.
 func (w *watcher) owesProof(ctx context.Context) bool {
-	if w.plan == nil || w.isRound || w.m.service == nil {
+	if w.plan == nil || w.isRound {
 		return false
 	}
 	if proofs := w.past.Plan(w.plan.Digest).Proofs; !proofs.ProvenAt.IsZero() || len(proofs.Unprovable)+len(proofs.Failed) > 0 {
@@ -252,7 +252,7 @@ func (w *watcher) record(ctx context.Context, p *Proof, verdict error) error {
 		return errors.Join(verdict, err)
 	}
 	if w.isNoted {
-		e.Topics = []string{w.m.service.Topic}
+		e.Topics = w.m.stateTopics()
 	}
 	return w.m.record(ctx, e, verdict)
 }

@@ -28,7 +28,7 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 	if err := w.checkProvable(ctx); err != nil {
 		return nil, err
 	}
-	isFirst := w.owesProof(ctx)
+	isComparedOnce := w.m.service.Unverified && !w.owesProof(ctx)
 	c := w.connectorOfPlan(ctx)
 	v, err := w.compareStrictly(ctx, c)
 	if err != nil {
@@ -38,14 +38,14 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 	if w.isAbandoned(ctx) {
 		v = w.unjudged()
 	} else {
-		w.isNoted = w.m.service != nil && c == w.judge
+		w.isNoted = c == w.judge
 	}
 	now := w.healthAfterProof(ctx)
 	p := w.m.proofOf(v)
 	p.setPlan(w.plan, p.Partitions)
 	p = p.WithJournal(w.plan, w.past.Entries)
 	p.Until, p.RolledBack = w.o.Until, w.past.Plan(w.plan.Digest).Aborted
-	if w.m.isUnverified() && !isFirst {
+	if isComparedOnce {
 		p.markComparedOnce()
 	}
 	if shard := w.o.Shard; shard.Of > 0 {
@@ -60,7 +60,7 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 		p.Disruptions = disruptionsOf(now.Problems)
 	}
 	err = errors.Join(p.Disruptions.Err(), w.explain(ctx, p))
-	if now != nil && w.m.service != nil && w.m.statusOf(now, w.plan).InService { // the usual steps include a rollback
+	if now != nil && w.m.statusOf(now, w.plan).InService { // the usual steps include a rollback
 		err = hint.Next(err, "{run:status}")
 	}
 	return p, err
@@ -110,13 +110,9 @@ func (w *watcher) checkProvable(ctx context.Context) error {
 // connectorOfPlan returns the judge if its state is that of the plan's copy. Otherwise, for example after a later
 // wave, it returns a connector that knows only the journal, and keeps its progress in memory.
 func (w *watcher) connectorOfPlan(ctx context.Context) *service.Connector {
-	r := w.judge.Cutover.Record
-	if w.m.service != nil {
-		reader := *w.judge
-		reader.NeedsNoWorkers = true
-		r, _ = reader.ReadRecord(ctx) // a proof must work without the state
-	}
-	if continuesPlan(r, w.plan) {
+	reader := *w.judge
+	reader.NeedsNoWorkers = true
+	if r, _ := reader.ReadRecord(ctx); continuesPlan(r, w.plan) { // a proof must work without the state
 		return w.judge
 	}
 	alone := *w.judge

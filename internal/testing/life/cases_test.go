@@ -220,6 +220,40 @@ func TestRepair_NamesAKnownLossOfARecreatedSource(t *testing.T) {
 	})
 }
 
+func TestStatus_KeepsAKnownLossOfADeletedSourceUntilItIsAccepted(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		l.loseAnOrder()
+		l.compareRecords()
+		l.must(l.source.DeleteTopic("orders"))
+		l.observe("orders")
+		l.pass()
+		if s := l.status(); migration.ExitStatus(s.Err()) != migration.ExitProof || !strings.Contains(fmt.Sprint(s.Why), "scope: orders-0@20") {
+			t.Fatalf("got %v and %q, want the loss with its waiver", s.Err(), s.Why)
+		}
+		l.waiveAsPrinted()
+		if s := l.status(); migration.ExitStatus(s.Err()) == migration.ExitProof || s.Lost != 1 {
+			t.Errorf("got %v and %d lost records, want an accepted loss of 1", s.Err(), s.Lost)
+		}
+	})
+}
+
+func TestUpdate_AdoptsAStoppedNewCopyAfterTheLossOfTheState(t *testing.T) {
+	withEvents(t, newCopySeed, func(l *life) {
+		l.setState(stopped)
+		l.must(l.update(migration.UpdateOptions{}, &process{}))
+		l.must(l.target.DeleteTopic(stateTopic))
+		l.mayLackState = true
+		l.pass()
+		if s := l.status(); s.Stage != migration.StageStopped || !slices.Contains(s.Next.Command, "update") {
+			t.Fatalf("got the stage %s and %+v, want a stopped connector that an update adopts", s.Stage, s.Next)
+		}
+		l.visit()
+		if s := l.status(); s.Stage != migration.StageSuspended {
+			t.Errorf("got the stage %s and %q, want a connector that is stopped on purpose", s.Stage, s.Why)
+		}
+	})
+}
+
 func TestStatus_FindsATruncationAfterTheRepairOfAStoppedCopy(t *testing.T) {
 	withEvents(t, newCopySeed, func(l *life) {
 		l.loseAnOrder()

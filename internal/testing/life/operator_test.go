@@ -103,7 +103,8 @@ var preconditions = []struct {
 	{giveACLs, (*life).showSourceTopic},
 	{"after you have removed the topic", (*life).removeDeletedTopics},
 	{"after you fix or waive the findings", func(*life) {}}, // see resolve
-	{"or have added its waiver", (*life).waiveLeftTopics},
+	{"or have added its waiver", (*life).waiveAsPrinted},
+	{"after you have added the waiver", (*life).waiveAsPrinted},
 	{"in a moment", func(*life) { time.Sleep(10 * time.Second) }},
 }
 
@@ -114,11 +115,11 @@ func (l *life) cancelJob() {
 	}
 }
 
-var leftTopic = regexp.MustCompile(`\{check: (\S+), scope: (\S+), by: NAME`)
+var printedWaiver = regexp.MustCompile(`\{check: (\S+), scope: (\S+), by: NAME`)
 
-// waiveLeftTopics adds the waivers that the status prints after a rollback.
-func (l *life) waiveLeftTopics() {
-	for _, match := range leftTopic.FindAllStringSubmatch(strings.Join(l.status().Why, "\n"), -1) {
+// waiveAsPrinted adds the waivers that the status prints.
+func (l *life) waiveAsPrinted() {
+	for _, match := range printedWaiver.FindAllStringSubmatch(strings.Join(l.status().Why, "\n"), -1) {
 		l.must(l.run(&process{}, func(_ context.Context, w *workspace.Workspace) error {
 			return w.Waive(offsetmap.Acceptance{Check: match[1], Scope: match[2], By: "li", Reason: "it needs no copy"})
 		}))
