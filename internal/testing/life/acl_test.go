@@ -91,7 +91,7 @@ func (l *life) checkHiddenIsReported(s *migration.Status) {
 }
 
 func TestStatus_KeepsATopicThatItMayNotDescribe(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, c := range variants(map[string]struct {
 		seed                uint64
 		topic               string
 		usesPattern, hasGap bool
@@ -100,7 +100,7 @@ func TestStatus_KeepsATopicThatItMayNotDescribe(t *testing.T) {
 		"a whole topic of a pattern":    {seed: newCopySeed, topic: "payments", usesPattern: true},
 		"a gap after a cutover":         {seed: cutoverSeed, topic: "payments", hasGap: true},
 		"a gap after an adoption":       {seed: adoptionSeed, topic: "orders", hasGap: true},
-	} {
+	}) {
 		happen := func(l *life) {
 			l.compareRecords()
 			if c.hasGap {

@@ -2,6 +2,7 @@ package life
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -55,6 +56,15 @@ func withEvents(t *testing.T, seed uint64, happen func(*life)) {
 			l.visit()
 		})
 	})
+}
+
+// variants returns the variants of a case to run. Without the tag "slow", that is the first by name.
+func variants[V any](all map[string]V) map[string]V {
+	if runsEveryVariant {
+		return all
+	}
+	first := slices.Min(slices.Collect(maps.Keys(all)))
+	return map[string]V{first: all[first]}
 }
 
 func TestWatch_StopsNoCopyForTheEarlyRecordsOfARestartedJob(t *testing.T) {

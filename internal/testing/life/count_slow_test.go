@@ -2,4 +2,4 @@
 
 package life
 
-const defaultCount = 24
+const defaultCount, runsEveryVariant = 24, true

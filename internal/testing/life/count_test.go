@@ -2,4 +2,4 @@
 
 package life
 
-const defaultCount = 6
+const defaultCount, runsEveryVariant = 6, false

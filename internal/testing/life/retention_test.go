@@ -78,7 +78,7 @@ func (l *life) loseStartOfNewPartition(topic string, isResumed bool) {
 }
 
 func TestWatch_ReportsTheExpiredStartOfANewPartition(t *testing.T) {
-	for start, seed := range map[string]uint64{"cutover": cutoverSeed, "new copy": newCopySeed, "adoption": adoptionSeed} {
+	for start, seed := range variants(map[string]uint64{"cutover": cutoverSeed, "new copy": newCopySeed, "adoption": adoptionSeed}) {
 		for state, isResumed := range map[string]bool{"stopped": false, "resumed": true} {
 			t.Run(start+", "+state, func(t *testing.T) {
 				withEvents(t, seed, func(l *life) {
@@ -130,7 +130,7 @@ func (l *life) wantUncompared(want int64) {
 }
 
 func TestRepair_KeepsTheCountOfUncomparedOffsets(t *testing.T) {
-	for start, seed := range map[string]uint64{"cutover": cutoverSeed, "new copy": newCopySeed} {
+	for start, seed := range variants(map[string]uint64{"cutover": cutoverSeed, "new copy": newCopySeed}) {
 		t.Run(start, func(t *testing.T) {
 			withEvents(t, seed, func(l *life) {
 				l.compareRecords()
@@ -143,12 +143,12 @@ func TestRepair_KeepsTheCountOfUncomparedOffsets(t *testing.T) {
 }
 
 func TestWatch_FromStartAcceptsVerifiedRecordsThatHaveExpired(t *testing.T) {
-	for name, kept := range map[string]struct{ source, target int64 }{
+	for name, kept := range variants(map[string]struct{ source, target int64 }{
 		"equal starts":            {10, 10},
 		"the source expires more": {5, 10},
 		"the target expires more": {10, 5},
 		"all records":             {0, 0},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			withEvents(t, earliestSeed, func(l *life) {
 				l.write("orders", 30)

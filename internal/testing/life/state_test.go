@@ -73,7 +73,7 @@ func (l *life) loseAllState() {
 var startsWithoutAdoption = map[string]uint64{"earliest": earliestSeed, "latest": newCopySeed, "cutover": cutoverSeed}
 
 func TestWatcher_FindsAGapAgainAfterLostState(t *testing.T) {
-	for start, seed := range startsWithoutAdoption {
+	for start, seed := range variants(startsWithoutAdoption) {
 		t.Run(start, func(t *testing.T) {
 			withEvents(t, seed, func(l *life) {
 				l.write("orders", 10)
@@ -94,7 +94,7 @@ func TestWatcher_FindsAGapAgainAfterLostState(t *testing.T) {
 }
 
 func TestStatus_SaysThatACopyIsVerifiedAgainAfterLostState(t *testing.T) {
-	for start, seed := range startsWithoutAdoption {
+	for start, seed := range variants(startsWithoutAdoption) {
 		t.Run(start, func(t *testing.T) {
 			withEvents(t, seed, func(l *life) {
 				l.write("orders", 20)
@@ -140,7 +140,7 @@ func TestWatcher_AdoptsAgainAfterLostState(t *testing.T) {
 }
 
 func TestWatch_DoesNotProveATargetThatWasLostWithItsState(t *testing.T) {
-	for start, seed := range startsWithoutAdoption {
+	for start, seed := range variants(startsWithoutAdoption) {
 		t.Run(start, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				live(t, seed, func(l *life) {

@@ -208,14 +208,14 @@ func (l *life) loseChanges(lost, later string) {
 }
 
 func TestRepair_MakesTheTablesAgreeAfterATruncationOfTheSource(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, c := range variants(map[string]struct {
 		lost, later  string
 		onlyOnTarget []string
 	}{
 		"a change and a deletion": {lost: "a=2 b=", later: "c=1"},
 		"an idle source":          {lost: "a=2 b="},
 		"a new key":               {lost: "a=2 d=1", later: "c=1 e=1 f=1", onlyOnTarget: []string{"d"}},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			withEvents(t, newCopySeed, func(l *life) {
 				l.withTable(func() {

@@ -65,14 +65,14 @@ func (l *life) truncateCompared(truncate func(l *life, end int64), later int) {
 func TestWatch_NeedsNoRepairIfTheConnectorHasRewoundItself(t *testing.T) {
 	rewind := func(l *life, end int64) { l.truncateAndRewind(firstOrders, end) }
 	reset := func(l *life, end int64) { l.truncate(l.source, firstOrders, end) }
-	for name, c := range map[string]struct {
+	for name, c := range variants(map[string]struct {
 		truncate func(*life, int64)
 		later    int
 	}{
 		"the source is shorter than before": {rewind, 5},
 		"the source is longer than before":  {rewind, 40},
 		"the consumer resets to the start":  {reset, 40},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			withEvents(t, earliestSeed, func(l *life) {
 				l.truncateCompared(c.truncate, c.later)

@@ -30,7 +30,7 @@ import (
 var (
 	every  = flag.Duration("watch.every", time.Minute, "the interval of watch --follow")
 	rounds = flag.Int("watch.rounds", 3, "how many rounds are measured")
-	peer   = flag.String("watch.peer", "58bca5b2", "the commit whose program is measured too, or nothing")
+	peer   = flag.String("watch.peer", "6185811e", "the commit whose program is measured too, or nothing")
 )
 
 // A fleet is many connectors that copy nothing, because the benchmark writes both logs. Each has one topic of its own name.
