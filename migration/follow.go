@@ -189,6 +189,8 @@ func (m *Migration) FollowOnce(ctx context.Context, plan *offsetmap.Plan, o Foll
 	compare := w.verify
 	switch {
 	case m.hasStateTopic():
+	case plan == nil:
+		return nil, m.checkPlan(plan)
 	case w.past.Plan(plan.Digest).ProofFailed:
 		return ReadProof(path)
 	case !isCopying(w.past, plan):

@@ -110,7 +110,7 @@ type Migration struct {
 	connectorConfig connectrest.Config // as the worker shows it; nil when none was given
 
 	resource *connectorResource // nil unless Strimzi owns the connector
-	service  Service            // nil without a state topic
+	service  Service            // zero without a state topic
 
 	log             *slog.Logger
 	now             func() time.Time

@@ -75,7 +75,7 @@ func (a *accountant) unverified() offsetmap.Finding {
 }
 
 // isOfPlan reports whether the last answer is about the plan's copy, and replaces what the journal says.
-func (a *accountant) isOfPlan() bool { return a.Record.Origin == a.plan.Digest }
+func (a *accountant) isOfPlan() bool { return a.judge.Store != nil && a.Record.Origin == a.plan.Digest }
 
 // failure describes what the target lacks, or returns "".
 func (a *accountant) failure(ctx context.Context) string {

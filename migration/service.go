@@ -69,7 +69,7 @@ func (s *Service) check() error {
 }
 
 // hasStateTopic reports whether [WithService] was given. Without it, the same code runs on a connector that has no store.
-// Only the journal then remembers anything, so every step needs the plan, and no repair is possible.
+// Only the journal then remembers anything, so every step needs the plan.
 func (m *Migration) hasStateTopic() bool { return m.service.Topic != "" }
 
 // stateTopics returns the value of [journal.Entry.Topics] for an entry whose content the state topic has too.
@@ -80,7 +80,7 @@ func (m *Migration) stateTopics() []string {
 	return []string{m.service.Topic}
 }
 
-// checkOptionalPlan is [Migration.checkPlan] for a step that the state topic can tell enough.
+// checkOptionalPlan is [Migration.checkPlan], but allows a nil plan if there is a state topic.
 func (m *Migration) checkOptionalPlan(plan *offsetmap.Plan) error {
 	if plan == nil && m.hasStateTopic() {
 		return nil

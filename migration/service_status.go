@@ -81,7 +81,7 @@ func (m *Migration) statusOf(now *judge.Status, plan *offsetmap.Plan) *Status {
 	if !now.Managed {
 		return s
 	}
-	if s.Lost = now.Record.Lost + now.LostWithSource; s.Stage == StageEnded {
+	if s.Lost = now.Record.Lost + now.LostInEndedTopics; s.Stage == StageEnded {
 		return s
 	}
 	s.Topics = map[string]string{}

@@ -146,20 +146,6 @@ func (t *Topic) Uncompared(partition int32) int64 {
 	return l.Count(ledger.Uncompared, l.Owed(), l.Seen())
 }
 
-// Gaps returns the faults in the ledgers of a topic, by source partition. They stay after the source topic is deleted, as long as its target exists.
-func (t *Topic) Gaps() map[offsetmap.TopicPartition]statetopic.Fault {
-	gaps := map[offsetmap.TopicPartition]statetopic.Fault{}
-	if t.Replacement() != "" || t.IsDeleted() && t.TargetTopic.Name == "" {
-		return gaps
-	}
-	for partition := range t.Progress.Partitions {
-		if f := t.Partition(partition).Fault(); f != nil {
-			gaps[t.SourceOf(partition)] = *f
-		}
-	}
-	return gaps
-}
-
 // ForeignIn counts the records that another producer has written to a partition's target.
 func (s *Snapshot) ForeignIn(t *Topic, partition int32) int64 {
 	at := t.Partition(partition)

@@ -25,8 +25,8 @@ type Facts struct {
 	// Copier says who copies the topics of Copies. Found has the topics that nothing copies.
 	Copier Copier
 	Copies []Copy
-	// LostWithSource counts the missing records of deleted source topics, as far as waivers accept their loss.
-	LostWithSource int64
+	// LostInEndedTopics counts the missing records of deleted and removed topics, as far as waivers accept their loss.
+	LostInEndedTopics int64
 	// HasLag is false if the lag was not measured.
 	HasLag bool
 	// Unverified says that the files turn the comparison off.

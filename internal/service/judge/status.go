@@ -136,7 +136,7 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 		f.Found.add(kindOfOmission[omission.Cause], "%s", omission.Detail)
 	}
 	f.Notes = append(f.Notes, notes...)
-	judgeDeleted(s, f, topics)
+	judgeEnded(s, f, topics)
 	topics = slices.DeleteFunc(topics, (*service.Topic).IsDeleted)
 	intact := collect.Without(topics, func(t *service.Topic) bool { return t.Replacement() != "" || t.IsHidden })
 	for _, t := range topics {
@@ -156,18 +156,26 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 	}
 }
 
-// judgeDeleted adds a problem for each known gap in the copy of a deleted source topic, until a waiver accepts it.
-func judgeDeleted(s *service.Snapshot, f *Facts, topics []*service.Topic) {
-	for _, t := range collect.Without(topics, func(t *service.Topic) bool { return !t.IsDeleted() }) {
-		gaps := t.Gaps()
-		for _, tp := range collect.KeysInOrder(gaps) {
-			gap, scope := gaps[tp], service.ScopeOf(tp, gaps[tp].First)
-			if s.IsWaived(checkid.ConnectorRecordsLost, scope) {
-				f.LostWithSource += max(1, gap.Missing+gap.Altered)
+// judgeEnded adds a problem for each gap of a topic whose copy has ended, until a waiver accepts it.
+func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
+	ended := collect.Without(selected, func(t *service.Topic) bool { return !t.IsDeleted() })
+	for name, recorded := range collect.InOrder(s.Record.Topics) {
+		if recorded.Removed && !slices.ContainsFunc(selected, func(t *service.Topic) bool { return t.Name == name }) {
+			ended = append(ended, s.Topic(name, s.Effective()))
+		}
+	}
+	for _, t := range collect.Without(ended, func(t *service.Topic) bool { return !t.HasEnded() }) {
+		cause := "The connector no longer selects the topic"
+		if t.IsDeleted() {
+			cause = "The source topic was deleted since"
+		}
+		for _, gap := range t.Gaps() {
+			if s.Accepts(gap) {
+				f.LostInEndedTopics += max(1, gap.Missing+gap.Altered)
 				continue
 			}
-			f.Found.add(Unrepairable, "%s. The source topic was deleted since, so no repair can copy those records. "+
-				"To accept their loss, add this waiver under accept: {check: %s, scope: %s, by: NAME, reason: WHY}", DescribeFault(tp, gap), checkid.ConnectorRecordsLost, scope)
+			f.Found.add(Unrepairable, "%s. %s, so no repair copies those records. To accept their loss, add this waiver under accept: {check: %s, scope: %s, by: NAME, reason: WHY}",
+				DescribeFault(gap.TopicPartition, gap.Fault), cause, checkid.ConnectorRecordsLost, gap.Scope())
 		}
 	}
 }

@@ -30,7 +30,7 @@ const (
 	JobRunning       Kind = iota // the old job runs again
 	OtherWriter                  // the last comparison found signs of another producer
 	Damaged                      // the target lacks records, or may lack them
-	Unrepairable                 // it lacks records of a source topic that was deleted
+	Unrepairable                 // it lacks records of a topic that was deleted or removed
 	Deleted                      // a person or an operator has deleted the connector
 	Misnamed                     // the files describe a running connector that does not exist
 	Halted                       // a person has stopped or paused it, or an update was interrupted
@@ -100,7 +100,7 @@ type remedy struct {
 var remedies = map[Kind]remedy{
 	JobRunning:      {stage.Drifted, compare, "after you have canceled the old job", ""},
 	OtherWriter:     {stage.Drifted, compare, "after you have stopped the other producer", ""},
-	Damaged:         {stage.Failed, repair, "", "to copy again what the target lacks"},
+	Damaged:         {stage.Failed, repair, "", "to see the repair"},
 	Unrepairable:    {stage.Failed, look, "after you have added the waiver of the lost records", ""},
 	Deleted:         {stage.NoConnector, update, "", "to create the connector again; if the copy should end, first set connector.state to absent"},
 	Misnamed:        {stage.NoConnector, update, "after you have corrected connector.name, or have set connector.start for a new copy", ""},
@@ -272,8 +272,8 @@ func (j *judgement) addVerified() {
 	if lost := j.Record.Lost - int64(len(skipped)) - staleKeys; lost > 0 {
 		j.say("repairs have accepted the loss of up to %s, which no comparison covers", english.Count(lost, "offset"))
 	}
-	if j.LostWithSource > 0 {
-		j.say("waivers have accepted the loss of up to %s whose source topic was deleted", english.Count(j.LostWithSource, "record"))
+	if j.LostInEndedTopics > 0 {
+		j.say("waivers have accepted the loss of up to %s of topics that were deleted or removed", english.Count(j.LostInEndedTopics, "record"))
 	}
 	if uncompared > 0 {
 		j.say("%s", verify.DescribeUncompared(uncompared, false))
@@ -432,7 +432,7 @@ func (j *judgement) judgeInService() {
 		j.Next = watch
 	case j.LastProof != proven:
 		j.set(stage.Running, "%s, and the last comparison found nothing to copy", is)
-	case j.Record.Lost+j.LostWithSource > 0 || slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 }):
+	case j.Record.Lost+j.LostInEndedTopics > 0 || slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 }):
 		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target, except as noted", is, offsetmap.At(j.LastProofAt))
 	default:
 		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target", is, offsetmap.At(j.LastProofAt))

@@ -56,7 +56,7 @@ func (l Ledger) VerdictUpTo(end int64, now Logs) Verdict {
 	}
 }
 
-// IsDamaged reports whether the ledger has a fault that only a comparison or a repair can end.
+// IsDamaged reports whether the ledger has a fault that stays until its records are found, or until a repair.
 func (l Ledger) IsDamaged() bool { return l.isDamagedBelow(math.MaxInt64) }
 
 func (l Ledger) isDamagedBelow(end int64) bool {

@@ -565,12 +565,11 @@ func (u *updater) faults() (found []offsetmap.Finding) {
 
 // lossFindings returns a finding for each known gap of a topic whose copy ends.
 func lossFindings(t *service.Topic, advice string) (found []offsetmap.Finding) {
-	if t.IsDeleted() {
-		advice = "the source topic was deleted, so no repair is possible"
+	if t.IsDeleted() || t.SourceWasRecreated() {
+		advice = "the source topic was deleted, so no repair copies those records"
 	}
-	gaps := t.Gaps()
-	for _, tp := range collect.KeysInOrder(gaps) {
-		found = append(found, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(tp, gaps[tp].First), "%s; %s", gaps[tp].Detail, advice))
+	for _, gap := range t.Gaps() {
+		found = append(found, waivable(checkid.ConnectorRecordsLost, gap.Scope(), "%s; %s", gap.Detail, advice))
 	}
 	return found
 }

@@ -158,10 +158,10 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 			began, _ := t.Began(r.Source.Partition)
 			rewind.To = began.Source
 		}
-		if f := t.Partition(r.Source.Partition).Fault(); t.SourceWasRecreated() && f != nil && f.Missing+f.Altered > 0 {
-			rewind.Lost = f.Missing + f.Altered
-			u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:%d", r.Source, rewind.Lost),
-				"%s lacks %s of the source topic that was deleted, which the repair cannot copy", r.Target, english.Count(rewind.Lost, "record")))
+		for _, gap := range t.Gaps() { // the first partition takes the gaps of those that the new topic does not have
+			if gap.Partition == r.Source.Partition || r.Source.Partition == 0 && !t.SourceTopic.Has(gap.Partition) {
+				u.acceptDeleted(&rewind, t, gap)
+			}
 		}
 		rewind.identity = fmt.Sprint(r.Source, rewind.To, t.SourceTopic.ID, t.TargetWasReplaced())
 		if start := service.ValueOf(source[r.Source].Start); rewind.To < start {
@@ -172,6 +172,16 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 		u.Rewinds = append(u.Rewinds, rewind)
 	}
 	return nil
+}
+
+// acceptDeleted asks for a waiver of a gap whose source topic was recreated, unless one has accepted it after the deletion.
+func (u *updater) acceptDeleted(r *Rewind, t *service.Topic, gap service.Gap) {
+	lost := gap.Missing + gap.Altered
+	r.Lost += lost
+	if lost > 0 && !u.Accepts(gap) {
+		u.losses = append(u.losses, waivable(checkid.ConnectorRecordsLost, fmt.Sprintf("%s:%d", gap.TopicPartition, lost),
+			"%s lacks %s of the source topic that was deleted, which the repair cannot copy", t.TargetOf(gap.Partition), english.Count(lost, "record")))
+	}
 }
 
 // rewindFaults rewinds each damaged partition as its ledger plans.
@@ -206,8 +216,10 @@ func (u *updater) rewindOf(ctx context.Context, t *service.Topic, partition int3
 	at := t.Partition(partition)
 	plan := at.Ledger.Plan(service.ValueOf(log.Start), service.ValueOf(log.End))
 	r := Rewind{TopicPartition: t.SourceOf(partition), To: plan.To, Reason: at.Fault().Detail, Lost: plan.Earlier + plan.Stale, staleKeys: plan.Stale}
-	// The position stays while the partition is damaged, unless there is earlier damage. The first missing record moves with the cleaner.
-	r.identity = fmt.Sprint(r.TopicPartition, at.Ledger.Position().Source, at.Ledger.Repairs(), t.SourceTopic.ID)
+	r.identity = fmt.Sprint(r.TopicPartition, at.Ledger.Repairs(), t.SourceTopic.ID)
+	if len(at.Ledger.Ranges(ledger.Missing)) > 0 { // the position then stays, while the first missing record moves with the cleaner
+		r.identity += fmt.Sprint(" ", at.Ledger.Position().Source)
+	}
 	copiedTo := min(at.Ledger.Seen(), verify.ReadableEnd(u.Snapshot, log))
 	r.Duplicates = max(0, verify.Count(ctx, u.Snapshot, r.TopicPartition, r.To, copiedTo)-at.Ledger.Count(ledger.Missing, r.To, copiedTo))
 	u.accept(&r, plan.Lost)

@@ -5,11 +5,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/testing/virtual"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -124,9 +128,10 @@ func TestRun_RepairEndsTheFaultOfEarlyCopiesWithoutDuplicates(t *testing.T) {
 			w.Must(err)
 			w.wantRewind(plan, 10)
 		}
+		w.Write(w.Source, 0, 3) // the digest stays valid on a busy topic
 		w.repair(plan.Digest)
-		if end := w.Target.PartitionInfo(orders.Topic, 0).HighWatermark; end != 10 {
-			w.T.Errorf("the target has %d records, want the 10 that it had", end)
+		if end := w.Target.PartitionInfo(orders.Topic, 0).HighWatermark; end != 13 {
+			w.T.Errorf("the target has %d records, want each of the 13 once", end)
 		}
 	})
 }
@@ -145,7 +150,34 @@ func TestRun_RemovingATopicNeedsAWaiverOfItsGap(t *testing.T) {
 			w.T.Fatalf("got %v, want only a finding for the gap", err)
 		}
 		w.Waive(checkid.ConnectorRecordsLost, "orders-0@4")
-		_, err = Run(w.T.Context(), w.process(), Request{})
+		plan, err := Run(w.T.Context(), w.process(), Request{})
 		w.Must(err)
+		_, err = Run(w.T.Context(), w.process(), approved(plan.Digest, false))
+		w.Must(err)
+		if now, err := judge.Health(w.T.Context(), w.process()); err != nil || now.LostInEndedTopics != 1 || now.Problems.Has(judge.Unrepairable) {
+			w.T.Errorf("got %+v and %v, want an accepted loss of one record", now, err)
+		}
+	})
+}
+
+func TestRun_RepairNamesTheGapOfAPartitionThatARecreatedTopicLacks(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		for _, c := range []virtual.Cluster{w.Target, w.Source} {
+			_, err := kadm.NewClient(c.Client).UpdatePartitions(w.T.Context(), 2, orders.Topic)
+			w.Must(err)
+			c.Client.ForceMetadataRefresh()
+		}
+		time.Sleep(time.Minute) // the connector finds the partition
+		w.Worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: orders.Topic, Partition: 1, Offset: 4}})
+		w.Write(w.Source, 1, 10)
+		_, err := w.dryRunRepair()
+		w.Must(err)
+		w.Must(w.Source.DeleteTopic(orders.Topic))
+		w.Must(w.Source.CreateTopic(orders.Topic, 1, nil))
+		time.Sleep(time.Minute) // the clients cache the list of topics
+		u, err := w.dryRunRepair()
+		if blocked, isBlocked := errors.AsType[*offsetmap.BlockedError](err); !isBlocked || blocked.Findings[0].Scope != "orders-1:1" || w.wantRewind(u, 0).Lost != 1 {
+			w.T.Errorf("got %v and %+v, want a finding for the lost record", err, u.Rewinds)
+		}
 	})
 }

@@ -18,7 +18,7 @@ type Account struct {
 	Record statetopic.Record
 	// Faults has what the target lacks, by source partition. A recreated topic is a fault of its first partition.
 	Faults map[offsetmap.TopicPartition]statetopic.Fault
-	// Uncompared lists the partitions in which retention has removed records before they were compared or repaired.
+	// Uncompared lists the partitions that have records which were never compared, or whose loss a waiver has accepted.
 	Uncompared []offsetmap.TopicPartition
 	// Unverified says why there may be other faults.
 	Unverified error
@@ -42,7 +42,7 @@ func AccountFor(ctx context.Context, c *service.Connector) (Account, error) {
 	if s.IsManaged() {
 		s.SaveQuietly(ctx, s.SaveKnown(ctx))
 	}
-	topics := slices.Concat(s.AllTopics(), hiddenTopics(ctx, s))
+	topics := s.AllTopics()
 	_, unverified := UpToOffsets(ctx, s, topics, Options{})
 	a := accountOf(s, topics)
 	a.Unverified = unverified
@@ -55,6 +55,7 @@ const committedPasses = 8
 // UpToOffsets compares the topics up to Connect's offsets. The error names what could not be compared, and no fault.
 func UpToOffsets(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options) (*Result, error) {
 	o.Committed, o.leavesBacklog = true, true
+	topics = slices.Concat(topics, hiddenTopics(ctx, s))
 	for g, passes := newGoal(s.Now()), 1; ; passes++ {
 		v, err := g.repeat(ctx, s, topics, o, longestPass)
 		if err != nil {
@@ -84,10 +85,14 @@ func accountOf(s *service.Snapshot, topics []*service.Topic) Account {
 			a.Faults[t.SourceOf(0)] = statetopic.Fault{Detail: detail}
 			continue
 		}
-		for _, partition := range t.Partitions() {
-			if f := t.Partition(partition).Fault(); f != nil {
-				a.Faults[t.SourceOf(partition)] = *f
+		for _, gap := range t.Gaps() {
+			if t.HasEnded() && s.Accepts(gap) {
+				a.Uncompared = append(a.Uncompared, gap.TopicPartition)
+			} else {
+				a.Faults[gap.TopicPartition] = gap.Fault
 			}
+		}
+		for _, partition := range t.Partitions() {
 			if _, isRepaired := t.Repaired[partition]; t.Uncompared(partition) > 0 || isRepaired && s.Record.Lost > 0 {
 				a.Uncompared = append(a.Uncompared, t.SourceOf(partition))
 			}

@@ -133,7 +133,11 @@ func (p *pass) describeFault(t *service.Topic, r proof.PartitionReport, c ledger
 	if r.Outcome == proof.PartitionWithoutRecords {
 		f.Missing = max(1, c.Missing[0].Count) + expired
 	}
-	if !f.Truncated {
+	switch {
+	case f.Truncated:
+	case hasOnlyEarlyCopies(r):
+		f.Detail = "the connector has copied " + english.Count(c.Early, "record") + " from before its start, which the old job had copied too"
+	default:
 		f.Detail = r.Reason
 	}
 	t.SetPartition(r.Source.Partition, at)

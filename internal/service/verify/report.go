@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service"
@@ -40,12 +41,25 @@ func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.Top
 		v.Uncompared += t.Uncompared(partition)
 		v.Foreign[r.Source] = p.explanationOf(t, r)
 	}
+	reports = append(reports, p.gapsOfDeleted()...)
 	slices.SortFunc(reports, func(a, b proof.PartitionReport) int { return a.Source.Compare(b.Source) })
 	if p.o.reachesEnd() {
 		p.noteComplete(reports)
 	}
 	v.Report = proof.Conclude(reports)
 	return v
+}
+
+// gapsOfDeleted reports the gaps that no waiver has accepted, in the topics that the source has deleted.
+func (p *pass) gapsOfDeleted() (reports []proof.PartitionReport) {
+	for _, t := range collect.Without(p.topics, func(t *service.Topic) bool { return !t.IsDeleted() || t.Removed }) {
+		for _, gap := range t.Gaps() {
+			if !p.Accepts(gap) && (p.o.Only == nil || p.o.Only(gap.TopicPartition)) {
+				reports = append(reports, lastReport(t, gap.Partition))
+			}
+		}
+	}
+	return reports
 }
 
 // keepExamples gives a complete report the examples of an earlier pass, if it has none of its own.

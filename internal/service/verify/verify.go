@@ -157,7 +157,7 @@ const (
 )
 
 // Run compares the records that are new since the last comparison, each topic by itself, and saves how far it has come.
-// A source topic that was deleted is left out. The error says why nothing could be compared. It is
+// Of a source topic that was deleted, it reports only the known gaps. The error says why nothing could be compared. It is
 // [outcome.ErrNotInService] if the files do not govern the connector, unless the comparison is strict.
 func Run(ctx context.Context, c *service.Connector, o Options) (*Result, error) {
 	reader := *c
@@ -229,7 +229,7 @@ func topicsOf(s *service.Snapshot, o Options) []*service.Topic {
 	if o.Strict {
 		all = s.AllTopics()
 	}
-	return slices.DeleteFunc(all, func(t *service.Topic) bool { return o.Only != nil && len(o.partitionsOf(t)) == 0 })
+	return slices.DeleteFunc(all, func(t *service.Topic) bool { return o.Only != nil && len(o.partitionsOf(t)) == 0 && !t.IsDeleted() })
 }
 
 func countPartitions(topics []*service.Topic, o Options) (n int) {

@@ -78,6 +78,26 @@ func TestRun_KeepsAGapAfterItsRecordsExpire(t *testing.T) {
 	})
 }
 
+func TestRun_KeepsAGapOfADeletedTopicUntilAWaiverAcceptsIt(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.WriteWithGaps(10, 4, 5)
+		w.wantFault(w.run(Options{}), 4, 2)
+		w.Must(w.Source.DeleteTopic(orders.Topic))
+		time.Sleep(time.Minute) // the clients cache the list of topics
+		everyPartition := func(offsetmap.TopicPartition) bool { return true }
+		for _, o := range []Options{{}, {Round: true}, {Strict: true, Only: everyPartition}} {
+			w.wantFault(w.run(o), 4, 2)
+		}
+
+		w.Waive(checkid.ConnectorRecordsLost, "orders-0@4")
+		w.Must(w.run(Options{}).Err())
+		account, err := AccountFor(w.T.Context(), w.process())
+		if err != nil || len(account.Faults) > 0 || !slices.Contains(account.Uncompared, orders) {
+			w.T.Errorf("got %+v and %v, want only an accepted loss", account, err)
+		}
+	})
+}
+
 func TestRun_FindsATruncatedTarget(t *testing.T) {
 	for name, later := range map[string]int{"the target is shorter": 0, "the target has grown again": 8} {
 		t.Run(name, func(t *testing.T) {
@@ -193,7 +213,7 @@ func TestRun_KeepsTheFaultOfEarlyCopies(t *testing.T) {
 		s.Record.Topics[orders.Topic] = recorded
 		w.Must(s.Save(w.T.Context()))
 		for _, o := range []Options{{Strict: true}, {}, {Round: true}} {
-			if v := w.run(o); v.Outcome != proof.Failed || v.Partitions[0].Reason != "2 early" {
+			if v := w.run(o); v.Outcome != proof.Failed || v.Total.Early != 2 {
 				w.T.Fatalf("with %+v, got %+v, want two early copies", o, v.Partitions)
 			}
 		}

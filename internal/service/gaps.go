@@ -1,0 +1,36 @@
+package service
+
+import (
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A Gap is the fault in the ledger of a source partition.
+type Gap struct {
+	offsetmap.TopicPartition
+	statetopic.Fault
+}
+
+// Scope returns the scope of the waiver that accepts the gap if the copy of its topic ends.
+func (g Gap) Scope() string { return ScopeOf(g.TopicPartition, g.First) }
+
+// Gaps returns the sorted gaps of a topic. They outlast the source topic, but not its target.
+func (t *Topic) Gaps() (gaps []Gap) {
+	if t.TargetWasReplaced() && !t.IsHidden {
+		return nil
+	}
+	for _, partition := range collect.SortedKeys(t.Progress.Partitions) {
+		if f := t.Partition(partition).Fault(); f != nil {
+			gaps = append(gaps, Gap{t.SourceOf(partition), *f})
+		}
+	}
+	return gaps
+}
+
+// HasEnded reports whether a topic was deleted on the source, or removed from the connector. No repair reaches its gaps then.
+func (t *Topic) HasEnded() bool { return t.IsDeleted() || t.Removed && !t.LeftBehind }
+
+// Accepts reports whether the files accept a gap of a topic whose copy has ended.
+func (s *Snapshot) Accepts(g Gap) bool { return s.IsWaived(checkid.ConnectorRecordsLost, g.Scope()) }
