@@ -60,7 +60,7 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 		p.Disruptions = disruptionsOf(now.Problems)
 	}
 	err = errors.Join(p.Disruptions.Err(), w.explain(ctx, p))
-	if now != nil && w.m.statusOf(now, w.plan).InService { // the usual steps include a rollback
+	if p.RolledBack || now != nil && w.m.statusOf(now, w.plan).InService { // the usual steps include a rollback
 		err = hint.Next(err, "{run:status}")
 	}
 	return p, err

@@ -3,6 +3,8 @@ package service
 import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -17,12 +19,19 @@ type Gap struct {
 func (g Gap) Scope() string { return ScopeOf(g.TopicPartition, g.First) }
 
 // Gaps returns the sorted gaps of a topic. They outlast the source topic, but not its target.
-func (t *Topic) Gaps() (gaps []Gap) {
+// Once the source topic is gone, they include the records for which a comparison has waited in vain.
+func (s *Snapshot) Gaps(t *Topic) (gaps []Gap) {
 	if t.TargetWasReplaced() && !t.IsHidden {
 		return nil
 	}
 	for _, partition := range collect.SortedKeys(t.Progress.Partitions) {
-		if f := t.Partition(partition).Fault(); f != nil {
+		at := t.Partition(partition)
+		if isGone := t.IsDeleted() || t.SourceWasRecreated(); isGone && !s.Unverified && !at.Ledger.IsDamaged() {
+			at.Ledger = at.Ledger.SourceDeleted()
+			n := at.Ledger.Count(ledger.Missing, at.Ledger.Owed(), at.Ledger.Seen())
+			at.Finding = statetopic.Fault{Missing: n, Detail: "the last comparison did not find the records of " + english.Count(n, "offset") + " on the target"}
+		}
+		if f := at.Fault(); f != nil {
 			gaps = append(gaps, Gap{t.SourceOf(partition), *f})
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 var actionTexts = map[string]string{
-	"adopt":           "put the running connector in service",
+	"adopt":           "put the existing connector in service",
 	"cancel-rollback": "cancel the rollback; the old job must stay stopped",
 	"create":          "create the connector, which continues from any offsets that Connect has for it",
 	"stop":            "stop the connector; its records wait on the source",

@@ -169,7 +169,7 @@ func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 		if t.IsDeleted() {
 			cause = "The source topic was deleted since"
 		}
-		for _, gap := range t.Gaps() {
+		for _, gap := range s.Gaps(t) {
 			if s.Accepts(gap) {
 				f.LostInEndedTopics += max(1, gap.Missing+gap.Altered)
 				continue

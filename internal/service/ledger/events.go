@@ -141,6 +141,11 @@ func (l Ledger) Idle(resumes, logStart int64) Ledger {
 	return l
 }
 
+// SourceDeleted notes that the source topic is gone. The records that are due and were not found never will be.
+func (l Ledger) SourceDeleted() Ledger {
+	return l.change(Between(l.owed, l.due), becomes(Missing, Unknown, Doubtful))
+}
+
 // Orphaned notes that the target has records that the source no longer has, and that may be the latest of their keys.
 func (l Ledger) Orphaned() Ledger {
 	l.table.IsOwed = true

@@ -11,6 +11,7 @@
 //	TargetTruncated  the target has lost copies
 //	SourceTruncated  the source has other records at offsets that the connector has passed
 //	Idle             the connector is not copying, and will resume at an offset
+//	SourceDeleted    the source topic is gone
 //	Orphaned         the target has records that the source has lost
 //	TableCompared    a comparison has read the whole table of a compacted partition
 //	Repaired         an approved repair has rewound the connector, and accepted a loss

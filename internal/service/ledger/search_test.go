@@ -176,6 +176,18 @@ func uncheckedIsNotProven(w world) error {
 	return nil
 }
 
+// deletionHidesNoLoss holds that a record that a comparison has missed is still a fault, or is counted, after the source topic is deleted.
+func deletionHidesNoLoss(w world) error {
+	l := w.inspect(w.load(ledgers.get(w.stored))).SourceDeleted()
+	for _, offset := range w.owed() {
+		isCounted := kindAt(l, offset) == Uncompared || kindAt(l, offset) == Accepted
+		if w.demanded.has(w.source.ids[offset]) && !w.isDelivered(offset) && !isCounted && !l.IsDamaged() {
+			return fmt.Errorf("after a deletion, the loss of offset %d is forgotten", offset)
+		}
+	}
+	return nil
+}
+
 // mergeHasOneResult holds that the order of two ledgers does not matter, and that a ledger adds nothing to itself.
 func mergeHasOneResult(w world) error {
 	a, b := ledgers.get(w.stored), ledgers.get(w.unsaved)
@@ -256,6 +268,7 @@ var properties = []property{
 	{provenIsTrue, saved},
 	{uncheckedIsNotProven, saved},
 	{positionPrecedesFaults, saved},
+	{deletionHidesNoLoss, saved},
 	{mergeHasOneResult, func(w world) world { return world{stored: w.stored, unsaved: w.unsaved} }},
 	{wholeCopyHeals, caughtUp},
 	{repairEndsEveryFault, caughtUp},

@@ -465,7 +465,7 @@ func (u *updater) checkRemoved(ctx context.Context) (found []offsetmap.Finding, 
 		if !source.Topics[name].Missing() {
 			found = append(found, waivable(checkid.ConnectorTopicRemoved, name, "the new config does not select topic %s, so its later records would not be copied", name))
 		}
-		found = append(found, lossFindings(u.Topic(name, u.old), "to repair it first, keep the topic in the connector's topics")...)
+		found = append(found, u.lossFindings(u.Topic(name, u.old), "to repair it first, keep the topic in the connector's topics")...)
 	}
 	return found, nil
 }
@@ -558,17 +558,17 @@ func (u *updater) faults() (found []offsetmap.Finding) {
 		if detail := t.Replacement(); detail != "" {
 			found = append(found, waivable(checkid.ConnectorRecordsLost, service.ScopeOf(t.SourceOf(0), 0), "%s; %s", detail, advice))
 		}
-		found = append(found, lossFindings(t, advice)...)
+		found = append(found, u.lossFindings(t, advice)...)
 	}
 	return found
 }
 
 // lossFindings returns a finding for each known gap of a topic whose copy ends.
-func lossFindings(t *service.Topic, advice string) (found []offsetmap.Finding) {
+func (u *updater) lossFindings(t *service.Topic, advice string) (found []offsetmap.Finding) {
 	if t.IsDeleted() || t.SourceWasRecreated() {
 		advice = "the source topic was deleted, so no repair copies those records"
 	}
-	for _, gap := range t.Gaps() {
+	for _, gap := range u.Gaps(t) {
 		found = append(found, waivable(checkid.ConnectorRecordsLost, gap.Scope(), "%s; %s", gap.Detail, advice))
 	}
 	return found

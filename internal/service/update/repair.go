@@ -158,7 +158,7 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 			began, _ := t.Began(r.Source.Partition)
 			rewind.To = began.Source
 		}
-		for _, gap := range t.Gaps() { // the first partition takes the gaps of those that the new topic does not have
+		for _, gap := range u.Gaps(t) { // the first partition takes the gaps of those that the new topic does not have
 			if gap.Partition == r.Source.Partition || r.Source.Partition == 0 && !t.SourceTopic.Has(gap.Partition) {
 				u.acceptDeleted(&rewind, t, gap)
 			}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -180,4 +181,39 @@ func TestRun_RepairNamesTheGapOfAPartitionThatARecreatedTopicLacks(t *testing.T)
 			w.T.Errorf("got %v and %+v, want a finding for the lost record", err, u.Rewinds)
 		}
 	})
+}
+
+func TestRun_RepairNamesTheExpiredBacklogOfAStoppedConnectorWithoutState(t *testing.T) {
+	for name, describe := range map[string]func(*service.Connector){
+		"a new copy":  func(c *service.Connector) { c.Start = service.Earliest },
+		"a cutover":   func(*service.Connector) {},
+		"an adoption": func(c *service.Connector) { c.MustExist = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, nil, func(w *world) {
+				w.Write(w.Source, 0, 10)
+				w.Must(w.Connect.Stop(w.T.Context(), virtual.Connector))
+				time.Sleep(time.Second)
+				w.Write(w.Source, 0, 10)
+				w.Must(errors.Join(w.Target.DeleteTopic(statetopic.Default), w.Source.DeleteRecords(orders.Topic, 0, 15)))
+				w.Waive(checkid.TargetOtherWriters, virtual.Connector+":stopped")
+				run := func(req Request) (*Update, error) {
+					c := w.process()
+					describe(c)
+					return Run(w.T.Context(), c, req)
+				}
+				_, err := run(Request{Repair: true})
+				if blocked, isBlocked := errors.AsType[*offsetmap.BlockedError](err); !isBlocked || blocked.Findings[0].Scope != "orders-0@10" {
+					w.T.Fatalf("got %v, want a finding for the expired records", err)
+				}
+				w.Waive(checkid.ConnectorRecordsLost, "orders-0@10")
+				plan, err := run(Request{Repair: true})
+				w.Must(err)
+				u, err := run(approved(plan.Digest, true))
+				if w.Must(err); w.wantRewind(u, 15).Lost != 5 {
+					w.T.Errorf("got %+v, want 5 lost offsets", u.Rewinds)
+				}
+			})
+		})
+	}
 }

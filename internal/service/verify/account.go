@@ -85,7 +85,7 @@ func accountOf(s *service.Snapshot, topics []*service.Topic) Account {
 			a.Faults[t.SourceOf(0)] = statetopic.Fault{Detail: detail}
 			continue
 		}
-		for _, gap := range t.Gaps() {
+		for _, gap := range s.Gaps(t) {
 			if t.HasEnded() && s.Accepts(gap) {
 				a.Uncompared = append(a.Uncompared, gap.TopicPartition)
 			} else {

@@ -57,7 +57,7 @@ func (g *goal) compare(ctx context.Context, s *service.Snapshot, topics []*servi
 
 // hiddenTopics returns the topics that this login cannot see, and that only Connect's offsets name.
 func hiddenTopics(ctx context.Context, s *service.Snapshot) []*service.Topic {
-	if !s.Exists || !s.SelectionOf(s.Live).IsOpenEnded() {
+	if !s.Exists || !s.MaySelectUnlisted() {
 		return nil
 	}
 	stored, _ := s.ReadOffsets(ctx) // the status reports workers that do not answer

@@ -47,10 +47,11 @@ func (p *pass) inspect(ctx context.Context) {
 	if p.stored == nil || p.startMayMove() {
 		return
 	}
+	willResume := p.IsIdle() && !p.o.leavesBacklog && (p.IsManaged() || p.Record.Phase == "") // after a rollback, the old job continues instead
 	for _, t := range p.topics {
 		for _, partition := range p.o.partitionsOf(t) {
 			tp := t.SourceOf(partition)
-			noteOffset(t, partition, p.stored[tp], p.source[tp], p.IsManaged() && p.IsIdle() && !t.Removed && !p.o.leavesBacklog)
+			noteOffset(t, partition, p.stored[tp], p.source[tp], willResume && !t.Removed)
 		}
 	}
 }

@@ -53,9 +53,9 @@ func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.Top
 // gapsOfDeleted reports the gaps that no waiver has accepted, in the topics that the source has deleted.
 func (p *pass) gapsOfDeleted() (reports []proof.PartitionReport) {
 	for _, t := range collect.Without(p.topics, func(t *service.Topic) bool { return !t.IsDeleted() || t.Removed }) {
-		for _, gap := range t.Gaps() {
+		for _, gap := range p.Gaps(t) {
 			if !p.Accepts(gap) && (p.o.Only == nil || p.o.Only(gap.TopicPartition)) {
-				reports = append(reports, lastReport(t, gap.Partition))
+				reports = append(reports, withFault(lastReport(t, gap.Partition), gap.Fault))
 			}
 		}
 	}
@@ -243,11 +243,16 @@ func lastReport(t *service.Topic, partition int32) proof.PartitionReport {
 		r.First.Source = service.Next(*at.FirstCopy)
 	}
 	if f := at.Fault(); f != nil {
-		r.Outcome, r.Reason = proof.PartitionFailed, f.Detail
-		r.Counts.Missing, r.Counts.Altered, r.Counts.OutOfOrder = f.Missing, f.Altered, f.OutOfOrder
+		r = withFault(r, *f)
 		r.Counts.Early = at.Ledger.Early()
-		r.Counts.Source += f.Missing + f.Altered
 	}
+	return r
+}
+
+func withFault(r proof.PartitionReport, f statetopic.Fault) proof.PartitionReport {
+	r.Outcome, r.Reason = proof.PartitionFailed, f.Detail
+	r.Counts.Missing, r.Counts.Altered, r.Counts.OutOfOrder = f.Missing, f.Altered, f.OutOfOrder
+	r.Counts.Source = r.Counts.Copied + f.Missing + f.Altered
 	return r
 }
 

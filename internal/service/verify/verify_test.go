@@ -8,6 +8,10 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -96,6 +100,40 @@ func TestRun_KeepsAGapOfADeletedTopicUntilAWaiverAcceptsIt(t *testing.T) {
 			w.T.Errorf("got %+v and %v, want only an accepted loss", account, err)
 		}
 	})
+}
+
+func TestRun_FailsIfTheTopicOfPendingRecordsIsDeleted(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.Write(w.Source, 0, 10)
+		w.Must(w.Connect.Pause(w.T.Context(), virtual.Connector))
+		time.Sleep(time.Second)
+		w.Write(w.Source, 0, 3)
+		if v := w.run(Options{}); v.Outcome != proof.NotProven {
+			w.T.Fatalf("got %s, want pending records", v.Outcome)
+		}
+		w.Must(w.Source.DeleteTopic(orders.Topic))
+		time.Sleep(time.Minute) // the clients cache the list of topics
+		w.wantFault(w.run(Options{}), 10, 3)
+	})
+}
+
+func TestRun_DoesNotProveAHiddenTopicThatOnlyConnectNames(t *testing.T) {
+	for _, topics := range []string{"orders.*", "orders|orders2"} {
+		inWorld(t, nil, func(w *world) {
+			const hidden = "orders2"
+			w.Must(errors.Join(w.Source.CreateTopic(hidden, 1, nil), w.Target.CreateTopic(hidden, 1, nil)))
+			w.Config["topics"] = topics
+			_, err := w.Connect.ReplaceConfig(w.T.Context(), virtual.Connector, w.Config)
+			w.Must(err)
+			w.Must(w.Source.Client.ProduceSync(w.T.Context(), &kgo.Record{Topic: hidden}).FirstErr())
+			w.Write(w.Source, 0, 1)
+			w.Source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Metadata}, Topic: hidden, Err: kerr.TopicAuthorizationFailed, Count: -1})
+			time.Sleep(time.Minute) // the clients cache the list of topics
+			if err := w.run(Options{}).Err(); !errors.Is(err, outcome.ErrNotProven) || !strings.Contains(err.Error(), hidden+" cannot be seen") {
+				w.T.Errorf("with %s, got %v, want the hidden topic", topics, err)
+			}
+		})
+	}
 }
 
 func TestRun_FindsATruncatedTarget(t *testing.T) {

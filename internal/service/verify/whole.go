@@ -40,15 +40,15 @@ func (p *pass) open(ctx context.Context, within time.Duration) error {
 			_, targetEnd := p.ends(t, partition)
 			switch isOlder := !t.Adopted && p.IsOlderThanCopy(t); {
 			case isOlder && (targetEnd == 0 || logStart.Source == 0):
-				openAt(t, partition, logStart.Source, logStart)
+				p.openAt(t, partition, logStart.Source, logStart)
 			case isOlder:
 				searches = append(searches, search{t, partition, logStart, logStart.Source, min(p.endOf(t, partition), logStart.Source+service.Window), 0})
 			case !t.Adopted, t.Progress.Reread && p.Start == service.Earliest:
-				openAt(t, partition, 0, logStart)
+				p.openAt(t, partition, 0, logStart)
 			case !t.Progress.Reread:
 				p.adopt(ctx, t, partition)
 			case lacksTarget, targetEnd == 0 && p.Start == "": // the old job or the connector has copied whatever the source has
-				openAt(t, partition, 0, logStart)
+				p.openAt(t, partition, 0, logStart)
 			default:
 				passed := max(logStart.Source, min(p.endOf(t, partition), service.ValueOf(p.stored[tp].Next())))
 				searches = append(searches, search{t, partition, logStart, passed, p.endOf(t, partition), 0})
@@ -69,7 +69,11 @@ func (p *pass) open(ctx context.Context, within time.Duration) error {
 }
 
 // openAt opens a ledger at a position, whose target may have earlier copies after it.
-func openAt(t *service.Topic, partition int32, owed int64, start statetopic.Position) {
+func (p *pass) openAt(t *service.Topic, partition int32, owed int64, start statetopic.Position) {
+	tp := t.SourceOf(partition)
+	if resumes := service.ValueOf(p.stored[tp].Next()); p.IsIdle() && resumes >= 0 && resumes < service.ValueOf(p.source[tp].Start) {
+		owed, start.Source = min(owed, resumes), resumes // the connector has yet to copy the expired records from there on
+	}
 	at := statetopic.Opened(ledger.Open(owed, start.In(statetopic.LeaderEpochs{})))
 	at.IsRecounting = t.Adopted
 	if t.IsForgotten { // it may have been damaged
@@ -87,9 +91,9 @@ func (p *pass) openFound(s search, r proof.PartitionReport) bool {
 	case !isFound, r.Outcome == proof.PartitionUnread:
 		return false
 	case !s.topic.Adopted && service.ValueOf(r.First.Target) == 0:
-		openAt(s.topic, s.partition, start.Source, start)
+		p.openAt(s.topic, s.partition, start.Source, start)
 	default:
-		openAt(s.topic, s.partition, 0, start)
+		p.openAt(s.topic, s.partition, 0, start)
 	}
 	return true
 }
@@ -99,7 +103,7 @@ func (p *pass) adopt(ctx context.Context, t *service.Topic, partition int32) {
 	tp := t.SourceOf(partition)
 	_, targetEnd := p.ends(t, partition)
 	start := statetopic.Position{Source: ReadableEnd(p.Snapshot, p.source[tp]), Target: targetEnd}
-	openAt(t, partition, start.Source, start)
+	p.openAt(t, partition, start.Source, start)
 	t.Progress.Since = p.Now()
 	// The copies of the records from Connect's offset on may still arrive. They are recognized as repeated. A compacted topic may be
 	// compared by its latest values from the base on, so its base must not precede the copies that are searched.
