@@ -417,6 +417,8 @@ func (j *judgement) judgeInService() {
 	switch {
 	case len(j.Problems) > 0:
 		j.Stage = j.stageOfProblems()
+	case !j.Exists && j.Record.Pending != nil && j.Record.Pending.Phase != statetopic.Absent:
+		j.set(stage.Running, "an update is creating the connector")
 	case !j.Exists:
 		j.set(stage.Ended, "the copy has ended: the connector is deleted, and Connect keeps its offsets")
 		j.Next.Why = "you can remove the migration's files"

@@ -415,7 +415,6 @@ func (o *operator) deleteConnector() {
 func (o *operator) initCopy(name, start string, topics ...string) {
 	args := []string{"-f", filepath.Join(name, "migration.yaml"), "init", "--start", start, "--name", name, "--topics", strings.Join(topics, ",")}
 	o.run(0, append(args, o.site.flags()...)...)
-	o.edit(filepath.Join(name, "migration.yaml"), "flushTimeout: 30s", "flushTimeout: 2s")
 }
 
 // startAndEndCopy starts a copy without a job, removes one of its topics, stops it for a while, and ends it.

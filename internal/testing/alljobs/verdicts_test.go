@@ -175,6 +175,7 @@ func (o *operator) startCopy(topic string, config map[string]string) {
 	o.site.routes = append(o.site.routes, route{from: topic, to: topic})
 }
 
+// truncateBusySource needs no repair, because the consumer of a running task notices the truncation, and rewinds itself.
 func (o *operator) truncateBusySource() {
 	o.startCopy("sensors", nil)
 	o.load.write(10*truncated, "sensors")
@@ -184,11 +185,11 @@ func (o *operator) truncateBusySource() {
 	})
 	o.load.write(3*truncated, "sensors")
 	o.load.keepWriting(tick, "sensors")
-	o.awaitAlert("sensors", "MirrorProofFailed")
-	o.wantText(o.run(7, "-f", fileOf("sensors"), "status"), "the source was truncated")
-	o.followHints("sensors")
-	if got := o.count([]route{{from: "sensors", to: "sensors"}}); got.duplicated >= 10*truncated {
-		o.t.Errorf("got %d duplicates, want a repair that begins at the truncation", got.duplicated)
+	o.awaitRounds(3)
+	o.awaitStage("sensors", "proven")
+	o.wantText(o.run(0, "-f", fileOf("sensors"), "status"), "the source of sensors was truncated")
+	if got := o.count([]route{{from: "sensors", to: "sensors"}}); got.missing > 0 || got.duplicated >= truncated {
+		o.t.Errorf("got %+v, want every record, and no repair", got)
 	}
 }
 
