@@ -153,16 +153,16 @@ func (s *service) approve(o migration.UpdateOptions) (draft, done *migration.Upd
 }
 
 // waiveBlocking requires that the dry run is blocked by one check, and waives its findings.
-func (s *service) waiveBlocking(o migration.UpdateOptions, check string) {
+func (s *service) waiveBlocking(o migration.UpdateOptions, checks ...string) {
 	s.t.Helper()
 	_, err := s.open().UpdateWith(s.t.Context(), o)
 	blocked, ok := errors.AsType[*offsetmap.BlockedError](err)
 	if !ok {
-		s.t.Fatalf("the dry run gives %v, want %s", err, check)
+		s.t.Fatalf("the dry run gives %v, want %s", err, checks)
 	}
 	for _, f := range blocked.Findings {
-		if f.Check != check {
-			s.t.Fatalf("got %s, want only %s", f, check)
+		if !slices.Contains(checks, f.Check) {
+			s.t.Fatalf("got %s, want only %s", f, checks)
 		}
 		s.must(s.open().Waive(offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "li", Reason: "the test wants it"}))
 	}
@@ -397,7 +397,7 @@ func TestRollback_IsRefusedForAGapInARemovedTopicAfterAnotherRepair(t *testing.T
 	s.apply()
 	s.lose("orders")
 	s.edit("topics", "payments")
-	s.waiveBlocking(migration.UpdateOptions{}, "connector/topic-removed")
+	s.waiveBlocking(migration.UpdateOptions{}, "connector/topic-removed", "connector/records-lost")
 	s.apply()
 	s.lose("payments")
 	s.approve(repair)

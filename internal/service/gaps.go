@@ -38,8 +38,5 @@ func (s *Snapshot) Gaps(t *Topic) (gaps []Gap) {
 	return gaps
 }
 
-// HasEnded reports whether a topic was deleted on the source, or removed from the connector. No repair reaches its gaps then.
-func (t *Topic) HasEnded() bool { return t.IsDeleted() || t.Removed && !t.LeftBehind }
-
-// Accepts reports whether the files accept a gap of a topic whose copy has ended.
+// Accepts reports whether the files accept a gap of a topic that was deleted on the source, or removed from the connector.
 func (s *Snapshot) Accepts(g Gap) bool { return s.IsWaived(checkid.ConnectorRecordsLost, g.Scope()) }

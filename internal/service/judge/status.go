@@ -160,11 +160,11 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 	ended := collect.Without(selected, func(t *service.Topic) bool { return !t.IsDeleted() })
 	for name, recorded := range collect.InOrder(s.Record.Topics) {
-		if recorded.Removed && !slices.ContainsFunc(selected, func(t *service.Topic) bool { return t.Name == name }) {
+		if recorded.Removed && !recorded.LeftBehind && !slices.ContainsFunc(selected, func(t *service.Topic) bool { return t.Name == name }) {
 			ended = append(ended, s.Topic(name, s.Effective()))
 		}
 	}
-	for _, t := range collect.Without(ended, func(t *service.Topic) bool { return !t.HasEnded() }) {
+	for _, t := range ended {
 		cause := "The connector no longer selects the topic"
 		if t.IsDeleted() {
 			cause = "The source topic was deleted since"

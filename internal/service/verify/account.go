@@ -86,7 +86,7 @@ func accountOf(s *service.Snapshot, topics []*service.Topic) Account {
 			continue
 		}
 		for _, gap := range s.Gaps(t) {
-			if t.HasEnded() && s.Accepts(gap) {
+			if t.IsDeleted() && s.Accepts(gap) { // the old job could still copy the records of a removed topic
 				a.Uncompared = append(a.Uncompared, gap.TopicPartition)
 			} else {
 				a.Faults[gap.TopicPartition] = gap.Fault
