@@ -65,6 +65,8 @@ type partition struct {
 
 	handled      int64 // see [Options.Handled]
 	skipsHandled bool  // the wait is over, and the records below handled are skipped as they are read
+	// expiredAfterEnd says that source offsets after the end were removed. They are not counted, so no mark may pass them.
+	expiredAfterEnd bool
 
 	complete bool // nothing more needs to be read
 	decided  bool
@@ -197,8 +199,8 @@ func (p *partition) noteRemoved(w sideID, from, to int64) {
 			p.noteTargetCleaned()
 		}
 	default:
-		if !p.moving {
-			to = min(to, p.end)
+		if !p.moving && to > p.end {
+			to, p.expiredAfterEnd = p.end, true
 		}
 		n := max(0, to-max(from, p.from))
 		p.expired += n

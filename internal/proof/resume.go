@@ -13,7 +13,7 @@ import (
 // noteMark saves the partition's progress.
 func (p *partition) noteMark() {
 	m, some := p.cmp.Mark()
-	if !some || p.isRecreated() || p.skipsHandled {
+	if !some || p.isRecreated() || p.skipsHandled || p.expiredAfterEnd && m.Source > p.end {
 		return
 	}
 	m.Expired = p.expired

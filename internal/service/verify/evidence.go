@@ -177,7 +177,7 @@ func (p *pass) evidenceOf(ctx context.Context, at statetopic.PartitionProgress, 
 		c.To = max(c.To, service.ValueOf(r.Waits))
 	}
 	if r.SourceExpired > 0 && c.To > 0 {
-		c.Expired = min(p.logStartAfter(ctx, r, start.Source), atEnd.Source)
+		c.Expired = min(p.logStartAfter(ctx, r, start.Source), max(atEnd.Source, c.To))
 		// The target's records in the place of the expired ones must all be counted.
 		counted, coversExpired := atEnd, r.Counts.Undecided == 0
 		if isCutShort {

@@ -82,6 +82,18 @@ func TestRun_KeepsAGapAfterItsRecordsExpire(t *testing.T) {
 	})
 }
 
+func TestRun_KeepsAnExpiredGapThatBeginsAtItsEnd(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.Write(w.Source, 0, 10)
+		w.wantProven(w.run(Options{}), 10)
+		w.WriteWithGaps(6, 10, 11, 12)
+		w.Must(w.Source.DeleteRecords(orders.Topic, 0, 13))
+		w.wantFault(w.run(Options{}), 10, 3)
+		w.run(Options{Ends: map[offsetmap.TopicPartition]int64{orders: 10}}) // it also reads the records after the gap
+		w.wantFault(w.run(Options{}), 10, 3)
+	})
+}
+
 func TestRun_KeepsAGapOfADeletedTopicUntilAWaiverAcceptsIt(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		w.WriteWithGaps(10, 4, 5)
