@@ -158,6 +158,8 @@ type Snapshot struct {
 	Local  *statetopic.Record // its version in the files, if the store has none
 	// loaded is the progress as it was last read or saved.
 	Progress, loaded statetopic.Progress
+	// HasLocalProgress says that the files have progress, which the store has not been given.
+	HasLocalProgress bool
 	// observed has the topics of a connector whose config only Java can evaluate.
 	observed observed
 	// hidden has the source topics for which [Topic.IsHidden] is true.

@@ -13,6 +13,7 @@ import (
 // loadProgress returns the saved progress. A later one in the store replaces that of the files, whose ledgers it takes over.
 func (s *Snapshot) loadProgress() (statetopic.Progress, error) {
 	local, isCurrent, err := s.Files.Progress(s.Record, s.progressTime())
+	s.HasLocalProgress = len(local.Topics) > 0
 	if u := s.Unsaved(); u != nil {
 		local, isCurrent, err = u.Progress.Clone(), u.Replaces.Equal(s.progressTime()), nil
 	}

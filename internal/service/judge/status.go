@@ -416,6 +416,8 @@ func judgeStore(ctx context.Context, s *service.Snapshot, f *Facts) {
 			"'kafka-configs.sh --bootstrap-server %s --alter --topic %s --add-config cleanup.policy=compact'", strings.Join(seeds, ","), s.Store.Topic())
 	}
 	switch {
+	case s.Stored != nil && s.HasLocalProgress:
+		f.Notes = append(f.Notes, "this directory has results that the state topic lacks, so other directories do not see them: the watch command saves them there")
 	case s.Stored != nil:
 	case s.Store.Denied() != nil:
 		f.Notes = append(f.Notes, "the brokers deny the state topic, so what comparisons in other directories have found is unknown")

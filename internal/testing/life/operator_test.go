@@ -336,10 +336,13 @@ func (l *life) update(o migration.UpdateOptions, p *process) error {
 		next, _ := r.Next.Value()
 		l.acceptLosses(partition{r.Topic, r.Partition}, next)
 	}
-	began := time.Now().Add(time.Nanosecond)
+	began, rewinds := time.Now().Add(time.Nanosecond), u.Rewinds
 	o.Approval = migration.Approval{Digest: u.Digest, By: "li"}
 	err = l.run(p, call)
 	if p.isKilled() {
+		for _, r := range rewinds { // the oracle has given up the waived records, but the program may not have recorded that
+			l.unrepaired[r.Topic] = l.unrepaired[r.Topic] || r.Lost > 0
+		}
 		return nil
 	}
 	l.noteError(command+" --approve", err)

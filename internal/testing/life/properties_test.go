@@ -46,7 +46,7 @@ func (l *life) noteVerifiedSince(s *migration.Status) {
 	}
 }
 
-var uncomparedNote = regexp.MustCompile(`retention removed (\d+) offset`)
+var uncomparedNote = regexp.MustCompile(`(\d+) (?:offsets? before (?:it was|they were)|source offsets? (?:was|were) not) compared`)
 
 // checkVerdict holds that a status calls nothing proven that is missing. Records that retention removed
 // before any comparison could see them are beyond a verdict, but then the status must count them.
@@ -61,8 +61,9 @@ func (l *life) checkVerdict(s *migration.Status) {
 		topics = append(topics, topic)
 	}
 	counted := 0
-	if match := uncomparedNote.FindStringSubmatch(strings.Join(s.Why, "\n")); match != nil {
-		counted, _ = strconv.Atoi(match[1]) // the pattern matches only digits
+	for _, match := range uncomparedNote.FindAllStringSubmatch(strings.Join(s.Why, "\n"), -1) {
+		n, _ := strconv.Atoi(match[1]) // the pattern matches only digits
+		counted += n
 	}
 	missing := l.missing(topics, s.LastProofAt)
 	if len(missing) > counted || slices.ContainsFunc(missing, func(r *record) bool { return !r.expired }) {

@@ -65,7 +65,7 @@ func (l *life) answerOf(s *migration.Status) answer {
 	return a
 }
 
-// askStatus holds that the original directory and a clone agree, unless one says that it lacks the state topic's record.
+// askStatus holds that the original directory and a clone agree, unless one says that it lacks the state topic's record, or has more.
 func (l *life) askStatus() (original, clone *migration.Status) {
 	original = l.status()
 	l.inClone(func() { clone = l.status() })
@@ -73,7 +73,8 @@ func (l *life) askStatus() (original, clone *migration.Status) {
 		original = l.status()
 	}
 	cannotKnow := l.mayLackState && strings.Contains(fmt.Sprint(original.Why, clone.Why), "state topic")
-	if a, b := l.answerOf(original), l.answerOf(clone); a != b && !cannotKnow {
+	knowsMore := strings.Contains(fmt.Sprint(original.Why), "results that the state topic lacks")
+	if a, b := l.answerOf(original), l.answerOf(clone); a != b && !cannotKnow && !knowsMore {
 		l.t.Fatalf("the original says %+v, but the clone says %+v", a, b)
 	}
 	return original, clone

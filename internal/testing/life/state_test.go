@@ -10,6 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -163,4 +166,18 @@ func TestWatch_DoesNotProveATargetThatWasLostWithItsState(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestStatus_SaysThatOnlyItsDirectoryHasTheResultsOfADenial(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		denial := l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.TopicAuthorizationFailed, Count: -1})
+		l.compareRecords()
+		denial.Remove()
+		for _, want := range []bool{true, false} {
+			if why := fmt.Sprint(l.status().Why); strings.Contains(why, "results that the state topic lacks") != want {
+				t.Errorf("got %s, want the note only before the next comparison", why)
+			}
+			l.compareRecords()
+		}
+	})
 }
