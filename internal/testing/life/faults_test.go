@@ -217,9 +217,9 @@ func (l *life) loseState() bool {
 	}
 	l.loseStateTopic()
 	l.noteStateLost()
-	l.wantNoProofInClone()
 	clear(l.approved)
 	clear(l.unreported)
+	l.wantNoProofInClone()
 	for _, topic := range allTopics { // earlier repairs are forgotten
 		l.unrepaired[topic] = true
 	}
