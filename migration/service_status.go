@@ -81,7 +81,8 @@ func (m *Migration) statusOf(now *judge.Status, plan *offsetmap.Plan) *Status {
 	if !now.Managed {
 		return s
 	}
-	if s.Lost = now.Record.Lost + now.LostInEndedTopics; s.Stage == StageEnded {
+	s.Lost = now.Record.Lost + now.LostInEndedTopics
+	if s.Stage == StageEnded {
 		return s
 	}
 	s.Topics = map[string]string{}

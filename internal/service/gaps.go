@@ -19,7 +19,7 @@ type Gap struct {
 func (g Gap) Scope() string { return ScopeOf(g.TopicPartition, g.First) }
 
 // Gaps returns the sorted gaps of a topic. They outlast the source topic, but not its target.
-// Once the source topic is gone, they include the records for which a comparison has waited in vain.
+// Once the source topic is gone, they include the records that were still pending at the last comparison.
 func (s *Snapshot) Gaps(t *Topic) (gaps []Gap) {
 	if t.TargetWasReplaced() && !t.IsHidden {
 		return nil

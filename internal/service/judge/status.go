@@ -167,7 +167,7 @@ func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 	for _, t := range ended {
 		cause := "The connector no longer selects the topic"
 		if t.IsDeleted() {
-			cause = "The source topic was deleted since"
+			cause = "The source topic has been deleted"
 		}
 		for _, gap := range s.Gaps(t) {
 			if s.Accepts(gap) {
@@ -249,8 +249,9 @@ func Unaccounted(ctx context.Context, s *service.Snapshot) (found Problems, _ er
 	if s.Record.Phase == "" && !s.Exists && s.MustExist && s.State != statetopic.Absent {
 		found.add(Misnamed, "the workers have no connector %s, and the files name neither a job to replace nor the start of a new copy", s.Name)
 	}
-	shouldExist := s.State == statetopic.Running || s.State == statetopic.Stopped && s.Start != "" // a new copy has no cutover that could explain it
-	if s.Record.Phase != "" || !s.IsStopped() || !s.IsMirror() || !shouldExist || len(RunningJobs(ctx, s, true)) > 0 {
+	// The files of a migration may say "stopped" during its cutover or rollback. A new copy has neither.
+	needsRecord := s.State == statetopic.Running || s.State == statetopic.Stopped && s.Start != ""
+	if s.Record.Phase != "" || !s.IsStopped() || !s.IsMirror() || !needsRecord || len(RunningJobs(ctx, s, true)) > 0 {
 		return found, nil
 	}
 	stored, err := s.ReadOffsets(ctx)

@@ -100,8 +100,8 @@ type remedy struct {
 var remedies = map[Kind]remedy{
 	JobRunning:      {stage.Drifted, compare, "after you have canceled the old job", ""},
 	OtherWriter:     {stage.Drifted, compare, "after you have stopped the other producer", ""},
-	Damaged:         {stage.Failed, repair, "", "to see the repair"},
-	Unrepairable:    {stage.Failed, look, "after you have added the waiver of the lost records", ""},
+	Damaged:         {stage.Failed, repair, "", "to see what a repair would change"},
+	Unrepairable:    {stage.Failed, look, "after you have added the waiver that accepts the lost records", ""},
 	Deleted:         {stage.NoConnector, update, "", "to create the connector again; if the copy should end, first set connector.state to absent"},
 	Misnamed:        {stage.NoConnector, update, "after you have corrected connector.name, or have set connector.start for a new copy", ""},
 	Halted:          {stage.Stopped, update, "", "to start the connector; if it should stay stopped, first set connector.state to stopped"},
@@ -217,8 +217,9 @@ func (j *judgement) addVerified() {
 		if v.Unknown != "" {
 			j.Problems.add(Unverifiable, "topic %s cannot be verified, because %s", c.Topic, v.Unknown)
 		}
-		if staleKeys += v.StaleKeys; v.StaleKeys > 0 {
-			j.say("as a waiver has accepted, the copy of %s keeps %s that the source does not have", c.Topic, english.Count(v.StaleKeys, "key"))
+		staleKeys += v.StaleKeys
+		if v.StaleKeys > 0 {
+			j.say("a waiver lets the copy of %s keep %s that the source does not have", c.Topic, english.Count(v.StaleKeys, "key"))
 		}
 		if v.HasSharedTable {
 			j.say("other producers may write any key to the target of %s, so a tombstone that was lost before its repair can go unnoticed", c.Topic)
@@ -273,7 +274,7 @@ func (j *judgement) addVerified() {
 		j.say("repairs have accepted the loss of up to %s, which no comparison covers", english.Count(lost, "offset"))
 	}
 	if j.LostInEndedTopics > 0 {
-		j.say("waivers have accepted the loss of up to %s of topics that were deleted or removed", english.Count(j.LostInEndedTopics, "record"))
+		j.say("waivers have accepted the loss of up to %s in topics that were deleted or removed", english.Count(j.LostInEndedTopics, "record"))
 	}
 	if uncompared > 0 {
 		j.say("%s", verify.DescribeUncompared(uncompared, false))

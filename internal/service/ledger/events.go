@@ -141,7 +141,7 @@ func (l Ledger) Idle(resumes, logStart int64) Ledger {
 	return l
 }
 
-// SourceDeleted notes that the source topic is gone. The records that are due and were not found never will be.
+// SourceDeleted notes that the source topic is gone. A record that is due, and was not found, now counts as missing.
 func (l Ledger) SourceDeleted() Ledger {
 	return l.change(Between(l.owed, l.due), becomes(Missing, Unknown, Doubtful))
 }

@@ -39,7 +39,7 @@ type Ledger struct {
 	position Position
 	// earlier counts the target offsets that were lost from before the copy's start. No rewind restores them.
 	earlier int64
-	// early counts the copies of records from before the copy's start. Only some comparisons can see them, so none ends that fault.
+	// early counts the copies of records from before the copy's start. Most comparisons do not look for them, so only a repair resets it.
 	early int64
 	table Table
 	// repairs is the number of the last repair that was applied.

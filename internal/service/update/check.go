@@ -451,7 +451,7 @@ func (u *updater) warnOfAborted(ctx context.Context, topics []*service.Topic) {
 	}
 }
 
-// checkRemoved requires a waiver for each removed topic that still exists, and for each known gap. It asks for them by name, because
+// checkRemoved requires a waiver for each removed topic that still exists, and for each known gap. It asks for the topics by name, because
 // the list of all topics also lacks those that this login may not describe.
 func (u *updater) checkRemoved(ctx context.Context) (found []offsetmap.Finding, _ error) {
 	if len(u.Removed) == 0 {

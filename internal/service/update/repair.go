@@ -135,7 +135,15 @@ func (u *updater) rewindAdded(ctx context.Context, topics []*service.Topic, sour
 // rewindReplaced rewinds each partition of the topics to its start. A comparison from there counts the duplicates.
 func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, source ranges) error {
 	var trials []*service.Topic
+	gaps := map[offsetmap.TopicPartition][]service.Gap{} // by the partition whose rewind counts them
 	for _, t := range topics {
+		for _, gap := range u.Gaps(t) {
+			tp := gap.TopicPartition
+			if !t.SourceTopic.Has(gap.Partition) { // the new topic has fewer partitions
+				tp = t.SourceOf(0)
+			}
+			gaps[tp] = append(gaps[tp], gap)
+		}
 		trial := &service.Topic{Topic: statetopic.Topic{Target: t.Target, Start: map[int32]statetopic.Position{}}, Name: t.Name, SourceTopic: t.SourceTopic, TargetTopic: t.TargetTopic}
 		for _, partition := range t.SourceTopic.Partitions {
 			start := statetopic.Position{Source: service.ValueOf(source[t.SourceOf(partition)].Start)}
@@ -158,10 +166,8 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 			began, _ := t.Began(r.Source.Partition)
 			rewind.To = began.Source
 		}
-		for _, gap := range u.Gaps(t) { // the first partition takes the gaps of those that the new topic does not have
-			if gap.Partition == r.Source.Partition || r.Source.Partition == 0 && !t.SourceTopic.Has(gap.Partition) {
-				u.acceptDeleted(&rewind, t, gap)
-			}
+		for _, gap := range gaps[r.Source] {
+			u.acceptDeleted(&rewind, t, gap)
 		}
 		rewind.identity = fmt.Sprint(r.Source, rewind.To, t.SourceTopic.ID, t.TargetWasReplaced())
 		if start := service.ValueOf(source[r.Source].Start); rewind.To < start {

@@ -157,7 +157,7 @@ const (
 )
 
 // Run compares the records that are new since the last comparison, each topic by itself, and saves how far it has come.
-// Of a source topic that was deleted, it reports only the known gaps. The error says why nothing could be compared. It is
+// For a deleted source topic, it reports only the known gaps. The error says why nothing could be compared. It is
 // [outcome.ErrNotInService] if the files do not govern the connector, unless the comparison is strict.
 func Run(ctx context.Context, c *service.Connector, o Options) (*Result, error) {
 	reader := *c

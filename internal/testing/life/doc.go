@@ -28,6 +28,7 @@
 // After each event, the commands are asked about the copy: see questions_test.go. The other
 // tests are lives whose events are written out.
 //
+// The default tests run one variant of most written-out cases, and the slow tests run all.
 // The default tests run the first 6 seeds, and the slow tests run 24. "make life" runs 1,000 fresh
 // seeds. This command runs one life, and prints its history:
 //
