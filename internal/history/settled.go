@@ -7,16 +7,28 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
-// sinceLastRun returns the connector's entries after its last resume or stop, newest first. It
-// leaves out the begin entries of operations that failed. The result ran is false if the journal
-// has no resume or stop.
+// isStop reports whether an entry stops the connector. Another client may have resumed it before.
+func isStop(e *journal.Entry) bool {
+	return e.Act == journal.OpStop || e.Act == journal.OpReconfigureStop
+}
+
+// sinceLastRun returns the connector's entries after its last resume or stop, newest first.
+// The result ran is false if the journal has no resume or stop.
 func (v *View) sinceLastRun() (since []*journal.Entry, ran bool) {
+	since, ran = v.sinceLastResume()
+	if i := slices.IndexFunc(since, isStop); i >= 0 {
+		return since[:i], true
+	}
+	return since, ran
+}
+
+// sinceLastResume returns the connector's entries after its last resume, newest first. It
+// leaves out the begin entries of operations that failed.
+func (v *View) sinceLastResume() (since []*journal.Entry, wasResumed bool) {
 	failed := map[[2]string]int{} // by operation and plan
 	for _, e := range slices.Backward(v.own) {
 		op := [2]string{e.Act, e.Plan}
 		switch {
-		case e.Act == journal.OpStop, e.Act == journal.OpReconfigureStop: // another client may have resumed it
-			return since, true
 		case e.Phase == journal.PhaseFailed:
 			failed[op]++
 			since = append(since, e)
@@ -53,16 +65,22 @@ func (v *View) Settled() []journal.Settled {
 // [journal.Settled]. A refused rollback counts only once Flink has returned to the old savepoint,
 // because the reason for the refusal may be an offset that another client wrote.
 func (v *View) OwnOffsets(stored map[string]string) []string {
+	if len(v.Settled()) == 0 {
+		return nil
+	}
 	var out []string
 	returned := map[string]bool{} // by plan
-	since, _ := v.sinceLastRun()
+	since, _ := v.sinceLastResume()
+	precedesStop := false // a repeated rollback stops the connector again, and leaves its offsets as they are
 	for _, e := range since {
+		precedesStop = precedesStop || isStop(e)
 		if IsFailback(e.Act) && e.Form == journal.FormOldSavepoint && e.Phase == journal.PhaseDone {
 			returned[e.Plan] = true
 		}
 		finished := e.Phase == journal.PhaseDone || returned[e.Plan]
 		leftByRollback := e.Act == journal.OpRollback && finished
-		own := e.Act == journal.OpApply || leftByRollback
+		notStarted := e.Act == journal.OpApply && !precedesStop
+		own := notStarted || leftByRollback
 		if e.Settled == nil || !own {
 			continue
 		}

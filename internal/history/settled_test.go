@@ -22,6 +22,8 @@ func TestWhatTheJournalSaysAboutASettledConnector(t *testing.T) {
 		{ran + "rollback done", false, false},
 		{ran + "rollback done *", true, true},
 		{ran + "rollback done *, stop begin", false, false},
+		{ran + "rollback done *, stop begin, stop done, rollback failed *", true, true},
+		{"apply begin *, apply done, stop begin, stop done, rollback failed *", true, false},
 		{ran + "rollback failed *", true, false},
 		{ran + "rollback failed *, hand-back begin, hand-back done", true, true},
 		{"apply begin *", true, true},
