@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -157,18 +158,39 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 	if isOwnPlan := m.checkPlan(plan) == nil; !isOwnPlan { // the rollback reports it
 		return nil
 	}
-	if h := m.readJournal(ctx).Plan(plan.Digest); h.RolledBack || h.StartConflict {
+	h := m.readJournal(ctx).Plan(plan.Digest)
+	if h.RolledBack || h.StartConflict {
 		return nil
+	}
+	if h.ResumeConfirmed && plan.Body.Savepoint != nil {
+		if err := preflight.Blocked(m.deletedTopics(ctx, plan)); err != nil {
+			return hint.Next(refusedBeforeStop(err), "{run:status}, and keep the connector, because the job's savepoint needs a topic that no longer exists")
+		}
 	}
 	account.ask(ctx)
 	// After a failed proof, a job without a savepoint continues from its own offsets, for which the connector must stop.
 	mustStop := plan.Body.Savepoint == nil && account.failure(ctx) != ""
 	findings := account.findings(ctx)
 	if preflight.Blocked(findings) != nil && !mustStop && ctx.Err() == nil {
-		err := m.blockedRollback(ctx, plan, append(findings, m.recreatedTopics(ctx, plan)...))
-		return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
+		return refusedBeforeStop(m.blockedRollback(ctx, plan, append(findings, m.recreatedTopics(ctx, plan)...)))
 	}
 	return nil
+}
+
+func refusedBeforeStop(err error) error {
+	return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
+}
+
+// deletedTopics returns a finding for each partition of the plan whose topic the source has certainly deleted.
+func (m *Migration) deletedTopics(ctx context.Context, plan *offsetmap.Plan) (findings []offsetmap.Finding) {
+	names := distinct(plan.Body.Rows, func(row offsetmap.Row) string { return row.Topic })
+	source, _ := kafkaread.Topics(ctx, m.source.Admin, names...) // the rollback reports a source that does not answer
+	for _, row := range plan.Body.Rows {
+		if source.Topics[row.Topic].Missing() {
+			findings = append(findings, blocking(checkid.SourcePartitionMissing, row.TopicPartition.String(), "the topic was deleted, so the partition has no rollback offset"))
+		}
+	}
+	return findings
 }
 
 // recreatedTopics returns a finding for each partition that has no rollback offset even with a waiver, because its topic was recreated.

@@ -91,6 +91,17 @@ func TestStatus_RecreatesAConnectorThatWasDeletedInARollback(t *testing.T) {
 	})
 }
 
+func TestRollback_KeepsTheConnectorIfATopicOfTheJobWasDeleted(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.must(l.source.DeleteTopic("payments"))
+		l.observe("payments")
+		l.beginRollback()
+		if l.rollingBack || !l.live().isRunning {
+			l.t.Fatal("the rollback has stopped the connector, although it cannot finish")
+		}
+	})
+}
+
 func TestUpdate_FinishesAnAddedTopicWithoutAStopAfterAKill(t *testing.T) {
 	withEvents(t, rareCommitsSeed, func(l *life) {
 		c := l.files()
