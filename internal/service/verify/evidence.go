@@ -290,7 +290,9 @@ func (p *pass) advance(at statetopic.Cursor, c ledger.Comparison, counted proof.
 	at.SourceGaps = at.SourceGaps || at.Source-before.Source > at.Copied-before.Copied+expired
 	at.TargetGaps = at.TargetGaps || at.Target-before.Target > read || HasLatestValues(r)
 	if now := p.Now(); now.Sub(at.NextBaseAt) > baseAge {
-		at.Base, at.NextBase, at.NextBaseAt = at.NextBase, at.Position, now
+		at.Base = at.NextBase
+		at.NextBase = at.Position
+		at.NextBaseAt = now.Truncate(time.Second) // equal times compress better in the state topic
 	}
 	return at
 }
