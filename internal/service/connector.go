@@ -9,6 +9,8 @@
 //   - judge turns the facts into the stage, the problems and the next step;
 //   - update makes the servers match the files.
 //
+// Each snapshot has one owner. Package verify works on a clone of the one that it is given, and returns that clone.
+//
 // A cutover gives the connector to this package with [Connector.Enter], and a rollback takes it back with [Connector.Hold].
 package service
 
@@ -162,8 +164,8 @@ type Snapshot struct {
 	HasLocalProgress bool
 	// observed has the topics of a connector whose config only Java can evaluate.
 	observed observed
-	// hidden has the source topics for which [Topic.IsHidden] is true.
-	hidden map[string]bool
+	// hidden has the source topics for which [Topic.IsHidden] is true. hiddenTargets has the target topics that cannot be seen.
+	hidden, hiddenTargets map[string]bool
 
 	selections map[string]*Selection // a cache, by config
 }
@@ -213,6 +215,15 @@ func (c *Connector) ReadListed(ctx context.Context) (*Snapshot, error) {
 	return s, nil
 }
 
+// Clone returns a snapshot that can be changed without changing this one.
+func (s *Snapshot) Clone() *Snapshot {
+	clone := *s
+	clone.Record.Topics = maps.Clone(s.Record.Topics)
+	clone.Progress = s.Progress.Clone()
+	clone.hidden = maps.Clone(s.hidden)
+	return &clone
+}
+
 // Refresh reads the clusters and the connector again. The record and the progress stay.
 func (s *Snapshot) Refresh(ctx context.Context) error {
 	now, err := s.Read(ctx)
@@ -221,7 +232,8 @@ func (s *Snapshot) Refresh(ctx context.Context) error {
 	}
 	s.SourceCluster, s.TargetCluster = now.SourceCluster, now.TargetCluster
 	s.Exists, s.Status = now.Exists, now.Status
-	s.observed, s.hidden = now.observed, now.hidden
+	s.observed = now.observed
+	s.hidden, s.hiddenTargets = now.hidden, now.hiddenTargets
 	if now.Exists {
 		s.Live = now.Live
 	}

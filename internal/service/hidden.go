@@ -29,13 +29,15 @@ func (s *Snapshot) findHidden(ctx context.Context) {
 	s.hidden = askFor(ctx, s.Source.Admin, &s.SourceCluster, sources)
 	topics := s.AllTopics()
 	for _, t := range topics {
-		if t.TargetID != NoID && !t.IsDeleted() && !isListed(s.TargetCluster, t.Target) {
+		if t.TargetID != NoID && !isListed(s.TargetCluster, t.Target) {
 			targets = append(targets, t.Target)
 		}
 	}
-	hiddenTargets := askFor(ctx, s.Target.Admin, &s.TargetCluster, targets)
+	s.hiddenTargets = askFor(ctx, s.Target.Admin, &s.TargetCluster, targets)
 	for _, t := range topics {
-		s.hidden[t.Name] = s.hidden[t.Name] || hiddenTargets[t.Target]
+		if s.hiddenTargets[t.Target] && !t.IsDeleted() {
+			s.hidden[t.Name] = true
+		}
 	}
 }
 
@@ -59,7 +61,15 @@ func askFor(ctx context.Context, admin kafkaread.Admin, listed *kafkaread.Cluste
 }
 
 // AddHidden adds the hidden topics that only Connect's offsets name to the progress, and returns them.
-func (s *Snapshot) AddHidden(ctx context.Context, stored Offsets) (added []*Topic) {
+func (s *Snapshot) AddHidden(ctx context.Context) ([]*Topic, error) {
+	if !s.Exists || !s.maySelectUnlisted() {
+		return nil, nil
+	}
+	stored, err := s.ReadOffsets(ctx)
+	return s.addHidden(ctx, stored), err
+}
+
+func (s *Snapshot) addHidden(ctx context.Context, stored Offsets) (added []*Topic) {
 	config := s.Effective()
 	sel := s.SelectionOf(config)
 	var names []string

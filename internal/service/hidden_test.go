@@ -81,7 +81,7 @@ func TestAddHidden_AddsOnlyTheDeniedTopicsThatTheConnectorSelects(t *testing.T) 
 			deny(w.Source, name)
 		}
 		s, _ := w.read()
-		added := s.AddHidden(w.T.Context(), Offsets{orders: {}, {Topic: "orders-denied"}: {}, {Topic: "orders-deleted"}: {}, {Topic: "payments"}: {}})
+		added := s.addHidden(w.T.Context(), Offsets{orders: {}, {Topic: "orders-denied"}: {}, {Topic: "orders-deleted"}: {}, {Topic: "payments"}: {}})
 		var names []string
 		for _, topic := range added {
 			names = append(names, topic.Name)
@@ -94,6 +94,20 @@ func TestAddHidden_AddsOnlyTheDeniedTopicsThatTheConnectorSelects(t *testing.T) 
 		later, _ := w.read()
 		if !slices.ContainsFunc(later.AllTopics(), func(t *Topic) bool { return t.Name == "orders-denied" && t.IsHidden }) {
 			w.T.Error("another process does not list orders-denied, want it as a hidden topic")
+		}
+	})
+}
+
+func TestGaps_OfADeletedTopicStayWhileItsTargetIsHidden(t *testing.T) {
+	inWorld(t, func(w *world) {
+		s, topic := w.read()
+		compare(topic, 1, 50, ledger.Between(20, 22))
+		s.SaveProgress(w.T.Context(), []*Topic{topic})
+		w.Must(w.Source.DeleteTopic(orders.Topic))
+		deny(w.Target, orders.Topic)
+		s, topic = w.read()
+		if gaps := s.Gaps(topic); len(gaps) != 1 || gaps[0].Scope() != "orders-1@20" || !topic.IsDeleted() {
+			w.T.Errorf("got the gaps %v and deleted %t, want the gap of the deleted topic", gaps, topic.IsDeleted())
 		}
 	})
 }

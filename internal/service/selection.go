@@ -57,8 +57,8 @@ func (sel *Selection) Copies(topic string) bool {
 // mayCopy is like [Selection.Copies], but is true for every topic if only Java can evaluate the config.
 func (sel *Selection) mayCopy(topic string) bool { return sel.selector == nil || sel.Copies(topic) }
 
-// MaySelectUnlisted reports whether the connector's config may select a topic that the source does not list.
-func (s *Snapshot) MaySelectUnlisted() bool {
+// maySelectUnlisted reports whether the connector's config may select a topic that the source does not list.
+func (s *Snapshot) maySelectUnlisted() bool {
 	sel := s.SelectionOf(s.Live)
 	isUnlisted := func(name string) bool { return s.SourceCluster.Topics[name].Name == "" }
 	return sel.selector == nil || len(sel.prefixes) > 0 || slices.ContainsFunc(sel.Names, isUnlisted)

@@ -31,6 +31,8 @@ type Topic struct {
 	// beginsAtZero says that the connector has selected the topic since its creation, or that the record has its start.
 	// A partition without a recorded start is then new, and all its records need copies.
 	beginsAtZero bool
+	// isTargetHidden can also be true of a topic that the source has deleted.
+	isTargetHidden bool
 }
 
 // Topics returns the topics that a config selects.
@@ -68,6 +70,7 @@ func (s *Snapshot) Topic(name string, config connectrest.Config) *Topic {
 	t := &Topic{Topic: recorded, Name: name, SourceTopic: s.SourceCluster.Topics[name], TargetTopic: s.TargetCluster.Topics[recorded.Target]}
 	t.SourceEpochs, t.TargetEpochs = s.SourceCluster.LeaderEpochs[name], s.TargetCluster.LeaderEpochs[recorded.Target]
 	t.IsHidden = s.hidden[name]
+	t.isTargetHidden = s.hiddenTargets[t.Target]
 	t.IsForgotten = t.Adopted && s.Record.Origin == "" && !s.MustExist && !s.Unverified
 	t.beginsAtZero = s.beginsAtZero(t, found)
 	if progress, found := s.Progress.Topics[name]; found && progress.Epoch == t.Epoch {
@@ -129,7 +132,8 @@ func (t *Topic) SourceWasRecreated() bool {
 // TargetWasReplaced reports whether the recorded target topic was deleted or recreated.
 func (t *Topic) TargetWasReplaced() bool {
 	recreated := t.TargetTopic.ID != NoID && t.TargetTopic.ID != t.TargetID
-	return t.TargetID != NoID && (recreated || t.TargetTopic.Name == "")
+	deleted := t.TargetTopic.Name == "" && !t.isTargetHidden
+	return t.TargetID != NoID && (recreated || deleted)
 }
 
 // Replacement says how the topic or its target was replaced. It is empty if both are the ones that were copied.

@@ -118,6 +118,7 @@ var kindOfOmission = map[service.Cause]Kind{
 }
 
 func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag bool) {
+	addHidden(ctx, s, f)
 	topics := s.Topics(s.Effective())
 	judgeConfig(s, f)
 	judgeConnector(s, f, topics)
@@ -153,6 +154,15 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 	}
 	for _, t := range topics {
 		f.Copies = append(f.Copies, Copy{t.Name, t.Target, lags[t.Name], verified(s, t, logs)})
+	}
+}
+
+// addHidden adds the topics that this login has never seen, and that Connect's offsets name.
+func addHidden(ctx context.Context, s *service.Snapshot, f *Facts) {
+	ctx, cancel := context.WithTimeout(ctx, lag.Timeout)
+	defer cancel()
+	if _, err := s.AddHidden(ctx); err != nil && !errors.Is(err, connectrest.ErrUnsupported) {
+		f.Doubt = fmt.Sprintf("its offsets could not be read, so it may copy a topic that this login cannot see: %v", err)
 	}
 }
 

@@ -117,9 +117,7 @@ func (u *updater) compareBriefly(ctx context.Context, o verify.Options, within t
 	if len(topics) == 0 || u.Unverified {
 		return
 	}
-	if _, err := verify.Compare(ctx, u.Snapshot, topics, o, within); err == nil { // otherwise the next watch does it
-		u.SaveProgress(ctx, topics)
-	}
+	_, u.Snapshot, _ = verify.Compare(ctx, u.Snapshot, topics, o, within) // after an error, the next watch does it
 }
 
 // remember saves the record. It does without the store if that is denied and has never had the record.
@@ -279,7 +277,8 @@ func (u *updater) finish(ctx context.Context) error {
 	}
 	u.Applied = true
 	if u.does(Adopt) && u.State == statetopic.Running {
-		_, err := verify.Verify(ctx, u.Snapshot, verify.Options{Round: true, OffsetsOnly: u.Unverified}) // it fixes the offsets from which records are verified
+		var err error
+		_, u.Snapshot, err = verify.Verify(ctx, u.Snapshot, verify.Options{Round: true, OffsetsOnly: u.Unverified}) // it fixes the offsets from which records are verified
 		u.SaveQuietly(ctx, err)
 	}
 	return nil
@@ -537,7 +536,7 @@ const proofWait = 10 * time.Minute
 // proveRepair compares the topics after a repair.
 func (u *updater) proveRepair(ctx context.Context) (err error) {
 	u.LogWait(ctx, "the copy to catch up", proofWait)
-	if u.Verification, err = verify.Verify(ctx, u.Snapshot, verify.Options{Within: proofWait}); err != nil {
+	if u.Verification, u.Snapshot, err = verify.Verify(ctx, u.Snapshot, verify.Options{Within: proofWait}); err != nil {
 		return fmt.Errorf("the repair was applied, but the copy could not be compared: %w", err)
 	}
 	if u.FailsOnRecord() {
@@ -564,7 +563,7 @@ func (u *updater) verifyLast(ctx context.Context) (err error) {
 		o.Within = u.StartWait
 		u.LogWait(ctx, "the last records to be copied", o.Within)
 	}
-	if u.Verification, err = verify.Verify(ctx, u.Snapshot, o); err != nil {
+	if u.Verification, u.Snapshot, err = verify.Verify(ctx, u.Snapshot, o); err != nil {
 		return err
 	}
 	if err := u.judge(ctx, u.faults()); err != nil {
@@ -586,8 +585,8 @@ func (u *updater) verifyLast(ctx context.Context) (err error) {
 
 // verifyStopped refuses to end a stopped copy unless the target has the records that Connect's offsets have passed, or a waiver accepts their loss.
 func (u *updater) verifyStopped(ctx context.Context) error {
-	v, unverified := verify.UpToOffsets(ctx, u.Snapshot, u.Topics(u.Live), verify.Options{BeforeAdoption: true})
-	u.Verification = v
+	var unverified error
+	u.Verification, u.Snapshot, unverified = verify.UpToOffsets(ctx, u.Snapshot, u.Topics(u.Live), verify.Options{BeforeAdoption: true})
 	found := u.faults()
 	if unverified != nil {
 		found = append(found, waivable(checkid.ConnectorRecordsLost, u.Name, "it is unknown whether the target has all that the connector has read: %v", unverified))

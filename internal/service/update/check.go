@@ -536,7 +536,7 @@ func (u *updater) uncommittedCopies(ctx context.Context, topics []*service.Topic
 	if len(topics) == 0 || !u.Exists || u.Record.Pending != nil {
 		return nil, nil
 	}
-	if _, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{Round: true}, repairWait); err != nil {
+	if _, err := verify.Try(ctx, u.Snapshot, topics, verify.Options{Round: true}, repairWait); err != nil {
 		return nil, err
 	}
 	counts := map[string]int64{}

@@ -154,7 +154,7 @@ func (u *updater) rewindReplaced(ctx context.Context, topics []*service.Topic, s
 		}
 		trials = append(trials, trial)
 	}
-	v, err := verify.Compare(ctx, u.Snapshot, trials, verify.Options{}, repairWait)
+	v, err := verify.Try(ctx, u.Snapshot, trials, verify.Options{}, repairWait)
 	if err != nil {
 		return err
 	}
@@ -195,11 +195,11 @@ func (u *updater) rewindFaults(ctx context.Context, topics []*service.Topic, sou
 	if _, err := u.expiredUnread(ctx, topics); err != nil { // it notes them in the ledgers
 		return err
 	}
-	v, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{}, repairWait)
+	v, after, err := verify.Compare(ctx, u.Snapshot, topics, verify.Options{}, repairWait)
 	if err != nil {
 		return err
 	}
-	u.SaveProgress(ctx, topics)
+	u.Snapshot = after
 	var stored service.Offsets
 	mayBeStuck := u.IsIdle() || u.Progress.Restarts.Count > 0 // a restarted task is RUNNING until it fails again
 	if u.Exists && mayBeStuck {

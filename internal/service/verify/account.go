@@ -43,7 +43,7 @@ func AccountFor(ctx context.Context, c *service.Connector) (Account, error) {
 		s.SaveQuietly(ctx, s.SaveKnown(ctx))
 	}
 	topics := s.AllTopics()
-	_, unverified := UpToOffsets(ctx, s, topics, Options{})
+	_, s, unverified := UpToOffsets(ctx, s, topics, Options{})
 	a := accountOf(s, topics)
 	a.Unverified = unverified
 	return a, nil
@@ -52,14 +52,17 @@ func AccountFor(ctx context.Context, c *service.Connector) (Account, error) {
 // committedPasses is enough for a partition to get a new leader.
 const committedPasses = 8
 
-// UpToOffsets compares the topics up to Connect's offsets. The error names what could not be compared, and no fault.
-func UpToOffsets(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options) (*Result, error) {
+// UpToOffsets compares the topics up to Connect's offsets, and returns a snapshot as [Verify] does.
+// The error names what could not be compared, and no fault.
+func UpToOffsets(ctx context.Context, before *service.Snapshot, topics []*service.Topic, o Options) (*Result, *service.Snapshot, error) {
+	s := before.Clone()
 	o.Committed, o.leavesBacklog = true, true
-	topics = slices.Concat(topics, hiddenTopics(ctx, s))
+	hidden, _ := s.AddHidden(ctx) // the pass reports offsets that cannot be read
+	topics = slices.Concat(topics, hidden)
 	for g, passes := newGoal(s.Now()), 1; ; passes++ {
 		v, err := g.repeat(ctx, s, topics, o, longestPass)
 		if err != nil {
-			return nil, err
+			return nil, s, err
 		}
 		s.SaveProgress(ctx, topics)
 		var open english.ListBuilder
@@ -69,10 +72,10 @@ func UpToOffsets(ctx context.Context, s *service.Snapshot, topics []*service.Top
 			}
 		}
 		if open.N == 0 {
-			return v, nil
+			return v, s, nil
 		}
 		if passes == committedPasses || s.Sleep(ctx, passInterval) != nil {
-			return v, fmt.Errorf("the comparison has not finished in %s", &open)
+			return v, s, fmt.Errorf("the comparison has not finished in %s", &open)
 		}
 	}
 }

@@ -43,25 +43,27 @@ type ranges = map[offsetmap.TopicPartition]offsetmap.Range
 // mostRepeats limits how often elections make a pass start again. A partition then stays pending.
 const mostRepeats = 3
 
-// Compare makes one pass, and updates the progress of the topics without saving it.
-func Compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, error) {
-	return newGoal(s.Now()).repeat(ctx, s, topics, o, within)
+// Try makes one pass, and notes what it finds only in the given topics.
+func Try(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, error) {
+	return newGoal(s.Now()).repeat(ctx, s.Clone(), topics, o, within)
+}
+
+// Compare is like [Try], but also saves the progress, and returns a snapshot as [Verify] does.
+func Compare(ctx context.Context, before *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, *service.Snapshot, error) {
+	s := before.Clone()
+	v, err := newGoal(s.Now()).repeat(ctx, s, topics, o, within)
+	if err == nil {
+		s.SaveProgress(ctx, topics)
+	}
+	return v, s, err
 }
 
 // compare is one pass over the topics, and over the hidden ones that Connect's offsets name. It also returns all of those.
 func (g *goal) compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, []*service.Topic, error) {
-	topics = append(topics, hiddenTopics(ctx, s)...)
+	hidden, _ := s.AddHidden(ctx) // the status reports offsets that cannot be read
+	topics = slices.Concat(topics, hidden)
 	v, err := g.repeat(ctx, s, topics, o, within)
 	return v, topics, err
-}
-
-// hiddenTopics returns the topics that this login cannot see, and that only Connect's offsets name.
-func hiddenTopics(ctx context.Context, s *service.Snapshot) []*service.Topic {
-	if !s.Exists || !s.MaySelectUnlisted() {
-		return nil
-	}
-	stored, _ := s.ReadOffsets(ctx) // the status reports workers that do not answer
-	return s.AddHidden(ctx, stored)
 }
 
 // repeat makes a pass, and makes it again while elections leave a position unchecked.

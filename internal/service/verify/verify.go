@@ -175,7 +175,7 @@ func Run(ctx context.Context, c *service.Connector, o Options) (*Result, error) 
 		o.Within = min(o.Within<<s.Progress.Behind.Doublings, max(o.Within, o.Longest))
 	}
 	if o.Strict {
-		return Verify(ctx, s, o)
+		return compareAll(ctx, s, o)
 	}
 	isIdle := !s.IsActive() && s.Phase() != statetopic.Running
 	if isIdle && !s.Exists {
@@ -183,7 +183,7 @@ func Run(ctx context.Context, c *service.Connector, o Options) (*Result, error) 
 	}
 	o.Committed = o.Committed || isIdle
 	o.OffsetsOnly = c.Unverified && !o.FromStart
-	v, err := Verify(ctx, s, o)
+	v, err := compareAll(ctx, s, o)
 	if err != nil {
 		return nil, err
 	}
@@ -191,8 +191,15 @@ func Run(ctx context.Context, c *service.Connector, o Options) (*Result, error) 
 	return v, nil
 }
 
-// Verify is [Run] for a connector that has been read.
-func Verify(ctx context.Context, s *service.Snapshot, o Options) (*Result, error) {
+// Verify is [Run] for a connector that has been read. Even with an error, it returns a new snapshot with all that it has read and saved.
+func Verify(ctx context.Context, before *service.Snapshot, o Options) (*Result, *service.Snapshot, error) {
+	s := before.Clone()
+	v, err := compareAll(ctx, s, o)
+	return v, s, err
+}
+
+// compareAll compares the topics, and adds what concerns the whole connector to the result.
+func compareAll(ctx context.Context, s *service.Snapshot, o Options) (*Result, error) {
 	v, err := makePasses(ctx, s, o)
 	if err != nil {
 		return nil, err

@@ -148,6 +148,19 @@ func TestRun_DoesNotProveAHiddenTopicThatOnlyConnectNames(t *testing.T) {
 	}
 }
 
+func TestVerify_LeavesTheCallersSnapshotAsItIs(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.Write(w.Source, 0, 5)
+		before, err := w.process().Read(w.T.Context())
+		w.Must(err)
+		_, after, err := Verify(w.T.Context(), before, Options{Within: time.Minute})
+		w.Must(err)
+		if was, is := before.AllTopics()[0].Needed(0), after.AllTopics()[0].Needed(0); was != 0 || is != 5 {
+			w.T.Errorf("the snapshots are verified up to %d and %d, want 0 and 5", was, is)
+		}
+	})
+}
+
 func TestRun_FindsATruncatedTarget(t *testing.T) {
 	for name, later := range map[string]int{"the target is shorter": 0, "the target has grown again": 8} {
 		t.Run(name, func(t *testing.T) {

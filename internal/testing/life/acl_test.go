@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -43,10 +44,7 @@ func (l *life) hideSourceTopic() bool {
 
 // hide hides a topic, and holds that no comparison succeeds without it, and no repair that has nothing else to do.
 func (l *life) hide(topic string) {
-	l.note("the program loses its ACLs on source topic %s", topic)
-	l.network.marksProgram.Store(true)
-	denial := l.source.Fault(kfake.Fault{Keys: topicReads, Topic: topic, When: isMarked, Err: kerr.TopicAuthorizationFailed, Count: -1})
-	l.hidden = &hiddenTopic{topic, denial}
+	l.deny(topic)
 	l.askStatus()
 	if l.watch(migration.Until{}) == nil {
 		l.t.Fatalf("watch exits with 0, although it cannot read topic %s", topic)
@@ -54,6 +52,13 @@ func (l *life) hide(topic string) {
 	if u, err := l.tryRepair(); err == nil && len(u.Rewinds) == 0 {
 		l.t.Fatalf("the repair is not refused, although it cannot read topic %s", topic)
 	}
+}
+
+func (l *life) deny(topic string) {
+	l.note("the program loses its ACLs on source topic %s", topic)
+	l.network.marksProgram.Store(true)
+	denial := l.source.Fault(kfake.Fault{Keys: topicReads, Topic: topic, When: isMarked, Err: kerr.TopicAuthorizationFailed, Count: -1})
+	l.hidden = &hiddenTopic{topic, denial}
 }
 
 // hideGap lets a comparison find a gap in a partition, hides its topic, and holds that the gap stays reported.
@@ -117,6 +122,20 @@ func TestStatus_KeepsATopicThatItMayNotDescribe(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { live(t, c.seed, happen, func(l *life) { l.usesPattern = c.usesPattern }) })
 		})
 	}
+}
+
+func TestStatus_FindsAHiddenTopicThatOnlyConnectNames(t *testing.T) {
+	const topic = "orders-new"
+	happen := func(l *life) {
+		l.compareRecords()
+		l.wantProven("every record was compared")
+		l.must(l.source.CreateTopic(topic, partitions, nil))
+		l.write(topic, 3)
+		l.deny(topic)
+		time.Sleep(2 * time.Minute) // the worker commits its offsets
+		l.wantProblem("the connector copies a topic that the program has never seen")
+	}
+	synctest.Test(t, func(t *testing.T) { live(t, earliestSeed, happen, func(l *life) { l.usesPattern = true }) })
 }
 
 func TestRepair_IsNotHeldUpByAHiddenTopic(t *testing.T) {
