@@ -306,7 +306,7 @@ func makePasses(ctx context.Context, s *service.Snapshot, o Options) (*Result, e
 			return v, nil
 		}
 		if !waits && !isLast {
-			g = g.next(s.Now())
+			g.extend()
 		}
 	}
 }
@@ -346,11 +346,10 @@ func newGoal(now time.Time) *goal {
 	}
 }
 
-// next returns the goal of further passes, up to later end offsets.
-func (g *goal) next(now time.Time) *goal {
-	later := newGoal(now)
-	later.trusted, later.duplicates = g.trusted, g.duplicates
-	return later
+// extend lets the next pass compare up to later end offsets, and check the open transactions again.
+func (g *goal) extend() {
+	clear(g.ends)
+	clear(g.overdue)
 }
 
 // demand makes the ledgers require all that the comparison was to cover, whether it has found it or not.

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/outcome"
@@ -157,6 +158,27 @@ func TestVerify_LeavesTheCallersSnapshotAsItIs(t *testing.T) {
 		w.Must(err)
 		if was, is := before.AllTopics()[0].Needed(0), after.AllTopics()[0].Needed(0); was != 0 || is != 5 {
 			w.T.Errorf("the snapshots are verified up to %d and %d, want 0 and 5", was, is)
+		}
+	})
+}
+
+// Duplicates cause further passes, which look for a second writer.
+func TestRun_ReportsAnOpenTransactionAfterDuplicates(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.Config["source.consumer.isolation.level"] = "read_committed"
+		_, err := w.Connect.ReplaceConfig(w.T.Context(), virtual.Connector, w.Config)
+		w.Must(err)
+		w.Worker.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: orders.Topic, Offset: 1}})
+		w.Write(w.Source, 0, 3)
+
+		producer, err := kgo.NewClient(append(w.Source.Options, kgo.TransactionalID("app"))...)
+		w.Must(err)
+		defer producer.Close()
+		w.Must(producer.BeginTransaction())
+		w.Must(producer.ProduceSync(w.T.Context(), &kgo.Record{Topic: orders.Topic}).FirstErr())
+		w.Write(w.Source, 0, 2)
+		if r := w.run(Options{}).Partitions[0]; r.Outcome != proof.PartitionWaiting || r.Counts.Repeated != 1 {
+			w.T.Errorf("got %s and %+v, want one duplicate, and records that wait for the transaction", r.Outcome, r.Counts)
 		}
 	})
 }
