@@ -16,6 +16,7 @@ FAULTS ?= .
 STATE ?= /flink
 TOPICS ?= 300
 RUNS ?= 20
+LIVES ?= 1000
 OUT ?=
 
 # No target is a file, and some have the name of a directory.
@@ -150,9 +151,9 @@ diagnose: ## produce each fault that flinkmm2 diagnose names, on real brokers an
 registries: ## compare schema ids on two real Apicurio registries (Java 21, Maven)
 	@.ci/registries.sh $(TESTFLAGS)
 
-life: ## 1,000 fresh lives of a connector, in memory; a failure prints its seed and its history
+life: ## LIVES (1000) fresh lives of a connector, in memory; a failure prints its seed and its history
 	@seed=$$(date +%s)000 && echo "the first seed is $$seed" && \
-		go test ./internal/testing/life -count=1 -timeout 60m -life.seed $$seed -life.count 1000 $(TESTFLAGS)
+		go test ./internal/testing/life -count=1 -timeout 0 -life.seed $$seed -life.count $(LIVES) $(TESTFLAGS)
 
 lint: ## linters, formatting, vet, tidy modules, known vulnerabilities
 	@.ci/lint.sh

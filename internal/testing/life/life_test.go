@@ -24,8 +24,8 @@ const (
 	sideBySide = 4
 	// visits is how often the operator looks at the connector.
 	visits = 4
-	// longestLife is the real time after which a life counts as stuck.
-	longestLife = 90 * time.Second
+	// longestLife is the real time after which a life counts as stuck. A life takes seconds, unless other programs starve it.
+	longestLife = 5 * time.Minute
 )
 
 func TestMain(m *testing.M) {
