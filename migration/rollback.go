@@ -96,6 +96,9 @@ type RolledBack struct {
 //     Waive it for [journal.FormOldSavepoint], which copies those records again.
 //   - rollback/unverified: the comparison could not be finished. Its waiver skips the comparison, for an emergency.
 //
+// No waiver helps if the source has deleted or recreated a topic of the plan. With a plan
+// from a savepoint, that also blocks before the connector is stopped.
+//
 // If an earlier wave was resumed before the offsets were returned to Flink, call Rollback
 // again to stop that wave. Offsets cannot be returned while the connector is running.
 //
@@ -162,43 +165,37 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 	if h.RolledBack || h.StartConflict {
 		return nil
 	}
-	if h.ResumeConfirmed && plan.Body.Savepoint != nil {
-		if err := preflight.Blocked(m.deletedTopics(ctx, plan)); err != nil {
-			return hint.Next(refusedBeforeStop(err), "{run:status}, and keep the connector, because the job's savepoint needs a topic that no longer exists")
-		}
-	}
 	account.ask(ctx)
-	// After a failed proof, a job without a savepoint continues from its own offsets, for which the connector must stop.
-	mustStop := plan.Body.Savepoint == nil && account.failure(ctx) != ""
 	findings := account.findings(ctx)
-	if preflight.Blocked(findings) != nil && !mustStop && ctx.Err() == nil {
-		return refusedBeforeStop(m.blockedRollback(ctx, plan, append(findings, m.recreatedTopics(ctx, plan)...)))
+	if !h.ResumeConfirmed && preflight.Blocked(findings) == nil {
+		return nil
 	}
-	return nil
-}
-
-func refusedBeforeStop(err error) error {
+	lost := m.lostTopics(ctx, plan)
+	hasSavepoint := plan.Body.Savepoint != nil
+	// After a failed proof, a job without a savepoint continues from its own offsets, for which the connector must stop.
+	mustStop := !hasSavepoint && account.failure(ctx) != ""
+	err := m.blockedRollback(ctx, plan, slices.Concat(findings, lost))
+	switch {
+	case ctx.Err() != nil, mustStop:
+		return nil
+	case hasSavepoint && len(lost) > 0:
+		err = hint.Next(err, "{run:status}, and keep the connector, because the job's savepoint is for a topic that no longer exists")
+	case preflight.Blocked(findings) == nil:
+		return nil
+	}
 	return inOperation(engine.Rollback, fmt.Errorf("nothing was changed, and the connector was not stopped: %w", err))
 }
 
-// deletedTopics returns a finding for each partition of the plan whose topic the source has certainly deleted.
-func (m *Migration) deletedTopics(ctx context.Context, plan *offsetmap.Plan) (findings []offsetmap.Finding) {
+// lostTopics returns a finding for each partition that has no rollback offset even with a waiver, because its topic was deleted or recreated.
+func (m *Migration) lostTopics(ctx context.Context, plan *offsetmap.Plan) (findings []offsetmap.Finding) {
 	names := distinct(plan.Body.Rows, func(row offsetmap.Row) string { return row.Topic })
 	source, _ := kafkaread.Topics(ctx, m.source.Admin, names...) // the rollback reports a source that does not answer
-	for _, row := range plan.Body.Rows {
-		if source.Topics[row.Topic].Missing() {
-			findings = append(findings, blocking(checkid.SourcePartitionMissing, row.TopicPartition.String(), "the topic was deleted, so the partition has no rollback offset"))
-		}
-	}
-	return findings
-}
-
-// recreatedTopics returns a finding for each partition that has no rollback offset even with a waiver, because its topic was recreated.
-func (m *Migration) recreatedTopics(ctx context.Context, plan *offsetmap.Plan) (findings []offsetmap.Finding) {
-	source, _ := kafkaread.Topics(ctx, m.source.Admin) // the rollback is refused anyway
 	var noID offsetmap.TopicID
 	for _, row := range plan.Body.Rows {
-		if id := source.Topics[row.Topic].ID; id != noID && row.TopicID != noID && id != row.TopicID {
+		switch t := source.Topics[row.Topic]; {
+		case t.Missing():
+			findings = append(findings, blocking(checkid.SourcePartitionMissing, row.TopicPartition.String(), "the topic was deleted, so the partition has no rollback offset"))
+		case t.ID != noID && row.TopicID != noID && t.ID != row.TopicID:
 			findings = append(findings, blocking(checkid.SourceTopicRecreated, row.TopicPartition.String(), "the topic was recreated, so the job's offsets are not valid in it"))
 		}
 	}
@@ -486,6 +483,10 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 		old.Lost += expired + truncated
 	}
 	topics := distinct(partitions, func(p PartitionChoice) string { return p.Topic })
+	isLost := func(row offsetmap.Row) bool {
+		now, found := measured[row.TopicPartition]
+		return !found || now.TopicID != row.TopicID
+	}
 	var out []FormChoice
 	for _, form := range []journal.FailbackMode{
 		journal.FormSavepoint, journal.FormGroup, journal.FormInitializer, journal.FormLegacy, journal.FormSQL, journal.FormOldSavepoint,
@@ -503,6 +504,8 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 			c.Possible, c.Certain, c.Why = false, false, "a rollback would be refused, so there are no rollback offsets"
 		case plan.Body.Savepoint == nil && needsSavepoint:
 			c.Possible, c.Why = false, "the plan was made from a consumer group, so no savepoint of the job is known"
+		case len(partitions) == 0 && slices.ContainsFunc(plan.Body.Rows, isLost):
+			c.Possible, c.Certain, c.Why = false, false, "a topic of the savepoint was deleted or recreated"
 		case len(partitions) == 0:
 			c.Certain, c.Why = false, "the number of duplicates is unknown, because a rollback would be refused"
 		case form == journal.FormSQL && len(topics) > 1:

@@ -324,7 +324,11 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 	}
 	return a.printValue(found, func(w io.Writer) {
 		choicesTable(w, plan, found)
-		if slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.RollbackProofFailed }) {
+		has := func(check string) bool {
+			return slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == check })
+		}
+		lacksTopic := has(checkid.SourcePartitionMissing) || has(checkid.SourceTopicRecreated) // neither a repair nor the old savepoint helps then
+		if has(checkid.RollbackProofFailed) && !lacksTopic {
 			fmt.Fprintf(w, "\nthe rollback offsets would skip a gap, so use the old savepoint, or first repair the gap:\n    %s\n", a.command("update", "--dry-run", "--repair"))
 		} else if found.Forms[0].Possible { // the rewritten savepoint
 			fmt.Fprintf(w, "\nto stop the connector and write a savepoint with the rollback offsets:\n    %s\n", a.rewriteCommand(s, plan))
@@ -346,6 +350,9 @@ func choicesTable(w io.Writer, plan *offsetmap.Plan, c *migration.RollbackChoice
 		}
 	}
 	printEach(w, c.Findings)
+	if len(c.Partitions) == 0 {
+		return
+	}
 	fmt.Fprint(w, `records are counted on the source; C is the cutover offset, C' the rollback offset;
 SINCE C: records that the old savepoint duplicates;
 SINCE M + 1: records that were copied but not committed by Connect, which C' skips

@@ -7,13 +7,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
-// isStop reports whether an entry stops the connector. Another client may have resumed it before.
+// isStop reports whether an entry stops the connector.
 func isStop(e *journal.Entry) bool {
 	return e.Act == journal.OpStop || e.Act == journal.OpReconfigureStop
 }
 
-// sinceLastRun returns the connector's entries after its last resume or stop, newest first.
-// The result ran is false if the journal has no resume or stop.
+// sinceLastRun returns the connector's entries after its last resume or stop, newest first. A stop counts as a run,
+// because another client may have resumed the connector. The result ran is false if the journal has no resume or stop.
 func (v *View) sinceLastRun() (since []*journal.Entry, ran bool) {
 	since, ran = v.sinceLastResume()
 	if i := slices.IndexFunc(since, isStop); i >= 0 {
