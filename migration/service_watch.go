@@ -90,13 +90,14 @@ func (w *watcher) warnOfDrift(ctx context.Context, now *judge.Status) {
 // extendTo makes a comparison the proof of a plan, and reports whether it could. It can if, together with the earlier
 // comparisons, it covers each partition of the plan from its cutover offset on, and excuses no record.
 func (p *Proof) extendTo(plan *offsetmap.Plan, past *history.Plan, v *verify.Result) bool {
-	if !continuesPlan(v.Record, plan) || v.Uncompared > 0 || v.Outcome == proof.NothingToCopy {
+	isOfPlan := v.Record.Origin == plan.Digest && continuesPlan(v.Record, plan)
+	if !isOfPlan || v.Record.Lost+v.Uncompared > 0 || v.Outcome == proof.NothingToCopy {
 		return false
 	}
 	planned, isOwn := cutoverOffsets(plan), ownsTopic(plan, past)
 	var parts []PartitionProof
 	for _, removed := range v.Removed {
-		if _, isPlanned := planned[removed.Source]; isPlanned && removed.Outcome != proof.PartitionFailed {
+		if _, isPlanned := planned[removed.Source]; isPlanned {
 			parts = append(parts, partitionProofOf(removed, verify.Unexplained))
 		}
 	}

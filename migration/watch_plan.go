@@ -107,8 +107,8 @@ func (w *watcher) checkProvable(ctx context.Context) error {
 	return nil
 }
 
-// connectorOfPlan returns the judge if its state is that of the plan's copy. Otherwise, for example after a later
-// wave, it returns a connector that knows only the journal, and keeps its progress in memory.
+// connectorOfPlan returns the judge if its state is that of the plan's copy. Otherwise, for example after another
+// cutover, it returns a connector that knows only the journal, and keeps its progress in memory.
 func (w *watcher) connectorOfPlan(ctx context.Context) *service.Connector {
 	reader := *w.judge
 	reader.NeedsNoWorkers = true
@@ -122,10 +122,10 @@ func (w *watcher) connectorOfPlan(ctx context.Context) *service.Connector {
 	return &alone
 }
 
-// continuesPlan reports whether a record is about the copy that a plan has started, without a loss that was accepted since.
+// continuesPlan reports whether a record has the copies that a plan has started. That of a later wave does.
 func continuesPlan(r statetopic.Record, plan *offsetmap.Plan) bool {
 	wasReplaced := func(row offsetmap.Row) bool { return r.Topics[row.Topic].Epoch != plan.Digest }
-	return r.Origin == plan.Digest && r.Lost == 0 && !slices.ContainsFunc(plan.Body.Rows, wasReplaced)
+	return r.Origin != "" && !slices.ContainsFunc(plan.Body.Rows, wasReplaced)
 }
 
 // compareStrictly compares nothing if the plan is abandoned.

@@ -9,7 +9,8 @@
 //   - judge turns the facts into the stage, the problems and the next step;
 //   - update makes the servers match the files.
 //
-// Each snapshot has one owner. Package verify works on a clone of the one that it is given, and returns that clone.
+// Each snapshot has one owner. Package verify never changes one that it is given, and notes
+// what it finds in the [Topic] values that the caller has made for that call.
 //
 // A cutover gives the connector to this package with [Connector.Enter], and a rollback takes it back with [Connector.Hold].
 package service
@@ -141,6 +142,8 @@ type Listing struct {
 	Logs func() *Logs
 	// LostWorkers returns the ids of the workers that have died with their tasks. It may be nil.
 	LostWorkers func() []string
+	// IsWatched says that this process also compares the records. Its comparisons read Connect's offsets, so a status need not.
+	IsWatched bool
 }
 
 // A Snapshot is one reading of the connector, the clusters and the store.
@@ -166,6 +169,8 @@ type Snapshot struct {
 	observed observed
 	// hidden has the source topics for which [Topic.IsHidden] is true. hiddenTargets has the target topics that cannot be seen.
 	hidden, hiddenTargets map[string]bool
+	// offsetsErr says why [Snapshot.AddHidden] could not read Connect's offsets.
+	offsetsErr error
 
 	selections map[string]*Selection // a cache, by config
 }
@@ -215,10 +220,9 @@ func (c *Connector) ReadListed(ctx context.Context) (*Snapshot, error) {
 	return s, nil
 }
 
-// Clone returns a snapshot that can be changed without changing this one.
+// Clone returns a snapshot that can be refreshed, and can save progress, without changing this one.
 func (s *Snapshot) Clone() *Snapshot {
 	clone := *s
-	clone.Record.Topics = maps.Clone(s.Record.Topics)
 	clone.Progress = s.Progress.Clone()
 	clone.hidden = maps.Clone(s.hidden)
 	return &clone

@@ -2,9 +2,11 @@ package service
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
@@ -61,12 +63,16 @@ func askFor(ctx context.Context, admin kafkaread.Admin, listed *kafkaread.Cluste
 }
 
 // AddHidden adds the hidden topics that only Connect's offsets name to the progress, and returns them.
-func (s *Snapshot) AddHidden(ctx context.Context) ([]*Topic, error) {
+// If the offsets cannot be read, [Snapshot.Uncovered] says so.
+func (s *Snapshot) AddHidden(ctx context.Context) []*Topic {
 	if !s.Exists || !s.maySelectUnlisted() {
-		return nil, nil
+		return nil
 	}
 	stored, err := s.ReadOffsets(ctx)
-	return s.addHidden(ctx, stored), err
+	if !errors.Is(err, connectrest.ErrUnsupported) { // the workers of an adopted connector may be too old to show offsets
+		s.offsetsErr = err
+	}
+	return s.addHidden(ctx, stored)
 }
 
 func (s *Snapshot) addHidden(ctx context.Context, stored Offsets) (added []*Topic) {

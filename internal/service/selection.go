@@ -206,11 +206,11 @@ type Omission struct {
 // A Cause says why no comparison covers a topic.
 type Cause int
 
-// These are the causes. The first two concern a selection that only the workers can evaluate.
+// These are the causes.
 const (
 	WorkersUnreachable Cause = iota + 1
-	NoTopicShown
-	SkippedTopic // MirrorMaker 2 never copies it
+	NoTopicShown             // only the workers can evaluate the selection
+	SkippedTopic             // MirrorMaker 2 never copies it
 )
 
 // Uncovered returns the topics that should be copied, and that no comparison covers. A skipped topic is only a note while it is empty.
@@ -225,6 +225,8 @@ func (s *Snapshot) Uncovered(ctx context.Context) (found []Omission, notes []str
 		add(WorkersUnreachable, "the topics that connector %s selects could not be found: %v", s.Name, s.observed.err)
 	case s.observed.err != nil:
 		add(WorkersUnreachable, "only the workers can evaluate which topics connector %s selects, and they could not be asked: %v", s.Name, s.observed.err)
+	case s.offsetsErr != nil:
+		add(WorkersUnreachable, "the offsets of connector %s could not be read, so it is unknown whether it copies a topic that this login cannot see: %v", s.Name, s.offsetsErr)
 	case sel.selector == nil && s.IsActive() && len(s.Selected(config)) == 0:
 		add(NoTopicShown, "only the workers can evaluate which topics connector %s selects, and they show none that this login may describe", s.Name)
 	}

@@ -27,6 +27,8 @@ type Facts struct {
 	Copies []Copy
 	// LostInEndedTopics counts the missing records of deleted and removed topics, as far as waivers accept their loss.
 	LostInEndedTopics int64
+	// DeletedTopics has the selected topics that the source has deleted. Their last records may not have been compared.
+	DeletedTopics []string
 	// HasLag is false if the lag was not measured.
 	HasLag bool
 	// Unverified says that the files turn the comparison off.

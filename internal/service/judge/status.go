@@ -118,7 +118,9 @@ var kindOfOmission = map[service.Cause]Kind{
 }
 
 func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag bool) {
-	addHidden(ctx, s, f)
+	if s.Listing == nil || !s.Listing.IsWatched {
+		s.AddHidden(ctx)
+	}
 	topics := s.Topics(s.Effective())
 	judgeConfig(s, f)
 	judgeConnector(s, f, topics)
@@ -157,18 +159,12 @@ func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag b
 	}
 }
 
-// addHidden adds the topics that this login has never seen, and that Connect's offsets name.
-func addHidden(ctx context.Context, s *service.Snapshot, f *Facts) {
-	ctx, cancel := context.WithTimeout(ctx, lag.Timeout)
-	defer cancel()
-	if _, err := s.AddHidden(ctx); err != nil && !errors.Is(err, connectrest.ErrUnsupported) {
-		f.Doubt = fmt.Sprintf("its offsets could not be read, so it may copy a topic that this login cannot see: %v", err)
-	}
-}
-
 // judgeEnded adds a problem for each gap of a topic whose copy has ended, until a waiver accepts it.
 func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 	ended := collect.Without(selected, func(t *service.Topic) bool { return !t.IsDeleted() })
+	for _, t := range ended {
+		f.DeletedTopics = append(f.DeletedTopics, t.Name)
+	}
 	for name, recorded := range collect.InOrder(s.Record.Topics) {
 		if recorded.Removed && !recorded.LeftBehind && !slices.ContainsFunc(selected, func(t *service.Topic) bool { return t.Name == name }) {
 			ended = append(ended, s.Topic(name, s.Effective()))

@@ -276,6 +276,9 @@ func (j *judgement) addVerified() {
 	if j.LostInEndedTopics > 0 {
 		j.say("waivers have accepted the loss of up to %s in topics that were deleted or removed", english.Count(j.LostInEndedTopics, "record"))
 	}
+	if len(j.DeletedTopics) > 0 && !j.Unverified {
+		j.say("the source has deleted %s, so any records that arrived there after the last comparison are not verified", english.Few(j.DeletedTopics))
+	}
 	if uncompared > 0 {
 		j.say("%s", verify.DescribeUncompared(uncompared, false))
 	}
@@ -435,7 +438,7 @@ func (j *judgement) judgeInService() {
 		j.Next = watch
 	case j.LastProof != proven:
 		j.set(stage.Running, "%s, and the last comparison found nothing to copy", is)
-	case j.Record.Lost+j.LostInEndedTopics > 0 || slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 }):
+	case j.leavesRecordsOut():
 		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target, except as noted", is, offsetmap.At(j.LastProofAt))
 	default:
 		j.set(stage.Proven, "%s, and the comparison at %s found every record on the target", is, offsetmap.At(j.LastProofAt))
@@ -444,6 +447,12 @@ func (j *judgement) judgeInService() {
 	if len(j.Problems)+len(j.ToUpdate) > 0 {
 		j.Next = j.stepForProblems()
 	}
+}
+
+// leavesRecordsOut reports whether a proof has exceptions, which addVerified has named.
+func (j *judgement) leavesRecordsOut() bool {
+	hasUncompared := slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 })
+	return hasUncompared || j.Record.Lost+j.LostInEndedTopics > 0 || len(j.DeletedTopics) > 0
 }
 
 func (j *judgement) stageOfProblems() stage.Stage {

@@ -3,13 +3,11 @@ package judge
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/service"
-	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -33,7 +31,7 @@ func verified(s *service.Snapshot, t *service.Topic, logs *service.Logs) Verifie
 	var times []time.Time
 	for _, partition := range t.Partitions() {
 		at := t.Partition(partition)
-		now := ledger.Logs{AreSeen: true, SourceEnd: math.MaxInt64, TargetEnd: math.MaxInt64, Epochs: at.Ledger.Position().Epochs}
+		now := at.Ledger.LastLogs()
 		if logs != nil {
 			sourceEnd, targetEnd := logs.Ends(t, partition)
 			now = t.Logs(partition, sourceEnd, targetEnd)

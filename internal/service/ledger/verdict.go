@@ -11,6 +11,11 @@ type Logs struct {
 	Epochs               Epochs
 }
 
+// LastLogs returns logs that have only grown since the last comparison. They serve to judge a copy that has ended.
+func (l Ledger) LastLogs() Logs {
+	return Logs{AreSeen: true, SourceEnd: math.MaxInt64, TargetEnd: math.MaxInt64, Epochs: l.position.Epochs}
+}
+
 // A Verdict says whether the copy of a partition is proven, and otherwise why not.
 type Verdict uint8
 

@@ -57,8 +57,7 @@ const committedPasses = 8
 func UpToOffsets(ctx context.Context, before *service.Snapshot, topics []*service.Topic, o Options) (*Result, *service.Snapshot, error) {
 	s := before.Clone()
 	o.Committed, o.leavesBacklog = true, true
-	hidden, _ := s.AddHidden(ctx) // the pass reports offsets that cannot be read
-	topics = slices.Concat(topics, hidden)
+	topics = slices.Concat(topics, s.AddHidden(ctx))
 	for g, passes := newGoal(s.Now()), 1; ; passes++ {
 		v, err := g.repeat(ctx, s, topics, o, longestPass)
 		if err != nil {

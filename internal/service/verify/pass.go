@@ -60,8 +60,7 @@ func Compare(ctx context.Context, before *service.Snapshot, topics []*service.To
 
 // compare is one pass over the topics, and over the hidden ones that Connect's offsets name. It also returns all of those.
 func (g *goal) compare(ctx context.Context, s *service.Snapshot, topics []*service.Topic, o Options, within time.Duration) (*Result, []*service.Topic, error) {
-	hidden, _ := s.AddHidden(ctx) // the status reports offsets that cannot be read
-	topics = slices.Concat(topics, hidden)
+	topics = slices.Concat(topics, s.AddHidden(ctx))
 	v, err := g.repeat(ctx, s, topics, o, within)
 	return v, topics, err
 }
@@ -323,7 +322,7 @@ func (p *pass) hiddenSince(t *service.Topic, tp offsetmap.TopicPartition, seen s
 		return statetopic.Hidden{}
 	}
 	if hasEnded := now.From >= seen.End; hasEnded {
-		seen = statetopic.Hidden{End: now.To, Since: p.goal.at, VisibleAt: cmp.Or(seen.Since, t.Progress.ComparedAt)}
+		seen = statetopic.Hidden{End: now.To, Since: p.goal.extendedAt, VisibleAt: cmp.Or(seen.Since, t.Progress.ComparedAt)}
 	}
 	switch awaited := p.goal.hidden[tp]; {
 	case now.From < awaited.To, p.Now().Sub(seen.Since) >= lag.LongestTransaction:

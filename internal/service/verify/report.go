@@ -62,6 +62,22 @@ func (p *pass) gapsOfDeleted() (reports []proof.PartitionReport) {
 	return reports
 }
 
+// provenOfRemoved returns the reports for [Result.Removed].
+func provenOfRemoved(s *service.Snapshot) (reports []proof.PartitionReport) {
+	for _, t := range s.AllTopics() {
+		if !t.Removed || t.Replacement() != "" {
+			continue
+		}
+		for partition := range collect.InOrder(t.Progress.Partitions) {
+			l := t.Partition(partition).Ledger
+			if l.VerdictUpTo(l.Seen(), l.LastLogs()) == ledger.Proven && t.Uncompared(partition) == 0 {
+				reports = append(reports, verifiedReport(t, partition))
+			}
+		}
+	}
+	return reports
+}
+
 // keepExamples gives a complete report the examples of an earlier pass, if it has none of its own.
 func (g *goal) keepExamples(r *proof.PartitionReport) {
 	switch {
@@ -140,12 +156,18 @@ var pendingReasons = map[ledger.Verdict]string{
 func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.PartitionReport {
 	partition := r.Source.Partition
 	at, uncompared := t.Partition(partition), t.Uncompared(partition)
+	repaired, isRepaired := t.Repaired[partition]
+	waived := repaired.GivenUp() + repaired.StaleKeys
 	switch {
 	case p.o.Strict && uncompared > 0 && r.Outcome == proof.PartitionUnprovable:
 		return r
 	case p.o.Strict && uncompared > 0:
 		r.Outcome = proof.PartitionUnprovable
 		r.Reason = english.Phrase(uncompared, "source offset expired before it was read", "source offsets expired before they were read")
+		return r
+	case p.o.Strict && waived > 0:
+		r.Outcome = proof.PartitionUnprovable
+		r.Reason = "a waiver has accepted the loss of up to " + english.Count(waived, "record") + ", and the proof of a plan excuses none"
 		return r
 	case p.goal.overdue[r.Source]:
 		r.Outcome = proof.PartitionWaiting
@@ -162,7 +184,6 @@ func (p *pass) provenReport(t *service.Topic, r proof.PartitionReport) proof.Par
 		}
 		r.Counts = proof.Counts{Source: r.Counts.Copied, Copied: r.Counts.Copied, Target: r.Counts.Target, Repeated: r.Counts.Repeated, Foreign: r.Counts.Foreign}
 	}
-	_, isRepaired := t.Repaired[partition]
 	switch {
 	case uncompared > 0:
 		r.Outcome, r.Reason = proof.PartitionProven, DescribeUncompared(uncompared, t.IsForgotten)

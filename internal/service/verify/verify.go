@@ -105,7 +105,7 @@ type Result struct {
 	Idle bool
 	// Foreign says what explains the foreign records of each source partition.
 	Foreign map[offsetmap.TopicPartition]Explanation
-	// Removed has the last reports of the topics that the connector no longer selects.
+	// Removed has the reports of the partitions that the connector no longer selects, if their ledgers are proven and leave nothing out.
 	Removed []proof.PartitionReport
 	// TopicIDs has the ids of the source topics.
 	TopicIDs map[string]offsetmap.TopicID
@@ -204,12 +204,8 @@ func compareAll(ctx context.Context, s *service.Snapshot, o Options) (*Result, e
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range s.AllTopics() {
-		for partition := range collect.InOrder(t.Progress.Partitions) {
-			if t.Removed && t.Replacement() == "" && !o.Strict {
-				v.Removed = append(v.Removed, verifiedReport(t, partition))
-			}
-		}
+	if !o.Strict {
+		v.Removed = provenOfRemoved(s)
 	}
 	found, notes := s.Uncovered(ctx)
 	for _, omission := range found {
@@ -306,7 +302,7 @@ func makePasses(ctx context.Context, s *service.Snapshot, o Options) (*Result, e
 			return v, nil
 		}
 		if !waits && !isLast {
-			g.extend()
+			g.extend(s.Now())
 		}
 	}
 }
@@ -321,8 +317,8 @@ func pendingTopics(topics []*service.Topic, r proof.Report) []*service.Topic {
 
 // A goal is what the passes of one comparison share.
 type goal struct {
-	// at is a time before the source's end offsets were read.
-	at time.Time
+	// at is a time before the source's end offsets were first read, and extendedAt a time before they were last read.
+	at, extendedAt time.Time
 	// ends has the source offset up to which each partition is compared. A pass adds those that it lacks.
 	ends map[offsetmap.TopicPartition]int64
 	// trusted counts the records of each partition that earlier comparisons have found.
@@ -341,13 +337,14 @@ type goal struct {
 
 func newGoal(now time.Time) *goal {
 	return &goal{
-		at: now, ends: map[offsetmap.TopicPartition]int64{}, trusted: map[offsetmap.TopicPartition]int64{},
+		at: now, extendedAt: now, ends: map[offsetmap.TopicPartition]int64{}, trusted: map[offsetmap.TopicPartition]int64{},
 		overdue: map[offsetmap.TopicPartition]bool{}, writers: map[string]string{}, duplicates: map[offsetmap.TopicPartition][]proof.Example{},
 	}
 }
 
 // extend lets the next pass compare up to later end offsets, and check the open transactions again.
-func (g *goal) extend() {
+func (g *goal) extend(now time.Time) {
+	g.extendedAt = now
 	clear(g.ends)
 	clear(g.overdue)
 }

@@ -102,6 +102,21 @@ func TestRollback_KeepsTheConnectorIfATopicOfTheJobWasDeleted(t *testing.T) {
 	})
 }
 
+func TestStatus_NamesADeletedTopicOfAPattern(t *testing.T) {
+	happen := func(l *life) {
+		l.compareRecords()
+		l.drop(l.endOf(partition{"payments", 0}))
+		l.must(l.source.DeleteTopic("payments"))
+		l.observe("payments")
+		l.pass()
+		l.compareRecords()
+		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "has deleted payments") {
+			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
+		}
+	}
+	synctest.Test(t, func(t *testing.T) { live(t, newCopySeed, happen, func(l *life) { l.usesPattern = true }) })
+}
+
 func TestUpdate_FinishesAnAddedTopicWithoutAStopAfterAKill(t *testing.T) {
 	withEvents(t, rareCommitsSeed, func(l *life) {
 		c := l.files()

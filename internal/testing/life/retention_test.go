@@ -1,6 +1,8 @@
 package life
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"testing"
@@ -140,6 +142,40 @@ func TestRepair_KeepsTheCountOfUncomparedOffsets(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestWatch_ProvesNoPlanWhoseRemovedTopicHasUncomparedRecords(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		p := partition{"payments", 0}
+		l.write(p.topic, 5)
+		time.Sleep(time.Second)
+		l.expire(p, l.endOf(p).Offset)
+		l.compareRecords()
+		c := l.files()
+		c.topics = toggled(c.topics, p.topic)
+		l.commit(c)
+		l.must(l.update(migration.UpdateOptions{}, &process{}))
+		l.must(l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+			proof, err := w.Watch(ctx, workspace.WatchOptions{})
+			if err == nil && proof.Plan != "" {
+				l.t.Error("got a proof of the plan, want only a comparison of the other topic")
+			}
+			return err
+		}))
+	})
+}
+
+func TestWatch_UntilKeepsAGapThatFollowsAnAcceptedLoss(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.resumeAfterLoss(firstOrders, false)
+		l.visit()
+		if err := l.watch(migration.UntilCaughtUp()); !errors.Is(err, migration.ErrNotProven) {
+			l.t.Errorf("got %v, want no proof of the plan after an accepted loss", err)
+		}
+		l.drop(l.endOf(partition{"payments", 0}))
+		_ = l.watch(migration.UntilCaughtUp()) // the status must show what it has found
+		l.wantFault("the proof has found another gap")
+	})
 }
 
 func TestWatch_FromStartAcceptsVerifiedRecordsThatHaveExpired(t *testing.T) {
