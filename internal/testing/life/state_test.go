@@ -181,3 +181,24 @@ func TestStatus_SaysThatOnlyItsDirectoryHasTheResultsOfADenial(t *testing.T) {
 		}
 	})
 }
+
+func TestStatus_KeepsOnlyTheNewFaultsOfADenial(t *testing.T) {
+	for name, hasNewGap := range variants(map[string]bool{"a repaired loss": false, "another gap": true}) {
+		t.Run(name, func(t *testing.T) {
+			afterCutover(t, func(l *life) {
+				l.compareRecords()
+				l.resumeAfterLoss(firstOrders, false)
+				l.visit()
+				denial := l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.TopicAuthorizationFailed, Count: -1})
+				if hasNewGap {
+					l.drop(l.endOf(firstOrders))
+				}
+				l.compareRecords()
+				denial.Remove()
+				if s := l.status(); (s.Failure == migration.FailureProof) != hasNewGap {
+					l.t.Errorf("got %s and %q, want a fault only for a new gap", s.Stage, s.Why)
+				}
+			})
+		})
+	}
+}
