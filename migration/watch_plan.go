@@ -122,7 +122,7 @@ func (w *watcher) connectorOfPlan(ctx context.Context) *service.Connector {
 	return &alone
 }
 
-// continuesPlan reports whether a record has the copies that a plan has started. That of a later wave does.
+// continuesPlan reports whether a record has the copies that a plan has started. The record of a later wave has them too.
 func continuesPlan(r statetopic.Record, plan *offsetmap.Plan) bool {
 	wasReplaced := func(row offsetmap.Row) bool { return r.Topics[row.Topic].Epoch != plan.Digest }
 	return r.Origin != "" && !slices.ContainsFunc(plan.Body.Rows, wasReplaced)

@@ -11,7 +11,7 @@ type Logs struct {
 	Epochs               Epochs
 }
 
-// LastLogs returns logs that have only grown since the last comparison. They serve to judge a copy that has ended.
+// LastLogs assumes that both logs are intact since the last comparison. Use it only for a copy that has ended.
 func (l Ledger) LastLogs() Logs {
 	return Logs{AreSeen: true, SourceEnd: math.MaxInt64, TargetEnd: math.MaxInt64, Epochs: l.position.Epochs}
 }
