@@ -4,12 +4,12 @@ package workspace_test
 
 import (
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
@@ -44,11 +44,10 @@ func TestSetWatch_ReportsEachProblemOnceAndContinues(t *testing.T) {
 		t.Error("the journal grows after a failed proof")
 	}
 
+	w.Worker.Inject(connecttest.Answer{Requests: connecttest.Requests{Path: "/connectors/*/offsets"}, Status: http.StatusForbidden})
+	w.until("the failed request for the offsets", func(all roundsByName) bool { return all["audit"].OffsetsErr != nil })
 	w.Worker.Kill()
-	w.until("that the worker is down", func(all roundsByName) bool {
-		r := all["audit"]
-		return r.Unreadable != nil && errors.Is(r.OffsetsErr, connectrest.ErrUnreachable)
-	})
+	w.until("that the worker is down", func(all roundsByName) bool { return errors.Is(all["audit"].Unreadable, migration.ErrNotKnown) })
 	w.stop()
 	if n := strings.Count(w.log.String(), "migration=broken"); n != 1 {
 		t.Errorf("the broken file is logged %d times, want once:\n%s", n, &w.log)
