@@ -188,7 +188,7 @@ func (m *Migration) startedCutover(plan *offsetmap.Plan, past *history.View) *se
 // proofsOf returns what the journal's proofs of a plan have found.
 func proofsOf(plan *offsetmap.Plan, h *history.Plan) service.Proofs {
 	p := service.Proofs{Failed: map[offsetmap.TopicPartition]service.Failure{}, Added: map[offsetmap.TopicPartition]int64{}, TopicIDs: map[string]offsetmap.TopicID{}}
-	for _, e := range h.Proofs.Failed {
+	for _, e := range h.Proofs.Unrepaired() {
 		faults := e.Faults
 		if len(faults) == 0 { // older journals do not name them
 			for _, row := range plan.Body.Rows {
@@ -375,7 +375,7 @@ func (m *Migration) catchUp(ctx context.Context, plan *offsetmap.Plan) {
 	if r.Revision != "" && r.Pending == nil && (h.Update == nil || h.Update.Draft != r.Revision) {
 		e := journal.Entry{
 			Act: journal.OpUpdate, Draft: r.Revision, Config: r.Config, ConfigDigest: r.ConfigDigest, PreviousConfig: h.Config,
-			Detail: "made from another directory", Request: m.changeRequest("/config"),
+			Detail: "made from another directory", Request: m.changeRequest("/config"), Supersedes: h.Proofs.RepairedBy(r.RepairedAt),
 		}
 		for name, t := range r.Topics {
 			if t.Epoch != plan.Digest && !accountedTopics(plan)[name] && !slices.Contains(h.AddedTopics, name) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/service/update"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -151,7 +152,7 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req update
 			return result, past.Err
 		}
 		if plan != nil && isCopying(past, plan) {
-			req.Around = m.journalUpdate(plan, len(past.Entries), req.By)
+			req.Around = m.journalUpdate(plan, past, req.By)
 		}
 		c, done := m.inService(plan, past)
 		defer done()
@@ -177,16 +178,19 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req update
 	return result, inOperation("update", err)
 }
 
-// journalUpdate returns the function that records an update in the journal, which has the given number of entries.
-func (m *Migration) journalUpdate(plan *offsetmap.Plan, entries int, by string) func(context.Context, *update.Update, func(context.Context) error) error {
+// journalUpdate returns the function that records an update in the journal, unless that has changed since it was read.
+func (m *Migration) journalUpdate(plan *offsetmap.Plan, past *history.View, by string) func(context.Context, *update.Update, func(context.Context) error) error {
 	return func(ctx context.Context, u *update.Update, apply func(context.Context) error) error {
 		intent := journal.Entry{
 			Act: journal.OpUpdate, Plan: plan.Digest, Draft: u.Digest, Approved: by, Config: u.After, ConfigDigest: u.ConfigDigest, PreviousConfig: u.Before,
 			Request: m.changeRequest("/config"), Detail: english.Join(slices.Concat(m.updateOf(u).Actions, u.Keys)),
 			Topics: u.Added, OtherTopics: u.AddedIDs, Accepted: u.Waived,
 		}
+		if u.Repairs {
+			intent.Supersedes = past.Plan(plan.Digest).Proofs.RepairedBy(m.now())
+		}
 		var verdict error
-		err := m.performAfter(ctx, entries, intent, func(ctx context.Context) error {
+		err := m.performAfter(ctx, len(past.Entries), intent, func(ctx context.Context) error {
 			if verdict = apply(ctx); u.Applied { // the connector has the new config, even if it does not copy
 				return nil
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -18,6 +19,8 @@ import (
 type Proofs struct {
 	// Failed are the proofs that found a fault and that no later proof has superseded.
 	Failed []journal.Entry
+	// repaired has the File of each of those that a repair has followed.
+	repaired []string
 	// Unprovable are the other such proofs, in which records were gone before they were compared.
 	Unprovable []journal.Entry
 	// Added has the last complete proof of each added partition.
@@ -56,6 +59,10 @@ func (h *Proofs) add(e *journal.Entry) {
 		if e.Phase == journal.PhaseDone && (e.Duplicates <= h.Counted() || IsInStore(e)) {
 			h.Acknowledged = e
 		}
+	case journal.OpUpdate:
+		if e.Phase == journal.PhaseDone {
+			h.repaired = append(h.repaired, e.Supersedes...)
+		}
 	case journal.OpWatch:
 		h.Last = e
 		h.addForeign(e)
@@ -78,6 +85,22 @@ func (h *Proofs) addVerdict(e *journal.Entry) {
 		h.Unprovable = slices.DeleteFunc(h.Unprovable, superseded)
 		h.duplicates[e.Shard] = max(h.duplicates[e.Shard], countedDuplicates(e))
 	}
+}
+
+// Unrepaired returns the failed proofs that no repair has followed. A repair ends the faults of the copy,
+// but it may accept a loss, so the others still count against the plan's proof.
+func (h *Proofs) Unrepaired() []journal.Entry {
+	return collect.Without(h.Failed, func(e journal.Entry) bool { return slices.Contains(h.repaired, e.File) })
+}
+
+// RepairedBy returns the value of [journal.Entry.Supersedes] for a repair that was made at a time.
+func (h *Proofs) RepairedBy(at time.Time) (files []string) {
+	for _, e := range h.Unrepaired() {
+		if !e.At.After(at) {
+			files = append(files, e.File)
+		}
+	}
+	return files
 }
 
 // IsInStore reports whether a proof or an acknowledgement is also in a state topic, which its entry then names.

@@ -3,10 +3,8 @@ package service
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 )
 
@@ -26,21 +24,12 @@ func (s *Snapshot) loadProgress() (statetopic.Progress, error) {
 	for name, t := range local.Topics {
 		for partition, own := range t.Partitions {
 			at, found := stored.Topics[name].Partitions[partition]
-			if found && stored.Topics[name].Epoch == t.Epoch && !isRepaired(own, at.Ledger) {
+			if found && stored.Topics[name].Epoch == t.Epoch {
 				stored.Topics[name].Partitions[partition] = merge(own, at)
 			}
 		}
 	}
 	return stored, err
-}
-
-// isRepaired reports whether the files lack a repair, and the store's ledger has matched or accepted all that they call missing.
-// While the store is denied, the files get the journal's failures again, and no comparison can disprove those for expired records.
-func isRepaired(local statetopic.PartitionProgress, stored ledger.Ledger) bool {
-	isOpen := func(r ledger.Range) bool {
-		return stored.Count(ledger.Matched, r.From, r.To)+stored.Count(ledger.Accepted, r.From, r.To) < r.To-r.From
-	}
-	return local.Ledger.Repairs() < stored.Repairs() && !local.Finding.Truncated && !slices.ContainsFunc(local.Ledger.Ranges(ledger.Missing), isOpen)
 }
 
 // merge joins two states of a partition. If they are of different copies, the one that was saved counts.

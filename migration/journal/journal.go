@@ -79,6 +79,7 @@ type Entry struct {
 	// Duplicates and Supersedes are set by a watch that found every record. Duplicates is the
 	// number that was counted, or that an acknowledge-duplicates allows. Supersedes has the
 	// File of each failed or unprovable proof whose records were all compared again.
+	// In an update, it has that of each failed proof whose faults a repair has copied again or accepted.
 	Duplicates int64    `json:"duplicates,omitempty"`
 	Supersedes []string `json:"supersedes,omitempty"`
 	// Foreign and Disruptions are set by a watch. Foreign counts, by source partition, the records that

@@ -72,7 +72,9 @@ type Update struct {
 	// Added are copied from their first record, and Resumed from where an earlier update has removed them.
 	Added, Resumed, Removed []string
 	// From is [service.Connector.Start] if the update begins a new copy.
-	From    string
+	From string
+	// Repairs says that the update ends the faults of the copy. It may need no rewind if it continues an interrupted repair.
+	Repairs bool
 	Rewinds []Rewind
 	// Notes has the other consequences that the approver must know.
 	Notes []string
@@ -267,7 +269,8 @@ func decide(ctx context.Context, c *service.Connector, req Request) (*updater, e
 	if u.needsOffsets, err = u.lacksOffsets(ctx); err != nil {
 		return u, err
 	}
-	if u.req.Repair && u.State != statetopic.Absent && !u.isNew {
+	u.Repairs = u.req.Repair && u.State != statetopic.Absent && !u.isNew
+	if u.Repairs {
 		if err := u.findRewinds(ctx); err != nil {
 			return u, err
 		}
