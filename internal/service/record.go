@@ -50,14 +50,29 @@ func (s *Snapshot) findRecord() (err error) {
 		maps.DeleteFunc(s.Record.Topics, func(_ string, t statetopic.Topic) bool { return t.Ends != nil && !t.LeftBehind && !t.Removed })
 	}
 	if s.Record.Key == "" {
-		s.Record.Key = s.Name + "/"
-		if topics := s.Selected(s.Effective()); len(topics) > 0 {
-			s.Record.Key += topics[0]
-		}
+		s.Record.Key = s.Name + "/" + s.keyTopic()
 	}
 	s.Progress, err = s.loadProgress()
 	s.loaded = s.Progress.Clone()
 	return err
+}
+
+// keyTopic returns the topic in the key of a connector that has no record. That is its first topic, unless progress
+// was saved under another one. The key must stay when the source creates or deletes topics.
+func (s *Snapshot) keyTopic() string {
+	config := s.Effective()
+	selected := s.Selected(config)
+	if s.Store != nil {
+		for _, topic := range s.Store.UnrecordedKeys(s.Name) {
+			if topic == "" || slices.Contains(selected, topic) || config != nil && s.SelectionOf(config).Copies(topic) {
+				return topic
+			}
+		}
+	}
+	if len(selected) == 0 {
+		return ""
+	}
+	return selected[0]
 }
 
 // findStored returns the connector's record in the store, or nil. A connector of another Connect

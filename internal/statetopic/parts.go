@@ -83,6 +83,20 @@ func (s *Store) partsOf(owner string) map[string]entry {
 	return parts
 }
 
+// UnrecordedKeys returns the sorted topics of a connector's keys that have progress, but no record.
+func (s *Store) UnrecordedKeys(connector string) (topics []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, parts := range s.parts {
+		name, topic := cutLast(key)
+		if _, hasRecord := s.entries[recordPrefix+key]; name == connector && len(parts) > 0 && !hasRecord {
+			topics = append(topics, topic)
+		}
+	}
+	slices.Sort(topics)
+	return topics
+}
+
 // ProgressTime returns when the progress of the record with a key was last written to the topic, or the zero time.
 func (s *Store) ProgressTime(key string) (last time.Time) {
 	s.mu.Lock()
