@@ -43,7 +43,6 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 	now := w.healthAfterProof(ctx)
 	p := w.m.proofOf(v)
 	p.setPlan(w.plan, p.Partitions)
-	p = p.WithJournal(w.plan, w.past.Entries)
 	p.Until, p.RolledBack = w.o.Until, w.past.Plan(w.plan.Digest).Aborted
 	if isComparedOnce {
 		p.markComparedOnce()
@@ -58,6 +57,7 @@ func (w *watcher) prove(ctx context.Context) (*Proof, error) {
 	w.topicIDs = v.TopicIDs
 	if now != nil {
 		p.Disruptions = disruptionsOf(now.Problems)
+		w.warnOfOtherFaults(ctx, p, now)
 	}
 	err = errors.Join(p.Disruptions.Err(), w.explain(ctx, p))
 	if p.RolledBack || now != nil && w.m.statusOf(now, w.plan).InService { // the usual steps include a rollback
@@ -237,6 +237,18 @@ func (w *watcher) healthAfterProof(ctx context.Context) *judge.Status {
 		w.refreshJournal(ctx)
 	}
 	return now
+}
+
+// warnOfOtherFaults names the known faults that a comparison of only the first records has not met.
+func (w *watcher) warnOfOtherFaults(ctx context.Context, p *Proof, now *judge.Status) {
+	if p.ReachesEnd() || !history.FoundEveryRecord(p.Outcome) {
+		return
+	}
+	for _, problem := range now.Problems {
+		if failures[problem.Kind] == FailureProof {
+			w.m.log.WarnContext(ctx, "the copy is not proven, because it has a fault in records that this comparison leaves out", "connector", w.m.connector, "detail", problem.Detail)
+		}
+	}
 }
 
 // explain returns the error of a proof's outcome, with what may keep the connector from copying.
