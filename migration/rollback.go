@@ -177,7 +177,7 @@ func (m *Migration) checkBeforeRollback(ctx context.Context, plan *offsetmap.Pla
 	err := m.blockedRollback(ctx, plan, slices.Concat(findings, lost))
 	switch {
 	case ctx.Err() != nil, mustStop:
-		return nil //nolint:nilerr // the rollback reports both
+		return nil //nolint:nilerr // the rollback itself reports the findings, or the end of the context
 	case hasSavepoint && len(lost) > 0:
 		err = hint.Next(err, "{run:status}, and keep the connector, because the job's savepoint is for a topic that no longer exists")
 	case preflight.Blocked(findings) == nil:
