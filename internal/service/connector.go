@@ -142,8 +142,6 @@ type Listing struct {
 	Logs func() *Logs
 	// LostWorkers returns the ids of the workers that have died with their tasks. It may be nil.
 	LostWorkers func() []string
-	// IsWatched says that this process also compares the records. Its comparisons read Connect's offsets, so a status need not.
-	IsWatched bool
 }
 
 // A Snapshot is one reading of the connector, the clusters and the store.

@@ -1,6 +1,8 @@
 package service
 
 import (
+	"fmt"
+
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -17,6 +19,16 @@ type Gap struct {
 
 // Scope returns the scope of the waiver that accepts the gap if the copy of its topic ends.
 func (g Gap) Scope() string { return ScopeOf(g.TopicPartition, g.First) }
+
+// Advice says what a person can do about the gap of a topic whose copy has ended.
+func (g Gap) Advice(t *Topic) string {
+	cause := "The connector no longer selects the topic"
+	if t.IsDeleted() {
+		cause = "The source topic has been deleted"
+	}
+	return fmt.Sprintf("%s, so no repair copies those records. To accept their loss, add this waiver under accept: {check: %s, scope: %s, by: NAME, reason: WHY}",
+		cause, checkid.ConnectorRecordsLost, g.Scope())
+}
 
 // Gaps returns the sorted gaps of a topic. They outlast the source topic, but not its target.
 // Once the source topic is gone, they include the records that were still pending at the last comparison.

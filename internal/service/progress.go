@@ -146,6 +146,16 @@ func (t *Topic) Uncompared(partition int32) int64 {
 	return l.Count(ledger.Uncompared, l.Owed(), l.Seen())
 }
 
+// IsComparedToEnd reports whether the comparisons have covered every record up to where the copy of a topic has ended.
+func (t *Topic) IsComparedToEnd() bool {
+	for partition, end := range t.Ends {
+		if l := t.Partition(partition).Ledger; l.Unknown(l.Owed(), end.Source)+t.Uncompared(partition) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // ForeignIn counts the records that another producer has written to a partition's target.
 func (s *Snapshot) ForeignIn(t *Topic, partition int32) int64 {
 	at := t.Partition(partition)

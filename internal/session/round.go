@@ -178,7 +178,6 @@ func (r *Round) Status(ctx context.Context, s *Session) (*migration.Status, erro
 	listed, listing := at.workers.list[s.Connector.Name], at.listing()
 	servers.Store, servers.Listing, servers.Down = at.store, listing, at.down
 	servers.SourceClient, servers.TargetClient = at.source.client, at.target.client
-	listing.IsWatched = r.Stores != nil
 	if r.OfSet {
 		listing.Logs = at.logs
 	}

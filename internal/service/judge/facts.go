@@ -29,6 +29,8 @@ type Facts struct {
 	LostInEndedTopics int64
 	// DeletedTopics has the selected topics that the source has deleted. Their last records may not have been compared.
 	DeletedTopics []string
+	// PartlyCompared has the removed topics of which the connector has read records that were never compared.
+	PartlyCompared []string
 	// HasLag is false if the lag was not measured.
 	HasLag bool
 	// Unverified says that the files turn the comparison off.

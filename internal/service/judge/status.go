@@ -118,9 +118,7 @@ var kindOfOmission = map[service.Cause]Kind{
 }
 
 func readInService(ctx context.Context, s *service.Snapshot, f *Facts, withLag bool) {
-	if s.Listing == nil || !s.Listing.IsWatched {
-		s.AddHidden(ctx)
-	}
+	s.AddHidden(ctx)
 	topics := s.Topics(s.Effective())
 	judgeConfig(s, f)
 	judgeConnector(s, f, topics)
@@ -171,17 +169,15 @@ func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 		}
 	}
 	for _, t := range ended {
-		cause := "The connector no longer selects the topic"
-		if t.IsDeleted() {
-			cause = "The source topic has been deleted"
+		if t.Removed && !t.IsComparedToEnd() {
+			f.PartlyCompared = append(f.PartlyCompared, t.Name)
 		}
 		for _, gap := range s.Gaps(t) {
 			if s.Accepts(gap) {
 				f.LostInEndedTopics += max(1, gap.Missing+gap.Altered)
 				continue
 			}
-			f.Found.add(Unrepairable, "%s. %s, so no repair copies those records. To accept their loss, add this waiver under accept: {check: %s, scope: %s, by: NAME, reason: WHY}",
-				DescribeFault(gap.TopicPartition, gap.Fault), cause, checkid.ConnectorRecordsLost, gap.Scope())
+			f.Found.add(Unrepairable, "%s. %s", DescribeFault(gap.TopicPartition, gap.Fault), gap.Advice(t))
 		}
 	}
 }

@@ -279,6 +279,9 @@ func (j *judgement) addVerified() {
 	if len(j.DeletedTopics) > 0 && !j.Unverified {
 		j.say("the source has deleted %s, so any records that arrived there after the last comparison are not verified", english.Few(j.DeletedTopics))
 	}
+	if len(j.PartlyCompared) > 0 && !j.Unverified {
+		j.say("the connector no longer copies %s, and some of the records that it had copied were never compared", english.Few(j.PartlyCompared))
+	}
 	if uncompared > 0 {
 		j.say("%s", verify.DescribeUncompared(uncompared, false))
 	}
@@ -452,7 +455,7 @@ func (j *judgement) judgeInService() {
 // leavesRecordsOut reports whether a proof has exceptions, which addVerified has named.
 func (j *judgement) leavesRecordsOut() bool {
 	hasUncompared := slices.ContainsFunc(j.Copies, func(c Copy) bool { return c.Verified.Uncompared > 0 })
-	return hasUncompared || j.Record.Lost+j.LostInEndedTopics > 0 || len(j.DeletedTopics) > 0
+	return hasUncompared || j.Record.Lost+j.LostInEndedTopics > 0 || len(j.DeletedTopics)+len(j.PartlyCompared) > 0
 }
 
 func (j *judgement) stageOfProblems() stage.Stage {

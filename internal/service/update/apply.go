@@ -54,6 +54,7 @@ func (u *updater) apply(ctx context.Context) error {
 	if err := u.change(ctx); err != nil {
 		return u.explainStop(err)
 	}
+	u.compareRemoved(ctx)
 	if (len(u.Rewinds) > 0 || repairsRecord) && u.State == statetopic.Running {
 		return u.proveRepair(ctx)
 	}
@@ -109,6 +110,19 @@ func (u *updater) explainInterrupted(err error) error {
 // records again, which a status could not tell from another producer's.
 func (u *updater) countDuplicates(ctx context.Context) {
 	u.compareBriefly(ctx, verify.Options{Round: true}, verify.QuietPass)
+}
+
+// compareRemoved compares the last copies of the removed topics, which no later comparison reads. The status names what that leaves out.
+func (u *updater) compareRemoved(ctx context.Context) {
+	topics := slices.DeleteFunc(u.AllTopics(), func(t *service.Topic) bool { return !slices.Contains(u.Removed, t.Name) || t.IsDeleted() || t.IsHidden })
+	if len(topics) == 0 || u.Unverified || !u.Exists {
+		return
+	}
+	var err error
+	if _, u.Snapshot, err = verify.UpToOffsets(ctx, u.Snapshot, topics, verify.Options{}); err != nil {
+		u.Log.WarnContext(ctx, "the last copies of a removed topic are not verified", "connector", u.Name, "error", err)
+	}
+	u.noteLastingGaps(topics)
 }
 
 // compareBriefly continues the comparisons that have begun.

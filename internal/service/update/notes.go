@@ -7,6 +7,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/service"
+	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
 )
 
@@ -73,4 +74,15 @@ func (u *updater) noteEarlierOffsets(ctx context.Context, topics []*service.Topi
 		u.note("these workers have earlier offsets than the connector had at its stop, so it writes up to %s", english.Count(duplicates, "duplicate"))
 	}
 	return err
+}
+
+// noteLastingGaps names the gaps that no waiver has accepted, in topics whose copy has ended.
+func (u *updater) noteLastingGaps(ended []*service.Topic) {
+	for _, t := range ended {
+		for _, gap := range u.Gaps(t) {
+			if !u.Accepts(gap) {
+				u.note("%s. %s", judge.DescribeFault(gap.TopicPartition, gap.Fault), gap.Advice(t))
+			}
+		}
+	}
 }

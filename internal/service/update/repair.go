@@ -46,14 +46,16 @@ const repairWait = time.Minute
 
 // findRewinds compares the topics, and finds the partitions to copy again.
 func (u *updater) findRewinds(ctx context.Context) error {
-	topics := slices.DeleteFunc(u.Topics(u.wanted), func(t *service.Topic) bool { return t.IsDeleted() })
+	topics := u.Topics(u.wanted)
 	source, err := kafkaread.Ranges(ctx, u.Source.Admin, service.SourceNames(topics)...)
 	if err != nil {
 		return fmt.Errorf("read the source's offsets: %w", err)
 	}
-	var hidden, added, intact, replaced []*service.Topic
+	var deleted, hidden, added, intact, replaced []*service.Topic
 	for _, t := range topics {
 		switch {
+		case t.IsDeleted():
+			deleted = append(deleted, t)
 		case t.IsHidden:
 			hidden = append(hidden, t)
 		case slices.Contains(u.Added, t.Name):
@@ -64,6 +66,7 @@ func (u *updater) findRewinds(ctx context.Context) error {
 			intact = append(intact, t)
 		}
 	}
+	u.noteLastingGaps(deleted)
 	if err := u.rewindAdded(ctx, added, source); err != nil {
 		return err
 	}

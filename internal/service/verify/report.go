@@ -21,7 +21,7 @@ import (
 func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.TopicPartition]proof.PartitionReport) *Result {
 	v := &Result{
 		Record: p.Record, Foreign: map[offsetmap.TopicPartition]Explanation{}, TopicIDs: map[string]offsetmap.TopicID{},
-		isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isLagging: p.isLagging,
+		isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isCutShort: p.isCutShort, isLagging: p.isLagging,
 	}
 	for i, r := range reports {
 		t, partition := p.byName[r.Source.Topic], r.Source.Partition
@@ -55,7 +55,9 @@ func (p *pass) gapsOfDeleted() (reports []proof.PartitionReport) {
 	for _, t := range collect.Without(p.topics, func(t *service.Topic) bool { return !t.IsDeleted() || t.Removed }) {
 		for _, gap := range p.Gaps(t) {
 			if !p.Accepts(gap) && (p.o.Only == nil || p.o.Only(gap.TopicPartition)) {
-				reports = append(reports, withFault(lastReport(t, gap.Partition), gap.Fault))
+				r := withFault(lastReport(t, gap.Partition), gap.Fault)
+				r.Reason += ". " + gap.Advice(t)
+				reports = append(reports, r)
 			}
 		}
 	}
@@ -70,7 +72,7 @@ func provenOfRemoved(s *service.Snapshot) (reports []proof.PartitionReport) {
 		}
 		for partition := range collect.InOrder(t.Progress.Partitions) {
 			l := t.Partition(partition).Ledger
-			if l.VerdictUpTo(l.Seen(), l.LastLogs()) == ledger.Proven && t.Uncompared(partition) == 0 {
+			if l.VerdictUpTo(max(l.Seen(), t.Ends[partition].Source), l.LastLogs()) == ledger.Proven && t.Uncompared(partition) == 0 {
 				reports = append(reports, verifiedReport(t, partition))
 			}
 		}

@@ -114,7 +114,7 @@ type Result struct {
 	// Uncovered describes the topics that should be copied, and that the report lacks.
 	Uncovered []string
 
-	isDoubled, mayBeDoubled, isLagging bool // see pass
+	isDoubled, mayBeDoubled, isCutShort, isLagging bool // see pass
 }
 
 // An Explanation says why a target has records that equal no compared source record.
@@ -276,7 +276,7 @@ func makePasses(ctx context.Context, s *service.Snapshot, o Options) (*Result, e
 		nothingCopies := s.IsIdle() && !s.AreWorkersUnknown()
 		isOver := o.Round || o.OffsetsOnly || isQuiet || time.Until(deadline) < passInterval || g.rereading || slices.ContainsFunc(v.Partitions, IsFault)
 		isLast := isOver || nothingCopies || !waits && !isUnsure
-		if isLast && !o.Round && o.reachesEnd() {
+		if hadNoTime := o.Round && v.isCutShort; isLast && !hadNoTime && o.reachesEnd() {
 			g.demand(topics, o)
 		}
 		if isLast && o.Only == nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -133,7 +134,18 @@ func TestStatus_FindsAHiddenTopicThatOnlyConnectNames(t *testing.T) {
 		l.write(topic, 3)
 		l.deny(topic)
 		time.Sleep(2 * time.Minute) // the worker commits its offsets
+		l.askWatcher()
 		l.wantProblem("the connector copies a topic that the program has never seen")
+	}
+	synctest.Test(t, func(t *testing.T) { live(t, earliestSeed, happen, func(l *life) { l.usesPattern = true }) })
+}
+
+func TestStatus_DoesNotProveAPatternWithoutConnectsOffsets(t *testing.T) {
+	happen := func(l *life) {
+		l.compareRecords()
+		l.wantProven("every record was compared")
+		l.worker.Inject(connecttest.UnreadableOffsets{Requests: connecttest.Requests{Path: "/connectors/*/offsets"}})
+		l.wantProblem("only Connect's offsets could name a hidden topic")
 	}
 	synctest.Test(t, func(t *testing.T) { live(t, earliestSeed, happen, func(l *life) { l.usesPattern = true }) })
 }

@@ -2,6 +2,7 @@ package life
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/unclean"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 const (
@@ -115,6 +117,58 @@ func TestStatus_NamesADeletedTopicOfAPattern(t *testing.T) {
 		}
 	}
 	synctest.Test(t, func(t *testing.T) { live(t, newCopySeed, happen, func(l *life) { l.usesPattern = true }) })
+}
+
+func TestUpdate_ComparesTheLastCopiesOfARemovedTopic(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.drop(l.endOf(partition{"payments", 0}))
+		l.removePayments()
+		if why := l.wantFault("the connector has skipped a record of the removed topic"); !strings.Contains(why, "scope: payments-0@") {
+			l.t.Errorf("got %s, want the gap with its waiver", why)
+		}
+	})
+}
+
+func TestStatus_NamesARemovedTopicWhoseLastCopiesWereNotCompared(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.write("payments", 3)
+		time.Sleep(2 * time.Minute) // the worker commits its offsets
+		l.must(l.source.DeleteTopic("payments"))
+		l.observe("payments")
+		l.removePayments()
+		l.compareRecords()
+		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "no longer copies payments") {
+			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
+		}
+	})
+}
+
+func (l *life) removePayments() {
+	c := l.files()
+	c.topics = toggled(c.topics, "payments")
+	l.commit(c)
+	l.must(l.update(migration.UpdateOptions{}, &process{}))
+}
+
+func TestWatch_WarnsOfAKnownGapAfterTheRecordsThatItCompares(t *testing.T) {
+	afterCutover(t, func(l *life) {
+		l.write("orders", 3)
+		l.drop(l.endOf(firstOrders))
+		l.compareRecords()
+		var log strings.Builder
+		options := programOptions()
+		options.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		l.network.program.Store(&process{})
+		w, err := workspace.Open(l.path(), options)
+		l.must(err)
+		defer w.Close()
+		_, err = w.Watch(l.ctx, workspace.WatchOptions{Until: migration.UntilFirst(1)})
+		if err != nil || !strings.Contains(log.String(), "failed in orders-0") {
+			l.t.Errorf("got %v and the log %q, want a warning of the gap", err, &log)
+		}
+	})
 }
 
 func TestUpdate_FinishesAnAddedTopicWithoutAStopAfterAKill(t *testing.T) {
@@ -265,6 +319,9 @@ func TestStatus_KeepsAKnownLossOfADeletedSourceUntilItIsAccepted(t *testing.T) {
 		l.pass()
 		if s := l.status(); migration.ExitStatus(s.Err()) != migration.ExitProof || !strings.Contains(fmt.Sprint(s.Why), "scope: orders-0@20") {
 			t.Fatalf("got %v and %q, want the loss with its waiver", s.Err(), s.Why)
+		}
+		if u, err := l.tryRepair(); err != nil || !strings.Contains(fmt.Sprint(u.Notes), "scope: orders-0@20") {
+			t.Errorf("a repair gives %+v and %v, want a note with the waiver", u, err)
 		}
 		l.waiveAsPrinted()
 		if s := l.status(); migration.ExitStatus(s.Err()) == migration.ExitProof || s.Lost != 1 {

@@ -2,6 +2,7 @@ package life
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -190,15 +192,73 @@ func TestStatus_KeepsOnlyTheNewFaultsOfADenial(t *testing.T) {
 				l.resumeAfterLoss(firstOrders, false)
 				l.visit()
 				denial := l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.TopicAuthorizationFailed, Count: -1})
+				next := l.endOf(firstOrders)
 				if hasNewGap {
-					l.drop(l.endOf(firstOrders))
+					l.drop(next)
 				}
-				l.compareRecords()
+				if err := l.watch(migration.Until{}); errors.Is(err, migration.ErrProofFailed) != hasNewGap {
+					l.t.Errorf("got %v during the denial, want a fault only for a new gap", err)
+				}
 				denial.Remove()
-				if s := l.status(); (s.Failure == migration.FailureProof) != hasNewGap {
+				s := l.status()
+				namesGap := strings.Contains(fmt.Sprint(s.Why), fmt.Sprintf("from source offset %d:", next.Offset))
+				if (s.Failure == migration.FailureProof) != hasNewGap || namesGap != hasNewGap {
 					l.t.Errorf("got %s and %q, want a fault only for a new gap", s.Stage, s.Why)
 				}
 			})
 		})
 	}
+}
+
+func TestStatus_KeepsALossOfVerifiedRecordsThatWasFoundInADenial(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		l.compareRecords()
+		l.drop(l.endOf(firstOrders))
+		l.compareRecords()
+		l.visit()
+		for i, key := range []string{"first", "same", "same", "same"} {
+			l.must(l.producer.ProduceSync(l.ctx, &kgo.Record{Topic: "orders", Key: []byte(key), Value: fmt.Append(nil, "value ", i)}).FirstErr())
+			time.Sleep(time.Second)
+		}
+		l.write("orders", 3)
+		time.Sleep(2 * time.Minute) // the worker commits its offsets
+		l.must(l.watchAlone())
+
+		denial := l.target.Fault(kfake.Fault{Topic: stateTopic, Err: kerr.TopicAuthorizationFailed, Count: -1})
+		l.configure(l.target, "orders", "cleanup.policy", "compact")
+		l.target.Compact()
+		l.configure(l.target, "orders", "cleanup.policy", "delete")
+		if err := l.watchAlone(); !errors.Is(err, migration.ErrProofFailed) {
+			l.t.Fatalf("got %v, want the records that compaction has removed", err)
+		}
+		denial.Remove()
+		if s := l.status(); s.Failure != migration.FailureProof {
+			l.t.Errorf("got %s and %q, want the fault after the denial too", s.Stage, s.Why)
+		}
+	})
+}
+
+// watchAlone compares the records, and does not ask the oracle.
+func (l *life) watchAlone() error {
+	return l.run(&process{}, func(ctx context.Context, w *workspace.Workspace) error {
+		_, err := w.Watch(ctx, workspace.WatchOptions{Within: 15 * time.Second})
+		return err
+	})
+}
+
+func TestStatus_KeepsTheGapOfADeletedTopicWithoutARecord(t *testing.T) {
+	happen := func(l *life) {
+		l.drop(l.endOf(firstOrders))
+		l.must(l.target.DeleteTopic(stateTopic))
+		l.loseStateDirectory()
+		l.noteStateLost()
+		l.compareRecords()
+		l.must(l.source.DeleteTopic("orders"))
+		l.observe("orders")
+		if err := l.watchAlone(); !strings.Contains(fmt.Sprint(err), "scope: orders-0@") {
+			l.t.Errorf("got %v, want the gap with its waiver", err)
+		}
+		l.wantFault("the gap was found before its topic was deleted")
+	}
+	synctest.Test(t, func(t *testing.T) { live(t, newCopySeed, happen, func(l *life) { l.usesPattern = true }) })
 }

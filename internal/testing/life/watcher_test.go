@@ -130,6 +130,22 @@ func TestWatcher_ReportsThatItFallsBehindAndCatchesUp(t *testing.T) {
 	})
 }
 
+func TestWatcher_CountsTheWaitingRecordsOfADeletedTopicAsMissing(t *testing.T) {
+	withoutOracle(t, func(l *life) {
+		w := l.startWatcher(migration.FollowOptions{Every: every})
+		defer w.stop()
+		l.worker.Inject(connecttest.SilencePartition{Topic: "payments"})
+		l.write("payments", 7)
+		if s := w.after(2).Status; s.Err() != nil {
+			t.Errorf("got %v, want no problem while the records wait", s.Err())
+		}
+		l.must(l.source.DeleteTopic("payments"))
+		if s := w.after(2).Status; s.Failure != migration.FailureProof || !strings.Contains(fmt.Sprint(s.Why), "7 offsets") {
+			t.Errorf("got %s and %q, want the 7 records that were never copied", s.Stage, s.Why)
+		}
+	})
+}
+
 func (l *life) configure(c *kfake.Cluster, topic, key, value string) {
 	_, err := kadm.NewClient(l.client(c)).AlterTopicConfigs(l.ctx, []kadm.AlterConfig{{Name: key, Value: &value}}, topic)
 	l.must(err)
