@@ -62,11 +62,15 @@ func (s *Snapshot) findRecord() (err error) {
 func (s *Snapshot) keyTopic() string {
 	config := s.Effective()
 	selected := s.Selected(config)
+	var saved []string
 	if s.Store != nil {
-		for _, topic := range s.Store.UnrecordedKeys(s.Name) {
-			if topic == "" || slices.Contains(selected, topic) || config != nil && s.SelectionOf(config).Copies(topic) {
-				return topic
-			}
+		saved = s.Store.UnrecordedKeys(s.Name)
+	}
+	for _, key := range append(saved, s.Files.ProgressKey()) {
+		topic, isOfName := strings.CutPrefix(key, s.Name+"/")
+		isOwn := topic == "" || slices.Contains(selected, topic) || s.SelectionOf(config).Copies(topic)
+		if isOfName && isOwn {
+			return topic
 		}
 	}
 	if len(selected) == 0 {

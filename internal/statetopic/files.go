@@ -77,6 +77,18 @@ func (f *Files) SaveRecord(r Record) error {
 	return writeFile(f.Dir, statedir.ServiceRecord, recordFile{r.Key, r})
 }
 
+// ProgressKey returns the key under which the progress was saved, or "".
+func (f *Files) ProgressKey() string {
+	if f.unsaved != nil {
+		return f.unsaved.Key
+	}
+	stored, err := readFile[storedFile](f.Dir, statedir.ServiceProgress)
+	if err != nil || stored == nil { // Progress reports the error
+		return ""
+	}
+	return stored.Key
+}
+
 // Progress returns the progress of a record, which may be empty, and whether it replaces the topic's progress of a time.
 func (f *Files) Progress(r Record, replaces time.Time) (_ Progress, isCurrent bool, _ error) {
 	file := f.unsaved

@@ -83,18 +83,18 @@ func (s *Store) partsOf(owner string) map[string]entry {
 	return parts
 }
 
-// UnrecordedKeys returns the sorted topics of a connector's keys that have progress, but no record.
-func (s *Store) UnrecordedKeys(connector string) (topics []string) {
+// UnrecordedKeys returns the keys of a connector that have progress, but no record. The last one that was written comes first.
+func (s *Store) UnrecordedKeys(connector string) (keys []string) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	for key, parts := range s.parts {
-		name, topic := cutLast(key)
+		name, _ := cutLast(key)
 		if _, hasRecord := s.entries[recordPrefix+key]; name == connector && len(parts) > 0 && !hasRecord {
-			topics = append(topics, topic)
+			keys = append(keys, key)
 		}
 	}
-	slices.Sort(topics)
-	return topics
+	s.mu.Unlock()
+	slices.SortFunc(keys, func(a, b string) int { return s.ProgressTime(b).Compare(s.ProgressTime(a)) })
+	return keys
 }
 
 // ProgressTime returns when the progress of the record with a key was last written to the topic, or the zero time.
