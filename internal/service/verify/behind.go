@@ -47,6 +47,7 @@ func (p *pass) noteBehind(ctx context.Context, due []proof.Partition, reports []
 			continue
 		}
 		now.Offsets += left
+		p.goal.unfinished[r.Source] = p.o.Round
 		if wasRead := service.ValueOf(r.TargetRead) != began[r.Source]; wasRead && left > largest {
 			largest, isStuck = left, at.Target == began[r.Source]
 		}

@@ -21,7 +21,7 @@ import (
 func (p *pass) conclude(reports []proof.PartitionReport, again map[offsetmap.TopicPartition]proof.PartitionReport) *Result {
 	v := &Result{
 		Record: p.Record, Foreign: map[offsetmap.TopicPartition]Explanation{}, TopicIDs: map[string]offsetmap.TopicID{},
-		isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isCutShort: p.isCutShort, isLagging: p.isLagging,
+		isDoubled: p.isDoubled, mayBeDoubled: p.mayBeDoubled, isLagging: p.isLagging,
 	}
 	for i, r := range reports {
 		t, partition := p.byName[r.Source.Topic], r.Source.Partition

@@ -114,7 +114,7 @@ type Result struct {
 	// Uncovered describes the topics that should be copied, and that the report lacks.
 	Uncovered []string
 
-	isDoubled, mayBeDoubled, isCutShort, isLagging bool // see pass
+	isDoubled, mayBeDoubled, isLagging bool // see pass
 }
 
 // An Explanation says why a target has records that equal no compared source record.
@@ -276,7 +276,7 @@ func makePasses(ctx context.Context, s *service.Snapshot, o Options) (*Result, e
 		nothingCopies := s.IsIdle() && !s.AreWorkersUnknown()
 		isOver := o.Round || o.OffsetsOnly || isQuiet || time.Until(deadline) < passInterval || g.rereading || slices.ContainsFunc(v.Partitions, IsFault)
 		isLast := isOver || nothingCopies || !waits && !isUnsure
-		if hadNoTime := o.Round && v.isCutShort; isLast && !hadNoTime && o.reachesEnd() {
+		if isLast && o.reachesEnd() {
 			g.demand(topics, o)
 		}
 		if isLast && o.Only == nil {
@@ -327,6 +327,8 @@ type goal struct {
 	hidden map[offsetmap.TopicPartition]proof.OffsetRun
 	// overdue has the partitions in which a transaction has been waited for in vain.
 	overdue map[offsetmap.TopicPartition]bool
+	// unfinished has the partitions whose copies a round has had no time to read. Their last verdict stays.
+	unfinished map[offsetmap.TopicPartition]bool
 	// writers has the signs of another producer, by topic.
 	writers map[string]string
 	// duplicates has the examples that the passes have found.
@@ -338,7 +340,8 @@ type goal struct {
 func newGoal(now time.Time) *goal {
 	return &goal{
 		at: now, extendedAt: now, ends: map[offsetmap.TopicPartition]int64{}, trusted: map[offsetmap.TopicPartition]int64{},
-		overdue: map[offsetmap.TopicPartition]bool{}, writers: map[string]string{}, duplicates: map[offsetmap.TopicPartition][]proof.Example{},
+		overdue: map[offsetmap.TopicPartition]bool{}, unfinished: map[offsetmap.TopicPartition]bool{},
+		writers: map[string]string{}, duplicates: map[offsetmap.TopicPartition][]proof.Example{},
 	}
 }
 
@@ -358,7 +361,7 @@ func (g *goal) demand(topics []*service.Topic, o Options) {
 			if g.overdue[tp] {
 				end = at.Hidden.End
 			}
-			if isMeasured && at.Ledger.IsOpen() && !o.endsAtOffsets(t) {
+			if isMeasured && at.Ledger.IsOpen() && !o.endsAtOffsets(t) && !g.unfinished[tp] {
 				t.SetPartition(partition, at.With(at.Ledger.Demanded(end)))
 			}
 		}
