@@ -122,7 +122,7 @@ func (m *Migration) Update(ctx context.Context, plan *offsetmap.Plan, approval *
 //   - wraps [ErrApproval] if the approval is for another difference, or if an unattended update needs a person;
 //   - wraps [ErrNoProgress] if the connector does not copy within [WithStartTimeout], in which case its old config is restored;
 //   - wraps [ErrOutcomeUnknown] if the old config could not be restored;
-//   - wraps [ErrProofFailed] or [ErrNotProven] if the comparison after a repair does not find every record.
+//   - wraps [ErrProofFailed] or [ErrNotProven] if the comparison after a repair, or that of a removed topic, does not find every record.
 func (m *Migration) UpdateWith(ctx context.Context, plan *offsetmap.Plan, o UpdateOptions) (*Update, error) {
 	if o.Unattended && (o.Repair || o.CancelRollback || o.Approval.Digest != "") {
 		return &Update{State: UpdateNotCopying, Digest: "none"}, hint.Usagef("an unattended update takes no approval, and neither repairs nor cancels a rollback")

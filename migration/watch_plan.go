@@ -246,7 +246,7 @@ func (w *watcher) warnOfOtherFaults(ctx context.Context, p *Proof, now *judge.St
 	}
 	for _, problem := range now.Problems {
 		if failures[problem.Kind] == FailureProof {
-			w.m.log.WarnContext(ctx, "the copy is not proven, because it has a fault in records that this comparison leaves out", "connector", w.m.connector, "detail", problem.Detail)
+			w.m.log.WarnContext(ctx, "the target has the first records, but an earlier comparison has found a fault in later ones", "connector", w.m.connector, "detail", problem.Detail)
 		}
 	}
 }

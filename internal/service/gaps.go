@@ -22,12 +22,12 @@ func (g Gap) Scope() string { return ScopeOf(g.TopicPartition, g.First) }
 
 // Advice says what a person can do about the gap of a topic whose copy has ended.
 func (g Gap) Advice(t *Topic) string {
-	cause := "The connector no longer selects the topic"
+	repair := "The connector no longer selects the topic. To copy those records, add the topic again, and repair it"
 	if t.IsDeleted() {
-		cause = "The source topic has been deleted"
+		repair = "The source topic has been deleted, so no repair copies those records"
 	}
-	return fmt.Sprintf("%s, so no repair copies those records. To accept their loss, add this waiver under accept: {check: %s, scope: %s, by: NAME, reason: WHY}",
-		cause, checkid.ConnectorRecordsLost, g.Scope())
+	return fmt.Sprintf("%s. To accept their loss, add this waiver under accept: {check: %s, scope: %s, by: NAME, reason: WHY}",
+		repair, checkid.ConnectorRecordsLost, g.Scope())
 }
 
 // Gaps returns the sorted gaps of a topic. They outlast the source topic, but not its target.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -54,9 +55,9 @@ func (u *updater) apply(ctx context.Context) error {
 	if err := u.change(ctx); err != nil {
 		return u.explainStop(err)
 	}
-	u.compareRemoved(ctx)
+	ofRemoved := u.compareRemoved(ctx)
 	if (len(u.Rewinds) > 0 || repairsRecord) && u.State == statetopic.Running {
-		return u.proveRepair(ctx)
+		return errors.Join(u.proveRepair(ctx), ofRemoved)
 	}
 	keepsCopying := u.State == statetopic.Running && (len(u.Keys) > 0 || u.does(CancelRollback))
 	if !u.isNew && (u.does(Start, Restart) || keepsCopying) {
@@ -64,7 +65,7 @@ func (u *updater) apply(ctx context.Context) error {
 	} else if u.does(Stop) && u.State == statetopic.Stopped { // a later truncation shows only below a saved position
 		u.compareBriefly(ctx, verify.Options{Round: true, Committed: true}, repairWait)
 	}
-	return nil
+	return ofRemoved
 }
 
 // change gives the connector its wanted state, config and offsets, and records that.
@@ -112,17 +113,25 @@ func (u *updater) countDuplicates(ctx context.Context) {
 	u.compareBriefly(ctx, verify.Options{Round: true}, verify.QuietPass)
 }
 
-// compareRemoved compares the last copies of the removed topics, which no later comparison reads. The status names what that leaves out.
-func (u *updater) compareRemoved(ctx context.Context) {
+// compareRemoved compares the last copies of the removed topics, which no later comparison reads.
+// It returns an error only for a gap. The status names a topic that it could not compare.
+func (u *updater) compareRemoved(ctx context.Context) error {
 	topics := slices.DeleteFunc(u.AllTopics(), func(t *service.Topic) bool { return !slices.Contains(u.Removed, t.Name) || t.IsDeleted() || t.IsHidden })
 	if len(topics) == 0 || u.Unverified || !u.Exists {
-		return
+		return nil
 	}
+	u.LogWait(ctx, "the comparison of the removed topics", proofWait)
+	ctx, cancel := context.WithTimeout(ctx, proofWait)
+	defer cancel()
 	var err error
 	if _, u.Snapshot, err = verify.UpToOffsets(ctx, u.Snapshot, topics, verify.Options{}); err != nil {
 		u.Log.WarnContext(ctx, "the last copies of a removed topic are not verified", "connector", u.Name, "error", err)
 	}
-	u.noteLastingGaps(topics)
+	gaps := u.lastingGaps(topics)
+	if len(gaps) == 0 {
+		return nil
+	}
+	return hint.Next(fmt.Errorf("the connector is updated, but the %w:\n  %s", outcome.ErrProofFailed, strings.Join(gaps, "\n  ")), "{run:status}")
 }
 
 // compareBriefly continues the comparisons that have begun.

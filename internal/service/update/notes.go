@@ -76,13 +76,14 @@ func (u *updater) noteEarlierOffsets(ctx context.Context, topics []*service.Topi
 	return err
 }
 
-// noteLastingGaps names the gaps that no waiver has accepted, in topics whose copy has ended.
-func (u *updater) noteLastingGaps(ended []*service.Topic) {
+// lastingGaps describes the gaps that no waiver has accepted, in topics whose copy has ended.
+func (u *updater) lastingGaps(ended []*service.Topic) (details []string) {
 	for _, t := range ended {
 		for _, gap := range u.Gaps(t) {
 			if !u.Accepts(gap) {
-				u.note("%s. %s", judge.DescribeFault(gap.TopicPartition, gap.Fault), gap.Advice(t))
+				details = append(details, judge.DescribeFault(gap.TopicPartition, gap.Fault)+". "+gap.Advice(t))
 			}
 		}
 	}
+	return details
 }

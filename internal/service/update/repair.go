@@ -66,7 +66,7 @@ func (u *updater) findRewinds(ctx context.Context) error {
 			intact = append(intact, t)
 		}
 	}
-	u.noteLastingGaps(deleted)
+	u.Notes = append(u.Notes, u.lastingGaps(deleted)...)
 	if err := u.rewindAdded(ctx, added, source); err != nil {
 		return err
 	}
@@ -80,6 +80,7 @@ func (u *updater) findRewinds(ctx context.Context) error {
 		return hint.Next(hint.Blockedf("nothing can be repaired now, because %s", hidden[0].DescribeHidden()),
 			"%s, after you have given this login the ACLs on that topic", u.repairStep())
 	}
+	u.Repairs = len(hidden) == 0
 	slices.SortFunc(u.Rewinds, func(a, b Rewind) int { return a.Compare(b.TopicPartition) })
 	return nil
 }

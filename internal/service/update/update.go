@@ -73,7 +73,7 @@ type Update struct {
 	Added, Resumed, Removed []string
 	// From is [service.Connector.Start] if the update begins a new copy.
 	From string
-	// Repairs says that the update ends the faults of the copy. It may need no rewind if it continues an interrupted repair.
+	// Repairs says that the update ends the faults of all topics. It may need no rewind if it continues an interrupted repair.
 	Repairs bool
 	Rewinds []Rewind
 	// Notes has the other consequences that the approver must know.
@@ -269,8 +269,7 @@ func decide(ctx context.Context, c *service.Connector, req Request) (*updater, e
 	if u.needsOffsets, err = u.lacksOffsets(ctx); err != nil {
 		return u, err
 	}
-	u.Repairs = u.req.Repair && u.State != statetopic.Absent && !u.isNew
-	if u.Repairs {
+	if u.req.Repair && u.State != statetopic.Absent && !u.isNew {
 		if err := u.findRewinds(ctx); err != nil {
 			return u, err
 		}

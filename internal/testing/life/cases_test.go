@@ -1,6 +1,7 @@
 package life
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -123,9 +124,14 @@ func TestUpdate_ComparesTheLastCopiesOfARemovedTopic(t *testing.T) {
 	withoutOracle(t, func(l *life) {
 		l.compareRecords()
 		l.drop(l.endOf(partition{"payments", 0}))
-		l.removePayments()
-		if why := l.wantFault("the connector has skipped a record of the removed topic"); !strings.Contains(why, "scope: payments-0@") {
-			l.t.Errorf("got %s, want the gap with its waiver", why)
+		if err := l.togglePayments(); !errors.Is(err, migration.ErrProofFailed) || !strings.Contains(err.Error(), "add the topic again") {
+			l.t.Errorf("got %v, want the gap with its advice", err)
+		}
+		l.wantFault("the connector has skipped a record of the removed topic")
+		l.must(l.togglePayments())
+		l.visit()
+		if s := l.wantProven("the topic was added again, and repaired"); s.Lost > 0 {
+			l.t.Errorf("got %d lost records, want none", s.Lost)
 		}
 	})
 }
@@ -137,7 +143,7 @@ func TestStatus_NamesARemovedTopicWhoseLastCopiesWereNotCompared(t *testing.T) {
 		time.Sleep(2 * time.Minute) // the worker commits its offsets
 		l.must(l.source.DeleteTopic("payments"))
 		l.observe("payments")
-		l.removePayments()
+		l.must(l.togglePayments())
 		l.compareRecords()
 		if why := fmt.Sprint(l.status().Why); !strings.Contains(why, "except as noted") || !strings.Contains(why, "no longer copies payments") {
 			l.t.Errorf("got %s, want a proof that leaves out the last records of payments", why)
@@ -145,11 +151,12 @@ func TestStatus_NamesARemovedTopicWhoseLastCopiesWereNotCompared(t *testing.T) {
 	})
 }
 
-func (l *life) removePayments() {
+// togglePayments removes that topic from the connector, or adds it.
+func (l *life) togglePayments() error {
 	c := l.files()
 	c.topics = toggled(c.topics, "payments")
 	l.commit(c)
-	l.must(l.update(migration.UpdateOptions{}, &process{}))
+	return l.update(migration.UpdateOptions{}, &process{})
 }
 
 func TestWatch_WarnsOfAKnownGapAfterTheRecordsThatItCompares(t *testing.T) {
