@@ -4,8 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/service/ledger"
+	"github.com/flinkmm2/flinkmm2/internal/statetopic"
+	"github.com/flinkmm2/flinkmm2/internal/testing/virtual"
 )
 
 func TestSaveProgress_KeepsTheFaultsOfAnotherProcess(t *testing.T) {
@@ -97,5 +101,38 @@ func (w *world) wantMissing(want [2][]ledger.Range) {
 		if got := topic.Partition(int32(partition)).Ledger.Ranges(ledger.Missing); !slices.Equal(got, ranges) {
 			w.T.Errorf("partition %d lacks %v, want %v", partition, got, ranges)
 		}
+	}
+}
+
+func TestRead_FindsTheProgressOfAConnectorWithoutARecordAfterANewFirstTopic(t *testing.T) {
+	for name, hasStore := range map[string]bool{"in the store": true, "in the files": false} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := &world{Servers: virtual.Start(t, 2, nil)}
+				w.Config["topics"] = "audit.*|orders.*"
+				dir := t.TempDir()
+				read := func() (*Snapshot, *Topic) {
+					time.Sleep(time.Minute) // the clients cache the list of topics
+					c := w.process()
+					c.Config, c.Cutover, c.Files.Dir = w.Config, nil, dir
+					if !hasStore {
+						c.Store = nil
+					}
+					s, err := c.Read(t.Context())
+					w.Must(err)
+					return s, s.Topic(orders.Topic, s.Effective())
+				}
+				s, topic := read()
+				topic.SetPartition(0, statetopic.Opened(ledger.Open(0, ledger.Position{})))
+				compare(topic, 0, 50, ledger.Between(20, 22))
+				s.SaveProgress(t.Context(), []*Topic{topic})
+
+				w.Must(w.Source.CreateTopic("audit", 1, nil))
+				s, topic = read()
+				if got := verdictOf(topic.Partition(0)); got != ledger.Damaged || s.Selected(s.Effective())[0] != "audit" {
+					t.Errorf("got the verdict %v with the topics %v, want the known gap", got, s.Selected(s.Effective()))
+				}
+			})
+		})
 	}
 }
