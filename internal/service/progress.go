@@ -41,8 +41,12 @@ func (t *Topic) Partition(partition int32) statetopic.PartitionProgress {
 		return at
 	}
 	to := t.Start[partition].In(t.StartEpochs[partition])
+	before := at.Position
 	at = at.With(at.Ledger.Repaired(repaired.Event(to)))
 	at.IsRecounting = at.Position != t.Start[partition] // the comparison will meet the repair's duplicates
+	if at.Position != before {
+		at.EarlierDuplicates = repaired.Duplicates // a comparison that began before the repair may have counted those too
+	}
 	return at
 }
 

@@ -136,3 +136,36 @@ func TestRead_FindsTheProgressOfAConnectorWithoutARecordAfterANewFirstTopic(t *t
 		})
 	}
 }
+
+// A watching process may read the record just before a repair, and the logs after it. It then counts the repair's duplicates.
+func TestRead_CountsNoDuplicatesOfARepairThatAnotherProcessHasCompared(t *testing.T) {
+	for name, hasRepairSaved := range map[string]bool{"before the repair's comparison": false, "after it": true} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				watcher, early := w.read()
+				s, topic := w.read()
+				recorded := s.Record.Topics[orders.Topic]
+				recorded.Repaired = map[int32]statetopic.Repaired{0: {Count: 1, Began: new(recorded.Start[0]), Duplicates: 1}}
+				recorded.Start = map[int32]statetopic.Position{0: {Source: 110, Target: 80}, 1: {}}
+				s.Record.Topics[orders.Topic] = recorded
+				w.Must(s.Save(w.T.Context()))
+				if hasRepairSaved {
+					s, topic = w.read()
+					compare(topic, 0, 150)
+					s.SaveProgress(w.T.Context(), []*Topic{topic})
+				}
+
+				at := early.Partition(0)
+				end := ledger.Position{Source: 150, Target: 120, Epochs: at.Ledger.Position().Epochs}
+				at = at.With(at.Ledger.Compared(ledger.Comparison{Start: at.Ledger.Position(), To: 150, Reached: &end}))
+				at.Copied, at.Repeated = 50, 30
+				early.SetPartition(0, at)
+				watcher.SaveProgress(w.T.Context(), []*Topic{early})
+
+				if _, topic = w.read(); topic.Partition(0).Duplicates() > 1 {
+					w.T.Errorf("got %d duplicates, want none of those that the repair has made", topic.Partition(0).Duplicates())
+				}
+			})
+		})
+	}
+}

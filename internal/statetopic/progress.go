@@ -181,8 +181,10 @@ func (p PartitionProgress) With(l ledger.Ledger) PartitionProgress {
 // Merge joins the progress of two processes.
 func (p PartitionProgress) Merge(other PartitionProgress) PartitionProgress {
 	merged := ledger.Merge(p.Ledger, other.Ledger)
-	hasCountedMore := !p.isAt(merged.Position()) || other.Copied > p.Copied
-	if other.isAt(merged.Position()) && hasCountedMore || !p.Ledger.IsOpen() {
+	// A cursor from before a repair counts that repair's duplicates.
+	order := cmp.Or(cmp.Compare(other.Ledger.Repairs(), p.Ledger.Repairs()), cmp.Compare(other.Copied, p.Copied))
+	hasBetterCounts := !p.isAt(merged.Position()) || order > 0
+	if other.isAt(merged.Position()) && hasBetterCounts || !p.Ledger.IsOpen() {
 		p, other = other, p
 	}
 	if p.FirstCopy == nil || other.FirstCopy != nil && *other.FirstCopy < *p.FirstCopy {

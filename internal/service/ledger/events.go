@@ -189,7 +189,7 @@ func (l Ledger) Repaired(r Repair) Ledger {
 	l.earlier, l.early = 0, 0
 	l.table = Table{IsOwed: true}
 	// After an election that the ledger has not seen, only the old position can show a truncation.
-	if l.Settled() >= r.To.Source && !l.position.Epochs.HaveEnded(r.To.Epochs) {
+	if l.Settled() >= r.To.Source && !l.position.Epochs.mayPrecede(r.To.Epochs) {
 		l.position = r.To
 		return l
 	}

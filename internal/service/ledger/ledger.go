@@ -69,6 +69,12 @@ func (e Epochs) HaveEnded(now Epochs) bool {
 	return sourceEnded || targetEnded
 }
 
+// mayPrecede reports whether a known epoch may have ended before another one began.
+func (e Epochs) mayPrecede(other Epochs) bool {
+	precedes := func(a, b int32) bool { return a != NoEpoch && (b == NoEpoch || a < b) }
+	return precedes(e.Source, other.Source) || precedes(e.Target, other.Target)
+}
+
 // A Table says whether the latest values of a compacted partition agree. Records alone do not show that after damage,
 // because the target may have a record that the source has lost, or lack a tombstone that the source has purged.
 type Table struct {

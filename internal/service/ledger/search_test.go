@@ -61,6 +61,16 @@ var events = []event{
 	}},
 	{"repair", func(w *world) bool { return w.approveRepair(nil) }},
 	{"repair during a truncation", func(w *world) bool { return w.approveRepair(func() bool { return w.electTarget(1) }) }},
+	{"watch with the record from before the repair", func(w *world) bool {
+		repair := w.repair
+		if int(repair.number) <= ledgers.get(w.stored).Repairs() {
+			return false
+		}
+		w.repair = storedRepair{}
+		w.stored = ledgers.id(w.verify(ledgers.get(w.stored), false, nil))
+		w.repair = repair
+		return true
+	}},
 	{"a second process compares", func(w *world) bool {
 		l := w.verify(ledgers.get(w.stored), false, nil)
 		w.unsaved = ledgers.id(l)
