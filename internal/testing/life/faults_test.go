@@ -40,6 +40,9 @@ func (l *life) electUncleanly() bool {
 	l.must(err)
 	l.note("an election ends %s on the %s at %d instead of %d", p, side, end, info.HighWatermark)
 	l.unrepaired[p.topic] = l.unrepaired[p.topic] || end < info.HighWatermark
+	if cluster == l.source {
+		l.formerEnds[p] = max(l.formerEnds[p], info.HighWatermark)
+	}
 	l.observe(p.topic)
 	if l.oneIn(2) {
 		l.write(p.topic, 25)

@@ -69,6 +69,7 @@ func live(t *testing.T, seed uint64, happen func(*life), beforeStart ...func(*li
 		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
 		everCopied: map[string]bool{}, approved: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
 		added: map[string]int32{}, shared: map[string]bool{}, reported: map[partition][]*record{}, uncompared: map[*record]bool{},
+		formerEnds: map[partition]int64{},
 	}
 	t.Cleanup(func() { time.Sleep(time.Minute) }) // the goroutines of closed clients end
 	defer func() {

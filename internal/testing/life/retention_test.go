@@ -101,7 +101,11 @@ func (l *life) expireUncompared() bool {
 	if !l.isVerified() {
 		return false
 	}
-	l.repairAfterUncompared(pick(l, l.allPartitions(l.drawTopic())...), pick(l, 1, 7))
+	p, n := pick(l, l.allPartitions(l.drawTopic())...), pick(l, 1, 7)
+	if l.endOf(p).Offset < l.formerEnds[p] { // a restarted task may skip those offsets, so their expiry counts as a loss
+		return false
+	}
+	l.repairAfterUncompared(p, n)
 	return true
 }
 

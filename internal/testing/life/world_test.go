@@ -106,6 +106,8 @@ type life struct {
 	approved map[string]bool
 	// unreported has the recreated topics for which no repair was approved. unrepaired also has those whose repair may not have finished.
 	unreported, unrepaired map[string]bool
+	// formerEnds has the highest end offset that each source partition had before an election.
+	formerEnds map[partition]int64
 }
 
 func (l *life) must(err error) {
