@@ -143,16 +143,16 @@ func TestRead_CountsNoDuplicatesOfARepairThatAnotherProcessHasCompared(t *testin
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				watcher, early := w.read()
-				s, topic := w.read()
+				s, _ := w.read()
 				recorded := s.Record.Topics[orders.Topic]
 				recorded.Repaired = map[int32]statetopic.Repaired{0: {Count: 1, Began: new(recorded.Start[0]), Duplicates: 1}}
 				recorded.Start = map[int32]statetopic.Position{0: {Source: 110, Target: 80}, 1: {}}
 				s.Record.Topics[orders.Topic] = recorded
 				w.Must(s.Save(w.T.Context()))
 				if hasRepairSaved {
-					s, topic = w.read()
+					repairer, topic := w.read()
 					compare(topic, 0, 150)
-					s.SaveProgress(w.T.Context(), []*Topic{topic})
+					repairer.SaveProgress(w.T.Context(), []*Topic{topic})
 				}
 
 				at := early.Partition(0)
@@ -162,7 +162,7 @@ func TestRead_CountsNoDuplicatesOfARepairThatAnotherProcessHasCompared(t *testin
 				early.SetPartition(0, at)
 				watcher.SaveProgress(w.T.Context(), []*Topic{early})
 
-				if _, topic = w.read(); topic.Partition(0).Duplicates() > 1 {
+				if _, topic := w.read(); topic.Partition(0).Duplicates() > 1 {
 					w.T.Errorf("got %d duplicates, want none of those that the repair has made", topic.Partition(0).Duplicates())
 				}
 			})
