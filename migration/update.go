@@ -122,7 +122,8 @@ func (m *Migration) Update(ctx context.Context, plan *offsetmap.Plan, approval *
 //   - wraps [ErrApproval] if the approval is for another difference, or if an unattended update needs a person;
 //   - wraps [ErrNoProgress] if the connector does not copy within [WithStartTimeout], in which case its old config is restored;
 //   - wraps [ErrOutcomeUnknown] if the old config could not be restored;
-//   - wraps [ErrProofFailed] or [ErrNotProven] if the comparison after a repair, or that of a removed topic, does not find every record.
+//   - wraps [ErrProofFailed] or [ErrNotProven] if the comparison after a repair does not find every record;
+//   - wraps [ErrProofFailed] if a removed topic has a gap that no waiver accepts. The update is applied in both cases.
 func (m *Migration) UpdateWith(ctx context.Context, plan *offsetmap.Plan, o UpdateOptions) (*Update, error) {
 	if o.Unattended && (o.Repair || o.CancelRollback || o.Approval.Digest != "") {
 		return &Update{State: UpdateNotCopying, Digest: "none"}, hint.Usagef("an unattended update takes no approval, and neither repairs nor cancels a rollback")
@@ -178,7 +179,7 @@ func (m *Migration) update(ctx context.Context, plan *offsetmap.Plan, req update
 	return result, inOperation("update", err)
 }
 
-// journalUpdate returns the function that records an update in the journal, unless that has changed since it was read.
+// journalUpdate returns the function that records an update in the journal. past is the journal as the caller has read it.
 func (m *Migration) journalUpdate(plan *offsetmap.Plan, past *history.View, by string) func(context.Context, *update.Update, func(context.Context) error) error {
 	return func(ctx context.Context, u *update.Update, apply func(context.Context) error) error {
 		intent := journal.Entry{
