@@ -92,6 +92,27 @@ func TestClient_OnYARN_SendsEachSavepointToTheCurrentJobManager(t *testing.T) {
 	}
 }
 
+func TestClient_OnYARN_ReadsThroughASeparateProxy(t *testing.T) {
+	rm := &resourceManager{}
+	rm.set("RUNNING", "UNDEFINED", "")
+	proxy := serveUntilEnd(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "" {
+			t.Error("the proxy, which the user has not named, got the credentials")
+		}
+		rm.ServeHTTP(w, r)
+	}))
+	withoutProxy := serveUntilEnd(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/proxy/") {
+			http.NotFound(w, r)
+			return
+		}
+		fmt.Fprintf(w, `{"app": {"id": %q, "state": "RUNNING", "trackingUrl": "%s/proxy/%[1]s/"}}`, application, proxy)
+	}))
+	if _, err := clientOf(t, withoutProxy+"/proxy/"+application, WithBearerToken("secret")).Jobs(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestClient_OnYARN_TellsAnEndFromARestart(t *testing.T) {
 	rm := &resourceManager{}
 	c := clientOf(t, serveUntilEnd(t, rm)+"/proxy/"+application)

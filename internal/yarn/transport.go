@@ -28,6 +28,8 @@ type Transport struct {
 
 	active atomic.Int32 // the index of the host that was last found active
 	isSure atomic.Bool  // that host has answered every request since then
+
+	proxy atomic.Pointer[url.URL] // nil unless the proxy was found apart from the ResourceManager
 }
 
 // A route is the start of a tracking URL's path.
@@ -86,7 +88,7 @@ func (t *Transport) read(req *http.Request, r route) (*http.Response, error) {
 	// This cookie confirms the warning, as the link on that page does. It grants no permission.
 	confirmed := req.Clone(req.Context())
 	confirmed.Header.Add("Cookie", "checked_"+r.application+"=true")
-	resp, err := t.toActive(confirmed, r)
+	resp, err := t.toProxy(confirmed, r)
 	if err != nil {
 		return nil, err
 	}
@@ -107,6 +109,32 @@ func (t *Transport) read(req *http.Request, r route) (*http.Response, error) {
 	}
 	_ = resp.Body.Close() // the page says nothing more
 	return nil, err
+}
+
+// toProxy sends a GET request to the proxy. A ResourceManager without one does not know the path.
+func (t *Transport) toProxy(req *http.Request, r route) (*http.Response, error) {
+	proxy := t.proxy.Load()
+	if proxy == nil {
+		resp, err := t.toActive(req, r)
+		if err != nil || resp.StatusCode != http.StatusNotFound || strings.Contains(resp.Header.Get("Content-Type"), "json") {
+			return resp, err
+		}
+		app, _ := t.lookUp(req, r) // after a failure, the first answer says more
+		proxy, err = url.Parse(app.TrackingURL)
+		if _, application := SplitTrackingURL(app.TrackingURL); err != nil || application != r.application {
+			return resp, nil //nolint:nilerr // the application names no proxy
+		}
+		_ = resp.Body.Close() // the page says nothing more
+	}
+	moved := req.Clone(req.Context())
+	moved.URL.Scheme = proxy.Scheme
+	resp, err := t.send(moved, proxy.Host)
+	if err != nil {
+		t.proxy.Store(nil)
+		return nil, fmt.Errorf("YARN's proxy does not answer at %s: %w", proxy.Host, err)
+	}
+	t.proxy.Store(proxy)
+	return resp, nil
 }
 
 // question returns the request for the application's description, with the credentials of another request.

@@ -33,6 +33,8 @@ type Application struct {
 	FinalStatus string `json:"finalStatus"`
 	// JobManager is the host and the port of Flink's REST API.
 	JobManager string `json:"amRPCAddress"`
+	// TrackingURL names the proxy, which has an address of its own with yarn.web-proxy.address.
+	TrackingURL string `json:"trackingUrl"`
 }
 
 // A List is the answer to [ApplicationsPath].
