@@ -33,8 +33,8 @@ import (
 func TestHardCopies(t *testing.T) {
 	program := buildProgram(t)
 	t.Run("no topic ids", func(t *testing.T) {
-		source, target := lab.StartWithZooKeeper(t, "2.4.1")
-		recreatedWithoutTopicIDs(brokersOnly(t, program, source, target))
+		old := lab.Start(t, lab.Options{SourceVersion: "2.4.1", TargetVersion: "2.4.1", BrokersOnly: true})
+		recreatedWithoutTopicIDs(brokersOnly(t, program, old.Source.Bootstrap, old.Target.Bootstrap))
 	})
 	t.Run("tiered", func(t *testing.T) {
 		options := labOptions("3.7.2")

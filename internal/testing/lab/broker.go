@@ -23,8 +23,10 @@ type Broker struct {
 	Listeners map[string]string
 	// Front is what [Options.Front] has returned for this broker; empty without it.
 	Front string
-	// ClusterID is what the broker reports, [SourceClusterID] or [TargetClusterID].
+	// ClusterID is what the broker reports, [SourceClusterID] or [TargetClusterID]. It is empty with ZooKeeper.
 	ClusterID string
+	// ZooKeeper is the zookeeper.connect of a release before KRaft.
+	ZooKeeper string
 	// Nodes are the brokers of [Options.ExtraNodes].
 	Nodes []*Node
 
@@ -37,6 +39,10 @@ type Broker struct {
 func (l *Lab) startBroker(ctx context.Context, name, clusterID string, o Options, extra Properties) (*Broker, error) {
 	b := &Broker{ClusterID: clusterID, Process: l.newProcess(name), listeners: o.Listeners}
 	config := filepath.Join(l.dir, name+".properties")
+	old, isOld := l.old[name]
+	if isOld {
+		b.ClusterID, b.ZooKeeper = "", l.zooKeeper+"/"+name
+	}
 	b.configure = func() error {
 		p, err := b.ports.take(4 + len(o.Listeners))
 		if err != nil {
@@ -64,12 +70,21 @@ func (l *Lab) startBroker(ctx context.Context, name, clusterID string, o Options
 		if o.Tiered {
 			properties.tier(l.tiered, filepath.Join(l.dir, name+"-remote"))
 		}
+		if isOld {
+			properties.useZooKeeper(b.ZooKeeper)
+		}
 		maps.Copy(properties, extra)
 		return os.WriteFile(config, properties.render(), 0o600)
 	}
 	b.probe = func(ctx context.Context) bool { return b.serves(ctx, b.Bootstrap) }
 	if err := b.configure(); err != nil {
 		return b, fmt.Errorf("%s: %w", name, err)
+	}
+	if isOld {
+		b.probe = func(ctx context.Context) bool {
+			return b.log.serves(ctx, b.since, "started (KafkaServer)", b.Bootstrap)
+		}
+		return b, l.java(old, "kafka.Kafka", config).start(ctx, b.Process)
 	}
 	if err := l.format(ctx, clusterID, config); err != nil {
 		return b, fmt.Errorf("%s: %w", name, err)

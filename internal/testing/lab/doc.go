@@ -20,7 +20,7 @@
 //
 // [Lab.StartWorker] adds a worker to a stage. [Lab.StartNode] adds a broker; partitions stored
 // only on that broker disappear with it. [StartKDC] provides a Kerberos realm for the listeners.
-// [StartWithZooKeeper] starts two brokers of an old release.
+// [Options.SourceVersion] starts a broker of an old release, with ZooKeeper.
 //
 // When Start or Get returns, the brokers and the worker are ready. When a test fails, the last lines of every log are
 // part of its output. At the end of the test, or of the package for [Shared], all processes are killed; on Linux also

@@ -20,12 +20,14 @@ type Lab struct {
 	// Worker keeps its topics on the target and produces to it.
 	Worker *Worker
 
-	dir      string
-	launcher string // the java program
-	first    release
-	tiered   string // directory of the remote storage jars, with Options.Tiered
-	shared   bool
-	reserve  func() (port int, release func(), err error)
+	dir       string
+	launcher  string // the java program
+	first     release
+	old       map[string]release // of the brokers with ZooKeeper, by name
+	zooKeeper string             // its address
+	tiered    string             // directory of the remote storage jars, with Options.Tiered
+	shared    bool
+	reserve   func() (port int, release func(), err error)
 
 	mu         sync.Mutex
 	processes  []*Process
@@ -72,15 +74,25 @@ func prepare(ctx context.Context, dir string, o Options, reserve func() (int, fu
 	if err == nil && o.Tiered {
 		l.tiered, err = fetchJars(ctx, o.Version, tieredJars, dir)
 	}
+	l.old = map[string]release{}
+	for name, version := range map[string]string{"source": o.SourceVersion, "target": o.TargetVersion} {
+		if err == nil && version != "" {
+			l.old[name], err = l.releaseOf(ctx, version, zooKeeperJars)
+		}
+	}
 	return l, err
 }
 
 func (l *Lab) release(ctx context.Context, version string) (release, error) {
+	return l.releaseOf(ctx, version, stageJars)
+}
+
+func (l *Lab) releaseOf(ctx context.Context, version, part string) (release, error) {
 	major, err := majorOf(version)
 	if err != nil {
 		return release{}, err
 	}
-	jars, err := fetchJars(ctx, version, stageJars, l.dir)
+	jars, err := fetchJars(ctx, version, part, l.dir)
 	if err != nil {
 		return release{}, err
 	}
@@ -93,6 +105,11 @@ func (l *Lab) release(ctx context.Context, version string) (release, error) {
 func (l *Lab) open(ctx context.Context, o Options) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if len(l.old) > 0 {
+		if err := l.startZooKeeper(ctx, cmp.Or(l.old["target"], l.old["source"])); err != nil {
+			return err
+		}
+	}
 	var wg sync.WaitGroup
 	var sourceErr, targetErr error
 	wg.Go(func() { l.Source, sourceErr = l.startCluster(ctx, "source", SourceClusterID, o, o.Source) })

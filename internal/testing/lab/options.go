@@ -22,6 +22,8 @@ type Properties map[string]string
 type Options struct {
 	// Version is the Kafka release of brokers and worker, e.g. 3.9.2. By default, [DefaultVersion].
 	Version string
+	// SourceVersion and TargetVersion give a broker a release before KRaft, such as 2.4.1. It then has ZooKeeper, and a random cluster id.
+	SourceVersion, TargetVersion string
 	// Users maps user names to passwords. If it is not empty, the brokers enforce ACLs and have a
 	// listener for these users, [Broker.Login]. A client without a login is a super user.
 	Users map[string]string

@@ -18,8 +18,8 @@ import (
 
 const yarnVersion, yarnFlinkVersion = "3.3.6", "1.20.3"
 
-//go:embed jars/Yarn.java jars/ValueCopy.java
-var yarnSources embed.FS
+//go:embed jars/*.java
+var javaSources embed.FS
 
 // openedModules are the parts of Java 17 into which Hadoop and Flink reach.
 func openedModules() []string {
@@ -71,7 +71,8 @@ func (d FlinkDistribution) RunInProcess(t testing.TB, topic string, source, targ
 	return url
 }
 
-// YARN is a YARN cluster with one node, HDFS and ZooKeeper. Its Flink applications have high availability.
+// YARN is a YARN cluster with one node, HDFS and ZooKeeper. Its proxy has a port of its own, as on Amazon EMR.
+// Its Flink applications have high availability.
 type YARN struct {
 	// URL is the ResourceManager's.
 	URL string
@@ -99,6 +100,10 @@ func StartYARN(t testing.TB, flink FlinkDistribution) *YARN {
 		Name: "nodemanager", Args: append(classPath, "org.apache.hadoop.yarn.server.nodemanager.NodeManager"), Env: []string{"JAVA_HOME=" + javaHome(t)},
 		Ready: func(log string) bool { return strings.Contains(log, "Registered with ResourceManager") },
 	})
+	StartProgram(t, Program{
+		Name: "proxy", Args: append(classPath, "org.apache.hadoop.yarn.server.webproxy.WebAppProxyServer"),
+		Ready: func(log string) bool { return strings.Contains(log, "Started ServerConnector") },
+	})
 	return y
 }
 
@@ -119,7 +124,7 @@ func (y *YARN) configure(t testing.TB) (zooKeeper int) {
 		"yarn.resourcemanager.scheduler.class":        "org.apache.hadoop.yarn.server.resourcemanager.scheduler.fifo.FifoScheduler",
 		"yarn.scheduler.minimum-allocation-mb":        "128",
 	}
-	ports := freePorts(t, 14)
+	ports := freePorts(t, 15)
 	next := func() string {
 		port := ports[0]
 		ports = ports[1:]
@@ -129,7 +134,7 @@ func (y *YARN) configure(t testing.TB) (zooKeeper int) {
 		hdfs["dfs."+key] = next()
 	}
 	for key := range strings.FieldsSeq("resourcemanager resourcemanager.admin resourcemanager.resource-tracker resourcemanager.scheduler " +
-		"resourcemanager.webapp nodemanager nodemanager.localizer nodemanager.webapp") {
+		"resourcemanager.webapp nodemanager nodemanager.localizer nodemanager.webapp web-proxy") {
 		yarn["yarn."+key+".address"] = next()
 	}
 	core := Properties{"fs.defaultFS": "hdfs://" + next(), "hadoop.tmp.dir": y.dir}
@@ -238,7 +243,7 @@ func runTool(t testing.TB, env []string, name string, args ...string) {
 
 func writeSource(t testing.TB, name string) string {
 	t.Helper()
-	text, err := yarnSources.ReadFile("jars/" + name)
+	text, err := javaSources.ReadFile("jars/" + name)
 	fatalIf(t, err)
 	path := filepath.Join(t.TempDir(), name)
 	fatalIf(t, os.WriteFile(path, text, 0o600))

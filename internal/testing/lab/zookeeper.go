@@ -7,61 +7,60 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 )
 
-// StartWithZooKeeper starts a source and a target broker of a release before KRaft, such as
-// 2.4.1, and returns their addresses. They share one ZooKeeper, and end with t.
-func StartWithZooKeeper(t testing.TB, version string) (source, target string) {
+// This file holds what the brokers of a release before KRaft need.
+
+// startZooKeeper starts the server that both brokers share, each under a path of its own.
+func (l *Lab) startZooKeeper(ctx context.Context, rel release) error {
+	p, config := l.newProcess("zookeeper"), filepath.Join(l.dir, "zookeeper.properties")
+	p.configure = func() error {
+		ports, err := p.ports.take(1)
+		if err != nil {
+			return err
+		}
+		port := strconv.Itoa(ports[0])
+		l.zooKeeper = net.JoinHostPort("127.0.0.1", port)
+		settings := Properties{"clientPort": port, "clientPortAddress": "127.0.0.1", "dataDir": filepath.Join(l.dir, "zookeeper-data"), "admin.enableServer": "false"}
+		return os.WriteFile(config, settings.render(), 0o600)
+	}
+	p.probe = func(ctx context.Context) bool { return p.log.serves(ctx, p.since, "binding to port", l.zooKeeper) }
+	if err := p.configure(); err != nil {
+		return err
+	}
+	return l.java(rel, "org.apache.zookeeper.server.ZooKeeperServerMain", config).start(ctx, p)
+}
+
+// useZooKeeper turns the properties of a KRaft node into those of a broker with ZooKeeper.
+func (p Properties) useZooKeeper(connect string) {
+	for _, key := range []string{"process.roles", "node.id", "controller.quorum.voters", "controller.listener.names"} {
+		delete(p, key)
+	}
+	isController := func(listener string) bool { return strings.HasPrefix(listener, "CONTROLLER:") }
+	p["listeners"] = strings.Join(slices.DeleteFunc(strings.Split(p["listeners"], ","), isController), ",")
+	p["broker.id"] = "1"
+	p["zookeeper.connect"] = connect
+	p["zookeeper.session.timeout.ms"] = "60000"
+	p["zookeeper.connection.timeout.ms"] = "60000"
+	if p["authorizer.class.name"] != "" {
+		p["authorizer.class.name"] = "kafka.security.authorizer.AclAuthorizer"
+	}
+}
+
+// RunScripts runs scripts of Kafka 2.8, which work with brokers of any release, and also with ZooKeeper.
+// Each command is a main class and its arguments. They share one JVM.
+func RunScripts(t testing.TB, commands ...[]string) {
 	t.Helper()
 	java, err := FindJava()
-	if err != nil {
-		RequireParts(t, JVM, err.Error())
+	fatalIf(t, err)
+	var lines []string
+	for _, command := range commands {
+		lines = append(lines, strings.Join(command, "\t"))
 	}
-	dir, classPath := t.TempDir(), filepath.Join(jarsFor(t, version, zooKeeperJars), "*")
-	write := func(name string, text []byte) string {
-		file := filepath.Join(dir, name+".properties")
-		if err := os.WriteFile(file, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return file
-	}
-	logConfig, logFlag := logging(2, filepath.Join(dir, "logging.properties"))
-	write("logging", []byte(logConfig))
-	// A server is ready when it listens and has logged the text.
-	start := func(name, main, ready string, settings func(port, address string) Properties) (address string) {
-		p, err := StartDaemon(t.Context(), dir, Daemon{
-			Name: name, Ports: 1,
-			Command: func(ports []int) []string {
-				port := strconv.Itoa(ports[0])
-				address = net.JoinHostPort("127.0.0.1", port)
-				config := write(name, settings(port, address).render())
-				return slices.Concat([]string{java, tempDirFlag(dir)}, jvmFlags(), []string{logFlag, "-cp", classPath, main, config})
-			},
-			Ready: func(ctx context.Context) bool {
-				return logFile(filepath.Join(dir, name+".log")).serves(ctx, 0, ready, address)
-			},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			showLogIfFailed(t, p, 0)
-			p.Close()
-		})
-		return address
-	}
-	zooKeeper := start("zookeeper", "org.apache.zookeeper.server.ZooKeeperServerMain", "binding to port", func(port, _ string) Properties {
-		return Properties{"clientPort": port, "clientPortAddress": "127.0.0.1", "dataDir": filepath.Join(dir, "zookeeper-data"), "admin.enableServer": "false"}
-	})
-	broker := func(name string) string {
-		return start(name, "kafka.Kafka", "started (KafkaServer)", func(_, address string) Properties {
-			return Properties{
-				"broker.id": "1", "listeners": "PLAINTEXT://" + address, "log.dirs": filepath.Join(dir, name+"-data"),
-				"zookeeper.connect": zooKeeper + "/" + name, "zookeeper.session.timeout.ms": "60000",
-				"auto.create.topics.enable": "false", "log.cleaner.dedupe.buffer.size": "4194304",
-			}
-		})
-	}
-	return broker("source"), broker("target")
+	file := filepath.Join(t.TempDir(), "commands")
+	fatalIf(t, os.WriteFile(file, []byte(strings.Join(lines, "\n")), 0o600))
+	classPath := filepath.Join(jarsFor(t, "2.8.2", zooKeeperJars), "*")
+	runTool(t, nil, java, append(jvmFlags(), "-cp", classPath, writeSource(t, "Scripts.java"), file)...)
 }
