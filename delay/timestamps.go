@@ -25,6 +25,12 @@ func newestTimestamps(ctx context.Context, f *flow.Flow, topics []Topic, targets
 		}
 	}
 	admin := kadm.NewClient(f.Target.Client)
+	if kafkaread.SupportOf(ctx, admin).LacksLargestTimestamp {
+		for i := range topics {
+			topics[i].NewestTimestamp.Note = "brokers before Kafka 3.0 do not report their newest timestamp"
+		}
+		return
+	}
 	listed, err := kafkaread.List(ctx, admin, "newest timestamp", admin.ListMaxTimestampOffsets, readable...)
 	at := now()
 	for i := range topics {

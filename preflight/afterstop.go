@@ -38,7 +38,10 @@ func (c *Case) afterStop() *Case {
 	if f.Surroundings != nil {
 		f.Surroundings = new(*f.Surroundings)
 		endWrites(f.Surroundings, q)
-		endTransactions(&f)
+		// If the brokers cannot name a transaction's producer, only an exactly-once job explains one.
+		if !f.Surroundings.targetSupport.LacksTransactions || q.sinkIsTransactional() {
+			endTransactions(&f)
+		}
 	}
 	if q.Origin != offsetmap.FromPredecessor {
 		endCommits(&f, q)

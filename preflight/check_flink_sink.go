@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
@@ -33,9 +34,9 @@ const (
 
 // SinksCommitted checks that the transactions prepared by [Probe.Sinks] are committed.
 // Call it before removing those transactions from a savepoint. It returns the sorted
-// findings of flink/sink-transactions.
+// findings of flink/sink-transactions. On a target before Kafka 3.0, that is only a warning.
 func (p Probe) SinksCommitted(ctx context.Context) []offsetmap.Finding {
-	var s Surroundings
+	s := Surroundings{targetSupport: kafkaread.SupportOf(ctx, p.Target)}
 	p.sinkSurvey(ctx, &s)
 	r := reporterOf(checkid.FlinkSinkTransactions)
 	sinkPrepared(&Case{Question: Question{Sinks: p.Sinks}}, &s, r)
@@ -44,6 +45,10 @@ func (p Probe) SinksCommitted(ctx context.Context) []offsetmap.Finding {
 }
 
 func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
+	if s.targetSupport.LacksTransactions && len(preparedBy(c.Question.Sinks)) > 0 {
+		preparedByRecords(s, r)
+		return
+	}
 	now, ok := needsIfAny(r, s.SinkTransactions)
 	if !ok {
 		return
@@ -75,6 +80,20 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 			"the ids have expired (transactional.id.expiration.ms), or the job wrote to another cluster",
 			english.Count(len(prepared), "transaction"), len(unknown), unknown[0])
 	}
+}
+
+// preparedByRecords is for a target whose coordinators cannot be asked. There, target/open-transaction shows a
+// transaction that has not ended, and boundary/not-delivered one that was aborted.
+func preparedByRecords(s *Surroundings, r *Reporter) {
+	found, isConclusive := s.Delivery.Get()
+	for _, d := range found {
+		isConclusive = isConclusive && slices.Contains([]DeliveryOutcome{Delivered, NothingBefore, NotDelivered}, d.Outcome)
+	}
+	if !isConclusive {
+		r.Warn("", "not proven: the sink's last transactions may have been aborted, because %v, and the job's last records could not be looked up", probe.ErrNoTransactions)
+		return
+	}
+	r.Saw("", "%v, so the stable offsets and the job's last records show whether they were committed", probe.ErrNoTransactions)
 }
 
 // preparedBy returns the prepared transactions in the state, one for each id, sorted. Since Flink 2,

@@ -7,6 +7,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // sourceChecks cover the source's topics.
@@ -85,6 +86,10 @@ func sourceOpen(c *Case, r *Reporter) {
 }
 
 func sourceHanging(c *Case, s *Surroundings, r *Reporter) {
+	if s.sourceSupport.LacksTransactions { // a hanging one holds the job back too, and loses nothing
+		r.Saw("", "%v, so only source/open-transaction reports an open one", probe.ErrNoTransactions)
+		return
+	}
 	all, err := c.Facts.hung(c.Facts.Open, s.SourceOwners, r)
 	commit, unknown := c.readsCommitted()
 	mayWait := commit || unknown != nil

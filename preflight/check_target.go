@@ -6,14 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
 
 // targetChecks cover the target's topics.
@@ -146,24 +145,11 @@ func (c Cluster) reportLeaderless(t Topic, r *Reporter) {
 // replica count (Partition.effectiveMinIsr). Kafka 3.7 added both the cap and Produce v10, and
 // ApiVersions needs no ACL.
 func CapsMinISR(ctx context.Context, admin Admin) bool {
-	const produceOf37 = 10
-	client, ok := admin.(interface {
-		ApiVersions(context.Context) (kadm.BrokersApiVersions, error)
-	})
-	if !ok {
-		return false
-	}
-	brokers, err := client.ApiVersions(ctx)
-	for _, b := range brokers {
-		if newest, _ := b.KeyMaxVersion(kmsg.Produce.Int16()); newest < produceOf37 {
-			return false
-		}
-	}
-	return err == nil && len(brokers) > 0
+	return kafkaread.SupportOf(ctx, admin).CapsMinISR
 }
 
 func minInSync(_ *Case, s *Surroundings, p pair, r *Reporter) error {
-	return p.target.enoughInSync(p.to, s.targetCapsMinISR, r)
+	return p.target.enoughInSync(p.to, s.targetSupport.CapsMinISR, r)
 }
 
 // enoughInSync blocks a topic that cannot be written to with acks=all. An error means that
@@ -223,6 +209,10 @@ func targetOpen(c *Case, r *Reporter) {
 func targetHanging(c *Case, s *Surroundings, r *Reporter) {
 	if !isKnown(c.Facts.Target) {
 		r.NotAsked() // target/unknown
+		return
+	}
+	if s.targetSupport.LacksTransactions {
+		r.Saw("", "%v, so target/open-transaction treats all of them alike", probe.ErrNoTransactions)
 		return
 	}
 	all, err := c.Facts.hung(c.Facts.TargetOpen, s.TargetOwners, r)

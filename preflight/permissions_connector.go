@@ -66,6 +66,10 @@ func ConnectRights(n ConnectNeeds) (all []ACL) {
 		if slices.Contains(spelledOut, topic) { // it may not exist yet
 			onSource(right(ofTopic, topic, "a topic of the pattern, whose configs the connector reads to create its copy", opDescribeConfigs))
 			onTarget(right(ofTopic, copied, "a topic of the pattern, which the connector creates", opCreate))
+		} else if n.Config["transforms"] == "" {
+			const only = "an added topic that the target lacks"
+			onSource(right(ofTopic, topic, "the configs that the connector reads to create the copy", opDescribeConfigs).only(only))
+			onTarget(right(ofTopic, copied, "the topic that the connector creates", opCreate).only(only))
 		}
 		if n.Config["transforms"] == "" { // a connector that renames topics cannot add partitions
 			onTarget(right(ofTopic, copied, "the partitions that the connector adds", opAlter).only("a target with fewer partitions than the source"))

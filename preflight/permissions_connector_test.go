@@ -30,7 +30,8 @@ func TestConnectRightsFollowFromTheConfig(t *testing.T) {
 	}}))
 	const unknown = "target " + preflight.UnknownConnectPrincipal + ": "
 	want := []string{
-		"source User:reader: Describe and Read on topic:orders", unknown + "Describe and Write on topic:a.orders", unknown + "Alter on topic:a.orders",
+		"source User:reader: Describe and Read on topic:orders", unknown + "Describe and Write on topic:a.orders",
+		"source User:reader: DescribeConfigs on topic:orders", unknown + "Create on topic:a.orders", unknown + "Alter on topic:a.orders",
 		"source User:reader: Read on group:copy", "source User:reader: Write and Create on topic:mm2-offset-syncs.b.internal", unknown + "Read and Write and Create on topic:own",
 		unknown + "Describe and Write on transactional-id:workers-*", unknown + "Describe and Write on transactional-id:connect-cluster-workers", unknown + "Read on group:workers",
 	}

@@ -23,6 +23,9 @@ type authorizing struct {
 }
 
 func (a authorizing) Request(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if a.key == kmsg.DescribeCluster && req.Key() == kmsg.Metadata.Int16() { // this version leaves the cluster to DescribeCluster
+		return &kmsg.MetadataResponse{Version: 11}, nil
+	}
 	if req.Key() != a.key.Int16() {
 		return nil, fmt.Errorf("%s was asked", kmsg.NameForKey(req.Key()))
 	}
@@ -30,12 +33,13 @@ func (a authorizing) Request(_ context.Context, req kmsg.Request) (kmsg.Response
 	switch r := resp.(type) {
 	case *kmsg.MetadataResponse:
 		r.Topics = []kmsg.MetadataResponseTopic{{Topic: new("a"), ErrorCode: a.code, AuthorizedOperations: a.allowed}}
+		r.Version, r.AuthorizedOperations = 9, a.allowed
 	case *kmsg.DescribeClusterResponse:
 		r.ErrorCode, r.ClusterAuthorizedOperations = a.code, a.allowed
 	case *kmsg.DescribeGroupsResponse:
 		r.Groups = []kmsg.DescribeGroupsResponseGroup{{ErrorCode: a.code, AuthorizedOperations: a.allowed}}
-	case *kmsg.DescribeTransactionsResponse:
-		r.TransactionStates = []kmsg.DescribeTransactionsResponseTransactionState{{ErrorCode: a.code}}
+	case *kmsg.FindCoordinatorResponse:
+		r.Coordinators = []kmsg.FindCoordinatorResponseCoordinator{{ErrorCode: a.code}}
 	}
 	return resp, a.err
 }
@@ -68,7 +72,7 @@ func TestARightIsLackingOnlyWhereBrokersSaySo(t *testing.T) {
 		kmsg.ACLResourceTypeTopic:           {kmsg.Metadata, kerr.TopicAuthorizationFailed},
 		kmsg.ACLResourceTypeCluster:         {kmsg.DescribeCluster, kerr.ClusterAuthorizationFailed},
 		kmsg.ACLResourceTypeGroup:           {kmsg.DescribeGroups, kerr.GroupAuthorizationFailed},
-		kmsg.ACLResourceTypeTransactionalId: {kmsg.DescribeTransactions, kerr.TransactionalIDAuthorizationFailed},
+		kmsg.ACLResourceTypeTransactionalId: {kmsg.FindCoordinator, kerr.TransactionalIDAuthorizationFailed},
 	} {
 		ask(authorizing{key: c.key, code: c.refusal.Code}, kind, "a", "[READ DESCRIBE]")
 		ask(authorizing{key: c.key, code: kerr.UnknownServerError.Code}, kind, "a", "unseen")
@@ -79,7 +83,8 @@ func TestARightIsLackingOnlyWhereBrokersSaySo(t *testing.T) {
 			ask(authorizing{key: c.key, allowed: 1<<describe | 1<<read}, kind, "a", "granted")
 		}
 	}
-	ask(authorizing{key: kmsg.DescribeTransactions, err: kerr.CoordinatorNotAvailable}, kmsg.ACLResourceTypeTransactionalId, "a", "unseen")
+	ask(authorizing{key: kmsg.Metadata, allowed: 1 << describe}, kmsg.ACLResourceTypeCluster, "a", "[READ]") // as Kafka 2.4 answers
+	ask(authorizing{key: kmsg.FindCoordinator, code: kerr.CoordinatorNotAvailable.Code}, kmsg.ACLResourceTypeTransactionalId, "a", "unseen")
 	ask(authorizing{}, kmsg.ACLResourceTypeGroup, "<GROUP>", "unseen")
 	ask(authorizing{}, kmsg.ACLResourceTypeTransactionalId, acl.Any, "unseen")
 }

@@ -26,7 +26,8 @@ import (
 )
 
 // Admin is the Kafka admin API that preflight uses. [*kadm.Client] implements it. If an implementation
-// lacks kadm's ApiVersions method, min.insync.replicas is checked as for brokers before 3.7.
+// lacks kadm's ApiVersions method, min.insync.replicas is checked as for brokers before 3.7, and the
+// transactions as for brokers since 3.0.
 type Admin interface {
 	flinkstate.GroupAdmin
 	ListStartOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error)

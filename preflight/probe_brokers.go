@@ -26,8 +26,11 @@ func (p Probe) surveyBrokers(ctx context.Context, f Facts, s *Surroundings) {
 	s.SourceACLs = readACLs(ctx, p.Source, f.Source)
 	s.TargetACLs = readACLs(ctx, p.Target, f.Target)
 	s.Principals = p.Principals
+	if isKnown(f.Source) {
+		s.sourceSupport = kafkaread.SupportOf(ctx, p.Source)
+	}
 	if isKnown(f.Target) {
-		s.targetCapsMinISR = CapsMinISR(ctx, p.Target)
+		s.targetSupport = kafkaread.SupportOf(ctx, p.Target)
 	}
 
 	from := valueOf(s.SourceConfigs)

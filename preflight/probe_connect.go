@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
@@ -110,7 +111,7 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, workers offsetmap.F
 	}
 	others := []OtherConnector{}
 	for name, one := range all.Sorted() {
-		if name == p.Connector {
+		if name == p.Connector || mm2config.IsTrial(one.Info.Config) {
 			continue
 		}
 		o := OtherConnector{Name: name, Type: one.Info.Type, Config: one.Info.Config, Status: one.Status}

@@ -27,7 +27,8 @@ type SinkTransactions struct {
 
 func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
 	prepared, own := sinkIDs(p.Sinks)
-	if len(prepared) == 0 && own == nil {
+	hasNoIDs := len(prepared) == 0 && own == nil
+	if hasNoIDs || s.targetSupport.LacksTransactions {
 		setAbsent(&s.SinkTransactions)
 		return
 	}

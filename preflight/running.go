@@ -54,14 +54,12 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 	})
 }
 
-// acceptances returns the waivers to apply to the findings. While the job runs, a waiver for a
-// check that is left for later is not reported as unused.
+// acceptances returns the waivers to apply to the findings. Package migration applies those of its trial. While
+// the job runs, a waiver for a check that is left for later is not reported as unused.
 func (q Question) acceptances(findings []offsetmap.Finding) []offsetmap.Acceptance {
-	if !q.Running {
-		return q.Acceptances
-	}
 	return collect.Without(q.Acceptances, func(a offsetmap.Acceptance) bool {
-		return slices.Contains(dependOnTheStop, a.Check) && !slices.ContainsFunc(findings, isOf(a.Check))
+		isForLater := q.Running && slices.Contains(dependOnTheStop, a.Check) && !slices.ContainsFunc(findings, isOf(a.Check))
+		return isForLater || a.Check == checkid.ConnectorTrial
 	})
 }
 

@@ -95,7 +95,7 @@ type Surroundings struct {
 	// Connectors lists the other connectors on the same workers, sorted by name.
 	Connectors offsetmap.Fact[[]OtherConnector]
 	// SinkTransactions holds the Flink job's transactions on the target. It is absent if
-	// the job's state has no transactional id.
+	// the job's state has no transactional id, or if the target is older than Kafka 3.0.
 	SinkTransactions offsetmap.Fact[SinkTransactions]
 	// KnownKeys are what the worker's plugin MirrorSourceConnector defines. Absent
 	// without such a connector.
@@ -119,8 +119,8 @@ type Surroundings struct {
 	localStarts      byPartition[kafkaread.Listed] // of topics with remote storage
 	noLocalStart     *kafkaread.UnmeasuredError
 
-	sourceDenied, targetDenied deniedOperations
-	targetCapsMinISR           bool
+	sourceDenied, targetDenied   deniedOperations
+	sourceSupport, targetSupport kafkaread.Support
 }
 
 // Survey reads everything that [Probe.Observe] does, and also [Facts.Surroundings], which

@@ -30,7 +30,13 @@ func isTuned(config map[string]string) bool {
 // leavesProducerToWorkers reports whether only the consumer is tuned, as for workers that refuse producer overrides.
 func leavesProducerToWorkers(config map[string]string) bool {
 	hasProducer := cmp.Or(config[mm2config.KeyBatchSize], config[mm2config.KeyBufferMemory], config[keySendBuffer]) != ""
-	return config[keyFetch] == strconv.Itoa(fetchBytes) && !hasProducer
+	hasConsumer := config[keyFetch] == strconv.Itoa(fetchBytes) || config[keyFetch] != "" && config[keyReceiveBuffer] == "-1"
+	return hasConsumer && !hasProducer
+}
+
+// mayOverride reports whether the advice for a config may include settings of the producer.
+func (l *Load) mayOverride(config map[string]string) bool {
+	return !l.RefusesOverrides && !leavesProducerToWorkers(config)
 }
 
 // Lint suggests the tuning for a config whose load is not known.
@@ -106,7 +112,7 @@ func (l *Load) SpeedUp(config map[string]string) string {
 		tuned[mm2config.KeyTasks] = strconv.Itoa(min(2*c.tasks, l.Partitions))
 	}
 	compresses := l.bytes("lz4") < l.bytes(noCodec)/2
-	if compresses && l.connector(tuned).codec == noCodec && !leavesProducerToWorkers(config) {
+	if compresses && l.connector(tuned).codec == noCodec && l.mayOverride(config) {
 		tuned[mm2config.KeyProducerCodec] = "lz4"
 	}
 	tuned = l.Fit(tuned)
@@ -142,7 +148,7 @@ func (l *Load) Fit(config map[string]string) map[string]string {
 	tuned := map[string]string{}
 	maps.Copy(tuned, config)
 	for key, setting := range settings {
-		if !strings.HasPrefix(key, mm2config.ProducerPrefix) || !leavesProducerToWorkers(config) {
+		if !strings.HasPrefix(key, mm2config.ProducerPrefix) || l.mayOverride(config) {
 			tuned[key] = setting.Value
 		}
 	}
@@ -167,6 +173,9 @@ func (l *Load) changes(config, tuned map[string]string) string {
 		}
 	}
 	text := "set these keys in the connector's config: " + strings.Join(members, ", ")
+	if l.RefusesOverrides {
+		text += "; the workers do not allow producer overrides, so tune the producer in their config file"
+	}
 	if request := l.connector(tuned).request; request < l.connector(config).request {
 		text += fmt.Sprintf("; if a record can exceed %d bytes before compression, choose a larger buffer.memory and max.request.size", request)
 	}

@@ -52,8 +52,8 @@ func (l *Load) connector(config map[string]string) connector {
 		inFlight:          number(keyInFlight, 1),
 		sendBuffer:        number(keySendBuffer, 128<<10),
 		receiveBuffer:     number(keyReceiveBuffer, 64<<10),
-		fetch:             number(keyFetch, 50<<20),
-		partitionFetch:    number(consumerPrefix+"max.partition.fetch.bytes", 1<<20),
+		fetch:             number(keyFetch, defaultFetch),
+		partitionFetch:    number(consumerPrefix+"max.partition.fetch.bytes", defaultPartitionFetch),
 	}
 }
 

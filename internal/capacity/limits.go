@@ -5,12 +5,13 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 )
 
@@ -21,30 +22,43 @@ type Limits struct {
 	SourceBatch, TargetBatch map[string]int
 	// TargetSocket is socket.receive.buffer.bytes of the target's brokers.
 	TargetSocket int
+	// TargetRequest is the largest request that the target takes, if that is less than Kafka's.
+	TargetRequest int
+	// StarvesPartitions means that the other partitions wait for as long as one fills every fetch (KAFKA-12330).
+	StarvesPartitions bool
+	// RefusesOverrides means that only the workers' own config can tune the producer. The caller sets it.
+	RefusesOverrides bool
 	// AllowsIdempotence means that whoever may write to the target may also do so with idempotence.
 	AllowsIdempotence bool
 	// Distance is that of this process, which need not be that of the workers.
 	Distance Distance
 }
 
+// eventHubsRequest leaves room for the headers. Azure Event Hubs closes a connection on a request above 1,046,528 bytes.
+const eventHubsRequest = 1_000_000
+
 // A Distance holds the round trip to each cluster.
 type Distance struct{ Source, Target time.Duration }
 
 // readLimits leaves out what it may not read. The checks of a cutover and of an update report that.
 func (c Clusters) readLimits(ctx context.Context, config map[string]string, topics []string) Limits {
-	target := kadm.NewClient(c.Target)
-	l := Limits{SourceBatch: batchLimits(ctx, kadm.NewClient(c.Source), topics), TargetBatch: map[string]int{}}
+	source, target := kadm.NewClient(c.Source), kadm.NewClient(c.Target)
+	l := Limits{SourceBatch: batchLimits(ctx, source, topics), TargetBatch: map[string]int{}}
+	l.StarvesPartitions = kafkaread.SupportOf(ctx, source).IsBeforeKafka3()
 	brokers, err := target.ListBrokers(ctx)
 	if err != nil || len(brokers) == 0 {
 		return l
 	}
 	l.TargetBrokers = len(brokers)
+	if strings.HasSuffix(brokers[0].Host, ".servicebus.windows.net") {
+		l.TargetRequest = eventHubsRequest
+	}
 	settings := map[string]string{}
 	if described, _ := target.DescribeBrokerConfigs(ctx, brokers[0].NodeID); len(described) > 0 {
 		settings = settingsOf(described[0])
 	}
 	l.TargetSocket, _ = strconv.Atoi(settings["socket.receive.buffer.bytes"])
-	l.AllowsIdempotence = allowsIdempotence(ctx, c.Target, settings)
+	l.AllowsIdempotence = allowsIdempotence(kafkaread.SupportOf(ctx, target), settings)
 	l.Distance = Distance{roundTrip(ctx, c.Source), roundTrip(ctx, c.Target)}
 
 	names := slices.Clone(topics)
@@ -84,17 +98,9 @@ func settingsOf(resource kadm.ResourceConfig) map[string]string {
 var kafkaAuthorizers = []string{"", "kafka.security.authorizer.AclAuthorizer", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 
 // allowsIdempotence requires Kafka 3.0 and a known authorizer, because a refusal would show only after the job has stopped.
-func allowsIdempotence(ctx context.Context, target *kgo.Client, broker map[string]string) bool {
+func allowsIdempotence(target kafkaread.Support, broker map[string]string) bool {
 	authorizer, shown := broker["authorizer.class.name"]
-	if !shown || !slices.Contains(kafkaAuthorizers, authorizer) {
-		return false
-	}
-	request := kmsg.NewPtrApiVersionsRequest()
-	request.ClientSoftwareName = "flinkmm2"
-	request.ClientSoftwareVersion = "1"
-	versions, err := request.RequestWith(ctx, target)
-	isOfKafka3 := func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == kmsg.DescribeTransactions.Int16() }
-	return err == nil && slices.ContainsFunc(versions.ApiKeys, isOfKafka3)
+	return shown && slices.Contains(kafkaAuthorizers, authorizer) && target.IsKnown && !target.IsBeforeKafka3()
 }
 
 // roundTrip returns the shortest time of a few requests.

@@ -17,6 +17,8 @@ const (
 	defaultBatch   = 16 << 10
 	defaultRequest = 1 << 20
 	defaultLimit   = 1048588 // max.message.bytes
+
+	defaultFetch, defaultPartitionFetch = 50 << 20, 1 << 20
 )
 
 const (
@@ -87,11 +89,19 @@ func (l *Load) Tune(c Choices) map[string]Setting {
 		keyReceiveBuffer:          {"-1", byKernel},
 		keyFetch:                  {strconv.Itoa(fetchBytes), "limits what a task reads ahead from each broker; a larger record is still read"},
 	}
+	if l.StarvesPartitions && partitions > 1 {
+		settings[keyFetch] = Setting{
+			strconv.Itoa(min(partitions*defaultPartitionFetch, defaultFetch)),
+			"has room for every partition of a task; before Kafka 3.0, one partition that fills the fetch keeps the others waiting",
+		}
+	}
 	if codec != noCodec {
 		settings[mm2config.KeyProducerCodec] = Setting{codec, "MirrorMaker 2 does not keep the source's compression by itself"}
 		request = buffer // the producer checks a record's size before compression, so no topic's limit bounds it
 	}
-	if request > defaultRequest || codec != noCodec {
+	if l.TargetRequest > 0 {
+		settings[mm2config.KeyRequestSize] = Setting{strconv.Itoa(l.TargetRequest), "the target closes a connection on a larger request"}
+	} else if request > defaultRequest || codec != noCodec {
 		settings[mm2config.KeyRequestSize] = Setting{strconv.Itoa(request), "must fit the largest record before compression; a larger record fails the task"}
 	}
 	if l.AllowsIdempotence && !c.HasOwnDelivery {

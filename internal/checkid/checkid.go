@@ -113,6 +113,7 @@ const (
 	ConnectorTopicRemoved    = "connector/topic-removed"
 	ConnectorUnsafeUpdate    = "connector/unsafe-update"
 	ConnectorTopicsWidened   = "connector/topics-widened"
+	ConnectorTrial           = "connector/trial"
 	ConnectorUnknown         = "connector/unknown"
 
 	ContinueNotStarted       = "continue/not-started"

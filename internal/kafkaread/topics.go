@@ -1,6 +1,7 @@
 package kafkaread
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,6 +83,20 @@ func Topics(ctx context.Context, admin Admin, topics ...string) (Cluster, error)
 		return Cluster{}, err
 	}
 	return clusterOf(meta)
+}
+
+// TopicErrors asks for topics by name, and returns why each one that is not described is not. Only that shows
+// a denial, because a list of all topics leaves out the denied ones.
+func TopicErrors(ctx context.Context, admin Admin, topics ...string) map[string]error {
+	errs := map[string]error{}
+	if len(topics) == 0 {
+		return errs
+	}
+	answer, err := Topics(ctx, admin, topics...)
+	for _, name := range topics {
+		errs[name] = cmp.Or(answer.Topics[name].Err, err)
+	}
+	return errs
 }
 
 // Updated returns a copy of a list of all topics, in which the named ones are read again.

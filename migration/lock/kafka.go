@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
 // Kafka is a [Locker] for all processes that can reach the target cluster. It uses a
@@ -193,7 +194,7 @@ func (h *heldKafka) describe(ctx context.Context) (at producerEpoch, err error) 
 		return at, nil
 	case errors.Is(err, kerr.TransactionalIDNotFound):
 		return producerEpoch{}, nil
-	case strings.Contains(err.Error(), "broker is too old"): // franz-go does not export this error
+	case kafkaread.SupportOf(ctx, kadm.NewClient(h.client)).LacksTransactions:
 		return at, errors.New("kafka lock: the target's brokers cannot describe a transactional id, which needs Kafka 3.0 or later: " +
 			"use a lock file or a Kubernetes Lease instead")
 	}

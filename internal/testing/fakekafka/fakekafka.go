@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 // NewCluster is like [kfake.NewCluster], but its brokers request no client metrics (KIP-714),
@@ -22,6 +23,15 @@ func NewCluster(opts ...kfake.Opt) (*kfake.Cluster, error) {
 		return &kmsg.GetTelemetrySubscriptionsResponse{Version: req.GetVersion(), PushIntervalMillis: math.MaxInt32}, nil, true
 	})
 	return c, nil
+}
+
+// Offering returns the option for brokers that offer only the requests of Kafka 2.4, the oldest that
+// is supported. If isOld is false, they offer all that kfake has.
+func Offering(isOld bool) kfake.Opt {
+	if isOld {
+		return kfake.MaxVersions(kversion.V2_4_0())
+	}
+	return kfake.MaxVersions(nil)
 }
 
 // WithoutAuthorizer makes a cluster answer a request for its ACLs as brokers without an authorizer

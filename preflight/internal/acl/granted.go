@@ -3,6 +3,7 @@ package acl
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -39,8 +40,19 @@ func OnTopics(ctx context.Context, brokers kmsg.Requestor, topics []string) (map
 	return out, nil
 }
 
-// OnCluster is like [OnTopics], for the cluster.
+// OnCluster is like [OnTopics], for the cluster. Kafka 2.8 has moved the answer from Metadata to DescribeCluster.
 func OnCluster(ctx context.Context, brokers kmsg.Requestor) (has int32, known bool, err error) {
+	const lastWithCluster = 10
+	ask := kmsg.NewPtrMetadataRequest()
+	ask.Topics = []kmsg.MetadataRequestTopic{} // nil would list all topics
+	ask.IncludeClusterAuthorizedOperations = true
+	metadata, err := ask.RequestWith(ctx, brokers)
+	if err != nil {
+		return 0, false, err
+	}
+	if metadata.Version <= lastWithCluster {
+		return metadata.AuthorizedOperations, metadata.AuthorizedOperations != operationsOmitted, nil
+	}
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
 	resp, err := req.RequestWith(ctx, brokers)
@@ -53,26 +65,20 @@ func OnCluster(ctx context.Context, brokers kmsg.Requestor) (has int32, known bo
 	return resp.ClusterAuthorizedOperations, resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations != operationsOmitted, nil
 }
 
-// RefusesTransactional reports whether brokers refuse to describe a transactional id.
+// RefusesTransactional reports whether brokers refuse to describe a transactional id. The search for its
+// coordinator needs that permission on every version.
 func RefusesTransactional(ctx context.Context, brokers kmsg.Requestor, id string) (bool, error) {
-	req := kmsg.NewPtrDescribeTransactionsRequest()
-	req.TransactionalIDs = []string{id}
+	req := kmsg.NewPtrFindCoordinatorRequest()
+	req.CoordinatorType = 1 // of a transaction
+	req.CoordinatorKeys = []string{id}
 	resp, err := req.RequestWith(ctx, brokers)
-	switch {
-	case errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
-		return true, nil
-	case errors.Is(err, kerr.CoordinatorNotAvailable):
-		// A cluster that never had a transaction returns this, after it has checked the ACL.
-		return false, nil
-	case err != nil:
+	if err != nil {
 		return false, err
 	}
-	for _, t := range resp.TransactionStates {
-		if t.ErrorCode == kerr.TransactionalIDAuthorizationFailed.Code {
-			return true, nil
-		}
+	isRefused := func(c kmsg.FindCoordinatorResponseCoordinator) bool {
+		return c.ErrorCode == kerr.TransactionalIDAuthorizationFailed.Code
 	}
-	return false, nil
+	return slices.ContainsFunc(resp.Coordinators, isRefused), nil
 }
 
 // OnGroup is like [OnTopics], for a group.

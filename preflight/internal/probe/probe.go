@@ -8,10 +8,13 @@ import (
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
 // Admin is the part of preflight.Admin that this package uses.
 type Admin interface {
+	kafkaread.Admin
 	DescribeAllLogDirs(context.Context, kadm.TopicsSet) (kadm.DescribedAllLogDirs, error)
 	DescribeTopicConfigs(context.Context, ...string) (kadm.ResourceConfigs, error)
 	DescribeBrokerConfigs(context.Context, ...int32) (kadm.ResourceConfigs, error)

@@ -10,14 +10,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
 // UnfinishedStates lists the states of an unfinished transaction. Since Kafka 4.0, a coordinator
 // can briefly report PrepareEpochFence.
 var UnfinishedStates = []string{"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"}
 
+var (
+	// ErrNoTransactions is the reason why an old cluster says nothing about the owner or the state of a transaction.
+	ErrNoTransactions = errors.New("brokers before Kafka 3.0 do not describe transactions")
+	errNoProducers    = errors.New("brokers before Kafka 2.8 do not list producers")
+)
+
 // Producers lists the producers of the partitions (DescribeProducers, KIP-664). The set must not be empty.
 func Producers(ctx context.Context, admin Admin, partitions kadm.TopicsSet) ([]kadm.DescribedProducer, error) {
+	if kafkaread.SupportOf(ctx, admin).LacksProducers {
+		return nil, errNoProducers
+	}
 	described, err := admin.DescribeProducers(ctx, partitions)
 	described.EachPartition(func(p kadm.DescribedProducersPartition) { err = errors.Join(err, p.Err) })
 	return described.SortedProducers(), err
@@ -43,6 +53,9 @@ func Transactions(ctx context.Context, admin Admin, ids []string) (kadm.Describe
 
 // TransactionsOf describes the transactional ids of the producers, which must be sorted.
 func TransactionsOf(ctx context.Context, admin Admin, producers []int64) (kadm.DescribedTransactions, error) {
+	if kafkaread.SupportOf(ctx, admin).LacksTransactions {
+		return nil, ErrNoTransactions
+	}
 	listed, err := admin.ListTransactions(ctx, producers, nil)
 	if err != nil { // even if only one coordinator failed: its producers would appear to have no owner
 		return nil, fmt.Errorf("transactions of the producers: %w", err)
