@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -153,13 +154,24 @@ func idleGroups(ctx context.Context, admin Admin) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the target's groups: %w", err)
 	}
-	var idle []string
+	var idle, stateless []string
 	for _, g := range listed.Sorted() {
-		if g.State == "" {
-			return nil, errors.New("the target's groups: the brokers do not report group states, which requires Kafka 2.6 or later (KIP-518)")
-		}
-		if ofConsumers := g.ProtocolType == "consumer" || g.ProtocolType == ""; ofConsumers && g.State == "Empty" {
+		switch ofConsumers := g.ProtocolType == "consumer" || g.ProtocolType == ""; {
+		case ofConsumers && g.State == "Empty":
 			idle = append(idle, g.Group)
+		case ofConsumers && g.State == "": // brokers before 2.6 list no state
+			stateless = append(stateless, g.Group)
+		}
+	}
+	for some := range slices.Chunk(stateless, groupsAtOnce) {
+		described, err := admin.DescribeGroups(ctx, some...)
+		if err := cmp.Or(err, described.Error()); err != nil {
+			return nil, fmt.Errorf("the target's groups: %w", err)
+		}
+		for _, g := range described.Sorted() {
+			if g.State == "Empty" {
+				idle = append(idle, g.Group)
+			}
 		}
 	}
 	out := map[string]string{}

@@ -386,6 +386,11 @@ func (c *cutover) start(ctx context.Context) error {
 	}
 	recorded := past.Plan(planDigest)
 	sent := recorded.Resumed
+	if sent && c.req.Approval.Digest != "" && recorded.Proofs.ProvenAt.IsZero() { // later, an update restarts it
+		if err := m.restartIfFailed(ctx); err != nil {
+			return err
+		}
+	}
 	switch {
 	case approval.Digest == planDigest:
 	case recorded.ResumeConfirmed:

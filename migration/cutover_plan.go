@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +11,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -154,13 +157,14 @@ func (c *cutover) planAfterStop(ctx context.Context, req planInput, stop *journa
 	// The windows have passed before the stop.
 	req.windows = windows{observation: min(m.windows.observation, briefWindow), rebalance: min(m.windows.rebalance, briefWindow)}
 	lasts := func(f offsetmap.Finding) bool { return !slices.Contains(transientAfterStop, f.Check) }
+	checkCommitted := c.commitCheck(ctx, req.Snapshot)
 	deadline := m.now().Add(30 * time.Second)
 	for pause := 10 * time.Millisecond; m.now().Before(deadline); pause = min(2*pause, time.Second) {
 		// This is much faster than a plan, so an exactly-once sink does not cost a second one. A job
 		// was canceled only after these commits, and may have reused their transactional ids.
 		var err error
 		if stop.CancelAt == "" {
-			err = m.checkSinksCommitted(ctx, req.Snapshot)
+			err = checkCommitted()
 		}
 		if err == nil {
 			err = c.makePlan(ctx, req)
@@ -176,7 +180,36 @@ func (c *cutover) planAfterStop(ctx context.Context, req planInput, stop *journa
 	return c.makePlan(ctx, req)
 }
 
-// checkSinksCommitted returns an error unless the transactions that a savepoint lists are committed.
-func (m *Migration) checkSinksCommitted(ctx context.Context, s *flinkstate.Snapshot) error {
-	return offsetmap.Blocked(preflight.Probe{Target: m.target.Admin, Sinks: s.Sinks}.SinksCommitted(ctx))
+// commitCheck returns a function that fails until the transactions that a savepoint lists are committed.
+func (c *cutover) commitCheck(ctx context.Context, s *flinkstate.Snapshot) func() error {
+	target := c.m.target.Admin
+	hasTransactions := func(sink flinkstate.Sink) bool { return len(sink.Transactions) > 0 }
+	if draft := cmp.Or(c.Draft, c.approved); draft != nil && slices.ContainsFunc(s.Sinks, hasTransactions) && kafkaread.SupportOf(ctx, target).LacksTransactions {
+		return stableCheck(ctx, target, targetTopics(&offsetmap.Plan{Body: draft.Body}))
+	}
+	return func() error {
+		found := preflight.Probe{Target: target, Sinks: s.Sinks}.SinksCommitted(ctx)
+		return offsetmap.Blocked(offsetmap.Accept(found, c.req.Acceptances))
+	}
+}
+
+// stableCheck returns a function that fails until every transaction has ended that had a record in the topics
+// at its first call. The plan's search for the job's last records then shows whether one was aborted.
+func stableCheck(ctx context.Context, target Admin, topics []string) func() error {
+	var first map[offsetmap.TopicPartition]offsetmap.Range
+	return func() error {
+		now, err := kafkaread.Ranges(ctx, target, topics...)
+		if err != nil {
+			return blockedBy(unchecked(checkid.FlinkSinkTransactions, "", "the target's stable offsets could not be read: %v", err))
+		}
+		if first == nil {
+			first = now
+		}
+		for _, tp := range collect.KeysInOrder(first) {
+			if now[tp].Stable.Compare(first[tp].End) < 0 {
+				return blockedBy(blocking(checkid.FlinkSinkTransactions, tp.String(), "a transaction is still open at offset %s of the target", now[tp].Stable))
+			}
+		}
+		return nil
+	}
 }

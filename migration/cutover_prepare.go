@@ -184,11 +184,14 @@ func (c *cutover) prepareStop(ctx context.Context, job flinkrest.Job, past *hist
 	return c.confirm(ctx)
 }
 
-// createBeforeStop creates the connector, and waits until the workers have settled.
+// createBeforeStop tries the connector's config, creates the connector, and waits until the workers have settled.
 func (c *cutover) createBeforeStop(ctx context.Context) error {
 	ctx, err := c.lock(ctx)
 	if err != nil {
 		return err
+	}
+	if err := c.tryConnector(ctx); err != nil {
+		return c.unlessOvertaken(c.m.readJournal(ctx), prefixed("the job keeps running", err))
 	}
 	c.m.hold(ctx, nil, statetopic.Cutover, true)
 	c.announcedPause = true

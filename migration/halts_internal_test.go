@@ -26,8 +26,9 @@ func HaltConditions() map[string][]string {
 // neverHalt has, by reason, each blocking check that is not in haltConditions.
 var neverHalt = map[string]string{
 	"the start is what saves the records, and source/offset-expired guards it": "source/compacted source/retention",
-	"it concerns only a rollback":   "source/rollback-until",
-	"only update or status runs it": "connector/no-files connector/records-lost connector/topic-removed connector/unsafe-update",
+	"it blocks only before the stop":                                           "connector/trial",
+	"it concerns only a rollback":                                              "source/rollback-until",
+	"only update or status runs it":                                            "connector/no-files connector/records-lost connector/topic-removed connector/unsafe-update",
 	"the connector waits or fails, and skips no record": "source/hanging-transaction source/partition-leaderless source/rights " +
 		"target/max-message-bytes target/min-insync-replicas target/partition-count target/partition-leaderless target/rights target/timestamp-limits",
 	"the offsets are read back, whatever the workers' health": "worker/advertised worker/forwarding worker/internal-topics " +

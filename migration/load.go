@@ -8,6 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/capacity"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -25,7 +26,12 @@ func (m *Migration) reviewLoad(ctx context.Context, probe preflight.Probe, attes
 		unknown.Severity = offsetmap.Info
 		return []offsetmap.Finding{unknown}
 	}
-	return append(load.Describe(attested.MaxDuplicates), load.Review(config)...)
+	load.RefusesOverrides = service.RefusesOverrides(ctx, m.connect, m.connector, config)
+	return slices.Concat(load.Describe(attested.MaxDuplicates), load.Review(config), load.ReviewQuotas(config, m.quotas(ctx)))
+}
+
+func (m *Migration) quotas(ctx context.Context) capacity.Quotas {
+	return capacity.ReadQuotas(ctx, m.source.Admin, m.target.Admin, m.principals.Source, m.principals.Target)
 }
 
 // speedUp says how to make the connector of a plan faster.
@@ -42,6 +48,14 @@ func (m *Migration) speedUp(ctx context.Context, plan *offsetmap.Plan) string {
 	load, err := capacity.Observe(ctx, m.source.Options, m.target.Options, info.Config, topicsOf(plan))
 	if err != nil {
 		return unknown
+	}
+	quotas := m.quotas(ctx)
+	if low := load.ReviewQuotas(info.Config, quotas); len(low) > 0 {
+		return low[0].Detail
+	}
+	load.RefusesOverrides = service.RefusesOverrides(ctx, m.connect, m.connector, info.Config)
+	if quotas.Source.IsHidden || quotas.Target.IsHidden {
+		return "first check the quotas of the connector's users, which the brokers do not show. If there are none, " + load.SpeedUp(info.Config)
 	}
 	return load.SpeedUp(info.Config)
 }

@@ -100,6 +100,9 @@ func (m *Migration) MeasurePace(ctx context.Context, plan *offsetmap.Plan, proof
 	}
 	defer client.Close()
 	meter.fetcher = kafkaread.NewFetcher(client)
+	if err := m.awaitEndOfBurst(ctx, meter.resumed); err != nil {
+		return nil, err
+	}
 	pace, err := meter.measure(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("measure the lag: %w", err)
@@ -113,6 +116,17 @@ func (m *Migration) MeasurePace(ctx context.Context, plan *offsetmap.Plan, proof
 	}
 	err = restapi.WithText(ErrNoProgress, "the connector is slower than the source; records are lost once the lag reaches the source's retention")
 	return pace, hint.Fix(hint.Next(err, "{run:update --dry-run}, after you change the config; the connector keeps copying"), "%s", m.speedUp(ctx, plan))
+}
+
+// awaitEndOfBurst waits if a quota may not have slowed a new connector down yet. By default, a broker averages a
+// client's rate over 11 seconds, so the first backlog is copied at full speed. resumed is zero after a proof.
+func (m *Migration) awaitEndOfBurst(ctx context.Context, resumed time.Time) error {
+	left := min(15*time.Second, m.startWait/4) - m.now().Sub(resumed)
+	if resumed.IsZero() || left <= 0 || !m.quotas(ctx).MayThrottle() {
+		return nil
+	}
+	m.log.InfoContext(ctx, LogWait, "for", "any quota of the brokers to take effect", "duration", left)
+	return ctxtime.Sleep(ctx, left)
 }
 
 // paceCounts are the records of some partitions since the start.

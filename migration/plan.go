@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/usertime"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -210,8 +211,9 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	past := m.readJournal(ctx) // checkNoLaterFailback reports an error
 	before := cmp.Or(req.prior.beforeStop, &preflight.Facts{})
 	stop := past.StopOf(question.Location)
+	isFirstLook := req.Running && req.prior.beforeStop == nil
 	var assessed assessment
-	if req.Running && req.prior.beforeStop == nil {
+	if isFirstLook {
 		assessed = m.assessRunningJob(ctx, req, probe)
 	}
 	assessed.sample.Copies = req.Copies
@@ -236,7 +238,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 		}
 	})
 	var load []offsetmap.Finding
-	if req.Running && req.prior.beforeStop == nil && !req.skipsLoad {
+	if isFirstLook && !req.skipsLoad {
 		searching.Go(func() { load = m.reviewLoad(ctx, probe, req.Attestations) })
 	}
 	facts := m.withResource(ctx, probe.Resurvey(ctx, *before)) // without earlier facts, this is a full survey
@@ -279,6 +281,10 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	report := preflight.Judge(facts, *question, m.checks...)
 	report.Findings = slices.Concat(report.Findings, checkNoLaterFailback(later, question.Savepoint), m.shortLifetimeFindings(facts.At, report))
 	report.Findings = slices.Concat(report.Findings, assessed.startFindings(), load, toClear)
+	report.Findings = append(report.Findings, m.untriedFindings(ctx, facts, req.Acceptances, isFirstLook)...)
+	if isFirstLook && m.resource == nil {
+		report.Findings = append(report.Findings, service.Refused(question.Config, service.Validate(ctx, m.connect, m.connector, question.Config))...)
+	}
 	foundGroup := addFoundGroup(&report, groups, question.Positions, !req.Running && !hasLegacySource(req.Snapshot))
 	slices.SortStableFunc(report.Findings, offsetmap.Finding.Compare)
 	if report.Err() != nil {

@@ -26,7 +26,7 @@ var (
 		judge.Damaged: FailureProof, judge.Unrepairable: FailureProof,
 		judge.TaskFailed: FailureConnector, judge.RecordRefused: FailureConnector, judge.KeepsFailing: FailureConnector,
 		judge.ExpiringStopped: FailureRetention, judge.Expiring: FailureRetention,
-		judge.NoPartition: FailureStalled, judge.WorkerLost: FailureStalled, judge.TasksMissing: FailureStalled,
+		judge.NoPartition: FailureStalled, judge.WorkerLost: FailureStalled, judge.NoTasks: FailureStalled, judge.TasksMissing: FailureStalled,
 		judge.NoProgress: FailureNoProgress, judge.FallsBehind: FailureFallsBehind, judge.OpenTransaction: FailureOpenTransaction,
 		judge.Duplicates: FailureDuplicates, judge.TopicMissing: FailureTopic,
 		judge.NeverCopied: FailureUncovered, judge.LeftBehind: FailureUncovered, judge.Unverifiable: FailureUncovered, judge.Hidden: FailureUncovered,
@@ -95,6 +95,7 @@ func (m *Migration) statusOf(now *judge.Status, plan *offsetmap.Plan) *Status {
 	}
 	if now.Lag != nil {
 		s.LagSeconds = new(now.Lag.Seconds())
+		s.LagIsUpperBound = now.LagIsUpperBound
 	}
 	switch {
 	case s.Failure == FailureProof && !m.hasStateTopic():

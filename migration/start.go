@@ -81,13 +81,16 @@ func (m *Migration) start(ctx context.Context, in goalInput, approval Approval) 
 
 // confirmRunning waits until the connector is running, and checks the offsets that it resumed from.
 func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started, error) {
-	var status connectrest.Status
-	err := m.awaitResumed(ctx)
-	if err == nil {
-		status, err = m.awaitRunning(ctx)
-	}
-	if err != nil {
+	if err := m.awaitResumed(ctx); err != nil {
 		return nil, inOperation(r.goal, err)
+	}
+	// A connector whose tasks do not start enters service too, so that an update can correct or restart it.
+	status, notRunning := m.awaitRunning(ctx)
+	if state := status.Connector.State; notRunning != nil {
+		isResumed := state == connectrest.StateRunning || state == connectrest.StateFailed
+		if !isResumed || !errors.Is(notRunning, ErrNoProgress) {
+			return nil, inOperation(r.goal, notRunning)
+		}
 	}
 	doubts, err := m.checkAfterResume(ctx, r)
 	if err != nil {
@@ -97,6 +100,9 @@ func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started
 		return nil, err
 	}
 	m.enterService(ctx, r.plan)
+	if notRunning != nil {
+		return nil, inOperation(r.goal, notRunning)
+	}
 	return &Started{Digest: r.plan.Digest, Tasks: len(status.Tasks), Doubts: collect.NonNil(doubts)}, nil
 }
 

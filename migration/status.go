@@ -128,6 +128,8 @@ type Status struct {
 	// LagSeconds is the age of the oldest record of Topics that is not copied yet, by its timestamp. It is
 	// 0 if there is no such record, and nil if it is unknown.
 	LagSeconds *float64 `json:"lagSeconds,omitempty"`
+	// LagIsUpperBound means that LagSeconds is counted from Connect's last commit, so the real lag may be lower.
+	LagIsUpperBound bool `json:"lagIsUpperBound,omitempty"`
 	// LastProof is the outcome of the last proof, and LastProofAt is its time. Both are zero without one.
 	// The outcome is "outdated" if a current fact contradicts a proof that found every record.
 	LastProof   string    `json:"lastProof,omitempty"`

@@ -66,22 +66,22 @@ func (c *cutover) awaitCancelable(ctx context.Context, location string) error {
 	}
 	snapshot, err := c.req.Read(ctx, location)
 	if err == nil {
-		err = c.m.awaitCommits(ctx, snapshot, c.trial.facts)
+		err = c.m.awaitCommits(ctx, c.commitCheck(ctx, snapshot), c.trial.facts)
 	}
 	return prefixed("the job keeps running, because it cannot be canceled at savepoint "+withoutUser(location), err)
 }
 
 // awaitCommits waits until the sink has committed the transactions of a savepoint. The next
 // checkpoint commits them, and a cancellation before it would lose their records.
-func (m *Migration) awaitCommits(ctx context.Context, s *flinkstate.Snapshot, facts preflight.Facts) error {
+func (m *Migration) awaitCommits(ctx context.Context, checkCommitted func() error, facts preflight.Facts) error {
 	e := valueOf(facts.Flink)
 	interval := valueOf(valueOf(e.CheckpointConfig).Interval)
-	if m.checkSinksCommitted(ctx, s) == nil {
+	if checkCommitted() == nil {
 		return nil
 	}
 	m.log.InfoContext(ctx, LogWait, "for", "the job's next checkpoint, which commits the sink's transactions", "duration", interval)
 	return m.poll(ctx, 50*time.Millisecond, 2*interval+time.Minute, func() (bool, error) {
-		err := m.checkSinksCommitted(ctx, s)
+		err := checkCommitted()
 		return err == nil, err
 	})
 }

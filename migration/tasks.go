@@ -70,6 +70,23 @@ func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error
 	return tasks.status, err
 }
 
+// restartIfFailed restarts what has failed, or a connector without tasks, and gives it a moment to show that.
+func (m *Migration) restartIfFailed(ctx context.Context) error {
+	tasks, err := m.readTasks(ctx)
+	lacksTasks := tasks.status.Connector.State == connectrest.StateRunning && len(tasks.status.Tasks) == 0
+	if err != nil || !tasks.failed && !lacksTasks {
+		return nil //nolint:nilerr // the start reads the tasks again, and reports the error
+	}
+	m.log.InfoContext(ctx, "restarting the connector", "reason", tasks.problem)
+	if err := service.Restart(ctx, m.connect, tasks.status); err != nil {
+		return fmt.Errorf("%w: %s, and its restart failed: %w", ErrNoProgress, tasks.problem, err)
+	}
+	return m.poll(ctx, 100*time.Millisecond, m.startWait/6, func() (bool, error) {
+		tasks, _ := m.readTasks(ctx) // the status does not show whether a task is still FAILED, or FAILED again
+		return tasks.problem == "" && len(tasks.status.Tasks) > 0, nil
+	})
+}
+
 // taskHealth says whether the connector and its tasks run.
 type taskHealth struct {
 	status  connectrest.Status
@@ -89,7 +106,7 @@ func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
 		h.failed = true
 		return h, nil
 	}
-	if status.Connector.State != connectrest.StateRunning || len(status.Tasks) == 0 {
+	if status.Connector.State != connectrest.StateRunning {
 		h.problem = fmt.Sprintf("connector %s is %s with %s", m.connector, status.Connector.State, english.Count(len(status.Tasks), "task"))
 		return h, nil
 	}
@@ -120,7 +137,8 @@ func (m *Migration) explainStall(ctx context.Context, plan *offsetmap.Plan, othe
 			"Check that the stalled partitions have a leader and enough in-sync replicas, and that their topics have their ACLs. Search the worker's log for their names"
 	}
 	return running + ", but Connect also reports RUNNING when the worker cannot read the source or write to the target. " +
-		"Search the worker's log for authentication, authorization or TLS warnings (check the security settings of both clusters, and the topic ACLs)"
+		"Search the worker's log for authentication, authorization or TLS warnings (check the security settings of both clusters, and the topic ACLs). " +
+		"If there are none, check the quotas of the connector's users"
 }
 
 // missingOnTarget describes the target topics that lack a partition of the plan. A record for such a

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -30,6 +32,9 @@ func (o *observer) readProducers(ctx context.Context) (map[producerState]bool, e
 	all := map[producerState]bool{}
 	if len(o.movedTargets) == 0 { // kadm would ask for all partitions
 		return all, nil
+	}
+	if kafkaread.SupportOf(ctx, o.m.target.Admin).LacksProducers {
+		return all, errors.New("that needs Kafka 2.8")
 	}
 	asked := kadm.TopicsSet{}
 	for _, tp := range o.movedTargets {

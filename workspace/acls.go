@@ -3,6 +3,7 @@ package workspace
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -82,6 +83,33 @@ func (w *Workspace) ACLs(ctx context.Context, o ACLOptions) ([]preflight.ACL, er
 		return nil, err
 	}
 	return o.of(ctx, s.Migration)
+}
+
+// ACLs returns those of [Workspace.ACLs] for all migrations, each once. It fails if one of them does.
+func (s Set) ACLs(ctx context.Context, o ACLOptions) (all []preflight.ACL, _ error) {
+	members, err := s.quiet().open()
+	if err != nil {
+		return nil, err
+	}
+	if len(members) == 0 {
+		return nil, hint.Usagef("%s has no migration", s.Dir)
+	}
+	byCommand := map[string]int{}
+	for _, r := range each(members, initsAtOnce, func(w *Workspace) ([]preflight.ACL, error) { return w.ACLs(ctx, o) }) {
+		if r.Err != nil {
+			return nil, fmt.Errorf("%s: %w", r.Name, r.Err)
+		}
+		for _, acl := range r.Value {
+			i, isListed := byCommand[acl.Command]
+			if !isListed {
+				byCommand[acl.Command] = len(all)
+				all = append(all, acl)
+			} else if acl.Only == "" {
+				all[i] = acl
+			}
+		}
+	}
+	return all, nil
 }
 
 // of returns the ACLs of a migration, first on the source and then on the target.

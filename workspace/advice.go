@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -20,7 +21,8 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 	canceled := ctx.Err() != nil
 	_, stopped := errors.AsType[*migration.StoppedError](err)
 	_, refused := errors.AsType[*migration.RefusedError](err)
-	_, blocked := errors.AsType[*offsetmap.BlockedError](err)
+	found, blocked := errors.AsType[*offsetmap.BlockedError](err)
+	failedTrial := blocked && slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.ConnectorTrial })
 	copying := done.Plan != nil && !stopped
 	hasOwnAdvice := kind == hint.Waiting || copying
 	approved := slices.Contains(again, "--approve")
@@ -42,6 +44,8 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 		return err
 	case canceled, errors.Is(err, migration.ErrOutcomeUnknown):
 		return hint.Next(err, "%s, which continues where this run ended", again)
+	case failedTrial:
+		return hint.Next(err, "%s, after you fix the cause; if you change the migration's files, first make a new draft", again)
 	case needsNewDraft, approved && refusedBeforeStop: // a fix can change the draft
 		return hint.Next(err, "{run:cutover --dry-run}, which prints a new draft")
 	case refused && errors.Is(err, migration.ErrDrift):

@@ -83,7 +83,7 @@ func keepStatus(s *session.Session, status *migration.Status) error {
 	case status.Err() != nil:
 		s.Warnf("the copy has a problem, so an audit of this evidence will not pass: %s", strings.Join(status.Why, "; "))
 		kept := *status
-		kept.LagSeconds = nil // a stored file has only integers
+		kept.LagSeconds, kept.LagIsUpperBound = nil, false // a stored file has only integers
 		return statedir.Write(s.PathOf(statedir.Status), &kept)
 	}
 	return os.RemoveAll(s.PathOf(statedir.Status))

@@ -2,11 +2,13 @@ package workspace
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -77,7 +79,7 @@ func (n *initializer) findRelays(ctx context.Context, jobs []otherJob) (found []
 		return nil
 	}
 	source, target := endsOf(ctx, n.m.SourceCluster, positions), endsOf(ctx, n.m.TargetCluster, positions)
-	onNeither := func(p offsetmap.Position) bool { return !source.has(p) && !target.has(p) }
+	onNeither := func(p offsetmap.Position) bool { return source.lacks(p) && target.lacks(p) }
 	dropsMost := func(op assess.Operator) bool { return !op.Passive && op.RecordsOut < op.RecordsIn/2 }
 	for _, job := range jobs {
 		if len(job.Positions) > 0 && !slices.ContainsFunc(job.Operators, dropsMost) && n.writesToKafka(ctx, job) {
@@ -87,34 +89,45 @@ func (n *initializer) findRelays(ctx context.Context, jobs []otherJob) (found []
 	return found
 }
 
-// logEnds holds end offsets by the names that topics have in Flink's metrics.
-type logEnds map[offsetmap.TopicPartition]offsetmap.NextOffset
+// logEnds holds what a cluster shows of some topics, by the names that they have in Flink's metrics.
+type logEnds struct {
+	ends   map[offsetmap.TopicPartition]offsetmap.NextOffset
+	denied map[string]bool
+}
 
 func inMetrics(topic string) string { return strings.ReplaceAll(topic, ".", "_") }
 
-// has reports whether a job can have read the cluster up to a position.
-func (ends logEnds) has(p offsetmap.Position) bool {
-	end, exists := ends[offsetmap.TopicPartition{Topic: inMetrics(p.Topic), Partition: p.Partition}]
-	return exists && p.Next.Compare(end) <= 0
+// lacks reports whether the cluster shows that a job cannot have read it up to a position.
+func (l logEnds) lacks(p offsetmap.Position) bool {
+	end, exists := l.ends[offsetmap.TopicPartition{Topic: inMetrics(p.Topic), Partition: p.Partition}]
+	hasPosition := exists && p.Next.Compare(end) <= 0
+	return !hasPosition && !l.denied[inMetrics(p.Topic)]
 }
 
-// endsOf measures the topics of the positions on a cluster. A topic that cannot be read counts as another cluster's.
+// endsOf measures the topics of the positions on a cluster.
 func endsOf(ctx context.Context, cluster config.Cluster, positions []offsetmap.Position) logEnds {
 	read := map[string]bool{}
 	for _, p := range positions {
 		read[inMetrics(p.Topic)] = true
 	}
-	ends := logEnds{}
+	l := logEnds{map[offsetmap.TopicPartition]offsetmap.NextOffset{}, map[string]bool{}}
 	_ = cluster.Ask(ctx, func(admin *kadm.Client) error { // the survey reports a cluster that does not answer
 		all, err := kafkaread.Topics(ctx, admin)
+		if err != nil {
+			return err
+		}
 		topics := slices.DeleteFunc(collect.SortedKeys(all.Topics), func(topic string) bool { return !read[inMetrics(topic)] })
 		ranges, _ := kafkaread.Ranges(ctx, admin, topics...)
 		for tp, r := range ranges {
-			ends[offsetmap.TopicPartition{Topic: inMetrics(tp.Topic), Partition: tp.Partition}] = r.End
+			l.ends[offsetmap.TopicPartition{Topic: inMetrics(tp.Topic), Partition: tp.Partition}] = r.End
+			delete(read, inMetrics(tp.Topic))
 		}
-		return err
+		for name, err := range kafkaread.TopicErrors(ctx, admin, collect.SortedKeys(read)...) {
+			l.denied[name] = errors.Is(err, kerr.TopicAuthorizationFailed)
+		}
+		return nil
 	})
-	return ends
+	return l
 }
 
 // writesToKafka reports whether a job has the metrics of a Kafka producer, or whether its metrics cannot be read.

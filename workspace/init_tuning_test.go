@@ -139,3 +139,13 @@ func TestDryRunBlocksABatchThatTheTargetRefuses(t *testing.T) {
 		t.Errorf("got %v, want a block that names the batch size", err)
 	}
 }
+
+func TestDryRunRefusesAConfigThatTheWorkersReject(t *testing.T) {
+	t.Parallel()
+	f := startJob(t, workspacetest.WithWorker(connecttest.WithOverridePolicy(connecttest.OverrideNone)))
+	f.initialize(f.setup())
+	f.editConfig(func(config map[string]string) { config["producer.override.linger.ms"] = "50" })
+	if _, err := f.open().DryRun(t.Context()); migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), "config/refused") {
+		t.Errorf("got %v, want the workers' refusal", err)
+	}
+}

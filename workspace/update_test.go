@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"maps"
@@ -461,5 +462,27 @@ func TestSet_UpdateAppliesAllDifferencesWithOneDigest(t *testing.T) {
 	undo()
 	if _, err := env.Set.Update(t.Context(), approval); err != nil {
 		t.Errorf("the same approval again gives %v, want success", err)
+	}
+}
+
+func TestUpdate_DryRunKnowsWhatTheWorkersRefuse(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t, fastFlush(), connecttest.WithOverridePolicy(connecttest.OverrideNone)), "orders")
+	s.edit("producer.override.linger.ms", "50")
+	if _, err := s.open().DryRunUpdate(t.Context()); migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), "config/refused") {
+		t.Errorf("got %v, want the workers' refusal", err)
+	}
+}
+
+func TestUpdate_SaysThatTheProducersLoginNeedsARestartOfTheWorkers(t *testing.T) {
+	t.Parallel()
+	s := newService(t, settest.Start(t, fastFlush()), "orders")
+	s.edit("flinkmm2.restart", "today")
+	if notes := fmt.Sprint(s.dryRun(migration.UpdatePending).Notes); strings.Contains(notes, "restart the workers") {
+		t.Errorf("without a login, the notes are %s", notes)
+	}
+	s.edit("target.cluster.sasl.jaas.config", "${file:/etc/secrets:target}")
+	if notes := fmt.Sprint(s.dryRun(migration.UpdatePending).Notes); !strings.Contains(notes, "restart the workers") {
+		t.Errorf("with a login, the notes are %s", notes)
 	}
 }

@@ -143,11 +143,17 @@ func (t *task) reset(lost map[topicPartition]bool) error {
 // prepare converts a source record into the records to write, and applies any fault.
 func (t *task) prepare(r *kgo.Record) ([]*outgoing, error) {
 	tp := topicPartition{r.Topic, r.Partition}
-	topic, kept := t.mirror.destination(r.Topic)
-	if !kept {
+	topic, err := t.mirror.destination(r.Topic)
+	if err == nil && topic == "" {
 		return nil, nil // Connect commits no offset for a filtered record
 	}
-	out, err := t.convert(r, topic)
+	var out *kgo.Record
+	if err == nil {
+		out, err = t.convert(r, topic)
+	}
+	if err == nil && !legalTopic.MatchString(topic) { // a real broker refuses the name, but kfake does not
+		err = &javaError{"org.apache.kafka.common.errors.InvalidTopicException", "Invalid topics: [" + topic + "]", "org.apache.kafka.clients.producer.KafkaProducer.send"}
+	}
 	switch {
 	case err != nil && t.mirror.toleratesErrors:
 		// It is left out, and its offset is not committed by itself.

@@ -378,6 +378,9 @@ func (inst *instance) createOffsetSyncsTopic(ctx context.Context) error {
 	}
 	compact := "compact"
 	topic := inst.mirror.offsetSyncsTopic()
+	if !legalTopic.MatchString(topic) {
+		return fmt.Errorf("create topic %s: %w", topic, kerr.InvalidTopicException)
+	}
 	resp, err := kadm.NewClient(cl).CreateTopic(ctx, 1, inst.mirror.syncsReplication, map[string]*string{"cleanup.policy": &compact}, topic)
 	err = firstError(err, resp.Err)
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {

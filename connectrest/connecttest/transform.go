@@ -15,9 +15,14 @@ type transform struct {
 	whole, first *regexp.Regexp // Matcher.matches and Matcher.find
 	replacement  string
 	drops        bool
+	// unknownGroup is a name in the replacement that the regex does not define. Java fails on it.
+	unknownGroup string
 }
 
-var javaGroup = regexp.MustCompile(`\$(\d)`)
+var (
+	javaGroup  = regexp.MustCompile(`\$(\d)`)
+	namedGroup = regexp.MustCompile(`\$\{([A-Za-z][A-Za-z0-9]*)\}`)
+)
 
 // readTransforms reads the connector's transformation chain.
 func readTransforms(c config) ([]transform, error) {
@@ -50,24 +55,33 @@ func readTransforms(c config) ([]transform, error) {
 		if t.whole, err = regexp.Compile(`\A(?:` + regex + `)\z`); err != nil {
 			return nil, patternError(regex, err)
 		}
+		if named := namedGroup.FindStringSubmatch(t.replacement); named != nil && t.first.SubexpIndex(named[1]) < 0 {
+			t.unknownGroup = named[1]
+		}
 		chain = append(chain, t)
 	}
 	return chain, nil
 }
 
-// destination returns the topic that the records of a source topic are sent to, or false if a
+// destination returns the topic that the records of a source topic are sent to, or "" if a
 // Filter drops them. The connector itself creates and grows only the policy's topic.
-func (m *mirrorConfig) destination(source string) (string, bool) {
+func (m *mirrorConfig) destination(source string) (string, error) {
 	topic := m.policy.remoteTopic(source)
 	for _, t := range m.transforms {
 		switch {
 		case !t.whole.MatchString(topic):
 		case t.drops:
-			return "", false
+			return "", nil
+		case t.unknownGroup != "":
+			return "", &javaError{
+				"org.apache.kafka.connect.errors.ConnectException",
+				"Tolerance exceeded in error handler\nCaused by: java.lang.IllegalArgumentException: No group with name {" + t.unknownGroup + "}",
+				"java.util.regex.Matcher.appendExpandedReplacement",
+			}
 		default:
 			at := t.first.FindStringSubmatchIndex(topic)
 			topic = topic[:at[0]] + string(t.first.ExpandString(nil, t.replacement, topic, at)) + topic[at[1]:]
 		}
 	}
-	return topic, true
+	return topic, nil
 }

@@ -42,7 +42,7 @@ func (a *app) aclsCommand() *cobra.Command {
 	cmd := a.step("acls", "Print the ACLs that this program, the connector and the workers need",
 		`acls prints every ACL of a migration as a kafka-acls.sh command. It needs no permission,
 and contacts no broker. Before init, describe the migration with flags. Afterwards, give
-the migration file with -f.
+the migration file, or a directory of migrations, with -f.
 
 The output is a shell script for an administrator, who first sets SOURCE_ADMIN_PROPERTIES
 and TARGET_ADMIN_PROPERTIES to the properties files of an administrator's login.
@@ -107,6 +107,8 @@ func (a *app) readACLs(ctx context.Context, f aclFlags, o workspace.ACLOptions) 
 			return nil, err
 		}
 		return workspace.ACLs(ctx, setup, o)
+	case a.isSet:
+		return a.set().ACLs(ctx, o)
 	case a.file == "":
 		return nil, hint.Usagef("give a migration file with -f. Before init, give --source-properties, --target-properties, --topics and --connect-principal instead")
 	}

@@ -104,7 +104,9 @@ func newStage(ctx context.Context, workerOnSource bool) (*stage, error) {
 	s.proxy = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {
 			s.mu.Lock()
-			s.writes = append(s.writes, r.Method+" "+r.URL.Path)
+			if !strings.HasSuffix(r.URL.Path, "/config/validate") { // that PUT only asks
+				s.writes = append(s.writes, r.Method+" "+r.URL.Path)
+			}
 			s.mu.Unlock()
 			// The server closes the body when the response begins. If the proxy has not seen its end
 			// yet, it cuts the response, and the program's retry would count as a second write.

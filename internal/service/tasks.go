@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file describes the tasks that do not run.
@@ -83,6 +85,24 @@ func TaskProblem(name string, status connectrest.Status, configured int) string 
 	default:
 		return ""
 	}
+}
+
+// LacksTasks reports whether the connector runs without a task, although the source has topics that it selects.
+// MirrorMaker 2 stays like that after a failed login, because it reads its secrets only when it starts.
+func (s *Snapshot) LacksTasks() bool {
+	return s.Status.Connector.State == connectrest.StateRunning && s.Tasks+len(s.Status.Tasks) == 0 && len(SourceNames(s.Topics(s.Live))) > 0
+}
+
+// Restart restarts what has failed, or else a connector that has no task.
+func Restart(ctx context.Context, workers preflight.Connect, status connectrest.Status) error {
+	restarter, can := workers.(interface {
+		Restart(ctx context.Context, name string, r connectrest.RestartRequest) (connectrest.Status, error)
+	})
+	if !can {
+		return errors.New("the Connect client has no method Restart")
+	}
+	_, err := restarter.Restart(ctx, status.Name, connectrest.RestartRequest{IncludeTasks: true, OnlyFailed: len(status.Tasks) > 0})
+	return err
 }
 
 // TooLarge is the producer's exception for a record above any limit.

@@ -8,12 +8,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/capacity"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -42,6 +45,8 @@ type sizedConnector struct {
 	running connectrest.Config // nil unless the connector has tasks
 	session *Session           // whose clusters are sampled
 	reviews bool
+	// refusesOverrides means that the workers reject the tuning of the producer.
+	refusesOverrides bool
 
 	load     capacity.Load
 	findings []offsetmap.Finding
@@ -126,8 +131,14 @@ func (o Options) connectorsOf(ctx context.Context, sessions []*Session, reviews 
 			all = append(all, &sizedConnector{name: name, config: config, running: running, session: s, reviews: reviews})
 		}
 	}
+	if reviews && len(all) > 0 { // the workers have one policy for all connectors
+		refuses := service.RefusesOverrides(ctx, workers, all[0].name, all[0].config)
+		for _, c := range all {
+			c.refusesOverrides = refuses
+		}
+	}
 	for name, other := range listed.Sorted() {
-		if tasks := len(other.Info.Tasks); tasks > 0 && connectrest.IsMirrorSource(other.Info.Config["connector.class"]) {
+		if tasks := len(other.Info.Tasks); tasks > 0 && !mm2config.IsTrial(other.Info.Config) && connectrest.IsMirrorSource(other.Info.Config["connector.class"]) {
 			all = append(all, &sizedConnector{name: name, config: other.Info.Config, session: sessions[0], load: capacity.Load{Partitions: tasks}})
 		}
 	}
@@ -166,8 +177,11 @@ func (c *sizedConnector) observe(ctx context.Context, round *Round) {
 		return
 	}
 	if load, err := clusters.Observe(ctx, c.config, topics); err == nil {
+		load.RefusesOverrides = c.refusesOverrides
 		c.load = load
-		c.findings = load.Review(c.config)
+		principals := c.session.Connect.Principals()
+		quotas := capacity.ReadQuotas(ctx, kadm.NewClient(source.client), kadm.NewClient(target.client), principals.Source, principals.Target)
+		c.findings = append(load.Review(c.config), load.ReviewQuotas(c.config, quotas)...)
 		if c.running != nil && c.running[mm2config.KeyBatchSize] != c.config[mm2config.KeyBatchSize] {
 			c.findings = append(c.findings, load.ReviewRestart(c.running)...)
 		}

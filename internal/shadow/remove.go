@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -44,6 +45,9 @@ func (s Site) removeConnector(ctx context.Context, l *ledger) error {
 	name := string(l.Name)
 	if !slices.ContainsFunc(s.Workers, func(url string) bool { return slices.Contains(l.Workers, url) }) {
 		return fmt.Errorf("the rehearsal belongs to the workers %s, and connect.urls names none of them", strings.Join(l.Workers, ", "))
+	}
+	if err := service.DeleteTrials(ctx, s.Connect, name); err != nil {
+		return err
 	}
 	switch info, err := s.Connect.Connector(ctx, name); {
 	case errors.Is(err, connectrest.ErrNotFound):

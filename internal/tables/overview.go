@@ -30,11 +30,15 @@ func Overview(name string, s *migration.Status) []any {
 
 // Lag returns the lag of a status. It is a dash if the connector should not be copying.
 func Lag(s *migration.Status) string {
+	bound := ""
+	if s.LagIsUpperBound {
+		bound = "at most "
+	}
 	switch {
 	case s.LagSeconds != nil && *s.LagSeconds >= time.Hour.Seconds():
-		return fmt.Sprintf("%.1f h", *s.LagSeconds/time.Hour.Seconds())
+		return fmt.Sprintf("%s%.1f h", bound, *s.LagSeconds/time.Hour.Seconds())
 	case s.LagSeconds != nil:
-		return fmt.Sprintf("%.1f s", *s.LagSeconds)
+		return fmt.Sprintf("%s%.1f s", bound, *s.LagSeconds)
 	case s.Topics != nil || s.Stage == migration.StageUnknown:
 		return "unknown"
 	default:

@@ -192,7 +192,8 @@ func warningsOf(b offsetmap.Body) []offsetmap.Finding {
 	return collect.Without(b.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 }
 
-// changes lists how the connector's copy will differ from the job's, the job's other migrations, and the custom checks.
+// changes lists how the connector's copy will differ from the job's, the job's other migrations, what the trial of
+// the connector leaves out, and the custom checks.
 func changes(w io.Writer, d *migration.Draft) {
 	for _, f := range d.Body.Findings {
 		if f.Check == checkid.FlinkSinks && f.Scope == jobgraph.Together {
@@ -200,6 +201,9 @@ func changes(w io.Writer, d *migration.Draft) {
 		}
 		if f.Check == preflight.CheckNotACopy && f.Severity == offsetmap.Info {
 			Line(w, "change", f.Detail)
+		}
+		if f.Check == checkid.ConnectorTrial && f.Severity == offsetmap.Info {
+			Line(w, "checklist", f.Detail)
 		}
 		if f.Check == checkid.BoundaryDeliveredEvidence && f.Scope != "" {
 			Line(w, "skipped", f.Detail)

@@ -320,6 +320,8 @@ func judgeConnector(s *service.Snapshot, f *Facts, topics []*service.Topic) {
 	case service.FailureOf(s.Status, s.Live) != "":
 		f.Found.add(TaskFailed, "%s", service.FailureOf(s.Status, s.Live))
 	case f.Found.Has(WorkerLost):
+	case s.LacksTasks():
+		f.Found.add(NoTasks, "%s", problem)
 	case problem != "" && len(service.SourceNames(topics)) > 0 && isStarting:
 		f.Doubt = "not every task has started yet"
 	case problem != "" && len(service.SourceNames(topics)) > 0:
@@ -336,6 +338,10 @@ func judgeLogs(ctx context.Context, s *service.Snapshot, f *Facts, topics []*ser
 	for _, t := range topics {
 		if stall := preflight.MissingPartitions(s.Effective(), t.Name, len(t.SourceTopic.Partitions), len(t.TargetTopic.Partitions)); stall != "" {
 			f.Found.add(NoPartition, "%s", stall)
+		}
+		if isUncreated := t.Target != "" && t.TargetTopic.Name == ""; isUncreated && s.IsActive() && !f.Found.Has(NoPartition) {
+			f.Notes = append(f.Notes, fmt.Sprintf("the target has no topic %s yet, and a record for it stalls all topics of its task: "+
+				"to create it, the connector needs Create on that topic, and DescribeConfigs on source topic %s", t.Target, t.Name))
 		}
 		if sign := t.Progress.OtherWriter; sign != "" && s.IsActive() && !s.Unverified && !s.WaivesWriters(t) {
 			f.Found.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)

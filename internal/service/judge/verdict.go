@@ -41,6 +41,7 @@ const (
 	Expiring                     // it will soon delete, or has deleted, records that the running connector has not read
 	NoPartition                  // the target lacks a partition that the connector does not create
 	WorkerLost                   // Connect reports tasks as RUNNING on a worker that has died
+	NoTasks                      // the connector runs, and has found no partition to copy
 	TasksMissing                 // not every task is running
 	NoProgress                   // records wait, although the tasks run
 	FallsBehind                  // the lag keeps growing
@@ -112,6 +113,7 @@ var remedies = map[Kind]remedy{
 	Expiring:        {stage.Failed, compare, "after you have raised the source's retention", "to find out whether records are lost"},
 	NoPartition:     {stage.Failed, compare, "after you have added the missing partitions to the target", ""},
 	WorkerLost:      {stage.Failed, look, "after you have started the worker, or Connect has moved its tasks", ""},
+	NoTasks:         {stage.Failed, update, "after you fix the cause", "to restart the connector"},
 	TasksMissing:    {stage.Failed, look, "", "in a moment, and check the workers if it does not change"},
 	NoProgress:      {stage.Failed, compare, "after you fix the cause", ""},
 	FallsBehind:     {stage.Failed, update, "", "to see the settings that make the connector faster; if there are none, check the workers' logs and processors, and the brokers' quotas"},
@@ -151,6 +153,8 @@ type Verdict struct {
 	Copying Copier
 	// Lag is the highest lag of the topics. It is nil if that of any is unknown.
 	Lag *time.Duration
+	// LagIsUpperBound means that the real lag may be lower.
+	LagIsUpperBound bool
 	// LastProof is the outcome of the last comparison, or "outdated" if a current fact contradicts it.
 	LastProof   string
 	LastProofAt time.Time
@@ -305,7 +309,9 @@ func (j *judgement) addLag() {
 	var unknown string
 	waiting := map[lag.Wait][]offsetmap.TopicPartition{}
 	for _, c := range j.Copies {
-		highest = max(highest, c.Lag.Age)
+		if c.Lag.Age > highest {
+			highest, j.LagIsUpperBound = c.Lag.Age, c.Lag.IsUpperBound
+		}
 		if c.Lag.Unknown != "" && unknown == "" {
 			unknown = fmt.Sprintf("the lag of topic %s is unknown, because %s", c.Topic, c.Lag.Unknown)
 		}
@@ -349,7 +355,7 @@ func (j *judgement) addLag() {
 
 // SearchTheLog is the advice for a connector that is RUNNING and copies nothing.
 const SearchTheLog = "Connect reports RUNNING even if the worker cannot read the source or write to the target, " +
-	"so search the worker's log for authentication, authorization or TLS warnings"
+	"so search the worker's log for authentication, authorization or TLS warnings, and check the quotas of the connector's users"
 
 // whyUnproven describes the topics whose ledgers are not all proven. It returns "" if there are none.
 func (j *judgement) whyUnproven() string {

@@ -67,11 +67,14 @@ func Read(ctx context.Context, c *service.Connector, topics []*service.Topic) *s
 func readTimestamps(ctx context.Context, c *service.Connector, topics []*service.Topic) (times service.Timestamps) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
+	if kafkaread.SupportOf(ctx, c.Target.Admin).LacksLargestTimestamp {
+		return times
+	}
 	targets := service.TargetNames(topics)
 	settings, _, _ := proof.DescribeOrAssume(ctx, c.Target.Client, targets...) // a topic that is not described counts as the usual one
 	targets = slices.DeleteFunc(targets, func(name string) bool { return settings[name].Timestamps == proof.Stamped })
 	admin := kadm.NewClient(c.Target.Client)
-	times.Largest, _ = kafkaread.List(ctx, admin, "largest timestamp", admin.ListMaxTimestampOffsets, targets...) // brokers before 3.0 have none
+	times.Largest, _ = kafkaread.List(ctx, admin, "largest timestamp", admin.ListMaxTimestampOffsets, targets...) // Connect's offsets take the place of those that are missing
 	maps.DeleteFunc(times.Largest, func(_ offsetmap.TopicPartition, l kafkaread.Listed) bool {
 		return time.UnixMilli(l.Timestamp).Sub(c.Now()) > clockSkew // it would hide a stall
 	})
@@ -85,7 +88,7 @@ func readTimestamps(ctx context.Context, c *service.Connector, topics []*service
 			}
 		}
 	}
-	times.Newer, _ = kafkaread.SinceEach(ctx, c.Source.Client, moments) // Connect's offsets take the place of those that are missing
+	times.Newer, _ = kafkaread.SinceEach(ctx, c.Source.Client, moments)
 	return times
 }
 
@@ -262,6 +265,7 @@ func Measure(ctx context.Context, s *service.Snapshot, topics []*service.Topic, 
 			lag.Unknown = fmt.Sprintf("the next record of %s has no usable timestamp", q.TopicPartition)
 		default:
 			lag.Age = max(lag.Age, now.Sub(q.oldest))
+			lag.IsUpperBound = lag.IsUpperBound || q.coarse && !q.hidden
 		}
 		for _, wait := range waits[q] {
 			if lag.Waiting == nil {
@@ -278,6 +282,8 @@ func Measure(ctx context.Context, s *service.Snapshot, topics []*service.Topic, 
 type Lag struct {
 	// Age is that of the oldest record that is not copied yet, by its timestamp.
 	Age time.Duration
+	// IsUpperBound means that only Connect's last commit shows which records are copied, so Age may be too high.
+	IsUpperBound bool
 	// Unknown says why Age may be too low.
 	Unknown string
 	// Waiting lists the partitions whose records wait for longer than usual.

@@ -3,11 +3,13 @@ package update
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -245,12 +247,9 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 	}
 	facts := probe.Survey(ctx)
 	facts.Connector = offsetmap.Known(connectrest.ConnectorInfo{Name: u.Name, Config: u.wanted})
-	if validator, can := u.Connect.(interface {
-		Validate(ctx context.Context, class string, config connectrest.Config) (connectrest.Validation, error)
-	}); can {
-		if validation, err := validator.Validate(ctx, mm2config.SourceClass, u.wanted); err == nil { // the worker also validates the write
-			facts.Surroundings.KnownKeys = offsetmap.Known(validation.Keys)
-		}
+	validated := service.Validate(ctx, u.Connect, u.Name, u.wanted)
+	if validated != nil {
+		facts.Surroundings.KnownKeys = offsetmap.Known(validated)
 	}
 	if u.Resource != nil {
 		var fact offsetmap.Fact[preflight.ConnectorResource]
@@ -272,6 +271,11 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		approved = u.After
 	}
 	question := preflight.Question{Attestations: offsetmap.Attestations{Isolation: offsetmap.Attest(service.IsolationOf(approved), u.Name, "the approved config has it")}}
+	for _, name := range u.Added { // MirrorMaker 2 creates their targets, so the checks require the ACLs for that
+		if target := u.SelectionOf(u.wanted).Target(name); target != "" && u.TargetCluster.Topics[target].Name == "" {
+			question.Acceptances = append(question.Acceptances, offsetmap.Acceptance{Check: checkid.TargetTopicMissing, Scope: target, By: u.Name, Reason: "the update adds it"})
+		}
+	}
 	found := preflight.Judge(facts, question, u.Checks...).Findings
 	var earlier []offsetmap.Finding
 	if !u.isNew {
@@ -279,13 +283,28 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		facts.Topics = slices.DeleteFunc(slices.Clone(facts.Topics), func(name string) bool { return slices.Contains(u.Added, name) })
 		earlier = preflight.Judge(facts, question).Findings
 	}
-	found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !u.concerns(f, earlier) })
+	found = slices.DeleteFunc(withoutUnprovenRights(found), func(f offsetmap.Finding) bool { return !u.concerns(f, earlier) })
+	if writesConfig := len(u.Keys)+len(u.Drift) > 0 || u.does(Create); writesConfig {
+		found = append(found, service.Refused(u.wanted, validated)...)
+	}
 	for i, f := range found {
 		if f.Check == checkid.ConfigIsolation && !f.Unmade && !u.isNew { // there may be no old job
 			found[i].Detail = "the level decides which records are copied and verified, so it must stay " + string(service.IsolationOf(approved))
 		}
 	}
 	return append(found, u.checkKeys(ctx, approved)...), ctx.Err()
+}
+
+// withoutUnprovenRights drops the findings about the ACLs of a cluster if they could not be checked. No job has
+// to stop for an update, and it restores the old config if the new one does not copy.
+func withoutUnprovenRights(found []offsetmap.Finding) []offsetmap.Finding {
+	unproven := map[string]bool{}
+	for _, f := range found {
+		if isOfRights := f.Check == checkid.SourceRights || f.Check == checkid.TargetRights; isOfRights && f.Scope == "" {
+			unproven[f.Check] = true
+		}
+	}
+	return slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return unproven[f.Check] })
 }
 
 // warnOfConfig reports the faults of a config that no cutover has checked. Those that would block a change are only
@@ -319,6 +338,8 @@ func (u *updater) concerns(f offsetmap.Finding, earlier []offsetmap.Finding) boo
 		return f.Scope != preflight.ResourceState && u.Record.Pending == nil
 	case checkid.TargetTopicMissing: // MirrorMaker 2 creates it, unless it is renamed
 		return begins && f.Acceptable == offsetmap.Never
+	case checkid.SourceRights, checkid.TargetRights:
+		return begins && isNew
 	case checkid.TargetMaxMessageBytes:
 		return begins || isNew
 	case checkid.ConnectorDoubleWriter, checkid.ConnectorReverseFlow:
@@ -368,11 +389,7 @@ func (u *updater) checkKeys(ctx context.Context, approved connectrest.Config) (f
 
 // checkAdded checks the topics that are copied for the first time.
 func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ error) {
-	for _, name := range u.SelectionOf(u.wanted).Names {
-		if _, exists := u.SourceCluster.Topics[name]; !exists && len(u.Keys) > 0 || !exists && u.isNew {
-			u.warn(ctx, "it lists topic "+name+", which the source does not have")
-		}
-	}
+	found = u.checkUnlisted(ctx)
 	// A rewind to offset 0 removes the stored offset.
 	beginsAtFirst := len(u.Added) > 0 || slices.ContainsFunc(u.Rewinds, func(r Rewind) bool { return r.To == 0 })
 	if beginsAtFirst && !readsFromStart(u.wanted) {
@@ -419,6 +436,28 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 		return nil, u.needsRepair(stale)
 	}
 	return found, nil
+}
+
+// checkUnlisted warns of the topics that the config names and the source lacks. It blocks a new one that this login cannot see.
+func (u *updater) checkUnlisted(ctx context.Context) (found []offsetmap.Finding) {
+	names := collect.Without(u.SelectionOf(u.wanted).Names, func(name string) bool { return u.SourceCluster.Topics[name].Name != "" })
+	if changes := len(u.Keys) > 0 || u.isNew; !changes || len(names) == 0 {
+		return nil
+	}
+	errs := kafkaread.TopicErrors(ctx, u.Source.Admin, names...)
+	for _, name := range names {
+		isAdded := u.isNew || !slices.Contains(u.SelectionOf(u.old).Names, name)
+		switch isDenied := errors.Is(errs[name], kerr.TopicAuthorizationFailed); {
+		case isDenied && isAdded:
+			found = append(found, blocking(checkid.SourceUnknown, name,
+				"this login may not describe topic %s (TOPIC_AUTHORIZATION_FAILED), so its copy could not be verified: the acls command prints the ACLs of the new config", name))
+		case isDenied:
+			u.warn(ctx, "it lists topic "+name+", which this login may not describe")
+		default:
+			u.warn(ctx, "it lists topic "+name+", which the source does not have")
+		}
+	}
+	return found
 }
 
 // abortedSample is how many offsets at the end of a partition are searched for aborted records.

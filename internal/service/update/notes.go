@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
@@ -23,6 +26,10 @@ func (u *updater) noteConsequences(ctx context.Context) error {
 	if len(u.Added) > 0 && u.Record.Origin != "" {
 		u.note("a rollback does not return %s to Flink", english.Few(u.Added))
 	}
+	if u.leavesProducerLogin() {
+		u.note("the records are written with the workers' own login, which they read only when they start: " +
+			"if the target's secret has changed, restart the workers before you revoke the old one")
+	}
 	switch {
 	case u.isNew:
 	case u.does(Delete) && u.IsStopped():
@@ -38,6 +45,19 @@ func (u *updater) noteConsequences(ctx context.Context) error {
 		u.note("the connector stops for a moment, so that the offsets of %s can be written", english.Few(u.Resumed))
 	}
 	return nil
+}
+
+// leavesProducerLogin reports whether the update may be meant to rotate the target's secret, which the producer would not notice.
+func (u *updater) leavesProducerLogin() bool {
+	isLogin := func(prefix, key string) bool {
+		return strings.HasPrefix(key, prefix+"sasl.") || strings.HasPrefix(key, prefix+"ssl.key")
+	}
+	hasLogin := func(prefix string) bool {
+		return slices.ContainsFunc(collect.SortedKeys(u.wanted), func(key string) bool { return isLogin(prefix, key) })
+	}
+	const ofTarget = "target.cluster."
+	mayRotate := slices.ContainsFunc(u.Keys, func(key string) bool { return key == "flinkmm2.restart" || isLogin(ofTarget, key) })
+	return mayRotate && hasLogin(ofTarget) && !hasLogin(mm2config.ProducerPrefix)
 }
 
 // noteWaiting names the records that the end of a stopped copy leaves on the source.

@@ -250,7 +250,8 @@ func decide(ctx context.Context, c *service.Connector, req Request) (*updater, e
 	if req.OnlyRestart {
 		u.Actions = nil
 		u.old, u.wanted = u.Live, u.Live
-		if u.Record.Phase == statetopic.Running && u.State == statetopic.Running && pending == nil && u.IsActive() && u.IsIdle() {
+		needsRestart := u.IsActive() && u.IsIdle() || u.LacksTasks()
+		if u.Record.Phase == statetopic.Running && u.State == statetopic.Running && pending == nil && needsRestart {
 			u.Actions = []Action{Restart}
 			u.Pending = true
 		}
@@ -445,7 +446,7 @@ func (u *updater) findActions() {
 		if u.Exists && u.Record.Phase != statetopic.Stopped && !isOwnWork {
 			u.needsPerson = "the connector was stopped"
 		}
-	case service.FailureOf(u.Status, u.Live) != "":
+	case service.FailureOf(u.Status, u.Live) != "", u.LacksTasks():
 		do(Restart)
 	}
 }
