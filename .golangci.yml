@@ -3,7 +3,7 @@ version: "2"
 
 run:
   modules-download-mode: readonly
-  build-tags: [slow, e2e, kubernetes, hardcopies, oldmirror, service, volume, yarn]
+  build-tags: [slow, e2e, kubernetes, hardcopies, oldmirror, secured, service, volume, yarn]
 
 linters:
   default: none

@@ -129,6 +129,9 @@ all-jobs: ## cut over 20 jobs on three Flink clusters at once, then update, roll
 yarn: ## cut over three applications on real YARN and HDFS, a job in its own process, a chain and a compacted topic (Linux, Java 17, Maven, pip)
 	@go test -C internal/testing/alljobs -tags e2e,yarn -count=1 -v -timeout 40m -run 'YARN|OwnProcess|Chain|Compacted' $(TESTFLAGS)
 
+secured: ## follow the manual from acls to a rollback on Kafka 2.4 and 2.8 with logins, and break those logins (JDK 17, Maven)
+	@go test -C internal/testing/alljobs -tags e2e,secured -count=1 -v -timeout 75m -run '^TestSecured(Pauses|Logins|Quotas|Status)' $(TESTFLAGS)
+
 service: ## take a directory of connectors in service through their faults and repairs, on two real workers and three brokers (Java 17, Maven, Prometheus)
 	@go test -C internal/testing/alljobs -tags e2e,service -count=1 -v -timeout 75m -run '^Test(ConnectorsInService|VerdictsWithReplicas|DamagedCopies|TasksOfAnOperator)$$' $(TESTFLAGS)
 

@@ -2,7 +2,7 @@
 // real worker and real Flink jobs, under load (make all-jobs). It also measures how the commands scale
 // with the number of jobs (make bench-all-jobs), and takes connectors in service through their faults (make service).
 //
-// The package has only tests, and they have the build tag e2e. The test of make service also needs the tag service.
+// The package has only tests, and they have the build tag e2e. The test of make service also needs the tag service, and those of make secured the tag secured.
 // Those of make yarn need the tag yarn: jobs on YARN and in their own process, a chain of jobs, and a compacted topic.
 //
 // # All jobs
@@ -30,6 +30,18 @@
 //   - A job runs in its own process. Its pause may be at most two seconds longer than on a session cluster.
 //   - One job copies A to B, and another copies B to C.
 //   - Compaction has emptied a segment, so the broker's search by time misses records.
+//
+// # Old, secured clusters
+//
+// "make secured" needs JDK 17 and Maven. The source runs Kafka 2.4 with SASL/PLAIN, and the target Kafka 2.8 with TLS and SCRAM.
+// Both deny by default, and have only the ACLs that the program prints. The worker commits once a minute. It has four tests:
+//
+//   - Plain jobs and an exactly-once job are cut over without a waiver, and one is rolled back. That also runs with a
+//     target of Kafka 2.4, and on the newest Kafka, whose pause the others may exceed by a factor of two. The nightly check has the first run.
+//   - A wrong password, a missing truststore and a source that the workers cannot reach each leave the job running. A start
+//     without tasks is recovered, a topic is added, and the target's secret is rotated.
+//   - The connector's user has a quota below the job's rate.
+//   - Under transactions and bursts, status is called for twenty minutes, beside a consumer that measures the delay.
 //
 // # Connectors in service
 //

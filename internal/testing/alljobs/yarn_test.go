@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -125,17 +124,6 @@ func (s *stage) killInTheStop(args []string, file, jobManager string) journal.En
 	}
 	await(s.t, "the result of the stop", func() bool { return !strings.Contains(result(intent), "IN_PROGRESS") })
 	return intent
-}
-
-// pausesIn returns the exact pauses that a cutover has printed, in seconds.
-func pausesIn(t testing.TB, o output) (pauses []float64) {
-	t.Helper()
-	for _, match := range regexp.MustCompile(`Copying paused for ([\d.]+) s`).FindAllStringSubmatch(o.stdout, -1) {
-		seconds, err := strconv.ParseFloat(match[1], 64)
-		must(t, err)
-		pauses = append(pauses, seconds)
-	}
-	return pauses
 }
 
 func TestAJobInItsOwnProcessPausesLikeOneOnASessionCluster(t *testing.T) {

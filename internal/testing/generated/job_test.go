@@ -30,6 +30,9 @@ type job struct {
 	// young means that the job has just started. commits means that it commits its offsets to a group.
 	young, commits bool
 
+	// oldBrokers offer only the requests of Kafka 2.4.
+	oldBrokers bool
+
 	// steady means that records arrive all the time, and not only between two steps.
 	steady bool
 	// aborts means that some transactions are aborted before the cutover has ended.
@@ -134,6 +137,7 @@ func draw(seed uint64) job {
 	}
 	j.omits = d.oneIn(15) && len(j.topics()) > 1 && !j.told
 	j.events = j.drawEvents(d)
+	j.oldBrokers = d.oneIn(4)
 	return j
 }
 

@@ -84,7 +84,7 @@ func (w *world) newClient(brokers []string, opts ...kgo.Opt) *kgo.Client {
 }
 
 func (w *world) newCluster(id string) cluster {
-	fake, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id))
+	fake, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id), fakekafka.Offering(w.oldBrokers))
 	w.must(err)
 	w.t.Cleanup(fake.Close)
 	fakekafka.WithoutAuthorizer(fake)

@@ -33,8 +33,8 @@ var events = []event{
 	{4, (*life).loseRecord},
 	{3, (*life).expireRecords},
 	{1, (*life).deleteSourceTopic},
-	{2, (*life).recreateSourceTopic},
-	{2, (*life).replaceTargetTopic},
+	{2, withTopicIDs((*life).recreateSourceTopic)},
+	{2, withTopicIDs((*life).replaceTargetTopic)},
 	{3, (*life).changeConfigByHand},
 	{5, (*life).changeStateByHand},
 	{2, (*life).restartOldJob},
@@ -62,6 +62,11 @@ var events = []event{
 	{1, (*life).stallSharedTopic},
 	{1, (*life).loseTombstones},
 	{1, (*life).truncateTable},
+}
+
+// withTopicIDs keeps an event from old brokers. Nothing there tells a recreated topic from one that has grown.
+func withTopicIDs(happen func(*life) bool) func(*life) bool {
+	return func(l *life) bool { return !l.oldBrokers && happen(l) }
 }
 
 // drawEvent makes one event happen.

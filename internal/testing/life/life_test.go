@@ -57,7 +57,7 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 			stuck := time.AfterFunc(longestLife, func() { panic(fmt.Sprintf("the life with seed %d is stuck", seed)) })
 			defer stuck.Stop()
 			t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) { live(t, seed, (*life).drawAll) })
+				synctest.Test(t, func(t *testing.T) { liveOn(t, seed%5 == 0, seed, (*life).drawAll) })
 			})
 		})
 	}
@@ -65,8 +65,14 @@ func TestLife_HintsKeepTheCopyWholeAndVerdictsTrue(t *testing.T) {
 
 // live runs one life. Its seed fixes the events, but not the order of the goroutines.
 func live(t *testing.T, seed uint64, happen func(*life), beforeStart ...func(*life)) {
+	liveOn(t, false, seed, happen, beforeStart...)
+}
+
+// liveOn is like live, and can use brokers that offer only the requests of Kafka 2.4.
+func liveOn(t *testing.T, oldBrokers bool, seed uint64, happen func(*life), beforeStart ...func(*life)) {
 	l := &life{
-		t: t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
+		oldBrokers: oldBrokers,
+		t:          t, ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)), began: time.Now(), network: newNetwork(), dir: t.TempDir(),
 		everCopied: map[string]bool{}, approved: map[string]bool{}, unreported: map[string]bool{}, unrepaired: map[string]bool{},
 		added: map[string]int32{}, shared: map[string]bool{}, reported: map[partition][]*record{}, uncompared: map[*record]bool{},
 		formerEnds: map[partition]int64{},

@@ -58,6 +58,7 @@ type life struct {
 
 	network        *network
 	source, target *kfake.Cluster
+	oldBrokers     bool
 	worker         *connecttest.Worker
 	connect        *connectrest.Client
 	flink          *flinktest.Cluster // nil for a new copy
@@ -150,7 +151,7 @@ func (l *life) startServers() {
 }
 
 func (l *life) startKafka(name string) *kfake.Cluster {
-	c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(name), kfake.ListenFn(l.network.listenAs(name)))
+	c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(name), kfake.ListenFn(l.network.listenAs(name)), fakekafka.Offering(l.oldBrokers))
 	l.must(err)
 	fakekafka.WithoutAuthorizer(c)
 	l.t.Cleanup(c.Close)
