@@ -141,7 +141,6 @@ func TestDryRunBlocksABatchThatTheTargetRefuses(t *testing.T) {
 }
 
 func TestDryRunRefusesAConfigThatTheWorkersReject(t *testing.T) {
-	t.Parallel()
 	f := startJob(t, workspacetest.WithWorker(connecttest.WithOverridePolicy(connecttest.OverrideNone)))
 	f.initialize(f.setup())
 	f.editConfig(func(config map[string]string) { config["producer.override.linger.ms"] = "50" })
