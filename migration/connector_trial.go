@@ -84,10 +84,16 @@ func (m *Migration) untriedFindings(ctx context.Context, facts preflight.Facts, 
 	}
 	config := valueOf(facts.Connector).Config
 	if why := m.whyUntriable(config); why != "" {
-		return toConfirm("", "The connector can log in to both clusters from the workers. flinkmm2 cannot try that before the stop, because "+why+".")
+		return toConfirm("", "Confirm that the connector can log in to both clusters from the workers. That is not tried before the stop, because "+why+".")
 	}
-	if hasLogin := config["target.cluster.security.protocol"] != ""; hasLogin && !m.targetRefusesTrial(ctx) {
-		return toConfirm("producer", "The workers' producer can log in to the target. flinkmm2 cannot try that on these brokers without writing a record.")
+	const ofProducer = "Confirm that the workers' producer can log in to the target. That is not tried before the stop, because "
+	hasOffsets := func(log offsetmap.Range) bool { return log.Start != log.End }
+	switch protocol := config["target.cluster.security.protocol"]; {
+	case protocol == "" || protocol == "PLAINTEXT":
+	case !slices.ContainsFunc(slices.Collect(maps.Values(facts.Ranges)), hasOffsets):
+		return toConfirm("producer", ofProducer+"the source has no record to try it with.")
+	case !m.targetRefusesTrial(ctx):
+		return toConfirm("producer", ofProducer+"these brokers would show it only for a record that is written.")
 	}
 	return found
 }
@@ -124,12 +130,12 @@ func (c *cutover) tryConnector(ctx context.Context) error {
 	if m.whyUntriable(config) != "" {
 		return nil
 	}
-	if err := service.DeleteTrials(ctx, m.connect, m.connector); err != nil {
-		return err
-	}
 	trials := collect.Without(c.trialConnectors(ctx, config), func(t trialConnector) bool { return isTrialWaived(t.scope, c.req.Acceptances) })
 	if len(trials) == 0 {
 		return nil
+	}
+	if err := service.DeleteTrials(ctx, m.connect, m.connector); err != nil {
+		return err
 	}
 	m.log.InfoContext(ctx, LogWait, "for", "a temporary connector to log in and read", "duration", m.trialWait(), "limit", true)
 	// After a cancellation, the writes get a moment more. An abandoned create could otherwise arrive after the cleanup.
@@ -193,6 +199,9 @@ func (m *Migration) sourceHasRecord(ctx context.Context, topics []string, isolat
 	}
 	defer client.Close()
 	for _, topic := range peek.Open(ctx, client, kafkaread.Level(isolation), topics...) {
+		if topic.Err != nil {
+			return true
+		}
 		for _, log := range topic.Logs {
 			if first, err := log.First(ctx, log.Start); first != nil || err != nil {
 				return true
@@ -226,7 +235,7 @@ func (t trialConnector) judge(status connectrest.Status, configured int) (proble
 	hasFailedAsPlanned := false
 	status.Tasks = slices.Clone(status.Tasks)
 	for i, task := range status.Tasks {
-		if task.State == connectrest.StateFailed && strings.Contains(task.Trace, mm2config.TrialMark) {
+		if task.State == connectrest.StateFailed && mm2config.IsPlannedFailure(task.Trace) {
 			hasFailedAsPlanned = true
 			status.Tasks[i].State = connectrest.StateRunning
 		}

@@ -98,3 +98,23 @@ func TestCutover_RestartsAConnectorThatHasNoTasks(t *testing.T) {
 	j.process().reach(migration.StageProven, draft)
 	j.wantExactCopy(1)
 }
+
+func TestCutover_DoesNotRestartAConnectorBesideTheOldJob(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	isCutOff := j.cutOffFromSource()
+	j.request.Acceptances = append(j.request.Acceptances, accept("connector/trial", "copy"))
+	draft := j.draft()
+	done, err := j.process().cutover(draft)
+	j.wantError(err, migration.ErrNoProgress, "no tasks")
+
+	j.must(j.flink.Restore(t.Context(), done.Savepoint))
+	isCutOff.Store(false)
+	_, err = j.process().cutover(draft)
+	j.wantError(err, nil, "flink/namesake-running")
+	status, err := j.connect.Status(t.Context(), "mm2")
+	j.must(err)
+	if len(status.Tasks) > 0 {
+		t.Errorf("the connector has the tasks %v, although the job runs", status.Tasks)
+	}
+}

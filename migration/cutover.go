@@ -386,8 +386,8 @@ func (c *cutover) start(ctx context.Context) error {
 	}
 	recorded := past.Plan(planDigest)
 	sent := recorded.Resumed
-	if sent && c.req.Approval.Digest != "" && recorded.Proofs.ProvenAt.IsZero() { // later, an update restarts it
-		if err := m.restartIfFailed(ctx); err != nil {
+	if sent && approvesStart(approval, c.Plan, recorded.Start) && recorded.Proofs.ProvenAt.IsZero() { // after a proof, the user runs an update
+		if err := m.restartIfFailed(ctx, c.Plan, approval.By); err != nil {
 			return err
 		}
 	}
@@ -426,6 +426,12 @@ func (c *cutover) start(ctx context.Context) error {
 		return stall
 	}
 	return errors.Join(stall, m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: planDigest, Pause: c.Pause}, nil))
+}
+
+// approvesStart reports whether an approval is for a plan, or for the draft with which the plan was started. start may be nil.
+func approvesStart(a Approval, plan *offsetmap.Plan, start *journal.Entry) bool {
+	isOfDraft := start != nil && start.Draft != "" && a.Digest == start.Draft
+	return isOfDraft || a.Digest == plan.Digest
 }
 
 // prove compares both clusters, and then confirms that the connector is still copying, and keeps up.

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
+	"github.com/flinkmm2/flinkmm2/internal/service/update"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -70,21 +71,16 @@ func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error
 	return tasks.status, err
 }
 
-// restartIfFailed restarts what has failed, or a connector without tasks, and gives it a moment to show that.
-func (m *Migration) restartIfFailed(ctx context.Context) error {
-	tasks, err := m.readTasks(ctx)
+// restartIfFailed restarts what has failed, or a connector without tasks. It is an update, so it refuses if
+// the old job runs again, or if the connector would skip records.
+func (m *Migration) restartIfFailed(ctx context.Context, plan *offsetmap.Plan, by string) error {
+	tasks, _ := m.readTasks(ctx) // the start reads them again, and reports an error
 	lacksTasks := tasks.status.Connector.State == connectrest.StateRunning && len(tasks.status.Tasks) == 0
-	if err != nil || !tasks.failed && !lacksTasks {
-		return nil //nolint:nilerr // the start reads the tasks again, and reports the error
+	if !tasks.failed && !lacksTasks {
+		return nil
 	}
-	m.log.InfoContext(ctx, "restarting the connector", "reason", tasks.problem)
-	if err := service.Restart(ctx, m.connect, tasks.status); err != nil {
-		return fmt.Errorf("%w: %s, and its restart failed: %w", ErrNoProgress, tasks.problem, err)
-	}
-	return m.poll(ctx, 100*time.Millisecond, m.startWait/6, func() (bool, error) {
-		tasks, _ := m.readTasks(ctx) // the status does not show whether a task is still FAILED, or FAILED again
-		return tasks.problem == "" && len(tasks.status.Tasks) > 0, nil
-	})
+	_, err := m.update(ctx, plan, update.Request{OnlyRestart: true, By: by, Approve: func(string) error { return nil }}, nil)
+	return err
 }
 
 // taskHealth says whether the connector and its tasks run.
@@ -136,9 +132,12 @@ func (m *Migration) explainStall(ctx context.Context, plan *offsetmap.Plan, othe
 		return running + ", and other partitions are being copied, so the worker reaches both clusters. " +
 			"Check that the stalled partitions have a leader and enough in-sync replicas, and that their topics have their ACLs. Search the worker's log for their names"
 	}
-	return running + ", but Connect also reports RUNNING when the worker cannot read the source or write to the target. " +
-		"Search the worker's log for authentication, authorization or TLS warnings (check the security settings of both clusters, and the topic ACLs). " +
-		"If there are none, check the quotas of the connector's users"
+	const searchLog = "the worker's log for authentication, authorization or TLS warnings (check the security settings of both clusters, and the topic ACLs)"
+	if m.quotas(ctx).MayThrottle() {
+		return running + ", so a quota may hold them back. Check consumer_byte_rate of the connector's user on the source, and producer_byte_rate on the target. " +
+			"If neither is too low, search " + searchLog
+	}
+	return running + ", but Connect also reports RUNNING when the worker cannot read the source or write to the target. Search " + searchLog
 }
 
 // missingOnTarget describes the target topics that lack a partition of the plan. A record for such a

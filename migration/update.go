@@ -88,7 +88,7 @@ type UpdateOptions struct {
 	Repair bool
 	// CancelRollback starts a connector again whose rollback has not given the offsets to the old job.
 	CancelRollback bool
-	// OnlyRestart restarts the tasks that have failed, and leaves every other difference as it is.
+	// OnlyRestart restarts the tasks that have failed, or a connector without tasks, and leaves every other difference as it is.
 	OnlyRestart bool
 }
 

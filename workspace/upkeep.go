@@ -123,7 +123,8 @@ func (u *upkeep) plan(row Result[*migration.Status], files fileHashes) chore {
 		u.updates = backOff{}
 		u.files = files
 	}
-	hasFailed := s.Tasks["FAILED"] > 0 || s.ConnectorState == "FAILED"
+	lacksTasks := s.ConnectorState == "RUNNING" && s.Failure == migration.FailureStalled && len(s.Tasks) == 0
+	hasFailed := s.Tasks["FAILED"] > 0 || s.ConnectorState == "FAILED" || lacksTasks
 	if u.healthy++; hasFailed {
 		u.healthy = 0
 	}

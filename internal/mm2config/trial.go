@@ -9,14 +9,21 @@ import (
 )
 
 // A trial connector has the logins of a real one, but can write nothing: its replication policy names only topics
-// that no broker accepts. Its task fails as soon as it has got as far as it should, with [TrialMark] in the trace.
+// that no broker accepts. Its task fails as soon as it has got as far as it should.
 
-// TrialMark is in the stack trace of a trial connector's task that has failed as planned.
-const TrialMark = "flinkmm2trial"
+// trialMark is in the names and values that a trial connector's task fails on.
+const trialMark = "flinkmm2trial"
+
+// plannedFailure matches the refusals of the mark by the target, by the transform and by the consumer. A timeout
+// names the topic too, but shows no login.
+var plannedFailure = regexp.MustCompile(`(InvalidTopicException|TopicAuthorizationException|No group with name|Invalid value)[^\n]*` + trialMark)
+
+// IsPlannedFailure reports whether a trace is that of a trial connector's task that has got as far as it should.
+func IsPlannedFailure(trace string) bool { return plannedFailure.MatchString(trace) }
 
 const (
 	keySeparator   = "replication.policy.separator"
-	trialSeparator = ":" + TrialMark + ":"
+	trialSeparator = ":" + trialMark + ":"
 )
 
 // TrialTopic is like the names that a trial connector sends its records to.
@@ -30,13 +37,14 @@ func TrialNames(connector string) (ofCopy, ofTarget string) {
 // IsTrial reports whether a config is that of a trial connector.
 func IsTrial(config map[string]string) bool { return config[keySeparator] == trialSeparator }
 
-// trialOf returns a config that creates no topic, stores no offset and skips no failure.
+// trialOf returns a config that creates no copy of a topic, stores no offset and skips no failure.
 func trialOf(config map[string]string, adminTimeout time.Duration) map[string]string {
 	trial := map[string]string{"admin.timeout.ms": strconv.FormatInt(adminTimeout.Milliseconds(), 10)}
 	maps.Copy(trial, config)
 	maps.DeleteFunc(trial, func(key, _ string) bool {
 		isOfOutput := IsNamingKey(key) || strings.HasPrefix(key, "topic.creation.") || strings.HasPrefix(key, "errors.")
-		return isOfOutput || key == "name" || key == "offsets.storage.topic" || strings.HasSuffix(key, "consumer."+KeyGroup)
+		isOfSyncs := strings.HasPrefix(key, "offset-syncs") // workers refuse these keys if the syncs are off
+		return isOfOutput || isOfSyncs || key == "name" || strings.HasSuffix(key, "consumer."+KeyGroup)
 	})
 	maps.Copy(trial, map[string]string{
 		"replication.policy.class":   PolicyDefault,
@@ -57,7 +65,7 @@ func TrialOfCopy(config map[string]string, adminTimeout time.Duration, sends boo
 	if !sends {
 		maps.Copy(trial, map[string]string{
 			"transforms": "fail", "transforms.fail.type": RegexRouter,
-			"transforms.fail.regex": ".*", "transforms.fail.replacement": "${" + TrialMark + "}", // there is no such group
+			"transforms.fail.regex": ".*", "transforms.fail.replacement": "${" + trialMark + "}", // there is no such group
 		})
 	}
 	return trial
@@ -77,7 +85,8 @@ func TrialOfTarget(config map[string]string, adminTimeout time.Duration, topic s
 		}
 	}
 	trial["topics"] = regexp.QuoteMeta(topic)
+	trial["topics.exclude"] = "/" // no topic has this name
 	trial[KeyTasks] = "1"
-	trial["source.consumer."+KeyIsolation] = TrialMark
+	trial["source.consumer."+KeyIsolation] = trialMark
 	return trial
 }

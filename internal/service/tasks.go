@@ -2,7 +2,6 @@ package service
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // This file describes the tasks that do not run.
@@ -91,18 +89,6 @@ func TaskProblem(name string, status connectrest.Status, configured int) string 
 // MirrorMaker 2 stays like that after a failed login, because it reads its secrets only when it starts.
 func (s *Snapshot) LacksTasks() bool {
 	return s.Status.Connector.State == connectrest.StateRunning && s.Tasks+len(s.Status.Tasks) == 0 && len(SourceNames(s.Topics(s.Live))) > 0
-}
-
-// Restart restarts what has failed, or else a connector that has no task.
-func Restart(ctx context.Context, workers preflight.Connect, status connectrest.Status) error {
-	restarter, can := workers.(interface {
-		Restart(ctx context.Context, name string, r connectrest.RestartRequest) (connectrest.Status, error)
-	})
-	if !can {
-		return errors.New("the Connect client has no method Restart")
-	}
-	_, err := restarter.Restart(ctx, status.Name, connectrest.RestartRequest{IncludeTasks: true, OnlyFailed: len(status.Tasks) > 0})
-	return err
 }
 
 // TooLarge is the producer's exception for a record above any limit.

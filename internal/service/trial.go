@@ -32,7 +32,7 @@ func DeleteTrials(ctx context.Context, workers Deleter, connector string) error 
 
 func deleteTrial(ctx context.Context, workers Deleter, name string) error {
 	switch info, err := workers.Connector(ctx, name); {
-	case errors.Is(err, connectrest.ErrNotFound):
+	case errors.Is(err, connectrest.ErrNotFound), errors.Is(err, connectrest.ErrForbidden): // this login could not have created it either
 		return nil
 	case err != nil, !mm2config.IsTrial(info.Config):
 		return err

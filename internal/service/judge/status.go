@@ -301,6 +301,7 @@ func judgeConnector(s *service.Snapshot, f *Facts, topics []*service.Topic) {
 	problem, restarts := service.TaskProblem(s.Name, s.Status, s.Tasks), s.Progress.Restarts
 	isRecent := s.Now().Sub(restarts.At) < longestRecovery
 	isStarting := s.Cutover != nil && !s.IsIn(cmp.Or(s.Stored, s.Local)) && s.Now().Sub(s.Record.ChangedAt) < s.StartWait
+	hasJustResumed := isStarting && s.Now().Sub(s.Record.ChangedAt) < s.StartWait/6 // Connect reports RUNNING a moment before the tasks
 	switch phase := s.Phase(); {
 	case s.IsUpdating():
 		f.Doubt = cmp.Or(service.FailureOf(s.Status, s.Live), f.Doubt)
@@ -320,7 +321,7 @@ func judgeConnector(s *service.Snapshot, f *Facts, topics []*service.Topic) {
 	case service.FailureOf(s.Status, s.Live) != "":
 		f.Found.add(TaskFailed, "%s", service.FailureOf(s.Status, s.Live))
 	case f.Found.Has(WorkerLost):
-	case s.LacksTasks():
+	case s.LacksTasks() && !hasJustResumed:
 		f.Found.add(NoTasks, "%s", problem)
 	case problem != "" && len(service.SourceNames(topics)) > 0 && isStarting:
 		f.Doubt = "not every task has started yet"

@@ -271,10 +271,8 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		approved = u.After
 	}
 	question := preflight.Question{Attestations: offsetmap.Attestations{Isolation: offsetmap.Attest(service.IsolationOf(approved), u.Name, "the approved config has it")}}
-	for _, name := range u.Added { // MirrorMaker 2 creates their targets, so the checks require the ACLs for that
-		if target := u.SelectionOf(u.wanted).Target(name); target != "" && u.TargetCluster.Topics[target].Name == "" {
-			question.Acceptances = append(question.Acceptances, offsetmap.Acceptance{Check: checkid.TargetTopicMissing, Scope: target, By: u.Name, Reason: "the update adds it"})
-		}
+	for _, target := range u.targetsToCreate() { // the checks then require the ACLs for that
+		question.Acceptances = append(question.Acceptances, offsetmap.Acceptance{Check: checkid.TargetTopicMissing, Scope: target, By: u.Name, Reason: "the update adds it"})
 	}
 	found := preflight.Judge(facts, question, u.Checks...).Findings
 	var earlier []offsetmap.Finding
@@ -283,7 +281,7 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 		facts.Topics = slices.DeleteFunc(slices.Clone(facts.Topics), func(name string) bool { return slices.Contains(u.Added, name) })
 		earlier = preflight.Judge(facts, question).Findings
 	}
-	found = slices.DeleteFunc(withoutUnprovenRights(found), func(f offsetmap.Finding) bool { return !u.concerns(f, earlier) })
+	found = slices.DeleteFunc(u.withoutUnprovenRights(ctx, found), func(f offsetmap.Finding) bool { return !u.concerns(f, earlier) })
 	if writesConfig := len(u.Keys)+len(u.Drift) > 0 || u.does(Create); writesConfig {
 		found = append(found, service.Refused(u.wanted, validated)...)
 	}
@@ -295,16 +293,30 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 	return append(found, u.checkKeys(ctx, approved)...), ctx.Err()
 }
 
-// withoutUnprovenRights drops the findings about the ACLs of a cluster if they could not be checked. No job has
-// to stop for an update, and it restores the old config if the new one does not copy.
-func withoutUnprovenRights(found []offsetmap.Finding) []offsetmap.Finding {
+// withoutUnprovenRights replaces the findings about the ACLs of a cluster with a warning if they could not be
+// checked. A block would refuse every added topic where this login may not list ACLs.
+func (u *updater) withoutUnprovenRights(ctx context.Context, found []offsetmap.Finding) []offsetmap.Finding {
 	unproven := map[string]bool{}
 	for _, f := range found {
 		if isOfRights := f.Check == checkid.SourceRights || f.Check == checkid.TargetRights; isOfRights && f.Scope == "" {
 			unproven[f.Check] = true
 		}
 	}
+	if created := u.targetsToCreate(); len(created) > 0 && len(unproven) > 0 {
+		u.warn(ctx, "the ACLs with which the connector creates "+english.Few(created)+" could not be checked: "+
+			"it needs Create on the target topic and DescribeConfigs on the source topic, or its other topics stall too")
+	}
 	return slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return unproven[f.Check] })
+}
+
+// targetsToCreate returns the target topics that MirrorMaker 2 has to create for the added topics.
+func (u *updater) targetsToCreate() (targets []string) {
+	for _, name := range u.Added {
+		if target := u.SelectionOf(u.wanted).Target(name); target != "" && u.TargetCluster.Topics[target].Name == "" {
+			targets = append(targets, target)
+		}
+	}
+	return targets
 }
 
 // warnOfConfig reports the faults of a config that no cutover has checked. Those that would block a change are only

@@ -142,9 +142,16 @@ func (u *updater) awaitConfig(ctx context.Context, config connectrest.Config) er
 
 // requestRestart restarts the connector and the tasks that have failed, or a connector without tasks.
 func (u *updater) requestRestart(ctx context.Context) error {
+	restarter, can := u.Connect.(interface {
+		Restart(ctx context.Context, name string, r connectrest.RestartRequest) (connectrest.Status, error)
+	})
+	if !can {
+		return errors.New("the Connect client has no method Restart")
+	}
 	u.Progress.Restarts = statetopic.Restarts{Count: u.Progress.Restarts.Count + 1, At: u.Now()}
 	u.SaveProgress(ctx, nil)
-	return service.Restart(ctx, u.Connect, u.Status)
+	_, err := restarter.Restart(ctx, u.Name, connectrest.RestartRequest{IncludeTasks: true, OnlyFailed: len(u.Status.Tasks) > 0})
+	return err
 }
 
 const (

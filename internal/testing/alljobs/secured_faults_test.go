@@ -179,7 +179,7 @@ func TestSecuredQuotas(t *testing.T) {
 
 	// Kafka 2.4 does not show its quotas.
 	lab.RunScripts(t, configureUser(s.Target, "mm2", "producer_byte_rate=100000000"), configureUser(s.Source, "mm2", "consumer_byte_rate=5000"))
-	s.says(s.run(6, "-f", dirOf(j), "rehearse"), "quotas")
+	s.says(s.run(6, "-f", dirOf(j), "rehearse"), "quota")
 }
 
 func TestSecuredStatusUnderTransactionsAndBursts(t *testing.T) {
