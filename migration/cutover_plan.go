@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -73,6 +74,9 @@ func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry, approved
 	}
 	c.Plan = nil
 	if c.prior.beforeStop == nil { // another process has stopped the job, or a rollback has deleted the connector
+		if err := service.DeleteTrials(ctx, m.connect, m.connector); err != nil {
+			m.log.WarnContext(ctx, "a temporary connector of a killed cutover may be left", "reason", err)
+		}
 		if err := c.renewConnector(ctx); err != nil {
 			return err
 		}
@@ -182,34 +186,38 @@ func (c *cutover) planAfterStop(ctx context.Context, req planInput, stop *journa
 
 // commitCheck returns a function that fails until the transactions that a savepoint lists are committed.
 func (c *cutover) commitCheck(ctx context.Context, s *flinkstate.Snapshot) func() error {
-	target := c.m.target.Admin
-	hasTransactions := func(sink flinkstate.Sink) bool { return len(sink.Transactions) > 0 }
-	if draft := cmp.Or(c.Draft, c.approved); draft != nil && slices.ContainsFunc(s.Sinks, hasTransactions) && kafkaread.SupportOf(ctx, target).LacksTransactions {
-		return stableCheck(ctx, target, targetTopics(&offsetmap.Plan{Body: draft.Body}))
-	}
-	return func() error {
-		found := preflight.Probe{Target: target, Sinks: s.Sinks}.SinksCommitted(ctx)
-		return offsetmap.Blocked(offsetmap.Accept(found, c.req.Acceptances))
-	}
+	draft := cmp.Or(c.Draft, c.approved, &Draft{}) // without one, only the plan's checks wait on old brokers
+	findings := c.m.commitFindings(ctx, s.Sinks, targetTopics(&offsetmap.Plan{Body: draft.Body}))
+	return func() error { return offsetmap.Blocked(offsetmap.Accept(findings(), c.req.Acceptances)) }
 }
 
-// stableCheck returns a function that fails until every transaction has ended that had a record in the topics
-// at its first call. The plan's search for the job's last records then shows whether one was aborted.
-func stableCheck(ctx context.Context, target Admin, topics []string) func() error {
+// commitFindings returns a function that has a blocking finding until the transactions that the sinks list are committed.
+//
+// Before Kafka 3.0, it waits for every transaction that had a record in the target topics at its first call.
+// The plan's checks show whether one was aborted.
+func (m *Migration) commitFindings(ctx context.Context, sinks []flinkstate.Sink, topics []string) func() []offsetmap.Finding {
+	target := m.target.Admin
+	hasTransactions := func(sink flinkstate.Sink) bool { return len(sink.Transactions) > 0 }
+	if !slices.ContainsFunc(sinks, hasTransactions) || !kafkaread.SupportOf(ctx, target).LacksTransactions {
+		return func() []offsetmap.Finding { return preflight.Probe{Target: target, Sinks: sinks}.SinksCommitted(ctx) }
+	}
 	var first map[offsetmap.TopicPartition]offsetmap.Range
-	return func() error {
+	return func() (open []offsetmap.Finding) {
+		if len(topics) == 0 {
+			return nil
+		}
 		now, err := kafkaread.Ranges(ctx, target, topics...)
 		if err != nil {
-			return blockedBy(unchecked(checkid.FlinkSinkTransactions, "", "the target's stable offsets could not be read: %v", err))
+			return append(open, unchecked(checkid.FlinkSinkTransactions, "", "the target's stable offsets could not be read: %v", err))
 		}
 		if first == nil {
 			first = now
 		}
 		for _, tp := range collect.KeysInOrder(first) {
 			if now[tp].Stable.Compare(first[tp].End) < 0 {
-				return blockedBy(blocking(checkid.FlinkSinkTransactions, tp.String(), "a transaction is still open at offset %s of the target", now[tp].Stable))
+				open = append(open, blocking(checkid.FlinkSinkTransactions, tp.String(), "a transaction is still open at offset %s of the target", now[tp].Stable))
 			}
 		}
-		return nil
+		return open
 	}
 }

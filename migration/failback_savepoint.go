@@ -140,9 +140,7 @@ func (f *failback) toSavepoint(ctx context.Context, r SavepointFailback) (*Rewri
 	}
 	f.to = history.Destination{Form: journal.FormSavepoint, Savepoint: "sha256:" + p.SHA256(), Content: "sha256:" + p.Digest()}
 	if r.WithoutCommittables {
-		probe := f.m.probe(nil)
-		probe.Sinks = p.Snapshot().Sinks
-		kept = append(kept, probe.SinksCommitted(ctx)...)
+		kept = append(kept, f.m.commitFindings(ctx, p.Snapshot().Sinks, targetTopics(f.plan))()...)
 	}
 	if err := f.check(ctx, kept); err != nil {
 		return nil, err

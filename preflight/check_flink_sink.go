@@ -34,10 +34,11 @@ const (
 
 // SinksCommitted checks that the transactions prepared by [Probe.Sinks] are committed.
 // Call it before removing those transactions from a savepoint. It returns the sorted
-// findings of flink/sink-transactions. On a target before Kafka 3.0, that is only a warning.
+// findings of flink/sink-transactions. On a target before Kafka 3.0, the check cannot run.
 func (p Probe) SinksCommitted(ctx context.Context) []offsetmap.Finding {
 	s := Surroundings{targetSupport: kafkaread.SupportOf(ctx, p.Target)}
 	p.sinkSurvey(ctx, &s)
+	setUnknown(&s.abortedProducers, probe.ErrNoTransactions)
 	r := reporterOf(checkid.FlinkSinkTransactions)
 	sinkPrepared(&Case{Question: Question{Sinks: p.Sinks}}, &s, r)
 	slices.SortFunc(r.findings, offsetmap.Finding.Compare)
@@ -46,7 +47,7 @@ func (p Probe) SinksCommitted(ctx context.Context) []offsetmap.Finding {
 
 func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 	if s.targetSupport.LacksTransactions && len(preparedBy(c.Question.Sinks)) > 0 {
-		preparedByRecords(s, r)
+		preparedByRecords(preparedBy(c.Question.Sinks), s, r)
 		return
 	}
 	now, ok := needsIfAny(r, s.SinkTransactions)
@@ -83,17 +84,15 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 }
 
 // preparedByRecords is for a target whose coordinators cannot be asked. There, target/open-transaction shows a
-// transaction that has not ended, and boundary/not-delivered one that was aborted.
-func preparedByRecords(s *Surroundings, r *Reporter) {
-	found, isConclusive := s.Delivery.Get()
-	for _, d := range found {
-		isConclusive = isConclusive && slices.Contains([]DeliveryOutcome{Delivered, NothingBefore, NotDelivered}, d.Outcome)
+// transaction that has not ended, and the target's last records show one that was aborted.
+func preparedByRecords(prepared []flinkstate.Transaction, s *Surroundings, r *Reporter) {
+	aborted, _ := needs(r, "", s.abortedProducers) // it is absent while the job runs
+	r.Saw("", "%v, so the stable offsets and the last records show whether they were committed", probe.ErrNoTransactions)
+	for _, t := range prepared {
+		if aborted[probe.Producer{ID: t.ProducerID, Epoch: t.Epoch}] {
+			r.Block(t.TransactionalID, "the target has aborted records of producer %d, epoch %d: its records before the cutover offset are lost", t.ProducerID, t.Epoch)
+		}
 	}
-	if !isConclusive {
-		r.Warn("", "not proven: the sink's last transactions may have been aborted, because %v, and the job's last records could not be looked up", probe.ErrNoTransactions)
-		return
-	}
-	r.Saw("", "%v, so the stable offsets and the job's last records show whether they were committed", probe.ErrNoTransactions)
 }
 
 // preparedBy returns the prepared transactions in the state, one for each id, sorted. Since Flink 2,

@@ -38,8 +38,9 @@ func (l *lab) sink() *sinkWriter {
 	prepared := sinks[i].Transactions[:1]
 	w := &sinkWriter{l: l, id: prepared[0].TransactionalID}
 	w.begin(1)
-	described := w.now()
-	prepared[0].ProducerID, prepared[0].Epoch = described.ProducerID, described.ProducerEpoch
+	var err error
+	prepared[0].ProducerID, prepared[0].Epoch, err = w.cl.ProducerID(l.t.Context())
+	l.must(err)
 	sinks[i].Transactions = prepared
 	l.setSinks(sinks...)
 	l.question.Attestations.SinkGuarantee = attest(offsetmap.SinkExactlyOnce)
@@ -159,6 +160,31 @@ func TestAPreparedTransactionIsComparedWithItsCoordinator(t *testing.T) {
 			}
 			if len(got) != 1 || string(got[0].Severity)+" "+got[0].Check != c.want || got[0].Scope != w.id || !strings.Contains(got[0].Detail, c.say) {
 				t.Errorf("got %v, want %s %s: ...%s", got, c.want, w.id, c.say)
+			}
+		})
+	}
+}
+
+func TestOnOldBrokersTheRecordsShowHowAPreparedTransactionEnded(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		then func(w *sinkWriter)
+		want string // the check that blocks
+	}{
+		"open":      {func(*sinkWriter) {}, "target/open-transaction"},
+		"committed": {func(w *sinkWriter) { w.end(kgo.TryCommit) }, ""},
+		"aborted":   {func(w *sinkWriter) { w.end(kgo.TryAbort) }, "flink/sink-transactions"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := newLab(t, setup{old: true})
+			c.then(l.sink())
+			r := l.whole()
+			for _, id := range []string{"target/open-transaction", "flink/sink-transactions", "flink/sink-transactions-open"} {
+				got := found(r, id)
+				if blocks := len(got) == 1 && got[0].Severity == offsetmap.Block && !got[0].Unmade; blocks != (id == c.want) || !blocks && len(got) > 0 {
+					t.Errorf("%s: got %v", id, got)
+				}
 			}
 		})
 	}

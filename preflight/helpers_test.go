@@ -101,6 +101,7 @@ type setup struct {
 	reported string // the version that the worker reports; defaults to version
 	home     string // "target", "source" or "third": whose brokers are its bootstrap.servers
 	brokers  int    // of each cluster, 1
+	old      bool   // the brokers offer only the requests of Kafka 2.4
 	enforced bool   // the ACLs apply to the lab's own clients too
 	worker   []connecttest.Option
 }
@@ -111,7 +112,7 @@ func newLab(t *testing.T, s setup) *lab {
 	if s.enforced {
 		opts = withEnforcedACLs()
 	}
-	opts = append(opts, kfake.NumBrokers(max(1, s.brokers)))
+	opts = append(opts, kfake.NumBrokers(max(1, s.brokers)), fakekafka.Offering(s.old))
 	l := &lab{t: t, source: brokers(t, "source-1", opts...), target: brokers(t, "target-1", opts...)}
 	l.from, l.to = l.connect(l.source), l.connect(l.target)
 	for _, c := range []*kfake.Cluster{l.source, l.target} {

@@ -39,6 +39,14 @@ func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
 	}))
 }
 
+// abortedSurvey takes the place of sinkSurvey on a target that does not describe transactions, once the job has stopped.
+func (p Probe) abortedSurvey(ctx context.Context, f Facts, s *Surroundings) {
+	setAbsent(&s.abortedProducers)
+	if s.targetSupport.LacksTransactions && !p.Running && len(preparedBy(p.Sinks)) > 0 {
+		s.abortedProducers = fact(probe.AbortedProducers(ctx, p.TargetOptions, topicsOf(f.TargetTails)))
+	}
+}
+
 // sinkIDs returns the sorted ids of the prepared transactions, and a function that matches
 // the sinks' ids. The function is nil if the sinks have no prefix and no pool.
 func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bool) {

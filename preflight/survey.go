@@ -121,6 +121,7 @@ type Surroundings struct {
 
 	sourceDenied, targetDenied   deniedOperations
 	sourceSupport, targetSupport kafkaread.Support
+	abortedProducers             offsetmap.Fact[map[probe.Producer]bool] // see abortedSurvey
 }
 
 // Survey reads everything that [Probe.Observe] does, and also [Facts.Surroundings], which
@@ -142,6 +143,7 @@ func (p Probe) Survey(ctx context.Context) Facts {
 	s.ConnectorLater = p.rereadConnector(ctx, f)
 	p.lintSurvey(ctx, f, &s)
 	p.sinkSurvey(ctx, &s)
+	p.abortedSurvey(ctx, f, &s)
 	p.deliverySurvey(ctx, f, &s, nil) // the target's end offsets are from before the window
 	f.Predecessor = p.readPredecessor(ctx)
 	f.Surroundings = &s
@@ -197,7 +199,7 @@ func (p Probe) Resurvey(ctx context.Context, before Facts) Facts {
 	setAbsent(&s.ConnectorLater)
 	if !p.Running {
 		p.sinkSurvey(ctx, &s)
-		p.deliverySurvey(ctx, f, &s, f.TargetTails)
+		p.both(func() { p.abortedSurvey(ctx, f, &s) }, func() { p.deliverySurvey(ctx, f, &s, f.TargetTails) })
 		s.Movement = p.move(ctx, f, time.Time{})
 	}
 	f.Surroundings = &s
