@@ -103,7 +103,9 @@ func TestClient_OnYARN_ReadsThroughASeparateProxy(t *testing.T) {
 	}))
 	withoutProxy := serveUntilEnd(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/proxy/") {
-			http.NotFound(w, r)
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(http.StatusNotFound)
+			fmt.Fprint(w, `{"servlet": "org.apache.hadoop.http.WebServlet", "message": "Not Found", "status": "404"}`)
 			return
 		}
 		fmt.Fprintf(w, `{"app": {"id": %q, "state": "RUNNING", "trackingUrl": "%s/proxy/%[1]s/"}}`, application, proxy)

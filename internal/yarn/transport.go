@@ -1,6 +1,8 @@
 package yarn
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -116,7 +118,7 @@ func (t *Transport) toProxy(req *http.Request, r route) (*http.Response, error) 
 	proxy := t.proxy.Load()
 	if proxy == nil {
 		resp, err := t.toActive(req, r)
-		if err != nil || resp.StatusCode != http.StatusNotFound || strings.Contains(resp.Header.Get("Content-Type"), "json") {
+		if err != nil || resp.StatusCode != http.StatusNotFound || isFlinksError(resp) {
 			return resp, err
 		}
 		app, _ := t.lookUp(req, r) // after a failure, the first answer says more
@@ -135,6 +137,17 @@ func (t *Transport) toProxy(req *http.Request, r route) (*http.Response, error) 
 	}
 	t.proxy.Store(proxy)
 	return resp, nil
+}
+
+// isFlinksError reports whether an error page is from Flink. Hadoop's are JSON too. The body can be read again.
+func isFlinksError(resp *http.Response) bool {
+	body := bufio.NewReader(resp.Body)
+	start, _ := body.Peek(64) // a shorter body is returned whole
+	resp.Body = struct {
+		io.Reader
+		io.Closer
+	}{body, resp.Body}
+	return bytes.Contains(start, []byte(`"errors"`))
 }
 
 // question returns the request for the application's description, with the credentials of another request.
