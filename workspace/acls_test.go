@@ -116,3 +116,20 @@ func TestWorkspace_ACLsWereAllKnownBeforeInit(t *testing.T) {
 		}
 	}
 }
+
+// A grant of new ACLs on the copied topics would make the acceptance fail.
+func TestWorkspace_ACLsOfAPatternAreTheSameAfterTheCutover(t *testing.T) {
+	f := startJob(t)
+	setup := f.setup()
+	setup.TopicPattern = "ord.*"
+	f.initialize(setup)
+	w := f.open()
+	before, err := w.ACLs(t.Context(), workspace.ACLOptions{})
+	f.must(err)
+	f.cutover(w, workspace.CutoverOptions{})
+	after, err := w.ACLs(t.Context(), workspace.ACLOptions{})
+	f.must(err)
+	if !slices.Equal(described(after), described(before)) {
+		t.Errorf("got %q, want %q", described(after), described(before))
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -119,7 +118,11 @@ func topicsOfACLs(m *config.Migration) (topics, prefixes map[string]string) {
 		topics[topic] = m.Rename[topic]
 	}
 	if plan, err := ReadPlan(m.State.Dir); m.State.Dir != "" && err == nil {
-		maps.Copy(topics, TargetsOf(plan))
+		for topic, target := range TargetsOf(plan) {
+			if !slices.ContainsFunc(patterns, func(prefix string) bool { return strings.HasPrefix(topic, prefix) }) { // else the prefix's ACLs cover it
+				topics[topic] = target
+			}
+		}
 	}
 	for topic := range topics {
 		if target, err := preflight.TargetTopic(m.Config, topic); err == nil {

@@ -42,7 +42,7 @@ func UpdateLines(u *migration.Update) (lines []string) {
 		}
 	}
 	for _, topic := range u.Resumed {
-		line("topic %s is copied again, from where its copy has stopped", topic)
+		line("topic %s: its copy continues from where it stopped", topic)
 	}
 	for _, topic := range u.Removed {
 		line("topic %s is removed", topic)

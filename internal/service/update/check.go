@@ -462,7 +462,7 @@ func (u *updater) checkUnlisted(ctx context.Context) (found []offsetmap.Finding)
 		switch isDenied := errors.Is(errs[name], kerr.TopicAuthorizationFailed); {
 		case isDenied && isAdded:
 			found = append(found, blocking(checkid.SourceUnknown, name,
-				"this login may not describe topic %s (TOPIC_AUTHORIZATION_FAILED), so its copy could not be verified: the acls command prints the ACLs of the new config", name))
+				"this login may not describe topic %s (TOPIC_AUTHORIZATION_FAILED), so its copy could not be verified", name))
 		case isDenied:
 			u.warn(ctx, "it lists topic "+name+", which this login may not describe")
 		default:
