@@ -93,7 +93,7 @@ func (m *Migration) untriedFindings(ctx context.Context, facts preflight.Facts, 
 	case !slices.ContainsFunc(slices.Collect(maps.Values(facts.Ranges)), hasOffsets):
 		return toConfirm("producer", ofProducer+"the source has no record to try it with.")
 	case !m.targetRefusesTrial(ctx):
-		return toConfirm("producer", ofProducer+"these brokers would show it only for a record that is written.")
+		return toConfirm("producer", ofProducer+"these brokers give no way to try it without writing a record.")
 	}
 	return found
 }
