@@ -50,7 +50,7 @@ func TestSecuredLoginsAndPermissions(t *testing.T) {
 	s.describeWithNarrowLogin(jobs[0])
 	s.describe(jobs...)
 	s.failTrials(jobs[0])
-	s.recoverFailedStart(jobs[1])
+	s.recoverFailedStart(jobs[1], jobs[0])
 	added := s.addTopic(jobs[0])
 	s.rotateTargetSecret(jobs[0])
 	s.checkCount(append(routesOf(jobs...), added)...)
@@ -108,7 +108,7 @@ func (s *secured) failTrials(j *job) {
 }
 
 // recoverFailedStart waives the trial, so that a wrong password shows only after the stop.
-func (s *secured) recoverFailedStart(j *job) {
+func (s *secured) recoverFailedStart(j, healthy *job) {
 	file := filepath.Join(dirOf(j), "migration.yaml")
 	s.write(file, s.read(file)+"accept:\n  - {check: connector/trial, scope: copy, by: li, reason: it was tried by hand}\n")
 	s.setSecret(source, "mm2", "made-up-mistake")
@@ -117,6 +117,12 @@ func (s *secured) recoverFailedStart(j *job) {
 	s.says(s.run(6, "-f", dirOf(j), "status"), "has no tasks")
 	s.says(s.run(6, "-f", directory, "status"), "has no tasks")
 	s.setSecret(source, "mm2", passwordOf("mm2"))
+
+	// The connector without tasks does not hold up another one's update.
+	s.configure(filepath.Base(dirOf(healthy)), map[string]string{"flinkmm2.restart": "now"})
+	s.run(0, s.approval(dirOf(healthy), "update")...)
+	s.says(s.run(6, "-f", dirOf(j), "status"), "has no tasks")
+
 	s.says(s.run(0, approve...), "done and proven")
 	s.run(0, "-f", directory, "status")
 }
