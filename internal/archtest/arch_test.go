@@ -42,7 +42,7 @@ var layers = []string{
 	"preflight/internal/acl preflight/internal/lint preflight/internal/probe",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
 	"internal/capacity internal/cause internal/delivery",
-	"internal/sample",
+	"internal/readers internal/sample",
 	"internal/remedy internal/krb5 internal/peek",
 	"internal/jobgraph",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
