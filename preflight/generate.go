@@ -60,6 +60,11 @@ type Template struct {
 	// ssl.* and sasl.* without a prefix. A secret is a reference to a config provider
 	// of the worker, such as ${file:/etc/kafka/secrets:password}.
 	SourceSecurity, TargetSecurity, ProducerSecurity connectrest.Config
+	// ExactlyOnceWorkers is the result of [ExactlyOnceWorkers].
+	ExactlyOnceWorkers bool
+	// ExactlyOnceJob means that the old job's sink is exactly-once. The connector keeps that guarantee
+	// only with ExactlyOnceWorkers.
+	ExactlyOnceJob bool
 }
 
 // GeneratedConfig is a connector's config with a reason for each key.

@@ -45,7 +45,10 @@ func (p Probe) workersSurvey(ctx context.Context, f Facts, s *Surroundings) (due
 	var report connectrest.ProbeReport
 	err := f.Worker.Err()
 	if err == nil {
+		s.ExactlyOnce = fact(ExactlyOnceWorkers(ctx, p.Connect))
 		report, err = p.settledWorkers(ctx)
+	} else {
+		setUnknown(&s.ExactlyOnce, err)
 	}
 	s.Workers = fact(report, err)
 	s.Connectors = fact(p.otherConnectors(ctx, f, s.Workers))

@@ -85,6 +85,8 @@ type Surroundings struct {
 	Principals             Principals
 	// Workers is what the workers of the Connect cluster answered to the same requests.
 	Workers offsetmap.Fact[connectrest.ProbeReport]
+	// ExactlyOnce is the result of [ExactlyOnceWorkers].
+	ExactlyOnce offsetmap.Fact[bool]
 	// ConnectGroup holds the samples of the workers' group.
 	ConnectGroup offsetmap.Fact[ConnectLooks]
 	// InternalTopics holds the topics in [Probe.ConnectTopics], by name. It is absent if

@@ -127,8 +127,10 @@ func (d *Declaration) regenerated(known statetopic.Discovered) (statetopic.Copy,
 	}
 	connect("source.cluster.", "Setup.Source", source, g.SourceSecurity)
 	connect("target.cluster.", "Setup.Target", target, g.TargetSecurity)
-	if c.Config[mm2config.KeyProducerBootstrap] != "" { // the workers belong to another cluster
-		connect(mm2config.ProducerPrefix, "Setup.Target", target, g.TargetSecurity)
+	for _, prefix := range mm2config.OverridePrefixes() {
+		if c.Config[prefix+mm2config.BootstrapServers] != "" { // the workers belong to another cluster
+			connect(prefix, "Setup.Target", target, g.TargetSecurity)
+		}
 	}
 	if len(p) > 0 {
 		return d.overridden(known.Connector), config.InFile(d.path, errors.Join(p...))

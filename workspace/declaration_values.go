@@ -112,7 +112,8 @@ func (d *Declaration) forCutover(c statetopic.Copy) statetopic.Copy {
 }
 
 func isLoginKey(key string) bool {
-	return isSecurityKey(key, "source.cluster.") || isSecurityKey(key, "target.cluster.") || isSecurityKey(key, mm2config.ProducerPrefix)
+	prefixes := append(mm2config.OverridePrefixes(), "source.cluster.", "target.cluster.")
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return isSecurityKey(key, prefix) })
 }
 
 // hasLogin reports whether a config has security settings of its own, as that of an adopted connector may.

@@ -471,6 +471,10 @@ func (n *initializer) generateConfig(ctx context.Context) error {
 	if t.Version, err = (preflight.Facts{Plugins: offsetmap.Known(plugins)}).MirrorVersion(); err != nil {
 		return err
 	}
+	if t.ExactlyOnceWorkers, err = preflight.ExactlyOnceWorkers(ctx, workers); err != nil {
+		return err
+	}
+	t.ExactlyOnceJob = d.Assessment != nil && d.Assessment.ExactlyOnce
 	if err := n.fitConfig(ctx); err != nil {
 		return err
 	}

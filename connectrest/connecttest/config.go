@@ -250,7 +250,7 @@ func (o *options) validateConfig(c config) []keyReport {
 		if clientConfig(c, "source", "consumer")["isolation.level"] != readCommitted {
 			complain("exactly.once.support", "MirrorSourceConnector can only provide exactly-once guarantees when its source consumer is configured with "+
 				"isolation.level set to 'read_committed'; otherwise, records from aborted and uncommitted transactions will be replicated from the source cluster to the target cluster.")
-		} else {
+		} else if !o.exactlyOnce {
 			complain("exactly.once.support", "This worker does not have exactly-once source support enabled.")
 		}
 	}

@@ -27,6 +27,7 @@ type options struct {
 	requestTimeout  time.Duration
 	overridePolicy  OverridePolicy
 	topicTracking   TopicTracking
+	exactlyOnce     bool
 	listen          func(network, address string) (net.Listener, error)
 	advertised      string // empty: where it listens
 	logger          *slog.Logger
@@ -82,6 +83,16 @@ func WithKafkaOptions(opts ...kgo.Opt) Option {
 			return errors.New("kafka options: one of them is nil")
 		}
 		o.kafka = append(o.kafka, opts...)
+		return nil
+	}
+}
+
+// WithExactlyOnce sets exactly.once.source.support=enabled.
+//
+// By default, it is disabled, as on a real worker.
+func WithExactlyOnce() Option {
+	return func(o *options) error {
+		o.exactlyOnce = true
 		return nil
 	}
 }

@@ -107,6 +107,13 @@ func (s Settings) ExactlyOnce() (bool, error) {
 // (ConnectorConfig.CONNECTOR_CLIENT_PRODUCER_OVERRIDES_PREFIX).
 const ProducerPrefix = "producer.override."
 
+// OffsetClientPrefixes returns the prefixes of the clients with which workers that have exactly-once support read
+// a connector's offsets and fence its tasks. Both must reach the data producer's cluster.
+func OffsetClientPrefixes() []string { return []string{"consumer.override.", "admin.override."} }
+
+// OverridePrefixes returns the prefixes of all clients that the workers create for a connector.
+func OverridePrefixes() []string { return append(OffsetClientPrefixes(), ProducerPrefix) }
+
 // Consumer returns a setting of the replication consumer and the key that it comes from. The
 // key is empty when the setting is not set.
 func (s Settings) Consumer(name string) (value, key string, err error) {

@@ -37,6 +37,7 @@ type Template[Naming ~string] struct {
 	Compression                                      string
 	ProducerBootstrap                                []string
 	SourceSecurity, TargetSecurity, ProducerSecurity connectrest.Config
+	ExactlyOnceWorkers, ExactlyOnceJob               bool
 }
 
 // GeneratedConfig has the fields of preflight.GeneratedConfig, which documents them.
@@ -54,7 +55,16 @@ func (t Template[_]) Generate() GeneratedConfig {
 	t.setCopyKeys(g)
 	t.byVersion(g)
 	t.producer(g)
-	for side, settings := range map[string]connectrest.Config{"source.cluster.": t.SourceSecurity, "target.cluster.": t.TargetSecurity, mm2config.ProducerPrefix: t.ProducerSecurity} {
+	t.setGuarantee(g)
+	security := map[string]connectrest.Config{"source.cluster.": t.SourceSecurity, "target.cluster.": t.TargetSecurity, mm2config.ProducerPrefix: t.ProducerSecurity}
+	if t.ExactlyOnceWorkers && len(t.ProducerBootstrap) > 0 {
+		for _, prefix := range mm2config.OffsetClientPrefixes() {
+			g.set(prefix+mm2config.BootstrapServers, strings.Join(t.ProducerBootstrap, ","),
+				"workers with exactly-once support read the offsets and fence old tasks on the cluster that records are written to")
+			security[prefix] = t.ProducerSecurity
+		}
+	}
+	for side, settings := range security {
 		for key, value := range settings {
 			g.set(side+key, value, "a security setting for the cluster; secrets stay in the worker's config provider")
 		}
@@ -251,6 +261,18 @@ func (t Template[_]) byVersion(g GeneratedConfig) {
 		g.set(heartbeats, "false", "otherwise heartbeats topics are copied even if they are not selected (KAFKA-17534)")
 	} else {
 		g.Left[heartbeats] = "added in 4.0; older versions always copy heartbeats topics"
+	}
+}
+
+// setGuarantee states that the connector of an exactly-once job depends on the workers' transactions.
+func (t Template[_]) setGuarantee(g GeneratedConfig) {
+	switch {
+	case !t.ExactlyOnceJob || !t.ExactlyOnceWorkers:
+	case t.Isolation == offsetmap.ReadCommitted:
+		g.set(mm2config.KeyExactlyOnce, "required", "the old job is exactly-once; workers without exactly-once support refuse this config")
+	default:
+		g.set(mm2config.KeyExactlyOnce, "requested", "the old job is exactly-once, and these workers write each record exactly once; "+
+			"they accept the value required only with read_committed")
 	}
 }
 
