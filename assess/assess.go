@@ -160,12 +160,17 @@ type Topic struct {
 	DropsKeys       bool `json:"dropsKeys"`
 	DropsHeaders    bool `json:"dropsHeaders"`
 	DropsTimestamps bool `json:"dropsTimestamps"`
+	// CreatesKeys means that only the copies have keys, and ReplacesKeys that they have other keys. Both imply DropsKeys.
+	CreatesKeys  bool `json:"createsKeys,omitempty"`
+	ReplacesKeys bool `json:"replacesKeys,omitempty"`
 	// DropsTombstones means that records with a null value are not copied.
 	DropsTombstones   bool `json:"dropsTombstones"`
 	ChangesPartitions bool `json:"changesPartitions"`
 	// MovesKeys means that copies have a key, and are not in the partition that MirrorMaker 2
 	// will write that key to.
 	MovesKeys bool `json:"movesKeys"`
+	// MovedKeys counts the copies that have their original's key, but another partition. A few do not set MovesKeys.
+	MovedKeys int `json:"movedKeys,omitempty"`
 	// Reencodes means that values have other bytes, but are equal as JSON.
 	Reencodes bool `json:"reencodes"`
 	// Filters means that source records have no copy, although earlier and later ones do.
@@ -176,7 +181,8 @@ type Topic struct {
 	// Foreign is the number of recent target records that another producer wrote. It is zero
 	// whenever the job could have written them, so zero does not rule out another producer.
 	Foreign int64 `json:"foreign"`
-	// Changes lists the changes that consumers of the target will see under MirrorMaker 2.
+	// Changes lists the changes that consumers of the target will see under MirrorMaker 2. Init of package
+	// workspace completes them with the workers' guarantee and the consumer groups, as a draft does.
 	Changes []string `json:"changes,omitempty"`
 }
 

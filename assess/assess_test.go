@@ -47,6 +47,10 @@ func TestWhatAJobDoes(t *testing.T) {
 			r.Partition = (r.Partition + 1) % 3
 			return true
 		}, "changes partitions", assess.NeedsDecision, []string{"Keys of topic orders will move"}},
+		"other keys": {func(_ int, r *kgo.Record) bool {
+			r.Key = r.Value
+			return true
+		}, "replaces keys", assess.Ready, nil},
 		"renames": {func(_ int, r *kgo.Record) bool {
 			r.Topic = "dr"
 			return true

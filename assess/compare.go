@@ -34,7 +34,8 @@ type comparison struct {
 
 	oldestCopy, newestCopy int64
 	differences            sample.Differences
-	transactional          bool
+	// lastCopy is the newest copy, or nil. After a rollback, the older ones are the connector's.
+	lastCopy *sample.Record
 	// copiesAborted and skipsAborted mean that an aborted record has a copy, and that one between two
 	// copied records has none.
 	copiesAborted, skipsAborted bool
@@ -104,7 +105,9 @@ func (c *comparison) pair(m sample.Match) sample.Pair {
 	newest := slices.MaxFunc(m.Candidates, sample.ByTime)
 	c.oldestCopy = min(c.oldestCopy, newest.Time)
 	c.newestCopy = max(c.newestCopy, newest.Time)
-	c.transactional = c.transactional || slices.ContainsFunc(m.Candidates, sample.IsTransactional)
+	if c.lastCopy == nil || newest.Time >= c.lastCopy.Time {
+		c.lastCopy = newest
+	}
 	return m.Pair()
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
@@ -74,39 +75,50 @@ func (r *Result) note(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-// An effect is something that a job may do to a topic's records.
-type effect struct {
-	applies bool
-	name    string
-	// change says what consumers will see when MirrorMaker 2 no longer does it. It may be empty.
-	change string
-}
-
-// effects returns the effects that apply.
-func (t Topic) effects() []effect {
-	return slices.DeleteFunc([]effect{
-		{t.Exact, "copies exactly", ""},
-		{t.Filters, "filters records", ""},
-		{t.Transforms, "transforms values", ""},
-		{t.Renames, "renames the topic", ""},
-		{t.DropsKeys, "drops keys", "Records will have the source's keys."},
-		{t.DropsHeaders, "drops headers", "Records will have the source's headers."},
-		{t.DropsTimestamps, "drops timestamps", "Records will have the source's timestamps, unless the target topic uses LogAppendTime. " +
-			"Retention counts from these timestamps."},
-		{t.DropsTombstones, "drops tombstones", "Records with a null value will arrive."},
-		{t.ChangesPartitions, "changes partitions", "Each record will be in the partition with the same number as on the source."},
-		{t.Reencodes, "re-encodes JSON values", "Values will have the source's bytes. " +
-			"They are equal as JSON, but spacing, field order and number format can differ."},
-	}, func(e effect) bool { return !e.applies })
-}
-
 // Effects lists what the job does to the topic's records, in a few words each, such as "drops
 // keys". It is empty if nothing is known.
 func (t Topic) Effects() (names []string) {
-	for _, e := range t.effects() {
-		names = append(names, e.name)
+	for _, effect := range []struct {
+		applies bool
+		name    string
+	}{
+		{t.Exact, "copies exactly"},
+		{t.Filters, "filters records"},
+		{t.Transforms, "transforms values"},
+		{t.Renames, "renames the topic"},
+		{t.CreatesKeys, "creates keys"},
+		{t.ReplacesKeys, "replaces keys"},
+		{t.Copy().Keys == consumers.KeysDropped, "drops keys"},
+		{t.DropsHeaders, "drops headers"},
+		{t.DropsTimestamps, "drops timestamps"},
+		{t.DropsTombstones, "drops tombstones"},
+		{t.ChangesPartitions, "changes partitions"},
+		{t.Reencodes, "re-encodes JSON values"},
+	} {
+		if effect.applies {
+			names = append(names, effect.name)
+		}
 	}
 	return names
+}
+
+// Copy returns how the job's copy differs from the source.
+//
+// Deprecated: It only joins the packages of this module. Use the fields of the topic.
+func (t Topic) Copy() consumers.Copy {
+	c := consumers.Copy{
+		OtherHeaders: t.DropsHeaders, OtherTimestamps: t.DropsTimestamps, OtherPartitions: t.ChangesPartitions,
+		DropsTombstones: t.DropsTombstones, Reencodes: t.Reencodes, MovesKeys: t.MovesKeys, MovedKeys: t.MovedKeys,
+	}
+	switch {
+	case t.CreatesKeys:
+		c.Keys = consumers.KeysCreated
+	case t.ReplacesKeys:
+		c.Keys = consumers.KeysDiffer
+	case t.DropsKeys:
+		c.Keys = consumers.KeysDropped
+	}
+	return c
 }
 
 // describe turns the comparison into the fields of the topic.
@@ -117,6 +129,11 @@ func (s *topicStudy) describe() {
 	d := s.differences
 	s.Compared = s.found
 	s.DropsKeys = d.Keys.Exceeds(toleratedPercent)
+	if s.DropsKeys && d.NewKeys.Exceeds(toleratedPercent) {
+		s.ReplacesKeys = d.DroppedKeys.Of > 0
+		s.CreatesKeys = !s.ReplacesKeys
+	}
+	s.MovedKeys = d.MovedKeys.Count
 	s.DropsHeaders = d.Headers.Exceeds(toleratedPercent)
 	s.DropsTimestamps = d.Timestamps.Exceeds(toleratedPercent)
 	s.MovesKeys = d.KeyedPartitions.Exceeds(toleratedPercent)
@@ -130,19 +147,17 @@ func (s *topicStudy) describe() {
 		s.Filters = s.missing > 0 && !s.Transforms
 		s.DropsTombstones = s.missingTombstones > 0
 	}
-	for _, e := range s.effects() {
-		if e.change != "" {
-			s.Changes = append(s.Changes, e.change)
-		}
+	s.Exact = s.found > 0 && s.missing == 0 && len(s.Copy().Changes(s.Source, nil)) == 0
+}
+
+// changes returns [Topic.Changes].
+func (s *topicStudy) changes(exactlyOnce bool) []string {
+	hasRecords := func(partition int32) bool { return int(partition) < len(s.logs) && s.logs[partition].High > 0 }
+	changes := s.Copy().Changes(s.Source, consumers.Unused(s.TargetPartitions, hasRecords))
+	if exactlyOnce {
+		changes = append(changes, consumers.OfExactlyOnce(offsetmap.Absent[bool]()))
 	}
-	s.Exact = s.found > 0 && s.missing == 0 && len(s.Changes) == 0
-	if s.found > 0 && s.TargetPartitions > s.SourcePartitions {
-		s.Changes = append(s.Changes, fmt.Sprintf("Partitions %d and above will get no records.", s.SourcePartitions))
-	}
-	if s.transactional {
-		s.Changes = append(s.Changes, "Records will arrive without waiting for a checkpoint. "+
-			"They can be duplicated after a failure, unless the workers have exactly-once support enabled.")
-	}
+	return consumers.ByTopic(changes, []string{s.Source})[s.Source]
 }
 
 func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
@@ -154,6 +169,9 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 	levels := map[offsetmap.Isolation]bool{}
 	var fitting, partlySearched []string
 	for _, s := range studies {
+		if s.lastCopy != nil && s.lastCopy.Transactional {
+			r.ExactlyOnce = true
+		}
 		unmatched := len(s.originals.Records) > 0 && s.found == 0
 		explained = explained && s.err == nil && !unmatched && s.missing == 0
 		if s.found > 0 {
@@ -199,7 +217,7 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 		}
 		r.noteSize(s.Topic)
 		r.judgeUnread(s, job)
-		r.ExactlyOnce = r.ExactlyOnce || s.transactional
+		s.Changes = s.changes(r.ExactlyOnce)
 		r.ExactlyOnceUnknown = r.ExactlyOnceUnknown && s.found == 0
 		r.Backlog += s.Backlog
 		r.Topics = append(r.Topics, s.Topic)

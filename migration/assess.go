@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -22,7 +23,6 @@ type assessment struct {
 	// findings are those that only this sample can give.
 	findings []offsetmap.Finding
 	largest  map[string]map[string]int // see [preflight.Question.LargestRecords]
-	topics   map[string]assess.Topic   // those with compared records
 	// sample is the part that is still needed after the stop. It then comes from the journal.
 	sample journal.JobSample
 }
@@ -81,7 +81,8 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 		add(check, offsetmap.Warn, "", "%s, because Flink's metrics show no Kafka partition", notCompared)
 	}
 	renames := slices.ContainsFunc(result.Topics, func(t assess.Topic) bool { return t.Renames })
-	a := assessment{largest: map[string]map[string]int{}, topics: map[string]assess.Topic{}}
+	a := assessment{largest: map[string]map[string]int{}}
+	a.sample.Consumers = consumers.Job{ExactlyOnce: result.ExactlyOnce, Copies: map[string]consumers.Copy{}}
 	for _, t := range result.Topics {
 		topic := t.Source
 		a.largest[topic] = t.LargestRecord
@@ -97,30 +98,13 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 				"not proven: the job renames other topics, and no record of %s could be compared; check that the job writes it under the same name", topic)
 		}
 		if t.Compared > 0 {
-			a.topics[topic] = t
-			if !t.MovesKeys {
-				a.sample.KeysStay = append(a.sample.KeysStay, topic)
-			}
-		}
-		if t.MovesKeys {
-			add(checkid.BoundaryKeyOrder, offsetmap.Block, topic,
-				"among %s, keys are in a different target partition than MirrorMaker 2 will use", english.Count(t.Compared, "sampled record")).Acceptable = offsetmap.ByScope
+			a.sample.Consumers.Copies[topic] = t.Copy()
 		}
 		if len(refusals) > 0 {
 			continue
 		}
 		if t.DropsTombstones {
 			a.sample.DropsTombstones = append(a.sample.DropsTombstones, topic)
-			add(check, offsetmap.Warn, topic,
-				"the job drops the tombstones of %s, but MirrorMaker 2 will copy them, so consumers will receive null values", topic)
-		}
-		if t.ChangesPartitions && !t.MovesKeys {
-			unused := ""
-			if t.TargetPartitions > t.SourcePartitions {
-				unused = fmt.Sprintf(", so partitions %d and above of the target will get no records", t.SourcePartitions)
-			}
-			add(check, offsetmap.Info, topic,
-				"the job moves records of %s to other partitions, but MirrorMaker 2 will keep each record's partition number%s", topic, unused)
 		}
 		if t.Foreign > 0 {
 			add(checkid.TargetOtherWriters, offsetmap.Block, t.Target,
@@ -180,8 +164,6 @@ type assessedReader struct {
 }
 
 // Deliveries leaves out the records from before the job's start, and the tombstones that the job drops.
-// The large sample decides how the copies differ from their originals, so that this does not depend on
-// which records happen to be last.
 func (r assessedReader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
 	req.From = map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	for _, p := range r.sample.Starts {
@@ -195,16 +177,10 @@ func (r assessedReader) Deliveries(ctx context.Context, req preflight.DeliveryRe
 		keysStay[topic] = true
 	}
 	for tp, d := range found {
-		t, sampled := r.topics[tp.Topic]
-		if sampled || keysStay[tp.Topic] {
+		if keysStay[tp.Topic] {
 			d.Moved = nil
+			found[tp] = d
 		}
-		if sampled {
-			drops := map[string]bool{"timestamp": t.DropsTimestamps, "key": t.DropsKeys, "headers": t.DropsHeaders}
-			d.NotCarried = slices.DeleteFunc([]string{"timestamp", "key", "headers"}, func(part string) bool { return !drops[part] })
-			d.Reencoded = d.Reencoded || t.Reencodes
-		}
-		found[tp] = d
 	}
 	return found, err
 }

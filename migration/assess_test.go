@@ -100,7 +100,7 @@ func TestCutover_LetsTheLargeSampleDescribeTheCopies(t *testing.T) {
 	j.send(0, 40, key("stays"))
 	j.send(0, 1, key("moves"))
 	draft := j.process().reach(migration.StageDrafted, "", until(migration.StageDrafted)).Draft
-	if got := fmt.Sprint(draft.Body.Findings); !strings.Contains(got, "do not preserve the original headers") {
+	if got := fmt.Sprint(draft.Body.Findings); !strings.Contains(got, "will have the source's headers") {
 		t.Errorf("the draft has %s, want it to say that the job drops headers", got)
 	}
 	j.send(0, 10, key("moves"))
@@ -124,6 +124,16 @@ func TestCutover_TheLastRecordsDoNotOverruleTheLargeSampleAfterTheStop(t *testin
 	draft := j.draft()
 	_, _ = j.process().killedAt(stopRecorded).cutover(draft)
 	j.process().reach(migration.StageStarted, draft, until(migration.StageStarted))
+}
+
+func TestCutover_RecordsHeadersThatOnlyTheLastRecordsHave(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t, faultyCopies)
+	traced := func() { j.write("traced", 5, kgo.RecordHeader{Key: "trace"}) }
+	done := j.process().on(beforeStop, traced).reach(migration.StageStarted, j.draft(), until(migration.StageStarted))
+	if got := fmt.Sprint(done.Plan.Body.Findings); !strings.Contains(got, "will have the source's headers") {
+		t.Errorf("the plan has %s, want it to say that the job drops headers", got)
+	}
 }
 
 func TestCutover_BlocksASecondCopierBeforeTheStop(t *testing.T) {

@@ -328,6 +328,7 @@ func (c *cutover) trialInput() planInput {
 	in := c.planInput()
 	in.Running = true
 	in.Snapshot = c.trial.snapshot
+	in.sampled = c.trial.sample.Consumers
 	in.skipsLoad = c.approved != nil || c.req.Dir == "" // only a new draft shows them
 	in.clearsLeftovers = !c.announcedPause
 	in.findsGroup = c.prior.beforeStop == nil

@@ -120,7 +120,7 @@ func (d *Draft) differenceBeforeStop(now offsetmap.Body) string {
 
 // comeAndGo lists the checks whose warnings depend on which records were sampled, or on who continues the cutover.
 var comeAndGo = []string{
-	checkid.BoundaryNotCarried, checkid.BoundaryReEncoded, checkid.FlinkNotACopy, checkid.AttestSinkNone, checkid.ConnectorOtherController,
+	checkid.ConsumersTombstones, checkid.FlinkNotACopy, checkid.AttestSinkNone, checkid.ConnectorOtherController,
 }
 
 // describeNew describes the first finding of a plan that the draft lacks and that matters, or returns "".

@@ -63,8 +63,8 @@ var haltConditions = []haltCondition{
 	{
 		name: "The job did more than the connector will", danger: wrongData,
 		checks: []string{
-			checkid.BoundaryContentChanged, checkid.BoundaryKeyOrder, checkid.FlinkNotACopy, checkid.FlinkNotReplaced,
-			checkid.FlinkStateBeyondCopying, checkid.FlinkVerticesBeyondCopying,
+			checkid.BoundaryContentChanged, checkid.BoundaryKeyOrder, checkid.ConsumersCompactedKeys, checkid.FlinkNotACopy,
+			checkid.FlinkNotReplaced, checkid.FlinkStateBeyondCopying, checkid.FlinkVerticesBeyondCopying,
 		},
 		warnings: []string{checkid.FlinkStateBeyondCopying},
 	},

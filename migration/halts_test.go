@@ -192,7 +192,6 @@ func TestCutover_AHarmlessFindingIsRecordedAndDoesNotHalt(t *testing.T) {
 		// before runs just before the stop. If it is nil, the process is killed after the stop, and after runs.
 		before, after func(*runningJob)
 	}{
-		"boundary/not-carried":       {severity: offsetmap.Warn, before: func(j *runningJob) { j.write("traced", 5, kgo.RecordHeader{Key: "trace"}) }},
 		"source/offset-above-stable": {severity: offsetmap.Block, before: (*runningJob).openTransaction},
 		"source/unread-earliest":     {severity: offsetmap.Block, after: func(j *runningJob) { j.source.produce(j.T, 2, 1) }},
 		"connector/other-controller": {severity: offsetmap.Warn, after: func(j *runningJob) { j.options = append(j.options, migration.WithActor("a person")) }},

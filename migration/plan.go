@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -90,6 +91,8 @@ type planInput struct {
 	stoppedByOthers bool
 	// clearsLeftovers says that the cutover has yet to remove what a rollback has left in the connector.
 	clearsLeftovers bool
+	// sampled is what the first checks of the running job have seen, for those that repeat them before the stop.
+	sampled consumers.Job
 	// approved is the draft whose approval is to start the plan, or nil.
 	approved *Draft
 	// tolerates is [preflight.Question.Tolerates].
@@ -212,16 +215,19 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	before := cmp.Or(req.prior.beforeStop, &preflight.Facts{})
 	stop := past.StopOf(question.Location)
 	isFirstLook := req.Running && req.prior.beforeStop == nil
-	var assessed assessment
+	assessed := assessment{sample: journal.JobSample{Consumers: req.sampled}}
 	if isFirstLook {
 		assessed = m.assessRunningJob(ctx, req, probe)
 	}
 	assessed.sample.Copies = req.Copies
-	if stoppedByCutover := stop != nil && stop.Draft != ""; stoppedByCutover || req.approved != nil {
+	stoppedByCutover := stop != nil && stop.Draft != ""
+	followsDraft := stoppedByCutover || req.approved != nil
+	if followsDraft {
 		assessed.sample = past.Sample
 	}
 	question.Job.Copies = assessed.sample.Copies
 	question.Assessed = assessed.findings
+	question.Sampled = assessed.sample.Consumers
 	question.LargestRecords = assessed.largest
 	if probe.Delivery != nil {
 		probe.Delivery = assessedReader{probe.Delivery, assessed}
@@ -279,6 +285,10 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 		}
 	}
 	report := preflight.Judge(facts, *question, m.checks...)
+	if !followsDraft && req.prior.beforeStop == nil { // the search must not lengthen the pause
+		m.findAffectedGroups(ctx, report, &assessed.sample.Consumers)
+	}
+	nameAffectedGroups(&report, assessed.sample.Consumers)
 	report.Findings = slices.Concat(report.Findings, checkNoLaterFailback(later, question.Savepoint), m.shortLifetimeFindings(facts.At, report))
 	report.Findings = slices.Concat(report.Findings, assessed.startFindings(), load, toClear)
 	report.Findings = append(report.Findings, m.untriedFindings(ctx, facts, req.Acceptances, isFirstLook)...)

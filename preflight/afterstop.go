@@ -39,7 +39,7 @@ func (c *Case) afterStop() *Case {
 		f.Surroundings = new(*f.Surroundings)
 		endWrites(f.Surroundings, q)
 		// If the brokers cannot name a transaction's producer, only an exactly-once job explains one.
-		if !f.Surroundings.targetSupport.LacksTransactions || q.sinkIsTransactional() {
+		if !f.Surroundings.targetSupport.LacksTransactions || q.isExactlyOnce() {
 			endTransactions(&f)
 		}
 	}

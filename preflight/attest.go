@@ -27,8 +27,8 @@ func (f Facts) Attest(q Question) offsetmap.Attestations {
 		versions = "Flink " + server.FlinkVersion + ", " + versions
 	}
 	observe(&a.Confirm.FlinkVersions, versions, "Flink's REST API and the savepoint")
-	if q.sinkIsTransactional() {
-		observe(&a.SinkGuarantee, offsetmap.SinkExactlyOnce, "the savepoint holds the sink's transactions")
+	if q.isExactlyOnce() {
+		observe(&a.SinkGuarantee, offsetmap.SinkExactlyOnce, "the job's savepoint, metrics or records show transactions")
 	} else {
 		observe(&a.SinkGuarantee, offsetmap.SinkNone, "Flink does not show whether the sink is at-least-once, so no guarantee is assumed")
 	}

@@ -27,7 +27,7 @@ var builtIn = join(
 	connectorChecks, intendedConfigChecks, otherConnectorChecks, controllerChecks, resourceChecks,
 	configChecks, lintJudges(lint.Checks...),
 	flinkStateChecks, flinkJobChecks, sinkChecks, wholeJobChecks,
-	standstillChecks, predecessorChecks, offsetChecks, boundaryChecks, confirmChecks,
+	standstillChecks, predecessorChecks, offsetChecks, boundaryChecks, consumerChecks, confirmChecks,
 )
 
 // allJudges also holds the checks that only [Lint] and [LintDriver] run.

@@ -549,6 +549,7 @@ var areasOfChecks = []struct{ name, about string }{
 	{"flink", "The Flink job: its state, and what Flink's REST API reports about it"},
 	{"predecessor", "The previous replicator, if it was not Flink"},
 	{"boundary", "The records just before and after C"},
+	{"consumers", "What the consumers of the target will see"},
 	{"attest", "Your attestations about the Flink job"},
 	{"confirm", "The points that must be confirmed before a migration"},
 	{"plan", "The plan and its waivers"},

@@ -54,6 +54,7 @@ type Case struct {
 	measured   byPartition[offsetmap.Measured] // each source partition
 	leftOut    map[string]bool                 // topics of the positions that no plan has
 	storedDiff offsetmap.Diff                  // stored offsets compared with the migration's
+	copies     []jobCopy                       // see jobCopies
 	connector  *lint.Connector                 // see linted
 	byTopic    map[string][]startPosition      // see startPositions
 	// writers names, by target topic, another connector that keeps writing after the stop.

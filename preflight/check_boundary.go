@@ -30,9 +30,9 @@ var boundaryChecks = judges{
 	checkid.BoundaryUnproven:          byTopic(boundary(unproven)),
 	checkid.BoundaryCannotTell:        byTopic(boundary(blockOutcome(CannotTell))),
 	checkid.BoundaryContentChanged:    contentChanged,
-	checkid.BoundaryReEncoded:         boundary(reencoded),
-	checkid.BoundaryNotCarried:        boundary(notPreserved),
-	checkid.BoundaryKeyOrder:          boundary(keyOrder),
+	checkid.BoundaryReEncoded:         reportChanges,
+	checkid.BoundaryNotCarried:        reportChanges,
+	checkid.BoundaryKeyOrder:          keyOrder,
 }.observing(sawBoundary)
 
 // errNoNames means that the target name of a source topic is unknown.
@@ -145,10 +145,6 @@ func perTopic(all []partitionDelivery) (topics []partitionDelivery) {
 		topic := &topics[len(topics)-1]
 		topic.Keyed += d.Keyed
 		topic.Moved = append(topic.Moved, d.Moved...)
-		topic.Reencoded = topic.Reencoded || d.Reencoded
-		if len(d.NotCarried) > 0 {
-			topic.NotCarried = d.NotCarried
-		}
 	}
 	return topics
 }
@@ -276,26 +272,21 @@ func contentChanged(c *Case, r *Reporter) {
 	}
 }
 
-func reencoded(_ *Case, all []partitionDelivery, r *Reporter) {
-	for _, d := range perTopic(all) {
-		if d.Reencoded {
-			r.Warn(d.Topic, "the Flink job re-encodes the values of %s: its copies are equal as JSON, but not as bytes; "+
-				"under MirrorMaker 2, consumers will see the source's bytes", d.Topic)
+func keyOrder(c *Case, r *Reporter) {
+	for _, topic := range c.Facts.Topics {
+		if c.Question.Sampled.Copies[topic].MovesKeys {
+			r.Block(topic, "the job writes keys to other target partitions than MirrorMaker 2 will use")
 		}
 	}
+	boundary(lastKeysMoved)(c, r)
 }
 
-func notPreserved(_ *Case, all []partitionDelivery, r *Reporter) {
+// lastKeysMoved judges the topics without a large sample by their last records.
+func lastKeysMoved(c *Case, all []partitionDelivery, r *Reporter) {
 	for _, d := range perTopic(all) {
-		if len(d.NotCarried) > 0 {
-			r.Warn(d.Topic, "the Flink job's copies of %s do not preserve the original %s; MirrorMaker 2's copies will",
-				d.Topic, english.Join(d.NotCarried))
+		if _, sampled := c.Question.Sampled.Copies[d.Topic]; sampled {
+			continue
 		}
-	}
-}
-
-func keyOrder(_ *Case, all []partitionDelivery, r *Reporter) {
-	for _, d := range perTopic(all) {
 		r.Saw(d.Topic, "%s with a key", english.Count(d.Keyed, "record"))
 		if keys := collect.SortedUnique(d.Moved); len(keys) > 0 {
 			r.Block(d.Topic, "among %s with a key, %s in a different target partition than MirrorMaker 2 will use: %s",

@@ -159,6 +159,10 @@ func sinkGuarantee(c *Case, r *Reporter) {
 		r.NotAsked()
 		return
 	}
+	if q.Sampled.ExactlyOnce {
+		r.Saw("", "the state has no transaction, but the running job has shown some")
+		return
+	}
 	if why := q.whySinksUnknown(); why != "" {
 		r.Warn("", "not proven: the sink is attested as exactly-once by %s, but %s", g.By, why)
 		return
@@ -166,6 +170,9 @@ func sinkGuarantee(c *Case, r *Reporter) {
 	r.Block("", "the sink is attested as exactly-once by %s, but the snapshot has %s, and none has the state of an exactly-once Kafka sink",
 		g.By, english.Count(len(q.Operators), "operator"))
 }
+
+// isExactlyOnce also recognizes a quiet job, whose state has no transaction.
+func (q Question) isExactlyOnce() bool { return q.sinkIsTransactional() || q.Sampled.ExactlyOnce }
 
 func (q Question) sinkIsTransactional() bool {
 	return slices.ContainsFunc(q.Sinks, func(s flinkstate.Sink) bool { return transactional(s) != "" })

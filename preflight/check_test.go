@@ -23,7 +23,7 @@ func breakages() map[string]breakage {
 	for _, area := range []map[string]breakage{
 		brokerBreakages(), workerBreakages(), configBreakages(), lintBreakages(), offsetBreakages(), flinkBreakages(), flinkJobBreakages(), ruleBreakages(), attestBreakages(), confirmBreakages(), sinkBreakages(), workersBreakages(),
 		brokerSurveyBreakages(), hangingBreakages(), deadlineBreakages(), compactionBreakages(), aclBreakages(),
-		boundaryBreakages(), predecessorBreakages(), wholeJobBreakages(),
+		boundaryBreakages(), consumerBreakages(), predecessorBreakages(), wholeJobBreakages(),
 	} {
 		maps.Copy(all, area)
 	}

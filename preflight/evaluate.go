@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -37,6 +38,10 @@ type Question struct {
 	Stop StopMethod
 	// Assessed holds the findings of a comparison of the running job's input and output.
 	Assessed []offsetmap.Finding
+	// Sampled is what that comparison has shown. It stays valid after the stop.
+	//
+	// Deprecated: It only joins the packages of this module. Use Migration.Preflight of package migration.
+	Sampled consumers.Job
 	// LargestRecords holds the size in bytes of the largest sampled record, by source topic and then
 	// by compression.type, including "none". Topics that were not sampled are left out.
 	LargestRecords map[string]map[string]int

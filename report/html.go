@@ -73,6 +73,7 @@ type page struct {
 	Filters       []filter
 	Faults        []fault
 	FaultsLeft    int
+	Changes       []string
 	FindingGroups []findingGroup
 	Areas         []area
 	Chart         *chart
@@ -95,7 +96,7 @@ func pageOf(d *Document) page {
 		// Both texts are embedded in the program, and the policy allows no others.
 		CSS: template.CSS(style.CSS), Script: template.JS(scriptText), //nolint:gosec // not a text of anybody else
 		Policy: fmt.Sprintf("default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'; base-uri 'none'; form-action 'none'", hashOf(style.CSS), hashOf(scriptText)),
-		Tone:   d.tone(), Table: t,
+		Tone:   d.tone(), Table: t, Changes: d.changes(),
 		FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d), Points: pointsOf(d.Acceptance), Duplicates: d.duplicates(),
 	}
 	if f := d.Forecast; f != nil {

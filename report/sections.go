@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -16,6 +18,19 @@ const (
 	maxFindings = 100
 	maxFaults   = 200
 )
+
+// changes returns the list of what consumers see.
+func (d *Document) changes() []string {
+	var findings []offsetmap.Finding
+	for _, f := range d.Findings {
+		findings = append(findings, f.Finding)
+	}
+	targets := map[string]string{}
+	for _, p := range d.Partitions {
+		targets[p.Topic] = p.TargetTopic
+	}
+	return consumers.Fold(consumers.ByTopic(findings, collect.SortedKeys(targets)), targets)
+}
 
 // findingGroup is what one check has found, of one kind.
 type findingGroup struct {

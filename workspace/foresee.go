@@ -40,6 +40,7 @@ func (n *initializer) foresee(ctx context.Context) error {
 		}
 	}
 	r := d.Assessment
+	session.CompleteChanges(r, findings)
 	if slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Scope == jobgraph.Together }) {
 		r.Reasons = slices.DeleteFunc(r.Reasons, func(reason assess.Reason) bool { return reason.Check == checkid.FlinkNotReplaced })
 		if len(r.Reasons) == 0 {

@@ -168,7 +168,8 @@ type Discovery struct {
 	// [assess.Ready] only if [Workspace.DryRun] passes once the attestations are filled in.
 	Assessment *assess.Result `json:"assessment,omitempty"`
 	// Blocking holds the findings that will block the dry run. The migration file has a waiver, as a
-	// comment, for each that can be waived. To agree with one from Go, call [Workspace.Waive].
+	// comment, for each that can be waived, except consumers/compacted-keys. To agree with one from Go,
+	// call [Workspace.Waive].
 	Blocking []offsetmap.Finding `json:"blocking,omitempty"`
 	// FromGroup is set with an error, if the job cannot be stopped with a savepoint that has its offsets. It has
 	// a setup for each consumer group that could be the job's, the likeliest first. Call Init with the right one.

@@ -44,7 +44,7 @@ var layers = []string{
 	"internal/capacity internal/cause internal/delivery",
 	"internal/readers internal/sample",
 	"internal/remedy internal/krb5 internal/peek",
-	"internal/jobgraph",
+	"internal/consumers internal/jobgraph",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/catalog internal/kafkaread internal/restapi internal/mm2config internal/savepointdir internal/yarn",
 	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",

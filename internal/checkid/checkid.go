@@ -116,6 +116,12 @@ const (
 	ConnectorTrial           = "connector/trial"
 	ConnectorUnknown         = "connector/unknown"
 
+	ConsumersCompactedKeys    = "consumers/compacted-keys"
+	ConsumersExactlyOnce      = "consumers/exactly-once"
+	ConsumersPartitions       = "consumers/partitions"
+	ConsumersSilentPartitions = "consumers/silent-partitions"
+	ConsumersTombstones       = "consumers/tombstones"
+
 	ContinueNotStarted       = "continue/not-started"
 	ContinueOffsetExpired    = "continue/offset-expired"
 	ContinueOffsetsChanged   = "continue/offsets-changed"

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -223,6 +224,7 @@ func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result
 	if err != nil {
 		return err
 	}
+	session.CompleteChanges(result, found)
 	document := struct {
 		*assess.Result
 		Findings []offsetmap.Finding `json:"findings"`
@@ -230,7 +232,7 @@ func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result
 	if err := a.printValue(document, func(w io.Writer) {
 		assessmentPage(w, result)
 		fmt.Fprintln(w, "\nChecks of the clusters, the workers and the connector config:")
-		tables.FoldedFindings(w, found)
+		tables.FoldedFindings(w, collect.Without(found, consumers.IsChange))
 	}); err != nil {
 		return err
 	}
@@ -397,23 +399,17 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 	verdictText(w, r)
 }
 
-// changesOf lists each change once. A change that does not affect all topics begins with its target topics.
-func changesOf(topics []assess.Topic) (changes []string) {
-	affected := map[string][]string{}
-	for _, t := range topics {
-		for _, change := range t.Changes {
-			if affected[change] == nil {
-				changes = append(changes, change)
-			}
-			affected[change] = append(affected[change], t.Target)
-		}
+// changesOf returns the list of what consumers will see.
+func changesOf(r *assess.Result) []string {
+	if r.Verdict == assess.CannotBeReplaced {
+		return nil
 	}
-	for i, change := range changes {
-		if len(affected[change]) < len(topics) {
-			changes[i] = english.Few(affected[change]) + ": " + change
-		}
+	changes, targets := map[string][]string{}, map[string]string{}
+	for _, t := range r.Topics {
+		changes[t.Source] = t.Changes
+		targets[t.Source] = t.Target
 	}
-	return changes
+	return consumers.Fold(changes, targets)
 }
 
 func assessmentFacts(w io.Writer, a *assess.Result) {
@@ -448,13 +444,10 @@ func assessmentFacts(w io.Writer, a *assess.Result) {
 		effects := strings.Join(t.Effects(), ", ")
 		tables.Line(w, t.Source, tables.Dash(t.SourcePartitions), tables.Dash(t.Target), tables.Dash(t.TargetPartitions), t.Compared, tables.Dash(effects))
 	}
-	if compared && a.Verdict != assess.CannotBeReplaced {
-		changes := changesOf(a.Topics)
-		fmt.Fprintln(w, "\nChanges that consumers will see under MirrorMaker 2:")
-		if len(changes) == 0 {
-			fmt.Fprintln(w, "  Nothing, for the records that were compared.")
-		}
-		tables.Lines(w, "  - ", changes)
+	changes := changesOf(a)
+	tables.Changes(w, changes)
+	if compared && len(changes) == 0 && a.Verdict != assess.CannotBeReplaced {
+		fmt.Fprintf(w, "\n%s:\n  Nothing, for the records that were compared.\n", consumers.Heading)
 	}
 	if len(a.Notes) > 0 {
 		fmt.Fprintln(w, "\nNotes:")

@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -226,6 +227,11 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 		tables.Draft(w, draft, a.reader())
 	}); err != nil {
 		return err
+	}
+	if a.pod != nil { // the release's status offers the digest too
+		for _, change := range consumers.List(draft.Body) {
+			a.pod.Said("consumers: " + change)
+		}
 	}
 	if a.pod == nil && f.by == osuser.Name() {
 		a.note("note: the approver is recorded as %s, unless you add --by NAME to the next command", escape.Name(f.by))

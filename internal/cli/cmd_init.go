@@ -320,12 +320,18 @@ func firstTopics(topics []assess.Topic) string {
 	return strings.Join(names, ", ")
 }
 
-// foundJobsText prints a line for each job, and then what a person must decide or fix.
+// foundJobsText prints a line for each job, and then what consumers will see, and what a person must decide or fix.
 func (a *app) foundJobsText(w io.Writer, results []workspace.Result[workspace.FoundJob]) {
 	foundJobsPage(w, results)
 	for _, r := range results {
-		if d := r.Value.Discovery; d != nil && d.Assessment.Verdict != assess.Ready {
+		d := r.Value.Discovery
+		if d == nil {
+			continue
+		}
+		changes := changesOf(d.Assessment)
+		if len(changes) > 0 || d.Assessment.Verdict != assess.Ready {
 			fmt.Fprintf(w, "\n%s:", escape.Name(r.Path))
+			tables.Changes(w, changes)
 			verdictText(w, d.Assessment)
 			a.about(r.Path).blockingText(w, d)
 		}

@@ -1,6 +1,17 @@
 package remedy
 
-import "github.com/flinkmm2/flinkmm2/offsetmap"
+import (
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// OffersWaiver reports whether a hint offers the waiver of a finding as a line to paste. The waiver of
+// consumers/compacted-keys damages a topic for ever, so only the last step of its procedure has it.
+func OffersWaiver(f offsetmap.Finding) bool {
+	waivable := f.Acceptable == offsetmap.Exact || f.Acceptable == offsetmap.ByScope
+	damagesTopic := f.Check == checkid.ConsumersCompactedKeys && !f.Unmade
+	return waivable && !damagesTopic
+}
 
 // ToWaive returns one finding for each waiver that the blocking findings need, with the scope of that waiver.
 // A waiver covers a whole topic if the finding allows that, and if the topic is a key of topics.
@@ -8,8 +19,7 @@ func ToWaive(findings []offsetmap.Finding, topics map[string]string) []offsetmap
 	var out []offsetmap.Finding
 	listed := map[[2]string]bool{}
 	for _, f := range findings {
-		waivable := f.Acceptable == offsetmap.Exact || f.Acceptable == offsetmap.ByScope
-		if f.Severity != offsetmap.Block || !waivable {
+		if f.Severity != offsetmap.Block || !OffersWaiver(f) {
 			continue
 		}
 		tp, err := offsetmap.ParseTopicPartition(f.Scope)

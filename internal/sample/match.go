@@ -142,9 +142,11 @@ type Differences struct {
 	// Keys and Headers count among the pairs in which either record has the part.
 	Keys, Headers Tally
 	// DroppedKeys and DroppedHeaders count the copies without the part, among the originals with it.
-	DroppedKeys, DroppedHeaders Tally
-	// KeyedPartitions counts among the copies that have a key.
-	Timestamps, Partitions, KeyedPartitions, Encodings Tally
+	DroppedKeys, DroppedHeaders       Tally
+	Timestamps, Partitions, Encodings Tally
+	// These count among the copies that have a key. KeyedPartitions counts those in another partition, NewKeys
+	// those whose key is not the original's, and MovedKeys those with the original's key in another partition.
+	KeyedPartitions, NewKeys, MovedKeys Tally
 }
 
 // Compare counts how the copies differ from their originals.
@@ -162,6 +164,8 @@ func Compare(pairs []Pair) (d Differences) {
 		}
 		if p.Copy.Has(Key) {
 			d.KeyedPartitions.Add(r, changed.Has(Partition))
+			d.NewKeys.Add(r, changed.Has(Key))
+			d.MovedKeys.Add(r, changed.Has(Partition) && !changed.Has(Key))
 		}
 		if r.Has(Headers) || p.Copy.Has(Headers) {
 			d.Headers.Add(r, changed.Has(Headers))

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -154,7 +155,8 @@ func (s *Session) ForeseeUnattested(ctx context.Context, request migration.PlanR
 	request.Attestations.MaxDuplicates = assumed.MaxDuplicates
 	report, err := s.Foresee(ctx, request)
 	return slices.DeleteFunc(report.Findings, func(f offsetmap.Finding) bool {
-		return f.Severity == offsetmap.Info || f.Check == checkid.AttestAutoRestartOff || f.Check == checkid.AttestCheckpointing
+		isBackground := f.Severity == offsetmap.Info && !consumers.IsChange(f)
+		return isBackground || f.Check == checkid.AttestAutoRestartOff || f.Check == checkid.AttestCheckpointing
 	}), err
 }
 

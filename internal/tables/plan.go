@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -173,13 +174,15 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 	for _, line := range append(sinks, SinkLines(b, jobgraph.Unproven)...) {
 		Line(w, "sink", line)
 	}
-	changes(w, d)
+	remarks(w, d)
 	background(w, d)
 	Attestations(w, b.Attestations)
 	warnings := warningsOf(b)
 	others := waivers(w, b.Acceptances, warnings)
-	fmt.Fprintln(w)
-	if len(others) > 0 || len(warnings) == 0 {
+	changes := consumers.List(b)
+	Changes(w, changes)
+	if len(others) > 0 || len(warnings)+len(changes) == 0 {
+		fmt.Fprintln(w)
 		FoldedFindings(w, others)
 	}
 	if len(warnings) > 0 {
@@ -188,19 +191,24 @@ func Draft(w io.Writer, d *migration.Draft, r hint.Reader) {
 	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, the waivers and the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
 }
 
-func warningsOf(b offsetmap.Body) []offsetmap.Finding {
-	return collect.Without(b.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
+// Changes prints the list of what consumers will see, unless it is empty.
+func Changes(w io.Writer, changes []string) {
+	if len(changes) > 0 {
+		fmt.Fprintf(w, "\n%s:\n", consumers.Heading)
+		Lines(w, "  - ", changes)
+	}
 }
 
-// changes lists how the connector's copy will differ from the job's, the job's other migrations, what the trial of
-// the connector leaves out, and the custom checks.
-func changes(w io.Writer, d *migration.Draft) {
+// warningsOf returns the warnings that are not in the list of changes.
+func warningsOf(b offsetmap.Body) []offsetmap.Finding {
+	return collect.Without(b.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info || consumers.IsChange(f) })
+}
+
+// remarks lists the job's other migrations, what the checks and the connector's trial leave out, and the custom checks.
+func remarks(w io.Writer, d *migration.Draft) {
 	for _, f := range d.Body.Findings {
 		if f.Check == checkid.FlinkSinks && f.Scope == jobgraph.Together {
 			Line(w, "sink", f.Detail)
-		}
-		if f.Check == preflight.CheckNotACopy && f.Severity == offsetmap.Info {
-			Line(w, "change", f.Detail)
 		}
 		if f.Check == checkid.ConnectorTrial && f.Severity == offsetmap.Info {
 			Line(w, "checklist", f.Detail)
@@ -241,7 +249,8 @@ func Drafts(w io.Writer, drafts map[string]*migration.Draft, digest string) {
 		for _, line := range SinkLines(b, jobgraph.Unproven) {
 			Line(page, "sink", line)
 		}
-		changes(page, drafts[name])
+		remarks(page, drafts[name])
+		Lines(page, "consumers\t", consumers.List(b))
 		if IsWide(w) {
 			background(page, drafts[name])
 			attestations(page, b.Attestations, "observed")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -205,17 +206,21 @@ type JobStop struct {
 	ExitsWithJob bool `json:"exitsWithJob,omitempty"`
 }
 
-// A JobSample is what the search for a job's last records needs to know from a large sample of its
+// A JobSample is what the checks after the stop need to know from a large sample of the job's
 // input and output. That sample can be taken only while the job runs.
 type JobSample struct {
 	// Starts holds offsets below which the job has read no record, because those records are older than the job.
 	Starts []offsetmap.Position `json:"starts,omitempty"`
-	// KeysStay lists the topics whose keys stay in their partitions.
+	// KeysStay lists the topics whose keys stay in their partitions. Only earlier releases set it.
 	KeysStay []string `json:"keysStay,omitempty"`
 	// DropsTombstones lists the topics whose tombstones the job does not copy.
 	DropsTombstones []string `json:"dropsTombstones,omitempty"`
 	// Groups are the consumer groups that may be the job's, if none was named.
 	Groups []string `json:"groups,omitempty"`
+	// Consumers says how the job's copies differ from the source, and who reads them.
+	//
+	// Deprecated: It only joins the packages of this module. Use the findings of the draft.
+	Consumers consumers.Job `json:"consumers,omitzero"`
 	// Copies is that of the PlanRequest, if several migrations of the job are cut over together.
 	Copies map[string][]string `json:"copies,omitempty"`
 }
