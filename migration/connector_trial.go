@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
@@ -160,6 +161,25 @@ func (c *cutover) tryConnector(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// tryTransaction makes workers with exactly-once support change the stopped connector's offsets, as they must after the
+// stop. A trial connector has other transactional ids, and writes no offset.
+func (c *cutover) tryTransaction(ctx context.Context) error {
+	m := c.m
+	if enabled, _ := preflight.ExactlyOnceWorkers(ctx, m.connect); !enabled { // these workers have just validated the connector's config
+		return nil
+	}
+	if err := m.awaitStopped(ctx); err != nil {
+		return err
+	}
+	err := service.Fence(ctx, m.connect, m.connector)
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	return hint.Next(hint.Blockedf("the workers have exactly-once support, but could not write an offset of connector %[1]s in a transaction. "+
+		"On the target, they need Write and Describe on the transactional ids that begin with GROUP-%[1]s-, where GROUP is their group.id, "+
+		"and Read and Write on their offsets topic. Their log has the cause of this response: %[2]v", m.connector, err), "{again}, after you fix the cause")
 }
 
 func (c *cutover) trialConnectors(ctx context.Context, config connectrest.Config) (trials []trialConnector) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -55,7 +56,11 @@ func CreateConnectTopics(
 	}
 	partitions := map[string]int32{names.Config: 1, names.Offset: sizes.OffsetPartitions, names.Status: sizes.StatusPartitions}
 	for _, t := range state.Missing() {
-		_, err := admin.CreateTopic(ctx, partitions[t.Name], sizes.ReplicationFactor, map[string]*string{"cleanup.policy": new("compact")}, t.Name)
+		settings := map[string]*string{"cleanup.policy": new("compact")}
+		if t.Name == names.Offset {
+			settings["segment.ms"] = new(mm2config.OffsetsSegmentMs)
+		}
+		_, err := admin.CreateTopic(ctx, partitions[t.Name], sizes.ReplicationFactor, settings, t.Name)
 		// If another process has just created the topic, it is checked below like any existing one.
 		if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 			return state, created, fmt.Errorf("create topic %s (%s) with %s: %w", t.Name, t.Key, english.Count(sizes.ReplicationFactor, "replica"), err)

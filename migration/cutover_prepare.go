@@ -197,6 +197,9 @@ func (c *cutover) createBeforeStop(ctx context.Context) error {
 	c.announcedPause = true
 	err = c.renewConnector(ctx)
 	if err == nil {
+		err = c.tryTransaction(ctx)
+	}
+	if err == nil {
 		err = c.m.settleBeforeStop(ctx, c.Draft.Body, c.prior.connect)
 	}
 	return c.unlessOvertaken(c.m.readJournal(ctx), prefixed("the job keeps running", err))

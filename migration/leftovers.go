@@ -218,6 +218,9 @@ type clearedConnect struct {
 	left      leftovers
 }
 
+// Unwrap is for [preflight.ExactlyOnceWorkers].
+func (c clearedConnect) Unwrap() preflight.Connect { return c.Connect }
+
 func (c clearedConnect) Connector(ctx context.Context, name string) (connectrest.ConnectorInfo, error) {
 	info, err := c.Connect.Connector(ctx, name)
 	if name == c.connector && len(c.left.keys) > 0 {

@@ -57,6 +57,7 @@ type Admin interface {
 
 // Connect is the part of a Connect REST client that a migration needs.
 // *connectrest.Client satisfies it. A cutover uses it concurrently.
+// On workers with exactly-once support, it must also have the methods Validate and FenceTasks of that client.
 type Connect interface {
 	preflight.Connect
 	Create(ctx context.Context, req connectrest.CreateRequest) (connectrest.ConnectorInfo, error)

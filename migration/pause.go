@@ -104,6 +104,9 @@ type rememberingConnect struct {
 	read bool
 }
 
+// Unwrap is for [preflight.ExactlyOnceWorkers].
+func (c *rememberingConnect) Unwrap() preflight.Connect { return c.Connect }
+
 func (c *rememberingConnect) AwaitOffsets(
 	ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration,
 ) (_ []connectrest.Offset, err error) {

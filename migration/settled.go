@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -17,6 +18,7 @@ import (
 // waiting shows that, so the step that has waited records it in the journal for the later steps.
 
 func (m *Migration) awaitLateCommits(ctx context.Context) error {
+	service.FenceOrWarn(ctx, m.connect, m.connector, m.log)
 	return m.wait(ctx, "late offset commits from stopped tasks (the flush timeout plus one second)", m.flushTimeout+time.Second)
 }
 

@@ -51,6 +51,8 @@ func (c *Case) describeConnector() *lint.Connector {
 	out.Selection = fact(selector, err)
 	out.Version, out.VersionErr = f.MirrorVersion()
 	out.Defined = mm2config.KeysOf(out.Version)
+	out.ExactlyOnceWorkers = f.around().ExactlyOnce
+	out.WritesToWorkersCluster = f.writesToWorkersCluster()
 	out.SetWorkerKeys(f.around().KnownKeys)
 	if f.Resource != nil {
 		out.Generated = valueOf(*f.Resource).Generated

@@ -37,6 +37,9 @@ var workerStateChecks = judges{
 		}
 		for _, topic := range collect.InOrder(topics) {
 			topic.judge(r)
+			if topic.Key == keyOffsetsTopic && valueOf(s.ExactlyOnce) {
+				topic.judgeSegments(r)
+			}
 		}
 	}),
 }

@@ -94,9 +94,10 @@ func (c *Case) targetPermissions(s mm2config.Settings, around *Surroundings, tar
 	if own, _, _ := s.Get("offsets.storage.topic"); own != "" {
 		permissions = append(permissions, acl.OnTopic(own, opRead, acl.DataProducer), acl.OnTopic(own, opWrite, acl.DataProducer))
 	}
-	if required, _ := s.ExactlyOnce(); !required { // if this is unknown, config/exactly-once reports it
+	if required, _ := s.ExactlyOnce(); !required && !valueOf(around.ExactlyOnce) { // if the key is unknown, config/exactly-once reports it
 		return permissions, nil
 	}
+	permissions = append(permissions, c.offsetsTopicPermissions(s, around, target)...)
 	samples, known := around.ConnectGroup.Get()
 	if !known {
 		return permissions, fmt.Errorf("the transactional ids begin with the workers' group id, which is unknown: %w", around.ConnectGroup.Err())
@@ -108,6 +109,25 @@ func (c *Case) targetPermissions(s mm2config.Settings, around *Surroundings, tar
 		permissions = append(permissions, need)
 	}
 	return permissions, nil
+}
+
+// offsetsTopicPermissions returns the permissions with which a transactional task commits its offsets. It writes them to
+// a topic on the target with the name of the workers' offsets topic, even if the workers belong to another cluster.
+func (c *Case) offsetsTopicPermissions(s mm2config.Settings, around *Surroundings, target Cluster) (out []acl.Permission) {
+	for name, topic := range valueOf(around.InternalTopics) {
+		if topic.Key != keyOffsetsTopic || s.IsSet("offsets.storage.topic") {
+			continue
+		}
+		out = append(out, acl.OnTopic(name, opWrite, acl.DataProducer))
+		if c.Facts.writesToWorkersCluster() { // the workers' own login reads it
+			continue
+		}
+		out = append(out, acl.OnTopic(name, opRead, acl.DataProducer))
+		if absent(target.Topics[name]) {
+			out = append(out, acl.OnTopic(name, opCreate, acl.DataProducer))
+		}
+	}
+	return out
 }
 
 // tasks returns the maximum number of tasks that the connector can have.
@@ -129,6 +149,9 @@ func (c *Case) workerPermissions(around *Surroundings, on offsetmap.Fact[Cluster
 		return nil
 	}
 	out := []acl.Permission{acl.Need(acl.Worker, ofGroup, samples.First.ID, opRead)}
+	if valueOf(around.ExactlyOnce) {
+		out = append(out, acl.Need(acl.Worker, ofTransactionalID, leaderIDPrefix+samples.First.ID, opWrite))
+	}
 	for name := range collect.InOrder(valueOf(around.InternalTopics)) {
 		out = append(out, acl.OnTopic(name, opRead, acl.Worker), acl.OnTopic(name, opWrite, acl.Worker))
 	}

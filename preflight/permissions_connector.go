@@ -93,12 +93,8 @@ func ConnectRights(n ConnectNeeds) (all []ACL) {
 	if own, _, _ := s.Get("offsets.storage.topic"); own != "" {
 		onTarget(right(ofTopic, own, "the connector's own offsets topic", opRead, opWrite, opCreate))
 	}
-	if required, _ := s.ExactlyOnce(); required { // the ids are GROUP-CONNECTOR-TASK, and connect-cluster-GROUP for the leader
-		group := cmp.Or(n.Group, unknownConnectGroup)
-		tasks := right(ofTransactionalID, group+"-", "the tasks' transactions", opDescribe, opWrite)
-		tasks.Prefixed = true
-		onTarget(tasks)
-		onTarget(right(ofTransactionalID, "connect-cluster-"+group, "the leading worker's transactions", opDescribe, opWrite))
+	for _, r := range n.transactionRights() {
+		onTarget(r)
 	}
 	if n.Group != "" {
 		onTarget(right(ofGroup, n.Group, "the workers' group", opRead))
@@ -108,6 +104,32 @@ func ConnectRights(n ConnectNeeds) (all []ACL) {
 		onTarget(right(ofTopic, topic, "creating and checking the topic", opCreate, opDescribeConfigs).only("the first start of the workers"))
 	}
 	return all
+}
+
+// leaderIDPrefix and the workers' group.id make the transactional id of their leader. A task's is GROUP-CONNECTOR-TASK.
+const leaderIDPrefix = "connect-cluster-"
+
+// transactionRights returns what workers with exactly-once support need. Unless the config shows
+// such workers, these ACLs are optional, and are listed only with the workers' other ACLs.
+func (n ConnectNeeds) transactionRights() []ToolRight {
+	s := mm2config.Settings{Config: n.Config}
+	group := cmp.Or(n.Group, unknownConnectGroup)
+	tasks := right(ofTransactionalID, group+"-", "the tasks' transactions", opDescribe, opWrite)
+	tasks.Prefixed = true
+	leader := right(ofTransactionalID, leaderIDPrefix+group, "the leading worker's transactions", opDescribe, opWrite)
+	hasOwnOffsetClients := s.IsSet(mm2config.KeyProducerBootstrap) && s.IsSet("consumer.override."+mm2config.BootstrapServers)
+	switch {
+	case hasOwnOffsetClients && len(n.WorkerTopics) == 0:
+		return []ToolRight{tasks, right(ofTopic, "<OFFSET-STORAGE-TOPIC>", "the offsets, in a topic with the name of the workers' offsets topic", opRead, opWrite, opCreate)}
+	case hasOwnOffsetClients: // the leader writes to another cluster
+		return []ToolRight{tasks}
+	case s.IsSet(mm2config.KeyExactlyOnce):
+		return []ToolRight{tasks, leader}
+	case n.Group != "":
+		const only = "workers with exactly-once support"
+		return []ToolRight{tasks.only(only), leader.only(only)}
+	}
+	return nil
 }
 
 // principals returns the connector's principals on the source and on the target. If the config does

@@ -183,11 +183,14 @@ func (t ConnectTopics) Check() error {
 type connectTopic struct{ key, name string }
 
 func (t ConnectTopics) each() []connectTopic {
-	return []connectTopic{{keyConfigTopic, t.Config}, {"offset.storage.topic", t.Offset}, {"status.storage.topic", t.Status}}
+	return []connectTopic{{keyConfigTopic, t.Config}, {keyOffsetsTopic, t.Offset}, {"status.storage.topic", t.Status}}
 }
 
 // keyConfigTopic names the config topic, whose records must be totally ordered.
 const keyConfigTopic = "config.storage.topic"
+
+// keyOffsetsTopic names the topic with the connectors' offsets.
+const keyOffsetsTopic = "offset.storage.topic"
 
 // InternalTopic is the brokers' description of one of the [ConnectTopics].
 type InternalTopic struct {

@@ -249,7 +249,7 @@ func realWorkerBreakages(t *testing.T, stage *jvm.Lab) map[string]realBreakage {
 		"config/offset-syncs-keys":   inherited("offset-syncs.topic.location", "offset-syncs.topic.location", "target"),
 		"config/topics-list":         inherited("orders", "topics", "orders,payments,orders"),
 		"config/exactly-once":        inherited("isolation level is not read_committed", "exactly.once.support", "required"),
-		"config/exactly-once-worker": inherited("cannot verify that exactly.once.source.support is enabled", "exactly.once.support", "required"),
+		"config/exactly-once-worker": inherited("exactly.once.source.support is not enabled", "exactly.once.support", "required"),
 	}
 }
 

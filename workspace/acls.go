@@ -5,8 +5,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
@@ -22,7 +25,8 @@ type ACLOptions struct {
 	// Principal is the Kafka principal of this process, such as User:li. By default, it is the user
 	// in each cluster's properties file.
 	Principal string
-	// ConnectGroup is the workers' group.id. Without it, their own ACL for that group is left out.
+	// ConnectGroup is the workers' group.id. Without it, their own ACL for that group is left out, and
+	// the transactional ids of an exactly-once connector have a placeholder.
 	ConnectGroup string
 	// Missing asks the brokers, and selects the ACLs that they lack. Brokers do not report every
 	// permission: see [preflight.LackingToolRights].
@@ -114,6 +118,9 @@ func (s Set) ACLs(ctx context.Context, o ACLOptions) (all []preflight.ACL, _ err
 
 // of returns the ACLs of a migration, first on the source and then on the target.
 func (o ACLOptions) of(ctx context.Context, m *config.Migration) (all []preflight.ACL, _ error) {
+	if o.Missing && o.ConnectGroup == "" && m.Config[mm2config.KeyExactlyOnce] != "" { // the transactional ids contain the group
+		o.ConnectGroup = findConnectGroup(ctx, m)
+	}
 	for _, c := range session.RequiredACLs(m, o.Principal, o.ConnectGroup) {
 		acls := slices.Concat(c.Own, c.Connect)
 		if o.Missing {
@@ -125,6 +132,22 @@ func (o ACLOptions) of(ctx context.Context, m *config.Migration) (all []prefligh
 		all = append(all, acls...)
 	}
 	return all, nil
+}
+
+// findConnectGroup returns the group on the target whose workers advertise the migration's URLs, or "".
+func findConnectGroup(ctx context.Context, m *config.Migration) string {
+	var addresses []string
+	for _, text := range m.Connect.URLs {
+		if u, err := url.Parse(text); err == nil {
+			addresses = append(addresses, u.Host)
+		}
+	}
+	var group preflight.ConnectGroup
+	_ = m.TargetCluster.Ask(ctx, func(admin *kadm.Client) (err error) { // after an error, the ACLs have a placeholder
+		group, err = preflight.FindConnectGroup(ctx, admin, addresses...)
+		return err
+	})
+	return group.ID
 }
 
 // migration returns the parts of the migration that [Init] would write and that decide the ACLs,

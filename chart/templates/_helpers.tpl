@@ -128,6 +128,9 @@ target: {variable: CONNECT_SASL_JAAS_CONFIG, key: sasl-jaas-config}
 {{- range $key, $value := .Values.workers.properties }}
   {{- $_ := set $settings $key $value }}
 {{- end }}
+{{- if has .Values.workers.exactlyOnce (list "preparing" "enabled") }}
+  {{- $_ := set $settings "exactly.once.source.support" .Values.workers.exactlyOnce }}
+{{- end }}
 {{- toJson $settings }}
 {{- end }}
 

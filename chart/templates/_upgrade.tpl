@@ -29,6 +29,31 @@ With helm template and Argo CD, lookup finds nothing. The watching process then 
 {{- end }}
 {{- end }}
 
+{{/*
+Fails if workers with exactly-once support could run together with workers that are not prepared for it. The arguments
+are the root, the workers' name and their settings. With helm template and Argo CD, lookup finds nothing.
+*/}}
+{{- define "flinkmm2.refuseMixedWorkers" -}}
+{{- $namespace := (first .).Release.Namespace }}
+{{- $name := index . 1 }}
+{{- $wanted := get (last .) "exactly.once.source.support" | toString | lower }}
+{{- $properties := lookup "v1" "ConfigMap" $namespace (print $name "-properties") | dig "data" "connect-mm2.properties" "" }}
+{{- $installed := regexFind `(?m)^exactly\.once\.source\.support=\w+` $properties | splitList "=" | last | lower }}
+{{- if and $installed (ne $installed $wanted) (ne $wanted "preparing") }}
+  {{- $workers := lookup "apps/v1" "Deployment" $namespace $name | default (lookup "apps/v1" "StatefulSet" $namespace $name) }}
+  {{- $wait := printf "kubectl rollout status -n %s %s/%s" $namespace (dig "kind" "Deployment" $workers | lower) $name }}
+  {{- if ne $installed "preparing" }}
+    {{- fail (printf "nothing was changed, because the workers cannot go from %s to %s exactly-once support in one step. First set workers.exactlyOnce to preparing, and wait with: %s" $installed $wanted $wait) }}
+  {{- end }}
+  {{- /* A rollout of preparing that has failed can always be reverted to disabled. */}}
+  {{- $isObserved := eq (dig "status" "observedGeneration" 0 $workers | int) (dig "metadata" "generation" 0 $workers | int) }}
+  {{- $isReplaced := eq (dig "status" "updatedReplicas" 0 $workers | int) (dig "status" "replicas" 0 $workers | int) }}
+  {{- if and (eq $wanted "enabled") (not (and $isObserved $isReplaced)) }}
+    {{- fail (print "nothing was changed, because some workers do not have workers.exactlyOnce: preparing yet. Try again after: " $wait) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The entries whose connectors may be running. The arguments are the root, and the data of a status. */}}
 {{- define "flinkmm2.runningIn" -}}
 {{- $all := include "flinkmm2.migrations" (first .) | fromJson }}

@@ -5,6 +5,7 @@
 {{- $tls := $w.tls.secret }}
 {{- $group := include "flinkmm2.groupId" . }}
 {{- $settings := include "flinkmm2.workerSettings" . | fromJson }}
+{{- include "flinkmm2.refuseMixedWorkers" (list . $name $settings) }}
 {{- $env := dict "CONNECT_BOOTSTRAP_SERVERS" (include "flinkmm2.bootstrap" .Values.target) "CONNECT_GROUP_ID" $group
   "CONNECT_CONFIG_STORAGE_TOPIC" (print $group "-configs") "CONNECT_OFFSET_STORAGE_TOPIC" (print $group "-offsets")
   "CONNECT_STATUS_STORAGE_TOPIC" (print $group "-status") "CONNECT_REST_PORT" "8088"

@@ -27,6 +27,10 @@ func (t *task) copy() error {
 	if err := t.open(); err != nil {
 		return err
 	}
+	write := t.write
+	if t.w.opts.exactlyOnce {
+		write = t.writeInTransaction
+	}
 	for {
 		if err := t.awaitUnpause(); err != nil {
 			return err
@@ -35,7 +39,7 @@ func (t *task) copy() error {
 		if err != nil {
 			return err
 		}
-		if err := t.write(records); err != nil {
+		if err := write(records); err != nil {
 			return err
 		}
 	}
@@ -57,7 +61,7 @@ func (t *task) poll() ([]*kgo.Record, error) {
 		timeout = time.Millisecond
 	}
 	ctx, cancel := context.WithTimeout(t.polling, timeout)
-	fetches := t.source.PollFetches(ctx)
+	fetches := t.source.PollRecords(ctx, t.maxPollRecords())
 	cancel()
 	if err := t.polling.Err(); err != nil {
 		return nil, err
@@ -307,8 +311,8 @@ func (c converter) json(b []byte, optional bool) []byte {
 
 // producerOptions are the settings of Worker.baseProducerConfigs, with the
 // overrides that this package reads: max.request.size and compression.type
-// (bootstrap.servers is the caller's).
-func producerOptions(overrides map[string]string) ([]kgo.Opt, error) {
+// (bootstrap.servers is the caller's). The transactional id may be empty.
+func producerOptions(overrides map[string]string, transactionalID string) ([]kgo.Opt, error) {
 	maxRequest := int64(1 << 20)
 	codec := kgo.NoCompression()
 	if s, ok := overrides["max.request.size"]; ok {
@@ -328,9 +332,13 @@ func producerOptions(overrides map[string]string) ([]kgo.Opt, error) {
 			return nil, configException("Invalid value %s for configuration compression.type", s)
 		}
 	}
+	guarantee := kgo.DisableIdempotentWrite()
+	if transactionalID != "" {
+		guarantee = kgo.TransactionalID(transactionalID)
+	}
 	return []kgo.Opt{
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.DisableIdempotentWrite(),
+		guarantee,
 		kgo.MaxProduceRequestsInflightPerBroker(1),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.ProducerBatchMaxBytes(int32(maxRequest)),

@@ -70,7 +70,7 @@
 //   - There are no elections, and only injected rebalances. Connectors and tasks run
 //     on the leader, and a follower never becomes the leader.
 //   - MirrorSourceConnector is the only connector. It does not sync topic configs or
-//     ACLs, and does not support exactly-once. The only transforms are RegexRouter, and
+//     ACLs, and ignores transaction.boundary. The only transforms are RegexRouter, and
 //     Filter with TopicNameMatches.
 //   - The REST API has no TLS or authentication. To test those, put an httptest.Server
 //     with an httputil.ReverseProxy in front of the worker.

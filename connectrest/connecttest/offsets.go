@@ -155,6 +155,9 @@ func (w *Worker) modifyOffsets(r *request, done string, modify func() *restError
 	if c.target != stopped {
 		return answer{}, mustBeStopped(r.name())
 	}
+	if w.opts.exactlyOnce && c.fenceTasks(ctx) != nil {
+		return answer{}, internalError("Failed to perform zombie fencing for source connector prior to modifying offsets")
+	}
 	if err := modify(); err != nil {
 		return answer{}, err
 	}

@@ -87,7 +87,8 @@ func WithKafkaOptions(opts ...kgo.Opt) Option {
 	}
 }
 
-// WithExactlyOnce sets exactly.once.source.support=enabled.
+// WithExactlyOnce sets exactly.once.source.support=enabled. Every task then commits each poll and its
+// offsets in one transaction, with the id connect-CONNECTOR-TASK. A change of offsets fences those ids.
 //
 // By default, it is disabled, as on a real worker.
 func WithExactlyOnce() Option {

@@ -132,7 +132,7 @@ func (t *task) setStatus(state, trace string) {
 
 // flushRegularly is SourceTaskOffsetCommitter.
 func (t *task) flushRegularly() {
-	for ctxtime.Sleep(t.polling, t.w.opts.flushInterval) == nil {
+	for !t.w.opts.exactlyOnce && ctxtime.Sleep(t.polling, t.w.opts.flushInterval) == nil {
 		t.commit()
 	}
 }
@@ -177,7 +177,11 @@ func (t *task) open() error {
 	if b, ok := overrides["bootstrap.servers"]; ok {
 		bootstrap = b
 	}
-	settings, err := producerOptions(overrides)
+	var id string
+	if o.exactlyOnce {
+		id = transactionalID(t.mirror.name, t.number)
+	}
+	settings, err := producerOptions(overrides, id)
 	if err != nil {
 		return err
 	}
@@ -189,6 +193,11 @@ func (t *task) open() error {
 		return &javaError{
 			"org.apache.kafka.common.KafkaException", "Failed to construct kafka producer\nCaused by: org.apache.kafka.common.config.ConfigException: " + err.Error(),
 			"org.apache.kafka.clients.producer.KafkaProducer.<init>",
+		}
+	}
+	if o.exactlyOnce { // this fences the previous task
+		if _, _, err := t.data.ProducerID(t.polling); err != nil {
+			return err
 		}
 	}
 	if t.converters, err = readConverters(t.mirror.raw); err != nil {
@@ -490,7 +499,7 @@ func (t *task) newOffsetSyncs() (*offsetSyncs, error) {
 	if m.syncsOnTarget {
 		side = "target"
 	}
-	settings, err := producerOptions(nil)
+	settings, err := producerOptions(nil, "")
 	if err != nil {
 		return nil, err
 	}

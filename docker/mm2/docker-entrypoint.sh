@@ -34,6 +34,12 @@ fi
 export CONNECT_REST_PORT=${CONNECT_REST_PORT:-8088}
 port CONNECT_REST_PORT
 
+export CONNECT_EXACTLY_ONCE=${CONNECT_EXACTLY_ONCE:-disabled}
+case $CONNECT_EXACTLY_ONCE in
+disabled | preparing | enabled) ;;
+*) problem "CONNECT_EXACTLY_ONCE must be disabled, preparing or enabled" ;;
+esac
+
 # What the properties name must be there: a variable that the worker cannot resolve stays a piece of text for it.
 while IFS= read -r name; do
   [[ -n ${!name:-} ]] || problem "$name is not set, and $properties asks for it"

@@ -48,7 +48,7 @@ The output is a shell script for an administrator, who first sets SOURCE_ADMIN_P
 and TARGET_ADMIN_PROPERTIES to the properties files of an administrator's login.
 
 Workers that are running have the ACLs for their group and their topics. For new workers,
-give --connect-group and --connect-topics.
+give --connect-group and --connect-topics. The ACLs for exactly-once support need them too.
 
 ACLs match only prefixes, so --topic-pattern covers every topic that begins like the
 pattern. A pattern without a fixed beginning covers all topics.
@@ -143,6 +143,9 @@ func (a *app) acls(ctx context.Context, f aclFlags, o workspace.ACLOptions) erro
 		if slices.ContainsFunc(rows, func(r aclRow) bool { return r.Principal == unknown[0] }) {
 			a.note("note: %s", unknown[1])
 		}
+	}
+	if slices.ContainsFunc(acls, func(acl preflight.ACL) bool { return strings.Contains(acl.Name, "<") }) {
+		a.note("note: some ACLs have a placeholder for a setting of the workers: give --connect-group, and set connect.topics")
 	}
 	if o.Missing && needed > 0 {
 		return hint.Blockedf("acls: %s missing", english.Phrase(needed, "ACL is", "ACLs are"))

@@ -35,6 +35,9 @@ const (
 // DefaultBufferMemory is ProducerConfig's default of buffer.memory.
 const DefaultBufferMemory = 32 << 20
 
+// OffsetsSegmentMs is a segment.ms that keeps the workers' offsets topic small, even if every transaction writes to it.
+const OffsetsSegmentMs = "600000"
+
 // Settings reads a connector's config as Kafka's ConfigDef does.
 type Settings struct {
 	Config map[string]string
@@ -101,6 +104,12 @@ func ParseFlag(key, v string) (bool, error) {
 func (s Settings) ExactlyOnce() (bool, error) {
 	v, err := s.GetOr(KeyExactlyOnce, "requested")
 	return strings.EqualFold(v, "required"), err
+}
+
+// CommitsEachPoll reports whether each poll is a transaction, given workers with exactly-once support.
+func (s Settings) CommitsEachPoll() bool {
+	boundary, _ := s.GetOr("transaction.boundary", "poll")
+	return strings.EqualFold(boundary, "poll")
 }
 
 // ProducerPrefix is the prefix of the data producer's settings

@@ -142,6 +142,8 @@ type Listing struct {
 	Logs func() *Logs
 	// LostWorkers returns the ids of the workers that have died with their tasks. It may be nil.
 	LostWorkers func() []string
+	// ExactlyOnce returns the result of [preflight.ExactlyOnceWorkers]. It may be nil.
+	ExactlyOnce func() (bool, error)
 }
 
 // A Snapshot is one reading of the connector, the clusters and the store.
@@ -170,7 +172,8 @@ type Snapshot struct {
 	// offsetsErr says why [Snapshot.AddHidden] could not read Connect's offsets.
 	offsetsErr error
 
-	selections map[string]*Selection // a cache, by config
+	selections    map[string]*Selection // a cache, by config
+	transactional *bool                 // a cache for [Snapshot.IsTransactional]
 }
 
 // Read asks every server.

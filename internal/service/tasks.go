@@ -35,7 +35,11 @@ func FailureOf(status connectrest.Status, config connectrest.Config) string {
 		cause, _, _ := strings.Cut(rest[i+len(causedBy):], "\n")
 		line += ": " + cause
 	}
-	return what + " FAILED: " + config.Scrub(line) + producerFix(line, config)
+	failure := what + " FAILED: " + config.Scrub(line) + producerFix(line, config)
+	if advice := IsolateRecord(trace, config); advice != "" {
+		failure += "; " + advice
+	}
+	return failure
 }
 
 // producerFix names the settings behind a failure of the producer, or returns "".
@@ -44,8 +48,8 @@ func producerFix(failure string, config connectrest.Config) string {
 	case strings.Contains(failure, TooLarge):
 		return fmt.Sprintf(" Set %s and %s in the connector's config to twice the record's size. "+
 			"If the broker has refused the record, raise the target topic's max.message.bytes", mm2config.KeyRequestSize, mm2config.KeyBufferMemory)
-	case RefusedBatch.MatchString(failure) && config[mm2config.KeyBatchSize] != "0":
-		return "; " + IsolateRecord
+	case strings.Contains(failure, "TransactionalIdAuthorizationException"):
+		return " The workers have exactly-once support. Give their login Write and Describe on the transactional ids that begin with their group.id and a hyphen"
 	case strings.Contains(failure, "ClusterAuthorizationException") && config[mm2config.KeyIdempotence] == "true":
 		return fmt.Sprintf(" Give the workers' login the Write ACL on the target topics. If it has that, set %s to false", mm2config.KeyIdempotence)
 	}
@@ -94,13 +98,41 @@ func (s *Snapshot) LacksTasks() bool {
 // TooLarge is the producer's exception for a record above any limit.
 const TooLarge = "RecordTooLargeException"
 
-// RefusedBatch matches the failures of the records in a batch that the broker has refused because of one of them.
-var RefusedBatch = regexp.MustCompile(`InvalidRecordException|InvalidTimestampException|part of a batch which had`)
+// refusedBatch matches the failures of the records in a batch that the broker has refused because of one of them.
+var refusedBatch = regexp.MustCompile(`InvalidRecordException|InvalidTimestampException|part of a batch which had`)
 
-// IsolateRecord says how the valid records before that one are copied.
-const IsolateRecord = "the broker refuses a whole batch because of one record, such as one without a key in a compacted topic. " +
-	"To skip that record, set " + mm2config.KeyBatchSize + " to 0 without compression, and approve a repair, which copies the records before it. " +
-	"The next repair names it. Restore the settings afterwards"
+// IsolateRecord says how the valid records are copied that have failed together with a refused one. It returns ""
+// if the traces show no such records, or if the config already separates them.
+func IsolateRecord(traces string, config connectrest.Config) string {
+	const steps = ", and approve a repair, which copies the records before it. The next repair names it. Restore the settings afterwards"
+	if strings.Contains(traces, "ExactlyOnceWorkerSourceTask") {
+		changes := oneRecordPerTransaction(mm2config.Settings{Config: config})
+		if len(changes) == 0 || !failsOnRecord(traces) {
+			return ""
+		}
+		return "one refused record aborts its whole transaction. To skip that record, set " + english.Join(changes) + steps
+	}
+	if !refusedBatch.MatchString(traces) || config[mm2config.KeyBatchSize] == "0" {
+		return ""
+	}
+	return "the broker refuses a whole batch because of one record, such as one without a key in a compacted topic. " +
+		"To skip that record, set " + mm2config.KeyBatchSize + " to 0 without compression" + steps
+}
+
+// oneRecordPerTransaction returns the changes that give each record a transaction of its own. That is slow, so they also
+// make a task take turns between its partitions, instead of first copying a large fetch of each.
+func oneRecordPerTransaction(s mm2config.Settings) (changes []string) {
+	if records, _, _ := s.Consumer("max.poll.records"); records != "1" {
+		changes = append(changes, "source.consumer.max.poll.records to 1", "source.consumer.max.partition.fetch.bytes to 1")
+		if s.IsSet("source.consumer.fetch.min.bytes") {
+			changes = append(changes, "source.consumer.fetch.min.bytes to 1")
+		}
+	}
+	if !s.CommitsEachPoll() {
+		changes = append(changes, "transaction.boundary to poll")
+	}
+	return changes
+}
 
 // Traces returns the stack traces of the failed tasks.
 func (s *Snapshot) Traces() string {
@@ -112,9 +144,10 @@ func (s *Snapshot) Traces() string {
 }
 
 // FailsOnRecord reports whether a task has failed because of one record.
-func (s *Snapshot) FailsOnRecord() bool {
-	traces := s.Traces()
-	return strings.Contains(traces, TooLarge) || RefusedBatch.MatchString(traces)
+func (s *Snapshot) FailsOnRecord() bool { return failsOnRecord(s.Traces()) }
+
+func failsOnRecord(traces string) bool {
+	return strings.Contains(traces, TooLarge) || refusedBatch.MatchString(traces)
 }
 
 // TaskOfPartitions returns the task of each source partition, by the partition's name.

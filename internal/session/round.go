@@ -124,7 +124,7 @@ func (r *Round) askSite(ctx context.Context, s *Session) (*site, error) {
 }
 
 func (at *site) listing() *service.Listing {
-	return &service.Listing{Source: at.source.Cluster, Target: at.target.Cluster, Version: at.workers.version, LostWorkers: at.lost}
+	return &service.Listing{Source: at.source.Cluster, Target: at.target.Cluster, Version: at.workers.version, LostWorkers: at.lost, ExactlyOnce: at.workers.exactlyOnce}
 }
 
 // readLostWorkers returns the workers that Connect names for a task, but that their group on the target lacks.
@@ -290,9 +290,10 @@ func (r *Round) askKafka(ctx context.Context, c config.Cluster) (*kafkaAnswer, e
 
 // A workersAnswer is a Connect cluster's list of connectors, with the client that has read it.
 type workersAnswer struct {
-	client  *connectrest.Client
-	list    connectrest.ConnectorList
-	version connectrest.Version
+	exactlyOnce func() (bool, error)
+	client      *connectrest.Client
+	list        connectrest.ConnectorList
+	version     connectrest.Version
 }
 
 type workersKey struct {
@@ -325,6 +326,7 @@ func (r *Round) askWorkers(ctx context.Context, c config.ConnectSection) (*worke
 		}
 		plugins, _ := answer.client.Plugins(ctx) // an unknown version counts as the newest
 		answer.version = service.VersionOf(plugins)
+		answer.exactlyOnce = sync.OnceValues(func() (bool, error) { return preflight.ExactlyOnceWorkers(ctx, answer.client) })
 		return answer, nil
 	})
 }

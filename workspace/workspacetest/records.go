@@ -102,14 +102,16 @@ func (e *Env) CheckCopy(ctx context.Context) error {
 }
 
 func (e *Env) checkTopic(ctx context.Context, topic string) error {
-	reader, err := kgo.NewClient(kgo.SeedBrokers(e.Target...), kgo.ConsumeTopics(topic))
+	reader, err := kgo.NewClient(kgo.SeedBrokers(e.Target...), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
 	if err != nil {
 		return err
 	}
 	defer reader.Close()
 
 	read := map[int32]int{}
-	for total := 0; total < Partitions*e.produced; {
+	next := map[int32]int64{} // the offset after the last record or transaction marker
+	total := 0
+	poll := func() error {
 		wait, cancel := context.WithTimeout(ctx, patience)
 		fetches := reader.PollFetches(wait)
 		cancel()
@@ -117,11 +119,21 @@ func (e *Env) checkTopic(ctx context.Context, topic string) error {
 			return fmt.Errorf("the target has %d of %d records: %w", total, Partitions*e.produced, err)
 		}
 		for r := range fetches.RecordsAll() {
+			next[r.Partition] = r.Offset + 1
+			if r.Attrs.IsControl() {
+				continue
+			}
 			if want := value(topic, r.Partition, read[r.Partition]); string(r.Value) != want {
 				return fmt.Errorf("the target has %q at offset %d of %s-%d, want %q", r.Value, r.Offset, topic, r.Partition, want)
 			}
 			read[r.Partition]++
 			total++
+		}
+		return nil
+	}
+	for total < Partitions*e.produced {
+		if err := poll(); err != nil {
+			return err
 		}
 	}
 
@@ -131,8 +143,13 @@ func (e *Env) checkTopic(ctx context.Context, topic string) error {
 		return fmt.Errorf("list the end offsets of the target: %w", err)
 	}
 	for p, end := range ends[topic] {
-		if end.Offset != int64(e.produced) {
-			return fmt.Errorf("the target has %d records in %s-%d, want %d", end.Offset, topic, p, e.produced)
+		for next[p] < end.Offset {
+			if err := poll(); err != nil {
+				return err
+			}
+		}
+		if read[p] != e.produced {
+			return fmt.Errorf("the target has %d records in %s-%d, want %d", read[p], topic, p, e.produced)
 		}
 	}
 	return nil

@@ -70,6 +70,7 @@ const reference = `\$\{env:(\w+)\}`
 func TestWorkers_HaveTheSettingsOfTheImage(t *testing.T) {
 	t.Parallel()
 	image := properties(read(t, root+"docker/mm2/connect-mm2.properties"))
+	image["exactly.once.source.support"] = find(t, `CONNECT_EXACTLY_ONCE:-(\w+)`, read(t, root+"docker/mm2/docker-entrypoint.sh"))[0]
 	if diff := cmp.Diff(image, properties(workerProperties(t, render(t, setups["continued"]...)))); diff != "" {
 		t.Errorf("with the image's security settings, the properties differ (-image +chart):\n%s", diff)
 	}

@@ -186,7 +186,7 @@ func judgeEnded(s *service.Snapshot, f *Facts, selected []*service.Topic) {
 func logsOf(ctx context.Context, s *service.Snapshot, topics []*service.Topic, withLag bool) *service.Logs {
 	if s.Listing != nil && s.Listing.Logs != nil && withLag {
 		logs := s.Listing.Logs()
-		if len(logs.Unread(topics)) == 0 && !slices.ContainsFunc(lag.Estimate(s, topics, logs), func(q *lag.Queue) bool { return !q.IsFresh }) {
+		if len(logs.Unread(topics)) == 0 && !slices.ContainsFunc(lag.Estimate(ctx, s, topics, logs), func(q *lag.Queue) bool { return !q.IsFresh }) {
 			return logs
 		}
 	}
@@ -365,13 +365,13 @@ func judgeLogs(ctx context.Context, s *service.Snapshot, f *Facts, topics []*ser
 		}
 	}
 	if !f.Found.Has(OtherWriter) && !s.Unverified && s.Phase() == statetopic.Running { // the start of a stopped copy checks for another writer
-		judgeGrowth(s, f, topics, logs)
+		judgeGrowth(ctx, s, f, topics, logs)
 	}
 }
 
 // judgeGrowth compares the end offsets with the last comparison. Each new source offset explains at most one new
 // target record, so a target that has grown by more has duplicates, or another producer's records.
-func judgeGrowth(s *service.Snapshot, f *Facts, topics []*service.Topic, logs *service.Logs) {
+func judgeGrowth(ctx context.Context, s *service.Snapshot, f *Facts, topics []*service.Topic, logs *service.Logs) {
 	var extra int64
 	var where english.ListBuilder
 	for _, t := range topics {
@@ -385,7 +385,7 @@ func judgeGrowth(s *service.Snapshot, f *Facts, topics []*service.Topic, logs *s
 			}
 		}
 	}
-	if extra > 0 {
+	if extra > 0 && !s.IsTransactional(ctx) { // a comparison may have ended before the first marker
 		f.Found.add(Unexplained, "since the last comparison, the target has received %s more than the source, in %s: "+
 			"they are duplicates after a crash, or another producer writes there", english.Count(extra, "record"), &where)
 	}

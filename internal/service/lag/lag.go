@@ -30,6 +30,9 @@ import (
 // Connect stores its offsets only once a minute, so there are two better estimates of the next record to copy. One counts the
 // offsets that both logs have received since the last comparison. The other needs no comparison: MirrorMaker 2 keeps
 // timestamps, so a source record is not copied yet if its timestamp is above the largest one of its target partition.
+//
+// Transaction markers and aborted records spoil both estimates. A transactional connector needs neither, because it
+// commits its offsets together with its records.
 
 const (
 	// inFlight is the lag up to which the timestamps alone are trusted, so that no record is read.
@@ -101,6 +104,8 @@ type Queue struct {
 	counted, coarse bool
 	// shared says that other producers may write to the target.
 	shared bool
+	// transactional says that the target also grows by markers and aborted records.
+	transactional bool
 	// copiedUntil is the target's largest timestamp, if Next comes from that.
 	copiedUntil time.Time
 	// IsFresh says that the timestamps show only records in flight. The log is then not read.
@@ -114,16 +119,19 @@ type Queue struct {
 }
 
 // Estimate returns the partitions that may have waiting records. It reads no record.
-func Estimate(s *service.Snapshot, topics []*service.Topic, logs *service.Logs) (all []*Queue) {
-	exactlyOnce, _ := mm2config.Settings{Config: s.Effective()}.ExactlyOnce() // its markers make a late copy look new
+func Estimate(ctx context.Context, s *service.Snapshot, topics []*service.Topic, logs *service.Logs) (all []*Queue) {
 	for _, t := range topics {
 		shared := s.WaivesWriters(t)
-		isOwn := s.IsActive() && !exactlyOnce && !shared
 		for _, partition := range t.SourceTopic.Partitions {
 			q := &Queue{TopicPartition: t.SourceOf(partition), topic: t, coarse: s.IsActive(), shared: shared}
 			q.End, q.Target = logs.Ends(t, partition)
 			q.Next = max(0, t.Needed(partition))
-			if q.Next < q.End && q.Target >= 0 && isOwn {
+			switch {
+			case q.Next >= q.End || !s.IsActive():
+			case s.IsTransactional(ctx):
+				q.transactional = true
+				q.coarse = !mm2config.Settings{Config: s.Effective()}.CommitsEachPoll()
+			case q.Target >= 0 && !shared:
 				refine(s, q, logs)
 			}
 			if q.Next < q.End {
@@ -167,7 +175,7 @@ func refine(s *service.Snapshot, q *Queue, logs *service.Logs) {
 // queues returns the partitions with waiting records. It fetches only from those that seem to be behind, to
 // tell a waiting record from a transaction marker or an aborted record.
 func queues(ctx context.Context, s *service.Snapshot, topics []*service.Topic, logs *service.Logs) []*Queue {
-	all := Estimate(s, topics, logs)
+	all := Estimate(ctx, s, topics, logs)
 	behind := collect.Without(all, func(q *Queue) bool { return q.IsFresh })
 	if len(behind) == 0 {
 		return all

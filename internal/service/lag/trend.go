@@ -190,7 +190,7 @@ func trendOf(changes []change) Wait {
 	var waited time.Duration
 	for _, c := range changes {
 		progress := c.now.Next - c.before.Next
-		if !c.shared { // a task that copies records again is catching up too
+		if !c.shared && !c.transactional { // a task that copies records again is catching up too
 			progress = max(progress, c.now.Target-c.before.Target)
 		}
 		copied += max(0, progress)

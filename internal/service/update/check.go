@@ -211,6 +211,9 @@ type withConfig struct {
 	config connectrest.Config
 }
 
+// Unwrap is for [preflight.ExactlyOnceWorkers].
+func (c withConfig) Unwrap() preflight.Connect { return c.Connect }
+
 func (c withConfig) Connector(_ context.Context, name string) (connectrest.ConnectorInfo, error) {
 	return connectrest.ConnectorInfo{Name: name, Config: c.config}, nil
 }

@@ -56,7 +56,7 @@ func (u *updater) skipRefused(ctx context.Context, topics []*service.Topic, repo
 			u.Rewinds = append(u.Rewinds, *rewind)
 		}
 		reason := u.whyRefused(record, targets[t.Target])
-		if reason == "" && record != nil && u.Live[mm2config.KeyBatchSize] == "0" { // a very small record still joins the batch before it
+		if reason == "" && record != nil && u.Live[mm2config.KeyBatchSize] == "0" && !u.IsTransactional(ctx) { // a very small record still joins the batch before it
 			later, _ := log.First(ctx, record.Offset+1) // the next repair asks again
 			if why := u.whyRefused(later, targets[t.Target]); why != "" && len(later.Value) <= len(record.Value) {
 				reason = fmt.Sprintf("it shares a batch with the record at offset %d. The target refuses that one, because %s", later.Offset, why)
@@ -67,8 +67,8 @@ func (u *updater) skipRefused(ctx context.Context, topics []*service.Topic, repo
 				"the record at offset %d of %s cannot be copied, because %s. With a waiver, the repair skips this one record instead", record.Offset, r.Source, reason))
 		}
 	}
-	if len(u.losses) == 0 && service.RefusedBatch.MatchString(u.Traces()) {
-		u.note("%s", service.IsolateRecord)
+	if advice := service.IsolateRecord(u.Traces(), u.wanted); len(u.losses) == 0 && advice != "" {
+		u.note("%s", advice)
 	}
 	return nil
 }

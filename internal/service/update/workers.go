@@ -54,7 +54,7 @@ func (u *updater) create(ctx context.Context) error {
 	return u.awaitStopped(ctx)
 }
 
-// stop stops the connector, and waits until its tasks have ended.
+// stop stops the connector, and waits until its tasks have ended. It fences those that only seem to have ended.
 func (u *updater) stop(ctx context.Context) (err error) {
 	switch {
 	case u.Resource != nil:
@@ -65,7 +65,11 @@ func (u *updater) stop(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return u.awaitStopped(ctx)
+	if err := u.awaitStopped(ctx); err != nil {
+		return err
+	}
+	service.FenceOrWarn(ctx, u.Connect, u.Name, u.Log)
+	return nil
 }
 
 func (u *updater) awaitStopped(ctx context.Context) error {
@@ -329,7 +333,7 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 			p := cmp.Or(g.partitions[tp], &partitionGrowth{from: from, backlog: end - from, backlogEnd: end})
 			g.partitions[tp] = p
 			grown, _ := target[t.TargetOf(partition)].End.Sub(g.last[t.TargetOf(partition)].End)
-			if u.WaivesWriters(t) { // only Connect's offsets show which records are the connector's
+			if u.WaivesWriters(t) || u.IsTransactional(ctx) { // only Connect's offsets show which records are the connector's, and are committed
 				grown = service.ValueOf(stored[tp].Next()) - p.from
 			}
 			p.from = from

@@ -109,7 +109,7 @@ func producerOrder(c *Connector) {
 	case err != nil:
 		c.Unmade(key, fmt.Errorf("%s is %q, which is not a number", key, v))
 	case n > 1:
-		if idempotent, err := c.Idempotent(); c.ran(key, err) && !idempotent {
+		if idempotent, err := c.Idempotent(); c.ran(key, err) && !idempotent && !c.hasExactlyOnceWorkers() {
 			c.Block(key, "%s is %d, without producer.override.enable.idempotence", key, n)
 		}
 	}
@@ -131,7 +131,7 @@ func producerTransactions(c *Connector) {
 	}
 	switch once, err := c.ExactlyOnce(); {
 	case !c.ran(key, err):
-	case once:
+	case once, c.hasExactlyOnceWorkers():
 		c.Warn(key, "%s is set, but has no effect: with exactly.once.support, the worker replaces the id with its own", key)
 	default:
 		c.Block(key, "%s is set, but exactly.once.support is not required: no task begins a transaction", key)

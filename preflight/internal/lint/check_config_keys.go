@@ -39,7 +39,9 @@ var keyConfigChecks = checks{
 
 func unreadPrefix(c *Connector) {
 	for key := range c.Config {
-		if why := whyIgnored(key); why != "" && !slices.Contains(c.Generated, key) {
+		name, isOverride := strings.CutPrefix(key, "consumer.override.")
+		readsOffsets := isOverride && mm2config.IsConnectionSetting(name) && c.IsSet(mm2config.KeyProducerBootstrap)
+		if why := whyIgnored(key); why != "" && !readsOffsets && !slices.Contains(c.Generated, key) {
 			c.Warn(key, "MirrorMaker 2 does not read %s: %s", key, why)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -112,6 +113,7 @@ func checkCRCs(c *Connector) {
 
 func exactlyOnce(c *Connector) {
 	const key, boundary = mm2config.KeyExactlyOnce, "transaction.boundary"
+	offsetClients(c)
 	required, err := c.ExactlyOnce()
 	if err == nil && !required {
 		return
@@ -204,17 +206,49 @@ func exactlyOnceOffsets(c *Connector) {
 	if v := c.Config[key]; v != "" {
 		c.Warn(key, "with exactly-once, offsets are stored in the topic %s", v)
 	}
-	if c.mayBeExactlyOnce() && c.Config[mm2config.KeyProducerBootstrap] != "" {
+	if c.mayBeExactlyOnce() && len(c.missingOffsetClients()) > 0 && !c.hasExactlyOnceWorkers() { // otherwise config/exactly-once blocks
 		c.Warn(mm2config.KeyProducerBootstrap, "with exactly.once.support=required, offsets are stored on the producer's cluster, not on the worker's cluster")
 	}
 }
 
-func exactlyOnceWorker(c *Connector) {
-	if !c.mayBeExactlyOnce() {
+func (c *Connector) hasExactlyOnceWorkers() bool {
+	enabled, _ := c.ExactlyOnceWorkers.Get()
+	return enabled
+}
+
+// missingOffsetClients returns the prefixes of the clients that stay on the workers' cluster, although the producer does not.
+func (c *Connector) missingOffsetClients() []string {
+	if c.Config[mm2config.KeyProducerBootstrap] == "" || c.WritesToWorkersCluster {
+		return nil
+	}
+	return slices.DeleteFunc(mm2config.OffsetClientPrefixes(), func(prefix string) bool { return c.IsSet(prefix + mm2config.BootstrapServers) })
+}
+
+func offsetClients(c *Connector) {
+	if !c.hasExactlyOnceWorkers() {
 		return
 	}
-	c.Warn(mm2config.KeyExactlyOnce, "exactly.once.support is %q; cannot verify that exactly.once.source.support is enabled on the workers",
-		c.Config[mm2config.KeyExactlyOnce])
+	for _, prefix := range c.missingOffsetClients() {
+		c.Block(prefix+mm2config.BootstrapServers, "the workers have exactly-once support, so they store the offsets on the producer's cluster, but their client %s* does not reach it. "+
+			"Repeat %s and the producer's security settings with that prefix", prefix, mm2config.KeyProducerBootstrap)
+	}
+}
+
+func exactlyOnceWorker(c *Connector) {
+	const key = mm2config.KeyExactlyOnce
+	enabled, known := c.ExactlyOnceWorkers.Get()
+	isAccepted := func(k connectrest.ConfigKey) bool { return k.Name == key && len(k.Errors) == 0 }
+	switch {
+	case enabled && c.WorkerVersion.Known() && !c.WorkerVersion.AtLeast(3, 8):
+		c.Warn("version", "the workers have exactly-once support, but are %s. Before 3.8, they can fail to fence old tasks (KAFKA-16047, KAFKA-16570), "+
+			"and a deleted offset can return (KAFKA-15018), so upgrade them", c.WorkerVersion)
+	case enabled, !c.mayBeExactlyOnce():
+	case known:
+		c.Warn(key, "%s is %q, but exactly.once.source.support is not enabled on the workers", key, c.Config[key])
+	case c.Offline && slices.ContainsFunc(c.Validated, isAccepted): // the workers have validated this config
+	default:
+		c.Warn(key, "%s is %q; cannot verify that exactly.once.source.support is enabled on the workers", key, c.Config[key])
+	}
 }
 
 func actionReload(c *Connector) {

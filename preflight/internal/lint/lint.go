@@ -47,6 +47,10 @@ type Connector struct {
 	Generated     []string                          // the keys that an operator has added to the config
 	Cleared       func() []offsetmap.TopicPartition // the partitions that will have no stored offset
 	Uncreated     []string                          // the missing target topics that the connector would create
+
+	ExactlyOnceWorkers offsetmap.Fact[bool]
+	// WritesToWorkersCluster means that the data producer is known to reach the workers' own cluster.
+	WritesToWorkersCluster bool
 }
 
 // Options say how a config is judged. The zero value judges it as part of a migration.

@@ -1,0 +1,56 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file is about workers with exactly-once support, on which every connector writes in transactions.
+
+// IsTransactional reports whether the connector writes in transactions. It asks the workers only once.
+// If they do not say, as with a read-only login, the config decides.
+func (s *Snapshot) IsTransactional(ctx context.Context) bool {
+	if s.transactional != nil {
+		return *s.transactional
+	}
+	ask := func() (bool, error) { return preflight.ExactlyOnceWorkers(ctx, s.Connect) }
+	if s.Listing != nil && s.Listing.ExactlyOnce != nil {
+		ask = s.Listing.ExactlyOnce
+	}
+	enabled, err := ask()
+	if err != nil {
+		enabled = mm2config.Settings{Config: s.Effective()}.IsSet(mm2config.KeyExactlyOnce)
+	}
+	s.transactional = &enabled
+	return enabled
+}
+
+// Fence fences the tasks of a STOPPED connector, unless the workers are known to have no exactly-once support.
+func Fence(ctx context.Context, workers preflight.Connect, connector string) error {
+	enabled, err := preflight.ExactlyOnceWorkers(ctx, workers)
+	if err == nil && !enabled {
+		return nil
+	}
+	fencer, can := workers.(interface {
+		FenceTasks(ctx context.Context, name string) error
+	})
+	switch {
+	case can:
+		return fencer.FenceTasks(ctx, connector)
+	case enabled:
+		return errors.New("the Connect client has no method FenceTasks")
+	}
+	return nil
+}
+
+// FenceOrWarn is [Fence] for a stop or a rollback. Those must also work for a connector that cannot run a transaction.
+func FenceOrWarn(ctx context.Context, workers preflight.Connect, connector string, log *slog.Logger) {
+	if err := Fence(ctx, workers, connector); err != nil && ctx.Err() == nil {
+		log.WarnContext(ctx, "the stopped tasks are not fenced, so a frozen worker could still write records: shut down any worker that does not answer",
+			"connector", connector, "error", err)
+	}
+}
