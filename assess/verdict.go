@@ -337,7 +337,7 @@ func (r *Result) judgeCutover(s *topicStudy, job *flinkJob) {
 			s.Target, english.Count(s.TargetPartitions, "partition"), s.SourcePartitions)
 	}
 	if s.MovesKeys {
-		r.decide(topic, "If consumers depend on the order within a key, let them reach the end of the topic before MirrorMaker 2 starts. Then waive boundary/key-order.",
+		r.decide(topic, "Set drain: 5m in the migration, so that the cutover waits for the consumers before MirrorMaker 2 starts.",
 			"Keys of topic %s will move to other partitions at the cutover, so a consumer can see a key's later record before an earlier one.", s.Target)
 	}
 	if s.DropsTombstones {

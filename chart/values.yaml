@@ -79,7 +79,7 @@ attempt: 1 # raise it to run the same step, the rollback or the dry run again
 
 # --- How a migration is described ---
 # These values are the fields of migration.yaml (docs/configuration.md). The dry run discovers the topics and their target names.
-# An entry inherits what is not about one job: flink without its job, the five usual attestations, boundary, window,
+# An entry inherits what is not about one job: flink without its job, the five usual attestations, boundary, window, drain,
 # connector.config, and generate without config, topicPattern and savepoint.
 
 flink: {} # rest and job, or a resource such as flink/flinkdeployment/copy-orders
@@ -91,6 +91,7 @@ rename: {}
 positions: {}
 boundary: {}
 window: ""
+drain: "" # such as 5m, to keep each key in order (docs/consumers.md)
 # The dry run generates the connector's config, and connector.config overrides single keys. To use your own config instead, put
 # its text into connector.file. The dry run then discovers nothing, so also set topics, and at the top level connector.name.
 # connector.state is running, stopped or absent. connector.start begins a new copy: earliest, latest or a time.

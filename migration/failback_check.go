@@ -76,6 +76,9 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 	if f.goalResult, err = f.m.reachRollbackGoal(ctx, f.goal, f.plan, f.waivers); err != nil {
 		return err
 	}
+	if err := f.completeDrain(ctx); err != nil {
+		return err
+	}
 	if f.last, err = f.sample(ctx); err != nil {
 		return err
 	}
@@ -98,6 +101,19 @@ func (f *failback) check(ctx context.Context, known []offsetmap.Finding) error {
 		return refused(f.goal, ErrDrift, slices.DeleteFunc(f.findings, func(one offsetmap.Finding) bool { return one.Severity != offsetmap.Block })...)
 	}
 	return f.m.blockedRollback(ctx, f.plan, f.findings)
+}
+
+// completeDrain drains if the rollback has not, because the old savepoint can be restored after a rollback that failed.
+func (f *failback) completeDrain(ctx context.Context) (err error) {
+	past := f.m.readJournal(ctx)
+	if h := past.Plan(f.plan.Digest); !h.Resumed || h.LastRollbackDone || len(f.m.topicsToDrain(f.plan, past)) == 0 {
+		return nil
+	}
+	if err := f.m.drainAfterRollback(ctx, f.plan, f.seen); err != nil {
+		return err
+	}
+	f.goalResult, err = f.m.reachRollbackGoal(ctx, f.goal, f.plan, f.waivers) // the last observation is old by now
+	return err
 }
 
 // perform journals the failback around do, which sets f.reached. It does nothing if another process wrote

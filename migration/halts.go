@@ -69,6 +69,10 @@ var haltConditions = []haltCondition{
 		warnings: []string{checkid.FlinkStateBeyondCopying},
 	},
 	{
+		name: "A consumer group has not finished the drain in time", danger: wrongData,
+		checks: []string{checkid.BoundaryDrain},
+	},
+	{
 		name: "The savepoint does not show where the job stopped", danger: lostRecords,
 		checks: []string{
 			checkid.FlinkDiscoveryNotFinished, checkid.FlinkEndContradicted, checkid.FlinkGroupOnly, checkid.FlinkOffsetsEmpty,

@@ -149,6 +149,9 @@ type Migration struct {
 
 	partOfJob bool
 
+	drainLimit   time.Duration // 0 without WithDrain
+	drainWaivers []offsetmap.Acceptance
+
 	sharedAnswers
 }
 
@@ -201,7 +204,7 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 	}
 	m.lifetime = cmp.Or(m.lifetime, offsetmap.DefaultLifetime)
 	err := errors.Join(m.checkParts(), connectrest.CheckName(cfg.Connector), prefixed("rename", renameErr), nameErr,
-		m.windows.check(m.lifetime), m.principals.Check(), m.connectTopics.Check(), m.service.check())
+		m.windows.check(m.lifetime), m.principals.Check(), m.connectTopics.Check(), m.service.check(), m.checkDrainOption())
 	if err != nil {
 		return nil, fmt.Errorf("new migration: %w", err)
 	}

@@ -265,7 +265,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 
 	question.Attestations = req.Attestations
 	question.Acceptances = req.Acceptances
-	question.Tolerates = req.tolerates
+	question.Tolerates = m.toleratingMovedKeys(req.tolerates)
 	question.Earlier = earlierWaves(req.Earlier, facts)
 	later := m.readJournal(ctx)
 	question.OwnRuns = ownRuns(later, facts)
@@ -294,6 +294,10 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	report.Findings = append(report.Findings, m.untriedFindings(ctx, facts, req.Acceptances, isFirstLook)...)
 	if isFirstLook && m.resource == nil {
 		report.Findings = append(report.Findings, service.Refused(question.Config, service.Validate(ctx, m.connect, m.connector, question.Config))...)
+	}
+	assessed.sample.Readers = m.planDrain(ctx, req, &report, past.Sample.Readers)
+	if err := ctx.Err(); err != nil {
+		return none, err
 	}
 	foundGroup := addFoundGroup(&report, groups, question.Positions, !req.Running && !hasLegacySource(req.Snapshot))
 	slices.SortStableFunc(report.Findings, offsetmap.Finding.Compare)

@@ -83,6 +83,8 @@ type RolledBack struct {
 // Flink copies no record before those offsets, so Rollback first compares all that is unverified, while the connector
 // still runs, and the rest after the stop. Without [WithService], that comparison begins at the cutover offsets.
 //
+// If the cutover has drained a topic, Rollback drains it again after the stop: see [WithDrain].
+//
 // Four cases block until they are waived in [RollbackOptions.Acceptances]:
 //
 //   - rollback/operator: Strimzi might resume the connector. With [WithConnectorResource], Rollback
@@ -228,6 +230,9 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	account.ask(ctx)
 	if err := m.blockedRollback(ctx, plan, append(findings, account.findings(ctx)...)); err != nil {
 		return nil, inOperation(engine.Rollback, fmt.Errorf("the connector is STOPPED: %w", err))
+	}
+	if err := m.drainAfterRollback(ctx, plan, r.seen); err != nil {
+		return nil, err
 	}
 	out.Started, out.ResumePending = true, past.ResumePending || r.seen.Earlier[past.OtherStarted].ResumePending
 	out.Boundary = &FailbackOffsets{

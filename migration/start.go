@@ -36,7 +36,7 @@ type Started struct {
 	Doubts []offsetmap.Finding `json:"doubts"`
 }
 
-// Start resumes the connector. Immediately before the resume, it checks that:
+// Start resumes the connector, after the wait of [WithDrain]. Immediately before the resume, it checks that:
 //
 //   - the log ranges, topic IDs, partitions, stored offsets, config and tasks match the plan;
 //   - the target has no open transactions, except those that the plan waives;
@@ -69,6 +69,9 @@ func (m *Migration) start(ctx context.Context, in goalInput, approval Approval) 
 		tolerated := checkNothingTolerated(in.plan.Body)
 		if tolerated != nil && in.approvedDraft == "" && !m.readJournal(ctx).Plan(in.plan.Digest).Resumed {
 			return nil, hint.Next(prefixed("start: only the cutover with the approval of its draft can start this plan", tolerated), "{run:status}")
+		}
+		if err := m.drainBeforeStart(ctx, in.plan); err != nil {
+			return nil, err
 		}
 		in.approvedBy = approval.By
 		r, err := m.reachGoal(ctx, engine.Start, in)

@@ -127,7 +127,7 @@ func later(t *testing.T) map[string]bool {
 	}
 	out := map[string]bool{}
 	for _, c := range preflight.Checks() {
-		isOfPlanning := slices.Contains([]string{"plan/check-invalid", "connector/capacity", "connector/trial", preflight.CheckNotACopy}, c.ID)
+		isOfPlanning := slices.Contains([]string{"plan/check-invalid", "boundary/drain", "connector/capacity", "connector/trial", preflight.CheckNotACopy}, c.ID)
 		if c.Judge == nil && (!rules[c.ID] || strings.HasPrefix(c.ID, "rollback/")) && !isOfPlanning {
 			out[c.ID] = true
 		}
@@ -337,6 +337,7 @@ var reportedElsewhere = map[string]testedBy{
 
 	"continue/predecessor-moved": {predecessorMovedTest, predecessorMovedTest},
 	"connector/capacity":         {"workspace.TestDryRunsGiveTheRateTheHeapAndTheTuning", "workspace.TestRehearseRunsTheStepsOfTheCutoverThatFollows"},
+	"boundary/drain":             {"migration.TestCutover_HaltsAtTheLimitOfTheDrain", "migration.TestCutover_HaltsAtTheLimitOfTheDrain"},
 	"connector/trial":            {"migration.TestCutover_TriesTheConnectorBeforeTheStop", "migration.TestCutover_TriesTheConnectorBeforeTheStop"},
 	"flink/not-a-copy":           {"migration.TestCutoverRefusesAJobThatFilters", "migration.TestCutoverHaltsUntilThePlanIsApproved"},
 

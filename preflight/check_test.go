@@ -35,6 +35,7 @@ func breakages() map[string]breakage {
 var notReportedByJudge = map[string]string{
 	"flink/not-a-copy":              "package migration reports it, from an assessment of the running job",
 	"connector/capacity":            "package migration reports it, from a sample of the source",
+	"boundary/drain":                "package migration reports it, from the target's groups",
 	"connector/trial":               "package migration reports it, from temporary connectors",
 	"driver/clusters":               "Lint alone reports it, of a file of the driver: see TestLintDriver",
 	"driver/flow":                   "Lint alone reports it, of a file of the driver: see TestLintDriver",
@@ -219,6 +220,7 @@ var byScope = map[string]string{
 	"target/partition-count":     "a record goes to the partition of its number, and where there is none the copying stops",
 	"target/topic-missing":       "the topic is created before the first record",
 	"connector/trial":            "a connector that cannot log in copies nothing, and continues at its offsets once it can",
+	"boundary/drain":             "it only skips a wait, and every record is still copied",
 	"boundary/key-order":         "every record is copied as it is, into a partition of the same topic",
 }
 
@@ -297,7 +299,7 @@ func TestASoundMigrationHasAResultForEachCheck(t *testing.T) {
 			t.Errorf("%s has a result, which only a later step can have", check.ID)
 		case steps[check.ID], strings.HasPrefix(notReportedByJudge[check.ID], "Lint alone"):
 		case check.ID == preflight.CheckNotACopy: // only a running job is assessed
-		case check.ID == "connector/capacity", check.ID == "connector/trial": // package migration reports them
+		case check.ID == "connector/capacity", check.ID == "connector/trial", check.ID == "boundary/drain": // package migration reports them
 		case !made:
 			t.Errorf("%s has no result", check.ID)
 		case got.State == preflight.NotMade:

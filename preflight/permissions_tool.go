@@ -70,7 +70,7 @@ func ToolRights(n ToolNeeds) (source, target []ToolRight) {
 			right(ofGroup, n.Group, "the Flink job's committed offsets", opDescribe),
 			right(ofGroup, n.Group, "committing the rollback offsets", opRead).only("a rollback to the group"))
 	}
-	target = append(target, right(ofGroup, acl.Any, "the workers' group, and the check that no group's offsets were synchronized", opDescribe))
+	target = append(target, right(ofGroup, acl.Any, "the workers' group, the consumers of a drain, and the check that no group's offsets were synchronized", opDescribe))
 	for _, name := range collect.SortedUnique(n.ConnectTopics) {
 		target = append(target,
 			right(ofTopic, name, "the configs of the workers' internal topics", opDescribe, opDescribeConfigs),

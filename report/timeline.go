@@ -77,6 +77,7 @@ var steps = map[string]struct{ name, done string }{
 	journal.OpStopJob:          {"The stop of the Flink job", "Flink job stopped with a savepoint"},
 	journal.OpPlan:             {"The plan", "Plan made"},
 	journal.OpApply:            {"Writing the offsets", "Offsets written to Connect and read back"},
+	history.OpDrain:            {"The drain", "Wait for the target's consumers finished"},
 	journal.OpStart:            {"The start", "Start approved by "},
 	journal.OpResume:           {"Resuming the connector", "Connector resumed"},
 	journal.OpFirstCopy:        {"The first copy", "First copied record seen on the target"},

@@ -24,6 +24,7 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 	_, refused := errors.AsType[*migration.RefusedError](err)
 	found, blocked := errors.AsType[*offsetmap.BlockedError](err)
 	failedTrial := blocked && slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.ConnectorTrial })
+	undrained := blocked && slices.ContainsFunc(found.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.BoundaryDrain })
 	copying := done.Plan != nil && !stopped
 	hasOwnAdvice := kind == hint.Waiting || copying
 	approved := slices.Contains(again, "--approve")
@@ -32,6 +33,8 @@ func adviseCutover(ctx context.Context, again hint.Step, done *migration.Cutover
 	switch {
 	case errors.Is(err, ErrUnapproved):
 		return hint.Next(err, "%s, after you have reviewed the plan", hint.Step{"cutover", "--approve", done.Plan.Digest})
+	case undrained && done.Plan != nil:
+		return hint.Next(err, "%s, "+hint.WaitOrWaive, again)
 	case errors.Is(err, migration.ErrJobFailed):
 		return hint.Next(err, "{run:cutover --dry-run}, after you have restarted the job, and set flink.job and flink.rest if they have changed")
 	case errors.Is(err, migration.ErrDisrupted):

@@ -10,6 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jobgraph"
@@ -35,7 +36,8 @@ func (n *initializer) foresee(ctx context.Context) error {
 	}
 	for _, f := range findings {
 		needsManifest := d.Manifest != "" && f.Check == checkid.ConnectorOtherController
-		if f.Severity == offsetmap.Block && !needsManifest && !n.concernsUnknownTarget(f) {
+		isDrained := n.m.Drain != "" && config.NeedsDrain(f)
+		if f.Severity == offsetmap.Block && !needsManifest && !isDrained && !n.concernsUnknownTarget(f) {
 			d.Blocking = append(d.Blocking, f)
 		}
 	}

@@ -38,7 +38,7 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
 {{- include "flinkmm2.refuseSecrets" (list "" $v) }}
 {{- $all := dict }}
 {{- if include "flinkmm2.hasTopLevelJob" . }}
-  {{- $own := pick $v "flink" "attest" "accept" "acceptance" "topics" "rename" "positions" "boundary" "window" "connector" "generate" "source" }}
+  {{- $own := pick $v "flink" "attest" "accept" "acceptance" "topics" "rename" "positions" "boundary" "window" "drain" "connector" "generate" "source" }}
   {{- $_ := set $all "migration" (merge (dict "suffix" "" "prefix" "" "own" $own "replacesJob" (include "flinkmm2.replacesJob" (list $v $own))) (omit $v "migrations")) }}
 {{- else }}
   {{- range $key, $value := dict "approve" $v.approve "accept" $v.accept "acceptance" $v.acceptance "topics" $v.topics "rename" $v.rename "positions" $v.positions
@@ -49,7 +49,7 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
     {{- if $value }}{{ fail (printf "%s concerns one migration: move it to migrations.NAME.%s" $key $key) }}{{ end }}
   {{- end }}
 {{- end }}
-{{- $inherited := pick $v "source" "target" "connect" "attest" "window" "boundary" "within" }}
+{{- $inherited := pick $v "source" "target" "connect" "attest" "window" "drain" "boundary" "within" }}
 {{- $_ := set $inherited "generate" (omit $v.generate "topicPattern" "savepoint" "config") }}
 {{- $_ := set $inherited "attest" (pick $v.attest "by" "autoRestartOff" "isolation" "maxDuplicates" "rollbackWindow") }}
 {{- range $name, $own := $v.migrations }}
@@ -109,7 +109,7 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
 {{- $files := dict }}
 {{- range $migration, $m := last . }}
   {{- $file := dict "connect" $connect }}
-  {{- range list "flink" "attest" "accept" "acceptance" "topics" "rename" "boundary" "window" }}
+  {{- range list "flink" "attest" "accept" "acceptance" "topics" "rename" "boundary" "window" "drain" }}
     {{- if get $m . }}{{ $_ := set $file . (get $m .) }}{{ end }}
   {{- end }}
   {{- $generate := deepCopy $m.generate }}

@@ -21,6 +21,7 @@ const (
 	BoundaryContentChanged    = "boundary/content-changed"
 	BoundaryDeliveredBeyond   = "boundary/delivered-beyond"
 	BoundaryDeliveredEvidence = "boundary/delivered-evidence"
+	BoundaryDrain             = "boundary/drain"
 	BoundaryKeyOrder          = "boundary/key-order"
 	BoundaryNotCarried        = "boundary/not-carried"
 	BoundaryNotDelivered      = "boundary/not-delivered"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -107,6 +108,7 @@ func (m *Migration) check() error {
 	m.CheckClusters(&p)
 	m.CheckConnect(&p)
 	m.checkWindow(&p)
+	m.checkDrain(&p)
 	m.checkLifecycle(&p)
 	if m.ReplacesJob() {
 		m.checkFlink(&p)
@@ -158,8 +160,11 @@ func OfRollback(a offsetmap.Acceptance) bool { return strings.HasPrefix(a.Check,
 // OfRestore reports whether a waiver applies to restoring an offset backup.
 func OfRestore(a offsetmap.Acceptance) bool { return strings.HasPrefix(a.Check, "restore/") }
 
+// OfDrain reports whether a waiver applies to a drain. It is no part of a plan, so it can be added in the pause.
+func OfDrain(a offsetmap.Acceptance) bool { return a.Check == checkid.BoundaryDrain }
+
 // OfCutover reports whether a waiver applies to the plan and its start.
-func OfCutover(a offsetmap.Acceptance) bool { return !OfRollback(a) && !OfRestore(a) }
+func OfCutover(a offsetmap.Acceptance) bool { return !OfRollback(a) && !OfRestore(a) && !OfDrain(a) }
 
 // Waivers returns the file's waivers of one kind.
 func (m *Migration) Waivers(kind func(offsetmap.Acceptance) bool) (out []offsetmap.Acceptance) {
@@ -198,6 +203,11 @@ func (m *Migration) CheckConnect(p *Problems) {
 	m.FlushTimeout = p.duration("connect.flushTimeout", c.FlushTimeout, "30s")
 	m.Calm = p.duration("connect.calm", c.Calm, "30s")
 	p.withinPlan("connect.calm", m.Calm)
+}
+
+func (m *Migration) checkDrain(p *Problems) {
+	m.DrainLimit = p.duration("drain", m.Drain, "5m")
+	p.withinPlan("drain", m.DrainLimit)
 }
 
 func (m *Migration) checkWindow(p *Problems) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"text/template"
@@ -15,6 +16,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/capacity"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -150,6 +153,7 @@ func (m *Migration) InheritShared() (shared File, _ error) {
 	shared.Flink.Resolve(dir)
 	resolveIn(dir, &shared.Source.Properties, &shared.Target.Properties)
 	m.Shared = name
+	m.Drain = shared.Drain
 	inheritCluster(&m.Source, shared.Source)
 	inheritCluster(&m.Target, shared.Target)
 	inheritConnect(&m.Connect, shared.Connect)
@@ -261,8 +265,14 @@ func restOfSample(t preflight.Template) string {
 
 // Waivers returns a finding for each waiver that the dry run needs, with the scope of that waiver.
 func (g Generated[F]) Waivers() []offsetmap.Finding {
-	return remedy.ToWaive(g.Blocking, g.Names.Topics)
+	return remedy.ToWaive(collect.Without(g.Blocking, NeedsDrain), g.Names.Topics)
 }
+
+// NeedsDrain reports whether the field drain lifts a finding.
+func NeedsDrain(f offsetmap.Finding) bool { return f.Check == checkid.BoundaryKeyOrder && !f.Unmade }
+
+// OffersDrain reports whether the dry run needs the field drain.
+func (g Generated[F]) OffersDrain() bool { return slices.ContainsFunc(g.Blocking, NeedsDrain) }
 
 // NeedsOwnDuplicates reports whether the maxDuplicates that a shared file suggests is too low for this job.
 func (g Generated[F]) NeedsOwnDuplicates() bool { return g.Duplicates > capacity.UsualDuplicates }

@@ -42,6 +42,8 @@ type File struct {
 	// Window is how long both clusters are observed before a plan. The default is 5s.
 	Window durationText `json:"window"`
 	Topics []string     `json:"topics"`
+	// Drain is how long a cutover that moves keys waits for the target's consumers, at most.
+	Drain durationText `json:"drain,omitempty"`
 	// Rename maps source topics to target topics of another name.
 	Rename map[string]string `json:"rename"`
 	// Earlier are the files of the plans of earlier waves under the connector, in order.
@@ -140,6 +142,7 @@ type Migration struct {
 	GroupWindow       time.Duration
 	ObservationWindow *time.Duration // nil unless the file has one
 	Calm              time.Duration
+	DrainLimit        time.Duration
 	Bounds            preflight.DeliveryBounds
 	Config            connectrest.Config // including the settings for Rename
 	ConnectorRef      kube.Ref           // connector.resource

@@ -198,3 +198,6 @@ func (r Reader) Advice(err error) Advice {
 	setting := cmp.Or(h.Fix.setting(), next.setting(), h.message.setting())
 	return Advice{Fix: r.Text(h.Fix), Next: r.Text(next), Command: next.Step(), Setting: r.setting(setting)}
 }
+
+// WaitOrWaive follows the step that continues a drain after its time limit.
+const WaitOrWaive = "to wait again; to continue without waiting, add the waiver first"

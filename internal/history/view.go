@@ -40,6 +40,8 @@ type View struct {
 	Progress  Progress
 	// Sample is the last one that a cutover has taken of the running job.
 	Sample journal.JobSample
+	// Drain is the last entry about a drain, unless the job or the connector may have written since.
+	Drain *journal.Entry
 	// IdleSince is when the job or the connector was stopped, if the journal shows nothing after that
 	// which copies records. Otherwise it is zero. A stop of the job whose outcome is unknown counts.
 	IdleSince time.Time
@@ -56,6 +58,9 @@ const OpClearLeftovers = "clear-leftovers"
 
 // OpJobOffsets records that the file of the rollback offsets has been given the lowest offsets of the job's connectors.
 const OpJobOffsets = "job-offsets"
+
+// OpDrain is the wait until the target's consumers have committed the last records of the job or of the connector.
+const OpDrain = "drain"
 
 // StopState is the outcome of the last stop of the job.
 type StopState int
@@ -113,6 +118,12 @@ func (v *View) add(e *journal.Entry, i int) {
 	v.own = append(v.own, e)
 	if e.Plan != "" {
 		v.LastOfPlan, v.Draft, v.StopIsNew = e, nil, false
+	}
+	switch e.Act {
+	case OpDrain:
+		v.Drain = e
+	case journal.OpDraft, journal.OpStopJob, journal.OpResume, journal.OpStop, journal.OpFailback:
+		v.Drain = nil
 	}
 	done := e.Phase == journal.PhaseDone
 	switch {
@@ -273,7 +284,7 @@ func (v *View) HasPaused() (paused bool) {
 		switch e.Act {
 		case journal.OpStopJob:
 			paused = e.Phase != journal.PhaseFailed
-		case journal.OpPlan, journal.OpApply, journal.OpStart, journal.OpResume:
+		case journal.OpPlan, journal.OpApply, OpDrain, journal.OpStart, journal.OpResume:
 			paused = true
 		}
 	}
@@ -294,6 +305,6 @@ func (v *View) Conflicts() bool {
 func IsReadOnly(op string) bool {
 	return slices.Contains([]string{
 		journal.OpPositions, journal.OpPlan, journal.OpVerify, journal.OpWatch, journal.OpAcknowledge,
-		journal.OpDraft, journal.OpSettle, journal.OpFirstCopy, OpJobOffsets,
+		journal.OpDraft, journal.OpSettle, journal.OpFirstCopy, OpJobOffsets, OpDrain,
 	}, op)
 }

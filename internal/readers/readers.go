@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -59,7 +60,12 @@ func Names(groups []Group, topic string) (names []string) {
 
 // Find returns the groups that read any of the topics, sorted by name. With an error, it also returns
 // those that it could read. The list is complete only if [CheckVisible] succeeds too.
-func Find(ctx context.Context, admin Admin, topics ...string) (groups []Group, err error) {
+func Find(ctx context.Context, admin Admin, topics ...string) ([]Group, error) {
+	return find(ctx, admin, topics, nil)
+}
+
+// find also asks for the known groups by name, because no broker lists a group whose coordinator is offline.
+func find(ctx context.Context, admin Admin, topics, known []string) (groups []Group, err error) {
 	listed, err := admin.ListGroups(ctx)
 	if err != nil {
 		err = fmt.Errorf("listing the consumer groups: %w", err)
@@ -67,12 +73,18 @@ func Find(ctx context.Context, admin Admin, topics ...string) (groups []Group, e
 	candidates := slices.DeleteFunc(listed.Sorted(), func(g kadm.ListedGroup) bool {
 		return !slices.Contains([]string{"", "consumer", "streams"}, g.ProtocolType)
 	})
+	for _, name := range collect.SortedUnique(known) {
+		if _, isListed := listed[name]; !isListed {
+			candidates = append(candidates, kadm.ListedGroup{Group: name})
+		}
+	}
 	for some := range slices.Chunk(candidates, groupsPerRequest) {
 		var names []string
 		for _, g := range some {
 			names = append(names, g.Group)
 		}
 		committed, fetchErr := offsets(ctx, admin, names, topics)
+		some = collect.Without(some, func(g kadm.ListedGroup) bool { return committed[g.Group] == nil })
 		subscribed, describeErr := subscriptions(ctx, admin, some)
 		err = cmp.Or(err, fetchErr, describeErr)
 		for _, l := range some {
@@ -92,11 +104,17 @@ func Find(ctx context.Context, admin Admin, topics ...string) (groups []Group, e
 	return groups, err
 }
 
-// CheckVisible returns [ErrHidden] if ACLs can hide a group from [Find]. It asks about a name that only a wildcard covers.
+// CheckVisible returns [ErrHidden] if ACLs can hide a group from [Find]. It asks about the listed groups,
+// and about a name that only a wildcard covers.
 func CheckVisible(ctx context.Context, admin Admin) error {
-	_, err := offsets(ctx, admin, []string{"~flinkmm2-any-group"}, nil)
+	listed, err := admin.ListGroups(ctx)
+	if err != nil {
+		return fmt.Errorf("listing the consumer groups: %w", err)
+	}
+	names := append(listed.Groups(), "~flinkmm2-any-group")
+	visible, err := offsets(ctx, admin, names, nil)
 	switch {
-	case errors.Is(err, ErrHidden):
+	case len(visible) < len(names):
 		return ErrHidden
 	case errors.Is(err, kerr.CoordinatorNotAvailable): // brokers check the ACL first
 		return nil
@@ -104,7 +122,7 @@ func CheckVisible(ctx context.Context, admin Admin) error {
 	return err
 }
 
-// offsets returns what each group has committed in the topics, and the first error.
+// offsets returns what each group has committed in the topics, and the first error. It leaves out the groups that ACLs hide.
 func offsets(ctx context.Context, admin Admin, groups, topics []string) (committed map[string]map[offsetmap.TopicPartition]int64, first error) {
 	committed = map[string]map[offsetmap.TopicPartition]int64{}
 	answers := admin.FetchManyOffsets(ctx, groups...)
@@ -124,7 +142,8 @@ func offsets(ctx context.Context, admin Admin, groups, topics []string) (committ
 		case !answered:
 			err = errors.New("the brokers did not answer")
 		case errors.Is(err, kerr.GroupAuthorizationFailed):
-			err = ErrHidden
+			delete(committed, name)
+			err = nil
 		case errors.Is(err, kerr.GroupIDNotFound):
 			err = nil
 		}

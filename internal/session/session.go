@@ -236,6 +236,7 @@ func (s *Session) stepOptions(ctx context.Context) ([]migration.Option, error) {
 		migration.WithJob(job), migration.WithLock(locks...), migration.WithTool(tool.Name, tool.Version), migration.WithLogger(s.Logger),
 		migration.WithDeliveryBounds(s.Bounds), migration.WithRebalanceWindow(s.Calm), migration.WithPredecessor(s.Predecessor),
 		migration.WithPrincipals(s.Connect.Principals()),
+		migration.WithDrain(s.DrainLimit, s.Waivers(config.OfDrain)...),
 		migration.WithConnectTopics(preflight.ConnectTopics(s.Connect.Topics)),
 		migration.WithBackup(func(_ context.Context, b *migration.OffsetsBackup) error { return s.Save(statedir.Backup(b.Digest), b) }),
 	}

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -264,6 +266,14 @@ func (j *judge) notes(s Status) (notes []string) {
 	if j.awaitsCutover(s) {
 		why, _ := j.pendingCutover()
 		notes = append(notes, why)
+	}
+	if drain := j.Journal.Drain; drain != nil && (s.Stage == Applied || s.Stage == RollingBack) {
+		switch at := offsetmap.At(drain.At); drain.Phase {
+		case journal.PhaseBegin:
+			notes = append(notes, fmt.Sprintf("the drain began at %s, and waits until the target's consumers have committed the last records", at))
+		case journal.PhaseFailed:
+			notes = append(notes, fmt.Sprintf("the drain halted at %s: %s; the next step waits again, unless you waive %s", at, drain.Detail, checkid.BoundaryDrain))
+		}
 	}
 	return notes
 }

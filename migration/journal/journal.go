@@ -102,11 +102,11 @@ type Entry struct {
 	Earlier []string           `json:"earlier,omitempty"` // plan: the digests of its earlier waves
 	Topics  []string           `json:"topics,omitempty"`  // plan: its source topics, sorted; update, rollback: the added ones; watch, acknowledge: the state topic that has it too
 	// Accepted lists the findings that were waived outside the plan. It is set
-	// by a widen, by an update and by the resume of a stopped wave.
+	// by a widen, by an update, by a drain and by the resume of a stopped wave.
 	Accepted []offsetmap.Finding `json:"accepted,omitempty"`
 	Detail   string              `json:"detail,omitempty"`
 	// Ends has target end offsets. A start has those before the first resume, and a widen those while the
-	// connector is stopped. The end of a rollback has those of the earlier waves.
+	// connector is stopped. The end of a rollback has those of the earlier waves. A drain has those that it waits for, by target partition.
 	Ends     []PartitionEnd `json:"targetEnds,omitempty"`
 	Baseline *Baseline      `json:"baseline,omitempty"` // start: the synced state before the first resume
 	// Draft is the digest of a cutover's draft. It is set by the draft's own entry, by the stop
@@ -221,6 +221,8 @@ type JobSample struct {
 	//
 	// Deprecated: It only joins the packages of this module. Use the findings of the draft.
 	Consumers consumers.Job `json:"consumers,omitzero"`
+	// Readers has the consumer groups of each target topic that is drained. An active group has -1, and an inactive one the sum of its offsets.
+	Readers map[string]map[string]int64 `json:"readers,omitempty"`
 	// Copies is that of the PlanRequest, if several migrations of the job are cut over together.
 	Copies map[string][]string `json:"copies,omitempty"`
 }

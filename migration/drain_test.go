@@ -1,0 +1,114 @@
+package migration_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// newHashingJob returns a job that moves keys, and whose target the group billing has read to the end.
+func newHashingJob(t *testing.T) *runningJob {
+	t.Helper()
+	j := newRunningJob(t, func(cfg *flinktest.Config) {
+		cfg.Change = func(r *kgo.Record) bool {
+			if r.Key != nil {
+				r.Partition = 2
+			}
+			return true
+		}
+	})
+	j.options = append(j.options, migration.WithDrain(time.Second))
+	j.send(0, 20, withKey)
+	j.consume()
+	return j
+}
+
+func withKey(r *kgo.Record) { r.Key = []byte("customer") }
+
+// consume commits the target's end offsets to the group billing.
+func (j *runningJob) consume() {
+	ends, err := j.target.admin.ListEndOffsets(j.Context(), "orders")
+	j.must(err)
+	j.must(j.target.admin.CommitAllOffsets(j.Context(), "billing", ends.Offsets()))
+}
+
+func TestCutover_DrainsWithOneApprovalInAdvance(t *testing.T) {
+	t.Parallel()
+	j := newHashingJob(t)
+	draft := j.process().reach(migration.StageDrafted, "", until(migration.StageDrafted)).Draft
+	if got := fmt.Sprint(draft.Body.Findings); !strings.Contains(got, "until group billing has committed the last records of orders. The expected wait is") {
+		t.Errorf("the draft has %s, want the group and the wait", got)
+	}
+	j.send(0, 3, withKey)
+	_, err := j.process().cutover(draft.Digest)
+	j.wantError(err, nil, "the job keeps running", "group billing has not committed 3 offsets")
+	j.wantUntouched(0)
+
+	j.consume()
+	plan := j.process().
+		on("before journal stop-job begin #1", func() { j.send(0, 3, withKey) }).
+		on("after journal drain begin #1", func() { j.consume(); j.source.produce(t, 0, 1) }).
+		reach(migration.StageProven, draft.Digest).Plan
+
+	_, err = j.process().Rollback(t.Context(), plan, migration.RollbackOptions{})
+	j.wantError(err, nil, "do not start Flink yet", "group billing has not committed 1 offset")
+	j.wantHaltInStatus(plan)
+	_, err = j.process().Failback(t.Context(), plan, nil, migration.Failback{
+		Form: journal.FormOldSavepoint, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "li", "seen"),
+		Acceptances: []offsetmap.Acceptance{{Check: "rollback/partition-kept", Scope: j.entries(journal.OpPlan, journal.PhaseDone)[0].Savepoint, By: "li", Reason: "unread"}},
+	})
+	j.wantError(err, nil, "group billing has not committed 1 offset")
+	j.consume()
+	_, err = j.process().Rollback(t.Context(), plan, migration.RollbackOptions{})
+	j.must(err)
+}
+
+func TestCutover_HaltsAtTheLimitOfTheDrain(t *testing.T) {
+	t.Parallel()
+	j := newHashingJob(t)
+	draft := j.draft()
+	// These last records have no key, so only the draft shows that keys move.
+	_, _ = j.process().on("before journal stop-job begin #1", func() { j.send(0, 30, nil) }).killedAt("after journal drain begin #1").cutover(draft)
+	halted, err := j.process().cutover(draft)
+	const lag = "boundary/drain group/billing: group billing has not committed 30 offsets"
+	j.wantError(err, nil, "nothing is being copied", lag)
+	_, err = j.process().Start(t.Context(), halted.Plan, migration.Approval{Digest: halted.Plan.Digest, By: "li"})
+	j.wantError(err, nil, lag)
+	j.wantHaltInStatus(halted.Plan)
+
+	waiver := offsetmap.Acceptance{Check: "boundary/drain", Scope: "group/billing", By: "li", Reason: "it only counts"}
+	j.process(migration.WithDrain(time.Second, waiver)).reach(migration.StageStarted, draft, until(migration.StageStarted))
+	if done := j.entries("drain", journal.PhaseDone); len(done) != 1 || len(done[0].Accepted) != 1 {
+		t.Errorf("the journal has %+v, want one drain with the waiver", done)
+	}
+}
+
+func (j *runningJob) wantHaltInStatus(plan *offsetmap.Plan) {
+	j.Helper()
+	status, err := j.process().Status(j.Context(), plan)
+	j.must(err)
+	if j.connectorState() != connectrest.StateStopped || !strings.Contains(fmt.Sprint(status.Why), "group billing has not committed") {
+		j.Errorf("the connector is %s, and the status is %+v; want STOPPED, and the group's name", j.connectorState(), status)
+	}
+}
+
+func TestCutover_DoesNotDrainAnExactCopy(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.options = append(j.options, migration.WithDrain(time.Second))
+	j.consume()
+	j.send(0, 20, withKey)
+	done := j.process().reach(migration.StageStarted, j.draft(), until(migration.StageStarted))
+	if got := fmt.Sprint(done.Draft.Body.Findings); strings.Contains(got, "boundary/drain") || len(j.entries("drain", journal.PhaseBegin)) > 0 {
+		t.Errorf("want no drain in the journal or among the findings %s", got)
+	}
+}
