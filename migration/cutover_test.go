@@ -223,7 +223,7 @@ func TestDraftSaysThatRecordsWithoutKeysWillChangePartitions(t *testing.T) {
 	})
 	var page strings.Builder
 	tables.Draft(&page, j.process().reach(migration.StageDrafted, "", until(migration.StageDrafted)).Draft, hint.Go)
-	if want := "the job moves records of orders to other partitions"; !strings.Contains(page.String(), want) {
+	if want := "the partition with the same number as on the source"; !strings.Contains(page.String(), want) {
 		t.Errorf("want %q in the draft:\n%s", want, &page)
 	}
 }

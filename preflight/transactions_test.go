@@ -171,7 +171,8 @@ func TestATransactionOnAPartitionThatOnlyTheTargetHasBlocks(t *testing.T) {
 	l.remove(l.target, "orders")
 	l.create(l.target, "orders", 3)
 	defer l.openOn(l.target, "fl-0-9", "orders", 2, 1)()
-	l.want(l.judge(), fmt.Sprintf("block target/open-transaction orders-2:%d", l.heldOnTarget("orders", 2)[0]), "info target/partition-count orders")
+	l.want(l.judge(), fmt.Sprintf("block target/open-transaction orders-2:%d", l.heldOnTarget("orders", 2)[0]),
+		"info target/partition-count orders", "info consumers/partitions orders", "warn consumers/silent-partitions orders")
 }
 
 func TestATransactionUnderTheNameThatThePolicyGivesBlocks(t *testing.T) {
