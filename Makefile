@@ -103,10 +103,10 @@ bench-inputs: ## time and peak memory of the program for each kind of input: usu
 
 # The first run downloads and compiles, because the network namespace of the second reaches no registry.
 VOLUME = go test -C internal/testing/volume -tags volume -count=1 -run '^TestDownload$$' && \
-	go test -C internal/testing/volume -tags volume -count=1 -v -timeout 60m -exec 'unshare --net'
+	go test -C internal/testing/volume -tags volume -count=1 -v -timeout 90m -exec 'unshare --net'
 
 bench-copy: ## compare the connector that init writes with the Flink job, over links with a TCP delay (Linux, root, iproute2, JDK 17, Maven)
-	@$(VOLUME) -run '^$$' -bench '^BenchmarkCopy$$' -benchtime 1x $(BENCHFLAGS)
+	@$(VOLUME) -run '^$$' -bench '^BenchmarkCopy' -benchtime 1x $(BENCHFLAGS)
 
 bench-watch: ## count the bytes of watch --follow beside a release and a consumer, and watch 100,000 records a second (as bench-copy)
 	@$(VOLUME) -run '^$$' -bench '^BenchmarkWatch$$' -benchtime 1x $(BENCHFLAGS)

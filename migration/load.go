@@ -20,14 +20,24 @@ func (m *Migration) reviewLoad(ctx context.Context, probe preflight.Probe, attes
 		info, _ := m.connectorInfo(ctx) // another check reports a connector that cannot be read
 		config = info.Config
 	}
-	load, err := capacity.Observe(ctx, m.source.Options, m.target.Options, config, probe.Topics)
+	load, err := m.observeLoad(ctx, config, probe.Topics)
 	if err != nil {
 		unknown := blocking(checkid.ConnectorCapacity, "rate", "the job's rate is not known: %v", err)
 		unknown.Severity = offsetmap.Info
 		return []offsetmap.Finding{unknown}
 	}
-	load.RefusesOverrides = service.RefusesOverrides(ctx, m.connect, m.connector, config)
 	return slices.Concat(load.Describe(attested.MaxDuplicates), load.Review(config), load.ReviewQuotas(config, m.quotas(ctx)))
+}
+
+// observeLoad returns the load of some topics, and what the workers allow.
+func (m *Migration) observeLoad(ctx context.Context, config map[string]string, topics []string) (capacity.Load, error) {
+	load, err := capacity.Observe(ctx, m.source.Options, m.target.Options, config, topics)
+	if err != nil {
+		return load, err
+	}
+	load.RefusesOverrides = service.RefusesOverrides(ctx, m.connect, m.connector, config)
+	load.IsTransactional, _ = preflight.ExactlyOnceWorkers(ctx, m.connect) // without an answer, the advice is for Kafka's default
+	return load, nil
 }
 
 func (m *Migration) quotas(ctx context.Context) capacity.Quotas {
@@ -45,7 +55,7 @@ func (m *Migration) speedUp(ctx context.Context, plan *offsetmap.Plan) string {
 	if slices.ContainsFunc([]string{mm2config.KeyTasks, mm2config.KeyBatchSize, mm2config.KeyProducerCodec}, isUnapplied) {
 		return "the connector does not have its new settings yet, so apply them with an update"
 	}
-	load, err := capacity.Observe(ctx, m.source.Options, m.target.Options, info.Config, topicsOf(plan))
+	load, err := m.observeLoad(ctx, info.Config, topicsOf(plan))
 	if err != nil {
 		return unknown
 	}
@@ -53,7 +63,6 @@ func (m *Migration) speedUp(ctx context.Context, plan *offsetmap.Plan) string {
 	if low := load.ReviewQuotas(info.Config, quotas); len(low) > 0 {
 		return low[0].Detail
 	}
-	load.RefusesOverrides = service.RefusesOverrides(ctx, m.connect, m.connector, info.Config)
 	if quotas.Source.IsHidden || quotas.Target.IsHidden {
 		return "first check the quotas of the connector's users, which the brokers do not show. If there are none, " + load.SpeedUp(info.Config)
 	}

@@ -112,7 +112,8 @@ func MentionsGroups(config connectrest.Config) bool { return lint.MentionsGroups
 // init chooses them. It takes the config's tasks.max as the job's parallelism. A config without compression gets the source's.
 //
 // Tune needs [Probe.SourceOptions] and [Probe.TargetOptions], and fails if the source cannot be read.
-// The workers must allow producer overrides, which is the default.
+// The workers must allow producer overrides, which is the default. With [Probe.Connect], it also sizes the
+// transactions of workers with exactly-once support.
 func (p Probe) Tune(ctx context.Context, config connectrest.Config) (connectrest.Config, error) {
 	if len(p.SourceOptions) == 0 || len(p.TargetOptions) == 0 || len(p.Topics) == 0 {
 		return nil, errors.New("tuning a config needs Probe.SourceOptions, Probe.TargetOptions and Probe.Topics")
@@ -121,5 +122,6 @@ func (p Probe) Tune(ctx context.Context, config connectrest.Config) (connectrest
 	if err != nil {
 		return nil, fmt.Errorf("observe the load: %w", err)
 	}
+	load.IsTransactional, _ = ExactlyOnceWorkers(ctx, p.Connect) // a draft suggests what is missing
 	return load.Fit(config), nil
 }

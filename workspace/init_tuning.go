@@ -63,6 +63,7 @@ func (n *initializer) tuning(ctx context.Context) (map[string]capacity.Setting, 
 	if err != nil {
 		return nil, fmt.Errorf("observe the load: %w", err)
 	}
+	n.load.IsTransactional = n.template.ExactlyOnceWorkers
 	if m.Connector.Start == "earliest" {
 		n.load.AddBacklog()
 	}

@@ -22,6 +22,8 @@ func finding(severity offsetmap.Severity, scope, format string, args ...any) off
 
 const untuned = "with Kafka's default batch.size or buffer.memory, the connector is slow over a distant link, or needs a large heap for a backlog"
 
+const smallPolls = "the workers have exactly-once support, so the connector commits after at most 500 records, which is slow over a distant link"
+
 func isTuned(config map[string]string) bool {
 	hasSizes := config[mm2config.KeyBatchSize] != "" && config[mm2config.KeyBufferMemory] != ""
 	return hasSizes || leavesProducerToWorkers(config)
@@ -62,7 +64,7 @@ func (l *Load) Describe(maxDuplicates *offsetmap.Attestation[int64]) []offsetmap
 	}
 	found := []offsetmap.Finding{finding(offsetmap.Info, "rate", "the job's topics receive %s", rate)}
 	const shortestCommit = 10 // seconds, as in docker/mm2
-	if maxDuplicates != nil && int64(shortestCommit*l.highRate()) > max(maxDuplicates.Value, UsualDuplicates) {
+	if maxDuplicates != nil && !l.IsTransactional && int64(shortestCommit*l.highRate()) > max(maxDuplicates.Value, UsualDuplicates) {
 		found = append(found, finding(offsetmap.Warn, "maxDuplicates",
 			"at this rate, a restart of the tasks can duplicate up to %d records, but attest.maxDuplicates allows %d; raise it if the consumers tolerate that", l.Duplicates(), maxDuplicates.Value))
 	}
@@ -89,6 +91,8 @@ func (l *Load) Review(config map[string]string) []offsetmap.Finding {
 		return []offsetmap.Finding{finding(offsetmap.Warn, "", slow, About(rate), trip.Milliseconds(), About(l.highRate()), fix)}
 	case !isTuned(config):
 		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", untuned+"; %s", l.changes(config, tuned))}
+	case l.lacksLargePolls(config):
+		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", smallPolls+"; %s", l.changes(config, tuned))}
 	case lacksBatches:
 		return []offsetmap.Finding{finding(offsetmap.Info, "tuning", "records can wait, because a task has more partitions than its buffer has batches; %s", l.changes(config, tuned))}
 	}
@@ -98,7 +102,7 @@ func (l *Load) Review(config map[string]string) []offsetmap.Finding {
 // ReviewRestart returns a finding if the running config is so slow that its tasks may not empty their buffers when an update stops them.
 func (l *Load) ReviewRestart(running map[string]string) []offsetmap.Finding {
 	c := l.connector(running)
-	if isTuned(running) || l.carries(c, l.Distance) >= 2*l.Rate {
+	if l.IsTransactional || isTuned(running) || l.carries(c, l.Distance) >= 2*l.Rate {
 		return nil
 	}
 	return []offsetmap.Finding{finding(offsetmap.Info, "restart", "if the old tasks have a backlog, this update can duplicate up to about %d records of their buffers",
@@ -138,6 +142,7 @@ func (l *Load) Fit(config map[string]string) map[string]string {
 	choices.Parallelism = c.tasks
 	choices.Tasks = 0
 	if isTuned(config) {
+		choices.Parallelism = 0 // the config no longer shows it
 		choices.Codec = c.codec
 		choices.Tasks = l.tasksForRate(c.tasks, c.codec)
 	}

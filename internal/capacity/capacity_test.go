@@ -22,6 +22,11 @@ func jsonLoad(partitions int, rate float64) *Load {
 	return &Load{Partitions: partitions, Rate: rate, Codec: "lz4", RecordBytes: map[string]float64{noCodec: 485, "lz4": 117}}
 }
 
+func transactional(l *Load) *Load {
+	l.IsTransactional = true
+	return l
+}
+
 func configOf(settings map[string]Setting) map[string]string {
 	config := map[string]string{}
 	for key, setting := range settings {
@@ -52,9 +57,32 @@ func TestTune_ChoosesTheTasksByTheLoad(t *testing.T) {
 	}
 }
 
+func TestTune_ChoosesLargeTransactionsOnlyForTasksThatNeedThem(t *testing.T) {
+	const small, large = "8100", "40000"
+	hot := transactional(jsonLoad(12, 5000))
+	hot.BusiestShare = 0.99
+	for name, c := range map[string]struct {
+		load *Load
+		want string
+	}{
+		"plain workers":                {jsonLoad(12, 20_000), ""},
+		"a quiet job":                  {transactional(jsonLoad(4, 10)), small},
+		"three tasks for each subtask": {transactional(jsonLoad(12, 20_000)), small},
+		"one task for each subtask":    {transactional(jsonLoad(4, 5000)), large},
+		"a hot partition":              {hot, large},
+		"a rate that needs them":       {transactional(jsonLoad(12, 100_000)), large},
+	} {
+		if got := c.load.Tune(Choices{Parallelism: 4})[keyPoll].Value; got != c.want {
+			t.Errorf("%s: got polls of %q records, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestTune_FitsEveryLimitAndNeedsNoMoreTuning(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := jsonLoad(rapid.IntRange(1, 5000).Draw(t, "partitions"), rapid.SampledFrom([]float64{0, 100, 5000, 200_000}).Draw(t, "rate"))
+		l.IsTransactional = rapid.Bool().Draw(t, "transactional")
+		l.StarvesPartitions = rapid.Bool().Draw(t, "old source")
 		limit := rapid.SampledFrom([]int{8000, 100_000, defaultLimit, 10 << 20, 100 << 20}).Draw(t, "limit")
 		largest := rapid.IntRange(1, 5<<20).Draw(t, "largest")
 		l.SourceBatch = map[string]int{"a": limit}
@@ -85,12 +113,14 @@ func TestReview_NamesTheSettingsThatEndItsFinding(t *testing.T) {
 		config map[string]string
 		want   offsetmap.Severity
 	}{
-		"a released config":               {jsonLoad(12, 50_000), released, offsetmap.Warn},
-		"the same for a quiet job":        {jsonLoad(12, 100), released, offsetmap.Info},
-		"Kafka's defaults":                {jsonLoad(12, 12_000), map[string]string{mm2config.KeyTasks: "4"}, offsetmap.Warn},
-		"a load that has grown":           {jsonLoad(12, 50_000), jsonLoad(12, 10).Fit(nil), offsetmap.Warn},
-		"added topics":                    {jsonLoad(60, 2000), jsonLoad(1, 2000).Fit(nil), offsetmap.Info},
-		"no compression, over a far link": {far, configOf(far.Tune(Choices{Codec: noCodec})), offsetmap.Warn},
+		"a released config":                 {jsonLoad(12, 50_000), released, offsetmap.Warn},
+		"the same for a quiet job":          {jsonLoad(12, 100), released, offsetmap.Info},
+		"Kafka's defaults":                  {jsonLoad(12, 12_000), map[string]string{mm2config.KeyTasks: "4"}, offsetmap.Warn},
+		"a load that has grown":             {jsonLoad(12, 50_000), jsonLoad(12, 10).Fit(nil), offsetmap.Warn},
+		"workers that became transactional": {transactional(jsonLoad(12, 20_000)), jsonLoad(12, 20_000).Fit(released), offsetmap.Warn},
+		"a quiet copy on such workers":      {transactional(jsonLoad(12, 10)), jsonLoad(12, 10).Fit(nil), offsetmap.Info},
+		"added topics":                      {jsonLoad(60, 2000), jsonLoad(1, 2000).Fit(nil), offsetmap.Info},
+		"no compression, over a far link":   {far, configOf(far.Tune(Choices{Codec: noCodec})), offsetmap.Warn},
 	} {
 		found := c.load.Review(c.config)
 		if len(found) != 1 || found[0].Severity != c.want {

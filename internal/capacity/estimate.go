@@ -11,12 +11,14 @@ import (
 )
 
 const (
-	consumerPrefix   = "source.consumer."
-	keyAcks          = mm2config.ProducerPrefix + "acks"
-	keyInFlight      = mm2config.ProducerPrefix + "max.in.flight.requests.per.connection"
-	keySendBuffer    = mm2config.ProducerPrefix + "send.buffer.bytes"
-	keyReceiveBuffer = consumerPrefix + "receive.buffer.bytes"
-	keyFetch         = consumerPrefix + "fetch.max.bytes"
+	consumerPrefix    = "source.consumer."
+	keyAcks           = mm2config.ProducerPrefix + "acks"
+	keyInFlight       = mm2config.ProducerPrefix + "max.in.flight.requests.per.connection"
+	keySendBuffer     = mm2config.ProducerPrefix + "send.buffer.bytes"
+	keyReceiveBuffer  = consumerPrefix + "receive.buffer.bytes"
+	keyFetch          = consumerPrefix + "fetch.max.bytes"
+	keyPartitionFetch = consumerPrefix + "max.partition.fetch.bytes"
+	keyPoll           = consumerPrefix + "max.poll.records"
 )
 
 // A connector is what the estimates need of a config. No API shows the producer settings in the workers'
@@ -26,7 +28,9 @@ type connector struct {
 	codec                            string
 	batch, buffer, request, inFlight int
 	sendBuffer, receiveBuffer        int
-	fetch, partitionFetch            int
+	fetch, partitionFetch, poll      int
+	// interval is the time between two commits of a transaction, or zero if each poll has its own.
+	interval time.Duration
 }
 
 func (l *Load) connector(config map[string]string) connector {
@@ -42,6 +46,10 @@ func (l *Load) connector(config map[string]string) connector {
 	codec, _, _ := s.Get(mm2config.KeyProducerCodec)
 	partitions := max(l.Partitions, 1)
 	tasks := min(max(number(mm2config.KeyTasks, 1), 1), partitions)
+	var interval time.Duration
+	if boundary, _, _ := s.Get("transaction.boundary"); strings.EqualFold(boundary, "interval") {
+		interval = time.Duration(number("transaction.boundary.interval.ms", 60_000)) * time.Millisecond
+	}
 	return connector{
 		tasks:             tasks,
 		partitionsPerTask: divideUp(partitions, tasks),
@@ -53,7 +61,9 @@ func (l *Load) connector(config map[string]string) connector {
 		sendBuffer:        number(keySendBuffer, 128<<10),
 		receiveBuffer:     number(keyReceiveBuffer, 64<<10),
 		fetch:             number(keyFetch, defaultFetch),
-		partitionFetch:    number(consumerPrefix+"max.partition.fetch.bytes", defaultPartitionFetch),
+		partitionFetch:    number(keyPartitionFetch, defaultPartitionFetch),
+		poll:              number(keyPoll, 500),
+		interval:          interval,
 	}
 }
 
@@ -87,8 +97,12 @@ func (l *Load) carries(c connector, d Distance) float64 {
 		batch := max(c.batch, int(l.bytes(c.codec)))
 		sent := min(buffered*batch*c.inFlight, min(buffered, max(l.TargetBrokers, 1))*sendWindow)
 		received := min(partitions, max(l.SourceBrokers, 1)) * receiveWindow
+		trips := l.bytes(c.codec) / float64(sent) // of one record
+		if l.IsTransactional {
+			trips += commitTrips / l.transaction(c)
+		}
 		return min(
-			float64(sent)/l.bytes(c.codec)/max(d.Target, shortestTrip).Seconds(),
+			1/trips/max(d.Target, shortestTrip).Seconds(),
 			float64(received)/l.bytes(l.Codec)/max(d.Source, shortestTrip).Seconds(),
 		)
 	}
@@ -99,11 +113,22 @@ func (l *Load) carries(c connector, d Distance) float64 {
 	return rate
 }
 
-// held returns the number of records that a task holds while the target takes none: a full buffer, and one poll.
+// held returns the number of records that a task holds while the target takes none: its transaction, or a full buffer and one poll.
 func (l *Load) held(c connector) float64 {
-	const pollRecords = 500
-	polled := min(pollRecords, float64(l.fetched(c))/l.bytes(l.Codec))
-	return float64(c.buffer)/l.bytes(c.codec) + max(polled, 1)
+	if l.IsTransactional {
+		return l.transaction(c)
+	}
+	return float64(c.buffer)/l.bytes(c.codec) + l.polled(c)
+}
+
+// polled returns the number of records in one poll of a backlog.
+func (l *Load) polled(c connector) float64 {
+	return max(min(float64(c.poll), float64(l.fetched(c))/l.bytes(l.Codec)), 1)
+}
+
+func (l *Load) heapPerRecord() float64 {
+	const perRecord, perHeader = 750, 250 // the objects around the bytes
+	return l.bytes(noCodec) + perRecord + perHeader*l.Headers
 }
 
 // fetched returns the bytes of one fetch from every broker.
@@ -115,14 +140,17 @@ func (l *Load) fetched(c connector) int {
 // Connect keeps each record uncompressed until the target has acknowledged it.
 func (l *Load) Heap(config map[string]string) int64 {
 	const (
-		perRecord, perHeader = 750, 250 // the objects around the bytes
-		perPartition         = 30 << 10 // its metrics
-		perTask              = 512 << 10
-		collectorsRoom       = 1.25
+		perPartition     = 30 << 10 // its metrics
+		perTask          = 512 << 10
+		perOffsetsReader = 1 << 20 // a transactional task reads the offsets topic itself
+		collectorsRoom   = 1.25
 	)
 	c := l.connector(config)
-	records := l.held(c) * (l.bytes(noCodec) + perRecord + perHeader*l.Headers)
+	records := l.held(c) * l.heapPerRecord()
 	task := records + float64(c.buffer+2*l.fetched(c)+perPartition*c.partitionsPerTask+perTask)
+	if l.IsTransactional {
+		task += perOffsetsReader
+	}
 	return int64(collectorsRoom * task * float64(c.tasks))
 }
 
@@ -134,7 +162,7 @@ const UsualDuplicates = 10_000
 func (l *Load) Duplicates() int64 {
 	const uncommitted = 70 * time.Second
 	records := l.highRate() * uncommitted.Seconds()
-	if records <= UsualDuplicates {
+	if records <= UsualDuplicates || l.IsTransactional {
 		return UsualDuplicates
 	}
 	unit := math.Pow10(int(math.Log10(records)))

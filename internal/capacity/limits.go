@@ -28,6 +28,8 @@ type Limits struct {
 	StarvesPartitions bool
 	// RefusesOverrides means that only the workers' own config can tune the producer. The caller sets it.
 	RefusesOverrides bool
+	// IsTransactional means that the workers have exactly-once support, which applies to all their connectors. The caller sets it.
+	IsTransactional bool
 	// AllowsIdempotence means that whoever may write to the target may also do so with idempotence.
 	AllowsIdempotence bool
 	// Distance is that of this process, which need not be that of the workers.

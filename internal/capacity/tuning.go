@@ -2,6 +2,7 @@ package capacity
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"strconv"
 
@@ -36,6 +37,8 @@ const (
 	// fullBatch is the least that fills a distant connection. largestBatch and fetchBytes fit one region of G1.
 	fullBatch, largestBatch = 128 << 10, 1_000_000
 	fetchBytes              = 1_000_000
+	// leastFetch leaves room for a source whose batches are too small to compress as well as the sample.
+	leastFetch = 750_000
 	// recordHeadroom is how many times larger than the largest sampled record a later one may be.
 	recordHeadroom = 4
 )
@@ -51,6 +54,8 @@ type Choices struct {
 	Codec string
 	// Request is the least max.request.size.
 	Request int
+	// Poll is max.poll.records. A config that has large transactions keeps them.
+	Poll int
 	// HasOwnDelivery means that acks, idempotence or the requests in flight are set, so the tuning leaves all three alone.
 	HasOwnDelivery bool
 	// HasPattern means that later topics are copied without an update.
@@ -61,9 +66,10 @@ type Choices struct {
 func ChoicesOf(config map[string]string) Choices {
 	tasks, _ := strconv.Atoi(config[mm2config.KeyTasks]) // the workers refuse a value that is no number
 	request, _ := strconv.Atoi(config[mm2config.KeyRequestSize])
+	poll, _ := strconv.Atoi(config[keyPoll])
 	_, prefixes := mm2config.NamesAndPrefixes(config["topics"])
 	return Choices{
-		Tasks: max(tasks, 0), Codec: config[mm2config.KeyProducerCodec], Request: request, HasPattern: len(prefixes) > 0,
+		Tasks: max(tasks, 0), Codec: config[mm2config.KeyProducerCodec], Request: request, Poll: poll, HasPattern: len(prefixes) > 0,
 		HasOwnDelivery: cmp.Or(config[keyAcks], config[mm2config.KeyIdempotence], config[keyInFlight]) != "",
 	}
 }
@@ -87,14 +93,14 @@ func (l *Load) Tune(c Choices) map[string]Setting {
 		mm2config.KeyBufferMemory: {strconv.Itoa(buffer), "limits the heap of a task that has a backlog; it must also fit the largest record"},
 		keySendBuffer:             {"-1", byKernel},
 		keyReceiveBuffer:          {"-1", byKernel},
-		keyFetch:                  {strconv.Itoa(fetchBytes), "limits what a task reads ahead from each broker; a larger record is still read"},
 	}
-	if l.StarvesPartitions && partitions > 1 {
-		settings[keyFetch] = Setting{
-			strconv.Itoa(min(partitions*defaultPartitionFetch, defaultFetch)),
-			"has room for every partition of a task; before Kafka 3.0, one partition that fills the fetch keeps the others waiting",
-		}
+	fetch := fetchBytes
+	if l.IsTransactional {
+		records := l.recordsIn(l.chooseTransaction(c, tasks, codec), codec)
+		fetch = max(int(About(records*l.bytes(l.Codec))), leastFetch)
+		maps.Copy(settings, transactionSettings(records))
 	}
+	maps.Copy(settings, l.fetchSettings(fetch, partitions))
 	if codec != noCodec {
 		settings[mm2config.KeyProducerCodec] = Setting{codec, "MirrorMaker 2 does not keep the source's compression by itself"}
 		request = buffer // the producer checks a record's size before compression, so no topic's limit bounds it
@@ -107,6 +113,24 @@ func (l *Load) Tune(c Choices) map[string]Setting {
 	if l.AllowsIdempotence && !c.HasOwnDelivery {
 		settings[keyAcks] = Setting{"all", "idempotence needs it, whatever the workers' own config says"}
 		settings[mm2config.KeyIdempotence] = Setting{"true", "a retry after a broker's failure writes no duplicates"}
+	}
+	return settings
+}
+
+// fetchSettings returns the settings with which a task reads about the given bytes at a time.
+func (l *Load) fetchSettings(bytes, partitions int) map[string]Setting {
+	settings := map[string]Setting{
+		keyFetch: {strconv.Itoa(bytes), "limits what a task reads ahead from each broker; a larger record is still read"},
+	}
+	if l.StarvesPartitions && partitions > 1 {
+		bytes = max(min(bytes, defaultFetch/partitions), defaultPartitionFetch)
+		settings[keyFetch] = Setting{
+			strconv.Itoa(min(partitions*bytes, defaultFetch)),
+			"has room for every partition of a task; before Kafka 3.0, one partition that fills the fetch keeps the others waiting",
+		}
+	}
+	if bytes > defaultPartitionFetch {
+		settings[keyPartitionFetch] = Setting{strconv.Itoa(bytes), "one busy partition can fill a transaction"}
 	}
 	return settings
 }
@@ -130,7 +154,7 @@ func (l *Load) tasks(parallelism int, codec string, request int) int {
 // tasksForRate returns at least the given number of tasks, if there are that many partitions, and enough to
 // carry twice the rate over a distant link.
 func (l *Load) tasksForRate(least int, codec string) int {
-	written := l.bytes(codec) / brokerSocket
+	written := l.tripsPerRecord(largeTransaction, codec)
 	read := l.bytes(l.Codec) / fetchWindow
 	needed := int(math.Ceil(2 * l.highRate() * distant.Target.Seconds() * max(written, read)))
 	partitions := max(l.Partitions, 1)

@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // AdviseHeap logs how much heap the workers of the sessions need for all their connectors. The connectors
@@ -47,6 +48,7 @@ type sizedConnector struct {
 	reviews bool
 	// refusesOverrides means that the workers reject the tuning of the producer.
 	refusesOverrides bool
+	isTransactional  bool
 
 	load     capacity.Load
 	findings []offsetmap.Finding
@@ -78,6 +80,7 @@ func (o Options) advise(ctx context.Context, sessions []*Session, reviews bool) 
 		parallel.Each(len(connectors), 32, func(i int) { connectors[i].observe(ctx, &round) })
 		var need capacity.Need
 		for _, c := range connectors {
+			c.load.IsTransactional = c.isTransactional
 			need.Add(c.load, c.config)
 		}
 		o.logTuning(connectors)
@@ -142,6 +145,10 @@ func (o Options) connectorsOf(ctx context.Context, sessions []*Session, reviews 
 			all = append(all, &sizedConnector{name: name, config: other.Info.Config, session: sessions[0], load: capacity.Load{Partitions: tasks}})
 		}
 	}
+	isTransactional, _ := preflight.ExactlyOnceWorkers(ctx, workers) // without an answer, the advice is for Kafka's default
+	for _, c := range all {
+		c.isTransactional = isTransactional
+	}
 	return all, nil
 }
 
@@ -178,6 +185,7 @@ func (c *sizedConnector) observe(ctx context.Context, round *Round) {
 	}
 	if load, err := clusters.Observe(ctx, c.config, topics); err == nil {
 		load.RefusesOverrides = c.refusesOverrides
+		load.IsTransactional = c.isTransactional
 		c.load = load
 		principals := c.session.Connect.Principals()
 		quotas := capacity.ReadQuotas(ctx, kadm.NewClient(source.client), kadm.NewClient(target.client), principals.Source, principals.Target)

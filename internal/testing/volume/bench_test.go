@@ -5,6 +5,7 @@ package volume
 import (
 	"flag"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,10 +14,12 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 var turns = flag.Int("copy.turns", 3, "how often the job and the connector each copy a backlog")
@@ -49,8 +52,11 @@ var backlogs = []backlog{
 	{topic: "replicated", records: 1_500_000, partitions: 12, replicas: 3, warmUps: 2, distances: []distance{nearTarget, farTarget}},
 }
 
-func BenchmarkCopy(b *testing.B) {
-	s := newStage(b)
+func BenchmarkCopy(b *testing.B)            { benchmarkCopy(b, offsetmap.SinkAtLeastOnce) }
+func BenchmarkCopyExactlyOnce(b *testing.B) { benchmarkCopy(b, offsetmap.SinkExactlyOnce) }
+
+func benchmarkCopy(b *testing.B, guarantee offsetmap.SinkGuarantee) {
+	s := newStage(b, guarantee)
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	defer table.Flush()
 	fmt.Fprintln(table, "JOB / CONNECTOR\tTASKS\tRECORDS A SECOND\tRATIO\tPROCESSOR SECONDS A MILLION\tBYTES A RECORD\tHEAP IN MiB")
@@ -77,6 +83,7 @@ func (s *stage) compare(b *testing.B, load backlog, job flinklab.Copy, table *ta
 	s.target.recreate(b, load.topic, load.partitions, load.replicas)
 	id := s.flink.Submit(b, job)
 	await(b, "the job to catch up", func() bool { return s.target.count(b, load.topic) >= load.records })
+	s.checkpoint(b, id)
 	dir := b.TempDir()
 	s.initialize(b, dir, id)
 	s.flink.Cancel(b, id)
@@ -99,7 +106,7 @@ func (s *stage) compare(b *testing.B, load backlog, job flinklab.Copy, table *ta
 			b.ReportMetric(ratio, "connector/job")
 			b.Logf("records a second of the job %.0f, and of the connector %.0f", flink.rates, worker.rates)
 			fmt.Fprintf(table, "%s\t%s\t%.0f / %.0f\t%.2f\t%.1f / %.1f\t%.0f / %.0f\t%d / %d\n",
-				strings.TrimPrefix(b.Name(), "BenchmarkCopy/"), config["tasks.max"], stats.Median(flink.rates), stats.Median(worker.rates), ratio,
+				strings.TrimPrefix(b.Name(), "Benchmark"), config["tasks.max"], stats.Median(flink.rates), stats.Median(worker.rates), ratio,
 				stats.Median(flink.seconds), stats.Median(worker.seconds), stats.Median(flink.bytes), stats.Median(worker.bytes), flink.heap, worker.heap)
 		})
 	}
@@ -118,33 +125,57 @@ func (s *stage) turn(t testing.TB, load backlog, d distance, c *copier) {
 	s.target.recreate(t, load.topic, load.partitions, load.replicas)
 	s.setRoundTrips(d.source, d.target)
 	stop := c.start()
-	copyFor := func(limit time.Duration, records int) (copied int) {
+	copyFor := func(limit time.Duration, records int) (ends kadm.ListedOffsets) {
 		began := time.Now()
 		await(t, "copies", func() bool {
-			copied = s.target.count(t, load.topic)
-			return copied >= records || time.Since(began) >= limit
+			ends = s.target.ends(t, load.topic)
+			return sum(ends) >= records || time.Since(began) >= limit
 		})
-		return copied
+		return ends
 	}
 	copyFor(2*patience, 1)
 	before := copyFor(time.Second, load.records/10)
 	began, used := time.Now(), processorTime(t, c.pid)
-	copied := float64(copyFor(5*time.Second, load.records*4/5) - before)
-	c.rates = append(c.rates, copied/time.Since(began).Seconds())
-	c.seconds = append(c.seconds, (processorTime(t, c.pid)-used).Seconds()/copied*1e6)
-	if len(c.rates) == *turns {
+	after := copyFor(5*time.Second, load.records*4/5)
+	took := time.Since(began)
+	used = processorTime(t, c.pid) - used
+	if isLast := len(c.rates) == *turns-1; isLast {
 		s.target.Suspend(t)
 		c.heap = min(liveHeap(t, c.pid), liveHeap(t, c.pid)) // the JVM skips a collection while lz4 runs
 		s.target.Continue(t)
 	}
 	s.setRoundTrips(0, 0)
 	stop()
+	copied := float64(s.target.countCommitted(t, load.topic, before, after))
+	c.rates = append(c.rates, copied/took.Seconds())
+	c.seconds = append(c.seconds, used.Seconds()/copied*1e6)
 	c.bytes = append(c.bytes, float64(s.target.size(t, load.topic))/float64(s.target.count(t, load.topic)))
 }
 
 func (s *stage) startJob(t testing.TB, job flinklab.Copy) (stop func()) {
+	job.Group = fmt.Sprint("job-", time.Now().UnixNano()) // it has no earlier transactions to abort
 	id := s.flink.Submit(t, job)
-	return func() { s.flink.Cancel(t, id) }
+	return func() {
+		written := s.target.ends(t, job.From)
+		s.checkpoint(t, id)
+		await(t, "the job to commit", func() bool {
+			stable, err := s.target.admin.ListCommittedOffsets(t.Context(), job.From)
+			for partition, end := range written[job.From] {
+				if err != nil || stable[job.From][partition].Offset < end.Offset {
+					return false
+				}
+			}
+			return true
+		})
+		s.flink.Cancel(t, id)
+	}
+}
+
+// checkpoint saves the wait for a job's next checkpoint, at which an exactly-once job commits.
+func (s *stage) checkpoint(t testing.TB, id string) {
+	response, err := http.Post(s.flink.URL+"/jobs/"+id+"/checkpoints", "application/json", strings.NewReader("{}"))
+	must(t, err)
+	must(t, response.Body.Close())
 }
 
 // startConnector gives the connector a new name, so that it has no offsets.
@@ -175,14 +206,14 @@ func (s *stage) compareLatency(b *testing.B) {
 	dir := b.TempDir()
 	s.initialize(b, dir, id)
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(s.latency(b, topic), "job-ms")
+	s.reportLatency(b, topic, "job")
 	s.flink.Cancel(b, id)
 	generated := readConfig(b, dir)
 	for range 2 { // the first round warms the worker
-		for unit, config := range map[string]map[string]string{"connector-ms": generated, "untuned-ms": released(generated)} {
+		for name, config := range map[string]map[string]string{"connector": generated, "untuned": released(generated)} {
 			config["source.consumer.auto.offset.reset"] = "latest"
 			stop := s.startConnector(b, config)
-			b.ReportMetric(s.latency(b, topic), unit)
+			s.reportLatency(b, topic, name)
 			stop()
 		}
 	}
@@ -192,18 +223,19 @@ func (s *stage) compareLatency(b *testing.B) {
 	s.target.admin.DeleteTopic(b.Context(), topic)
 }
 
-// latency returns the median age in milliseconds at which a consumer of the target receives the next records.
-func (s *stage) latency(t testing.TB, topic string) float64 {
+// reportLatency reports the median and the highest age at which a read_committed consumer of the target receives the next records.
+func (s *stage) reportLatency(b *testing.B, topic, copier string) {
 	const ignored, counted = 1000, 1000
-	client := s.target.client(t, kgo.ConsumeTopics(topic), kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd()))
+	client := s.target.client(b, readCommitted, kgo.ConsumeTopics(topic), kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd()))
 	defer client.Close()
 	var ages []float64
 	for len(ages) < ignored+counted {
-		fetches := client.PollFetches(t.Context())
-		must(t, fetches.Err())
+		fetches := client.PollFetches(b.Context())
+		must(b, fetches.Err())
 		for r := range fetches.RecordsAll() {
 			ages = append(ages, float64(time.Since(r.Timestamp).Milliseconds()))
 		}
 	}
-	return stats.Median(ages[ignored:])
+	b.ReportMetric(stats.Median(ages[ignored:]), copier+"-ms")
+	b.ReportMetric(slices.Max(ages[ignored:]), copier+"-max-ms")
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 const (
@@ -21,7 +22,7 @@ const (
 	digest    = `--approve (sha256:\w+)`
 )
 
-// A busyJob carries 50,000 records a second to a target that is 40 ms away.
+// A busyJob carries a steady load to a target that is 40 ms away.
 type busyJob struct {
 	*stage
 	job      flinklab.Copy
@@ -31,13 +32,13 @@ type busyJob struct {
 }
 
 // startBusyJob also runs init, which must find nothing wrong.
-func startBusyJob(t *testing.T) *busyJob {
-	s := newStage(t)
+func startBusyJob(t *testing.T, guarantee offsetmap.SinkGuarantee, perSecond int) *busyJob {
+	s := newStage(t, guarantee)
 	j := &busyJob{stage: s, job: s.tunedJob(busyTopic), dir: t.TempDir(), writer: s.source.writer(t, busyTopic, 12)}
 	s.target.recreate(t, busyTopic, 12, 1)
 	s.setRoundTrips(0, far)
 	id := s.flink.Submit(t, j.job)
-	j.stopLoad = j.writer.start(t, busyRate)
+	j.stopLoad = j.writer.start(t, perSecond)
 	time.Sleep(10 * time.Second) // Flink's metrics are this old
 	j.awaitCaughtUp(t)
 	wantNoWarning(t, s.initialize(t, j.dir, id))
@@ -74,14 +75,14 @@ func (j *busyJob) writeConfig(t *testing.T, config map[string]string) {
 func released(config map[string]string) map[string]string {
 	config = maps.Clone(config)
 	maps.DeleteFunc(config, func(key, _ string) bool {
-		return strings.HasPrefix(key, "producer.override.") || strings.HasSuffix(key, ".bytes")
+		return strings.HasPrefix(key, "producer.override.") || strings.HasSuffix(key, ".bytes") || strings.HasSuffix(key, ".records")
 	})
 	maps.Copy(config, map[string]string{"tasks.max": "4", "producer.override.compression.type": "lz4", "producer.override.max.request.size": "16777216"})
 	return config
 }
 
 func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
-	j := startBusyJob(t)
+	j := startBusyJob(t, offsetmap.SinkAtLeastOnce, busyRate)
 	draft := j.run(t, 0, j.dir, "cutover", "--dry-run")
 	find(t, `receive about [45]\d000 records a second`, draft)
 	began := time.Now()
@@ -104,7 +105,7 @@ func TestCutoverCrashAndRollbackOfABusyJob(t *testing.T) {
 }
 
 func TestHintsLeadFromAnUntunedConfigToACopyThatKeepsUp(t *testing.T) {
-	j := startBusyJob(t)
+	j := startBusyJob(t, offsetmap.SinkAtLeastOnce, busyRate)
 	config := released(readConfig(t, j.dir))
 	j.writeConfig(t, config)
 

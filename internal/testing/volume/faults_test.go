@@ -8,10 +8,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 func TestTwentyConnectorsSurviveAStalledTargetWithTheAdvisedHeap(t *testing.T) {
-	s := newStage(t)
+	s := newStage(t, offsetmap.SinkAtLeastOnce)
 	dir := t.TempDir()
 	writers := map[string]*writer{}
 	rates := map[string]int{}
@@ -82,7 +84,7 @@ func TestTwentyConnectorsSurviveAStalledTargetWithTheAdvisedHeap(t *testing.T) {
 }
 
 func TestABrokerThatFailsDuringAWriteCausesNoDuplicates(t *testing.T) {
-	s := newStage(t)
+	s := newStage(t, offsetmap.SinkAtLeastOnce)
 	w := s.source.writer(t, busyTopic, 12)
 	s.target.recreate(t, busyTopic, 12, 1)
 	w.write(t, 10_000)

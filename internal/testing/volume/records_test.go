@@ -5,6 +5,7 @@ package volume
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -53,16 +54,53 @@ func (c *cluster) recreate(t testing.TB, topic string, partitions, replicas int)
 	})
 }
 
-// count returns the number of records in the topics.
-func (c *cluster) count(t testing.TB, topics ...string) (n int) {
+// count returns the number of offsets in the topics. Transaction markers have offsets too.
+func (c *cluster) count(t testing.TB, topics ...string) int {
+	t.Helper()
+	return sum(c.ends(t, topics...))
+}
+
+func (c *cluster) ends(t testing.TB, topics ...string) (ends kadm.ListedOffsets) {
 	t.Helper()
 	await(t, "the end offsets", func() bool {
-		ends, err := c.admin.ListEndOffsets(t.Context(), topics...)
-		n = sum(ends)
+		var err error
+		ends, err = c.admin.ListEndOffsets(t.Context(), topics...)
 		return err == nil && ends.Error() == nil
 	})
-	return n
+	return ends
 }
+
+// countCommitted returns the number of records that a read_committed consumer receives between two listings of a
+// topic's end offsets. It waits for open transactions. If from is nil, it counts from the first record.
+func (c *cluster) countCommitted(t testing.TB, topic string, from, to kadm.ListedOffsets) (records int) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	unread := map[int32]kgo.Offset{}
+	for partition, end := range to[topic] {
+		if start := from[topic][partition].Offset; start < end.Offset {
+			unread[partition] = kgo.NewOffset().At(start)
+		}
+	}
+	client := c.client(t, readCommitted, kgo.KeepControlRecords(), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: maps.Clone(unread)}))
+	defer client.Close()
+	for len(unread) > 0 {
+		fetches := client.PollFetches(ctx)
+		must(t, fetches.Err())
+		for r := range fetches.RecordsAll() {
+			last := to[topic][r.Partition].Offset - 1
+			if r.Offset <= last && !r.Attrs.IsControl() {
+				records++
+			}
+			if r.Offset >= last {
+				delete(unread, r.Partition)
+			}
+		}
+	}
+	return records
+}
+
+var readCommitted = kgo.FetchIsolationLevel(kgo.ReadCommitted())
 
 func sum(ends kadm.ListedOffsets) (n int) {
 	ends.Each(func(end kadm.ListedOffset) { n += int(end.Offset) })
@@ -147,13 +185,13 @@ func shipment() []byte {
 		rand.Uint32(), rand.IntN(30000), rand.IntN(1_000_000), rand.Uint64())
 }
 
-// verify reads the target with a plain consumer. It requires every record that the writer has written, with
+// verify reads the target with a read_committed consumer. It requires every record that the writer has written, with
 // its first copy in order, and returns the number of duplicates.
 func (c *cluster) verify(t testing.TB, topic string, w *writer) (duplicates int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	client := c.client(t, kgo.ConsumeTopics(topic), kgo.FetchMaxBytes(4<<20))
+	client := c.client(t, readCommitted, kgo.ConsumeTopics(topic), kgo.FetchMaxBytes(4<<20))
 	defer client.Close()
 	next := make([]int, len(w.written))
 	for !slices.Equal(next, w.written) {

@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 const (
@@ -62,6 +63,8 @@ type stage struct {
 	worker         *lab.Worker
 	connect        *connectrest.Client
 	program        string
+	// guarantee is that of the jobs and of the workers.
+	guarantee offsetmap.SinkGuarantee
 }
 
 // newBrokers returns a stage without Flink and without a worker.
@@ -79,19 +82,29 @@ func newBrokers(t testing.TB) *stage {
 	return s
 }
 
-func newStage(t testing.TB) *stage {
+func newStage(t testing.TB, guarantee offsetmap.SinkGuarantee) *stage {
 	t.Helper()
 	s := newBrokers(t)
+	s.guarantee = guarantee
 	setHeap(t, 2048)
 	s.flink = flinklab.StartSession(t, flinklab.Flink1Tables)
-	// The timeouts are those of docker/mm2.
-	s.worker = s.lab.StartWorker(t, lab.WorkerOptions{Bootstrap: s.target.address, Properties: lab.Properties{
-		"offset.flush.timeout.ms": "30000", "task.shutdown.graceful.timeout.ms": "45000", "scheduled.rebalance.max.delay.ms": "0",
-	}})
+	s.worker = s.startWorker(t)
 	var err error
 	s.connect, err = connectrest.New(s.worker.RESTURL)
 	must(t, err)
 	return s
+}
+
+func (s *stage) isExactlyOnce() bool { return s.guarantee == offsetmap.SinkExactlyOnce }
+
+func (s *stage) startWorker(t testing.TB) *lab.Worker {
+	t.Helper()
+	// The timeouts are those of docker/mm2.
+	properties := lab.Properties{"offset.flush.timeout.ms": "30000", "task.shutdown.graceful.timeout.ms": "45000", "scheduled.rebalance.max.delay.ms": "0"}
+	if s.isExactlyOnce() {
+		properties["exactly.once.source.support"] = "enabled"
+	}
+	return s.lab.StartWorker(t, lab.WorkerOptions{Bootstrap: s.target.address, Properties: properties})
 }
 
 var deleteAtOnce = lab.Properties{"log.segment.delete.delay.ms": "200", "log.initial.task.delay.ms": "1000"}
@@ -115,7 +128,9 @@ func (s *stage) setRoundTrips(source, target time.Duration) {
 
 // defaultJob has the default settings of Kafka's clients.
 func (s *stage) defaultJob(topic string) flinklab.Copy {
-	return flinklab.Copy{From: topic, Source: s.source.address, Target: s.target.address, Parallelism: 4, CheckpointInterval: 10 * time.Second}
+	return flinklab.Copy{
+		From: topic, Source: s.source.address, Target: s.target.address, Parallelism: 4, CheckpointInterval: 10 * time.Second, Guarantee: s.guarantee,
+	}
 }
 
 // tunedJob has lz4, large batches, and socket buffers that the kernel sizes.
