@@ -178,6 +178,10 @@ type Topic struct {
 	// Transforms means that the target has other values in place of the source's.
 	Transforms bool `json:"transforms"`
 
+	// OnOtherCluster means that the job's offsets do not fit the given source.
+	OnOtherCluster bool `json:"-"`
+	// CopiedOnce means that the job has read records of the topic since its start, and that no sampled record is on the target twice.
+	CopiedOnce bool `json:"-"`
 	// Foreign is the number of recent target records that another producer wrote. It is zero
 	// whenever the job could have written them, so zero does not rule out another producer.
 	Foreign int64 `json:"foreign"`

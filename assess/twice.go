@@ -2,6 +2,7 @@ package assess
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,7 +13,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/sample"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 )
 
 // This file finds a second job that makes the same copy.
@@ -30,6 +33,8 @@ type repeats struct {
 	repeatedIn  string
 	// alternating means that the order of the copies is that of two copiers.
 	alternating bool
+	// hasRepeats means that any original has several copies.
+	hasRepeats bool
 }
 
 // findRepeatsInCandidates looks for a second copier although the target topic is not certain.
@@ -77,6 +82,7 @@ func (s *topicStudy) findRepeats(matches []sample.Match) {
 			previous[route] = last.Offset
 		}
 	}
+	s.hasRepeats = len(repeated) > 0
 	repeated = slices.DeleteFunc(repeated, func(r *sample.Record) bool { return r.Time < newestSingle })
 	if len(repeated) >= leastRepeats {
 		s.newestTwice = slices.MaxFunc(repeated, sample.ByTime)
@@ -148,8 +154,18 @@ func (r *Result) judgeSecondCopier(s *topicStudy, job *flinkJob) bool {
 		fix += " If there is no second copier any more, waive target/other-writers."
 	}
 	r.needDecision(Reason{
-		Topic: s.Source, Check: checkid.TargetOtherWriters, Scope: s.repeatedIn, Unwaivable: active, Fix: fix,
+		Topic: s.Source, Check: checkid.TargetOtherWriters, Scope: s.repeatedIn + sharing.Twice, Unwaivable: active, Fix: fix,
 		Text: fmt.Sprintf("The latest records of topic %s are on the target twice. %s", s.Source, who),
 	})
 	return true
+}
+
+// describeOrigin sets the fields that tell a second copier from a job that reads another cluster's topic of the same name.
+func (s *topicStudy) describeOrigin(job *flinkJob) {
+	hasRead := func(log peek.Log) bool { return s.next[log.Partition] > 0 && !job.idle[s.inMetrics(log.Partition)] }
+	isBeforeStart := func(log peek.Log) bool { return hasRead(log) && s.next[log.Partition] < log.Start }
+	readsOnlyDeleted := len(s.originals.Records) == 0 && slices.ContainsFunc(s.logs, isBeforeStart)
+	_, misfit := errors.AsType[misfitError](s.err)
+	s.OnOtherCluster = misfit || readsOnlyDeleted
+	s.CopiedOnce = s.err == nil && s.found > 0 && !s.hasRepeats && slices.ContainsFunc(s.logs, hasRead)
 }

@@ -81,7 +81,7 @@ func TestJob_FindsASecondCopierAlthoughTheTargetTopicIsNotCertain(t *testing.T) 
 	s.run(records, to("archive"))
 	s.copy(records, to("orders_dr"))
 	s.copy(records, to("orders_dr"))
-	if got := s.expect(assess.NeedsDecision, "any of these topics", "on the target twice").Reasons[1]; got.Scope != "orders_dr" {
+	if got := s.expect(assess.NeedsDecision, "any of these topics", "on the target twice").Reasons[1]; got.Scope != "orders_dr:twice" {
 		t.Errorf("got %+v, want the scope orders_dr", got)
 	}
 }

@@ -211,6 +211,7 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 			s.Foreign = 0
 		}
 		s.describe()
+		s.describeOrigin(job)
 		r.judgeComparison(s, fitting, plainSQL)
 		if refused := (s.Filters || s.Transforms) && !plainSQL; !refused && s.err == nil {
 			r.judgeCutover(s, job)
@@ -322,11 +323,11 @@ func (r *Result) judgeCutover(s *topicStudy, job *flinkJob) {
 	if r.judgeSecondCopier(s, job) {
 		s.Foreign = 0 // one cause gives one finding
 	} else if s.Foreign > 0 {
-		r.decide(topic, "Find that producer. Stop it before the cutover, or its records will fail the proof.",
+		r.decide(topic, "If that is intended, list the topic in sharedTargets. Otherwise stop that producer before the cutover.",
 			"Another producer writes to topic %s on the target: %s not on the source.",
 			s.Target, english.Phrase(s.Foreign, "recent record is", "recent records are"))
 	} else if s.unexplained > 0 {
-		r.note("%s of topic %s on the target %s not found in the sample of the source. Check that no other producer writes to that topic.",
+		r.note("%s of topic %s on the target %s not found in the sample of the source. If another producer writes to that topic, list it in sharedTargets.",
 			english.Count(s.unexplained, "recent record"), s.Target, english.Agree(s.unexplained, "was", "were"))
 	} else if s.tooBusy {
 		r.note("Topic %s is too busy to check in time whether the job is the only producer of its target.", topic)

@@ -88,6 +88,7 @@ accept: []
 acceptance: {}
 topics: []
 rename: {}
+sharedTargets: [] # the target topics that have other producers by design
 positions: {}
 boundary: {}
 window: ""

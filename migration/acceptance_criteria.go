@@ -383,10 +383,10 @@ func (f acceptanceFacts) otherWriters() (records int64, found string) {
 
 // withWaivers marks the foreign records that the plan explains, because a proof of an earlier version does not.
 func withWaivers(p *Proof, plan *offsetmap.Plan) *Proof {
-	out, shared := *p, sharedTargets(plan)
+	out := *p
 	out.Partitions = slices.Clone(p.Partitions)
 	for i, one := range out.Partitions {
-		out.Partitions[i].ForeignExpected = one.ForeignExpected || one.Added || waivesWriters(plan, shared, one)
+		out.Partitions[i].ForeignExpected = one.ForeignExpected || one.Added || waivesWriters(plan, one)
 	}
 	return &out
 }

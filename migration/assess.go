@@ -106,11 +106,9 @@ func (m *Migration) assessRunningJob(ctx context.Context, req planInput, probe p
 		if t.DropsTombstones {
 			a.sample.DropsTombstones = append(a.sample.DropsTombstones, topic)
 		}
-		if t.Foreign > 0 {
+		if t.Foreign > 0 && t.Target != "" {
 			add(checkid.TargetOtherWriters, offsetmap.Block, t.Target,
 				"%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, topic)
-			add(checkid.TargetEndsMoved, offsetmap.Block, offsetmap.TopicScope(topic),
-				"another producer writes to topic %s on the target, so the cutover would halt after the stop", t.Target).Acceptable = offsetmap.ByScope
 		}
 	}
 	a.findings = found

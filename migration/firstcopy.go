@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -54,7 +54,7 @@ type awaitedCopy struct {
 
 // begin starts the polling. The measurement is the last one before the resume.
 func (f *firstCopies) begin(ctx context.Context, measured measuredByPartition) {
-	if len(waivedScopes(f.plan, checkid.TargetEndsMoved)) > 0 {
+	if slices.ContainsFunc(f.plan.Body.Rows, func(r offsetmap.Row) bool { return engine.MayMove(f.plan, r.String()) }) {
 		return // a first record may be another producer's
 	}
 	f.waiting = map[offsetmap.TopicPartition]int64{}

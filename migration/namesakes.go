@@ -34,16 +34,17 @@ func (m *Migration) dropOtherJobs(ctx context.Context, e *flinkrest.Evidence, do
 	}
 	job := valueOf(e.Job)
 	end := valueOf(job.End)
-	stop := m.readJournal(ctx).StopRequest
+	past := m.readJournal(ctx)
+	stop := past.StopRequest
 	e.Namesakes = offsetmap.Known(collect.Without(sameName, func(other flinkrest.JobSummary) bool {
 		// The checks before the stop have judged such a job, which may have no metrics now. The end is
 		// compared too, because only that time is from Flink's clock.
 		judged := stop != nil && stop.Stop.Job == string(job.ID) && other.Start.Before(stop.At) && other.Start.Before(end)
-		return judged || m.isOtherJob(ctx, other)
+		return judged || slices.Contains(past.Sample.OtherJobs, string(other.ID)) || m.isOtherJob(ctx, other)
 	}))
 }
 
-// isOtherJob reports whether the metrics of a running job show Kafka partitions, and none of the migration's topics.
+// isOtherJob reports whether the metrics of a running job show Kafka partitions, and none of the migration's topics on its source.
 // Neither its port nor its YARN application tells a job from a restart of the old one.
 func (m *Migration) isOtherJob(ctx context.Context, other flinkrest.JobSummary) bool {
 	server, hasMetrics := m.flink.(assess.Flink)
@@ -68,9 +69,13 @@ func (m *Migration) isOtherJob(ctx context.Context, other flinkrest.JobSummary) 
 		hasOffsets = strings.Contains(metrics.String(), ".currentOffset")
 		return hasOffsets, nil
 	})
-	return hasOffsets && !slices.ContainsFunc(m.topics, func(topic string) bool {
+	if !hasOffsets {
+		return false
+	}
+	readsSameNames := slices.ContainsFunc(m.topics, func(topic string) bool {
 		return strings.Contains(metrics.String(), ".topic."+strings.ReplaceAll(topic, ".", "_")+".partition.")
 	})
+	return !readsSameNames || m.isOtherRegion(ctx, other)
 }
 
 // jobName returns the name of the old job, or else its id.
@@ -139,6 +144,9 @@ func (m *Migration) jobsNamed(ctx context.Context, name string, orStarting bool)
 
 // howToStop says how a person stops a restarted job for good.
 func (m *Migration) howToStop(ctx context.Context, id string) string {
+	if m.operator == nil && len(sharedTargets(m.connectorConfig, m.topics, m.service.Waivers)) > 0 {
+		return "if job " + id + " reads another cluster, waive flink/namesake-running for that id; otherwise cancel it"
+	}
 	if m.operator == nil {
 		return "cancel job " + id
 	}

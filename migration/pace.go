@@ -32,7 +32,7 @@ type Pace struct {
 	SecondsLeft int64 `json:"secondsLeft,omitempty"`
 	// Task is set if one task falls behind, although the total does not. The lag and the rates are then that task's.
 	Task *int `json:"task,omitempty"`
-	// Unmeasured lists the target topics that are left out, because the plan allows other writers there.
+	// Unmeasured lists the shared target topics that are left out, because their newest records are all other producers'.
 	Unmeasured []string `json:"unmeasured,omitempty"`
 }
 
@@ -59,7 +59,7 @@ func (p *Pace) String() string {
 			english.Count(capacity.About(p.CopyRate), "record"), capacity.About(p.SourceRate)))
 	}
 	if len(p.Unmeasured) > 0 {
-		sentences = append(sentences, "The lag of "+english.Few(p.Unmeasured)+" is not known, because other producers may write there too.")
+		sentences = append(sentences, "The lag of "+english.Few(p.Unmeasured)+" is not known, because other producers write too much there.")
 	}
 	return strings.Join(sentences, " ")
 }
@@ -90,9 +90,8 @@ func (m *Migration) MeasurePace(ctx context.Context, plan *offsetmap.Plan, proof
 	if err != nil {
 		return nil, err
 	}
-	unmeasured := collect.SortedUnique(meter.shared)
-	if len(meter.partitions) == 0 {
-		return &Pace{Unmeasured: unmeasured}, nil
+	if len(meter.partitions)+len(meter.shared.partitions) == 0 {
+		return &Pace{}, nil
 	}
 	client, err := kafkaread.NewClient(m.source.Options...)
 	if err != nil {
@@ -100,6 +99,11 @@ func (m *Migration) MeasurePace(ctx context.Context, plan *offsetmap.Plan, proof
 	}
 	defer client.Close()
 	meter.fetcher = kafkaread.NewFetcher(client)
+	closeShared, err := meter.shared.open(client, m.target, plan.Body.Isolation)
+	if err != nil {
+		return nil, err
+	}
+	defer closeShared()
 	if err := m.awaitEndOfBurst(ctx, meter.resumed); err != nil {
 		return nil, err
 	}
@@ -107,7 +111,8 @@ func (m *Migration) MeasurePace(ctx context.Context, plan *offsetmap.Plan, proof
 	if err != nil {
 		return nil, fmt.Errorf("measure the lag: %w", err)
 	}
-	pace.Unmeasured = unmeasured
+	pace.Unmeasured = meter.shared.unmeasured()
+	pace.CaughtUp = pace.CaughtUp && len(pace.Unmeasured) == 0
 	if !pace.FallsBehind {
 		return pace, nil
 	}

@@ -23,7 +23,7 @@ type paceMeter struct {
 	plan       *offsetmap.Plan
 	fetcher    *kafkaread.Fetcher
 	partitions []*pacedPartition
-	shared     []string  // the target topics that are left out
+	shared     sharedMeter
 	resumed    time.Time // zero if the counts continue those of a proof
 }
 
@@ -56,14 +56,14 @@ func (m *Migration) newPaceMeter(ctx context.Context, plan *offsetmap.Plan, proo
 			proven[p.TopicPartition] = p
 		}
 	}
-	shared, taskOf := sharedTargets(plan), m.taskOfPartitions(ctx)
+	taskOf := m.taskOfPartitions(ctx)
 	for _, row := range plan.Body.Rows {
 		part, isCompared := proven[row.TopicPartition]
 		if proof != nil && !isCompared {
 			continue
 		}
-		if shared[row.TargetTopic] || engine.MayMove(plan, row.TopicPartition.String()) {
-			meter.shared = append(meter.shared, row.TargetTopic)
+		if engine.MayMove(plan, row.TopicPartition.String()) {
+			meter.shared.add(row, part, recorded.StartEnds[row.TopicPartition], taskOf[row.TopicPartition.String()])
 			continue
 		}
 		p := &pacedPartition{source: row.TopicPartition, target: partitionOf(row.TargetTopic, row.Partition), task: taskOf[row.TopicPartition.String()]}
@@ -97,6 +97,10 @@ func (meter *paceMeter) sample(ctx context.Context) (s paceSample, _ error) {
 		return s, err
 	}
 	s.sourceAt = time.Now()
+	shared, err := meter.shared.sample(ctx)
+	if err != nil {
+		return s, err
+	}
 	var behind []*pacedPartition
 	for isLast := false; !isLast; {
 		isLast = time.Since(s.sourceAt) >= inFlight
@@ -112,8 +116,11 @@ func (meter *paceMeter) sample(ctx context.Context) (s paceSample, _ error) {
 			return s, err
 		}
 	}
-	err := parallel.Try(ctx, len(behind), 64, func(ctx context.Context, i int) error { return meter.count(ctx, behind[i]) })
-	s.tasks = map[int]paceCounts{}
+	err = parallel.Try(ctx, len(behind), 64, func(ctx context.Context, i int) error { return meter.count(ctx, behind[i]) })
+	s.tasks = shared
+	for _, counts := range shared {
+		s.paceCounts = s.plus(counts)
+	}
 	for _, p := range meter.partitions {
 		counts := paceCounts{written: p.written + p.end - p.counted, copied: p.copied, lag: p.lag()}
 		s.tasks[p.task] = s.tasks[p.task].plus(counts)

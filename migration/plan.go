@@ -230,7 +230,7 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	question.Sampled = assessed.sample.Consumers
 	question.LargestRecords = assessed.largest
 	if probe.Delivery != nil {
-		probe.Delivery = assessedReader{probe.Delivery, assessed}
+		probe.Delivery = assessedReader{sharedTargetReader{probe.Delivery, m, req.Acceptances}, assessed}
 	}
 	var groups []nearGroup
 	var searching sync.WaitGroup
@@ -251,6 +251,9 @@ func (m *Migration) runChecks(ctx context.Context, req planInput) (none checkRes
 	searching.Wait()
 	if req.Running && len(groups) > 0 && !m.jobCommits(ctx, valueOf(facts.Flink)) {
 		groups = nil
+	}
+	if isFirstLook {
+		assessed.sample.OtherJobs = slices.Concat(past.Sample.OtherJobs, m.dropOtherRegions(ctx, &facts, probe.Config, req.Acceptances))
 	}
 	assessed.sample.Groups = idsOf(groups)
 	if !req.Running {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -15,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -295,11 +295,6 @@ func (c ProofCounts) engine() proof.Counts {
 
 func (c ProofCounts) plus(o ProofCounts) ProofCounts { return countsOf(c.engine().Plus(o.engine())) }
 
-// sharedTargets returns the target topics whose other writers the plan waives.
-func sharedTargets(plan *offsetmap.Plan) map[string]bool {
-	return waivedScopes(plan, checkid.TargetOtherWriters)
-}
-
 // waivedScopes returns the scopes in which the plan waives a check.
 func waivedScopes(plan *offsetmap.Plan, check string) map[string]bool {
 	scopes := map[string]bool{}
@@ -316,10 +311,9 @@ func (p PartitionProof) byLatestValues() bool {
 	return slices.Contains(p.Limits, Limit{Kind: LimitLatestValues})
 }
 
-// waivesWriters reports whether the plan allows other producers in a partition. shared is the result
-// of sharedTargets.
-func waivesWriters(plan *offsetmap.Plan, shared map[string]bool, p PartitionProof) bool {
-	return shared[p.TargetTopic] || engine.MayMove(plan, p.TopicPartition.String())
+// waivesWriters reports whether the plan allows other producers in a partition.
+func waivesWriters(plan *offsetmap.Plan, p PartitionProof) bool {
+	return sharing.Allows(plan.Body.Acceptances, p.TargetTopic) || engine.MayMove(plan, p.TopicPartition.String())
 }
 
 // proofOf converts the result of a comparison. The proof has no plan.

@@ -235,6 +235,7 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 	if s := plan.Body.Savepoint; s != nil {
 		r.Savepoint = strings.TrimSuffix(reportedLocation(past, s.Location), "/_metadata")
 	}
+	r.OtherJobs = slices.Clone(past.Sample.OtherJobs)
 	for _, f := range cmp.Or(past.LastResume, h.Start).Accepted {
 		if f.Check == checkid.FlinkNamesakeRunning {
 			r.OtherJobs = append(r.OtherJobs, f.Scope)
@@ -265,13 +266,13 @@ func (m *Migration) recordOf(plan *offsetmap.Plan, past *history.View, h *histor
 	for name := range accountedTopics(plan) {
 		add(name, statetopic.Topic{Adopted: true})
 	}
-	shared, compacted := sharedTargets(plan), waivedScopes(plan, checkid.TargetCleanupPolicy)
+	compacted := waivedScopes(plan, checkid.TargetCleanupPolicy)
 	for _, row := range plan.Body.Rows {
 		t := r.Topics[row.Topic]
 		if t.Adopted {
 			t = statetopic.Topic{Target: row.TargetTopic, ID: row.TopicID, Start: map[int32]statetopic.Position{}, LatestValues: compacted[row.TargetTopic]}
 		}
-		t.Shared = t.Shared || shared[row.TargetTopic] || engine.MayMove(plan, row.TopicPartition.String())
+		t.Shared = t.Shared || engine.MayMove(plan, row.TopicPartition.String())
 		source, _ := row.Next.Value()
 		target, _ := h.StartEnds[row.TopicPartition].Value()
 		t.Start[row.Partition] = statetopic.Position{Source: source, Target: target}

@@ -19,6 +19,13 @@ type Acceptance struct {
 	By     string `json:"by"`
 }
 
+// SharedTarget returns the statement that a target topic has other producers by design, such as a local
+// application or the copy of another cluster. The field sharedTargets of a migration file stands for it.
+// It never covers a record that arrives twice.
+func SharedTarget(topic string) Acceptance {
+	return Acceptance{Check: checkid.TargetOtherWriters, Scope: topic, By: "sharedTargets", Reason: "other producers write to this topic by design"}
+}
+
 // problems lists the reasons why a is not valid.
 func (a Acceptance) problems() []string {
 	var out []string

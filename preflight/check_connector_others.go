@@ -3,11 +3,14 @@ package preflight
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
@@ -89,8 +92,7 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 				continue
 			}
 			if len(selects) > 0 {
-				o.report(r, "the other connector copies to %s%s", english.List(selects, maxListed), where)
-				c.noteWriter(o, selects)
+				c.reportWriter(o, selects, "the other connector copies to %s%s", where, r)
 				continue
 			}
 		}
@@ -98,8 +100,7 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 		active = collect.Without(active, func(t string) bool { return !ours[t] })
 		switch {
 		case len(active) > 0:
-			o.report(r, "the other connector has written to %s%s", english.List(active, maxListed), where)
-			c.noteWriter(o, active)
+			c.reportWriter(o, active, "the other connector has written to %s%s", where, r)
 		case tracked || o.mirrors():
 		case o.Active.Err() != nil:
 			r.unmadef(o.Name, "cannot tell which topics the other connector has written to: %w", o.Active.Err())
@@ -109,13 +110,58 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 	}
 }
 
-// noteWriter records the target topics that another connector will still write to after the stop.
-func (c *Case) noteWriter(o OtherConnector, targets []string) {
-	if c.Question.Running && isKnown(o.Writes) && !o.idle() && o.Name != c.Question.Predecessor.Name {
+// reportWriter reports a connector that writes to some of the target topics. Unless it makes the same copy, it is
+// just another producer, which a shared topic allows.
+func (c *Case) reportWriter(o OtherConnector, targets []string, format, where string, r *Reporter) {
+	q := c.Question
+	isReplaced := o.Name == q.Predecessor.Name
+	writesAfterStop := q.Running && isKnown(o.Writes) && !o.idle() && !isReplaced
+	if writesAfterStop {
 		for _, target := range targets {
 			c.writers[target] = o.Name
 		}
 	}
+	if !isReplaced && !c.makesSameCopy(o) && !q.hasWaiver(checkid.ConnectorDoubleWriter, o.Name) {
+		targets = collect.Without(targets, func(target string) bool {
+			return writesAfterStop || sharing.Allows(q.Acceptances, target) // the first is reported as target/other-writers
+		})
+	}
+	if len(targets) > 0 {
+		o.report(r, format, english.List(targets, maxListed), where)
+	}
+}
+
+// makesSameCopy reports whether another connector copies one of the topics from the same cluster. The brokers' addresses
+// decide if that cluster's id is not known, because this login need not work in another region.
+func (c *Case) makesSameCopy(o OtherConnector) bool {
+	if !c.Facts.selectsSameTopic(o) {
+		return false
+	}
+	if id, known := o.Reads.Get(); known {
+		return id == valueOf(c.Facts.Source).ClusterID
+	}
+	return !c.Facts.hasOtherSourceBrokers(o)
+}
+
+// selectsSameTopic reports whether another connector may select a topic with the name of one of the migration's.
+func (f Facts) selectsSameTopic(o OtherConnector) bool {
+	if !o.mirrors() {
+		return false
+	}
+	_, selects, err := f.selectorOf(o.Config)
+	return err != nil || slices.ContainsFunc(f.Topics, selects.Copies)
+}
+
+// hasOtherSourceBrokers reports whether both connectors name their source's brokers, and have none in common.
+func (f Facts) hasOtherSourceBrokers(o OtherConnector) bool {
+	brokersOf := func(s mm2config.Settings) []string {
+		addresses, _ := s.Bootstrap(mm2config.SourceConsumer)
+		brokers, _ := userfile.Brokers(addresses) // a config provider's reference names none
+		return brokers
+	}
+	ours := brokersOf(f.settings())
+	theirs := brokersOf(mm2config.Settings{Config: o.Config})
+	return len(ours) > 0 && len(theirs) > 0 && !slices.ContainsFunc(theirs, func(broker string) bool { return slices.Contains(ours, broker) })
 }
 
 // writesOf returns the given topic names that another MirrorSourceConnector would write to,

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight/internal/probe"
 )
@@ -204,6 +206,34 @@ func targetOpen(c *Case, r *Reporter) {
 		reported[partitionOf(m.TargetTopic, m.Partition)] = m.TargetEnd.IsNone()
 	}
 	c.Facts.reportOpenOnTarget(r, reported)
+	hanging, _ := c.Facts.hung(c.Facts.TargetOpen, c.Facts.around().TargetOwners, &Reporter{}) // target/hanging-transaction reports the error
+	r.findings = slices.DeleteFunc(r.findings, func(f offsetmap.Finding) bool {
+		partition, _, _ := strings.Cut(f.Scope, ":")
+		tp, _ := offsetmap.ParseTopicPartition(partition)
+		hangs := slices.ContainsFunc(hanging, func(h hung) bool { return h.scope() == f.Scope })
+		isShared := sharing.Allows(c.Question.Acceptances, tp.Topic)
+		return isShared && !f.Unmade && !hangs && c.Question.blocks(f) && c.jobTransactionsAreChecked(tp.Topic)
+	})
+}
+
+// jobTransactionsAreChecked reports whether another check rules out that the job's last records in a target topic are
+// in an open transaction. That is flink/sink-transactions, or else the search for those records.
+func (c *Case) jobTransactionsAreChecked(target string) bool {
+	s := c.Facts.around()
+	if len(preparedBy(c.Question.Sinks)) > 0 && !s.targetSupport.LacksTransactions {
+		return true
+	}
+	isCleanStop := c.Question.Kind == flinkstate.KindStopWithSavepoint
+	if isCleanStop && !c.Question.sinkIsTransactional() {
+		return true
+	}
+	found, searched := s.Delivery.Get()
+	for tp, d := range found {
+		if c.measured[tp].TargetTopic == target && d.Outcome != Delivered && d.Outcome != NothingBefore {
+			return false
+		}
+	}
+	return searched
 }
 
 func targetHanging(c *Case, s *Surroundings, r *Reporter) {

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/consumers"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -208,20 +209,14 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	findings = append(findings, misnamed(own)...)
 
 	if q.Running {
-		findings = append(q.whileRunning(findings), q.Assessed...)
+		findings = append(q.whileRunning(findings), q.assessed()...)
 	}
 	findings = append(findings, c.endsMovedFindings()...)
 	for target, writer := range c.writers { // the observation after the stop may see one of its records
-		findings = append(findings, offsetmap.Finding{
-			Check: checkid.TargetOtherWriters, Severity: offsetmap.Block, Acceptable: offsetmap.Exact, Scope: target,
-			Detail: "connector " + writer + " also writes to topic " + target + " on the target",
-		})
+		findings = append(findings, sharing.Finding(target, "connector "+writer+" also writes to topic "+target+" on the target"))
 	}
-	findings = offsetmap.Accept(findings, q.acceptances(findings))
-	findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
-		foreseen := f.Detail != "" && f.Severity == offsetmap.Block
-		return f.Check == checkid.TargetEndsMoved && !foreseen
-	})
+	findings = offsetmap.Accept(findings, c.acceptances(findings))
+	findings = slices.DeleteFunc(findings, isOf(checkid.TargetEndsMoved))
 	q.tolerate(findings)
 	report := Report{
 		Rows: c.Rows, Findings: findings, Results: countAndSort(append(results, c.ruleResults()...), findings),
@@ -363,18 +358,15 @@ func (f Facts) namingPolicy() offsetmap.Fact[mm2config.Policy] {
 	return offsetmap.NotKnown[mm2config.Policy](f.Connector.Err())
 }
 
-// endsMovedFindings returns a target/ends-moved finding for each partition that another connector writes to,
-// because the start would refuse it after the stop. If the input has any waiver of that check, the other
-// partitions get a finding without a detail, which only tells which of the waivers are unused.
+// endsMovedFindings returns a target/ends-moved finding for each partition, if the input has any waiver of
+// that check. They only tell which of the waivers are unused.
 func (c *Case) endsMovedFindings() []offsetmap.Finding {
-	hasWaiver := c.Question.hasWaiver(checkid.TargetEndsMoved)
+	if !c.Question.hasWaiver(checkid.TargetEndsMoved) {
+		return nil
+	}
 	r := reporterOf(checkid.TargetEndsMoved)
-	for tp, m := range c.measured {
-		if writer := c.writers[m.TargetTopic]; writer != "" {
-			r.Block(tp.String(), "connector %s also writes to topic %s on the target, so the cutover would halt after the stop", writer, m.TargetTopic)
-		} else if hasWaiver {
-			r.Block(tp.String(), "")
-		}
+	for tp := range c.measured {
+		r.Block(tp.String(), "")
 	}
 	return r.findings
 }

@@ -26,7 +26,7 @@ type OtherConnector struct {
 	// Absent: the workers do not track them, or it is a sink.
 	Active offsetmap.Fact[[]string]
 	// Writes is the id of the cluster that the connector writes to, and is absent for a sink.
-	// Reads is the id of a MirrorSourceConnector's source cluster. It is absent for a connector
+	// Reads is the id of a MirrorSourceConnector's source cluster. It may be absent for a connector
 	// that is known to write to the target.
 	Writes, Reads offsetmap.Fact[string]
 }
@@ -130,7 +130,10 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, workers offsetmap.F
 			o.Writes = p.producerCluster(ctx, f.Worker, o.Config)
 			id, known := o.Writes.Get()
 			writesToTarget := known && id == valueOf(f.Target).ClusterID
-			if o.mirrors() && !writesToTarget {
+			mayCopyBack := o.mirrors() && !writesToTarget
+			// A pause must not wait for the brokers of another region.
+			mayBeOtherRegion := p.Running && f.hasOtherSourceBrokers(o) && f.selectsSameTopic(o)
+			if mayCopyBack || mayBeOtherRegion {
 				o.Reads = resolve(ctx, p.ResolveSource, o.Config)
 			}
 		}

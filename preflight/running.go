@@ -1,11 +1,14 @@
 package preflight
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -54,10 +57,30 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 	})
 }
 
+// assessed returns the findings of the assessment. A waiver by hand, unlike the statement that a topic is shared, may
+// name only the topic to cover old records that are there twice.
+func (q Question) assessed() []offsetmap.Finding {
+	byHand := collect.Without(q.Acceptances, func(a offsetmap.Acceptance) bool { return a == offsetmap.SharedTarget(a.Scope) })
+	findings := slices.Clone(q.Assessed)
+	for i, f := range findings {
+		if topic, isTwice := strings.CutSuffix(f.Scope, sharing.Twice); isTwice && sharing.Allows(byHand, topic) {
+			findings[i].Scope = topic
+		}
+	}
+	return findings
+}
+
 // acceptances returns the waivers to apply to the findings. Package migration applies those of its trial. While
 // the job runs, a waiver for a check that is left for later is not reported as unused.
-func (q Question) acceptances(findings []offsetmap.Finding) []offsetmap.Acceptance {
+// Neither is that of a shared topic whose other producers happen to be quiet.
+func (c *Case) acceptances(findings []offsetmap.Finding) []offsetmap.Acceptance {
+	q := c.Question
+	targets := slices.Collect(maps.Values(c.topicNames()))
+	written := sharing.Needed(findings)
 	return collect.Without(q.Acceptances, func(a offsetmap.Acceptance) bool {
+		if a == offsetmap.SharedTarget(a.Scope) {
+			return slices.Contains(targets, a.Scope) && !slices.Contains(written, a.Scope)
+		}
 		isForLater := q.Running && slices.Contains(dependOnTheStop, a.Check) && !slices.ContainsFunc(findings, isOf(a.Check))
 		return isForLater || a.Check == checkid.ConnectorTrial
 	})

@@ -267,6 +267,7 @@ func (d *Declaration) discover(ctx context.Context, created string) (statetopic.
 	n.declaredTopics = d.file.Topics
 	n.overrides = d.file.Connector.Config
 	n.m.Kube = d.file.Kube
+	n.m.SharedTargets = d.file.SharedTargets
 	found, err := n.discover(ctx)
 	if err != nil {
 		return statetopic.Discovered{}, found, err

@@ -242,6 +242,8 @@ func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 	}
 	if found.Assessment != nil {
 		err = n.foresee(ctx)
+	} else if n.Start != "" {
+		n.findUsedTargets(ctx)
 	}
 	if err == nil {
 		err = n.write()

@@ -148,11 +148,13 @@ func (n *initializer) writesToKafka(ctx context.Context, job otherJob) bool {
 }
 
 // askWhoWrites leaves it to a person to name each target topic that only its records have shown, if another job may write it.
+// If the topic has other records too, that job more likely copies another region. The statement that the topic is shared then confirms it.
 func (n *initializer) askWhoWrites(r *assess.Result) {
 	var doubtful, writers []string
 	for i := range r.Topics {
 		t := &r.Topics[i]
-		if t.Compared == 0 || n.Rename[t.Source] != "" {
+		isShared := t.Foreign > 0 || slices.Contains(n.m.SharedTargets, t.Target)
+		if t.Compared == 0 || n.Rename[t.Source] != "" || isShared {
 			continue
 		}
 		others := collect.Without(n.relays, func(job relay) bool { return !job.mayWrite(t.Target) })
@@ -177,7 +179,7 @@ func (n *initializer) askWhoWrites(r *assess.Result) {
 		Verdict: assess.NeedsDecision,
 		Text: fmt.Sprintf("The job's records are in %s on the target, but they may have come through a third cluster. "+
 			"These running jobs may pass them on from there: %s.", english.Few(doubtful), n.otherWriters),
-		Fix: "Look up the brokers of this job's sink. If they are the target's, name the target topic. " +
+		Fix: "Look up the brokers of this job's sink. If they are the target's, name the target topic, and list it in sharedTargets if those jobs write it too. " +
 			"Otherwise delete this migration, and migrate each job of the chain with its own source and target.",
 	})
 }

@@ -4,14 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -21,7 +21,7 @@ import (
 // for the drafts that are ready. All jobs keep running. The result of a migration that was cut over
 // earlier has neither a draft nor an error. A file that replaces no job has no result.
 //
-// A migration is ready only if all migrations of its job are, and if no other one writes to its target topics.
+// A migration is ready only if all migrations of its job are, and if no other one writes to its target topics, unless both share them.
 // One that is blocked or cannot be read has
 // an error in its result, and does not keep the others from being approved.
 //
@@ -95,9 +95,13 @@ func (w *Workspace) isInService(ctx context.Context, round *session.Round) bool 
 }
 
 // checkTargets refuses each draft with a target topic that another draft, or a migration that is cut over, has too.
-// The checks of one migration may see the other writer only after its job has stopped.
+// Only copies of different topics may share one. The checks of one migration may see the other writer only after its job has stopped.
 func checkTargets(members []member, drafts []Result[*migration.Draft]) {
-	writers := map[[2]string][]int{} // by cluster and topic
+	type writer struct {
+		index  int
+		source [2]string // its cluster and topic
+	}
+	writers := map[[2]string][]writer{} // by cluster and topic
 	for i, m := range members {
 		var plan *offsetmap.Plan
 		if draft := drafts[i].Value; draft != nil {
@@ -108,19 +112,32 @@ func checkTargets(members []member, drafts []Result[*migration.Draft]) {
 		if plan == nil {
 			continue
 		}
-		for _, topic := range slices.Compact(slices.Sorted(maps.Values(session.TargetsOf(plan)))) {
+		for from, topic := range collect.InOrder(session.TargetsOf(plan)) {
+			own := writer{i, [2]string{plan.Body.Source.ID, from}}
 			target := [2]string{plan.Body.Target.ID, topic}
 			for _, other := range writers[target] {
-				err := hint.Blockedf("the migrations %s and %s both write to topic %s of the same cluster: remove one, or correct its target. "+
-					"If two writers are intended, cut each migration over alone", members[other].Name, m.Name, topic)
-				for _, blocked := range []int{other, i} {
-					if drafts[blocked].Value != nil {
+				err := checkSharing(members[other.index], m, topic, other.source == own.source)
+				for _, blocked := range []int{other.index, i} {
+					if err != nil && drafts[blocked].Value != nil {
 						drafts[blocked].Err = err
 					}
 				}
 			}
-			writers[target] = append(writers[target], i)
+			writers[target] = append(writers[target], own)
 		}
+	}
+}
+
+// checkSharing returns an error unless two migrations may both write to a target topic.
+func checkSharing(a, b member, topic string, hasSameSource bool) error {
+	const both = "the migrations %s and %s both write to topic %s of the same cluster: "
+	switch {
+	case hasSameSource, a.Value.job() == b.Value.job():
+		return hint.Blockedf(both+"remove one, or correct its target", a.Name, b.Name, topic)
+	case !sharing.Allows(a.Value.session().Accept, topic), !sharing.Allows(b.Value.session().Accept, topic):
+		return hint.Blockedf(both+"if that is intended, add sharedTargets: [%q] to both. Otherwise remove one, or correct its target", a.Name, b.Name, topic, topic)
+	default:
+		return nil
 	}
 }
 

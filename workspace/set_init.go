@@ -54,7 +54,7 @@ type FoundJob struct {
 // A Flink cluster or a migration file that cannot be read has a result with an error, which Init's error wraps too.
 // There are no results if the setup is wrong, or if the workers or the target cannot be reached.
 func (s Set) Init(ctx context.Context, setup Setup, flinks ...string) ([]Result[FoundJob], error) {
-	run := setInit{Set: s, o: s.Options.internal(), setup: setup}
+	run := setInit{Set: s, o: s.Options.internal(), setup: setup, sourceIDs: map[string]string{}}
 	if err := run.checkServers(ctx, flinks); err != nil {
 		return nil, err
 	}
@@ -70,6 +70,7 @@ func (s Set) Init(ctx context.Context, setup Setup, flinks ...string) ([]Result[
 		return nil, err
 	}
 	jobs := run.assessJobs(ctx, flinks)
+	run.dropOtherRegions(ctx, jobs)
 	var copies []*jobCopy
 	for _, job := range jobs {
 		if job.assessment == nil {
@@ -104,6 +105,7 @@ type setInit struct {
 	// hasOwnAttest means that the shared file does not have the setup's attestations.
 	hasOwnAttest bool
 	relays       []relay
+	sourceIDs    map[string]string // the ids of the migrations' source clusters, by their brokers
 	// migrations holds the old and the new ones, and onTarget holds the old ones for this target.
 	migrations, onTarget []*jobCopy
 	taken                []string // the names of directories and connectors
@@ -117,6 +119,8 @@ type jobCopy struct {
 	targets map[string]string
 	// absent is set for a migration whose job has not been found running.
 	absent bool
+	// hasOtherSource is set for a migration whose source is not known to be the setup's.
+	hasOtherSource bool
 
 	// These describe a running job. Only a job that copies between the clusters has an assessment, and
 	// a setup.Connector. That name has no number until the migration is written.
@@ -181,6 +185,7 @@ func (run *setInit) readMigrations(ctx context.Context) error {
 		} else if _, asked := ids[brokers]; !asked {
 			ids[brokers], c.Err = preflight.ClusterID(ctx, m.TargetCluster.Options()...)
 		}
+		c.hasOtherSource = m.Path != "" && !run.isSource(ctx, m)
 		if operator := run.o.OperatorOf(ctx, m); operator != nil {
 			state, _ := operator.State(ctx) // otherwise the job is recognized by its topics
 			m.Job = state.Job
@@ -363,10 +368,13 @@ func (run *setInit) place(c *jobCopy, others []*jobCopy) {
 func (c *jobCopy) overlaps(other *jobCopy) bool {
 	mayBeEarlierRun := other.absent && other.Value.Name == c.Value.Name
 	for topic, target := range c.targets {
+		theirs, reads := other.targets[topic]
+		if copiesOtherTopic := other.hasOtherSource || !reads; copiesOtherTopic && c.hasOtherProducers(topic) {
+			continue
+		}
 		if target != "" && slices.Contains(slices.Collect(maps.Values(other.targets)), target) {
 			return other != c
 		}
-		theirs, reads := other.targets[topic]
 		same := target == theirs
 		if target == "" || theirs == "" {
 			same = mayBeEarlierRun || c.isOfSameJob(other)
@@ -393,7 +401,8 @@ func (run *setInit) yield(c, other *jobCopy) {
 			"set flink.job to %s and flink.rest to %s there. Otherwise %s", other.Path, job.ID, job.Flink, alone)
 	default:
 		job.Reason = fmt.Sprintf("no migration: job %s (%q) may write the same target topic, or one job may pass the other's records on. "+
-			"No record shows which job has written it. If this job's source and sink have these brokers, %s", other.Value.ID, other.Value.Name, alone)
+			"No record shows which job has written it. If this job's source and sink have these brokers, %s. "+
+			"If the jobs copy different clusters, list their target topic in sharedTargets", other.Value.ID, other.Value.Name, alone)
 	}
 }
 

@@ -90,6 +90,7 @@ func (w *Workspace) Steps(ctx context.Context) (*migration.Migration, error) {
 
 // Waive adds waivers to the migration file, so that their findings no longer block. Each needs the
 // Check and Scope of a finding, By and Reason. A waiver that the file already has is skipped.
+// [offsetmap.SharedTarget] states that a target topic has other producers.
 // A draft that was made before a new waiver can no longer be approved.
 func (w *Workspace) Waive(waivers ...offsetmap.Acceptance) error {
 	return w.session().AddWaivers(waivers)

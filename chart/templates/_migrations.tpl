@@ -38,10 +38,10 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
 {{- include "flinkmm2.refuseSecrets" (list "" $v) }}
 {{- $all := dict }}
 {{- if include "flinkmm2.hasTopLevelJob" . }}
-  {{- $own := pick $v "flink" "attest" "accept" "acceptance" "topics" "rename" "positions" "boundary" "window" "drain" "connector" "generate" "source" }}
+  {{- $own := pick $v "flink" "attest" "accept" "acceptance" "topics" "rename" "sharedTargets" "positions" "boundary" "window" "drain" "connector" "generate" "source" }}
   {{- $_ := set $all "migration" (merge (dict "suffix" "" "prefix" "" "own" $own "replacesJob" (include "flinkmm2.replacesJob" (list $v $own))) (omit $v "migrations")) }}
 {{- else }}
-  {{- range $key, $value := dict "approve" $v.approve "accept" $v.accept "acceptance" $v.acceptance "topics" $v.topics "rename" $v.rename "positions" $v.positions
+  {{- range $key, $value := dict "approve" $v.approve "accept" $v.accept "acceptance" $v.acceptance "topics" $v.topics "rename" $v.rename "sharedTargets" $v.sharedTargets "positions" $v.positions
     "flink.name" ($v.flink).name "connector.name" $v.connector.name "connector.file" $v.connector.file "connector.resource" $v.connector.resource
     "connector.state" $v.connector.state "connector.start" $v.connector.start "connector.verify" (hasKey $v.connector "verify") "rollback" $v.rollback
     "generate.topicPattern" $v.generate.topicPattern "generate.savepoint" $v.generate.savepoint "generate.config" $v.generate.config
@@ -109,7 +109,7 @@ Each also has "suffix" for the names of its objects, "prefix" for those of its f
 {{- $files := dict }}
 {{- range $migration, $m := last . }}
   {{- $file := dict "connect" $connect }}
-  {{- range list "flink" "attest" "accept" "acceptance" "topics" "rename" "boundary" "window" "drain" }}
+  {{- range list "flink" "attest" "accept" "acceptance" "topics" "rename" "sharedTargets" "boundary" "window" "drain" }}
     {{- if get $m . }}{{ $_ := set $file . (get $m .) }}{{ end }}
   {{- end }}
   {{- $generate := deepCopy $m.generate }}

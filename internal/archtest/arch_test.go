@@ -47,6 +47,7 @@ var layers = []string{
 	"internal/consumers internal/jobgraph",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/catalog internal/kafkaread internal/restapi internal/mm2config internal/savepointdir internal/yarn",
+	"internal/sharing",
 	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
 	"advice internal/outcome",
 	"internal/hint",

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/collect"
@@ -11,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -89,10 +91,22 @@ func (a *app) waiversOf(err error) string {
 	if hasFile := a.read != nil || a.pod != nil; !hasFile || len(findings) == 0 {
 		return ""
 	}
-	items := preflight.Waivers(findings, a.names())
-	if len(items) == 0 {
-		return ""
+	var offers []string
+	if topics := sharing.Needed(findings); len(topics) > 0 {
+		const how = "if other producers write there by design, state that in {file}:\nsharedTargets: [\"%s\"]"
+		if a.read != nil {
+			topics = slices.Concat(a.read.SharedTargets, topics)
+		}
+		offers = append(offers, a.reader().Sprintf(how, strings.Join(topics, `", "`)))
 	}
+	if items := preflight.Waivers(collect.Without(findings, sharing.Settles), a.names()); len(items) > 0 {
+		offers = append(offers, a.offerWaivers(items))
+	}
+	return strings.Join(offers, "\n")
+}
+
+// offerWaivers says how to add items to the accept section.
+func (a *app) offerWaivers(items []string) string {
 	if more := len(items) - tables.MostOfACheck; more > 0 && !a.wide {
 		items = append(items[:tables.MostOfACheck], fmt.Sprintf("# and %d more: -o wide lists all", more))
 	}

@@ -142,6 +142,8 @@ func (m *Migration) check() error {
 	for i, a := range m.Accept {
 		checkWaiver(fmt.Sprintf("accept[%d]", i), a, &p)
 	}
+	m.warnOfWriterScopes()
+	m.checkSharedTargets(&p)
 	return errors.Join(p...)
 }
 

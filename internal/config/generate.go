@@ -23,6 +23,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/remedy"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -265,8 +266,11 @@ func restOfSample(t preflight.Template) string {
 
 // Waivers returns a finding for each waiver that the dry run needs, with the scope of that waiver.
 func (g Generated[F]) Waivers() []offsetmap.Finding {
-	return remedy.ToWaive(collect.Without(g.Blocking, NeedsDrain), g.Names.Topics)
+	return slices.DeleteFunc(remedy.ToWaive(collect.Without(g.Blocking, NeedsDrain), g.Names.Topics), sharing.Settles)
 }
+
+// SharedTargets returns the target topics in which other producers were found.
+func (g Generated[F]) SharedTargets() []string { return sharing.Needed(g.Blocking) }
 
 // NeedsDrain reports whether the field drain lifts a finding.
 func NeedsDrain(f offsetmap.Finding) bool { return f.Check == checkid.BoundaryKeyOrder && !f.Unmade }

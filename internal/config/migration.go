@@ -46,6 +46,8 @@ type File struct {
 	Drain durationText `json:"drain,omitempty"`
 	// Rename maps source topics to target topics of another name.
 	Rename map[string]string `json:"rename"`
+	// SharedTargets lists the target topics that have other producers by design.
+	SharedTargets []string `json:"sharedTargets,omitempty"`
 	// Earlier are the files of the plans of earlier waves under the connector, in order.
 	Earlier []string               `json:"earlier"`
 	State   StateSection           `json:"state"`
@@ -159,6 +161,8 @@ type Migration struct {
 	abs           string // Path, which stays valid if the working directory changes
 	connectorForm Form   // of connector.file
 	addsIsolation bool   // Config has the attested isolation level, which connector.file lacks
+
+	inheritsSharedTargets bool // the list is that of the shared file, so it may have the topics of other migrations
 }
 
 // ErrNoMigration is returned when no migration file is given, or the file does not exist.
@@ -227,6 +231,7 @@ func (m *Migration) Decode() (files string, err error) {
 		return m.Path, InFile(m.Path, err)
 	}
 	m.Accept = waivers
+	m.inheritsSharedTargets = own.SharedTargets == nil
 	namesJob := own.ReplacesJob() || m.Flink.Job+m.Flink.Name+m.Flink.Resource+m.Positions.From != ""
 	if m.Connector.Start != "" || !namesJob { // the shared sections are for the migrations that replace a job
 		m.Flink = own.Flink

@@ -133,6 +133,9 @@ topics: [orders, payments.eu] # by default, the topics in the savepoint
 # Topics that have another name on the target: see docs/special-jobs.md#migrate-a-job-that-renames-topics.
 # rename: {orders: orders_dr}
 
+# Target topics that have other producers by design: see docs/consumers.md#share-a-target-topic.
+# sharedTargets: [orders]
+
 # The plans of earlier waves of the same connector, in order: see docs/special-jobs.md#migrate-in-waves.
 earlier: []
 #  - state/plan-0123456789ab.json

@@ -1,7 +1,12 @@
 package engine
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/collect"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -37,7 +42,7 @@ func (d *decider) start() Action {
 			d.checkNoNewActiveTopics()
 		}
 	}
-	d.addUnlessWaived(d.seen.Open)
+	d.addUnlessWaived(collect.Without(d.seen.Open, d.isOnSharedTarget))
 	d.addUnlessWaived(d.seen.Flink)
 	d.checkGroup()
 	switch {
@@ -52,6 +57,14 @@ func (d *decider) start() Action {
 	default:
 		return Resume
 	}
+}
+
+// isOnSharedTarget reports whether a finding is about an open transaction in a shared topic. The plan's checks
+// have shown that none holds the job's records, and the other producers keep opening new ones.
+func (d *decider) isOnSharedTarget(f offsetmap.Finding) bool {
+	partition, _, _ := strings.Cut(f.Scope, ":")
+	tp, err := offsetmap.ParseTopicPartition(partition)
+	return err == nil && !f.Unmade && sharing.Allows(d.plan.Body.Acceptances, tp.Topic)
 }
 
 // addUnlessWaived adds the findings that the plan does not waive. These checks are repeated at the
@@ -89,6 +102,12 @@ func (d *decider) checkGroup() {
 // MayMove reports whether the plan waives other producers on the target of the partition
 // with the given scope, so that its end offset may move.
 func MayMove(plan *offsetmap.Plan, scope string) bool {
+	tp, _ := offsetmap.ParseTopicPartition(scope) // another scope has no row
+	rows := plan.Body.Rows
+	i, found := slices.BinarySearchFunc(rows, tp.Topic, func(r offsetmap.Row, topic string) int { return strings.Compare(r.Topic, topic) })
+	if found && sharing.Allows(plan.Body.Acceptances, rows[i].TargetTopic) {
+		return true
+	}
 	return planWaives(plan, offsetmap.Finding{Check: checkid.TargetEndsMoved, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.ByScope})
 }
 

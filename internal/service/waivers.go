@@ -3,13 +3,13 @@ package service
 import (
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // WaivesWriters reports whether other producers may write to a topic's target.
 func (s *Snapshot) WaivesWriters(t *Topic) bool {
-	return t.Shared || t.IsMerged || s.IsWaived(checkid.TargetOtherWriters, t.Target)
+	return t.Shared || t.IsMerged || sharing.Allows(s.Waivers, t.Target)
 }
 
 // IsWaived reports whether the files waive a check for a scope.

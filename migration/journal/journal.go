@@ -215,6 +215,8 @@ type JobSample struct {
 	KeysStay []string `json:"keysStay,omitempty"`
 	// DropsTombstones lists the topics whose tombstones the job does not copy.
 	DropsTombstones []string `json:"dropsTombstones,omitempty"`
+	// OtherJobs are the ids of the jobs with the same name that copy other clusters into a shared target topic.
+	OtherJobs []string `json:"otherJobs,omitempty"`
 	// Groups are the consumer groups that may be the job's, if none was named.
 	Groups []string `json:"groups,omitempty"`
 	// Consumers says how the job's copies differ from the source, and who reads them.

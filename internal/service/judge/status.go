@@ -344,8 +344,13 @@ func judgeLogs(ctx context.Context, s *service.Snapshot, f *Facts, topics []*ser
 			f.Notes = append(f.Notes, fmt.Sprintf("the target has no topic %s yet, and a record for it stalls all topics of its task: "+
 				"to create it, the connector needs Create on that topic, and DescribeConfigs on source topic %s", t.Target, t.Name))
 		}
-		if sign := t.Progress.OtherWriter; sign != "" && s.IsActive() && !s.Unverified && !s.WaivesWriters(t) {
+		switch sign := t.Progress.OtherWriter; {
+		case sign == "" || !s.IsActive() || s.Unverified:
+		case verify.IsCopiedTwice(t):
 			f.Found.add(OtherWriter, "%s: stop that producer, which may be the old job at another address", sign)
+		case !s.WaivesWriters(t):
+			f.Found.add(OtherWriter, "%s: stop that producer, which may be the old job at another address; "+
+				"if it writes there by design, list %s in sharedTargets", sign, t.Target)
 		}
 	}
 	if unread := logs.Unread(topics); len(unread) > 0 {

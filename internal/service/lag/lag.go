@@ -206,7 +206,7 @@ func queues(ctx context.Context, s *service.Snapshot, topics []*service.Topic, l
 	peek.Each(len(behind), func(i int) {
 		q := behind[i]
 		waits := q.err == nil && !q.hidden && q.Next < q.End
-		if waits && q.shared && q.coarse && waited(s, q) >= 0 { // otherwise Connect's next commit is not due yet
+		if waits && q.shared && q.coarse {
 			locate(ctx, s, q, target()[q.topic.Target].Log(q.Partition))
 		}
 	})

@@ -14,13 +14,22 @@ import (
 // This file measures the progress on a target that other producers write too. The offsets and the timestamps
 // of such a target say nothing about the connector, so its copies are recognized by their content.
 
-// newestRecords is how many records of a shared target partition are searched for copies.
-const newestRecords = 2000
+const (
+	// NewestRecords is how many records of a shared target partition are searched for copies.
+	NewestRecords = 2000
+	// fewRecords is that number while Connect's next commit is not due yet, so that nothing suggests a stall.
+	fewRecords = 100
+)
 
 // locate moves a queue past the last record whose copy is among the newest records of its shared target.
 // The queue stays coarse if the search shows nothing.
 func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log) {
-	next, found, err := afterLastCopy(ctx, q, target)
+	search := Search{Source: q.log, Target: target, From: q.Next, Records: fewRecords, Untimed: q.topic.Progress.Partitions[q.Partition].Untimed}
+	isDue := waited(s, q) >= 0
+	if isDue {
+		search.Records = NewestRecords
+	}
+	next, found, err := search.AfterLastCopy(ctx)
 	mayAlterRecords := s.Unverified && s.Live["transforms"] != ""
 	switch {
 	case err != nil:
@@ -28,23 +37,34 @@ func locate(ctx context.Context, s *service.Snapshot, q *Queue, target peek.Log)
 		q.Next = max(q.Next, next)
 		q.coarse = false
 		q.err = readOldest(ctx, s, q)
-	case !mayAlterRecords: // the newest records are all another producer's
+	case isDue && !mayAlterRecords: // the newest records are all another producer's
 		q.coarse = false
 	}
 }
 
-// afterLastCopy returns the source offset after the last record whose copy is among the newest records of the target.
-func afterLastCopy(ctx context.Context, q *Queue, target peek.Log) (next int64, found bool, _ error) {
-	newest, err := target.Newest(ctx, newestRecords)
+// A Search finds out how far a source partition is copied to a shared target partition.
+type Search struct {
+	Source, Target peek.Log
+	// From is a source offset before which every record is copied.
+	From int64
+	// Records is how many of the target's newest records are read.
+	Records int
+	// Untimed says that the copies do not have their originals' timestamps.
+	Untimed bool
+}
+
+// AfterLastCopy returns the source offset after the last record whose copy is among the newest records of the target.
+func (s Search) AfterLastCopy(ctx context.Context) (next int64, found bool, _ error) {
+	newest, err := s.Target.Newest(ctx, s.Records)
 	if err != nil || len(newest) == 0 {
 		return 0, false, err
 	}
-	from := q.Next - 1 // if the connector has stalled, this is its last copy, and the search ends at once
+	from := s.From - 1 // if the connector has stalled, this is its last copy, and the search ends at once
 	timestamps := proof.Stamped
-	if !peek.Stamped(newest[0]) && !q.topic.Progress.Partitions[q.Partition].Untimed {
+	if !peek.Stamped(newest[0]) && !s.Untimed {
 		timestamps = proof.Kept
 		oldest := slices.MinFunc(newest, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
-		since, err := q.log.Since(ctx, oldest)
+		since, err := s.Source.Since(ctx, oldest)
 		if err != nil {
 			return 0, false, err
 		}
@@ -55,7 +75,7 @@ func afterLastCopy(ctx context.Context, q *Queue, target peek.Log) (next int64, 
 	for _, r := range newest {
 		unmatched[content(r)]++
 	}
-	err = q.log.Read(ctx, from, q.log.End, func(r *kgo.Record) bool {
+	err = s.Source.Read(ctx, from, s.Source.End, func(r *kgo.Record) bool {
 		original := content(r)
 		if unmatched[original] == 0 {
 			return !found // the connector copies in order, so no later record has a copy

@@ -26,6 +26,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/lag"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
+	"github.com/flinkmm2/flinkmm2/internal/sharing"
 	"github.com/flinkmm2/flinkmm2/internal/statetopic"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -277,6 +278,11 @@ func (u *updater) checkConfig(ctx context.Context) ([]offsetmap.Finding, error) 
 	for _, target := range u.targetsToCreate() { // the checks then require the ACLs for that
 		question.Acceptances = append(question.Acceptances, offsetmap.Acceptance{Check: checkid.TargetTopicMissing, Scope: target, By: u.Name, Reason: "the update adds it"})
 	}
+	for _, t := range u.Topics(u.wanted) {
+		if t.Shared || sharing.Allows(u.Waivers, t.Target) {
+			question.Acceptances = append(question.Acceptances, offsetmap.SharedTarget(t.Target))
+		}
+	}
 	found := preflight.Judge(facts, question, u.Checks...).Findings
 	var earlier []offsetmap.Finding
 	if !u.isNew {
@@ -431,23 +437,24 @@ func (u *updater) checkAdded(ctx context.Context) (found []offsetmap.Finding, _ 
 	var stale []string
 	for _, t := range topics {
 		alreadyCopied := u.Exists && u.SelectionOf(u.Live).Copies(t.Name) // by hand, or by an interrupted update
+		startsLater := u.isNew && u.Start != service.Earliest
+		if alreadyCopied || startsLater {
+			continue
+		}
+		if slices.ContainsFunc(t.SourceTopic.Partitions, func(partition int32) bool { return service.ValueOf(targets[t.TargetOf(partition)].End) > 0 }) {
+			some, err := u.checkUsedTarget(ctx, t)
+			if err != nil {
+				return nil, err
+			}
+			found = append(found, some...)
+		}
 		for _, partition := range t.SourceTopic.Partitions {
-			tp := t.SourceOf(partition)
-			switch {
-			case alreadyCopied, u.isNew && u.Start != service.Earliest:
-			case service.ValueOf(targets[t.TargetOf(partition)].End) > 0:
-				f := unsafe(tp.String(), "the target topic %s already has records, and a copy from the start would duplicate them", t.Target)
-				if u.isNew {
-					f.Detail += "; if a deleted connector of this name has copied them, set connector.start to latest, and it continues from Connect's offsets. " +
-						"Under another name, that would skip the records that are not copied yet"
-				}
-				found = append(found, f)
-			case !stored[tp].IsNone() && !u.req.Repair:
+			if tp := t.SourceOf(partition); !stored[tp].IsNone() && !u.req.Repair {
 				stale = append(stale, fmt.Sprintf("the connector has stale offsets of %s, and would skip the records before them", tp))
 			}
 		}
 	}
-	if len(stale) > 0 && len(found) == 0 {
+	if len(stale) > 0 && offsetmap.Blocked(offsetmap.Accept(found, u.Waivers)) == nil {
 		return nil, u.needsRepair(stale)
 	}
 	return found, nil

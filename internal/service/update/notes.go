@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/service"
 	"github.com/flinkmm2/flinkmm2/internal/service/judge"
 	"github.com/flinkmm2/flinkmm2/internal/service/verify"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // This file tells the approver of an update which records it leaves uncopied, or copies twice.
@@ -25,6 +26,11 @@ func (u *updater) noteConsequences(ctx context.Context) error {
 	topics := slices.DeleteFunc(u.Topics(u.wanted), func(t *service.Topic) bool { return t.IsDeleted() || slices.Contains(u.Added, t.Name) })
 	if len(u.Added) > 0 && u.Record.Origin != "" {
 		u.note("a rollback does not return %s to Flink", english.Few(u.Added))
+	}
+	for _, t := range u.starting() {
+		if slices.Contains(u.Waivers, offsetmap.SharedTarget(t.Target)) {
+			u.note("other producers may write to %s on the target, as sharedTargets states", t.Target)
+		}
 	}
 	if u.leavesProducerLogin() {
 		u.note("the records are written with the workers' own login, which they read only when they start: " +

@@ -335,6 +335,10 @@ func (u *updater) measureGrowth(ctx context.Context, g *growth) (request preflig
 			grown, _ := target[t.TargetOf(partition)].End.Sub(g.last[t.TargetOf(partition)].End)
 			if u.WaivesWriters(t) || u.IsTransactional(ctx) { // only Connect's offsets show which records are the connector's, and are committed
 				grown = service.ValueOf(stored[tp].Next()) - p.from
+				request.Running = true // another producer's open transaction would hide the copies
+				if start, hasStart := t.Start[partition]; hasStart && from > start.Source && slices.Contains(u.Added, t.Name) {
+					u.Copied = true
+				}
 			}
 			p.from = from
 			if grown > 0 {
@@ -371,6 +375,8 @@ func (u *updater) checkCopied(ctx context.Context, request preflight.DeliveryReq
 	for _, p := range request.Positions {
 		if result := found[p.TopicPartition].Outcome; result != preflight.Delivered && result != preflight.NothingBefore {
 			waiting.Add("%s", p.TopicPartition)
+		} else if result == preflight.Delivered && slices.Contains(u.Added, p.Topic) {
+			u.Copied = true
 		}
 	}
 	if waiting.N == 0 {

@@ -84,7 +84,7 @@ func (p *pass) note(ctx context.Context, r proof.PartitionReport, mark *proof.Ma
 	if (IsComplete(r) || excusesExpired) && !after.Ledger.IsDamaged() {
 		after.Settled = &statetopic.Settled{Target: service.ValueOf(r.TargetRead), LatestValues: HasLatestValues(r), Untimed: r.Untimed}
 	}
-	if sign := p.judgeWriters(t, r, before, &after); sign != "" {
+	if sign := p.judgeWriters(ctx, t, r, before, &after); sign != "" {
 		p.goal.writers[t.Name] = sign
 	}
 	t.Progress.OtherWriter = p.goal.writers[t.Name]
@@ -318,7 +318,7 @@ func countLater(at statetopic.Cursor, r proof.PartitionReport, mark *proof.Mark,
 }
 
 // judgeWriters classifies the new records of a partition that are no first copies. It describes the sign of another writer, or returns "".
-func (p *pass) judgeWriters(t *service.Topic, r proof.PartitionReport, before statetopic.PartitionProgress, after *statetopic.PartitionProgress) string {
+func (p *pass) judgeWriters(ctx context.Context, t *service.Topic, r proof.PartitionReport, before statetopic.PartitionProgress, after *statetopic.PartitionProgress) string {
 	foreign := max(0, after.Foreign+after.LaterForeign-before.Foreign-before.LaterForeign)
 	repeated := after.Repeated + after.LaterRepeated - before.Repeated - before.LaterRepeated
 	copied := max(after.Copied-before.Copied, after.Ledger.Settled()-before.Ledger.Settled()) // the position does not move while duplicates keep arriving
@@ -338,10 +338,15 @@ func (p *pass) judgeWriters(t *service.Topic, r proof.PartitionReport, before st
 	}
 	lacksOriginals := r.Compacted || r.SourceExpired > 0 || before.ExpectsOrphans
 	isDamaged := before.Ledger.IsDamaged() || after.Ledger.IsDamaged()
-	if t.Shared || t.IsMerged || lacksOriginals || followsEarlierCopies || before.IsRecounting || isDamaged {
+	if t.IsMerged || lacksOriginals || followsEarlierCopies || before.IsRecounting || isDamaged {
 		after.Explained += foreign
 		after.Doubled = 0
 		return ""
+	}
+	if p.WaivesWriters(t) {
+		after.Explained += foreign
+		repeated = p.secondCopies(ctx, t, r.Source.Partition, before, *after, copied)
+		foreign = 0
 	}
 	switch {
 	case foreign > 0:

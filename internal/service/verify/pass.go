@@ -31,6 +31,7 @@ type pass struct {
 	stored                         service.Offsets         // nil if they could not be read
 	sourceSettings, targetSettings map[string]proof.Topic  // see settings
 	skipped                        []proof.PartitionReport // of the partitions that are not compared
+	newest                         topicSample             // see valuesArriveTwice
 
 	// isDoubled says that a partition has new copies and new duplicates, and mayBeDoubled that those are as many as a second copier makes.
 	isDoubled, mayBeDoubled bool

@@ -177,6 +177,7 @@ func (o *owner) answer() {
 		level = "read_committed"
 	}
 	edits := []string{"# isolation: {value: LEVEL}", "isolation: {value: " + level + "}", "\n# accept:", "\naccept:", "\n#   - {check:", "\n  - {check:"}
+	edits = append(edits, "\n# sharedTargets:", "\nsharedTargets:")
 	for _, t := range o.topics() {
 		line := fmt.Sprintf("  %q: %q", t.from, t.to)
 		if t.to == t.from { // the file says to remove the line
